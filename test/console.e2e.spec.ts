@@ -506,6 +506,19 @@ describe('the console of a standalone server', () => {
     expect(await run('SELECT web')).toMatch(/^-/);
   });
 
+  scenario('lists the search indexes and runs a query', async () => {
+    await run('FT.CREATE items PREFIX 1 item: SCHEMA name TEXT');
+    await redis.run('HSET', 'item:1', 'name', 'Green teas', HTML_KEY, HTML_VALUE);
+    await goTo('Search');
+    await page.getByLabel('Query').fill('(tea');
+    await button('Search').click();
+    await page.getByRole('alert').filter({ hasText: 'Syntax error' }).waitFor();
+    await page.getByLabel('Query').fill('tea');
+    await button('Search').click();
+    expect(await row('Search indexes', 'item:1').textContent()).toContain('Green teas');
+    await run('FT.DROPINDEX items DD');
+  });
+
   scenario('runs commands, with completion, hints and history', async () => {
     await goTo('Command line');
     await commandInput().pressSequentially('hget');
@@ -601,7 +614,11 @@ describe('the console of a standalone server', () => {
     await card('Keys').getByRole('link', { name: 'doc:1' }).click();
     await card('Selected key').locator('pre').waitFor();
     await keyRow('doc:2').getByText('hash').waitFor();
-    expect(await page.getByRole('navigation').getByRole('link').allTextContents()).toEqual(['Keys', 'Command line']);
+    expect(await page.getByRole('navigation').getByRole('link').allTextContents()).toEqual([
+      'Keys',
+      'Search',
+      'Command line',
+    ]);
     expect(await page.getByLabel('Store').locator('option').allTextContents()).toEqual(['default']);
     expect(await page.getByRole('alert').or(button('Restore keys')).or(card('History')).count()).toBe(0);
     expect(await run('ACL LOG')).toEqual([]);

@@ -10,6 +10,7 @@ import { EventsPage } from './pages/events-page.js';
 import { KeysPage } from './pages/keys/keys-page.js';
 import { LoginPage } from './pages/login-page.js';
 import { OverviewPage } from './pages/overview/overview-page.js';
+import { SearchPage } from './pages/search-page.js';
 import { StoresPage } from './pages/stores-page.js';
 import { Empty, Loaded } from './parts/feedback.js';
 import { PageBoundary } from './parts/page-boundary.js';
@@ -38,6 +39,7 @@ const PAGES: readonly PageRow[] = [
     Page: KeysPage,
     routes: ['GET stores/{store}/scan', 'GET stores/{store}/metadata/{key}'],
   },
+  { path: 'search', title: 'Search', Page: SearchPage, routes: ['GET stores/{store}/indexes'] },
   { path: 'commands', title: 'Command line', Page: CommandsPage, routes: [COMMAND_ROUTE] },
   {
     path: 'diagnostics',

@@ -15,6 +15,7 @@ import { LIST_COMMANDS } from './list/index.js';
 import { MODULE_TYPES } from './module-types/registry.js';
 import { PUBSUB_COMMANDS } from './pubsub/index.js';
 import { SCRIPTING_COMMANDS } from './scripting/index.js';
+import { SEARCH_COMMANDS } from './search/index.js';
 import { SERVER_COMMANDS } from './server/index.js';
 import { SET_COMMANDS } from './set/index.js';
 import { SORT_COMMANDS } from './sort/index.js';
@@ -51,6 +52,7 @@ export const ALL_COMMANDS: readonly Command[] = [
   ...STORE_COMMANDS,
   ...STREAM_COMMANDS,
   ...MODULE_TYPES.flatMap(({ commands }) => commands),
+  ...SEARCH_COMMANDS,
   ...HISTORY_COMMANDS,
   ...BACKUP_COMMANDS,
   ...SCRIPTING_COMMANDS,

@@ -161,3 +161,7 @@ export { automaticMessageName } from './stream/index.js';
 export { hyperLogLogRegisters } from './hyperloglog/format.js';
 export { hcNodestats } from './hypercache/hc-nodestats.js';
 export { DEFAULT_SCAN_COUNT } from './generic/scan.js';
+export type { Procedure } from './context/procedure.js';
+export { definitionOf, type IndexDefinition } from './search/definitions.js';
+export type { NodeSearch, OpenIndex } from './search/node-search.js';
+export { documentSource, indexedType } from './search/sources.js';

@@ -21,6 +21,8 @@ export interface StoreFields {
   readonly together: readonly string[];
   /** 1 for a durable store. Releases up to 0.3.0 have no such field, and do not know the option. */
   readonly durable?: number;
+  /** Each search index as the JSON of a TableIndex. Omitted if there are none. */
+  readonly indexes?: readonly string[];
 }
 
 /** The options that take the value of one field. */

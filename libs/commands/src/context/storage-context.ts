@@ -7,6 +7,7 @@ import type { Cuts } from './cuts.js';
 import type { EncodingThresholds } from './encoding-thresholds.js';
 import type { Request } from '../arguments/request.js';
 import type { StoreReport } from '../store/store-report.js';
+import type { NodeSearch } from '../search/node-search.js';
 
 /** The type code of strings. collections.ts has the others. */
 export const STRING_TYPE = 0;
@@ -178,6 +179,7 @@ export interface StorageContext {
   /** The checkpoints of this node. */
   readonly checkpoints: Checkpoints;
   readonly cuts: Cuts;
+  readonly search: NodeSearch;
   /**
    * Replies with the number of replicas that have every write to the store in the operation's partitions. The reply is
    * sent when `count` replicas do, after `timeoutMs`, or at once if there are fewer than `count` replicas.

@@ -8,15 +8,16 @@ import type { ModuleType } from './module-type.js';
 export const MODULE_TYPES: readonly ModuleType[] = [BLOOM_MODULE, JSON_MODULE];
 
 /** The version of each built-in module, by its name. MODULE LIST, HELLO and INFO report these. */
-export const MODULE_VERSIONS: ReadonlyMap<string, number> = new Map(
-  MODULE_TYPES.map(({ module }) => [module.name, module.version]),
-);
+export const MODULE_VERSIONS: ReadonlyMap<string, number> = new Map([
+  ...MODULE_TYPES.map(({ module }) => [module.name, module.version] as const),
+  ['search', 80_000],
+]);
 
 export const MODULE_FORMATS: readonly ModuleFormat[] = MODULE_TYPES.map(({ format }) => format);
 
-/** Redis's own ACL categories, followed by those of the module types. */
+/** Redis's own ACL categories, followed by those of the modules. */
 export const ALL_ACL_CATEGORIES: readonly string[] = [
-  ...new Set([...ACL_CATEGORIES, ...MODULE_TYPES.map(({ category }) => category)]),
+  ...new Set([...ACL_CATEGORIES, ...MODULE_TYPES.map(({ category }) => category), 'search']),
 ];
 
 /** The name of each value type, by its code. */

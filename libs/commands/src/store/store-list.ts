@@ -1,6 +1,7 @@
+import type { TableStore } from '#libs/control/cluster';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
-import { definitionFields, replyFields } from './definition-reply.js';
+import { definitionFields, type Field, replyFields } from './definition-reply.js';
 import { knowsStores } from './known-store.js';
 
 /** STORE LIST: every store's definition. */
@@ -18,6 +19,12 @@ export const storeList = defineGatewayCommand({
     const { reply } = context;
     const stores = context.stores();
     reply.arrayHeader(stores.length);
-    for (const store of stores) replyFields(reply, definitionFields(store));
+    for (const store of stores) replyFields(reply, [...definitionFields(store), ...indexFields(context, store)]);
   },
 });
+
+/** Backups take the search indexes from here, each as JSON. Their user may read all keys. */
+function indexFields(context: GatewayContext, { name, indexes }: TableStore): readonly Field[] {
+  if (indexes === undefined || context.visibleKeys()?.showsAllKeys(name) === false) return [];
+  return [['indexes', new Set(indexes.map((index) => JSON.stringify(index)))]];
+}

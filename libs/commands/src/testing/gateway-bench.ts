@@ -295,6 +295,7 @@ export class GatewayBench {
         this.repairsBegun.push(begin);
         answer(this.reply, this.repairs);
       },
+      proceed: () => this.reply.error('ERR this bench has no storage nodes'),
       runCommand: (words, answer) => {
         this.commands.push(words.join(' '));
         answer(this.reply, this.value);

@@ -208,6 +208,7 @@ export {
   type ChangeReply,
   type ChangeRequest,
   type ClusterChange,
+  type IndexEdit,
   type NodeChange,
   type RefusalCode,
 } from './messages/cluster-change.js';
@@ -317,3 +318,4 @@ export { librariesBytes, type TableLibrary } from './scripts/library.js';
 export { DURABLE_NEEDS_CLUSTER, sharedFailoverWarning } from './stores/durable-stores.js';
 export { decodeDiskReport, encodeDiskReport } from './codec/disk-report-codec.js';
 export { type DiskStats, diskStatsOf } from './messages/disk-report.js';
+export { findIndex, INDEX_EXISTS, indexesBytes, type TableIndex, UNKNOWN_INDEX } from './stores/store-indexes.js';

@@ -98,6 +98,8 @@ export const FEATURES = {
   keysInSlot: 5,
   /** In a cluster that began at this level, each cluster port is the primary of one shard, and redirects SSUBSCRIBE. */
   shardPerPort: 5,
+  /** Search indexes: their definitions in the table, and HC.SEARCH operations. */
+  search: 5,
 } as const;
 export type Feature = keyof typeof FEATURES;
 

@@ -18,7 +18,7 @@ import { EngineParts } from './engine-parts.js';
 import type { EntryFinder } from './index/entry-finder.js';
 import { ABSENT, type EntryRef } from './records/entry-ref.js';
 import type { EntryTimes } from './records/entry-times.js';
-import type { EntryView } from './records/entry-view.js';
+import { EntryView } from './records/entry-view.js';
 import type { ExpiringHashes } from './expiry/expiring-hashes.js';
 import type { ExpiryCollector } from './expiry/expiry-collector.js';
 import type { Housekeeping } from './housekeeping.js';
@@ -38,6 +38,13 @@ import { SCAN_END, type ShardWalk } from './index/shard-walk.js';
 import { readStats, type StoreStats } from './store-stats.js';
 import type { StoredEntries } from './stored-entries.js';
 
+/** Learns of every change to the entries, whatever its cause. Of the engine, it may call only {@link StoreEngine.overcommit}. */
+export interface EntryObserver {
+  /** The entry has been stored or has got another expiry, or is about to be removed. */
+  onChanged(partition: number, buffer: Uint8Array, header: EntryHeader, isRemoved: boolean): void;
+  onCleared(partition: number, database: number): void;
+}
+
 export class StoreEngine {
   readonly partitionCount: number;
   /** The entries' last access, creation and modification times. */
@@ -52,6 +59,7 @@ export class StoreEngine {
   readonly expiringHashes: ExpiringHashes;
   /** Changes whenever an entry may have been added, moved or removed. References stay valid as long as it does not. */
   revision = 0;
+  observer: EntryObserver | undefined = undefined;
 
   private readonly parts: EngineParts;
   private readonly budget: MemoryBudget;
@@ -77,6 +85,7 @@ export class StoreEngine {
   private readonly walk: ShardWalk;
   private readonly scratch = new ByteWriter();
   private attachedBytes = 0;
+  private readonly observed = new EntryView();
 
   constructor(options: StoreEngineOptions) {
     const parts = new EngineParts(options);
@@ -273,6 +282,7 @@ export class StoreEngine {
         return this.store(partition, version, body, 0, nowMs, true);
       },
       remove: (partition, ref) => {
+        this.notify(partition, ref, true);
         this.revise();
         this.partitions.remove(partition, ref, true);
       },
@@ -375,6 +385,7 @@ export class StoreEngine {
 
   /** Removes an entry of this partition. */
   applyRemove(partition: number, ref: EntryRef): void {
+    this.notify(partition, ref, true);
     this.revise();
     this.partitions.remove(partition, ref, false);
   }
@@ -387,7 +398,10 @@ export class StoreEngine {
     const isLast = partition === this.lastPartition && ref === this.lastRef && this.lastAddress >= 0;
     const shard = this.finder.shardOf(partition, ref);
     const address = isLast ? this.lastAddress : this.finder.addressOf(shard, ref);
-    if (expiry.change(shard, address, ref, version, expiresAtMs)) return true;
+    if (expiry.change(shard, address, ref, version, expiresAtMs)) {
+      this.notify(partition, ref, false);
+      return true;
+    }
     scratch.reset();
     expiry.encode(ref, expiresAtMs, scratch);
     parseEntryBody(scratch.buffer, 0, scratch.length, this.incoming);
@@ -396,6 +410,7 @@ export class StoreEngine {
 
   /** Removes all entries of one database, or of all ({@link ALL_DATABASES}), from one partition. */
   applyClear(partition: number, database: number): void {
+    this.observer?.onCleared(partition, database);
     this.revise();
     if (this.count(partition, database) > 0) this.partitions.clear(partition, database);
   }
@@ -505,6 +520,12 @@ export class StoreEngine {
     return true;
   }
 
+  /** Like {@link charge}, but ignores the limit. */
+  overcommit(bytes: number): void {
+    this.budget.overcommit(bytes);
+    this.attachedBytes += bytes;
+  }
+
   get usedBytes(): number {
     return this.budget.usedBytes;
   }
@@ -553,8 +574,16 @@ export class StoreEngine {
   }
 
   private afterStore(partition: number, body: Uint8Array, header: EntryHeader): void {
+    this.observer?.onChanged(partition, body, header, false);
     if (header.type === VALUE_TYPE.HASH) this.noteFieldExpiry(partition, body, header);
     if (this.housekeeping.afterChange()) this.revise();
+  }
+
+  private notify(partition: number, ref: EntryRef, isRemoved: boolean): void {
+    const { observer, observed } = this;
+    if (observer === undefined) return;
+    this.read(ref, observed);
+    observer.onChanged(partition, observed.buffer, observed, isRemoved);
   }
 
   private revise(): void {

@@ -55,6 +55,7 @@ import { KeyMigrations } from './dispatch/key-migrations.js';
 import { LocalCommands } from './dispatch/local-commands.js';
 import { LogWaits } from './dispatch/log-waits.js';
 import { NestedCommands } from './dispatch/nested-commands.js';
+import { Procedures } from './dispatch/procedures.js';
 import { ReplicaWaits } from './dispatch/replica-waits.js';
 import { RequestTracer } from './dispatch/request-tracer.js';
 import { SlowTraces } from './dispatch/slow-traces.js';
@@ -603,6 +604,7 @@ function deferredReplies(
     keyMigrations,
     scripts,
     change,
+    procedures: new Procedures({ ports: base.ports, nested, connections, scripts, stores, change }),
     monitors: diagnostics.monitors,
     info: (sections, onInfo) =>
       nodeStats.fetch(info.waitsWhileBusy(sections), (stats) => {

@@ -229,6 +229,7 @@ export class StorageHost {
     for (const handle of this.handles) handle.cancel();
     memorySlices.stop();
     expirySlices.stop();
+    this.parts.indexes.stop();
     moveSource.stop();
     history?.stop();
     for (const subscription of this.subscriptions) subscription.unsubscribe();
@@ -332,6 +333,7 @@ export class StorageHost {
     const { expirySlices, memorySlices, pipeline } = this.parts;
     expirySlices.run();
     this.nodeStores.sweep();
+    this.parts.indexes.sweep();
     memorySlices.run();
     pipeline.endTurn();
   }

@@ -48,6 +48,7 @@ import { SwitchReadiness } from './topology/switch-readiness.js';
 import { TableIntake } from './topology/table-intake.js';
 import { OperationTraces } from './tracing/operation-traces.js';
 import { TurnPipeline } from './turn-pipeline.js';
+import { NodeIndexes } from './search/node-indexes.js';
 
 /** The events that the components report to the host. None is reported during construction. */
 export interface NodeListener {
@@ -100,6 +101,7 @@ interface OutputParts {
 interface InputParts {
   readonly intake: OperationIntake;
   readonly cuts: NodeCuts;
+  readonly indexes: NodeIndexes;
   readonly subscribers: AnnouncedSubscribers;
   readonly traces: OperationTraces;
   readonly moveEndpoint: MoveEndpoint;
@@ -278,8 +280,10 @@ function wireInputs(
   const traces = new OperationTraces({ ports, nodeId: options.nodeId, commands, stores, durability });
   const subscribers = new AnnouncedSubscribers({ data: ports.data, clock: ports.clock, routing: () => state.routing });
   const cuts = new NodeCuts(parts);
+  const indexes = new NodeIndexes(parts);
   const intake = new OperationIntake({
     cuts,
+    indexes,
     subscribers,
     traces,
     ports,
@@ -313,6 +317,7 @@ function wireInputs(
   return {
     intake,
     cuts,
+    indexes,
     subscribers,
     traces,
     history,

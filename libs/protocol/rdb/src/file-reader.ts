@@ -10,6 +10,9 @@ import { readValueOrEmpty } from './read-value.js';
 import { skipKeyMetadata, skipModuleData, skipValue } from './skip-value.js';
 import type { ModuleFormat, RdbKey, RdbValue, UnsupportedKey } from './value.js';
 
+/** The module types of Redis and Valkey for search indexes. */
+const SEARCH_MODULES = ['ft_index0', 'Vk-Search'];
+
 export type RdbRecord =
   | ({ readonly type: 'key'; readonly database: number } & (RdbKey | UnsupportedKey))
   | { readonly type: 'library'; readonly code: Uint8Array }
@@ -36,6 +39,8 @@ export class RdbFileReader {
   isAofBase = false;
   /** True if Valkey was receiving slots, so that the file has a part of their keys. */
   hasSlotImport = false;
+  /** True if the file has the section of a search module, which holds its indexes, if any. */
+  hasSearchData = false;
   /** The database that is selected where the replication stream continues after this snapshot. */
   streamDatabase = 0;
   /** The server that has written the file, if the file names it. */
@@ -158,7 +163,8 @@ export class RdbFileReader {
       case OPCODES.frequency:
         return void input.u8();
       case OPCODES.moduleData:
-        return void skipModuleData(input);
+        if (SEARCH_MODULES.includes(skipModuleData(input))) this.hasSearchData = true;
+        return undefined;
       case OPCODES.keyMetadata:
         return this.version === VALKEY_VERSION ? this.readSlotImport() : this.readKeyMetadata();
       case OPCODES.previewFunction:

@@ -15,7 +15,7 @@ const NAME_LENGTH = 9;
 /** Throws an `RdbError` unless the value has one of the reader's module formats. */
 export function readModuleValue(input: RdbReader): RdbModuleValue {
   const id = BigInt(input.unsigned());
-  const [name, version] = [nameOf(id), Number(id & 1023n)];
+  const [name, version] = [moduleNameOf(id), Number(id & 1023n)];
   const format = input.options.modules?.find((each) => each.name === name);
   if (format === undefined) throw new RdbError('unsupported', `the module type ${name} is not supported`);
   const convert = format.converters?.get(version);
@@ -45,7 +45,7 @@ function idOf({ name, version }: ModuleFormat): bigint {
   return (id << 10n) | BigInt(version);
 }
 
-function nameOf(id: bigint): string {
+export function moduleNameOf(id: bigint): string {
   return Array.from({ length: NAME_LENGTH }, (_, i) => NAME_CHARACTERS[Number((id >> BigInt(58 - 6 * i)) & 63n)]).join(
     '',
   );

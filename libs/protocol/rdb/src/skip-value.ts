@@ -3,7 +3,7 @@
  * length, so its counts and strings are followed without looking at what they hold.
  */
 import { check, TYPES, VALKEY_VERSION } from './format.js';
-import { MODULE_OPCODES } from './module-value.js';
+import { MODULE_OPCODES, moduleNameOf } from './module-value.js';
 import type { RdbReader } from './rdb-reader.js';
 import { skipProducers } from './producers.js';
 import { RAW_ID_BYTES } from './stream-id.js';
@@ -66,10 +66,11 @@ export function skipValue(input: RdbReader, type: number, version: number): bool
   return skip !== undefined;
 }
 
-/** Skips a module's id and its fields. */
-export function skipModuleData(input: RdbReader): void {
-  input.unsigned();
+/** Skips a module's id and its fields. Returns the name of its type. */
+export function skipModuleData(input: RdbReader): string {
+  const name = moduleNameOf(BigInt(input.unsigned()));
   skipModuleFields(input);
+  return name;
 }
 
 /** Skips the data that modules have attached to the next key. */

@@ -25,6 +25,7 @@ import { BodyReader } from './http/request-body.js';
 import { REST_OPTIONS, type RestOptions } from './rest-options.js';
 import { PoliciesController } from './stores/policies-controller.js';
 import { StoresController } from './stores/stores-controller.js';
+import { SearchController } from './search/search-controller.js';
 
 const CONTROLLERS = [
   StoresController,
@@ -38,6 +39,7 @@ const CONTROLLERS = [
   DiagnosticsController,
   CollectionsController,
   DocumentsController,
+  SearchController,
   GroupsController,
   KeyBrowsingController,
   CommandLineController,

@@ -13,6 +13,7 @@ import { RAFT_SUITE } from './raft/raft-suite.js';
 import { runScaleCli } from './scale/scale-cli.js';
 import { BACKUP_SUITE } from './transactions/backup-suite.js';
 import { TRANSACTION_SUITE } from './transactions/transaction-suite.js';
+import { SEARCH_SUITE } from './search/search-suite.js';
 
 const args = process.argv.slice(2);
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
@@ -29,13 +30,14 @@ const ports = { print, randomSeed, nowMs: () => performance.now() };
 if (suite === 'raft') process.exitCode = await runSuiteCli(RAFT_SUITE, args, ports);
 else if (suite === 'cluster') process.exitCode = await runSuiteCli(CLUSTER_SUITE, args, ports);
 else if (suite === 'collections') process.exitCode = await runSuiteCli(COLLECTION_SUITE, args, ports);
+else if (suite === 'search') process.exitCode = await runSuiteCli(SEARCH_SUITE, args, ports);
 else if (suite === 'transactions') process.exitCode = await runSuiteCli(TRANSACTION_SUITE, args, ports);
 else if (suite === 'backups') process.exitCode = await runSuiteCli(BACKUP_SUITE, args, ports);
 else if (suite === 'ownership') process.exitCode = runOwnershipCli(args, print, randomSeed);
 else if (suite === 'scale') process.exitCode = runScaleCli(args, print);
 else if (suite === undefined || suite === 'hosts') process.exitCode = runCli(withoutSuite(args), print, randomSeed);
 else {
-  print(`--suite ${suite}: use hosts, cluster, collections, transactions, backups, raft, ownership or scale`);
+  print(`--suite ${suite}: use hosts, cluster, collections, search, transactions, backups, raft, ownership or scale`);
   process.exitCode = 2;
 }
 

@@ -59,7 +59,7 @@ async function importAll(job: Job, target: ReplayTarget, histories: readonly His
 async function check(job: Job, target: ReplayTarget, history: History, index: number): Promise<CheckedHistory> {
   const { path, files } = history;
   const base = { ...files[0], bytes: files[0].snapshotBytes };
-  const snapshot = base.bytes === 0 ? undefined : await openSnapshot(base, target, job.signal);
+  const snapshot = base.bytes === 0 ? undefined : await openSnapshot(base, target, job.signal, job.reporter);
   const touched = new Uint8Array(SLOT_COUNT);
   const noteSlot = (command: StreamCommand): void => {
     if (command.name === 'SWAPDB')

@@ -1,5 +1,5 @@
-/** Gives a target the stores and users of a backup. */
-import { DURABLE_REPLICAS } from '#libs/control/cluster';
+/** Gives a target the stores, search indexes and users of a backup. */
+import { DURABLE_REPLICAS, INDEX_EXISTS, type TableIndex } from '#libs/control/cluster';
 import { listOf, textOf } from '#libs/protocol/rdb';
 import { RespError } from '#libs/protocol/resp';
 import type { Connection } from '../connection.js';
@@ -57,6 +57,24 @@ export async function restoreStore(
   await target.call(['FLUSHALL']);
   const [kept, backedUp] = [{ ...existing, replicas }, wanted].map((store) => fixedOptions(store).join(' '));
   if (kept !== backedUp) reporter.warn(`The store default keeps "${kept}". In the backup, it has "${backedUp}".`);
+}
+
+/** {@link restoreStore} has left the store without indexes, so one exists only if its command was repeated. */
+export async function restoreIndexes(target: Connection, { name: store, indexes = [] }: StoreFields): Promise<void> {
+  for (const text of indexes) {
+    const { name, aliases, definition } = JSON.parse(text) as TableIndex;
+    for (const words of [
+      ['FT.CREATE', name, ...definition],
+      ...aliases.map((alias) => ['FT.ALIASUPDATE', alias, name]),
+    ]) {
+      const reply = await target.reply(
+        words.map((word) => Buffer.from(word, 'latin1')),
+        { store, database: 0 },
+      );
+      if (reply instanceof RespError && reply.message !== INDEX_EXISTS)
+        throw target.failure(`${words[0]} ${name}: ${reply.message}`);
+    }
+  }
 }
 
 /** Creates or drops a store. After an unknown outcome, the repeated command fails although the change was made. */

@@ -24,6 +24,8 @@ function* definitionCommands(existing: readonly StoreFields[], plan: Manifest): 
     else if (existing.some((store) => store.name === name)) yield* [`STORE DROP ${name}`, `STORE CREATE ${name}`];
     else yield `STORE CREATE ${name}`;
   }
+  if (plan.stores.some(({ indexes }) => indexes !== undefined))
+    yield* ['FT.CREATE name SCHEMA field TAG', 'FT.ALIASUPDATE alias name'];
   if (plan.libraries.length > 0) yield* ['FUNCTION FLUSH', 'FUNCTION LOAD code'];
   if (plan.users.length > 0) yield* ['ACL LIST', 'ACL SETUSER name'];
 }

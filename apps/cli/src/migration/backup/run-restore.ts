@@ -1,4 +1,4 @@
-/** `hypercache restore`: checks the file and the target, then restores the stores, libraries, keys and users, in that order. */
+/** `hypercache restore`: checks the file and the target, then restores the stores, libraries, keys, indexes and users, in that order. */
 import { ToolError } from '../../tools/tool-error.js';
 import { Connection } from '../connection.js';
 import type { Job } from '../job.js';
@@ -12,7 +12,7 @@ import type { Manifest } from './backup-file.js';
 import { type Backup, openBackup } from './backup-source.js';
 import { checkDurableStores, warnOfFewReplicas, withReplicas } from './restore-replicas.js';
 import { checkRights } from './restore-rights.js';
-import { restoreStore, restoreUsers } from './restore-definitions.js';
+import { restoreIndexes, restoreStore, restoreUsers } from './restore-definitions.js';
 import { contentsText } from './run-backup.js';
 
 export interface RestoreOptions {
@@ -82,10 +82,11 @@ function checkDefaultReplicas(existing: readonly StoreFields[], { replicas }: Re
 async function checkEmpty(target: Connection, existing: readonly StoreFields[], plan: Manifest): Promise<void> {
   const isWhole = plan.users.length > 0;
   const refuse = (problem: string): Error => target.failure(`${problem}; --overwrite replaces what the backup holds`);
-  for (const { name } of existing) {
+  for (const { name, indexes } of existing) {
     if (!isWhole && !plan.stores.some((store) => store.name === name)) continue;
     const keys = totalKeys(await hyperCacheSource(target, placesOf(name)));
     if (keys > 0) throw refuse(`the target is not empty: the store ${name} has ${counted(keys, 'key')}`);
+    if (indexes !== undefined) throw refuse(`the target is not empty: the store ${name} has search indexes`);
   }
   if (plan.libraries.length > 0 && (await librariesOf(target)).length > 0) {
     throw refuse('the target is not empty: it has function libraries');
@@ -128,6 +129,7 @@ async function restore(job: Job, { backup, plan, target, existing }: Restore, op
     reporter.begin('Restoring', totalKeys(backup));
     await copy.copy(backup.batches());
     if (options.verify === true) await verifyKeys(backup, target, plan.stores, job);
+    for (const store of plan.stores) await restoreIndexes(target, store);
     await warnOfFewReplicas(target, plan.stores, reporter);
     const users = await restoreUsers(target, plan.users, options.replaceUsers === true, reporter);
     reporter.result(

@@ -166,7 +166,7 @@ export class Follower {
     const { job, target, inTurn } = this.context;
     const { start, emptiedDocuments } = link;
     const reader = await inTurn(async () => {
-      const snapshot = await openSnapshot(file, target, signal);
+      const snapshot = await openSnapshot(file, target, signal, job.reporter);
       const keys = await this.replayer.load(snapshot, signal, emptiedDocuments);
       await file.handle.truncate();
       job.reporter.result(`Loaded ${keys} from ${this.name}. Following its writes.`);

@@ -1,3 +1,4 @@
+import type { Reporter } from '../reporter.js';
 import { type OpenFile, type RdbSource, rdbSourceOf } from '../sources/rdb-source.js';
 import type { ReplayTarget } from './replay-target.js';
 
@@ -6,8 +7,9 @@ export function openSnapshot(
   file: OpenFile,
   { scope, options }: ReplayTarget,
   signal: AbortSignal,
+  reporter: Reporter,
 ): Promise<RdbSource> {
   const needsAllKeys = (database: number): boolean =>
     options.skipUnsupported !== true && scope.placeOf(database) !== undefined;
-  return rdbSourceOf(file, { needsAllKeys, allowsSlotImport: true, signal });
+  return rdbSourceOf(file, { needsAllKeys, allowsSlotImport: true, signal, warn: (text) => reporter.warn(text) });
 }

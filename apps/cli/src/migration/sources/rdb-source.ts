@@ -29,6 +29,7 @@ interface SurveyOptions {
   /** Whether a stream of commands follows, which completes or removes the keys of the slots that Valkey was receiving. */
   readonly allowsSlotImport?: boolean;
   readonly signal?: AbortSignal;
+  readonly warn?: (line: string) => void;
 }
 
 export interface RdbSourceOptions extends SurveyOptions {
@@ -80,6 +81,8 @@ export async function rdbSourceOf(file: OpenFile, options: SurveyOptions): Promi
   if (reader.hasSlotImport && options.allowsSlotImport !== true) {
     throw new ToolError(`${file.path}: the file was saved during a slot migration; save it again after that has ended`);
   }
+  if (reader.hasSearchData)
+    options.warn?.('If the source has search indexes, they are left out; create them with FT.CREATE.');
   if (reader.isAofBase) await options.onAofBase?.();
   if (unreadable !== undefined)
     throw new ToolError(`${file.path}: ${unreadable}; --skip-unsupported leaves such keys out`);

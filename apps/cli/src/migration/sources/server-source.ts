@@ -81,6 +81,7 @@ export async function openRedisSource(server: Server, options: RedisSourceOption
     const hasExpireTime = listOf(await first.call(['COMMAND', 'INFO', 'PEXPIRETIME']))[0] !== null;
     const layout = async (): Promise<string> =>
       JSON.stringify([isCluster ? await slotsOf(first) : [], isHyperCache ? [] : await runIdsOf(nodes)]);
+    await warnOfIndexes(nodes[0], options.warn);
     const layoutAtStart = await layout();
     return {
       identity: JSON.stringify([layoutAtStart, parts.map(({ place }) => place.database)]),
@@ -111,6 +112,14 @@ export async function librariesIfAny(connection: Connection, warn: (text: string
   if (!(reply instanceof RespError) || !['ERR', 'NOPERM'].includes(reply.code)) return librariesOf(connection);
   warn(`${connection.server.name}: function libraries are left out: ${reply.message}`);
   return [];
+}
+
+async function warnOfIndexes(connection: Connection, warn: (text: string) => void): Promise<void> {
+  const names = await connection.reply(['FT._LIST']);
+  if (!Array.isArray(names) || names.length === 0) return;
+  warn(
+    `${connection.server.name}: search indexes are left out; create them with FT.CREATE: ${names.map(textOf).join(', ')}`,
+  );
 }
 
 async function slotsOf(node: Connection): Promise<{ slots: string; host: string | undefined; port: number }[]> {

@@ -4,6 +4,7 @@
 import { create, toBinary, type MessageInitShape } from '@bufbuild/protobuf';
 import { assertNever } from '#libs/foundation/kernel';
 import {
+  INDEX_ACTIONS,
   LIBRARY_POLICIES,
   REFUSAL_CODES,
   type ChangeReply,
@@ -120,6 +121,10 @@ function fromChange(change: ClusterChange): MessageInitShape<typeof ChangeSchema
       const { libraries, policy, maxBytes } = change;
       return { change: { case: 'loadLibraries', value: { libraries: libraries.map(fromLibrary), policy, maxBytes } } };
     }
+    case 'ChangeIndex': {
+      const { storeId, action, name, words, maxBytes } = change;
+      return { change: { case: 'changeIndex', value: { storeId, action, name, words: [...words], maxBytes } } };
+    }
     case 'DeleteLibrary':
       return { change: { case: 'deleteLibrary', value: { name: change.name } } };
     case 'FlushScripts':
@@ -213,6 +218,11 @@ function toChange({ change }: ChangeMessage): ClusterChange {
       const { libraries, maxBytes } = change.value;
       const policy = toChoice(LIBRARY_POLICIES, change.value.policy, 'policy for libraries');
       return { type: 'LoadLibraries', libraries: libraries.map(toLibrary), policy, maxBytes };
+    }
+    case 'changeIndex': {
+      const { storeId, name, words, maxBytes } = change.value;
+      const action = toChoice(INDEX_ACTIONS, change.value.action, 'action on an index');
+      return { type: 'ChangeIndex', storeId, action, name, words, maxBytes };
     }
     case 'deleteLibrary':
       return { type: 'DeleteLibrary', name: change.value.name };

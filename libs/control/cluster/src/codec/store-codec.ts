@@ -55,6 +55,11 @@ export function fromStores(stores: readonly TableStore[]): Pick<TableMessage, 's
       conflicts: store.conflicts === 'last-writer-wins' ? '' : store.conflicts,
       replicaStalenessMs: store.replicaStalenessMs,
       durable: store.durable,
+      indexes: (store.indexes ?? []).map(({ name, aliases, definition }) => ({
+        name,
+        aliases: [...aliases],
+        definition: [...definition],
+      })),
       raisingTo: store.raisingTo ?? 0,
       raises: (store.raises ?? []).map(({ from, epoch, atMs }) => ({ from, epoch, atMs: BigInt(atMs) })),
     })),
@@ -78,8 +83,15 @@ export function toStores({ stores: messages, ttlPrefixes: prefixMessages, togeth
   return messages.map((message) => ({
     ...toStore(message, prefixesOf.get(message.id) ?? []),
     ...toRaises(message),
+    ...toIndexes(message),
     together: toTogether(together.filter(({ storeId }) => storeId === message.id).map(({ prefix }) => prefix)),
   }));
+}
+
+function toIndexes({ id, indexes }: StoreMessage): Pick<TableStore, 'indexes'> {
+  check(indexes.length <= CLUSTER_LIMITS.maxIndexes, `store ${id}: too many indexes`);
+  if (indexes.length === 0) return {};
+  return { indexes: indexes.map(({ name, aliases, definition }) => ({ name, aliases, definition })) };
 }
 
 function toRaises({ id, replicas, raisingTo, raises }: StoreMessage): Pick<TableStore, 'raisingTo' | 'raises'> {

@@ -16,8 +16,34 @@ export type ClusterChange =
   | { readonly type: 'ChangeUser'; readonly initial: ClusterUser; readonly edits: readonly UserEdit[] }
   /** Removes the user. A user with that name in a gateway's configuration applies again. */
   | { readonly type: 'RemoveUser'; readonly name: string }
+  | ChangeIndex
   | ScriptChange
   | NodeChange;
+
+export const INDEX_ACTIONS = [
+  'create',
+  'extend',
+  'drop',
+  'drop-all',
+  'add-alias',
+  'move-alias',
+  'delete-alias',
+] as const;
+
+/** The coordinator does not parse definitions: the requester must have checked them. */
+export interface IndexEdit {
+  readonly action: (typeof INDEX_ACTIONS)[number];
+  readonly name: string;
+  /** The whole new definition, or the alias. */
+  readonly words: readonly string[];
+}
+
+export interface ChangeIndex extends IndexEdit {
+  readonly type: 'ChangeIndex';
+  readonly storeId: number;
+  /** As in {@link LoadLibraries}. */
+  readonly maxBytes: number;
+}
 
 export type ScriptChange =
   | LoadLibraries

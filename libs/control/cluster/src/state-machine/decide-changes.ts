@@ -26,6 +26,7 @@ import {
 import { storeFaults } from '../stores/store-faults.js';
 import { isSamePlacement } from '../stores/store-placement.js';
 import { FEATURES, isUsed } from '../versions.js';
+import { decideIndexChange } from './decide-index-changes.js';
 
 const NO_NODES: ReadonlySet<string> = new Set();
 const SETTING_PATH = /^[a-z0-9_]+(\.[a-z0-9_]+)*$/;
@@ -74,6 +75,8 @@ function decideChange(
       return alterStore(table, requestId, change.name, change.changes);
     case 'DropStore':
       return dropStore(table, requestId, change.name);
+    case 'ChangeIndex':
+      return decideIndexChange(table, requestId, change);
     case 'ChangeSetting':
       return changeSetting(table, requestId, change.path, change.value);
     case 'ResetSetting': {

@@ -2,6 +2,7 @@ import type { Endpoints, MemberRole, NodeStatus } from './member.js';
 import type { TableLibrary } from '../scripts/library.js';
 import type { StoreDefinition } from '../stores/store-definition.js';
 import type { ClusterUser } from '../users/user.js';
+import type { TableIndex } from '../stores/store-indexes.js';
 
 /**
  * Everything that gateways and storage nodes need to work without a coordinator: members, partitions and stores. A
@@ -91,6 +92,8 @@ export interface TableStore extends StoreDefinition {
   readonly raisingTo?: number;
   /** The completed raises of the replication factor, oldest first. Omitted if there are none. */
   readonly raises?: readonly FactorRaise[];
+  /** Omitted if there are none. */
+  readonly indexes?: readonly TableIndex[];
 }
 
 export interface FactorRaise {

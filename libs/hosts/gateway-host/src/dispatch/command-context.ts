@@ -1,4 +1,4 @@
-import { clientLine, denialError } from '#libs/commands';
+import { clientLine, argumentBytes, requestOfWords, denialError } from '#libs/commands';
 import type {
   AclLog,
   CommandRow,
@@ -22,6 +22,7 @@ import type {
   PauseControl,
   RemoteClients,
   RepairView,
+  Procedure,
   Request,
   RestoreOutcome,
   RestoreRequest,
@@ -61,6 +62,7 @@ import type { KeyMigrations } from './key-migrations.js';
 import type { OnSynced } from './log-waits.js';
 import type { OnReached } from './replica-waits.js';
 import { DEFAULT_USER, loginOf, type UserDirectory, WITHOUT_PASSWORD } from '../sessions/user-directory.js';
+import type { Procedures } from './procedures.js';
 
 /** The changes that could alter the results of a client's earlier commands. Others must not wait for an unavailable node. */
 const ORDERED_CHANGES: ReadonlySet<ClusterChange['type']> = new Set(['AlterStore', 'DropStore', 'ChangeSetting']);
@@ -99,6 +101,7 @@ export interface LaterAnswers {
   readonly restores: Restores;
   readonly rdbTransfers: RdbTransfers;
   readonly keyMigrations: KeyMigrations;
+  readonly procedures: Procedures;
   readonly scripts: ScriptRegistry;
   awaitReplicas(session: GatewaySession, replicas: number, timeoutMs: number, onReached: OnReached): void;
   awaitSyncedLogs(session: GatewaySession, wanted: SyncedLogs, timeoutMs: number, onSynced: OnSynced): void;
@@ -344,6 +347,28 @@ export class CommandContext implements GatewayContext {
         registry.release(target);
       });
     };
+  }
+
+  get procedures(): Procedures {
+    return this.later.procedures;
+  }
+
+  proceed(command: CommandRow, begin: (procedure: Procedure) => void): void {
+    const { target, registry, request } = this;
+    const services = this.procedures.servicesFor(target);
+    // A rule may allow a command only with a certain first argument.
+    const head = requestOfWords([0, 1].slice(0, request.count).map((index) => argumentBytes(request, index)));
+    const refusal: Procedure['refusal'] = (uses, isQuiet) => {
+      if (target.permissions === undefined) return undefined;
+      const row = { ...command, uses: () => [...(command.uses?.(head, target.store) ?? []), ...uses] };
+      if (!isQuiet) return this.refusalOf(target, row, head, this.clock.wallMs());
+      const denial = target.permissions.denial(row, head, target.store);
+      return denial && denialError(denial);
+    };
+    this.waitFor<(reply: ReplyWriter) => void>(
+      (finish) => registry.afterOperations(target, () => begin({ ...services, refusal, finish })),
+      (reply, write) => write(reply),
+    );
   }
 
   save(answer: (reply: ReplyWriter, error: string | undefined) => void): void {

@@ -413,6 +413,7 @@ export class CommandRunner {
       return;
     }
     if (command.listsKeys !== undefined) sink = withVisibleKeys(sink, session, command.listsKeys);
+    if (command.route === 'all') sink = this.parts.context.procedures.withIndexesFlushed(sink, session, command);
     const version = session.protocol;
     const writer = isWrite ? session : undefined;
     if (isWrite && session.reads !== undefined) router.reads.beforeWrite(session);

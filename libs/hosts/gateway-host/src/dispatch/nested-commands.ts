@@ -9,6 +9,7 @@ interface CommandExecutor {
 interface NestedCommand {
   readonly store: string;
   readonly database: number;
+  readonly consistency: ExecuteOptions['consistency'];
   readonly words: Words;
   readonly onValue: (value: RespValue) => void;
 }
@@ -19,8 +20,14 @@ export class NestedCommands {
 
   constructor(private readonly onAdded: () => void) {}
 
-  add(store: string, words: Words, onValue: (value: RespValue) => void, database = 0): void {
-    this.commands.push({ store, database, words, onValue });
+  add(
+    store: string,
+    words: Words,
+    onValue: (value: RespValue) => void,
+    database = 0,
+    consistency?: ExecuteOptions['consistency'],
+  ): void {
+    this.commands.push({ store, database, consistency, words, onValue });
     this.onAdded();
   }
 
@@ -28,8 +35,8 @@ export class NestedCommands {
     const { commands } = this;
     if (commands.length === 0) return;
     this.commands = [];
-    for (const { store, database, words, onValue } of commands) {
-      executor.execute(encodeCommand(words), { store, database, isNested: true }, (bytes) =>
+    for (const { store, database, consistency, words, onValue } of commands) {
+      executor.execute(encodeCommand(words), { store, database, consistency, isNested: true }, (bytes) =>
         onValue(decodeReply(bytes)),
       );
     }

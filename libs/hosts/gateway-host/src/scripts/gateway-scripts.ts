@@ -178,7 +178,7 @@ export class GatewayScripts implements ScriptRegistry {
     });
   }
 
-  private get maxLibrariesBytes(): number {
+  get maxLibrariesBytes(): number {
     const shareBytes = Math.floor(this.parts.ports.control.maxPayloadBytes * LIBRARY_SHARE_OF_MESSAGE);
     return Math.min(shareBytes, CLUSTER_LIMITS.maxLibrariesBytes);
   }

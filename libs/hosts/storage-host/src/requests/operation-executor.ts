@@ -6,6 +6,7 @@ import {
   type EncodingThresholds,
   type EntryHistory,
   hcTx,
+  type NodeSearch,
   type Outcome,
   type Request,
   requestOfWords,
@@ -57,6 +58,7 @@ import type { NodeTransactions } from '../transactions/node-transactions.js';
 import { TransactionPacer } from '../transactions/transaction-pacer.js';
 import { TransactionRun } from '../transactions/transaction-run.js';
 import { ReplyEstimator } from './reply-estimator.js';
+import type { NodeIndexes } from '../search/node-indexes.js';
 
 const MINUS = 0x2d;
 const SCRATCH_BYTES = 64 * 1024;
@@ -87,6 +89,7 @@ export interface OperationExecutorParts {
   readonly statistics: StorageStatistics;
   readonly traces: OperationTraces;
   readonly cuts: NodeCuts;
+  readonly indexes: NodeIndexes;
   readonly clock: Clock;
   readonly digests: Digests | undefined;
   readonly logger: Logger;
@@ -122,6 +125,7 @@ export class OperationExecutor implements StorageContext {
   private readonly statistics: StorageStatistics;
   private readonly traces: OperationTraces;
   private readonly nodeCuts: NodeCuts;
+  private readonly indexes: NodeIndexes;
   private readonly logger: Logger;
   private readonly durability: Durability;
   private readonly shardClock: ShardClock;
@@ -156,6 +160,7 @@ export class OperationExecutor implements StorageContext {
     this.statistics = parts.statistics;
     this.traces = parts.traces;
     this.nodeCuts = parts.cuts;
+    this.indexes = parts.indexes;
     this.logger = parts.logger;
     this.clock = parts.clock;
     this.digests = parts.digests;
@@ -192,6 +197,10 @@ export class OperationExecutor implements StorageContext {
 
   get cuts(): Cuts {
     return this.nodeCuts.of(this.keyspace.scope);
+  }
+
+  get search(): NodeSearch {
+    return this.indexes.of(this.keyspace.scope);
   }
 
   get checkpoints(): Checkpoints {

@@ -1,3 +1,4 @@
+/** Receives the frames of operations from gateways, and builds the parts that execute them. */
 import type { CommandTable } from '#libs/commands';
 import type { ClusterTable } from '#libs/control/cluster';
 import type { EventBatch } from '#libs/data/events';
@@ -38,6 +39,7 @@ import { ReplicaReadHandler } from './replica-read-handler.js';
 import { TableView } from './table-view.js';
 import { WaitDeadlines } from './wait-deadlines.js';
 import { maxWaitingBytes, WaitingOperations } from './waiting-operations.js';
+import type { NodeIndexes } from '../search/node-indexes.js';
 
 export interface OperationIntakeParts {
   readonly ports: StoragePorts;
@@ -50,6 +52,7 @@ export interface OperationIntakeParts {
   readonly durability: Durability;
   readonly traces: OperationTraces;
   readonly cuts: NodeCuts;
+  readonly indexes: NodeIndexes;
   readonly subjects: Subjects;
   readonly subscribers: AnnouncedSubscribers;
   /** Asks the coordinator for a newer cluster table. */
@@ -309,6 +312,7 @@ function createExecutor(
     events: parts.events,
     traces: parts.traces,
     cuts: parts.cuts,
+    indexes: parts.indexes,
     clock,
     digests: ports.digests,
     logger,

@@ -22,6 +22,8 @@ import { UnwalkedPartitions } from './unwalked-partitions.js';
 
 /** The share that a store without eviction leaves free, because entries may be packed less densely after a restart. */
 const REPACKING_SHARE = 1 / 128;
+/** The further share that it leaves free for its search indexes, which grow after a write has been accepted. */
+const INDEXING_SHARE = 1 / 32;
 
 /** One store on this node: its engine, the event sequences of its shards and its share of the node's memory. */
 export class StoreShards {
@@ -279,7 +281,10 @@ export class StoreShards {
    */
   get acceptedBytes(): number {
     const { growth, share, engine, definition } = this;
-    const { limitBytes } = engine;
+    const keepsFree = definition.indexes !== undefined && definition.policy === 'noeviction';
+    const limitBytes = keepsFree
+      ? Math.min(engine.limitBytes, share.targetBytes * (1 - REPACKING_SHARE - INDEXING_SHARE))
+      : engine.limitBytes;
     if (this.isBounded) return Math.min(limitBytes, growth.mostBytes(this.heldBytes, share.targetBytes));
     // Use the target: while other stores release memory, the limit covers only the next entry.
     return definition.policy === 'noeviction'

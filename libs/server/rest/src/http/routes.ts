@@ -26,6 +26,8 @@ const ROUTES: readonly Route[] = [
   route('stores/[^/]+/collections/.+', [...READ, 'POST']),
   route('stores/[^/]+/documents/.+', [...KEY, 'PATCH']),
   route('stores/[^/]+/groups/.+', READ),
+  route('stores/[^/]+/indexes', READ),
+  route('stores/[^/]+/search', ['POST']),
   route('stores/[^/]+/scan', READ),
   route('stores/[^/]+/metadata/.+', READ),
   route('stores/[^/]+/ttl/.+', ['PUT', 'DELETE']),

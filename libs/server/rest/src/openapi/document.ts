@@ -20,6 +20,7 @@ import { describeKeys } from './keys-api.js';
 import { describeNodeTools } from './node-tools-api.js';
 import { describeStores } from './stores-api.js';
 import { SCHEMAS } from './schemas.js';
+import { describeSearch } from './search-api.js';
 
 const DESCRIPTION = [
   'Entries, stores and the cluster of HyperCache over HTTP.',
@@ -44,6 +45,7 @@ export function createDocument(app: INestApplication, version: string): OpenAPIO
     .addServer('/', 'This gateway')
     .addTag('keys', 'Single entries')
     .addTag('batches', 'Many entries in one request')
+    .addTag('search', 'Queries on search indexes')
     .addTag('stores', 'Store definitions and statistics')
     .addTag('cluster', 'Nodes and partitions')
     .addTag('commands', 'Redis commands, and the rights of the caller')
@@ -72,6 +74,7 @@ function describeOnce(): void {
   describeDiagnostics();
   describeCollections();
   describeDocuments();
+  describeSearch();
   describeKeyBrowsing();
   describeCommandLine();
   describeNodeTools();

@@ -83,10 +83,12 @@ describe('the OpenAPI document', () => {
       '/api/v1/stores/{store}/filter',
       '/api/v1/stores/{store}/groups/{key}',
       '/api/v1/stores/{store}/history/{key}',
+      '/api/v1/stores/{store}/indexes',
       '/api/v1/stores/{store}/keys/{key}',
       '/api/v1/stores/{store}/metadata/{key}',
       '/api/v1/stores/{store}/restore',
       '/api/v1/stores/{store}/scan',
+      '/api/v1/stores/{store}/search',
       '/api/v1/stores/{store}/stats',
       '/api/v1/stores/{store}/ttl/{key}',
     ]);

@@ -47,6 +47,7 @@ import {
   VALUE,
   worstOf,
 } from './schema-parts.js';
+import { SEARCH_SCHEMAS } from './search-schemas.js';
 
 export function ref(name: keyof typeof SCHEMAS): Schema {
   return { $ref: `#/components/schemas/${name}` };
@@ -194,6 +195,7 @@ export const SCHEMAS = {
   ...HISTORY_SCHEMAS,
   ...COLLECTION_SCHEMAS,
   ...COMMAND_LINE_SCHEMAS,
+  ...SEARCH_SCHEMAS,
   ...KEY_BROWSING_SCHEMAS,
   ...DIAGNOSTICS_SCHEMAS,
   GetEntry: object('A key to read.', { ...KEY_FIELDS, encoding: encoding('The preferred encoding of the value.') }, [

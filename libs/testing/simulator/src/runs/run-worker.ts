@@ -6,13 +6,14 @@ import { RAFT_SUITE } from '../raft/raft-suite.js';
 import { BACKUP_SUITE } from '../transactions/backup-suite.js';
 import { TRANSACTION_SUITE } from '../transactions/transaction-suite.js';
 import { executeRun, type RunKind } from './run-job.js';
+import { SEARCH_SUITE } from '../search/search-suite.js';
 
 // `npm run sim` names a module that installs the adapters, which the simulator may not import.
 const setup = getEnvironmentData('sim-setup');
 if (typeof setup === 'string') await import(setup);
 
 const kind = workerData as RunKind;
-const clusterSuite = [CLUSTER_SUITE, COLLECTION_SUITE, TRANSACTION_SUITE, BACKUP_SUITE].find(
+const clusterSuite = [CLUSTER_SUITE, COLLECTION_SUITE, SEARCH_SUITE, TRANSACTION_SUITE, BACKUP_SUITE].find(
   ({ name }) => name === kind.suite,
 );
 parentPort?.on('message', (seed: number) => {

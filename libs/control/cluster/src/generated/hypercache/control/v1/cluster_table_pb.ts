@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hypercache/control/v1/cluster_table.proto.
  */
 export const file_hypercache_control_v1_cluster_table: GenFile = /*@__PURE__*/
-  fileDesc("CiloeXBlcmNhY2hlL2NvbnRyb2wvdjEvY2x1c3Rlcl90YWJsZS5wcm90bxIVaHlwZXJjYWNoZS5jb250cm9sLnYxIu4FCgxDbHVzdGVyVGFibGUSFgoOZm9ybWF0X3ZlcnNpb24YASABKA0SFQoNZmVhdHVyZV9sZXZlbBgCIAEoDRISCgpjbHVzdGVyX2lkGAMgASgJEhQKDGNsdXN0ZXJfbmFtZRgEIAEoCRIRCgloYXNoX3NlZWQYBSABKAcSFQoNdGFibGVfdmVyc2lvbhgGIAEoBBIXCg9wYXJ0aXRpb25fY291bnQYByABKA0SLwoFbm9kZXMYCCADKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVGFibGVOb2RlEjkKCnBhcnRpdGlvbnMYCSADKAsyJS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVGFibGVQYXJ0aXRpb24SMQoGc3RvcmVzGAogAygLMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLlRhYmxlU3RvcmUSNQoIc2V0dGluZ3MYCyADKAsyIy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVGFibGVTZXR0aW5nEjsKDHR0bF9wcmVmaXhlcxgMIAMoCzIlLmh5cGVyY2FjaGUuY29udHJvbC52MS5TdG9yZVR0bFByZWZpeBIZChFyZWJhbGFuY2Vfc3RvcHBlZBgNIAEoCBIvCgV1c2VycxgOIAMoCzIgLmh5cGVyY2FjaGUuY29udHJvbC52MS5UYWJsZVVzZXISPAoIdG9nZXRoZXIYDyADKAsyKi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuU3RvcmVUb2dldGhlclByZWZpeBI2CglsaWJyYXJpZXMYECADKAsyIy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVGFibGVMaWJyYXJ5EhkKEXNjcmlwdF9nZW5lcmF0aW9uGBEgASgEEhYKDmZvdW5kaW5nX2xldmVsGBIgASgNEhQKDHN3aXRjaF9lcG9jaBgTIAEoDRINCgVmZW5jZRgUIAEoDRIVCg1sYXN0X3N0b3JlX2lkGBUgASgNIrsCCglUYWJsZU5vZGUSDwoHbm9kZV9pZBgBIAEoCRIvCgRyb2xlGAIgASgOMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1lbWJlclJvbGUSEwoLaW5jYXJuYXRpb24YAyABKAQSGAoQc29mdHdhcmVfdmVyc2lvbhgEIAEoCRIzCgllbmRwb2ludHMYBSABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRW5kcG9pbnRzEgwKBHpvbmUYBiABKAkSDgoGd2VpZ2h0GAcgASgNEjEKBnN0YXR1cxgIIAEoDjIhLmh5cGVyY2FjaGUuY29udHJvbC52MS5Ob2RlU3RhdHVzEg8KB3JhZnRfaWQYCSABKA0SEgoKcmVwbGljYXRlcxgKIAEoCBISCgpyZWFkc196c3RkGAsgASgIIqABCg5UYWJsZVBhcnRpdGlvbhINCgVlcG9jaBgBIAEoDRIOCgZvd25lcnMYAiADKA0SEQoJbW92aW5nX3RvGAMgASgNEg8KB21vdmVfaWQYBCABKAQSDwoHcHJpbWFyeRgFIAEoDRIQCghvdXRnb2luZxgGIAMoDRIYCgttb3ZpbmdfZnJvbRgHIAEoDUgAiAEBQg4KDF9tb3ZpbmdfZnJvbSL0BAoKVGFibGVTdG9yZRIKCgJpZBgBIAEoDRIMCgRuYW1lGAIgASgJEgwKBHR5cGUYAyABKAkSGgoSbWVtb3J5X2xpbWl0X2J5dGVzGAQgASgEEhYKDmRlZmF1bHRfdHRsX21zGAUgASgEEg4KBnBvbGljeRgGIAEoCRIWCg5ldmljdGlvbl9zY29wZRgHIAEoCRITCgtpZGxlX3R0bF9tcxgIIAEoBBISCgptYXhfdHRsX21zGAkgASgEEhYKDmZpbHRlcl9lbmFibGVkGAogASgIEiIKGmZpbHRlcl9mYWxzZV9wb3NpdGl2ZV9yYXRlGAsgASgBEhIKCnRpbWVzdGFtcHMYDCABKAgSIAoYZmlsdGVyX25lYXJfc3RhbGVuZXNzX21zGA0gASgNEhAKCHJlcGxpY2FzGA4gASgNEhMKC2NvbnNpc3RlbmN5GA8gASgJEhAKCGZhaWxvdmVyGBAgASgJEg8KB2NoYW5nZXMYESABKAkSEQoJaXNfdGllcmVkGBIgASgIEhYKDm1heF9kaXNrX2J5dGVzGBMgASgEEhEKCWNvbmZsaWN0cxgaIAEoCRISCgpoaXN0b3J5X21zGBQgASgEEhkKEW1heF9oaXN0b3J5X2J5dGVzGBUgASgEEhkKEXN0YW5kc19mb3JfcmFuZG9tGBsgASgIEhwKFHJlcGxpY2Ffc3RhbGVuZXNzX21zGBwgASgNEhIKCnJhaXNpbmdfdG8YHSABKA0SMgoGcmFpc2VzGB4gAygLMiIuaHlwZXJjYWNoZS5jb250cm9sLnYxLkZhY3RvclJhaXNlEg8KB2R1cmFibGUYHyABKAgiOQoLRmFjdG9yUmFpc2USDAoEZnJvbRgBIAEoDRINCgVlcG9jaBgCIAEoDRINCgVhdF9tcxgDIAEoBCJCCg5TdG9yZVR0bFByZWZpeBIQCghzdG9yZV9pZBgBIAEoDRIOCgZwcmVmaXgYAiABKAkSDgoGdHRsX21zGAMgASgEIjcKE1N0b3JlVG9nZXRoZXJQcmVmaXgSEAoIc3RvcmVfaWQYASABKA0SDgoGcHJlZml4GAIgASgJIiQKEFRvZ2V0aGVyUHJlZml4ZXMSEAoIcHJlZml4ZXMYASADKAkiKwoMVGFibGVTZXR0aW5nEgwKBHBhdGgYASABKAkSDQoFdmFsdWUYAiABKAkiZgoJVGFibGVVc2VyEgwKBG5hbWUYASABKAkSEgoKaXNfZW5hYmxlZBgCIAEoCBIPCgdpc19vcGVuGAMgASgIEhcKD3Bhc3N3b3JkX2hhc2hlcxgEIAMoDBINCgVydWxlcxgFIAEoDCJjCgxUYWJsZUxpYnJhcnkSDAoEbmFtZRgBIAEoCRIMCgRjb2RlGAIgASgMEjcKCWZ1bmN0aW9ucxgDIAMoCzIkLmh5cGVyY2FjaGUuY29udHJvbC52MS5UYWJsZUZ1bmN0aW9uIlYKDVRhYmxlRnVuY3Rpb24SDAoEbmFtZRgBIAEoCRIYCgtkZXNjcmlwdGlvbhgCIAEoDEgAiAEBEg0KBWZsYWdzGAMgASgNQg4KDF9kZXNjcmlwdGlvbiq1AQoKTm9kZVN0YXR1cxIbChdOT0RFX1NUQVRVU19VTlNQRUNJRklFRBAAEhIKDk5PREVfU1RBVFVTX1VQEAESFwoTTk9ERV9TVEFUVVNfU1VTUEVDVBACEhQKEE5PREVfU1RBVFVTX0RPV04QAxIUChBOT0RFX1NUQVRVU19MRUZUEAQSGAoUTk9ERV9TVEFUVVNfRFJBSU5JTkcQBRIXChNOT0RFX1NUQVRVU19KT0lOSU5HEAZiBnByb3RvMw", [file_hypercache_control_v1_member]);
+  fileDesc("CiloeXBlcmNhY2hlL2NvbnRyb2wvdjEvY2x1c3Rlcl90YWJsZS5wcm90bxIVaHlwZXJjYWNoZS5jb250cm9sLnYxIu4FCgxDbHVzdGVyVGFibGUSFgoOZm9ybWF0X3ZlcnNpb24YASABKA0SFQoNZmVhdHVyZV9sZXZlbBgCIAEoDRISCgpjbHVzdGVyX2lkGAMgASgJEhQKDGNsdXN0ZXJfbmFtZRgEIAEoCRIRCgloYXNoX3NlZWQYBSABKAcSFQoNdGFibGVfdmVyc2lvbhgGIAEoBBIXCg9wYXJ0aXRpb25fY291bnQYByABKA0SLwoFbm9kZXMYCCADKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVGFibGVOb2RlEjkKCnBhcnRpdGlvbnMYCSADKAsyJS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVGFibGVQYXJ0aXRpb24SMQoGc3RvcmVzGAogAygLMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLlRhYmxlU3RvcmUSNQoIc2V0dGluZ3MYCyADKAsyIy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVGFibGVTZXR0aW5nEjsKDHR0bF9wcmVmaXhlcxgMIAMoCzIlLmh5cGVyY2FjaGUuY29udHJvbC52MS5TdG9yZVR0bFByZWZpeBIZChFyZWJhbGFuY2Vfc3RvcHBlZBgNIAEoCBIvCgV1c2VycxgOIAMoCzIgLmh5cGVyY2FjaGUuY29udHJvbC52MS5UYWJsZVVzZXISPAoIdG9nZXRoZXIYDyADKAsyKi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuU3RvcmVUb2dldGhlclByZWZpeBI2CglsaWJyYXJpZXMYECADKAsyIy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVGFibGVMaWJyYXJ5EhkKEXNjcmlwdF9nZW5lcmF0aW9uGBEgASgEEhYKDmZvdW5kaW5nX2xldmVsGBIgASgNEhQKDHN3aXRjaF9lcG9jaBgTIAEoDRINCgVmZW5jZRgUIAEoDRIVCg1sYXN0X3N0b3JlX2lkGBUgASgNIrsCCglUYWJsZU5vZGUSDwoHbm9kZV9pZBgBIAEoCRIvCgRyb2xlGAIgASgOMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLk1lbWJlclJvbGUSEwoLaW5jYXJuYXRpb24YAyABKAQSGAoQc29mdHdhcmVfdmVyc2lvbhgEIAEoCRIzCgllbmRwb2ludHMYBSABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRW5kcG9pbnRzEgwKBHpvbmUYBiABKAkSDgoGd2VpZ2h0GAcgASgNEjEKBnN0YXR1cxgIIAEoDjIhLmh5cGVyY2FjaGUuY29udHJvbC52MS5Ob2RlU3RhdHVzEg8KB3JhZnRfaWQYCSABKA0SEgoKcmVwbGljYXRlcxgKIAEoCBISCgpyZWFkc196c3RkGAsgASgIIqABCg5UYWJsZVBhcnRpdGlvbhINCgVlcG9jaBgBIAEoDRIOCgZvd25lcnMYAiADKA0SEQoJbW92aW5nX3RvGAMgASgNEg8KB21vdmVfaWQYBCABKAQSDwoHcHJpbWFyeRgFIAEoDRIQCghvdXRnb2luZxgGIAMoDRIYCgttb3ZpbmdfZnJvbRgHIAEoDUgAiAEBQg4KDF9tb3ZpbmdfZnJvbSKoBQoKVGFibGVTdG9yZRIKCgJpZBgBIAEoDRIMCgRuYW1lGAIgASgJEgwKBHR5cGUYAyABKAkSGgoSbWVtb3J5X2xpbWl0X2J5dGVzGAQgASgEEhYKDmRlZmF1bHRfdHRsX21zGAUgASgEEg4KBnBvbGljeRgGIAEoCRIWCg5ldmljdGlvbl9zY29wZRgHIAEoCRITCgtpZGxlX3R0bF9tcxgIIAEoBBISCgptYXhfdHRsX21zGAkgASgEEhYKDmZpbHRlcl9lbmFibGVkGAogASgIEiIKGmZpbHRlcl9mYWxzZV9wb3NpdGl2ZV9yYXRlGAsgASgBEhIKCnRpbWVzdGFtcHMYDCABKAgSIAoYZmlsdGVyX25lYXJfc3RhbGVuZXNzX21zGA0gASgNEhAKCHJlcGxpY2FzGA4gASgNEhMKC2NvbnNpc3RlbmN5GA8gASgJEhAKCGZhaWxvdmVyGBAgASgJEg8KB2NoYW5nZXMYESABKAkSEQoJaXNfdGllcmVkGBIgASgIEhYKDm1heF9kaXNrX2J5dGVzGBMgASgEEhEKCWNvbmZsaWN0cxgaIAEoCRISCgpoaXN0b3J5X21zGBQgASgEEhkKEW1heF9oaXN0b3J5X2J5dGVzGBUgASgEEhkKEXN0YW5kc19mb3JfcmFuZG9tGBsgASgIEhwKFHJlcGxpY2Ffc3RhbGVuZXNzX21zGBwgASgNEhIKCnJhaXNpbmdfdG8YHSABKA0SMgoGcmFpc2VzGB4gAygLMiIuaHlwZXJjYWNoZS5jb250cm9sLnYxLkZhY3RvclJhaXNlEg8KB2R1cmFibGUYHyABKAgSMgoHaW5kZXhlcxggIAMoCzIhLmh5cGVyY2FjaGUuY29udHJvbC52MS5UYWJsZUluZGV4Ij8KClRhYmxlSW5kZXgSDAoEbmFtZRgBIAEoCRIPCgdhbGlhc2VzGAIgAygJEhIKCmRlZmluaXRpb24YAyADKAkiOQoLRmFjdG9yUmFpc2USDAoEZnJvbRgBIAEoDRINCgVlcG9jaBgCIAEoDRINCgVhdF9tcxgDIAEoBCJCCg5TdG9yZVR0bFByZWZpeBIQCghzdG9yZV9pZBgBIAEoDRIOCgZwcmVmaXgYAiABKAkSDgoGdHRsX21zGAMgASgEIjcKE1N0b3JlVG9nZXRoZXJQcmVmaXgSEAoIc3RvcmVfaWQYASABKA0SDgoGcHJlZml4GAIgASgJIiQKEFRvZ2V0aGVyUHJlZml4ZXMSEAoIcHJlZml4ZXMYASADKAkiKwoMVGFibGVTZXR0aW5nEgwKBHBhdGgYASABKAkSDQoFdmFsdWUYAiABKAkiZgoJVGFibGVVc2VyEgwKBG5hbWUYASABKAkSEgoKaXNfZW5hYmxlZBgCIAEoCBIPCgdpc19vcGVuGAMgASgIEhcKD3Bhc3N3b3JkX2hhc2hlcxgEIAMoDBINCgVydWxlcxgFIAEoDCJjCgxUYWJsZUxpYnJhcnkSDAoEbmFtZRgBIAEoCRIMCgRjb2RlGAIgASgMEjcKCWZ1bmN0aW9ucxgDIAMoCzIkLmh5cGVyY2FjaGUuY29udHJvbC52MS5UYWJsZUZ1bmN0aW9uIlYKDVRhYmxlRnVuY3Rpb24SDAoEbmFtZRgBIAEoCRIYCgtkZXNjcmlwdGlvbhgCIAEoDEgAiAEBEg0KBWZsYWdzGAMgASgNQg4KDF9kZXNjcmlwdGlvbiq1AQoKTm9kZVN0YXR1cxIbChdOT0RFX1NUQVRVU19VTlNQRUNJRklFRBAAEhIKDk5PREVfU1RBVFVTX1VQEAESFwoTTk9ERV9TVEFUVVNfU1VTUEVDVBACEhQKEE5PREVfU1RBVFVTX0RPV04QAxIUChBOT0RFX1NUQVRVU19MRUZUEAQSGAoUTk9ERV9TVEFUVVNfRFJBSU5JTkcQBRIXChNOT0RFX1NUQVRVU19KT0lOSU5HEAZiBnByb3RvMw", [file_hypercache_control_v1_member]);
 
 /**
  * Members, partitions and stores: everything that gateways and storage nodes need to work without a coordinator.
@@ -478,6 +478,13 @@ export type TableStore = Message<"hypercache.control.v1.TableStore"> & {
    * @generated from field: bool durable = 31;
    */
   durable: boolean;
+
+  /**
+   * Written from feature level 5.
+   *
+   * @generated from field: repeated hypercache.control.v1.TableIndex indexes = 32;
+   */
+  indexes: TableIndex[];
 };
 
 /**
@@ -486,6 +493,37 @@ export type TableStore = Message<"hypercache.control.v1.TableStore"> & {
  */
 export const TableStoreSchema: GenMessage<TableStore> = /*@__PURE__*/
   messageDesc(file_hypercache_control_v1_cluster_table, 3);
+
+/**
+ * A search index. Each character of its strings stands for one byte.
+ *
+ * @generated from message hypercache.control.v1.TableIndex
+ */
+export type TableIndex = Message<"hypercache.control.v1.TableIndex"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * @generated from field: repeated string aliases = 2;
+   */
+  aliases: string[];
+
+  /**
+   * The arguments of FT.CREATE after the name.
+   *
+   * @generated from field: repeated string definition = 3;
+   */
+  definition: string[];
+};
+
+/**
+ * Describes the message hypercache.control.v1.TableIndex.
+ * Use `create(TableIndexSchema)` to create a new message.
+ */
+export const TableIndexSchema: GenMessage<TableIndex> = /*@__PURE__*/
+  messageDesc(file_hypercache_control_v1_cluster_table, 4);
 
 /**
  * @generated from message hypercache.control.v1.FactorRaise
@@ -518,7 +556,7 @@ export type FactorRaise = Message<"hypercache.control.v1.FactorRaise"> & {
  * Use `create(FactorRaiseSchema)` to create a new message.
  */
 export const FactorRaiseSchema: GenMessage<FactorRaise> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_cluster_table, 4);
+  messageDesc(file_hypercache_control_v1_cluster_table, 5);
 
 /**
  * @generated from message hypercache.control.v1.StoreTtlPrefix
@@ -545,7 +583,7 @@ export type StoreTtlPrefix = Message<"hypercache.control.v1.StoreTtlPrefix"> & {
  * Use `create(StoreTtlPrefixSchema)` to create a new message.
  */
 export const StoreTtlPrefixSchema: GenMessage<StoreTtlPrefix> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_cluster_table, 5);
+  messageDesc(file_hypercache_control_v1_cluster_table, 6);
 
 /**
  * @generated from message hypercache.control.v1.StoreTogetherPrefix
@@ -567,7 +605,7 @@ export type StoreTogetherPrefix = Message<"hypercache.control.v1.StoreTogetherPr
  * Use `create(StoreTogetherPrefixSchema)` to create a new message.
  */
 export const StoreTogetherPrefixSchema: GenMessage<StoreTogetherPrefix> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_cluster_table, 6);
+  messageDesc(file_hypercache_control_v1_cluster_table, 7);
 
 /**
  * The TOGETHER prefixes of one store. An empty list differs from an absent message.
@@ -586,7 +624,7 @@ export type TogetherPrefixes = Message<"hypercache.control.v1.TogetherPrefixes">
  * Use `create(TogetherPrefixesSchema)` to create a new message.
  */
 export const TogetherPrefixesSchema: GenMessage<TogetherPrefixes> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_cluster_table, 7);
+  messageDesc(file_hypercache_control_v1_cluster_table, 8);
 
 /**
  * @generated from message hypercache.control.v1.TableSetting
@@ -608,7 +646,7 @@ export type TableSetting = Message<"hypercache.control.v1.TableSetting"> & {
  * Use `create(TableSettingSchema)` to create a new message.
  */
 export const TableSettingSchema: GenMessage<TableSetting> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_cluster_table, 8);
+  messageDesc(file_hypercache_control_v1_cluster_table, 9);
 
 /**
  * @generated from message hypercache.control.v1.TableUser
@@ -651,7 +689,7 @@ export type TableUser = Message<"hypercache.control.v1.TableUser"> & {
  * Use `create(TableUserSchema)` to create a new message.
  */
 export const TableUserSchema: GenMessage<TableUser> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_cluster_table, 9);
+  messageDesc(file_hypercache_control_v1_cluster_table, 10);
 
 /**
  * @generated from message hypercache.control.v1.TableLibrary
@@ -680,7 +718,7 @@ export type TableLibrary = Message<"hypercache.control.v1.TableLibrary"> & {
  * Use `create(TableLibrarySchema)` to create a new message.
  */
 export const TableLibrarySchema: GenMessage<TableLibrary> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_cluster_table, 10);
+  messageDesc(file_hypercache_control_v1_cluster_table, 11);
 
 /**
  * @generated from message hypercache.control.v1.TableFunction
@@ -709,7 +747,7 @@ export type TableFunction = Message<"hypercache.control.v1.TableFunction"> & {
  * Use `create(TableFunctionSchema)` to create a new message.
  */
 export const TableFunctionSchema: GenMessage<TableFunction> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_cluster_table, 11);
+  messageDesc(file_hypercache_control_v1_cluster_table, 12);
 
 /**
  * The status that the coordinator assigns to a member.

@@ -1,0 +1,110 @@
+/** Lists the search indexes of a store, and runs a query on one. */
+import { type ReactNode, use, useState } from 'react';
+import { get, post, storePath } from '../api/client.js';
+import { SessionContext } from '../api/session.js';
+import { useResource } from '../api/use-resource.js';
+import { decoded, type Encoding } from '../data/bytes.js';
+import { BytesText } from '../parts/bytes-text.js';
+import { Empty, Failure, Loaded } from '../parts/feedback.js';
+import { fieldText, useSubmission } from '../parts/form.js';
+import { Card, Table } from '../parts/layout.js';
+import { usePlace } from '../parts/place-select.js';
+import { keysLink } from '../route.js';
+
+const SHOWN_RESULTS = 50;
+const SHOWN_FIELDS = 20;
+
+interface Found {
+  readonly total: number;
+  readonly results: readonly {
+    readonly key: string;
+    readonly key_encoding: Encoding;
+    readonly score: number;
+    readonly fields: readonly { readonly name: string; readonly value: string; readonly encoding: Encoding }[];
+  }[];
+}
+
+export function SearchPage(): ReactNode {
+  const { store } = usePlace();
+  const { stores } = use(SessionContext);
+  const listed = useResource(store, () => get<{ indexes: string[] }>(`${storePath(store)}/indexes`));
+  const choose = (name: string): void => location.assign(`#/search?${new URLSearchParams({ store: name })}`);
+  const choice = (
+    <select aria-label="Store" value={store} onChange={(event) => choose(event.target.value)}>
+      {[...new Set([...stores, store])].map((name) => (
+        <option key={name}>{name}</option>
+      ))}
+    </select>
+  );
+  return (
+    <Card title="Search indexes" aside={choice}>
+      <Loaded resource={listed}>
+        {({ indexes }) =>
+          indexes.length === 0 ? (
+            <Empty>This store has no index that you may use. FT.CREATE adds one.</Empty>
+          ) : (
+            <QueryForm key={store} store={store} indexes={indexes} />
+          )
+        }
+      </Loaded>
+    </Card>
+  );
+}
+
+function QueryForm({ store, indexes }: { readonly store: string; readonly indexes: readonly string[] }): ReactNode {
+  const [found, setFound] = useState<Found>();
+  const { isBusy, error, onSubmit } = useSubmission(async (fields) => {
+    setFound(undefined);
+    const body = { index: fieldText(fields, 'index'), query: fieldText(fields, 'query'), limit: SHOWN_RESULTS };
+    setFound(await post<Found>(`${storePath(store)}/search`, body));
+  });
+  return (
+    <>
+      <form className="row" onSubmit={onSubmit}>
+        <select name="index" aria-label="Index">
+          {indexes.map((name) => (
+            <option key={name} value={name}>
+              {name}
+            </option>
+          ))}
+        </select>
+        <input name="query" aria-label="Query" defaultValue="*" size={60} spellCheck={false} required />
+        <button className="primary" aria-disabled={isBusy}>
+          Search
+        </button>
+      </form>
+      <Failure error={error} />
+      {found && <Results store={store} {...found} />}
+    </>
+  );
+}
+
+function Results({ store, total, results }: Found & { readonly store: string }): ReactNode {
+  return (
+    <>
+      <p role="status" className="muted">
+        Showing {results.length} of {total}
+      </p>
+      <Table columns={['Key', 'Score', 'Fields']} empty="No document matches.">
+        {results.map(({ key, key_encoding: keyEncoding, score, fields }) => (
+          <tr key={`${keyEncoding} ${key}`}>
+            <td className="nowrap">
+              <a href={keysLink({ store, database: 0 }, decoded(key, keyEncoding))}>
+                <BytesText bytes={decoded(key, keyEncoding)} />
+              </a>
+            </td>
+            <td>{score.toFixed(2)}</td>
+            <td className="wide">
+              {fields.slice(0, SHOWN_FIELDS).map(({ name, value, encoding }) => (
+                <span key={name} className="pair">
+                  <span className="muted">{name}</span> <BytesText bytes={decoded(value, encoding)} />{' '}
+                </span>
+              ))}
+              {fields.length > SHOWN_FIELDS && `and ${fields.length - SHOWN_FIELDS} more`}
+            </td>
+          </tr>
+        ))}
+      </Table>
+    </>
+  );
+}

@@ -1,0 +1,18 @@
+import type { ChangeOutcome, IndexEdit, TableStore } from '#libs/control/cluster';
+import type { ReplyWriter, RespValue } from '#libs/protocol/resp';
+import type { Use } from '../table/request-uses.js';
+
+/** The services of a gateway command that takes several steps in the selected store. It may retain this object. */
+export interface Procedure {
+  /** The store in the latest cluster table, or undefined if it has been dropped. */
+  store(): TableStore | undefined;
+  /** Returns the error if the user may not run the command with these further uses. `isQuiet` keeps it out of ACL LOG. */
+  refusal(uses: readonly Use[], isQuiet?: boolean): string | undefined;
+  /** Runs a command in database 0, at the request's consistency level and without ACL rules. The value is RESP3. */
+  run(words: readonly Uint8Array[], onValue: (value: RespValue) => void): void;
+  changeIndex(edit: IndexEdit, onOutcome: (outcome: ChangeOutcome) => void): void;
+  monotonicMs(): number;
+  after(delayMs: number, resume: () => void): void;
+  /** Ends the command. Call it exactly once. */
+  finish(write: (reply: ReplyWriter) => void): void;
+}

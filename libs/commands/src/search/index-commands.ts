@@ -1,0 +1,141 @@
+/** The commands that define indexes and their aliases. */
+import { findIndex, INDEX_EXISTS } from '#libs/control/cluster';
+import { parseSchema, SearchError, unknownArgument, unsupported } from '#libs/data/search';
+import { word } from '../table/argument-docs.js';
+import type { ArgumentDoc } from '../table/command-row.js';
+import { definitionOf, type IndexDefinition } from './definitions.js';
+import { KEYS_PER_ROUND } from './hc-search.js';
+import { writeExact } from './node-replies.js';
+import { defineSearchCommand, INDEX, keysOf, type SearchCall } from './search-call.js';
+import { checkPaths } from './sources.js';
+
+/** Ends FT.DROPINDEX DD if clients add documents as fast as it deletes them. */
+const MAX_DELETE_ROUNDS = 100_000;
+const ALIAS: ArgumentDoc = { name: 'alias', type: 'string' };
+const FIELDS: ArgumentDoc = { name: 'field', type: 'string', multiple: true };
+const BUILDS = 'O(1). The storage nodes then index the keys in the background.';
+
+export const INDEX_COMMANDS = [
+  defineSearchCommand({
+    id: 1601,
+    name: 'ft.create',
+    arity: -5,
+    access: 'write',
+    summary: 'Creates a search index on hashes or JSON documents.',
+    complexity: BUILDS,
+    arguments: [INDEX, { name: 'option', type: 'string', optional: true, multiple: true }, word('SCHEMA'), FIELDS],
+    run(call, [name, ...words]) {
+      checkDefinition(call, words);
+      // Some programs repeat this command before every write, which must not load the coordinators.
+      if (findIndex(call.store, name) !== undefined) throw new SearchError(INDEX_EXISTS);
+      call.change({ action: 'create', name, words });
+    },
+  }),
+  defineSearchCommand({
+    id: 1602,
+    name: 'ft.alter',
+    arity: -6,
+    access: 'write',
+    summary: 'Adds fields to an index.',
+    complexity: BUILDS,
+    differences: 'The whole index is built again, and queries wait for that.',
+    arguments: [INDEX, word('SCHEMA'), word('ADD'), FIELDS],
+    run(call, [given, schema, add, ...fields]) {
+      const { name, definition } = call.index(given);
+      if (schema.toUpperCase() === 'SKIPINITIALSCAN') throw unsupported('SKIPINITIALSCAN');
+      if (`${schema} ${add}`.toUpperCase() !== 'SCHEMA ADD') throw unknownArgument(`${schema} ${add}`);
+      const words = [...definition, ...fields];
+      // On their own, so that no word is taken for an option of the last existing field.
+      parseSchema(['SCHEMA', ...fields]);
+      checkDefinition(call, words);
+      call.change({ action: 'extend', name, words });
+    },
+  }),
+  defineSearchCommand({
+    id: 1603,
+    name: 'ft.dropindex',
+    arity: -2,
+    access: 'write',
+    isDangerous: true,
+    summary: 'Removes an index. With DD, it first deletes the indexed keys.',
+    complexity: 'O(1), or with DD O(N) where N is the number of documents.',
+    arguments: [INDEX, word('DD', { optional: true })],
+    run(call, [name, ...options]) {
+      const index = call.index(name);
+      // redis-py sends an empty argument to keep the documents.
+      const option = options.join(' ').toUpperCase();
+      if (option !== '' && option !== 'DD') throw unknownArgument(option);
+      const drop = (): void => call.change({ action: 'drop', name: index.name, words: [] });
+      if (option === 'DD') deleteDocuments(call, index, MAX_DELETE_ROUNDS, drop);
+      else drop();
+    },
+  }),
+  defineSearchCommand({
+    id: 1604,
+    name: 'ft._list',
+    arity: 1,
+    access: 'readonly',
+    summary: 'Returns the names of the indexes whose keys the user may read.',
+    complexity: 'O(N) where N is the number of indexes.',
+    arguments: [],
+    run(call) {
+      const names = (call.store.indexes ?? [])
+        .filter((index) => call.procedure.refusal(keysOf(definitionOf(index).schema, 'R'), true) === undefined)
+        .map(({ name }) => name);
+      call.finish((reply) => writeExact(reply, names));
+    },
+  }),
+  defineSearchCommand({
+    id: 1605,
+    name: 'ft.aliasadd',
+    arity: 3,
+    access: 'write',
+    summary: 'Gives an index another name.',
+    complexity: 'O(1)',
+    arguments: [ALIAS, INDEX],
+    run: (call, [alias, name]) => call.change({ action: 'add-alias', name: call.index(name).name, words: [alias] }),
+  }),
+  defineSearchCommand({
+    id: 1606,
+    name: 'ft.aliasupdate',
+    arity: 3,
+    access: 'write',
+    summary: 'Adds an alias to an index, and removes it from any other.',
+    complexity: 'O(1)',
+    arguments: [ALIAS, INDEX],
+    run(call, [alias, name]) {
+      const holder = findIndex(call.store, alias);
+      if (holder !== undefined) call.authorize(definitionOf(holder).schema, 'R');
+      call.change({ action: 'move-alias', name: call.index(name).name, words: [alias] });
+    },
+  }),
+  defineSearchCommand({
+    id: 1607,
+    name: 'ft.aliasdel',
+    arity: 2,
+    access: 'write',
+    summary: 'Removes an alias.',
+    complexity: 'O(1)',
+    arguments: [ALIAS],
+    run: (call, [alias]) =>
+      call.change({ action: 'delete-alias', name: call.index(alias, 'Alias does not exist').name, words: [alias] }),
+  }),
+];
+
+function checkDefinition(call: SearchCall, definition: readonly string[]): void {
+  const schema = parseSchema(definition);
+  checkPaths(schema);
+  call.authorize(schema, 'R');
+}
+
+function deleteDocuments(call: SearchCall, index: IndexDefinition, roundsLeft: number, onDeleted: () => void): void {
+  if (roundsLeft === 0) throw new SearchError('ERR the index was not dropped, because documents keep being added');
+  call.authorize(index.schema, 'W');
+  call.ask(index, 'keys', [], (results) => {
+    const lists = results as string[][];
+    const keys = lists.flat();
+    if (keys.length === 0) return onDeleted();
+    const hasMore = lists.some(({ length }) => length === KEYS_PER_ROUND);
+    call.run(['DEL', ...keys], hasMore ? () => deleteDocuments(call, index, roundsLeft - 1, onDeleted) : onDeleted);
+  });
+}

@@ -1,0 +1,78 @@
+/** Serves the gateway commands that take several steps in a store, and drops a store's search indexes after a flush. */
+import type { CommandRow, Procedure } from '#libs/commands';
+import {
+  type ChangeOutcome,
+  type ClusterChange,
+  CONSISTENCY_LEVELS,
+  type IndexEdit,
+  type TableStore,
+} from '#libs/control/cluster';
+import { latin1Bytes } from '#libs/foundation/kernel';
+import type { Clock, Timers } from '#libs/foundation/ports';
+import { REPLIES } from '#libs/protocol/resp';
+import { CONSISTENCY, consistencyOf } from '#libs/protocol/wire';
+import type { GatewaySession } from '../sessions/gateway-session.js';
+import type { ReplySink } from '../sessions/reply-sink.js';
+import type { SessionHolds } from '../transactions/script-pipelines.js';
+import type { NestedCommands } from './nested-commands.js';
+
+const MINUS = 0x2d;
+
+export interface ProceduresParts {
+  readonly ports: { readonly clock: Clock; readonly timers: Timers };
+  readonly nested: NestedCommands;
+  readonly connections: SessionHolds;
+  /** Index definitions share the libraries' part of the cluster table. */
+  readonly scripts: { readonly maxLibrariesBytes: number };
+  stores(): readonly TableStore[];
+  change(changes: readonly ClusterChange[], onOutcome: (outcome: ChangeOutcome) => void): void;
+}
+
+export class Procedures {
+  constructor(private readonly parts: ProceduresParts) {}
+
+  /** Call this while the session still has the consistency level of the request. */
+  servicesFor(session: GatewaySession): Omit<Procedure, 'refusal' | 'finish'> {
+    const { ports, nested } = this.parts;
+    const consistency = CONSISTENCY_LEVELS.find((level) => CONSISTENCY[level] === consistencyOf(session.levelFlags));
+    return {
+      store: () => this.storeOf(session),
+      run: (words, onValue) => nested.add(session.store, words, onValue, 0, consistency),
+      changeIndex: (edit, onOutcome) => this.changeIndex(session, edit, onOutcome),
+      monotonicMs: () => ports.clock.monotonicMs(),
+      after: (delayMs, resume) => void ports.timers.after(delayMs, resume),
+    };
+  }
+
+  /** As in Redis, flushing database 0 drops the indexes. Returns `sink` itself for other commands, and without indexes. */
+  withIndexesFlushed(sink: ReplySink, session: GatewaySession, { name }: CommandRow): ReplySink {
+    const flushes = name === 'flushall' || (name === 'flushdb' && session.database === 0);
+    if (!flushes || this.storeOf(session)?.indexes === undefined) return sink;
+    const { connections } = this.parts;
+    connections.hold(session);
+    return {
+      onReply: (position, buffer, offset, length) => {
+        const finish = (reply: Uint8Array): void => {
+          sink.onReply(position, reply, 0, reply.length);
+          connections.release(session);
+        };
+        if (buffer[offset] === MINUS) return finish(buffer.subarray(offset, offset + length));
+        this.changeIndex(session, { action: 'drop-all', name: '', words: [] }, (outcome) => {
+          if (outcome.ok) return finish(REPLIES.ok);
+          finish(latin1Bytes(`-ERR the keys were removed, but the search indexes may remain: ${outcome.reason}\r\n`));
+        });
+      },
+    };
+  }
+
+  private storeOf({ storeId }: GatewaySession): TableStore | undefined {
+    return this.parts.stores().find(({ id }) => id === storeId);
+  }
+
+  private changeIndex({ storeId }: GatewaySession, edit: IndexEdit, onOutcome: (outcome: ChangeOutcome) => void): void {
+    this.parts.change(
+      [{ type: 'ChangeIndex', storeId, maxBytes: this.parts.scripts.maxLibrariesBytes, ...edit }],
+      onOutcome,
+    );
+  }
+}

@@ -1,0 +1,154 @@
+/** Lists and queries search indexes. The gateway checks the user's keys, because they depend on the index. */
+import { Controller, Get, HttpCode, Inject, Param, Post, Req } from '@nestjs/common';
+import { errorCodeOf } from '#libs/foundation/kernel';
+import { decodeReply, RespError, type RespValue } from '#libs/protocol/resp';
+import { IsArray, IsBoolean, IsInt, IsObject, IsOptional, IsString, Max, Min } from '#libs/server/validation';
+import { authorize, callerOf } from '../access/authorize.js';
+import type { Words } from '../access/route-commands.js';
+import type { TextEncoding } from '../batch/batch-entries.js';
+import { bytesOf, type EncodedText, textOfBytes } from '../batch/batch-text.js';
+import { CommandRunner } from '../commands/command-runner.js';
+import { consistencyOf } from '../commands/consistency.js';
+import { BodyReader } from '../http/request-body.js';
+import { contextOf, type RestRequest } from '../http/request-context.js';
+import { validated } from '../http/validation.js';
+import { failure, invalidField } from '../problems/problem.js';
+import { problemOfReply } from '../problems/reply-problem.js';
+import { API_PREFIX, REST_BOUNDS } from '../rest-options.js';
+
+export const DEFAULT_RESULTS = 10;
+export const MAX_RESULTS = 1000;
+
+const TEXT = { message: 'a text' };
+const TEXTS = { message: 'a list of texts' };
+const OFFSET = { message: 'an integer from 0' };
+const LIMIT = { message: `an integer from 0 to ${MAX_RESULTS}` };
+const PARAMETERS = { message: 'an object of texts' };
+
+export class SearchBody {
+  @IsString(TEXT)
+  index!: string;
+
+  @IsString(TEXT)
+  query!: string;
+
+  @IsOptional()
+  @IsObject(PARAMETERS)
+  params?: Record<string, unknown> | null;
+
+  @IsOptional()
+  @IsObject(PARAMETERS)
+  base64_params?: Record<string, unknown> | null;
+
+  @IsOptional()
+  @IsArray(TEXTS)
+  @IsString({ ...TEXTS, each: true })
+  fields?: string[] | null;
+
+  @IsOptional()
+  @IsString(TEXT)
+  sort_by?: string | null;
+
+  @IsOptional()
+  @IsBoolean({ message: 'true or false' })
+  descending?: boolean | null;
+
+  @IsOptional()
+  @IsInt(OFFSET)
+  @Min(0, OFFSET)
+  offset?: number | null;
+
+  @IsOptional()
+  @IsInt(LIMIT)
+  @Min(0, LIMIT)
+  @Max(MAX_RESULTS, LIMIT)
+  limit?: number | null;
+}
+
+interface SearchResult {
+  readonly key: string;
+  readonly key_encoding: TextEncoding;
+  readonly score: number;
+  readonly fields: readonly ({ readonly name: string } & EncodedText)[];
+}
+
+@Controller(`${API_PREFIX}/stores/:store`)
+export class SearchController {
+  constructor(
+    @Inject(CommandRunner) private readonly commands: CommandRunner,
+    @Inject(BodyReader) private readonly bodies: BodyReader,
+  ) {}
+
+  @Get('indexes')
+  async list(@Param('store') store: string, @Req() request: RestRequest): Promise<{ indexes: string[] }> {
+    return { indexes: ((await this.run(request, store, ['FT._LIST'])) as Uint8Array[]).map(nameOf) };
+  }
+
+  @Post('search')
+  @HttpCode(200)
+  async search(
+    @Param('store') store: string,
+    @Req() request: RestRequest,
+  ): Promise<{ total: number; results: SearchResult[] }> {
+    const body = validated(SearchBody, await this.bodies.readJson(request, REST_BOUNDS.maxBatchBodyBytes));
+    const reply = mapOf(await this.run(request, store, commandOf(body)));
+    return { total: Number(reply.get('total_results')), results: (reply.get('results') as RespValue[]).map(resultOf) };
+  }
+
+  private async run(request: RestRequest, store: string, words: Words): Promise<RespValue> {
+    authorize(request, words, store);
+    this.commands.store(store);
+    const caller = callerOf(request);
+    const user = caller.isRestricted() ? (caller.user ?? 'default') : undefined;
+    const target = {
+      store,
+      database: 0,
+      consistency: consistencyOf(request.headers),
+      origin: contextOf(request).origin,
+      user,
+    };
+    const reply = await this.commands.execute(target, words, decodeReply);
+    if (!(reply instanceof RespError)) return reply;
+    // Errors in Redis's wording, such as those of syntax, have no prefix.
+    throw errorCodeOf(reply.message) === undefined ? failure('INVALID_REQUEST', reply.message) : problemOfReply(reply);
+  }
+}
+
+function commandOf(body: SearchBody): Words {
+  const parameters = [...pairsOf(body, 'params', 'utf8'), ...pairsOf(body, 'base64_params', 'base64')];
+  return [
+    ...['FT.SEARCH', body.index, body.query, 'DIALECT', '2', 'WITHSCORES'],
+    ...['LIMIT', `${body.offset ?? 0}`, `${body.limit ?? DEFAULT_RESULTS}`],
+    ...['PARAMS', `${parameters.length}`, ...parameters],
+    ...(body.fields
+      ? ['RETURN', `${3 * body.fields.length}`, ...body.fields.flatMap((name) => [name, 'AS', name])]
+      : []),
+    ...(body.sort_by == null ? [] : ['SORTBY', body.sort_by, body.descending ? 'DESC' : 'ASC']),
+  ];
+}
+
+function pairsOf(body: SearchBody, field: 'params' | 'base64_params', encoding: TextEncoding): Words {
+  return Object.entries(body[field] ?? {}).flatMap(([name, value]) => {
+    const bytes = typeof value === 'string' ? bytesOf(value, encoding) : undefined;
+    if (bytes === undefined) throw invalidField(field, value, `texts in ${encoding}`);
+    return [name, bytes];
+  });
+}
+
+function resultOf(item: RespValue): SearchResult {
+  const result = mapOf(item);
+  const key = textOfBytes(result.get('id') as Uint8Array);
+  const fields = Array.from(mapOf(result.get('extra_attributes') ?? []), ([name, value]) => ({
+    name,
+    ...textOfBytes(value as Uint8Array),
+  }));
+  return { key: key.value, key_encoding: key.encoding, score: Number(result.get('score')), fields };
+}
+
+function mapOf(pairs: RespValue): Map<string, RespValue> {
+  return new Map((pairs as [string | Uint8Array, RespValue][]).map(([name, value]) => [nameOf(name), value]));
+}
+
+function nameOf(name: string | Uint8Array): string {
+  return Buffer.from(name).toString();
+}

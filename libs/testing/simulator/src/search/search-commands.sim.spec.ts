@@ -1,0 +1,208 @@
+// The FT commands from end to end, on three storage nodes with three replicas.
+import { RespError, type RespValue } from '#libs/protocol/resp';
+import type { SimClient } from '../sim-client.js';
+import { Stage } from '../stage.js';
+
+let stage: Stage;
+let client: SimClient;
+
+function plain(value: RespValue | undefined): unknown {
+  if (value instanceof RespError) return `-${value.message}`;
+  if (value instanceof Uint8Array) return Buffer.from(value).toString();
+  return Array.isArray(value) ? value.map(plain) : value;
+}
+
+/** Pipelines the commands, and returns the last reply. Single quotes enclose a word with spaces. */
+function run(...lines: string[]): unknown {
+  const replies: unknown[] = [];
+  const commands = lines.map((line) => line.match(/'[^']*'|[^ ]+/g)!.map((word) => word.replace(/^'(.*)'$/, '$1')));
+  client.send(
+    commands.map((words) => ({ words, steps: [], keepsReply: true, isBlocking: true })),
+    ({ reply }) => replies.push(plain(reply)),
+  );
+  expect(stage.cluster.runUntil(() => replies.length === lines.length, 60_000)).toBe(true);
+  return replies.at(-1);
+}
+
+const keys = (query: string, index = 'i'): string => `FT.SEARCH ${index} '${query}' NOCONTENT DIALECT 2`;
+const many = (count: number, line: (i: number) => string): string[] => Array.from({ length: count }, (_, i) => line(i));
+const pass = (ms: number): boolean => stage.cluster.runUntil(() => false, ms);
+const fieldOf = (reply: unknown, name: string): unknown => (reply as unknown[])[(reply as unknown[]).indexOf(name) + 1];
+
+beforeEach(() => {
+  stage = new Stage(1, {
+    storageNodes: 3,
+    lateStorageNodes: 0,
+    gateways: 1,
+    replicas: 3,
+    consistency: 'quorum',
+    nodeBytes: 64 << 20,
+  });
+  stage.form();
+  pass(1000);
+  client = stage.client();
+  expect(run('FT.CREATE i PREFIX 1 d: SCHEMA t TAG n NUMERIC body TEXT')).toBe('OK');
+});
+afterEach(() => expect(stage.cluster.findings).toEqual([]));
+
+it('merges the pages, groups and tags of all nodes, also after a failover', () => {
+  run(...many(40, (i) => `HSET d:${i} t t${i % 2} n ${i}`), 'HSET other t t0', 'SET d:string 1');
+  const check = (): void => {
+    expect(run('FT.SEARCH i @t:{t1} SORTBY n DESC LIMIT 1 2 RETURN 3 n AS m')).toEqual([
+      20,
+      'd:37',
+      ['m', '37'],
+      'd:35',
+      ['m', '35'],
+    ]);
+    expect(run('FT.AGGREGATE i * GROUPBY 1 @t REDUCE SUM 1 @n AS s SORTBY 1 @t')).toEqual([
+      2,
+      ['t', 't0', 's', '380'],
+      ['t', 't1', 's', '400'],
+    ]);
+    expect(run('FT.TAGVALS i t')).toEqual(['t0', 't1']);
+    expect(fieldOf(run('FT.INFO i'), 'num_docs')).toBe(40);
+  };
+  check();
+  stage.cluster.crash(stage.cluster.primaryOf('d:37'));
+  pass(3000);
+  check();
+});
+
+describe.each([0, 600])('a hash with %i further fields', (count) => {
+  it.each([
+    ['HSET d:a t y', []],
+    ['HDEL d:a t', []],
+    ['HSET d:a n bad', []],
+    ['DEL d:a', []],
+    ['SET d:a 1', []],
+    ['RENAME d:a other', []],
+    ['RENAME d:a d:b', ['d:b']],
+    ['RENAME d:a d:{d:a}', ['d:{d:a}']],
+    ['COPY d:a d:b', ['d:a', 'd:b']],
+    ['MOVE d:a 1', []],
+    ['PEXPIRE d:a 20', []],
+    ['HPEXPIRE d:a 20 FIELDS 1 t', []],
+    ['HPEXPIRE d:a 20 FIELDS 1 n', ['d:a']],
+  ])('follows %s', (command, expected) => {
+    expect(
+      run(`HSET d:a t x n 1 ${many(count, (i) => `f${i} ${i}`).join(' ')}`, 'EXPIRE d:a 99', keys('@t:{x}')),
+    ).toEqual([1, 'd:a']);
+    run(command);
+    pass(21);
+    expect(run(keys('@t:{x}'))).toEqual([expected.length, ...expected]);
+  });
+});
+
+it.each([0, 30_000])('indexes JSON documents with %i further elements', (count) => {
+  const document = { tags: ['é', 'b,c'], on: true, no: null, n: [1, 9], v: [3, 4], rest: many(count, String) };
+  run(`JSON.SET j:1 $ ${JSON.stringify(document)}`, 'JSON.SET j:bad $ {"n":"1"}');
+  const vector = 'VECTOR HNSW 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2';
+  run(
+    `FT.CREATE j ON JSON SCHEMA $.tags[*] AS t TAG $.on AS on TAG $.no AS no TAG $.n AS n NUMERIC $.v AS v ${vector}`,
+  );
+  expect(run(keys('@t:{É} @t:{b\\,c} @on:{true} @n:[0 10]', 'j'))).toEqual([1, 'j:1']);
+  expect(run('JSON.NUMINCRBY j:1 $.n[0] 1', 'RENAME j:1 j:2', keys('@n:[2 2]', 'j'))).toEqual([1, 'j:2']);
+  const nearest = `FT.SEARCH j '*=>[KNN 1 @v $q AS d]' PARAMS 2 q ${'\0'.repeat(8)} RETURN 4 d t no $.n DIALECT 2`;
+  expect(run(nearest)).toEqual([1, 'j:2', ['d', '25', 't', 'é', '$.n', '[2,9]']]);
+  expect(run('JSON.SET j:2 $ {}', 'FT.SEARCH j *')).toEqual([1, 'j:2', ['$', '{}']]);
+  expect(fieldOf(fieldOf(run('FT.INFO j'), 'Index Errors'), 'last indexing error key')).toBe('j:bad');
+});
+
+it('sees a transaction across partitions that precedes it in a pipeline', () => {
+  for (let n = 0; n < 10; n++) {
+    const writes = many(8, (i) => `HSET d:${i} n ${n}`);
+    expect(run('MULTI', ...writes, 'EXEC', `FT.SEARCH i '@n:[${n} ${n}]' LIMIT 0 0`)).toEqual([8]);
+  }
+});
+
+it('replies with maps in RESP3', () => {
+  const reply = run('HSET d:1 n 2', 'HELLO 3', 'FT.SEARCH i * WITHSCORES WITHSORTKEYS SORTBY n');
+  const result = Object.entries({ id: 'd:1', score: 0, sortkey: '#2', extra_attributes: [['n', '2']], values: [] });
+  expect(reply).toEqual(
+    Object.entries({ attributes: [], format: 'STRING', results: [result], total_results: 1, warning: [] }),
+  );
+});
+
+it('alters, aliases and drops indexes', () => {
+  run('HSET d:1 extra x', 'HSET e:1 t x', 'FT.CREATE e PREFIX 1 e: SCHEMA t TAG', 'STORE ALTER default TTL 900000');
+  expect(run('FT.ALIASADD a i', 'FT.ALTER a SCHEMA ADD extra TAG', keys('@extra:{x}', 'a'))).toEqual([1, 'd:1']);
+  expect(run('FT.ALIASADD a e')).toBe('-Alias already exists');
+  expect(run('FT.ALIASUPDATE a e', keys('*', 'a'))).toEqual([1, 'e:1']);
+  expect(run('FT.ALIASDEL a', keys('*', 'a'))).toBe('-a: no such index');
+  expect(run(...many(1800, (i) => `HSET d:${i} n 1`), 'FT.DROPINDEX i DD', 'KEYS *')).toEqual(['e:1']);
+  expect(run('SELECT 1', 'FLUSHDB', 'SELECT 0', 'FT._LIST')).toEqual(['e']);
+  expect(run('FLUSHALL', 'FT._LIST')).toEqual([]);
+});
+
+it('names what it refuses', () => {
+  for (const [commands, error] of [
+    ['FT.CREATE i SCHEMA t TAG', '-Index already exists'],
+    ['FT.DROPINDEX x', '-Unknown Index name'],
+    ['FT.DROPINDEX i KEEP', 'Unknown argument `KEEP`'],
+    ['FT.ALIASDEL i', 'Alias does not exist'],
+    ['FT.ALTER i SCHEMA ADD t TAG', 'Duplicate field'],
+    ['FT.CREATE x ON JSON SCHEMA $[ TAG', 'invalid JSON path'],
+    [`FT.CREATE ${'x'.repeat(300)} SCHEMA t TAG`, '1 to 256 bytes'],
+    [`FT.ALIASADD ${'x'.repeat(70_000)} i`, 'at most 32768 bytes'],
+    [many(12, (i) => `FT.CREATE x${i} SCHEMA ${'t'.repeat(30_000)} TAG`).join(';'), 'together can have at most'],
+    ['FT.TAGVALS i n', 'not a TAG field'],
+    ['FT.SUGADD s a 1', 'FT.SUGADD'],
+    ['SELECT 1;FT.SEARCH i *', 'only in database 0'],
+    ['STORE CREATE cold ENGINE tiered;SELECT cold;FT.CREATE x SCHEMA t TAG', 'a tiered store'],
+    ['MULTI;FT.SEARCH i *', 'not allowed inside a transaction'],
+  ])
+    expect(run(...commands.split(';'))).toContain(error);
+});
+
+it('lets a user use only the indexes whose keys it may read', () => {
+  run('HSET d:1 t x', 'FT.CREATE all SCHEMA t TAG', 'FT.ALIASADD wide all');
+  expect(fieldOf((run('STORE LIST') as unknown[])[0], 'indexes')).toHaveLength(2);
+  expect(run('ACL SETUSER u on >p +@all %R~d:*', "ACL SETUSER v on >p +@search ~d:* '(+get ~*)'", 'AUTH u p')).toBe(
+    'OK',
+  );
+  expect(run(keys('*'))).toEqual([1, 'd:1']);
+  expect(run('FT._LIST')).toEqual(['i']);
+  expect((run('STORE LIST') as unknown[])[0]).not.toContain('indexes');
+  const refused = `FT.SEARCH all *,FT.SEARCH wide *,FT.AGGREGATE all *,FT.TAGVALS all t,FT.INFO all,FT.DROPINDEX all,FT.DROPINDEX i DD,
+    FT.ALTER all SCHEMA ADD x TAG,FT.ALIASUPDATE wide i,FT.ALIASDEL wide,FT.CREATE x PREFIX 2 d: d SCHEMA t TAG,HC.SEARCH all f * keys`;
+  for (const command of refused.split(/,\s*/)) expect(run(command)).toMatch(/^-NOPERM/);
+  expect(run('AUTH v p', 'FT.SEARCH all *')).toMatch(/^-NOPERM/);
+});
+
+describe('memory', () => {
+  const write = (i: number): string => `HSET d:${i} body '${many(200, (word) => `w${i}x${word}`).join(' ')}'`;
+
+  it('evicts documents for the index, and returns exactly the others', () => {
+    run('STORE CREATE s MAXMEMORY 4mb REPLICAS 3', 'SELECT s', 'FT.CREATE i SCHEMA body TEXT');
+    for (const line of many(250, write)) run(line);
+    pass(1000);
+    const size = run('DBSIZE') as number;
+    expect(size).toBeGreaterThan(50);
+    expect(size).toBeLessThan(200);
+    expect(run('FT.SEARCH i * LIMIT 0 0')).toEqual([size]);
+  });
+
+  it('still answers once writes have filled a store without eviction', () => {
+    run('STORE CREATE s MAXMEMORY 4mb POLICY noeviction REPLICAS 3', 'SELECT s', 'FT.CREATE i SCHEMA body TEXT');
+    const accepted = many(200, write).filter((line) => run(line) === 1).length;
+    expect(accepted).toBeLessThan(200);
+    expect(run('FT.SEARCH i * LIMIT 0 0')).toEqual([accepted]);
+  });
+
+  it('fails instead of answering from an index that does not fit, until the limit is raised', () => {
+    run(
+      'STORE CREATE s MAXMEMORY 2mb POLICY noeviction REPLICAS 3',
+      'SELECT s',
+      ...many(400, write),
+      'FT.CREATE i SCHEMA body TEXT',
+    );
+    pass(1000);
+    expect(run(keys('*'))).toMatch(/^-OOM the index is incomplete/);
+    expect(fieldOf(run('FT.INFO i'), 'indexing')).toBe(1);
+    expect(run('STORE ALTER s MAXMEMORY 30mb', 'FT.SEARCH i * LIMIT 0 0')).toEqual([400]);
+    run('FT.DROPINDEX i');
+    pass(1000);
+    expect(run('STORE ALTER s MAXMEMORY 2mb', write(400))).toBe(1);
+  });
+});
