@@ -42,12 +42,11 @@ export class LiveIndex {
   readonly contents: SearchIndex;
   readonly backlogs = new Map<number, Backlog>();
   notedCount = 0;
-  /** The part of the charged memory that is set aside for the noted keys. */
+  /** The part of the charged memory that is set aside for the noted keys. It never takes back what eviction has freed. */
   reservedBytes = 0;
   /** The hashes with expiring fields, and a time before which none of those expires. */
   private readonly expiring = new Map<string, { readonly partition: number; readonly atMs: number }>();
   private nextExpiryMs = Infinity;
-  private notedBytes = 0;
   private chargedBytes = 0;
   private readonly type: CollectionType;
   private readonly prefixes: readonly Uint8Array[];
@@ -116,6 +115,7 @@ export class LiveIndex {
       if (atMs <= nowMs) this.note(partition, key);
       else this.nextExpiryMs = Math.min(this.nextExpiryMs, atMs);
     }
+    this.charge();
   }
 
   /** Indexes one key of a partition that has a backlog, or scans a few entries. */
@@ -215,14 +215,14 @@ export class LiveIndex {
     const bytes = NOTE_BYTES + key.length + (this.contents.shards[partition]?.has(key) ? 0 : this.documentBytes);
     keys.set(key, bytes);
     this.notedCount++;
-    this.notedBytes += bytes;
+    this.reservedBytes += bytes;
   }
 
   private unnote(partition: number, key: string): void {
     const backlog = this.backlogs.get(partition);
     if (!backlog?.keys.has(key)) return;
     this.notedCount--;
-    this.notedBytes -= backlog.keys.get(key)!;
+    this.reservedBytes -= backlog.keys.get(key)!;
     backlog.keys.delete(key);
     this.closeIfDone(partition, backlog);
   }
@@ -246,7 +246,7 @@ export class LiveIndex {
     const spareBytes = Math.floor(
       this.freeBytes + this.chargedBytes - usedBytes - this.store.share.targetBytes * UNRESERVED_SHARE,
     );
-    this.reservedBytes = Math.max(0, Math.min(this.notedBytes, spareBytes));
+    this.reservedBytes = Math.max(0, Math.min(this.reservedBytes, spareBytes));
     const bytes = usedBytes + this.reservedBytes;
     this.store.engine.overcommit(bytes - this.chargedBytes);
     this.chargedBytes = bytes;
