@@ -70,6 +70,8 @@ export function diagnosticsCases(target: AskTarget): void {
 
     it('shows the commands of another gateway to a monitor', () =>
       withTwo(async (first, last) => {
+        // ioredis fails if a monitored command, such as the other client's INFO, arrives together with the reply to MONITOR.
+        await Promise.all([first.ping(), last.ping()]);
         const monitor = await first.monitor();
         const seen: string[][] = [];
         monitor.on('monitor', (_time: string, words: string[]) => seen.push(words));
