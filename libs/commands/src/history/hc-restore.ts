@@ -4,22 +4,21 @@ import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { fail, failWith } from '../context/replies.js';
-import { argumentIs, type Request } from '../arguments/request.js';
+import { argumentText, type Request } from '../arguments/request.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { RESTORE_MODES } from './entry-history.js';
 import { NO_HISTORY } from './no-history.js';
-import { databaseArgument } from '../arguments/database-argument.js';
 
 /**
- * HC.RESTORE cursor mode time database pattern from [into]: runs one piece of a RESTORE-TO in the cursor's partition. The
- * pattern and `from` are in hex, or `-` if absent. Returns where the next piece begins (nil after the last), and the
- * numbers of keys that were set, deleted, left and skipped, followed by the names of the skipped ones. The cursor is
- * declared as a key so that the operation can wait.
+ * HC.RESTORE cursor mode time database pattern from: runs one piece of a RESTORE-TO in the cursor's partition. A mode
+ * such as `apply:3` writes into that database. The pattern and `from` are in hex, or `-` if absent. Returns where the
+ * next piece begins (nil after the last), the numbers of keys that were set, deleted, left and skipped, and the names of
+ * the skipped ones. The cursor is declared as a key so that the operation can wait.
  */
 export const hcRestore = defineStorageCommand({
   id: 977,
   name: 'hc.restore',
-  arity: -7,
+  arity: 7,
   route: 'cursor',
   flags: ['write', 'denyoom', 'noscript'],
   keys: ONE_KEY,
@@ -38,23 +37,22 @@ export const hcRestore = defineStorageCommand({
     { name: 'database', type: 'integer' },
     { name: 'pattern', type: 'string' },
     { name: 'from', type: 'string' },
-    { name: 'into', type: 'integer', optional: true },
   ],
   execute,
 });
 
 function execute(context: StorageContext): Outcome {
   const { request, reply } = context;
-  const mode = RESTORE_MODES.find((each) => argumentIs(request, 2, each));
+  const [, name, target] = /^([a-z]+)(?::(\d+))?$/.exec(argumentText(request, 2).toLowerCase()) ?? [];
+  const mode = RESTORE_MODES.find((each) => each === name);
   const atMs = integerArgument(request, 3);
   const database = integerArgument(request, 4);
   const [pattern, from] = [bytesOf(request, 5), bytesOf(request, 6)];
   if (mode === undefined || pattern === 'malformed' || from === 'malformed') return fail(context, 'SYNTAX');
   if (atMs === undefined || atMs < 0 || database === undefined) return fail(context, 'NOT_AN_INTEGER');
   if (database < 0 || database >= DATABASE_COUNT) return fail(context, 'SYNTAX');
-  if (request.count > 8) return fail(context, 'SYNTAX');
-  const into = request.count === 8 ? databaseArgument(request, 7) : undefined;
-  if (into !== undefined && (into < 0 || !context.keyspace.hasDatabase(into)))
+  const into = target === undefined ? undefined : Number(target);
+  if (into !== undefined && (into >= DATABASE_COUNT || !context.keyspace.hasDatabase(into)))
     return failWith(context, 'ERR DB index is out of range');
   const entryHistory = context.history;
   if (entryHistory === undefined) return failWith(context, NO_HISTORY);

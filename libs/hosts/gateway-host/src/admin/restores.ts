@@ -114,8 +114,8 @@ class RestoreJob {
     const { store, database, into, pattern } = this.request;
     const cursor = String(partition * CURSOR_PREFIX_SPAN);
     const shown = pattern === undefined ? '-' : hexText(pattern);
-    const words = ['HC.RESTORE', cursor, mode, String(this.atMs), String(database), shown, from];
-    if (into !== undefined) words.push(String(into));
+    const action = into === undefined ? mode : `${mode}:${into}`;
+    const words = ['HC.RESTORE', cursor, action, String(this.atMs), String(database), shown, from];
     this.parts.run(store, words, (value) => {
       if (value instanceof RespError && RETRYABLE_ERROR.test(value.message) && tries > 0) {
         return void this.parts.timers.after(RETRY_MS, () => this.piece(mode, partition, from, tries - 1, done));

@@ -33,8 +33,8 @@ export function restoreIn(
     for (let from: string | undefined = '-'; from !== undefined;) {
       const shown = pattern === '' ? '-' : hexText(latin1Bytes(pattern));
       const cursor = String(partition * CURSOR_SPAN);
-      const command = ['hc.restore', cursor, mode, String(atMs), String(database), shown, from];
-      if (into !== undefined) command.push(String(into));
+      const action = into === undefined ? mode : `${mode}:${into}`;
+      const command = ['hc.restore', cursor, action, String(atMs), String(database), shown, from];
       const gateway = bench.gateway(nodeId ?? bench.partitions[partition].owner, 100, `restore${++restores}`);
       gateway.call({ command, partition });
       for (let ms = 0; ms < 1_000 && gateway.replies.length === 0; ms++) bench.time.advance(1);
