@@ -90,6 +90,8 @@ export const FEATURES = {
   coordinatorRecovery: 5,
   /** Histories keep large collections and changed ranges of strings, and RESTORE-TO has the option INTO. */
   largeHistories: 5,
+  /** Plain commands are repeated too: tickets in operation headers, and fences after lost frames. */
+  operationTickets: 5,
   /** Stores with the option DURABLE. */
   durableStores: 5,
   /** Storage nodes report the replicas that have lost entries, so that gateways do not wait for them. */

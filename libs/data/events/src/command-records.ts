@@ -3,7 +3,7 @@
  * groups between two of its records. Those evictions are moved in front, so that the joined records are adjacent.
  */
 import { BOUNDS, type ByteWriter } from '#libs/foundation/kernel';
-import { EVENT_KINDS, removalCauseOf } from './event-kinds.js';
+import { EVENT_KINDS, removalCauseOf, roleOfKind } from './event-kinds.js';
 import type { EventBatch } from './event-record.js';
 import { RECORD_FLAGS, setFlag } from './record-flags.js';
 
@@ -14,7 +14,8 @@ const PARTITION_AT = 10;
 
 /**
  * Joins the records of the store's group in the partition, from offset `from` to the end of the batch. Leading evictions and expiries
- * are left out. Joins nothing if the records exceed BOUNDS.maxJoinedCommandBytes. Allocates only if it has to move records.
+ * are left out. If the records exceed BOUNDS.maxJoinedCommandBytes, only a kept reply is joined to the last change.
+ * Allocates only if it has to move records.
  */
 export function joinCommandRecords(batch: EventBatch, from: number, storeId: number, partition: number): void {
   if (!batch.joinsRecords) return;
@@ -24,13 +25,24 @@ export function joinCommandRecords(batch: EventBatch, from: number, storeId: num
   let first = -1;
   let last = -1;
   let bytes = 0;
+  let lastChange = -1;
+  let bytesBeforeLastChange = 0;
   for (let at = from; at < length; at += view.getUint32(at, true)) {
     if (!isInGroup(batch, at, partition, factor) || (first < 0 && isLapse(buffer, at))) continue;
     if (first < 0) first = at;
     last = at;
+    if (roleOfKind(buffer[at + KIND_AT]) !== 'note') {
+      lastChange = at;
+      bytesBeforeLastChange = bytes;
+    }
     bytes += view.getUint32(at, true);
   }
-  if (first === last || bytes > BOUNDS.maxJoinedCommandBytes) return;
+  if (first === last) return;
+  if (bytes > BOUNDS.maxJoinedCommandBytes) {
+    if (buffer[last + KIND_AT] !== EVENT_KINDS.replyKept) return;
+    first = lastChange;
+    bytes -= bytesBeforeLastChange;
+  }
   const start = last + view.getUint32(last, true) - bytes;
   if (start > first) {
     const others: number[] = [];

@@ -325,7 +325,7 @@ export class EventReader {
   bodyOffset = 0;
   bodyLength = 0;
 
-  private view: DataView = new DataView(EMPTY.buffer);
+  view: DataView = new DataView(EMPTY.buffer);
   private next = 0;
   private end = 0;
 

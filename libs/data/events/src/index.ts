@@ -43,7 +43,15 @@ export {
   readRaisedEpoch,
 } from './event-record.js';
 export { isInTransaction, isJoinedToNext, isLastChange, joinRecords } from './joined-records.js';
-export { type KeptReply, readKeptReply, writeKeptReply } from './kept-reply.js';
+export {
+  KEPT_REPLY_HEAD_BYTES,
+  type KeptReply,
+  type KeptReplyHead,
+  noKeptReplyHead,
+  readKeptReply,
+  readKeptReplyHead,
+  writeKeptReply,
+} from './kept-reply.js';
 export { bodyWithRange, type RangeChange, readRangeChange, writeRangeChange } from './range-change.js';
 export { encodeRelinkSource, readRelinkSource, type RelinkSource } from './collection-relink.js';
 export { keyOfRecord, type RecordKey, withoutKeys } from './record-keys.js';

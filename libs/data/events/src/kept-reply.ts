@@ -1,36 +1,84 @@
 /**
- * A replyKept record holds the reply of a blocking command that changed a shard. A gateway that retries the command after an
- * unknown outcome receives this reply, from any later primary, instead of taking more elements.
+ * A replyKept record holds the reply of a command or transaction. A gateway that repeats the operation after an unknown outcome
+ * receives this reply, from any later primary, instead of a second effect.
  *
- * Body: the gateway's incarnation u64, slot u32, attempt number u64, time in ms u64, then the RESP reply.
+ * Body: the sender u64 (a gateway's incarnation, or a lane), slot u32, number u64, time in ms u64, then the RESP reply.
  */
-import { ByteReader } from '#libs/foundation/kernel';
+import { DecodeError } from '#libs/foundation/kernel';
 import { EVENT_KINDS } from './event-kinds.js';
 import type { EventBatch, EventRecord } from './event-record.js';
 
-export interface KeptReply {
-  readonly partition: number;
-  readonly incarnation: number;
-  readonly slot: number;
-  readonly number: number;
-  readonly keptAtMs: number;
+export const KEPT_REPLY_HEAD_BYTES = 28;
+const HIGH = 0x1_0000_0000;
+
+/** The fields before the reply. The request path reuses one object. */
+export interface KeptReplyHead {
+  partition: number;
+  incarnation: number;
+  slot: number;
+  number: number;
+  keptAtMs: number;
+}
+
+export interface KeptReply extends Readonly<KeptReplyHead> {
   readonly reply: Uint8Array;
 }
 
-export function writeKeptReply(batch: EventBatch, storeId: number, sequence: number, kept: KeptReply): void {
-  batch.begin(EVENT_KINDS.replyKept, 0, storeId, kept.partition, sequence);
+export function noKeptReplyHead(): KeptReplyHead {
+  return { partition: 0, incarnation: 0, slot: 0, number: 0, keptAtMs: 0 };
+}
+
+export function writeKeptReply(
+  batch: EventBatch,
+  storeId: number,
+  sequence: number,
+  head: KeptReplyHead,
+  reply: Uint8Array,
+  offset = 0,
+  length = reply.length,
+): void {
+  const at = batch.begin(EVENT_KINDS.replyKept, 0, storeId, head.partition, sequence);
   const { writer } = batch;
-  writer.u53(kept.incarnation);
-  writer.u32(kept.slot);
-  writer.u53(kept.number);
-  writer.u53(kept.keptAtMs);
-  writer.bytes(kept.reply);
+  writer.reserve(KEPT_REPLY_HEAD_BYTES);
+  const { view } = writer;
+  setU53(view, at, head.incarnation);
+  view.setUint32(at + 8, head.slot, true);
+  setU53(view, at + 12, head.number);
+  setU53(view, at + 20, head.keptAtMs);
+  writer.length = at + KEPT_REPLY_HEAD_BYTES;
+  writer.bytes(reply, offset, length);
   batch.end();
 }
 
+/** Parses the head of a replyKept record into `into`. Throws DecodeError. */
+export function readKeptReplyHead(record: EventRecord, into: KeptReplyHead): void {
+  const { view, bodyOffset: at } = record;
+  if (record.bodyLength < KEPT_REPLY_HEAD_BYTES) throw new DecodeError('kept reply is truncated');
+  into.partition = record.partition;
+  into.incarnation = getU53(view, at);
+  into.slot = view.getUint32(at + 8, true);
+  into.number = getU53(view, at + 12);
+  into.keptAtMs = getU53(view, at + 20);
+}
+
 /** Parses a replyKept record and copies its reply. Throws DecodeError. */
-export function readKeptReply({ buffer, bodyOffset, bodyLength, partition }: EventRecord): KeptReply {
-  const reader = new ByteReader(buffer, bodyOffset, bodyLength);
-  const head = { incarnation: reader.u53(), slot: reader.u32(), number: reader.u53(), keptAtMs: reader.u53() };
-  return { ...head, partition, reply: new Uint8Array(buffer.subarray(reader.offset, bodyOffset + bodyLength)) };
+export function readKeptReply(record: EventRecord): KeptReply {
+  const { buffer, bodyOffset, bodyLength } = record;
+  const head = noKeptReplyHead();
+  readKeptReplyHead(record, head);
+  return {
+    ...head,
+    reply: new Uint8Array(buffer.subarray(bodyOffset + KEPT_REPLY_HEAD_BYTES, bodyOffset + bodyLength)),
+  };
+}
+
+function setU53(view: DataView, at: number, value: number): void {
+  view.setUint32(at, value >>> 0, true);
+  view.setUint32(at + 4, value / HIGH, true);
+}
+
+function getU53(view: DataView, at: number): number {
+  const high = view.getUint32(at + 4, true);
+  if (high > 0x1fffff) throw new DecodeError('number of a kept reply exceeds 53 bits');
+  return high * HIGH + view.getUint32(at, true);
 }

@@ -1,5 +1,6 @@
 /** The combined effect of a range of log records on one key. */
 import type { ChangeOrigin, Moment } from '#libs/data/events';
+import type { TicketedWrite } from './repeated-writes.js';
 import { compareMoments, type SideOfKey } from './resolve.js';
 
 /** Identifies a key across stores and databases. */
@@ -28,6 +29,8 @@ export class KeyChange implements SideOfKey {
   isStranded = false;
   /** For each epoch, the sequence of the last record that changed the key. This is the version vector of the value. */
   readonly contains = new Map<number, number>();
+  /** The former primary's commands that made the change. */
+  readonly writes = new Set<TicketedWrite>();
 
   constructor(
     readonly name: KeyName,

@@ -23,6 +23,7 @@ import {
 import { ALL_DATABASES, latin1Text } from '#libs/foundation/kernel';
 import { parseInt64 } from '#libs/protocol/resp';
 import { KeyChange, type KeyName } from './key-change.js';
+import type { RepeatedWrites } from './repeated-writes.js';
 
 const NO_BODY = new Uint8Array(0);
 
@@ -201,7 +202,7 @@ abstract class KeyChanges implements EventVisitor {
 
 /** The changes that a former primary of the group made and that the current primary does not have. */
 export class TheirChanges extends KeyChanges {
-  /** The number of records that were dropped because their operations never got the required acknowledgements. */
+  /** The number of records that were dropped because their operations never got the required acknowledgements, or were repeated. */
   unacknowledged = 0;
   /** Whether the records include a transaction that may have been acknowledged. Transactions are never adopted. */
   hasTransaction = false;
@@ -213,7 +214,10 @@ export class TheirChanges extends KeyChanges {
    * `ours` identifies the changes that have already arrived through another node; they are skipped. It also shows whether
    * awaited records may have been acknowledged. Without it every record counts, which yields the keys to track.
    */
-  constructor(private readonly ours?: OurChanges) {
+  constructor(
+    private readonly ours?: OurChanges,
+    private readonly writes?: RepeatedWrites,
+  ) {
     super();
   }
 
@@ -242,7 +246,7 @@ export class TheirChanges extends KeyChanges {
       change = new KeyChange({ storeId, partition, database, key }, at);
       byName.set(name, change);
     }
-    change.involvesTransaction = this.transactionKeys.has(name);
+    this.attribute(change, name, record);
     return change;
   }
 
@@ -254,9 +258,15 @@ export class TheirChanges extends KeyChanges {
       if (!isCleared(change.name, record.storeId, database)) continue;
       this.trackTransaction(record, name);
       if (isUnacknowledged) continue;
-      change.involvesTransaction = this.transactionKeys.has(name);
+      this.attribute(change, name, record);
       change.remove(at);
     }
+  }
+
+  private attribute(change: KeyChange, name: string, { sequence }: EventRecord): void {
+    const write = this.writes?.at(sequence);
+    if (write !== undefined) change.writes.add(write);
+    change.involvesTransaction = this.transactionKeys.has(name);
   }
 
   /** A plain write such as INCR may depend on the value that a transaction has left. A plain deletion does not. */
@@ -268,6 +278,7 @@ export class TheirChanges extends KeyChanges {
 
   /** The steps of a two-phase commit have no flag, because they always wait for a majority. */
   private isUnacknowledged(record: EventRecord): boolean {
+    if (this.writes?.at(record.sequence)?.state === 'repeated') return true;
     if (this.ours?.hasMinorityEpoch ?? true) return false;
     return isAwaited(record) || record.kind === EVENT_KINDS.transactionAdvanced;
   }

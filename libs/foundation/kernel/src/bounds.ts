@@ -105,6 +105,8 @@ export const BOUNDS = {
   /** The same two bounds for the replies of transactions that changed nothing. */
   maxUnloggedReplyBytes: 64 * KIB,
   maxUnloggedRepliesBytes: 8 * MIB,
+  /** A lower limit for the reply of a plain read, because every one is copied. */
+  maxUnloggedReadBytes: 4 * KIB,
   /** Maximum lanes in which one gateway has the replies of transactions kept, over all partitions. */
   maxReplyLanes: 64 * KIB,
   /** Maximum duration of WAIT, including a WAIT without a timeout. */

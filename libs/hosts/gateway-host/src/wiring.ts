@@ -326,7 +326,6 @@ function wireDataPath(base: Base): DataPath {
     clock,
     connections,
     crossPartition,
-    rng,
   });
   const transactions: ClientTransactions = new ClientTransactions(router, submitter, budget);
   return {

@@ -130,14 +130,11 @@ export {
   type DraftStep,
   type ExecuteRequest,
   type ExportItem,
-  markTicket,
   ExecuteReader,
   ExecuteWriter,
   readTransactionRequest,
   type ReceivedCommand,
   type ReceivedItem,
-  type Ticket,
-  type TicketMode,
   type RunRequest,
   type ScriptItem,
   TRANSACTION_COMMAND,
@@ -168,3 +165,4 @@ export {
   SUBSCRIPTION_KINDS,
 } from './subscriber-frames.js';
 export { DirectSubjects, directSignalPrefixOf } from './direct-subjects.js';
+export { markTicket, readTicket, type Ticket, type TicketMode } from './ticket.js';

@@ -9,6 +9,7 @@ import {
 } from '#libs/foundation/kernel';
 import { FRAME_HEADER_BYTES, FRAME_TYPES, writeFrameHeader } from './frame.js';
 import { requestContextBytes } from './request-context.js';
+import { type Ticket, TICKET_BYTES, writeTicket } from './ticket.js';
 
 /**
  * An OPERATIONS frame carries a batch of operations from a gateway to a storage node. Each operation is a small header
@@ -28,7 +29,7 @@ import { requestContextBytes } from './request-context.js';
  * | 4 | operation id u32, unique among the gateway's operations in flight |
  * | 8 | command id u16 |
  * | 10 | flags u8, see {@link OPERATION_FLAGS} |
- * | 11 | database u8 (top two bits: the flags `tracked` and `ordered`) |
+ * | 11 | database u8 (top three bits: the flags `tracked`, `ordered` and `ticketed`) |
  * | 12 | store id u16 |
  * | 14 | partition u16 (of the first key) |
  * | 16 | epoch u32 of that partition |
@@ -37,6 +38,7 @@ import { requestContextBytes } from './request-context.js';
  * | 28 | if flow: flow id u32 (not 0), maximum reply length u32 (top bit: grant for a huge reply) |
  * | | if traced: the request context, see request-context.ts |
  * | | if multi: count u16, then per additional partition: partition u16, epoch u32, generation u32 |
+ * | | if ticketed: see ticket.ts |
  * | | if tracked: subscription u32, client u32, options u8 (1 register reads, 2 NOLOOP) |
  * | | the command as a RESP multibulk, to the end of the record |
  */
@@ -54,6 +56,8 @@ export const OPERATION_FLAGS = {
   tracked: 256,
   /** If the operation must wait or needs other partitions, the node defers the later ones of its flow. It is sent in the database too. */
   ordered: 512,
+  /** The shard keeps the reply under the operation's ticket. It is sent in the database too. */
+  ticketed: 1024,
 } as const;
 
 /** Identifies the client of an operation, if that client has enabled CLIENT TRACKING. */
@@ -89,6 +93,7 @@ const FLOW_BYTES = 8;
 const TRACKER_BYTES = 9;
 const TRACKED_BIT = 0x80;
 const ORDERED_BIT = 0x40;
+const TICKETED_BIT = 0x20;
 const REGISTERS_READS = 1;
 const NO_LOOP = 2;
 const GRANT_BIT = 0x80000000;
@@ -233,8 +238,11 @@ export class OperationsReader {
     this.operationId = view.getUint32(at + 4, true);
     this.commandId = view.getUint16(at + 8, true);
     this.flags =
-      buffer[at + FLAGS_AT] | ((buffer[at + 11] & TRACKED_BIT) << 1) | ((buffer[at + 11] & ORDERED_BIT) << 3);
-    this.database = buffer[at + 11] & ~(TRACKED_BIT | ORDERED_BIT);
+      buffer[at + FLAGS_AT] |
+      ((buffer[at + 11] & TRACKED_BIT) << 1) |
+      ((buffer[at + 11] & ORDERED_BIT) << 3) |
+      ((buffer[at + 11] & TICKETED_BIT) << 5);
+    this.database = buffer[at + 11] & ~(TRACKED_BIT | ORDERED_BIT | TICKETED_BIT);
     this.storeId = view.getUint16(at + 12, true);
     this.partition = view.getUint16(at + 14, true);
     this.epoch = view.getUint32(at + 16, true);
@@ -264,6 +272,11 @@ export class OperationsReader {
       registersReads: (options & REGISTERS_READS) !== 0,
       isNoLoop: (options & NO_LOOP) !== 0,
     };
+  }
+
+  /** The offset of the ticket of a `ticketed` operation. */
+  get ticketOffset(): number {
+    return this.commandOffset - trackerBytes(this.flags) - TICKET_BYTES;
   }
 
   routePartition(index: number): number {
@@ -302,7 +315,7 @@ export class OperationsReader {
       this.routesOffset = at + 2;
       at += 2 + this.routeCount * PARTITION_ROUTE_BYTES;
     }
-    return at + trackerBytes(this.flags);
+    return at + ticketBytes(this.flags) + trackerBytes(this.flags);
   }
 }
 
@@ -311,6 +324,10 @@ const EMPTY = new Uint8Array(0);
 /** Computed without a branch, because every operation needs it. */
 function trackerBytes(flags: number): number {
   return ((flags >> 8) & 1) * TRACKER_BYTES;
+}
+
+function ticketBytes(flags: number): number {
+  return ((flags >> 10) & 1) * TICKET_BYTES;
 }
 
 /** The route of an additional partition in a multi-partition operation. */
@@ -338,6 +355,8 @@ export interface OperationFields<Flow extends OperationFlow = OperationFlow> {
   trace: Uint8Array | undefined;
   /** Required if the `tracked` flag is set, and ignored otherwise. */
   tracker?: Tracker | undefined;
+  /** Required if the `ticketed` flag is set, and ignored otherwise. */
+  ticket?: Ticket | undefined;
   /** The command as a RESP multibulk. */
   buffer: Uint8Array;
   offset: number;
@@ -354,6 +373,7 @@ export function noFields<Flow extends OperationFlow>(): OperationFields<Flow> {
     flow: undefined,
     trace: undefined,
     tracker: undefined,
+    ticket: undefined,
     buffer: EMPTY,
     offset: 0,
     length: 0,
@@ -368,7 +388,11 @@ export function setTracker(fields: OperationFields, tracker: Tracker | undefined
 
 /** Flags that describe one transmission of an operation. */
 const TRANSMISSION_FLAGS =
-  OPERATION_FLAGS.traced | OPERATION_FLAGS.multi | OPERATION_FLAGS.flow | OPERATION_FLAGS.outputFull;
+  OPERATION_FLAGS.traced |
+  OPERATION_FLAGS.multi |
+  OPERATION_FLAGS.flow |
+  OPERATION_FLAGS.outputFull |
+  OPERATION_FLAGS.ticketed;
 
 /** Fills `fields` from the reader's record, to send its operation again. The flow is cleared. */
 export function fieldsOfRecord(reader: OperationsReader, fields: OperationFields): void {
@@ -411,7 +435,13 @@ export function appendOperation(
   const routeBytes = routeCount === 0 ? 0 : 2 + routeCount * PARTITION_ROUTE_BYTES;
   const { flow } = fields;
   const flowBytes = flow === undefined ? 0 : FLOW_BYTES;
-  const headerBytes = OPERATION_HEADER_BYTES + flowBytes + traceBytes + routeBytes + trackerBytes(fields.flags);
+  const headerBytes =
+    OPERATION_HEADER_BYTES +
+    flowBytes +
+    traceBytes +
+    routeBytes +
+    ticketBytes(fields.flags) +
+    trackerBytes(fields.flags);
   writer.reserve(headerBytes + fields.length);
   const { view, buffer } = writer;
   view.setUint32(at, headerBytes + fields.length, true);
@@ -419,7 +449,11 @@ export function appendOperation(
   view.setUint16(at + 8, fields.commandId, true);
   buffer[at + FLAGS_AT] =
     fields.flags | (traceBytes === 0 ? 0 : OPERATION_FLAGS.traced) | (routeBytes === 0 ? 0 : OPERATION_FLAGS.multi);
-  buffer[at + 11] = fields.database | ((fields.flags >> 1) & TRACKED_BIT) | ((fields.flags >> 3) & ORDERED_BIT);
+  buffer[at + 11] =
+    fields.database |
+    ((fields.flags >> 1) & TRACKED_BIT) |
+    ((fields.flags >> 3) & ORDERED_BIT) |
+    ((fields.flags >> 5) & TICKETED_BIT);
   view.setUint16(at + 12, fields.storeId, true);
   view.setUint16(at + 14, partition, true);
   view.setUint32(at + 16, epoch, true);
@@ -437,6 +471,7 @@ export function appendOperation(
   writer.length = at + OPERATION_HEADER_BYTES + flowBytes;
   if (fields.trace !== undefined) writer.bytes(fields.trace);
   if (routeCount > 0) appendRoutes(writer, routes, routeCount);
+  if (fields.flags & OPERATION_FLAGS.ticketed) writeTicket(writer, fields.ticket!, fields.ticket!.opensLane);
   if (fields.flags & OPERATION_FLAGS.tracked) appendTracker(writer, fields.tracker!);
   writer.bytes(fields.buffer, fields.offset, fields.length);
   return at;

@@ -16,10 +16,11 @@
  * | unwatch | items | Ends the registrations of the `watch` items. |
  *
  * Items are a count u32, then for each a kind u8, a database u8, flags u8 and its byte strings.
- * `execute` and `commit` may end with a ticket: lane u64, slot u32, number u64, mode u8.
+ * `execute` and `commit` may end with a ticket; see ticket.ts.
  * See docs/internals/transactions.md.
  */
 import { assertNever, ByteReader, ByteWriter, DecodeError, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { readTicket, type Ticket, TICKET_BYTES, writeTicket } from './ticket.js';
 
 /** The RESP command that precedes every request. */
 export const TRANSACTION_COMMAND: Uint8Array = latin1Bytes('*1\r\n$5\r\nHC.TX\r\n');
@@ -92,25 +93,6 @@ export interface DraftStep {
   readonly step: number;
 }
 
-/**
- * Every mode first returns the kept reply of the same transaction, if there is one. Otherwise:
- * - `first`: runs the transaction.
- * - `repeat`: runs it, unless its reply was discarded or a later transaction of its lane has changed the shard.
- * - `lookup`: reports that the outcome is unknown.
- */
-const TICKET_MODES = ['first', 'repeat', 'lookup'] as const;
-export type TicketMode = (typeof TICKET_MODES)[number];
-
-/** Names the reply that a shard keeps if the transaction changes it. Needs feature level 4. */
-export interface Ticket {
-  /** A random number, shared by the transactions that one connection has in flight on one partition. */
-  readonly lane: number;
-  readonly slot: number;
-  /** Grows with each transaction of the gateway. A repeat has the same number. */
-  readonly number: number;
-  readonly mode: TicketMode;
-}
-
 export interface ExecuteRequest<Item = TransactionItem> {
   readonly ticket?: Ticket | undefined;
   readonly kind: 'execute';
@@ -168,7 +150,6 @@ const COMMAND_CODE = ITEM_KINDS.indexOf('command');
 const SCRIPT_CODE = ITEM_KINDS.indexOf('script');
 /** The kind, database and flags of an item, and the length of its first byte string. */
 const ITEM_HEADER_BYTES = 7;
-const TICKET_BYTES = 21;
 const RUN_FLAGS = { holdsNoLocks: 1, rewinds: 2 } as const;
 const ITEM_FLAGS = { resp3: 1, silent: 2, imports: 4, allowsOom: 8, repliesOom: 16, inScript: 32 } as const;
 
@@ -181,7 +162,7 @@ export function writeTransactionRequest(out: ByteWriter, request: TransactionReq
     case 'execute':
       out.u8(request.spansAll ? 1 : 0);
       writeItems(out, request.items);
-      return writeTicket(out, request.ticket);
+      return writeAnyTicket(out, request.ticket);
     case 'run':
       out.u53(request.startedAtMs);
       out.u32(request.step);
@@ -199,7 +180,7 @@ export function writeTransactionRequest(out: ByteWriter, request: TransactionReq
     case 'commit':
       out.u32(request.step);
       writePartitions(out, request.participants);
-      return writeTicket(out, request.ticket);
+      return writeAnyTicket(out, request.ticket);
     case 'resolve':
       return out.u8(request.isCommitted ? 1 : 0);
     case 'outcome':
@@ -261,7 +242,7 @@ export class ExecuteWriter {
     out.length = this.itemsEnd;
     out.view.setUint8(SPANS_ALL_AT, spansAll ? 1 : 0);
     out.view.setUint32(ITEM_COUNT_AT, this.count, true);
-    writeTicket(out, ticket);
+    writeAnyTicket(out, ticket);
     return out;
   }
 
@@ -350,7 +331,7 @@ export class ExecuteReader {
     const { request } = this;
     request.spansAll = buffer[start + SPANS_ALL_AT] === 1;
     request.items = items;
-    request.ticket = at === end ? undefined : readTicket(new ByteReader(buffer, at, TICKET_BYTES));
+    request.ticket = at === end ? undefined : readTicket(view, at);
     return request;
   }
 
@@ -395,7 +376,7 @@ function readRequest(reader: ByteReader): TransactionRequest<ReceivedItem> {
   const kind: TransactionRequest['kind'] | undefined = REQUEST_KINDS[reader.u8()];
   switch (kind) {
     case 'execute':
-      return { kind, spansAll: reader.u8() === 1, items: readItems(reader), ticket: readTicket(reader) };
+      return { kind, spansAll: reader.u8() === 1, items: readItems(reader), ticket: readAnyTicket(reader) };
     case 'run': {
       const head = { id: readText(reader), startedAtMs: reader.u53(), step: reader.u32() };
       const flags = reader.u8();
@@ -418,7 +399,7 @@ function readRequest(reader: ByteReader): TransactionRequest<ReceivedItem> {
         id: readText(reader),
         step: reader.u32(),
         participants: readPartitions(reader),
-        ticket: readTicket(reader),
+        ticket: readAnyTicket(reader),
       };
     case 'resolve':
       return { kind, id: readText(reader), isCommitted: reader.u8() === 1 };
@@ -435,27 +416,14 @@ function readRequest(reader: ByteReader): TransactionRequest<ReceivedItem> {
   }
 }
 
-/** Changes the mode in an operation's record, which must end with a ticket. */
-export function markTicket(record: Uint8Array, mode: TicketMode): void {
-  record[record.length - 1] = TICKET_MODES.indexOf(mode);
+function writeAnyTicket(out: ByteWriter, ticket: Ticket | undefined): void {
+  if (ticket !== undefined) writeTicket(out, ticket);
 }
 
-function writeTicket(out: ByteWriter, ticket: Ticket | undefined): void {
-  if (ticket === undefined) return;
-  out.u53(ticket.lane);
-  out.u32(ticket.slot);
-  out.u53(ticket.number);
-  out.u8(TICKET_MODES.indexOf(ticket.mode));
-}
-
-function readTicket(reader: ByteReader): Ticket | undefined {
+function readAnyTicket(reader: ByteReader): Ticket | undefined {
   if (reader.remaining === 0) return undefined;
-  const lane = reader.u53();
-  const slot = reader.u32();
-  const number = reader.u53();
-  const mode = TICKET_MODES.at(reader.u8());
-  if (mode === undefined) throw new DecodeError('ticket of an unknown mode');
-  return { lane, slot, number, mode };
+  const { buffer, byteOffset } = reader.buffer;
+  return readTicket(new DataView(buffer, byteOffset), reader.skip(TICKET_BYTES));
 }
 
 function writeItems(out: ByteWriter, items: readonly TransactionItem[]): void {

@@ -107,11 +107,18 @@ export class CommandPlanner {
     if (this.isStandalone && readsOtherKeys) distinct.collect([...routing.servingOf.keys()], routing.partitionCount);
     const isOfRun = distinct.count === 1 && sink === session;
     if (isOfRun && router.runs.send(session, position, distinct.list[0], startedMs, scanner)) return;
-    if (distinct.count === 1 || this.isOneRoute(routing)) {
+    const isApart = this.goesByPartition(request, distinct.count);
+    if (distinct.count === 1 || (!isApart && this.isOneRoute(routing))) {
       return router.sendMulti(sink, position, distinct.list, startedMs, distinct.count);
     }
     if (command.route === 'key') return answerError(request, 'TRY_AGAIN');
-    this.split(request, routing, count);
+    this.split(request, routing, count, isApart);
+  }
+
+  /** Whether a write needs one operation for each partition, because each fails over by itself and keeps its own reply. */
+  private goesByPartition({ writer }: UnkeyedRequest, partitionCount: number): boolean {
+    const { router } = this;
+    return writer !== undefined && router.repeats.covers(router.fields.storeId) && router.hasCapacity(partitionCount);
   }
 
   /** Whether one node serves all the collected partitions, and none is held. */
@@ -131,13 +138,14 @@ export class CommandPlanner {
   }
 
   /** Sends each node its own keys. A held partition gets a separate operation, so that only its keys wait. */
-  private split(request: PlannedRequest, routing: RoutingTable, count: number): void {
+  private split(request: PlannedRequest, routing: RoutingTable, count: number, isApart: boolean): void {
     const { command, scanner, sink, position, version, startedMs } = request;
     const groups = new Map<number, number[]>();
     for (let i = 0; i < count; i++) {
       const partition = this.partitions[i];
-      const group = this.router.mustWait(partition) ? -2 - partition : routing.servingOf[partition];
-      if (group === NO_NODE) return answerError(request, 'CLUSTER_DOWN');
+      const waits = this.router.mustWait(partition);
+      if (!waits && routing.servingOf[partition] === NO_NODE) return answerError(request, 'CLUSTER_DOWN');
+      const group = waits || isApart ? -1 - partition : routing.servingOf[partition];
       const elements = groups.get(group);
       if (elements === undefined) groups.set(group, [i]);
       else elements.push(i);
@@ -145,7 +153,9 @@ export class CommandPlanner {
     if (!this.router.hasCapacity(groups.size)) return answerError(request, 'BUSY');
     const gather = new Gather(command, version, sink, position, count, this.rng.nextU32(), this.router.fields.flow);
     for (const elements of groups.values()) {
-      const partitions = [...new Set(elements.map((element) => this.partitions[element]))];
+      const partitions = isApart
+        ? [this.partitions[elements[0]]]
+        : [...new Set(elements.map((element) => this.partitions[element]))];
       this.encodeShare(command, scanner, elements);
       this.router.sendMulti(gather, gather.addPart(elements), partitions, startedMs);
     }
@@ -159,13 +169,14 @@ export class CommandPlanner {
     const waits = (partition: number): boolean => this.router.mustWait(partition, command.failsFast);
     if (routing.servingOf.some((node, at) => node === NO_NODE && among?.has(at) !== false && !waits(at)))
       return answerError(request, 'CLUSTER_DOWN');
+    const isApart = this.goesByPartition(request, routing.partitionCount);
     for (let node = 0; node < routing.nodes.length; node++) {
       const partitions = routing.partitionsOf(node).filter((partition) => among?.has(partition) !== false);
       if (partitions.length === 0) continue;
       if (writer !== undefined) for (const partition of partitions) writer.noteWrite(partition);
-      const free = partitions.filter((partition) => !waits(partition));
+      const free = partitions.filter((partition) => !isApart && !waits(partition));
       if (free.length > 0) groups.push(free);
-      for (const partition of partitions) if (waits(partition)) groups.push([partition]);
+      for (const partition of partitions) if (isApart || waits(partition)) groups.push([partition]);
     }
     if (!this.router.hasCapacity(groups.length)) return answerError(request, 'BUSY');
     if (groups.length === 1 && command.merge !== 'nodes')

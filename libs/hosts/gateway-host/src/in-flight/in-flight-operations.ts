@@ -1,7 +1,7 @@
 import { assert } from '#libs/foundation/kernel';
 import type { InFlightFrame } from './node-link.js';
 import type { ClientFlow } from '../sessions/client-flow.js';
-import type { ReplySink } from '../sessions/reply-sink.js';
+import type { HeldTicket, ReplySink } from '../sessions/reply-sink.js';
 
 export const OPERATION_STATES = { free: 0, sent: 1, held: 2 } as const;
 
@@ -47,6 +47,8 @@ export class InFlightOperations {
   readonly sinks: (ReplySink | undefined)[];
   readonly flows: (ClientFlow | undefined)[];
   readonly frames: (InFlightFrame | undefined)[];
+  /** The ticket of a plain command. It is released with the slot. */
+  readonly tickets: (HeldTicket | undefined)[];
   /** The record of a held operation. */
   readonly records: (Uint8Array | undefined)[];
 
@@ -82,6 +84,7 @@ export class InFlightOperations {
     this.flows = new Array<ClientFlow | undefined>(capacity).fill(undefined);
     this.frames = new Array<InFlightFrame | undefined>(capacity).fill(undefined);
     this.records = new Array<Uint8Array | undefined>(capacity).fill(undefined);
+    this.tickets = new Array<HeldTicket | undefined>(capacity).fill(undefined);
     this.renewed = new Uint8Array(capacity);
     this.next = new Int32Array(capacity);
     this.previous = new Int32Array(capacity);
@@ -206,6 +209,8 @@ export class InFlightOperations {
     this.state[slot] = OPERATION_STATES.free;
     const flow = this.flows[slot];
     if (flow !== undefined) flow.inFlight--;
+    this.tickets[slot]?.release();
+    this.tickets[slot] = undefined;
     this.flows[slot] = undefined;
     this.sinks[slot] = undefined;
     this.frames[slot] = undefined;

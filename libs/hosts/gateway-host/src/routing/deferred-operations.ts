@@ -10,17 +10,19 @@ import type { Clock } from '#libs/foundation/ports';
 import { fieldsOfRecord, OPERATION_FLAGS, OperationsReader, redirectToPrimary } from '#libs/protocol/wire';
 import type { OperationRoutes } from '../in-flight/large-operations.js';
 import type { ClientFlow, Deferred, DeferredOperation, DeferredTask } from '../sessions/client-flow.js';
-import type { ReplySink } from '../sessions/reply-sink.js';
+import type { HeldTicket, ReplySink } from '../sessions/reply-sink.js';
 import type { RouterEvents } from './router-events.js';
 
 /** The longest reply that fits in a frame together with the frame's other replies. */
 const MAX_REPLY_BYTES = BOUNDS.maxAssemblyBytes - BOUNDS.maxFrameBytes;
 /** Completes a read whose client has disconnected. Only a span or a gather sees it. */
 const DROPPED = latin1Bytes(`-${errorText('BUSY')}\r\n`);
+const UNKNOWN = latin1Bytes(`-${errorText('TIMEOUT')}\r\n`);
 
 export interface DeferralRoutes extends OperationRoutes {
   readonly isSaturated: boolean;
   mustWait(partition: number): boolean;
+  send(sink: ReplySink, position: number, partition: number, startedMs: number, ticket?: HeldTicket): void;
   sendMulti(sink: ReplySink, position: number, partitions: ArrayLike<number>, startedMs: number): void;
 }
 
@@ -72,7 +74,15 @@ export class DeferredOperations {
     const { operations } = this.router;
     const sink = operations.sinks[slot] as ReplySink;
     redirectToPrimary(record);
-    flow.defer({ record, sink, position: operations.positions[slot], ordinal: operations.ordinals[slot], needsGrant });
+    flow.defer({
+      record,
+      sink,
+      position: operations.positions[slot],
+      ordinal: operations.ordinals[slot],
+      needsGrant,
+      ticket: operations.tickets[slot],
+    });
+    operations.tickets[slot] = undefined;
     this.flows.add(flow);
   }
 
@@ -164,18 +174,23 @@ export class DeferredOperations {
   }
 
   /** The writes of a client that has disconnected are still executed, as they would have been without the deferral. */
-  private send(flow: ClientFlow, { record, sink, position }: DeferredOperation, nowMs: number): void {
+  private send(flow: ClientFlow, { record, sink, position, ticket }: DeferredOperation, nowMs: number): void {
     const { router, reader, events } = this;
     reader.openRecord(record, 0);
     const { commandId, storeId } = reader;
     const isRead = events.isRead(commandId);
-    const isExpired = sink.ticket?.isRepeated === true && sink.ticket.isExpired(nowMs);
-    if ((isRead && flow.client.isClosed) || isExpired || router.operations.isFull)
-      return sink.onReply(position, DROPPED, 0, DROPPED.length);
+    const held = ticket ?? sink.ticket;
+    const isRepeated = !isRead && held?.isRepeated === true;
+    if ((isRead && flow.client.isClosed) || (isRepeated && held.isExpired(nowMs)) || router.operations.isFull) {
+      const error = isRepeated ? UNKNOWN : DROPPED;
+      ticket?.release();
+      return sink.onReply(position, error, 0, error.length);
+    }
     const partitions = reader.partitions();
     if (!isRead) events.onWriteResent(storeId, partitions);
     fieldsOfRecord(reader, router.fields);
     this.join(flow);
+    if (partitions.length === 1) return router.send(sink, position, partitions[0], nowMs, ticket);
     if (this.isOneRoute(partitions)) return router.sendMulti(sink, position, partitions, nowMs);
     const ordinal = router.operations.nextOrdinal();
     events.onMultiRejected({ record, commandId, sink, position, startedMs: nowMs, ordinal, flow });

@@ -89,7 +89,7 @@ export class FailoverPause {
   }
 
   /**
-   * Whether a later operation of the connection may have been executed on the partition. Later transactions that are repeated
+   * Whether a later operation of the connection may have been executed on the partition. Later operations that are repeated
    * do not count for one with a ticket, because the primary finds their kept replies. `endedUpTo` is the ordinal of the
    * partition's latest answered operation: the connection's replies beyond it came from other partitions.
    */

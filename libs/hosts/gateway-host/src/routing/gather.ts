@@ -200,7 +200,7 @@ function lineOf(error: Uint8Array): string {
   return latin1Text(error, 1, error.length - 3);
 }
 
-function meansNotExecuted(error: Uint8Array): boolean {
+export function meansNotExecuted(error: Uint8Array): boolean {
   const code = errorCodeOf(lineOf(error));
   return code !== undefined && ERRORS[code].retriable;
 }

@@ -4,7 +4,7 @@
  * | lost message | evidence | retried |
  * |---|---|---|
  * | A frame of operations | The node reports a gap in the link's sequences | Every operation in it |
- * | Possibly a reply | This gateway or the node has reconnected | A read that is its client's only command in flight |
+ * | Possibly a reply | This gateway or the node has reconnected | Operations with a ticket, and a read that is its client's only command in flight |
  *
  * Other operations time out: a write may have been executed, and a repeated read could see its client's later commands.
  */
@@ -15,6 +15,7 @@ import type { InFlightRecords } from '../in-flight/in-flight-records.js';
 import type { NodeLinks } from '../in-flight/node-links.js';
 import type { InFlightFrame, NodeLink } from '../in-flight/node-link.js';
 import type { ReplicaReads } from '../replica-reads/replica-reads.js';
+import type { OperationRepeats } from './operation-repeats.js';
 
 /** How long after a reconnect replies may still be in transit. */
 const SETTLE_MS = 250;
@@ -25,6 +26,7 @@ export interface RetryingRouter {
   readonly operations: InFlightOperations;
   readonly records: InFlightRecords;
   readonly reads: ReplicaReads;
+  readonly repeats: OperationRepeats;
   forEachIn(frame: InFlightFrame, visit: (slot: number) => void): void;
   /** Queues a sent operation to be sent again. */
   reject(slot: number, nowMs: number): void;
@@ -71,7 +73,7 @@ export class LostMessages {
       this.doubts.delete(link);
       // The first probe is lost if the node was reconnecting too.
       this.probe(link);
-      for (const frame of frames) if (frame.remaining > 0) this.retryReads(frame, nowMs);
+      for (const frame of frames) if (frame.remaining > 0) this.retryUnanswered(frame, nowMs);
     }
   }
 
@@ -86,12 +88,12 @@ export class LostMessages {
     if (link.frames.size > 0 && isUsed('missedFrames', this.router.routing?.table.featureLevel ?? 0)) link.sendEmpty();
   }
 
-  private retryReads(frame: InFlightFrame, nowMs: number): void {
+  private retryUnanswered(frame: InFlightFrame, nowMs: number): void {
     const { operations, records, reads } = this.router;
     frame.isLost = true;
     for (const slot of records.slotsIn(frame)) {
       if (reads.retryAtPrimary(slot)) continue;
-      if (operations.sinks[slot]?.ticket !== undefined && this.router.repeat(slot, nowMs)) continue;
+      if (this.router.repeats.ticketOf(slot) !== undefined && this.router.repeat(slot, nowMs)) continue;
       // A client that awaits one reply has no run of several calls.
       if (!this.isRead(operations.commandIds[slot]) || operations.sinks[slot]?.awaitsOneReply !== true) continue;
       // Operations of other clients may overtake this read.

@@ -17,6 +17,7 @@ import {
   decodeMissed,
   FRAME_TYPES,
   noFields,
+  OPERATION_FLAGS,
   type PartitionRoute,
   readFrameType,
   RepliesReader,
@@ -39,9 +40,10 @@ import type { ClientFlow } from '../sessions/client-flow.js';
 import { Completions } from './completions.js';
 import { DeferredOperations } from './deferred-operations.js';
 import { FailoverPause } from './failover-pause.js';
-import type { ReplySink, RunSink } from '../sessions/reply-sink.js';
+import type { HeldTicket, ReplySink, RunSink } from '../sessions/reply-sink.js';
+import { meansNotExecuted } from './gather.js';
 import { LostMessages } from './lost-messages.js';
-import { decideRetry, type RetryFacts } from './retry-policy.js';
+import { OperationRepeats } from './operation-repeats.js';
 import type { RejectedPlan, EndedCommand, RouterEvents } from './router-events.js';
 import type { GatewayStatistics } from '../context/statistics.js';
 
@@ -64,6 +66,7 @@ export class OperationRouter {
   readonly reads: ReplicaReads;
   readonly deferred: DeferredOperations;
   readonly lost: LostMessages;
+  readonly repeats: OperationRepeats;
   readonly hops: TracedHops;
   readonly pause: FailoverPause;
   /** Filled by the caller before each send. */
@@ -108,12 +111,15 @@ export class OperationRouter {
     this.large = new LargeOperations(this);
     this.deferred = new DeferredOperations(this, clock, events);
     this.reads = new ReplicaReads(this, options.zone, clock, rng);
+    this.repeats = new OperationRepeats(this, events, rng);
     this.lost = new LostMessages(this, (commandId) => events.isRead(commandId));
   }
 
   /** True while too much is in flight. The gateway then stops reading from clients. */
   get isSaturated(): boolean {
-    return !this.hasCapacity(1) || this.links.inFlightBytes > this.options.linkCreditBytes * this.links.count;
+    // One write can take an operation for each partition.
+    const spare = this.repeats.isActive ? Math.min(this.routes.partitionCount, this.operations.capacity >> 2) : 0;
+    return !this.hasCapacity(1 + spare) || this.links.inFlightBytes > this.options.linkCreditBytes * this.links.count;
   }
 
   hasCapacity(operations: number): boolean {
@@ -127,23 +133,29 @@ export class OperationRouter {
     return this.pause.expects(this.fields.storeId, partition, this.clock.monotonicMs());
   }
 
-  /** Sends the operation in `fields` to its partition's primary, or holds it until the partition's route is settled. */
-  send(sink: ReplySink, position: number, partition: number, startedMs: number): void {
+  /**
+   * Sends the operation in `fields` to its partition's primary, or holds it until the partition's route is settled. A deferred
+   * operation brings its ticket.
+   */
+  send(sink: ReplySink, position: number, partition: number, startedMs: number, ticket?: HeldTicket): void {
     const { operations, fields } = this;
     const ordinal = operations.nextOrdinal();
     const slot = operations.allocate(sink, position, fields.commandId, partition, startedMs, ordinal, fields.flow);
-    if (this.routes.isHeld(partition)) return this.hold(slot, this.encodeRecord(partition));
-    const link = this.linkFor(partition);
+    this.repeats.issue(slot, sink, ticket);
+    const link = this.routes.isHeld(partition) ? undefined : this.linkFor(partition);
     if (link === undefined) {
+      const record = this.encodeRecord(partition);
+      fields.flags &= ~OPERATION_FLAGS.ticketed;
       if (!this.mustWait(partition, sink.failsFast)) return this.fail(slot, 'CLUSTER_DOWN');
-      this.routes.hold(partition, 0);
-      return this.hold(slot, this.encodeRecord(partition));
+      if (!this.routes.isHeld(partition)) this.routes.hold(partition, 0);
+      return this.hold(slot, record);
     }
     const { epochOf } = this.routing as RoutingTable;
     const id = operations.ids[slot];
     const generation = this.routes.generation[partition];
     const { requestTimeoutMs } = this.options;
     const at = appendOperation(link.writer, fields, id, partition, epochOf[partition], generation, requestTimeoutMs);
+    fields.flags &= ~OPERATION_FLAGS.ticketed;
     this.routes.outstanding[partition]++;
     this.placed(slot, link, at);
   }
@@ -246,6 +258,7 @@ export class OperationRouter {
     this.routing = routing;
     this.links.onTable(routing, before);
     this.pause.onTable(routing);
+    this.repeats.onTable(routing);
     this.reads.onTable(routing);
     this.deferred.onTable(routing);
     if (before !== undefined) this.giveUpLost(before, routing);
@@ -274,7 +287,7 @@ export class OperationRouter {
         if (commandId === busyCommandId) this.busyLossAtMs = nowMs;
         else if (this.repeat(slot, nowMs)) return;
         else if (isLast && this.events.isRead(commandId)) return this.reject(slot, nowMs);
-        this.noteExecuted(slot);
+        this.repeats.noteExecuted(slot);
         this.abandon(slot);
       });
     }
@@ -367,48 +380,33 @@ export class OperationRouter {
 
   /** Holds a sent operation whose outcome is unknown, so that it is sent again. Returns false if that is not safe. */
   repeat(slot: number, nowMs: number): boolean {
-    const { operations, records, routes } = this;
-    const { ticket } = operations.sinks[slot] as ReplySink;
+    const { operations, records, repeats } = this;
+    const ticket = repeats.ticketOf(slot);
     const frame = operations.frames[slot] as InFlightFrame;
-    const ordinal = operations.ordinals[slot];
-    let isOvertaken = false;
-    records.forEachPartition(slot, (each) => {
-      const isPassed = routes.endedUpTo[each] > ordinal || routes.isOvertaken(each, ordinal);
-      isOvertaken ||= isPassed && this.mayBeOvertaken(slot, each, ticket !== undefined);
-    });
-    const isUnsafe = operations.commandIds[slot] === this.events.busyCommandOf(frame.link.nodeId);
-    const [kind, mayWait] = [this.kindOf(slot), this.mayWait(slot, nowMs)];
-    const decision = decideRetry({ kind, mayHaveRun: true, needsFailover: true, mayWait, isOvertaken, isUnsafe });
+    const decision = repeats.decideUnanswered(slot, frame.link.nodeId, this.mayWait(slot, nowMs));
     if (decision === 'fail') return false;
     frame.isLost = true;
     this.prolong(slot, nowMs);
     const record = records.copyOf(slot);
     ticket?.repeat(record, decision !== 'ask');
-    if (ticket !== undefined) this.noteDoubt(slot, 'repeated');
+    if (ticket !== undefined) this.repeats.noteDoubt(slot, 'repeated');
     this.reject(slot, nowMs, record);
     return true;
   }
 
-  private kindOf(slot: number): RetryFacts['kind'] {
-    const { ticket, isRead } = this.operations.sinks[slot] as ReplySink;
-    if (ticket !== undefined) return 'ticketed';
-    return isRead === true || this.events.isRead(this.operations.commandIds[slot]) ? 'read' : 'write';
-  }
-
-  private mayBeOvertaken(slot: number, partition: number, hasTicket: boolean): boolean {
-    const { flows, ordinals } = this.operations;
-    return this.pause.mayBeOvertaken(
-      flows[slot],
-      partition,
-      ordinals[slot],
-      hasTicket,
-      this.routes.endedUpTo[partition],
-    );
-  }
-
-  /** NOREPLICAS leaves the outcome unknown. Returns true if the operation is repeated instead of getting that reply. */
-  private repeatsUnconfirmed(slot: number, nowMs: number): boolean {
-    const { buffer, replyOffset } = this.replies;
+  /**
+   * Returns true if the client does not get the current error reply. After NOREPLICAS, the operation is repeated if possible.
+   * "Not executed" says nothing about the earlier attempts of a repeated write.
+   */
+  private replacesError(slot: number, nowMs: number): boolean {
+    const { buffer, replyOffset, replyLength } = this.replies;
+    if (
+      this.repeats.mayHaveWritten(slot) &&
+      meansNotExecuted(buffer.subarray(replyOffset, replyOffset + replyLength))
+    ) {
+      this.abandon(slot);
+      return true;
+    }
     if (!this.pause.isOn || !NO_REPLICAS.every((byte, i) => buffer[replyOffset + i] === byte)) return false;
     const { storeId, flags } = this.records.headerOf(slot);
     return this.pause.expectsQuorum(storeId, this.operations.partitions[slot], flags) && this.repeat(slot, nowMs);
@@ -416,28 +414,8 @@ export class OperationRouter {
 
   /** Fails a sent operation that may have been executed. */
   private abandon(slot: number): void {
-    if (this.pause.isOn) this.noteDoubt(slot, 'abandoned');
+    if (this.pause.isOn) this.repeats.noteDoubt(slot, 'abandoned');
     this.failSent(slot, 'TIMEOUT');
-  }
-
-  private noteDoubt(slot: number, fate: 'abandoned' | 'repeated'): void {
-    const { ordinals, flows } = this.operations;
-    const flow = flows[slot];
-    this.noteExecuted(slot);
-    if (flow === undefined) return;
-    this.records.forEachPartition(slot, (each) => this.pause.noteDoubt(flow, each, ordinals[slot], fate));
-  }
-
-  /** Records that earlier operations of the same partition and connection can no longer run in order. */
-  private noteAnswered(slot: number, partition: number, ordinal: number): void {
-    const { endedUpTo } = this.routes;
-    const flow = this.operations.flows[slot];
-    if (flow !== undefined && ordinal > flow.answeredOrdinal) flow.answeredOrdinal = ordinal;
-    if (ordinal > endedUpTo[partition]) endedUpTo[partition] = ordinal;
-    if (this.operations.multi[slot] === 0) return;
-    const header = this.records.headerOf(slot);
-    for (let i = 0; i < header.routeCount; i++)
-      endedUpTo[header.routePartition(i)] = Math.max(endedUpTo[header.routePartition(i)], ordinal);
   }
 
   /** Visits each unanswered operation of a frame, and each call of its runs. The visitor must end or renew them. */
@@ -496,7 +474,7 @@ export class OperationRouter {
       this.hops.end(slot, isExecuted ? undefined : 'not executed');
       if (!isExecuted && !this.onUnusualStatus(slot, status, nowMs)) continue;
       if (frame[replyOffset] !== MINUS) succeededFromMs = operations.countsFromMs[slot];
-      else if (status === REPLY_STATUS.executed && this.repeatsUnconfirmed(slot, nowMs)) continue;
+      else if (status === REPLY_STATUS.executed && this.replacesError(slot, nowMs)) continue;
       const first = operations.firstCalls[slot];
       if (status === REPLY_STATUS.executedRun) countedBytes += this.completeRun(slot, sentIn, nowMs);
       else if (first === NO_CALL || sentIn.calls?.runEndOf(first) === first + 1)
@@ -521,8 +499,9 @@ export class OperationRouter {
     completions.onAnswered(sink, operations.commandIds[slot], operations.startedMs[slot]);
     completions.endOperation(this, slot, buffer, offset, length);
     const position = operations.positions[slot];
-    if (this.routes.heldCount > 0 && operations.readPlaces[slot] !== READ_PLACES.replica) this.noteExecuted(slot);
-    if (this.pause.isOn) this.noteAnswered(slot, operations.partitions[slot], operations.ordinals[slot]);
+    if (this.routes.heldCount > 0 && operations.readPlaces[slot] !== READ_PLACES.replica)
+      this.repeats.noteExecuted(slot);
+    if (this.pause.isOn) this.repeats.noteAnswered(slot, operations.partitions[slot], operations.ordinals[slot]);
     this.settle(slot, nowMs);
     this.answeredOrdinal = operations.ordinals[slot];
     operations.release(slot);
@@ -553,7 +532,7 @@ export class OperationRouter {
     for (let i = first; i < end; i++) routes.outstanding[calls.partitionOf(i)]--;
     if (this.pause.isOn)
       for (let i = first; i < end; i++)
-        this.noteAnswered(slot, calls.partitionOf(i), operations.ordinals[slot] + i - first);
+        this.repeats.noteAnswered(slot, calls.partitionOf(i), operations.ordinals[slot] + i - first);
     this.links.settle(frame);
     operations.count -= end - first - 1;
     operations.release(slot);
@@ -651,22 +630,14 @@ export class OperationRouter {
     for (const slot of slots) this.resend(slot, partition, nowMs);
   }
 
-  /**
-   * A frame without responders sets no fence at the node. If the node returns, it may execute later frames of the same
-   * pipeline. Earlier operations that wait for a retry must then fail.
-   */
-  private noteExecuted(slot: number): void {
-    this.records.forEachPartition(slot, (each) => this.routes.executed(each, this.operations.ordinals[slot]));
-  }
-
   resend(slot: number, partition: number, nowMs: number): void {
     const { operations } = this;
     const link = this.linkFor(partition);
     if (link === undefined) return this.fail(slot, 'CLUSTER_DOWN');
-    const record = operations.records[slot] as Uint8Array;
-    if (!this.keepsOrder(slot, partition, record, nowMs)) return this.fail(slot, 'TRY_AGAIN');
+    const record = this.repeats.recordToResend(slot, partition, nowMs);
+    if (record === undefined) return this.fail(slot, 'TRY_AGAIN');
     this.prolong(slot, nowMs);
-    this.heldBytes -= record.length;
+    this.heldBytes -= (operations.records[slot] as Uint8Array).length;
     operations.records[slot] = undefined;
     this.statistics.retries++;
     const flow = operations.flows[slot];
@@ -683,23 +654,6 @@ export class OperationRouter {
     const at = appendRerouted(link.writer, record, operations.ids[slot], epochOf[partition], generation, deadlineMs);
     this.routes.outstanding[partition]++;
     this.placed(slot, link, at);
-  }
-
-  /** Whether a held operation may be sent. A repeated transaction that is out of order may still ask for its kept reply. */
-  private keepsOrder(slot: number, partition: number, record: Uint8Array, nowMs: number): boolean {
-    const { operations, pause } = this;
-    const { ticket } = operations.sinks[slot] as ReplySink;
-    const [kind, mayHaveRun] = [this.kindOf(slot), ticket?.isRepeated === true];
-    const isPassed =
-      this.routes.isOvertaken(partition, operations.ordinals[slot]) &&
-      operations.readPlaces[slot] !== READ_PLACES.returned;
-    const isOvertaken = isPassed && this.mayBeOvertaken(slot, partition, mayHaveRun);
-    const isUnsafe = (mayHaveRun && ticket?.isExpired(nowMs) === true) || (isPassed && !pause.isOn);
-    const decision = decideRetry({ kind, mayHaveRun, needsFailover: false, mayWait: false, isOvertaken, isUnsafe });
-    if (decision === 'ask') ticket?.repeat(record, false);
-    if (decision === 'retry' && isPassed && !this.events.isRead(operations.commandIds[slot]))
-      this.events.onWriteResent(this.records.headerOf(slot).storeId, [partition]);
-    return decision !== 'fail';
   }
 
   /** Returns the time that a node has for an operation whose timeout counts from `fromMs`. */
@@ -749,7 +703,8 @@ export class OperationRouter {
   /** Replies with an error. A sent operation must be settled first. */
   fail(slot: number, cause: ErrorCode): void {
     const { operations } = this;
-    const code = cause === 'CLUSTER_DOWN' ? (this.pause.gaps.errorOf(operations.partitions[slot]) ?? cause) : cause;
+    const gap = cause === 'CLUSTER_DOWN' ? this.pause.gaps.errorOf(operations.partitions[slot]) : undefined;
+    const code = this.repeats.mayHaveWritten(slot) ? 'TIMEOUT' : (gap ?? cause);
     const sink = operations.sinks[slot] as ReplySink;
     const position = operations.positions[slot];
     const isRead = code === 'TIMEOUT' && this.events.isRead(operations.commandIds[slot]);

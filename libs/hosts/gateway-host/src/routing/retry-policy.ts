@@ -1,6 +1,6 @@
 /** Decides whether an operation is sent again, waits or fails. See "Retries and fencing" in docs/internals/architecture.md. */
 export interface RetryFacts {
-  /** `ticketed`: a write whose shard keeps the reply, so that it takes effect once however often it is sent. */
+  /** `ticketed`: an operation whose shard keeps the reply, so that it takes effect once however often it is sent. */
   readonly kind: 'read' | 'write' | 'ticketed';
   readonly mayHaveRun: boolean;
   /** The operation cannot be sent until its partition has a reachable primary again. */

@@ -4,7 +4,7 @@
  * client reads its replies. See docs/internals/flow-control.md.
  */
 import type { OperationFlow } from '#libs/protocol/wire';
-import type { ReplySink } from './reply-sink.js';
+import type { HeldTicket, ReplySink } from './reply-sink.js';
 
 /** An estimate of the memory of a deferred operation, apart from its record. */
 const OPERATION_BYTES = 192;
@@ -12,7 +12,7 @@ const OPERATION_BYTES = 192;
 const MIN_BACKOFF_MS = 2;
 const MAX_BACKOFF_MS = 64;
 
-/** An operation that was definitely not executed. */
+/** An operation whose last attempt was definitely not executed. */
 export interface DeferredOperation {
   readonly record: Uint8Array;
   readonly sink: ReplySink;
@@ -20,6 +20,7 @@ export interface DeferredOperation {
   readonly ordinal: number;
   /** True for a read with a huge reply. */
   readonly needsGrant: boolean;
+  readonly ticket?: HeldTicket | undefined;
 }
 
 /** Work that takes the place of an operation in its flow's order. It runs alone, and calls `done` once. */

@@ -1,12 +1,15 @@
+import type { Ticket } from '#libs/protocol/wire';
 import type { CommandSteps } from './command-steps.js';
 
-/** A transaction whose reply the shard keeps, so that it can be sent again after an unknown outcome. */
-export interface RepeatableWrite {
+/** The ticket of an operation whose reply the shard keeps, so that it can be sent again after an unknown outcome. */
+export interface HeldTicket extends Ticket {
   readonly isRepeated: boolean;
   /** True once the kept reply may have expired. */
   isExpired(nowMs: number): boolean;
   /** Marks the operation's record as a repeat. Unless it may run, it only asks for its kept reply. */
   repeat(record: Uint8Array, mayRun: boolean): void;
+  /** Call this once, when the operation has ended. */
+  release(): void;
 }
 
 /**
@@ -24,7 +27,7 @@ export interface ReplySink {
   readonly failsFast?: boolean;
   /** True for a transaction request that changes nothing. */
   readonly isRead?: boolean;
-  readonly ticket?: RepeatableWrite | undefined;
+  readonly ticket?: HeldTicket | undefined;
   /** Called if the operation will be sent again. Later operations in other partitions may run before it. */
   onRejected?(): void;
   onReply(position: number, buffer: Uint8Array, offset: number, length: number): void;

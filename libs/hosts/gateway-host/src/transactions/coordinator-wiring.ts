@@ -9,7 +9,6 @@ import type { PubSub } from '../pubsub/pubsub.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import { CrossPartition } from './cross-partition.js';
 import { Recovery } from './recovery.js';
-import { ReplyTickets } from './reply-tickets.js';
 import { Resolver } from './resolver.js';
 import { stableReceivers } from './stable-receivers.js';
 import { TransactionSender } from './transaction-sender.js';
@@ -32,7 +31,7 @@ export function wireCoordinator(inputs: CoordinatorInputs): { crossPartition: Cr
   const { clock, timers, rng, logger, scripts } = ports;
   const statistics = inputs.statistics.transactions;
   const shared = {
-    sender: new TransactionSender(router, new ReplyTickets(rng)),
+    sender: new TransactionSender(router),
     options: router.options,
     clock,
     timers,

@@ -12,7 +12,7 @@
 import { argumentBytes, argumentIs, type Denial, hcTx, type Request } from '#libs/commands';
 import { isUsed } from '#libs/control/cluster';
 import { BOUNDS, errorText, latin1Bytes } from '#libs/foundation/kernel';
-import type { Clock, Rng } from '#libs/foundation/ports';
+import type { Clock } from '#libs/foundation/ports';
 import { readCallReport, readDenial, requestCallReports, requestWords, withSources } from '#libs/hosts/script-host';
 import { encodeCommand, RequestScanner } from '#libs/protocol/resp';
 import {
@@ -31,16 +31,16 @@ import { errorWord } from '../context/error-word.js';
 import type { GatewayStatistics } from '../context/statistics.js';
 import type { TransactionKind, TransactionOutcome } from '../context/transaction-statistics.js';
 import type { GatewayDiagnostics } from '../diagnostics/gateway-diagnostics.js';
+import { UNKNOWN_OUTCOME } from '../in-flight/reply-tickets.js';
 import type { NearFilters } from '../near-filter/near-filters.js';
 import type { PubSub } from '../pubsub/pubsub.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import { CommandSteps } from '../sessions/command-steps.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
-import type { ReplySink } from '../sessions/reply-sink.js';
+import type { HeldTicket, ReplySink } from '../sessions/reply-sink.js';
 import type { CrossPartition } from './cross-partition.js';
 import { Footprint, KEY_TOO_LONG } from '../sessions/footprint.js';
 import { outcomeOf } from './outcomes.js';
-import { type ReplyTicket, ReplyTickets, UNKNOWN_OUTCOME } from './reply-tickets.js';
 import type { ScriptCalls } from './script-calls.js';
 import { ScriptPipelines, type SessionHolds } from './script-pipelines.js';
 import type { Submission, TransactionOrigin } from './submission.js';
@@ -59,7 +59,6 @@ export interface SubmitterParts {
   readonly diagnostics: Pick<GatewayDiagnostics, 'monitors' | 'drawScriptSample' | 'observeScriptCall'>;
   readonly statistics: GatewayStatistics;
   readonly clock: Clock;
-  readonly rng: Rng;
   readonly connections: SessionHolds;
   readonly crossPartition: CrossPartition;
   /** ACL rules refused a command inside a script. */
@@ -120,7 +119,7 @@ class Job implements ReplySink {
   /** Set while the job has its flow to itself. It lets the flow continue. */
   endTask: (() => void) | undefined = undefined;
   /** Set while the shard is asked to keep the reply. */
-  ticket: ReplyTicket | undefined = undefined;
+  ticket: HeldTicket | undefined = undefined;
 
   constructor(
     readonly submission: Submission,
@@ -148,10 +147,8 @@ export class Submitter {
   private readonly waiting = new Set<Job>();
 
   readonly pipelines: ScriptPipelines;
-  private readonly tickets: ReplyTickets;
 
   constructor(private readonly parts: SubmitterParts) {
-    this.tickets = new ReplyTickets(parts.rng);
     this.pipelines = new ScriptPipelines(parts.connections);
   }
 
@@ -261,9 +258,9 @@ export class Submitter {
   private fillExecute(job: Job): void {
     const { submission, tracker, endTask } = job;
     const { footprint, origin } = submission;
-    const { fields, pause, deferred } = this.parts.router;
-    if (footprint.mayWrite && pause.isOn)
-      job.ticket ??= this.tickets.take(origin.session, footprint.partition, origin.startedMs);
+    const { fields, repeats, deferred } = this.parts.router;
+    if (footprint.mayWrite)
+      job.ticket ??= repeats.takeTicket(origin.session.flow, footprint.partition, origin.startedMs);
     const spansAll = this.isStandalone && (footprint.spans || footprint.isOpen);
     const { buffer, length } = (submission.encoded ?? this.encode(job)).finish(spansAll, job.ticket);
     fields.commandId = hcTx.id;

@@ -9,11 +9,11 @@ import {
   type TransactionRequest,
   writeTransactionRequest,
 } from '#libs/protocol/wire';
+import { UNKNOWN_OUTCOME } from '../in-flight/reply-tickets.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { ClientFlow } from '../sessions/client-flow.js';
-import type { ReplySink } from '../sessions/reply-sink.js';
+import type { HeldTicket, ReplySink } from '../sessions/reply-sink.js';
 import { outcomeOf } from './outcomes.js';
-import { type ReplyTicket, type ReplyTickets, UNKNOWN_OUTCOME } from './reply-tickets.js';
 
 const NO_BYTES = new Uint8Array(0);
 
@@ -41,10 +41,7 @@ export function errorReply(text: string): TransactionReply {
 export class TransactionSender {
   private readonly writer = new ByteWriter();
 
-  constructor(
-    private readonly router: OperationRouter,
-    private readonly tickets?: ReplyTickets,
-  ) {}
+  constructor(private readonly router: OperationRouter) {}
 
   /**
    * Calls back exactly once, possibly before it returns. The request is copied at once. A full router gives BUSY. This
@@ -84,12 +81,13 @@ export class TransactionSender {
     participants: readonly number[],
     onReply: OnTransactionReply,
   ): DecodingSink {
-    const { router, tickets } = this;
-    const ticket = router.pause.isOn ? tickets?.take(onReply, partition, router.clock.monotonicMs()) : undefined;
+    const { router } = this;
+    const ticket = router.repeats.takeTicket(onReply, partition, router.clock.monotonicMs());
     if (ticket === undefined) return new DecodingSink(onReply, false);
     const onDecoded: OnTransactionReply = (reply) => {
+      const { isRepeated } = ticket;
       ticket.release();
-      if (!ticket.isRepeated || outcomeOf(reply) !== 'aborted') return onReply(reply);
+      if (!isRepeated || outcomeOf(reply) !== 'aborted') return onReply(reply);
       const store = router.routing?.table.stores.find(({ id }) => id === storeId);
       const isCertain = participants.length === 0 || (store?.failover === 'safe' && store.replicas > 1);
       onReply(reply.status === 'lost' && isCertain ? reply : errorReply(UNKNOWN_OUTCOME));
@@ -102,7 +100,7 @@ class DecodingSink implements ReplySink {
   constructor(
     private readonly onDecoded: OnTransactionReply,
     readonly isRead: boolean,
-    readonly ticket?: ReplyTicket,
+    readonly ticket?: HeldTicket,
   ) {}
 
   /** The other requests belong to an attempt, which must not keep its locks during a failover. */

@@ -104,8 +104,8 @@ export class AttemptRunner {
     const { keyspace, events } = this.parts;
     const { store, partitions, nowMs } = keyspace.scope;
     const kept = { partition: partitions[0], incarnation, slot, number, keptAtMs: Math.floor(nowMs), reply };
-    store.keptReplies.add(kept);
-    writeKeptReply(events, store.definition.id, store.nextSequence(kept.partition), kept);
+    store.keptReplies.add(kept, kept.reply);
+    writeKeptReply(events, store.definition.id, store.nextSequence(kept.partition), kept, kept.reply);
     // The record changes no entry.
     events.count--;
   }

@@ -1,7 +1,7 @@
 /** Resolves a conflict with another node's change on the primary, and records the result as ordinary events. */
-import { type EntryContent, type KeyChange, settle, type SideOfKey } from '#libs/durability/conflicts';
+import { adoptReplies, type EntryContent, type KeyChange, settle, type SideOfKey } from '#libs/durability/conflicts';
 import { ABSENT, encodeEntryBody, type EntryRef, EntryView, type ValueType } from '#libs/data/engine';
-import { type ChangeOrigin, type EventBatch, writeChangeOrigin } from '#libs/data/events';
+import { type ChangeOrigin, type EventBatch, joinCommandRecords, writeChangeOrigin } from '#libs/data/events';
 import { ByteWriter } from '#libs/foundation/kernel';
 import type { OldValue } from '../stores/change-notes.js';
 import type { NodeStores } from '../node/node-stores.js';
@@ -19,6 +19,21 @@ export class ConflictWriter {
 
   /** Records the result in the current turn's events. */
   settle(store: StoreShards, ours: SideOfKey | undefined, theirs: KeyChange, nowMs: number): SettledOutcome {
+    const { events } = this;
+    const eventsAt = events.length;
+    const outcome = this.settleEntry(store, ours, theirs, nowMs);
+    const replies = adoptReplies(theirs.writes);
+    for (const kept of replies) store.keepReply(events, kept, kept.reply);
+    if (replies.length > 0) joinCommandRecords(events, eventsAt, store.definition.id, theirs.name.partition);
+    return outcome;
+  }
+
+  private settleEntry(
+    store: StoreShards,
+    ours: SideOfKey | undefined,
+    theirs: KeyChange,
+    nowMs: number,
+  ): SettledOutcome {
     const { notes } = this.stores.remover;
     const { partition, database, key } = theirs.name;
     const ref = store.entries.find(partition, database, key, 0, key.length);

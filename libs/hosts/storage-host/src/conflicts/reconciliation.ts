@@ -14,6 +14,7 @@ import {
   KeyMoves,
   type KeyName,
   OurChanges,
+  RepeatedWrites,
   type SuffixAnswer,
   type SuffixBatch,
   TheirChanges,
@@ -68,6 +69,7 @@ export class Reconciliation {
   private isReading = false;
   private pending: [string, KeyChange][] | undefined;
   private readonly moves = new KeyMoves();
+  private readonly writes = new RepeatedWrites();
   private readonly reader = new EventReader();
 
   constructor(
@@ -124,7 +126,10 @@ export class Reconciliation {
     const theirs = new TheirChanges();
     this.fold(theirs);
     if (theirs.byName.size === 0 && !theirs.hasTransaction) return this.finish();
-    for (const { records } of this.batches) this.moves.add(records);
+    for (const { records } of this.batches) {
+      this.moves.add(records);
+      this.writes.addTheirs(records);
+    }
     this.compared = common;
     this.ours = new OurChanges(theirs.byName);
     this.phase = 'comparing';
@@ -142,6 +147,7 @@ export class Reconciliation {
     const visit: TailVisitor = (records, offset, length, wallMs, logical) => {
       if (this.phase !== 'comparing') return;
       ours?.add(records, offset, length, wallMs, logical);
+      this.writes.addOurs(records, offset, length);
       this.compared = this.endOf(records, offset, length);
     };
     this.parts.readTail({ group, after, maxBytes: CONFLICT_BOUNDS.pageBytes, request: 0 }, visit, (outcome) => {
@@ -155,6 +161,12 @@ export class Reconciliation {
     ours?.end();
     this.pending ??= this.unsettled();
     for (const [name, change] of this.pending.splice(0, CONFLICT_BOUNDS.keysPerTurn)) {
+      // A repeat has arrived since the changes were summed up.
+      if ([...change.writes].some(({ state }) => state === 'repeated')) {
+        counts.ours++;
+        moves.reject(name);
+        continue;
+      }
       if (parts.isLocked(change.name)) change.involvesTransaction = true;
       change.isStranded = moves.isStranded(name);
       const outcome = parts.settle(ours?.byName.get(name), change);
@@ -167,7 +179,7 @@ export class Reconciliation {
 
   /** Omits changes that another replica has contributed meanwhile, and changes that were never acknowledged. */
   private unsettled(): [string, KeyChange][] {
-    const theirs = new TheirChanges(this.ours);
+    const theirs = new TheirChanges(this.ours, this.writes);
     this.fold(theirs);
     this.unacknowledged = theirs.unacknowledged;
     if (theirs.hasTransaction) this.partialLosses.add('transactions');

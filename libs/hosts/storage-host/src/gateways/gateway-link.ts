@@ -11,7 +11,8 @@ const MAX_PARKED_BYTES = 4 * 1024 * 1024;
  * and keeps operations that wait for a newer cluster table.
  *
  * Fence: once an operation of a partition has been sent back, all later ones that were routed in the same generation
- * are sent back too, so that the gateway can retry them in order.
+ * are sent back too, so that the gateway can retry them in order. A lost frame may have had operations of any
+ * partition, so the next operation of each is sent back.
  */
 export class GatewayLink {
   incarnation = 0;
@@ -25,6 +26,8 @@ export class GatewayLink {
   parkedBytes = 0;
   parkedSinceMs = 0;
   private fence: Uint32Array | undefined;
+  /** By partition, 1 from a lost frame until the next fence. */
+  private gaps: Uint8Array | undefined;
   private readonly former = new FormerIncarnations();
 
   constructor(
@@ -56,19 +59,27 @@ export class GatewayLink {
     this.former.add(this.incarnation, this.lastSeenMs);
     this.incarnation = incarnation;
     this.lastSequence = (sequence - 1) >>> 0;
-    this.fence = undefined;
+    this.fence = this.gaps = undefined;
     this.budget = new ReplyBudget(this.budget.gatewayId);
     this.parked.length = 0;
     this.parkedBytes = 0;
   }
 
+  /** Call this between the frames before and after a lost one. */
+  fenceAll(partitionCount: number): void {
+    this.gaps = new Uint8Array(partitionCount).fill(1);
+  }
+
   isFenced(partition: number, generation: number): boolean {
+    if (this.gaps !== undefined && this.gaps[partition] === 1) return true;
     return this.fence !== undefined && generation < this.fence[partition];
   }
 
   raiseFence(partition: number, generation: number, partitionCount: number): void {
     this.fence ??= new Uint32Array(partitionCount);
-    if (this.fence[partition] <= generation) this.fence[partition] = generation + 1;
+    if (this.fence[partition] > generation) return;
+    this.fence[partition] = generation + 1;
+    if (this.gaps !== undefined) this.gaps[partition] = 0;
   }
 
   /** Whether the reader's operation may run, by the epochs of all its partitions and the fences. */

@@ -5,9 +5,11 @@ import {
   EventDecoder,
   type EventRecord,
   type EventVisitor,
+  KEPT_REPLY_HEAD_BYTES,
   type KeyedBody,
   type KeyedBodyReader,
-  readKeptReply,
+  noKeptReplyHead,
+  readKeptReplyHead,
   readRangeChange,
   readTransactionRecord,
 } from '#libs/data/events';
@@ -33,6 +35,7 @@ export class EventApplier implements EventVisitor<boolean, number> {
   hasMetMismatch = false;
   private readonly decoder = new EventDecoder<boolean, number>(this);
   private readonly elements: ElementApplier;
+  private readonly keptHead = noKeptReplyHead();
   private readonly entry = new EntryView();
   private readonly collections: ArrivingCollections;
   /**
@@ -155,7 +158,14 @@ export class EventApplier implements EventVisitor<boolean, number> {
   }
 
   onReplyKept(record: EventRecord): boolean {
-    this.store.keptReplies.add(readKeptReply(record));
+    const { buffer, bodyOffset, bodyLength } = record;
+    readKeptReplyHead(record, this.keptHead);
+    this.store.keptReplies.add(
+      this.keptHead,
+      buffer,
+      bodyOffset + KEPT_REPLY_HEAD_BYTES,
+      bodyLength - KEPT_REPLY_HEAD_BYTES,
+    );
     return true;
   }
 

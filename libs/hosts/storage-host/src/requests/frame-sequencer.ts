@@ -1,3 +1,4 @@
+import { isUsed } from '#libs/control/cluster';
 import type { Clock } from '#libs/foundation/ports';
 import { OperationsReader } from '#libs/protocol/wire';
 import type { GatewayLink } from '../gateways/gateway-link.js';
@@ -39,6 +40,12 @@ export class FrameSequencer {
       return;
     }
     if (incarnation === link.incarnation) this.parts.missed.onAccepted(link, lastSequence);
+    const followsGap = incarnation === link.incarnation && reader.sequence !== ((lastSequence + 1) >>> 0 || 1);
+    if (followsGap && isUsed('operationTickets', table.featureLevel)) {
+      this.unpark(link);
+      link.fenceAll(table.ownership.partitionCount);
+      reader.open(frame);
+    }
     if (link.parked.length > 0 || reader.tableVersion > table.version) {
       if (this.park(link, frame)) return;
       // The link cannot park more. Its earlier frames must run before this one.

@@ -37,6 +37,7 @@ import { OperationExecutor, type OperationExecutorParts } from './operation-exec
 import { OperationRunner } from './operation-runner.js';
 import { ReplicaReadHandler } from './replica-read-handler.js';
 import { TableView } from './table-view.js';
+import { TicketedCalls } from './ticketed-calls.js';
 import { WaitDeadlines } from './wait-deadlines.js';
 import { maxWaitingBytes, WaitingOperations } from './waiting-operations.js';
 import type { NodeIndexes } from '../search/node-indexes.js';
@@ -158,6 +159,7 @@ export class OperationIntake {
       calls: new FrameCalls(sources, ports.sharedCalls),
       admission: this.admission,
       executor,
+      ticketed: new TicketedCalls({ executor, replies: transactions.replies, reply, events }),
       replicaReads: this.replicaReads,
       waiting,
       held,

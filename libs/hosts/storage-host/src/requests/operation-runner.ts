@@ -25,9 +25,10 @@ import type { OperationTraces } from '../tracing/operation-traces.js';
 import type { KeyTracking } from '../tracking/key-tracking.js';
 import type { FrameCalls } from './frame-calls.js';
 import type { OperationAdmission } from './operation-admission.js';
-import type { OperationExecutor } from './operation-executor.js';
+import type { Execution, OperationExecutor } from './operation-executor.js';
 import type { ReplicaReadHandler } from './replica-read-handler.js';
 import type { TableView } from './table-view.js';
+import type { TicketedCalls } from './ticketed-calls.js';
 import type { WaitDeadlines } from './wait-deadlines.js';
 import type { WaitingOperation, WaitingOperations } from './waiting-operations.js';
 
@@ -44,6 +45,7 @@ export interface OperationRunnerParts {
   readonly calls: FrameCalls;
   readonly admission: OperationAdmission;
   readonly executor: OperationExecutor;
+  readonly ticketed: TicketedCalls;
   readonly replicaReads: ReplicaReadHandler;
   readonly waiting: WaitingOperations;
   readonly held: HeldOperations;
@@ -180,15 +182,22 @@ export class OperationRunner {
     if ((call.flags & OPERATION_FLAGS.replica) !== 0) {
       return this.parts.replicaReads.handle(call, nowMs, budget) || this.defer(link, call);
     }
-    const { admission, waiting, executor, reply, events } = this.parts;
+    const { admission, waiting, reply, events } = this.parts;
     if (!admission.admit(link, call, this.isLogFull)) return true;
     if (!admission.admitConsistency(call)) return true;
     const replyAt = reply.length;
     const eventsAt = events.length;
-    const outcome = waiting.delaysFilterCopy(call) ? 'wait-key' : executor.run(call, nowMs, budget);
+    const outcome = waiting.delaysFilterCopy(call) ? 'wait-key' : this.execute(link, call, nowMs);
     if (outcome === 'done') return !this.holdReply(link, call, replyAt, eventsAt);
     if (outcome === 'deferred') return this.defer(link, call);
     return !this.enqueue(link, call, outcome, resumed);
+  }
+
+  private execute({ budget }: GatewayLink, call: Call, nowMs: number): Execution {
+    const { flags, store } = call;
+    if ((flags & OPERATION_FLAGS.ticketed) === 0 || store === undefined)
+      return this.parts.executor.run(call, nowMs, budget);
+    return this.parts.ticketed.run(call, store, nowMs, budget);
   }
 
   /** Returns the operation to its gateway unexecuted, and fences its flow. */
@@ -240,6 +249,7 @@ export class OperationRunner {
   private endTurn(beginMs: number, nowMs: number): void {
     const { clock, nodeStores } = this.parts;
     this.parts.executor.endSeries();
+    this.parts.ticketed.endTurn();
     nodeStores.endFrame(clock.monotonicMs() - beginMs, nowMs);
     this.parts.endTurn();
   }

@@ -135,7 +135,7 @@ export class ShardCopier {
       if (this.isFull && this.records.count > 0) return true;
       const listed = replies.pop()!;
       const kept = keptReplies.find(listed);
-      if (kept?.number === listed.number) writeKeptReply(this.records, definition.id, 0, kept);
+      if (kept?.number === listed.number) writeKeptReply(this.records, definition.id, 0, kept, kept.reply);
     }
     return false;
   }

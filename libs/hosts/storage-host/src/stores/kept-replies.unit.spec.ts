@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { BOUNDS } from '#libs/foundation/kernel';
-import { FIRST_TRANSACTION_SLOT, KeptReplies, MAX_COPIED_REPLY_BYTES } from './kept-replies.js';
+import { FIRST_TICKET_SLOT, KeptReplies, MAX_REUSED_REPLY_BYTES } from './kept-replies.js';
 
 const kept = (fields = {}) => ({
   partition: 0,
@@ -12,10 +12,12 @@ const kept = (fields = {}) => ({
   ...fields,
 });
 
+const add = (replies, each) => replies.add(each, each.reply);
+
 describe('KeptReplies', () => {
   it("keeps the latest attempt of each slot, even if an earlier one's record is applied again", () => {
     const replies = new KeptReplies();
-    for (const number of [1, 3, 2]) replies.add(kept({ number }));
+    for (const number of [1, 3, 2]) add(replies, kept({ number }));
     expect(replies.inPartition(0)).toEqual([kept({ number: 3 })]);
   });
 
@@ -24,8 +26,8 @@ describe('KeptReplies', () => {
       action: fc.constantFrom('add', 'add', 'add', 'add', 'flush', 'clear', 'expire'),
       partition: fc.nat(1),
       incarnation: fc.nat(1),
-      slot: fc.nat(2).map((slot) => FIRST_TRANSACTION_SLOT + slot),
-      length: fc.constantFrom(1, 2, MAX_COPIED_REPLY_BYTES + 1),
+      slot: fc.nat(2).map((slot) => FIRST_TICKET_SLOT + slot),
+      length: fc.constantFrom(1, 2, MAX_REUSED_REPLY_BYTES + 1),
     });
     fc.assert(
       fc.property(fc.array(step, { minLength: 40 }), (steps) => {
@@ -36,18 +38,21 @@ describe('KeptReplies', () => {
           if (action === 'add') {
             const reply = new Uint8Array(length).fill(number);
             const added = { ...place, number, keptAtMs: number, reply: reply.slice() };
-            replies.add({ ...added, reply });
-            if (length <= MAX_COPIED_REPLY_BYTES) reply.fill(255);
+            replies.add(added, reply);
+            reply.fill(255);
             model = [...model.filter((each) => Object.keys(place).some((name) => each[name] !== place[name])), added];
           } else if (action === 'expire') {
             replies.expire(BOUNDS.keptReplyMs + number - 8);
             model = model.filter(({ keptAtMs }) => keptAtMs > number - 8);
           } else {
-            const latest = replies.latestNumber(partition, place.incarnation);
-            const hadReply = model.some((each) => each.number === latest);
+            const latest = model.findLast(
+              (each) => each.partition === partition && each.incarnation === place.incarnation,
+            );
             replies[action](partition);
-            if (hadReply)
-              expect(replies.latestNumber(partition, place.incarnation)).toBe(action === 'flush' ? latest : 0);
+            if (latest)
+              expect(
+                [latest, { ...latest, number: latest.number + 1 }].map((each) => replies.hasReached(each)),
+              ).toEqual([action === 'flush', false]);
             model = model.filter((each) => each.partition !== partition);
           }
           expect(model.map((each) => replies.find(each))).toEqual(model);
@@ -59,7 +64,7 @@ describe('KeptReplies', () => {
 
   it('discards replies by age and with their partition', () => {
     const replies = new KeptReplies();
-    for (const partition of [0, 1, 2]) replies.add(kept({ partition, keptAtMs: partition }));
+    for (const partition of [0, 1, 2]) add(replies, kept({ partition, keptAtMs: partition }));
     replies.expire(BOUNDS.keptReplyMs);
     replies.clear(2);
     expect([0, 1, 2].map((partition) => replies.inPartition(partition).length)).toEqual([0, 1, 0]);
@@ -68,7 +73,7 @@ describe('KeptReplies', () => {
   it('discards the oldest replies when it is full', () => {
     const replies = new KeptReplies();
     const reply = new Uint8Array(BOUNDS.maxKeptReplyBytes);
-    for (let slot = 0; slot < 100; slot++) replies.add(kept({ slot, reply }));
+    for (let slot = 0; slot < 100; slot++) add(replies, kept({ slot, reply }));
     expect(replies.size).toBe(BOUNDS.maxKeptRepliesBytes / reply.length - 1);
     expect([0, 99].map((slot) => replies.find(kept({ slot })) !== undefined)).toEqual([false, true]);
   });

@@ -1,5 +1,6 @@
 import { slotPrefixesOf, type TableStore } from '#libs/control/cluster';
 import { BudgetShare, type EntryRef, type EntryView, type PolicyOptions, StoreEngine } from '#libs/data/engine';
+import { type EventBatch, type KeptReplyHead, writeKeptReply } from '#libs/data/events';
 import { groupOf, GroupPositions } from '#libs/durability/replication';
 import { ALL_DATABASES, partitionShift, slotOfKey, type SlotPrefixes } from '#libs/foundation/kernel';
 import { CONSISTENCY, type Consistency } from '#libs/protocol/wire';
@@ -213,6 +214,14 @@ export class StoreShards {
     this.transactions.flush(partition, database);
     this.unloggedReplies.clear(partition);
     if (database === ALL_DATABASES) this.keptReplies.flush(partition);
+  }
+
+  /** Keeps a reply as the shard's primary, and records it. */
+  keepReply(events: EventBatch, head: KeptReplyHead, reply: Uint8Array, offset = 0, length = reply.length): void {
+    this.keptReplies.add(head, reply, offset, length);
+    writeKeptReply(events, this.definition.id, this.nextSequence(head.partition), head, reply, offset, length);
+    // The record changes no entry.
+    events.count--;
   }
 
   /** Discards everything that this node has of a shard. */

@@ -1,7 +1,7 @@
 import { BOUNDS } from '#libs/foundation/kernel';
 import { KeptReplies } from './kept-replies.js';
 
-/** The replies of transactions that changed nothing. Only the primary has them, and they hold only in the epoch in which they ran. */
+/** The replies of operations that changed nothing. Only the primary has them, and they hold only in the epoch in which they ran. */
 export class UnloggedReplies {
   private readonly replies = new KeptReplies(BOUNDS.maxUnloggedRepliesBytes);
   private readonly epochs: number[] = [];

@@ -17,7 +17,7 @@ import type { DraftApplier } from './draft-applier.js';
 import { type Interruption, withError, withStatus } from './interruption.js';
 import type { TransactionRun } from './transaction-run.js';
 import type { TransactionSteps } from './transaction-steps.js';
-import type { TransactionReplies } from './transaction-replies.js';
+import type { TicketedReplies } from './ticketed-replies.js';
 import type { Workspace } from './workspace.js';
 
 export interface CommitProtocolParts {
@@ -29,7 +29,7 @@ export interface CommitProtocolParts {
   readonly drafts: DraftApplier;
   readonly steps: TransactionSteps;
   readonly reply: ReplyWriter;
-  readonly replies: TransactionReplies;
+  readonly replies: TicketedReplies;
 }
 
 /** Each method returns undefined if the reply is `done`. */

@@ -20,7 +20,7 @@ import { ItemRunner } from './item-runner.js';
 import { CallAdmission, type CallAdmissionParts } from './call-admission.js';
 import { TransactionSteps } from './transaction-steps.js';
 import type { TransactionRun } from './transaction-run.js';
-import { TransactionReplies } from './transaction-replies.js';
+import { TicketedReplies } from './ticketed-replies.js';
 import { WatchedKeys } from './watched-keys.js';
 import { Workspace } from './workspace.js';
 
@@ -46,7 +46,7 @@ export class NodeTransactions {
   readonly watches: WatchedKeys;
   readonly admission: CallAdmission;
   readonly workspace: Workspace;
-  private readonly replies: TransactionReplies;
+  readonly replies: TicketedReplies;
   private readonly steps: TransactionSteps;
   private readonly protocol: CommitProtocol;
   private readonly abandoned: AbandonedTransactions;
@@ -57,7 +57,7 @@ export class NodeTransactions {
     const workspace = new Workspace(parts);
     this.workspace = workspace;
     const drafts = new DraftApplier(events, stores.pressured);
-    this.replies = new TransactionReplies(parts);
+    this.replies = new TicketedReplies(parts);
     const shared = { ...parts, clock, logger, workspace, drafts, replies: this.replies };
     const admission = new CallAdmission(shared);
     this.admission = admission;
@@ -83,8 +83,6 @@ export class NodeTransactions {
     const ticket = request.kind === 'execute' || request.kind === 'commit' ? request.ticket : undefined;
     const recalled = ticket === undefined || this.replies.recall(call, ticket);
     if (recalled === false) return withError('TIMEOUT');
-    // A kept reply would acknowledge a write that no other node may have.
-    if (recalled !== true && call.store.refusesWrites) return withError('TIMEOUT');
     if (recalled !== true) return void reply.bytes(recalled);
     const replyAt = reply.length;
     const interruption = this.dispatch(call, request);

@@ -25,7 +25,7 @@ import type { DraftApplier } from './draft-applier.js';
 import { type Interruption, withError, withStatus } from './interruption.js';
 import type { ItemRun, ItemRunner } from './item-runner.js';
 import type { CallAdmission, TransactionSite } from './call-admission.js';
-import type { TransactionReplies } from './transaction-replies.js';
+import type { TicketedReplies } from './ticketed-replies.js';
 import type { TransactionRun } from './transaction-run.js';
 import type { WatchedKey, WatchedKeys } from './watched-keys.js';
 import type { Workspace } from './workspace.js';
@@ -46,7 +46,7 @@ export interface TransactionStepsParts {
   readonly drafts: DraftApplier;
   readonly items: ItemRunner;
   readonly watches: WatchedKeys;
-  readonly replies: TransactionReplies;
+  readonly replies: TicketedReplies;
 }
 
 export class TransactionSteps {

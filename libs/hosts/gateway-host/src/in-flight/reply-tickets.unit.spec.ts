@@ -14,7 +14,7 @@ describe('ReplyTickets', () => {
         let mostOwners = 0;
         const distinct = (keyOf) => new Set(held.map(keyOf)).size;
         for (const { owner, released } of steps) {
-          const taken = tickets.take(owners[owner], 0, 0);
+          const taken = tickets.take(owners[owner], 0, 0, 0);
           held.push({ owner, ticket: taken });
           const ownerCount = distinct((each) => each.owner);
           mostOwners = Math.max(mostOwners, ownerCount);
