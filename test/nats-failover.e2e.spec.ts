@@ -12,9 +12,9 @@ const CLIENTS = 16;
 const ROUNDS = [0, 1, 2, 0, 1, 2];
 
 describe.each([
-  { signal: 'SIGUSR2', leaving: 'NATS at', arrived: 'moved to NATS', maxFailedWrites: 0 },
-  { signal: 'SIGKILL', leaving: 'lost the connection', arrived: 'reconnected to NATS', maxFailedWrites: CLIENTS },
-])('$signal to one of three NATS servers', ({ signal, leaving, arrived, maxFailedWrites }) => {
+  { signal: 'SIGUSR2', leaving: 'NATS at', arrived: 'moved to NATS' },
+  { signal: 'SIGKILL', leaving: 'lost the connection', arrived: 'reconnected to NATS' },
+])('$signal to one of three NATS servers', ({ signal, leaving, arrived }) => {
   let rig: NatsFailover;
   beforeAll(async () => {
     rig = await NatsFailover.start({
@@ -39,8 +39,7 @@ describe.each([
       });
       await rejoin(server, rig.servers, usersConfig());
       process.stdout.write(`${signal} ${index}: ${JSON.stringify(result)}\n`);
-      expect(result).toMatchObject({ failedReads: [], wrongReplies: [] });
-      expect(result.failedWrites.length).toBeLessThanOrEqual(maxFailedWrites);
+      expect(result).toMatchObject({ failedReads: [], failedWrites: [], wrongReplies: [] });
     },
     120_000,
   );

@@ -17,9 +17,12 @@ export function ioredisCases(target: AskTarget): void {
   describe('ioredis', () => {
     it('works with default options', () =>
       connected(async (redis) => {
+        const setAtMs = Date.now();
         expect(await redis.set('user:1', 'Ada', 'EX', 100)).toBe('OK');
         expect(await redis.get('user:1')).toBe('Ada');
-        expect(await redis.ttl('user:1')).toBe(100);
+        const ttl = await redis.ttl('user:1');
+        expect(ttl).toBeLessThanOrEqual(100);
+        expect(ttl).toBeGreaterThanOrEqual(Math.round(100 - (Date.now() - setAtMs) / 1_000));
         expect(await redis.set('user:1', 'x', 'NX')).toBeNull();
         const bytes = Buffer.from([0, 255, 13, 10, 128]);
         await redis.set('bytes', bytes);

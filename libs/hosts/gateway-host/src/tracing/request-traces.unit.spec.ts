@@ -90,18 +90,15 @@ describe('a sampled request', () => {
   });
 
   it.each([
-    ['MSET', manyKeys(40).flatMap((key) => [key, 'v'])],
-    ['DBSIZE', []],
-  ])('has a hop to each node for %s', (name, words) => {
+    ['MSET', 'partition', manyKeys(40).flatMap((key) => [key, 'v']), [1, 1, 1, 2, 2, 3, 3, 3]],
+    ['MGET', 'node', manyKeys(40), [1, 2, 3]],
+    ['DBSIZE', 'node', [], [1, 2, 3]],
+  ])('has a hop for %s to each %s', (name, _, words, nodes) => {
     const { client, treeOf, named, spans } = sampling();
     client.call([name, ...words]);
     const tree = treeOf(named(name));
-    expect(tree.filter((line) => line.startsWith('  send')).toSorted()).toEqual([
-      '  send s1',
-      '  send s2',
-      '  send s3',
-    ]);
-    expect(tree.filter((line) => line === '    storage.operation')).toHaveLength(3);
+    expect(tree.filter((line) => line.startsWith('  send')).toSorted()).toEqual(nodes.map((node) => `  send s${node}`));
+    expect(tree.filter((line) => line === '    storage.operation')).toHaveLength(nodes.length);
     expect(tree.join()).not.toContain('(');
     expect(tree).toHaveLength(spans.length);
   });

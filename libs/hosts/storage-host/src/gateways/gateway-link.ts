@@ -12,7 +12,7 @@ const MAX_PARKED_BYTES = 4 * 1024 * 1024;
  *
  * Fence: once an operation of a partition has been sent back, all later ones that were routed in the same generation
  * are sent back too, so that the gateway can retry them in order. A lost frame may have had operations of any
- * partition, so the next operation of each is sent back.
+ * partition, so the next operation of each is sent back, if its store is replicated.
  */
 export class GatewayLink {
   incarnation = 0;
@@ -70,8 +70,8 @@ export class GatewayLink {
     this.gaps = new Uint8Array(partitionCount).fill(1);
   }
 
-  isFenced(partition: number, generation: number): boolean {
-    if (this.gaps !== undefined && this.gaps[partition] === 1) return true;
+  isFenced(partition: number, generation: number, isReplicated = false): boolean {
+    if (this.gaps !== undefined && isReplicated && this.gaps[partition] === 1) return true;
     return this.fence !== undefined && generation < this.fence[partition];
   }
 
@@ -83,13 +83,13 @@ export class GatewayLink {
   }
 
   /** Whether the reader's operation may run, by the epochs of all its partitions and the fences. */
-  check(reader: OperationsReader, ownership: PartitionOwnership): RouteVerdict {
+  check(reader: OperationsReader, ownership: PartitionOwnership, isReplicated = false): RouteVerdict {
     let verdict = ownership.check(reader.partition, reader.epoch);
-    if (verdict === 'serve' && this.isFenced(reader.partition, reader.generation)) verdict = 'stale';
+    if (verdict === 'serve' && this.isFenced(reader.partition, reader.generation, isReplicated)) verdict = 'stale';
     for (let i = 0; i < reader.routeCount && verdict === 'serve'; i++) {
       const partition = reader.routePartition(i);
       verdict = ownership.check(partition, reader.routeEpoch(i));
-      if (verdict === 'serve' && this.isFenced(partition, reader.routeGeneration(i))) verdict = 'stale';
+      if (verdict === 'serve' && this.isFenced(partition, reader.routeGeneration(i), isReplicated)) verdict = 'stale';
     }
     return verdict;
   }

@@ -40,7 +40,7 @@ export class OperationAdmission {
   /** Checks the operation's route, then the log's backpressure. */
   admit(link: GatewayLink, call: Call, isLogFull: boolean): boolean {
     const { table } = this.parts;
-    const verdict = table.allows(call) ? link.check(call, table.ownership) : 'stale';
+    const verdict = table.allows(call) ? link.check(call, table.ownership, (call.store?.factor ?? 1) > 1) : 'stale';
     if (verdict !== 'serve') {
       this.rejectRoute(link, call, verdict);
       return false;

@@ -1,4 +1,4 @@
-/** Executes plain commands that have a ticket at most once. See "Kept replies" in docs/internals/blocking.md. */
+/** Executes plain commands that have a ticket at most once. See "Tickets" in docs/internals/blocking.md. */
 import { type EventBatch, joinCommandRecords } from '#libs/data/events';
 import { BOUNDS } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
