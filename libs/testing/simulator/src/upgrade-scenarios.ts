@@ -13,7 +13,7 @@ const NODES = 3;
 const KEYS = Array.from({ length: 30 }, (_, i) => `k${i}`);
 const LIMIT_MS = 10_000;
 /** The formats that must appear once the feature level has been raised. */
-const LATER = [`a table of feature level ${FEATURE_LEVEL}`, 'an event record of format 3', 'a command of version 2'];
+const LATER = [`a table of feature level ${FEATURE_LEVEL}`, 'an event record of format 4', 'a command of version 2'];
 
 export const UPGRADE_SCENARIOS: readonly Scenario[] = [
   {
@@ -71,7 +71,7 @@ function watchFormats({ cluster }: Stage, machines: readonly string[]): Readonly
   return found;
 }
 
-/** Reads and writes every key, and flushes another database, which uses the next record format. */
+/** Reads and writes every key, and flushes another database, which uses a later record format. */
 function useAll(stage: Stage, client: SimClient, value: string): void {
   for (const key of KEYS) {
     until(stage, `${key} can be read`, () => stage.ask(client, get(key)).outcome === 'ok');
