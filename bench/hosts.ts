@@ -24,6 +24,7 @@ this suite shows small gains. HC_* variables configure the server.
   --rounds <n>         (${FULL.rounds})
   --connections <n>    (${FULL.connections})
   --pipeline <n>       (${FULL.pipeline})
+  --replicas <n>       above 1, run a cluster with this many storage nodes in the process (1)
   --profile <folder>   write a CPU profile of each workload
   --save               write bench/results/hosts-<day>-<commit>.json`;
 
@@ -38,6 +39,7 @@ await runSuite(USAGE, async (args, resources) => {
       rounds: text,
       connections: text,
       pipeline: text,
+      replicas: text,
       profile: text,
       save: { type: 'boolean' },
     },
@@ -47,6 +49,7 @@ await runSuite(USAGE, async (args, resources) => {
     rounds: integerFlag('rounds', values.rounds, FULL.rounds, { min: 1, max: 100_000 }),
     connections: integerFlag('connections', values.connections, FULL.connections, { min: 1, max: 1_000 }),
     pipeline: integerFlag('pipeline', values.pipeline, FULL.pipeline, { min: 1, max: 1_024 }),
+    replicas: integerFlag('replicas', values.replicas, 1, { min: 1, max: 5 }),
   };
   const plan: HostsPlan = { ...options, dataDir: resources.temporaryFolder('hosts'), profileDir: values.profile };
   const startedAt = new Date();

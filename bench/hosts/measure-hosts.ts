@@ -1,5 +1,5 @@
 /**
- * A separate program that runs a standalone server and measures its workloads. Its argument is a {@link HostsPlan} as JSON,
+ * A separate program that runs a server or a whole cluster and measures its workloads. Its argument is a {@link HostsPlan} as JSON,
  * and it sends a list of {@link WorkloadCost} to its parent. One server runs all workloads, as in production, so the
  * compiler cannot specialize the shared code for one of them.
  */
@@ -7,16 +7,15 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { Session } from 'node:inspector/promises';
 import { join } from 'node:path';
 import { Inject, Module } from '@nestjs/common';
-import { createLogger } from '#libs/adapters/logger-pino';
 import { tuneRuntime } from '#libs/adapters/runtime-node';
 import { GatewayHost } from '#libs/hosts/gateway-host';
 import { encodeCommand } from '#libs/protocol/resp';
-import { loadConfig } from '#libs/server/config';
-import { CoordinatorModule, GatewayModule, inProcessBuses, startService, StorageModule } from '#libs/server/service';
+import { CoordinatorModule, GatewayModule, StorageModule } from '#libs/server/service';
 import { median } from '../lib/statistics.js';
 import { threadCpuUs } from '../lib/thread-time.js';
 import { type Workload, WORKLOADS } from '../lib/workloads.js';
 import { LocalClients } from './local-clients.js';
+import { startServices } from './local-services.js';
 import type { HostsPlan, WorkloadCost } from './measurement.js';
 import { fillPipelines, loadPipelines, type Pipeline, pipelineOf } from './prepared-input.js';
 
@@ -28,7 +27,7 @@ const PROFILE_INTERVAL_US = 250;
 const plan = JSON.parse(process.argv[2]) as HostsPlan;
 let clients: LocalClients;
 
-@Module({ imports: [CoordinatorModule, StorageModule, GatewayModule] })
+@Module({ imports: plan.replicas > 1 ? [GatewayModule] : [CoordinatorModule, StorageModule, GatewayModule] })
 class MeasuredModule {
   constructor(@Inject(GatewayHost) gateway: GatewayHost) {
     clients = new LocalClients(gateway, plan.connections);
@@ -83,15 +82,9 @@ async function measure(workload: Workload): Promise<WorkloadCost> {
 }
 
 tuneRuntime();
-const env = { ...process.env, HC_RESP_PORT: '0', HC_HTTP_PORT: '0', HC_ADMIN_PORT: '0', HC_DATA_DIR: plan.dataDir };
-const service = await startService(
-  { role: 'standalone', connectBuses: inProcessBuses, modules: [MeasuredModule], hasBusControllers: true },
-  loadConfig({ argv: [], env, role: 'standalone' }),
-  createLogger({ level: 'ERROR', bindings: { nodeId: 'bench' } }),
-);
-await service.whenReady();
+const stop = await startServices(plan, MeasuredModule);
 const costs: WorkloadCost[] = [];
 for (const workload of WORKLOADS) if (plan.workloads.includes(workload.name)) costs.push(await measure(workload));
-await service.stop();
+await stop();
 process.send?.(costs);
 process.disconnect();

@@ -5,6 +5,8 @@ export interface HostsPlan {
   readonly rounds: number;
   readonly connections: number;
   readonly pipeline: number;
+  /** The number of storage nodes, each with all data. 1 stands for a standalone server. */
+  readonly replicas: number;
   readonly dataDir: string;
   readonly profileDir: string | undefined;
 }
