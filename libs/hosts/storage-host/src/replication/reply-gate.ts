@@ -89,6 +89,12 @@ export class ReplyGate {
     return levelOf(reader, store) !== CONSISTENCY.one && this.leadership.tracker.leads(store.groupIn(reader.partition));
   }
 
+  /** Whether the reply to an operation of one partition would wait for replicas whose disks are full. */
+  isStalled(reader: OperationsReader, store: StoreShards | undefined): boolean {
+    if (store === undefined || levelOf(reader, store) === CONSISTENCY.one) return false;
+    return this.parts.fullOwners.isStalled(store.groupIn(reader.partition));
+  }
+
   /** Implements WAIT: replies with the number of replicas that have all writes so far, once enough do or on timeout. */
   holdsForReplicas(
     reader: OperationsReader,

@@ -1,6 +1,6 @@
 import { BOUNDS } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
-import { beginReply, endReply, REPLY_STATUS } from '#libs/protocol/wire';
+import { beginReply, endReply, OPERATION_FLAGS, readTicket, REPLY_STATUS } from '#libs/protocol/wire';
 import type { RouteVerdict } from '../context/partition-ownership.js';
 import type { Call } from '../gateways/call.js';
 import type { GatewayLink } from '../gateways/gateway-link.js';
@@ -54,9 +54,19 @@ export class OperationAdmission {
    * The executor refuses writes in that state.
    */
   admitConsistency(call: Call): boolean {
+    if ((call.flags & OPERATION_FLAGS.ticketed) !== 0 && this.isRepeatedInVain(call)) {
+      this.parts.executor.refuse(call, 'LOG_FAILED');
+      return false;
+    }
     if (!this.parts.durability.lacksChanges || !this.readReliesOnLog(call)) return true;
     this.parts.executor.refuse(call, 'NO_REPLICAS', ONLY_REPLICA_LACKS_CHANGES);
     return false;
+  }
+
+  /** Whether a repeated write cannot be committed until a disk works again. Its gateway would repeat it for a whole pause. */
+  private isRepeatedInVain(call: Call): boolean {
+    if (!this.parts.durability.lacksChanges && this.gate?.isStalled(call, call.store) !== true) return false;
+    return call.command?.flags.includes('write') === true && readTicket(call.view, call.ticketOffset).mode !== 'first';
   }
 
   private readReliesOnLog(call: Call): boolean {
