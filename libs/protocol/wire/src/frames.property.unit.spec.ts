@@ -11,6 +11,7 @@ import {
 } from './operations-frame.js';
 import { beginRepliesFrame, beginReply, endReply, finishRepliesFrame, RepliesReader } from './replies-frame.js';
 import { readFrameType } from './frame.js';
+import { readTicket } from './ticket.js';
 
 const U8 = fc.integer({ min: 0, max: 0xff });
 const U16 = fc.integer({ min: 0, max: 0xffff });
@@ -22,7 +23,17 @@ const OPERATION = fc.record({
   id: U32,
   commandId: U16,
   isResp3: fc.boolean(),
-  database: fc.nat(63),
+  database: fc.nat(31),
+  ticket: fc.option(
+    fc.record({
+      lane: fc.maxSafeNat(),
+      slot: U32,
+      number: fc.maxSafeNat(),
+      mode: fc.constantFrom('first', 'repeat', 'lookup'),
+      opensLane: fc.boolean(),
+    }),
+    { nil: undefined },
+  ),
   storeId: U16,
   route: ROUTE,
   deadlineMs: U32,
@@ -34,9 +45,19 @@ const OPERATION = fc.record({
 type Operation = typeof OPERATION extends fc.Arbitrary<infer T> ? T : never;
 
 function append(writer: ByteWriter, operation: Operation): number {
-  const { id, commandId, isResp3, database, storeId, route, deadlineMs, trace, routes, command } = operation;
-  const flags = isResp3 ? OPERATION_FLAGS.resp3 : 0;
-  const fields = { commandId, flags, database, storeId, trace, buffer: command, offset: 0, length: command.length };
+  const { id, commandId, isResp3, database, storeId, route, deadlineMs, trace, ticket, routes, command } = operation;
+  const flags = (isResp3 ? OPERATION_FLAGS.resp3 : 0) | (ticket ? OPERATION_FLAGS.ticketed : 0);
+  const fields = {
+    commandId,
+    flags,
+    database,
+    storeId,
+    trace,
+    ticket,
+    buffer: command,
+    offset: 0,
+    length: command.length,
+  };
   return appendOperation(writer, fields, id, route.partition, route.epoch, route.generation, deadlineMs, routes);
 }
 
@@ -48,6 +69,10 @@ function readBack(reader: OperationsReader): Operation {
     commandId: reader.commandId,
     isResp3: (reader.flags & OPERATION_FLAGS.resp3) !== 0,
     database: reader.database,
+    ticket:
+      reader.flags & OPERATION_FLAGS.ticketed
+        ? readTicket(reader.view, reader.ticketOffset, { opensLane: false })
+        : undefined,
     storeId: reader.storeId,
     route: { partition: reader.partition, epoch: reader.epoch, generation: reader.generation },
     deadlineMs: reader.deadlineMs,

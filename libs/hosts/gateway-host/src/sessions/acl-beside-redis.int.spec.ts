@@ -182,12 +182,13 @@ describeBesideRedis('ACL rules compared with redis-server 7.0', () => {
       ].map(split),
     ));
 
-  it('list the same categories, followed by those of the module types', async () => {
+  it('list the same categories, followed by those of the modules', async () => {
     const namesOf = (reply: string) => reply.match(/[a-z]+/g)!;
     const [theirs] = await redis.run([['acl', 'cat']]);
     expect(namesOf(client.call(['acl', 'cat']))).toEqual([
       ...namesOf(theirs),
       ...MODULE_TYPES.map(({ category }) => category),
+      'search',
     ]);
   });
 

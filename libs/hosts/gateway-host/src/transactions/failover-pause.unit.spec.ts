@@ -87,10 +87,7 @@ describe('a transaction with an unknown outcome', () => {
     expect(replies().match(/new/g)).toHaveLength(2);
   });
 
-  it.each([
-    [false, /^\*1\r\n:0\r\n:1\r\n$/],
-    [true, /^-TIMEOUT.*\r\n:1\r\n$/],
-  ])('does not see a later plain command of its connection (failover: %s)', (failsOver, expected) => {
+  it.each([false, true])('does not see a later plain command of its connection (failover: %s)', (failsOver) => {
     const { rig, client, key, replies } = start();
     rig.interceptOnce('re:execute', 'drop');
     client.post(...multi(`SETNX ${key} late`));
@@ -98,6 +95,6 @@ describe('a transaction with an unknown outcome', () => {
     client.post(`DEL ${key}`);
     rig.cluster.advance(100);
     if (failsOver) rig.cutOff(rig.primaryOf(key));
-    expect([execReply(replies()), rig.valuesOf(key)]).toEqual([expect.stringMatching(expected), [null]]);
+    expect([execReply(replies()), rig.valuesOf(key)]).toEqual(['*1\r\n:0\r\n:1\r\n', [null]]);
   });
 });
