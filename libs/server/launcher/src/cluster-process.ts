@@ -49,6 +49,10 @@ interface ProcessSettings extends MemberSettings {
   readonly onExit: (self: ClusterProcess, reason: string) => void;
 }
 
+/** A service chooses a free port some time before it listens, so another process can take it. */
+const MAX_PORT_RETRIES = 2;
+const PORT_TAKEN = /network\.(resp|http|admin)_port: port \d+ is in use/;
+
 export class ClusterProcess {
   state: ProcessState = 'down';
   /** Kept across a restart until the next report. */
@@ -106,6 +110,20 @@ export class ClusterProcess {
   }
 
   start(): void {
+    this.stopping = false;
+    this.startedAt = performance.now();
+    let resolveExit: () => void;
+    const exited = new Promise<void>((resolve) => (resolveExit = resolve));
+    this.spawn(MAX_PORT_RETRIES, (reason) => {
+      this.state = 'down';
+      resolveExit();
+      if (!this.stopping) this.settings.onExit(this, reason);
+    });
+    this.state = 'starting';
+    this.exited = exited;
+  }
+
+  private spawn(retries: number, onExit: (reason: string) => void): void {
     rmSync(this.settings.readyFile, { force: true });
     const { command, args, env, cwd, ipc } = this.settings.launch(this);
     const log = openSync(this.logFile, 'a');
@@ -119,27 +137,26 @@ export class ClusterProcess {
     });
     closeSync(log);
     this.child = child;
-    this.stopping = false;
-    this.startedAt = performance.now();
-    this.state = 'starting';
-    this.exited = new Promise((resolve) => {
-      const onEnd = (reason: string): void => {
-        if (this.state === 'down') return;
-        this.state = 'down';
-        resolve();
-        if (!this.stopping) this.settings.onExit(this, reason);
-      };
-      child.once('error', (error) => onEnd(error.message));
-      child.once('exit', (code, signal) => onEnd(signal ?? `exit code ${code}`));
-    });
+    const onEnd = (reason: string): void => {
+      if (this.state === 'down' || this.child !== child) return;
+      if (retries > 0 && this.hasLostChosenPort(args)) this.spawn(retries - 1, onExit);
+      else onExit(reason);
+    };
+    child.once('error', (error) => onEnd(error.message));
+    child.once('exit', (code, signal) => onEnd(signal ?? `exit code ${code}`));
+  }
+
+  private hasLostChosenPort(args: readonly string[]): boolean {
+    const name = this.state === 'starting' && !this.stopping ? PORT_TAKEN.exec(this.notReadyMessage)?.[1] : undefined;
+    return name !== undefined && args[args.lastIndexOf(`--${name}-port`) + 1] === '0';
   }
 
   /** Rejects if the process exits before it is ready, or is not ready in time. */
   async whenReady(limitMs = Infinity): Promise<void> {
-    const { child } = this;
-    await Promise.race([this.exited, this.pollReport(child, limitMs)]);
+    const { exited } = this;
+    await Promise.race([exited, this.pollReport(exited, limitMs)]);
     // The process may have exited and been restarted in the meantime.
-    if (this.child !== child) throw new Error(`${this.id} ended before it was ready`);
+    if (this.exited !== exited) throw new Error(`${this.id} ended before it was ready`);
     if (this.state !== 'ready') throw new Error(this.notReadyMessage);
   }
 
@@ -172,10 +189,10 @@ export class ClusterProcess {
     if (this.isRunning) this.child?.kill(name);
   }
 
-  private async pollReport(child: ChildProcess | undefined, limitMs: number): Promise<void> {
+  private async pollReport(exited: Promise<void>, limitMs: number): Promise<void> {
     const calledAt = performance.now();
     const waitedMs = (): number => performance.now() - calledAt;
-    while (this.child === child && this.state === 'starting' && waitedMs() <= limitMs) {
+    while (this.exited === exited && this.state === 'starting' && waitedMs() <= limitMs) {
       const ports = this.settings.readReport(this);
       if (ports !== undefined) {
         this.ports = ports;
