@@ -74,6 +74,10 @@ export class Backlog {
     this.runs = new RecordRuns(partitionCount);
   }
 
+  get allocatedBytes(): number {
+    return this.ring.length;
+  }
+
   /**
    * Copies in whole records of any groups that share one timestamp. Skips records that are not replicated, and large
    * records, which readers get from the WAL.

@@ -2,7 +2,7 @@
  * Returns the memory of empty segments to the process. Garbage collection ignores limits, so much memory is released
  * explicitly. That happens in steps between operations, because the operation that freed it may still be reading it.
  *
- * Memory that fits the limit is left to garbage collection, which the service starts within seconds. An explicit release detaches a
+ * Memory that fits the limit is left to garbage collection, which the service starts within about a minute. An explicit release detaches a
  * buffer, and from then on V8 checks every typed array of the process on each access, which costs 7 % of the CPU time.
  *
  * The memory is held weakly. If no steps are run, as during log replay, garbage collection still frees it.

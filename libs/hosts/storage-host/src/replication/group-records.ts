@@ -22,6 +22,11 @@ export class GroupRecords {
     private readonly scheduleTurn: () => void,
   ) {}
 
+  /** The memory that the backlog has allocated. */
+  get backlogBytes(): number {
+    return this.backlog.allocatedBytes;
+  }
+
   /**
    * Starts the backlog at the current positions, without earlier records. If `turn` has already been executed, the
    * backlog starts before it.

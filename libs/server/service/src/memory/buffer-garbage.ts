@@ -17,6 +17,13 @@ const WORTH_BYTES = 16 * 1024 * 1024;
  */
 const IDLE_SHARE = 0.1;
 const BUSY_CHECKS = 5;
+/**
+ * A collection stops the process for 0.1 s or more, and V8 then compiles parts of the request path again. For this many checks
+ * after one, the next is worthwhile only for much more memory, or once the process has been idle for several checks in a row.
+ */
+const REST_CHECKS = 60;
+const RESTING_WORTH_BYTES = 64 * 1024 * 1024;
+const RESTING_IDLE_CHECKS = 5;
 
 /** Replies that wait for slow clients become garbage by hundreds of megabytes per second, so they are checked often. */
 const SURGE_INTERVAL_MS = 50;
@@ -39,6 +46,8 @@ export class BufferGarbage {
   private keptBytes: number;
   /** The number of consecutive checks that found enough to collect. */
   private checks = 0;
+  private idleChecks = 0;
+  private checksSinceCollection = REST_CHECKS;
 
   /** The buffers of a service that has just started are in use. Finding that out would stop it for about 0.1 s. */
   constructor(private readonly runtime: BufferRuntime) {
@@ -50,11 +59,10 @@ export class BufferGarbage {
     const bytes = runtime.looseBytes();
     const isIdle = runtime.busyShare() <= IDLE_SHARE;
     this.keptBytes = Math.min(this.keptBytes, bytes);
-    this.checks = bytes - this.keptBytes > WORTH_BYTES ? this.checks + 1 : 0;
-    if (this.checks === 0 || (!isIdle && this.checks < BUSY_CHECKS)) return;
-    runtime.collect();
-    this.keptBytes = runtime.looseBytes();
-    this.checks = 0;
+    this.idleChecks = isIdle ? this.idleChecks + 1 : 0;
+    const isResting = this.checksSinceCollection++ < REST_CHECKS && this.idleChecks < RESTING_IDLE_CHECKS;
+    this.checks = bytes - this.keptBytes > (isResting ? RESTING_WORTH_BYTES : WORTH_BYTES) ? this.checks + 1 : 0;
+    if (this.checks >= (isIdle ? 1 : BUSY_CHECKS)) this.collect();
   }
 
   checkSurge(): void {
@@ -62,17 +70,21 @@ export class BufferGarbage {
     const bytes = runtime.looseBytes();
     this.keptBytes = Math.min(this.keptBytes, bytes);
     const stepBytes = Math.max(SURGE_STEP_BYTES, this.keptBytes * SURGE_STEP_SHARE);
-    if (bytes < SURGE_BYTES || bytes - this.keptBytes < stepBytes) return;
-    runtime.collect();
-    this.keptBytes = runtime.looseBytes();
+    if (bytes >= SURGE_BYTES && bytes - this.keptBytes >= stepBytes) this.collect();
+  }
+
+  private collect(): void {
+    this.runtime.collect();
+    this.keptBytes = this.runtime.looseBytes();
+    this.checks = this.checksSinceCollection = 0;
   }
 }
 
-/** Starts the checks, and returns a function that stops them. `storeBytes` returns the memory that the stores use. */
-export function watchBufferGarbage(timers: Timers, storeBytes: () => number): () => void {
+/** Starts the checks, and returns a function that stops them. `usedBytes` returns the buffers that are known to be in use. */
+export function watchBufferGarbage(timers: Timers, usedBytes: () => number): () => void {
   let before = performance.eventLoopUtilization();
   const garbage = new BufferGarbage({
-    looseBytes: () => process.memoryUsage().arrayBuffers - storeBytes(),
+    looseBytes: () => process.memoryUsage().arrayBuffers - usedBytes(),
     busyShare: () => {
       const now = performance.eventLoopUtilization();
       const { utilization } = performance.eventLoopUtilization(now, before);

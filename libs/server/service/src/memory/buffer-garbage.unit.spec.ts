@@ -71,6 +71,22 @@ describe('garbage that holds buffers', () => {
     expect(after(5)).toBe(1);
   });
 
+  it.each([
+    { garbageMib: 20, busy: 0.9, checks: 65 },
+    { garbageMib: 20, busy: 0, checks: 5 },
+    { garbageMib: 70, busy: 0.9, checks: 5 },
+    { garbageMib: 70, busy: 0, checks: 1 },
+  ])(
+    'is collected again after $checks checks with $garbageMib MiB at a load of $busy',
+    ({ garbageMib, busy, checks }) => {
+      const { runtime, after } = setUp();
+      Object.assign(runtime, { busy: 0.9, garbageBytes: 20 * MIB });
+      expect(after(5)).toBe(1);
+      Object.assign(runtime, { busy, garbageBytes: garbageMib * MIB });
+      expect([after(checks - 1), after(1)]).toEqual([1, 2]);
+    },
+  );
+
   it('is not collected if there is little, or if the buffers are in use', () => {
     const { runtime, after } = setUp();
     runtime.garbageBytes = 15 * MIB;

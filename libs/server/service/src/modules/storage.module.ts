@@ -86,7 +86,8 @@ function makeStorage(context: ServiceContext): StorageHost {
   host.onFailed = (error) => endProcess(error.message);
   lifecycle.onStart('recover', 'storage node', () => recoverStorage(host));
   lifecycle.onStart('start-hosts', 'storage node', async () => host.start());
-  const endWatch = watchBufferGarbage(context.timers, () => host.nodeStores.memory.takenBytes);
+  const usedBytes = (): number => host.nodeStores.memory.takenBytes + (host.replication?.records.backlogBytes ?? 0);
+  const endWatch = watchBufferGarbage(context.timers, usedBytes);
   lifecycle.onStop('stop-storage', 'garbage', async () => endWatch());
   lifecycle.onStop('stop-storage', 'storage node', async () => {
     await new Promise<void>((resolve) => host.drain(resolve));
