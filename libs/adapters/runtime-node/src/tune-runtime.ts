@@ -28,6 +28,13 @@ const LOOP_FLAGS = ['--no-turbo-loop-peeling', '--no-turboshaft-loop-unrolling']
 const PROMPT_COMPILER_CLEANUP_FLAG = '--no-maglev-destroy-on-background';
 
 /**
+ * V8 shrinks the heap of a quiet worker, such as the busy reporter, some seconds after its start. The worker then spins until a
+ * background thread has marked its share, which takes seconds while those compile the request path. V8 reads this flag when it
+ * creates a heap, so the main thread's is still shrunk. The workers' heaps have limits of their own.
+ */
+const QUIET_WORKERS_FLAG = '--no-memory-reducer';
+
+/**
  * Installs the native copy and checksum, and tunes V8. Call once at startup, before serving.
  *
  * By default, V8 runs a full collection for every few tens of megabytes of discarded socket buffers. Counting them
@@ -44,5 +51,6 @@ export function tuneRuntime({ setsFlags = true } = {}): void {
   if (Number(major) < SINCE_NODE) return;
   for (const flag of LOOP_FLAGS) setFlagsFromString(flag);
   setFlagsFromString(PROMPT_COMPILER_CLEANUP_FLAG);
+  setFlagsFromString(QUIET_WORKERS_FLAG);
   setFlagsFromString('--external-memory-accounted-in-global-limit');
 }
