@@ -9,8 +9,6 @@ export interface MetricsRegistryOptions {
   readonly role: string;
   /** Whether to include process and Node.js metrics. Default true. */
   readonly processMetrics?: boolean;
-  /** Whether they begin with the first scrape, because sampling the event loop wakes the process 100 times a second. */
-  readonly defersProcessMetrics?: boolean;
 }
 
 export interface GaugeOptions extends SampledOptions {
@@ -41,11 +39,10 @@ export class MetricsRegistry {
   private readonly registry = new Registry();
   private readonly collectors: (() => void)[] = [];
 
-  constructor({ node, role, processMetrics = true, defersProcessMetrics = false }: MetricsRegistryOptions) {
+  constructor({ node, role, processMetrics = true }: MetricsRegistryOptions) {
     this.registry.setDefaultLabels({ node, role });
-    if (!processMetrics) return;
-    if (defersProcessMetrics) this.addCollector(() => this.addProcessMetrics());
-    else this.addProcessMetrics();
+    // They begin at the first scrape, because sampling the event loop wakes the process 100 times per second.
+    if (processMetrics) this.addCollector(() => this.addProcessMetrics());
   }
 
   private addProcessMetrics(): void {

@@ -178,7 +178,6 @@ export async function startService(
     metrics: new MetricsRegistry({
       node: nodeId,
       role: definition.role,
-      defersProcessMetrics: definition.role === 'standalone',
     }),
     health: new ServiceHealth(),
     lifecycle: new ServiceLifecycle(logger),
