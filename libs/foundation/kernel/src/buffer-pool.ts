@@ -1,3 +1,5 @@
+import { viewedBytes } from './view-copy.js';
+
 /** Value lengths are often powers of two, so each size includes space for their headers. */
 const MIN_BYTES = 17 * 64;
 const SIZE_COUNT = 9;
@@ -24,8 +26,8 @@ export class BufferPool {
 
   /** Returns a buffer of at least `bytes`. It may still hold the bytes of its previous user. */
   take(bytes: number): Uint8Array {
-    const kept = bytes > MAX_BYTES ? undefined : this.kept[sizeIndexOf(bytes)].pop();
-    return kept ?? new Uint8Array(BufferPool.capacityFor(bytes));
+    if (bytes > MAX_BYTES) return new Uint8Array(bytes);
+    return this.kept[sizeIndexOf(bytes)].pop() ?? viewedBytes(BufferPool.capacityFor(bytes));
   }
 
   /** Nothing may refer to the buffer any more. It is dropped unless it has one of the pool's sizes. */

@@ -65,5 +65,6 @@ export {
   registeredView,
   registerInput,
   registerView,
+  viewedBytes,
   viewFor,
 } from './view-copy.js';

@@ -18,6 +18,13 @@ export function registerView(
   views.set(bytes, view);
 }
 
+/** Allocates a long-lived buffer, and registers its view. */
+export function viewedBytes(length: number): Uint8Array {
+  const bytes = new Uint8Array(length);
+  registerView(bytes);
+  return bytes;
+}
+
 /** A longer input is not registered, because it would be retained until the next one. */
 const MAX_INPUT_BYTES = 1024 * 1024;
 const input: { bytes: Uint8Array | undefined; view: DataView | undefined } = { bytes: undefined, view: undefined };

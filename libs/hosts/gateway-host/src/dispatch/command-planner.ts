@@ -18,6 +18,8 @@ import type { Submitter } from '../transactions/submitter.js';
 /** Runs the requests of a `numkeys` command that name no key: the count is 0, or invalid and the handler rejects it. */
 const KEYLESS_PARTITION = 0;
 const CRLF_BYTES = 2;
+/** The first capacity for a node's share of a command. A smaller writer would have no registered view to copy from. */
+const SHARE_BYTES = 4_096;
 const KEY_TOO_LONG = `ERR key exceeds ${BOUNDS.maxKeyBytes} bytes`;
 
 /** A request to be routed. Its operation is in `router.fields`. */
@@ -47,7 +49,7 @@ export class CommandPlanner {
   private partitions = new Uint16Array(64);
   private readonly distinct = new DistinctPartitions();
   private readonly groups = new KeyGroups();
-  private readonly writer = new ReplyWriter(0);
+  private readonly writer = new ReplyWriter(SHARE_BYTES);
   private readonly rejectedScanner: RequestScanner;
 
   constructor(

@@ -4,11 +4,13 @@ import {
   BOUNDS,
   BufferPool,
   copyBytes,
+  copyWords,
   errorCodeOf,
   ERRORS,
   errorText,
   latin1Bytes,
   latin1Text,
+  viewFor,
 } from '#libs/foundation/kernel';
 import { REPLIES, ReplyReader, ReplyWriter, type RespVersion } from '#libs/protocol/resp';
 import type { ClientFlow } from '../sessions/client-flow.js';
@@ -34,8 +36,11 @@ class Part {
   offset = 0;
   length = 0;
 
-  /** For `keyed` replies, `elements` has the positions of this part's elements in the whole reply. */
-  constructor(readonly elements: readonly number[]) {}
+  /** Takes the part's range of its gather's elements. */
+  constructor(
+    readonly first: number,
+    readonly count: number,
+  ) {}
 
   set(buffer: Uint8Array, offset = 0, length = buffer.length): void {
     this.buffer = buffer;
@@ -56,6 +61,9 @@ class Part {
 /** Combines the replies to the parts of one command, and passes the result on. */
 export class Gather implements ReplySink {
   private readonly parts: Part[] = [];
+  /** Part by part, the position of each element in the whole reply. */
+  private readonly elements: number[];
+  private addedElements = 0;
   private missing = 0;
   private sealed = false;
   private bytes = 0;
@@ -76,7 +84,9 @@ export class Gather implements ReplySink {
     private readonly randomU32: number,
     /** Limits the length of the whole reply. */
     private readonly flow?: ClientFlow,
-  ) {}
+  ) {
+    this.elements = new Array<number>(elementCount);
+  }
 
   get failsFast(): boolean {
     return this.command.failsFast === true || this.sink.failsFast === true;
@@ -93,13 +103,15 @@ export class Gather implements ReplySink {
    */
   addPart(elements: readonly number[] = NO_ELEMENTS): number {
     this.missing++;
-    this.parts.push(new Part(elements));
+    this.parts.push(new Part(this.addedElements, elements.length));
+    for (let i = 0; i < elements.length; i++) this.elements[this.addedElements++] = elements[i];
     return this.parts.length - 1;
   }
 
   /** Returns the positions of a part's elements, for a caller that splits the part further. */
   elementsOf(part: number): readonly number[] {
-    return this.parts[part].elements;
+    const { first, count } = this.parts[part];
+    return this.elements.slice(first, first + count);
   }
 
   /** Removes a part that has been replaced by newly added parts. */
@@ -209,21 +221,22 @@ export class Gather implements ReplySink {
   }
 
   private keyed(parts: readonly Part[]): void {
-    const { elementCount } = this;
+    const { elements, elementCount } = this;
     const ranges = elementCount > SHARED_ELEMENTS ? new Int32Array(3 * elementCount) : RANGES;
     for (let index = 0; index < parts.length; index++) {
-      const { elements } = parts[index];
-      if (!parts[index].open() || READER.count !== elements.length) return this.answer(INTERNAL_ERROR);
-      for (let i = 0; READER.next(); i++) {
+      const { first, count } = parts[index];
+      if (!parts[index].open() || READER.count !== count) return this.answer(INTERNAL_ERROR);
+      for (let i = first; READER.next(); i++) {
         ranges[3 * elements[i]] = index;
         ranges[3 * elements[i] + 1] = READER.elementOffset;
         ranges[3 * elements[i] + 2] = READER.elementLength;
       }
     }
     const whole = this.beginArray(elementCount);
+    const view = viewFor(whole);
     let { length } = HEADER;
     for (let at = 0; at < 3 * elementCount; length += ranges[at + 2], at += 3)
-      copyBytes(parts[ranges[at]].buffer as Uint8Array, ranges[at + 1], whole, length, ranges[at + 2]);
+      copyWords(parts[ranges[at]].buffer as Uint8Array, ranges[at + 1], whole, view, length, ranges[at + 2]);
     this.answerPooled(whole, length);
   }
 

@@ -1,5 +1,5 @@
 /** The bytes on their way to one client. Those of a turn are collected in a pooled buffer, and written together. */
-import { BOUNDS, BufferPool, copyBytes } from '#libs/foundation/kernel';
+import { BOUNDS, BufferPool, copyBytes, copyWords, viewFor } from '#libs/foundation/kernel';
 import type { ClientSocket } from '#libs/foundation/ports';
 
 /** From this length on, a reply that must wait in the socket gets a buffer of its own size instead of a larger one. */
@@ -17,6 +17,7 @@ export class ClientOutput {
   /** True while all unsent replies belong to one chunk of input, and none is overdue. See partial-outputs.ts. */
   mayWait = false;
   private buffer: Uint8Array | undefined = undefined;
+  private view: DataView | undefined = undefined;
   private peak = 0;
   /** The bytes written since the last {@link flush}. */
   private sentBytes = 0;
@@ -52,7 +53,7 @@ export class ClientOutput {
   append(source: Uint8Array, offset: number, length: number): void {
     const { buffer } = this;
     if (buffer === undefined || this.length + length > buffer.length) return this.appendBeyond(source, offset, length);
-    copyBytes(source, offset, buffer, this.length, length);
+    copyWords(source, offset, buffer, this.view as DataView, this.length, length);
     this.length += length;
   }
 
@@ -67,7 +68,7 @@ export class ClientOutput {
   /** Drops the collected bytes. */
   clear(): void {
     if (this.buffer !== undefined) this.pool.giveBack(this.buffer);
-    this.buffer = undefined;
+    this.buffer = this.view = undefined;
     this.length = 0;
   }
 
@@ -104,7 +105,7 @@ export class ClientOutput {
     if (length > this.peak) this.peak = length;
     const isTaken = length === 0 || this.socket.write(buffer, length);
     if (isTaken) this.pool.giveBack(buffer);
-    this.buffer = undefined;
+    this.buffer = this.view = undefined;
     this.length = 0;
     return length;
   }
@@ -125,6 +126,7 @@ export class ClientOutput {
       pool.giveBack(buffer);
     }
     this.buffer = grown;
+    this.view = viewFor(grown);
     return grown;
   }
 }

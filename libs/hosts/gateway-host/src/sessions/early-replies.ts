@@ -2,7 +2,7 @@
  * The replies of one client that wait for an earlier reply, by position. In a cluster most replies of a pipeline do, so
  * they are copied into one buffer and allocate nothing.
  */
-import { BOUNDS, BufferPool, copyBytes } from '#libs/foundation/kernel';
+import { BOUNDS, BufferPool, copyBytes, copyWords, viewFor } from '#libs/foundation/kernel';
 
 /** A command that must not execute until all earlier commands of its client have been answered. */
 export interface LateCommand {
@@ -16,13 +16,24 @@ export interface ReplyOutput {
   append(buffer: Uint8Array, offset: number, length: number): void;
 }
 
-/** A client keeps a buffer and a ring of these sizes once it has needed them. Larger ones are released when empty. */
-const KEPT_BYTES = 1_024;
+/** A reply of this length gets a pooled buffer of its own, because a shared one would be copied each time that it grows. */
+const OWN_BUFFER_BYTES = 8 * 1024;
+/** The shared buffer begins at the size that the client's last one needed, up to this. */
+const MAX_FIRST_BYTES = 32 * 1024;
+/** A client keeps a ring of this size once it has needed it. A larger one is released when empty. */
 const KEPT_POSITIONS = 64;
 /** Replies are moved together only up to this length, because the output treats a long range as one long reply. */
 const MAX_JOINED_BYTES = 256;
 const NO_BYTES = new Uint8Array(0);
+const NO_VIEW: DataView = new DataView(NO_BYTES.buffer);
 const NO_RANGES = new Int32Array(0);
+
+interface PooledReply {
+  readonly pooled: Uint8Array;
+  readonly length: number;
+}
+
+type OtherReply = Uint8Array | PooledReply | LateCommand;
 
 export class EarlyReplies {
   count = 0;
@@ -30,26 +41,23 @@ export class EarlyReplies {
   /** The end (plus one, so that 0 means none) and the start of each reply in `buffer`. Positions index it as a ring. */
   private ranges = NO_RANGES;
   private buffer: Uint8Array = NO_BYTES;
+  private view = NO_VIEW;
   private used = 0;
+  private firstBytes = 0;
   /** The late commands, and the replies that the buffer cannot hold. */
-  private others: Map<number, Uint8Array | LateCommand> | undefined;
+  private others: Map<number, OtherReply> | undefined;
 
   constructor(private readonly pool: BufferPool) {}
 
   /** `head` is the position of the first unanswered command. A large reply is not copied. */
   add(head: number, position: number, source: Uint8Array, offset: number, length: number): void {
     const { used } = this;
-    if (used + length > BufferPool.MAX_BYTES) {
-      const end = offset + length;
-      return this.addOther(
-        position,
-        length > BOUNDS.largeBytes ? source.subarray(offset, end) : source.slice(offset, end),
-      );
-    }
+    if (length >= OWN_BUFFER_BYTES || used + length > BufferPool.MAX_BYTES)
+      return this.addOther(position, this.copyOf(source, offset, length));
     if (used + length > this.buffer.length) this.growBuffer(used + length);
     const distance = (position - head) >>> 0;
     if (2 * distance >= this.ranges.length) this.growRanges(head, distance);
-    copyBytes(source, offset, this.buffer, used, length);
+    copyWords(source, offset, this.buffer, this.view, used, length);
     const at = (position << 1) & (this.ranges.length - 1);
     this.used = used + length;
     this.ranges[at] = this.used + 1;
@@ -58,7 +66,7 @@ export class EarlyReplies {
     this.bytes += length;
   }
 
-  addOther(position: number, reply: Uint8Array | LateCommand): void {
+  addOther(position: number, reply: OtherReply): void {
     (this.others ??= new Map()).set(position, reply);
     this.count++;
     this.bytes += reply.length;
@@ -101,31 +109,46 @@ export class EarlyReplies {
     for (const each of others) if ('execute' in each) each.execute();
   }
 
+  private copyOf(source: Uint8Array, offset: number, length: number): OtherReply {
+    if (length > BOUNDS.largeBytes) return source.subarray(offset, offset + length);
+    if (length < OWN_BUFFER_BYTES || length > BufferPool.MAX_BYTES) return source.slice(offset, offset + length);
+    const pooled = this.pool.take(length);
+    copyBytes(source, offset, pooled, 0, length);
+    return { pooled, length };
+  }
+
   private moveOtherTo(output: ReplyOutput, position: number): boolean {
     const found = this.others?.get(position);
     if (found === undefined) return false;
     this.others?.delete(position);
     this.count--;
     this.bytes -= found.length;
-    const reply = 'execute' in found ? found.execute() : found;
-    output.append(reply, 0, reply.length);
+    if ('pooled' in found) {
+      output.append(found.pooled, 0, found.length);
+      this.pool.giveBack(found.pooled);
+    } else {
+      const reply = 'execute' in found ? found.execute() : found;
+      output.append(reply, 0, reply.length);
+    }
     return true;
   }
 
   private rewind(): void {
+    this.firstBytes = Math.min(this.used, MAX_FIRST_BYTES);
     this.used = 0;
     if (this.ranges.length > 2 * KEPT_POSITIONS) this.ranges = NO_RANGES;
-    if (this.buffer.length <= KEPT_BYTES) return;
     this.pool.giveBack(this.buffer);
     this.buffer = NO_BYTES;
+    this.view = NO_VIEW;
   }
 
   private growBuffer(needed: number): void {
     const { buffer, pool } = this;
-    const grown = needed <= KEPT_BYTES ? new Uint8Array(KEPT_BYTES) : pool.take(needed);
+    const grown = pool.take(Math.max(needed, this.firstBytes));
     copyBytes(buffer, 0, grown, 0, this.used);
-    if (buffer.length > KEPT_BYTES) pool.giveBack(buffer);
+    pool.giveBack(buffer);
     this.buffer = grown;
+    this.view = viewFor(grown);
   }
 
   private growRanges(head: number, distance: number): void {
