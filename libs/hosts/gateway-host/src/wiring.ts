@@ -247,10 +247,10 @@ function wireDataPath(base: Base): DataPath {
   const diagnostics = new GatewayDiagnostics({ ...base, data, clock });
   const budget = new OutputBudget(options);
   const retries = new RetryTimer(timers, options.retryMs, (): boolean => router.retry());
-  const isRead = (commandId: number): boolean => {
-    const command = commands.byId(commandId);
-    return command !== undefined && (command.flags.includes('readonly') || command.readsSlot !== undefined);
-  };
+  const reads = new Uint8Array(commands.maxId + 1);
+  for (const { id, flags, readsSlot } of commands.all())
+    if (flags.includes('readonly') || readsSlot !== undefined) reads[id] = 1;
+  const isRead = (commandId: number): boolean => reads[commandId] === 1;
   const router: OperationRouter = new OperationRouter(
     data,
     clock,

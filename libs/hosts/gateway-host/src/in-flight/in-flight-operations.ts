@@ -1,4 +1,5 @@
 import { assert } from '#libs/foundation/kernel';
+import { FreeSlots } from './free-slots.js';
 import type { InFlightFrame } from './node-link.js';
 import type { ClientFlow } from '../sessions/client-flow.js';
 import type { HeldTicket, ReplySink } from '../sessions/reply-sink.js';
@@ -62,8 +63,7 @@ export class InFlightOperations {
   private readonly slotMask: number;
   private head = NONE;
   private tail = NONE;
-  private freeHead = 0;
-  private freeTail: number;
+  private readonly free: FreeSlots;
 
   constructor(readonly capacity: number) {
     assert(capacity > 0 && capacity <= MAX_CAPACITY, `in-flight operations must lie between 1 and ${MAX_CAPACITY}`);
@@ -88,11 +88,8 @@ export class InFlightOperations {
     this.renewed = new Uint8Array(capacity);
     this.next = new Int32Array(capacity);
     this.previous = new Int32Array(capacity);
-    for (let slot = 0; slot < capacity; slot++) {
-      this.next[slot] = slot + 1 < capacity ? slot + 1 : NONE;
-      this.ids[slot] = slot;
-    }
-    this.freeTail = capacity - 1;
+    this.free = new FreeSlots(capacity);
+    for (let slot = 0; slot < capacity; slot++) this.ids[slot] = slot;
   }
 
   get isFull(): boolean {
@@ -113,9 +110,7 @@ export class InFlightOperations {
     ordinal: number,
     flow?: ClientFlow,
   ): number {
-    const slot = this.freeHead;
-    assert(slot !== NONE, 'no room for another operation');
-    this.freeHead = this.next[slot];
+    const slot = this.free.take();
     this.advanceId(slot);
     this.sinks[slot] = sink;
     this.flows[slot] = flow;
@@ -141,15 +136,13 @@ export class InFlightOperations {
   }
 
   /**
-   * Ends an operation that will get no further reply. Unless it was renewed, its slot is reused first, while it is
+   * Ends an operation that will get no further reply. Unless it was renewed, its slot is reused soon, while it is
    * still in the CPU cache.
    */
   release(slot: number): void {
     if (this.renewed[slot] === 1) return this.retire(slot);
     this.clear(slot);
-    this.next[slot] = this.freeHead;
-    if (this.freeHead === NONE) this.freeTail = slot;
-    this.freeHead = slot;
+    this.free.release(slot);
   }
 
   /**
@@ -159,10 +152,7 @@ export class InFlightOperations {
   retire(slot: number): void {
     this.clear(slot);
     this.renewed[slot] = 0;
-    this.next[slot] = NONE;
-    if (this.freeHead === NONE) this.freeHead = slot;
-    else this.next[this.freeTail] = slot;
-    this.freeTail = slot;
+    this.free.retire(slot);
   }
 
   /**

@@ -58,6 +58,8 @@ const NO_PRIMARY_CHECK_MS = 50;
  * - The operations of one partition keep their order.
  * - After a partition's route changes, its operations wait until all earlier ones have been answered or have timed out.
  * - An operation is sent again only if it was definitely not executed, is a read, or has its reply kept by its shard.
+ *
+ * The steps that every operation takes are closures, so that V8 compiles the router's parts and arrays as constants.
  */
 export class OperationRouter {
   readonly operations: InFlightOperations;
@@ -137,7 +139,13 @@ export class OperationRouter {
    * Sends the operation in `fields` to its partition's primary, or holds it until the partition's route is settled. A deferred
    * operation brings its ticket.
    */
-  send(sink: ReplySink, position: number, partition: number, startedMs: number, ticket?: HeldTicket): void {
+  readonly send = (
+    sink: ReplySink,
+    position: number,
+    partition: number,
+    startedMs: number,
+    ticket?: HeldTicket,
+  ): void => {
     const { operations, fields } = this;
     const ordinal = operations.nextOrdinal();
     const slot = operations.allocate(sink, position, fields.commandId, partition, startedMs, ordinal, fields.flow);
@@ -157,16 +165,16 @@ export class OperationRouter {
     fields.flags &= ~OPERATION_FLAGS.ticketed;
     this.routes.outstanding[partition]++;
     this.placed(slot, link, at);
-  }
+  };
 
   /** Like {@link send}, for several partitions. One node must serve all of them, and none may be held. */
-  sendMulti(
+  readonly sendMulti = (
     sink: ReplySink,
     position: number,
     partitions: ArrayLike<number>,
     startedMs: number,
     count = partitions.length,
-  ): void {
+  ): void => {
     if (count === 1) return this.send(sink, position, partitions[0], startedMs);
     const { operations, fields } = this;
     const first = partitions[0];
@@ -200,7 +208,7 @@ export class OperationRouter {
     );
     for (let i = 0; i < count; i++) this.routes.outstanding[partitions[i]]++;
     this.placed(slot, link, at);
-  }
+  };
 
   /** Holds one partition's share of a rejected operation, at the original's position in the order. */
   holdShare(plan: RejectedPlan, sink: ReplySink, position: number, partition: number): void {
@@ -448,7 +456,7 @@ export class OperationRouter {
     if (refused !== undefined) this.onUnsent(refused, this.clock.monotonicMs());
   }
 
-  private onReplies(link: NodeLink, frame: Uint8Array): void {
+  private readonly onReplies = (link: NodeLink, frame: Uint8Array): void => {
     const { replies, operations } = this;
     this.statistics.framesIn++;
     replies.open(frame);
@@ -489,10 +497,10 @@ export class OperationRouter {
     }
     const isReceiptDue = countedBytes > 0 && this.deferred.isEnabled && link.acknowledge(countedBytes);
     if (isReceiptDue && this.links.markDirty(link)) this.events.onDirty();
-  }
+  };
 
   /** Ends an operation with a reply from the current frame. */
-  private complete(slot: number, offset: number, length: number, nowMs: number): void {
+  private readonly complete = (slot: number, offset: number, length: number, nowMs: number): void => {
     const { operations, completions } = this;
     const { buffer } = this.replies;
     const sink = operations.sinks[slot] as ReplySink;
@@ -506,7 +514,7 @@ export class OperationRouter {
     this.answeredOrdinal = operations.ordinals[slot];
     operations.release(slot);
     sink.onReply(position, buffer, offset, length);
-  }
+  };
 
   /** Ends a run with the replies in the current record. Returns the bytes that count for the receipt. */
   private completeRun(slot: number, frame: InFlightFrame, nowMs: number): number {
