@@ -31,6 +31,8 @@ const SHOWN: ShownLimits = { maxWords: 32, maxWordBytes: 128, maxBytes: Infinity
  * separately, so that the requests of a stalled node are not crowded out. It does not apply at a threshold of 0.
  */
 const MAX_RECORDS_PER_SECOND = 200;
+/** A reader and a scanner retain their buffer, so a longer record gets its own. */
+const MAX_RETAINED_BYTES = 64 * 1024;
 /** Commands that wait on purpose, or that the gateway sends for its own needs. */
 const UNTIMED = new Set(['wait', 'hc.awaitreplicas', 'hc.filtercopy', 'hc.nodestats']);
 
@@ -78,6 +80,9 @@ export class SlowRequests implements SlowOperations {
   /** The requests recorded in the current second, by node id. */
   private readonly recorded = new Map<string, number>();
   private second = 0;
+  /** The node that was last found to have reached its limit in this second. */
+  private fullNodeId: string | undefined = undefined;
+  private readonly parsers = newParsers();
 
   constructor(private readonly parts: SlowRequestsParts) {
     this.timed = new Uint8Array(parts.commands.maxId + 1);
@@ -120,8 +125,8 @@ export class SlowRequests implements SlowOperations {
     nowMs: number,
     error: string,
   ): void {
-    const command = this.parts.commands.byId(operations.commandIds[slot]);
-    if (command === undefined || this.timed[command.id] === 0) return;
+    const commandId = operations.commandIds[slot];
+    if (this.timed[commandId] === 0) return;
     const frame = operations.frames[slot];
     const partition = operations.partitions[slot];
     const nodeId = frame?.link.nodeId ?? routing?.nodes[routing.servingOf[partition]]?.nodeId ?? '';
@@ -133,10 +138,10 @@ export class SlowRequests implements SlowOperations {
     if (steps !== undefined) return steps.noteSlow(nodeId, durationMs);
     this.parts.events.onRequest(durationMs);
     if ((frame?.bytes ?? operations.records[slot]) === undefined || !this.admits(nodeId, durationMs, nowMs)) return;
+    const command = this.parts.commands.byId(commandId);
+    if (command === undefined) return;
     const bytes = operations.records[slot] ?? records.copyOf(slot);
-    // A reader and a scanner retain their buffer, which may hold a large value, so they are not kept.
-    const reader = new OperationsReader();
-    const scanner = new RequestScanner();
+    const { reader, scanner } = bytes.length > MAX_RETAINED_BYTES ? newParsers() : this.parsers;
     reader.openRecord(bytes, 0);
     scanner.scan(bytes, reader.commandOffset, reader.commandOffset + reader.commandLength);
     const { traceOffset, storeId } = reader;
@@ -197,27 +202,38 @@ export class SlowRequests implements SlowOperations {
     if (durationMs < logThresholdMs) return false;
     if (logThresholdMs === 0) return true;
     const second = Math.floor(nowMs / 1000);
-    if (second !== this.second) recorded.clear();
-    this.second = second;
+    if (second !== this.second) {
+      recorded.clear();
+      this.second = second;
+      this.fullNodeId = undefined;
+    }
+    if (nodeId === this.fullNodeId) return false;
     const count = recorded.get(nodeId) ?? 0;
-    if (count === MAX_RECORDS_PER_SECOND) return false;
-    recorded.set(nodeId, count + 1);
-    return true;
+    if (count === MAX_RECORDS_PER_SECOND) this.fullNodeId = nodeId;
+    else recorded.set(nodeId, count + 1);
+    return count < MAX_RECORDS_PER_SECOND;
   }
 
   private record(request: SlowRequest, words: readonly string[]): void {
     if (request.session?.isObserver === true) return;
     this.onSlow(request);
-    const { session, nodeId: node, store, traceId: trace, error } = request;
-    const fields = Object.entries({ gateway: this.parts.options.nodeId, node, store, trace, error });
-    const pairs = fields.filter(([, value]) => value !== '').map(([name, value]) => `${name}=${value}`);
+    const { session, nodeId, store, traceId, error } = request;
+    const place = pair('gateway', this.parts.options.nodeId) + pair('node', nodeId) + pair('store', store);
     this.parts.log.add({
       durationMicros: Math.round(request.durationMs * 1000),
       words,
       clientAddress: clientAddress(session),
-      description: [session?.name ?? '', ...pairs].join(' ').trimStart(),
+      description: `${session?.name ?? ''}${place}${pair('trace', traceId)}${pair('error', error)}`.trimStart(),
     });
   }
+}
+
+function pair(name: string, value: string): string {
+  return value === '' ? '' : ` ${name}=${value}`;
+}
+
+function newParsers(): { readonly reader: OperationsReader; readonly scanner: RequestScanner } {
+  return { reader: new OperationsReader(), scanner: new RequestScanner() };
 }
 
 /** Returns the trace id of an encoded request context in hex, or an empty text if the request was not sampled. */
