@@ -20,12 +20,14 @@ export interface TicketedCallsParts {
 
 export class TicketedCalls {
   private readonly ticket: Ticket = { lane: 0, slot: 0, number: 0, mode: 'first', opensLane: false };
+  /** By command id. */
+  private readonly writes: (boolean | undefined)[] = [];
   private shard: TicketedShard | undefined = undefined;
 
   constructor(private readonly parts: TicketedCallsParts) {}
 
-  /** Like {@link OperationExecutor.run}. Throws DecodeError. */
-  run(call: Call, store: StoreShards, nowMs: number, budget: ReplyBudget): Execution {
+  /** Like {@link OperationExecutor.run}. Throws DecodeError. As a closure, it has its parts compiled as constants. */
+  readonly run = (call: Call, store: StoreShards, nowMs: number, budget: ReplyBudget): Execution => {
     const { executor, replies, reply, events } = this.parts;
     const { partition } = call;
     const ticket = readTicket(call.view, call.ticketOffset, this.ticket);
@@ -33,7 +35,7 @@ export class TicketedCalls {
     const { shard } = this;
     shard.partition = partition;
     shard.nowMs = nowMs;
-    const isWrite = call.command?.flags.includes('write') === true;
+    const isWrite = (this.writes[call.commandId] ??= call.command?.flags.includes('write') === true);
     const recalled = replies.recall(shard, ticket);
     if (recalled !== true) return this.answer(call, recalled, isWrite, budget);
     const at = reply.length + REPLY_HEADER_BYTES;
@@ -47,7 +49,7 @@ export class TicketedCalls {
       joinCommandRecords(events, eventsAt, call.storeId, partition);
     } else replies.keepUnlogged(shard, ticket, at, zeroCopyBytes, isWrite ? undefined : BOUNDS.maxUnloggedReadBytes);
     return outcome;
-  }
+  };
 
   /** Call this at the end of a turn, so that a dropped store can be collected. */
   endTurn(): void {

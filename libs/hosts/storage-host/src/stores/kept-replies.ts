@@ -17,7 +17,7 @@ export const FIRST_TICKET_SLOT = 1 << 24;
 export const MAX_REUSED_REPLY_BYTES = 4_096;
 const NO_REPLIES: readonly KeptReply[] = [];
 
-/** Most operations use their sender's first slot. They change only its cell, and the sender sums up the other slots. */
+/** Operations seldom touch this object: the cell of the sender's first slot, if it has one, holds its latest number. */
 class Sender {
   readonly entries = new Set<Entry>();
   first: Entry | undefined = undefined;
@@ -91,7 +91,7 @@ export class KeptReplies {
     if (cell !== NO_CELL && cells.numberOf(cell) > head.number) return;
     if (cell !== NO_CELL && cells.fits(cell, length)) cells.write(cell, head, reply, offset, length);
     else cell = this.allocate(cell, head, reply, offset, length);
-    if (!isFirstSlot(head.slot)) this.sumUp(cell, isPending);
+    if (!isFirstSlot(head.slot)) this.sumUp(cell, head, isPending);
     if (isPending) cells.setPending(cell, true);
     while (this.bytes > this.maxBytes) this.discard(this.oldest() as Entry);
   }
@@ -126,6 +126,7 @@ export class KeptReplies {
     if (sender === undefined || this.latestOf(sender) <= head.number) return;
     for (const entry of sender.entries) if (this.cells.numberOf(entry.cell) > head.number) this.remove(entry);
     sender.latestNumber = head.number;
+    if (sender.first !== undefined) this.cells.setLatest(sender.first.cell, head.number);
   }
 
   expire(nowMs: number): void {
@@ -180,15 +181,20 @@ export class KeptReplies {
     return entry;
   }
 
-  private sumUp(cell: number, isPending: boolean): void {
-    const entry = this.cells.ownerOf(cell);
-    const { sender } = entry;
-    sender.latestNumber = Math.max(sender.latestNumber, this.cells.numberOf(cell));
-    if (isPending && !this.cells.isPending(cell)) sender.pending.add(entry);
+  private sumUp(cell: number, head: KeptReplyHead, isPending: boolean): void {
+    const { cells } = this;
+    const first = cells.find(head, head.slot & FIRST_TICKET_SLOT);
+    if (first === NO_CELL) {
+      const { sender } = cells.ownerOf(cell);
+      sender.latestNumber = Math.max(sender.latestNumber, head.number);
+    } else if (head.number > cells.latestOf(first)) cells.setLatest(first, head.number);
+    if (!isPending || cells.isPending(cell)) return;
+    const entry = cells.ownerOf(cell);
+    entry.sender.pending.add(entry);
   }
 
   private latestOf({ first, latestNumber }: Sender): number {
-    return first === undefined ? latestNumber : Math.max(latestNumber, this.cells.numberOf(first.cell));
+    return first === undefined ? latestNumber : Math.max(latestNumber, this.cells.latestOf(first.cell));
   }
 
   private toKeptReply({ sender: { partition, incarnation }, slot, cell, longReply }: Entry): KeptReply {

@@ -27,7 +27,8 @@ const LENGTH_AT = 42;
 const LINES_AT = 44;
 const IS_PENDING_AT = 45;
 const IS_CLOSED_AT = 46;
-const REPLY_AT = 48;
+const LATEST_AT = 48;
+const REPLY_AT = 56;
 
 export class ReplyCells<Owner extends CellOwner> {
   private bytes = new Uint8Array(0);
@@ -38,7 +39,8 @@ export class ReplyCells<Owner extends CellOwner> {
   private nextLine = 1;
   private usedLines = 0;
 
-  find({ partition, incarnation, slot }: ReplyPlace): number {
+  find(place: ReplyPlace, slot = place.slot): number {
+    const { partition, incarnation } = place;
     const { view } = this;
     let cell = this.buckets[this.bucketOf(partition, incarnation, slot)];
     while (cell !== NO_CELL) {
@@ -76,6 +78,15 @@ export class ReplyCells<Owner extends CellOwner> {
     if (number > this.neededFromOf(cell)) this.view.setFloat64(cell * LINE_BYTES + NEEDED_FROM_AT, number, true);
   }
 
+  /** Returns the higher of the cell's own number and the one passed to {@link setLatest}. */
+  latestOf(cell: number): number {
+    return Math.max(this.numberOf(cell), this.view.getFloat64(cell * LINE_BYTES + LATEST_AT, true));
+  }
+
+  setLatest(cell: number, number: number): void {
+    this.view.setFloat64(cell * LINE_BYTES + LATEST_AT, number, true);
+  }
+
   isPending(cell: number): boolean {
     return this.bytes[cell * LINE_BYTES + IS_PENDING_AT] === 1;
   }
@@ -110,7 +121,8 @@ export class ReplyCells<Owner extends CellOwner> {
     const { bytes, view } = this;
     const at = this.nextLine * LINE_BYTES;
     if (owner.cell !== NO_CELL) {
-      bytes.copyWithin(at, owner.cell * LINE_BYTES, owner.cell * LINE_BYTES + IS_CLOSED_AT);
+      bytes.copyWithin(at, owner.cell * LINE_BYTES, owner.cell * LINE_BYTES + REPLY_AT);
+      bytes[at + IS_CLOSED_AT] = 0;
       this.free(owner);
     }
     view.setFloat64(at + INCARNATION_AT, incarnation, true);

@@ -24,6 +24,7 @@ export interface TicketedRepliesParts {
 
 export class TicketedReplies {
   private readonly head = noKeptReplyHead();
+  private readonly earlierHead = noKeptReplyHead();
 
   constructor(private readonly parts: TicketedRepliesParts) {}
 
@@ -77,10 +78,16 @@ export class TicketedReplies {
 
   private logUnchanged(store: StoreShards, unlogged: KeptReplies, { slot, opensLane }: Ticket): void {
     if (opensLane === true) return unlogged.dismissBefore(this.head);
-    for (const { reply, ...earlier } of unlogged.takePending(this.head)) {
+    const { head, earlierHead } = this;
+    for (const earlier of unlogged.takePending(head)) {
       // A slot is reused only after the gateway has had its reply.
-      if (earlier.slot !== slot)
-        store.keepReply(this.parts.events, { ...earlier, slot: FIRST_TICKET_SLOT + earlier.slot }, reply);
+      if (earlier.slot === slot) continue;
+      earlierHead.partition = head.partition;
+      earlierHead.incarnation = head.incarnation;
+      earlierHead.slot = FIRST_TICKET_SLOT + earlier.slot;
+      earlierHead.number = earlier.number;
+      earlierHead.keptAtMs = earlier.keptAtMs;
+      store.keepReply(this.parts.events, earlierHead, earlier.reply);
     }
   }
 
