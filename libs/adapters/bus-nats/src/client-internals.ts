@@ -21,6 +21,8 @@ export interface ClientInternals {
   readonly parser: { parse(bytes: Uint8Array): void };
   /** Writes `outbound` to the transport. The library also calls it at the end of each handshake. */
   flushPending(): void;
+  /** Appends a protocol line and its payload to `outbound`. */
+  sendCommand(line: string | Uint8Array, ...payload: Uint8Array[]): void;
   /** Passes a parsed message to its subscription. All bytes are views of what the parser was given. */
   processMsg(line: MessageLine, data: Uint8Array): void;
 }
@@ -45,6 +47,7 @@ export function clientInternals(connection: NatsConnection): ClientInternals {
     typeof internals.transport.setupHandlers !== 'function' ||
     typeof internals.parser?.parse !== 'function' ||
     typeof internals.flushPending !== 'function' ||
+    typeof internals.sendCommand !== 'function' ||
     typeof internals.processMsg !== 'function'
   ) {
     throw new Error('this version of @nats-io/transport-node is not supported: its internals have changed');
@@ -83,6 +86,10 @@ export function takeOverSockets(connection: NatsConnection, isTransient: (subscr
     line.reply &&= Buffer.from(line.reply);
     processMsg(line, Buffer.from(data));
   };
+  const sendCommand = internals.sendCommand.bind(internals);
+  // The library's TextEncoder allocates a buffer for each line. Buffer.from takes it from Node's pool.
+  internals.sendCommand = (line, ...payload) =>
+    sendCommand(typeof line === 'string' ? Buffer.from(line) : line, ...payload);
   let current: ServerSocket | undefined;
   internals.flushPending = () => {
     const { connected, transport, outbound, parser } = internals;

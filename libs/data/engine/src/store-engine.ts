@@ -80,7 +80,8 @@ export class StoreEngine {
   private prefetchedRevision = 0;
   /** The entry that the last search has found. The partition is -1 once the reference may be invalid. */
   private lastPartition = -1;
-  private lastRef = ABSENT;
+  /** References exceed V8's small integers. Starting with one would make it discard the engine's compiled code later. */
+  private lastRef = NaN;
   /** Its address in the partition's main shard, or -1 if that is not known. */
   private lastAddress = -1;
   private readonly incoming = new EntryHeader();

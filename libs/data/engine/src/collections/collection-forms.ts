@@ -3,7 +3,7 @@
  * shrink to a single leaf with half of those limits are packed again. Each conversion costs time proportional to one
  * packed value.
  */
-import { assert, copyBytes } from '#libs/foundation/kernel';
+import { assert, copyBytes, viewedBytes } from '#libs/foundation/kernel';
 import { VALUE_TYPE, type ValueType, varintLength } from '../records/record.js';
 import { COLLECTION_BOUNDS } from './collection-bounds.js';
 import { CHANGE, type Change, type CollectionSlot, type CollectionValue } from './collection-slot.js';
@@ -21,7 +21,7 @@ export class CollectionForms {
   readonly writer = new PackedWriter();
   private readonly element = new ElementView();
   /** A root record on its way to a slot. */
-  private readonly rootBytes = new Uint8Array(ROOT_BYTES);
+  private readonly rootBytes = viewedBytes(ROOT_BYTES);
 
   constructor(readonly trees: CollectionTrees) {}
 

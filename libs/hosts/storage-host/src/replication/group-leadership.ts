@@ -186,7 +186,9 @@ export class GroupLeadership implements ShardLog {
 
   /** Whether this node is to lead the group and send its records to the other node. */
   sendsTo(group: number, nodeId: string): boolean {
-    return this.isCandidate(group) && this.othersOf(group).has(nodeId);
+    const assignment = this.assignments.get(group);
+    if (assignment?.candidate !== this.parts.nodeId || nodeId === assignment.candidate) return false;
+    return assignment.owners.includes(nodeId) || assignment.outgoing.includes(nodeId);
   }
 
   /** Whether this node serves all groups of the partition that are assigned to it. */
@@ -221,7 +223,7 @@ export class GroupLeadership implements ShardLog {
       for (const effect of effects) this.carryOut(effect);
     }
     const touched = this.tracker.takeTouched();
-    for (const group of touched) this.noteStarted(group);
+    if (this.starting.size > 0) for (const group of touched) this.noteStarted(group);
     return touched;
   }
 

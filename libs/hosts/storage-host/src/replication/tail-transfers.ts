@@ -38,7 +38,7 @@ export class TailTransfers {
    * `sealedEpoch` is later than the request's epoch.
    */
   maySend(group: number, peer: string, sealedEpoch: number): boolean {
-    const request = this.requests.get(group);
+    const request = this.requests.size > 0 ? this.requests.get(group) : undefined;
     return request === undefined || request.epoch < sealedEpoch || request.from === peer;
   }
 
@@ -80,7 +80,7 @@ export class TailTransfers {
    * Records that a peer has the group up to `sequence`. {@link takeEnded} returns the transfer if that completes it.
    */
   onAcknowledged(group: number, peer: string, sequence: number): void {
-    const transfer = this.outgoing.get(group);
+    const transfer = this.outgoing.size > 0 ? this.outgoing.get(group) : undefined;
     if (transfer?.to === peer && sequence >= transfer.upTo.sequence) this.finish(transfer);
   }
 
