@@ -1,4 +1,4 @@
-// Scripts and BullMQ on a standalone server beside Redis or Valkey, and the latency of MULTI across partitions
+// Scripts and BullMQ beside Redis or Valkey, and the latency of MULTI across partitions
 import { parseArgs } from 'node:util';
 import { ClusterServices } from './lib/cluster-services.js';
 import { integerFlag } from './lib/flags.js';
@@ -11,17 +11,19 @@ import type { Resources } from './lib/resources.js';
 import { writeResult } from './lib/result-file.js';
 import { runSuite } from './lib/suite.js';
 import { formatCount, formatFixed, formatRatio, formatTable, left, right } from './lib/table.js';
+import { startReplicatedValkey } from './peers/subjects.js';
 import { measureLatencies } from './transactions/measure-latencies.js';
-import { type Effort, measureRates, type RateRow } from './transactions/measure-rates.js';
+import { type Effort, measureRates, measureReplicatedRates, type RateRow } from './transactions/measure-rates.js';
 
 const CLUSTER = { coordinators: 1, storage: 3, gateways: 1 };
 const USAGE = `usage: npm run bench -- transactions [flags]
 
 Runs a script with three calls, and BullMQ jobs, on a standalone server and on a peer. Then compares a MULTI across two
-partitions with a SET at QUORUM, on one connection to a cluster with three replicas.
+partitions with a SET at QUORUM, on one connection to a cluster with three replicas, and runs BullMQ on that cluster beside
+a peer with two replicas and AOF.
 
   --peer <path>   of redis-server or valkey-server (the system's redis-server)
-  --rounds <n>    (3)
+  --rounds <n>    (5)
   --scripts <n>   calls per run (100000)
   --jobs <n>      per run (5000)
   --samples <n>   of each latency (3000)
@@ -46,7 +48,7 @@ await runSuite(USAGE, async (args, resources) => {
   const flags = { peer: text, rounds: text, scripts: text, jobs: text, samples: text, save };
   const { values } = parseArgs({ args, options: flags, allowNegative: true });
   const options = {
-    rounds: integerFlag('rounds', values.rounds, 3, { min: 1, max: 100 }),
+    rounds: integerFlag('rounds', values.rounds, 5, { min: 1, max: 100 }),
     scripts: integerFlag('scripts', values.scripts, 100_000, { min: 1_000, max: 100_000_000 }),
     jobs: integerFlag('jobs', values.jobs, 5_000, { min: 1, max: 100_000 }),
     samples: integerFlag('samples', values.samples, 3_000, { min: 1, max: 1_000_000 }),
@@ -57,7 +59,11 @@ await runSuite(USAGE, async (args, resources) => {
   const peerVersion = await outputOf(peerProgram, ['--version']);
   const rates = await compareWithPeer(peerProgram, options, resources);
   const cluster = await ClusterServices.start(CLUSTER, resources, ['--replication-factor', '3']);
-  const latencies = await measureLatencies(cluster.of('gateway-1').respPort, options.samples);
+  const { respPort } = cluster.of('gateway-1');
+  const latencies = await measureLatencies(respPort, options.samples);
+  await redisCli(respPort, 'config', 'set', 'maxmemory-policy', 'noeviction');
+  const peer = await startReplicatedValkey(peerProgram, resources);
+  rates.push(...(await measureReplicatedRates({ hypercache: respPort, peer: peer.port }, options)));
 
   const tables = [
     formatTable(

@@ -55,7 +55,7 @@ async function startCluster(replicas: number, isDirect: boolean, resources: Reso
   return { ...started, verify: () => verifyDirectCarrier([gateway, ...nodes]) };
 }
 
-async function startReplicatedValkey(program: string | undefined, resources: Resources): Promise<Started> {
+export async function startReplicatedValkey(program: string | undefined, resources: Resources): Promise<Started> {
   const { process: primary, port } = await startRedis(
     resources,
     [...AOF_EVERYSEC, '--repl-diskless-sync-delay', '0'],

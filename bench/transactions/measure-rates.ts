@@ -27,14 +27,29 @@ const PIPELINES = [1, 16];
 /** Both the jobs being added and those being processed at a time. */
 const JOB_CONCURRENCY = 50;
 
-export async function measureRates(ports: PerServer, { rounds, scripts, jobs }: Effort): Promise<RateRow[]> {
-  const tests = [
+interface RateTest {
+  readonly name: string;
+  readonly run: (port: number) => Promise<number>;
+}
+
+export function measureRates(ports: PerServer, { rounds, scripts, jobs }: Effort): Promise<RateRow[]> {
+  return measureInTurns(ports, rounds, [
     ...PIPELINES.map((pipeline) => ({
       name: `three-call script, pipeline ${pipeline}`,
       run: (port: number) => scriptsPerSecond(port, scripts, pipeline),
     })),
-    { name: 'BullMQ jobs', run: (port: number) => jobsPerSecond(port, jobs) },
-  ].map((test) => ({ ...test, runs: { hypercache: [] as number[], peer: [] as number[] } }));
+    { name: 'BullMQ jobs', run: (port) => jobsPerSecond(port, jobs) },
+  ]);
+}
+
+export function measureReplicatedRates(ports: PerServer, { rounds, jobs }: Effort): Promise<RateRow[]> {
+  return measureInTurns(ports, rounds, [
+    { name: 'BullMQ jobs, three replicas', run: (port) => jobsPerSecond(port, jobs) },
+  ]);
+}
+
+async function measureInTurns(ports: PerServer, rounds: number, rateTests: readonly RateTest[]): Promise<RateRow[]> {
+  const tests = rateTests.map((test) => ({ ...test, runs: { hypercache: [] as number[], peer: [] as number[] } }));
   // Round 0 warms up the compiler.
   for (let round = 0; round <= rounds; round++) {
     progress(`throughput, round ${round} of ${rounds}`);
