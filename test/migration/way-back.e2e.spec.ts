@@ -155,8 +155,20 @@ describeWith(['valkey-server'], 'a Valkey cluster', () => {
     await until('the push has arrived', async () => (await from.client.llen('b')) === 1, WAIT_MS);
     await from.client.call('DEBUG', 'RELOAD', 'NOSAVE');
     await exporter.prints('Continuing from the position');
+
+    // Valkey's MIGRATESLOTS drops the pending entries whose messages have been trimmed. XAUTOCLAIM removes them beforehand.
+    load.paused = ['xadd', 'xtrim'];
+    for (const key of await source.keys('*stream:*')) {
+      for (const [, group] of await source.xinfo('GROUPS', key))
+        await source.xautoclaim(key, group, 'm0', 0, 0, 'COUNT', 10_000);
+    }
+    await source.rpush('b', 2);
+    await until('the claims have arrived', async () => (await from.client.llen('b')) === 2, WAIT_MS);
+    await load.run(WRITES_PER_STEP);
     await from.client.call('CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', 0, 4_000, 'NODE', to.id);
     await exporter.prints('Continuing from the position');
+    load.paused = [];
+    await load.run(WRITES_PER_STEP);
     await load.stop();
     await catchUp(source, to.client);
     expect(await exporter.stop()).not.toContain('again');

@@ -73,6 +73,8 @@ function writesOf(random: (below: number) => number, hasFieldExpiry: boolean): (
 
 export class MixedLoad {
   writes = 0;
+  /** The names of commands that are left out for now. */
+  paused: readonly string[] = [];
   private isRunning = true;
   private readonly workers: Promise<unknown>;
 
@@ -87,6 +89,7 @@ export class MixedLoad {
           ...args,
         ]);
         const [[name, ...args]] = commands;
+        if (this.paused.includes(String(name))) continue;
         await (commands.length > 1 ? client.multi(commands).exec() : client.call(String(name), ...args)).catch(
           (error) => {
             if (!EXPECTED.test(error.message)) throw error;
