@@ -30,6 +30,7 @@ import { watchStatus } from './watch-status.js';
 const PATTERN = /^(?:[^\s.>]+\.)*(?:[^\s.>]+|>)$/;
 const WILDCARD = /(?:^|\.)(?:\*|>)(?:\.|$)/;
 const NO_BYTES = new Uint8Array(0);
+const MAX_KEPT_BYTES = 4_096;
 /** The request kind of the subject on which a bus sends markers to itself while it moves to another server. */
 const MARKER_KIND = 'move';
 
@@ -48,6 +49,8 @@ export class NatsBus implements Bus {
   private currentStatus: BusStatus = 'connected';
   private graceTimer: ReturnType<typeof setTimeout> | undefined;
   private errorsSoFar = 0;
+  /** A full garbage collection that finds no message discards all the code that V8 has compiled for their classes. */
+  protected keptMessage: NatsMessage | undefined;
   private closing: Promise<void> | undefined;
 
   /** Called by `connectNats`. `client` holds the options with which `connection` was opened. */
@@ -213,6 +216,7 @@ export class NatsBus implements Bus {
   private admit(received: Msg, exactSubject: string | undefined, joiner: FragmentJoiner): BusMessage | undefined {
     const message = new NatsMessage(received, exactSubject);
     const { headers, replyTo } = message;
+    if (message.payload.length <= MAX_KEPT_BYTES) this.keptMessage = message;
     this.traffic.messagesIn++;
     this.traffic.bytesIn += message.payload.length;
     if (replyTo !== undefined && this.options.isReplyAllowed?.(message.subject, replyTo) === false) {

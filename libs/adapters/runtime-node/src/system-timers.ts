@@ -16,6 +16,8 @@ const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 export class SystemTimers implements Timers {
   private pending: (() => void)[] = [];
   private running: (() => void)[] = [];
+  /** A full garbage collection that finds no Immediate discards all the code that V8 has compiled to schedule a turn. */
+  protected keptImmediate: NodeJS.Immediate | undefined;
 
   after(delayMs: number, callback: () => void): TimerHandle {
     return new TimeoutHandle(delayMs, callback);
@@ -33,7 +35,7 @@ export class SystemTimers implements Timers {
    * A callback that another callback schedules runs at the end of the next turn, so input is never starved.
    */
   endOfTurn(callback: () => void): void {
-    if (this.pending.push(callback) === 1) setImmediate(this.runTurn);
+    if (this.pending.push(callback) === 1) this.keptImmediate = setImmediate(this.runTurn);
   }
 
   private readonly runTurn = (): void => {
