@@ -10,6 +10,10 @@ import type { Socket } from 'node:net';
 import type { NatsConnection } from '@nats-io/transport-node';
 import { ServerSocket } from './server-socket.js';
 
+/** Once a turn has read and published this much, nothing waits for its end, because senders may need its receipts. */
+const MAX_CORKED_BYTES = 128 * 1024;
+const RESOLVED = Promise.resolve();
+
 export interface ClientInternals {
   readonly connected: boolean;
   /** Encoded and not yet handed to the socket. */
@@ -76,12 +80,30 @@ export function takeOverStaleCheck(internals: ClientInternals, isAlive: () => bo
 /**
  * Makes the connection use a {@link ServerSocket}, now and after each reconnect. Call it before the first subscription.
  * A message is copied out of the read buffer unless `isTransient` returns true for the id of its subscription.
+ *
+ * Such messages are frames. What a turn of the event loop publishes in answer to them is written together at its end.
+ * Records, replies and acknowledgements would otherwise each wake the server and the receivers.
  */
 export function takeOverSockets(connection: NatsConnection, isTransient: (subscriptionId: number) => boolean): void {
   const internals = clientInternals(connection);
   const processMsg = internals.processMsg.bind(internals);
+  let isCorked = false;
+  let turnBytes = 0;
+  const uncork = (): void => {
+    isCorked = false;
+    turnBytes = 0;
+    internals.flushPending();
+  };
+  // The microtask puts this behind the work that the handlers schedule for the end of the turn.
+  const scheduleUncork = (): void => void setImmediate(uncork);
   internals.processMsg = (line, data) => {
-    if (isTransient(line.sid)) return processMsg(line, data);
+    if (isTransient(line.sid)) {
+      if (!isCorked) void RESOLVED.then(scheduleUncork);
+      isCorked = true;
+      turnBytes += data.length;
+      if (turnBytes >= MAX_CORKED_BYTES) internals.flushPending();
+      return processMsg(line, data);
+    }
     line.subject = Buffer.from(line.subject);
     line.reply &&= Buffer.from(line.reply);
     processMsg(line, Buffer.from(data));
@@ -95,6 +117,7 @@ export function takeOverSockets(connection: NatsConnection, isTransient: (subscr
     const { connected, transport, outbound, parser } = internals;
     if (!connected || transport.isClosed || transport.socket === undefined) return;
     if (current?.socket !== transport.socket) current = replaceSocket(transport, parser);
+    if (isCorked && turnBytes + outbound.size() < MAX_CORKED_BYTES) return;
     if (outbound.size() > 0) current.write(outbound.buffers, outbound.size());
     outbound.reset();
   };

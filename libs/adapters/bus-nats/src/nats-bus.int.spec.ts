@@ -696,3 +696,26 @@ function makeCertificates(folder: string): { ca: string; cert: string; key: stri
   );
   return { ca: path('ca.pem'), cert: path('cert.pem'), key: path('key.pem') };
 }
+
+describe('answers to a frame', () => {
+  it.each([
+    ['wait for the end of its turn', 100, false],
+    ['leave at once if it is long', 200_000, true],
+  ])('%s', async (_, bytes, isDrained) => {
+    const { bus } = await open(await start());
+    const answers = [];
+    let wasDrained;
+    const onFrame = () => {
+      bus.publish('answer', Uint8Array.of(1));
+      setImmediate(() => {
+        wasDrained = bus.isDrained;
+        bus.publish('answer', Uint8Array.of(2));
+      });
+    };
+    bus.subscribe('frame', onFrame, { isTransient: true });
+    bus.subscribe('answer', ({ payload }) => answers.push(...payload));
+    bus.publish('frame', new Uint8Array(bytes));
+    await until(() => answers.length === 2);
+    expect({ answers, wasDrained }).toEqual({ answers: [1, 2], wasDrained: isDrained });
+  });
+});
