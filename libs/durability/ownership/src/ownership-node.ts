@@ -20,6 +20,9 @@ import { Promotion, type PromotionActions, type PromotionState, type StopReason 
 import { OWNERSHIP_RULES, type OwnershipRules } from './rules.js';
 import { NOWHERE, type ShardLog, type TailRequest } from './shard-log.js';
 
+/** Acknowledgements do not extend a lease of which this much is left. */
+const FRESH_LEASE_SHARE = 3 / 4;
+
 export interface OwnershipOptions {
   /** This node's id, which must be a valid bus subject token. */
   readonly self: string;
@@ -185,6 +188,8 @@ export class OwnershipNode {
 
   /** Records that an owner, possibly this node, acknowledged an append that this node sent as primary at `sentAtMs`. */
   onAcknowledged(partition: number, epoch: number, owner: string, sentAtMs: number, nowMs: number): void {
+    // Under load, every frame would extend the leases of many partitions by a few milliseconds.
+    if (this.holder.holds(partition, sentAtMs + this.times.leaseMs * FRESH_LEASE_SHARE)) return;
     this.holder.onPromise(partition, epoch, owner, sentAtMs, nowMs);
   }
 

@@ -19,8 +19,7 @@ import { EventReader, readEpochStarted, roleOfKind } from '#libs/data/events';
 import { assert, BOUNDS, copyWords } from '#libs/foundation/kernel';
 import type { Position } from '#libs/durability/ownership';
 import { REPLICATION_BOUNDS } from './bounds.js';
-import { GroupPositions } from './group-positions.js';
-import { NO_GROUP } from './group.js';
+import { denseIndex, denseLength, GROUPS_PER_PARTITION, NO_GROUP } from './group.js';
 import { grown } from './grown.js';
 import type { TailOutcome, TailStart, TailVisitor } from './primary-side.js';
 import { endOfFitting } from './record-cut.js';
@@ -49,7 +48,9 @@ export class Backlog {
   private end = 0;
   /** The ring offset that corresponds to `end`. */
   private offset = 0;
-  private readonly lasts: GroupPositions;
+  /** By group, its last record. */
+  private readonly epochs: Uint32Array;
+  private readonly sequences: Float64Array;
   /** By group, the position of its last entry. */
   private readonly places: Float64Array;
   /** By group, an upper bound on the time of its last record. */
@@ -66,11 +67,13 @@ export class Backlog {
   constructor(partitionCount: number, maxBytes: number = REPLICATION_BOUNDS.backlogBytes) {
     assert(maxBytes >= HEADER_BYTES && maxBytes < 2 ** 32, 'places in the backlog are 32 bits');
     this.capacity = maxBytes - (maxBytes % 4);
-    this.lasts = new GroupPositions(partitionCount);
-    this.places = new Float64Array(this.lasts.groupCount).fill(OVERWRITTEN);
-    this.lastMs = new Float64Array(this.lasts.groupCount).fill(Infinity);
-    this.baseMs = new Float64Array(this.lasts.groupCount).fill(Infinity);
-    this.copiedMs = new Float64Array(this.lasts.groupCount);
+    const groupCount = partitionCount * GROUPS_PER_PARTITION;
+    this.epochs = new Uint32Array(denseLength(groupCount));
+    this.sequences = new Float64Array(denseLength(groupCount));
+    this.places = new Float64Array(denseLength(groupCount)).fill(OVERWRITTEN);
+    this.lastMs = new Float64Array(denseLength(groupCount)).fill(Infinity);
+    this.baseMs = new Float64Array(groupCount).fill(Infinity);
+    this.copiedMs = new Float64Array(groupCount);
     this.runs = new RecordRuns(partitionCount);
   }
 
@@ -105,9 +108,11 @@ export class Backlog {
 
   /** Restarts the group after the given record, whose time is at most `wallMs`. */
   begin(group: number, epoch: number, sequence: number, wallMs: number): void {
-    this.lasts.set(group, epoch, sequence);
-    this.places[group] = OVERWRITTEN;
-    this.lastMs[group] = wallMs;
+    const at = denseIndex(group);
+    this.epochs[at] = epoch;
+    this.sequences[at] = sequence;
+    this.places[at] = OVERWRITTEN;
+    this.lastMs[at] = wallMs;
   }
 
   /** Records that a snapshot of the group has arrived. This node has not seen the records that led up to it. */
@@ -122,7 +127,7 @@ export class Backlog {
 
   /** Returns the sequence of the group's last record, or 0 if the group is unknown. */
   lastOf(group: number): number {
-    return this.lasts.sequences[group];
+    return this.sequences[denseIndex(group)];
   }
 
   /**
@@ -131,10 +136,10 @@ export class Backlog {
    */
   before(group: number, wallMs: number, quietFromMs = Infinity): Position | undefined {
     const { places, words, capacity } = this;
-    if (this.lastMs[group] < wallMs) return this.lasts.last(group);
+    if (this.lastMs[denseIndex(group)] < wallMs) return this.lastPosition(group);
     const oldest = this.end - capacity;
     let later = NO_ENTRY;
-    for (let place = places[group]; place >= oldest;) {
+    for (let place = places[denseIndex(group)]; place >= oldest;) {
       const entry = place % capacity;
       if (this.wallMsAt(entry) < wallMs) return this.positionBefore(later);
       const back = words[entry / 4];
@@ -144,15 +149,15 @@ export class Backlog {
       later = entry;
       place -= back;
     }
-    return places[group] === OVERWRITTEN && quietFromMs < wallMs ? this.lasts.last(group) : undefined;
+    return places[denseIndex(group)] === OVERWRITTEN && quietFromMs < wallMs ? this.lastPosition(group) : undefined;
   }
 
   /** Returns the position just before the group's oldest record in the backlog. */
   oldest(group: number): TailStart {
     const { places, words, capacity } = this;
     const oldest = this.end - capacity;
-    let start: TailStart = { after: this.lasts.last(group), wholeFromMs: this.lastMs[group] };
-    for (let place = places[group]; place >= oldest;) {
+    let start: TailStart = { after: this.lastPosition(group), wholeFromMs: this.lastMs[denseIndex(group)] };
+    for (let place = places[denseIndex(group)]; place >= oldest;) {
       const entry = place % capacity;
       const back = words[entry / 4];
       const wholeFromMs = back === 0 ? this.baseMs[group] : this.wallMsAt(entry);
@@ -167,16 +172,23 @@ export class Backlog {
    * the last record. The visitor must not append.
    */
   read(group: number, after: Position, maxBytes: number, visit: TailVisitor): TailOutcome {
-    const { lasts } = this;
-    const last = lasts.sequences[group];
+    const last = this.lastOf(group);
     if (last === 0) return 'gone';
-    if (after.sequence >= last) return lasts.isAt(group, after.epoch, after.sequence) ? 'read' : 'divergent';
+    if (after.sequence >= last) return this.endsWith(group, after.epoch, after.sequence) ? 'read' : 'divergent';
     const steps = this.walkBack(group, after.sequence + 1);
     if (steps === 0) return 'gone';
     const from = this.enter(this.path[steps - 1], after);
     if (from === 0) return 'divergent';
     this.visitAll(steps, from, maxBytes, visit);
     return 'read';
+  }
+
+  private lastPosition(group: number): Position {
+    return { epoch: this.epochs[denseIndex(group)], sequence: this.lastOf(group) };
+  }
+
+  private endsWith(group: number, epoch: number, sequence: number): boolean {
+    return this.epochs[denseIndex(group)] === epoch && this.lastOf(group) === sequence;
   }
 
   /** The ring grows in two steps, so a node with few writes needs little memory and growing never copies much. */
@@ -192,12 +204,10 @@ export class Backlog {
     const group = runs.groups[run];
     const length = runs.ends[run] - runs.offsets[run];
     const size = HEADER_BYTES + Math.ceil(length / 4) * 4;
-    const follows = runs.follows(run, this.lasts);
-    const before = follows ? places[group] : OVERWRITTEN;
-    const beforeMs = follows ? this.lastMs[group] : wallMs;
-    this.lasts.set(group, runs.epochs[run], runs.lasts[run]);
-    this.lastMs[group] = wallMs;
-    places[group] = OVERWRITTEN;
+    const follows = this.endsWith(group, runs.epochBefore(run), runs.firsts[run] - 1);
+    const before = follows ? places[denseIndex(group)] : OVERWRITTEN;
+    const beforeMs = follows ? this.lastMs[denseIndex(group)] : wallMs;
+    this.begin(group, runs.epochs[run], runs.lasts[run], wallMs);
     const isLargeRecord = length >= BOUNDS.largeBytes && runs.firsts[run] === runs.lasts[run];
     if (size > capacity || isLargeRecord) return;
     if (this.offset + size > capacity) {
@@ -215,7 +225,7 @@ export class Backlog {
     words[word + LOW_TIME_WORD] = wallMs;
     words[word + HIGH_TIME_WORD] = Math.floor(wallMs / 0x1_0000_0000) * 0x1_0000 + logical;
     copyWords(runs.buffer, runs.offsets[run], this.ring, this.view, offset + HEADER_BYTES, length);
-    places[group] = end;
+    places[denseIndex(group)] = end;
     this.end += size;
     this.offset += size;
   }
@@ -227,8 +237,8 @@ export class Backlog {
   private walkBack(group: number, sequence: number): number {
     const { words, capacity } = this;
     const oldest = this.end - capacity;
-    let place = this.places[group];
-    let first = this.lasts.sequences[group] + 1;
+    let place = this.places[denseIndex(group)];
+    let first = this.lastOf(group) + 1;
     for (let steps = 0; place >= oldest;) {
       const offset = place % capacity;
       if (steps === this.path.length) this.growPath();

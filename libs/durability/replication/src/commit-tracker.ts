@@ -9,6 +9,7 @@
  */
 import { assert } from '#libs/foundation/kernel';
 import { REPLICATION_BOUNDS } from './bounds.js';
+import { denseIndex, denseLength } from './group.js';
 
 const MEMBERS = REPLICATION_BOUNDS.maxMembers;
 
@@ -25,6 +26,8 @@ export class CommitTracker {
   private readonly memberCounts: Uint8Array;
   /** 1 if the group has outgoing owners. */
   private readonly isReplacing: Uint8Array;
+  /** The distance between the members of a group in the next three arrays. */
+  private readonly stride: number;
   private readonly nodes: Uint16Array;
   private readonly roles: Uint8Array;
   /** The last durable sequence of each member. */
@@ -39,13 +42,14 @@ export class CommitTracker {
     groupCount: number,
     private readonly self: number,
   ) {
+    this.stride = denseLength(groupCount);
     this.committed = new Float64Array(groupCount);
-    this.epochStarts = new Float64Array(groupCount).fill(Infinity);
+    this.epochStarts = new Float64Array(denseLength(groupCount)).fill(Infinity);
     this.memberCounts = new Uint8Array(groupCount);
     this.isReplacing = new Uint8Array(groupCount);
-    this.nodes = new Uint16Array(groupCount * MEMBERS);
-    this.roles = new Uint8Array(groupCount * MEMBERS);
-    this.durable = new Float64Array(groupCount * MEMBERS);
+    this.nodes = new Uint16Array(this.stride * MEMBERS);
+    this.roles = new Uint8Array(this.stride * MEMBERS);
+    this.durable = new Float64Array(this.stride * MEMBERS);
     this.isTouched = new Uint8Array(groupCount);
   }
 
@@ -53,7 +57,7 @@ export class CommitTracker {
   lead(group: number, epochStart: number, owners: readonly number[], outgoing: readonly number[]): void {
     this.resign(group);
     this.led++;
-    this.epochStarts[group] = epochStart;
+    this.epochStarts[denseIndex(group)] = epochStart;
     this.configure(group, owners, outgoing);
   }
 
@@ -64,7 +68,7 @@ export class CommitTracker {
     const durable = members.map((node) => this.durableAt(group, node));
     this.memberCounts[group] = members.length;
     members.forEach((node, slot) => {
-      const at = group * MEMBERS + slot;
+      const at = denseIndex(group) + slot * this.stride;
       this.nodes[at] = node;
       this.roles[at] = (owners.includes(node) ? OWNER : 0) | (outgoing.includes(node) ? OUTGOING : 0);
       this.durable[at] = durable[slot];
@@ -77,12 +81,12 @@ export class CommitTracker {
   resign(group: number): void {
     if (this.leads(group)) this.led--;
     this.committed[group] = 0;
-    this.epochStarts[group] = Infinity;
+    this.epochStarts[denseIndex(group)] = Infinity;
     this.memberCounts[group] = 0;
   }
 
   leads(group: number): boolean {
-    return this.epochStarts[group] !== Infinity;
+    return this.epochStarts[denseIndex(group)] !== Infinity;
   }
 
   /** The number of groups that this node leads and tracks. */
@@ -118,8 +122,8 @@ export class CommitTracker {
 
   ownerCount(group: number): number {
     let count = 0;
-    const end = group * MEMBERS + this.memberCounts[group];
-    for (let at = group * MEMBERS; at < end; at++) if ((this.roles[at] & OWNER) !== 0) count++;
+    const end = this.memberCounts[group] * this.stride;
+    for (let at = denseIndex(group); at < end; at += this.stride) if ((this.roles[at] & OWNER) !== 0) count++;
     return count;
   }
 
@@ -131,8 +135,8 @@ export class CommitTracker {
   /** Counts the owners on which the record is durable. Includes this node only if `isSelfCounted`. */
   ownersWith(group: number, sequence: number, isSelfCounted: boolean): number {
     let count = 0;
-    const end = group * MEMBERS + this.memberCounts[group];
-    for (let at = group * MEMBERS; at < end; at++) {
+    const end = this.memberCounts[group] * this.stride;
+    for (let at = denseIndex(group); at < end; at += this.stride) {
       if ((this.roles[at] & OWNER) === 0 || this.durable[at] < sequence) continue;
       if (isSelfCounted || this.nodes[at] !== this.self) count++;
     }
@@ -154,8 +158,8 @@ export class CommitTracker {
   }
 
   private find(group: number, node: number): number {
-    const end = group * MEMBERS + this.memberCounts[group];
-    for (let at = group * MEMBERS; at < end; at++) if (this.nodes[at] === node) return at;
+    const end = this.memberCounts[group] * this.stride;
+    for (let at = denseIndex(group); at < end; at += this.stride) if (this.nodes[at] === node) return at;
     return -1;
   }
 
@@ -168,7 +172,8 @@ export class CommitTracker {
   private advance(group: number): void {
     let sequence = this.atMajority(group, OWNER);
     if (this.isReplacing[group] !== 0) sequence = Math.min(sequence, this.atMajority(group, OUTGOING));
-    if (sequence > this.committed[group] && sequence >= this.epochStarts[group]) this.committed[group] = sequence;
+    if (sequence > this.committed[group] && sequence >= this.epochStarts[denseIndex(group)])
+      this.committed[group] = sequence;
   }
 
   /** Returns the last sequence that is durable on a majority of the members with this role. */
@@ -181,9 +186,9 @@ export class CommitTracker {
    */
   private sort(group: number, role: number, without: number): number {
     const { sorted, nodes, roles, durable } = this;
-    const end = group * MEMBERS + this.memberCounts[group];
+    const end = this.memberCounts[group] * this.stride;
     let count = 0;
-    for (let from = group * MEMBERS; from < end; from++) {
+    for (let from = denseIndex(group); from < end; from += this.stride) {
       if ((roles[from] & role) === 0 || nodes[from] === without) continue;
       let at = count++;
       for (; at > 0 && sorted[at - 1] < durable[from]; at--) sorted[at] = sorted[at - 1];

@@ -4,6 +4,7 @@
  */
 import { DecodeError } from '#libs/foundation/kernel';
 import { REFUSAL_REASONS, type RefusalReason } from './acknowledgement.js';
+import { denseIndex, denseLength } from './group.js';
 import type { ReplicaHost, ReplicaOwnership } from './replica-side.js';
 
 const ADMITTED = 0;
@@ -25,9 +26,9 @@ export class GroupAdmission {
     private readonly ownership: ReplicaOwnership,
     private readonly host: ReplicaHost,
   ) {
-    this.askedIn = new Float64Array(groupCount);
-    this.askedEpochs = new Uint32Array(groupCount);
-    this.answers = new Uint8Array(groupCount);
+    this.askedIn = new Float64Array(denseLength(groupCount));
+    this.askedEpochs = new Uint32Array(denseLength(groupCount));
+    this.answers = new Uint8Array(denseLength(groupCount));
   }
 
   beginFrame(): void {
@@ -38,25 +39,28 @@ export class GroupAdmission {
 
   /** Whether the frame must still wait for the disk. */
   get isWaiting(): boolean {
-    return this.unsaved.some((group) => this.ownership.admits(group, this.askedEpochs[group]) === 'unsaved');
+    return this.unsaved.some(
+      (group) => this.ownership.admits(group, this.askedEpochs[denseIndex(group)]) === 'unsaved',
+    );
   }
 
   /** Returns false if the verdict must wait for the disk. */
   ask(group: number, epoch: number): boolean {
-    const isKnown = this.askedIn[group] === this.frameNumber;
+    const at = denseIndex(group);
+    const isKnown = this.askedIn[at] === this.frameNumber;
     if (!isKnown && ++this.groups > this.maxGroups) throw new DecodeError('too many groups in a frame');
-    if (!isKnown || this.askedEpochs[group] !== epoch) {
-      this.askedIn[group] = this.frameNumber;
-      this.askedEpochs[group] = epoch;
-      this.answers[group] = this.answerTo(group, epoch);
-      if (this.answers[group] === UNSAVED) this.unsaved.push(group);
+    if (!isKnown || this.askedEpochs[at] !== epoch) {
+      this.askedIn[at] = this.frameNumber;
+      this.askedEpochs[at] = epoch;
+      this.answers[at] = this.answerTo(group, epoch);
+      if (this.answers[at] === UNSAVED) this.unsaved.push(group);
     }
-    return this.answers[group] !== UNSAVED;
+    return this.answers[at] !== UNSAVED;
   }
 
   /** Returns why the group is refused in this frame, or undefined if it is accepted. Call {@link ask} first. */
   refusalOf(group: number): RefusalReason | undefined {
-    const answer = this.answers[group];
+    const answer = this.answers[denseIndex(group)];
     return answer === ADMITTED ? undefined : (answer as RefusalReason);
   }
 

@@ -2,6 +2,8 @@
  * The groups of each unacknowledged frame, with one number per group. It is a queue of short lists, stored in two
  * reusable ring buffers that grow on demand. The primary stores each group's last sequence, the replica its epoch.
  */
+import { denseIndex, denseLength } from './group.js';
+
 const FIRST_ENTRIES = 1024;
 const FIRST_LISTS = 64;
 
@@ -20,7 +22,7 @@ export class GroupLists {
   private readonly noted: Float64Array;
 
   constructor(groupCount: number) {
-    this.noted = new Float64Array(groupCount).fill(-1);
+    this.noted = new Float64Array(denseLength(groupCount)).fill(-1);
   }
 
   /** The number of closed lists. */
@@ -38,13 +40,13 @@ export class GroupLists {
   }
 
   isNoted(group: number): boolean {
-    return this.noted[group] >= this.openEntry;
+    return this.noted[denseIndex(group)] >= this.openEntry;
   }
 
   /** Adds the group to the open list with this number, or replaces its number if it is already there. */
   note(group: number, number: number): void {
     if (!this.isNoted(group)) this.add(group);
-    this.numbers[this.noted[group] & (this.numbers.length - 1)] = number;
+    this.numbers[this.noted[denseIndex(group)] & (this.numbers.length - 1)] = number;
   }
 
   /** Closes the open list, which may be empty, and opens a new one. */
@@ -79,7 +81,7 @@ export class GroupLists {
   private add(group: number): void {
     if (this.entries === this.groups.length) this.growEntries();
     this.groups[this.nextEntry & (this.groups.length - 1)] = group;
-    this.noted[group] = this.nextEntry++;
+    this.noted[denseIndex(group)] = this.nextEntry++;
   }
 
   private endOf(list: number): number {

@@ -20,3 +20,17 @@ export function partitionOf(group: number): number {
 export function factorOf(group: number): number {
   return (group % GROUPS_PER_PARTITION) + 1;
 }
+
+/**
+ * Returns the group's index in an array that every turn reads. Most clusters use one factor, so by its number each group
+ * would have a cache line to itself. Here, the groups of one factor in 32 partitions are adjacent. The numbers cannot
+ * change, because they are stored and sent.
+ */
+export function denseIndex(group: number): number {
+  return (group & ~0xff) | ((group & 7) << 5) | ((group >> 3) & 31);
+}
+
+/** Returns the length of an array that is indexed by {@link denseIndex}. */
+export function denseLength(groupCount: number): number {
+  return (groupCount + 0xff) & ~0xff;
+}
