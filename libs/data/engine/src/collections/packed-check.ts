@@ -19,51 +19,51 @@ const keyLengths = new Int32Array(COLLECTION_BOUNDS.packedElements);
  * is a large collection's root.
  */
 export function checkPacked(type: number, buffer: Uint8Array, offset: number, length: number): void {
-  checkUnit(type, buffer, offset, length);
-  if (type === VALUE_TYPE.LIST) return;
-  if (reader.count > COLLECTION_BOUNDS.packedElements) {
+  open(type, buffer, offset, length);
+  const isKeyed = type !== VALUE_TYPE.LIST;
+  if (isKeyed && reader.count > COLLECTION_BOUNDS.packedElements) {
     throw new DecodeError(
       `packed collection of ${reader.count} elements; ${COLLECTION_BOUNDS.packedElements} are allowed`,
     );
   }
-  checkKeysDiffer();
-  if (type === VALUE_TYPE.HASH) checkExpiryOrder();
+  keySlots.fill(0);
+  const layout = layoutOf(type);
+  for (let i = 0; i < reader.count; i++) {
+    const before = reader.score;
+    checkElement(layout);
+    if (isKeyed) checkKeyIsNew();
+    if (type === VALUE_TYPE.HASH && i > 0 && reader.score !== 0 && (before === 0 || reader.score < before))
+      throw new DecodeError('hash fields are not in the order of their expiry');
+  }
+  checkEnd();
 }
 
 /** Replicas check every packed value that they receive, so this uses a hash table instead of comparing all pairs. */
-function checkKeysDiffer(): void {
-  const { buffer } = reader;
-  keySlots.fill(0);
-  for (reader.rewind(); reader.forward();) {
-    const { index, keyOffset, keyLength } = reader;
-    let hash = keyLength;
-    for (let i = 0; i < keyLength; i++) hash = (Math.imul(hash, 31) + buffer[keyOffset + i]) | 0;
-    let slot = Math.imul(hash, 0x9e3779b1) >>> KEY_SLOT_SHIFT;
-    for (; keySlots[slot] !== 0; slot = (slot + 1) % keySlots.length) {
-      const other = keySlots[slot] - 1;
-      if (keyLengths[other] !== keyLength || !equalBytes(buffer, keyOffsets[other], buffer, keyOffset, keyLength))
-        continue;
+function checkKeyIsNew(): void {
+  const { buffer, index, keyOffset, keyLength } = reader;
+  let hash = keyLength;
+  for (let i = 0; i < keyLength; i++) hash = (Math.imul(hash, 31) + buffer[keyOffset + i]) | 0;
+  let slot = Math.imul(hash, 0x9e3779b1) >>> KEY_SLOT_SHIFT;
+  for (; keySlots[slot] !== 0; slot = (slot + 1) % keySlots.length) {
+    const other = keySlots[slot] - 1;
+    if (keyLengths[other] === keyLength && equalBytes(buffer, keyOffsets[other], buffer, keyOffset, keyLength))
       throw new DecodeError('key twice in a packed collection');
-    }
-    keySlots[slot] = index + 1;
-    keyOffsets[index] = keyOffset;
-    keyLengths[index] = keyLength;
   }
-}
-
-function checkExpiryOrder(): void {
-  let previousMs = 0;
-  for (reader.rewind(); reader.forward();) {
-    const timeMs = reader.score === 0 ? Infinity : reader.score;
-    if (timeMs < previousMs) throw new DecodeError('hash fields are not in the order of their expiry');
-    previousMs = timeMs;
-  }
+  keySlots[slot] = index + 1;
+  keyOffsets[index] = keyOffset;
+  keyLengths[index] = keyLength;
 }
 
 /**
  * Like {@link checkPacked}, for a unit. More elements are allowed, and duplicates are detected when they are inserted.
  */
 export function checkUnit(type: number, buffer: Uint8Array, offset: number, length: number): void {
+  open(type, buffer, offset, length);
+  for (let i = 0; i < reader.count; i++) checkElement(layoutOf(type));
+  checkEnd();
+}
+
+function open(type: number, buffer: Uint8Array, offset: number, length: number): void {
   if (!isCollectionType(type)) throw new DecodeError(`no collection has the type ${type}`);
   if (length < 2) throw new DecodeError('truncated collection');
   if (length > COLLECTION_BOUNDS.packedBytes) {
@@ -73,7 +73,9 @@ export function checkUnit(type: number, buffer: Uint8Array, offset: number, leng
   reader.open(buffer, offset, length);
   if (reader.count === 0) throw new DecodeError('collection of no elements');
   if (reader.count > length) throw new DecodeError('collection of more elements than bytes');
-  for (let i = 0; i < reader.count; i++) checkElement(layoutOf(type));
+}
+
+function checkEnd(): void {
   if (reader.next !== reader.end) throw new DecodeError('bytes behind the last element');
 }
 
