@@ -47,6 +47,7 @@ export {
 export { isInTransaction, isJoinedToNext, isLastChange, joinRecords } from './joined-records.js';
 export {
   KEPT_REPLY_HEAD_BYTES,
+  KEPT_REPLY_SLOT_AT,
   type KeptReply,
   type KeptReplyHead,
   noKeptReplyHead,

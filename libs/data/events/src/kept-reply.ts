@@ -9,6 +9,7 @@ import { EVENT_KINDS } from './event-kinds.js';
 import type { EventBatch, EventRecord } from './event-record.js';
 
 export const KEPT_REPLY_HEAD_BYTES = 28;
+export const KEPT_REPLY_SLOT_AT = 8;
 const HIGH = 0x1_0000_0000;
 
 /** The fields before the reply. The request path reuses one object. */
@@ -42,7 +43,7 @@ export function writeKeptReply(
   writer.reserve(KEPT_REPLY_HEAD_BYTES);
   const { view } = writer;
   setU53(view, at, head.incarnation);
-  view.setUint32(at + 8, head.slot, true);
+  view.setUint32(at + KEPT_REPLY_SLOT_AT, head.slot, true);
   setU53(view, at + 12, head.number);
   setU53(view, at + 20, head.keptAtMs);
   writer.length = at + KEPT_REPLY_HEAD_BYTES;
@@ -56,7 +57,7 @@ export function readKeptReplyHead(record: EventRecord, into: KeptReplyHead): voi
   if (record.bodyLength < KEPT_REPLY_HEAD_BYTES) throw new DecodeError('kept reply is truncated');
   into.partition = record.partition;
   into.incarnation = getU53(view, at);
-  into.slot = view.getUint32(at + 8, true);
+  into.slot = view.getUint32(at + KEPT_REPLY_SLOT_AT, true);
   into.number = getU53(view, at + 12);
   into.keptAtMs = getU53(view, at + 20);
 }

@@ -165,4 +165,4 @@ export {
   SUBSCRIPTION_KINDS,
 } from './subscriber-frames.js';
 export { DirectSubjects, directSignalPrefixOf } from './direct-subjects.js';
-export { markTicket, readTicket, type Ticket, type TicketMode } from './ticket.js';
+export { markTicket, readTicket, type Ticket, TICKET_BYTES, TICKET_SLOT_AT, type TicketMode } from './ticket.js';

@@ -14,6 +14,7 @@ const TICKET_MODES = ['first', 'repeat', 'lookup'] as const;
 export type TicketMode = (typeof TICKET_MODES)[number];
 
 export const TICKET_BYTES = 21;
+export const TICKET_SLOT_AT = 8;
 const MODE_AT = 20;
 const OPENS_LANE = 0x80;
 const HIGH = 0x1_0000_0000;
@@ -34,7 +35,7 @@ export function writeTicket(out: ByteWriter, { lane, slot, number, mode }: Ticke
   const { view, length: at } = out;
   view.setUint32(at, lane >>> 0, true);
   view.setUint32(at + 4, lane / HIGH, true);
-  view.setUint32(at + 8, slot, true);
+  view.setUint32(at + TICKET_SLOT_AT, slot, true);
   view.setUint32(at + 12, number >>> 0, true);
   view.setUint32(at + 16, number / HIGH, true);
   view.setUint8(at + MODE_AT, (mode === 'first' ? 0 : TICKET_MODES.indexOf(mode)) | (opensLane ? OPENS_LANE : 0));
@@ -53,7 +54,7 @@ export function readTicket(
   if (mode >= TICKET_MODES.length) throw new DecodeError('ticket of an unknown mode');
   if ((laneHigh | numberHigh) >>> 21 !== 0) throw new DecodeError('ticket exceeds 53 bits');
   into.lane = laneHigh * HIGH + view.getUint32(at, true);
-  into.slot = view.getUint32(at + 8, true);
+  into.slot = view.getUint32(at + TICKET_SLOT_AT, true);
   into.number = numberHigh * HIGH + view.getUint32(at + 12, true);
   into.mode = TICKET_MODES[mode];
   if (into.opensLane !== undefined) into.opensLane = view.getUint8(at + MODE_AT) >= OPENS_LANE;

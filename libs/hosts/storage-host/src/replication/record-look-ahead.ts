@@ -1,6 +1,12 @@
-/** Has the engine load the entries of a primary's next records together, as `LookAhead` does for calls. It changes no result. */
+/** Loads the entries and kept replies of a primary's next records together, as `LookAhead` does for calls. It changes no result. */
 import { EntryHeader, parseEntryBody, PrefetchBatch, PREFETCH_KEYS } from '#libs/data/engine';
-import { EVENT_KINDS, EventReader, type EventRecord } from '#libs/data/events';
+import {
+  EVENT_KINDS,
+  EventReader,
+  type EventRecord,
+  KEPT_REPLY_HEAD_BYTES,
+  KEPT_REPLY_SLOT_AT,
+} from '#libs/data/events';
 import { DecodeError } from '#libs/foundation/kernel';
 import type { StoreShards } from '../stores/store-shards.js';
 
@@ -32,7 +38,7 @@ export class RecordLookAhead {
       store.engine.expectPrefetched(this.taken, ++this.taken);
   }
 
-  private readWindow({ engine }: StoreShards, { buffer, recordOffset, storeId }: EventRecord): void {
+  private readWindow({ engine, keptReplies }: StoreShards, { buffer, view, recordOffset, storeId }: EventRecord): void {
     const { reader, header, batch, end } = this;
     batch.clear();
     this.taken = 0;
@@ -41,16 +47,20 @@ export class RecordLookAhead {
     try {
       while (!batch.isFull && reader.advance() && reader.storeId === storeId) {
         this.windowEnd = reader.recordOffset + reader.recordLength;
-        if (reader.kind !== EVENT_KINDS.entrySet) continue;
-        parseEntryBody(buffer, reader.bodyOffset, reader.bodyLength, header);
+        const { kind, partition, bodyOffset: at } = reader;
+        if (kind === EVENT_KINDS.replyKept && reader.bodyLength >= KEPT_REPLY_HEAD_BYTES)
+          keptReplies.expect(partition, view.getInt32(at, true), view.getInt32(at + KEPT_REPLY_SLOT_AT, true));
+        if (kind !== EVENT_KINDS.entrySet) continue;
+        parseEntryBody(buffer, at, reader.bodyLength, header);
         if (header.keyLength > MAX_KEY_BYTES) continue;
         this.offsets[batch.count] = reader.recordOffset;
-        batch.add(reader.partition, header.database, header.keyOffset, header.keyLength);
+        batch.add(partition, header.database, header.keyOffset, header.keyLength);
       }
     } catch (error) {
       // A malformed record is reported when its turn comes.
       if (!(error instanceof DecodeError)) throw error;
     }
+    keptReplies.prefetch();
     engine.prefetch(batch, buffer);
   }
 }

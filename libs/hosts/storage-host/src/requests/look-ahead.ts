@@ -1,5 +1,5 @@
 /**
- * Reads the next calls of a frame before they run, and has the engine load the entries of their keys together (see the
+ * Reads the next calls of a frame before they run, and loads their entries and kept replies together (see the
  * engine's prefetcher.ts). The calls that are read together form a window. Prefetching changes no result.
  */
 import { arityMatches, type CommandRow, hcTx, KeyIndexes } from '#libs/commands';
@@ -7,8 +7,17 @@ import { PREFETCH_KEYS, PrefetchBatch } from '#libs/data/engine';
 import { DecodeError, equalBytes } from '#libs/foundation/kernel';
 import { FIRST_KEY, ScriptCallDecoder } from '#libs/hosts/script-host';
 import type { RequestScanner } from '#libs/protocol/resp';
-import { ExecuteReader, OperationsReader, RUN_COMMAND_ID, type ScannedCalls } from '#libs/protocol/wire';
+import {
+  ExecuteReader,
+  OPERATION_FLAGS,
+  OperationsReader,
+  RUN_COMMAND_ID,
+  type ScannedCalls,
+  TICKET_BYTES,
+  TICKET_SLOT_AT,
+} from '#libs/protocol/wire';
 import { type Call, type CallSources, createScanner } from '../gateways/call.js';
+import { FIRST_TICKET_SLOT } from '../stores/kept-replies.js';
 import type { StoreShards } from '../stores/store-shards.js';
 
 /** Fewer keys are too few to load together. */
@@ -92,6 +101,8 @@ export class LookAhead {
     }
     this.count = count;
     this.taken = 1;
+    store.keptReplies.prefetch();
+    store.unloggedReplies.hints.prefetch();
     if (batch.count > 0) store.engine.prefetch(batch, frame.buffer);
   }
 
@@ -125,7 +136,11 @@ export class LookAhead {
   private readRecord(store: StoreShards, at: number): number {
     const { reader, scanner, offsets, lengths } = this;
     const { buffer, commandOffset, commandLength } = reader;
-    if (reader.commandId === hcTx.id) return this.addFirstKey(store, reader);
+    if (reader.commandId === hcTx.id) {
+      this.expectReplies(store, commandOffset + commandLength - TICKET_BYTES);
+      return this.addFirstKey(store, reader);
+    }
+    if (reader.flags & OPERATION_FLAGS.ticketed) this.expectReplies(store, reader.ticketOffset);
     const command = this.sources.commands.byId(reader.commandId);
     if (command === undefined || command.route === 'gateway') return 0;
     const bytes = scanner.scan(buffer, commandOffset, commandOffset + commandLength);
@@ -138,6 +153,15 @@ export class LookAhead {
       lengths[at + i] = scanner.lengths[i];
     }
     return count;
+  }
+
+  /** A transaction request may have other bytes in place of a ticket. */
+  private expectReplies({ keptReplies, unloggedReplies }: StoreShards, ticketOffset: number): void {
+    const { view, partition } = this.reader;
+    const lane = view.getInt32(ticketOffset, true);
+    const slot = view.getUint16(ticketOffset + TICKET_SLOT_AT, true);
+    keptReplies.expect(partition, lane, FIRST_TICKET_SLOT + slot);
+    unloggedReplies.hints.expect(partition, lane, slot);
   }
 
   /** The record of a transaction names the partition of its first key. That is usually a command's first argument. */
@@ -170,6 +194,7 @@ export class LookAhead {
     const count = Math.min(keyCount, PREFETCH_KEYS - this.batch.count);
     for (let i = 0; i < count; i++) {
       const key = this.keys.at(i);
+      if (keyCount === 1 && this.repeatsKey(offsets[key], lengths[key])) return;
       let { partition } = record;
       if (i > 0 && routeCount === keyCount - 1) partition = record.routePartition(i - 1);
       else if (i > 0 && routeCount > 0) partition = store.partitionOf(buffer, offsets[key], lengths[key]);

@@ -63,6 +63,15 @@ export class KeptReplies {
     return this.count;
   }
 
+  /** See {@link ReplyCells.expect}. */
+  expect(partition: number, incarnation: number, slot: number): void {
+    this.cells.expect(partition, incarnation, slot);
+  }
+
+  prefetch(): void {
+    this.cells.prefetch();
+  }
+
   find(place: ReplyPlace): KeptReply | undefined {
     const cell = this.cells.find(place);
     return cell === NO_CELL ? undefined : this.toKeptReply(this.cells.ownerOf(cell));

@@ -2,6 +2,7 @@
  * The memory of kept replies: a hash table whose cells hold a reply next to its key. Every operation of a replicated store
  * overwrites a cell at every owner. With objects and boxed numbers, that took about ten cache misses instead of one.
  */
+import { PREFETCH_KEYS } from '#libs/data/engine';
 import type { KeptReplyHead } from '#libs/data/events';
 import { copyWords } from '#libs/foundation/kernel';
 
@@ -38,20 +39,45 @@ export class ReplyCells<Owner extends CellOwner> {
   private owners: (Owner | undefined)[] = [];
   private nextLine = 1;
   private usedLines = 0;
+  /** The buckets for the next {@link prefetch}. */
+  private readonly expected = new Int32Array(PREFETCH_KEYS);
+  private expectedCount = 0;
 
+  /** Notes a cell that will soon be needed. The low 32 bits of the incarnation suffice. A wrong hint only costs time. */
+  expect(partition: number, incarnation: number, slot: number): void {
+    if (this.usedLines > 0 && this.expectedCount < PREFETCH_KEYS)
+      this.expected[this.expectedCount++] = this.bucketOf(partition, incarnation, slot);
+  }
+
+  /** Loads the expected cells together, as the engine's prefetcher.ts does for entries. Call it before the table changes. */
+  prefetch(): void {
+    const { expected, expectedCount, buckets, bytes } = this;
+    this.expectedCount = 0;
+    for (let i = 0; i < expectedCount; i++) expected[i] = buckets[expected[i]] * LINE_BYTES;
+    // The memory is not aligned, so a cell lies in two cache lines. Storing the bytes keeps the compiler from dropping the loads.
+    for (let i = 0; i < expectedCount; i++) expected[i] = bytes[expected[i]] + bytes[expected[i] + LINE_BYTES - 1];
+  }
+
+  /** Moves the cell to the front of its bucket, because the lanes in use are few, and older than those of past bursts. */
   find(place: ReplyPlace, slot = place.slot): number {
     const { partition, incarnation } = place;
-    const { view } = this;
-    let cell = this.buckets[this.bucketOf(partition, incarnation, slot)];
+    const { view, buckets } = this;
+    const bucket = this.bucketOf(partition, incarnation, slot);
+    let before = NO_CELL;
+    let cell = buckets[bucket];
     while (cell !== NO_CELL) {
       const at = cell * LINE_BYTES;
       const isOfSender =
         view.getFloat64(at + INCARNATION_AT, true) === incarnation &&
         view.getUint16(at + PARTITION_AT, true) === partition;
       if (isOfSender && view.getUint32(at + SLOT_AT, true) === slot) break;
+      before = cell;
       cell = view.getInt32(at + NEXT_AT, true);
     }
-    return cell;
+    if (before === NO_CELL || cell === NO_CELL) return cell;
+    view.setInt32(before * LINE_BYTES + NEXT_AT, this.nextOf(cell), true);
+    view.setInt32(cell * LINE_BYTES + NEXT_AT, buckets[bucket], true);
+    return (buckets[bucket] = cell);
   }
 
   ownerOf(cell: number): Owner {
@@ -198,9 +224,9 @@ export class ReplyCells<Owner extends CellOwner> {
     return this.bucketOf(view.getUint16(at + PARTITION_AT, true), incarnation, view.getUint32(at + SLOT_AT, true));
   }
 
+  /** The slots of a sender are used in order, so their buckets are adjacent. */
   private bucketOf(partition: number, incarnation: number, slot: number): number {
-    return (
-      ((incarnation | 0) + Math.imul(slot, 0x9e37_79b1) + Math.imul(partition, 0x85eb_ca6b)) & (this.buckets.length - 1)
-    );
+    const first = Math.imul(incarnation ^ (partition << 16), 0x9e37_79b1) >>> 8;
+    return (first + slot) & (this.buckets.length - 1);
   }
 }

@@ -6,6 +6,10 @@ export class UnloggedReplies {
   private readonly replies = new KeptReplies(BOUNDS.maxUnloggedRepliesBytes);
   private readonly epochs: number[] = [];
 
+  get hints(): Pick<KeptReplies, 'expect' | 'prefetch'> {
+    return this.replies;
+  }
+
   /** Returns the replies, without those of the partition's other epochs. */
   inEpoch(partition: number, epoch: number): KeptReplies {
     if (this.epochs[partition] !== epoch) this.clear(partition);
