@@ -23,15 +23,24 @@ describe('BufferPool', () => {
     );
   });
 
-  it.each([0, 20_000, 65_536 + 100, MAX_BYTES])('keeps 4.25 MiB of the buffers for %i bytes', (bytes) => {
-    const pool = new BufferPool();
+  function keptBytes(pool, bytes) {
     const takeMany = () =>
-      Array.from({ length: Math.ceil(6e6 / BufferPool.capacityFor(bytes)) }, () => pool.take(bytes));
+      Array.from({ length: Math.ceil(20e6 / BufferPool.capacityFor(bytes)) }, () => pool.take(bytes));
     const first = new Set(takeMany());
     for (const buffer of first) pool.giveBack(buffer);
     const reused = takeMany().filter((buffer) => first.has(buffer));
-    expect(reused.length * reused[0].length).toBe(4.25 * 2 ** 20);
-  });
+    for (const buffer of reused) pool.giveBack(buffer);
+    return reused.length * reused[0].length;
+  }
+
+  it.each([0, 20_000, 65_536 + 100, MAX_BYTES])(
+    'keeps 4.25 MiB of the buffers for %i bytes once another size has 16 MiB',
+    (bytes) => {
+      const pool = new BufferPool();
+      expect(keptBytes(pool, 16_384) / 2 ** 20).toBeCloseTo(16, 1);
+      expect(keptBytes(pool, bytes)).toBe(4.25 * 2 ** 20);
+    },
+  );
 
   it.each([0, 512, 20_000, 2 * MAX_BYTES])('drops a buffer of %i bytes', (bytes) => {
     const pool = new BufferPool();

@@ -140,7 +140,7 @@ export class SlowRequests implements SlowOperations {
     if ((frame?.bytes ?? operations.records[slot]) === undefined || !this.admits(nodeId, durationMs, nowMs)) return;
     const command = this.parts.commands.byId(commandId);
     if (command === undefined) return;
-    const bytes = operations.records[slot] ?? records.copyOf(slot);
+    const bytes = operations.records[slot] ?? records.viewOf(slot);
     const { reader, scanner } = bytes.length > MAX_RETAINED_BYTES ? newParsers() : this.parsers;
     reader.openRecord(bytes, 0);
     scanner.scan(bytes, reader.commandOffset, reader.commandOffset + reader.commandLength);

@@ -13,14 +13,19 @@ export class InFlightRecords {
    * Returns a copy of a sent operation's record. A large record is alone in its frame and is returned without copying.
    */
   copyOf(slot: number): Uint8Array {
+    const record = this.viewOf(slot);
+    return record.length >= BOUNDS.largeBytes ? record : record.slice();
+  }
+
+  /** Like {@link copyOf}, but valid only until the operation is settled. */
+  viewOf(slot: number): Uint8Array {
     const { frames, firstCalls, recordOffsets } = this.operations;
     const bytes = frames[slot]?.bytes as Uint8Array;
     const calls = firstCalls[slot] === NO_CALL ? undefined : frames[slot]?.calls;
     if (calls !== undefined) return calls.recordOf(firstCalls[slot], bytes, recordOffsets[slot]);
     this.reader.openRecord(bytes, recordOffsets[slot]);
     const { recordOffset, recordLength } = this.reader;
-    const end = recordOffset + recordLength;
-    return recordLength >= BOUNDS.largeBytes ? bytes.subarray(recordOffset, end) : bytes.slice(recordOffset, end);
+    return bytes.subarray(recordOffset, recordOffset + recordLength);
   }
 
   /** Returns a reader of a sent or held operation's header. It is valid until the next call. */
