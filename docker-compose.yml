@@ -62,7 +62,7 @@ services:
   nats:
     image: nats:2.14-alpine
     command: ['--config', '/etc/nats/hypercache.conf']
-    environment: { GOGC: '800', GOMEMLIMIT: 1GiB } # Fewer garbage collections: docs/performance.md
+    environment: { GOGC: '800', GOMEMLIMIT: 1GiB, GODEBUG: madvdontneed=0 } # Fewer garbage collections: docs/performance.md
     restart: unless-stopped
     volumes:
       - ./infra/nats/nats.conf:/etc/nats/hypercache.conf:ro

@@ -15,7 +15,7 @@ x-nats: &nats
     - nats://0.0.0.0:6222
     - --routes
     - nats://nats:6222,nats://nats-2:6222,nats://nats-3:6222
-  environment: { GOGC: '800', GOMEMLIMIT: 1GiB }
+  environment: { GOGC: '800', GOMEMLIMIT: 1GiB, GODEBUG: madvdontneed=0 }
   restart: unless-stopped
   volumes:
     - ./infra/nats/nats.conf:/etc/nats/hypercache.conf:ro

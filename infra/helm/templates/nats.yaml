@@ -71,6 +71,7 @@ spec:
             {{- end }}
             - { name: NATS_ROUTES, value: {{ toJson $routes | quote }} }
             - { name: GOGC, value: "800" }
+            - { name: GODEBUG, value: "madvdontneed=0" }
             - { name: GOMEMLIMIT, value: {{ $nats.goMemoryLimit }} }
           ports:
             - { name: client, containerPort: 4222 }

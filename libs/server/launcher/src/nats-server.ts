@@ -8,9 +8,10 @@ export const NATS_HOST = '127.0.0.1';
 
 /**
  * nats-server has a very small live heap, so Go would collect garbage after every 4 MB of messages, which takes half of the
- * server's user time. The memory limit keeps JetStream's heap from growing ninefold.
+ * server's user time. The memory limit keeps JetStream's heap from growing ninefold. With `madvdontneed=0`, Linux reclaims freed
+ * pages only when it needs them, which saves a fifth of the server's time for long values.
  */
-export const NATS_ENVIRONMENT = { GOGC: '800', GOMEMLIMIT: '1GiB' } as const;
+export const NATS_ENVIRONMENT = { GOGC: '800', GOMEMLIMIT: '1GiB', GODEBUG: 'madvdontneed=0' } as const;
 
 /** A busy service does not read for up to `cluster.max_busy_ms`, which NATS's defaults do not allow for. */
 const NATS_CONFIGURATION = 'write_deadline: "45s"\nmax_pending: 256MB\n';
