@@ -38,7 +38,9 @@ export function parseRedisBenchmarkCsv(output: string): readonly LoadResult[] {
     const [test, ...numbers] = positions.map((at) => cells[at] ?? '');
     const [opsPerSecond, averageMs, p50Ms, p95Ms, p99Ms, maxMs] = numbers.map(Number);
     const result = { test, opsPerSecond, averageMs, p50Ms, p95Ms, p99Ms, maxMs };
-    if (numbers.some((text) => text === '' || !Number.isFinite(Number(text)))) {
+    // A timed run that got no reply has no average latency.
+    const isStalled = numbers[0] === '0.00';
+    if (!isStalled && numbers.some((text) => text === '' || !Number.isFinite(Number(text)))) {
       throw new Error(`redis-benchmark gave an odd line: ${cells.join(',').slice(0, 200)}`);
     }
     return result;

@@ -20,6 +20,11 @@ describe('the output of redis-benchmark --csv', () => {
     ]);
   });
 
+  it('has a rate of 0 if no reply has arrived', () => {
+    const line = '"GET","0.00","-nan","9223372474941440.000","0.007","0.007","0.007","0.000"';
+    expect(parseRedisBenchmarkCsv(`${TITLES}\n${line}`)[0].opsPerSecond).toBe(0);
+  });
+
   it('may hold warnings, and commas in names of tests', () => {
     const output = `WARNING: Could not fetch server CONFIG\r\n${TITLES}\r\n"LRANGE_100 (first 100, of many)","1","2","3","4","5","6","7"\r\n`;
     expect(parseRedisBenchmarkCsv(output).map(({ test }) => test)).toEqual(['LRANGE_100 (first 100, of many)']);

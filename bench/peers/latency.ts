@@ -16,7 +16,7 @@ import { UNREPLICATED } from './subject-names.js';
 import type { Subject } from './subjects.js';
 import { fillAndWarmUp } from './warm-up.js';
 
-const ROUNDS = 3;
+const ROUNDS = 5;
 const RUN_MS = 1_000;
 /** The length of a one-connection run relative to an open-loop run. */
 const ROUND_TRIP_RUN_SHARE = 0.2;

@@ -62,7 +62,7 @@ Compares HyperCache with Valkey, Redis and Memcached, and prints Markdown. A ful
   --pipelines <n,...>  pipeline depths of the throughput part (${PIPELINES.join()})
   --rates <n,...>      requests per second of the open-loop runs (${RATES.join()})
   --workloads <w,...>  some of ${WORKLOADS.join()} (all)
-  --rounds <n>         rounds (throughput 5, latency 3, sizes 3, workloads and replicated 5)
+  --rounds <n>         rounds (5)
   --run-ms <n>         length of one run (throughput 700, latency 1000, sizes 250, workloads 1000 in whole seconds)
   --quick              one short round at one depth, one rate and two workloads, to try the suite
   --check              exit with 1 if a throughput ratio has regressed against the newest stored result, or if there is none

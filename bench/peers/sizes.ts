@@ -24,7 +24,7 @@ interface SizeRow extends Workload, Summary {
   readonly pipeline: number;
 }
 
-const ROUNDS = 3;
+const ROUNDS = 5;
 const RUN_MS = 250;
 const WORKLOADS: readonly Workload[] = [
   { valueBytes: 16, distribution: 'uniform' },
