@@ -5,6 +5,8 @@ import { ByteWriter, DecodeError, latin1Text, utf8Bytes } from '#libs/foundation
 import { encodeCommand } from '#libs/protocol/resp';
 import { appendOperation, beginOperationsFrame, finishOperationsFrame, OperationsReader } from '#libs/protocol/wire';
 import { STORAGE_DEFAULTS } from '../context/options.js';
+import { KeptReplies } from '../stores/kept-replies.js';
+import { UnloggedReplies } from '../stores/unlogged-replies.js';
 import { FrameCalls } from './frame-calls.js';
 import { oneNode, type TestOperation } from '../storage-bench.support.spec.js';
 
@@ -58,7 +60,12 @@ function frameOf(operations: readonly Operation[]): Uint8Array {
 }
 
 function open(frame: Uint8Array, lookAheadOperations: number, engine: RecordingEngine): FrameCalls {
-  const store = { engine, partitionOf: (_buffer, _offset, length) => length };
+  const store = {
+    engine,
+    keptReplies: new KeptReplies(),
+    unloggedReplies: new UnloggedReplies(),
+    partitionOf: (_buffer, _offset, length) => length,
+  };
   const options = { ...STORAGE_DEFAULTS, lookAheadOperations, lookAheadStoreBytes: MIN_STORE_BYTES };
   const calls = new FrameCalls({ commands, options, stores: new Map([[0, store]]) });
   const reader = new OperationsReader();
@@ -86,6 +93,10 @@ describe('looking ahead', () => {
       ['1/2/d', '1/2/e', '1/2/f'],
       ['1/2/g', '1/2/h'],
     ]);
+  });
+
+  it('loads a key once for consecutive commands', () => {
+    expect(batchesOf([...'aaabbbaa'].map((key) => command('GET', key)))).toEqual([['1/2/a', '1/2/b', '1/2/a']]);
   });
 
   it('leaves alone small frames, small stores, and everything where it is off', () => {
@@ -120,10 +131,10 @@ describe('looking ahead', () => {
 
   it('hands out the calls before the place where a frame is malformed, and then throws', () => {
     const engine = new RecordingEngine();
-    const calls = open(frameOf(Array<Operation>(8).fill(command('GET', 'a'))).slice(0, -5), 8, engine);
+    const calls = open(frameOf([...'abcdefgh'].map((key) => command('GET', key))).slice(0, -5), 8, engine);
     for (let i = 0; i < 7; i++) expect(calls.next().operationId).toBe(i);
     expect(() => calls.next()).toThrow(DecodeError);
-    expect(engine.batches).toEqual([Array(7).fill('1/2/a')]);
+    expect(engine.batches).toEqual([[...'abcdefg'].map((key) => `1/2/${key}`)]);
   });
 
   it('changes no reply, whatever the bytes', () => {
