@@ -3,7 +3,9 @@ import { mock } from 'node:test';
 import { RepeatedWrites } from '#libs/durability/conflicts';
 import { replyLength } from '#libs/protocol/resp';
 import { CountedWrites, type Pipeline } from '../../../../test/support/counted-writes.js';
+import { SHARED_SCRIPTS } from '../../../../test/support/shared-scripts.js';
 import { SimConnection } from './sim-connection.js';
+import { useScripts } from './sim-scripts.js';
 import { Stage } from './stage.js';
 
 const NODES = ['st1', 'st2', 'st3'];
@@ -75,7 +77,8 @@ class World extends Stage {
         input.length > 0 && (length = replyLength(input, 0, input.length)) > 0;
         input = input.subarray(length)
       ) {
-        if (replies.push(input.subarray(0, length)) < pipelines[0].count) continue;
+        const isPush = input[0] === 0x3e;
+        if (isPush || replies.push(input.subarray(0, length)) < pipelines[0].count) continue;
         pipelines.shift().check(replies.splice(0));
         this.unanswered--;
       }
@@ -131,6 +134,8 @@ function run(
   return [...cluster.findings, ...clients.flatMap(({ writes }) => writes.problems)];
 }
 
+beforeAll(() => useScripts(SHARED_SCRIPTS));
+
 const isError = (problem: string) => problem.includes(': -');
 
 describe('plain commands', () => {
@@ -178,6 +183,41 @@ describe('a pipeline that alternates MGET and writes', () => {
     LIMIT_MS,
   );
 });
+
+describe.each(['kill', 'killAfterReplicating'])(
+  'a read before a pipelined write passes through the fault %s',
+  (fault) => {
+    const script = (key) => [`EVAL_RO "return redis.call('GET', KEYS[1])" 1 ${key}`];
+    const value = '$1\r\n1\r\n';
+
+    it.each([
+      ['a script', 'OFF', script, value],
+      ['a tracked script', 'ON', script, value],
+      ['a transaction', 'OFF', (key) => ['MULTI', `GET ${key}`, 'EXEC'], `+OK\r\n+QUEUED\r\n*1\r\n${value}`],
+    ])(
+      'as %s',
+      (_, tracking, read, expected) => {
+        const world = new World(1, { ...SETTINGS, consistency: 'QUORUM' }, {});
+        world.form();
+        world.wait(1_000);
+        const connection = world.open('gw1', 1);
+        const keys = [...'abcdefghijkl'];
+        let received;
+        const check = (replies) => (received = replies.join(''));
+        const send = (lines) =>
+          connection({ bytes: Buffer.from(`${lines.join('\r\n')}\r\n`), count: lines.length, check });
+        send(['HELLO 3', `CLIENT TRACKING ${tracking}${tracking === 'ON' ? ' NOLOOP' : ''}`]);
+        send(keys.flatMap((key) => [...read(key), `INCR ${key}`]));
+        world.settle();
+        send(keys.flatMap((key) => [...read(key), `INCR ${key}`]));
+        FAULTS[fault](world, 'st1');
+        world.settle();
+        expect(received).toBe(`${expected}:2\r\n`.repeat(keys.length));
+      },
+      LIMIT_MS,
+    );
+  },
+);
 
 describe('the checker detects', () => {
   it(

@@ -219,7 +219,7 @@ export class Submitter {
     const { router } = this.parts;
     const { origin, footprint } = job.submission;
     const { session } = origin;
-    if (!session.flow.isOrdered && this.pipelines.mayOverlap(job.submission)) {
+    if (!session.flow.isOrdered && this.needsTicket(job) && this.pipelines.mayOverlap(job.submission)) {
       // A waiting script is queued under the keys that it has reached so far, so its node must still defer what follows.
       router.fields.flags |= OPERATION_FLAGS.ordered;
       job.isOverlapped = true;
@@ -262,12 +262,21 @@ export class Submitter {
     return this.parts.router.options.mode === 'standalone';
   }
 
+  /**
+   * A read needs one to be repeated before a later command of its pipeline. A tracked read gets none, because a kept reply
+   * would not register its keys at the new primary.
+   */
+  private needsTicket({ submission: { footprint }, tracker }: Job): boolean {
+    if (footprint.mayWrite) return true;
+    return tracker?.registersReads !== true && this.parts.router.repeats.covers(footprint.storeId);
+  }
+
   /** Puts the request in the router's fields, as an operation of the client's flow. */
   private fillExecute(job: Job): void {
     const { submission, tracker, endTask } = job;
     const { footprint, origin } = submission;
     const { fields, repeats, deferred } = this.parts.router;
-    if (footprint.mayWrite)
+    if (this.needsTicket(job))
       job.ticket ??= repeats.takeTicket(origin.session.flow, footprint.partition, origin.startedMs);
     const spansAll = this.isStandalone && (footprint.spans || footprint.isOpen);
     const { buffer, length } = (submission.encoded ?? this.encode(job)).finish(spansAll, job.ticket);
@@ -360,7 +369,7 @@ export class Submitter {
       const isAnywhere = this.isStandalone && (footprint.spans || footprint.isOpen);
       near.noteAny(footprint.storeId, isAnywhere ? [...router.routes.outstanding.keys()] : [footprint.partition]);
     }
-    const hasFailed = reply.status === 'error' && outcomeOf(reply) === 'aborted';
+    const hasFailed = footprint.mayWrite && reply.status === 'error' && outcomeOf(reply) === 'aborted';
     this.finish(job, hasFailed && job.ticket?.isRepeated === true ? errorReply(UNKNOWN_OUTCOME) : reply);
   }
 
