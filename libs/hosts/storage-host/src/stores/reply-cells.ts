@@ -54,7 +54,7 @@ export class ReplyCells<Owner extends CellOwner> {
     const { expected, expectedCount, buckets, bytes } = this;
     this.expectedCount = 0;
     for (let i = 0; i < expectedCount; i++) expected[i] = buckets[expected[i]] * LINE_BYTES;
-    // The memory is not aligned, so a cell lies in two cache lines. Storing the bytes keeps the compiler from dropping the loads.
+    // The memory is not aligned, so a cell spans two cache lines. Storing the bytes keeps the compiler from dropping the loads.
     for (let i = 0; i < expectedCount; i++) expected[i] = bytes[expected[i]] + bytes[expected[i] + LINE_BYTES - 1];
   }
 
