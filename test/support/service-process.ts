@@ -138,14 +138,14 @@ export class ServiceProcess {
    * Starts the process and waits until it reports that it is ready. If another process takes a chosen port before the
    * service listens on it, the start is retried with new ports.
    */
-  async start(attempts = START_ATTEMPTS): Promise<this> {
+  async start(limitMs = READY_LIMIT_MS, attempts = START_ATTEMPTS): Promise<this> {
     const startedAt = performance.now();
     this.spawn();
     try {
-      await this.whenReady();
+      await this.whenReady(limitMs);
     } catch (error) {
       const isPortTaken = this.readyPorts === undefined && PORT_TAKEN.test(String(error));
-      if (attempts > 1 && isPortTaken) return this.start(attempts - 1);
+      if (attempts > 1 && isPortTaken) return this.start(limitMs, attempts - 1);
       throw error;
     }
     this.startMs = performance.now() - startedAt;
