@@ -1,8 +1,10 @@
 import { assert } from '#libs/foundation/kernel';
 import { FreeSlots } from './free-slots.js';
 import type { InFlightFrame } from './node-link.js';
+import { OperationTickets } from './operation-tickets.js';
+import type { ReplyTickets } from './reply-tickets.js';
 import type { ClientFlow } from '../sessions/client-flow.js';
-import type { HeldTicket, ReplySink } from '../sessions/reply-sink.js';
+import type { ReplySink } from '../sessions/reply-sink.js';
 
 export const OPERATION_STATES = { free: 0, sent: 1, held: 2 } as const;
 
@@ -49,7 +51,7 @@ export class InFlightOperations {
   readonly flows: (ClientFlow | undefined)[];
   readonly frames: (InFlightFrame | undefined)[];
   /** The ticket of a plain command. It is released with the slot. */
-  readonly tickets: (HeldTicket | undefined)[];
+  readonly tickets: OperationTickets;
   /** The record of a held operation. */
   readonly records: (Uint8Array | undefined)[];
 
@@ -65,7 +67,10 @@ export class InFlightOperations {
   private tail = NONE;
   private readonly free: FreeSlots;
 
-  constructor(readonly capacity: number) {
+  constructor(
+    readonly capacity: number,
+    lanes: ReplyTickets,
+  ) {
     assert(capacity > 0 && capacity <= MAX_CAPACITY, `in-flight operations must lie between 1 and ${MAX_CAPACITY}`);
     this.slotMask = (1 << (32 - Math.clz32(capacity - 1))) - 1;
     this.state = new Uint8Array(capacity);
@@ -84,7 +89,7 @@ export class InFlightOperations {
     this.flows = new Array<ClientFlow | undefined>(capacity).fill(undefined);
     this.frames = new Array<InFlightFrame | undefined>(capacity).fill(undefined);
     this.records = new Array<Uint8Array | undefined>(capacity).fill(undefined);
-    this.tickets = new Array<HeldTicket | undefined>(capacity).fill(undefined);
+    this.tickets = new OperationTickets(this, lanes);
     this.renewed = new Uint8Array(capacity);
     this.next = new Int32Array(capacity);
     this.previous = new Int32Array(capacity);
@@ -199,8 +204,7 @@ export class InFlightOperations {
     this.state[slot] = OPERATION_STATES.free;
     const flow = this.flows[slot];
     if (flow !== undefined) flow.inFlight--;
-    this.tickets[slot]?.release();
-    this.tickets[slot] = undefined;
+    this.tickets.release(slot);
     this.flows[slot] = undefined;
     this.sinks[slot] = undefined;
     this.frames[slot] = undefined;

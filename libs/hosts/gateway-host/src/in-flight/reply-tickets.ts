@@ -2,10 +2,10 @@
  * Names the kept replies of this gateway's operations. A connection's operations in flight on one partition share a lane,
  * and each has a slot in it. Lanes and slots are reused, so the number of kept replies depends on concurrency, not on throughput.
  */
-import { BOUNDS, errorText } from '#libs/foundation/kernel';
+import { BOUNDS, emptyList, errorText } from '#libs/foundation/kernel';
 import type { Rng } from '#libs/foundation/ports';
 import { drawIncarnation } from '#libs/hosts/cluster-member';
-import { markTicket, OPERATION_FLAGS, OperationsReader, type TicketMode } from '#libs/protocol/wire';
+import { markTicket, OPERATION_FLAGS, OperationsReader, type Ticket, type TicketMode } from '#libs/protocol/wire';
 import type { HeldTicket } from '../sessions/reply-sink.js';
 
 /** The error of a repeated write that has failed. Its first execution may have taken effect. */
@@ -27,23 +27,29 @@ const USED_SLOTS = 6;
 const SLOT_COUNT = 7;
 const LANE_INTEGERS = 8;
 
-/** Valid until it is released. */
-class ReplyTicket implements HeldTicket {
+/** A lane's longer list of free slots is dropped when the lane becomes idle. */
+const MAX_KEPT_SLOTS = 32;
+
+/** A slot in a lane, which is taken until it is passed to {@link ReplyTickets.release}. */
+class TicketPlace implements Ticket {
   mode: TicketMode = 'first';
   number = 0;
   opensLane = false;
   slot = 0;
-  /** The offset of the lane's fields. */
+  /** The offset of the lane's fields. It is never 0. */
   laneAt = NO_LANE;
-  /** In whole seconds, which V8 does not box. */
-  issuedAt = 0;
-  nextFree: ReplyTicket | undefined = undefined;
 
-  constructor(private readonly tickets: ReplyTickets) {}
+  constructor(protected readonly tickets: ReplyTickets) {}
 
   get lane(): number {
     return this.tickets.idOf(this.laneAt);
   }
+}
+
+/** Valid until it is released. */
+class ReplyTicket extends TicketPlace implements HeldTicket {
+  /** In whole seconds, which V8 does not box. */
+  issuedAt = 0;
 
   get isRepeated(): boolean {
     return this.mode !== 'first';
@@ -61,7 +67,8 @@ class ReplyTicket implements HeldTicket {
   }
 
   release(): void {
-    this.tickets.release(this);
+    this.tickets.release(this.laneAt, this.slot);
+    this.tickets.spares.push(this);
   }
 }
 
@@ -74,9 +81,10 @@ export class ReplyTickets {
   /** The first idle lane of each partition. */
   private readonly idle = new Int32Array(0x1_0000);
   private readonly dropped: number[] = [];
-  /** By lane, the released tickets whose slots are free while it stays in use. */
-  private readonly freeSlots: (ReplyTicket | undefined)[] = [undefined];
-  private spare: ReplyTicket | undefined = undefined;
+  /** By lane, the slots that are free while it stays in use. */
+  private readonly freeSlots: (number[] | undefined)[] = [undefined];
+  readonly spares: ReplyTicket[] = [];
+  private readonly claimed = new TicketPlace(this);
   /** Ids count up from a random number. */
   private lastId = 0;
   private dropAtMs = 0;
@@ -85,22 +93,33 @@ export class ReplyTickets {
 
   /** `number` is the operation's ordinal. Returns undefined at the limit on lanes. The operation is then not repeated. */
   take(owner: number, partition: number, number: number, nowMs: number): HeldTicket | undefined {
+    const place = this.claim(owner, partition, number, nowMs);
+    return place && this.hold(place.laneAt, place.slot, place.opensLane, number, nowMs);
+  }
+
+  /** Like {@link take}, for a caller that stores the place itself. The result is valid until the next call. */
+  claim(owner: number, partition: number, number: number, nowMs: number): TicketPlace | undefined {
     const at = this.find(owner, partition) || this.open(owner, partition, nowMs);
     if (at === NO_LANE) return undefined;
-    const { integers } = this;
+    const { integers, claimed } = this;
     const used = integers[at + USED_SLOTS]++;
-    let ticket: ReplyTicket;
-    if (used < integers[at + SLOT_COUNT]) ticket = this.takeFreeSlot(at);
-    else {
-      ticket = this.spare ?? new ReplyTicket(this);
-      this.spare = ticket.nextFree;
-      ticket.slot = integers[at + SLOT_COUNT]++;
-      ticket.laneAt = at;
-    }
-    ticket.opensLane = used === 0;
+    const hasFree = used < integers[at + SLOT_COUNT];
+    claimed.slot = hasFree ? (this.freeSlots[at / LANE_INTEGERS]?.pop() as number) : integers[at + SLOT_COUNT]++;
+    claimed.laneAt = at;
+    claimed.opensLane = used === 0;
+    claimed.number = number;
+    return claimed;
+  }
+
+  /** Returns a ticket that owns a claimed place. */
+  hold(laneAt: number, slot: number, opensLane: boolean, number: number, issuedMs: number): HeldTicket {
+    const ticket = this.spares.pop() ?? new ReplyTicket(this);
+    ticket.laneAt = laneAt;
+    ticket.slot = slot;
+    ticket.opensLane = opensLane;
     ticket.mode = 'first';
     ticket.number = number;
-    ticket.issuedAt = (nowMs / 1_000) | 0;
+    ticket.issuedAt = (issuedMs / 1_000) | 0;
     return ticket;
   }
 
@@ -108,28 +127,14 @@ export class ReplyTickets {
     return this.doubles[(at >> 1) + ID];
   }
 
-  release(ticket: ReplyTicket): void {
+  release(at: number, slot: number): void {
     const { integers, freeSlots } = this;
-    const at = ticket.laneAt;
-    if (--integers[at + USED_SLOTS] > 0) {
-      ticket.nextFree = freeSlots[at / LANE_INTEGERS];
-      freeSlots[at / LANE_INTEGERS] = ticket;
-      return;
-    }
-    while (--integers[at + SLOT_COUNT] > 0) this.addSpare(this.takeFreeSlot(at));
-    this.addSpare(ticket);
+    const lane = at / LANE_INTEGERS;
+    if (--integers[at + USED_SLOTS] > 0) return void (freeSlots[lane] ??= []).push(slot);
+    if (integers[at + SLOT_COUNT] > MAX_KEPT_SLOTS) freeSlots[lane] = undefined;
+    else if (integers[at + SLOT_COUNT] > 1) emptyList(freeSlots[lane] as number[]);
+    integers[at + SLOT_COUNT] = 0;
     this.close(at);
-  }
-
-  private takeFreeSlot(at: number): ReplyTicket {
-    const ticket = this.freeSlots[at / LANE_INTEGERS] as ReplyTicket;
-    this.freeSlots[at / LANE_INTEGERS] = ticket.nextFree;
-    return ticket;
-  }
-
-  private addSpare(ticket: ReplyTicket): void {
-    ticket.nextFree = this.spare;
-    this.spare = ticket;
   }
 
   private find(owner: number, partition: number): number {

@@ -80,9 +80,8 @@ export class DeferredOperations {
       position: operations.positions[slot],
       ordinal: operations.ordinals[slot],
       needsGrant,
-      ticket: operations.tickets[slot],
+      ticket: operations.tickets.detach(slot),
     });
-    operations.tickets[slot] = undefined;
     this.flows.add(flow);
   }
 

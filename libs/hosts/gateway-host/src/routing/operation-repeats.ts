@@ -5,12 +5,17 @@
 import { hcTx } from '#libs/commands';
 import { isUsed, type RoutingTable } from '#libs/control/cluster';
 import { BOUNDS, ByteWriter } from '#libs/foundation/kernel';
-import type { Rng } from '#libs/foundation/ports';
-import { appendOperation, fieldsOfRecord, noFields, OPERATION_FLAGS, type OperationFields } from '#libs/protocol/wire';
+import {
+  appendOperation,
+  fieldsOfRecord,
+  noFields,
+  OPERATION_FLAGS,
+  type OperationFields,
+  type Ticket,
+} from '#libs/protocol/wire';
 import { READ_PLACES } from '../in-flight/in-flight-operations.js';
 import type { InFlightRecords } from '../in-flight/in-flight-records.js';
 import type { OperationRoutes } from '../in-flight/large-operations.js';
-import { ReplyTickets } from '../in-flight/reply-tickets.js';
 import type { ClientFlow } from '../sessions/client-flow.js';
 import type { HeldTicket, ReplySink } from '../sessions/reply-sink.js';
 import type { FailoverWait } from './failover-wait.js';
@@ -30,16 +35,12 @@ export class OperationRepeats {
   isActive = false;
   /** By store id, 1 for those stores. Without a second replica there is no failover to pass through. */
   private readonly ticketedStores = new Uint8Array(0x1_0000);
-  private readonly tickets: ReplyTickets;
   private lastOwner = 0;
 
   constructor(
     private readonly router: RepeatingRouter,
     private readonly events: RouterEvents,
-    rng: Rng,
-  ) {
-    this.tickets = new ReplyTickets(rng);
-  }
+  ) {}
 
   onTable({ table: { featureLevel, partitions, stores } }: RoutingTable): void {
     this.isActive = isUsed('operationTickets', featureLevel) && partitions.some(({ owners }) => owners.length > 1);
@@ -54,16 +55,17 @@ export class OperationRepeats {
   takeTicket(flow: ClientFlow | undefined, partition: number, nowMs: number): HeldTicket | undefined {
     const { failover, operations } = this.router;
     return failover.isOn
-      ? this.tickets.take(this.ownerOf(flow), partition, operations.nextOrdinal(), nowMs)
+      ? operations.tickets.lanes.take(this.ownerOf(flow), partition, operations.nextOrdinal(), nowMs)
       : undefined;
   }
 
   /** Adds a ticket to the new operation in the router's fields, unless it has its own way to be repeated. */
   issue(slot: number, sink: ReplySink, earlier: HeldTicket | undefined): void {
-    const { fields } = this.router;
-    const ticket = earlier ?? (this.needsTicket(fields, sink) ? this.ticketFor(slot) : undefined);
-    if (ticket !== undefined) this.attach(slot, fields, ticket);
+    const { fields, operations } = this.router;
     const { flow } = fields;
+    if (earlier !== undefined) operations.tickets.attach(slot, earlier);
+    const ticket = earlier ?? (this.needsTicket(fields, sink) ? this.ticketFor(slot, flow) : undefined);
+    if (ticket !== undefined) addTicket(fields, ticket);
     if (
       this.isActive &&
       flow !== undefined &&
@@ -97,12 +99,12 @@ export class OperationRepeats {
 
   ticketOf(slot: number): HeldTicket | undefined {
     const { tickets, sinks } = this.router.operations;
-    return tickets[slot] ?? sinks[slot]?.ticket;
+    return tickets.of(slot) ?? sinks[slot]?.ticket;
   }
 
   /** Whether a plain write may have taken effect at an earlier attempt, so that no error may say otherwise. */
   mayHaveWritten(slot: number): boolean {
-    return this.router.operations.tickets[slot]?.isRepeated === true && !this.isRead(slot);
+    return this.router.operations.tickets.isRepeated(slot) && !this.isRead(slot);
   }
 
   /** Decides about a sent operation whose outcome is unknown. */
@@ -187,19 +189,12 @@ export class OperationRepeats {
     return sink.failsFast !== true && ((flags & OPERATION_FLAGS.tracked) === 0 || tracker?.registersReads !== true);
   }
 
-  private ticketFor(slot: number): HeldTicket | undefined {
-    const { flows, partitions, ordinals, startedMs } = this.router.operations;
-    const flow = flows[slot];
-    return flow && this.tickets.take(this.ownerOf(flow), partitions[slot], ordinals[slot], startedMs[slot]);
+  private ticketFor(slot: number, flow: ClientFlow | undefined): Ticket | undefined {
+    return flow && this.router.operations.tickets.issue(slot, this.ownerOf(flow));
   }
 
   private ownerOf(flow: ClientFlow | undefined): number {
     return flow === undefined ? ++this.lastOwner : (flow.laneOwner ||= ++this.lastOwner);
-  }
-
-  private attach(slot: number, fields: OperationFields, ticket: HeldTicket): void {
-    this.router.operations.tickets[slot] = fields.ticket = ticket;
-    fields.flags |= OPERATION_FLAGS.ticketed;
   }
 
   /**
@@ -208,7 +203,7 @@ export class OperationRepeats {
    */
   private asRepeat(slot: number): Uint8Array {
     const { tickets, records } = this.router.operations;
-    const isLate = tickets[slot] === undefined && this.mayTakeLateTicket(slot);
+    const isLate = tickets.of(slot) === undefined && this.mayTakeLateTicket(slot);
     const record = (isLate ? this.withLateTicket(slot) : undefined) ?? (records[slot] as Uint8Array);
     this.ticketOf(slot)?.repeat(record, true);
     return record;
@@ -223,13 +218,13 @@ export class OperationRepeats {
 
   private withLateTicket(slot: number): Uint8Array | undefined {
     const { operations, records } = this.router;
-    const ticket = this.ticketFor(slot);
+    const ticket = this.ticketFor(slot, operations.flows[slot]);
     // The later operations have left their lane.
-    if (ticket?.opensLane !== false) return void ticket?.release();
+    if (ticket?.opensLane !== false) return void operations.tickets.release(slot);
     const [fields, writer] = [noFields(), new ByteWriter()];
     fieldsOfRecord(records.headerOf(slot), fields);
     fields.flow = operations.flows[slot];
-    this.attach(slot, fields, ticket);
+    addTicket(fields, ticket);
     appendOperation(writer, fields, 0, operations.partitions[slot], 0, 0, 0);
     return writer.toBytes();
   }
@@ -249,4 +244,9 @@ export class OperationRepeats {
     const { flows, ordinals } = operations;
     return failover.mayBeOvertaken(flows[slot], partition, ordinals[slot], hasTicket, routes.endedUpTo[partition]);
   }
+}
+
+function addTicket(fields: OperationFields, ticket: Ticket): void {
+  fields.ticket = ticket;
+  fields.flags |= OPERATION_FLAGS.ticketed;
 }

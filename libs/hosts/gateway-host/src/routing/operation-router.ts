@@ -34,6 +34,7 @@ import type { InFlightFrame, NodeLink } from '../in-flight/node-link.js';
 import { NodeLinks } from '../in-flight/node-links.js';
 import type { GatewayOptions } from '../context/options.js';
 import { hasSameRoute, PartitionRoutes } from '../in-flight/partition-routes.js';
+import { ReplyTickets } from '../in-flight/reply-tickets.js';
 import { TracedHops } from '../in-flight/traced-hops.js';
 import { ReplicaReads } from '../replica-reads/replica-reads.js';
 import type { ClientFlow } from '../sessions/client-flow.js';
@@ -103,7 +104,7 @@ export class OperationRouter {
     private readonly events: RouterEvents,
     shared?: SharedCalls,
   ) {
-    this.operations = new InFlightOperations(options.maxInFlightOperations);
+    this.operations = new InFlightOperations(options.maxInFlightOperations, new ReplyTickets(rng));
     this.failover = new FailoverWait(bus, options.mode === 'standalone', () => events.maxPauseMs());
     this.completions = new Completions(statistics, events.slow);
     this.records = new InFlightRecords(this.operations);
@@ -113,7 +114,7 @@ export class OperationRouter {
     this.large = new LargeOperations(this);
     this.deferred = new DeferredOperations(this, clock, events);
     this.reads = new ReplicaReads(this, options.zone, clock, rng);
-    this.repeats = new OperationRepeats(this, events, rng);
+    this.repeats = new OperationRepeats(this, events);
     this.lost = new LostMessages(this, (commandId) => events.isRead(commandId));
   }
 
