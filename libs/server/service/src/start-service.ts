@@ -113,7 +113,8 @@ export async function startService(
   const isStorage = definition.role === 'standalone' || definition.role === 'storage-node';
   const digests = isStorage ? await loadDigests() : undefined;
   const settings = new RuntimeConfig(config);
-  const timers = definition.role === 'standalone' ? new CoalescedTimers() : new SystemTimers();
+  // A coordinator has few periodic tasks, so a common beat would wake it more often.
+  const timers = definition.role === 'coordinator' ? new SystemTimers() : new CoalescedTimers();
   const tracing = { ...telemetryOptions(config, definition.role, nodeId), logger };
   const telemetry = await createTelemetry(tracing, definition.traceExporter);
   const clock = definition.clock ?? new SystemClock();
