@@ -106,7 +106,8 @@ export class ElementApplier {
     if (follows === REPLACES_KEY) editor.begin(buffer, change.baseOffset, change.baseLength, false);
     else editor.begin(entry.buffer, entry.valueOffset, entry.valueLength, false);
     const isWhole = editor.apply(dataType, buffer, operationsOffset, operationsLength) === operationsLength;
-    const isStamped = isWhole && editor.valueLength > 0 && collections.setStamp(editor, stampAfter(follows, sequence));
+    const isStamped = isWhole && editor.valueLength > 0 && (editor.isLarge || collections.setStamp(editor, 0));
+    if (isStamped) editor.setStamp(stampAfter(follows, sequence));
     if (follows !== REPLACES_KEY) {
       if (isStamped && this.overwrite(store, record, header, nowMs)) return true;
       store.engine.disown(record.partition, entry);
