@@ -289,12 +289,19 @@ export class Arena {
 
   /** The address of a new segment's one free block, or 0. */
   private addSegment(): number {
-    const segment = this.takeSegment(this.segmentBytes);
+    const segment = this.reuseSegment() || this.takeSegment(this.segmentBytes);
     if (segment === 0) return 0;
     this.segments[segment].touchedUnits = this.firstUnit;
     this.emptySegments++;
     this.putIn(this.words[segment], this.firstUnit, this.segmentUnits - this.firstUnit, segment);
     return (segment << this.unitShift) + this.firstUnit;
+  }
+
+  /** Returns the number of a segment in freed memory, or 0. Only its bitmap must be zero. */
+  private reuseSegment(): number {
+    const buffer = this.freed.reuse(this.segmentBytes);
+    if (buffer === undefined) return 0;
+    return this.enter(new Uint8Array(buffer).fill(0, 0, this.firstUnit * UNIT_BYTES), new Uint32Array(buffer));
   }
 
   /** Allocates a segment and returns its number, or 0 if there is no memory. */

@@ -31,16 +31,33 @@ export class FreedMemory {
   /** The resident bytes of the buffers, including those that have been collected since they were last counted. */
   private bytes = 0;
   private isReleasing = false;
+  /** True until the first step after a buffer was added. */
+  private mayBeRead = false;
 
   /** The buffer must not be read after the current operation. */
   add(buffer: ArrayBufferLike, residentBytes = buffer.byteLength): void {
     if (!(buffer instanceof ArrayBuffer) || this.buffers.length === MAX_BUFFERS) return;
     this.buffers.push({ memory: new WeakRef(buffer), residentBytes });
     this.bytes += residentBytes;
+    this.mayBeRead = true;
+  }
+
+  /**
+   * Takes back the buffer that was added last, if it has this length and still exists. Readers keep the last segment that they
+   * have used, so a store that is often flushed would otherwise leave one behind for each of them.
+   */
+  reuse(byteLength: number): ArrayBuffer | undefined {
+    const last = this.mayBeRead ? undefined : this.buffers.at(-1);
+    const buffer = last?.memory.deref();
+    if (last === undefined || buffer?.byteLength !== byteLength) return undefined;
+    this.buffers.pop();
+    this.bytes -= last.residentBytes;
+    return buffer;
   }
 
   /** Releases some of the memory and returns whether more remains. Call only between operations. */
   step({ limitBytes, reservedBytes }: Pick<MemoryBudget, 'limitBytes' | 'reservedBytes'>): boolean {
+    this.mayBeRead = false;
     const excessBytes = Math.min(MAX_EXCESS_BYTES, limitBytes * MAX_EXCESS_SHARE);
     this.isReleasing ||= this.exceeds(Math.min(MAX_LEFT_BYTES, Math.max(excessBytes, limitBytes - reservedBytes)));
     if (!this.isReleasing) return false;

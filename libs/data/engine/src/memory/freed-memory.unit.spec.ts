@@ -32,6 +32,17 @@ describe('FreedMemory', () => {
     expect(buffers.every((buffer) => buffer.detached)).toBe(true);
   });
 
+  it('hands out a buffer of the right length once, after the operation that freed it', () => {
+    const freed = new FreedMemory();
+    const buffer = new ArrayBuffer(MIB);
+    freed.add(buffer);
+    expect(freed.reuse(MIB)).toBeUndefined();
+    freed.step({ limitBytes: Infinity, reservedBytes: 0 });
+    expect([2 * MIB, MIB, MIB].map((bytes) => freed.reuse(bytes) === buffer)).toEqual([false, true, false]);
+    freed.step(FULL);
+    expect(buffer.byteLength).toBe(MIB);
+  });
+
   it('gives many small buffers back in several steps', () => {
     const freed = new FreedMemory();
     const buffers = Array.from({ length: 100 }, () => new ArrayBuffer(64));
