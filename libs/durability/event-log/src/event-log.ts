@@ -108,6 +108,13 @@ export class EventLog {
    * logged, and the log stays in the `refusing` state until a checkpoint contains it.
    */
   append(records: Uint8Array, offset: number, length: number, wallMs: number, logical: number): Ticket {
+    const ticket = this.enqueue(records, offset, length, wallMs, logical);
+    this.write();
+    return ticket;
+  }
+
+  /** Like {@link append}, but the batch waits for the next append, {@link write} or tick, and shares its write. */
+  enqueue(records: Uint8Array, offset: number, length: number, wallMs: number, logical: number): Ticket {
     assert(length >= MIN_BATCH_BODY_BYTES, `${length} bytes are no records`);
     assert(wallMs >= 0 && wallMs < 2 ** 48 && logical >= 0 && logical < 2 ** 16, 'the time does not fit its field');
     if (wallMs > this.latestWallMs) this.latestLogical = 0;
@@ -117,7 +124,12 @@ export class EventLog {
     }
     const { segments, writer } = this.opened;
     segments.witness(wallMs);
-    return writer.append(records, offset, length, wallMs, logical);
+    return writer.enqueue(records, offset, length, wallMs, logical);
+  }
+
+  /** Starts to write the enqueued batches. */
+  write(): void {
+    this.opened.writer.pump();
   }
 
   /**

@@ -118,6 +118,11 @@ export class ReplicaIntake {
     this.taker.refuse(group, reason);
   }
 
+  /** Whether the last {@link endTurn} left a durable frame unacknowledged, because a seal must be saved first. */
+  get awaitsSeals(): boolean {
+    return this.acknowledged < this.durable;
+  }
+
   /** Sends an acknowledgement if one is due. */
   endTurn(nowMs: number): void {
     if (this.incarnation === undefined) return;

@@ -128,7 +128,7 @@ export class LogWriter {
   }
 
   /** Accepts a batch or returns REFUSED. After a refusal the log is incomplete until the next checkpoint. */
-  append(records: Uint8Array, offset: number, length: number, wallMs: number, logical: number): Ticket {
+  enqueue(records: Uint8Array, offset: number, length: number, wallMs: number, logical: number): Ticket {
     assert(!this.isClosing, 'the log is closed');
     const { maxBatchBytes, maxPendingBytes } = EVENT_LOG_BOUNDS;
     const { pending, statistics } = this;
@@ -137,9 +137,7 @@ export class LogWriter {
     pending.add(records, offset, length, wallMs, logical);
     statistics.batches++;
     statistics.recordBytes += length;
-    const ticket = ++this.lastTicket;
-    this.pump();
-    return ticket;
+    return ++this.lastTicket;
   }
 
   tick(nowMs: number): void {
@@ -166,6 +164,7 @@ export class LogWriter {
     if (failure !== undefined) return done(failure);
     if (this.sync.syncedTicket >= this.lastTicket) return done(undefined);
     this.waiters.add(this.lastTicket, done);
+    if (!this.pending.isEmpty) this.pump();
     this.sync.request();
   }
 
@@ -204,7 +203,7 @@ export class LogWriter {
   }
 
   /** Writes the pending batches if no write is in progress and a segment is available. */
-  private pump(): void {
+  pump(): void {
     if (this.flightSegment !== undefined) return;
     const { pending, sync } = this;
     const segment = this.segmentToWrite();

@@ -21,6 +21,19 @@ function holding(rig: LogRig, held: string): { release(): void } {
 }
 
 describe('a log', () => {
+  it.each([
+    ['a write', (log) => log.write()],
+    ['a tick', (log) => log.tick(0)],
+    ['a request to sync', (log) => log.whenSynced(() => undefined)],
+  ])('writes enqueued batches together at %s', (_, start) => {
+    const rig = opened();
+    for (const bytes of [records([1], 8), records([2], 8)]) rig.log.enqueue(bytes, 0, bytes.length, 1_000_000, 0);
+    start(rig.log);
+    rig.queue.runFor(10);
+    expect([rig.log.statistics.writes, rig.listener.durable]).toEqual([1, 2]);
+    expect(rig.reopen().visited.log).toEqual([1, 2]);
+  });
+
   it('keeps batches over restarts, in their order and with their times', () => {
     const rig = new LogRig();
     expect(rig.open()).toMatchObject({ isNew: true, logId: 4711, batches: 0, endedCleanly: true });

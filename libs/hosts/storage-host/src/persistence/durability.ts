@@ -45,7 +45,7 @@ export interface Durability {
   acknowledge(target: FrameTarget, frame: Uint8Array): void;
   /** Ends a turn. All frames since the previous call depend on these events and on no later ones. */
   record(events: EventBatch): void;
-  /** Logs replicated records with their original time. They become durable like this node's own. */
+  /** Logs replicated records with their original time. They share the write of the next {@link record}. */
   take(records: Uint8Array, offset: number, length: number, wallMs: number, logical: number): void;
   /**
    * Calls back once everything so far is as durable as configured. Never calls back if the log fails or is closed

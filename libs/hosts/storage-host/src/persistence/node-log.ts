@@ -73,6 +73,7 @@ export class NodeLog implements Durability, LogListener {
   /** The policy set at runtime, if any. */
   private policy: SyncPolicy | undefined;
   private readonly held = new HeldReplies();
+  private hasUnwritten = false;
   private lastTicket: Ticket = 0;
   /**
    * The last ticket with real changes, as opposed to expiries and the like that were logged while the log was refusing.
@@ -150,11 +151,13 @@ export class NodeLog implements Durability, LogListener {
     if (wasRefusing) held.releaseNewReplies();
     const { wallMs, logical } = this.parts.clock;
     const { buffer } = events.writer;
-    const ticket = events.length > 0 ? this.append(log, buffer, 0, events.length, wallMs, logical) : this.lastTicket;
+    const ticket = events.length > 0 ? this.enqueue(log, buffer, 0, events.length, wallMs, logical) : this.lastTicket;
     if (ticket !== undefined && events.length > 0) this.follower?.onLogged(events, wallMs, logical, ticket);
     if (!wasRefusing && events.length > 0) this.noteChange(ticket);
     if (ticket === undefined) held.loseNew();
     else held.stamp(ticket);
+    if (this.hasUnwritten) log.write();
+    this.hasUnwritten = false;
   }
 
   /** The log, for reading earlier turns. Undefined before it has been opened and after it has been closed. */
@@ -164,7 +167,7 @@ export class NodeLog implements Durability, LogListener {
 
   take(records: Uint8Array, offset: number, length: number, wallMs: number, logical: number): void {
     this.parts.clock.witness(wallMs, logical);
-    if (this.log !== undefined) this.noteChange(this.append(this.log, records, offset, length, wallMs, logical));
+    if (this.log !== undefined) this.noteChange(this.enqueue(this.log, records, offset, length, wallMs, logical));
   }
 
   whenDurable(done: () => void): void {
@@ -273,7 +276,7 @@ export class NodeLog implements Durability, LogListener {
   }
 
   /** Returns undefined if the log refuses the records. */
-  private append(
+  private enqueue(
     log: EventLog,
     records: Uint8Array,
     offset: number,
@@ -281,12 +284,13 @@ export class NodeLog implements Durability, LogListener {
     wallMs: number,
     logical: number,
   ): Ticket | undefined {
-    const ticket = log.append(records, offset, length, wallMs, logical);
+    const ticket = log.enqueue(records, offset, length, wallMs, logical);
     if (ticket === REFUSED) {
       this.follower?.onLost(REFUSED);
       return undefined;
     }
     this.lastTicket = ticket;
+    this.hasUnwritten = true;
     this.logProgress('log batch appended', ticket, length);
     return ticket;
   }

@@ -518,6 +518,7 @@ export class NodeReplication {
       log: this.log,
       partialCopies: this.partialCopies,
       ownership: node,
+      nowMs: () => this.nowMs,
       applier: new EventApplier(stores.pressured),
       holds: (partition) => state.ownership.isOwner(partition) && !state.isFrozen,
       leads: (group) => node.hasBegun(group),

@@ -29,6 +29,7 @@ export interface PrimaryIntakeParts {
   readonly log: ReplicatedLog;
   readonly partialCopies: PartialCopies;
   readonly requests: ReplicatedRequestsParts;
+  nowMs(): number;
   /** Whether this node is, or is to be, an owner of the partition. */
   holds(partition: number): boolean;
   /**
@@ -167,7 +168,9 @@ export class PrimaryIntake implements ReplicaHost {
       if (ticket <= this.durableTicket) return;
       this.durableTicket = ticket;
       intake.onDurable(ticket);
-      settle();
+      // The write ends after the turn. Replying here saves another turn, and joins this one's messages.
+      intake.endTurn(this.parts.nowMs());
+      if (intake.awaitsSeals) settle();
     });
   }
 
