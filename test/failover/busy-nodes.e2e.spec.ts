@@ -130,7 +130,7 @@ describe('a storage node in a turn of 25 s', () => {
       const script = runner.eval(ENDLESS, 1, '{k}').catch((error) => error);
       let node;
       await eventually('a node is busy', async () => {
-        [, node] = /busy_nodes:(storage-\d)=/.exec(await operator.cluster('INFO'));
+        [, node] = /busy_nodes:(storage-\d)=script/.exec(await operator.cluster('INFO'));
       });
       return { node, end: () => Promise.all([operator.script('KILL'), script]) };
     }
