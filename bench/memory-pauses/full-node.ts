@@ -73,6 +73,12 @@ export class FullNode {
     this.stores.memory.balance();
   }
 
+  /** The share of the limit that live entries and their index use. */
+  get liveShare(): number {
+    const { usedBytes, reclaimableBytes } = this.store.engine;
+    return (usedBytes - reclaimableBytes) / this.limitBytes;
+  }
+
   private get nowMs(): number {
     return this.beganAtMs + Math.floor(this.sets / SETS_PER_MS);
   }

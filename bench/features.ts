@@ -1,0 +1,68 @@
+// Import, history, expiry, repair, large values, search and eviction policies: the time and memory that each takes
+import { parseArgs } from 'node:util';
+import { POLICY_NAMES } from '#libs/data/engine';
+import { measureExpiry, measureRepair } from './features/background-work.js';
+import { measureHashRestore, measureHistoryCost, measureKeysRestore } from './features/history.js';
+import { measureImport } from './features/import.js';
+import { measureLargeValues } from './features/large-values.js';
+import type { Figures, Round } from './features/round.js';
+import { choicesFlag, integerFlag } from './lib/flags.js';
+import { machineFacts, machineText } from './lib/machine.js';
+import { writeResult } from './lib/result-file.js';
+import { inRoot } from './lib/root.js';
+import { resultOf } from './lib/run-program.js';
+import { median } from './lib/statistics.js';
+import { progress, runSuite } from './lib/suite.js';
+import { formatFixed, formatTable, left, right } from './lib/table.js';
+
+function program(name: string, ...args: string[]): Round {
+  return () => resultOf<Figures>(inRoot('dist', 'bench', 'features', `${name}.js`), args);
+}
+
+const PARTS: Readonly<Record<string, readonly Round[]>> = {
+  import: [1_000_000, 2_500_000].map((keys) => (resources) => measureImport(keys, resources)),
+  history: [measureHistoryCost],
+  restore: [measureKeysRestore, measureHashRestore],
+  expiry: [measureExpiry],
+  repair: [measureRepair],
+  'large-values': [false, true].map((isCluster) => (resources) => measureLargeValues(isCluster, resources)),
+  search: [program('search-index')],
+  policies: POLICY_NAMES.map((policy) => program('eviction-policy', policy)),
+  'full-store': [program('full-store')],
+};
+
+const USAGE = `usage: npm run bench -- features [flags]
+
+Each round starts new processes. Needs Linux and 12 GiB of memory.
+
+  --parts <p,...>   some of ${Object.keys(PARTS).join()} (all)
+  --rounds <n>      rounds; the median is reported (5)
+  --save            write bench/results/features-<day>-<commit>.json`;
+
+await runSuite(USAGE, async (args, resources) => {
+  const text = { type: 'string' } as const;
+  const { values } = parseArgs({ args, options: { parts: text, rounds: text, save: { type: 'boolean' } } });
+  const parts = choicesFlag('parts', values.parts, Object.keys(PARTS));
+  const rounds = integerFlag('rounds', values.rounds, 5, { min: 1, max: 100 });
+  const startedAt = new Date();
+  const machine = await machineFacts(['nats-server', 'redis-server', 'redis-benchmark']);
+  const figures: Record<string, number[]> = {};
+  for (const part of parts) {
+    for (let round = 1; round <= rounds; round++) {
+      progress(`${part}, round ${round} of ${rounds}`);
+      for (const measure of PARTS[part]) {
+        for (const [name, value] of Object.entries(await measure(resources))) (figures[name] ??= []).push(value);
+        await resources.releaseAll();
+      }
+    }
+  }
+  const rows = Object.entries(figures).map(([name, all]) => [
+    name,
+    ...[median(all), Math.min(...all), Math.max(...all)].map((value) => formatFixed(value, 2)),
+  ]);
+  const table = formatTable([left('measure'), right('median'), right('lowest'), right('highest')], rows);
+  console.log(`${machineText(machine)}\n\n${table}`);
+  if (values.save === true)
+    console.log(`\nwritten: ${writeResult({ suite: 'features', startedAt, machine, figures })}`);
+  return 0;
+});
