@@ -47,22 +47,29 @@ await runSuite(USAGE, async (args, resources) => {
   const startedAt = new Date();
   const machine = await machineFacts(['nats-server', 'redis-server', 'redis-benchmark']);
   const figures: Record<string, number[]> = {};
+  const failures: string[] = [];
   for (const part of parts) {
     for (let round = 1; round <= rounds; round++) {
       progress(`${part}, round ${round} of ${rounds}`);
       for (const measure of PARTS[part]) {
-        for (const [name, value] of Object.entries(await measure(resources))) (figures[name] ??= []).push(value);
+        try {
+          for (const [name, value] of Object.entries(await measure(resources))) (figures[name] ??= []).push(value);
+        } catch (error) {
+          // A full run takes over half an hour, so one failure must not discard the other rounds.
+          failures.push(`${part}, round ${round} failed: ${String(error)}`);
+        }
         await resources.releaseAll();
       }
     }
   }
   const rows = Object.entries(figures).map(([name, all]) => [
     name,
+    String(all.length),
     ...[median(all), Math.min(...all), Math.max(...all)].map((value) => formatFixed(value, 2)),
   ]);
-  const table = formatTable([left('measure'), right('median'), right('lowest'), right('highest')], rows);
-  console.log(`${machineText(machine)}\n\n${table}`);
+  const table = formatTable([left('measure'), ...['rounds', 'median', 'lowest', 'highest'].map(right)], rows);
+  console.log([machineText(machine), table, ...failures].join('\n\n'));
   if (values.save === true)
-    console.log(`\nwritten: ${writeResult({ suite: 'features', startedAt, machine, figures })}`);
-  return 0;
+    console.log(`\nwritten: ${writeResult({ suite: 'features', startedAt, machine, figures, failures })}`);
+  return failures.length === 0 ? 0 : 1;
 });

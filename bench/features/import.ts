@@ -19,6 +19,7 @@ export async function measureImport(keys: number, resources: Resources): Promise
   const target = await startHyperCache(false, folder, resources);
   const [from, to] = [source, target].map(({ port }) => `${LOOPBACK}:${port}`);
   const args = [inRoot('dist/apps/cli/src/main.js'), 'import', `redis://${from}`, '--gateways', to];
+  args.push('--state-file', join(folder, 'import.json'));
   const logFile = join(folder, 'import.log');
   const importer = BenchProcess.start({ name: 'import', command: process.execPath, args, logFile }, resources);
   let peakBytes = 0;
