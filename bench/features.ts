@@ -53,7 +53,9 @@ await runSuite(USAGE, async (args, resources) => {
       progress(`${part}, round ${round} of ${rounds}`);
       for (const measure of PARTS[part]) {
         try {
-          for (const [name, value] of Object.entries(await measure(resources))) (figures[name] ??= []).push(value);
+          const measured = await measure(resources);
+          progress(JSON.stringify(measured));
+          for (const [name, value] of Object.entries(measured)) (figures[name] ??= []).push(value);
         } catch (error) {
           // A full run takes over half an hour, so one failure must not discard the other rounds.
           failures.push(`${part}, round ${round} failed: ${String(error)}`);
