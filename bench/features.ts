@@ -5,6 +5,8 @@ import { measureExpiry, measureRepair } from './features/background-work.js';
 import { measureHashRestore, measureHistoryCost, measureKeysRestore } from './features/history.js';
 import { measureImport } from './features/import.js';
 import { measureLargeValues } from './features/large-values.js';
+import { measureListMemory } from './features/list-memory.js';
+import { measureNatsCollector } from './features/nats-collector.js';
 import type { Figures, Round } from './features/round.js';
 import { choicesFlag, integerFlag } from './lib/flags.js';
 import { machineFacts, machineText } from './lib/machine.js';
@@ -26,6 +28,8 @@ const PARTS: Readonly<Record<string, readonly Round[]>> = {
   expiry: [measureExpiry],
   repair: [measureRepair],
   'large-values': [false, true].map((isCluster) => (resources) => measureLargeValues(isCluster, resources)),
+  list: [measureListMemory],
+  nats: [false, true].map((isTuned) => (resources) => measureNatsCollector(isTuned, resources)),
   search: [program('search-index')],
   policies: POLICY_NAMES.map((policy) => program('eviction-policy', policy)),
   'full-store': [program('full-store')],

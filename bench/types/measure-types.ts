@@ -95,7 +95,7 @@ async function bytesPerElement(port: number, command: string, size: number): Pro
   return ((await usedMemory(port)) - before) / ELEMENTS;
 }
 
-async function usedMemory(port: number): Promise<number> {
+export async function usedMemory(port: number): Promise<number> {
   await sleep(SETTLE_MS);
   return Number(/^used_memory:(\d+)/m.exec(await redisCli(port, 'info', 'memory'))?.[1]);
 }
