@@ -129,11 +129,24 @@ export { entityTag, ETAG_CHARS } from './hypercache/entity-tag.js';
 export {
   type EntryHistory,
   type HistoryAnswer,
+  type AuthoredRow,
+  type ChangeAuthor,
+  type ChangesPage,
+  type ChangesStep,
+  type KeyEffect,
+  type ListedChange,
+  type NamedKey,
   type RestoredPiece,
   type RestoreMode,
   type RestoreStep,
 } from './history/entry-history.js';
-export type { RestoreOutcome, RestoreRequest } from './history/restore-request.js';
+export {
+  isRepeatable,
+  type RestoreOutcome,
+  type RestoreRequest,
+  type RestoreTimes,
+  STEP_RETRIES,
+} from './history/restore-request.js';
 export { hcAwaitreplicas } from './hypercache/hc-awaitreplicas.js';
 export { hcFiltercopy } from './hypercache/hc-filtercopy.js';
 export type { Channels, SubscriptionKind, Subscriptions } from './pubsub/channels.js';

@@ -75,6 +75,13 @@ export class Permissions {
     return keys.filter((key) => selectors.some((each) => each.allowsKey('W', key, 0, key.length)));
   }
 
+  /** Whether the user may learn who has made a change. That reveals what CLIENT LIST does. */
+  showsAuthors(): boolean {
+    const request = requestOfWords(['client', 'list'].map(latin1Bytes));
+    const command = this.table.lookup(request);
+    return command !== undefined && this.allowsCommand(command, request);
+  }
+
   /** Whether a blocked read of a store's change feed may still be answered. */
   showsFeed(store: string, isSelected: boolean): boolean {
     return this.selectors.some((each) => each.allowsAllKeysOf('*', 'R') && each.allowsEntries(store, isSelected));

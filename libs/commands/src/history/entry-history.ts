@@ -1,5 +1,6 @@
 /** The interface through which storage commands read and restore history. See docs/guides/history.md. */
-import type { HistoryRow, HistoricalEntry } from '#libs/data/history';
+import type { AuthorDetails, DatabaseKey, ServerAuthor } from '#libs/data/events';
+import type { ChangeFilter, HistoryRow, HistoricalEntry } from '#libs/data/history';
 
 /**
  * The result of a history query. `later` means that the data is being read from disk: the command returns `wait-disk`
@@ -22,31 +23,76 @@ export interface RestoreStep {
   readonly database: number;
   /** The database to write to, if it is another one. */
   readonly into?: number | undefined;
+  /** The time to restore to, or the start of an undo's period. */
   readonly atMs: number;
   /** Undefined matches all keys. */
   readonly pattern: Uint8Array | undefined;
   /** The `next` position returned by the previous batch, or undefined for the first batch. */
   readonly from: Uint8Array | undefined;
+  /** Whether the result names the keys that are set or deleted. */
+  readonly namesChanges?: boolean;
+  /** Set to undo only the selected changes. Without `changesPairs`, the keys of RENAME and MOVE are only reported. */
+  readonly undo?: { readonly filter: ChangeFilter; readonly changesPairs: boolean } | undefined;
 }
 
-export interface RestoreCounts {
-  readonly set: number;
-  readonly deleted: number;
-  /** Keys that already had the target state. */
-  readonly left: number;
-  /** Keys whose value at that time is not in the history, and their names. */
-  readonly skipped: number;
-  readonly skippedKeys: readonly Uint8Array[];
+/**
+ * `left`: the key already had the target state. `skipped`: the history lacks the value. `conflict`: the key has a later
+ * change that is not being undone.
+ */
+export type KeyEffect = 'set' | 'deleted' | 'left' | 'skipped' | 'conflict';
+
+export interface NamedKey {
+  readonly effect: KeyEffect;
+  readonly key: Uint8Array;
+  /** If there are any, the key has not been changed or counted. It must be undone together with them. */
+  readonly partners: readonly DatabaseKey[];
 }
 
-export interface RestoredPiece extends RestoreCounts {
+export interface RestoredPiece extends Readonly<Record<Exclude<KeyEffect, 'conflict'>, number>> {
+  readonly named: readonly NamedKey[];
   /** Where the next batch starts, or undefined after the last batch. It stays the same during a large value. */
   readonly next: Uint8Array | undefined;
 }
 
+export type ChangeAuthor =
+  | { readonly kind: ServerAuthor | 'eviction' }
+  | ({ readonly kind: 'client'; readonly command: string } & AuthorDetails);
+
+export interface AuthoredRow extends HistoryRow {
+  /** Undefined if it is not known. */
+  readonly author: ChangeAuthor | undefined;
+}
+
+/** One batch of a listing of changes, within the operation's database and partition. */
+export interface ChangesStep {
+  readonly filter: ChangeFilter;
+  readonly pattern: Uint8Array | undefined;
+  /** A `next` position, undefined for the first batch, or `flushes` to list all of those instead. */
+  readonly from: Uint8Array | 'flushes' | undefined;
+  readonly count: number;
+}
+
+export interface ListedChange extends AuthoredRow {
+  /** Undefined for a flush. */
+  readonly key: Uint8Array | undefined;
+  /** The position after the change. For a flush, bytes that its records in all partitions share. */
+  readonly next: Uint8Array;
+}
+
+export interface ChangesPage {
+  readonly changes: readonly ListedChange[];
+  /** Undefined after the last batch. */
+  readonly next: Uint8Array | undefined;
+}
+
 export interface EntryHistory {
+  /** The author id of the operation's own changes, or 0. */
+  readonly callerId: number;
+  /** Whether the caller may see authors, and filter by them. */
+  readonly showsAuthors: boolean;
+  changes(step: ChangesStep): HistoryAnswer<ChangesPage>;
   /** Returns the versions of the request's first key, newest first. */
-  versions(maxCount: number): HistoryAnswer<readonly HistoryRow[]>;
+  versions(maxCount: number): HistoryAnswer<readonly AuthoredRow[]>;
   /** Returns the entry of the request's first key as of `atMs`, or undefined if the key did not exist then. */
   entryAt(atMs: number): HistoryAnswer<HistoricalEntry | undefined>;
   /** Runs one batch of a restore in the operation's partition. */

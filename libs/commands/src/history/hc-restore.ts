@@ -1,24 +1,35 @@
 import { DATABASE_COUNT, hexText } from '#libs/foundation/kernel';
+import type { ReplyWriter } from '#libs/protocol/resp';
 import { ONE_KEY } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { fail, failWith } from '../context/replies.js';
-import { argumentText, type Request } from '../arguments/request.js';
+import { argumentText } from '../arguments/request.js';
 import type { StorageContext } from '../context/storage-context.js';
-import { RESTORE_MODES } from './entry-history.js';
+import { ChangeOptions, FILTER_OPTIONS, NO_AUTHORS } from './change-options.js';
+import { type NamedKey, RESTORE_MODES } from './entry-history.js';
+import { hexArgument } from './hex-argument.js';
 import { NO_HISTORY } from './no-history.js';
 
+const OPTIONS = [...FILTER_OPTIONS, 'named', 'own', 'pairs'];
+
 /**
- * HC.RESTORE cursor mode time database pattern from: runs one piece of a RESTORE-TO in the cursor's partition. A mode
- * such as `apply:3` writes into that database. The pattern and `from` are in hex, or `-` if absent. Returns where the
- * next piece begins (nil after the last), the numbers of keys that were set, deleted, left and skipped, and the names of
- * the skipped ones. The cursor is declared as a key so that the operation can wait.
+ * HC.RESTORE cursor mode time database pattern from [option ...]: runs one piece of a RESTORE-TO or UNDO in the cursor's
+ * partition. A mode such as `apply:3` writes into that database. The pattern and `from` are in hex, or `-` if absent. The
+ * cursor is declared as a key so that the operation can wait.
+ *
+ * The options need feature level 6. FROM and the other filters make the piece an undo. OWN selects only changes with the
+ * operation's own author id, and PAIRS also changes the keys of RENAME and MOVE. NAMED lists the keys that are changed.
+ *
+ * Returns where the next piece begins (nil after the last), and the numbers of keys that were set, deleted, left and
+ * skipped. Keys follow: a skipped one as its name, and any other as an array of the effect, the name, and the database and
+ * name of each partner.
  */
 export const hcRestore = defineStorageCommand({
   id: 977,
   name: 'hc.restore',
-  arity: 7,
+  arity: -7,
   route: 'cursor',
   flags: ['write', 'denyoom', 'noscript'],
   keys: ONE_KEY,
@@ -28,7 +39,7 @@ export const hcRestore = defineStorageCommand({
   since: 'hypercache',
   uses: () => [{ kind: 'keys', pattern: '*', mode: 'RW' }],
   categories: ['keyspace', 'dangerous'],
-  summary: 'Restores some entries of a partition to an earlier time. RESTORE-TO sends this command.',
+  summary: 'Restores some entries of a partition to an earlier time. RESTORE-TO and UNDO send this command.',
   complexity: 'O(N) where N is the number of versions looked at.',
   arguments: [
     { name: 'cursor', type: 'key' },
@@ -37,6 +48,7 @@ export const hcRestore = defineStorageCommand({
     { name: 'database', type: 'integer' },
     { name: 'pattern', type: 'string' },
     { name: 'from', type: 'string' },
+    { name: 'option', type: 'string', optional: true, multiple: true },
   ],
   execute,
 });
@@ -47,7 +59,10 @@ function execute(context: StorageContext): Outcome {
   const mode = RESTORE_MODES.find((each) => each === name);
   const atMs = integerArgument(request, 3);
   const database = integerArgument(request, 4);
-  const [pattern, from] = [bytesOf(request, 5), bytesOf(request, 6)];
+  const [pattern, from] = [hexArgument(request, 5), hexArgument(request, 6)];
+  const options = new ChangeOptions(request, 7, OPTIONS);
+  const filter = options.filter(context.nowMs);
+  if (options.isMalformed || filter === undefined) return fail(context, 'SYNTAX');
   if (mode === undefined || pattern === 'malformed' || from === 'malformed') return fail(context, 'SYNTAX');
   if (atMs === undefined || atMs < 0 || database === undefined) return fail(context, 'NOT_AN_INTEGER');
   if (database < 0 || database >= DATABASE_COUNT) return fail(context, 'SYNTAX');
@@ -56,36 +71,42 @@ function execute(context: StorageContext): Outcome {
     return failWith(context, 'ERR DB index is out of range');
   const entryHistory = context.history;
   if (entryHistory === undefined) return failWith(context, NO_HISTORY);
-  const answer = entryHistory.restore({ mode, atMs, database, into, pattern, from });
+  // Without a history, the gateway names no author, and the step has a better error.
+  if (options.namesAuthor && entryHistory.callerId !== 0 && !entryHistory.showsAuthors)
+    return failWith(context, NO_AUTHORS);
+  const authorId = options.has('own') ? entryHistory.callerId : undefined;
+  const undo = options.has('from')
+    ? { filter: { ...filter, authorId }, changesPairs: options.has('pairs') }
+    : undefined;
+  if (undo !== undefined && into !== undefined) return fail(context, 'SYNTAX');
+  const answer = entryHistory.restore({
+    mode,
+    atMs,
+    database,
+    into,
+    pattern,
+    from,
+    namesChanges: options.has('named'),
+    undo,
+  });
   if (answer === 'later') return 'wait-disk';
   if (!answer.ok) return failWith(context, answer.error);
-  const { next, set, deleted, left, skipped, skippedKeys } = answer.value;
-  reply.arrayHeader(5 + skippedKeys.length);
+  const { next, set, deleted, left, skipped, named } = answer.value;
+  reply.arrayHeader(5 + named.length);
   if (next === undefined) reply.nullBulk();
   else reply.bulkText(hexText(next));
   for (const count of [set, deleted, left, skipped]) reply.integer(count);
-  for (const key of skippedKeys) reply.bulk(key);
+  for (const key of named) writeNamed(reply, key);
   return 'done';
 }
 
-/** Decodes a hex argument. Returns undefined for `-`. */
-function bytesOf(request: Request, index: number): Uint8Array | undefined | 'malformed' {
-  const { buffer, offsets, lengths } = request;
-  const [offset, length] = [offsets[index], lengths[index]];
-  if (length === 1 && buffer[offset] === MINUS) return undefined;
-  if (length % 2 !== 0) return 'malformed';
-  const bytes = new Uint8Array(length / 2);
-  for (let i = 0; i < bytes.length; i++) {
-    const [high, low] = [digitOf(buffer[offset + 2 * i]), digitOf(buffer[offset + 2 * i + 1])];
-    if (high < 0 || low < 0) return 'malformed';
-    bytes[i] = high * 16 + low;
+function writeNamed(reply: ReplyWriter, { effect, key, partners }: NamedKey): void {
+  if (effect === 'skipped' && partners.length === 0) return reply.bulk(key);
+  reply.arrayHeader(2 + 2 * partners.length);
+  reply.bulkText(effect);
+  reply.bulk(key);
+  for (const partner of partners) {
+    reply.integer(partner.database);
+    reply.bulk(partner.key);
   }
-  return bytes;
-}
-
-const MINUS = 0x2d;
-
-function digitOf(char: number): number {
-  if (char >= 0x30 && char <= 0x39) return char - 0x30;
-  return char >= 0x61 && char <= 0x66 ? char - 0x57 : -1;
 }

@@ -1,8 +1,19 @@
 import type { Command } from '../table/command.js';
 import { getat } from './getat.js';
+import { hcChanges } from './hc-changes.js';
 import { hcRestore } from './hc-restore.js';
 import { history } from './history.js';
+import { historyScan } from './history-scan.js';
 import { restoreTo } from './restore-to.js';
+import { undo } from './undo.js';
 
 /** Commands that read and restore the history of keys. */
-export const HISTORY_COMMANDS: readonly Command[] = [history, getat, restoreTo, hcRestore];
+export const HISTORY_COMMANDS: readonly Command[] = [
+  history,
+  getat,
+  restoreTo,
+  hcRestore,
+  undo,
+  historyScan,
+  hcChanges,
+];

@@ -1,5 +1,4 @@
 import { parseTime } from '#libs/data/history';
-import type { ReplyWriter } from '#libs/protocol/resp';
 import { isUsed } from '#libs/control/cluster';
 import { word } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
@@ -7,15 +6,15 @@ import type { GatewayContext } from '../context/gateway-context.js';
 import { patternArgument, patternError } from '../generic/pattern-argument.js';
 import { fail, failWith } from '../context/replies.js';
 import { argumentIs, argumentText, type Request } from '../arguments/request.js';
-import { FUTURE, MAX_AHEAD_MS, NO_TIME } from './no-history.js';
-import type { RestoreOutcome } from './restore-request.js';
+import { NO_TIME } from './no-history.js';
+import { pastTime, replyOutcome, type RestoreRequest } from './restore-request.js';
 import { type Use } from '../table/request-uses.js';
 import { DATABASE_ERRORS, databaseArgument, isDatabaseError } from '../arguments/database-argument.js';
 
 /**
  * RESTORE-TO time MATCH pattern [INTO database] [DRYRUN]: restores every matching key of the connection's database to its
  * state at that time. It has no time limit. Returns a map with the numbers of keys that were set, deleted, left and
- * skipped, and with the names of the skipped ones if there are any.
+ * skipped, and with the names of the skipped ones if there are any. A dry run also names those to be set and deleted.
  */
 export const restoreTo = defineGatewayCommand({
   id: 978,
@@ -63,29 +62,9 @@ function run(context: GatewayContext): void {
   const error = patternError(request, 3);
   if (error !== undefined) return void failWith(context, error);
   const pattern = patternArgument(request, 3);
-  context.restoreTo({ store, database, into, atMs: (nowMs) => pastTime(time, nowMs), pattern, isDryRun }, replyOutcome);
-}
-
-/** Histories use the storage nodes' time, which differs from the gateway's after clocks were set back. */
-function pastTime(time: string, nowMs: number): number | string {
-  const atMs = parseTime(time, nowMs);
-  if (atMs === undefined) return NO_TIME;
-  return atMs > nowMs + MAX_AHEAD_MS ? FUTURE : Math.min(atMs, nowMs);
-}
-
-function replyOutcome(
-  reply: ReplyWriter,
-  { error, set, deleted, left, skipped, skippedKeys, tookMs }: RestoreOutcome,
-): void {
-  if (error !== undefined) return reply.error(error);
-  const fields = { set, deleted, left, skipped, took_ms: tookMs };
-  reply.mapHeader(Object.keys(fields).length + (skipped > 0 ? 1 : 0));
-  for (const [name, value] of Object.entries(fields)) {
-    reply.bulkText(name);
-    reply.integer(value);
-  }
-  if (skipped === 0) return;
-  reply.bulkText('skipped_keys');
-  reply.arrayHeader(skippedKeys.length);
-  for (const key of skippedKeys) reply.bulk(key);
+  const times: RestoreRequest['times'] = (nowMs) => {
+    const atMs = pastTime(time, nowMs);
+    return typeof atMs === 'string' ? atMs : { atMs, untilMs: nowMs };
+  };
+  context.restoreTo({ store, database, into, times, pattern, isDryRun }, replyOutcome);
 }

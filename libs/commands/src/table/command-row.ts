@@ -251,6 +251,8 @@ export interface CommandRow {
   readonly failsFast?: true;
   /** The read returns metadata that replicas lack, so it always runs on the primary. */
   readonly needsPrimary?: true;
+  /** The reply depends on whether the client may see the authors of changes, so the operation names its author although it is a read. */
+  readonly showsAuthors?: true;
   /**
    * The read's reply to a single missing key, if no other argument can change that reply. A gateway whose near filter
    * rules out the key sends it without contacting a storage node.

@@ -40,6 +40,7 @@ const FIELDS: object = {
   readsSlot: undefined,
   needsStandalone: undefined,
   needsPrimary: undefined,
+  showsAuthors: undefined,
   failsFast: undefined,
   absentReply: undefined,
   allowedWhileSubscribed: undefined,

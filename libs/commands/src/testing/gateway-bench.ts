@@ -150,11 +150,10 @@ export class GatewayBench {
   groupOutcome: GroupOutcome = { ok: true, count: 1 };
   readonly restoreRequests: RestoreRequest[] = [];
   restoreOutcome: RestoreOutcome = {
-    set: 1,
-    deleted: 2,
-    left: 3,
-    skipped: 0,
-    skippedKeys: [],
+    counts: { set: 1, deleted: 2, left: 3, skipped: 0, conflict: 0 },
+    keys: {},
+    atMs: 0,
+    untilMs: 0,
     tookMs: 4,
     error: undefined,
   };

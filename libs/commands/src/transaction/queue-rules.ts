@@ -47,6 +47,7 @@ export function queueRefusal(command: CommandRow, request: Request, session: Cli
     case 'client|reply':
     case 'migrate':
     case 'restore-to':
+    case 'undo':
       return NOT_ALLOWED;
     case 'consistency':
       return request.count > 1 ? ONE_LEVEL : undefined;

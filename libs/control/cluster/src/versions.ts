@@ -124,6 +124,10 @@ export const FEATURES = {
   searchCursors: 6,
   /** MEMORY PREFIXES: HC.PREFIXES operations. */
   memoryPrefixes: 6,
+  /** Changes have authors: their ids in operations, event record format 6, HISTORY-SCAN and UNDO. */
+  authors: 6,
+  /** An owner that has a history asks the others for one that begins earlier. */
+  earlierHistories: 6,
 } as const;
 export type Feature = keyof typeof FEATURES;
 

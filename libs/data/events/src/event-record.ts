@@ -11,6 +11,8 @@ import {
 } from '#libs/foundation/kernel';
 import { EVENT_KINDS, MINORITY_EPOCH, REMOVAL_CAUSES, type RemovalCauseName } from './event-kinds.js';
 import { GROUP_BITS } from './record-flags.js';
+import { signatureLength } from './signature.js';
+import { Signer } from './signer.js';
 
 /**
  * The event record format. An event states a change that has happened, with everything needed to apply it again. Only the primary
@@ -33,15 +35,17 @@ import { GROUP_BITS } from './record-flags.js';
  *
  * Formats 3 and 4 have flags in the high bits of the group; see record-flags.ts. Records without flags are written as format 2,
  * so that older releases can read them. Format 5 has the layout of format 4, and marks the kinds and value types of feature level 4, which an older
- * release would take for damage. Format 1 is still read: its body starts at offset 20, and it has no group or epoch.
+ * release would take for damage. Format 6 has a signature between the header and the body; see signature.ts.
+ * Format 1 is still read: its body starts at offset 20, and it has no group or epoch.
  */
 
 /** The newest record format that this release reads and writes. */
-export const EVENT_FORMAT_VERSION = 5;
-/** The header length of formats 2 to 5. */
+export const EVENT_FORMAT_VERSION = 6;
+/** The header length of formats 2 to 6. */
 export const EVENT_HEADER_BYTES = 24;
 const UNFLAGGED_FORMAT_VERSION = 2;
 const LEVEL_4_FORMAT_VERSION = 5;
+const SIGNED_FORMAT_VERSION = 6;
 const OLDEST_FORMAT_VERSION = 1;
 const OLDEST_HEADER_BYTES = 20;
 /** One bit for each kind whose body has the form of an entry and can have any value type. */
@@ -65,6 +69,7 @@ export class EventBatch {
   /** Holds the records. Write a record's body here, between {@link begin} and {@link end}. */
   readonly writer = new ByteWriter(4 * 1024);
   origin: EventOrigin = NO_ORIGIN;
+  readonly signer = new Signer();
   /** Whether flushes may be flagged as awaited. Every receiver of the records must then support format 3. */
   marksFlushes = true;
   /** Whether the cluster's feature level allows records to be flagged as unwatched. */
@@ -96,6 +101,7 @@ export class EventBatch {
 
   reset(): void {
     this.writer.reset();
+    this.signer.endBatch();
     this.number = (this.number + 1) & 0xfffffff;
     this.count = 0;
     this.wholeBytes = 0;
@@ -119,7 +125,20 @@ export class EventBatch {
     view.setUint32(at + 16, Math.floor(sequence / 0x100000000), true);
     view.setUint32(at + 20, this.origin.epochs[partition], true);
     writer.length = at + EVENT_HEADER_BYTES;
+    const { signer } = this;
+    if (signer.author !== undefined && signer.sign(writer, at, kind, detail, partition))
+      writer.buffer[at + 4] = SIGNED_FORMAT_VERSION;
     return writer.length;
+  }
+
+  /** Appends a copy of another record, with a new position. */
+  repeat(record: EventRecord, storeId: number, sequence: number): void {
+    const { kind, detail, partition } = record;
+    const signature = signatureOf(record);
+    if (signature === undefined) this.begin(kind, detail, storeId, partition, sequence);
+    else this.signer.asSigned(signature, () => this.begin(kind, detail, storeId, partition, sequence));
+    this.writer.bytes(record.buffer, record.bodyOffset, record.bodyLength);
+    this.end();
   }
 
   /**
@@ -138,10 +157,10 @@ export class EventBatch {
     sequence: number,
   ): number {
     const { writer, wholeBytes } = this;
-    const start = message.byteOffset + valueOffset - headBytes - EVENT_HEADER_BYTES - wholeBytes;
+    const frontBytes = wholeBytes + EVENT_HEADER_BYTES + this.signer.lengthFor(kind, 0, partition) + headBytes;
+    const start = message.byteOffset + valueOffset - frontBytes;
     if (!hasHeadroom(message) || start < 0) return -1;
-    const bytes = wholeBytes + EVENT_HEADER_BYTES + headBytes + valueLength;
-    const memory = new Uint8Array(message.buffer, start, bytes);
+    const memory = new Uint8Array(message.buffer, start, frontBytes + valueLength);
     memory.set(writer.buffer.subarray(0, wholeBytes));
     writer.moveTo(memory, wholeBytes);
     return this.begin(kind, 0, storeId, partition, sequence);
@@ -150,7 +169,8 @@ export class EventBatch {
   /** Like {@link begin}, for a collectionRelinked record. */
   beginRelink(storeId: number, partition: number, sequence: number): number {
     const bodyAt = this.begin(EVENT_KINDS.collectionRelinked, 0, storeId, partition, sequence);
-    this.writer.buffer[this.recordAt + 4] = LEVEL_4_FORMAT_VERSION;
+    const { buffer } = this.writer;
+    buffer[this.recordAt + 4] = Math.max(buffer[this.recordAt + 4], LEVEL_4_FORMAT_VERSION);
     return bodyAt;
   }
 
@@ -163,12 +183,14 @@ export class EventBatch {
   /** Discards the current record, for example because the engine refused it. */
   cancel(): void {
     this.writer.length = this.wholeBytes;
+    this.signer.withdraw(this.wholeBytes);
   }
 
   /** Discards the records after an earlier {@link length} and {@link count}. */
   truncate(length: number, count: number): void {
     this.writer.length = this.wholeBytes = length;
     this.count = count;
+    this.signer.withdraw(length);
   }
 
   entryRemoved(
@@ -287,6 +309,7 @@ export class EventBatch {
     writer.view.setUint32(recordAt, writer.length - recordAt + zeroCopyBytes, true);
     this.wholeBytes = writer.length;
     const { buffer } = writer;
+    if (buffer[recordAt + 4] === SIGNED_FORMAT_VERSION) return;
     if (((TYPED_KINDS >>> buffer[recordAt + 5]) & 1) === 1 && hasExtendedType(buffer, recordAt + EVENT_HEADER_BYTES)) {
       buffer[recordAt + 4] = LEVEL_4_FORMAT_VERSION;
     }
@@ -345,7 +368,7 @@ export class EventReader {
     if (at + OLDEST_HEADER_BYTES > this.end) throw new DecodeError('event is truncated');
     const length = this.view.getUint32(at, true);
     const format = this.buffer[at + 4];
-    const headerBytes = headerBytesOf(format);
+    const headerBytes = this.bytesBeforeBody(format, at);
     if (length < headerBytes || at + length > this.end) throw new DecodeError('event length is wrong');
     this.format = format;
     this.kind = this.buffer[at + 5];
@@ -356,7 +379,7 @@ export class EventReader {
     const high = this.view.getUint32(at + 16, true);
     if (high > 0x1fffff) throw new DecodeError('event sequence exceeds 53 bits');
     this.sequence = high * 0x100000000 + this.view.getUint32(at + 12, true);
-    this.epoch = headerBytes === EVENT_HEADER_BYTES ? this.view.getUint32(at + 20, true) : 0;
+    this.epoch = format === OLDEST_FORMAT_VERSION ? 0 : this.view.getUint32(at + 20, true);
     this.recordOffset = at;
     this.recordLength = length;
     this.bodyOffset = at + headerBytes;
@@ -364,6 +387,25 @@ export class EventReader {
     this.next = at + length;
     return true;
   }
+
+  private bytesBeforeBody(format: number, at: number): number {
+    if (format >= UNFLAGGED_FORMAT_VERSION && format < SIGNED_FORMAT_VERSION) return EVENT_HEADER_BYTES;
+    if (format === SIGNED_FORMAT_VERSION)
+      return EVENT_HEADER_BYTES + signatureLength(this.buffer, at + EVENT_HEADER_BYTES, this.end);
+    if (format === OLDEST_FORMAT_VERSION) return OLDEST_HEADER_BYTES;
+    throw new UnsupportedVersionError('an event record', format, EVENT_FORMAT_VERSION, OLDEST_FORMAT_VERSION);
+  }
+}
+
+/** Whether a signature follows the record's header. */
+export function isSigned({ format }: EventRecord): boolean {
+  return format === SIGNED_FORMAT_VERSION;
+}
+
+/** Returns a view of the record's signature, if it has one. */
+export function signatureOf(record: EventRecord): Uint8Array | undefined {
+  const { buffer, recordOffset, bodyOffset } = record;
+  return isSigned(record) ? buffer.subarray(recordOffset + EVENT_HEADER_BYTES, bodyOffset) : undefined;
 }
 
 /**
@@ -383,12 +425,6 @@ export function isPartialSnapshot({ buffer, bodyOffset, bodyLength }: EventRecor
 
 /** The header and location of a reader's current record. Valid until the reader moves. */
 export type EventRecord = Readonly<Omit<EventReader, 'open' | 'advance'>>;
-
-function headerBytesOf(format: number): number {
-  if (format >= UNFLAGGED_FORMAT_VERSION && format <= EVENT_FORMAT_VERSION) return EVENT_HEADER_BYTES;
-  if (format === OLDEST_FORMAT_VERSION) return OLDEST_HEADER_BYTES;
-  throw new UnsupportedVersionError('an event record', format, EVENT_FORMAT_VERSION, OLDEST_FORMAT_VERSION);
-}
 
 /** The body of an entryRemoved, entryExpirySet, entryCreated or entryModified record. */
 export interface KeyedBody {

@@ -1,4 +1,25 @@
 /** Event records: the format in which every change to a store is logged, replicated and copied. */
+export {
+  AUTHOR_ID_BYTES,
+  type AuthorDetails,
+  decodeAuthorDetails,
+  encodeAuthorDetails,
+  FIRST_CLIENT_AUTHOR,
+  recordedDetail,
+  SERVER_AUTHORS,
+  type ServerAuthor,
+} from './author.js';
+export {
+  authorIdAt,
+  type DatabaseKey,
+  decodePair,
+  encodePair,
+  readSignature,
+  SIGNATURE_FLAGS,
+  SIGNATURE_FLAGS_AT,
+  signatureLength,
+} from './signature.js';
+export type { Author } from './signer.js';
 export { isAwaited, markAwaited } from './awaited-records.js';
 export { ChangeNote, readChangeNote, writeChangeNote } from './change-note.js';
 export { type ChangeOrigin, type Moment, readChangeOrigin, writeChangeOrigin } from './change-origin.js';
@@ -34,6 +55,8 @@ export { isPartialStamp, partialStamp } from './partial-stamp.js';
 export {
   EVENT_FORMAT_VERSION,
   EVENT_HEADER_BYTES,
+  isSigned,
+  signatureOf,
   EventBatch,
   type EventOrigin,
   EventReader,

@@ -18,7 +18,7 @@ const FORMAT_AT = 4;
 const GROUP_AT = 7;
 
 /** The bits of the group byte that hold the replication factor, by format. */
-export const GROUP_BITS: readonly number[] = [0xff, 0xff, 0xff, 0x7f, 0x0f, 0x0f];
+export const GROUP_BITS: readonly number[] = [0xff, 0xff, 0xff, 0x7f, 0x0f, 0x0f, 0x0f];
 
 export function setFlag(buffer: Uint8Array, recordOffset: number, { bit, format }: RecordFlag): void {
   if (buffer[recordOffset + FORMAT_AT] < format) buffer[recordOffset + FORMAT_AT] = format;

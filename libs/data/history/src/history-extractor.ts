@@ -1,7 +1,9 @@
 /** Turns event records into key versions for the stores that keep a history. */
-import { encodeEntryBody, type EntryHeader, isCollectionRoot, type ValueType } from '#libs/data/engine';
+import { encodeEntryBody, type EntryHeader, isCollectionRoot, VALUE_TYPE, type ValueType } from '#libs/data/engine';
 import {
+  AUTHOR_ID_BYTES,
   type EntryBodyReader,
+  EVENT_HEADER_BYTES,
   EventDecoder,
   EventReader,
   type EventRecord,
@@ -10,11 +12,17 @@ import {
   type KeyedBody,
   type KeyedBodyReader,
   readRaisedEpoch,
+  readSignature,
   removalCauseOf,
+  isSigned,
+  SIGNATURE_FLAGS,
+  SIGNATURE_FLAGS_AT,
+  signatureLength,
 } from '#libs/data/events';
 import { ByteWriter } from '#libs/foundation/kernel';
+import { AUTHORS_DATABASE } from './history-keys.js';
 import type { Cleared } from './key-history.js';
-import type { NewVersion, VersionCause } from './key-version.js';
+import { copySignature, type NewVersion, type VersionCause } from './key-version.js';
 import type { LinkKind } from './version-link.js';
 
 /** Receives what a {@link HistoryExtractor} finds. */
@@ -54,6 +62,8 @@ export class HistoryExtractor {
 type KeyLocation = Pick<KeyedBody, 'database' | 'keyOffset' | 'keyLength'>;
 
 const NO_BYTES: Uint8Array = new Uint8Array(0);
+/** A transaction logs its changes a while after they were signed, so a definition is kept this much longer than its period. */
+const DEFINITION_SLACK_MS = 60_000;
 
 /** Defines what each event kind means for a history. The context is the time of the batch. */
 class VersionBuilder implements EventVisitor<void, number> {
@@ -72,6 +82,8 @@ class VersionBuilder implements EventVisitor<void, number> {
     payload: NO_BYTES,
     payloadOffset: 0,
     payloadLength: 0,
+    signatureOffset: 0,
+    signatureLength: 0,
   };
 
   constructor(private readonly history: HistoryVisitor) {}
@@ -119,7 +131,17 @@ class VersionBuilder implements EventVisitor<void, number> {
 
   onShardCleared(record: EventRecord, database: number, wallMs: number): void {
     if (!this.isRecorded(record)) return;
-    this.history.onCleared(record.storeId, record.partition, { ms: wallMs, sequence: record.sequence, database });
+    const { version } = this;
+    this.locate(record, { database, keyOffset: 0, keyLength: 0 }, wallMs);
+    const signature = version.signatureLength === 0 ? undefined : new Uint8Array(version.signatureLength);
+    if (signature !== undefined) copySignature(record.buffer, version.signatureOffset, signature.length, signature, 0);
+    version.keyBuffer = NO_BYTES;
+    this.history.onCleared(record.storeId, record.partition, {
+      ms: wallMs,
+      sequence: record.sequence,
+      database,
+      signature,
+    });
   }
 
   onPartitionDropped({ partition }: EventRecord): void {
@@ -186,13 +208,34 @@ class VersionBuilder implements EventVisitor<void, number> {
     const { version } = this;
     version.storeId = record.storeId;
     version.partition = record.partition;
-    version.database = key.database;
     version.ms = wallMs;
     version.sequence = record.sequence;
     version.epoch = record.epoch;
-    version.keyBuffer = record.buffer;
+    const { buffer, bodyOffset } = record;
+    const at = record.recordOffset + EVENT_HEADER_BYTES;
+    if (isSigned(record) && buffer[at + SIGNATURE_FLAGS_AT] & SIGNATURE_FLAGS.definition)
+      this.emitDefinition(record, at);
+    version.database = key.database;
+    version.keyBuffer = buffer;
     version.keyOffset = key.keyOffset;
     version.keyLength = key.keyLength;
+    version.signatureOffset = at;
+    version.signatureLength = isSigned(record) ? signatureLength(buffer, at, bodyOffset, false) : 0;
+  }
+
+  /** An author's details are a string under its id, which expires when no version can refer to it any more. */
+  private emitDefinition({ buffer, bodyOffset }: EventRecord, at: number): void {
+    const { version, scratch } = this;
+    const { validMs, details } = readSignature(buffer.subarray(at, bodyOffset)).definition!;
+    const expiresAtMs = version.ms + validMs + DEFINITION_SLACK_MS;
+    version.database = AUTHORS_DATABASE;
+    version.keyBuffer = buffer;
+    version.keyOffset = at;
+    version.keyLength = AUTHOR_ID_BYTES;
+    version.signatureLength = 0;
+    scratch.reset();
+    encodeEntryBody(scratch, 0, VALUE_TYPE.STRING, expiresAtMs, NO_BYTES, 0, 0, details, 0, details.length);
+    this.emit('set', scratch.buffer, 0, scratch.length);
   }
 
   private emit(cause: VersionCause, payload: Uint8Array, offset: number, length: number): void {

@@ -36,6 +36,9 @@ const HEAD_BYTES = 10;
 export const SHARD_HEAD_BYTES = 5;
 const HIGHEST_HALF = Math.floor(Number.MAX_SAFE_INTEGER / HIGH);
 
+/** The details of authors are the entries of this database, which no client has. */
+export const AUTHORS_DATABASE = 254;
+
 /** The key that holds how far the log has been read. */
 export const MARK_KEY = Uint8Array.of(KINDS.mark);
 export const OLD_MARK_KEY = Uint8Array.of(KINDS.oldMark);

@@ -1,6 +1,7 @@
 /** Key history: how versions are derived from events, stored in an ordered store and read back as of a time. */
 export { HistoryExtractor, type HistoryVisitor } from './history-extractor.js';
 export {
+  AUTHORS_DATABASE,
   keyAfter,
   keyAfterEntry,
   keyAfterVersion,
@@ -28,6 +29,7 @@ export {
   readShard,
   readVersionKey,
   shardKey,
+  SHARD_HEAD_BYTES,
   storeKey,
   versionKey,
   versionsUpTo,
@@ -35,6 +37,11 @@ export {
 } from './history-keys.js';
 export {
   clearedAfter,
+  clearedRow,
+  clearsDatabase,
+  decodeCleared,
+  encodeCleared,
+  versionRow,
   type Cleared,
   entryAt,
   type HistoryCause,
@@ -55,7 +62,16 @@ export {
   type NewVersion,
   versionLength,
 } from './key-version.js';
-export { BEGINNING, isAfter, type Moment } from './moment.js';
+export {
+  type ChangeFilter,
+  isInPeriod,
+  type KnownAuthors,
+  namesAuthor,
+  selects,
+  type SignedChange,
+} from './change-filter.js';
+export { nameOfKey, UndoPlan } from './undo-plan.js';
+export { BEGINNING, endOfMs, isAfter, type Moment } from './moment.js';
 export { isoText, parseDuration, parseTime } from './times.js';
 export { KeySelection } from './key-selection.js';
 export { nextPart, PastValue, type StableCollection } from './past-value.js';

@@ -1,5 +1,7 @@
 /** Combines a key's versions, newest first, with the flushes of its shard. */
-import { ALL_DATABASES } from '#libs/foundation/kernel';
+import { signatureLength } from '#libs/data/events';
+import { ALL_DATABASES, DecodeError } from '#libs/foundation/kernel';
+import { readCleared } from './history-keys.js';
 import { isLinkKind, isLive, type KeyVersion } from './key-version.js';
 import { isAfter, type Moment } from './moment.js';
 
@@ -7,6 +9,31 @@ import { isAfter, type Moment } from './moment.js';
 export interface Cleared extends Moment {
   /** The database, or ALL_DATABASES. */
   readonly database: number;
+  /** Undefined if the flush has no author. */
+  readonly signature?: Uint8Array | undefined;
+}
+
+/** Returns the stored value of a flush: the database u8, then the signature. */
+export function encodeCleared({
+  database,
+  signature = [],
+}: {
+  readonly database: number;
+  readonly signature?: Iterable<number> | undefined;
+}): Uint8Array {
+  return Uint8Array.of(database, ...signature);
+}
+
+/** Throws DecodeError. */
+export function decodeCleared(key: Uint8Array, value: Uint8Array): Cleared {
+  const signature = value.length > 1 ? Uint8Array.from(value.subarray(1)) : undefined;
+  if (value.length !== 1 + (signature === undefined ? 0 : signatureLength(value, 1, value.length)))
+    throw new DecodeError('a flush in a history is of the wrong length');
+  return { ...readCleared(key), database: value[0], signature };
+}
+
+export function clearsDatabase(cleared: Cleared, database: number): boolean {
+  return cleared.database === database || cleared.database === ALL_DATABASES;
 }
 
 /** An entry as it was at some time. */
@@ -20,27 +47,25 @@ export interface HistoricalEntry {
 
 /** Returns the first flush of the database after `moment`. `clears` must be in time order. */
 export function clearedAfter(clears: readonly Cleared[], database: number, moment: Moment): Cleared | undefined {
-  return clears.find(
-    (cleared) => (cleared.database === database || cleared.database === ALL_DATABASES) && isAfter(cleared, moment),
-  );
+  return clears.find((cleared) => clearsDatabase(cleared, database) && isAfter(cleared, moment));
 }
 
 /**
- * Returns the entry as of `atMs`, or undefined if it did not exist. `versions` starts with the last version at that time and goes
+ * Returns the entry after the moment `upTo`, or undefined if it did not exist. `versions` starts with the last version by then and goes
  * backwards. Returns `more` if all of them are expiry changes, so that older versions are needed to find the value.
  */
 export function entryAt(
   versions: readonly KeyVersion[],
   clears: readonly Cleared[],
   database: number,
-  atMs: number,
+  upTo: Moment,
 ): HistoricalEntry | undefined | 'more' {
   if (versions.length === 0) return undefined;
   const [latest] = versions;
   const cleared = clearedAfter(clears, database, latest);
-  if (!isLive(latest.cause) || (cleared !== undefined && cleared.ms <= atMs)) return undefined;
+  if (!isLive(latest.cause) || (cleared !== undefined && !isAfter(cleared, upTo))) return undefined;
   const { expiresAtMs } = latest;
-  if (expiresAtMs !== 0 && expiresAtMs <= atMs) return undefined;
+  if (expiresAtMs !== 0 && expiresAtMs <= upTo.ms) return undefined;
   const source = versions.find(({ cause }) => cause !== 'expire');
   return source === undefined ? 'more' : { type: source.type, expiresAtMs, value: source.value };
 }
@@ -60,6 +85,7 @@ export interface HistoryRow extends Moment {
   readonly valueLength: number;
   /** Undefined if the row has no value or its value was omitted. */
   readonly value: Uint8Array | undefined;
+  readonly signature?: Uint8Array | undefined;
 }
 
 /** Returns a key's history, newest first, including the flushes that removed the key. */
@@ -69,12 +95,26 @@ export function historyRows(
   database: number,
 ): readonly HistoryRow[] {
   return versions.flatMap((version, i): readonly HistoryRow[] => {
-    const cause = version.cause === 'left-out' || isLinkKind(version.cause) ? 'set' : version.cause;
-    const row = { ...version, cause };
     const cleared = isLive(version.cause) ? clearedAfter(clears, database, version) : undefined;
-    if (cleared === undefined || (i > 0 && isAfter(cleared, versions[i - 1]))) return [row];
-    const { ms, sequence } = cleared;
-    const nothing = { epoch: 0, expiresAtMs: 0, type: 0, valueLength: 0, value: undefined };
-    return [{ ms, sequence, cause: 'cleared', ...nothing }, row];
+    if (cleared === undefined || (i > 0 && isAfter(cleared, versions[i - 1]))) return [versionRow(version)];
+    return [clearedRow(cleared), versionRow(version)];
   });
+}
+
+export function versionRow(version: KeyVersion): HistoryRow {
+  return { ...version, cause: version.cause === 'left-out' || isLinkKind(version.cause) ? 'set' : version.cause };
+}
+
+export function clearedRow({ ms, sequence, signature }: Cleared): HistoryRow {
+  return {
+    ms,
+    sequence,
+    signature,
+    cause: 'cleared',
+    epoch: 0,
+    expiresAtMs: 0,
+    type: 0,
+    valueLength: 0,
+    value: undefined,
+  };
 }

@@ -1,11 +1,13 @@
 /**
  * One version of an entry: what happened to it, and its contents afterwards.
  *
- * Value in the ordered store: format u8, cause u8, epoch u32, then the payload. For `set` and `found` the payload is the engine's entry
+ * Value in the ordered store: format u8, cause u8, epoch u32, in format 2 the record's signature without a definition,
+ * then the payload. For `set` and `found` the payload is the engine's entry
  * body, and for `left-out` that body without key and value; for `expire` it is the expiry (u64, 0 for none). The other causes have an entry
  * body whose value is a link; see version-link.ts.
  */
 import { encodeEntryBody, EntryHeader, parseEntryBody, type ValueType } from '#libs/data/engine';
+import { SIGNATURE_FLAGS, SIGNATURE_FLAGS_AT, signatureLength } from '#libs/data/events';
 import { ByteReader, ByteWriter, copyBytes, DecodeError, UnsupportedVersionError } from '#libs/foundation/kernel';
 import { readVersionMoment, u32At, type VersionAddress } from './history-keys.js';
 import type { Moment } from './moment.js';
@@ -29,6 +31,7 @@ export const VERSION_CAUSES = {
 export type VersionCause = keyof typeof VERSION_CAUSES;
 
 const FORMAT = 1;
+const SIGNED_FORMAT = 2;
 const HEAD_BYTES = 6;
 const NO_BYTES = new Uint8Array(0);
 const CAUSES = new Map<number, VersionCause>(
@@ -48,9 +51,11 @@ export interface KeyVersion extends Moment {
   readonly value: Uint8Array | undefined;
   /** Present if the version is a part of a large value's chain. */
   readonly link?: VersionLink | undefined;
+  /** Undefined if the change has no author. */
+  readonly signature?: Uint8Array | undefined;
 }
 
-type VersionHead = Pick<KeyVersion, 'epoch' | 'type' | 'expiresAtMs'>;
+type VersionHead = Pick<KeyVersion, 'epoch' | 'type' | 'expiresAtMs' | 'signature'>;
 
 /** A version that has been read from the log. Its buffers are valid only during the call that receives it. */
 export interface NewVersion extends VersionAddress {
@@ -59,39 +64,47 @@ export interface NewVersion extends VersionAddress {
   readonly payload: Uint8Array;
   readonly payloadOffset: number;
   readonly payloadLength: number;
+  /** The range of the signature in `keyBuffer`. Its length is 0 if the change has no author. */
+  readonly signatureOffset: number;
+  readonly signatureLength: number;
 }
 
-export function versionLength({ payloadLength }: NewVersion): number {
-  return HEAD_BYTES + payloadLength;
+export function versionLength(version: NewVersion): number {
+  return HEAD_BYTES + version.signatureLength + version.payloadLength;
 }
 
-/** Writes the same bytes as {@link encodeVersion}, without allocating. */
+/** Writes {@link versionLength} bytes. */
 export function writeVersion(target: Uint8Array, view: DataView, at: number, version: NewVersion): void {
-  target[at] = FORMAT;
+  const signatureBytes = version.signatureLength;
+  target[at] = signatureBytes === 0 ? FORMAT : SIGNED_FORMAT;
   target[at + 1] = VERSION_CAUSES[version.cause];
   view.setUint32(at + 2, version.epoch);
-  copyBytes(version.payload, version.payloadOffset, target, at + HEAD_BYTES, version.payloadLength);
+  if (signatureBytes > 0)
+    copySignature(version.keyBuffer, version.signatureOffset, signatureBytes, target, at + HEAD_BYTES);
+  copyBytes(version.payload, version.payloadOffset, target, at + HEAD_BYTES + signatureBytes, version.payloadLength);
 }
 
-/** Encodes a version. The range of `payload` is stored after the cause and the epoch. */
-export function encodeVersion(
-  cause: VersionCause,
-  epoch: number,
-  payload: Uint8Array,
+/** Copies a signature that is cut before its definition. */
+export function copySignature(
+  source: Uint8Array,
   offset: number,
   length: number,
-): Uint8Array {
-  const bytes = new Uint8Array(HEAD_BYTES + length);
-  bytes[0] = FORMAT;
-  bytes[1] = VERSION_CAUSES[cause];
-  new DataView(bytes.buffer).setUint32(2, epoch);
-  bytes.set(payload.subarray(offset, offset + length), HEAD_BYTES);
+  target: Uint8Array,
+  at: number,
+): void {
+  copyBytes(source, offset, target, at, length);
+  target[at + SIGNATURE_FLAGS_AT] &= ~SIGNATURE_FLAGS.definition;
+}
+
+export function encodeVersion(version: NewVersion): Uint8Array {
+  const bytes = new Uint8Array(versionLength(version));
+  writeVersion(bytes, new DataView(bytes.buffer), 0, version);
   return bytes;
 }
 
 /** Encodes a version of a large collection, with its type and expiry but without its elements. */
-export function encodeLeftOut(epoch: number, { type, expiresAtMs }: Omit<VersionHead, 'epoch'>): Uint8Array {
-  return encodeWithoutKey('left-out', { epoch, type, expiresAtMs }, NO_BYTES);
+export function encodeLeftOut(epoch: number, { type, expiresAtMs, signature }: Omit<VersionHead, 'epoch'>): Uint8Array {
+  return encodeWithoutKey('left-out', { epoch, type, expiresAtMs, signature }, NO_BYTES);
 }
 
 /** Encodes a version of a large collection whose elements are in its parts. */
@@ -110,12 +123,17 @@ export function encodeString(head: VersionHead, value: Uint8Array): Uint8Array {
 
 function encodeWithoutKey(
   cause: VersionCause,
-  { epoch, type, expiresAtMs }: VersionHead,
+  { epoch, type, expiresAtMs, signature = NO_BYTES }: VersionHead,
   value: Uint8Array,
 ): Uint8Array {
   const writer = new ByteWriter();
+  writer.u8(signature.length === 0 ? FORMAT : SIGNED_FORMAT);
+  writer.u8(VERSION_CAUSES[cause]);
+  writer.u32(0);
+  writer.view.setUint32(2, epoch);
+  writer.bytes(signature);
   encodeEntryBody(writer, 0, type as ValueType, expiresAtMs, NO_BYTES, 0, 0, value, 0, value.length);
-  return encodeVersion(cause, epoch, writer.buffer, 0, writer.length);
+  return writer.toBytes();
 }
 
 const header = new EntryHeader();
@@ -125,6 +143,7 @@ export function readVersion(key: Uint8Array, bytes: Uint8Array): KeyVersion {
   const { ms, sequence } = readVersionMoment(key);
   if (bytes.length < HEAD_BYTES) throw new DecodeError('a version is of the wrong length');
   const cause = causeAt(bytes, 0);
+  const at = HEAD_BYTES + (bytes[0] === FORMAT ? 0 : signatureLength(bytes, HEAD_BYTES, bytes.length));
   const version: { -readonly [Field in keyof KeyVersion]: KeyVersion[Field] } = {
     ms,
     sequence,
@@ -135,14 +154,15 @@ export function readVersion(key: Uint8Array, bytes: Uint8Array): KeyVersion {
     valueLength: 0,
     value: undefined,
     link: undefined,
+    signature: at === HEAD_BYTES ? undefined : bytes.subarray(HEAD_BYTES, at),
   };
   if (cause === 'expire') {
-    if (bytes.length !== HEAD_BYTES + 8) throw new DecodeError('a version is of the wrong length');
-    version.expiresAtMs = new ByteReader(bytes, HEAD_BYTES).u53();
+    if (bytes.length !== at + 8) throw new DecodeError('a version is of the wrong length');
+    version.expiresAtMs = new ByteReader(bytes, at).u53();
     return version;
   }
-  if (!isLive(cause) || (cause === 'left-out' && bytes.length === HEAD_BYTES)) return version;
-  parseEntryBody(bytes, HEAD_BYTES, bytes.length - HEAD_BYTES, header);
+  if (!isLive(cause) || (cause === 'left-out' && bytes.length === at)) return version;
+  parseEntryBody(bytes, at, bytes.length - at, header);
   version.expiresAtMs = header.expiresAtMs;
   version.type = header.type;
   if (isLinkKind(cause)) {
@@ -166,7 +186,8 @@ export function isLinkKind(cause: VersionCause): cause is LinkKind {
 
 /** Returns the cause of the encoded version at `at`. Throws DecodeError. */
 export function causeAt(bytes: Uint8Array, at: number): VersionCause {
-  if (bytes[at] !== FORMAT) throw new UnsupportedVersionError('a history', bytes[at], FORMAT);
+  if (bytes[at] !== FORMAT && bytes[at] !== SIGNED_FORMAT)
+    throw new UnsupportedVersionError('a history', bytes[at], SIGNED_FORMAT, FORMAT);
   const cause = CAUSES.get(bytes[at + 1]);
   if (cause === undefined) throw new DecodeError('a version of unknown cause');
   return cause;

@@ -11,3 +11,8 @@ export const BEGINNING: Moment = { ms: 0, sequence: 0 };
 export function isAfter(a: Moment, b: Moment): boolean {
   return a.ms > b.ms || (a.ms === b.ms && a.sequence > b.sequence);
 }
+
+/** Returns the moment after all changes of a millisecond. */
+export function endOfMs(ms: number): Moment {
+  return { ms, sequence: Number.MAX_SAFE_INTEGER };
+}

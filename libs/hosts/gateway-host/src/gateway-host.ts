@@ -292,6 +292,7 @@ export class GatewayHost {
     session.consistency = options.consistency;
     session.readsPrimary = options.consistency === undefined;
     session.isObserver = options.isObserver === true;
+    session.actsFor = options.client;
     session.isStep = options.isNested === true;
     if (options.user !== undefined) session.user = options.user;
     const { users } = this.parts.connections;

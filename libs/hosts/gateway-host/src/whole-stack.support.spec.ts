@@ -207,6 +207,12 @@ export class Cluster {
     this.pausedDiskWork = [];
   }
 
+  /** Finishes the disk work that has been requested so far. The disks stay paused. */
+  stepDisks(): void {
+    for (const turn of this.pausedDiskWork?.splice(0) ?? []) this.network.time.endOfTurn(turn);
+    this.network.settle();
+  }
+
   resumeDisks(): void {
     for (const turn of this.pausedDiskWork ?? []) this.network.time.endOfTurn(turn);
     this.pausedDiskWork = undefined;

@@ -537,7 +537,11 @@ function wireLongRunning(base: Base, { connections, diagnostics }: DataPath, { c
   });
   const keyMigrations = new KeyMigrations({ ports, connections, localTraces, routing });
   const cursors = new SearchCursors(options.nodeId, clock, diagnostics.queries);
-  return { feeds: new GatewayFeeds(parts), restores: new Restores(parts), saves, rdbTransfers, keyMigrations, cursors };
+  const restores = new Restores({
+    ...parts,
+    runFor: ({ client }, store, words, onValue) => nested.add(store, words, onValue, { client }),
+  });
+  return { feeds: new GatewayFeeds(parts), restores, saves, rdbTransfers, keyMigrations, cursors };
 }
 
 function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: LongRunning): Runners {

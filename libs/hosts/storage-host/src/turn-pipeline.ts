@@ -49,7 +49,7 @@ export class TurnPipeline {
   private replication: TurnReplication | undefined;
   private waiters: Pick<WaiterHints, 'onTurn' | 'endTurn'> | undefined;
   private tracking: Pick<KeyTracking, 'endTurn'> | undefined;
-  private watches: Pick<WatchedKeys, 'endTurn'> | undefined;
+  private readonly watches: Pick<WatchedKeys, 'endTurn'>[] = [];
   private isRunning = false;
   private isDue = false;
 
@@ -70,9 +70,9 @@ export class TurnPipeline {
     this.tracking = tracking;
   }
 
-  /** Adds WATCH, which must see every change before the batch is reset. */
+  /** Adds WATCH or UNDO, which must see every change before the batch is reset. */
   attachWatches(watches: Pick<WatchedKeys, 'endTurn'>): void {
-    this.watches = watches;
+    this.watches.push(watches);
   }
 
   /**
@@ -94,7 +94,7 @@ export class TurnPipeline {
         this.durable();
         this.committed();
         this.tracking?.endTurn();
-        this.watches?.endTurn();
+        for (let i = 0; i < this.watches.length; i++) this.watches[i].endTurn();
         this.waiters?.endTurn();
         this.startNextTurn();
       }

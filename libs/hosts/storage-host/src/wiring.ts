@@ -312,6 +312,7 @@ function wireInputs(
     ports,
     options,
     subjects,
+    commands,
     state,
     stores,
     persistence,
@@ -320,6 +321,7 @@ function wireInputs(
     wake: listener.onKeyReady,
     guard: (action) => intake.guard(action),
   });
+  if (history !== undefined) pipeline.attachWatches(history.recentChanges);
   return {
     intake,
     cuts,

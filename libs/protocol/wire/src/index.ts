@@ -29,6 +29,7 @@ export {
   redirectToPrimary,
   PARTITION_ROUTE_BYTES,
   requestContextOffset,
+  authorOfRecord,
   type Consistency,
   type OperationFields,
   type OperationFlow,
@@ -171,3 +172,4 @@ export {
 } from './subscriber-frames.js';
 export { DirectSubjects, directSignalPrefixOf } from './direct-subjects.js';
 export { markTicket, readTicket, type Ticket, TICKET_BYTES, TICKET_SLOT_AT, type TicketMode } from './ticket.js';
+export { type Introduction, readIntroductions, writeIntroduction } from './introductions.js';

@@ -20,8 +20,9 @@ import { type Ticket, TICKET_BYTES, writeTicket } from './ticket.js';
  * | link incarnation | u32 |
  * | link sequence | u32 |
  * | table version that the operations need | u32 |
- * | record count | u32 |
+ * | record count | u32; the top bit says that introductions follow the records |
  * | records | see below |
+ * | introductions of authors, then their length u32 | see introductions.ts |
  *
  * | offset | record field |
  * |---|---|
@@ -29,13 +30,14 @@ import { type Ticket, TICKET_BYTES, writeTicket } from './ticket.js';
  * | 4 | operation id u32, unique among the gateway's operations in flight |
  * | 8 | command id u16 |
  * | 10 | flags u8, see {@link OPERATION_FLAGS} |
- * | 11 | database u8 (top three bits: the flags `tracked`, `ordered` and `ticketed`) |
+ * | 11 | database u8 (top four bits: the flags `tracked`, `ordered`, `ticketed` and `authored`) |
  * | 12 | store id u16 |
  * | 14 | partition u16 (of the first key) |
  * | 16 | epoch u32 of that partition |
  * | 20 | route generation u32 of that partition: the fence that preserves pipeline order across retries |
  * | 24 | remaining deadline in ms u32 |
  * | 28 | if flow: flow id u32 (not 0), maximum reply length u32 (top bit: grant for a huge reply) |
+ * | | if authored: author id u48 |
  * | | if traced: the request context, see request-context.ts |
  * | | if multi: count u16, then per additional partition: partition u16, epoch u32, generation u32 |
  * | | if ticketed: a ticket for each partition, see ticket.ts |
@@ -58,6 +60,8 @@ export const OPERATION_FLAGS = {
   ordered: 512,
   /** The shard keeps the reply under the operation's ticket. It is sent in the database too. */
   ticketed: 1024,
+  /** The operation names the author of its changes. It is sent in the database too. */
+  authored: 2048,
 } as const;
 
 /** Identifies the client of an operation, if that client has enabled CLIENT TRACKING. */
@@ -94,6 +98,10 @@ const TRACKER_BYTES = 9;
 const TRACKED_BIT = 0x80;
 const ORDERED_BIT = 0x40;
 const TICKETED_BIT = 0x20;
+const AUTHORED_BIT = 0x10;
+const AUTHOR_BYTES = 6;
+const HAS_INTRODUCTIONS = 0x80000000;
+const HIGH = 0x1_0000_0000;
 const REGISTERS_READS = 1;
 const NO_LOOP = 2;
 const GRANT_BIT = 0x80000000;
@@ -113,19 +121,25 @@ export function beginOperationsFrame(writer: ByteWriter): void {
   writer.length = OPERATIONS_HEADER_BYTES;
 }
 
+/** `introductions` are appended to the records. */
 export function finishOperationsFrame(
   writer: ByteWriter,
   incarnation: number,
   sequence: number,
   tableVersion: number,
   count: number,
+  introductions?: Uint8Array,
 ): void {
+  if (introductions !== undefined) {
+    writer.bytes(introductions);
+    writer.u32(introductions.length);
+  }
   writeFrameHeader(writer.buffer, FRAME_TYPES.OPERATIONS, writer.length);
   const { view } = writer;
   view.setUint32(INCARNATION_AT, incarnation, true);
   view.setUint32(SEQUENCE_AT, sequence, true);
   view.setUint32(TABLE_VERSION_AT, tableVersion, true);
-  view.setUint32(COUNT_AT, count, true);
+  view.setUint32(COUNT_AT, introductions === undefined ? count : count + HAS_INTRODUCTIONS, true);
 }
 
 /** Walks the records of a received frame without allocating; every field is checked against the frame's end. */
@@ -153,6 +167,8 @@ export class OperationsReader {
   maxReplyBytes = 0;
   /** Whether the flow holds its gateway's grant for a huge reply. */
   isGranted = false;
+  /** 0 if the operation names no author. */
+  authorId = 0;
   /** The offset of the request context, or -1 if the operation is not traced. */
   traceOffset = -1;
   /** The offset and the count of the additional partition routes. */
@@ -163,6 +179,7 @@ export class OperationsReader {
 
   view: DataView = new DataView(EMPTY.buffer);
   private next = 0;
+  private recordsEnd = 0;
 
   /** Starts reading a frame whose envelope has been validated. */
   open(frame: Uint8Array): void {
@@ -172,8 +189,20 @@ export class OperationsReader {
     this.incarnation = this.view.getUint32(INCARNATION_AT, true);
     this.sequence = this.view.getUint32(SEQUENCE_AT, true);
     this.tableVersion = this.view.getUint32(TABLE_VERSION_AT, true);
-    this.remaining = this.view.getUint32(COUNT_AT, true);
+    const count = this.view.getUint32(COUNT_AT, true);
+    this.remaining = count & ~HAS_INTRODUCTIONS;
     this.next = OPERATIONS_HEADER_BYTES;
+    this.recordsEnd = frame.length;
+    if (count < HAS_INTRODUCTIONS) return;
+    const recordsEnd = frame.length - 4 - this.view.getUint32(frame.length - 4, true);
+    if (recordsEnd < OPERATIONS_HEADER_BYTES) throw new DecodeError('introductions exceed their frame');
+    this.recordsEnd = recordsEnd;
+  }
+
+  /** The introductions of the open frame, if it has any. */
+  get introductions(): Uint8Array | undefined {
+    const { buffer, recordsEnd } = this;
+    return recordsEnd === buffer.length ? undefined : buffer.subarray(recordsEnd, buffer.length - 4);
   }
 
   /** Reads the single record that begins at `offset`, of a frame or of bytes that were kept for a retry. */
@@ -182,6 +211,7 @@ export class OperationsReader {
     this.buffer = buffer;
     this.remaining = 1;
     this.next = offset;
+    this.recordsEnd = buffer.length;
     this.advance();
   }
 
@@ -206,6 +236,7 @@ export class OperationsReader {
     this.flowId = other.flowId;
     this.maxReplyBytes = other.maxReplyBytes;
     this.isGranted = other.isGranted;
+    this.authorId = other.authorId;
     this.traceOffset = other.traceOffset;
     this.routesOffset = other.routesOffset;
     this.routeCount = other.routeCount;
@@ -218,21 +249,22 @@ export class OperationsReader {
     this.copyFrom(other);
     this.remaining = other.remaining;
     this.next = other.next;
+    this.recordsEnd = other.recordsEnd;
   }
 
   /** Moves to the next record; false after the last. */
   advance(): boolean {
     if (this.remaining === 0) {
-      if (this.next !== this.buffer.length) throw new DecodeError('bytes after the last operation');
+      if (this.next !== this.recordsEnd) throw new DecodeError('bytes after the last operation');
       return false;
     }
     this.remaining--;
     const at = this.next;
     const { view, buffer } = this;
-    if (at + OPERATION_HEADER_BYTES > buffer.length) throw new DecodeError('operation is truncated');
+    if (at + OPERATION_HEADER_BYTES > this.recordsEnd) throw new DecodeError('operation is truncated');
     const length = view.getUint32(at, true);
     const end = at + length;
-    if (length < OPERATION_HEADER_BYTES || end > buffer.length) throw new DecodeError('operation length is wrong');
+    if (length < OPERATION_HEADER_BYTES || end > this.recordsEnd) throw new DecodeError('operation length is wrong');
     this.recordOffset = at;
     this.recordLength = length;
     this.operationId = view.getUint32(at + 4, true);
@@ -241,8 +273,9 @@ export class OperationsReader {
       buffer[at + FLAGS_AT] |
       ((buffer[at + 11] & TRACKED_BIT) << 1) |
       ((buffer[at + 11] & ORDERED_BIT) << 3) |
-      ((buffer[at + 11] & TICKETED_BIT) << 5);
-    this.database = buffer[at + 11] & ~(TRACKED_BIT | ORDERED_BIT | TICKETED_BIT);
+      ((buffer[at + 11] & TICKETED_BIT) << 5) |
+      ((buffer[at + 11] & AUTHORED_BIT) << 7);
+    this.database = buffer[at + 11] & ~(TRACKED_BIT | ORDERED_BIT | TICKETED_BIT | AUTHORED_BIT);
     this.storeId = view.getUint16(at + 12, true);
     this.partition = view.getUint16(at + 14, true);
     this.epoch = view.getUint32(at + 16, true);
@@ -295,7 +328,7 @@ export class OperationsReader {
     let at = start;
     this.traceOffset = -1;
     this.routeCount = 0;
-    this.flowId = this.maxReplyBytes = 0;
+    this.flowId = this.maxReplyBytes = this.authorId = 0;
     this.isGranted = false;
     if (this.flags & OPERATION_FLAGS.flow) {
       if (at + FLOW_BYTES > end) throw new DecodeError('operation header exceeds its record');
@@ -304,6 +337,11 @@ export class OperationsReader {
       this.maxReplyBytes = limit & ~GRANT_BIT;
       this.isGranted = limit >= GRANT_BIT;
       at += FLOW_BYTES;
+    }
+    if (this.flags & OPERATION_FLAGS.authored) {
+      if (at + AUTHOR_BYTES > end) throw new DecodeError('operation header exceeds its record');
+      this.authorId = authorIdAt(this.view, at);
+      at += AUTHOR_BYTES;
     }
     if (this.flags & OPERATION_FLAGS.traced) {
       this.traceOffset = at;
@@ -324,6 +362,14 @@ const EMPTY = new Uint8Array(0);
 /** Computed without a branch, because every operation needs it. */
 function trackerBytes(flags: number): number {
   return ((flags >> 8) & 1) * TRACKER_BYTES;
+}
+
+function authorBytes(flags: number): number {
+  return ((flags >> 11) & 1) * AUTHOR_BYTES;
+}
+
+function authorIdAt(view: DataView, at: number): number {
+  return view.getUint32(at, true) + view.getUint16(at + 4, true) * HIGH;
 }
 
 function ticketBytes(flags: number, routeCount: number): number {
@@ -353,6 +399,8 @@ export interface OperationFields<Flow extends OperationFlow = OperationFlow> {
   flow?: Flow | undefined;
   /** The encoded request context, if the `traced` flag is set. */
   trace: Uint8Array | undefined;
+  /** Required if the `authored` flag is set, and ignored otherwise. */
+  authorId?: number;
   /** Required if the `tracked` flag is set, and ignored otherwise. */
   tracker?: Tracker | undefined;
   /** Required if the `ticketed` flag is set, and ignored otherwise. */
@@ -374,6 +422,7 @@ export function noFields<Flow extends OperationFlow>(): OperationFields<Flow> {
     storeId: 0,
     flow: undefined,
     trace: undefined,
+    authorId: 0,
     tracker: undefined,
     ticket: undefined,
     tickets: undefined,
@@ -406,6 +455,7 @@ export function fieldsOfRecord(reader: OperationsReader, fields: OperationFields
   fields.flow = undefined;
   const { buffer, traceOffset: at } = reader;
   fields.trace = at < 0 ? undefined : buffer.slice(at, at + requestContextBytes(buffer, at));
+  fields.authorId = reader.authorId;
   fields.tracker = reader.tracker();
   fields.buffer = reader.buffer;
   fields.offset = reader.commandOffset;
@@ -416,7 +466,17 @@ export function fieldsOfRecord(reader: OperationsReader, fields: OperationFields
 export function requestContextOffset(buffer: Uint8Array, recordOffset: number): number {
   const flags = buffer[recordOffset + FLAGS_AT];
   if ((flags & OPERATION_FLAGS.traced) === 0) return -1;
-  return recordOffset + OPERATION_HEADER_BYTES + (flags & OPERATION_FLAGS.flow ? FLOW_BYTES : 0);
+  return endOfFlow(buffer, recordOffset) + (buffer[recordOffset + 11] & AUTHORED_BIT ? AUTHOR_BYTES : 0);
+}
+
+/** Returns the author id of the record at `recordOffset`, or 0 if it has none. */
+export function authorOfRecord({ buffer, view }: ByteWriter, recordOffset: number): number {
+  return buffer[recordOffset + 11] & AUTHORED_BIT ? authorIdAt(view, endOfFlow(buffer, recordOffset)) : 0;
+}
+
+function endOfFlow(buffer: Uint8Array, recordOffset: number): number {
+  const hasFlow = (buffer[recordOffset + FLAGS_AT] & OPERATION_FLAGS.flow) !== 0;
+  return recordOffset + OPERATION_HEADER_BYTES + (hasFlow ? FLOW_BYTES : 0);
 }
 
 const NO_ROUTES: readonly PartitionRoute[] = [];
@@ -441,6 +501,7 @@ export function appendOperation(
   const headerBytes =
     OPERATION_HEADER_BYTES +
     flowBytes +
+    authorBytes(fields.flags) +
     traceBytes +
     routeBytes +
     ticketBytes(fields.flags, routeCount) +
@@ -456,7 +517,8 @@ export function appendOperation(
     fields.database |
     ((fields.flags >> 1) & TRACKED_BIT) |
     ((fields.flags >> 3) & ORDERED_BIT) |
-    ((fields.flags >> 5) & TICKETED_BIT);
+    ((fields.flags >> 5) & TICKETED_BIT) |
+    ((fields.flags >> 7) & AUTHORED_BIT);
   view.setUint16(at + 12, fields.storeId, true);
   view.setUint16(at + 14, partition, true);
   view.setUint32(at + 16, epoch, true);
@@ -472,6 +534,11 @@ export function appendOperation(
     );
   }
   writer.length = at + OPERATION_HEADER_BYTES + flowBytes;
+  if (fields.flags & OPERATION_FLAGS.authored) {
+    view.setUint32(writer.length, fields.authorId! >>> 0, true);
+    view.setUint16(writer.length + 4, fields.authorId! / HIGH, true);
+    writer.length += AUTHOR_BYTES;
+  }
   if (fields.trace !== undefined) writer.bytes(fields.trace);
   if (routeCount > 0) appendRoutes(writer, routes, routeCount);
   for (let i = 0; fields.flags & OPERATION_FLAGS.ticketed && i <= routeCount; i++) {
@@ -550,7 +617,8 @@ export function recordAround(fields: OperationFields, partition: number): Uint8A
     copyBytes(buffer, offset, copy, 0, length);
     return recordAround({ ...fields, buffer: copy, offset: 0 }, partition);
   }
-  const headerBytes = OPERATION_HEADER_BYTES + (fields.trace?.length ?? 0) + trackerBytes(fields.flags);
+  const headerBytes =
+    OPERATION_HEADER_BYTES + authorBytes(fields.flags) + (fields.trace?.length ?? 0) + trackerBytes(fields.flags);
   const record = new Uint8Array(buffer.buffer, buffer.byteOffset + offset - headerBytes, headerBytes + length);
   const writer = new ByteWriter();
   writer.moveTo(record, 0);

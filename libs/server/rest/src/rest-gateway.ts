@@ -85,6 +85,8 @@ export interface RestCallers {
 export interface RestCaller {
   /** The user that has logged in. Undefined for a caller without a user and password. */
   readonly user: string | undefined;
+  /** Set if the caller has sent a REST token, which has all rights. */
+  readonly isToken?: true;
   /** False once the credentials are no longer accepted. */
   isAdmitted(): boolean;
   isRestricted(): boolean;
@@ -101,7 +103,18 @@ export interface RestCaller {
   visibleKeys(): VisibleKeys | undefined;
 }
 
+/** The client that a history names as the author of changes. */
+export interface RestClient {
+  readonly user: string;
+  readonly address: string;
+  readonly name: string;
+  /** Whether the user may run CLIENT LIST, and therefore see the authors of changes. */
+  readonly seesAuthors: boolean;
+}
+
 export interface ExecuteOptions {
+  /** Called only for a store with a history. */
+  readonly client?: () => RestClient;
   readonly store: string;
   readonly database: number;
   /** Undefined uses the store's default level. */

@@ -1,37 +1,47 @@
 /**
- * Runs RESTORE-TO over all partitions. It first checks that every partition's history reaches back far enough, and
+ * Runs RESTORE-TO and UNDO over all partitions. It first checks that every partition's history reaches back far enough, and
  * changes nothing if one does not. It then restores the partitions in pieces. Each piece is a separate operation with
  * its own deadline, so the whole restore has no time limit and other clients are served between pieces.
  */
-import type { RoutingTable, TableStore } from '#libs/control/cluster';
-import type { RestoreMode, RestoreOutcome, RestoreRequest } from '#libs/commands';
-import { CURSOR_PREFIX_SPAN, errorText, hexText, latin1Text } from '#libs/foundation/kernel';
+import { isUsed, type RoutingTable, type TableStore } from '#libs/control/cluster';
+import {
+  isRepeatable,
+  type KeyEffect,
+  type RestoreMode,
+  type RestoreOutcome,
+  type RestoreRequest,
+  type RestoreTimes,
+  STEP_RETRIES,
+} from '#libs/commands';
+import { CURSOR_PREFIX_SPAN, errorText, hexText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import type { Clock, Timers } from '#libs/foundation/ports';
 import { RespError, type RespValue } from '#libs/protocol/resp';
 import { NodeClient, type NodeClientParts } from '../change-feed/node-client.js';
+import type { ClientIdentity } from '../sessions/client-state.js';
 import type { LocalTraces } from '../tracing/local-traces.js';
+import { type PairedKey, PairedKeys, undoTogether } from './paired-keys.js';
+import { type PieceResult, readPieceResult, RestoreTally } from './restore-tally.js';
 
 /** The number of partitions that are restored concurrently. A piece spends most of its time waiting for the disk. */
 const PARALLEL = 16;
-/** The retry limit and interval for a piece. Retries cover ownership changes and histories that are still starting. */
-const MAX_TRIES = 100;
-const RETRY_MS = 200;
-/** The errors after which a piece is retried. The piece either had no effect or is safe to repeat. */
-const RETRYABLE_ERROR = /^(TRYAGAIN|CLUSTERDOWN|TIMEOUT|BUSY|NOREPLICAS) /;
 const BROKEN_OFF = 'ERR the restore was broken off; the same command goes on with the rest';
 /** How often a partition is restored if its primary keeps changing. */
 const MAX_PASSES = 10;
-/** The names of skipped keys are collected up to this size. Further keys are only counted. */
-const MAX_SKIPPED_BYTES = 1024 * 1024;
 
 export interface RestoresParts extends NodeClientParts {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly localTraces: LocalTraces;
   routing(): RoutingTable | undefined;
-  run(store: string, words: readonly string[], onValue: (value: RespValue) => void): void;
+  runFor(caller: RestoreCaller, store: string, words: readonly Uint8Array[], onValue: (value: RespValue) => void): void;
   /** Called when a reply to a client is ready to be flushed. */
   onAnswer(): void;
+}
+
+export interface RestoreCaller {
+  /** The author of the restore's changes. */
+  readonly client: () => ClientIdentity;
+  isGone(): boolean;
 }
 
 export class Restores {
@@ -43,22 +53,25 @@ export class Restores {
   }
 
   /** Calls back once. If the client disconnects, the remaining pieces are not restored. */
-  begin(request: RestoreRequest, isGone: () => boolean, onOutcome: (outcome: RestoreOutcome) => void): void {
+  begin(
+    request: RestoreRequest,
+    { client, isGone }: RestoreCaller,
+    onOutcome: (outcome: RestoreOutcome) => void,
+  ): void {
     const { clock, localTraces, onAnswer } = this.parts;
     const beganAtMs = clock.monotonicMs();
-    const isOver = (): boolean => this.isStopping || isGone();
-    const run = new RestoreJob(this.parts, this.nodeClient, request, isOver);
+    const job = new RestoreJob(this.parts, request, { client, isGone: () => this.isStopping || isGone() });
     const finish = (): void => {
+      const { tally, times, error } = job;
       const tookMs = Math.round(clock.monotonicMs() - beganAtMs);
-      onOutcome({ ...run.counts, skippedKeys: run.skippedKeys, tookMs, error: run.error });
+      onOutcome({ counts: tally.counts, keys: tally.keys, ...times, tookMs, error });
       onAnswer();
     };
-    const restore = (): void =>
-      run.through('check', () => {
-        if (run.error !== undefined) finish();
-        else run.through(request.isDryRun ? 'dryrun' : 'apply', finish);
-      });
-    run.findTime(MAX_TRIES, localTraces.keep(restore));
+    job.findTimes(
+      this.nodeClient,
+      STEP_RETRIES.count,
+      localTraces.keep(() => job.run(finish)),
+    );
   }
 
   /** Ends the restores in progress with an error. */
@@ -67,76 +80,143 @@ export class Restores {
   }
 }
 
-interface PartitionPass {
+/** The work in one partition. */
+interface PartitionTask {
   readonly mode: RestoreMode;
   readonly partition: number;
-  /** Only the first pass is counted. */
-  readonly pass: number;
-  /** Whether the reply waits until a majority has the earlier pieces. */
+  readonly database: number;
+  readonly pattern: Uint8Array | undefined;
+  readonly options: readonly string[];
+  /** Whether each reply waits until a majority has all pieces so far. */
   readonly awaitsMajority?: boolean;
+  /** Whether every partition has had the history. A new primary may then still be fetching its earlier part. */
+  readonly isChecked?: boolean;
+  onPiece(result: PieceResult): void;
 }
 
 class RestoreJob {
-  readonly counts = { set: 0, deleted: 0, left: 0, skipped: 0 };
-  readonly skippedKeys: Uint8Array[] = [];
+  readonly tally: RestoreTally;
+  times: RestoreTimes = { atMs: 0, untilMs: 0 };
   error: string | undefined;
-  private skippedBytes = 0;
-  private atMs = 0;
-  private next = 0;
-  private inProgress = 0;
+  private readonly pairs = new PairedKeys();
 
   constructor(
     private readonly parts: RestoresParts,
-    private readonly nodeClient: NodeClient,
     private readonly request: RestoreRequest,
-    private readonly isOver: () => boolean,
-  ) {}
+    private readonly caller: RestoreCaller,
+  ) {
+    this.tally = new RestoreTally(request.isDryRun && isUsed('authors', parts.routing()?.table.featureLevel ?? 0));
+  }
 
-  /** Resolves the requested time against the storage nodes' clocks. */
-  findTime(tries: number, done: () => void): void {
-    this.nodeClient.timeMs((nowMs) => {
-      if (nowMs === undefined && tries > 0 && !this.isOver()) {
-        return void this.parts.timers.after(RETRY_MS, () => this.findTime(tries - 1, done));
+  /** Resolves the requested times against the storage nodes' clocks. */
+  findTimes(nodeClient: NodeClient, tries: number, done: () => void): void {
+    nodeClient.timeMs((nowMs) => {
+      if (nowMs === undefined && tries > 0 && !this.caller.isGone()) {
+        return void this.parts.timers.after(STEP_RETRIES.delayMs, () => this.findTimes(nodeClient, tries - 1, done));
       }
-      const atMs = nowMs === undefined ? errorText('CLUSTER_DOWN') : this.request.atMs(nowMs);
-      if (typeof atMs === 'string') this.error = atMs;
-      else this.atMs = atMs;
+      const times = nowMs === undefined ? errorText('CLUSTER_DOWN') : this.request.times(nowMs);
+      if (typeof times === 'string') this.error = times;
+      else this.times = times;
       done();
     });
   }
 
+  run(done: () => void): void {
+    const { database, isDryRun } = this.request;
+    const restore = (): void => this.through(isDryRun ? 'dryrun' : 'apply', database, () => this.findPartners(done));
+    this.through('check', database, restore);
+  }
+
+  /** MOVE leads to other databases. Their keys are only examined. */
+  private findPartners(done: () => void): void {
+    const database = this.pairs.takeDatabase(this.request.database);
+    if (database !== undefined) return this.through('dryrun', database, () => this.findPartners(done));
+    const groups = this.pairs.groupsWith(this.request.database);
+    const steps = { tally: this.tally, isDryRun: this.request.isDryRun, undo: this.undoKey };
+    this.inParallel(groups.length, (index, next) => undoTogether(groups[index], steps, next), done);
+  }
+
+  /** Calls back with undefined after an error. `isOwn` takes back this job's own change. */
+  private readonly undoKey = (
+    paired: PairedKey,
+    isOwn: boolean,
+    done: (effect: KeyEffect | undefined) => void,
+  ): void => {
+    const { partition, database, key } = paired;
+    const pattern = latin1Bytes(latin1Text(key, 0, key.length).replaceAll(/[\\*?[]/g, '\\$&'));
+    const options = [...(isOwn ? ['FROM', String(this.times.atMs), 'OWN'] : this.options), 'PAIRS', 'NAMED'];
+    let effect: KeyEffect = 'left';
+    const onPiece = ({ named }: PieceResult): void => void (effect = named.at(0)?.effect ?? effect);
+    const task = { mode: 'apply', partition, database, pattern, options, onPiece } as const;
+    const awaitsMajority = this.mayLosePieces;
+    this.piece({ ...task, awaitsMajority, isChecked: true }, '-', () =>
+      done(this.error === undefined ? effect : undefined),
+    );
+  };
+
+  private get options(): string[] {
+    const { undo } = this.request;
+    return undo === undefined ? [] : ['FROM', String(this.times.atMs), 'UNTIL', String(this.times.untilMs), ...undo];
+  }
+
   /** Makes one pass over all partitions. */
-  through(mode: RestoreMode, done: () => void): void {
-    this.next = 0;
-    const count = this.parts.routing()?.partitionCount ?? 0;
-    const begin = (): void => {
-      while (this.inProgress < PARALLEL && this.next < count && this.error === undefined) {
-        this.inProgress++;
-        this.partition({ mode, partition: this.next++, pass: 1 }, () => {
-          this.inProgress--;
-          begin();
+  private through(mode: RestoreMode, database: number, done: () => void): void {
+    const { request, tally } = this;
+    const options = tally.namesChanges ? [...this.options, 'NAMED'] : this.options;
+    const task = { mode, database, pattern: request.pattern, options, isChecked: mode !== 'check' };
+    const restore = (partition: number, next: () => void): void => this.partition({ ...task, partition }, 1, next);
+    this.inParallel(this.parts.routing()?.partitionCount ?? 0, restore, done);
+  }
+
+  /** Stops beginning new items after an error. An item may call back at once. */
+  private inParallel(count: number, begin: (index: number, done: () => void) => void, done: () => void): void {
+    let [next, inProgress, isBeginning] = [0, 0, false];
+    const proceed = (): void => {
+      if (isBeginning) return;
+      isBeginning = true;
+      while (inProgress < PARALLEL && next < count && this.error === undefined) {
+        inProgress++;
+        begin(next++, () => {
+          inProgress--;
+          proceed();
         });
       }
-      if (this.inProgress === 0) done();
+      isBeginning = false;
+      if (inProgress === 0) done();
     };
-    begin();
+    proceed();
   }
 
   /** At ONE, a failover can lose pieces that have been answered, so the partition is restored again after a new epoch. */
-  private partition(task: PartitionPass, done: () => void): void {
-    const { mode, partition, pass } = task;
+  private partition(work: Omit<PartitionTask, 'onPiece'>, pass: number, done: () => void): void {
+    const { mode, partition, database } = work;
     const epochOf = (): number | undefined => this.parts.routing()?.epochOf[partition];
     const epoch = epochOf();
     const repeatIfLost = (): void => {
       if (epochOf() === epoch || this.error !== undefined) return done();
-      if (pass < MAX_PASSES) return this.partition({ ...task, pass: pass + 1 }, done);
+      if (pass < MAX_PASSES) return this.partition(work, pass + 1, done);
       this.error = BROKEN_OFF;
       done();
     };
-    this.piece(task, '-', MAX_TRIES, () => {
-      if (mode !== 'apply' || this.store?.consistency !== 'one' || this.store.replicas === 1) return done();
-      this.piece({ ...task, mode: 'check', awaitsMajority: true }, '-', MAX_TRIES, repeatIfLost);
+    const onPiece = ({ counts, named }: PieceResult): void => {
+      const isCounted = pass === 1 && database === this.request.database;
+      if (isCounted) this.tally.addCounts(counts);
+      for (const each of named) {
+        const isKept = each.partners.length > 0 && this.pairs.add({ ...each, partition, database });
+        if (isKept || !isCounted) continue;
+        if (each.partners.length > 0) this.tally.add(each.effect === 'left' ? 'left' : 'conflict', each.key);
+        else if (each.effect === 'conflict') this.tally.add(each.effect, each.key);
+        else this.tally.name(each.effect, each.key);
+      }
+    };
+    this.piece({ ...work, onPiece }, '-', () => {
+      if (mode !== 'apply' || !this.mayLosePieces) return done();
+      this.piece({ ...work, mode: 'check', awaitsMajority: true, onPiece }, '-', repeatIfLost);
     });
+  }
+
+  private get mayLosePieces(): boolean {
+    return this.store?.consistency === 'one' && this.store.replicas > 1;
   }
 
   private get store(): TableStore | undefined {
@@ -149,38 +229,43 @@ class RestoreJob {
     return 2 * owners.filter((node) => routing?.reachable[node] === 1).length > owners.length;
   }
 
-  private piece(task: PartitionPass, from: string, tries: number, done: () => void): void {
-    if (this.isOver()) this.error ??= BROKEN_OFF;
+  private piece(task: PartitionTask, from: string, done: () => void, tries: number = STEP_RETRIES.count): void {
+    if (this.caller.isGone()) this.error ??= BROKEN_OFF;
     if (this.error !== undefined) return done();
-    const { mode, partition } = task;
-    const { store, database, into, pattern } = this.request;
+    const { mode, partition, database, pattern, options } = task;
+    const { store, into } = this.request;
     const cursor = String(partition * CURSOR_PREFIX_SPAN);
     const shown = pattern === undefined ? '-' : hexText(pattern);
     const action = into === undefined ? mode : `${mode}:${into}`;
     const level = task.awaitsMajority === true && this.hasMajority(partition) ? ['CONSISTENCY', 'QUORUM'] : [];
-    const words = [...level, 'HC.RESTORE', cursor, action, String(this.atMs), String(database), shown, from];
-    this.parts.run(store, words, (value) => {
-      if (value instanceof RespError && RETRYABLE_ERROR.test(value.message) && tries > 0) {
-        const retry = (): void => this.piece(task, from, tries - 1, done);
-        return void this.parts.timers.after(RETRY_MS, this.parts.localTraces.keep(retry));
+    const words = [
+      ...level,
+      'HC.RESTORE',
+      cursor,
+      action,
+      String(this.times.atMs),
+      String(database),
+      shown,
+      from,
+      ...options,
+    ];
+    this.parts.runFor(this.caller, store, words.map(latin1Bytes), (value) => {
+      if (value instanceof RespError && tries > 0 && mayRetry(task, value.message)) {
+        const retry = (): void => this.piece(task, from, done, tries - 1);
+        return void this.parts.timers.after(STEP_RETRIES.delayMs, this.parts.localTraces.keep(retry));
       }
       if (!Array.isArray(value)) {
         this.error ??= value instanceof RespError ? value.message : 'ERR a storage node has answered something else';
         return done();
       }
-      const [next, ...counts] = value as readonly RespValue[];
-      if (task.pass === 1) this.count(counts);
-      if (next instanceof Uint8Array) this.piece(task, latin1Text(next, 0, next.length), MAX_TRIES, done);
-      else done();
+      const result = readPieceResult(value);
+      task.onPiece(result);
+      if (result.next === undefined) done();
+      else this.piece(task, result.next, done);
     });
   }
+}
 
-  private count(counts: readonly RespValue[]): void {
-    (['set', 'deleted', 'left', 'skipped'] as const).forEach((name, i) => (this.counts[name] += Number(counts[i])));
-    for (const key of counts.slice(4)) {
-      if (!(key instanceof Uint8Array) || this.skippedBytes >= MAX_SKIPPED_BYTES) break;
-      this.skippedKeys.push(Uint8Array.from(key));
-      this.skippedBytes += key.length;
-    }
-  }
+function mayRetry({ isChecked }: PartitionTask, error: string): boolean {
+  return isRepeatable(error) || (isChecked === true && error.startsWith('TRIMMED '));
 }

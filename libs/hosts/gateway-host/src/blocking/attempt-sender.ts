@@ -2,14 +2,16 @@
 import { type CommandTable, keyIndexes, type Request, type StorageCommand } from '#libs/commands';
 import { assert, BOUNDS } from '#libs/foundation/kernel';
 import { RequestScanner } from '#libs/protocol/resp';
-import { type Attempt, encodeAttempt } from '#libs/protocol/wire';
+import { type Attempt, encodeAttempt, type Introduction } from '#libs/protocol/wire';
 import type { NearFilters } from '../near-filter/near-filters.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 
 /** The operation fields of the client's request. */
-export type RequestFields = Pick<OperationRouter['fields'], 'flags' | 'database' | 'storeId' | 'trace'>;
+export type RequestFields = Pick<OperationRouter['fields'], 'flags' | 'database' | 'storeId' | 'trace'> & {
+  readonly author: Introduction | undefined;
+};
 
 export interface AttemptSenderParts {
   readonly commands: CommandTable;
@@ -64,7 +66,9 @@ export class AttemptSender {
     const buffer = encodeAttempt(bytes, attempt);
     // Renewals would add to the request's trace without bound.
     const trace = attempt.mode === 'first' || attempt.mode === 'probe' ? fields.trace : undefined;
-    Object.assign(router.fields, fields, { commandId: command.id, trace, buffer, offset: 0, length: buffer.length });
+    const { author, ...own } = fields;
+    Object.assign(router.fields, own, { commandId: command.id, trace, buffer, offset: 0, length: buffer.length });
+    router.setAuthor(author && router.authors.keep(author));
     router.deferred.join(session?.flow);
     if (attempt.mode !== 'renew' && attempt.mode !== 'probe' && command.flags.includes('denyoom'))
       near.noteAny(fields.storeId, partitions);

@@ -103,7 +103,8 @@ export class BlockedClients implements BlockedCommandHost {
     const { flags, database, storeId, trace } = router.fields;
     const waiter = this.nextNumber();
     const ids = { waiter, slot: this.freeSlots.pop() ?? this.entries.size, sinceMs: Math.floor(ports.clock.wallMs()) };
-    const fields = { flags, database, storeId, trace };
+    const author = command.flags.includes('write') ? router.authors.of(session, storeId) : undefined;
+    const fields = { flags, database, storeId, trace, author };
     this.entries.set(blocked, { ...ids, sink, position, fields, bytes, isAnswered: false });
     this.byWaiter.set(waiter, blocked);
     this.bytes += bytes;

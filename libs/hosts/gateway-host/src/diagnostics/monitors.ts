@@ -7,7 +7,7 @@ import { latin1Bytes } from '#libs/foundation/kernel';
 import type { CallReport } from '#libs/hosts/script-host';
 import { isSubjectToken } from '#libs/protocol/wire';
 import type { GatewaySession } from '../sessions/gateway-session.js';
-import { clientAddress } from './client-address.js';
+import { clientAddress } from '../sessions/client-address.js';
 import type { GatewayQueries, GatewayQueriesParts, Query } from './gateway-queries.js';
 import { monitorLine } from './monitor-line.js';
 import { decodeRows, encodeRows, textAt } from './rows.js';

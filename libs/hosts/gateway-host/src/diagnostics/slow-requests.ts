@@ -14,7 +14,7 @@ import type { RoutedOperations, SlowOperations, EndedCommand } from '../routing/
 import type { InFlightFrame } from '../in-flight/node-link.js';
 import { GatewaySession } from '../sessions/gateway-session.js';
 import { SLOW_LOG_WORDS } from '../sessions/split-command.js';
-import { clientAddress } from './client-address.js';
+import { clientAddress } from '../sessions/client-address.js';
 import type { LatencyEvents } from './latency-events.js';
 import type { SlowLog } from './slow-log.js';
 

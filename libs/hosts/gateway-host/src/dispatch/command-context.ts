@@ -56,6 +56,7 @@ import type { RdbTransfers } from '../admin/rdb-transfers.js';
 import type { Restores } from '../admin/restores.js';
 import type { GatewayTracking } from '../tracking/gateway-tracking.js';
 import type { ClientTransactions } from '../transactions/client-transactions.js';
+import { identityOfSteps } from '../sessions/client-identity.js';
 import { hasNoUser, InternalClient } from './internal-client.js';
 import { FeedWait } from './feed-wait.js';
 import type { KeyMigrations } from './key-migrations.js';
@@ -328,7 +329,7 @@ export class CommandContext implements GatewayContext {
 
   proceed(command: CommandRow, begin: (procedure: Procedure) => void): void {
     const { target, request } = this;
-    const services = this.procedures.servicesFor(target);
+    const services = this.procedures.servicesFor(target, command);
     // A rule may allow a command only with a certain first argument.
     const head = requestOfWords([0, 1].slice(0, request.count).map((index) => argumentBytes(request, index)));
     // The session of a REST request is not listed, so a change of its user does not reach it.
@@ -394,8 +395,9 @@ export class CommandContext implements GatewayContext {
 
   restoreTo(request: RestoreRequest, answer: (reply: ReplyWriter, outcome: RestoreOutcome) => void): void {
     const { target } = this;
-    const isGone = (): boolean => target.isClosed;
-    this.waitFor((done) => this.later.restores.begin(request, isGone, done), answer);
+    const via = request.undo === undefined ? 'restore-to' : 'undo';
+    const caller = { client: identityOfSteps(target, via), isGone: () => target.isClosed };
+    this.waitFor((done) => this.later.restores.begin(request, caller, done), answer);
   }
 
   awaitReplicas(replicas: number, timeoutMs: number): void {
@@ -491,6 +493,7 @@ export class CommandContext implements GatewayContext {
       return false;
     }
     target.login = login;
+    target.actsFor = undefined;
     target.permissions = users.permissionsOf(user);
     return true;
   }

@@ -409,6 +409,8 @@ export class CommandRunner {
     let sink: ReplySink = wantsReply ? session : session.awaitUnwanted();
     sink = tracer.follow(sink, session, command, turnMs);
     const isWrite = this.writes[command.id] === 1;
+    if (router.authors.isActive && (isWrite || command.showsAuthors === true))
+      router.setAuthor(router.authors.of(session, session.storeId));
     // Without the reply, the session cannot know when replicas have the write.
     if (isWrite && !wantsReply) session.readsPrimary = true;
     if (command.blocking !== undefined && this.block({ session, command, request: scanner, sink, position })) return;
@@ -429,7 +431,7 @@ export class CommandRunner {
       else if (mayAskReplica && router.reads.send(session, sink, position, partition, turnMs)) return;
       else if (sink !== session || !router.runs.send(session, position, partition, turnMs, scanner))
         router.send(sink, position, partition, turnMs);
-      else if (command.order === BY_KEYS && this.mayBatch(session, isWrapped)) this.extender.open(session);
+      else if (command.order === BY_KEYS && this.mayBatch(session, isWrapped)) this.extender.open(session, isWrite);
       return;
     }
     if (command.listsKeys !== undefined) sink = withVisibleKeys(sink, session, command.listsKeys);

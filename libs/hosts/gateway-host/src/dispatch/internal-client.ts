@@ -2,6 +2,7 @@ import type { VisibleKeys } from '#libs/commands';
 import type { ConsistencyLevel } from '#libs/control/cluster';
 import { BOUNDS } from '#libs/foundation/kernel';
 import type { ClientSocket, TraceContext } from '#libs/foundation/ports';
+import type { ClientIdentity } from '../sessions/client-state.js';
 
 /** The session state for one command that a caller in this process executes. */
 export interface ExecuteOptions {
@@ -22,7 +23,9 @@ export interface ExecuteOptions {
   readonly isObserver?: boolean | undefined;
   /** The command is a step of another one that has begun, so CLIENT PAUSE holds it only if it writes. */
   readonly isNested?: boolean;
-  /** Limits the keys that HOTKEYS lists. The caller has checked all other rights itself. */
+  /** Returns the author of the command's changes. The same object should stand for the same client. */
+  readonly client?: (() => ClientIdentity) | undefined;
+  /** Limits the keys that HOTKEYS and HISTORY-SCAN list. The caller has checked all other rights itself. */
   readonly visibleKeys?: VisibleKeys | undefined;
 }
 

@@ -8,6 +8,7 @@ import { concatBytes, DecodeError } from '#libs/foundation/kernel';
 import type { ClientSocket, DialedSocket, Dialer } from '#libs/foundation/ports';
 import { decodeReply, encodeCommand, replyLength, type RespValue } from '#libs/protocol/resp';
 import type { GatewayPorts } from '../context/gateway-ports.js';
+import { identityOfSteps } from '../sessions/client-identity.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import { type LocalTrace, type LocalTraces, UNTRACED_STEP } from '../tracing/local-traces.js';
 import { MigrationPlan, type MigrationStep, type MigrationSteps } from './migration-steps.js';
@@ -87,6 +88,7 @@ class RunningMigration {
     this.socket = this.sourceSocket();
     this.source = parts.connections.create(this.socket);
     Object.assign(this.source, { store, storeId, database, levelFlags, authenticated: true, readsPrimary: true });
+    this.source.actsFor = identityOfSteps(parts.client, 'migrate');
   }
 
   finish(outcome: MigrationOutcome): void {

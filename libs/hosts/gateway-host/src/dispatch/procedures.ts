@@ -11,6 +11,7 @@ import { latin1Bytes } from '#libs/foundation/kernel';
 import type { Clock, Timers } from '#libs/foundation/ports';
 import { REPLIES } from '#libs/protocol/resp';
 import { CONSISTENCY, consistencyOf } from '#libs/protocol/wire';
+import { identityOfSteps } from '../sessions/client-identity.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 import type { LocalTrace, LocalTraces } from '../tracing/local-traces.js';
@@ -33,17 +34,21 @@ export class Procedures {
   constructor(private readonly parts: ProceduresParts) {}
 
   /** Call this while the session still has the consistency level of the request. */
-  servicesFor(session: GatewaySession): Omit<Procedure, 'refusal' | 'writableKeys' | 'noteWrites' | 'finish'> {
+  servicesFor(
+    session: GatewaySession,
+    command: CommandRow,
+  ): Omit<Procedure, 'refusal' | 'writableKeys' | 'noteWrites' | 'finish'> {
     const { ports, nested, cursors, localTraces } = this.parts;
     // A cursor uses these services after the session has moved on.
     const { user, protocol, store, storeId, database } = session;
     const consistency = CONSISTENCY_LEVELS.find((level) => CONSISTENCY[level] === consistencyOf(session.levelFlags));
+    const client = identityOfSteps(session, command.name);
     return {
       user,
       protocol,
       cursors,
       store: () => this.storeOf({ storeId }),
-      run: (words, onValue) => nested.add(store, words, onValue, { database, consistency }),
+      run: (words, onValue) => nested.add(store, words, onValue, { database, consistency, client }),
       isClientGone: () => session.isClosed,
       hasClientEnded: () => session.pacing.hasEndedInput || session.isAbandoned,
       changeIndex: (edit, onOutcome) => this.changeIndex(session, edit, onOutcome),

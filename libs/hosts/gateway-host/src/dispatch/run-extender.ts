@@ -26,6 +26,8 @@ export class RunExtender {
   private readonly kinds: Uint8Array;
   /** The commands that may still be added before a limit of the client or the gateway must be checked again. */
   private left = 0;
+  /** False if a write would need an author, and the run has none. */
+  private takesWrites = true;
 
   constructor(private readonly parts: RunExtenderParts) {
     this.kinds = new Uint8Array(parts.table.maxId + 1);
@@ -37,8 +39,9 @@ export class RunExtender {
   }
 
   /** Call this when a command that may begin a batch has joined a run. */
-  open(session: GatewaySession): void {
-    const { operations, options } = this.parts.router;
+  open(session: GatewaySession, isWrite: boolean): void {
+    const { operations, options, authors } = this.parts.router;
+    this.takesWrites = isWrite || !authors.covers(session.storeId);
     this.left = Math.min(options.maxPipelinedCommands - session.unanswered, operations.capacity - operations.count) - 1;
   }
 
@@ -56,6 +59,7 @@ export class RunExtender {
     const kind = this.kinds[command.id];
     if (kind === KINDS.other || !arityMatches(command, scanner.count) || !session.permits(command, scanner))
       return false;
+    if (kind === KINDS.write && !this.takesWrites) return false;
     const { first } = command.keys;
     const keyLength = scanner.lengths[first];
     if (keyLength > BOUNDS.maxKeyBytes || router.routing === undefined) return false;

@@ -4,13 +4,20 @@
  */
 import type { RoutingTable } from '#libs/control/cluster';
 import { BOUNDS, type ErrorCode } from '#libs/foundation/kernel';
-import { frameAround, type OperationFields, OPERATIONS_HEADER_BYTES, recordAround } from '#libs/protocol/wire';
+import {
+  authorOfRecord,
+  frameAround,
+  type OperationFields,
+  OPERATIONS_HEADER_BYTES,
+  recordAround,
+} from '#libs/protocol/wire';
 import { type InFlightOperations, OPERATION_STATES } from './in-flight-operations.js';
 import type { NodeLink } from './node-link.js';
 import type { NodeLinks } from './node-links.js';
 import type { GatewayOptions } from '../context/options.js';
 import type { PartitionRoutes } from './partition-routes.js';
 import type { TracedHops } from './traced-hops.js';
+import type { ClientAuthors } from '../sessions/client-authors.js';
 import type { ClientFlow } from '../sessions/client-flow.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 
@@ -20,6 +27,7 @@ export interface OperationRoutes {
   readonly fields: OperationFields<ClientFlow>;
   readonly links: NodeLinks;
   readonly hops: TracedHops;
+  readonly authors: ClientAuthors;
   readonly options: GatewayOptions;
   readonly routing: RoutingTable | undefined;
   readonly routes: PartitionRoutes;
@@ -75,6 +83,7 @@ export class LargeOperations {
     const frame = frameAround(record, id, epochOf[partition], routes.generation[partition], deadlineMs);
     routes.outstanding[partition]++;
     router.hops.onSent(slot, links.largeOf(link), record, 0);
+    links.largeOf(link).introductions.add(authorOfRecord(frame, OPERATIONS_HEADER_BYTES), router.authors);
     const refused = links.largeOf(link).sendAlone(frame, (sent) => {
       operations.state[slot] = OPERATION_STATES.sent;
       operations.frames[slot] = sent;

@@ -15,6 +15,7 @@ import {
   readFrameType,
   type ScannedCalls,
 } from '#libs/protocol/wire';
+import { LinkIntroductions } from './link-introductions.js';
 import type { NodeTraffic } from './node-traffic.js';
 import { NO_FRAME, ReplySubjects } from './reply-subjects.js';
 import { type ListedFrame, SentFrames } from './sent-frames.js';
@@ -86,6 +87,7 @@ export class NodeLink {
   neededTable = 0;
   readonly frames = new SentFrames<InFlightFrame>();
   readonly replySubjects: ReplySubjects;
+  readonly introductions = new LinkIntroductions();
   /** The finished frames that wait for credit, in order, and their bytes. They count as in flight. */
   private readonly backlog = new Set<InFlightFrame>();
   private backlogBytes = 0;
@@ -165,7 +167,7 @@ export class NodeLink {
    * Sends the collected operations. Returns the frame if the bus refused it, in which case none of them was executed.
    */
   flush(): InFlightFrame | undefined {
-    const frame = this.finish(this.writer, this.pending);
+    const frame = this.finish(this.writer, this.pending, this.introductions.take());
     if (this.bus.isDrained) this.slab.rewind();
     const bytes = this.slab.takeFrom(this.writer);
     this.pending = 0;
@@ -178,6 +180,7 @@ export class NodeLink {
    * flush}.
    */
   sendAlone(writer: ByteWriter, onFrame: (frame: InFlightFrame) => void): InFlightFrame | undefined {
+    if (this.introductions.bytes > 0) this.sendEmpty();
     const frame = this.finish(writer, 1);
     frame.remaining = 1;
     onFrame(frame);
@@ -187,16 +190,16 @@ export class NodeLink {
   /** Sends a frame without operations, unless another frame is yet to be sent. */
   sendEmpty(): void {
     if (this.pending > 0 || this.backlog.size > 0) return;
-    this.finish(this.writer, 0);
+    this.finish(this.writer, 0, this.introductions.take());
     this.sender.send(this.writer.toBytes());
     beginOperationsFrame(this.writer);
   }
 
-  private finish(writer: ByteWriter, operations: number): InFlightFrame {
+  private finish(writer: ByteWriter, operations: number, introductions?: Uint8Array): InFlightFrame {
     const frame = this.current;
     this.sequence = (this.sequence + 1) >>> 0 || 1;
     frame.sequence = this.sequence;
-    finishOperationsFrame(writer, this.incarnation, frame.sequence, this.neededTable, operations);
+    finishOperationsFrame(writer, this.incarnation, frame.sequence, this.neededTable, operations, introductions);
     this.current = this.newFrame();
     return frame;
   }
@@ -246,6 +249,7 @@ export class NodeLink {
     this.inFlightBytes -= frame.bytes.length;
     this.frames.delete(frame);
     const hasFailed = frame.isLost || frame.hadNoResponders;
+    if (hasFailed) this.introductions.forget();
     this.replySubjects.release(frame.sequence, !hasFailed);
     this.traffic.end(frame.sentAtMs, hasFailed);
     if (!frame.isLost) this.recycle(frame.bytes, frame.calls);
@@ -293,6 +297,7 @@ export class NodeLink {
   /** Call this periodically. Abandons a large message whose acknowledgements are overdue. */
   tick(nowMs: number, extensionMs = 0): void {
     if (this.frames.size === 0) this.delayMs *= DELAY_KEPT;
+    this.introductions.tick(nowMs);
     this.sendBacklog();
     this.sender.tick(nowMs, BOUNDS.partAckMs, extensionMs);
   }

@@ -68,6 +68,7 @@ export class NodeLinks {
     for (const links of [this.byId, this.large]) {
       for (const id of links.keys()) if (routing.nodeIndexOf(id) < 0) links.delete(id);
     }
+    for (const link of this.all()) link.introductions.forget();
     if (before !== undefined && hasSameStores(before, routing)) return;
     for (const link of this.all()) link.neededTable = routing.tableVersion;
   }

@@ -13,9 +13,11 @@ import type { Bus, BusMessage, Clock, Rng } from '#libs/foundation/ports';
 import {
   appendOperation,
   appendRerouted,
+  authorOfRecord,
   countedReplyBytes,
   decodeMissed,
   FRAME_TYPES,
+  type Introduction,
   noFields,
   OPERATION_FLAGS,
   type PartitionRoute,
@@ -38,6 +40,7 @@ import { ReplyTickets } from '../in-flight/reply-tickets.js';
 import { TracedHops } from '../in-flight/traced-hops.js';
 import { ReplicaReads } from '../replica-reads/replica-reads.js';
 import type { Silence } from '../retries/retry-policy.js';
+import { ClientAuthors } from '../sessions/client-authors.js';
 import type { ClientFlow } from '../sessions/client-flow.js';
 import { Completions } from './completions.js';
 import { DeferredOperations } from './deferred-operations.js';
@@ -73,6 +76,7 @@ export class OperationRouter {
   readonly repeats: OperationRepeats;
   readonly hops: TracedHops;
   readonly failover: FailoverWait;
+  readonly authors: ClientAuthors;
   /** Filled by the caller before each send. */
   readonly fields = noFields<ClientFlow>();
   routing: RoutingTable | undefined;
@@ -108,6 +112,7 @@ export class OperationRouter {
   ) {
     this.operations = new InFlightOperations(options.maxInFlightOperations, new ReplyTickets(rng));
     this.failover = new FailoverWait(bus, options.mode === 'standalone', () => events.maxPauseMs());
+    this.authors = new ClientAuthors(rng);
     this.completions = new Completions(statistics, events.slow);
     this.records = new InFlightRecords(this.operations);
     this.links = new NodeLinks(bus, rng, subjects, options, clock, shared);
@@ -130,6 +135,13 @@ export class OperationRouter {
 
   hasCapacity(operations: number): boolean {
     return this.operations.count + operations <= this.operations.capacity;
+  }
+
+  /** Adds the author, if there is one, to the operation in `fields`. Call this after setting the flags. */
+  setAuthor(author: Introduction | undefined): void {
+    if (author === undefined) return;
+    this.fields.flags |= OPERATION_FLAGS.authored;
+    this.fields.authorId = author.id;
   }
 
   /** Whether the operation in `fields` would be held for this partition. */
@@ -286,6 +298,7 @@ export class OperationRouter {
       this.routes = new PartitionRoutes(routing.partitionCount, () => this.events.onHeld());
     this.routing = routing;
     this.links.onTable(routing, before);
+    this.authors.onTable(routing);
     this.failover.onTable(routing);
     this.repeats.onTable(routing);
     this.reads.onTable(routing);
@@ -458,10 +471,11 @@ export class OperationRouter {
     operations.frames[slot] = link.current;
     operations.recordOffsets[slot] = recordOffset;
     if (this.hops.isActive) this.hops.onSent(slot, link, link.writer.buffer, recordOffset);
+    if (this.authors.isActive) link.introductions.add(authorOfRecord(link.writer, recordOffset), this.authors);
     link.current.remaining++;
     link.pending++;
     if (this.links.markDirty(link)) this.events.onDirty();
-    if (link.writer.length >= BOUNDS.flushFrameBytes) this.flushLink(link);
+    if (link.writer.length + link.introductions.bytes >= BOUNDS.flushFrameBytes) this.flushLink(link);
   }
 
   flushLink(link: NodeLink): void {
@@ -611,6 +625,7 @@ export class OperationRouter {
   /** Holds an operation that was definitely not executed, so that it is sent again in its original order. */
   reject(slot: number, nowMs: number, copy?: Uint8Array): void {
     this.operations.sinks[slot]?.onRejected?.();
+    this.operations.frames[slot]?.link.introductions.forget();
     if (this.reads.retryAtPrimary(slot)) return;
     const record = copy ?? this.records.copyOf(slot);
     this.records.forEachPartition(slot, (each) => this.routes.hold(each, nowMs + this.options.retryMs));

@@ -12,6 +12,17 @@ import type { WrittenPartitions } from './written-partitions.js';
 
 export type ReplyMode = 'on' | 'off' | 'skip';
 
+/** The client that a history names as the author of changes. */
+export interface ClientIdentity {
+  readonly user: string;
+  readonly address: string;
+  readonly name: string;
+  /** Whether the user may run CLIENT LIST, and therefore see the authors of changes. */
+  readonly seesAuthors: boolean;
+  /** The client's command, if the session runs its steps. */
+  readonly via?: string;
+}
+
 export class ClientState {
   name = '';
   libraryName = '';
@@ -28,6 +39,10 @@ export class ClientState {
    * pending.
    */
   login: Login | undefined;
+  /** Set if the session runs the commands of another client. */
+  actsFor: (() => ClientIdentity) | undefined = undefined;
+  /** The session's own identity when it was last needed. */
+  identity: (ClientIdentity & { readonly permissions: Permissions | undefined }) | undefined = undefined;
   /** True while the client's last command is a cluster change that has no reply yet. */
   awaitsChange = false;
   noEvict = false;

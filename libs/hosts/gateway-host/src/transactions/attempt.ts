@@ -90,7 +90,7 @@ export class Attempt {
   ) {
     const { commands, options, sender, resolver, scriptRunner: runner, lua, clock, rng } = parts;
     const { request, routing, limits, id, startedAtMs } = plan;
-    const { storeId, trace, tracker } = request;
+    const { storeId, trace, tracker, author } = request;
     const { maxBytes } = options.transactions;
     this.workingSinceMs = clock.monotonicMs();
     const discard = (partition: number): void => resolver.discard({ storeId, id }, partition);
@@ -117,7 +117,7 @@ export class Attempt {
       onKilled,
     });
     this.program = new Program(commands, this.placement, this.scripts, this.drafts, this.rewinds);
-    this.runFields = { storeId, levelFlags: AT_ONE, trace, tracker };
+    this.runFields = { storeId, levelFlags: AT_ONE, trace, tracker, author };
   }
 
   get luaMs(): number {

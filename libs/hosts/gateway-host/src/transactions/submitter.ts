@@ -19,6 +19,7 @@ import {
   consistencyFlags,
   consistencyOf,
   ExecuteWriter,
+  type Introduction,
   isDoneWithRepliesOnly,
   OPERATION_FLAGS,
   TRANSACTION_REPLY_HEADER_BYTES,
@@ -125,6 +126,7 @@ class Job implements ReplySink {
 
   constructor(
     readonly submission: Submission,
+    readonly author: Introduction | undefined,
     private readonly onExecuted: (job: Job, buffer: Uint8Array, offset: number, length: number) => void,
   ) {
     this.tracker = trackerOf(submission);
@@ -187,7 +189,8 @@ export class Submitter {
   submit(submission: Submission): void {
     const { router, near } = this.parts;
     const { footprint } = submission;
-    const job = new Job(submission, this.onExecuted);
+    const author = router.authors.of(submission.origin.session, footprint.storeId, submission.origin.command);
+    const job = new Job(submission, author, this.onExecuted);
     if (footprint.isOpen) this.observeScripts(job);
     const { isStandalone } = this;
     job.isAcross = (footprint.spans || submission.abortsOnError) && !isStandalone;
@@ -296,6 +299,7 @@ export class Submitter {
     fields.length = length;
     deferred.join(origin.session.flow);
     setTracker(fields, tracker);
+    this.parts.router.setAuthor(job.author);
     // The flow waits for the task, so it could not send the operation again.
     if (endTask !== undefined) fields.flow = undefined;
   }
@@ -349,9 +353,9 @@ export class Submitter {
     const { session, trace } = origin;
     const { storeId } = footprint;
     const levelFlags = levelFlagsOf(origin);
-    const { tracker } = job;
+    const { tracker, author } = job;
     const awaitsParticipants = router.reads.isActive || near.covers(storeId) || tracker !== undefined;
-    const request = { kind, storeId, levelFlags, trace, tracker, items, awaitsParticipants, abortsOnError };
+    const request = { kind, storeId, levelFlags, trace, tracker, author, items, awaitsParticipants, abortsOnError };
     crossPartition.run(request, (reply) => {
       for (const partition of reply.written) session.noteWrite(partition);
       near.noteAny(storeId, reply.written);

@@ -2,6 +2,7 @@
 import { hcTx } from '#libs/commands';
 import { ByteWriter, DecodeError, errorText, latin1Bytes } from '#libs/foundation/kernel';
 import {
+  type Introduction,
   readTransactionReply,
   setTracker,
   type Tracker,
@@ -26,6 +27,8 @@ export interface TransactionFields {
   readonly trace?: Uint8Array | undefined;
   /** Identifies a client that has enabled CLIENT TRACKING. */
   readonly tracker?: Tracker | undefined;
+  /** The author of the changes that the request's commands make. */
+  readonly author?: Introduction | undefined;
   /** Keeps the request in order with a client's deferred operations. A request that belongs to a draft has none. */
   readonly flow?: ClientFlow | undefined;
 }
@@ -61,6 +64,7 @@ export class TransactionSender {
     operation.commandId = hcTx.id;
     operation.flags = fields.levelFlags;
     setTracker(operation, fields.tracker);
+    router.setAuthor(fields.author);
     operation.database = 0;
     operation.storeId = fields.storeId;
     operation.trace = fields.trace;

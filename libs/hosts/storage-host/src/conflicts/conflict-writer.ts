@@ -21,7 +21,9 @@ export class ConflictWriter {
   settle(store: StoreShards, ours: SideOfKey | undefined, theirs: KeyChange, nowMs: number): SettledOutcome {
     const { events } = this;
     const eventsAt = events.length;
-    const outcome = this.settleEntry(store, ours, theirs, nowMs);
+    const outcome = events.signer.asServer('conflict-resolution', store.definition, () =>
+      this.settleEntry(store, ours, theirs, nowMs),
+    );
     const replies = settleWrites(theirs.writes, outcome === 'dropped' || outcome === 'no-room');
     for (const kept of replies) store.keepReply(events, kept, kept.reply);
     if (replies.length > 0) joinCommandRecords(events, eventsAt, store.definition.id, theirs.name.partition);

@@ -1,6 +1,7 @@
 /** Removes the expired fields of hashes. Only a primary does so; its replicas receive the removals as events. */
 import { KEEP_TTL } from '#libs/commands';
 import { ElementView, type EntryView, VALUE_TYPE } from '#libs/data/engine';
+import type { EventBatch } from '#libs/data/events';
 import type { CollectionWriter } from './collection-writer.js';
 import { KeyMutation } from './key-mutation.js';
 import type { OperationScope } from './operation-scope.js';
@@ -17,6 +18,7 @@ export class FieldExpiry {
     private readonly scope: OperationScope,
     private readonly admission: WriteAdmission,
     private readonly writer: CollectionWriter,
+    private readonly events: EventBatch,
   ) {}
 
   /** Whether the entry is a hash with an expired field. */
@@ -45,7 +47,7 @@ export class FieldExpiry {
     if (!isAll && expiredCount > MAX_FIELDS_PER_CALL) this.removeNamedFields(hash);
     // Expiry is not the operation's own change, so the operation may still wait and run again.
     const { hasChanged } = admission;
-    this.writer.write(mutation);
+    this.events.signer.asServer('expiry', store.definition, () => this.writer.write(mutation));
     admission.hasChanged = hasChanged;
     return isAll ? 0 : expiredCount - mutation.removed;
   }

@@ -1,4 +1,5 @@
 import {
+  argumentBytes,
   type Collection,
   type CollectionType,
   type EntryRef,
@@ -15,7 +16,7 @@ import {
   type SampleSize,
 } from '#libs/commands';
 import { DEFAULT_STORE_ID } from '#libs/control/cluster';
-import type { EventBatch } from '#libs/data/events';
+import { encodePair, type EventBatch } from '#libs/data/events';
 import type { Rng } from '#libs/foundation/ports';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import type { PartitionOwnership } from '../context/partition-ownership.js';
@@ -70,6 +71,7 @@ export class StorageKeyspace implements Keyspace {
   private readonly relinks: RelinkWriter;
   private readonly collections: KeyCollections;
   private readonly rng: Rng;
+  private readonly events: EventBatch;
 
   constructor({ events, reply, ownership, rng, statistics, remover, pressured }: StorageKeyspaceParts) {
     const scope = new OperationScope(ownership);
@@ -82,6 +84,7 @@ export class StorageKeyspace implements Keyspace {
     this.expiry = expiry;
     this.scanner = new KeyScanner(scope, rng);
     this.rng = rng;
+    this.events = events;
     const writerParts = { scope, lookup, expiry, admission, events, remover, pressured };
     this.writer = new KeyWriter(writerParts);
     this.swapper = new DatabaseSwapper(writerParts);
@@ -270,11 +273,23 @@ export class StorageKeyspace implements Keyspace {
 
   move(sourceIndex: number, ref: EntryRef, targetIndex: number, targetDatabase: number): boolean {
     const { relinks, writer } = this;
-    const isStored = relinks.allows(sourceIndex, ref, targetIndex)
-      ? relinks.write(sourceIndex, ref, targetIndex, targetDatabase)
-      : writer.copy(sourceIndex, ref, targetIndex, targetDatabase, true);
-    if (isStored) writer.delete(sourceIndex);
-    return isStored;
+    const { signer } = this.events;
+    const { request, database } = this.scope;
+    signer.pair =
+      signer.author &&
+      encodePair(
+        { database, key: argumentBytes(request, sourceIndex) },
+        { database: targetDatabase, key: argumentBytes(request, targetIndex) },
+      );
+    try {
+      const isStored = relinks.allows(sourceIndex, ref, targetIndex)
+        ? relinks.write(sourceIndex, ref, targetIndex, targetDatabase)
+        : writer.copy(sourceIndex, ref, targetIndex, targetDatabase, true);
+      if (isStored) writer.delete(sourceIndex);
+      return isStored;
+    } finally {
+      signer.pair = undefined;
+    }
   }
 
   remove(keyIndex: number, ref: EntryRef, cause: RemovalCause): void {

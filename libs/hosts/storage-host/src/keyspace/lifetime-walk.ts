@@ -1,4 +1,5 @@
 import { ABSENT, type EntryRef, EntryView, SCAN_END } from '#libs/data/engine';
+import type { EventBatch } from '#libs/data/events';
 import { ALL_DATABASES } from '#libs/foundation/kernel';
 import type { EntryRemover } from '../stores/entry-remover.js';
 import type { ExpiryWriter } from './expiry-writer.js';
@@ -28,6 +29,7 @@ export class LifetimeWalk {
   constructor(
     private readonly remover: EntryRemover,
     private readonly expiries: ExpiryWriter,
+    private readonly events: EventBatch,
   ) {}
 
   /** Visits about `maxEntries` entries. Returns whether more can be done at once. */
@@ -43,7 +45,9 @@ export class LifetimeWalk {
         if (endOf(store, partition, ref, place.sinceMs) !== engine.expiresAtMs(ref))
           overlong.push(this.keyOf(store, ref));
       });
-      const outcome = this.bound(store, partition, overlong, place.sinceMs, nowMs);
+      const outcome = this.events.signer.asServer('expiry', store.definition, () =>
+        this.bound(store, partition, overlong, place.sinceMs, nowMs),
+      );
       if (outcome !== 'done') return outcome === 'some';
       if (prefix === SCAN_END) unwalked.delete(partition);
       else place.prefix = prefix;

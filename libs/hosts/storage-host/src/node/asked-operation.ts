@@ -1,4 +1,5 @@
 import type { EntryHistory, HistoryValues, Request } from '#libs/commands';
+import type { Author } from '#libs/data/events';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { MovedHistories } from './moved-histories.js';
 
@@ -9,6 +10,8 @@ export interface AskedOperation {
   readonly database: number;
   readonly request: Request;
   readonly nowMs: number;
+  /** Undefined if the gateway has named none. */
+  readonly author: Author | undefined;
   /** Makes the operation also queue under this name, if it waits. */
   awaitKey(name: string): void;
 }

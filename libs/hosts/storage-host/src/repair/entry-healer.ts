@@ -34,7 +34,7 @@ export class EntryHealer {
     if (!store.loadNow(partition, database, key)) return false;
     const ref = store.engine.find(partition, database, key, 0, key.length);
     if (ref === ABSENT) {
-      this.recordRemoval(store, partition, database, key);
+      this.signed(store, () => this.recordRemoval(store, partition, database, key));
       return true;
     }
     const entry = store.engine.collectionEntry();
@@ -43,13 +43,14 @@ export class EntryHealer {
     if (!isCollectionRoot(buffer, entry)) {
       return this.put(store, partition, buffer.slice(bodyOffset, bodyOffset + bodyLength));
     }
-    logUnits(this.events, store, partition, entry);
+    this.signed(store, () => logUnits(this.events, store, partition, entry));
     return true;
   }
 
   /** Stores another owner's version of an entry. Returns false if memory is short. */
   put(store: StoreShards, partition: number, body: Uint8Array): boolean {
-    return this.stores.pressured.set(store, partition, body, 0, body.length, this.nowMs()) === 'made';
+    const { pressured } = this.stores;
+    return this.signed(store, () => pressured.set(store, partition, body, 0, body.length, this.nowMs())) === 'made';
   }
 
   /** Removes a key that most owners do not have. */
@@ -57,8 +58,14 @@ export class EntryHealer {
     const ref = store.find(partition, database, key);
     if (ref < 0) this.stores.remover.removeFromDisk(store, store.tier!, partition, -ref, 'deleted');
     else if (ref !== ABSENT) {
-      this.stores.remover.remove(store, partition, ref, 'deleted', database, key, 0, key.length);
+      this.signed(store, () =>
+        this.stores.remover.remove(store, partition, ref, 'deleted', database, key, 0, key.length),
+      );
     }
+  }
+
+  private signed<T>({ definition }: StoreShards, action: () => T): T {
+    return this.events.signer.asServer('repair', definition, action);
   }
 
   private recordRemoval(store: StoreShards, partition: number, database: number, key: Uint8Array): void {

@@ -198,7 +198,8 @@ export class OperationExecutor implements StorageContext {
     const { nodeStores, keyspace, request, database, nowMs } = this;
     const { store, partitions } = keyspace.scope;
     const awaitKey = (name: string): void => void (this.awaitedKeys = [name]);
-    return nodeStores.entryHistory?.of({ store, partition: partitions[0], request, database, nowMs, awaitKey });
+    const { author } = this.events.signer;
+    return nodeStores.entryHistory?.of({ store, partition: partitions[0], request, database, nowMs, author, awaitKey });
   }
 
   get cuts(): Cuts {
@@ -284,6 +285,8 @@ export class OperationExecutor implements StorageContext {
     this.nowMs = nowMs;
     this.running = call;
     this.bodyAt = bodyAt;
+    const { signer } = this.events;
+    if (call.flags & OPERATION_FLAGS.authored) signer.use(call.authorId, nowMs);
     let outcome: Execution;
     try {
       outcome = this.execute(call, budget);
@@ -292,6 +295,7 @@ export class OperationExecutor implements StorageContext {
       reply.truncate(lengthBefore);
       return this.onThrown(call, error);
     } finally {
+      signer.author = undefined;
       call.store?.tier?.endOperation();
     }
     this.running = undefined;
@@ -517,6 +521,7 @@ export class OperationExecutor implements StorageContext {
   private runHandler(command: StorageCommand, isSilent: boolean): Outcome {
     const { keyspace } = this;
     const { keyspaceEvents } = this.nodeStores;
+    this.events.signer.commandId = command.id;
     keyspace.reportMutationsTo(isSilent ? undefined : keyspaceEvents);
     if (keyspaceEvents === undefined) return command.execute(this);
     if (!isSilent) return keyspaceEvents.execute(command, this, keyspace.scope.store);

@@ -11,6 +11,7 @@ import {
   finishRepliesFrame,
   OPERATION_FLAGS,
   type OperationsReader,
+  readIntroductions,
 } from '#libs/protocol/wire';
 import type { HeldOperation, HeldOperations } from '../blocking/held-operations.js';
 import type { Call } from '../gateways/call.js';
@@ -93,6 +94,7 @@ export class OperationRunner {
     this.parts.work.begin('command');
     try {
       calls.begin(frame);
+      this.learnAuthors(frame);
       for (let call = calls.next(); call !== undefined; call = calls.next()) {
         if (!held.hold(link, call) && this.run(link, call, nowMs, undefined) && !call.continuesReply) count++;
         if (reply.length + reply.zeroCopyBytes < BOUNDS.flushFrameBytes) continue;
@@ -110,6 +112,12 @@ export class OperationRunner {
       this.endTurn(beginMs, nowMs);
     }
   };
+
+  private learnAuthors({ introductions }: OperationsReader): void {
+    if (introductions === undefined) return;
+    for (const { id, details, seesAuthors } of readIntroductions(introductions))
+      this.parts.events.signer.introduce(id, details).seesAuthors = seesAuthors;
+  }
 
   /** Runs dequeued operations as one turn, with one frame per reply. Those that still have to wait are queued again. */
   resume(operations: readonly WaitingOperation[]): void {

@@ -149,12 +149,10 @@ export class DraftApplier {
 
   private applyAsEvent(store: StoreShards, record: EventRecord, nowMs: number): boolean {
     const { events, added, applier } = this;
-    const { kind, detail, partition, buffer, bodyOffset, bodyLength } = record;
+    const { kind, partition } = record;
     const { length, count } = events;
     save(store, record);
-    events.begin(kind, detail, store.definition.id, partition, store.nextSequence(partition));
-    events.writer.bytes(buffer, bodyOffset, bodyLength);
-    events.end();
+    events.repeat(record, store.definition.id, store.nextSequence(partition));
     added.open(events.writer.buffer, length, events.length - length);
     added.advance();
     if (kind === EVENT_KINDS.elementsChanged) this.followCurrentStamp(store, added);

@@ -151,11 +151,8 @@ export class Workspace {
   private recordAgain(store: StoreShards, records: Uint8Array): void {
     const { reader } = this;
     const { events } = this.parts;
-    for (reader.open(records); reader.advance(); events.end()) {
-      const { kind, detail, storeId, partition, bodyOffset, bodyLength } = reader;
-      events.begin(kind, detail, storeId, partition, store.nextSequence(partition));
-      events.writer.bytes(records, bodyOffset, bodyLength);
-    }
+    for (reader.open(records); reader.advance();)
+      events.repeat(reader, reader.storeId, store.nextSequence(reader.partition));
   }
 
   private end(): void {

@@ -20,6 +20,7 @@ export const NO_CREDENTIALS = 'send a user and password (Authorization: Basic) o
 /** The caller that a token stands for. */
 export const ALL_RIGHTS: RestCaller = {
   user: undefined,
+  isToken: true,
   isAdmitted: () => true,
   isRestricted: () => false,
   refusalOf: () => undefined,

@@ -8,7 +8,8 @@ import { unescape } from 'node:querystring';
 import type { NextFunction, Request, Response } from 'express';
 import { logsOperations, SPANS, type Span, type TraceContext } from '#libs/foundation/ports';
 import { parseTraceparent } from '#libs/adapters/telemetry-otel';
-import type { RestCaller } from '../rest-gateway.js';
+import { requestClient } from '../access/request-client.js';
+import type { RestCaller, RestClient } from '../rest-gateway.js';
 import { API_PREFIX, isUpstashUrl, REST_BOUNDS, type RestOptions } from '../rest-options.js';
 
 /** In decorator metadata, the name `Response` would mean the global class, for which Node loads its whole HTTP client. */
@@ -21,6 +22,7 @@ export interface RequestOrigin {
   readonly isUnsampled?: boolean;
   /** Set only if the id can appear in a log, because carrying it has a cost on every node. */
   readonly correlationId?: string;
+  readonly client?: () => RestClient;
 }
 
 export interface RequestContext {
@@ -61,7 +63,9 @@ export function requestContext(options: RestOptions) {
     if (key !== null) request.url = key[1] + KEY_PLACEHOLDER + request.url.slice(key[0].length);
     const span = sampledSpan(options, request);
     const correlationId = correlationIdOf(request.headers) ?? (span ? traceIdOf(span.context) : randomUUID());
-    request.rest = { correlationId, origin: originOf(options, span, correlationId), encodedKey: key?.[2] };
+    const client = (): RestClient => requestClient(request.socket, request.caller);
+    const origin = { ...originOf(options, span, correlationId), client };
+    request.rest = { correlationId, origin, encodedKey: key?.[2] };
     response.setHeader(CORRELATION_HEADER, correlationId);
     if (span) finishWithResponse(options, span, request, response, correlationId);
     else if (options.logsEveryRequest()) logWithResponse(options, request, response, correlationId);

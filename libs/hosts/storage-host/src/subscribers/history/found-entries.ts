@@ -121,6 +121,8 @@ export class FoundEntries {
       large?.end();
       this.rows = new RowBuffer();
     }
+    // The new history lacks the authors that the log has defined so far.
+    if (shard.sinceMs === 0) stores.events.signer.redefineAll();
     shard.sinceMs ||= latestMs();
     shard.hasBases = large !== undefined;
     this.writes.touch(writer.store, partition);
@@ -166,12 +168,14 @@ export class FoundEntries {
       payload: buffer,
       payloadOffset: bodyOffset,
       payloadLength: bodyLength,
+      signatureOffset: 0,
+      signatureLength: 0,
     };
     this.bytes += bodyLength;
     const isRoot = isCollectionRoot(buffer, entry);
     if (!isRoot && !isLargeValue(versionLength(version))) return this.rows.addVersion(version);
     const key = versionKey(entryPrefix(storeId, partition, database, buffer, keyOffset, keyLength), BEGINNING);
-    const value = isRoot ? encodeLeftOut(0, entry) : encodeVersion('found', 0, buffer, bodyOffset, bodyLength);
+    const value = isRoot ? encodeLeftOut(0, entry) : encodeVersion(version);
     this.writes.putVersion(store, partition, { key, value });
   }
 }

@@ -1,5 +1,5 @@
 /** The histories of a node's stores: which exist, how they are loaded, and how they are discarded. */
-import { OLD_MARK_KEY, MARK_KEY, keyAfter, pagesOf, rangeOf, readCleared, readShard } from '#libs/data/history';
+import { OLD_MARK_KEY, MARK_KEY, keyAfter, pagesOf, rangeOf, decodeCleared, readShard } from '#libs/data/history';
 import { ByteReader } from '#libs/foundation/kernel';
 import type { OrderedEntry, OrderedRange } from '#libs/foundation/ports';
 import { type HistoryDisk, isLastPage } from './history-disk.js';
@@ -119,7 +119,7 @@ export class HistoryIndex {
     }
     const shard = store.shards[partition];
     if (key.length > 5) {
-      shard.clears.push({ ...readCleared(key), database: value[0] });
+      shard.clears.push(decodeCleared(key, value));
       return;
     }
     shard.decode(reader, store.floorMs, nowMs);

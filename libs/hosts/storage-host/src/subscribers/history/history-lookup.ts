@@ -1,9 +1,18 @@
-import type { EntryHistory, HistoryAnswer, RestoredPiece, RestoreStep } from '#libs/commands';
-import { type HistoryRow, isoText, type HistoricalEntry } from '#libs/data/history';
+import type {
+  AuthoredRow,
+  ChangesPage,
+  ChangesStep,
+  EntryHistory,
+  HistoryAnswer,
+  RestoredPiece,
+  RestoreStep,
+} from '#libs/commands';
+import { isoText, type HistoricalEntry } from '#libs/data/history';
 import { ERRORS, errorText, latin1Text } from '#libs/foundation/kernel';
 import type { StoreShards } from '../../stores/store-shards.js';
 import { keyName, lockName } from '../../stores/key-name.js';
 import type { AskedOperation } from '../../node/asked-operation.js';
+import type { ChangeScan } from './change-scan.js';
 import type { HistoryIndex } from './history-index.js';
 import type { StoreHistory } from './store-history.js';
 import type { LogRecorder } from './log-recorder.js';
@@ -24,6 +33,7 @@ export interface HistoryLookupParts {
   readonly recorder: LogRecorder;
   readonly reader: HistoryReader;
   readonly restoration: Restoration;
+  readonly scan: ChangeScan;
   /** Calls back once the history of earlier processes has been loaded, at once if it already is. */
   whenOpen(done: () => void): void;
   /** Runs the operations that wait for a key. */
@@ -53,7 +63,20 @@ export class HistoryLookup implements EntryHistory {
     return this;
   }
 
-  versions(maxCount: number): HistoryAnswer<readonly HistoryRow[]> {
+  get callerId(): number {
+    return this.asked.author?.id ?? 0;
+  }
+
+  get showsAuthors(): boolean {
+    return this.asked.author?.seesAuthors === true;
+  }
+
+  changes(step: ChangesStep): HistoryAnswer<ChangesPage> {
+    const { partition, database } = this.asked;
+    return this.ask(undefined, (store) => this.parts.scan.step({ store, partition, database }, step));
+  }
+
+  versions(maxCount: number): HistoryAnswer<readonly AuthoredRow[]> {
     const { partition, database } = this.asked;
     const key = this.firstKey();
     return this.ask(undefined, (store) => this.parts.reader.versions({ store, partition, database }, key, maxCount));
@@ -69,7 +92,8 @@ export class HistoryLookup implements EntryHistory {
     const { restoration } = this.parts;
     const { store, partition, nowMs } = this.asked;
     const found =
-      this.resumeAtLock(step) ?? this.ask(step.atMs, (history) => restoration.open(history, partition, step));
+      this.resumeAtLock(step) ??
+      this.ask(step.atMs, (history) => restoration.open(history, partition, step), step.undo?.filter.authorId);
     if (found === 'later' || !found.ok) return found;
     // This step advances the piece, so an identical step that is queued behind it must find its own.
     this.ready = undefined;
@@ -93,10 +117,13 @@ export class HistoryLookup implements EntryHistory {
     return 'later';
   }
 
-  /** The history must reach back to `atMs`, both before and after the read. If it is undefined, any history will do. */
-  private ask<T>(atMs: number | undefined, read: Read<T>): HistoryAnswer<T> {
+  /**
+   * The history must reach back to `atMs`, both before and after the read. If it is undefined, any history will do.
+   * Equal requests share an answer, unless it depends on the caller's `authorId`.
+   */
+  private ask<T>(atMs: number | undefined, read: Read<T>, authorId = 0): HistoryAnswer<T> {
     const { store, partition, database, request } = this.asked;
-    const id = idOf(this.asked);
+    const id = `${authorId} ${idOf(this.asked)}`;
     if (this.ready?.id === id) return this.ready.answer as Answer<T>;
     if (this.queuedReads.length >= MAX_QUEUED_READS) return { ok: false, error: errorText('BUSY') };
     const name = keyName(store.definition.id, database, request.buffer, request.offsets[1], request.lengths[1]);

@@ -1,11 +1,18 @@
 /** Reads histories: the versions of a key, an entry as of a time, and all entries of a partition as of a time, piece by piece. */
-import type { RestoreStep } from '#libs/commands';
+import type { AuthoredRow, RestoreStep } from '#libs/commands';
 import {
+  type ChangeFilter,
   databaseRange,
+  endOfMs,
+  isAfter,
+  keyAfterEntry,
+  keyAfterVersion,
+  type KeyRange,
+  type Moment,
+  UndoPlan,
   entryAt,
   entryPrefix,
   type HistoricalEntry,
-  type HistoryRow,
   historyRows,
   isPartKey,
   KeySelection,
@@ -17,11 +24,12 @@ import {
   versionKey,
 } from '#libs/data/history';
 import { VALUE_TYPE } from '#libs/data/engine';
-import { isStagingKey } from '#libs/data/events';
+import { type DatabaseKey, isStagingKey } from '#libs/data/events';
 import { DecodeError, equalBytes } from '#libs/foundation/kernel';
 import { globMatch } from '#libs/protocol/resp';
 import type { OrderedEntry } from '#libs/foundation/ports';
 import type { StoreHistory } from './store-history.js';
+import type { HistoryAuthors } from './history-authors.js';
 import { isLastPage } from './history-disk.js';
 import type { VersionLayers } from './layers/version-layers.js';
 import type { Task } from './task.js';
@@ -32,13 +40,20 @@ const PIECE = { maxEntries: 128, maxBytes: 128 * 1024 };
 /** The limits of a read that seeks the next key with a prefix, and the most such reads for one piece. */
 const SEEK = { ...PIECE, maxEntries: 4 };
 const MAX_SEEKS = 32;
+/** The limits of a read of one key's further versions. */
+const LONG_READ = { ...PIECE, maxEntries: 1_024 };
 /** When a key's versions are listed, only the length of a longer value is kept. */
 const MAX_LISTED_BYTES = 1024;
 
 export interface PieceEntry {
   readonly prefix: Uint8Array;
   readonly key: Uint8Array;
+  /** The moment whose state the key gets, and that state. */
+  readonly upTo: Moment;
   readonly entry: HistoricalEntry | undefined;
+  /** See {@link UndoPlan}. */
+  readonly isContested: boolean | undefined;
+  readonly partners: readonly DatabaseKey[] | undefined;
 }
 
 export interface HistoryPiece {
@@ -58,72 +73,99 @@ export class HistoryReader {
   constructor(
     private readonly layers: VersionLayers,
     private readonly chains: VersionChains,
+    private readonly authors: HistoryAuthors,
   ) {}
 
-  /** Reads at most `maxCount` versions, newest first. A collection that was written in units is listed once. */
-  *versions(place: EntryPlace, key: Uint8Array, maxCount: number): Task<readonly HistoryRow[]> {
+  /** Reads at most `maxCount` versions, newest first. */
+  *versions(place: EntryPlace, key: Uint8Array, maxCount: number): Task<readonly AuthoredRow[]> {
     const found: KeyVersion[] = [];
     yield* this.chains.search(versionKey(prefixOf(place, key), LATEST), ({ version }) => {
-      if (version.link?.kind !== 'unit' || version.link.index === 0) found.push(listed(version));
+      if (isListed(version)) found.push(listed(version));
       return found.length >= maxCount;
     });
-    return historyRows(found, place.store.shards[place.partition].clears, place.database).slice(0, maxCount);
+    const rows = historyRows(found, place.store.shards[place.partition].clears, place.database);
+    return yield* this.authors.describe(place, rows.slice(0, maxCount));
   }
 
   /** The result has the value of a string, but not that of a large collection. */
   *entry(place: EntryPlace, key: Uint8Array, atMs: number): Task<HistoricalEntry | undefined> {
     const prefix = prefixOf(place, key);
-    const entry = yield* this.entryOf(place, prefix, atMs);
+    const entry = yield* this.entryOf(place, prefix, endOfMs(atMs));
     if (entry?.type !== VALUE_TYPE.STRING || entry.value !== undefined) return entry;
     return { ...entry, value: yield* this.chains.lock.hold(this.replayString(prefix, atMs)) };
   }
 
-  /** Reads the matching entries of one database in a partition, starting at `from` or at the first. */
-  *piece(place: EntryPlace, { from, atMs, pattern }: RestoreStep): Task<HistoryPiece> {
+  /** Reads the target states of the matching keys of one database in a partition, starting at `from` or at the first. */
+  *piece(place: EntryPlace, { from, atMs, pattern, undo }: RestoreStep): Task<HistoryPiece> {
     const { store, partition, database } = place;
     const range = databaseRange(store.storeId, partition, database);
     const entries: PieceEntry[] = [];
-    // `from` comes back from the requester, so it must be checked.
-    if (from !== undefined && range.from.some((byte, i) => from[i] !== byte)) return { entries, next: undefined };
+    if (from !== undefined && !isWithin(range, from)) return { entries, next: undefined };
     const selection = new KeySelection(range, pattern);
+    const end = endOfMs(atMs);
     let next = from ?? selection.range.from;
     let limits = selection.literal.length === 0 ? PIECE : SEEK;
     for (let seeks = 0; seeks < MAX_SEEKS; seeks++) {
       const versions = yield* this.layers.page({ from: next, to: selection.range.to }, limits);
       const groups = groupsOf(versions);
+      // The last entry may have more versions than this page holds.
       const last = isLastPage(versions, limits) ? undefined : groups.at(-1);
       for (const group of groups) {
         const { key, prefix } = group;
         if (pattern !== undefined && !globMatch(pattern, key, 0, key.length)) continue;
         if (isStagingKey(key, { database, keyOffset: 0, keyLength: key.length })) continue;
-        // The last entry may have more versions than this page holds.
-        const entry =
-          group === last ? yield* this.entryOf(place, prefix, atMs) : entryIn(place, upTo(group.versions, atMs), atMs);
-        entries.push({ key, prefix, entry });
+        const plan = undo && (yield* this.plan(place, undo.filter, group, group === last));
+        const upTo = plan === undefined ? end : plan.target;
+        if (upTo === undefined) continue;
+        const older = group.versions.filter((version) => !isAfter(version, upTo));
+        const entry = group === last ? yield* this.entryOf(place, prefix, upTo) : entryIn(place, older, upTo);
+        entries.push({ key, prefix, upTo, entry, isContested: plan?.isContested, partners: plan?.partners });
       }
       if (last === undefined) return { entries, next: undefined };
       next = selection.after(last);
-      if (
-        limits === PIECE ||
-        entries.reduce((sum, { entry }) => sum + (entry?.value?.length ?? 0), 0) >= PIECE.maxBytes
-      )
-        break;
+      const isFull = limits === PIECE && (undo === undefined || 2 * entries.length >= PIECE.maxEntries);
+      if (isFull || entries.reduce((sum, each) => sum + sizeOf(each), 0) >= PIECE.maxBytes) break;
       if (groups.length > 1 && groups.every(({ key }) => selection.compare(key) === 0)) limits = PIECE;
     }
     return { entries, next };
   }
 
-  private *entryOf(place: EntryPlace, prefix: Uint8Array, atMs: number): Task<HistoricalEntry | undefined> {
+  /** Reads all of a key's versions from the start of the filter's period, and the one before them. */
+  private *plan(
+    place: EntryPlace,
+    filter: ChangeFilter,
+    { key, prefix, versions }: Group,
+    isCut: boolean,
+  ): Task<UndoPlan> {
+    const { store, partition, database } = place;
+    const clears = [...store.shards[partition].clears];
+    // The changes of the history's first millisecond cannot be told from its initial state.
+    const period = { ...filter, fromMs: Math.max(filter.fromMs, 1 + (store.reachMs(partition) ?? 0)) };
+    const plan = new UndoPlan({ database, key }, clears);
+    for (let page = versions; page.length > 0;) {
+      const isSelected = yield* this.authors.selector(place, period, [...clears, ...page]);
+      for (const version of page) {
+        plan.add(version, isSelected);
+        if (version.ms < period.fromMs) return plan;
+      }
+      if (!isCut) break;
+      const from = keyAfterVersion(versionKey(prefix, page[page.length - 1]));
+      page = groupsOf(yield* this.layers.page({ from, to: keyAfterEntry(prefix) }, LONG_READ)).at(0)?.versions ?? [];
+    }
+    return plan;
+  }
+
+  private *entryOf(place: EntryPlace, prefix: Uint8Array, upTo: Moment): Task<HistoricalEntry | undefined> {
     const found: KeyVersion[] = [];
-    yield* this.chains.search(versionKey(prefix, { ...LATEST, ms: atMs }), ({ version }) => {
+    yield* this.chains.search(versionKey(prefix, upTo), ({ version }) => {
       if (found.length === 0 || version.cause !== 'expire') found.push(version);
-      return entryAt(found, place.store.shards[place.partition].clears, place.database, atMs) !== 'more';
+      return entryAt(found, place.store.shards[place.partition].clears, place.database, upTo) !== 'more';
     });
-    return entryIn(place, found, atMs);
+    return entryIn(place, found, upTo);
   }
 
   private *replayString(prefix: Uint8Array, atMs: number): Task<Uint8Array | undefined> {
-    const chain = yield* this.chains.find(versionKey(prefix, { ...LATEST, ms: atMs }));
+    const chain = yield* this.chains.find(versionKey(prefix, endOfMs(atMs)));
     if (chain === undefined) throw new DecodeError('the history lacks the value of a string');
     return (yield* this.chains.replay(chain)).bytes;
   }
@@ -132,9 +174,9 @@ export class HistoryReader {
 function entryIn(
   { store, partition, database }: EntryPlace,
   versions: readonly KeyVersion[],
-  atMs: number,
+  upTo: Moment,
 ): HistoricalEntry | undefined {
-  const entry = entryAt(versions, store.shards[partition].clears, database, atMs);
+  const entry = entryAt(versions, store.shards[partition].clears, database, upTo);
   return entry === 'more' ? undefined : entry;
 }
 
@@ -158,15 +200,25 @@ function groupsOf(entries: readonly OrderedEntry[]): readonly Group[] {
   return groups;
 }
 
-function upTo(versions: readonly KeyVersion[], atMs: number): readonly KeyVersion[] {
-  return versions.filter(({ ms }) => ms <= atMs);
+function sizeOf({ entry, partners = [] }: PieceEntry): number {
+  return partners.reduce((sum, { key }) => sum + key.length, entry?.value?.length ?? 0);
+}
+
+/** A position comes back from the requester, so it must be checked. */
+export function isWithin(range: KeyRange, position: Uint8Array): boolean {
+  return range.from.every((byte, i) => position[i] === byte);
+}
+
+/** A collection that was written in units is listed once. */
+export function isListed({ link }: KeyVersion): boolean {
+  return link?.kind !== 'unit' || link.index === 0;
 }
 
 function prefixOf({ store, partition, database }: EntryPlace, key: Uint8Array): Uint8Array {
   return entryPrefix(store.storeId, partition, database, key, 0, key.length);
 }
 
-function listed(version: KeyVersion): KeyVersion {
+export function listed(version: KeyVersion): KeyVersion {
   return {
     ...version,
     link: undefined,

@@ -1,6 +1,7 @@
 import {
   type Cleared,
   clearedKey,
+  encodeCleared,
   isAfter,
   type KeyRange,
   shardKey,
@@ -33,7 +34,7 @@ export class HistoryWrites {
     if (later >= 0 && !isAfter(clears[later], cleared)) return;
     clears.splice(later < 0 ? clears.length : later, 0, cleared);
     const key = clearedKey(store.storeId, partition, cleared);
-    this.put(store, partition, { key, value: Uint8Array.of(cleared.database) });
+    this.put(store, partition, { key, value: encodeCleared(cleared) });
   }
 
   /** Removes the shard's oldest flush. */

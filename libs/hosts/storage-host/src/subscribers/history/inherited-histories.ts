@@ -2,7 +2,7 @@
  * Receives the histories that arrive with partition moves. A history takes effect once this node serves the partition
  * and has all of it. Otherwise the partition's history starts again from the entries in memory.
  */
-import { readCleared, readShard, readVersionKey, rangeOf } from '#libs/data/history';
+import { decodeCleared, readShard, readVersionKey, rangeOf } from '#libs/data/history';
 import { ByteReader, DecodeError } from '#libs/foundation/kernel';
 import type { OrderedEntry } from '#libs/foundation/ports';
 import type { NodeState } from '../../context/node-state.js';
@@ -128,8 +128,7 @@ function add(writes: HistoryWrites, store: StoreHistory, partition: number, entr
     // This rejects a malformed key.
     readVersionKey(key);
     writes.putVersion(store, partition, entry);
-  } else if (value.length !== 1) throw new DecodeError('a moved history has a clearing of the wrong length');
-  else writes.putCleared(store, partition, { ...readCleared(key), database: value[0] });
+  } else writes.putCleared(store, partition, decodeCleared(key, value));
 }
 
 /** Returns a copy, because the frame's memory must not be retained. */

@@ -1,6 +1,6 @@
 /** The entry histories of a storage node, one for each store that enables it. Nothing is kept if no store does. */
 import { isUsed, type RoutingTable } from '#libs/control/cluster';
-import type { EntryHistory, HistoryValues } from '#libs/commands';
+import type { CommandTable, EntryHistory, HistoryValues } from '#libs/commands';
 import { errorText } from '#libs/foundation/kernel';
 import type { OrderedStores } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
@@ -11,6 +11,9 @@ import type { NodeLog } from '../../persistence/node-log.js';
 import type { StoragePorts } from '../../context/storage-ports.js';
 import type { StoreShards } from '../../stores/store-shards.js';
 import type { AskedOperation, EntryHistories } from '../../node/asked-operation.js';
+import { ChangeScan } from './change-scan.js';
+import { HistoryAuthors } from './history-authors.js';
+import { RecentChanges } from './recent-changes.js';
 import { HistoryLookup } from './history-lookup.js';
 import { FoundEntries } from './found-entries.js';
 import { HistoryIndex } from './history-index.js';
@@ -34,6 +37,7 @@ export interface NodeHistoryParts {
   readonly ports: StoragePorts;
   readonly options: { readonly nodeId: string };
   readonly subjects: Subjects;
+  readonly commands: CommandTable;
   /** Undefined if the node has no persistence. */
   readonly persistence: { readonly log: NodeLog } | undefined;
   readonly stores: NodeStores;
@@ -56,6 +60,7 @@ export function historyOf(parts: NodeHistoryParts): NodeHistory | undefined {
 }
 
 export class NodeHistory implements EntryHistories {
+  readonly recentChanges: RecentChanges;
   private readonly entryHistory: HistoryLookup;
   private readonly disk: HistoryDisk;
   private readonly historyIndex: HistoryIndex;
@@ -97,16 +102,19 @@ export class NodeHistory implements EntryHistories {
     const isInherited = (partition: number): boolean => this.inherited.isAwaited(partition);
     const layers = new VersionLayers(disk, historyIndex);
     const chains = new VersionChains(layers, () => this.routing.table.hashSeed);
-    const reader = new HistoryReader(layers, chains);
+    const authors = new HistoryAuthors(layers, parts.commands);
+    const reader = new HistoryReader(layers, chains, authors);
     const shared = { ...parts, ...ports, layers, chains, reader, disk, historyIndex, recorder, latestMs, isInherited };
     this.sender = new HistorySender(shared);
     this.receiver = new HistoryReceiver(shared);
     this.found = new FoundEntries(shared);
     this.pruner = new HistoryPruner({ ...shared, nowMs: shardTimeMs });
-    this.restoration = new Restoration(shared);
+    this.recentChanges = new RecentChanges(stores.events);
+    this.restoration = new Restoration({ ...shared, recentChanges: this.recentChanges });
     this.entryHistory = new HistoryLookup({
       ...shared,
       restoration: this.restoration,
+      scan: new ChangeScan(layers, authors),
       whenOpen: (done) => this.whenOpen(done),
       whyNone: (store) => this.whyNone(store),
     });

@@ -1,15 +1,16 @@
 /**
- * A piece of a restore that takes several operations, because it has large values. The node keeps it between them, and
- * replays the current entry's value meanwhile. Losing a piece costs only time: the gateway's cursor names that entry.
+ * A piece of a restore that takes several operations, because it has large values or many versions. The node keeps it
+ * between them, and reads on meanwhile. Losing a piece costs only time: the gateway's cursor names that entry.
  */
-import { LATEST, type PastValue, versionKey } from '#libs/data/history';
+import { type PastValue, versionKey } from '#libs/data/history';
 import type { Timers } from '#libs/foundation/ports';
 import type { CollectionRestore } from './collection-restore.js';
 import type { HistoryPiece, PieceEntry } from './history-reader.js';
-import { runTask, type Task, waitFor } from './task.js';
+import type { ShardWatch } from './recent-changes.js';
+import { runTask, type Task, type TaskError, waitFor } from './task.js';
 import type { VersionChains } from './version-chains.js';
 
-/** An operation waits this long for a replay. It then returns without progress, well within its deadline. */
+/** An operation waits this long for a read or a replay. It then returns without progress, well within its deadline. */
 const WAIT_MS = 200;
 /** The pause before a blocked entry is tried again. */
 const BLOCKED_MS = 20;
@@ -29,22 +30,36 @@ export class OpenPiece {
   /** The current key as Latin-1 text, if the last step found it locked by a transaction. */
   lockedKey: string | undefined;
   usedAtMs = 0;
+  /** Set if the piece could not be read. */
+  failure: TaskError | undefined;
+  private piece: HistoryPiece | undefined;
   private index = 0;
   private onLoaded: (() => void) | undefined;
 
+  /** `start` is the position at which `read` begins. `watch` is for an undo. */
   constructor(
     private readonly parts: { readonly chains: VersionChains; readonly timers: Timers },
-    private readonly piece: HistoryPiece,
-    private readonly atMs: number,
-  ) {}
+    private readonly start: Uint8Array,
+    read: Task<HistoryPiece>,
+    readonly watch: ShardWatch | undefined,
+  ) {
+    runTask(read, (error, piece) => {
+      [this.failure, this.piece] = [error, piece];
+      this.onLoaded?.();
+    });
+  }
+
+  get isDone(): boolean {
+    return this.piece !== undefined && this.current === undefined;
+  }
 
   get current(): PieceEntry | undefined {
-    return this.piece.entries.at(this.index);
+    return this.piece?.entries.at(this.index);
   }
 
   /** Where the next operation continues. */
   get next(): Uint8Array | undefined {
-    return this.current?.prefix ?? this.piece.next;
+    return this.piece === undefined ? this.start : (this.current?.prefix ?? this.piece.next);
   }
 
   advance(): void {
@@ -59,11 +74,11 @@ export class OpenPiece {
   }
 
   /** Returns the current entry's large value. The first call starts its replay. */
-  load({ prefix }: PieceEntry): LargeValue {
+  load({ prefix, upTo }: PieceEntry): LargeValue {
     if (this.large !== undefined) return this.large;
     const large: LargeValue = { past: 'loading' };
     this.large = large;
-    runTask(this.parts.chains.lock.hold(this.replay(prefix, large)), () => {
+    runTask(this.parts.chains.lock.hold(this.replay(versionKey(prefix, upTo), large)), () => {
       if (large.past === 'loading') this.settle(large, 'missing');
     });
     return large;
@@ -73,7 +88,8 @@ export class OpenPiece {
   whenReady(done: () => void): void {
     const { isBlocked } = this;
     this.isBlocked = false;
-    if (!isBlocked && this.large?.past !== 'loading') return done();
+    const isReading = this.piece === undefined && this.failure === undefined;
+    if (!isBlocked && !isReading && this.large?.past !== 'loading') return done();
     const finish = (): void => {
       timer.cancel();
       this.onLoaded = undefined;
@@ -83,9 +99,9 @@ export class OpenPiece {
     this.onLoaded = finish;
   }
 
-  private *replay(prefix: Uint8Array, large: LargeValue): Task {
+  private *replay(end: Uint8Array, large: LargeValue): Task {
     const { chains } = this.parts;
-    const chain = yield* chains.find(versionKey(prefix, { ...LATEST, ms: this.atMs }));
+    const chain = yield* chains.find(end);
     if (chain === undefined || this.large !== large) return;
     this.settle(large, yield* chains.replay(chain));
     if (this.large !== large || chain.baseBytes + chain.changeBytes <= SHORT_CHAIN_BYTES) return;

@@ -2,9 +2,9 @@
  * Restores entries to a past state, with the same events as any other write. An entry that would have expired meanwhile
  * is not restored, because expiries are absolute times.
  */
-import type { HistoryAnswer, RestoredPiece, RestoreStep } from '#libs/commands';
+import type { HistoryAnswer, KeyEffect, NamedKey, RestoredPiece, RestoreStep } from '#libs/commands';
 import { ABSENT, encodeEntryBody, type EntryRef, EntryView, type ValueType } from '#libs/data/engine';
-import type { HistoricalEntry } from '#libs/data/history';
+import { databaseRange, type HistoricalEntry } from '#libs/data/history';
 import { ByteWriter, equalBytes, errorText, hexText, latin1Text } from '#libs/foundation/kernel';
 import type { Clock, Rng, Timers } from '#libs/foundation/ports';
 import type { NodeState } from '../../context/node-state.js';
@@ -12,8 +12,10 @@ import type { NodeStores } from '../../node/node-stores.js';
 import type { StoreShards } from '../../stores/store-shards.js';
 import { type CollectionOutcome, CollectionRestore, type RestoreSite } from './collection-restore.js';
 import type { StoreHistory } from './store-history.js';
-import type { HistoryReader, PieceEntry } from './history-reader.js';
+import type { EntryPlace, HistoryPiece, HistoryReader, PieceEntry } from './history-reader.js';
+import type { LogRecorder } from './log-recorder.js';
 import { OpenPiece } from './open-piece.js';
+import type { RecentChanges } from './recent-changes.js';
 import { type Task, waitFor } from './task.js';
 import type { VersionChains } from './version-chains.js';
 
@@ -27,6 +29,8 @@ export interface RestorationParts {
   readonly state: NodeState;
   readonly reader: HistoryReader;
   readonly chains: VersionChains;
+  readonly recorder: LogRecorder;
+  readonly recentChanges: RecentChanges;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly rng: Rng;
@@ -36,8 +40,8 @@ interface RestorationTarget extends RestoreSite {
   readonly database: number;
 }
 
-/** `absent` means that the entry existed neither then nor now. */
-type Effect = Exclude<CollectionOutcome, 'empty'> | 'deleted' | 'absent' | 'skipped' | 'locked';
+/** `absent`: the entry existed neither then nor now. `stale`: the key has changed since its history was read. */
+type Effect = Exclude<CollectionOutcome, 'empty'> | 'deleted' | 'absent' | 'skipped' | 'locked' | 'stale';
 
 export class Restoration {
   private readonly view = new EntryView();
@@ -50,7 +54,7 @@ export class Restoration {
   /** Returns the piece that a step continues, if there is one. It also keeps the step's time from being trimmed. */
   continued(store: StoreHistory, partition: number, step: RestoreStep): OpenPiece | undefined {
     const nowMs = this.parts.clock.monotonicMs();
-    if (step.mode === 'apply') store.hold.renew(step.atMs, nowMs);
+    if (step.mode === 'apply') store.hold.renew(step.undo === undefined ? step.atMs : step.atMs - 1, nowMs);
     const piece = this.pieceOf(this.idOf(store.storeId, partition, step));
     if (piece !== undefined) piece.usedAtMs = nowMs;
     return piece;
@@ -58,15 +62,12 @@ export class Restoration {
 
   /** Returns the piece that a step continues, or reads it. */
   *open(store: StoreHistory, partition: number, step: RestoreStep): Task<OpenPiece> {
-    const { reader } = this.parts;
-    const open = this.continued(store, partition, step);
-    if (open !== undefined) {
-      yield* waitFor((done) => open.whenReady(done));
-      return open;
-    }
-    const place = { store, partition, database: step.database };
-    const piece = step.mode === 'check' ? { entries: [], next: undefined } : yield* reader.piece(place, step);
-    return new OpenPiece(this.parts, piece, step.atMs);
+    const piece =
+      this.continued(store, partition, step) ?? this.begin({ store, partition, database: step.database }, step);
+    yield* waitFor((done) => piece.whenReady(done));
+    if (piece.failure === undefined) return piece;
+    this.close(piece);
+    throw piece.failure;
   }
 
   /** Restores the piece's entries up to one that needs another operation. */
@@ -74,37 +75,65 @@ export class Restoration {
     if (!this.pieces.delete(piece) && this.pieces.size >= MAX_OPEN_PIECES)
       return { ok: false, error: errorText('BUSY') };
     const target = { ...site, database: step.into ?? step.database };
-    const counts = { set: 0, deleted: 0, left: 0, absent: 0, skipped: 0 };
-    const skippedKeys: Uint8Array[] = [];
+    const counts = { set: 0, deleted: 0, left: 0, skipped: 0 };
+    const named: NamedKey[] = [];
+    let isStale = false;
     for (; piece.current !== undefined; piece.advance()) {
       // The piece is registered first, so that it releases its lock even if the step throws.
       this.pieces.set(piece, '');
-      const effect = this.restore(target, piece, piece.current);
+      const { key, isContested = false, partners = [] } = piece.current;
+      // The gateway decides on a pair once it knows both keys.
+      const isPaired = partners.length > 0 && step.undo?.changesPairs !== true;
+      const isDryRun = site.isDryRun || isContested || isPaired;
+      const effect = this.restore(isDryRun ? { ...target, isDryRun } : target, piece, piece.current);
       if (effect === 'refused' || effect === 'lost') {
         this.close(piece);
         return { ok: false, error: effect === 'lost' ? LOST : errorText('OUT_OF_MEMORY') };
       }
       piece.isBlocked = effect === 'blocked';
-      const { key } = piece.current;
       piece.lockedKey = effect === 'locked' ? latin1Text(key, 0, key.length) : undefined;
-      if (effect === 'more' || effect === 'blocked' || effect === 'locked') break;
-      if (effect === 'skipped') skippedKeys.push(key);
-      if (effect === 'set' && !site.isDryRun) site.store.statistics.sets++;
-      counts[effect]++;
+      isStale = effect === 'stale';
+      if (effect === 'more' || effect === 'blocked' || effect === 'locked' || effect === 'stale') break;
+      if (effect === 'absent' && step.undo === undefined) continue;
+      if (effect === 'set' && !isDryRun) site.store.statistics.sets++;
+      const reported = reportedEffect(effect, isContested);
+      if (!isPaired && reported !== 'conflict') counts[reported]++;
+      if (isPaired || isNamed(reported, step))
+        named.push({ effect: reported, key, partners: isPaired ? partners : [] });
     }
     const { next } = piece;
     piece.usedAtMs = this.parts.clock.monotonicMs();
     const id = this.idOf(site.store.definition.id, site.partition, { ...step, from: next });
+    this.pieces.delete(piece);
     // An identical restore may have reached this entry earlier. Its piece then serves both.
-    if (piece.current === undefined || this.pieceOf(id) !== undefined) this.close(piece);
+    if (piece.isDone || isStale || this.pieceOf(id) !== undefined) this.close(piece);
     else this.pieces.set(piece, id);
-    return { ok: true, value: { ...counts, skippedKeys, next } };
+    return { ok: true, value: { ...counts, named, next } };
   }
 
   /** Drops the pieces of abandoned restores. Call this periodically. */
   tick(): void {
     const nowMs = this.parts.clock.monotonicMs();
     for (const piece of this.pieces.keys()) if (nowMs - piece.usedAtMs > KEPT_MS) this.close(piece);
+  }
+
+  private begin(place: EntryPlace, step: RestoreStep): OpenPiece {
+    const { store, partition, database } = place;
+    const isWatched = step.undo !== undefined && step.mode === 'apply';
+    const watch = isWatched ? this.parts.recentChanges.watch(store.storeId, partition) : undefined;
+    const start = step.from ?? databaseRange(store.storeId, partition, database).from;
+    const piece = new OpenPiece(this.parts, start, this.read(place, step, isWatched), watch);
+    piece.usedAtMs = this.parts.clock.monotonicMs();
+    // The watch must end even if the operation never runs again.
+    if (isWatched) this.pieces.set(piece, '');
+    return piece;
+  }
+
+  /** The history must have every change that the watch does not cover. */
+  private *read(place: EntryPlace, step: RestoreStep, isWatched: boolean): Task<HistoryPiece> {
+    if (step.mode === 'check') return { entries: [], next: undefined };
+    if (isWatched) yield* waitFor((done) => this.parts.recorder.whenCaughtUp(done));
+    return yield* this.parts.reader.piece(place, step);
   }
 
   private pieceOf(id: string): OpenPiece | undefined {
@@ -115,10 +144,15 @@ export class Restoration {
   private close(piece: OpenPiece): void {
     this.pieces.delete(piece);
     piece.release();
+    piece.watch?.end();
   }
 
   /** Includes the epoch, because a change of primary may undo the last writes to a staging key. */
-  private idOf(storeId: number, partition: number, { mode, atMs, database, into, pattern, from }: RestoreStep): string {
+  private idOf(
+    storeId: number,
+    partition: number,
+    { mode, atMs, database, into, pattern, from, undo }: RestoreStep,
+  ): string {
     const epoch = this.parts.state.ownership.epochs[partition];
     return [
       storeId,
@@ -130,6 +164,7 @@ export class Restoration {
       into,
       pattern && hexText(pattern),
       from && hexText(from),
+      undo && JSON.stringify(undo),
     ].join();
   }
 
@@ -137,6 +172,7 @@ export class Restoration {
     const { store, database, nowMs, isDryRun } = target;
     const { key, entry } = current;
     if (!isDryRun && store.transactions.isLocked(key, 0, key.length)) return 'locked';
+    if (!isDryRun && piece.watch?.hasChanged(database, key) === true) return 'stale';
     if (entry === undefined || (entry.expiresAtMs !== 0 && entry.expiresAtMs <= nowMs)) return this.remove(target, key);
     if (entry.value !== undefined) return this.replace(target, key, entry, entry.value);
     const large = piece.load(current);
@@ -195,6 +231,15 @@ export class Restoration {
     if (store.isNoted) remover.notes.add(store, partition, old);
     return true;
   }
+}
+
+function reportedEffect(effect: Exclude<KeyEffect, 'conflict'> | 'absent', isContested: boolean): KeyEffect {
+  if (effect === 'absent' || effect === 'left') return 'left';
+  return isContested ? 'conflict' : effect;
+}
+
+function isNamed(effect: KeyEffect, { namesChanges }: RestoreStep): boolean {
+  return effect === 'skipped' || effect === 'conflict' || (effect !== 'left' && namesChanges === true);
 }
 
 function find({ store, partition, database, nowMs }: RestorationTarget, key: Uint8Array): EntryRef {

@@ -134,7 +134,7 @@ export class VersionChains {
     put: (part: OrderedEntry) => Task,
     key: Uint8Array,
     source: StableCollection,
-    head: { readonly epoch: number; readonly expiresAtMs: number; readonly stamp: number },
+    head: Pick<KeyVersion, 'epoch' | 'expiresAtMs' | 'signature'> & { readonly stamp: number },
   ): Task<Uint8Array> {
     const total = source.collections.count(source.slot);
     const position = { index: 0, offset: 0 };

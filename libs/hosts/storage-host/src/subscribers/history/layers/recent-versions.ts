@@ -128,9 +128,9 @@ export class RecentVersions {
   }
 
   private addLarge({ store, partition, rows }: ShardRows, version: NewVersion): void {
-    const { database, keyBuffer, keyOffset, keyLength, cause, epoch, payload, payloadOffset, payloadLength } = version;
+    const { database, keyBuffer, keyOffset, keyLength } = version;
     const key = versionKey(entryPrefix(store.storeId, partition, database, keyBuffer, keyOffset, keyLength), version);
-    const value = encodeVersion(cause, epoch, payload, payloadOffset, payloadLength);
+    const value = encodeVersion(version);
     rows.add(key, value);
     this.disk.apply([{ key: valueKey(key), value }], () => undefined);
     store.shards[partition].ticket = this.disk.lastTicket;

@@ -6,6 +6,7 @@
  * is rewritten as a new base.
  */
 import {
+  AUTHORS_DATABASE,
   causeAt,
   type Cleared,
   clearedAfter,
@@ -17,7 +18,9 @@ import {
   keyAfterVersion,
   type PastValue,
   prefixLength,
+  readVersion,
   readVersionKey,
+  SHARD_HEAD_BYTES,
   Row,
   versionMs,
 } from '#libs/data/history';
@@ -105,10 +108,16 @@ export class ShardTrim {
     if (need === 'nothing') return false;
     if (typeof need === 'object') return compareBytes(row.buffer, row.keyAt, row.keyLength, need, 0, need.length) < 0;
     const cause = causeAt(row.buffer, row.valueAt);
-    const isNeeded = isLive(cause) && !this.isFlushed(row);
+    const isDefinition = row.buffer[row.keyAt + SHARD_HEAD_BYTES] === AUTHORS_DATABASE;
+    const isNeeded = isDefinition ? this.isInUse(row) : isLive(cause) && !this.isFlushed(row);
     this.need = isNeeded && cause === 'expire' ? 'value' : 'nothing';
     if (isNeeded && cause !== 'base' && isLinkKind(cause)) return this.keepChain(row);
     return isNeeded && (cause !== 'expire' || need === 'state');
+  }
+
+  /** Whether versions after the horizon may refer to an author's definition. */
+  private isInUse(row: Row): boolean {
+    return readVersion(row.key(), row.value()).expiresAtMs > this.horizonMs;
   }
 
   private isFlushed(row: Row): boolean {

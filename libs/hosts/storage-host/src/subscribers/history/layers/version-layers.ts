@@ -41,14 +41,15 @@ export class VersionLayers {
     private readonly historyIndex: HistoryIndex,
   ) {}
 
-  /** Like {@link HistoryDisk.page}, for a range within the versions of one shard. */
-  *page(range: KeyRange, limits: OrderedReadOptions): Task<readonly OrderedEntry[]> {
+  /** Like {@link HistoryDisk.page}, for a range within the versions of one shard. Versions before `fromMs` may be left out. */
+  *page(range: KeyRange, limits: OrderedReadOptions, fromMs = 0): Task<readonly OrderedEntry[]> {
     const { storeId, partition } = readShard(range.from);
     for (;;) {
       const shard = this.historyIndex.stores.get(storeId)?.shards.at(partition);
       if (shard === undefined || compareKeys(range.from, range.to) >= 0) return [];
       const { layout, ticket } = shard;
-      const layers = this.layersOf(storeId, shard, range, limits);
+      const runs = shard.runs.filter(({ extent }) => extent.toMs >= fromMs);
+      const layers = this.layersOf(storeId, { runs, loose: shard.loose, recent: shard.recent }, range, limits);
       yield* this.disk.whenWritten(ticket);
       const entries = yield* this.collect(new MergedRows(layers, range, limits.isReverse), limits);
       // A merge removes the pages of the runs that it replaces.
@@ -84,7 +85,12 @@ export class VersionLayers {
     return entries;
   }
 
-  private layersOf(storeId: number, shard: ShardHistory, range: KeyRange, limits: OrderedReadOptions): Layer[] {
+  private layersOf(
+    storeId: number,
+    shard: Pick<ShardHistory, 'runs' | 'loose' | 'recent'>,
+    range: KeyRange,
+    limits: OrderedReadOptions,
+  ): Layer[] {
     const layers = shard.runs.map((run) => this.runLayer(storeId, run, limits.isReverse === true));
     if (shard.loose.bytes > 0) layers.unshift(this.looseLayer(range, limits));
     if (shard.recent === undefined) return layers;

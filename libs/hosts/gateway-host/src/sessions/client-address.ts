@@ -1,4 +1,4 @@
-import type { GatewaySession } from '../sessions/gateway-session.js';
+import type { GatewaySession } from './gateway-session.js';
 
 /** Returns `host:port`, also for a caller without a socket, because Redis clients parse the address. */
 export function clientAddress(session: GatewaySession | undefined): string {

@@ -1,0 +1,223 @@
+/**
+ * HISTORY-SCAN cursor [MATCH pattern] [FROM time] [UNTIL time] [USER name] [ADDR ip[:port]] [NAME client] [COUNT n]: lists the
+ * changes in the connection's database. A cursor is a partition, and a position in it. A position contains a key, so a
+ * page ends only after a change that the user may see, or between partitions.
+ */
+import { CURSOR_PREFIX_SPAN, errorText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { type ReplyWriter, RespError, type RespValue } from '#libs/protocol/resp';
+import type { Request } from '../arguments/request.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import type { Procedure } from '../context/procedure.js';
+import { fail, failWith } from '../context/replies.js';
+import type { GatewayCommand } from '../table/command.js';
+import { defineGatewayCommand } from '../table/define-command.js';
+import { AUTHOR_ARGUMENTS, ChangeOptions, FILTER_OPTIONS } from './change-options.js';
+import { MAX_CHANGES } from './hc-changes.js';
+import { writeFields } from './history-row.js';
+import { isRepeatable, STEP_RETRIES } from './restore-request.js';
+
+const DEFAULT_COUNT = 100;
+/** While a page is not full, twice as many partitions are read at once, up to this number. */
+const MAX_PARALLEL = 16;
+/** After this time, a page ends with the partitions that have been begun. */
+const PAGE_MS = 2_000;
+/** The records of one flush in different partitions are at most this far apart. */
+const FLUSH_SPAN_MS = 60_000;
+const CURSOR = /^(\d{1,5})(?:-((?:[\da-f]{2})+))?$/;
+
+export const historyScan: GatewayCommand = defineGatewayCommand({
+  id: 980,
+  name: 'history-scan',
+  arity: -2,
+  flags: ['readonly', 'noscript', 'no_multi'],
+  group: 'hypercache',
+  since: 'hypercache',
+  uses: (request, name) => [{ kind: 'entries', name }, ...optionsOf(request).uses],
+  categories: ['keyspace'],
+  summary: 'Lists the changes of keys with their authors, if their store keeps a history.',
+  complexity: 'O(N) where N is the size of the history of the keys that have the fixed prefix of the pattern.',
+  arguments: [
+    { name: 'cursor', type: 'string' },
+    { name: 'pattern', type: 'pattern', token: 'MATCH', optional: true },
+    { name: 'from-time', type: 'string', token: 'FROM', optional: true },
+    { name: 'until-time', type: 'string', token: 'UNTIL', optional: true },
+    ...AUTHOR_ARGUMENTS,
+    { name: 'count', type: 'integer', token: 'COUNT', optional: true },
+  ],
+  run,
+});
+
+function optionsOf(request: Request): ChangeOptions {
+  return new ChangeOptions(request, 2, [...FILTER_OPTIONS, 'match', 'count']);
+}
+
+function run(context: GatewayContext): void {
+  const { request, session } = context;
+  const options = optionsOf(request);
+  const error = options.error(context);
+  if (error !== undefined) return void failWith(context, error);
+  const countText = options.get('count') ?? String(DEFAULT_COUNT);
+  if (!/^[1-9]\d*$/.test(countText)) return void fail(context, 'NOT_AN_INTEGER');
+  const { partitionCount } = context.cluster;
+  if (partitionCount === 0) return void fail(context, 'CLUSTER_DOWN');
+  const cursor = CURSOR.exec(latin1Text(request.buffer, request.offsets[1], request.lengths[1]));
+  if (cursor === null || Number(cursor[1]) > partitionCount) return void failWith(context, 'ERR invalid cursor');
+  const [visible, { store }] = [context.visibleKeys(), session];
+  const query: Query = {
+    partitionCount,
+    count: Math.min(Number(countText), MAX_CHANGES),
+    words: [options.get('match') ?? '*', ...options.words(FILTER_OPTIONS)],
+    shows: (key) => visible?.showsKey(store, key, 0, key.length) !== false,
+  };
+  context.proceed(historyScan, (procedure) => new Listing(procedure, query).start(Number(cursor[1]), cursor[2] ?? '-'));
+}
+
+interface Query {
+  readonly partitionCount: number;
+  readonly count: number;
+  /** The pattern and the filters. */
+  readonly words: readonly string[];
+  shows(key: Uint8Array): boolean;
+}
+
+interface Change {
+  readonly partition: number;
+  readonly position: string;
+  readonly key: Uint8Array | null;
+  readonly fields: readonly (readonly [string, Uint8Array | number | null])[];
+}
+
+/** Cursors count partitions from 1, because 0 stands for the flushes, which come first. */
+class Listing {
+  private readonly changes: Change[] = [];
+  private readonly endsAtMs: number;
+  private isFinished = false;
+
+  constructor(
+    private readonly procedure: Procedure,
+    private readonly query: Query,
+  ) {
+    this.endsAtMs = procedure.monotonicMs() + PAGE_MS;
+  }
+
+  start(number: number, position: string): void {
+    if (number > 0) this.walk(number - 1, position, 1);
+    else this.listFlushes(0, []);
+  }
+
+  private listFlushes(first: number, records: readonly Change[]): void {
+    if (first < this.query.partitionCount) {
+      return this.readAll(
+        first,
+        MAX_PARALLEL,
+        () => 'flushes',
+        (found) => this.listFlushes(first + MAX_PARALLEL, records.concat(found)),
+      );
+    }
+    for (const flush of distinctFlushes(records)) this.changes.push(flush);
+    if (this.changes.length >= this.query.count) this.reply('1');
+    else this.walk(0, '-', 1);
+  }
+
+  private walk(first: number, position: string, width: number): void {
+    const { query, changes } = this;
+    this.readAll(
+      first,
+      width,
+      (partition) => (partition === first ? position : '-'),
+      (found) => {
+        changes.push(...found.slice(0, query.count - changes.length));
+        const last = changes[changes.length - 1];
+        if (changes.length === query.count) return this.reply(`${last.partition + 1}-${last.position}`);
+        const next = first + width;
+        if (next >= query.partitionCount) this.reply('0');
+        else if (this.procedure.monotonicMs() > this.endsAtMs) this.reply(String(next + 1));
+        else this.walk(next, '-', Math.min(2 * width, MAX_PARALLEL));
+      },
+    );
+  }
+
+  /** Reads adjacent partitions concurrently, and returns their changes in order. */
+  private readAll(
+    first: number,
+    width: number,
+    from: (partition: number) => string,
+    done: (found: Change[]) => void,
+  ): void {
+    const found = Array.from({ length: Math.min(width, this.query.partitionCount - first) }, (): Change[] => []);
+    let left = found.length;
+    const onRead = (): void => (--left === 0 ? done(found.flat()) : undefined);
+    found.forEach((into, i) => this.read({ partition: first + i, into, done: onRead }, from(first + i)));
+  }
+
+  /** Reads a partition to its end, or until it alone fills the page. */
+  private read(
+    task: { partition: number; into: Change[]; done(): void },
+    from: string,
+    tries: number = STEP_RETRIES.count,
+  ): void {
+    const { procedure, query } = this;
+    const { partition, into } = task;
+    if (this.isFinished) return;
+    if (procedure.isClientGone()) return this.fail('ERR the connection was closed');
+    const words = ['HC.CHANGES', String(partition * CURSOR_PREFIX_SPAN), from, String(query.count), ...query.words];
+    procedure.run(words.map(latin1Bytes), (value) => {
+      if (value instanceof RespError) {
+        if (tries === 0 || !isRepeatable(value.message)) return this.fail(value.message);
+        return procedure.after(STEP_RETRIES.delayMs, () => this.read(task, from, tries - 1));
+      }
+      if (!Array.isArray(value)) return this.fail(errorText('INTERNAL'));
+      const [next, ...rows] = value as readonly RespValue[];
+      const changes = rows.map((row) => changeOf(partition, row));
+      into.push(...changes.filter(({ key }) => key === null || query.shows(key)));
+      if (next === null || into.length + this.changes.length >= query.count) task.done();
+      else this.read(task, textOf(next));
+    });
+  }
+
+  private reply(cursor: string): void {
+    this.finish((reply) => {
+      reply.arrayHeader(2);
+      reply.bulkText(cursor);
+      reply.arrayHeader(this.changes.length);
+      for (const { key, fields } of this.changes) writeFields(reply, [['key', key], ...fields]);
+    });
+  }
+
+  private fail(error: string): void {
+    this.finish((reply) => reply.error(error));
+  }
+
+  private finish(write: (reply: ReplyWriter) => void): void {
+    if (this.isFinished) return;
+    this.isFinished = true;
+    this.procedure.finish(write);
+  }
+}
+
+function changeOf(partition: number, row: RespValue): Change {
+  const [position, key, fields] = row as [Uint8Array, Uint8Array | null, [Uint8Array, Uint8Array | number | null][]];
+  return { partition, position: textOf(position), key, fields: fields.map(([name, value]) => [textOf(name), value]) };
+}
+
+/** A flush has a record in each partition. Returns the first record of each flush, newest first. */
+function distinctFlushes(records: readonly Change[]): Change[] {
+  const timeOf = ({ fields }: Change): number => fields[0][1] as number;
+  const flushes: { readonly first: Change; readonly partitions: Set<number> }[] = [];
+  for (const record of records.toSorted((a, b) => timeOf(a) - timeOf(b))) {
+    const flush = flushes.find(
+      ({ first, partitions }) =>
+        first.position === record.position &&
+        timeOf(record) - timeOf(first) <= FLUSH_SPAN_MS &&
+        !partitions.has(record.partition),
+    );
+    if (flush === undefined) flushes.push({ first: record, partitions: new Set([record.partition]) });
+    else flush.partitions.add(record.partition);
+  }
+  return flushes.map(({ first }) => first).toReversed();
+}
+
+function textOf(value: RespValue): string {
+  const bytes = value as Uint8Array;
+  return latin1Text(bytes, 0, bytes.length);
+}

@@ -1,0 +1,81 @@
+/**
+ * A signature says who has made a change. It follows the header of a record of format 6, and a history stores it with the version.
+ *
+ * | field | present |
+ * |---|---|
+ * | author id u48, command id u16, flags u8 | always |
+ * | length u32, then the source's database u8, the target's database u8, the source key's length u32, and both keys | flag 1: the change is a half of a RENAME or MOVE |
+ * | length u32, then for how many ms records may omit the details u32, and the details; see author.ts | flag 2: the record defines its author |
+ */
+import { ByteReader, ByteWriter, DecodeError } from '#libs/foundation/kernel';
+import { AUTHOR_ID_BYTES } from './author.js';
+
+export const SIGNATURE_BYTES = 9;
+export const SIGNATURE_FLAGS_AT = 8;
+export const SIGNATURE_FLAGS = { pair: 1, definition: 2 } as const;
+
+const HIGH = 0x1_0000_0000;
+
+export interface DatabaseKey {
+  readonly database: number;
+  readonly key: Uint8Array;
+}
+
+export interface Signature {
+  readonly authorId: number;
+  readonly commandId: number;
+  /** The encoded source and target of a RENAME or MOVE. */
+  readonly pair: Uint8Array | undefined;
+  readonly definition: { readonly validMs: number; readonly details: Uint8Array } | undefined;
+}
+
+/** Returns the length of the signature at `at`, without its definition if `withDefinition` is false. Throws DecodeError. */
+export function signatureLength(bytes: Uint8Array, at: number, end: number, withDefinition = true): number {
+  let length = SIGNATURE_BYTES;
+  const flags = bytes[at + SIGNATURE_FLAGS_AT];
+  if (flags & SIGNATURE_FLAGS.pair) length += 4 + u32At(bytes, at + length);
+  if (flags & SIGNATURE_FLAGS.definition && withDefinition) length += 4 + u32At(bytes, at + length);
+  if (at + length > end) throw new DecodeError('signature is truncated');
+  return length;
+}
+
+export function authorIdAt(bytes: Uint8Array, at: number): number {
+  return u32At(bytes, at) + (bytes[at + 4] | (bytes[at + 5] << 8)) * HIGH;
+}
+
+/** The result holds views of `bytes`. Throws DecodeError. */
+export function readSignature(bytes: Uint8Array): Signature {
+  const reader = new ByteReader(bytes);
+  const authorId = authorIdAt(bytes, reader.skip(AUTHOR_ID_BYTES));
+  const [commandId, flags] = [reader.u16(), reader.u8()];
+  const nextPart = (): Uint8Array => bytes.subarray(reader.skip(reader.u32()), reader.offset);
+  const pair = flags & SIGNATURE_FLAGS.pair ? nextPart() : undefined;
+  const defined = flags & SIGNATURE_FLAGS.definition ? nextPart() : undefined;
+  const definition = defined && { validMs: new ByteReader(defined).u32(), details: defined.subarray(4) };
+  return { authorId, commandId, pair, definition };
+}
+
+export function encodePair(source: DatabaseKey, target: DatabaseKey): Uint8Array {
+  const writer = new ByteWriter();
+  writer.u8(source.database);
+  writer.u8(target.database);
+  writer.u32(source.key.length);
+  writer.bytes(source.key);
+  writer.bytes(target.key);
+  return writer.toBytes();
+}
+
+/** The result holds views of `bytes`. Throws DecodeError. */
+export function decodePair(bytes: Uint8Array): readonly [source: DatabaseKey, target: DatabaseKey] {
+  const reader = new ByteReader(bytes);
+  const [from, to] = [reader.u8(), reader.u8()];
+  const key = bytes.subarray(reader.skip(reader.u32()), reader.offset);
+  return [
+    { database: from, key },
+    { database: to, key: bytes.subarray(reader.offset) },
+  ];
+}
+
+function u32At(bytes: Uint8Array, at: number): number {
+  return (bytes[at] | (bytes[at + 1] << 8) | (bytes[at + 2] << 16) | (bytes[at + 3] << 24)) >>> 0;
+}

@@ -1,0 +1,62 @@
+/** Reads the replies to HC.RESTORE, and adds them up. */
+import type { KeyEffect, NamedKey } from '#libs/commands';
+import { latin1Text } from '#libs/foundation/kernel';
+import type { RespValue } from '#libs/protocol/resp';
+
+/** Each list of names is collected up to this size. Further keys are only counted. */
+const MAX_NAME_BYTES = 1024 * 1024;
+const COUNTED = ['set', 'deleted', 'left', 'skipped'] as const;
+
+export interface PieceResult {
+  /** Undefined after the last piece. */
+  readonly next: string | undefined;
+  readonly counts: readonly number[];
+  readonly named: readonly NamedKey[];
+}
+
+export function readPieceResult([next, ...rest]: readonly RespValue[]): PieceResult {
+  return {
+    next: next instanceof Uint8Array ? latin1Text(next, 0, next.length) : undefined,
+    counts: rest.slice(0, COUNTED.length).map(Number),
+    named: rest.slice(COUNTED.length).map(readNamedKey),
+  };
+}
+
+/** The keys are copied, so that they do not retain their replies. */
+function readNamedKey(value: RespValue): NamedKey {
+  if (value instanceof Uint8Array) return { effect: 'skipped', key: Uint8Array.from(value), partners: [] };
+  const [effect, key, ...rest] = value as readonly Uint8Array[];
+  const partners = Array.from({ length: rest.length / 2 }, (_, i) => ({
+    database: Number(rest[2 * i]),
+    key: Uint8Array.from(rest[2 * i + 1]),
+  }));
+  return { effect: latin1Text(effect, 0, effect.length) as KeyEffect, key: Uint8Array.from(key), partners };
+}
+
+export class RestoreTally {
+  readonly counts = { set: 0, deleted: 0, left: 0, skipped: 0, conflict: 0 };
+  readonly keys: Partial<Record<KeyEffect, Uint8Array[]>>;
+  private readonly bytes = { ...this.counts };
+
+  /** With `namesChanges`, the keys that are set or deleted are listed too. */
+  constructor(readonly namesChanges: boolean) {
+    this.keys = namesChanges ? { set: [], deleted: [] } : {};
+  }
+
+  addCounts(counts: readonly number[]): void {
+    COUNTED.forEach((effect, i) => (this.counts[effect] += counts[i]));
+  }
+
+  add(effect: KeyEffect, key: Uint8Array): void {
+    this.counts[effect]++;
+    this.name(effect, key);
+  }
+
+  /** Lists a key that has been counted. */
+  name(effect: KeyEffect, key: Uint8Array): void {
+    const isListed = effect === 'skipped' || effect === 'conflict' || effect in this.keys;
+    if (!isListed || this.bytes[effect] >= MAX_NAME_BYTES) return;
+    (this.keys[effect] ??= []).push(key);
+    this.bytes[effect] += key.length;
+  }
+}

@@ -1,0 +1,149 @@
+/** Checks UNDO, RESTORE-TO and HISTORY-SCAN against a list of changes, with several authors and changing owners. */
+import { SeededRng } from '#libs/testing/test-ports';
+import { explorationSize } from '../../../../../test/support/long-run.js';
+import { AuthoredCluster, fields } from './undo.support.spec.js';
+
+const USERS = ['ann', 'bob', 'eve'];
+const KEYS = ['a', 'b', 'c', 'd', 'e', '{t}1', '{t}2'];
+const STEPS_PER_FAULT = 16;
+
+interface Change {
+  readonly key: string;
+  readonly user: string;
+  readonly afterMs: number;
+  readonly before: string | null;
+  readonly isFlush?: boolean;
+  readonly partner?: string;
+}
+
+class Model {
+  readonly values = new Map<string, string | null>(KEYS.map((key) => [key, null]));
+  readonly changes: Change[] = [];
+
+  write(change: Omit<Change, 'before'>, value: string | null): void {
+    const before = this.values.get(change.key)!;
+    if (before !== null || value !== null) this.changes.push({ ...change, before });
+    this.values.set(change.key, value);
+  }
+
+  /** Returns the new values, and the keys that are left alone. */
+  undo(isSelected: (change: Change) => boolean) {
+    const plans = new Map<string, { target: string | null; isBlocked: boolean; partners: string[] }>();
+    for (const key of KEYS) {
+      const own = this.changes.filter((change) => change.key === key);
+      const first = own.findIndex(isSelected);
+      if (first < 0) continue;
+      const target = own[first].before;
+      const isBlocked = target !== this.values.get(key) && !own.slice(first).every(isSelected);
+      plans.set(key, { target, isBlocked, partners: own.filter(isSelected).flatMap(({ partner }) => partner ?? []) });
+    }
+    for (const _ of KEYS)
+      for (const plan of plans.values()) plan.isBlocked ||= plan.partners.some((key) => plans.get(key)!.isBlocked);
+    const differing = [...plans].filter(([key, { target }]) => target !== this.values.get(key));
+    return {
+      targets: differing.filter(([, { isBlocked }]) => !isBlocked).map(([key, { target }]) => [key, target] as const),
+      conflicts: differing
+        .filter(([, { isBlocked }]) => isBlocked)
+        .map(([key]) => key)
+        .toSorted(),
+    };
+  }
+}
+
+function explore(seed: number, replicas: number): number {
+  const rng = new SeededRng(seed);
+  const pick = <T>(values: readonly T[]): T => values[rng.nextU32() % values.length];
+  const cluster = new AuthoredCluster({ partitionCount: 8, store: { replicas } });
+  const clients = USERS.map((user, i) => ({ user, ...cluster.login(user, { gateway: `g${1 + (i % 2)}` }) }));
+  const model = new Model();
+  const states: { ms: number; values: ReadonlyMap<string, string | null> }[] = [];
+  let undone = 0;
+  const step = () => {
+    const afterMs = cluster.mark();
+    states.push({ ms: afterMs, values: new Map(model.values) });
+    const { user, run, all, undo } = pick(clients);
+    const [key, other, value] = [pick(KEYS), pick(KEYS), String(states.length)];
+    const write = (name: string, to: string | null, more = {}) =>
+      model.write({ key: name, user, afterMs, ...more }, to);
+    const set = () => (run(['set', key, value]), write(key, value));
+    const undoSome = () => {
+      const [from, until] = [pick(states.slice(-12)).ms, pick([afterMs, afterMs, pick(states).ms])].toSorted();
+      const author = pick([undefined, ...USERS]);
+      const expected = model.undo(
+        (change) => change.afterMs >= from && change.afterMs < until && (author ?? change.user) === change.user,
+      );
+      const result = undo(`from ${from} until ${until} match *${author ? ` user ${author}` : ''}`);
+      expect([result['set'] + result['deleted'], result['conflict_keys'] ?? []]).toEqual([
+        expected.targets.length,
+        expected.conflicts,
+      ]);
+      for (const [name, target] of expected.targets) write(name, target);
+      undone += expected.targets.length;
+    };
+    const restore = () => {
+      const { ms, values } = pick(states);
+      expect(fields(run(`restore-to ${ms} match *`))).toMatchObject({ skipped: 0 });
+      for (const [name, was] of values) if (was !== model.values.get(name)) write(name, was);
+    };
+    const rename = () => {
+      const moved = model.values.get(key)!;
+      if (moved === null || key === other) return;
+      run(['rename', key, other]);
+      write(other, moved, { partner: key });
+      write(key, null, { partner: other });
+    };
+    const transact = () => {
+      all('multi', ['set', key, value], ['del', other], 'exec');
+      write(key, value);
+      write(other, null);
+    };
+    const script = () => {
+      run(['eval', "for _, key in ipairs(KEYS) do redis.call('set', key, ARGV[1]) end", '2', key, other, value]);
+      for (const name of [key, other]) write(name, value);
+    };
+    const flush = () => (run('flushall'), KEYS.forEach((name) => write(name, null, { isFlush: true })));
+    pick([
+      set,
+      set,
+      set,
+      set,
+      rename,
+      rename,
+      transact,
+      script,
+      undoSome,
+      undoSome,
+      undoSome,
+      pick([flush, restore]),
+    ])();
+    expect(run(['mget', ...KEYS])).toEqual([...model.values.values()]);
+  };
+  const faults = [
+    () => cluster.restart(pick(['s1', 's2', 's3'])),
+    () => (cluster.addStorage('s4'), cluster.advance(12_000), expect(cluster.shares).toEqual([2, 2, 2, 2])),
+    () => (replicas === 1 ? cluster.restart('s4') : (cluster.cutOff('s1', true), cluster.advance(6_000))),
+    () => undefined,
+  ];
+  for (const fault of faults) {
+    for (let i = 0; i < STEPS_PER_FAULT; i++) step();
+    cluster.advance(1_500);
+    fault();
+    for (const { user, scan } of clients) {
+      const expected = model.changes.filter((change) => change.user === user && !change.isFlush).map(({ key }) => key);
+      expect(
+        scan(`user ${user}`)
+          .flatMap(({ key }) => key ?? [])
+          .toSorted(),
+      ).toEqual(expected.toSorted());
+    }
+  }
+  return undone;
+}
+
+it.each([3, 1])(
+  'undoes exactly the selected changes through a restart, a move and a failover, with %i replicas',
+  (replicas) => {
+    const seeds = Array.from({ length: explorationSize({ short: 2, long: 20 }) }, (_, i) => i + 1);
+    expect(seeds.reduce((sum, seed) => sum + explore(seed, replicas), 0)).toBeGreaterThan(seeds.length);
+  },
+);

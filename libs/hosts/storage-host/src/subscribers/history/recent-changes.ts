@@ -1,0 +1,92 @@
+/**
+ * Tells an undo which keys have changed since it began to read the history. It reads the turns' records, because only those
+ * are changes for certain: a transaction may be undone, and a command may change nothing.
+ */
+import {
+  authorIdAt,
+  EVENT_KINDS,
+  type EventBatch,
+  EventReader,
+  keyOfRecord,
+  removalCauseOf,
+  SERVER_AUTHORS,
+  signatureOf,
+} from '#libs/data/events';
+import { nameOfKey } from '#libs/data/history';
+
+/** Beyond this size of their names, all keys count as changed. */
+const MAX_NAME_BYTES = 4 * 1024 * 1024;
+const NAME_OVERHEAD_BYTES = 64;
+
+export interface ShardWatch {
+  hasChanged(database: number, key: Uint8Array): boolean;
+  end(): void;
+}
+
+interface Watched {
+  readonly storeId: number;
+  readonly names: Set<string>;
+  bytes: number;
+}
+
+export class RecentChanges {
+  private readonly byPartition = new Map<number, Set<Watched>>();
+  private readonly reader = new EventReader();
+  /** The records of the current turn have been read up to this offset. */
+  private readTo = 0;
+
+  constructor(private readonly events: EventBatch) {}
+
+  /** Covers all changes that the log has not received yet. */
+  watch(storeId: number, partition: number): ShardWatch {
+    const { byPartition } = this;
+    const watched: Watched = { storeId, names: new Set(), bytes: 0 };
+    byPartition.set(partition, (byPartition.get(partition) ?? new Set<Watched>()).add(watched));
+    this.readTo = 0;
+    return {
+      hasChanged: (database, key) => {
+        this.read();
+        return watched.bytes > MAX_NAME_BYTES || watched.names.has(nameOfKey({ database, key }));
+      },
+      end: () => {
+        const others = byPartition.get(partition);
+        watched.bytes = Infinity;
+        if (others?.delete(watched) === true && others.size === 0) byPartition.delete(partition);
+      },
+    };
+  }
+
+  /** Call this before the batch is reset. */
+  endTurn(): void {
+    if (this.byPartition.size > 0) this.read();
+    this.readTo = 0;
+  }
+
+  private read(): void {
+    const { reader, events } = this;
+    for (reader.open(events.writer.buffer, this.readTo, events.length - this.readTo); reader.advance();) {
+      const watches = this.byPartition.get(reader.partition);
+      if (watches === undefined || this.isLapse()) continue;
+      for (const watched of watches) if (watched.storeId === reader.storeId) this.note(watched);
+    }
+    this.readTo = events.length;
+  }
+
+  private note(watched: Watched): void {
+    const { reader } = this;
+    if (reader.kind === EVENT_KINDS.shardCleared) watched.bytes = Infinity;
+    const named = watched.bytes > MAX_NAME_BYTES ? undefined : keyOfRecord(reader);
+    if (named === undefined) return;
+    const { database, keyOffset, keyLength } = named;
+    const { size } = watched.names;
+    watched.names.add(nameOfKey({ database, key: reader.buffer.subarray(keyOffset, keyOffset + keyLength) }));
+    if (watched.names.size > size) watched.bytes += NAME_OVERHEAD_BYTES + keyLength;
+  }
+
+  private isLapse(): boolean {
+    const { reader } = this;
+    if (reader.kind === EVENT_KINDS.entryRemoved && removalCauseOf(reader.detail) !== 'deleted') return true;
+    const signature = signatureOf(reader);
+    return signature !== undefined && authorIdAt(signature, 0) === SERVER_AUTHORS.expiry;
+  }
+}
