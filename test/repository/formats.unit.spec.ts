@@ -13,7 +13,7 @@ import { decodePingRequest, encodePingRequest } from '#libs/control/cluster';
 import { decodeSuffixAsked, encodeSuffixAsked } from '#libs/durability/conflicts';
 import { EventBatch, EventReader } from '#libs/data/events';
 import { encodeFilterCopy, FilterCopy } from '#libs/data/filter';
-import { BEGINNING, encodeVersion, entryPrefix, readVersion, versionKey } from '#libs/data/history';
+import { BEGINNING, encodeLeftOut, entryPrefix, readVersion, versionKey } from '#libs/data/history';
 import { ByteWriter, UnsupportedVersionError } from '#libs/foundation/kernel';
 import { decodeOwnership, encodeOwnership } from '#libs/durability/ownership';
 import { decodeMessage, encodeMessage } from '#libs/control/raft';
@@ -66,13 +66,13 @@ describe('a later version is refused, with both versions and the remedy:', () =>
     ['PingRequest', encodePingRequest({ incarnation: 1 }), 1, decodePingRequest],
     ['an event record', event(), 4, (bytes) => advance(new EventReader(), bytes)],
     ['a change', change(), 4, (bytes) => advance(new ChangeReader(), bytes)],
-    ['a history', encodeVersion('deleted', 1, KEY, 0, 0), 0, (bytes) => readVersion(VERSION_KEY, bytes)],
+    ['a history', encodeLeftOut(1, { type: 1, expiresAtMs: 0 }), 0, (bytes) => readVersion(VERSION_KEY, bytes)],
     ['a copy of a filter', FILTER, 0, (bytes) => FilterCopy.decode(bytes, 0, bytes.length)],
   ])('%s', (name, bytes, versionAt, read) => {
     expect(() => read(bytes)).not.toThrow();
     const later = bytes.with(versionAt, 9);
     expect(() => read(later)).toThrow(UnsupportedVersionError);
-    const words = `^${name} has format version 9, and this release reads 1( to [2-5])?: start the release that wrote it, or a later one$`;
+    const words = `^${name} has format version 9, and this release reads 1( to [2-6])?: start the release that wrote it, or a later one$`;
     expect(() => read(later)).toThrow(new RegExp(words));
   });
 });

@@ -309,8 +309,8 @@ describe('hostile event records', () => {
     ['event length is wrong', (bytes: Uint8Array) => bytes.fill(0xff, 0, 4)],
     ['event length is wrong', (bytes: Uint8Array) => bytes.fill(0, 0, 4)],
     [
-      'an event record has format version 6, and this release reads 1 to 5: start',
-      (bytes: Uint8Array) => bytes.fill(6, 4, 5),
+      'an event record has format version 7, and this release reads 1 to 6: start',
+      (bytes: Uint8Array) => bytes.fill(7, 4, 5),
     ],
     ['sequence exceeds 53 bits', (bytes: Uint8Array) => bytes.fill(0xff, 12, 20)],
     ['names a database above 15', (bytes: Uint8Array) => bytes.fill(16, 24, 25)],

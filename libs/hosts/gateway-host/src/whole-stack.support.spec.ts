@@ -207,6 +207,18 @@ export class Cluster {
     this.pausedDiskWork = [];
   }
 
+  /** Delays the opening of a node's history until the returned function is called. */
+  holdHistoryDisk(nodeId: string): () => void {
+    const { ordered } = this.disks.get(nodeId)!;
+    const open = ordered.open.bind(ordered);
+    const held: Parameters<typeof open>[] = [];
+    ordered.open = (...call) => void held.push(call);
+    return () => {
+      ordered.open = open;
+      for (const call of held) open(...call);
+    };
+  }
+
   /** Finishes the disk work that has been requested so far. The disks stay paused. */
   stepDisks(): void {
     for (const turn of this.pausedDiskWork?.splice(0) ?? []) this.network.time.endOfTurn(turn);

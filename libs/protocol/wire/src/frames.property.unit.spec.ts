@@ -23,7 +23,8 @@ const OPERATION = fc.record({
   id: U32,
   commandId: U16,
   isResp3: fc.boolean(),
-  database: fc.nat(31),
+  database: fc.nat(15),
+  authorId: fc.oneof(fc.constant(0), fc.integer({ min: 1, max: 2 ** 48 - 1 })),
   ticket: fc.option(
     fc.record({
       lane: fc.maxSafeNat(),
@@ -46,12 +47,17 @@ type Operation = typeof OPERATION extends fc.Arbitrary<infer T> ? T : never;
 
 function append(writer: ByteWriter, operation: Operation): number {
   const { id, commandId, isResp3, database, storeId, route, deadlineMs, trace, ticket, routes, command } = operation;
-  const flags = (isResp3 ? OPERATION_FLAGS.resp3 : 0) | (ticket ? OPERATION_FLAGS.ticketed : 0);
+  const { authorId } = operation;
+  const flags =
+    (isResp3 ? OPERATION_FLAGS.resp3 : 0) |
+    (ticket ? OPERATION_FLAGS.ticketed : 0) |
+    (authorId ? OPERATION_FLAGS.authored : 0);
   const fields = {
     commandId,
     flags,
     database,
     storeId,
+    authorId,
     trace,
     ticket,
     tickets: [ticket, ...routes.map(() => ({ ...ticket, slot: 7 }))],
@@ -70,6 +76,7 @@ function readBack(reader: OperationsReader): Operation {
     commandId: reader.commandId,
     isResp3: (reader.flags & OPERATION_FLAGS.resp3) !== 0,
     database: reader.database,
+    authorId: reader.authorId,
     ticket:
       reader.flags & OPERATION_FLAGS.ticketed
         ? readTicket(reader.view, reader.ticketOffset, { opensLane: false })
@@ -97,14 +104,16 @@ describe('OPERATIONS', () => {
         U32,
         U32,
         U32,
-        (operations, incarnation, sequence, version) => {
+        fc.option(fc.uint8Array({ maxLength: 30 }), { nil: undefined }),
+        (operations, incarnation, sequence, version, introductions) => {
           beginOperationsFrame(writer);
           for (const operation of operations) append(writer, operation);
-          finishOperationsFrame(writer, incarnation, sequence, version, operations.length);
+          finishOperationsFrame(writer, incarnation, sequence, version, operations.length, introductions);
           const frame = writer.toBytes();
           readFrameType(frame);
           reader.open(frame);
           expect([reader.incarnation, reader.sequence, reader.tableVersion]).toEqual([incarnation, sequence, version]);
+          expect(reader.introductions).toEqual(introductions);
           const read: Operation[] = [];
           while (reader.advance()) read.push(readBack(reader));
           expect(read).toEqual(operations);

@@ -205,6 +205,26 @@ describe('a history with three replicas', () => {
     expect(cluster.client().call(...keys.map((key) => ['getat', key, '-0s']))).toBe('$-1\r\n'.repeat(keys.length));
   });
 
+  it('keeps its start through a failover to an owner that began later', () => {
+    const cluster = formed({ isKept: true, stores: [{ ...stores[0], historyMs: 0 }] });
+    const client = cluster.client();
+    const keys = manyKeys(100);
+    client.call(...keys.map((key) => ['set', key, 'old']));
+    // Only s1 gets its history started at once.
+    const late = ['s2', 's3'].map((node) => cluster.holdHistoryDisk(node));
+    expect(later(cluster, 'store alter default history 1h')).toBe(OK);
+    const before = now(cluster);
+    cluster.advance(100);
+    client.call(...keys.map((key) => ['set', key, 'new']));
+    for (const release of late) release();
+    cluster.advance(5_000);
+    cluster.cutOff('s1', true);
+    cluster.advance(6_000);
+    expect(fieldsOf(later(cluster, 'store info default')).history_since_ms).toBeLessThan(before);
+    expect(fieldsOf(later(cluster, `restore-to ${before} match *`))).toMatchObject({ set: 100 });
+    expect(client.call('get key:7')).toBe('$3\r\nold\r\n');
+  });
+
   it('restores again what a failover has lost', () => {
     const cluster = formed({ isKept: true, stores });
     const client = cluster.client();

@@ -179,7 +179,7 @@ describe('a node whose log was damaged while it was down', () => {
     rig.start('s2');
     expect(rig.bench.startErrors.map(({ message }) => message)).toEqual([
       expect.stringMatching(
-        /: an event record has format version 6, and this release reads 1 to 5: start the release .*Nothing was changed/,
+        /: an event record has format version 7, and this release reads 1 to 6: start the release .*Nothing was changed/,
       ),
     ]);
     expect(before).toBeDefined();

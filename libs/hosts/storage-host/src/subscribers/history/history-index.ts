@@ -139,7 +139,7 @@ export class HistoryIndex {
       clears: [],
       resets: shard.resets + 1,
       awaitsHistory: true,
-      inheritedUpTo: 0,
+      fetch: 'none',
     });
   }
 

@@ -3,7 +3,8 @@
  * little-endian.
  *
  * HISTORY_REQUEST: 10: format version u8; 11: transfer id u32, chosen at random by the requester; 15: page u32, from 0;
- * 19: store id u16; 21: partition u16; 23: the last requested record: epoch u32, sequence 64 bits
+ * 19: store id u16; 21: partition u16; 23: the last requested record: epoch u32, sequence 64 bits;
+ * 35, from feature level 6 and only to compare histories: the start of the requester's history, 64 bits
  *
  * HISTORY_REPLY: 10: format version u8; 11: outcome u8, see {@link HISTORY_OUTCOMES}; 12: as much of a {@link
  * HistoryTransfer} piece as fits
@@ -17,9 +18,10 @@ export const HISTORY_HEAD_BYTES = FRAME_HEADER_BYTES + 2;
 
 /**
  * `none`: no such history exists. `later`: try again later. `part`: the piece continues on the next page. `piece`: it
- * ends here.
+ * ends here. Only a comparison gets `earlier`, if the history begins earlier, or `unchanged` with its start (64 bits), if
+ * nothing has changed between the two starts.
  */
-const HISTORY_OUTCOMES = { none: 0, later: 1, part: 2, piece: 3 } as const;
+const HISTORY_OUTCOMES = { none: 0, later: 1, part: 2, piece: 3, earlier: 4, unchanged: 5 } as const;
 type HistoryOutcome = keyof typeof HISTORY_OUTCOMES;
 
 export interface HistoryRequest {
@@ -28,6 +30,8 @@ export interface HistoryRequest {
   readonly storeId: number;
   readonly partition: number;
   readonly upTo: Position;
+  /** Set to ask only whether the history begins before this time. */
+  readonly sinceMs?: number | undefined;
 }
 
 export interface HistoryReply {
@@ -35,7 +39,14 @@ export interface HistoryReply {
   readonly bytes: Uint8Array;
 }
 
-export function encodeHistoryRequest({ transfer, page, storeId, partition, upTo }: HistoryRequest): Uint8Array {
+export function encodeHistoryRequest({
+  transfer,
+  page,
+  storeId,
+  partition,
+  upTo,
+  sinceMs,
+}: HistoryRequest): Uint8Array {
   const writer = beginMessage();
   writer.u32(transfer);
   writer.u32(page);
@@ -43,6 +54,7 @@ export function encodeHistoryRequest({ transfer, page, storeId, partition, upTo 
   writer.u16(partition);
   writer.u32(upTo.epoch);
   writer.u53(upTo.sequence);
+  if (sinceMs !== undefined) writer.u53(sinceMs);
   return endMessage(writer, FRAME_TYPES.HISTORY_REQUEST);
 }
 
@@ -51,8 +63,9 @@ export function decodeHistoryRequest(frame: Uint8Array): HistoryRequest {
   const reader = openMessage(frame, FRAME_TYPES.HISTORY_REQUEST, WHAT);
   const head = { transfer: reader.u32(), page: reader.u32(), storeId: reader.u16(), partition: reader.u16() };
   const upTo = { epoch: reader.u32(), sequence: reader.u53() };
+  const sinceMs = reader.remaining === 0 ? undefined : reader.u53();
   expectEnd(reader, WHAT);
-  return { ...head, upTo };
+  return { ...head, upTo, sinceMs };
 }
 
 export function encodeHistoryReply({ outcome, bytes }: HistoryReply): Uint8Array {

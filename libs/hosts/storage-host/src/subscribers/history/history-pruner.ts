@@ -113,6 +113,10 @@ export class HistoryPruner {
     let isAllTrimmed = true;
     for (const [partition, shard] of store.shards.entries()) {
       if (historyIndex.stores.get(store.storeId) !== store) return;
+      if (shard.fetch !== 'none') {
+        isAllTrimmed = false;
+        continue;
+      }
       const horizonMs = Math.min(dueMs, heldMs());
       const { oldestMs } = shard;
       const isUrgent = oldestMs <= forcedMs || oldestMs <= horizonMs - overdueMs;

@@ -1,9 +1,7 @@
 /**
- * Fetches a store's history from before this node had a replica, from owners that had one. Records have the same times
+ * Fetches a shard's history from another owner, if this node has none or one that begins later. Records have the same times
  * in all owners' logs, so their history up to this node's last record joins seamlessly with what this node's log adds
- * after it.
- *
- * The shard's history is unavailable meanwhile. If no owner has an earlier one, it begins with the entries in memory.
+ * after it. If no owner has a history, this node's begins with the entries in memory.
  */
 import { isUsed, type RoutingTable } from '#libs/control/cluster';
 import { BOUNDS, ByteReader, concatBytes, DecodeError } from '#libs/foundation/kernel';
@@ -18,13 +16,18 @@ import type { HistoryIndex } from './history-index.js';
 import { HistoryWrites } from './history-writes.js';
 import type { ShardHistory, StoreHistory } from './store-history.js';
 import type { HistoryDisk } from './history-disk.js';
-import { readChanges } from './inherited-histories.js';
+import { FetchedRun } from './layers/fetched-run.js';
 import type { LogRecorder } from './log-recorder.js';
-import { readPieceHead } from './history-transfer.js';
+import { readPieceEntries, readPieceHead } from './history-transfer.js';
+import { ShardWriter } from './shard-writer.js';
+import { runTask, type Task } from './task.js';
+import type { VersionChains } from './version-chains.js';
 import { decodeHistoryReply, encodeHistoryRequest } from './history-messages.js';
 
 /** The most shard histories that are fetched at once. */
 const MAX_TRANSFERS = 4;
+/** Shards that have a history leave the other transfers to those without one. */
+const MAX_EXTENSIONS = 2;
 /**
  * If an owner that may have the history is busy or down, all owners are asked again up to this many times, every
  * RETRY_MS.
@@ -42,19 +45,22 @@ const MAX_PAUSE_MS = 50;
 /** The result of a request: the owner has nothing, cannot answer now, or its answer was accepted. */
 type Reaction = 'none' | 'later' | 'taken';
 
-interface Transfer {
-  readonly id: number;
-  readonly store: StoreHistory;
-  readonly partition: number;
-  readonly upTo: Position;
-  /** The replication factor of the group that `upTo` is in. The transfer starts again after a raise. */
-  readonly factor: number;
-  /** The shard's `resets` when the transfer began. If its history is reset meanwhile, the transfer is obsolete. */
-  readonly resets: number;
+/** The owners that are asked in turn. */
+interface Round {
+  readonly writer: ShardWriter;
   /** The first peer is asked. The others are fallbacks. */
   readonly peers: readonly string[];
   /** Whether a peer that was tried earlier may have the history but could not answer. */
   readonly isUncertain: boolean;
+}
+
+interface Transfer extends Round {
+  readonly id: number;
+  readonly upTo: Position;
+  /** The replication factor of the group that `upTo` is in. The transfer starts again after a raise. */
+  readonly factor: number;
+  /** Undefined while the histories are only compared. */
+  readonly run: FetchedRun | undefined;
   page: number;
   askedAtMs: number;
   /** The received parts of the current piece. */
@@ -71,32 +77,32 @@ export interface HistoryReceiverParts {
   readonly disk: HistoryDisk;
   readonly historyIndex: HistoryIndex;
   readonly recorder: LogRecorder;
+  readonly chains: VersionChains;
   readonly stores: NodeStores;
   readonly state: NodeState;
   /** Whether the partition's history may have arrived with its move. */
   isInherited(partition: number): boolean;
+  /** Returns the latest time of any event so far. */
+  latestMs(): number;
   /** Wraps the decoding of received messages. */
   guard(action: () => void): void;
 }
 
 export class HistoryReceiver {
-  private readonly transfers = new Set<Transfer>();
+  private readonly transfers = new Map<ShardHistory, Transfer>();
   private readonly tries = new WeakMap<ShardHistory, { readonly count: number; readonly notBeforeMs: number }>();
+  /** What a shard's history was last compared with. Another start, or other reachable owners, need a new comparison. */
+  private readonly compared = new WeakMap<ShardHistory, { routing: RoutingTable; sinceMs: number; peers: string }>();
+  private routing!: RoutingTable;
 
   constructor(private readonly parts: HistoryReceiverParts) {}
 
   /** Call this several times a second. */
   step(routing: RoutingTable): void {
-    for (const transfer of this.transfers) {
-      if (this.isRaised(transfer)) transfer.store.shards[transfer.partition].inheritedUpTo = 0;
-      if (!this.isCurrent(transfer)) this.transfers.delete(transfer);
-    }
-    for (const store of this.parts.historyIndex.stores.values()) {
-      for (let partition = 0; partition < store.shards.length; partition++) {
-        if (this.transfers.size >= MAX_TRANSFERS) return;
-        if (this.isDue(store, partition)) this.begin(store, partition, routing);
-      }
-    }
+    this.routing = routing;
+    for (const transfer of this.transfers.values()) if (!this.isCurrent(transfer)) this.end(transfer);
+    this.beginDue(MAX_TRANSFERS, (store, partition) => this.lacksHistory(store, partition));
+    this.compareNext();
   }
 
   /** Whether other owners may have more history of this node's replicas in the partition. */
@@ -104,30 +110,57 @@ export class HistoryReceiver {
     return [...this.parts.historyIndex.stores.values()].some((store) => this.lacksHistory(store, partition));
   }
 
+  private compareNext(): void {
+    if (this.parts.recorder.isCaughtUp && isUsed('earlierHistories', this.routing.table.featureLevel))
+      this.beginDue(MAX_EXTENSIONS, (store, partition) => this.mayBeginLater(store, partition));
+  }
+
+  private beginDue(maxTransfers: number, isDue: (store: StoreHistory, partition: number) => boolean): void {
+    const nowMs = this.parts.clock.monotonicMs();
+    for (const store of this.parts.historyIndex.stores.values()) {
+      for (let partition = 0; partition < store.shards.length; partition++) {
+        if (this.transfers.size >= maxTransfers) return;
+        const shard = store.shards[partition];
+        if (this.transfers.has(shard) || nowMs < (this.tries.get(shard)?.notBeforeMs ?? 0)) continue;
+        if (isDue(store, partition)) this.begin(new ShardWriter(this.parts, store, partition));
+      }
+    }
+  }
+
   private isCurrent(transfer: Transfer): boolean {
-    const { store, partition, resets } = transfer;
-    const isKept = this.parts.historyIndex.stores.get(store.storeId) === store;
-    return (
-      this.transfers.has(transfer) && isKept && store.shards[partition].resets === resets && !this.isRaised(transfer)
-    );
+    const { writer, factor } = transfer;
+    const isRaised = this.parts.stores.factors[writer.store.storeId] !== factor;
+    return this.transfers.get(writer.shard) === transfer && writer.isCurrent && !isRaised;
   }
 
-  private isRaised({ store, factor }: Transfer): boolean {
-    return this.parts.stores.factors[store.storeId] !== factor;
-  }
-
-  private isDue(store: StoreHistory, partition: number): boolean {
-    const shard = store.shards[partition];
-    if (!this.lacksHistory(store, partition) || shard.inheritedUpTo > 0) return false;
-    return this.parts.clock.monotonicMs() >= (this.tries.get(shard)?.notBeforeMs ?? 0);
-  }
-
-  /** Whether this node has the complete shard, and other owners may have more of its history. */
   private lacksHistory(store: StoreHistory, partition: number): boolean {
-    const { isInherited, state } = this.parts;
     const { awaitsHistory, sinceMs } = store.shards[partition];
-    if (!awaitsHistory || sinceMs > 0 || !state.ownership.isOwner(partition) || isInherited(partition)) return false;
-    return this.lastIn(store, partition).epoch > 0;
+    return awaitsHistory && sinceMs === 0 && this.hasShard(store, partition);
+  }
+
+  /** Whether another owner may have an earlier history that the retention would keep. */
+  private mayBeginLater(store: StoreHistory, partition: number): boolean {
+    const { routing, parts } = this;
+    const shard = store.shards[partition];
+    const { sinceMs } = shard;
+    const compared = this.compared.get(shard);
+    if (compared?.routing === routing && compared.sinceMs === sinceMs) return false;
+    const historyMs = parts.stores.byId.get(store.storeId)?.definition.historyMs ?? 0;
+    if (sinceMs <= Math.max(store.floorMs, parts.latestMs() - historyMs) || !this.hasShard(store, partition))
+      return false;
+    const reachable = this.peersOf(store, partition).filter((node) => routing.reachable[node] === 1);
+    const peers = reachable
+      .map((node) => routing.nodes[node].incarnation)
+      .toSorted((a, b) => a - b)
+      .join();
+    this.compared.set(shard, { routing, sinceMs, peers });
+    return compared?.sinceMs !== sinceMs || compared.peers !== peers;
+  }
+
+  /** Whether this node has the complete shard, and its history did not come with a move. */
+  private hasShard(store: StoreHistory, partition: number): boolean {
+    const { isInherited, state } = this.parts;
+    return state.ownership.isOwner(partition) && !isInherited(partition) && this.lastIn(store, partition).epoch > 0;
   }
 
   private lastIn({ storeId }: StoreHistory, partition: number): Position {
@@ -135,82 +168,125 @@ export class HistoryReceiver {
     return positions.last(groupOf(partition, factors[storeId]));
   }
 
-  private begin(store: StoreHistory, partition: number, routing: RoutingTable): void {
-    const { options, stores } = this.parts;
-    const mayAsk = isUsed('historyTransfers', routing.table.featureLevel);
-    const peers = mayAsk ? peersOf(routing, partition, stores.factors[store.storeId], options.nodeId) : [];
-    const reachable = peers.filter((node) => routing.reachable[node] === 1);
-    const ids = reachable.map((node) => routing.nodes[node].nodeId);
-    this.ask(store, partition, ids, reachable.length < peers.length);
+  private peersOf({ storeId }: StoreHistory, partition: number): readonly number[] {
+    const { routing, parts } = this;
+    if (!isUsed('historyTransfers', routing.table.featureLevel)) return [];
+    return peersOf(routing, partition, parts.stores.factors[storeId], parts.options.nodeId);
   }
 
-  /** `isUncertain` means that a peer that was tried earlier may have the history but could not answer. */
-  private ask(store: StoreHistory, partition: number, peers: readonly string[], isUncertain: boolean): void {
-    const { recorder, rng, stores } = this.parts;
-    const shard = store.shards[partition];
-    // Data from an earlier peer, and what the log has added since, is useless without the rest.
-    if (shard.bytes > 0) recorder.end(store, partition);
+  private begin(writer: ShardWriter): void {
+    const { nodes, reachable } = this.routing;
+    const owners = this.peersOf(writer.store, writer.partition);
+    const peers = owners.filter((node) => reachable[node] === 1).map((node) => nodes[node].nodeId);
+    // An owner that comes back is compared with anyway.
+    this.ask({ writer, peers, isUncertain: writer.shard.sinceMs === 0 && peers.length < owners.length });
+  }
+
+  /** A shard that has a history first compares it, unless the peer's `isEarlier`. */
+  private ask({ writer, peers, isUncertain }: Round, isEarlier = false): void {
+    const { rng, stores } = this.parts;
+    const { store, partition, shard } = writer;
     if (peers.length === 0) return this.giveUp(shard, isUncertain);
-    const upTo = this.lastIn(store, partition);
-    shard.inheritedUpTo = upTo.sequence;
-    const asked = { id: rng.nextU32(), store, partition, upTo, resets: shard.resets, peers, isUncertain };
-    const transfer = { ...asked, factor: stores.factors[store.storeId], page: 0, askedAtMs: 0, parts: [] };
-    this.transfers.add(transfer);
+    const run = shard.sinceMs === 0 || isEarlier ? new FetchedRun(this.parts, writer) : undefined;
+    const asked = { id: rng.nextU32(), upTo: this.lastIn(store, partition), factor: stores.factors[store.storeId] };
+    const transfer = { writer, peers, isUncertain, ...asked, run, page: 0, askedAtMs: 0, parts: [] };
+    this.transfers.set(shard, transfer);
     this.askPage(transfer);
   }
 
   /** Gives up, but retries later if some owner may have the history. */
   private giveUp(shard: ShardHistory, isUncertain: boolean): void {
     const count = 1 + (this.tries.get(shard)?.count ?? 0);
-    shard.inheritedUpTo = 0;
     shard.awaitsHistory = isUncertain && count < MAX_TRIES;
-    if (!shard.awaitsHistory) this.tries.delete(shard);
-    else this.tries.set(shard, { count, notBeforeMs: this.parts.clock.monotonicMs() + RETRY_MS });
+    if (!shard.awaitsHistory) return void this.tries.delete(shard);
+    this.tries.set(shard, { count, notBeforeMs: this.parts.clock.monotonicMs() + RETRY_MS });
+    this.compared.delete(shard);
+  }
+
+  private end({ writer, run }: Transfer): void {
+    this.transfers.delete(writer.shard);
+    run?.end();
   }
 
   private askPage(transfer: Transfer): void {
     const { clock, data, subjects } = this.parts;
-    const { id, page, store, partition, upTo, peers } = transfer;
-    const question = encodeHistoryRequest({ transfer: id, page, storeId: store.storeId, partition, upTo });
+    const { id, page, writer, upTo, peers, run } = transfer;
+    const { store, partition, shard } = writer;
+    const sinceMs = run === undefined ? shard.sinceMs : undefined;
+    const question = encodeHistoryRequest({ transfer: id, page, storeId: store.storeId, partition, upTo, sinceMs });
     transfer.page++;
     transfer.askedAtMs = clock.monotonicMs();
     data.request(subjects.historyOf(peers[0]), question, PAGE_MS, (outcome) => this.onAnswer(transfer, outcome));
   }
 
   private onAnswer(transfer: Transfer, outcome: RequestOutcome): void {
-    if (!this.isCurrent(transfer)) return;
+    if (!this.isCurrent(transfer)) return this.abandon(transfer);
     // A malformed answer counts as `none`.
     let answer = (outcome.ok ? 'none' : 'later') as Reaction;
     this.parts.guard(() => {
       if (outcome.ok) answer = this.take(transfer, outcome.message.payload);
     });
-    if (answer === 'taken') return;
-    this.transfers.delete(transfer);
-    this.ask(transfer.store, transfer.partition, transfer.peers.slice(1), transfer.isUncertain || answer === 'later');
+    if (answer !== 'taken') {
+      this.end(transfer);
+      this.ask({
+        ...transfer,
+        peers: transfer.peers.slice(1),
+        isUncertain: transfer.isUncertain || answer === 'later',
+      });
+    }
+    if (transfer.run === undefined) this.compareNext();
+  }
+
+  /** Ends an obsolete transfer, unless another has taken its place. */
+  private abandon(transfer: Transfer): void {
+    if (this.transfers.get(transfer.writer.shard) === transfer) this.end(transfer);
   }
 
   /** Throws DecodeError. */
   private take(transfer: Transfer, payload: Uint8Array): Reaction {
     const { outcome, bytes } = decodeHistoryReply(payload);
+    const { run } = transfer;
     if (outcome === 'none' || outcome === 'later') return outcome;
+    if ((run === undefined) !== (outcome === 'earlier' || outcome === 'unchanged'))
+      throw new DecodeError('a reply about a history does not fit its request');
+    if (run === undefined)
+      return this.takeComparison(transfer, outcome === 'unchanged' ? new ByteReader(bytes).u53() : undefined);
     transfer.parts.push(bytes.slice());
     if (transfer.parts.reduce((sum, part) => sum + part.length, 0) > BOUNDS.maxAssemblyBytes) {
       throw new DecodeError('a piece of a history is too large');
     }
     if (outcome === 'part') this.pause(transfer);
-    else this.takePiece(transfer);
+    else this.takePiece(transfer, run);
     return 'taken';
   }
 
-  private takePiece(transfer: Transfer): void {
-    const { store, partition } = transfer;
+  /** If nothing has changed since the peer's start, this history is complete from then on too. */
+  private takeComparison(transfer: Transfer, unchangedSinceMs: number | undefined): Reaction {
+    const { store, partition, shard } = transfer.writer;
+    if (unchangedSinceMs === undefined) {
+      this.end(transfer);
+      this.ask(transfer, true);
+      return 'taken';
+    }
+    if (unchangedSinceMs === 0 || unchangedSinceMs >= shard.sinceMs) return 'none';
+    shard.sinceMs = unchangedSinceMs;
+    const writes = new HistoryWrites();
+    writes.touch(store, partition);
+    writes.applyTo(this.parts.disk);
+    this.end(transfer);
+    return 'taken';
+  }
+
+  private takePiece(transfer: Transfer, run: FetchedRun): void {
+    const { store, partition } = transfer.writer;
     const reader = new ByteReader(concatBytes(transfer.parts));
     const { storeId, reachMs } = readPieceHead(reader);
     if (storeId !== store.storeId) throw new DecodeError('a history is of another store');
     transfer.parts = [];
-    this.parts.disk.apply(readChanges(reader, store, partition).finish(), () => {
+    const { versions, clears } = readPieceEntries(reader, storeId, partition);
+    run.add(versions, clears, () => {
       if (reachMs === 0) this.pause(transfer);
-      else this.settle(transfer, reachMs);
+      else runTask(this.parts.chains.lock.hold(this.commit(transfer, run, reachMs)), () => this.abandon(transfer));
     });
   }
 
@@ -219,30 +295,15 @@ export class HistoryReceiver {
     const tookMs = clock.monotonicMs() - transfer.askedAtMs;
     timers.after(Math.min(PAUSE_FACTOR * tookMs, MAX_PAUSE_MS), () => {
       if (this.isCurrent(transfer)) this.askPage(transfer);
+      else this.abandon(transfer);
     });
   }
 
-  /**
-   * Completes a transfer. The log recorder must first be past the transferred records, so that a restart does not
-   * record them again.
-   */
-  private settle(transfer: Transfer, reachMs: number): void {
-    const { disk, recorder, timers } = this.parts;
-    const { store, partition } = transfer;
-    if (!this.isCurrent(transfer)) return;
-    // A failing log drops its callbacks, so retry after a timeout.
-    const late = timers.after(PAGE_MS, () => this.settle(transfer, reachMs));
-    recorder.whenCaughtUp(() => {
-      late.cancel();
-      if (!this.isCurrent(transfer)) return;
-      this.transfers.delete(transfer);
-      const shard = store.shards[partition];
-      this.tries.delete(shard);
-      shard.inheritedUpTo = 0;
-      shard.sinceMs = reachMs;
-      const writes = new HistoryWrites();
-      writes.touch(store, partition);
-      disk.apply(writes.finish(), () => undefined);
-    });
+  /** The peer may have trimmed its history since the comparison. */
+  private *commit(transfer: Transfer, run: FetchedRun, reachMs: number): Task {
+    const { shard } = transfer.writer;
+    if (!this.isCurrent(transfer) || (shard.sinceMs > 0 && reachMs >= shard.sinceMs)) return;
+    this.tries.delete(shard);
+    yield* run.commit(reachMs);
   }
 }

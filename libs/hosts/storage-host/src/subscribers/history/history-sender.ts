@@ -15,11 +15,15 @@ import {
   type HistoryReply,
   type HistoryRequest,
 } from './history-messages.js';
+import { numbers, type StoreHistory } from './store-history.js';
 
 /** The most concurrent transfers. Each holds a piece in memory. */
 const MAX_TRANSFERS = 16;
 /** A transfer is dropped if its next page is not requested within this time. */
 const KEPT_MS = 10_000;
+
+/** Owners trim at different moments. A trimmed history counts as earlier only by more than this share of its period. */
+const MIN_GAIN_SHARE = 1 / 4;
 
 const NONE: HistoryReply = { outcome: 'none', bytes: new Uint8Array(0) };
 const LATER: HistoryReply = { ...NONE, outcome: 'later' };
@@ -81,7 +85,7 @@ export class HistorySender {
     return histories.length === 0 ? undefined : new HistoryTransfer(this.parts, partition, histories);
   }
 
-  /** Throws DecodeError if the request is malformed. Otherwise replies exactly once, possibly later. */
+  /** Throws DecodeError if the request is malformed. Otherwise replies at most once, possibly later. */
   private answer(question: Uint8Array, reply: Reply): void {
     const asked = decodeHistoryRequest(question);
     if (asked.partition >= this.parts.stores.positions.partitionCount) {
@@ -93,17 +97,19 @@ export class HistorySender {
     else this.resume(asked.transfer, transfer, reply);
   }
 
-  private begin({ transfer: id, storeId, partition, upTo }: HistoryRequest, reply: Reply): void {
+  private begin({ transfer: id, storeId, partition, upTo, sinceMs: otherMs }: HistoryRequest, reply: Reply): void {
     const { historyIndex, stores } = this.parts;
     const store = historyIndex.stores.get(storeId);
     const entries = stores.byId.get(storeId);
     if (store === undefined || entries === undefined) return reply(NONE);
-    const { sinceMs, inheritedUpTo, resets, loose } = store.shards[partition];
+    const { sinceMs, fetch, resets } = store.shards[partition];
     // Another owner's history may still be arriving here. Owners that have only asked for one must not wait for each other.
-    if (sinceMs === 0) return reply(inheritedUpTo > 0 && loose.bytes > 0 ? LATER : NONE);
+    if (sinceMs === 0) return reply(fetch === 'arriving' ? LATER : NONE);
+    if (otherMs !== undefined && this.earlierStart(store, partition, otherMs) === undefined) return reply(NONE);
     const hasAll = contains(stores.positions.vector(entries.groupIn(partition)), upTo);
     // During a switch, the requested position may already be in the store's next group.
     if (!hasAll || stores.isSwitching || this.transfers.size >= MAX_TRANSFERS) return reply(LATER);
+    if (otherMs !== undefined) return this.compare(store, partition, otherMs, reply);
     const isBeforeRaise = (ms: number): boolean => entries.isBeforeRaise(ms);
     const copy = new HistoryTransfer(this.parts, partition, [
       { store, resets, sequence: upTo.sequence, isBeforeRaise },
@@ -111,6 +117,24 @@ export class HistorySender {
     const transfer = { copy, page: 0, rest: NONE.bytes, expiry: this.expiryOf(id) };
     this.transfers.set(id, transfer);
     this.resume(id, transfer, reply);
+  }
+
+  private compare(store: StoreHistory, partition: number, otherMs: number, reply: Reply): void {
+    this.parts.recorder.whenCaughtUp(() => {
+      const reachMs = this.earlierStart(store, partition, otherMs);
+      if (reachMs === undefined) reply(NONE);
+      else if (store.shards[partition].oldestMs <= otherMs) reply({ ...NONE, outcome: 'earlier' });
+      else reply({ outcome: 'unchanged', bytes: numbers(reachMs) });
+    });
+  }
+
+  /** Returns the start of this node's history, if it is worth fetching for one that begins at `otherMs`. */
+  private earlierStart(store: StoreHistory, partition: number, otherMs: number): number | undefined {
+    const reachMs = store.reachMs(partition) ?? otherMs;
+    const isTrimmed = reachMs === store.floorMs;
+    return otherMs - reachMs > (isTrimmed ? MIN_GAIN_SHARE * (this.parts.latestMs() - reachMs) : 0)
+      ? reachMs
+      : undefined;
   }
 
   private resume(id: number, transfer: Transfer, reply: Reply): void {

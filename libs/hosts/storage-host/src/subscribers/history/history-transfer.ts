@@ -5,8 +5,17 @@
  * A piece: this node's latest time 64 bits, store u16, index u32 among the store's pieces, how far back its history
  * reaches 64 bits (0 if more pieces follow); then keys and values, each prefixed with its length u32.
  */
-import { keyAfter, type KeyRange, rangeOf, readCleared, readVersionKey } from '#libs/data/history';
-import { type ByteReader, ByteWriter } from '#libs/foundation/kernel';
+import {
+  type Cleared,
+  decodeCleared,
+  keyAfter,
+  type KeyRange,
+  rangeOf,
+  readCleared,
+  readShard,
+  readVersionKey,
+} from '#libs/data/history';
+import { type ByteReader, ByteWriter, DecodeError } from '#libs/foundation/kernel';
 import type { OrderedEntry, Timers } from '#libs/foundation/ports';
 import type { HistoryIndex } from './history-index.js';
 import type { StoreHistory } from './store-history.js';
@@ -146,6 +155,30 @@ export function readPieceHead(reader: ByteReader): PieceHead {
 }
 
 const [CLEARED] = rangeOf('cleared').from;
+
+/** Decodes the entries after a piece's header. The results are copies, because the frame must not be retained. Throws DecodeError. */
+export function readPieceEntries(
+  reader: ByteReader,
+  storeId: number,
+  partition: number,
+): { readonly versions: readonly OrderedEntry[]; readonly clears: readonly Cleared[] } {
+  const versions: OrderedEntry[] = [];
+  const clears: Cleared[] = [];
+  const next = (): Uint8Array => reader.buffer.slice(reader.skip(reader.u32()), reader.offset);
+  while (reader.remaining > 0) {
+    const [key, value] = [next(), next()];
+    const place = readShard(key);
+    if (place.storeId !== storeId || place.partition !== partition)
+      throw new DecodeError('a moved history is of another partition');
+    if (key[0] === CLEARED) clears.push(decodeCleared(key, value));
+    else {
+      // This rejects a malformed key.
+      readVersionKey(key);
+      versions.push({ key, value });
+    }
+  }
+  return { versions, clears };
+}
 
 function isIncluded(key: Uint8Array, outgoing: OutgoingHistory): boolean {
   const { ms, sequence } = key[0] === CLEARED ? readCleared(key) : readVersionKey(key);

@@ -2,9 +2,7 @@
  * Receives the histories that arrive with partition moves. A history takes effect once this node serves the partition
  * and has all of it. Otherwise the partition's history starts again from the entries in memory.
  */
-import { decodeCleared, readShard, readVersionKey, rangeOf } from '#libs/data/history';
-import { ByteReader, DecodeError } from '#libs/foundation/kernel';
-import type { OrderedEntry } from '#libs/foundation/ports';
+import { ByteReader } from '#libs/foundation/kernel';
 import type { NodeState } from '../../context/node-state.js';
 import type { HybridClock } from '../../persistence/hybrid-clock.js';
 import type { HistoryIndex } from './history-index.js';
@@ -12,7 +10,7 @@ import { HistoryWrites } from './history-writes.js';
 import type { StoreHistory } from './store-history.js';
 import type { HistoryDisk } from './history-disk.js';
 import type { LogRecorder } from './log-recorder.js';
-import { readPieceHead } from './history-transfer.js';
+import { readPieceEntries, readPieceHead } from './history-transfer.js';
 
 /** The most bytes that may wait for the disk. A history that arrives faster is abandoned. */
 const MAX_UNWRITTEN_BYTES = 32 * 1024 * 1024;
@@ -59,7 +57,10 @@ export class InheritedHistories {
     inheritance.reachMs = reachMs;
     inheritance.hasGap ||= index !== inheritance.pieces++ || this.unwrittenBytes > MAX_UNWRITTEN_BYTES;
     if (inheritance.hasGap) return;
-    const writes = readChanges(reader, store, partition);
+    const { versions, clears } = readPieceEntries(reader, storeId, partition);
+    const writes = new HistoryWrites();
+    for (const version of versions) writes.putVersion(store, partition, version);
+    for (const cleared of clears) writes.putCleared(store, partition, cleared);
     const { bytes } = writes;
     this.unwrittenBytes += bytes;
     this.parts.disk.apply(writes.finish(), () => {
@@ -107,33 +108,4 @@ export class InheritedHistories {
     stores.set(store.storeId, made);
     return made;
   }
-}
-
-const [CLEARED] = rangeOf('cleared').from;
-
-/** Decodes the entries after a piece's header. Throws DecodeError. */
-export function readChanges(reader: ByteReader, store: StoreHistory, partition: number): HistoryWrites {
-  const writes = new HistoryWrites();
-  while (reader.remaining > 0) add(writes, store, partition, { key: readBytes(reader), value: readBytes(reader) });
-  return writes;
-}
-
-function add(writes: HistoryWrites, store: StoreHistory, partition: number, entry: OrderedEntry): void {
-  const { key, value } = entry;
-  const place = readShard(key);
-  if (place.storeId !== store.storeId || place.partition !== partition) {
-    throw new DecodeError('a moved history is of another partition');
-  }
-  if (key[0] !== CLEARED) {
-    // This rejects a malformed key.
-    readVersionKey(key);
-    writes.putVersion(store, partition, entry);
-  } else writes.putCleared(store, partition, decodeCleared(key, value));
-}
-
-/** Returns a copy, because the frame's memory must not be retained. */
-function readBytes(reader: ByteReader): Uint8Array {
-  const length = reader.u32();
-  const at = reader.skip(length);
-  return reader.buffer.slice(at, at + length);
 }

@@ -4,14 +4,7 @@
  */
 import { factorInEpoch, isUsed } from '#libs/control/cluster';
 import type { EventLog, EventLogError, LogPosition, LogReader, LogReaderVisitor } from '#libs/durability/event-log';
-import {
-  type Cleared,
-  HistoryExtractor,
-  type HistoryVisitor,
-  MARK_KEY,
-  type Moment,
-  type NewVersion,
-} from '#libs/data/history';
+import { type Cleared, HistoryExtractor, type HistoryVisitor, MARK_KEY, type NewVersion } from '#libs/data/history';
 import { ByteReader, DecodeError } from '#libs/foundation/kernel';
 import type { Logger, OrderedWrite } from '#libs/foundation/ports';
 import type { NodeStores } from '../../node/node-stores.js';
@@ -165,12 +158,12 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
 
   onVersion(version: NewVersion): void {
     const store = this.storeIn(version.storeId, version.partition);
-    if (!this.isInherited(store, version.partition, version)) this.parts.historyIndex.recent.add(store, version);
+    this.parts.historyIndex.recent.add(store, version);
   }
 
   onCleared(storeId: number, partition: number, cleared: Cleared): void {
     const store = this.storeIn(storeId, partition);
-    if (!this.isInherited(store, partition, cleared)) this.writes.putCleared(store, partition, cleared);
+    this.writes.putCleared(store, partition, cleared);
   }
 
   onEnded(partition: number, factor: number, raisedEpoch = 0): void {
@@ -181,13 +174,6 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
         factor === 0 || (definition !== undefined && factorInEpoch(definition, raisedEpoch) === factor);
       if (isAffected && partition < store.shards.length) this.end(store, partition);
     }
-  }
-
-  /** Whether the history that is arriving from another owner has this change. */
-  private isInherited({ storeId, shards }: StoreHistory, partition: number, { ms, sequence }: Moment): boolean {
-    const { inheritedUpTo } = shards[partition];
-    if (sequence <= inheritedUpTo) return true;
-    return inheritedUpTo > 0 && this.parts.stores.byId.get(storeId)?.isBeforeRaise(ms) === true;
   }
 
   private storeIn(storeId: number, partition: number): StoreHistory {

@@ -25,7 +25,7 @@ export class ShardRows {
 export class ShardHistory {
   /** The time from which the history is complete. 0 until its initial state has been recorded. */
   sinceMs = 0;
-  /** The versions that have a row of the ordered store each: transfers, large initial values, and those of earlier releases. */
+  /** The versions that have a row of the ordered store each: moves, large initial values, and those of earlier releases. */
   loose = new Extent();
   /** Oldest first. */
   runs: readonly Run[] = [];
@@ -49,10 +49,8 @@ export class ShardHistory {
    * asked.
    */
   awaitsHistory = true;
-  /**
-   * While another owner's history arrives, the last sequence that it covers. This node's log is recorded only after it.
-   */
-  inheritedUpTo = 0;
+  /** Whether another owner's history is to replace this one. Runs are neither trimmed nor merged meanwhile. */
+  fetch: 'none' | 'asked' | 'arriving' = 'none';
 
   get bytes(): number {
     return this.sum(({ bytes }) => bytes) + CLEARED_BYTES * this.clears.length;

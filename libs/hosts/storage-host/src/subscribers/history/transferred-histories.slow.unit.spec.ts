@@ -238,6 +238,8 @@ describe('the history of a partition that a node received as a snapshot', () => 
     rig.keep(1_000);
     rig.wait(3_000);
     rig.keep(HOUR);
+    // The interrupted transfer has kept s1 from trimming.
+    rig.bench.kill('s1');
     rig.bench.network.release();
     rig.wait(1_000);
     for (const answer of rig.at(firstMs)) expect(answer).toMatch(/^-TRIMMED /);
@@ -250,7 +252,7 @@ describe('the history of a partition that a node received as a snapshot', () => 
   ])('leaves nothing behind if it is %s meanwhile', (_what, end) => {
     const rig = new JoinedCluster();
     rig.fill();
-    rig.answer('keep', 4);
+    rig.answer('keep', 7);
     rig.join();
     expect(rig.bytesAt('s3').kept).toBeGreaterThan(0);
     end(rig);
@@ -271,16 +273,62 @@ describe('the history of a partition that a node received as a snapshot', () => 
     expect(rig.at(firstMs)).toEqual(valuesOf(LONG));
   });
 
-  it('is not requested if all owners start to keep it together', () => {
+  it('is not transferred if all owners start to keep it together', () => {
     const rig = new JoinedCluster();
     rig.keep(0);
     rig.set('first');
     const { network } = rig.bench;
-    const before = network.messagesOf(SUBJECTS.historyOf('')).length;
+    const transfers = () =>
+      network
+        .payloadsOf(SUBJECTS.historyOf(''))
+        .map(decodeHistoryRequest)
+        .filter(({ sinceMs }) => !sinceMs);
+    const before = transfers().length;
     rig.keep(HOUR);
     rig.wait(500);
     expect(rig.at(rig.nowMs)).toEqual(valuesOf('first'));
-    expect(network.messagesOf(SUBJECTS.historyOf(''))).toHaveLength(before);
+    expect(transfers()).toHaveLength(before);
+  });
+
+  it.each([
+    ['fetches the earlier part', true],
+    ['only moves its start, if nothing has changed in between', false],
+  ])('begins later than that of another owner, and %s', (_what, hasChanged) => {
+    const rig = new JoinedCluster();
+    rig.keep(0);
+    rig.set(LONG);
+    rig.keep(HOUR);
+    rig.wait(500);
+    const firstMs = rig.nowMs;
+    rig.wait(100);
+    if (hasChanged) rig.flush();
+    if (hasChanged) rig.run(['set', 'late', '1']);
+    rig.opened.get('s2')?.[0].deleteRange(EVERYTHING, () => undefined);
+    rig.wait(25);
+    rig.answer('no-responders');
+    rig.bench.kill('s2');
+    rig.start('s2');
+    rig.own(['s2', 's1']);
+    rig.wait(35_000);
+    rig.set('second');
+    const secondMs = rig.nowMs;
+    for (const answer of rig.at(firstMs)) expect(answer).toMatch(/^-TRIMMED /);
+    // Its own history stays readable while the other one arrives.
+    rig.answer('keep', 5);
+    rig.wait(2_000);
+    rig.set('third');
+    expect(rig.at(secondMs)).toEqual(valuesOf('second'));
+    rig.bench.network.release();
+    rig.wait(3_000);
+    rig.bench.kill('s1');
+    rig.bench.kill('s2');
+    rig.start('s2');
+    rig.own(['s2']);
+    rig.wait(1_000);
+    expect([firstMs, secondMs, rig.nowMs].map((ms) => rig.at(ms))).toEqual([LONG, 'second', 'third'].map(valuesOf));
+    expect(rig.run(['getat', 'late', `${firstMs}`])).toEqual([NIL]);
+    const { counted, kept } = rig.bytesAt('s2');
+    expect(counted).toBe(kept);
   });
 
   it('includes values that are longer than a message', () => {

@@ -108,10 +108,12 @@ class Node {
         payload: new Uint8Array(length).fill(this.sequence),
         payloadOffset: 0,
         payloadLength: length,
+        signatureOffset: 0,
+        signatureLength: 0,
       };
       const entry = {
         key: versionKey(entryPrefix(0, partition, 0, keyBuffer, 0, keyBuffer.length), version),
-        value: encodeVersion(version.cause, 1, version.payload, 0, length),
+        value: encodeVersion(version),
       };
       if (isLoose) writes.putVersion(this.store, partition, entry);
       else this.parts.historyIndex.recent.add(this.store, version);

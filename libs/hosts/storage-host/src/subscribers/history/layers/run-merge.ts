@@ -30,6 +30,7 @@ export class RunMerge {
   private readonly pages: KeyRange;
   /** The size of the loose rows, if they are merged too. */
   private readonly looseBytes: number | undefined;
+  private readonly layout: number;
   private hasWritten = false;
 
   /** With `baseMs`, the merge must begin with the oldest run, and includes the loose rows. */
@@ -41,6 +42,7 @@ export class RunMerge {
   ) {
     const { storeId } = writer.store;
     this.output = new RunWriter(storeId, parts.historyIndex.recent.nextRun++, baseMs);
+    this.layout = writer.shard.layout;
     this.pages = pagesOf(storeId, this.output.run.id);
     this.looseBytes = baseMs === undefined ? undefined : writer.shard.loose.bytes;
   }
@@ -84,7 +86,7 @@ export class RunMerge {
       if (rows.needsDisk || output.pendingBytes >= STEP_BYTES) {
         if (output.pendingBytes >= STEP_BYTES) yield* this.write();
         yield* rows.load();
-        if (!writer.isCurrent) return;
+        if (!writer.isCurrent || writer.shard.layout !== this.layout) return;
       }
       const { row } = rows;
       if (row === undefined) return;
@@ -110,8 +112,10 @@ export class RunMerge {
   private *commit(mayCommit: () => boolean): Task<boolean> {
     const { inputs, output, writes } = this;
     const { store, partition, shard, isCurrent } = this.writer;
+    const isReplaced = shard.fetch !== 'none' || shard.layout !== this.layout;
     // A scan may have added a base meanwhile.
-    if (!isCurrent || (this.looseBytes ?? shard.loose.bytes) !== shard.loose.bytes || !mayCommit()) return false;
+    if (!isCurrent || isReplaced || (this.looseBytes ?? shard.loose.bytes) !== shard.loose.bytes || !mayCommit())
+      return false;
     output.endPage();
     for (const write of output.take()) writes.putOther(write);
     if (this.hasWritten) writes.putOther({ key: garbageKey(this.pages), value: undefined });
