@@ -12,9 +12,11 @@ import {
   readChangeNote,
   readEpochStarted,
   readKeyedBody,
+  readSignature,
   readTransactionRecord,
   removalCauseOf,
   roleOfKind,
+  signatureOf,
   STUB_RECORD_KIND,
 } from '#libs/data/events';
 import { ALL_DATABASES, hexText, latin1Bytes, TRACE_ID_BYTES } from '#libs/foundation/kernel';
@@ -42,6 +44,7 @@ export function* eventLines(range: ByteRange, options: DecodeOptions, common: ob
   while (record.advance()) {
     const { kind, storeId, partition, epoch, sequence } = record;
     const belongsToStore = roleOfKind(kind) === 'data' || roleOfKind(kind) === 'note';
+    const signature = signatureOf(record);
     const fields = {
       ...common,
       kind: kind === STUB_RECORD_KIND ? 'entryOnDisk' : nameOf(EVENT_KINDS, kind),
@@ -53,6 +56,7 @@ export function* eventLines(range: ByteRange, options: DecodeOptions, common: ob
       joinedToNext: isJoinedToNext(record) || undefined,
       inTransaction: isInTransaction(record) || undefined,
       lastChange: isLastChange(record) || undefined,
+      author: signature && readSignature(signature).authorId,
       ...bodyFields(record, options.showsValues),
     };
     yield { type: 'event', fields, isDetail: true };

@@ -137,6 +137,23 @@ describe('authors', () => {
     expect(ann.scan('from -9s').filter(({ user }) => user !== 'ann')).toEqual([]);
   });
 
+  it('are the server for an eviction, and for a write that a failover had lost', () => {
+    const cluster = new AuthoredCluster({ partitionCount: 4, store: { memoryLimitBytes: 4 * 2 ** 20 } });
+    const client = cluster.login();
+    const authorsOf = (options: string) => new Set(client.scan(options).map(({ author }) => author));
+    const fromS1 = ['s2', 's3'].map((to) => subjectsOf('t').replicate(to, 's1'));
+    cluster.network.rule = ({ subject }) => (fromS1.includes(subject) ? 'drop' : 'deliver');
+    client.call(...manyKeys(20).map((key) => ['set', key, '1']));
+    cluster.cutOff('s1', true);
+    cluster.advance(8_000);
+    cluster.network.release();
+    cluster.cutOff('s1', false);
+    cluster.advance(15_000);
+    expect(authorsOf('')).toEqual(new Set(['client', 'conflict-resolution']));
+    for (const key of manyKeys(300)) client.run(['set', `big:${key}`, 'x'.repeat(20_000)]);
+    expect(authorsOf('match big:*')).toEqual(new Set(['client', 'eviction']));
+  });
+
   it('are not recorded below feature level 6', () => {
     const client = new AuthoredCluster({ featureLevel: 5 }).login();
     client.run('set a 1');
