@@ -20,7 +20,8 @@ const ROUNDS = 5;
 const RUN_MS = 1_000;
 /** The length of a one-connection run relative to an open-loop run. */
 const ROUND_TRIP_RUN_SHARE = 0.2;
-const WARM_UP_PER_SECOND = 50_000;
+/** V8 needs several runs to compile the code for single requests and new connections, and to size its heap. */
+const WARM_UP_RUNS_PER_ROUND = 2;
 
 interface Timing {
   readonly rounds: number;
@@ -58,7 +59,8 @@ async function measureRates(
     return run;
   };
   progress('open loop: warm-up');
-  for (const subject of subjects) await runAt(subject, WARM_UP_PER_SECOND);
+  for (let run = 0; run < WARM_UP_RUNS_PER_ROUND * rounds; run++)
+    for (const subject of subjects) await runAt(subject, rates[run % rates.length]);
   const rows: OpenLoopRow[] = [];
   for (const perSecond of rates) {
     const series = subjects.map((subject) => ({ subject, runs: [] as OpenRun[] }));
