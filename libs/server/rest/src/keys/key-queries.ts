@@ -8,6 +8,9 @@ export const KEY_PATH_ENCODINGS = ['percent', 'base64url'] as const;
 export type KeyPathEncoding = (typeof KEY_PATH_ENCODINGS)[number];
 
 const TIME = { message: 'Unix milliseconds, ISO 8601, or a time before now such as -10m' };
+export const USER_NAME = { message: 'the name of a user' };
+export const ADDRESS = { message: 'the address of a client, as ip or ip:port' };
+export const CLIENT_NAME = { message: 'the name of a client' };
 const DATABASE = /^(?:[0-9]|1[0-5])$/;
 const EVENT_TYPES = new RegExp(`^(?:${EVENT_KINDS.join('|')})(?:,(?:${EVENT_KINDS.join('|')})){0,9}$`);
 const WHOLE_NUMBER = /^[0-9]{1,13}$/;
@@ -102,6 +105,41 @@ export class ScanQuery extends CountQuery {
   @IsOptional()
   @IsIn([...TYPE_NAMES.values()], { message: [...TYPE_NAMES.values()].join(', ') })
   type?: string;
+
+  @IsOptional()
+  @Matches(DATABASE, { message: 'an integer from 0 to 15' })
+  database?: string;
+}
+
+/** Query of a page of a database's changes. */
+export class HistoryScanQuery extends CountQuery {
+  @IsOptional()
+  @Matches(/^[ -~]+$/, { message: 'the cursor of the previous page' })
+  cursor?: string;
+
+  @IsOptional()
+  @IsString({ message: 'a pattern such as user:*' })
+  match?: string;
+
+  @IsOptional()
+  @IsString(TIME)
+  from?: string;
+
+  @IsOptional()
+  @IsString(TIME)
+  until?: string;
+
+  @IsOptional()
+  @IsString(USER_NAME)
+  user?: string;
+
+  @IsOptional()
+  @IsString(ADDRESS)
+  addr?: string;
+
+  @IsOptional()
+  @IsString(CLIENT_NAME)
+  name?: string;
 
   @IsOptional()
   @Matches(DATABASE, { message: 'an integer from 0 to 15' })

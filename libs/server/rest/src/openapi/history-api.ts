@@ -3,11 +3,17 @@ import { ApiBody, ApiConsumes, ApiOperation, ApiParam, ApiTags } from '@nestjs/s
 import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import { HistoryController } from '../stores/history-controller.js';
 import { DATA_PROBLEMS, commonHeaders, describe, jsonResponse, problemResponses, query } from './describe.js';
+import { AUTHOR_FILTERS, TIME_FORMS } from './history-schemas.js';
 import { HISTORY_PROBLEMS, keyInputs } from './keys-api.js';
 import { ref } from './schemas.js';
 
+const DELETION = {
+  ...{ at_ms: 1_767_322_807_000, cause: 'deleted', version: '3-1207', expires_at_ms: null },
+  ...{ author: 'client', user: 'deploy', addr: '10.0.0.7:51234', name: 'cleanup', command: 'del' },
+};
+
 const VERSIONS = [
-  { at_ms: 1_767_322_807_000, cause: 'deleted', version: '3-1207', expires_at_ms: null },
+  DELETION,
   {
     ...{ at_ms: 1_767_322_800_123, cause: 'set', version: '3-1180', expires_at_ms: null },
     ...{ type: 'string', value_bytes: 5, value: 'aGVsbG8=' },
@@ -15,6 +21,26 @@ const VERSIONS = [
 ];
 
 export function describeHistory(): void {
+  describeVersions();
+  describeChanges();
+  describeRestore();
+  describeUndo();
+}
+
+function databaseInputs(): MethodDecorator[] {
+  return [
+    ApiParam({ name: 'store', description: 'Name of a store.', schema: { type: 'string', example: 'default' } }),
+    query(
+      'database',
+      'Database of the store `default`.',
+      { type: 'integer', minimum: 0, maximum: DATABASE_COUNT - 1, default: 0 },
+      0,
+    ),
+    ...commonHeaders(),
+  ];
+}
+
+function describeVersions(): void {
   describe(
     HistoryController,
     'versions',
@@ -32,6 +58,42 @@ export function describeHistory(): void {
       ...DATA_PROBLEMS,
     ),
   );
+}
+
+function describeChanges(): void {
+  describe(
+    HistoryController,
+    'changes',
+    ApiTags('keys'),
+    ApiOperation({
+      operationId: 'scanHistory',
+      summary: 'List the changes in the history, with their authors',
+      description:
+        'Lists only keys that the caller may read. A page can be short or empty although more follow. ' +
+        'Repeat the filters with each cursor.',
+    }),
+    ...databaseInputs(),
+    query('cursor', 'The `cursor` of the previous page.', { type: 'string', default: '0' }, '0'),
+    query('match', 'A pattern that selects the keys.', { type: 'string' }, 'user:*'),
+    query('from', `The time of the earliest change: ${TIME_FORMS}`, { type: 'string' }, '-1h'),
+    query('until', 'The time of the latest change.', { type: 'string' }, '-10m'),
+    query('user', AUTHOR_FILTERS.user, { type: 'string' }, 'deploy'),
+    query('addr', AUTHOR_FILTERS.addr, { type: 'string' }, '10.0.0.7'),
+    query('name', AUTHOR_FILTERS.name, { type: 'string' }, 'cleanup'),
+    query('count', 'The size of a page.', { type: 'integer', minimum: 1, maximum: 1_000, default: 100 }, 100),
+    jsonResponse(200, 'A page of changes', 'HistoryPage', {
+      cursor: null,
+      changes: [{ key: 'user:42', key_encoding: 'utf8', ...DELETION }],
+    }),
+    ...problemResponses(
+      ['INVALID_REQUEST', 'count is "0"; allowed: an integer from 1 to 1000'],
+      ...HISTORY_PROBLEMS.slice(0, 1),
+      ...DATA_PROBLEMS,
+    ),
+  );
+}
+
+function describeRestore(): void {
   describe(
     HistoryController,
     'restore',
@@ -41,14 +103,7 @@ export function describeHistory(): void {
       summary: 'Restore entries to an earlier time',
       description: 'Replies when the restore is complete, however long that takes. Another restore can undo it.',
     }),
-    ApiParam({ name: 'store', description: 'Name of a store.', schema: { type: 'string', example: 'default' } }),
-    query(
-      'database',
-      'Database of the store `default`.',
-      { type: 'integer', minimum: 0, maximum: DATABASE_COUNT - 1, default: 0 },
-      0,
-    ),
-    ...commonHeaders(),
+    ...databaseInputs(),
     ApiConsumes('application/json'),
     ApiBody({
       required: true,
@@ -62,11 +117,40 @@ export function describeHistory(): void {
       skipped: 0,
       took_ms: 85,
     }),
-    ...problemResponses(
-      ['INVALID_REQUEST', 'match is missing; allowed: a pattern such as user:*, or * for all keys'],
-      ['MALFORMED_JSON', 'the body cannot be read as JSON: Unexpected end of JSON input'],
-      ...HISTORY_PROBLEMS,
-      ...DATA_PROBLEMS,
-    ),
+    ...writeProblems(),
+  );
+}
+
+function describeUndo(): void {
+  const request = { from: '-1h', user: 'deploy', match: 'user:*', dry_run: true };
+  describe(
+    HistoryController,
+    'undo',
+    ApiTags('keys'),
+    ApiOperation({
+      operationId: 'undoChanges',
+      summary: 'Undo the changes of a user, a client or a period',
+      description:
+        'Each key gets its state before the first selected change. A key with a later change that is not selected is ' +
+        'left alone. To apply a dry run, repeat it with its `from_ms` and `until_ms`.',
+    }),
+    ...databaseInputs(),
+    ApiConsumes('application/json'),
+    ApiBody({ required: true, schema: ref('Undo'), examples: { example: { summary: 'An example', value: request } } }),
+    jsonResponse(200, 'The undo is complete', 'Undone', {
+      ...{ set: 2, deleted: 0, left: 0, skipped: 0, conflicts: 1 },
+      ...{ from_ms: 1_767_319_500_000, until_ms: 1_767_323_100_000, took_ms: 12 },
+      ...{ set_keys: ['user:41', 'user:42'], deleted_keys: [], conflict_keys: ['user:43'] },
+    }),
+    ...writeProblems(),
+  );
+}
+
+function writeProblems(): MethodDecorator[] {
+  return problemResponses(
+    ['INVALID_REQUEST', 'match is missing; allowed: a pattern such as user:*, or * for all keys'],
+    ['MALFORMED_JSON', 'the body cannot be read as JSON: Unexpected end of JSON input'],
+    ...HISTORY_PROBLEMS,
+    ...DATA_PROBLEMS,
   );
 }

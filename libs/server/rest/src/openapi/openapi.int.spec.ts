@@ -1,6 +1,7 @@
 import { BatchBody, GetEntry, KeyEntry, SetEntry } from '../batch/batch-entries.js';
-import { GetQuery, PutQuery } from '../keys/key-queries.js';
+import { GetQuery, HistoryScanQuery, PutQuery } from '../keys/key-queries.js';
 import { methodsAt } from '../http/routes.js';
+import { RestoreBody, UndoBody } from '../stores/history-controller.js';
 import { FilterBody, StoreBody, StoreChangesBody, TtlPrefixBody } from '../stores/store-body.js';
 import { RestFixture } from '../testing/rest-fixture.js';
 import { faultsOf, type Schemas } from '../testing/schema-faults.js';
@@ -82,6 +83,7 @@ describe('the OpenAPI document', () => {
       '/api/v1/stores/{store}/documents/{key}',
       '/api/v1/stores/{store}/filter',
       '/api/v1/stores/{store}/groups/{key}',
+      '/api/v1/stores/{store}/history',
       '/api/v1/stores/{store}/history/{key}',
       '/api/v1/stores/{store}/indexes',
       '/api/v1/stores/{store}/keys/{key}',
@@ -92,6 +94,7 @@ describe('the OpenAPI document', () => {
       '/api/v1/stores/{store}/search',
       '/api/v1/stores/{store}/stats',
       '/api/v1/stores/{store}/ttl/{key}',
+      '/api/v1/stores/{store}/undo',
       '/api/v1/stores/{store}/unlink',
     ]);
     for (const [path, item] of Object.entries(document.paths)) {
@@ -152,13 +155,16 @@ describe('the OpenAPI document', () => {
     expect(propertiesOf('StoreFilterChanges')).toEqual([...fieldsOf(FilterBody)].toSorted());
     expect(propertiesOf('TtlPrefix')).toEqual([...fieldsOf(TtlPrefixBody)].toSorted());
     expect(propertiesOf('BatchGet')).toEqual([...fieldsOf(BatchBody)]);
-    const queriesOf = (method: string): string[] =>
-      document.paths['/api/v1/stores/{store}/keys/{key}'][method].parameters
+    expect(propertiesOf('Restore')).toEqual([...fieldsOf(RestoreBody)].toSorted());
+    expect(propertiesOf('Undo')).toEqual([...fieldsOf(UndoBody)].toSorted());
+    const queriesOf = (method: string, path = 'keys/{key}'): string[] =>
+      document.paths[`/api/v1/stores/{store}/${path}`][method].parameters
         .filter((each) => each.in === 'query')
         .map(({ name }) => name)
         .toSorted();
     expect(queriesOf('get')).toEqual([...fieldsOf(GetQuery)].toSorted());
     expect(queriesOf('put')).toEqual([...fieldsOf(PutQuery)].toSorted());
+    expect(queriesOf('get', 'history')).toEqual([...fieldsOf(HistoryScanQuery)].toSorted());
   });
 
   it('matches the real replies', async () => {

@@ -49,57 +49,6 @@ export const TTL_LEFT = nullable(
 );
 export const KEY_FIELDS = { key: text('The key.'), key_encoding: encoding('How the key is written.') };
 
-/** The replies of HISTORY and RESTORE-TO. */
-export const HISTORY_SCHEMAS = {
-  Version: object(
-    'A version of a key.',
-    {
-      at_ms: nullable(
-        'integer',
-        'The time of the change in Unix milliseconds; null for the state at the start of the history.',
-      ),
-      cause: {
-        type: 'string',
-        enum: ['set', 'deleted', 'expired', 'evicted', 'cleared', 'expire', 'found'],
-        description: 'expire: the expiry was changed or removed. found: the key existed when the history began.',
-      },
-      version: nullable('string', 'Epoch and sequence of the change.'),
-      expires_at_ms: nullable('integer', 'The expiry of this version; null for none.'),
-      type: text('The type of the value.'),
-      value_bytes: count('Length of the value.'),
-      value: { ...text('The value in base64, if it is short.'), contentEncoding: 'base64' },
-    },
-    ['type', 'value_bytes', 'value'],
-  ),
-  Versions: object('The history of a key.', { versions: list(schemaRef('Version'), 'Newest first.') }),
-  Restore: object(
-    'A request to restore keys to an earlier time.',
-    {
-      to: text('Unix milliseconds, ISO 8601, or a time before now such as `-10m`.'),
-      match: text('A pattern that selects the keys; `*` for all.'),
-      into: count('The database of the store `default` to write to. By default, the keys are restored in place.'),
-      dry_run: { type: 'boolean', description: 'Only count the keys, without changing them.' },
-    },
-    ['into', 'dry_run'],
-  ),
-  Restored: object(
-    'The result of a restore or a dry run.',
-    {
-      set: count('Keys that were set to their value at that time.'),
-      deleted: count('Keys deleted because they did not exist at that time.'),
-      left: count('Keys that needed no change.'),
-      skipped: count('Keys whose value at that time is not in the history.'),
-      took_ms: count('Milliseconds.'),
-      skipped_keys: {
-        type: 'array',
-        items: { type: 'string' },
-        description: 'The names of the skipped keys, if there are any.',
-      },
-    },
-    ['skipped_keys'],
-  ),
-};
-
 /** The store fields that control what is kept of entries, and where. */
 export const KEPT_FIELDS = {
   timestamps: { type: 'boolean', description: 'Whether entries record the times of their creation and last change.' },

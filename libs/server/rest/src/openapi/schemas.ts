@@ -27,6 +27,7 @@ import { filterStatisticsReply } from '../stores/store-replies.js';
 import { COLLECTION_SCHEMAS } from './collection-schemas.js';
 import { COMMAND_LINE_SCHEMAS } from './command-line-schemas.js';
 import { DIAGNOSTICS_SCHEMAS } from './diagnostics-schemas.js';
+import { HISTORY_SCHEMAS } from './history-schemas.js';
 import { KEY_BROWSING_SCHEMAS } from './key-browsing-schemas.js';
 import { OPERATION_SCHEMAS } from './operation-schemas.js';
 import { PREFIX_SCHEMAS } from './prefix-schemas.js';
@@ -36,7 +37,6 @@ import {
   choice,
   count,
   encoding,
-  HISTORY_SCHEMAS,
   KEPT_FIELDS,
   KEY_FIELDS,
   list,

@@ -1,23 +1,27 @@
 import { Controller, Get, HttpCode, Inject, Param, Post, Req } from '@nestjs/common';
-import { assert, DATABASE_COUNT, utf8Text } from '#libs/foundation/kernel';
+import { assert, DATABASE_COUNT, latin1Text, utf8Text } from '#libs/foundation/kernel';
 import type { RespValue } from '#libs/protocol/resp';
 import { IsBoolean, IsIn, IsOptional, IsString } from '#libs/server/validation';
-import { authorize } from '../access/authorize.js';
+import { authorize, callerOf } from '../access/authorize.js';
+import { textOfBytes } from '../batch/batch-text.js';
 import { CommandRunner } from '../commands/command-runner.js';
 import { databaseOf } from '../commands/database.js';
-import { DatabaseQuery, HistoryQuery } from '../keys/key-queries.js';
+import { ADDRESS, CLIENT_NAME, DatabaseQuery, HistoryQuery, HistoryScanQuery, USER_NAME } from '../keys/key-queries.js';
 import { keyRequestOf } from '../keys/key-request.js';
 import { BodyReader } from '../http/request-body.js';
 import { contextOf, type RestRequest } from '../http/request-context.js';
 import { API_PREFIX, REST_BOUNDS } from '../rest-options.js';
 import { validated } from '../http/validation.js';
 
+const TIME = { message: 'Unix milliseconds as a text, ISO 8601, or a time before now such as -10m' };
+const PATTERN = { message: 'a pattern such as user:*, or * for all keys' };
+
 /** Body of a restore. */
 export class RestoreBody {
-  @IsString({ message: 'Unix milliseconds as a text, ISO 8601, or a time before now such as -10m' })
+  @IsString(TIME)
   to!: string;
 
-  @IsString({ message: 'a pattern such as user:*, or * for all keys' })
+  @IsString(PATTERN)
   match!: string;
 
   @IsOptional()
@@ -31,16 +35,69 @@ export class RestoreBody {
   dry_run?: boolean | null;
 }
 
+/** Body of an undo. */
+export class UndoBody {
+  @IsString(TIME)
+  from!: string;
+
+  @IsOptional()
+  @IsString(TIME)
+  until?: string | null;
+
+  @IsOptional()
+  @IsString(USER_NAME)
+  user?: string | null;
+
+  @IsOptional()
+  @IsString(ADDRESS)
+  addr?: string | null;
+
+  @IsOptional()
+  @IsString(CLIENT_NAME)
+  name?: string | null;
+
+  @IsString(PATTERN)
+  match!: string;
+
+  @IsOptional()
+  @IsBoolean({ message: 'true or false' })
+  dry_run?: boolean | null;
+}
+
 /** One of a key's versions: the fields of HISTORY, with the value in base64. */
 export type VersionReply = Readonly<Record<string, string | number | null | readonly string[]>>;
 
-/** Reads the history of entries, and restores earlier versions. */
+interface ChangePageReply {
+  /** Null on the last page. */
+  readonly cursor: string | null;
+  readonly changes: readonly VersionReply[];
+}
+
+/** Reads the history of entries, restores earlier versions, and undoes changes. */
 @Controller(`${API_PREFIX}/stores/:store`)
 export class HistoryController {
   constructor(
     @Inject(CommandRunner) private readonly commands: CommandRunner,
     @Inject(BodyReader) private readonly bodies: BodyReader,
   ) {}
+
+  @Get('history')
+  async changes(@Param('store') store: string, @Req() request: RestRequest): Promise<ChangePageReply> {
+    this.commands.store(store);
+    const query = validated(HistoryScanQuery, request.query);
+    const { cursor = '0', match, from, until, user, addr, name, count } = query;
+    const words = ['HISTORY-SCAN', cursor, ...optionWords({ match, from, until, user, addr, name, count })];
+    authorize(request, words, store);
+    const target = {
+      store,
+      database: databaseOf(store, query.database),
+      origin: contextOf(request).origin,
+      visibleKeys: callerOf(request).visibleKeys(),
+    };
+    const [next, changes] = (await this.commands.run(target, words)) as [Uint8Array, RespValue[]];
+    const nextCursor = latin1Text(next, 0, next.length);
+    return { cursor: nextCursor === '0' ? null : nextCursor, changes: changes.map(fieldsOf) };
+  }
 
   @Get('history/:key')
   async versions(
@@ -66,17 +123,40 @@ export class HistoryController {
     authorize(request, words, store);
     return fieldsOf(await this.commands.run({ store, database, origin: contextOf(request).origin }, words));
   }
+
+  /** Replies only when the undo is complete, however long that takes. */
+  @Post('undo')
+  @HttpCode(200)
+  async undo(@Param('store') store: string, @Req() request: RestRequest): Promise<VersionReply> {
+    this.commands.store(store);
+    const database = databaseOf(store, validated(DatabaseQuery, request.query).database);
+    const json = await this.bodies.readJson(request, REST_BOUNDS.maxStoreBodyBytes);
+    const { from, until, user, addr, name, match, dry_run: isDryRun } = validated(UndoBody, json);
+    const words = ['UNDO', ...optionWords({ from, until, user, addr, name, match })];
+    if (isDryRun === true) words.push('DRYRUN');
+    authorize(request, words, store);
+    return fieldsOf(await this.commands.run({ store, database, origin: contextOf(request).origin }, words));
+  }
 }
 
-/** Converts a RESP3 map. */
+/** Returns the keyword and the value of each option that is set, in their order. */
+function optionWords(options: Readonly<Record<string, string | null | undefined>>): string[] {
+  return Object.entries(options).flatMap(([name, value]) =>
+    typeof value === 'string' ? [name.toUpperCase(), value] : [],
+  );
+}
+
+/** Converts a RESP3 map. A key gets a second field with its encoding. */
 function fieldsOf(reply: RespValue): VersionReply {
   assert(Array.isArray(reply), 'a version is a map');
-  return Object.fromEntries(
-    (reply as readonly (readonly [Uint8Array, RespValue])[]).map(([bytes, value]) => {
-      const name = utf8Text(bytes);
-      if (Array.isArray(value)) return [name, (value as readonly Uint8Array[]).map((key) => utf8Text(key))];
-      if (!(value instanceof Uint8Array)) return [name, value as number | null];
-      return [name, name === 'value' ? Buffer.from(value).toString('base64') : utf8Text(value)];
-    }),
-  );
+  const pairs = reply as readonly (readonly [Uint8Array, RespValue])[];
+  return Object.fromEntries(pairs.flatMap(([name, value]) => Object.entries(jsonOfField(utf8Text(name), value))));
+}
+
+function jsonOfField(name: string, value: RespValue): VersionReply {
+  if (Array.isArray(value)) return { [name]: (value as readonly Uint8Array[]).map((key) => utf8Text(key)) };
+  if (!(value instanceof Uint8Array)) return { [name]: value as number | null };
+  if (name !== 'key') return { [name]: name === 'value' ? textOfBytes(value, 'base64').value : utf8Text(value) };
+  const { value: key, encoding } = textOfBytes(value);
+  return { key, key_encoding: encoding };
 }

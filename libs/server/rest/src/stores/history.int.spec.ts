@@ -65,4 +65,50 @@ describe('the history of entries over REST', () => {
     expect((await rest.post(`${STORE}/restore`, { to: '-1h' })).status).toBe(400);
     expect((await rest.post('/api/v1/stores/none/restore', { to: '-1h', match: '*' })).status).toBe(404);
   });
+
+  it('lists a page of changes, with a flush and a key that is not UTF-8', async () => {
+    const flush = map({ key: '_\r\n', cause: bulk('cleared') });
+    const change = map({ key: bulk('\u00ff'), value: bulk('v'), user: bulk('ada'), name: bulk('') });
+    rest.gateway.replies.push(`*2\r\n${bulk('7.a')}*2\r\n${flush}${change}`, `*2\r\n${bulk('0')}*0\r\n`);
+    const filters = 'match=u*&from=-1h&until=-1m&user=ada&addr=10.0.0.7&name=&count=5';
+    expect(await (await rest.fetch(`${STORE}/history?${filters}&database=3`)).json()).toEqual({
+      cursor: '7.a',
+      changes: [
+        { key: null, cause: 'cleared' },
+        { key: '/w==', key_encoding: 'base64', value: 'dg==', user: 'ada', name: '' },
+      ],
+    });
+    expect(lastCommand().join()).toBe(
+      'HISTORY-SCAN,0,MATCH,u*,FROM,-1h,UNTIL,-1m,USER,ada,ADDR,10.0.0.7,NAME,,COUNT,5',
+    );
+    expect(rest.gateway.executed.at(-1)?.options.database).toBe(3);
+    expect(await (await rest.fetch(`${STORE}/history?cursor=7.a`)).json()).toEqual({ cursor: null, changes: [] });
+    expect(lastCommand()).toEqual(['HISTORY-SCAN', '7.a']);
+  });
+
+  it.each(['count=1001', 'cursor=', 'user=a&user=b', 'usr=a', 'database=16'])('refuses the query %s', async (query) => {
+    const response = await rest.fetch(`${STORE}/history?${query}`);
+    const detail = expect.stringContaining(query.split('=')[0]);
+    expect([response.status, await response.json()]).toMatchObject([400, { detail }]);
+  });
+
+  it('undoes the selected changes', async () => {
+    rest.gateway.replies.push(map({ conflicts: ':1\r\n', conflict_keys: `*1\r\n${bulk('u1')}` }));
+    const selection = { match: 'u*', name: 'job', addr: null, user: 'ada', until: '-1m', from: '-1h' };
+    const { status, body } = await rest.post(`${STORE}/undo?database=2`, { ...selection, dry_run: true });
+    expect([status, body]).toEqual([200, { conflicts: 1, conflict_keys: ['u1'] }]);
+    expect(lastCommand().join(' ')).toBe('UNDO FROM -1h UNTIL -1m USER ada NAME job MATCH u* DRYRUN');
+    expect(rest.gateway.executed.at(-1)?.options.database).toBe(2);
+    expect((await rest.post('/api/v1/stores/none/undo', selection)).status).toBe(404);
+  });
+
+  it.each([{ from: undefined }, { match: undefined }, { until: 5 }, { usr: 'ada' }, { dry_run: 'true' }])(
+    'refuses an undo with %o, and runs nothing',
+    async (fault) => {
+      const executed = rest.gateway.executed.length;
+      const { status, body } = await rest.post(`${STORE}/undo`, { from: '-1h', match: '*', ...fault });
+      expect([status, body]).toMatchObject([400, { detail: expect.stringContaining(Object.keys(fault)[0]) }]);
+      expect(rest.gateway.executed).toHaveLength(executed);
+    },
+  );
 });
