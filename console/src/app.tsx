@@ -1,9 +1,11 @@
 /** Shows the login form if the gateway asks for credentials, and otherwise the pages that the user may use. */
 import { type ComponentType, type ReactNode, useEffect, useState } from 'react';
+import { CHANGES_ROUTE } from './api/changes.js';
 import { get, hasAuthorization, setAuthorization, watchUnauthorized } from './api/client.js';
 import { MEMORY_ROUTE } from './api/prefixes.js';
 import { COMMAND_ROUTE, type Session, SessionContext } from './api/session.js';
 import { useResource } from './api/use-resource.js';
+import { ChangesPage } from './pages/changes/changes-page.js';
 import { CommandsPage } from './pages/commands/commands-page.js';
 import { forgetCommands } from './pages/commands/transcript.js';
 import { DiagnosticsPage } from './pages/diagnostics-page.js';
@@ -41,6 +43,7 @@ const PAGES: readonly PageRow[] = [
     Page: KeysPage,
     routes: ['GET stores/{store}/scan', 'GET stores/{store}/metadata/{key}'],
   },
+  { path: 'changes', title: 'Changes', Page: ChangesPage, routes: [CHANGES_ROUTE] },
   { path: 'memory', title: 'Memory', Page: MemoryPage, routes: [MEMORY_ROUTE] },
   { path: 'search', title: 'Search', Page: SearchPage, routes: ['GET stores/{store}/indexes'] },
   { path: 'commands', title: 'Command line', Page: CommandsPage, routes: [COMMAND_ROUTE] },

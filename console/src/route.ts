@@ -1,5 +1,6 @@
 /** The current page and its parameters are in the URL's fragment, so links and the Back button work. */
 import { useSyncExternalStore } from 'react';
+import type { ChangeFilter } from './api/changes.js';
 import type { Database } from './api/keys.js';
 import type { PrefixAddress } from './api/prefixes.js';
 import { base64UrlOf, type Bytes } from './data/bytes.js';
@@ -30,6 +31,11 @@ export function memoryLink({ store, database, prefix }: PrefixAddress): string {
   if (database !== undefined) parameters.set('database', String(database));
   if (prefix.length > 0) parameters.set('prefix', base64UrlOf(prefix));
   return `#/memory?${parameters}`;
+}
+
+export function changesLink({ store, database }: Database, filter: ChangeFilter): string {
+  const given = Object.entries(filter).filter(([, value]) => value !== undefined);
+  return `#/changes?${new URLSearchParams([['store', store], ['database', String(database)], ...given])}`;
 }
 
 export function commandsLink({ store, database }: Database): string {

@@ -58,6 +58,7 @@ async function showKey(key: string): Promise<void> {
 }
 
 const commandInput = () => page.getByRole('combobox', { name: 'Command' });
+const namesIn = (title: string) => card(title).getByRole('listitem').allTextContents();
 const keyRow = (text: string) => card('Keys').locator('.key-row').filter({ hasText: text });
 
 /** Runs a line in the command line, and returns the text below it. */
@@ -484,9 +485,30 @@ describe('the console of a standalone server', () => {
     const time = new Date(secondMs).toLocaleString('sv').replace(' ', 'T').replace(/:00$/, '');
     await submit('Preview', { Pattern: 'new:*', 'Local time': time });
     await dialog().getByText('0 set, 1 deleted').waitFor();
+    expect(await namesIn('To be deleted')).toEqual(['new:1']);
     expect(await run('HGET new:1 f')).toBe('v');
     await confirm('Restore');
     expect(await run('EXISTS new:1')).toBe(0);
+  });
+
+  scenario('loads many changes in portions, and cuts the names of a preview short', async () => {
+    await run('SELECT 2');
+    await redis.run('MSET', ...Array.from({ length: 1600 }, (_, index) => [`bulk:${index}`, 'v']).flat());
+    await run('SELECT 0');
+    await page.evaluate(`location.hash = '#/changes?store=default&database=2'`);
+    await page.getByText('The list is incomplete').waitFor();
+    await page.getByText('Load more').click();
+    await page.getByText('1,600 changes, newest first.').waitFor();
+    await page.getByText('Undo', { exact: true }).click();
+    await page.getByText('The history does not reach further back').waitFor();
+    await page.getByText('and 1,580 more').waitFor();
+    await screenshot(page, 'undo-many');
+    await page.keyboard.press('Escape');
+    await page.getByLabel('Database').selectOption('3');
+    await page.getByText('No changes found.').waitFor();
+    for (const line of ['SELECT 2', 'FLUSHDB', 'SELECT 0']) await run(line);
+    await page.getByLabel('Database').selectOption('2');
+    await page.getByText('All keys').waitFor();
   });
 
   scenario('creates, edits and drops a store', async () => {
@@ -627,7 +649,7 @@ describe('the console of a standalone server', () => {
   scenario('shows a restricted user only what it may use, and runs its commands with its rights', async () => {
     await run('STORE CREATE shop');
     await run(
-      'ACL SETUSER app on >secret store=default ~doc:* +@read +set -@dangerous -history -store -hstats -memory',
+      'ACL SETUSER app on >secret store=default ~doc:* +@read +set -@dangerous -history -history-scan -store -hstats -memory',
     );
     await goTo('Overview');
     await button('Log out default').click();
@@ -688,6 +710,7 @@ describe('the console of a standalone server', () => {
         Diagnostics: HTML_KEY,
         Events: 'StoreDropped',
         Stores: 'KiB',
+        Changes: 'lacks the right to CLIENT LIST',
         Memory: 'Every key was measured.',
         Overview: 'No partition is moving.',
       };
@@ -697,6 +720,12 @@ describe('the console of a standalone server', () => {
         await page.getByText('Loading…').first().waitFor({ state: 'detached' });
         expect(await page.getByRole('alert').allTextContents()).toEqual([]);
       }
+      await page.evaluate(`location.hash = '#/changes?match=user:1'`);
+      await row('Changes', 'user:1').first().waitFor();
+      expect(await button('Undo').count()).toBe(0);
+      await page.getByLabel('User').fill('default');
+      await button('Search').click();
+      await page.getByRole('alert').getByText('no permissions').waitFor();
       await openKey('user:1');
       await row('History', 'Grace').waitFor();
       const edits = page.getByRole('button', {
@@ -739,7 +768,7 @@ describe('the console of a cluster', () => {
   beforeAll(async () => {
     cluster = await startCluster({
       environment: {
-        HC_REPLICATION_FACTOR: '2',
+        HC_REPLICATION_FACTOR: '3',
         // Slow moves stay in progress until the page has polled.
         HC_REBALANCE_MAX_CONCURRENT_MOVES: '1',
         HC_REBALANCE_MAX_BYTES_PER_SECOND: '16kb',
@@ -803,9 +832,81 @@ describe('the console of a cluster', () => {
     expect(entries.map((entry) => entry[3].join(' '))).toEqual(['SLOWLOG RESET']);
   });
 
+  scenario('finds who deleted keys, and undoes their changes without losing later writes', async () => {
+    const values = () => run('MGET user:1 user:2 user:3 user:4 price junk');
+    await goTo('Changes');
+    await page.getByText('This store keeps no history.').waitFor();
+    await run('STORE ALTER default HISTORY 1h');
+    const hasBegun = async () => /history_since_ms,[1-9]/.test(String(await run('STORE INFO default')));
+    await until('every partition has a history', hasBegun, 60_000);
+    await run('MSET user:1 Ada user:2 Bob user:3 Cy price 10');
+    await run('ACL SETUSER intern on >secret ~* +@all');
+    const intern = await RawConnection.open(cluster.gateways[0].ports.respPort);
+    for (const line of ['AUTH intern secret', 'CLIENT SETNAME <b>job</b>', 'UNLINK-MATCH user:*', 'INCR price'])
+      await intern.run(...line.split(' '));
+    await intern.run('MSET', 'junk', '1', HTML_KEY, '1');
+    intern.close();
+    await run('MSET user:2 Again user:4 New');
+    const damaged = [null, 'Again', null, 'New', '11', '1'];
+
+    await page.getByLabel('Pattern').fill('user:*');
+    await button('Search').click();
+    await page.getByText('8 changes, newest first.').waitFor();
+    const causes = await card('Changes').locator('tbody td:nth-child(3)').allTextContents();
+    expect(causes.join(' ')).toBe('set set deleted deleted deleted set set set');
+    const deletion = row('Changes', 'user:1').filter({ hasText: 'deleted' });
+    expect((await deletion.getByRole('cell').allTextContents()).slice(3)).toEqual([
+      'UNLINK-MATCH',
+      'intern',
+      expect.stringMatching(/^127\.0\.0\.1:\d+$/),
+      '<b>job</b>',
+    ]);
+    await screenshot(page, 'changes');
+    await deletion.getByRole('link', { name: 'intern' }).click();
+    await page.getByText('6 changes, newest first.').waitFor();
+    await row('Changes', 'price').getByText('INCR').waitFor();
+
+    // This request is never answered, so the preview is cancelled while it loads.
+    await page.route(/\/undo/, () => undefined, { times: 1 });
+    await Promise.all([page.waitForRequest(/\/undo/), button('Undo').click()]);
+    expect(await button('Undo', dialog()).isDisabled()).toBe(true);
+    await confirm('Cancel');
+    const preview = async (): Promise<void> => {
+      await button('Undo').click();
+      await dialog().getByText('3 set, 2 deleted, 0 unchanged, 0 skipped, 1 conflict.').waitFor();
+    };
+    await preview();
+    expect(await namesIn('To be set')).toEqual(['price', 'user:1', 'user:3']);
+    expect(await namesIn('To be deleted')).toEqual([HTML_KEY, 'junk']);
+    expect(await namesIn('Left alone because of a later change')).toEqual(['user:2']);
+    expect(await page.locator('main img, main b').count()).toBe(0);
+    await screenshot(page, 'undo');
+    await confirm('Cancel');
+    expect(await values()).toEqual(damaged);
+
+    await preview();
+    // A change after the preview is not undone, even if it is by the same user.
+    for (const line of ['AUTH intern secret', 'SET late 1', 'AUTH default any']) await run(line);
+    await confirm('Undo');
+    await card('Undone').getByText('3 set, 2 deleted').waitFor();
+    expect(await values()).toEqual(['Ada', 'Again', 'Cy', 'New', '10', null]);
+    expect(await run('GET late')).toBe('1');
+    await screenshot(page, 'undone');
+    await row('Changes', 'user:1').getByRole('link', { name: 'user:1' }).click();
+    await row('History', 'UNDO').waitFor();
+    await screenshot(page, 'key-authors');
+    await row('History', 'deleted').getByRole('link', { name: '<b>job</b>' }).click();
+    await page.getByText('6 changes, newest first.').waitFor();
+    await run('STORE ALTER default HISTORY OFF');
+  });
+
   scenario('drains a node after asking, and shows the moves', async () => {
     for (let i = 0; i < 1000; i++) redis.send('SET', `key:${i}`, 'x'.repeat(2000));
     await redis.replies(1000, LIMIT_MS);
+    await goTo('Overview');
+    // Three replicas need a fourth node to move to.
+    await cluster.add('storage-node', 'storage-4').start();
+    await row('Nodes', 'storage-4').getByText('up', { exact: true }).waitFor();
     await button('Drain', row('Nodes', 'storage-3')).click();
     await confirm('Drain');
     await row('Nodes', 'storage-3').getByText('draining').waitFor();

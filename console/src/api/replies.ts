@@ -190,9 +190,28 @@ export interface CommandReply {
 export interface Version {
   readonly at_ms: number | null;
   readonly cause: string;
+  readonly version: string | null;
   readonly type?: string;
   readonly value_bytes?: number | null;
   readonly value?: string;
+  /** Missing if it is unknown, or if the user has no right to it. Only the author `client` has the fields below. */
+  readonly author?: string;
+  readonly user?: string;
+  readonly addr?: string;
+  readonly name?: string;
+  readonly command?: string;
+  readonly via?: string;
+}
+
+export interface Change extends Version {
+  /** Null for a flush. */
+  readonly key: string | null;
+  readonly key_encoding?: Encoding;
+}
+
+export interface ChangePage {
+  readonly cursor: string | null;
+  readonly changes: readonly Change[];
 }
 
 export interface Restored {
@@ -200,7 +219,16 @@ export interface Restored {
   readonly deleted: number;
   readonly left: number;
   readonly skipped: number;
+  readonly set_keys?: readonly string[];
+  readonly deleted_keys?: readonly string[];
   readonly skipped_keys?: readonly string[];
+}
+
+export interface Undone extends Restored {
+  readonly conflicts: number;
+  readonly conflict_keys?: readonly string[];
+  readonly from_ms: number;
+  readonly until_ms: number;
 }
 
 export interface SlowRequest {

@@ -15,11 +15,12 @@ import {
 import { commandWords } from './command-words.js';
 import { helpText } from './help.js';
 import { commandOf, completionsOf } from './completion.js';
-import { formatBytes, formatMs } from './format.js';
+import { formatBytes, formatExactTime, formatMs } from './format.js';
 import { formattedJson } from './json.js';
 import { KeyTree, MAX_FOLDER_ENTRIES } from './key-tree.js';
 import { hitRatioBetween, trafficBetween } from './rates.js';
 import { replyText } from './reply-text.js';
+import { timeArgument } from './times.js';
 
 describe('bytes as text', () => {
   const tricky = fc.string({ unit: fc.constantFrom('\\', 'x', '4', '1', '\r', '\n', '\u202e', '\ufeff', 'é', '😀') });
@@ -203,4 +204,12 @@ it('helps with one command, or with all that start with a text', () => {
   expect(helpText(['memory'], commands).match(/^MEMORY/gm)).toHaveLength(2);
   expect(helpText(['memory', 'usage'], commands)).toBe('MEMORY USAGE key\n  Reads.');
   expect(helpText(['nope'], commands)).toMatch(/^No command/);
+});
+
+it('reads a typed time without a zone as the local time that it shows, and passes other texts on', () => {
+  const ms = new Date(2026, 0, 31, 14, 30, 5, 7).getTime();
+  expect(timeArgument(formatExactTime(ms))).toBe(String(ms));
+  expect(timeArgument(' 2026-01-31 ')).toBe(String(new Date(2026, 0, 31).getTime()));
+  for (const text of ['-10m', '1767322800123', '2026-01-31T14:30Z', '2026-13-01 10:00', 'soon'])
+    expect(timeArgument(text)).toBe(text);
 });

@@ -21,3 +21,4 @@ export const counted = (count: number, noun: string): string =>
 
 /** In the browser's time zone. The Swedish locale writes dates as ISO 8601 does. */
 export const formatTime = (time: string | number): string => new Date(time).toLocaleString('sv');
+export const formatExactTime = (ms: number): string => `${formatTime(ms)}.${String(ms % 1000).padStart(3, '0')}`;

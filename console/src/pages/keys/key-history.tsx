@@ -1,5 +1,6 @@
-/** Lists the versions of a key, and restores one. */
+/** Lists the versions of a key with their authors, and restores one. */
 import type { ReactNode } from 'react';
+import type { ChangeFilter } from '../../api/changes.js';
 import { hasCode } from '../../api/client.js';
 import { getForKey, type KeyAddress, restore } from '../../api/keys.js';
 import type { Version } from '../../api/replies.js';
@@ -7,12 +8,16 @@ import { useMay } from '../../api/session.js';
 import { useResource } from '../../api/use-resource.js';
 import { fromBase64, literalPattern, textOf } from '../../data/bytes.js';
 import { formatBytes, formatTime } from '../../data/format.js';
+import { AuthorCell, hasAuthors } from '../../parts/author.js';
 import { BytesText } from '../../parts/bytes-text.js';
 import { Empty, Loaded } from '../../parts/feedback.js';
 import { DialogButton } from '../../parts/form.js';
 import { Card, Table } from '../../parts/layout.js';
+import { changesLink } from '../../route.js';
 
 const MAX_VERSIONS = 50;
+/** A link to an author's changes begins this long before the version. */
+const AUTHOR_LOOKBACK_MS = 3_600_000;
 
 /** Returns null if the store keeps no history. */
 async function readVersions(address: KeyAddress): Promise<readonly Version[] | null> {
@@ -51,6 +56,9 @@ export function KeyHistory({ address, revision, onRestore }: KeyHistoryProps): R
       throw new Error('Nothing was restored: the key is absent now, and so is that version, or it has expired.');
     onRestore();
   };
+  const showsAuthors = hasAuthors(history.data ?? []);
+  const linkFrom = (version: Version) => (author: ChangeFilter) =>
+    changesLink(address, { from: formatTime((version.at_ms ?? Date.now()) - AUTHOR_LOOKBACK_MS), ...author });
   return (
     <Card title="History">
       <Loaded resource={history}>
@@ -58,7 +66,10 @@ export function KeyHistory({ address, revision, onRestore }: KeyHistoryProps): R
           versions === null ? (
             <Empty>This store keeps no history. You can turn it on in the store’s settings.</Empty>
           ) : (
-            <Table columns={['Time', 'Cause', 'Value', '']} empty="The history has no version of this key.">
+            <Table
+              columns={['Time', 'Cause', 'Value', ...(showsAuthors ? ['Author'] : []), '']}
+              empty="The history has no version of this key."
+            >
               {versions.map((version, index) => {
                 const atMs = restoreTimeOf(version, versions[index - 1]);
                 return (
@@ -70,6 +81,7 @@ export function KeyHistory({ address, revision, onRestore }: KeyHistoryProps): R
                     <td className="wide">
                       <VersionValue version={version} />
                     </td>
+                    {showsAuthors && <AuthorCell version={version} linkTo={linkFrom(version)} />}
                     <td className="actions">
                       {atMs !== undefined && mayRestore && (
                         <DialogButton

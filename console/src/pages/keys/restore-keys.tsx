@@ -3,14 +3,15 @@ import { type ReactNode, useState } from 'react';
 import { type Database, restore, type RestoreRequest } from '../../api/keys.js';
 import type { Restored } from '../../api/replies.js';
 import { DialogButton, fieldText } from '../../parts/form.js';
+import { AffectedKeys } from '../../parts/key-names.js';
 
 interface RestoreKeysProps {
   readonly place: Database;
   readonly onRestore: () => void;
 }
 
-const summary = ({ set, deleted, left, skipped, skipped_keys: names }: Restored): string =>
-  `${set} set, ${deleted} deleted, ${left} unchanged, ${skipped} skipped${names ? `: ${names.join(', ')}` : ''}.`;
+const summary = ({ set, deleted, left, skipped }: Restored): string =>
+  `${set} set, ${deleted} deleted, ${left} unchanged, ${skipped} skipped.`;
 
 export function RestoreKeys({ place, onRestore }: RestoreKeysProps): ReactNode {
   const [preview, setPreview] = useState<{ readonly request: RestoreRequest; readonly counts: Restored }>();
@@ -52,8 +53,10 @@ export function RestoreKeys({ place, onRestore }: RestoreKeysProps): ReactNode {
             Preview: {summary(preview.counts)}
           </p>
         )}
+        {preview && <AffectedKeys outcome={preview.counts} />}
       </DialogButton>
       {done && <span role="status">Restored: {summary(done)}</span>}
+      {done && <AffectedKeys outcome={done} />}
     </>
   );
 }

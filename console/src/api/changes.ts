@@ -1,0 +1,39 @@
+/** The requests that list the changes in a database's history, and undo them. */
+import { timeArgument } from '../data/times.js';
+import { get, post, storePath } from './client.js';
+import type { Database } from './keys.js';
+import type { ChangePage, Undone } from './replies.js';
+
+export const CHANGES_ROUTE = 'GET stores/{store}/history';
+export const UNDO_ROUTE = 'POST stores/{store}/undo';
+
+/** A change is selected if it matches all fields. Times are as the user typed them. */
+export interface ChangeFilter {
+  readonly match?: string;
+  readonly from?: string;
+  readonly until?: string;
+  readonly user?: string;
+  readonly addr?: string;
+  readonly name?: string;
+}
+
+export interface Selection extends Database {
+  readonly filter: ChangeFilter;
+}
+
+function fieldsOf({ from, until, ...others }: ChangeFilter): Record<string, string | undefined> {
+  return { ...others, from: from && timeArgument(from), until: until && timeArgument(until) };
+}
+
+export function readChanges(
+  { store, database, filter }: Selection,
+  cursor: string,
+  count: number,
+): Promise<ChangePage> {
+  return get(`${storePath(store)}/history`, { ...fieldsOf(filter), database, cursor, count });
+}
+
+export function undo({ store, database, filter }: Selection, isDryRun: boolean): Promise<Undone> {
+  const json = { ...fieldsOf(filter), match: filter.match ?? '*', dry_run: isDryRun };
+  return post(`${storePath(store)}/undo`, json, { database });
+}

@@ -1,0 +1,188 @@
+/** Lists who changed which keys, and undoes the listed changes. The filter is part of the page's address. */
+import { type ReactNode, type SubmitEvent, useState } from 'react';
+import { type ChangeFilter, type Selection, UNDO_ROUTE } from '../../api/changes.js';
+import { hasCode } from '../../api/client.js';
+import type { Undone } from '../../api/replies.js';
+import { useMay } from '../../api/session.js';
+import { decoded } from '../../data/bytes.js';
+import { counted, formatExactTime } from '../../data/format.js';
+import { AUTHOR_COLUMNS, AuthorCells, hasAuthors } from '../../parts/author.js';
+import { BytesText } from '../../parts/bytes-text.js';
+import { Empty, Loaded } from '../../parts/feedback.js';
+import { fieldText } from '../../parts/form.js';
+import { AffectedKeys } from '../../parts/key-names.js';
+import { Card, Table } from '../../parts/layout.js';
+import { PlaceSelect, usePlace } from '../../parts/place-select.js';
+import { changesLink, keysLink, useRoute } from '../../route.js';
+import { UndoDialog, undoSummary } from './undo-dialog.js';
+import { type ChangeList, type Changes, type ListedChange, MAX_CHANGES, useChanges } from './use-changes.js';
+
+const DEFAULT_FROM = '-1h';
+
+const FIELDS: readonly (readonly [name: keyof ChangeFilter, label: string, placeholder: string])[] = [
+  ['match', 'Pattern', 'user:*'],
+  ['from', 'From', '-10m or 2026-01-31 14:30'],
+  ['until', 'Until', 'now'],
+  ['user', 'User', ''],
+  ['addr', 'Address', 'ip or ip:port'],
+  ['name', 'Client name', ''],
+];
+
+/** An empty field selects everything, except for `from`. */
+function filterOf(valueOf: (name: string) => string | null): ChangeFilter {
+  const given = FIELDS.map(([name]) => [name, valueOf(name)]).filter(([, value]) => value);
+  return { from: DEFAULT_FROM, ...Object.fromEntries(given) };
+}
+
+export function ChangesPage(): ReactNode {
+  const { parameters } = useRoute();
+  const selection = { ...usePlace(), filter: filterOf((name) => parameters.get(name)) };
+  return (
+    <>
+      <div className="row toolbar">
+        <PlaceSelect linkTo={(place) => changesLink(place, selection.filter)} />
+      </div>
+      <SelectedChanges key={changesLink(selection, selection.filter)} selection={selection} />
+    </>
+  );
+}
+
+function SelectedChanges({ selection }: { readonly selection: Selection }): ReactNode {
+  const [revision, setRevision] = useState(0);
+  const [undone, setUndone] = useState<Undone>();
+  const reload = (): void => setRevision((old) => old + 1);
+  const search = (event: SubmitEvent<HTMLFormElement>): void => {
+    event.preventDefault();
+    const fields = new FormData(event.currentTarget);
+    const link = changesLink(
+      selection,
+      filterOf((name) => fieldText(fields, name)),
+    );
+    if (link === changesLink(selection, selection.filter)) reload();
+    else location.assign(link);
+  };
+  const showUndone = (outcome: Undone): void => {
+    setUndone(outcome);
+    reload();
+  };
+  return (
+    <>
+      <form role="search" className="card filters" onSubmit={search}>
+        {FIELDS.map(([name, label, placeholder]) => (
+          <label key={name}>
+            {label}
+            <input name={name} defaultValue={selection.filter[name]} placeholder={placeholder} spellCheck={false} />
+          </label>
+        ))}
+        <button>Search</button>
+      </form>
+      {undone && (
+        <Card title="Undone">
+          <p role="status">{undoSummary(undone)}</p>
+          <AffectedKeys outcome={undone} />
+        </Card>
+      )}
+      <ChangesCard key={revision} selection={selection} onUndo={showUndone} />
+    </>
+  );
+}
+
+interface ChangesCardProps {
+  readonly selection: Selection;
+  readonly onUndo: (outcome: Undone) => void;
+}
+
+function ChangesCard({ selection, onUndo }: ChangesCardProps): ReactNode {
+  const list = useChanges(selection);
+  const mayUndo = useMay(UNDO_ROUTE);
+  const [isUndoing, setUndoing] = useState(false);
+  const undoButton = mayUndo && list.data !== undefined && list.data.changes.length > 0 && (
+    <button aria-haspopup="dialog" onClick={() => setUndoing(true)}>
+      Undo
+    </button>
+  );
+  return (
+    <Card title="Changes" aside={undoButton}>
+      {hasCode(list.error, 'NO_HISTORY') ? (
+        <Empty>This store keeps no history. You can turn it on in the store’s settings.</Empty>
+      ) : (
+        <Loaded resource={list}>
+          {(data) => (
+            <>
+              <Progress data={data} list={list} />
+              <ChangeTable selection={selection} data={data} />
+            </>
+          )}
+        </Loaded>
+      )}
+      {isUndoing && <UndoDialog selection={selection} onUndo={onUndo} onClose={() => setUndoing(false)} />}
+    </Card>
+  );
+}
+
+function Progress({ data, list }: { readonly data: ChangeList; readonly list: Changes }): ReactNode {
+  const { changes, cursor } = data;
+  const count = counted(changes.length, 'change');
+  if (cursor === null) return changes.length > 0 && <p className="muted">{count}, newest first.</p>;
+  return (
+    <p role="status" className="notice">
+      The list is incomplete: {count} so far, and newer ones may be missing.{' '}
+      {changes.length < MAX_CHANGES ? (
+        <button aria-disabled={list.isLoadingMore} onClick={list.loadMore}>
+          {list.isLoadingMore ? 'Loading…' : 'Load more'}
+        </button>
+      ) : (
+        'Narrow the filter to see the rest.'
+      )}
+    </p>
+  );
+}
+
+function ChangeTable({ selection, data }: { readonly selection: Selection; readonly data: ChangeList }): ReactNode {
+  const { changes, cursor } = data;
+  const showsAuthors = hasAuthors(changes);
+  return (
+    <>
+      {changes.length > 0 && !showsAuthors && (
+        <p className="muted">The authors are unknown, or your user lacks the right to CLIENT LIST.</p>
+      )}
+      <Table
+        columns={['Time', 'Key', 'Cause', ...(showsAuthors ? AUTHOR_COLUMNS : [])]}
+        empty={cursor === null ? 'No changes found.' : 'No changes found so far.'}
+      >
+        {changes.map((change) => (
+          <ChangeRow key={change.id} selection={selection} change={change} showsAuthor={showsAuthors} />
+        ))}
+      </Table>
+    </>
+  );
+}
+
+interface ChangeRowProps {
+  readonly selection: Selection;
+  readonly change: ListedChange;
+  readonly showsAuthor: boolean;
+}
+
+function ChangeRow({ selection, change, showsAuthor }: ChangeRowProps): ReactNode {
+  const key = change.key === null ? undefined : decoded(change.key, change.key_encoding ?? 'utf8');
+  const { from, until } = selection.filter;
+  // A link shows everything that the author changed in the period, so it drops the other filters.
+  const linkTo = (author: ChangeFilter): string => changesLink(selection, { from, until, ...author });
+  return (
+    <tr>
+      <td className="nowrap">{change.at_ms === null ? 'Before the history' : formatExactTime(change.at_ms)}</td>
+      <td className="wide">
+        {key === undefined ? (
+          <span className="muted">All keys</span>
+        ) : (
+          <a href={keysLink(selection, key)}>
+            <BytesText bytes={key} />
+          </a>
+        )}
+      </td>
+      <td>{change.cause}</td>
+      {showsAuthor && <AuthorCells version={change} linkTo={linkTo} />}
+    </tr>
+  );
+}

@@ -1,0 +1,78 @@
+/** Undoes the selected changes. The dialog makes a dry run first, and cannot be confirmed before that. */
+import type { ReactNode } from 'react';
+import { type ChangeFilter, type Selection, undo } from '../../api/changes.js';
+import type { Undone } from '../../api/replies.js';
+import { useMay } from '../../api/session.js';
+import { useResource } from '../../api/use-resource.js';
+import { utf8 } from '../../data/bytes.js';
+import { counted, formatCount, formatExactTime } from '../../data/format.js';
+import { BytesText } from '../../parts/bytes-text.js';
+import { Loaded } from '../../parts/feedback.js';
+import { Dialog } from '../../parts/form.js';
+import { AffectedKeys } from '../../parts/key-names.js';
+import { previewUndo, type UndoPreview } from './preview-undo.js';
+
+export const undoSummary = ({ set, deleted, left, skipped, conflicts }: Undone): string =>
+  `${formatCount(set)} set, ${formatCount(deleted)} deleted, ${formatCount(left)} unchanged, ` +
+  `${formatCount(skipped)} skipped, ${counted(conflicts, 'conflict')}.`;
+
+interface UndoDialogProps {
+  readonly selection: Selection;
+  readonly onUndo: (outcome: Undone) => void;
+  readonly onClose: () => void;
+}
+
+export function UndoDialog({ selection, onUndo, onClose }: UndoDialogProps): ReactNode {
+  const { store, database, filter } = selection;
+  const mayReadStatistics = useMay('GET stores/{store}/stats');
+  const preview = useResource('preview', (isWanted) => previewUndo(selection, { mayReadStatistics, isWanted }));
+  const data = preview.data?.outcome;
+  // With the absolute times of the preview, changes that were made since are not undone.
+  const confirm = async ({ from_ms: fromMs, until_ms: untilMs }: Undone): Promise<void> =>
+    onUndo(await undo({ ...selection, filter: { ...filter, from: String(fromMs), until: String(untilMs) } }, false));
+  return (
+    <Dialog
+      title={`Undo changes in ${store}${database > 0 ? `, database ${database}` : ''}?`}
+      confirm="Undo"
+      isDestructive
+      isDisabled={data === undefined || data.set + data.deleted === 0}
+      action={async () => data && confirm(data)}
+      onClose={onClose}
+    >
+      <p>Each key gets the state that it had before the first of these changes.</p>
+      <Scope filter={filter} />
+      <Loaded resource={preview}>{(loaded) => <Preview {...loaded} />}</Loaded>
+    </Dialog>
+  );
+}
+
+function Scope({ filter: { match = '*', user, addr, name } }: { readonly filter: ChangeFilter }): ReactNode {
+  const parts = Object.entries({ Pattern: match, User: user, Address: addr, 'Client name': name });
+  return (
+    <p className="quoted">
+      {parts.map(
+        ([label, value]) =>
+          value !== undefined && (
+            <span key={label} className="pair">
+              <span className="muted">{label}</span> <BytesText bytes={utf8(value)} />
+            </span>
+          ),
+      )}
+      {(user ?? addr ?? name) === undefined && <strong>The changes of all clients</strong>}
+    </p>
+  );
+}
+
+function Preview({ outcome, isShortened }: UndoPreview): ReactNode {
+  return (
+    <>
+      <p role="status" className="notice">
+        Preview: {undoSummary(outcome)}
+        <br />
+        From {formatExactTime(outcome.from_ms)} until {formatExactTime(outcome.until_ms)}.
+        {isShortened && ' The history does not reach further back, so earlier changes are not undone.'}
+      </p>
+      <AffectedKeys outcome={outcome} />
+    </>
+  );
+}
