@@ -2,7 +2,6 @@
 import type { ReactNode } from 'react';
 import { type ChangeFilter, type Selection, undo } from '../../api/changes.js';
 import type { Undone } from '../../api/replies.js';
-import { useMay } from '../../api/session.js';
 import { useResource } from '../../api/use-resource.js';
 import { utf8 } from '../../data/bytes.js';
 import { counted, formatCount, formatExactTime } from '../../data/format.js';
@@ -24,8 +23,7 @@ interface UndoDialogProps {
 
 export function UndoDialog({ selection, onUndo, onClose }: UndoDialogProps): ReactNode {
   const { store, database, filter } = selection;
-  const mayReadStatistics = useMay('GET stores/{store}/stats');
-  const preview = useResource('preview', (isWanted) => previewUndo(selection, { mayReadStatistics, isWanted }));
+  const preview = useResource('preview', (isWanted) => previewUndo(selection, isWanted));
   const data = preview.data?.outcome;
   // With the absolute times of the preview, changes that were made since are not undone.
   const confirm = async ({ from_ms: fromMs, until_ms: untilMs }: Undone): Promise<void> =>

@@ -95,6 +95,16 @@ describe('the history of a cluster’s entries', () => {
     expect(info()).toMatchObject({ history_since_ms: 0, history_progress: '0.0000', history_bytes: 0 });
   });
 
+  it('refuses a restore with the first time that all partitions accept', () => {
+    const cluster = formed({ isKept: true });
+    const release = cluster.holdHistoryDisk('s3');
+    later(cluster, 'store alter default history 1h');
+    release();
+    cluster.advance(1_000);
+    const { history_since_ms: sinceMs } = fieldsOf(later(cluster, 'store info default'));
+    expect(later(cluster, 'restore-to -1m match *')).toContain(`-TRIMMED first=${sinceMs} `);
+  });
+
   it('tracks the current time after the clocks were set forward by an hour and back', () => {
     const cluster = withHistory();
     const { time } = cluster.network;

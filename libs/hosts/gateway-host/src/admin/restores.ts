@@ -25,6 +25,7 @@ import { type PieceResult, readPieceResult, RestoreTally } from './restore-tally
 /** The number of partitions that are restored concurrently. A piece spends most of its time waiting for the disk. */
 const PARALLEL = 16;
 const BROKEN_OFF = 'ERR the restore was broken off; the same command goes on with the rest';
+const TRIMMED = /^TRIMMED first=(\d+)/;
 /** How often a partition is restored if its primary keeps changing. */
 const MAX_PASSES = 10;
 
@@ -98,6 +99,8 @@ class RestoreJob {
   readonly tally: RestoreTally;
   times: RestoreTimes = { atMs: 0, untilMs: 0 };
   error: string | undefined;
+  /** The refusal of the partition whose history begins last, because all partitions accept its time. */
+  private trimmed: { readonly firstMs: number; readonly error: string } | undefined;
   private readonly pairs = new PairedKeys();
 
   constructor(
@@ -123,8 +126,10 @@ class RestoreJob {
 
   run(done: () => void): void {
     const { database, isDryRun } = this.request;
-    const restore = (): void => this.through(isDryRun ? 'dryrun' : 'apply', database, () => this.findPartners(done));
-    this.through('check', database, restore);
+    this.through('check', database, () => {
+      this.error ??= this.trimmed?.error;
+      this.through(isDryRun ? 'dryrun' : 'apply', database, () => this.findPartners(done));
+    });
   }
 
   /** MOVE leads to other databases. Their keys are only examined. */
@@ -215,6 +220,13 @@ class RestoreJob {
     });
   }
 
+  /** Returns false for any other error. */
+  private noteTrimmed(error: string): boolean {
+    const firstMs = Number(TRIMMED.exec(error)?.[1] ?? 0);
+    if (firstMs > (this.trimmed?.firstMs ?? 0)) this.trimmed = { firstMs, error };
+    return firstMs > 0;
+  }
+
   private get mayLosePieces(): boolean {
     return this.store?.consistency === 'one' && this.store.replicas > 1;
   }
@@ -254,6 +266,7 @@ class RestoreJob {
         const retry = (): void => this.piece(task, from, done, tries - 1);
         return void this.parts.timers.after(STEP_RETRIES.delayMs, this.parts.localTraces.keep(retry));
       }
+      if (value instanceof RespError && task.isChecked !== true && this.noteTrimmed(value.message)) return done();
       if (!Array.isArray(value)) {
         this.error ??= value instanceof RespError ? value.message : 'ERR a storage node has answered something else';
         return done();
@@ -267,5 +280,5 @@ class RestoreJob {
 }
 
 function mayRetry({ isChecked }: PartitionTask, error: string): boolean {
-  return isRepeatable(error) || (isChecked === true && error.startsWith('TRIMMED '));
+  return isRepeatable(error) || (isChecked === true && TRIMMED.test(error));
 }

@@ -37,7 +37,7 @@ class Model {
       const isBlocked = target !== this.values.get(key) && !own.slice(first).every(isSelected);
       plans.set(key, { target, isBlocked, partners: own.filter(isSelected).flatMap(({ partner }) => partner ?? []) });
     }
-    for (const _ of KEYS)
+    for (let round = 0; round < KEYS.length; round++)
       for (const plan of plans.values()) plan.isBlocked ||= plan.partners.some((key) => plans.get(key)!.isBlocked);
     const differing = [...plans].filter(([key, { target }]) => target !== this.values.get(key));
     return {
