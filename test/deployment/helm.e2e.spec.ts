@@ -1,9 +1,10 @@
 // The chart passes `helm lint`, and gives each role settings that the release accepts.
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { parse } from 'yaml';
 import { ensureBuilt, temporaryFolder } from '../support/hypercache.js';
 import { runProgram } from '../support/programs.js';
-import { ROOT } from '../support/source-tree.js';
+import { readText, ROOT } from '../support/source-tree.js';
 import { helm, preparePod, render, userSecrets, workload, type Manifest } from './helm-chart.js';
 import { fileNeeds } from '../support/prerequisites.js';
 
@@ -14,6 +15,17 @@ const EXTERNAL = ['nats://a.example:4222', 'nats://b.example:4222'];
 const NATS_TLS = { enabled: true, existingSecret: 'my-tls' };
 const VARIANTS: Record<string, [values: object, gatewayEnv: object]> = {
   defaults: [{}, { HC_PASSWORD: expect.stringMatching(/^\w{40}$/), HC_NATS_USER: 'gateway' }],
+  'the production values': [
+    parse(readText('infra/helm/values-production.yaml')),
+    {
+      HC_DURABLE: 'true',
+      HC_REPLICATION_FACTOR: '3',
+      HC_HISTORY: '24h',
+      HC_PASSWORD: expect.stringMatching(/^\w{40}$/),
+      HC_NATS_USER: 'gateway',
+      NATS_URL: expect.stringMatching(/^[^,]+,[^,]+,[^,]+$/),
+    },
+  ],
   TLS: [
     { tls: { existingSecret: 'my-tls', clientAuth: true }, nats: { tls: NATS_TLS } },
     { HC_TLS_RESP_CA_FILE: expect.any(String), HC_TLS_REST_KEY_FILE: expect.any(String), HC_NATS_TLS_ENABLED: 'true' },

@@ -4,21 +4,11 @@ import { existsSync } from 'node:fs';
 import { subjectsOf } from '#libs/protocol/wire';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { renderConfigurationReference } from '#libs/server/config';
+import { advisedMemoryBytes, renderConfigurationReference } from '#libs/server/config';
 import { METRICS } from '#libs/adapters/metrics-prom';
 import { alertRules, dashboards } from '../support/monitoring-files.js';
 import { readText, ROOT, sourceFiles } from '../support/source-tree.js';
-
-interface ComposeService {
-  readonly image: string;
-  readonly build?: { readonly target: string };
-  readonly environment?: Readonly<Record<string, string>>;
-  readonly volumes?: readonly string[];
-}
-
-interface ComposeFile {
-  readonly services: Readonly<Record<string, ComposeService>>;
-}
+import { compose, PRODUCTION_FILES, resolveServices } from './compose-files.js';
 
 interface Dashboard {
   readonly panels: readonly { readonly id: number; readonly targets?: readonly { readonly expr: string }[] }[];
@@ -30,17 +20,19 @@ const COMPOSE_FILES = [
   'infra/docker-compose.nats-users.yml',
   'infra/docker-compose.sentinel.yml',
   'infra/docker-compose.cluster-port.yml',
+  'infra/docker-compose.production.yml',
 ];
 const METRIC = /\bhypercache_[a-z_]+/g;
 const HISTOGRAM_SERIES = /_(?:bucket|sum|count)$/;
 
-const compose = (path: string): ComposeFile => parse(readText(path), { merge: true }) as ComposeFile;
 const services = COMPOSE_FILES.flatMap((path) => Object.values(compose(path).services));
 const dockerfile = readText('Dockerfile');
 
 describe('containers', () => {
   it('are given settings that exist', () => {
-    const inCompose = services.flatMap(({ environment }) => Object.keys(environment ?? {}));
+    const inCompose = services
+      .filter(({ image }) => !image?.startsWith('nats:'))
+      .flatMap(({ environment }) => Object.keys(environment ?? {}));
     const inDockerfile = [...dockerfile.matchAll(/\b(HC_[A-Z_]+)=/g)].map(([, name]) => name);
     const given = [...inCompose, ...inDockerfile].filter((name) => /^(?:HC_|NATS_|OTEL_)/.test(name));
     expect(given).toContain('NATS_URL');
@@ -92,6 +84,25 @@ describe('containers', () => {
   it('come from images of one exact version', () => {
     const others = services.flatMap(({ image, build }) => (build === undefined && image ? [image] : []));
     expect(others.filter((image) => !/:v?\d+\.\d+(?:\.\d+)?(?:-[a-z]+)?$/.test(image))).toEqual([]);
+  });
+});
+
+describe('the production setup', () => {
+  const required = [...readText(PRODUCTION_FILES[1]).matchAll(/\$\{(\w+):\?/g)].map(([, name]) => name);
+  const passwords = Object.fromEntries(required.map((name) => [name, 'given']));
+  const resolved = resolveServices(PRODUCTION_FILES, passwords);
+
+  it('has no password with a default', () => {
+    const variables = Object.values(resolved).flatMap(({ environment }) => Object.entries(environment ?? {}));
+    const values = variables.filter(([name]) => name.endsWith('PASSWORD')).map(([, value]) => value);
+    expect(new Set(values)).toEqual(new Set(['given']));
+  });
+
+  it('gives a storage node the advised memory, in Compose as in the chart', () => {
+    const limitBytes = Number.parseInt(resolved['storage-node'].mem_limit as string) * 2 ** 30;
+    expect(advisedMemoryBytes(0.6 * limitBytes)).toBeLessThanOrEqual(limitBytes);
+    const { storage } = parse(readText('infra/helm/values.yaml'));
+    expect(storage.resources.limits.memory.replace('Gi', 'g')).toBe(resolved['storage-node'].mem_limit);
   });
 });
 
