@@ -99,7 +99,7 @@ services:
       - coordinator-3-data:/data
 
   # The replicas share one volume and each use a folder in it: replica 2 is storage-2 again after `down` and `up`.
-  # Plan for 7/6 of the stores' limits plus 400 MiB per node: 700 MiB with one store of 256mb.
+  # For the memory that each node needs, see docs/deployment-guide.md#memory.
   storage-node:
     <<: *service
     build: { context: ., target: storage-node }

@@ -119,7 +119,7 @@ storage:
   # How long the other nodes must have been caught up before an update stops the next one.
   minReadySeconds: 30
   # The stores may use 60 % of the memory limit, unless HC_NODE_MEMORY_LIMIT is set.
-  # A node needs 7/6 of that plus 400Mi, so set HC_NODE_MEMORY_LIMIT if the memory limit is below 1334Mi.
+  # Set it if the memory limit is below 1334Mi: see docs/deployment-guide.md#memory.
   resources:
     requests: { cpu: '1', memory: 2Gi }
     limits: { memory: 2Gi }
