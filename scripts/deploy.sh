@@ -82,7 +82,13 @@ done
 
 case $action in
   compose)
-    run docker compose --file "$root/docker-compose.yml" up --build --detach --wait
+    files=(--file "$root/docker-compose.yml")
+    # --file would override the files that .env selects, and start a production setup without its logins.
+    if [[ -f $root/.env && $(<"$root/.env") == *COMPOSE_FILE=* ]]; then
+      cd "$root"
+      files=(--project-directory "$root")
+    fi
+    run docker compose "${files[@]}" up --build --detach --wait
     ;;
   images)
     needs repository tag

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: hypercache
-description: A Redis-compatible, event-sourced distributed cache
+description: A Redis-compatible cache that grows from a test fixture to a replicated cluster without changes to your program
 type: application
 version: 0.5.0
 appVersion: 0.5.0
