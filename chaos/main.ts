@@ -14,6 +14,8 @@ await runSuite(USAGE, async (args, resources) => {
   const options = parseChaosOptions(args);
   if (inside) return (await runChaos(options, true, resources)) ? 0 : 1;
   const missing = missingFor(options.faults, process.env);
+  if (options.production !== undefined && process.platform !== 'linux')
+    missing.push('--production reads /proc, so it needs Linux');
   for (const line of missing) console.error(`chaos: ${line}`);
   if (missing.length > 0) return CANNOT_RUN;
   if (!options.faults.some((kind) => PRIVILEGED_KINDS.includes(kind))) {

@@ -6,6 +6,18 @@ import type { Level } from '#libs/testing/linearizability';
 import { choicesFlag, integerFlag, UsageError } from '../bench/lib/flags.js';
 import { inRoot } from '../bench/lib/root.js';
 import { CARRIER_KINDS, DEFAULT_KINDS, FAULT_KINDS, type FaultKind, PRESSURE_KINDS } from './nemesis/fault.js';
+import { STEP_NAMES, type StepName } from './production/plan.js';
+
+export interface ProductionOptions {
+  /** Requests per second, over all clients. */
+  readonly rate: number;
+  /** The time from the start of one fault to the start of the next. */
+  readonly faultEverySeconds: number;
+  readonly steps: readonly StepName[];
+  /** Whether the run ends after each step has run once. */
+  readonly once: boolean;
+  readonly save: boolean;
+}
 
 export interface ChaosOptions {
   readonly minutes: number;
@@ -26,9 +38,14 @@ export interface ChaosOptions {
   readonly tiered: boolean;
   /** An absolute path. */
   readonly results: string;
+  /** Present with `--production`, whose `steps` replace `faults`. */
+  readonly production: ProductionOptions | undefined;
 }
 
 const PRESET = { minutes: 5, storage: 3, coordinators: 3, gateways: 2, keys: 64, clients: 16, transfers: 4, copies: 1 };
+const PRODUCTION_PRESET = { ...PRESET, minutes: 60, keys: 1_000, copies: 3, rate: 300, faultEverySeconds: 120 };
+const PRODUCTION_FLAGS = ['rate', 'fault-every', 'once', 'save'] as const;
+const SETUP_FLAGS = ['storage', 'coordinators', 'gateways', 'copies', 'carrier', 'tiered'] as const;
 const MAX_SEED = 0xffff_ffff;
 const MAX_MINUTES = 24 * 60;
 const MAX_COORDINATORS = 5;
@@ -63,6 +80,16 @@ Transfers between accounts in different partitions must keep their sum in every 
   --results <folder>   for the history, the faults, the report and the logs (data/chaos/<time>-<seed>)
   --help               this text
 
+  --production         measure the availability of the recommended setup: three NATS servers, logins, and a durable store
+                       with history. Faults come one at a time. It needs Linux. The defaults become ${PRODUCTION_PRESET.minutes} minutes and
+                       ${PRODUCTION_PRESET.keys} keys, and --faults selects among
+                       ${STEP_NAMES.slice(0, 7).join(', ')},
+                       ${STEP_NAMES.slice(7).join(', ')} (all)
+  --rate <n>           with --production: requests per second (${PRODUCTION_PRESET.rate})
+  --fault-every <n>    with --production: seconds from the start of one fault to the next (${PRODUCTION_PRESET.faultEverySeconds})
+  --once               with --production: end after each fault has run once
+  --save               with --production: also write bench/results/availability-<day>-<commit>.json
+
 HC_* variables are passed to the services: HC_APPENDFSYNC=always npm run chaos. With HC_PERSISTENCE=false, kills lose
 acknowledged writes and the run must fail.
 
@@ -89,20 +116,30 @@ export function parseChaosOptions(args: string[], now = new Date()): ChaosOption
       results: text,
       carrier: { type: 'boolean' },
       tiered: { type: 'boolean' },
+      production: { type: 'boolean' },
+      rate: text,
+      'fault-every': text,
+      once: { type: 'boolean' },
+      save: { type: 'boolean' },
       ...counts,
     },
   });
+  const isProduction = values.production === true;
+  const misplaced = (isProduction ? SETUP_FLAGS : PRODUCTION_FLAGS).find((flag) => values[flag] !== undefined);
+  if (misplaced !== undefined)
+    throw new UsageError(`--${misplaced} ${isProduction ? 'cannot be combined with' : 'needs'} --production`);
+  const preset = isProduction ? PRODUCTION_PRESET : PRESET;
   const count = (flag: keyof typeof counts, min: number, max: number): number =>
-    integerFlag(flag, values[flag], PRESET[flag], { min, max });
+    integerFlag(flag, values[flag], preset[flag], { min, max });
   const coordinators = count('coordinators', 1, MAX_COORDINATORS);
   if (coordinators % 2 === 0) throw new UsageError(`--coordinators ${coordinators}: allowed are 1, 3 and 5`);
   if (values.tiered === true && values.faults?.includes('memory') === true)
     throw new UsageError('--tiered: the memory fault cannot fill a tiered store');
   const seed = integerFlag('seed', values.seed, randomInt(MAX_SEED), { min: 0, max: MAX_SEED });
   return {
-    minutes: minutesOf(values.minutes),
+    minutes: values.minutes === undefined ? preset.minutes : minutesOf(values.minutes),
     seed,
-    faults: faultsOf(values.faults, values.carrier === true),
+    faults: isProduction ? [] : faultsOf(values.faults, values.carrier === true),
     storage: count('storage', 1, MAX_PROCESSES),
     coordinators,
     gateways: count('gateways', 1, MAX_PROCESSES),
@@ -113,6 +150,24 @@ export function parseChaosOptions(args: string[], now = new Date()): ChaosOption
     carrier: values.carrier === true,
     tiered: values.tiered === true,
     results: values.results === undefined ? defaultFolder(seed, now) : resolve(values.results),
+    production: isProduction ? productionOf(values) : undefined,
+  };
+}
+
+function productionOf(values: {
+  readonly rate?: string;
+  readonly 'fault-every'?: string;
+  readonly faults?: string;
+  readonly once?: boolean;
+  readonly save?: boolean;
+}): ProductionOptions {
+  const { rate, faultEverySeconds } = PRODUCTION_PRESET;
+  return {
+    rate: integerFlag('rate', values.rate, rate, { min: 20, max: 20_000 }),
+    faultEverySeconds: integerFlag('fault-every', values['fault-every'], faultEverySeconds, { min: 1, max: 86_400 }),
+    steps: choicesFlag('faults', values.faults ?? STEP_NAMES.join(), STEP_NAMES),
+    once: values.once === true,
+    save: values.save === true,
   };
 }
 
@@ -126,12 +181,20 @@ export function levelFor({ copies, faults }: Pick<ChaosOptions, 'copies' | 'faul
 
 /** Returns the command that repeats the run, without the results folder. */
 export function repetitionOf(options: ChaosOptions): string {
-  const { seed, minutes, faults } = options;
+  const { seed, minutes, faults, production } = options;
+  const preset = production === undefined ? PRESET : PRODUCTION_PRESET;
   const counts = (['storage', 'coordinators', 'gateways', 'keys', 'clients', 'transfers', 'copies'] as const)
-    .filter((name) => options[name] !== PRESET[name])
+    .filter((name) => options[name] !== preset[name])
     .map((name) => ` --${name} ${options[name]}`);
-  const kinds = faults.join() === DEFAULT_KINDS.join() ? '' : ` --faults ${faults.join()}`;
+  const kinds = production === undefined ? faultsFlag(faults, DEFAULT_KINDS) : productionFlags(production);
   return `npm run chaos -- --seed ${seed} --minutes ${minutes}${kinds}${counts.join('')}${options.carrier ? ' --carrier' : ''}${options.tiered ? ' --tiered' : ''}`;
+}
+
+const faultsFlag = (chosen: readonly string[], preset: readonly string[]): string =>
+  chosen.join() === preset.join() ? '' : ` --faults ${chosen.join()}`;
+
+function productionFlags({ rate, faultEverySeconds, steps, once }: ProductionOptions): string {
+  return ` --production --rate ${rate} --fault-every ${faultEverySeconds}${faultsFlag(steps, STEP_NAMES)}${once ? ' --once' : ''}`;
 }
 
 function faultsOf(text: string | undefined, hasCarrier: boolean): readonly FaultKind[] {
@@ -143,8 +206,7 @@ function faultsOf(text: string | undefined, hasCarrier: boolean): readonly Fault
   throw new UsageError(`--faults ${text}: ${pressure} writes more than the small disks of the disk fault can hold`);
 }
 
-function minutesOf(text: string | undefined): number {
-  if (text === undefined) return PRESET.minutes;
+function minutesOf(text: string): number {
   const minutes = /^\d{1,4}(\.\d{1,3})?$/.test(text) ? Number(text) : Number.NaN;
   if (minutes > 0 && minutes <= MAX_MINUTES) return minutes;
   throw new UsageError(`--minutes ${text}: allowed is a number above 0 and up to ${MAX_MINUTES}`);

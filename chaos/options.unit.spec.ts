@@ -36,10 +36,21 @@ describe('the flags of chaos', () => {
     [['--faults', 'kill,carrier'], /carrier needs --carrier/],
     [['--storage', '0'], /--storage 0/],
     [['--coordinators', '2'], /--coordinators 2: allowed are 1, 3 and 5/],
+    [['--rate', '100'], /--rate needs --production/],
+    [['--production', '--copies', '1'], /--copies cannot be combined with --production/],
+    [['--production', '--faults', 'disk'], /--faults disk: allowed are kill-storage,/],
     [['--seed', '0x7'], /--seed 0x7/],
   ])('refuse %j', (args, message) => {
     expect(() => parseChaosOptions(args)).toThrow(UsageError);
     expect(() => parseChaosOptions(args)).toThrow(message);
+  });
+
+  it('default to an hour with three replicas in a production run', () => {
+    const options = parseChaosOptions(['--production', '--seed', '3', '--faults', 'roll', '--once']);
+    expect(options).toMatchObject({ minutes: 60, copies: 3, production: { steps: ['roll'], once: true } });
+    expect(repetitionOf(options)).toBe(
+      'npm run chaos -- --seed 3 --minutes 60 --production --rate 300 --fault-every 120 --faults roll --once',
+    );
   });
 
   it('are reproduced in the command that repeats the run', () => {

@@ -9,9 +9,11 @@ import type { Resources } from '../bench/lib/resources.js';
 import { progress } from '../bench/lib/suite.js';
 import { checkCarrier } from './cluster/carrier-check.js';
 import { ChaosCluster } from './cluster/chaos-cluster.js';
+import { whenSettled } from './cluster/settled.js';
 import { whenWhole } from './cluster/whole.js';
 import { verify } from './verify/verify.js';
 import { reportText } from './verify/report.js';
+import { type Client, pinnedClients } from './load/client.js';
 import { Load } from './load/load.js';
 import { keyNames, Workload } from './load/operation.js';
 import { Recorder } from './load/recorder.js';
@@ -26,6 +28,7 @@ import { type ChaosOptions, levelFor, repetitionOf } from './options.js';
 import { whenWritable } from './pressure/recovery.js';
 import { createPressureStores } from './pressure/setup.js';
 import { TierChurn } from './pressure/tier-churn.js';
+import { ProductionRun } from './production/production-run.js';
 import { NamespaceWorld } from './world/namespace-world.js';
 import { LoopbackWorld, type World } from './world/world.js';
 
@@ -34,6 +37,8 @@ const QUIET_MS = 1_000;
 /** A fault could lose nothing before writes have been acknowledged, and a busy machine may need seconds for the first. */
 const WRITES_BEFORE_FAULTS = 50;
 const MAX_FIRST_WRITES_MS = 60_000;
+/** The longest pause between two rounds of a client without a schedule. */
+const MAX_PAUSE_MS = { operations: 60, transfers: 40 };
 const TIERED_DISK_BYTES = 256 * 2 ** 20;
 const LINES_AT_ONCE = 10_000;
 
@@ -49,11 +54,15 @@ export async function runChaos(options: ChaosOptions, isPrivileged: boolean, res
     if (isClean) cluster.removeData();
   });
   process.once('exit', () => cluster.endAtOnce());
-  progress(`seed ${seed}, ${faults.join(', ')}, ${minutes} minutes; results in ${results}`);
+  progress(
+    `seed ${seed}, ${(options.production?.steps ?? faults).join(', ')}, ${minutes} minutes; results in ${results}`,
+  );
   const level = levelFor(options);
+  const beginProduction = options.production && (await ProductionRun.prepare(options, options.production, resources));
   await cluster.start(level);
   await createPressureStores(cluster.addressOf(cluster.cast.gateways[0]), faults);
   if (faults.includes('raise')) await createWideStore(cluster);
+  if (cluster.isProduction) await whenSettled(cluster);
   progress('the cluster is ready');
 
   const recorder = new Recorder(level);
@@ -62,7 +71,8 @@ export async function runChaos(options: ChaosOptions, isPrivileged: boolean, res
   resources.add(() => keep(results, recorder, journal));
   resources.add(() => nemesis.end());
   const stalls = new StallWatch();
-  const { findings, notes } = await runLoadAndFaults(options, cluster, recorder, nemesis);
+  const production = beginProduction?.({ cluster, journal, nowMs: () => recorder.nowMs() });
+  const { findings, notes } = await runLoadAndFaults(options, { cluster, recorder, nemesis, production });
   stalls.stop();
   if (options.carrier) {
     const carrier = await checkCarrier(cluster, world);
@@ -74,8 +84,14 @@ export async function runChaos(options: ChaosOptions, isPrivileged: boolean, res
   const verdict = verify(recorder.history, journal);
   findings.push(...verdict.findings, ...nemesis.findings, ...cluster.unexpectedExits, ...recorder.defects);
   findings.push(...missedFaults(faults, journal));
+  if (production !== undefined) notes.push(await production.conclude({ ...verdict, findings }, stalls.longestMs));
   isClean = findings.length === 0;
-  const report = reportText(recorder, journal, { ...verdict, findings }, stalls.longestMs, notes);
+  const report = reportText(
+    recorder,
+    journal,
+    { ...verdict, findings },
+    { stallMs: stalls.longestMs, notes, hasBusyKeys: production === undefined },
+  );
   conclude(options, report, isClean);
   return isClean;
 }
@@ -100,31 +116,52 @@ function prepare(options: ChaosOptions, isPrivileged: boolean): { cluster: Chaos
   return { world, cluster };
 }
 
+interface Parts {
+  readonly cluster: ChaosCluster;
+  readonly recorder: Recorder;
+  readonly nemesis: Nemesis;
+  readonly production: ProductionRun | undefined;
+}
+
 /**
  * Runs the load and the faults, then reads the final value of every key. Returns the findings, and lines for the
  * report.
  */
 async function runLoadAndFaults(
   { seed, keys, clients, transfers, faults, minutes, tiered }: ChaosOptions,
-  cluster: ChaosCluster,
-  recorder: Recorder,
-  nemesis: Nemesis,
+  { cluster, recorder, nemesis, production }: Parts,
 ): Promise<{ findings: string[]; notes: string[] }> {
   const rng = new SimRng(seed);
   const names = keyNames(keys);
   const addresses = cluster.cast.gateways.map((id) => cluster.addressOf(id));
-  const load = new Load(recorder, new Workload(rng.fork('workload'), names), addresses, clients, rng.fork('load'));
+  const clientsFor = (part: keyof typeof MAX_PAUSE_MS, count: number): Client[] =>
+    production?.clientsFor(part, count) ??
+    pinnedClients(addresses, count, rng.fork(`pauses of ${part}`), MAX_PAUSE_MS[part]);
+  const load = new Load(
+    recorder,
+    new Workload(rng.fork('workload'), names),
+    clientsFor('operations', clients),
+    rng.fork('load'),
+  );
   const transferLoad =
-    transfers === 0 ? undefined : new TransferLoad(addresses, transfers, rng.fork('transfers'), () => recorder.nowMs());
+    transfers === 0
+      ? undefined
+      : new TransferLoad(addresses, clientsFor('transfers', transfers), rng.fork('transfers'), () => recorder.nowMs());
   const churn = tiered ? new TierChurn(addresses) : undefined;
   const episodes = transferLoad === undefined ? episodesOf : episodesWithGatewayKills;
   do await sleep(QUIET_MS);
   while (recorder.acknowledgedWrites < WRITES_BEFORE_FAULTS && recorder.nowMs() < MAX_FIRST_WRITES_MS);
-  await nemesis.run(episodes(seed, cluster.cast, faults), minutes * 60_000);
+  await nemesis.run(production?.episodes() ?? episodes(seed, cluster.cast, faults), minutes * 60_000);
   await sleep(QUIET_MS);
-  const [ofChurn = []] = await Promise.all([churn?.stop(), load.stop(), transferLoad?.stop()]);
+  await production?.sample();
+  const [ofChurn = [], ofProduction = []] = await Promise.all([
+    churn?.stop(),
+    production?.stop(),
+    load.stop(),
+    transferLoad?.stop(),
+  ]);
   progress('healed; every key is read');
-  const findings = [...ofChurn, ...(await whenWhole(cluster, names, recorder))];
+  const findings = [...ofChurn, ...ofProduction, ...(await whenWhole(cluster, names, recorder))];
   if (faults.some((kind) => PRESSURE_KINDS.includes(kind))) {
     await whenWritable(cluster, 'ALL').catch((error: Error) => findings.push(`writes at ALL: ${error.message}`));
   }

@@ -39,21 +39,25 @@ const MAX_DIFFERENCE = 1;
 export class ClusterView {
   private readonly base: string;
   private readonly stores: string;
+  private readonly login: Readonly<Record<string, string>>;
 
-  constructor(httpPort: number, host = LOOPBACK) {
+  /** `password` is that of the user `default`. */
+  constructor(httpPort: number, host = LOOPBACK, password?: string) {
+    this.login = password === undefined ? {} : { authorization: `Basic ${btoa(`default:${password}`)}` };
     this.stores = `http://${host}:${httpPort}/api/v1/stores`;
     this.base = `http://${host}:${httpPort}/api/v1/cluster`;
   }
 
   async store(name: string): Promise<{ readonly replicas: number; readonly raise_status?: string }> {
-    const response = await fetch(`${this.stores}/${name}`, { signal: AbortSignal.timeout(ANSWER_LIMIT_MS) });
+    const signal = AbortSignal.timeout(ANSWER_LIMIT_MS);
+    const response = await fetch(`${this.stores}/${name}`, { headers: this.login, signal });
     if (!response.ok) throw new Error(`store ${name}: ${response.status} ${await response.text()}`);
     return (await response.json()) as { replicas: number };
   }
 
   async alterStore(name: string, changes: Readonly<Record<string, string | number>>): Promise<void> {
     const body = JSON.stringify(changes);
-    const headers = { 'content-type': 'application/json' };
+    const headers = { ...this.login, 'content-type': 'application/json' };
     const signal = AbortSignal.timeout(ANSWER_LIMIT_MS);
     const response = await fetch(`${this.stores}/${name}`, { method: 'PATCH', headers, body, signal });
     if (!response.ok) throw new Error(`store ${name}: ${response.status} ${await response.text()}`);
@@ -65,6 +69,11 @@ export class ClusterView {
 
   async undrain(nodeId: string): Promise<void> {
     await this.ask('DELETE', `/nodes/${nodeId}/drain`);
+  }
+
+  /** The id of the leading coordinator, or null during an election. */
+  async leader(): Promise<string | null> {
+    return ((await this.ask('GET', '/leader')) as { id: string | null }).id;
   }
 
   async ring(): Promise<RingReply> {
@@ -121,7 +130,7 @@ export class ClusterView {
       method,
       signal: AbortSignal.timeout(ANSWER_LIMIT_MS),
       // Use a new connection each time, because a kept one would be stale after a restart of the gateway.
-      headers: { connection: 'close' },
+      headers: { ...this.login, connection: 'close' },
     });
     const body = await answer.text();
     if (!answer.ok) throw new Error(`${method} ${path} answered ${answer.status}: ${body}`);

@@ -12,7 +12,7 @@ import { inRoot } from '../lib/root.js';
 import type { Target } from './options.js';
 
 export interface Subject {
-  readonly process: BenchProcess;
+  readonly process: Pick<BenchProcess, 'name' | 'pid' | 'isRunning'>;
   /** Absent for nats-server. */
   readonly service?: { readonly adminPort: number; readonly probePath: string; readonly dataFolder: string };
 }
@@ -36,14 +36,20 @@ const FLAGS = Object.entries({
   'limits-tracking-table-max-keys': '1000',
 }).flatMap(([name, value]) => [`--${name}`, value]);
 
-export async function deploy(target: Target, resources: Resources): Promise<Deployment> {
+/** Preloads the probe into every service that starts from now on. Returns a function that gives the path of a process's probe. */
+export function preloadProbe(resources: Resources): (pid: number) => string {
   const probes = resources.temporaryFolder('probes');
   // The services inherit these variables.
   process.env.SOAK_PROBE_FOLDER = probes;
   process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} --import=${new URL('probe.js', import.meta.url).href}`;
+  return (pid) => join(probes, `${pid}.sock`);
+}
+
+export async function deploy(target: Target, resources: Resources): Promise<Deployment> {
+  const probePathOf = preloadProbe(resources);
   const subjectOf = ({ process, adminPort }: ReadyService, folder: string): Subject => ({
     process,
-    service: { adminPort, probePath: join(probes, `${process.pid}.sock`), dataFolder: join(folder, process.name) },
+    service: { adminPort, probePath: probePathOf(process.pid), dataFolder: join(folder, process.name) },
   });
   const endpointOf = ({ respPort }: ReadyService): Endpoint => ({ host: LOOPBACK, port: respPort });
 

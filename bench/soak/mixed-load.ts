@@ -1,6 +1,6 @@
 /** The soak test's load: several clients per activity, each paced to its share of the rate. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Endpoint } from '../lib/command-client.js';
+import { CommandClient, type Endpoint } from '../lib/command-client.js';
 import { formatCount } from '../lib/table.js';
 import { Xorshift } from '../lib/xorshift.js';
 import type { Activity } from './activity.js';
@@ -78,7 +78,10 @@ export class MixedLoad {
   private async runClient(activity: Activity, counts: ActivityCounts, msPerCommand: number): Promise<void> {
     while (!this.isStopped) {
       const random = new Xorshift(this.random.below(2 ** 31));
-      const session = new Session(`${counts.name}:${this.sessions++}`, this.gateways, random);
+      // Successive connections go to successive gateways.
+      let turn = random.below(this.gateways.length);
+      const open = (): Promise<CommandClient> => CommandClient.connect(this.gateways[turn++ % this.gateways.length]);
+      const session = new Session(`${counts.name}:${this.sessions++}`, open, random);
       try {
         await this.runRounds(session, activity, counts, msPerCommand);
       } catch (error) {

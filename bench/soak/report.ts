@@ -6,7 +6,7 @@ import type { SoakMeasurement } from './measure-soak.js';
 import type { ActivityCounts, LoadResult } from './mixed-load.js';
 import type { Trend } from './verdict.js';
 
-const FORMATS: Readonly<Record<Unit, (value: number) => string>> = {
+export const FORMATS: Readonly<Record<Unit, (value: number) => string>> = {
   bytes: formatMebibytes,
   count: formatCount,
   ms: (value) => `${formatFixed(value, 1)} ms`,

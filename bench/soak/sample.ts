@@ -1,5 +1,5 @@
 /** Samples each process from /proc, its probe, its metrics and its data folder. */
-import { readdirSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
@@ -41,7 +41,7 @@ async function observe({ process, service }: Subject): Promise<Sample> {
     connections: sumIn(page, 'hypercache_connections'),
     transactions: sumIn(page, 'hypercache_transactions_open'),
     watchedKeys: sumIn(page, 'hypercache_watched_keys'),
-    dataFolder: folderBytes(service.dataFolder),
+    dataFolder: existsSync(service.dataFolder) ? folderBytes(service.dataFolder) : undefined,
     replicationLag: lagsSeconds.length === 0 ? undefined : 1_000 * Math.max(...lagsSeconds),
   };
 }

@@ -1,7 +1,7 @@
 /** The connections, key names and checks of one client of the mixed load. */
 import { inspect, isDeepStrictEqual } from 'node:util';
 import { RespError } from '#libs/protocol/resp';
-import { type Command, CommandClient, encodeCommands, type Endpoint, type Reply } from '../lib/command-client.js';
+import { type Command, type CommandClient, encodeCommands, type Reply } from '../lib/command-client.js';
 import type { Xorshift } from '../lib/xorshift.js';
 
 /** A command and its expected reply, or a predicate for the reply. */
@@ -22,15 +22,12 @@ export class Session {
   commands = 0;
   private readonly clients = new Set<CommandClient>();
   private names = 0;
-  private connections = 0;
 
   constructor(
     private readonly prefix: string,
-    private readonly gateways: readonly Endpoint[],
+    private readonly open: () => Promise<CommandClient>,
     readonly random: Xorshift,
-  ) {
-    this.connections = random.below(gateways.length);
-  }
+  ) {}
 
   /** Returns a key or channel name that has never been used. */
   newName(): string {
@@ -42,9 +39,8 @@ export class Session {
     return this.newName().padEnd(this.random.below(MAX_VALUE_BYTES), '.');
   }
 
-  /** Successive connections go to successive gateways. */
   async connect(protocol: 2 | 3 = 2): Promise<CommandClient> {
-    const client = await CommandClient.connect(this.gateways[this.connections++ % this.gateways.length]);
+    const client = await this.open();
     this.clients.add(client);
     client.socket.once('close', () => this.clients.delete(client));
     if (protocol === 3) await this.check(client, [[['HELLO', 3], Array.isArray]]);
@@ -54,7 +50,10 @@ export class Session {
   /** Sends the steps as one pipeline. Throws at the first error reply or wrong value. */
   async check(client: CommandClient, steps: readonly Step[]): Promise<void> {
     this.commands += steps.length;
-    const replies = await client.pipeline(steps.map(([command]) => command));
+    const replies = await this.exchange(
+      client,
+      steps.map(([command]) => command),
+    );
     steps.forEach(([command, expected], i) => {
       const reply = replies[i];
       if (reply instanceof RespError) throw new Error(`${shown(command)} failed: ${reply.message}`);
@@ -83,5 +82,9 @@ export class Session {
 
   close(): void {
     for (const client of this.clients) client.close();
+  }
+
+  protected exchange(client: CommandClient, commands: readonly Command[]): Promise<Reply[]> {
+    return client.pipeline(commands);
   }
 }

@@ -2,13 +2,15 @@
  * The cluster under test: nats-server, coordinators, storage nodes and gateways as processes, plus one storage node
  * that joins and leaves. It records every process that exits unexpectedly, which fails the run.
  */
+import { randomBytes } from 'node:crypto';
 import { appendFileSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Level } from '#libs/testing/linearizability';
 import { ClusterView, type RingReply } from '../../bench/lib/cluster-view.js';
 import { metricOf } from '../../bench/lib/metrics.js';
 import { ROOT } from '../../bench/lib/root.js';
-import type { Address } from '../load/chaos-connection.js';
+import type { Address } from '../load/client.js';
 import { type FaultKind, NATS } from '../nemesis/fault.js';
 import type { Cast } from '../nemesis/draw-episode.js';
 import { pressureFlags } from '../pressure/setup.js';
@@ -24,6 +26,8 @@ import {
   serviceMember,
   serviceMembers,
 } from '#libs/server/launcher';
+import { bodyOf } from './body-of.js';
+import { NatsCluster } from './nats-cluster.js';
 import { Starts } from './starts.js';
 
 export interface ClusterSize {
@@ -36,14 +40,18 @@ export interface ClusterSize {
   /** Whether the nodes use the direct carrier. */
   readonly carrier: boolean;
   readonly tiered?: boolean;
+  /** If present, the cluster has the recommended production setup. */
+  readonly production?: object | undefined;
 }
 
 /** The limit for the drain and shutdown that follow SIGTERM. */
 const STOP_LIMIT_MS = 60_000;
 /** Small files, so that a run rotates segments and takes checkpoints all the time. */
 const SERVICE_FLAGS = ['--persistence-segment-bytes', '256kb', '--persistence-checkpoint-bytes', '256kb'];
+export const PRODUCTION_FLAGS = ['--durable', 'true', '--history', '24h'];
 
 export class ChaosCluster {
+  readonly isProduction: boolean;
   readonly cast: Cast;
   /** Describes each process that exited unexpectedly. */
   readonly unexpectedExits: string[] = [];
@@ -51,6 +59,9 @@ export class ChaosCluster {
   private readonly starts = new Starts();
   private readonly options: MemberOptions;
   private readonly folders: ClusterFolders;
+  /** The password of clients, and the NATS cluster. Only the production setup has them. */
+  private readonly password: string | undefined;
+  private natsCluster: NatsCluster | undefined;
 
   constructor(
     size: ClusterSize,
@@ -58,6 +69,8 @@ export class ChaosCluster {
     private readonly world: World,
   ) {
     const { storage, coordinators, gateways, copies } = size;
+    this.isProduction = size.production !== undefined;
+    this.password = this.isProduction ? randomBytes(16).toString('hex') : undefined;
     const named = (prefix: string, count: number): string[] =>
       Array.from({ length: count }, (_, i) => `${prefix}-${i + 1}`);
     this.cast = {
@@ -79,14 +92,17 @@ export class ChaosCluster {
       logLevel: 'INFO',
       workingDirectory: ROOT,
       serviceFlags: [
-        ...SERVICE_FLAGS,
+        ...(this.isProduction ? PRODUCTION_FLAGS : SERVICE_FLAGS),
         ...pressureFlags(size.faults),
         ...(size.tiered === true ? tierFlags(copies) : []),
         '--replication-factor',
         `${copies}`,
         ...(size.carrier ? ['--binary-enabled', 'true'] : []),
       ],
-      placeOf: (id) => world.placeOf(id, this.of(NATS).ports.nats ?? 0),
+      placeOf: (id) =>
+        this.natsCluster === undefined
+          ? world.placeOf(id, this.of(NATS).ports.nats ?? 0)
+          : { host: world.host, natsUrl: this.natsCluster.urls, wrapper: [] },
     };
   }
 
@@ -96,20 +112,34 @@ export class ChaosCluster {
     return [...coordinators, ...storage, ...gateways, newcomer];
   }
 
+  /** The names of the NATS servers. */
+  get bus(): readonly string[] {
+    return this.natsCluster?.ids ?? [NATS];
+  }
+
   dataFolderOf(id: string): string {
     return join(this.folders.data, id);
   }
 
   /** Resolves once all services except the newcomer are ready. */
   async start(level: Level): Promise<void> {
-    const nats = this.add(natsMember(findNatsServer(process.env), this.options, this.folders));
-    await this.starts.start(nats);
-    for (const settings of serviceMembers(this.options, this.folders, '')) this.add(settings);
-    this.add(serviceMember({ role: 'storage-node', index: this.cast.storage.length }, this.options, this.folders, ''));
+    const program = findNatsServer(process.env);
+    if (this.isProduction) this.natsCluster = await NatsCluster.plan(this.folders);
+    const servers = this.natsCluster?.members(program) ?? [natsMember(program, this.options, this.folders)];
+    await Promise.all(servers.map((settings) => this.starts.start(this.add(settings))));
+    const newcomer = serviceMember(
+      { role: 'storage-node', index: this.cast.storage.length },
+      this.options,
+      this.folders,
+      '',
+    );
+    for (const settings of [...serviceMembers(this.options, this.folders, ''), newcomer])
+      this.add(this.withLogins(settings));
     await Promise.all(
       this.services.filter((id) => id !== this.cast.newcomer).map((id) => this.starts.start(this.of(id))),
     );
-    if (level === 'QUORUM') await this.ask((view) => view.alterStore('default', { consistency: 'quorum' }));
+    if (level === 'QUORUM' && !this.isProduction)
+      await this.ask((view) => view.alterStore('default', { consistency: 'quorum' }));
   }
 
   of(id: string): ClusterProcess {
@@ -119,7 +149,7 @@ export class ChaosCluster {
   }
 
   addressOf(gateway: string): Address {
-    return { host: this.world.hostOf(gateway), port: this.of(gateway).ports.resp };
+    return { host: this.world.hostOf(gateway), port: this.of(gateway).ports.resp, password: this.password };
   }
 
   /** Reads the ring through the first gateway that replies. Throws if none does. */
@@ -133,7 +163,7 @@ export class ChaosCluster {
       const gateway = this.of(id);
       if (gateway.state !== 'ready') continue;
       try {
-        return await question(new ClusterView(gateway.ports.http, this.world.hostOf(id)));
+        return await question(new ClusterView(gateway.ports.http, this.world.hostOf(id), this.password));
       } catch (error) {
         failure = error as Error;
       }
@@ -148,6 +178,14 @@ export class ChaosCluster {
     return (await metricOf(admin, 'hypercache_log_refusing', this.world.hostOf(id))) === 0;
   }
 
+  /** Whether the cluster can rely on this process while another one is stopped. */
+  async isCaughtUp(id: string): Promise<boolean> {
+    const { role, ports } = this.of(id);
+    if (role === 'nats') return (await this.natsCluster?.isRouted(id)) ?? true;
+    const url = `http://${this.world.hostOf(id)}:${ports.admin}/readyz?check=caught-up`;
+    return (await bodyOf(url)) !== undefined;
+  }
+
   /** Appends to a log file in the folder of the processes' logs. */
   addToLog(name: string, text: string): void {
     appendFileSync(join(this.folders.logs, `${name}.log`), text);
@@ -158,9 +196,19 @@ export class ChaosCluster {
     return this.starts.bringUp(this.of(id));
   }
 
-  /** Sends SIGTERM. Returns whether the process exited in time. If not, it was killed. */
+  /**
+   * Sends SIGTERM, or puts a NATS server into lame duck mode. Returns whether the process exited in time. If not, it was
+   * killed.
+   */
   async stop(id: string): Promise<boolean> {
-    return this.of(id).stop(STOP_LIMIT_MS);
+    const one = this.of(id);
+    if (one.role !== 'nats') return one.stop(STOP_LIMIT_MS);
+    one.stopping = true;
+    one.signal('SIGUSR2');
+    await Promise.race([one.exited, sleep(STOP_LIMIT_MS, undefined, { ref: false })]);
+    const isInTime = !one.isRunning;
+    await one.kill();
+    return isInTime;
   }
 
   /** Kills all processes, including paused ones. */
@@ -176,6 +224,19 @@ export class ChaosCluster {
   /** Only sends signals, for when this program must exit without waiting. */
   endAtOnce(): void {
     for (const one of this.processes.values()) void one.kill();
+  }
+
+  private withLogins(settings: MemberSettings): MemberSettings {
+    if (this.natsCluster === undefined) return settings;
+    const { role } = settings;
+    const logins = { ...this.natsCluster.loginOf(role), ...(role === 'gateway' ? { HC_PASSWORD: this.password } : {}) };
+    return {
+      ...settings,
+      launch: (self) => {
+        const launch = settings.launch(self);
+        return { ...launch, env: { ...launch.env, ...logins } };
+      },
+    };
   }
 
   private add(settings: MemberSettings): ClusterProcess {

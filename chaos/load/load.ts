@@ -1,34 +1,28 @@
 /**
- * Clients that run until they are stopped. Each is connected to one gateway, sends a few operations at a time, waits
- * for their replies and pauses briefly. While its gateway is down, a client occasionally records a failed operation and
- * tries to reconnect.
+ * Runs operations on registers and counters until it is stopped. A scheduled client sends one at a time, without waiting
+ * for replies. Any other client sends a few, and waits for their replies. A client that cannot connect records a failed
+ * operation and tries again.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { SimRng } from '#libs/testing/simulator';
-import { type Address, ChaosConnection } from './chaos-connection.js';
+import { ChaosConnection } from './chaos-connection.js';
+import { type Client, NOT_CONNECTED } from './client.js';
 import type { Workload } from './operation.js';
 import type { Recorder } from './recorder.js';
 
-/** The most operations that one client has in flight. */
+/** The most operations that a client without a schedule has in flight. */
 const MAX_PIPELINE = 6;
-const MAX_PAUSE_MS = 60;
-const RECONNECT_MS = 100;
 
 export class Load {
   private isStopped = false;
   private readonly clients: readonly Promise<void>[];
 
-  /** Client i uses gateway i modulo the number of gateways. */
   constructor(
     private readonly recorder: Recorder,
     private readonly workload: Workload,
-    gateways: readonly Address[],
-    clients: number,
+    clients: readonly Client[],
     rng: SimRng,
   ) {
-    this.clients = Array.from({ length: clients }, (_, i) =>
-      this.work(gateways[i % gateways.length], rng.fork(`client ${i}`)),
-    );
+    this.clients = clients.map((client, i) => this.work(client, rng.fork(`client ${i}`)));
   }
 
   /** Resolves once every operation has a reply or has been given up. */
@@ -37,24 +31,28 @@ export class Load {
     await Promise.all(this.clients);
   }
 
-  private async work(gateway: Address, rng: SimRng): Promise<void> {
+  private async work(client: Client, rng: SimRng): Promise<void> {
     let connection: ChaosConnection | undefined;
-    while (!this.isStopped) {
-      if (connection?.isOpen !== true) connection = await ChaosConnection.open(gateway, this.recorder);
+    let answered: Promise<void> | undefined;
+    for (; !this.isStopped; await client.pause()) {
+      if (connection?.isIdle === true && client.shouldReconnect) connection.close();
+      if (connection?.isOpen !== true)
+        connection = await client.connect((gateway) => ChaosConnection.open(gateway, this.recorder));
       if (connection === undefined) {
-        await this.refused();
+        this.refused();
         continue;
       }
-      const count = 1 + rng.below(MAX_PIPELINE);
-      await connection.perform(Array.from({ length: count }, () => this.workload.next()));
-      await sleep(rng.between(0, MAX_PAUSE_MS));
+      const count = client.isScheduled ? 1 : 1 + rng.below(MAX_PIPELINE);
+      const operations = Array.from({ length: count }, () => this.workload.next());
+      answered = connection.perform(operations, () => client.track());
+      if (!client.isScheduled) await answered;
     }
+    await answered;
     connection?.close();
   }
 
-  private async refused(): Promise<void> {
+  private refused(): void {
     const id = this.recorder.invoke(this.recorder.newClient(), this.workload.next());
-    this.recorder.complete(id, { outcome: 'failed', reason: 'not connected' });
-    await sleep(RECONNECT_MS);
+    this.recorder.complete(id, { outcome: 'failed', reason: NOT_CONNECTED });
   }
 }

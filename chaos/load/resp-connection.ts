@@ -1,7 +1,8 @@
 /** A connection that passes each decoded reply to its command's callback, and notifies the callbacks when it ends. */
 import type { Socket } from 'node:net';
-import { decodeReply, encodeCommand, replyLength } from '#libs/protocol/resp';
+import { decodeReply, encodeCommand, replyLength, RespError } from '#libs/protocol/resp';
 import type { OnReply, ReplyConnection, Words } from '#libs/testing/simulator';
+import { CONNECTION_LOST, type OnEnd } from './client.js';
 
 export class RespConnection implements ReplyConnection {
   isOpen = true;
@@ -12,14 +13,22 @@ export class RespConnection implements ReplyConnection {
     readonly id: number,
     private readonly socket: Socket,
     private readonly report: (finding: string) => void,
+    private readonly track?: () => OnEnd,
   ) {
     socket.on('data', (chunk) => this.onData(chunk));
     socket.on('error', () => undefined);
     socket.on('close', () => this.close());
   }
 
+  /** The commands count as one request, whose outcome is that of the last. */
   send(commands: readonly Words[], onReply: OnReply): void {
-    this.waiting.push(...commands.map(() => onReply));
+    const onEnd = this.track?.();
+    const onLastReply: OnReply = (reply) => {
+      if (reply === undefined) onEnd?.(CONNECTION_LOST);
+      else onEnd?.(reply instanceof RespError ? reply.message : undefined);
+      onReply(reply);
+    };
+    this.waiting.push(...commands.slice(1).map(() => onReply), onLastReply);
     this.socket.write(Buffer.concat(commands.map((words) => encodeCommand(words))));
   }
 

@@ -2,11 +2,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Reply, type SimRng, TransactionClient, Transfers } from '#libs/testing/simulator';
 import { formatCount } from '../../bench/lib/table.js';
-import { type Address, openSocket, PATIENCE_MS } from './chaos-connection.js';
+import { openSocket, PATIENCE_MS } from './chaos-connection.js';
+import type { Address, Client, OnEnd } from './client.js';
 import { RespConnection } from './resp-connection.js';
 import { afterRunning } from './running-time.js';
 
-const MAX_PAUSE_MS = 40;
 const POLL_MS = 2;
 const RECONNECT_MS = 100;
 const FINAL_READ_LIMIT_MS = 30_000;
@@ -24,18 +24,15 @@ export class TransferLoad {
   private isStopped = false;
   private connections = 0;
 
-  /** Client i uses gateway i modulo the number of gateways. */
   constructor(
     private readonly gateways: readonly Address[],
-    clients: number,
+    clients: readonly Client[],
     rng: SimRng,
     private readonly nowMs: () => number,
   ) {
     // A run uses the level ONE only with one replica, where no read is stale.
     this.transfers = new Transfers({ isStrict: true, report: this.report });
-    this.clients = Array.from({ length: clients }, (_, i) =>
-      this.work(gateways[i % gateways.length], rng.fork(`client ${i}`)),
-    );
+    this.clients = clients.map((client, i) => this.work(client, rng.fork(`client ${i}`)));
   }
 
   get summary(): string {
@@ -67,15 +64,15 @@ export class TransferLoad {
       this.findings.push(`at ${(this.nowMs() / 1_000).toFixed(2)} s: ${finding}`);
   };
 
-  private async work(gateway: Address, rng: SimRng): Promise<void> {
+  private async work(client: Client, rng: SimRng): Promise<void> {
     let session: Session | undefined;
-    while (!this.isStopped) {
-      if (session?.connection.isOpen !== true) session = await this.open(gateway);
-      if (session !== undefined) {
-        this.transfers.send(session.client, rng);
-        await this.whenAnswered(session);
-      }
-      await sleep(session === undefined ? RECONNECT_MS : rng.between(0, MAX_PAUSE_MS));
+    for (; !this.isStopped; await client.pause()) {
+      if (client.shouldReconnect) session?.connection.close();
+      if (session?.connection.isOpen !== true)
+        session = await client.connect((gateway) => this.open(gateway, () => client.track()));
+      if (session === undefined) continue;
+      this.transfers.send(session.client, rng);
+      await this.whenAnswered(session);
     }
     session?.connection.close();
   }
@@ -94,10 +91,10 @@ export class TransferLoad {
     return undefined;
   }
 
-  private async open(gateway: Address): Promise<Session | undefined> {
+  private async open(gateway: Address, track?: () => OnEnd): Promise<Session | undefined> {
     const socket = await openSocket(gateway);
     if (socket === undefined) return undefined;
-    const connection = new RespConnection(++this.connections, socket, this.report);
+    const connection = new RespConnection(++this.connections, socket, this.report, track);
     return { connection, client: new TransactionClient(connection, this.report) };
   }
 

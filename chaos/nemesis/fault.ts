@@ -30,6 +30,10 @@ export const DEFAULT_KINDS: readonly FaultKind[] = ['kill', 'pause', 'nats', 'jo
 /** The target name of the bus. Other targets are service names. */
 export const NATS = 'nats';
 
+/** Targets that stand for the coordinator that has this part when the fault begins. */
+export const LEADER = 'leader';
+export const FOLLOWER = 'follower';
+
 /** `in` blocks traffic from the bus to the service, and `out` blocks traffic from the service to the bus. */
 export const CUTS = ['both', 'in', 'out'] as const;
 export type Cut = (typeof CUTS)[number];
@@ -40,6 +44,8 @@ export type IoWay = (typeof IO_WAYS)[number];
 
 export type FaultAction =
   | { readonly kind: 'kill' | 'pause' | 'disk' | 'join' | 'overload' | 'memory' }
+  /** Restarts the targets in order, each after the previous one has caught up. Only a production run has this fault. */
+  | { readonly kind: 'roll' }
   | { readonly kind: 'nats'; readonly way: 'kill' | 'pause' }
   | { readonly kind: 'partition' | 'carrier' | 'bus'; readonly way: Cut }
   | { readonly kind: 'io'; readonly way: IoWay }
@@ -94,6 +100,8 @@ export function describeFault(fault: Fault): string {
       return `run a script ${fault.way === 'node' ? 'on a storage node, through' : 'on'} ${who} for ${lasting}`;
     case 'raise':
       return `raise the replication factor, and ${fault.way === 'kill' ? `kill ${who} after` : 'wait'} ${lasting}`;
+    case 'roll':
+      return `restart ${fault.targets.length} processes in turn`;
     case 'overload':
       return `overload ${who} for ${lasting}`;
     case 'memory':

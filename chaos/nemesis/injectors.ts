@@ -4,12 +4,13 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ChaosCluster } from '../cluster/chaos-cluster.js';
+import { whenCaughtUp, whenSettled } from '../cluster/settled.js';
 import { keptBusy } from '../pressure/endless-script.js';
 import { memoryFilled } from '../pressure/memory.js';
 import { overloaded } from '../pressure/overload.js';
 import { failCalls, injectedIn } from '../world/io-errors.js';
 import type { Link } from '../world/world.js';
-import { type Fault, type FaultKind, type IoWay, NATS } from './fault.js';
+import { type Fault, type IoWay, NATS } from './fault.js';
 import { raiseFactor } from './raise.js';
 import { type Heal, NotDone, type Scene } from './scene.js';
 
@@ -22,7 +23,7 @@ const RETRY_MS = 250;
 /** A full disk is refilled whenever the node frees space on it. */
 const REFILL_MS = 100;
 
-export const INJECTORS: Readonly<Record<FaultKind, Injector>> = {
+export const INJECTORS: Readonly<Record<Fault['kind'], Injector>> = {
   kill: async ({ targets }, scene) => killed(readyOnes(targets, scene), scene),
   pause: ({ targets }, scene) => paused(readyOnes(targets, scene), scene),
   nats: (fault, scene) => {
@@ -49,13 +50,24 @@ export const INJECTORS: Readonly<Record<FaultKind, Injector>> = {
   join: async ({ targets: [newcomer] }, scene) => {
     if (scene.cluster.of(newcomer).isRunning) throw new NotDone('it is there already');
     await broughtUp(newcomer, scene);
-    return () => stopped(newcomer, scene);
+    if (!scene.cluster.isProduction) return () => stopped(newcomer, scene);
+    // The node takes its full share. The nemesis then drains it, as an operator would.
+    await whenSettled(scene.cluster);
+    return async () => undefined;
   },
   drain: async (fault, scene) => {
     const [id] = readyOnes(fault.targets, scene);
     if (fault.kind === 'drain' && fault.way === 'command') return drained(id, scene);
     await stopped(id, scene);
     return () => broughtUp(id, scene);
+  },
+  roll: async ({ targets }, scene) => {
+    for (const id of targets) {
+      await stopped(id, scene);
+      await broughtUp(id, scene);
+      await whenCaughtUp(scene.cluster);
+    }
+    return async () => undefined;
   },
   busy: (fault, scene) =>
     keptBusy(readyOnes(fault.targets, scene)[0], fault.kind === 'busy' ? fault.way : 'node', scene),
@@ -138,7 +150,7 @@ async function broughtUp(id: string, { cluster, note }: Scene): Promise<void> {
 }
 
 async function stopped(id: string, { cluster, note }: Scene): Promise<void> {
-  if (!(await cluster.stop(id))) note(`${id} did not end on SIGTERM and was killed`);
+  if (!(await cluster.stop(id))) note(`${id} did not stop in time and was killed`);
 }
 
 async function drained(id: string, { cluster }: Scene): Promise<Heal> {

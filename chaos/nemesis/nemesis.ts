@@ -4,14 +4,15 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ChaosCluster } from '../cluster/chaos-cluster.js';
+import { whenSettled } from '../cluster/settled.js';
 import type { World } from '../world/world.js';
-import type { Episode, Fault, FaultKind } from './fault.js';
+import { type Episode, type Fault, FOLLOWER, LEADER } from './fault.js';
 import { INJECTORS } from './injectors.js';
 import { describeEntry, type Journal } from './journal.js';
 import { NotDone } from './scene.js';
 
 /** Faults that can prevent a process from starting. */
-const EXCUSES: readonly FaultKind[] = ['nats', 'partition', 'bus', 'disk'];
+const EXCUSES: readonly Fault['kind'][] = ['nats', 'partition', 'bus', 'disk'];
 const START_FAILED = /^a start failed: /;
 const MAX_DRAINS = 4;
 const DRAIN_LIMIT_MS = 30_000;
@@ -49,18 +50,38 @@ export class Nemesis {
 
   private async execute(episode: Episode): Promise<void> {
     await Promise.all(episode.faults.map((fault) => this.inject(fault, episode)));
+    if (!this.cluster.isProduction) await this.restore();
+  }
+
+  private async restore(): Promise<void> {
     try {
       const { storage, coordinators, gateways } = this.cluster.cast;
       await Promise.all([...coordinators, ...storage, ...gateways].map((id) => this.cluster.bringUp(id)));
       await this.dismissNewcomer();
+      if (this.cluster.isProduction) await whenSettled(this.cluster);
     } catch (error) {
       this.findings.push(`not healed: ${(error as Error).message}`);
     }
   }
 
-  private async inject(fault: Fault, episode: Episode): Promise<void> {
-    await this.lasting(fault.delayMs);
+  /** Replaces the target `leader` or `follower` by a coordinator. Without a known leader, the first one stands in. */
+  private async aimed(fault: Fault): Promise<Fault> {
+    const [target] = fault.targets;
+    if (target !== LEADER && target !== FOLLOWER) return fault;
+    const { coordinators } = this.cluster.cast;
+    const leader = await this.cluster.ask((view) => view.leader()).catch(() => null);
+    if (leader === null) this.findings.push('no leader was known between two faults');
+    return {
+      ...fault,
+      targets: [coordinators.find((id) => (id === leader) === (target === LEADER)) ?? coordinators[0]],
+    };
+  }
+
+  private async inject(planned: Fault, episode: Episode): Promise<void> {
+    await this.lasting(planned.delayMs);
+    const fault = await this.aimed(planned);
     const entry = this.journal.begin(fault);
+    if (fault !== planned) entry.notes.push(planned.targets[0]);
     const note = (text: string): void => void entry.notes.push(text);
     const count = (effect: string, amount: number): void => {
       entry.effects[effect] = (entry.effects[effect] ?? 0) + amount;
@@ -80,6 +101,8 @@ export class Nemesis {
       if (error instanceof NotDone) entry.spared = error.message;
       else this.findings.push(`not healed: ${describeEntry(entry)}: ${(error as Error).message}`);
     }
+    // A production run has one fault at a time, so the recovery counts as part of it.
+    if (this.cluster.isProduction) await this.restore();
     this.journal.healed(entry);
     this.onEntry(describeEntry(entry));
     if (episode.faults.some(({ kind }) => EXCUSES.includes(kind))) return;

@@ -10,12 +10,18 @@ const KEYS_SHOWN = 3;
 const BUSY_STALL_MS = 1_000;
 const seconds = (ms: number): string => `${(ms / 1_000).toFixed(2)} s`;
 
+interface Circumstances {
+  readonly stallMs: number;
+  readonly notes: readonly string[];
+  /** The time without an answer means little for a key that is used only every few seconds. */
+  readonly hasBusyKeys: boolean;
+}
+
 export function reportText(
   recorder: Recorder,
   journal: Journal,
   verdict: Verdict,
-  stallMs: number,
-  notes: readonly string[] = [],
+  { stallMs, notes, hasBusyKeys }: Circumstances,
 ): string {
   return [
     operationsTable(recorder),
@@ -23,7 +29,7 @@ export function reportText(
     ...notes,
     faultsText(journal),
     ...effectTotals(journal),
-    unavailabilityText(recorder, journal),
+    ...(hasBusyKeys ? [unavailabilityText(recorder, journal)] : []),
     ...(stallMs < BUSY_STALL_MS
       ? []
       : [`The machine is busy: this program stood still for up to ${seconds(stallMs)}.`]),

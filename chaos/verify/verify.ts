@@ -11,6 +11,7 @@ import { checkDurability, checkHistory, type History } from '#libs/testing/linea
 import type { Journal } from '../nemesis/journal.js';
 import { explainLosses, explainViolations } from './explain.js';
 import { foreignValues } from './foreign-values.js';
+import { repeatedIncrements } from './repeated-increments.js';
 
 export interface Verdict {
   readonly keys: number;
@@ -18,6 +19,12 @@ export interface Verdict {
   readonly findings: readonly string[];
   /** The number of acknowledged writes. */
   readonly acknowledged: number;
+  /** The acknowledged writes that the final values do not reflect. A loss that was overwritten later shows in `violatedKeys`. */
+  readonly lost: number;
+  /** The amount by which the counters exceed the increments that may have been executed. */
+  readonly repeated: number;
+  /** The number of keys that are not linearizable. */
+  readonly violatedKeys: number;
 }
 
 const ORDER_ALONE = 'Without the order of pipelined operations it would be linearizable.';
@@ -29,8 +36,12 @@ export function verify(history: History, journal: Journal): Verdict {
   if (durability.unverifiedKeys > 0) {
     findings.push(`${durability.unverifiedKeys} keys were not read in the end, so nobody knows what they hold`);
   }
-  const { ONE, QUORUM, ALL } = durability.acknowledged;
-  return { keys: history.keyCount, findings, acknowledged: ONE + QUORUM + ALL };
+  const repeated = repeatedIncrements(history);
+  if (repeated > 0) findings.push(`${repeated} increments were repeated, or executed although they were refused`);
+  const [acknowledged, lost] = [durability.acknowledged, durability.lost].map(
+    ({ ONE, QUORUM, ALL }) => ONE + QUORUM + ALL,
+  );
+  return { keys: history.keyCount, findings, acknowledged, lost, repeated, violatedKeys: violatedKeys.size };
 }
 
 function verifyOrders(history: History, journal: Journal): { findings: string[]; violatedKeys: ReadonlySet<string> } {

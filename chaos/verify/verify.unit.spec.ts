@@ -31,8 +31,34 @@ const read = (result: string | null, invoked: number, completed: number): object
 describe('judge', () => {
   it('accepts a correct history', () => {
     const history = historyOf(write('r0.1.0', 1, 2), read('r0.1.0', 3, 4), write('r0.2.0', 5, 6), read('r0.2.0', 7, 8));
-    expect(verify(history, quiet)).toEqual({ keys: 1, findings: [], acknowledged: 2 });
+    expect(verify(history, quiet)).toEqual({
+      keys: 1,
+      findings: [],
+      acknowledged: 2,
+      lost: 0,
+      repeated: 0,
+      violatedKeys: 0,
+    });
   });
+
+  it.each([
+    ['ok', '1', { lost: 1, repeated: 0, violatedKeys: 1 }],
+    ['unknown', '1', { lost: 0, repeated: 0, violatedKeys: 0 }],
+    ['unknown', '2', { lost: 0, repeated: 0, violatedKeys: 0 }],
+    ['unknown', '4', { lost: 0, repeated: 2, violatedKeys: 1 }],
+    ['failed', '2', { lost: 0, repeated: 1, violatedKeys: 1 }],
+  ])(
+    'counts lost and repeated increments if the second is %s and the counter ends at %s',
+    (outcome, result, counts) => {
+      const increment = { kind: 'increment', key: 'c3', argument: 1 };
+      const history = historyOf(
+        { ...increment, invoked: 1, completed: 2, result: 1 },
+        { ...increment, client: 1, invoked: 3, completed: 4, outcome, ...(outcome === 'ok' ? { result: 2 } : {}) },
+        { kind: 'read', key: 'c3', invoked: 5, completed: 6, result },
+      );
+      expect(verify(history, quiet)).toMatchObject(counts);
+    },
+  );
 
   it('accepts simulated histories, whichever operations were unanswered', () => {
     for (let seed = 0; seed < 20; seed++) {

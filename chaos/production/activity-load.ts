@@ -1,0 +1,104 @@
+/**
+ * Runs those activities of the soak test whose replies are certain even during faults. The others are not: a fault may
+ * drop a Pub/Sub message or fail a WATCH.
+ */
+import { RespError } from '#libs/protocol/resp';
+import { type Command, CommandClient, type Reply } from '../../bench/lib/command-client.js';
+import { Xorshift } from '../../bench/lib/xorshift.js';
+import type { Activity } from '../../bench/soak/activity.js';
+import { collections, expiries, scripts, strings } from '../../bench/soak/data-activities.js';
+import { Session, WrongValue } from '../../bench/soak/session.js';
+import { classifyError } from '../load/classify.js';
+import { type Address, type Client, CONNECTION_LOST } from '../load/client.js';
+
+const ACTIVITIES = { strings, expiries, collections, scripts };
+export type ActivityName = keyof typeof ACTIVITIES;
+
+const MAX_FINDINGS = 10;
+
+/** Reports each command as a request. */
+class TrackedSession extends Session {
+  /** Describes an error reply that no client may get. */
+  defect: string | undefined;
+
+  constructor(
+    prefix: string,
+    connection: CommandClient,
+    random: Xorshift,
+    private readonly client: Client,
+  ) {
+    super(prefix, async () => connection, random);
+  }
+
+  protected override async exchange(connection: CommandClient, commands: readonly Command[]): Promise<Reply[]> {
+    const ends = commands.map(() => this.client.track());
+    const replies = await super.exchange(connection, commands).catch((error: unknown) => {
+      for (const onEnd of ends) onEnd(CONNECTION_LOST);
+      throw error;
+    });
+    const errors = replies.map((reply) => (reply instanceof RespError ? reply.message : undefined));
+    errors.forEach((error, i) => ends[i](error));
+    // Later errors may result from the first.
+    const first = errors.find((error) => error !== undefined);
+    if (first !== undefined) this.defect = classifyError(first).defect;
+    return replies;
+  }
+}
+
+export class ActivityLoad {
+  private readonly findings: string[] = [];
+  private readonly clients: readonly Promise<void>[];
+  private readonly random = new Xorshift(0x2545f491);
+  private sessions = 0;
+  private isStopped = false;
+
+  constructor(
+    clientsFor: (name: ActivityName) => readonly Client[],
+    private readonly nowMs: () => number,
+  ) {
+    this.clients = (Object.keys(ACTIVITIES) as ActivityName[]).flatMap((name) =>
+      clientsFor(name).map((client) => this.work(client, ACTIVITIES[name])),
+    );
+  }
+
+  /** Resolves to the first wrong replies, once every request has ended. */
+  async stop(): Promise<string[]> {
+    this.isStopped = true;
+    await Promise.all(this.clients);
+    return this.findings;
+  }
+
+  /** After a failure the state of the client's keys is unknown, so each connection starts with new ones. */
+  private async work(client: Client, activity: Activity): Promise<void> {
+    for (; !this.isStopped; await client.pause()) {
+      const connection = await client.connect(loggedIn);
+      if (connection === undefined) continue;
+      const session = new TrackedSession(`${activity.name}:${this.sessions++}`, connection, this.random, client);
+      try {
+        const round = await activity(session);
+        while (!this.isStopped && !client.shouldReconnect && !connection.socket.destroyed) {
+          await round();
+          await client.pause();
+        }
+      } catch (error) {
+        const finding = error instanceof WrongValue ? error.message : session.defect;
+        if (finding !== undefined && this.findings.length < MAX_FINDINGS)
+          this.findings.push(`at ${(this.nowMs() / 1_000).toFixed(2)} s: ${finding}`);
+      } finally {
+        session.close();
+      }
+    }
+  }
+}
+
+async function loggedIn(gateway: Address): Promise<CommandClient | undefined> {
+  let connection: CommandClient | undefined;
+  try {
+    connection = await CommandClient.connect(gateway);
+    if (gateway.password !== undefined) await connection.call('AUTH', gateway.password);
+    return connection;
+  } catch {
+    connection?.close();
+    return undefined;
+  }
+}
