@@ -20,6 +20,8 @@ export interface ClientInternals {
   readonly outbound: { readonly buffers: readonly Uint8Array[]; size(): number; reset(): void };
   /** With `isStale`, too many pings are unanswered, and `cancel` also disconnects. */
   readonly heartbeats: { start(): void; cancel(isStale?: boolean): void };
+  /** `selectServer` moves the `next` one to the end of the list, except at the first connect. */
+  readonly servers: { next(): unknown; getCurrentServer(): unknown; selectServer(): unknown };
   /** The library creates a transport and a parser for each connection attempt. */
   readonly transport: { socket?: Socket | undefined; readonly isClosed: boolean; setupHandlers(): void };
   readonly parser: { parse(bytes: Uint8Array): void };
@@ -46,6 +48,9 @@ export function clientInternals(connection: NatsConnection): ClientInternals {
     !Array.isArray(internals.outbound.buffers) ||
     typeof internals.heartbeats?.start !== 'function' ||
     typeof internals.heartbeats.cancel !== 'function' ||
+    typeof internals.servers?.next !== 'function' ||
+    typeof internals.servers.getCurrentServer !== 'function' ||
+    typeof internals.servers.selectServer !== 'function' ||
     typeof internals.transport?.socket?.writableLength !== 'number' ||
     typeof internals.transport.isClosed !== 'boolean' ||
     typeof internals.transport.setupHandlers !== 'function' ||
@@ -64,9 +69,11 @@ export function pendingBytes(internals: ClientInternals): number {
   return internals.outbound.size() + (internals.transport.socket?.writableLength ?? 0);
 }
 
-/** Makes the connection ask `isAlive` before it gives up a server that does not answer pings, and then leave at once. */
+/** Makes the connection ask `isAlive` before it gives up a server that does not answer pings, and then leave for another at once. */
 export function takeOverStaleCheck(internals: ClientInternals, isAlive: () => boolean): void {
-  const { heartbeats } = internals;
+  const { heartbeats, servers } = internals;
+  // The first server stays at the head of the list, so a reconnect would wait for the silent one's handshake again.
+  if (servers.next() === servers.getCurrentServer()) servers.selectServer();
   const cancel = heartbeats.cancel.bind(heartbeats);
   heartbeats.cancel = (isStale = false) => {
     if (isStale && isAlive()) return heartbeats.start();

@@ -8,17 +8,22 @@ const PAYLOAD = new Uint8Array(1_000_000);
 
 describe('nats bus with a server that does not read', () => {
   const sockets: Socket[] = [];
-  let server: Server;
+  const servers: Server[] = [];
   let bus: NatsBus;
 
-  async function open(options: Partial<NatsOptions>): Promise<void> {
-    server = createServer((socket) => {
+  async function listen(): Promise<string> {
+    const server = createServer((socket) => {
       sockets.push(socket.on('error', () => undefined));
       socket.write(`INFO ${JSON.stringify({ version: '2.9.10', headers: true, max_payload: PAYLOAD.length })}\r\n`);
       socket.on('data', (chunk) => chunk.includes('PING') && socket.pause().write('PONG\r\n'));
     });
+    servers.push(server);
     await once(server.listen(0, '127.0.0.1'), 'listening');
-    bus = await connectNats({ servers: [`127.0.0.1:${server.address().port}`], closeTimeoutMs: 50, ...options });
+    return `127.0.0.1:${server.address().port}`;
+  }
+
+  async function open(options: Partial<NatsOptions>): Promise<void> {
+    bus = await connectNats({ servers: options.servers ?? [await listen()], closeTimeoutMs: 50, ...options });
   }
 
   function fillSendBuffer(): void {
@@ -27,7 +32,7 @@ describe('nats bus with a server that does not read', () => {
   }
 
   afterEach(async () => {
-    server.close();
+    for (const server of servers.splice(0)) server.close();
     for (const socket of sockets.splice(0)) socket.destroy();
     await bus.close();
   });
@@ -36,6 +41,13 @@ describe('nats bus with a server that does not read', () => {
     await open({ pingIntervalMs: 100 });
     fillSendBuffer();
     await until('the bus has connected again', () => sockets.length > 1);
+  }, 30_000);
+
+  it('tries another server before the one that fell silent', async () => {
+    await open({ servers: [await listen(), await listen()], pingIntervalMs: 400 });
+    const silentPort = sockets[0].localPort;
+    await until('the bus has connected again', () => sockets.length > 1);
+    expect(sockets[1].localPort).not.toBe(silentPort);
   }, 30_000);
 
   it('closes although its send buffer is full', async () => {
