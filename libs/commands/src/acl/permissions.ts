@@ -60,6 +60,11 @@ export class Permissions {
     return this.selectors.some((each) => each.allowsKey('R', buffer, offset, length) && each.allowsStore(store));
   }
 
+  readableBy(command: CommandRow, request: Request, store: string): (key: Uint8Array) => boolean {
+    const selectors = this.selectors.filter((each) => each.allowsCommand(command, request) && each.allowsStore(store));
+    return (key) => selectors.some((each) => each.allowsKey('R', key, 0, key.length));
+  }
+
   showsAllKeys(store: string): boolean {
     return this.selectors.some((each) => each.allowsAllKeysOf('*', 'R') && each.allowsStore(store));
   }

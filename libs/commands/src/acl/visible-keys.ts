@@ -1,6 +1,11 @@
+import type { Request } from '../arguments/request.js';
+import type { CommandRow } from '../table/command-row.js';
+
 /** Which keys a user may learn of. `Permissions` implements it. */
 export interface VisibleKeys {
   showsKey(store: string, buffer: Uint8Array, offset: number, length: number): boolean;
+  /** Returns a test for the keys whose values the request may show, although it does not name them. */
+  readableBy(command: CommandRow, request: Request, store: string): (key: Uint8Array) => boolean;
   showsAllKeys(store: string): boolean;
   /** The glob patterns of the keys that are shown, or undefined if all are. */
   shownPatterns(store: string): readonly Uint8Array[] | undefined;

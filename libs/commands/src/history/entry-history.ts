@@ -31,8 +31,8 @@ export interface RestoreStep {
   readonly from: Uint8Array | undefined;
   /** Whether the result names the keys that are set or deleted. */
   readonly namesChanges?: boolean;
-  /** Set to undo only the selected changes. Without `changesPairs`, the keys of RENAME and MOVE are only reported. */
-  readonly undo?: { readonly filter: ChangeFilter; readonly changesPairs: boolean } | undefined;
+  /** Set to undo only the selected changes. Keys that have partners are only reported, unless there is a `pair` to sign with. */
+  readonly undo?: { readonly filter: ChangeFilter; readonly pair: Uint8Array | undefined } | undefined;
 }
 
 /**

@@ -1,4 +1,5 @@
-import { DATABASE_COUNT, hexText } from '#libs/foundation/kernel';
+import { isPair } from '#libs/data/events';
+import { DATABASE_COUNT, hexText, latin1Bytes } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import { ONE_KEY } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
@@ -20,7 +21,8 @@ const OPTIONS = [...FILTER_OPTIONS, 'named', 'own', 'pairs'];
  * cursor is declared as a key so that the operation can wait.
  *
  * The options need feature level 6. FROM and the other filters make the piece an undo. OWN selects only changes with the
- * operation's own author id, and PAIRS also changes the keys of RENAME and MOVE. NAMED lists the keys that are changed.
+ * operation's own author id, and `PAIRS pair` also changes keys that have partners, and signs with that pair.
+ * NAMED lists the keys that are changed.
  *
  * Returns where the next piece begins (nil after the last), and the numbers of keys that were set, deleted, left and
  * skipped. Keys follow: a skipped one as its name, and any other as an array of the effect, the name, and the database and
@@ -75,9 +77,10 @@ function execute(context: StorageContext): Outcome {
   if (options.namesAuthor && entryHistory.callerId !== 0 && !entryHistory.showsAuthors)
     return failWith(context, NO_AUTHORS);
   const authorId = options.has('own') ? entryHistory.callerId : undefined;
-  const undo = options.has('from')
-    ? { filter: { ...filter, authorId }, changesPairs: options.has('pairs') }
-    : undefined;
+  const pairText = options.get('pairs');
+  const pair = pairText === undefined ? undefined : latin1Bytes(pairText);
+  if (pair !== undefined && !isPair(pair)) return fail(context, 'SYNTAX');
+  const undo = options.has('from') ? { filter: { ...filter, authorId }, pair } : undefined;
   if (undo !== undefined && into !== undefined) return fail(context, 'SYNTAX');
   const answer = entryHistory.restore({
     mode,

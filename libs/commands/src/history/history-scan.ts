@@ -62,12 +62,11 @@ function run(context: GatewayContext): void {
   if (partitionCount === 0) return void fail(context, 'CLUSTER_DOWN');
   const cursor = CURSOR.exec(latin1Text(request.buffer, request.offsets[1], request.lengths[1]));
   if (cursor === null || Number(cursor[1]) > partitionCount) return void failWith(context, 'ERR invalid cursor');
-  const [visible, { store }] = [context.visibleKeys(), session];
   const query: Query = {
     partitionCount,
     count: Math.min(Number(countText), MAX_CHANGES),
     words: [options.get('match') ?? '*', ...options.words(FILTER_OPTIONS)],
-    shows: (key) => visible?.showsKey(store, key, 0, key.length) !== false,
+    shows: context.visibleKeys()?.readableBy(historyScan, request, session.store) ?? (() => true),
   };
   context.proceed(historyScan, (procedure) => new Listing(procedure, query).start(Number(cursor[1]), cursor[2] ?? '-'));
 }

@@ -14,6 +14,7 @@ export {
   type DatabaseKey,
   decodePair,
   encodePair,
+  isPair,
   readSignature,
   SIGNATURE_FLAGS,
   SIGNATURE_FLAGS_AT,

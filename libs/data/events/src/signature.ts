@@ -4,10 +4,10 @@
  * | field | present |
  * |---|---|
  * | author id u48, command id u16, flags u8 | always |
- * | length u32, then the source's database u8, the target's database u8, the source key's length u32, and both keys | flag 1: the change is a half of a RENAME or MOVE |
+ * | length u32, then the source's database u8, the target's database u8, the source key's length u32, and both keys | flag 1: the change is undone together with these keys, as for a RENAME |
  * | length u32, then for how many ms records may omit the details u32, and the details; see author.ts | flag 2: the record defines its author |
  */
-import { ByteReader, ByteWriter, DecodeError } from '#libs/foundation/kernel';
+import { ByteReader, ByteWriter, DATABASE_COUNT, DecodeError } from '#libs/foundation/kernel';
 import { AUTHOR_ID_BYTES } from './author.js';
 
 export const SIGNATURE_BYTES = 9;
@@ -24,7 +24,7 @@ export interface DatabaseKey {
 export interface Signature {
   readonly authorId: number;
   readonly commandId: number;
-  /** The encoded source and target of a RENAME or MOVE. */
+  /** The encoded keys that are undone together with this change. */
   readonly pair: Uint8Array | undefined;
   readonly definition: { readonly validMs: number; readonly details: Uint8Array } | undefined;
 }
@@ -63,6 +63,10 @@ export function encodePair(source: DatabaseKey, target: DatabaseKey): Uint8Array
   writer.bytes(source.key);
   writer.bytes(target.key);
   return writer.toBytes();
+}
+
+export function isPair(bytes: Uint8Array): boolean {
+  return bytes[0] < DATABASE_COUNT && bytes[1] < DATABASE_COUNT && 6 + u32At(bytes, 2) <= bytes.length;
 }
 
 /** The result holds views of `bytes`. Throws DecodeError. */

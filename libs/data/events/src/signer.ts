@@ -89,6 +89,12 @@ export class Signer {
     return this.signing(new Author(SERVER_AUTHORS[name]), 0, undefined, action);
   }
 
+  /** Runs an action whose changes are undone together with the keys of an encoded pair. */
+  asPaired<T>(pair: Uint8Array | undefined, action: () => T): T {
+    if (pair === undefined || this.author === undefined) return action();
+    return this.signing(this.author, this.commandId, pair, action);
+  }
+
   /** Runs an action that repeats a record with this signature. */
   asSigned<T>(signature: Uint8Array, action: () => T): T {
     const { authorId, commandId, pair, definition } = readSignature(signature);

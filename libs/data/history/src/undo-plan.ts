@@ -33,7 +33,7 @@ export class UndoPlan {
     private readonly clears: readonly Cleared[],
   ) {}
 
-  /** The other keys of the selected RENAME and MOVE commands. */
+  /** The other keys that the selected changes name, such as the target of a RENAME. */
   get partners(): readonly DatabaseKey[] {
     return [...(this.partnersByName?.values() ?? [])];
   }

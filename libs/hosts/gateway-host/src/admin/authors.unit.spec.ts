@@ -200,7 +200,7 @@ describe('HISTORY-SCAN', () => {
     cluster
       .login()
       .call(...manyKeys(9_000).map((key, i) => ['set', i % 3_000 === 0 ? `mine:${i}` : `secret${key}`, '1']));
-    const bob = cluster.login('bob', { rules: '%R~mine:* +@read' });
+    const bob = cluster.login('bob', { rules: '%R~mine:* +@read (~secret* +set)' });
     const pages: unknown[] = [];
     for (let cursor = '0'; pages.length === 0 || cursor !== '0';) {
       const page = bob.run(`history-scan ${cursor} count 1`);

@@ -1,8 +1,9 @@
 /**
- * Undoes the keys that RENAME and MOVE have connected, all or none of them. They may be on different nodes, so the nodes first
+ * Undoes the keys that RENAME, MOVE and SWAPDB have connected, all or none of them. They may be on different nodes, so the nodes first
  * only report them. If a write then gets ahead of one key's undo, the group's other keys are changed back.
  */
 import type { KeyEffect, NamedKey } from '#libs/commands';
+import { encodePair } from '#libs/data/events';
 import { nameOfKey } from '#libs/data/history';
 import type { RestoreTally } from './restore-tally.js';
 
@@ -72,8 +73,8 @@ export class PairedKeys {
 export interface GroupSteps {
   readonly tally: RestoreTally;
   readonly isDryRun: boolean;
-  /** Calls back with undefined after an error. With `isOwn`, it takes back the key's undo. */
-  undo(key: PairedKey, isOwn: boolean, done: (effect: KeyEffect | undefined) => void): void;
+  /** Signs the change with `pair`. Calls back with undefined after an error. With `isOwn`, it takes back the key's undo. */
+  undo(key: PairedKey, pair: Uint8Array, isOwn: boolean, done: (effect: KeyEffect | undefined) => void): void;
 }
 
 /** Keys are stored before any is deleted, so that an interruption loses no value. */
@@ -85,13 +86,16 @@ export function undoTogether({ keys, isWhole }: KeyGroup, steps: GroupSteps, don
   };
   if (!isWhole || steps.isDryRun) return finish(isWhole);
   const changed = (['set', 'deleted'] as const).flatMap((wanted) => keys.filter(({ effect }) => effect === wanted));
+  // Each change names its neighbours in a ring, so that these changes too are undone together.
+  const undo = (i: number, isOwn: boolean, then: (effect: KeyEffect | undefined) => void): void =>
+    steps.undo(changed[i], encodePair(changed.at(i - 1) as PairedKey, changed[(i + 1) % changed.length]), isOwn, then);
   const takeBack = (count: number): void => {
     if (count === 0) finish(false);
-    else steps.undo(changed[count - 1], true, (effect) => (effect === undefined ? done() : takeBack(count - 1)));
+    else undo(count - 1, true, (effect) => (effect === undefined ? done() : takeBack(count - 1)));
   };
   const proceed = (count: number): void => {
     if (count === changed.length) return finish(true);
-    steps.undo(changed[count], false, (effect) => {
+    undo(count, false, (effect) => {
       if (effect === undefined) done();
       else if (isUndone(effect)) proceed(count + 1);
       else takeBack(count);

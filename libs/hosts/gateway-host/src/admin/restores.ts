@@ -19,7 +19,7 @@ import { RespError, type RespValue } from '#libs/protocol/resp';
 import { NodeClient, type NodeClientParts } from '../change-feed/node-client.js';
 import type { ClientIdentity } from '../sessions/client-state.js';
 import type { LocalTraces } from '../tracing/local-traces.js';
-import { type PairedKey, PairedKeys, undoTogether } from './paired-keys.js';
+import { type GroupSteps, PairedKeys, undoTogether } from './paired-keys.js';
 import { type PieceResult, readPieceResult, RestoreTally } from './restore-tally.js';
 
 /** The number of partitions that are restored concurrently. A piece spends most of its time waiting for the disk. */
@@ -47,11 +47,8 @@ export interface RestoreCaller {
 
 export class Restores {
   private isStopping = false;
-  private readonly nodeClient: NodeClient;
 
-  constructor(private readonly parts: RestoresParts) {
-    this.nodeClient = new NodeClient(parts);
-  }
+  constructor(private readonly parts: RestoresParts) {}
 
   /** Calls back once. If the client disconnects, the remaining pieces are not restored. */
   begin(
@@ -59,7 +56,7 @@ export class Restores {
     { client, isGone }: RestoreCaller,
     onOutcome: (outcome: RestoreOutcome) => void,
   ): void {
-    const { clock, localTraces, onAnswer } = this.parts;
+    const { clock, onAnswer } = this.parts;
     const beganAtMs = clock.monotonicMs();
     const job = new RestoreJob(this.parts, request, { client, isGone: () => this.isStopping || isGone() });
     const finish = (): void => {
@@ -68,11 +65,7 @@ export class Restores {
       onOutcome({ counts: tally.counts, keys: tally.keys, ...times, tookMs, error });
       onAnswer();
     };
-    job.findTimes(
-      this.nodeClient,
-      STEP_RETRIES.count,
-      localTraces.keep(() => job.run(finish)),
-    );
+    job.run(finish);
   }
 
   /** Ends the restores in progress with an error. */
@@ -111,28 +104,45 @@ class RestoreJob {
     this.tally = new RestoreTally(request.isDryRun && isUsed('authors', parts.routing()?.table.featureLevel ?? 0));
   }
 
-  /** Resolves the requested times against the storage nodes' clocks. */
-  findTimes(nodeClient: NodeClient, tries: number, done: () => void): void {
-    nodeClient.timeMs((nowMs) => {
-      if (nowMs === undefined && tries > 0 && !this.caller.isGone()) {
-        return void this.parts.timers.after(STEP_RETRIES.delayMs, () => this.findTimes(nodeClient, tries - 1, done));
-      }
-      const times = nowMs === undefined ? errorText('CLUSTER_DOWN') : this.request.times(nowMs);
+  run(done: () => void): void {
+    const { database, isDryRun, undo } = this.request;
+    const change = (): void => this.through(isDryRun ? 'dryrun' : 'apply', database, () => this.findPartners(done));
+    this.findTime((nowMs) => {
+      const times = this.request.times(nowMs);
       if (typeof times === 'string') this.error = times;
       else this.times = times;
-      done();
+      this.through('check', database, () => {
+        this.error ??= this.trimmed?.error;
+        if (this.error !== undefined || undo === undefined || this.times.untilMs < nowMs) return change();
+        // The check has waited for acknowledged transactions, and their last changes can be later than `nowMs`.
+        this.findTime((untilMs) => {
+          this.times = { ...this.times, untilMs };
+          change();
+        }, done);
+      });
+    }, done);
+  }
+
+  /** Asks the storage nodes' clocks. */
+  private findTime(onTime: (nowMs: number) => void, onError: () => void, tries: number = STEP_RETRIES.count): void {
+    const { timers, localTraces } = this.parts;
+    let found: number | undefined;
+    const proceed = localTraces.keep(() => {
+      if (found !== undefined) return onTime(found);
+      if (tries > 0 && !this.caller.isGone()) {
+        const retry = (): void => this.findTime(onTime, onError, tries - 1);
+        return void timers.after(STEP_RETRIES.delayMs, localTraces.keep(retry));
+      }
+      this.error = errorText('CLUSTER_DOWN');
+      onError();
+    });
+    new NodeClient(this.parts).timeMs((nowMs) => {
+      found = nowMs;
+      proceed();
     });
   }
 
-  run(done: () => void): void {
-    const { database, isDryRun } = this.request;
-    this.through('check', database, () => {
-      this.error ??= this.trimmed?.error;
-      this.through(isDryRun ? 'dryrun' : 'apply', database, () => this.findPartners(done));
-    });
-  }
-
-  /** MOVE leads to other databases. Their keys are only examined. */
+  /** MOVE and SWAPDB lead to other databases. Their keys are only examined. */
   private findPartners(done: () => void): void {
     const database = this.pairs.takeDatabase(this.request.database);
     if (database !== undefined) return this.through('dryrun', database, () => this.findPartners(done));
@@ -141,15 +151,10 @@ class RestoreJob {
     this.inParallel(groups.length, (index, next) => undoTogether(groups[index], steps, next), done);
   }
 
-  /** Calls back with undefined after an error. `isOwn` takes back this job's own change. */
-  private readonly undoKey = (
-    paired: PairedKey,
-    isOwn: boolean,
-    done: (effect: KeyEffect | undefined) => void,
-  ): void => {
-    const { partition, database, key } = paired;
+  private readonly undoKey: GroupSteps['undo'] = ({ partition, database, key }, pair, isOwn, done) => {
     const pattern = latin1Bytes(latin1Text(key, 0, key.length).replaceAll(/[\\*?[]/g, '\\$&'));
-    const options = [...(isOwn ? ['FROM', String(this.times.atMs), 'OWN'] : this.options), 'PAIRS', 'NAMED'];
+    const filter = isOwn ? ['FROM', String(this.times.atMs), 'OWN'] : this.options;
+    const options = [...filter, 'PAIRS', latin1Text(pair, 0, pair.length), 'NAMED'];
     let effect: KeyEffect = 'left';
     const onPiece = ({ named }: PieceResult): void => void (effect = named.at(0)?.effect ?? effect);
     const task = { mode: 'apply', partition, database, pattern, options, onPiece } as const;

@@ -13,7 +13,7 @@ interface Change {
   readonly afterMs: number;
   readonly before: string | null;
   readonly isFlush?: boolean;
-  readonly partner?: string;
+  readonly partners?: readonly string[];
 }
 
 class Model {
@@ -35,13 +35,19 @@ class Model {
       if (first < 0) continue;
       const target = own[first].before;
       const isBlocked = target !== this.values.get(key) && !own.slice(first).every(isSelected);
-      plans.set(key, { target, isBlocked, partners: own.filter(isSelected).flatMap(({ partner }) => partner ?? []) });
+      plans.set(key, { target, isBlocked, partners: own.filter(isSelected).flatMap(({ partners }) => partners ?? []) });
     }
     for (let round = 0; round < KEYS.length; round++)
       for (const plan of plans.values()) plan.isBlocked ||= plan.partners.some((key) => plans.get(key)!.isBlocked);
     const differing = [...plans].filter(([key, { target }]) => target !== this.values.get(key));
+    const changed = differing.filter(([, { isBlocked }]) => !isBlocked);
+    const changedWith = (key: string): string[] => {
+      const group = new Set([key]);
+      for (const member of group) for (const partner of plans.get(member)!.partners) group.add(partner);
+      return changed.map(([name]) => name).filter((name) => group.has(name));
+    };
     return {
-      targets: differing.filter(([, { isBlocked }]) => !isBlocked).map(([key, { target }]) => [key, target] as const),
+      targets: changed.map(([key, { target }]) => [key, target, changedWith(key)] as const),
       conflicts: differing
         .filter(([, { isBlocked }]) => isBlocked)
         .map(([key]) => key)
@@ -77,7 +83,7 @@ function explore(seed: number, replicas: number): number {
         expected.targets.length,
         expected.conflicts,
       ]);
-      for (const [name, target] of expected.targets) write(name, target);
+      for (const [name, target, partners] of expected.targets) write(name, target, { partners });
       undone += expected.targets.length;
     };
     const restore = () => {
@@ -89,8 +95,8 @@ function explore(seed: number, replicas: number): number {
       const moved = model.values.get(key)!;
       if (moved === null || key === other) return;
       run(['rename', key, other]);
-      write(other, moved, { partner: key });
-      write(key, null, { partner: other });
+      write(other, moved, { partners: [key] });
+      write(key, null, { partners: [other] });
     };
     const transact = () => {
       all('multi', ['set', key, value], ['del', other], 'exec');

@@ -1,4 +1,5 @@
 import { subjectsOf } from '#libs/protocol/wire';
+import { decoder } from '../transactions/coordinator-rig.support.spec.js';
 import { manyKeys } from '../whole-stack.support.spec.js';
 import { AuthoredCluster, fields } from './undo.support.spec.js';
 
@@ -86,6 +87,20 @@ describe('UNDO', () => {
     }
   });
 
+  it('includes an acknowledged transaction that some participants have yet to apply', () => {
+    const { cluster, admin, from } = incident();
+    const bad = cluster.login('bad', { gateway: 'g2' });
+    const decode = decoder();
+    cluster.network.rule = (message) => (decode(message).some(({ kind }) => kind === 'resolve') ? 'keep' : 'deliver');
+    expect(bad.all('multi', 'mset a x b x c x d x', 'exec')[2]).toEqual(['OK']);
+    expect(cluster.network.kept).not.toEqual([]);
+    admin.call(`undo from ${from} user bad match *`);
+    cluster.advance(1_500);
+    cluster.network.release();
+    expect(fields(admin.reply())).toMatchObject({ set: 4, conflicts: 0 });
+    expect(admin.run('mget a b c d')).toEqual(['1', '2', '3', '4']);
+  });
+
   it('has the rights of RESTORE-TO, and refuses bad input', () => {
     const { cluster, admin, from } = incident();
     const bob = cluster.login('bob', { rules: '~user:* +@all' });
@@ -107,7 +122,7 @@ describe('UNDO', () => {
   });
 });
 
-describe('UNDO of RENAME and MOVE', () => {
+describe('UNDO of RENAME, MOVE and SWAPDB', () => {
   it('undoes both keys, also in chains and across databases', () => {
     const { bad, admin, undo } = incident();
     bad.all('rename a x*', 'rename x* b', 'move c 1', 'select 1', 'move c 2');
@@ -122,6 +137,29 @@ describe('UNDO of RENAME and MOVE', () => {
     good.all('set x new', 'select 1', 'set c new');
     expect(undo('match [a-x]')).toMatchObject({ set: 0, deleted: 0, conflict_keys: ['a', 'b', 'c', 'c', 'x'] });
     expect(admin.run('mget a b c x y')).toEqual([null, null, null, 'new', '2']);
+  });
+
+  it('keeps the keys together when the undo is undone', () => {
+    const { cluster, good, bad, admin, undo } = incident();
+    bad.all('rename a x', 'rename b y', 'rename y c');
+    const again = `from ${cluster.mark()} user default match`;
+    undo();
+    good.run('set x new');
+    expect(admin.undo(`${again} [abx]`)).toMatchObject({ set: 0, deleted: 0, conflict_keys: ['a', 'b', 'x'] });
+    expect(admin.undo(`${again} *`)).toMatchObject({ set: 1, deleted: 1, conflict_keys: ['a', 'x'] });
+    expect(admin.run('mget a x b y c')).toEqual(['1', 'new', null, null, '2']);
+    expect(admin.run('hc.restore 0 apply 0 0 - - from 0 pairs junk')).toMatch(/syntax/);
+  });
+
+  it('undoes SWAPDB in both databases', () => {
+    const { good, bad, admin, undo } = incident({ isStandalone: true, nodes: 1, store: { replicas: 1 } });
+    good.all('select 1', 'mset a one e five');
+    expect(bad.run('swapdb 0 1')).toBe('OK');
+    expect(undo()).toMatchObject({ set: 6, deleted: 4, conflicts: 0 });
+    expect([admin.run('mget a b e'), good.run('mget a b e')]).toEqual([
+      ['1', '2', null],
+      ['one', null, 'five'],
+    ]);
   });
 
   it('changes the first key back if a write gets ahead of the second', () => {

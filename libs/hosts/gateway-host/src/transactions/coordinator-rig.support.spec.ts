@@ -153,7 +153,7 @@ export function transfer(rig: ReturnType<typeof coordinatorRig>) {
   };
 }
 
-function decoder() {
+export function decoder() {
   const sent = new Map<string, Seen>();
   const levels = Object.keys(CONSISTENCY);
   return ({ subject, payload, replyTo }): Seen[] => {

@@ -13,7 +13,7 @@ import {
   VALUE_TYPE,
   type ValueType,
 } from '#libs/data/engine';
-import { EVENT_KINDS } from '#libs/data/events';
+import { encodePair, EVENT_KINDS } from '#libs/data/events';
 import { assert, ByteWriter, errorText } from '#libs/foundation/kernel';
 import { logUnits } from '../types/unit-records.js';
 import type { KeyWriterParts } from './key-writer.js';
@@ -65,8 +65,9 @@ export class DatabaseSwapper {
     const { limitBytes } = store.engine;
     store.engine.setLimit(Infinity);
     try {
-      for (const each of moved) this.removeOld(each, bodies.buffer);
-      for (const each of moved) if (!each.isExpired) this.storeNew(each, bodies.buffer);
+      for (const each of moved) this.asMove(each, bodies.buffer, () => this.removeOld(each, bodies.buffer));
+      for (const each of moved)
+        if (!each.isExpired) this.asMove(each, bodies.buffer, () => this.storeNew(each, bodies.buffer));
     } finally {
       store.engine.setLimit(limitBytes);
     }
@@ -147,6 +148,17 @@ export class DatabaseSwapper {
     for (const database of [oldDatabase, header.database]) {
       this.parts.scope.store.saveForCuts(partition, database, bodies, header.keyOffset, header.keyLength);
     }
+  }
+
+  private asMove({ oldDatabase, offset, length }: MovedEntry, bodies: Uint8Array, action: () => void): void {
+    const { header } = this;
+    const { signer } = this.parts.events;
+    parseEntryBody(bodies, offset, length, header);
+    const key = bodies.subarray(header.keyOffset, header.keyOffset + header.keyLength);
+    signer.asPaired(
+      signer.author && encodePair({ database: oldDatabase, key }, { database: header.database, key }),
+      action,
+    );
   }
 
   private removeOld({ partition, oldDatabase, offset, length, isExpired }: MovedEntry, bodies: Uint8Array): void {

@@ -275,21 +275,19 @@ export class StorageKeyspace implements Keyspace {
     const { relinks, writer } = this;
     const { signer } = this.events;
     const { request, database } = this.scope;
-    signer.pair =
+    const pair =
       signer.author &&
       encodePair(
         { database, key: argumentBytes(request, sourceIndex) },
         { database: targetDatabase, key: argumentBytes(request, targetIndex) },
       );
-    try {
+    return signer.asPaired(pair, () => {
       const isStored = relinks.allows(sourceIndex, ref, targetIndex)
         ? relinks.write(sourceIndex, ref, targetIndex, targetDatabase)
         : writer.copy(sourceIndex, ref, targetIndex, targetDatabase, true);
       if (isStored) writer.delete(sourceIndex);
       return isStored;
-    } finally {
-      signer.pair = undefined;
-    }
+    });
   }
 
   remove(keyIndex: number, ref: EntryRef, cause: RemovalCause): void {

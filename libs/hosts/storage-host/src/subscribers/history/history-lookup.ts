@@ -9,6 +9,7 @@ import type {
 } from '#libs/commands';
 import { isoText, type HistoricalEntry } from '#libs/data/history';
 import { ERRORS, errorText, latin1Text } from '#libs/foundation/kernel';
+import type { Timers } from '#libs/foundation/ports';
 import type { StoreShards } from '../../stores/store-shards.js';
 import { keyName, lockName } from '../../stores/key-name.js';
 import type { AskedOperation } from '../../node/asked-operation.js';
@@ -26,6 +27,8 @@ import type { Restoration } from './restoration.js';
 const MAX_READS = 256;
 /** Further reads wait for their turn, up to this number. */
 const MAX_QUEUED_READS = 64 * 1024;
+/** How often and how many times a read checks whether prepared transactions have been resolved. */
+const RESOLUTION_CHECKS = { delayMs: 2, count: 250 } as const;
 
 export interface HistoryLookupParts {
   readonly disk: HistoryDisk;
@@ -34,6 +37,7 @@ export interface HistoryLookupParts {
   readonly reader: HistoryReader;
   readonly restoration: Restoration;
   readonly scan: ChangeScan;
+  readonly timers: Timers;
   /** Calls back once the history of earlier processes has been loaded, at once if it already is. */
   whenOpen(done: () => void): void;
   /** Runs the operations that wait for a key. */
@@ -43,7 +47,16 @@ export interface HistoryLookupParts {
 }
 
 type Answer<T> = Exclude<HistoryAnswer<T>, 'later'>;
-type Read<T> = (store: StoreHistory) => Task<T>;
+
+interface Question<T> {
+  /** The history must reach back to this time, both before and after the read. Without it, any history will do. */
+  readonly atMs?: number;
+  /** Equal requests share an answer, unless it depends on the caller. */
+  readonly authorId?: number | undefined;
+  /** Whether the read first waits for the partition's prepared transactions, which may have been acknowledged. */
+  readonly awaitsTransactions?: boolean;
+  readonly read: (store: StoreHistory) => Task<T>;
+}
 
 /**
  * Serves storage commands that query history. The data must be read from disk, so the operation waits and runs again
@@ -73,19 +86,20 @@ export class HistoryLookup implements EntryHistory {
 
   changes(step: ChangesStep): HistoryAnswer<ChangesPage> {
     const { partition, database } = this.asked;
-    return this.ask(undefined, (store) => this.parts.scan.step({ store, partition, database }, step));
+    const read = (store: StoreHistory): Task<ChangesPage> => this.parts.scan.step({ store, partition, database }, step);
+    return this.ask({ read, awaitsTransactions: step.from === undefined });
   }
 
   versions(maxCount: number): HistoryAnswer<readonly AuthoredRow[]> {
     const { partition, database } = this.asked;
     const key = this.firstKey();
-    return this.ask(undefined, (store) => this.parts.reader.versions({ store, partition, database }, key, maxCount));
+    return this.ask({ read: (store) => this.parts.reader.versions({ store, partition, database }, key, maxCount) });
   }
 
   entryAt(atMs: number): HistoryAnswer<HistoricalEntry | undefined> {
     const { partition, database } = this.asked;
     const key = this.firstKey();
-    return this.ask(atMs, (store) => this.parts.reader.entry({ store, partition, database }, key, atMs));
+    return this.ask({ atMs, read: (store) => this.parts.reader.entry({ store, partition, database }, key, atMs) });
   }
 
   restore(step: RestoreStep): HistoryAnswer<RestoredPiece> {
@@ -93,7 +107,12 @@ export class HistoryLookup implements EntryHistory {
     const { store, partition, nowMs } = this.asked;
     const found =
       this.resumeAtLock(step) ??
-      this.ask(step.atMs, (history) => restoration.open(history, partition, step), step.undo?.filter.authorId);
+      this.ask({
+        atMs: step.atMs,
+        authorId: step.undo?.filter.authorId,
+        awaitsTransactions: step.mode === 'check',
+        read: (history) => restoration.open(history, partition, step),
+      });
     if (found === 'later' || !found.ok) return found;
     // This step advances the piece, so an identical step that is queued behind it must find its own.
     this.ready = undefined;
@@ -117,13 +136,9 @@ export class HistoryLookup implements EntryHistory {
     return 'later';
   }
 
-  /**
-   * The history must reach back to `atMs`, both before and after the read. If it is undefined, any history will do.
-   * Equal requests share an answer, unless it depends on the caller's `authorId`.
-   */
-  private ask<T>(atMs: number | undefined, read: Read<T>, authorId = 0): HistoryAnswer<T> {
+  private ask<T>(question: Question<T>): HistoryAnswer<T> {
     const { store, partition, database, request } = this.asked;
-    const id = `${authorId} ${idOf(this.asked)}`;
+    const id = `${question.authorId ?? 0} ${idOf(this.asked)}`;
     if (this.ready?.id === id) return this.ready.answer as Answer<T>;
     if (this.queuedReads.length >= MAX_QUEUED_READS) return { ok: false, error: errorText('BUSY') };
     const name = keyName(store.definition.id, database, request.buffer, request.offsets[1], request.lengths[1]);
@@ -132,7 +147,7 @@ export class HistoryLookup implements EntryHistory {
     let isLater = false;
     const start = (): void => {
       this.activeReads++;
-      this.begin(store, partition, atMs, read, (answer) => {
+      this.begin(store, partition, question, (answer) => {
         this.activeReads--;
         if (!isLater) return void (immediate.answer = answer);
         this.use(id, answer, name);
@@ -159,8 +174,24 @@ export class HistoryLookup implements EntryHistory {
   private begin<T>(
     store: StoreShards,
     partition: number,
-    atMs: number | undefined,
-    read: Read<T>,
+    question: Question<T>,
+    done: (answer: Answer<T>) => void,
+  ): void {
+    const { transactions } = store;
+    const logged = question.awaitsTransactions === true ? transactions.loggedIn(partition) : [];
+    const check = (checksLeft: number): void => {
+      if (!logged.some((each) => transactions.current(each)?.stage === 'prepared'))
+        this.read(store, partition, question, done);
+      else if (checksLeft === 0) done({ ok: false, error: 'TRYAGAIN the outcome of a transaction is not known yet' });
+      else this.parts.timers.after(RESOLUTION_CHECKS.delayMs, () => check(checksLeft - 1));
+    };
+    check(RESOLUTION_CHECKS.count);
+  }
+
+  private read<T>(
+    store: StoreShards,
+    partition: number,
+    { atMs, read }: Question<T>,
     done: (answer: Answer<T>) => void,
   ): void {
     const { historyIndex, recorder } = this.parts;

@@ -83,9 +83,12 @@ export class Restoration {
       this.pieces.set(piece, '');
       const { key, isContested = false, partners = [] } = piece.current;
       // The gateway decides on a pair once it knows both keys.
-      const isPaired = partners.length > 0 && step.undo?.changesPairs !== true;
+      const isPaired = partners.length > 0 && step.undo?.pair === undefined;
       const isDryRun = site.isDryRun || isContested || isPaired;
-      const effect = this.restore(isDryRun ? { ...target, isDryRun } : target, piece, piece.current);
+      const { current } = piece;
+      const effect = this.parts.stores.events.signer.asPaired(step.undo?.pair, () =>
+        this.restore(isDryRun ? { ...target, isDryRun } : target, piece, current),
+      );
       if (effect === 'refused' || effect === 'lost') {
         this.close(piece);
         return { ok: false, error: effect === 'lost' ? LOST : errorText('OUT_OF_MEMORY') };
