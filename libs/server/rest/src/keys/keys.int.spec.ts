@@ -238,7 +238,12 @@ describe('entries over REST', () => {
 
   it('reaches numbered databases of the default store, and no others', async () => {
     await put('k', 'v', {}, '?database=15');
-    expect(rest.gateway.executed.at(-1)?.options).toEqual({ store: 'default', database: 15, isUnsampled: true });
+    expect(rest.gateway.executed.at(-1)?.options).toEqual({
+      store: 'default',
+      database: 15,
+      isUnsampled: true,
+      client: expect.any(Function),
+    });
     expect((await rest.fetch(`${KEYS}/k`)).status).toBe(404);
     const other = await rest.fetch('/api/v1/stores/sessions/keys/k?database=1');
     expect(await other.json()).toMatchObject({ status: 400, errors: [{ field: 'database' }] });
