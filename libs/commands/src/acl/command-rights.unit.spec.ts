@@ -58,7 +58,17 @@ describe('the rows of commands', () => {
   });
 
   it('put every command that writes or copies a whole store into @dangerous', () => {
-    const wide = ['flushall', 'flushdb', 'hc.filtercopy', 'hc.restore', 'restore-to', 'swapdb', 'unlink-match'];
+    const wide = [
+      'flushall',
+      'flushdb',
+      'hc.filtercopy',
+      'hc.restore',
+      'hc.restoreex',
+      'restore-to',
+      'swapdb',
+      'undo',
+      'unlink-match',
+    ];
     expect(namesOf((row) => wide.includes(row.name) && aclCategories(row).includes('dangerous'))).toEqual(wide);
   });
 });

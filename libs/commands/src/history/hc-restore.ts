@@ -1,3 +1,4 @@
+/** The steps that a gateway sends to each partition for RESTORE-TO and UNDO. */
 import { isPair } from '#libs/data/events';
 import { DATABASE_COUNT, hexText, latin1Bytes } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
@@ -15,25 +16,8 @@ import { NO_HISTORY } from './no-history.js';
 
 const OPTIONS = [...FILTER_OPTIONS, 'named', 'own', 'pairs'];
 
-/**
- * HC.RESTORE cursor mode time database pattern from [option ...]: runs one piece of a RESTORE-TO or UNDO in the cursor's
- * partition. A mode such as `apply:3` writes into that database. The pattern and `from` are in hex, or `-` if absent. The
- * cursor is declared as a key so that the operation can wait.
- *
- * The options need feature level 6. FROM and the other filters make the piece an undo. OWN selects only changes with the
- * operation's own author id, and `PAIRS pair` also changes keys that have partners, and signs with that pair.
- * NAMED lists the keys that are changed.
- *
- * Returns where the next piece begins (nil after the last), and the numbers of keys that were set, deleted, left and
- * skipped. Keys follow: a skipped one as its name, and any other as an array of the effect, the name, and the database and
- * name of each partner.
- */
-export const hcRestore = defineStorageCommand({
-  id: 977,
-  name: 'hc.restore',
-  arity: -7,
+const SHARED = {
   route: 'cursor',
-  flags: ['write', 'denyoom', 'noscript'],
   keys: ONE_KEY,
   keyAccess: [['RW', 'update']],
   notifications: { stored: 'hc.restore' },
@@ -41,7 +25,6 @@ export const hcRestore = defineStorageCommand({
   since: 'hypercache',
   uses: () => [{ kind: 'keys', pattern: '*', mode: 'RW' }],
   categories: ['keyspace', 'dangerous'],
-  summary: 'Restores some entries of a partition to an earlier time. RESTORE-TO and UNDO send this command.',
   complexity: 'O(N) where N is the number of versions looked at.',
   arguments: [
     { name: 'cursor', type: 'key' },
@@ -50,9 +33,41 @@ export const hcRestore = defineStorageCommand({
     { name: 'database', type: 'integer' },
     { name: 'pattern', type: 'string' },
     { name: 'from', type: 'string' },
-    { name: 'option', type: 'string', optional: true, multiple: true },
   ],
   execute,
+} as const satisfies Partial<Parameters<typeof defineStorageCommand>[0]>;
+
+/**
+ * HC.RESTORE cursor mode time database pattern from: runs one piece of a RESTORE-TO in the cursor's partition. A mode such as
+ * `apply:3` writes into that database. The pattern and `from` are in hex, or `-` if absent. The cursor is declared as a key
+ * so that the operation can wait.
+ *
+ * Returns where the next piece begins (nil after the last), and the numbers of keys that were set, deleted, left and
+ * skipped. Keys follow: a skipped one as its name, and any other as an array of the effect, the name, and the database and
+ * name of each partner.
+ */
+export const hcRestore = defineStorageCommand({
+  ...SHARED,
+  id: 977,
+  name: 'hc.restore',
+  arity: 7,
+  flags: ['write', 'denyoom', 'noscript'],
+  summary: 'Restores some entries of a partition to an earlier time. RESTORE-TO sends this command.',
+});
+
+/**
+ * HC.RESTORE with options, which gateways send from feature level 6. FROM and the other filters make the piece an undo. OWN
+ * selects only changes with the operation's own author id. `PAIRS pair` also changes keys that have partners, and signs with
+ * that pair. NAMED lists the keys that are changed.
+ */
+export const hcRestoreEx = defineStorageCommand({
+  ...SHARED,
+  id: 982,
+  name: 'hc.restoreex',
+  arity: -8,
+  flags: ['write', 'denyoom', 'noscript', 'no_multi'],
+  summary: 'Like HC.RESTORE, but can select and name the changes. UNDO and RESTORE-TO send this command.',
+  arguments: [...SHARED.arguments, { name: 'option', type: 'string', multiple: true }],
 });
 
 function execute(context: StorageContext): Outcome {

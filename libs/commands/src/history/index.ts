@@ -1,7 +1,7 @@
 import type { Command } from '../table/command.js';
 import { getat } from './getat.js';
 import { hcChanges } from './hc-changes.js';
-import { hcRestore } from './hc-restore.js';
+import { hcRestore, hcRestoreEx } from './hc-restore.js';
 import { history } from './history.js';
 import { historyScan } from './history-scan.js';
 import { restoreTo } from './restore-to.js';
@@ -16,4 +16,5 @@ export const HISTORY_COMMANDS: readonly Command[] = [
   undo,
   historyScan,
   hcChanges,
+  hcRestoreEx,
 ];

@@ -76,7 +76,7 @@ describe('authors', () => {
       'history-scan 0 user default',
       'undo from -1s addr 10.0.0.1 match *',
       'hc.changes 0 - 1 * name x',
-      'hc.restore 0 dryrun 0 0 - - from 0 user default',
+      'hc.restoreex 0 dryrun 0 0 - - from 0 user default',
     ];
     for (const command of refused) expect(bob.run(command)).toMatch(/^-NOPERM /);
     admin.run('acl setuser bob +client|list');

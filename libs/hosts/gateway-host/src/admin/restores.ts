@@ -257,7 +257,7 @@ class RestoreJob {
     const level = task.awaitsMajority === true && this.hasMajority(partition) ? ['CONSISTENCY', 'QUORUM'] : [];
     const words = [
       ...level,
-      'HC.RESTORE',
+      options.length === 0 ? 'HC.RESTORE' : 'HC.RESTOREEX',
       cursor,
       action,
       String(this.times.atMs),

@@ -148,7 +148,7 @@ describe('UNDO of RENAME, MOVE and SWAPDB', () => {
     expect(admin.undo(`${again} [abx]`)).toMatchObject({ set: 0, deleted: 0, conflict_keys: ['a', 'b', 'x'] });
     expect(admin.undo(`${again} *`)).toMatchObject({ set: 1, deleted: 1, conflict_keys: ['a', 'x'] });
     expect(admin.run('mget a x b y c')).toEqual(['1', 'new', null, null, '2']);
-    expect(admin.run('hc.restore 0 apply 0 0 - - from 0 pairs junk')).toMatch(/syntax/);
+    expect(admin.run('hc.restoreex 0 apply 0 0 - - from 0 pairs junk')).toMatch(/syntax/);
   });
 
   it('undoes SWAPDB in both databases', () => {

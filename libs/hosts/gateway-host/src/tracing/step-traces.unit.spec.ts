@@ -40,7 +40,7 @@ describe('a command with steps', () => {
     ['STORE INFO', 'default', 'HC.STOREREPORT'],
     ['BGSAVE', 'SCHEDULE', 'HC.CHECKPOINT'],
     ['SAVE', '', 'HC.SAVE'],
-    ['RESTORE-TO', RESTORE, 'HC.RESTORE'],
+    ['RESTORE-TO', RESTORE, 'HC.RESTOREEX'],
     ['MIGRATE', '127.0.0.1 1 doc:key:1 0 100', 'DUMP'],
   ];
 

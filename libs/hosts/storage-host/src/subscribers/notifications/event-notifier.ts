@@ -139,7 +139,7 @@ export class EventNotifier implements EventVisitor<void, Pass> {
 
   /** Only a restore writes this record without a mutation, which names its own notifications; see onMutated. */
   onElementsChanged(record: EventRecord, body: EntryBodyReader, pass: Pass): void {
-    if (this.command?.name === 'hc.restore') this.onEntrySet(record, body, pass);
+    if (this.command?.name.startsWith('hc.restore') === true) this.onEntrySet(record, body, pass);
   }
 
   onShardCleared(): void {
