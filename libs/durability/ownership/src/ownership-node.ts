@@ -264,6 +264,14 @@ export class OwnershipNode {
     return effects;
   }
 
+  /** Returns only the queued changes of this node's role in one partition. */
+  takeEffectsOf(partition: number): readonly OwnershipEffect[] {
+    const isOwn = (effect: OwnershipEffect): boolean => 'partition' in effect && effect.partition === partition;
+    const own = this.effects.filter(isOwn);
+    if (own.length > 0) this.effects = this.effects.filter((effect) => !isOwn(effect));
+    return own;
+  }
+
   private promotionOf(partition: number, epoch: number): Promotion | undefined {
     const promotion = this.promotions.get(partition);
     return promotion?.assignment.epoch === epoch ? promotion : undefined;

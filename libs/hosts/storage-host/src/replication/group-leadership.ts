@@ -283,6 +283,8 @@ export class GroupLeadership implements ShardLog {
   }
 
   appendEpochStarted(group: number, epoch: number, forgotten: ReadonlySet<string>, isMinority: boolean): void {
+    // A sole owner whose seal is already saved gets here while the end of its previous epoch is still queued.
+    for (const effect of this.node.takeEffectsOf(group)) this.carryOut(effect);
     // The other nodes may have replied after they stopped being owners. This node then continues alone.
     const { owners, outgoing } = this.assignments.get(group) ?? { owners: [this.parts.nodeId], outgoing: [] };
     this.parts.onStart(group, epoch, this.othersOf(group));
