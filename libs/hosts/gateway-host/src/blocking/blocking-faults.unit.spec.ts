@@ -16,6 +16,19 @@ function withLostReply({ blocked, client, intercept, cluster }: ReturnType<typeo
   return { waiter, rest: () => writer.call(`LRANGE ${key} 0 -1`) };
 }
 
+it.each(['.op.', '.re.g1.'])('a write ahead of a pop passes through a failover that loses messages to %s', (lost) => {
+  const stack = rig({ isKept: true, partitionCount: 2 }, REPLICATED);
+  const producer = stack.client();
+  stack.intercept(lost, 'drop');
+  expect(producer.call('RPUSH q 1 2', 'BLPOP q 0')).toBe('');
+  stack.cluster.advance(50);
+  stack.cluster.cutOff(stack.primaryOf('q'), true);
+  stack.cluster.network.release();
+  stack.cluster.advance(8000);
+  expect(producer.take()).toBe(`:2\r\n${resp(['q', '1'])}`);
+  expect(producer.call('LRANGE q 0 -1')).toBe(resp(['2']));
+});
+
 describe('a pop whose reply is lost', () => {
   it('gets its element from the next primary, and takes no second one', () => {
     const stack = rig({ isKept: true, partitionCount: 2 }, REPLICATED);
