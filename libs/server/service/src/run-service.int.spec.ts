@@ -166,6 +166,20 @@ describe('a running service', () => {
     await stop(host);
   });
 
+  it('creates its REST application and collects the garbage of startup before its hosts send heartbeats', async () => {
+    const garbage = new WeakRef({});
+    const seen = [];
+    const api = async (context) => {
+      seen.push([...fake.steps]);
+      context.lifecycle.onStart('start-hosts', 'probe', async () => void seen.push(garbage.deref()));
+      return ApiModule.register(context);
+    };
+    const host = processWith();
+    await runService({ ...OPTIONS, api }, host);
+    await stop(host);
+    expect(seen).toStrictEqual([[], undefined]);
+  });
+
   it('starts hosts before listeners, and stops in the order of the phases with exit code 0', async () => {
     fake.hasFailingStep = true;
     const host = processWith();

@@ -116,11 +116,11 @@ async function announce(
 }
 
 /**
- * Startup leaves about 15 MB of garbage on the heap. On saturated cores, collecting it takes over a second. A storage node does
- * so before it joins, because it would otherwise miss heartbeats just when it receives its partitions.
+ * Startup leaves about 15 MB of garbage on the heap. On saturated cores, collecting it takes over a second. A member of a
+ * cluster does so before it joins, because it would otherwise miss heartbeats.
  */
 function collectStartupGarbage({ role, isShortLived }: RunOptions, stage: 'recovered' | 'ready'): void {
-  if (!isShortLived && stage === (role === 'storage-node' ? 'recovered' : 'ready')) collectGarbage(true);
+  if (!isShortLived && stage === (role === 'standalone' ? 'ready' : 'recovered')) collectGarbage(true);
 }
 
 /** A storage node also gets time to transfer its partitions. */

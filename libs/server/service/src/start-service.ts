@@ -260,7 +260,7 @@ function lockWhileRunning({ lifecycle, config, timers }: ServiceContext, reserve
 }
 
 async function startApps(definition: ServiceDefinition, context: ServiceContext, listeners: Listener[]): Promise<void> {
-  const { config, endpoints, lifecycle } = context;
+  const { config, lifecycle } = context;
   const hosts = await createHosts(definition, context);
   listeners.push({ close: () => hosts.close() });
   const adminListener = new HttpListener('admin_port', context, async () => {
@@ -270,19 +270,29 @@ async function startApps(definition: ServiceDefinition, context: ServiceContext,
   });
   listeners.push(adminListener);
   await adminListener.open();
+  const apiListener = apiListenerOf(definition, context, hosts);
+  if (apiListener !== undefined) listeners.push(apiListener);
+  // Creating the application blocks the event loop, so it must precede the first heartbeat.
+  await apiListener?.prepare();
   lifecycle.onStart('recover', 'end of recovery', async () => definition.onRecovered?.());
   await lifecycle.start();
-  const { api: makeApi, setUpApi } = definition;
-  if (makeApi === undefined || endpoints.httpPort === 0) return;
-  const apiListener = new HttpListener('http_port', context, async () => {
+  if (apiListener === undefined) return;
+  // Half of the shutdown timeout, as for Redis clients. The other half is for the later phases.
+  lifecycle.onStop('close-listeners', 'HTTP', () => apiListener.close(config.limits.shutdownTimeoutMs / 2));
+  await apiListener.open();
+}
+
+function apiListenerOf(
+  { api: makeApi, setUpApi }: ServiceDefinition,
+  context: ServiceContext,
+  hosts: INestApplicationContext,
+): HttpListener | undefined {
+  if (makeApi === undefined || context.endpoints.httpPort === 0) return undefined;
+  return new HttpListener('http_port', context, async () => {
     const api = await createApp(await makeApi(context, hosts), context);
     setUpApi?.(api);
     return api;
   });
-  listeners.push(apiListener);
-  // Half of the shutdown timeout, as for Redis clients. The other half is for the later phases.
-  lifecycle.onStop('close-listeners', 'HTTP', () => apiListener.close(config.limits.shutdownTimeoutMs / 2));
-  await apiListener.open();
 }
 
 /** The hosts are an application of their own, so that they can run before the HTTP framework is loaded. */

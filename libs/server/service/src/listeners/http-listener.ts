@@ -35,9 +35,14 @@ export class HttpListener {
     });
   }
 
+  /** Creates the application, unless the first connection is to do that. */
+  async prepare(): Promise<void> {
+    if (!this.isLazy) await this.load();
+  }
+
   /** Rejects with a StartError if the port cannot be used. */
   async open(): Promise<void> {
-    if (!this.isLazy) await this.load();
+    await this.prepare();
     await this.server
       .start()
       .catch((error: unknown) => Promise.reject(listenError(this.setting, error, this.isShared)));
