@@ -110,6 +110,8 @@ export const FEATURES = {
   numberedReplies: 6,
   /** An operation of several partitions has a ticket for each. */
   ticketedShares: 6,
+  /** An attempt of a blocking pop has a ticket if it follows unanswered operations of its connection. */
+  ticketedAttempts: 6,
   /** Storage nodes prepare for a planned table before it is published. */
   preparedTables: 6,
   /** More than 256 search indexes in the table. */

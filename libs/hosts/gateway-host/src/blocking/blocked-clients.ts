@@ -184,6 +184,7 @@ export class BlockedClients implements BlockedCommandHost {
     const attempt = { ...sender, mode, number, waiter, slot, sinceMs, target: target.index };
     const sink: ReplySink = {
       failsFast: true,
+      isAttempt: true,
       countsAsCall: (mode === 'first' || (mode === 'probe' && !target.isTried)) && target === blocked.asked.targets[0],
       onReply: (_position, buffer, offset, length) =>
         blocked.onReply(buffer.subarray(offset, offset + length), clock.monotonicMs()),

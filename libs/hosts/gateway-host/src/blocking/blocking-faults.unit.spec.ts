@@ -16,17 +16,44 @@ function withLostReply({ blocked, client, intercept, cluster }: ReturnType<typeo
   return { waiter, rest: () => writer.call(`LRANGE ${key} 0 -1`) };
 }
 
-it.each(['.op.', '.re.g1.'])('a write ahead of a pop passes through a failover that loses messages to %s', (lost) => {
-  const stack = rig({ isKept: true, partitionCount: 2 }, REPLICATED);
-  const producer = stack.client();
-  stack.intercept(lost, 'drop');
-  expect(producer.call('RPUSH q 1 2', 'BLPOP q 0')).toBe('');
-  stack.cluster.advance(50);
-  stack.cluster.cutOff(stack.primaryOf('q'), true);
-  stack.cluster.network.release();
-  stack.cluster.advance(8000);
-  expect(producer.take()).toBe(`:2\r\n${resp(['q', '1'])}`);
-  expect(producer.call('LRANGE q 0 -1')).toBe(resp(['2']));
+describe('a pop in a pipeline', () => {
+  describe.each(['.op.', '.re.g1.'])('through a failover that loses the messages to %s', (lost) => {
+    it.each([
+      { commands: ['RPUSH {q}b 1 2', 'BLPOP {q}b 0'], replies: `:2\r\n${resp(['{q}b', '1'])}`, left: ['2'] },
+      { commands: ['RPUSHX {q}b 1', 'BLMOVE {q}a {q}b LEFT LEFT 0'], replies: `:0\r\n${resp('x')}`, left: ['x'] },
+      { commands: ['RPUSH {q}b 1', 'BLPOP {q}c 0.01'], replies: `:1\r\n${NIL}`, left: ['1'] },
+    ])('lets the write ahead of it run once and first: $commands', ({ commands, replies, left }) => {
+      const { cluster, client, intercept, primaryOf } = rig({ isKept: true, partitionCount: 2 }, REPLICATED);
+      const connection = client();
+      connection.call('RPUSH {q}a x y');
+      cluster.advance(50);
+      connection.take();
+      intercept(lost, 'drop');
+      expect(connection.call(...commands)).toBe('');
+      cluster.advance(50);
+      cluster.cutOff(primaryOf('q'), true);
+      cluster.network.release();
+      cluster.advance(8000);
+      expect(connection.take()).toBe(replies);
+      expect(connection.call('LRANGE {q}b 0 -1')).toBe(resp(left));
+    });
+  });
+
+  it('takes nothing that is pushed after its client has left, although an earlier command is slow', () => {
+    const { cluster, client, intercept, primaryOf } = rig({}, REPLICATED);
+    const slow = manyKeys(50).find((key) => primaryOf(key) !== primaryOf('q'));
+    const [worker, producer] = [client(), client('g2')];
+    intercept(`.re.g1.${primaryOf(slow)}.`, 'keep');
+    worker.post(`SET ${slow} 1`, 'BLPOP q 0');
+    cluster.advance(50);
+    cluster.gateways.get('g1')!.sockets.onEnd(worker.session);
+    cluster.advance(50);
+    producer.post('RPUSH q job');
+    cluster.advance(50);
+    cluster.network.release();
+    cluster.advance(3000);
+    expect(producer.take() + producer.call('LRANGE q 0 -1')).toBe(`:1\r\n${resp(['job'])}`);
+  });
 });
 
 describe('a pop whose reply is lost', () => {

@@ -33,20 +33,18 @@ export class PipelineOrder {
   constructor(
     private readonly table: CommandTable,
     private readonly scanner: RequestScanner,
-    private readonly router: Pick<OperationRouter, 'routing' | 'repeats'>,
+    private readonly router: Pick<OperationRouter, 'routing'>,
   ) {}
 
   /** Returns false if the scanner's command must wait. It is then scanned again once the earlier commands have ended. */
   admit(session: GatewaySession, command: Command | undefined): boolean {
-    const { scanner } = this;
     const { pacing, flow } = session;
     if (flow.reads.hasAny && flow.inFlight === 0) flow.reads.clear();
     const isPlain = command?.order === BY_KEYS && pacing.series === undefined && !flow.isOrdered;
-    if (isPlain && !this.followsRead(session, command, scanner) && !this.hindersRepeats(session, command, scanner))
-      return true;
+    if (isPlain && !this.followsRead(session, command, this.scanner)) return true;
     if (session.isSettled) pacing.series = undefined;
-    if (session.isSettled || this.mayOverlap(session, command, scanner, 0)) return true;
-    session.input.putBack(scanner);
+    if (session.isSettled || this.mayOverlap(session, command, this.scanner, 0)) return true;
+    session.input.putBack(this.scanner);
     session.holdLaterCommands();
     return false;
   }
@@ -68,7 +66,6 @@ export class PipelineOrder {
     if (session.flow.isOrdered) return command !== undefined && isScriptCall(command);
     const { series } = session.pacing;
     if (command === undefined) return series === undefined;
-    if (this.hindersRepeats(session, command, request)) return false;
     const order = orderOf(command, request);
     if (order.against === 'wrapped') {
       if (request.count <= order.at || depth === MAX_WRAPPERS) return false;
@@ -93,13 +90,6 @@ export class PipelineOrder {
       if (reads.has(routing.partitionOf(storeId, buffer, offsets[keys.at(i)], lengths[keys.at(i)]))) return true;
     }
     return count === 0;
-  }
-
-  /** A blocking pop has no ticket. If a failover left its outcome unknown, no earlier write of its partition could be repeated. */
-  private hindersRepeats({ storeId }: GatewaySession, command: Command, request: Request): boolean {
-    if (command.route === 'gateway' || command.blocking === undefined || !command.flags.includes('write')) return false;
-    if (!this.router.repeats.covers(storeId) || !arityMatches(command, request.count)) return false;
-    return command.blocking.plan(request) !== undefined;
   }
 
   private unwrap({ buffer, count, offsets, lengths }: Request, at: number): Request {

@@ -30,6 +30,7 @@ export class OperationRepeats {
   /** Without numbered frames, a lost reply is noticed only after later reads may have overtaken it. Every read then needs a ticket. */
   private noticesLostReplies = false;
   private hasShares = false;
+  private ticketsAttempts = false;
   /** The tickets of the latest share. The objects are reused. */
   private readonly shareTickets: Ticket[] = [];
   private lastOwner = 0;
@@ -44,6 +45,7 @@ export class OperationRepeats {
     this.isActive = isUsed('operationTickets', featureLevel) && partitions.some(({ owners }) => owners.length > 1);
     this.noticesLostReplies = isUsed('numberedReplies', featureLevel);
     this.hasShares = isUsed('ticketedShares', featureLevel);
+    this.ticketsAttempts = isUsed('ticketedAttempts', featureLevel);
     for (const { id, replicas, consistency } of stores) {
       this.ticketedStores[id] = replicas > 1 ? 1 : 0;
       this.waitingStores[id] = consistency === 'one' ? 0 : 1;
@@ -67,10 +69,10 @@ export class OperationRepeats {
   issue(slot: number, sink: ReplySink): void {
     const { fields, operations } = this.router;
     const { flow } = fields;
-    if (flow === undefined || !this.covers(fields.storeId) || sink.failsFast === true || sink.ticket !== undefined)
-      return;
+    if (flow === undefined || !this.covers(fields.storeId) || sink.ticket !== undefined) return;
     const partition = operations.partitions[slot];
     const isRead = this.isRead(slot);
+    if (sink.failsFast === true && (isRead || !this.isPipelinedAttempt(sink, flow))) return;
     if (!isRead) noteWrite(flow);
     // A later read with a kept reply could return an older state than an earlier read that runs again.
     const isWanted = !isRead || ((flow.reads.takeTicket() || !this.noticesLostReplies) && !flow.reads.has(partition));
@@ -80,6 +82,14 @@ export class OperationRepeats {
     if (!isRead && ticket.opensLane === false) flow.reads.onWriteBehind();
     fields.ticket = ticket;
     fields.flags |= OPERATION_FLAGS.ticketed;
+  }
+
+  /**
+   * The ticket of such an attempt tells the next primary whether the connection's earlier operations may run again. A pop must
+   * not wait for their replies instead, because it could then take an element that was pushed after its client had left.
+   */
+  private isPipelinedAttempt(sink: ReplySink, flow: ClientFlow): boolean {
+    return this.ticketsAttempts && sink.isAttempt === true && flow.inFlight > 1;
   }
 
   /** Whether the write in the router's fields may be sent in shares: an operation per node, with a ticket for each key. */
@@ -213,7 +223,9 @@ export class OperationRepeats {
   }
 
   noteAbandoned(slot: number, nowMs: number): void {
-    this.policy.onDoubt(this.describe(slot, nowMs), 'abandoned');
+    const operation = this.describe(slot, nowMs);
+    const isRepeated = operation.ticket === 'valid' && this.router.operations.sinks[slot]?.isAttempt === true;
+    this.policy.onDoubt(operation, isRepeated ? 'repeated' : 'abandoned');
   }
 
   /** Records the reply to an operation, or to one call of a run. */
