@@ -54,9 +54,8 @@ export async function runChaos(options: ChaosOptions, isPrivileged: boolean, res
     if (isClean) cluster.removeData();
   });
   process.once('exit', () => cluster.endAtOnce());
-  progress(
-    `seed ${seed}, ${(options.production?.steps ?? faults).join(', ')}, ${minutes} minutes; results in ${results}`,
-  );
+  const length = options.production?.once === true ? 'once each' : `${minutes} minutes`;
+  progress(`seed ${seed}, ${(options.production?.steps ?? faults).join(', ')}, ${length}; results in ${results}`);
   const level = levelFor(options);
   const beginProduction = options.production && (await ProductionRun.prepare(options, options.production, resources));
   await cluster.start(level);

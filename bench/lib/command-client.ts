@@ -28,6 +28,8 @@ interface Waiter {
 /** The connection is closed if a reply is outstanding and no byte moves for this long. */
 const SILENCE_LIMIT_MS = 30_000;
 
+export class NoReply extends Error {}
+
 export const encodeCommands = (commands: readonly Command[]): Buffer =>
   Buffer.concat(commands.map((command) => encodeCommand(command.map(String))));
 
@@ -44,7 +46,7 @@ export class CommandClient {
     socket.on('close', () => this.waiters.splice(0).forEach(({ reject }) => reject(this.failure)));
     socket.on('timeout', () => {
       if (socket.connecting || this.waiters.length > 0)
-        socket.destroy(new Error(`no reply within ${SILENCE_LIMIT_MS / 1_000} s`));
+        socket.destroy(new NoReply(`no reply within ${SILENCE_LIMIT_MS / 1_000} s`));
     });
   }
 

@@ -38,7 +38,7 @@ export class TransferLoad {
   get summary(): string {
     const { outcomes, audits } = this.transfers;
     const [ok, failed, unknown] = [outcomes.ok, outcomes.failed, outcomes.unknown].map(formatCount);
-    return `transfers: ${ok} ok, ${failed} failed, ${unknown} unknown; the sum was checked in ${formatCount(audits)} reads`;
+    return `transfers: ${ok} ok, ${failed} aborted or failed, ${unknown} unknown; the sum was checked in ${formatCount(audits)} reads`;
   }
 
   /** Resolves once every request has a reply or has been given up. */

@@ -3,7 +3,7 @@
  * drop a Pub/Sub message or fail a WATCH.
  */
 import { RespError } from '#libs/protocol/resp';
-import { type Command, CommandClient, type Reply } from '../../bench/lib/command-client.js';
+import { type Command, CommandClient, NoReply, type Reply } from '../../bench/lib/command-client.js';
 import { Xorshift } from '../../bench/lib/xorshift.js';
 import type { Activity } from '../../bench/soak/activity.js';
 import { collections, expiries, scripts, strings } from '../../bench/soak/data-activities.js';
@@ -11,14 +11,30 @@ import { Session, WrongValue } from '../../bench/soak/session.js';
 import { classifyError } from '../load/classify.js';
 import { type Address, type Client, CONNECTION_LOST } from '../load/client.js';
 
-const ACTIVITIES = { strings, expiries, collections, scripts };
+/** Pushes an element and pops it in one pipeline. A repeated push would change the next round's replies. */
+const queues: Activity = async (session) => {
+  const client = await session.connect();
+  const key = session.newName();
+  return () => {
+    const value = session.newValue();
+    return session.check(client, [
+      [['RPUSH', key, value], 1],
+      [
+        ['BLPOP', key, 0],
+        [key, value],
+      ],
+    ]);
+  };
+};
+
+const ACTIVITIES = { strings, expiries, collections, scripts, queues };
 export type ActivityName = keyof typeof ACTIVITIES;
 
 const MAX_FINDINGS = 10;
 
 /** Reports each command as a request. */
 class TrackedSession extends Session {
-  /** Describes an error reply that no client may get. */
+  /** Describes an error reply that no client may get, or a reply that never came. */
   defect: string | undefined;
 
   constructor(
@@ -34,6 +50,7 @@ class TrackedSession extends Session {
     const ends = commands.map(() => this.client.track());
     const replies = await super.exchange(connection, commands).catch((error: unknown) => {
       for (const onEnd of ends) onEnd(CONNECTION_LOST);
+      if (error instanceof NoReply) this.defect = `${commands[0][0]} had ${error.message}`;
       throw error;
     });
     const errors = replies.map((reply) => (reply instanceof RespError ? reply.message : undefined));

@@ -26,7 +26,15 @@ import { ScheduledClient, type Surroundings } from './scheduled-client.js';
  * Each part's share of the requests. Only `operations` sends without waiting for replies. The other parts have small shares,
  * so that they catch up soon after a pause.
  */
-const SHARES = { operations: 0.75, strings: 0.08, expiries: 0.05, collections: 0.08, scripts: 0.01, transfers: 0.03 };
+const SHARES = {
+  operations: 0.75,
+  strings: 0.07,
+  expiries: 0.05,
+  collections: 0.07,
+  scripts: 0.01,
+  queues: 0.02,
+  transfers: 0.03,
+};
 const PROGRESS_MS = 60_000;
 /** Each sample costs every service a full garbage collection. */
 const SAMPLE_MS = 30_000;
