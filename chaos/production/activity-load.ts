@@ -11,6 +11,9 @@ import { Session, WrongValue } from '../../bench/soak/session.js';
 import { classifyError } from '../load/classify.js';
 import { type Address, type Client, CONNECTION_LOST } from '../load/client.js';
 
+/** Longer than a fault. Without a timeout, the pop would hang after a push that failed. */
+const POP_SECONDS = 20;
+
 /** Pushes an element and pops it in one pipeline. A repeated push would change the next round's replies. */
 const queues: Activity = async (session) => {
   const client = await session.connect();
@@ -20,7 +23,7 @@ const queues: Activity = async (session) => {
     return session.check(client, [
       [['RPUSH', key, value], 1],
       [
-        ['BLPOP', key, 0],
+        ['BLPOP', key, POP_SECONDS],
         [key, value],
       ],
     ]);
