@@ -96,7 +96,7 @@ nats: # The bus between the services; unused in standalone mode
   startup_timeout_ms: 30000 # How long a starting service tries to reach NATS before it exits.
   reconnect_wait_ms: 250 # Delay between reconnection attempts.
   max_reconnect_attempts: -1 # Reconnection attempts before the service gives up; -1 for no limit.
-  ping_interval_ms: 2000 # Interval between pings on an idle connection.
+  ping_interval_ms: 2000 # Interval between pings. With several servers, at most a sixth of cluster.down_after_ms.
   tls: # TLS for the NATS connection
     enabled: false # Whether TLS is required.
     # ca_file: '' # PEM file of the CAs that may sign the server certificate. Default: the system's.

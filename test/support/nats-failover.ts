@@ -24,13 +24,16 @@ export class NatsFailover {
     readonly cluster: HyperCacheCluster,
   ) {}
 
-  /** The services start on the servers in turn, and learn of the other servers from theirs. */
-  static async start(options: ClusterOptions): Promise<NatsFailover> {
+  /** By default, the services start on the servers in turn. They learn of the other servers from theirs. */
+  static async start(
+    options: ClusterOptions,
+    serverOf = (_id: string, index: number) => index % 3,
+  ): Promise<NatsFailover> {
     ensureBuilt();
     const servers = await startNatsCluster(3, usersConfig());
     const rig = new NatsFailover(servers, new HyperCacheCluster(servers[0], temporaryFolder(), options));
     for (const [index, service] of rig.cluster.services.entries()) {
-      logIn(service).configure({ NATS_URL: servers[index % servers.length].url });
+      logIn(service).configure({ NATS_URL: servers[serverOf(service.id, index)].url });
     }
     try {
       await rig.cluster.start();

@@ -19,9 +19,9 @@ export interface ClientInternals {
   /** Encoded and not yet handed to the socket. */
   readonly outbound: { readonly buffers: readonly Uint8Array[]; size(): number; reset(): void };
   /** With `isStale`, too many pings are unanswered, and `cancel` also disconnects. */
-  readonly heartbeats: { start(): void; cancel(isStale?: boolean): void };
+  readonly heartbeats: { interval: number; start(): void; cancel(isStale?: boolean): void };
   /** `selectServer` moves the `next` one to the end of the list, except at the first connect. */
-  readonly servers: { next(): unknown; getCurrentServer(): unknown; selectServer(): unknown };
+  readonly servers: { length(): number; next(): unknown; getCurrentServer(): unknown; selectServer(): unknown };
   /** The library creates a transport and a parser for each connection attempt. */
   readonly transport: { socket?: Socket | undefined; readonly isClosed: boolean; setupHandlers(): void };
   readonly parser: { parse(bytes: Uint8Array): void };
@@ -48,7 +48,9 @@ export function clientInternals(connection: NatsConnection): ClientInternals {
     !Array.isArray(internals.outbound.buffers) ||
     typeof internals.heartbeats?.start !== 'function' ||
     typeof internals.heartbeats.cancel !== 'function' ||
+    typeof internals.heartbeats.interval !== 'number' ||
     typeof internals.servers?.next !== 'function' ||
+    typeof internals.servers.length !== 'function' ||
     typeof internals.servers.getCurrentServer !== 'function' ||
     typeof internals.servers.selectServer !== 'function' ||
     typeof internals.transport?.socket?.writableLength !== 'number' ||

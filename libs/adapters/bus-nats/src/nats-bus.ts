@@ -241,7 +241,7 @@ export class NatsBus implements Bus {
   }
 
   private watch(connection: NatsConnection): void {
-    watchStatus(connection, {
+    watchStatus(connection, this.options, {
       onStatus: (status, server) => {
         if (status !== 'connected') this.move.onDisconnect(connection);
         if (connection !== this.connection) return;

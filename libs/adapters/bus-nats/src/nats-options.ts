@@ -96,6 +96,8 @@ export interface NatsOptions {
   /** Delay before retrying a subscription that the server rejected. */
   readonly refusedWaitMs?: number;
   readonly pingIntervalMs?: number;
+  /** Limits `pingIntervalMs` while another server is known. Leaving the only server early would gain nothing. */
+  readonly failoverPingIntervalMs?: number;
   /** Unanswered pings after which the connection counts as lost. */
   readonly maxPingsOut?: number;
   /** How long `close` may wait for messages in flight. */

@@ -1,7 +1,7 @@
 import { errors, type NatsConnection } from '@nats-io/transport-node';
 import type { BusStatus } from '#libs/foundation/ports';
 import { clientInternals, takeOverStaleCheck } from './client-internals.js';
-import type { NatsErrorKind } from './nats-options.js';
+import type { NatsErrorKind, NatsOptions } from './nats-options.js';
 
 export interface StatusListener {
   onStatus(status: BusStatus, server: string): void;
@@ -11,13 +11,22 @@ export interface StatusListener {
 }
 
 /** Watches the connection until it is closed, and translates its events to the port's statuses. */
-export function watchStatus(connection: NatsConnection, listener: StatusListener): void {
-  void follow(connection, listener);
+export function watchStatus(connection: NatsConnection, options: NatsOptions, listener: StatusListener): void {
+  void follow(connection, options.failoverPingIntervalMs ?? Infinity, listener);
   void connection.closed().then(() => listener.onStatus('closed', ''));
 }
 
-async function follow(connection: NatsConnection, listener: StatusListener): Promise<void> {
+async function follow(connection: NatsConnection, failoverPingMs: number, listener: StatusListener): Promise<void> {
   const internals = clientInternals(connection);
+  const { heartbeats, servers } = internals;
+  const pingMs = heartbeats.interval;
+  const choosePingInterval = (): void => {
+    const intervalMs = servers.length() > 1 ? Math.min(pingMs, failoverPingMs) : pingMs;
+    if (intervalMs === heartbeats.interval) return;
+    heartbeats.interval = intervalMs;
+    if (internals.connected) heartbeats.start();
+  };
+  choosePingInterval();
   let messagesAtPing = 0;
   // The reply to a ping can wait behind a backlog in either direction. Arriving messages also prove that the server is alive.
   const isAlive = (): boolean => connection.stats().inMsgs > messagesAtPing && internals.connected;
@@ -33,8 +42,11 @@ async function follow(connection: NatsConnection, listener: StatusListener): Pro
       case 'ldm':
         listener.onLameDuck(status.server);
         break;
+      case 'update':
+        choosePingInterval();
+        break;
       case 'ping':
-        if (status.pendingPings > 1 && isAlive()) internals.heartbeats.start();
+        if (status.pendingPings > 1 && isAlive()) heartbeats.start();
         messagesAtPing = connection.stats().inMsgs;
         break;
       case 'staleConnection':

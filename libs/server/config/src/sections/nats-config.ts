@@ -83,7 +83,11 @@ export class NatsConfig {
   })
   maxReconnectAttempts = -1;
 
-  @MillisecondsSetting({ doc: 'Interval between pings on an idle connection.', min: 100, max: 600_000 })
+  @MillisecondsSetting({
+    doc: 'Interval between pings. With several servers, at most a sixth of cluster.down_after_ms.',
+    min: 100,
+    max: 600_000,
+  })
   pingIntervalMs = 2_000;
 }
 

@@ -37,6 +37,13 @@ export interface BusNeeds {
 
 export type ConnectBuses = (needs: BusNeeds) => Promise<Buses>;
 
+/**
+ * A hung server is left within three pings, which must be well before its clients are declared down. With two of three
+ * storage nodes on that server, requests would otherwise fail instead of waiting.
+ */
+const PINGS_UNTIL_DOWN = 6;
+const MIN_PING_INTERVAL_MS = 100;
+
 /** Connects to NATS. Rejects with a NatsConnectError whose message names the servers. */
 export const natsBuses: ConnectBuses = async (needs) => {
   const { config, role, nodeId, logger, signal } = needs;
@@ -48,6 +55,7 @@ export const natsBuses: ConnectBuses = async (needs) => {
   const log = new NatsLog(logger);
   const connections = await NatsConnections.open({
     ...natsOptions(nats),
+    failoverPingIntervalMs: Math.max(MIN_PING_INTERVAL_MS, cluster.downAfterMs / PINGS_UNTIL_DOWN),
     ...(needs.isClusterPort === true &&
       nats.gatewayUser !== '' && {
         credentials: { kind: 'user', user: nats.gatewayUser, password: nats.gatewayPassword } as const,
