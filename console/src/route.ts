@@ -15,9 +15,13 @@ function subscribe(onChange: () => void): () => void {
   return () => removeEventListener('hashchange', onChange);
 }
 
-export function useRoute(): Route {
-  const [page, query] = useSyncExternalStore(subscribe, () => location.hash.slice(2)).split('?');
+export function routeOf(fragment: string): Route {
+  const [page, query] = fragment.slice(2).split('?');
   return { page, parameters: new URLSearchParams(query) };
+}
+
+export function useRoute(): Route {
+  return routeOf(useSyncExternalStore(subscribe, () => location.hash));
 }
 
 export function keysLink({ store, database }: Database, key?: Bytes): string {

@@ -588,6 +588,12 @@ describe('the console of a standalone server', () => {
     await run('DEL long');
   });
 
+  scenario('runs a line in the selected database before the page shows the selection', async () => {
+    // The browser may handle the next keys before it reports the address that SELECT has set. This reports none.
+    await page.evaluate(`history.replaceState(null, '', '#/commands?store=default&database=4')`);
+    expect(await enter('DBSIZE')).toBe('(integer) 0');
+  });
+
   scenario('asks before a dangerous command, and refuses one that blocks', async () => {
     // The second line is typed before the first has its reply.
     await page.keyboard.type('SELECT 5\nSET doomed 1\n');

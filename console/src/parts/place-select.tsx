@@ -2,14 +2,16 @@
 import { type ReactNode, use } from 'react';
 import type { Database } from '../api/keys.js';
 import { SessionContext } from '../api/session.js';
-import { useRoute } from '../route.js';
+import { type Route, useRoute } from '../route.js';
 
 const DATABASES = Array.from({ length: 16 }, (_, database) => database);
 
-export function usePlace(): Database {
-  const { parameters } = useRoute();
-  const { stores } = use(SessionContext);
+export function placeOf({ parameters }: Route, stores: readonly string[]): Database {
   return { store: parameters.get('store') ?? stores[0] ?? 'default', database: Number(parameters.get('database')) };
+}
+
+export function usePlace(): Database {
+  return placeOf(useRoute(), use(SessionContext).stores);
 }
 
 export function StoreSelect({ linkTo }: { readonly linkTo: (store: string) => string }): ReactNode {

@@ -1,8 +1,9 @@
 /** The command line. The gateway decides what the user may run, what needs a confirmation and what needs a connection. */
-import { type ReactNode, useEffect, useRef, useState } from 'react';
+import { type ReactNode, use, useEffect, useRef, useState } from 'react';
 import { type ApiError, get, hasCode, post, storePath } from '../../api/client.js';
 import type { Database } from '../../api/keys.js';
 import type { CommandDescription, CommandReply } from '../../api/replies.js';
+import { SessionContext } from '../../api/session.js';
 import { useResource } from '../../api/use-resource.js';
 import { base64Of, type Bytes, decoded, latin1Of, shown, utf8 } from '../../data/bytes.js';
 import { commandWords } from '../../data/command-words.js';
@@ -12,8 +13,8 @@ import { replyText } from '../../data/reply-text.js';
 import { BytesText, PREVIEW_BYTES } from '../../parts/bytes-text.js';
 import { Failure } from '../../parts/feedback.js';
 import { Dialog } from '../../parts/form.js';
-import { PlaceSelect, usePlace } from '../../parts/place-select.js';
-import { commandsLink } from '../../route.js';
+import { placeOf, PlaceSelect, usePlace } from '../../parts/place-select.js';
+import { commandsLink, routeOf } from '../../route.js';
 import { CommandInput } from './command-input.js';
 import { beginEntry, clearTranscript, type Entry, type Outcome, useTranscript } from './transcript.js';
 
@@ -34,7 +35,7 @@ export function CommandsPage(): ReactNode {
   const place = usePlace();
   const commands = useResource('commands', readCommands);
   const [question, setQuestion] = useState<Question>();
-  const runLine = useLineRunner(place, setQuestion, commands.data?.commands);
+  const runLine = useLineRunner(setQuestion, commands.data?.commands);
   return (
     <>
       <div className="row toolbar">
@@ -55,11 +56,13 @@ export function CommandsPage(): ReactNode {
 
 /** Lines run one after another, so a line that is typed ahead sees the effect of the earlier ones, also of a SELECT. */
 function useLineRunner(
-  place: Database,
   ask: (question: Question) => void,
   commands: readonly CommandDescription[] | undefined,
 ): (line: string) => void {
-  const queue = useRef({ last: Promise.resolve(place), waiting: 0, isClosed: false });
+  const { stores } = use(SessionContext);
+  // After a SELECT, the next line can arrive before the page has been rendered for the new address.
+  const currentPlace = (): Database => placeOf(routeOf(location.hash), stores);
+  const queue = useRef({ last: Promise.resolve(currentPlace()), waiting: 0, isClosed: false });
   useEffect(() => () => void (queue.current.isClosed = true), []);
   const run = async (line: string, at: Database): Promise<Database> => {
     const finish = beginEntry(promptOf(at), line);
@@ -90,7 +93,7 @@ function useLineRunner(
   };
   return (line) => {
     const { current } = queue;
-    const previous = current.waiting++ === 0 ? Promise.resolve(place) : current.last;
+    const previous = current.waiting++ === 0 ? Promise.resolve(currentPlace()) : current.last;
     // Leaving the page drops the waiting lines, so that none runs as the next user after a logout.
     current.last = previous.then((at) => (current.isClosed ? at : run(line, at)));
   };
