@@ -9,6 +9,8 @@ const CONNECT_LIMIT_MS = 5_000;
 const REPLY_LIMIT_MS = 10_000;
 /** While a reply is late, the client asks this often whether a node is busy. */
 const BUSY_CHECK_MS = 2_000;
+/** One check also finds nodes that delay nothing, such as another gateway that collects its garbage. */
+const CHECKS_BEFORE_NAMING = 2;
 /** The reply limit is not extended beyond this time. Normally the gateway's own deadline ends the wait much earlier. */
 const MAX_BUSY_WAIT_MS = 300_000;
 
@@ -49,8 +51,8 @@ export class RespClient {
   private busyCheck: NodeJS.Timeout | undefined;
   /** The second connection, while it asks for the busy nodes. */
   private probe: RespClient | undefined;
-  /** A node is named once, although its work may change while it catches up. */
-  private readonly namedNodes = new Set<string>();
+  /** The number of checks that found each node busy. A node is named once, although its work may change while it catches up. */
+  private readonly busyCounts = new Map<string, number>();
 
   /** With `onBusy`, a command waits beyond the reply limit while a node is busy. It is called with a message for the user. */
   constructor(
@@ -109,8 +111,10 @@ export class RespClient {
       const busy = /^hypercache_busy_nodes:(.+)$/m.exec(String(await probe.run('CLUSTER', 'INFO')))?.[1];
       if (busy === undefined) return;
       for (const [node, work] of busy.split(',').map((entry) => entry.split('='))) {
-        if (!this.namedNodes.has(node)) this.onBusy?.(`Waiting for ${node}, which is busy with long work (${work}).`);
-        this.namedNodes.add(node);
+        const count = (this.busyCounts.get(node) ?? 0) + 1;
+        this.busyCounts.set(node, count);
+        if (count === CHECKS_BEFORE_NAMING)
+          this.onBusy?.(`Waiting for ${node}, which is busy with long work (${work}).`);
       }
     } catch (error) {
       if (!(error instanceof ReplyError && error.reply.startsWith('NOPERM'))) return;
