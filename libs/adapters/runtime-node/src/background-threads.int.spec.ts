@@ -11,15 +11,19 @@ const PROGRAM = `
   deprioritizeBackgroundThreads();
   const threads = existsSync('/proc/self/task') ? readdirSync('/proc/self/task') : [];
   const background = threads.filter((id) => readFileSync('/proc/self/task/' + id + '/comm', 'utf8').endsWith('V8Worker\\n'));
-  console.log(JSON.stringify({ before, main: getPriority(), background: background.map((id) => getPriority(Number(id))) }));
+  const others = [0, ...threads.filter((id) => !background.includes(id))];
+  const priorities = (ids) => [...new Set(ids.map((id) => getPriority(Number(id))))];
+  console.log(JSON.stringify({ before, others: priorities(others), background: priorities(background) }));
 `;
 
 describe('deprioritizeBackgroundThreads', () => {
-  it("lowers the priority of V8's threads on Linux, and keeps that of the main thread", () => {
+  it("lowers the priority of V8's named threads on Linux, and keeps that of all others", () => {
     const stdin = { contents: PROGRAM, resolveDir: resolve('libs/adapters/runtime-node/src') };
     const args = ['--eval', buildSync({ stdin, bundle: true, platform: 'node', write: false }).outputFiles[0].text];
-    const { before, main, background } = JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8' }));
-    expect(main).toBe(before);
-    expect([...new Set(background)]).toEqual(process.platform === 'linux' ? [Math.min(before + 10, 19)] : []);
+    const { before, others, background } = JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8' }));
+    expect(others).toEqual([before]);
+    // Node 22 does not name these threads.
+    const mustHaveNames = process.platform === 'linux' && Number.parseInt(process.versions.node, 10) >= 24;
+    expect(background).toEqual(mustHaveNames || background.length > 0 ? [Math.min(before + 10, 19)] : []);
   });
 });

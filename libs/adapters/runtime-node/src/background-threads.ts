@@ -7,7 +7,7 @@ import { constants, getPriority, setPriority } from 'node:os';
 import { setV8Flags } from './v8-flags.js';
 
 const THREADS_FOLDER = '/proc/self/task';
-/** The names of V8's threads in Node 24, and from Node 25 on. Other threads keep their priority. */
+/** The names of V8's threads in Node 24, and from Node 25 on. In Node 20 and 22 they have none, and keep their priority. */
 const V8_THREAD_NAMES = ['V8Worker', 'node-V8Worker'];
 /** Each thread still gets a tenth of a saturated core, so that a busy service goes on compiling. */
 const NICE_STEPS = 10;
