@@ -1,5 +1,7 @@
 import { spawnSync } from 'node:child_process';
-import { closeSync, openSync } from 'node:fs';
+import { closeSync, mkdtempSync, openSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 
 /** Lets a child process import the sources directly, by resolving `./x.js` to `./x.ts`. */
 const HOOKS = `data:text/javascript,${encodeURIComponent(`
@@ -10,14 +12,15 @@ const HOOKS = `data:text/javascript,${encodeURIComponent(`
     },
   });`)}`;
 
-/** Runs a script that has a `logger`, and writes into `output`. */
+/** Runs a script that has a `logger`, and writes into `output`. No file can grow, as on a full disk. */
 function run(script: string, output: number | 'pipe' = 'pipe') {
   const source = `
     import { createLogger } from ${JSON.stringify(new URL('./pino-logger.ts', import.meta.url).href)};
     const logger = createLogger({ level: 'INFO', bindings: { nodeId: 'n1' } });
     ${script}`;
   const flags = ['--no-warnings', '--experimental-transform-types', '--conditions=hc-src', '--import', HOOKS];
-  return spawnSync(process.execPath, [...flags, '--input-type=module', '-e', source], {
+  const command = [process.execPath, ...flags, '--input-type=module', '-e', source];
+  return spawnSync('sh', ['-c', 'ulimit -f 0 && exec "$@"', 'sh', ...command], {
     encoding: 'utf8',
     stdio: ['ignore', output, 'pipe'],
     timeout: 20_000,
@@ -37,8 +40,9 @@ describe('standard output', () => {
     expect(JSON.parse(lines[19_999])).toMatchObject({ message: 'line 19999', nodeId: 'n1' });
   });
 
-  it('may be a file on a full disk: the process keeps running, and exits normally', () => {
-    const full = openSync('/dev/full', 'w');
+  it('may be a file that cannot grow: the process keeps running, and exits normally', () => {
+    const folder = mkdtempSync(join(tmpdir(), 'hc-output-'));
+    const full = openSync(join(folder, 'log'), 'w');
     const child = run(
       `for (let i = 0; i < 3; i++) {
         logger.log('INFO', 'LIFECYCLE', 'line ' + i);
@@ -48,7 +52,8 @@ describe('standard output', () => {
       full,
     );
     closeSync(full);
-    expect(child.stderr).toBe('ENOSPC\n'.repeat(3));
+    rmSync(folder, { recursive: true });
+    expect(child.stderr).toBe('EFBIG\n'.repeat(3));
     expect(child.status).toBe(3);
   });
 });
