@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { lstat, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { syncFolder } from '#libs/adapters/disk-files';
 import { ToolError } from '../tools/tool-error.js';
 import { refuseTerminal, STANDARD_STREAM, writeStandardOutput } from './standard-streams.js';
 
@@ -47,7 +48,6 @@ export async function writeOutputFile(path: string, chunks: AsyncIterable<Uint8A
     await file.close();
     await rm(partial, { force: true });
   }
-  const folder = await open(dirname(path));
-  await folder.sync().finally(() => folder.close());
+  syncFolder(dirname(path));
   return bytes;
 }

@@ -3,9 +3,10 @@ import { mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/prom
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { DiskCallback, DiskError, DiskFile } from '#libs/foundation/ports';
-import { diskContract } from '#libs/testing/ports-contract';
+import { diskContract, type DiskHarness } from '#libs/testing/ports-contract';
 import { FilesDisk, type FileSystemCalls } from './index.js';
 import { describeWith } from '../../../../test/support/prerequisites.js';
+import { useWindowsFiles } from '../../../../test/support/windows-files.js';
 
 type FsyncCall = FileSystemCalls['fsync'];
 
@@ -51,7 +52,7 @@ async function temporaryFolder(): Promise<string> {
 
 afterAll(() => Promise.all(folders.map((folder) => rm(folder, { recursive: true, force: true }))));
 
-diskContract('files', async () => {
+async function makeHarness(): Promise<DiskHarness> {
   const folder = join(await temporaryFolder(), 'root');
   const { calls, failNextSync, holdNextSync } = breakableCalls();
   return {
@@ -61,12 +62,49 @@ diskContract('files', async () => {
     holdNextSync,
     close: () => rm(folder, { recursive: true, force: true }),
   };
-});
+}
+
+diskContract('files', makeHarness);
 
 describe('FilesDisk', () => {
   const errorOf = <T>(call: (done: DiskCallback<T>) => void): Promise<DiskError | undefined> =>
     new Promise((resolve) => call((error) => resolve(error)));
   const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
+
+  /** Replaces a file while every sync of a file, or of a folder, fails with `code`. */
+  async function writeWithFailingSync(kind: 'isFile' | 'isDirectory', code: string): Promise<DiskError | undefined> {
+    const error = Object.assign(new Error(code), { code, syscall: 'fsync' });
+    const fsync = ((fd: number, done: fs.NoParamCallback) =>
+      fs.fstatSync(fd)[kind]() ? setImmediate(done, error) : fs.fsync(fd, done)) as FsyncCall;
+    const disk = new FilesDisk(await temporaryFolder(), { calls: { ...fs, fsync } });
+    return errorOf<void>((done) => disk.writeFileAtomic('f', bytes('x'), done));
+  }
+
+  describe('under the rules of Windows', () => {
+    useWindowsFiles();
+    diskContract('files', async () => ({ ...(await makeHarness()), protectsOpenFiles: true }));
+
+    it.each(['EPERM', 'EIO'])('reports %s from the sync of a file', async (code) => {
+      expect((await writeWithFailingSync('isFile', code))?.message).toContain(`f.hc-tmp failed: ${code}`);
+    });
+
+    it('never truncates another file that has taken the name of an open one', async () => {
+      const folder = await temporaryFolder();
+      const disk = new FilesDisk(folder);
+      const file = await new Promise<DiskFile>((resolve) => disk.open('f', { create: true }, (_, one) => resolve(one)));
+      await rm(join(folder, 'f'));
+      expect((await errorOf<void>((done) => file.truncate(0, done)))?.code).toBe('not-found');
+      await writeFile(join(folder, 'f'), 'other');
+      expect((await errorOf<void>((done) => file.truncate(0, done)))?.code).toBe('io');
+      expect(await readFile(join(folder, 'f'), 'utf8')).toBe('other');
+      await errorOf<void>((done) => file.close(done));
+    });
+  });
+
+  it.each(['EPERM', 'EIO'])('reports %s from the sync of a file or a folder', async (code) => {
+    expect((await writeWithFailingSync('isFile', code))?.message).toContain(code);
+    expect((await writeWithFailingSync('isDirectory', code))?.message).toContain(code);
+  });
 
   it('keeps a sync failure when the file is reopened, until the file is removed', async () => {
     const { calls, failNextSync } = breakableCalls();

@@ -169,9 +169,11 @@ export class FilesDisk implements Disk {
 
   private openExisting(path: string, flags: number, appendsInline: boolean, done: DiskCallback<DiskFile>): void {
     const { calls, failures, maxQueuedOperations } = this;
-    calls.open(this.absolute(path), flags, 0o644, (error, fd) => {
+    const absolutePath = this.absolute(path);
+    calls.open(absolutePath, flags, 0o644, (error, fd) => {
       if (error) fail(done, diskErrorOf(error, path));
-      else done(undefined, new FilesFile(path, fd, calls, failures, { maxQueuedOperations, appendsInline }));
+      else
+        done(undefined, new FilesFile(path, fd, calls, failures, { absolutePath, maxQueuedOperations, appendsInline }));
     });
   }
 

@@ -4,6 +4,7 @@ import type { FileSystemCalls } from './file-system-calls.js';
 import { InlineWriter } from './inline-writer.js';
 import { OperationQueue } from './operation-queue.js';
 import type { SyncFailures } from './sync-failures.js';
+import { truncateAppending } from './truncate-appending.js';
 import { readUpTo, writeAll } from './whole-buffers.js';
 
 /** Up to this length a read allocates without asking for the file's size first, which would cost a second call. */
@@ -12,6 +13,7 @@ const UNCHECKED_READ_BYTES = 1024 * 1024;
 const MAX_INLINE_BYTES = 256 * 1024;
 
 export interface FilesFileOptions {
+  readonly absolutePath: string;
   readonly maxQueuedOperations: number;
   readonly appendsInline: boolean;
 }
@@ -22,6 +24,7 @@ export interface FilesFileOptions {
  * a failure to only one of them.
  */
 export class FilesFile implements DiskFile {
+  private readonly absolutePath: string;
   private readonly queue: OperationQueue;
   private readonly syncs: OperationQueue;
   private readonly inline: InlineWriter | undefined;
@@ -33,8 +36,9 @@ export class FilesFile implements DiskFile {
     private readonly fd: number,
     private readonly calls: FileSystemCalls,
     private readonly failures: SyncFailures,
-    { maxQueuedOperations, appendsInline }: FilesFileOptions,
+    { absolutePath, maxQueuedOperations, appendsInline }: FilesFileOptions,
   ) {
+    this.absolutePath = absolutePath;
     this.queue = new OperationQueue(maxQueuedOperations);
     this.syncs = new OperationQueue(maxQueuedOperations, () => this.onSyncsDone?.());
     this.inline = appendsInline ? new InlineWriter(fd, path, calls) : undefined;
@@ -70,7 +74,7 @@ export class FilesFile implements DiskFile {
 
   truncate(length: number, done: DiskCallback): void {
     this.enqueue(done, (finish) => {
-      this.calls.ftruncate(this.fd, length, (error) =>
+      truncateAppending(this.calls, { fd: this.fd, absolutePath: this.absolutePath }, length, (error) =>
         finish(error ? diskErrorOf(error, this.path) : undefined, undefined),
       );
     });

@@ -2,6 +2,7 @@ import { dirname } from 'node:path';
 import type { DiskCallback, DiskError } from '#libs/foundation/ports';
 import { diskErrorOf } from './disk-errors.js';
 import type { FileSystemCalls } from './file-system-calls.js';
+import { canSyncFolders } from './folder-sync.js';
 
 /**
  * Remembers every path whose fsync has failed. After such a failure the kernel may have dropped the dirty pages and
@@ -51,6 +52,7 @@ export class SyncFailures {
 
   /** Syncs a folder by path, which makes a created, renamed or removed name durable. */
   syncFolder(root: string, folder: string, done: DiskCallback, lastFailure?: DiskError): void {
+    if (!canSyncFolders()) return queueMicrotask(() => done(undefined));
     this.calls.open(folder === '' ? root : `${root}/${folder}`, 'r', (error, fd) => {
       if (error) return done(diskErrorOf(error, folder));
       this.sync(fd, folder, (failure) => this.calls.close(fd, () => done(failure)), lastFailure);

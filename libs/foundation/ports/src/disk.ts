@@ -1,6 +1,7 @@
 /**
  * Callback-based file access. Every call completes asynchronously through its callback, so hosts need no promises.
  * Paths are relative to the disk's root and use `/`. Absolute paths and `..` are rejected.
+ * On Windows, a file must be closed before it is replaced, and must still have its name when it is truncated.
  */
 export type DiskErrorCode = 'not-found' | 'exists' | 'no-space' | 'io' | 'invalid-path' | 'closed';
 

@@ -4,6 +4,8 @@ import { DiskError, type Disk, type DiskCallback, type DiskFile } from '#libs/fo
 export interface DiskHarness {
   /** An empty disk. */
   readonly disk: Disk;
+  /** Whether the system refuses to replace a file while it is open, as Windows does. */
+  readonly protectsOpenFiles?: boolean;
   /** Opens a second disk on the same storage, as after a process restart. Omit it if nothing survives a restart. */
   reopen?(): Disk;
   /** Makes exactly the next sync of an open file fail with an `io` error. */
@@ -76,6 +78,16 @@ export function diskContract(
     const write = (path: string, content: string): Promise<void> =>
       valueOf((done) => harness.disk.writeFileAtomic(path, bytes(content), done));
     const list = (folder: string): Promise<readonly string[]> => valueOf((done) => harness.disk.list(folder, done));
+
+    /** Replaces an open file that contains 'old'. Where that is refused, it must succeed once the file is closed. */
+    async function replaceOpen(file: DiskFile, replace: (done: DiskCallback) => void): Promise<void> {
+      expect(await codeOf(replace)).toBe(harness.protectsOpenFiles ? 'io' : undefined);
+      expect(await read(file, 0, 10)).toBe('old');
+      if (!harness.protectsOpenFiles) return;
+      expect(await contentOf(harness.disk, file.path)).toBe('old');
+      await valueOf((done) => file.close(done));
+      await valueOf(replace);
+    }
 
     beforeEach(async () => {
       harness = await makeHarness();
@@ -254,8 +266,8 @@ export function diskContract(
       it('leaves an open file unchanged when its name is given new content', async () => {
         await write('replaced', 'old');
         const file = await open('replaced', false);
-        await write('replaced', 'new');
-        expect(await read(file, 0, 10)).toBe('old');
+        await replaceOpen(file, (done) => harness.disk.writeFileAtomic('replaced', bytes('new'), done));
+        expect(await contentOf(harness.disk, 'replaced')).toBe('new');
       });
 
       it('fails with not-found for a missing file', async () => {
@@ -286,8 +298,7 @@ export function diskContract(
         await write('target', 'old');
         const file = await open('target', false);
         await write('source', 'new');
-        await valueOf((done) => harness.disk.rename('source', 'target', done));
-        expect(await read(file, 0, 10)).toBe('old');
+        await replaceOpen(file, (done) => harness.disk.rename('source', 'target', done));
         expect(await codeOf((done) => harness.disk.rename('none', 'target', done))).toBe('not-found');
         await write('folder/f', 'x');
         expect(await codeOf((done) => harness.disk.rename('target', 'folder', done))).toBe('io');

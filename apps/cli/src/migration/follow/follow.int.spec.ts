@@ -5,6 +5,7 @@ import { Duplex } from 'node:stream';
 import { mock } from 'node:test';
 import { describeBesideRedis, RealRedis } from '../../../../../test/support/real-redis.js';
 import { until } from '../../../../../test/support/until.js';
+import { useWindowsFiles } from '../../../../../test/support/windows-files.js';
 import { ToolError } from '../../tools/tool-error.js';
 import type { Job } from '../job.js';
 import { Rig } from '../migration-rig.support.spec.js';
@@ -72,6 +73,16 @@ describeBesideRedis('import --follow', () => {
     await verifyCopy(job, options);
     target.call('SET extra 1', 'SET early 2 KEEPTTL');
     await expect(verifyCopy(job, options)).rejects.toThrow('verification failed for 2 of 5 keys');
+  });
+
+  describe('under the rules of Windows', () => {
+    useWindowsFiles();
+
+    it('loads the snapshot', async () => {
+      const following = follow(new Rig());
+      expect(await Promise.race([following.result, following.prints('Loaded 1 ')])).toBeUndefined();
+      await following.stop();
+    });
   });
 
   it('refuses a FAILOVER on a port that serves nothing else, and closes that port at the end', async () => {

@@ -123,7 +123,7 @@ export class Follower {
     for (let attempt = 1; ; attempt++) {
       this.transferredBytes = 0;
       const link = this.link ?? (await this.connect(undefined, signal));
-      const handle = await openTemporaryFile();
+      const handle = await openTemporaryFile('write');
       try {
         const bytes = await link.receiveSnapshot(handle, (received) => (this.transferredBytes = received));
         this.transferredBytes = undefined;

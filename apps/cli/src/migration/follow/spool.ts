@@ -47,7 +47,7 @@ export class Spool {
       this.diskBytes += chunk.length;
       let file = this.files.at(-1);
       if (file === undefined || file.written >= limits.fileBytes) {
-        this.files.push((file = { handle: await openTemporaryFile(), written: 0, read: 0 }));
+        this.files.push((file = { handle: await openTemporaryFile('append'), written: 0, read: 0 }));
       }
       await append(file.handle, chunk);
       file.written += chunk.length;

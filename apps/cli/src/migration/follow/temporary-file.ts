@@ -4,10 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ToolError } from '../../tools/tool-error.js';
 
-/** Opens a file for appending and reading. It has no name, so its contents vanish even if the process is killed. */
-export async function openTemporaryFile(): Promise<FileHandle> {
+/**
+ * Opens a file for writing and reading. It has no name, so its contents vanish even if the process is killed.
+ * On Windows, only the mode `write` can truncate, and only `append` can write while a read moves the file position.
+ */
+export async function openTemporaryFile(mode: 'append' | 'write'): Promise<FileHandle> {
   const path = join(tmpdir(), `hypercache-${randomUUID()}`);
-  const handle = await open(path, 'ax+', 0o600).catch(failWithAdvice);
+  const handle = await open(path, mode === 'append' ? 'ax+' : 'wx+', 0o600).catch(failWithAdvice);
   await unlink(path);
   return handle;
 }

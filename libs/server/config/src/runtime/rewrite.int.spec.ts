@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TableSetting } from '#libs/control/cluster';
 import { changeOf, loadConfig, RuntimeConfig, SettingsFile, rewriteText as rewriteWith } from '../index.js';
+import { useWindowsFiles } from '../../../../../test/support/windows-files.js';
 
 const SHIPPED = 'configs/hypercache.yaml';
 
@@ -155,6 +156,17 @@ describe('rewriting a configuration file', () => {
       config.follow([]);
       expect(rewritten()).toBe(before);
       expect(readFileSync(SHIPPED, 'utf8')).toBe(before);
+    });
+
+    describe('under the rules of Windows', () => {
+      useWindowsFiles();
+
+      it('replaces the file', () => {
+        const file = join(folder, 'own.yaml');
+        writeFileSync(file, 'logging:\n  level: INFO\n');
+        new SettingsFile(file).rewrite([{ path: 'logging.level', value: 'TRACE' }]);
+        expect(readFileSync(file, 'utf8')).toBe('logging:\n  level: TRACE\n');
+      });
     });
 
     it('fails if there is no file', () => {

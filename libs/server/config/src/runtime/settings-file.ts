@@ -12,6 +12,7 @@ import {
 } from 'node:fs';
 import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { syncFolder } from '#libs/adapters/disk-files';
 import type { TableSetting } from '#libs/control/cluster';
 import { formatOf, type FileFormat } from '../sources/file-format.js';
 import { readFileText } from '../sources/file-text.js';
@@ -95,15 +96,6 @@ function writeSynced(file: string, bytes: Buffer, mode: number): void {
   const descriptor = openSync(file, 'w', mode);
   try {
     for (let written = 0; written < bytes.length;) written += writeSync(descriptor, bytes, written);
-    fsyncSync(descriptor);
-  } finally {
-    closeSync(descriptor);
-  }
-}
-
-function syncFolder(folder: string): void {
-  const descriptor = openSync(folder, 'r');
-  try {
     fsyncSync(descriptor);
   } finally {
     closeSync(descriptor);
