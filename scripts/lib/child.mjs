@@ -42,11 +42,14 @@ export function run(command, args, options = {}) {
   return new Promise((resolve) => {
     let output = '';
     let timer;
-    const child = spawn(command, args, {
+    // On Windows, npm is a batch file and needs a shell, for which Node quotes nothing.
+    const shell = process.platform === 'win32' && command === 'npm';
+    const program = shell ? [command, ...args.map((arg) => `"${arg}"`)].join(' ') : command;
+    const child = spawn(program, shell ? [] : args, {
       cwd: ROOT,
       env: options.env ?? process.env,
       stdio: ['ignore', 'pipe', 'pipe'],
-      shell: process.platform === 'win32',
+      shell,
     });
     if (options.priority !== undefined && child.pid !== undefined) setPriority(child.pid, options.priority);
     track(child);
