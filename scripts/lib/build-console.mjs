@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { checkConsoleNotices } from './bundle-assets.mjs';
 import { run } from './child.mjs';
 import { inRoot } from './paths.mjs';
 
@@ -43,5 +44,6 @@ export async function buildConsole() {
   const env = { ...process.env, NODE_ENV: 'production' };
   const result = await run(process.execPath, [VITE, 'build', SOURCES, '--configLoader', 'native'], { env });
   if (!result.ok) throw new Error(`the build of the console failed:\n${result.output.trimEnd()}`);
+  checkConsoleNotices(readFileSync(join(OUTPUT, 'licenses.txt'), 'utf8'));
   writeFileSync(STAMP, stamp);
 }

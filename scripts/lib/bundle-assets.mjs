@@ -17,18 +17,39 @@ const LICENCES_OF_LEVEL = {
   'leveldb-licence.txt': 'deps/leveldb/leveldb-1.20/LICENSE',
   'snappy-licence.txt': 'deps/snappy/snappy/COPYING',
 };
+/** Texts that a package does not ship as a licence file: the headers of protobuf's sources, and Snowball's COPYING. */
+const ADDED_LICENCES = new Map([
+  ['@bufbuild/protobuf', 'scripts/licences/protobuf.txt'],
+  ['@orama/stemmers', 'scripts/licences/snowball.txt'],
+]);
 const LICENCE_FILE = /^(licen[cs]e|notice|third_party_notices)\b|-ui-bundle\.js\.LICENSE\.txt$/i;
 
 /**
  * @param {string} folder the folder of an installed package, relative to the root
  * @returns {string}
+ * @throws {Error} if the package has no licence text
  */
-function licenceOf(folder) {
+export function licenceOf(folder) {
   const { name, version, license } = JSON.parse(readFileSync(inRoot(folder, 'package.json'), 'utf8'));
-  const texts = readdirSync(inRoot(folder), { withFileTypes: true })
+  const files = readdirSync(inRoot(folder), { withFileTypes: true })
     .filter((entry) => entry.isFile() && LICENCE_FILE.test(entry.name))
-    .map((entry) => readFileSync(inRoot(folder, entry.name), 'utf8').trim());
+    .map((entry) => inRoot(folder, entry.name));
+  const added = ADDED_LICENCES.get(name);
+  if (added !== undefined) files.push(inRoot(added));
+  const texts = files.map((file) => readFileSync(file, 'utf8').trim()).filter(Boolean);
+  if (texts.length === 0)
+    throw new Error(`${name} has no licence text; add one to ADDED_LICENCES in scripts/lib/bundle-assets.mjs`);
   return [`===== ${name} ${version} (${license})`, ...texts].join('\n\n');
+}
+
+/**
+ * @param {string} notices the licence file that Vite writes
+ * @returns {void}
+ * @throws {Error} if a package has only a heading
+ */
+export function checkConsoleNotices(notices) {
+  const name = /\n## (\S+) - \d.*\s*(?:\n## \S+ - \d|$)/.exec(`\n${notices}`)?.[1];
+  if (name !== undefined) throw new Error(`the build of the console failed: ${name} has no licence text`);
 }
 
 /**
