@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { COORDINATOR_DATA_LOST } from '#libs/control/cluster';
 import type { ProcessRole, ProcessState } from '#libs/server/launcher';
 
-/** How long the cluster may take to serve any client. */
+/** How long the cluster may take to serve any client, counted from the last progress of a node that reads its log. */
 const SERVING_LIMIT_MS = 60_000;
 /** How long to wait for the remaining processes once the cluster is serving. */
 const STRAGGLER_LIMIT_MS = 15_000;
@@ -19,6 +19,7 @@ interface Service {
   readonly role: ProcessRole;
   readonly state: ProcessState;
   readonly lastWarning?: string | undefined;
+  pollProgress?(): boolean;
 }
 
 interface StartupTimes {
@@ -65,7 +66,8 @@ export async function waitForStartup(
     // The operator needs the running processes for a recovery, so the wait for it has no limit.
     if (now - checkedAt >= RECOVERY_POLL_MS) {
       checkedAt = now;
-      if (services.some(awaitsRecovery)) startedAt = now;
+      const progressing = services.filter((service) => service.pollProgress?.());
+      if (progressing.length > 0 || services.some(awaitsRecovery)) startedAt = now;
     }
     servingSince = isServing(services) ? (servingSince ?? now) : undefined;
     const status = startupStatus(services, { waitedMs: now - startedAt, servingMs: now - (servingSince ?? now) });

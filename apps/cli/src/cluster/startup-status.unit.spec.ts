@@ -1,5 +1,6 @@
+import { mock } from 'node:test';
 import type { ProcessRole, ProcessState } from '#libs/server/launcher';
-import { startupStatus } from './startup-status.js';
+import { startupStatus, waitForStartup } from './startup-status.js';
 
 const NOW = { waitedMs: 1_000, servingMs: 0 };
 const LATE = { waitedMs: 3_600_000, servingMs: 0 };
@@ -47,5 +48,25 @@ describe('a starting cluster', () => {
     ]) {
       expect(startupStatus(services, NOW)).toBe('failed');
     }
+  });
+});
+
+describe('the wait for a node that reads its log', () => {
+  afterEach(() => mock.restoreAll());
+
+  it.each([
+    { readsUntilMs: 180_000, status: 'ready', endMs: 210_000 },
+    { readsUntilMs: 90_000, status: 'failed', endMs: 150_000 },
+    { readsUntilMs: 0, status: 'failed', endMs: 60_000 },
+  ])('is $status at $endMs ms after progress until $readsUntilMs ms', async ({ readsUntilMs, status, endMs }) => {
+    let nowMs = 0;
+    mock.method(performance, 'now', () => nowMs);
+    const node = { ...cluster('', 's', '')[0], pollProgress: () => nowMs <= readsUntilMs };
+    const advance = (): boolean => {
+      nowMs += 30_000;
+      if (nowMs === 210_000) node.state = 'ready';
+      return false;
+    };
+    expect([await waitForStartup([...cluster('r', ''), node], advance), nowMs]).toEqual([status, endMs]);
   });
 });

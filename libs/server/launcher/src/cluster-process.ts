@@ -5,7 +5,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, existsSync, fstatSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { failureText, lastWarning } from './process-log.js';
+import { failureText, lastRecoveredBytes, lastWarning } from './process-log.js';
 import { signalProcess, type ServiceRole } from '#libs/server/service-process';
 
 const MIN_READY_POLL_MS = 20;
@@ -66,6 +66,7 @@ export class ClusterProcess {
   private child: ChildProcess | undefined;
   /** The size of the log before the last start. */
   private logOffset = 0;
+  private recoveredBytes: number | undefined;
 
   constructor(private readonly settings: ProcessSettings) {}
 
@@ -109,7 +110,17 @@ export class ClusterProcess {
     return signal === 'SIGTERM' || signal === 'SIGINT' || signal === 'SIGKILL' ? undefined : signal;
   }
 
+  /** Returns whether the starting process has reported progress in reading its event log since the previous call. */
+  pollProgress(): boolean {
+    if (this.state !== 'starting') return false;
+    const previous = this.recoveredBytes;
+    this.recoveredBytes = lastRecoveredBytes(this.logFile, this.logOffset) ?? previous;
+    // The count falls when a node reads a damaged log again.
+    return this.recoveredBytes !== previous;
+  }
+
   start(): void {
+    this.recoveredBytes = undefined;
     this.stopping = false;
     this.startedAt = performance.now();
     let resolveExit: () => void;
@@ -151,7 +162,7 @@ export class ClusterProcess {
     return name !== undefined && args[args.lastIndexOf(`--${name}-port`) + 1] === '0';
   }
 
-  /** Rejects if the process exits before it is ready, or is not ready in time. */
+  /** Rejects if the process exits before it is ready, or after a period of `limitMs` without progress. */
   async whenReady(limitMs = Infinity): Promise<void> {
     const { exited } = this;
     await Promise.race([exited, this.pollReport(exited, limitMs)]);
@@ -192,7 +203,12 @@ export class ClusterProcess {
   private async pollReport(exited: Promise<void>, limitMs: number): Promise<void> {
     const calledAt = performance.now();
     const waitedMs = (): number => performance.now() - calledAt;
-    while (this.exited === exited && this.state === 'starting' && waitedMs() <= limitMs) {
+    let allowedMs = limitMs;
+    while (this.exited === exited && this.state === 'starting') {
+      if (waitedMs() > allowedMs) {
+        if (!this.pollProgress()) return;
+        allowedMs = waitedMs() + limitMs;
+      }
       const ports = this.settings.readReport(this);
       if (ports !== undefined) {
         this.ports = ports;

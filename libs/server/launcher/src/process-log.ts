@@ -24,17 +24,36 @@ function readTail(file: string, offset: number): string {
   }
 }
 
-/** The message of the last warning or error that was logged after `offset` bytes. */
-export function lastWarning(logFile: string, offset = 0): string | undefined {
-  for (const line of readTail(logFile, offset).split('\n').reverse()) {
+interface LogLine {
+  readonly level: string;
+  readonly component: string;
+  readonly message: unknown;
+  readonly details?: { readonly doneBytes?: number };
+}
+
+function lastLine(logFile: string, offset: number, matches: (line: LogLine) => boolean): LogLine | undefined {
+  for (const text of readTail(logFile, offset).split('\n').reverse()) {
     try {
-      const { level, message } = JSON.parse(line) as { level: string; message: unknown };
-      if (WARNING_LEVELS.includes(level)) return String(message).slice(0, MAX_WARNING_CHARS);
+      const line = JSON.parse(text) as LogLine;
+      if (matches(line)) return line;
     } catch {
       // The line is truncated, or nats-server wrote it.
     }
   }
   return undefined;
+}
+
+/** The message of the last warning or error that was logged after `offset` bytes. */
+export function lastWarning(logFile: string, offset = 0): string | undefined {
+  const line = lastLine(logFile, offset, ({ level }) => WARNING_LEVELS.includes(level));
+  return line && String(line.message).slice(0, MAX_WARNING_CHARS);
+}
+
+/** How many bytes of its event log a storage node has last reported as read (see log-opening.ts). */
+export function lastRecoveredBytes(logFile: string, offset: number): number | undefined {
+  const isReport = ({ component, details }: LogLine): boolean =>
+    component === 'PERSISTENCE' && details?.doneBytes !== undefined;
+  return lastLine(logFile, offset, isReport)?.details?.doneBytes;
 }
 
 /** Services name their own settings. Returns lines that name the matching flags of the cluster command, if there is one. */

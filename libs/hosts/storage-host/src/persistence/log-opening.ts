@@ -24,7 +24,7 @@ import type { NodeLog } from './node-log.js';
 import { Restorer, type RestorerParts } from './restorer.js';
 import type { SavedTable } from './saved-table.js';
 
-/** The interval between progress log lines. */
+/** The interval between progress log lines. The cluster's launcher keeps waiting while their `doneBytes` changes. */
 const REPORT_EVERY_MS = 2_000;
 
 export interface LogOpeningParts {
