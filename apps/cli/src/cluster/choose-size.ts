@@ -1,7 +1,7 @@
 /** Decides the size of a local cluster from its flags, its data folder and, with `--auto`, the machine. It does no I/O. */
 import { withSize, type ClusterOptions } from './cluster-options.js';
 import { MIB, peakBytes, sizeCluster, type Machine } from './sizing.js';
-import type { StoredSize } from './stored-size.js';
+import { usesPeakReserve, type StoredSize } from './stored-size.js';
 
 export interface SizeFacts {
   readonly machine: Machine;
@@ -72,6 +72,7 @@ function fitToMachine(options: ClusterOptions, facts: SizeFacts): ChosenSize {
     coordinators: options.coordinators,
     minStorage: given.replicationFactor,
     minNodeMemoryBytes: stored?.nodeMemoryBytes,
+    reservesPeak: usesPeakReserve(stored),
     runsNats: options.natsUrl === undefined,
   });
   const { gateways, storage } = sizing.size;

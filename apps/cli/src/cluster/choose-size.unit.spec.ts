@@ -1,5 +1,6 @@
 import { chooseSize, type SizeFacts } from './choose-size.js';
 import { parseClusterOptions, type ClusterFlags } from './cluster-options.js';
+import { MIB } from './sizing.js';
 
 const GIB = 2 ** 30;
 const CONTEXT = { serviceFlags: [], natsUrl: undefined, workingDirectory: '/app', clusterCommand: 'cluster' };
@@ -27,7 +28,11 @@ describe('chooseSize', () => {
 
   it('warns if the nodes together may need more memory than the machine has', () => {
     const machine = { cores: 2, memoryBytes: GIB };
-    expect(choose({ auto: true }, { machine }).notes).toContainEqual(expect.stringContaining('may need 1303 MiB'));
+    const stored = { storage: 1, lastWithData: 1, nodeMemoryBytes: 474 * MIB };
+    expect(choose({ auto: true }, { machine, stored }).notes).toContainEqual(
+      expect.stringContaining('may need 1303 MiB'),
+    );
+    expect(choose({ auto: true }, { machine }).notes).toEqual([expect.stringContaining('limit of 234 MiB')]);
     expect(choose({}, { configuredNodeBytes: 12 * GIB }).notes).toEqual([expect.stringContaining('may need')]);
     expect(choose({}, { configuredNodeBytes: 10 * GIB }).notes).toEqual([]);
   });
@@ -68,6 +73,21 @@ describe('chooseSize', () => {
       expect(choose({}, { stored }).options.storage).toBe(6);
       expect(choose({ auto: true }, { stored }).options).toMatchObject({ storage: 6, nodeMemoryBytes: 5 * GIB });
     });
+
+    it.each([
+      { release: '0.5.0', memoryMib: 1024, gateways: 1, storage: 1, limitMib: 474 },
+      { release: '0.5.0', memoryMib: 4096, gateways: 5, storage: 3, limitMib: 819 },
+      { release: 'this release', memoryMib: 1024, gateways: 1, storage: 1, limitMib: 234, reservesPeak: true },
+      { release: 'this release', memoryMib: 1000, gateways: 1, storage: 1, limitMib: 234, reservesPeak: true },
+    ])(
+      'keeps the size that $release chose, with $memoryMib MiB',
+      ({ memoryMib, gateways, storage, limitMib, reservesPeak }) => {
+        const size = { storage, nodeMemoryBytes: limitMib * MIB };
+        const machine = { cores: 64, memoryBytes: memoryMib * MIB };
+        const facts = { machine, stored: { ...size, lastWithData: storage, reservesPeak } };
+        expect(choose({ auto: true }, facts).options).toMatchObject({ ...size, gateways });
+      },
+    );
 
     it('adds storage nodes, but removes only those without a folder', () => {
       expect(choose({ storage: '7' }, { stored }).options.storage).toBe(7);

@@ -1,16 +1,30 @@
 /** The rule by which `hypercache cluster --auto` fits a cluster to a machine. It does no I/O. */
-import { advisedMemoryBytes } from '#libs/server/config';
+import { advisedMemoryBytes, fittingNodeLimitBytes } from '#libs/server/config';
 
 export const MIB = 2 ** 20;
 /** The most gateways, and the most storage nodes, that one launcher runs. */
 export const MAX_PROCESSES = 64;
 /** The relative CPU cost of one unpipelined operation in each kind of process. Coordinators are not on the request path. */
 const CPU_WEIGHTS = { gateway: 1.75, storage: 1, nats: 1 } as const;
-/** The memory that is reserved for a process, apart from its stores. */
-const PROCESS_BYTES = { gateway: 150 * MIB, storage: 200 * MIB, coordinator: 100 * MIB, nats: 100 * MIB } as const;
+/** The memory that is reserved for a process without stores. */
+const PROCESS_BYTES = { gateway: 150 * MIB, coordinator: 100 * MIB, nats: 100 * MIB } as const;
 /** The share of the machine for all stores. A single storage node takes the same share by default. */
 const STORES_SHARE = 0.6;
 const MIN_NODE_BYTES = 16 * MIB;
+
+/** Converts between the memory limit of a storage node and the memory that is reserved for the node. */
+interface NodeReserve {
+  readonly bytesFor: (limitBytes: number) => number;
+  readonly limitFor: (bytes: number) => number;
+}
+
+const PEAK_RESERVE: NodeReserve = { bytesFor: advisedMemoryBytes, limitFor: fittingNodeLimitBytes };
+const MIN_RESERVE_BYTES = 200 * MIB;
+/** Releases up to 0.5.0 sized their folders with this reserve. Any existing folder may start with it. */
+const MIN_RESERVE: NodeReserve = {
+  bytesFor: (limitBytes) => limitBytes + MIN_RESERVE_BYTES,
+  limitFor: (bytes) => bytes - MIN_RESERVE_BYTES,
+};
 
 export interface Machine {
   readonly cores: number;
@@ -27,6 +41,8 @@ export interface SizeConstraints {
   readonly minStorage?: number | undefined;
   /** The memory limit under which the existing data was written. A lower limit could evict entries. */
   readonly minNodeMemoryBytes?: number | undefined;
+  /** False for a data folder of a release up to 0.5.0, which keeps its size. */
+  readonly reservesPeak?: boolean;
   /** Whether the launcher starts nats-server on this machine. */
   readonly runsNats: boolean;
 }
@@ -50,17 +66,19 @@ export function sizeCluster(machine: Machine, constraints: SizeConstraints): Siz
   if (constraints.nodeMemoryBytes !== undefined) {
     return { fits: true, size: { ...counts, nodeMemoryBytes: constraints.nodeMemoryBytes } };
   }
-  const reserved = reservedBytes(counts, constraints);
-  const storesBytes = Math.min(STORES_SHARE * machine.memoryBytes, machine.memoryBytes - reserved);
-  const share = Math.floor(storesBytes / counts.storage / MIB) * MIB;
+  const reserve = reserveOf(constraints);
+  const others = otherProcessesBytes(counts.gateways, constraints);
+  const fitting = reserve.limitFor((machine.memoryBytes - others) / counts.storage);
+  const share = Math.floor(Math.min((STORES_SHARE * machine.memoryBytes) / counts.storage, fitting) / MIB) * MIB;
   const size = { ...counts, nodeMemoryBytes: Math.max(share, constraints.minNodeMemoryBytes ?? MIN_NODE_BYTES) };
-  const neededBytes = reserved + size.storage * size.nodeMemoryBytes;
+  const required = constraints.minNodeMemoryBytes === undefined ? reserve : MIN_RESERVE;
+  const neededBytes = others + size.storage * required.bytesFor(size.nodeMemoryBytes);
   return neededBytes <= machine.memoryBytes ? { fits: true, size } : { fits: false, size, neededBytes };
 }
 
 /** Returns the memory that the cluster may need when all stores are full and under load. */
 export function peakBytes({ gateways, storage, nodeMemoryBytes }: ClusterSize, constraints: SizeConstraints): number {
-  return reservedBytes({ gateways, storage: 0 }, constraints) + storage * advisedMemoryBytes(nodeMemoryBytes);
+  return otherProcessesBytes(gateways, constraints) + storage * advisedMemoryBytes(nodeMemoryBytes);
 }
 
 function countsForCores(cores: number, { gateways, storage, minStorage = 1, runsNats }: SizeConstraints): Counts {
@@ -77,8 +95,9 @@ function countsForCores(cores: number, { gateways, storage, minStorage = 1, runs
 function fitToMemory(wanted: Counts, memoryBytes: number, constraints: SizeConstraints): Counts {
   let { gateways, storage } = wanted;
   const nodeBytes = constraints.nodeMemoryBytes ?? constraints.minNodeMemoryBytes ?? 0;
-  const storesBytes = (): number => Math.max(STORES_SHARE * memoryBytes, storage * nodeBytes);
-  while (reservedBytes({ gateways, storage }, constraints) + storesBytes() > memoryBytes) {
+  const { bytesFor } = reserveOf(constraints);
+  const storageBytes = (): number => storage * bytesFor(Math.max((STORES_SHARE * memoryBytes) / storage, nodeBytes));
+  while (otherProcessesBytes(gateways, constraints) + storageBytes() > memoryBytes) {
     const canRemoveGateway = constraints.gateways === undefined && gateways > 1;
     const canRemoveStorage = constraints.storage === undefined && storage > (constraints.minStorage ?? 1);
     const hasSpareGateway = gateways / CPU_WEIGHTS.gateway > storage / CPU_WEIGHTS.storage;
@@ -89,11 +108,12 @@ function fitToMemory(wanted: Counts, memoryBytes: number, constraints: SizeConst
   return { gateways, storage };
 }
 
-function reservedBytes({ gateways, storage }: Counts, { coordinators, runsNats }: SizeConstraints): number {
+function reserveOf({ reservesPeak = true }: SizeConstraints): NodeReserve {
+  return reservesPeak ? PEAK_RESERVE : MIN_RESERVE;
+}
+
+function otherProcessesBytes(gateways: number, { coordinators, runsNats }: SizeConstraints): number {
   return (
-    gateways * PROCESS_BYTES.gateway +
-    storage * PROCESS_BYTES.storage +
-    coordinators * PROCESS_BYTES.coordinator +
-    (runsNats ? PROCESS_BYTES.nats : 0)
+    gateways * PROCESS_BYTES.gateway + coordinators * PROCESS_BYTES.coordinator + (runsNats ? PROCESS_BYTES.nats : 0)
   );
 }

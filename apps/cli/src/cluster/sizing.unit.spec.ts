@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { quotaCores } from './machine-size.js';
-import { MAX_PROCESSES, MIB, sizeCluster, type SizeConstraints } from './sizing.js';
+import { MAX_PROCESSES, MIB, peakBytes, sizeCluster, type SizeConstraints } from './sizing.js';
 
 const GIB = 1024 * MIB;
 const sizing = (cores: number, memoryBytes: number, constraints: Partial<SizeConstraints> = {}) =>
@@ -25,12 +25,12 @@ describe('sizeCluster', () => {
 
   it('divides 60 % of the memory among the storage nodes, or what the processes leave', () => {
     expect(sizing(16, 40 * GIB).size.nodeMemoryBytes).toBe(6 * GIB);
-    expect(sizing(2, GIB).size.nodeMemoryBytes).toBe(474 * MIB);
+    expect(sizing(2, GIB).size.nodeMemoryBytes).toBe(234 * MIB);
   });
 
   it('runs fewer processes if memory is short', () => {
-    expect(sizing(64, 4 * GIB)).toMatchObject({ fits: true, size: { gateways: 5, storage: 3 } });
-    expect(sizing(64, 512 * MIB)).toMatchObject({ fits: false, neededBytes: 566 * MIB });
+    expect(sizing(64, 4 * GIB)).toMatchObject({ fits: true, size: { gateways: 3, storage: 1 } });
+    expect(sizing(64, 512 * MIB)).toMatchObject({ fits: false, neededBytes: 769 * MIB });
   });
 
   it('runs as many storage nodes as the replication factor needs', () => {
@@ -60,7 +60,7 @@ describe('sizeCluster', () => {
           expect(Number.isInteger(size[name]) && size[name] > 0).toBe(true);
         }
         if (!fits || constraints.nodeMemoryBytes !== undefined) return;
-        expect(size.storage * (size.nodeMemoryBytes + 200 * MIB)).toBeLessThanOrEqual(memoryBytes);
+        expect(peakBytes(size, { coordinators: 1, runsNats: true })).toBeLessThanOrEqual(memoryBytes);
       }),
     );
   });

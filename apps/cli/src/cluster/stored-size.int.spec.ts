@@ -18,7 +18,22 @@ describe('the stored size', () => {
   it('ignores the folders of joined nodes, and notices deleted ones', () => {
     writeStoredSize(folder, { storage: 3, nodeMemoryBytes: 2 ** 30 });
     addNodes(1, 2, 4);
-    expect(readStoredSize(folder)).toEqual({ storage: 3, nodeMemoryBytes: 2 ** 30, lastWithData: 2 });
+    expect(readStoredSize(folder)).toEqual({
+      storage: 3,
+      nodeMemoryBytes: 2 ** 30,
+      lastWithData: 2,
+      reservesPeak: true,
+    });
+  });
+
+  it.each([
+    ['{"storage":1}', false],
+    ['{"storage":1,"reservesPeak":true}', true],
+  ])('keeps the memory rule of %s across a start', (text, reservesPeak) => {
+    writeFileSync(join(folder, 'size.json'), text);
+    addNodes(1);
+    writeStoredSize(folder, { storage: 2 });
+    expect(readStoredSize(folder)).toMatchObject({ storage: 2, reservesPeak });
   });
 
   it('comes from cluster.json in a folder of release 0.1.0', () => {

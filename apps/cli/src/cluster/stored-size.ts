@@ -11,6 +11,8 @@ interface SizeFile {
   readonly storage: number;
   /** The memory limit of each storage node, if the last start used `--auto`. */
   readonly nodeMemoryBytes?: number | undefined;
+  /** Whether `--auto` reserves the advised memory for each storage node. Folders of releases up to 0.5.0 lack it. */
+  readonly reservesPeak?: boolean | undefined;
 }
 
 export interface StoredSize extends SizeFile {
@@ -28,18 +30,23 @@ export function readStoredSize(dataDir: string): StoredSize | undefined {
   return lastWithData === 0 ? undefined : { ...size, lastWithData };
 }
 
-export function writeStoredSize(dataDir: string, { storage, nodeMemoryBytes }: SizeFile): void {
+export function usesPeakReserve(stored: StoredSize | undefined): boolean {
+  return stored === undefined || stored.reservesPeak === true;
+}
+
+export function writeStoredSize(dataDir: string, { storage, nodeMemoryBytes }: Omit<SizeFile, 'reservesPeak'>): void {
+  const reservesPeak = usesPeakReserve(readStoredSize(dataDir));
   const file = sizeFilePath(dataDir);
-  writeFileSync(`${file}.tmp`, `${JSON.stringify({ storage, nodeMemoryBytes })}\n`, { flush: true });
+  writeFileSync(`${file}.tmp`, `${JSON.stringify({ storage, nodeMemoryBytes, reservesPeak })}\n`, { flush: true });
   renameSync(`${file}.tmp`, file);
 }
 
 function readSizeFile(file: string): SizeFile | undefined {
   if (!existsSync(file)) return undefined;
-  const { storage = 0, nodeMemoryBytes } = readJson<SizeFile>(file);
+  const { storage = 0, nodeMemoryBytes, reservesPeak } = readJson<SizeFile>(file);
   const isValidLimit = nodeMemoryBytes === undefined || (Number.isInteger(nodeMemoryBytes) && nodeMemoryBytes > 0);
   if (Number.isInteger(storage) && storage > 0 && storage <= MAX_PROCESSES && isValidLimit) {
-    return { storage, nodeMemoryBytes };
+    return { storage, nodeMemoryBytes, reservesPeak };
   }
   throw new Error(`${file} cannot be read; remove it, and give the number of storage nodes with --storage`);
 }

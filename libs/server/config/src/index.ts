@@ -23,7 +23,7 @@ export {
 } from './machine/listen-addresses.js';
 export { DEFAULT_CONFIG_FILE, loadConfig, loadEmbeddedConfig, type ConfigSources } from './load-config.js';
 export { machineMemoryBytes, nodeMemoryBytes } from './machine/machine-memory.js';
-export { advisedMemoryBytes } from './machine/memory-advice.js';
+export { advisedMemoryBytes, fittingNodeLimitBytes } from './machine/memory-advice.js';
 export { NatsConfig, NatsTlsConfig, usesTls } from './sections/nats-config.js';
 export { NetworkConfig, ProtocolsConfig } from './sections/network-config.js';
 export { MAX_NODE_ID_LENGTH, resolveNodeId } from './machine/node-id.js';
