@@ -395,6 +395,13 @@ describe('drain and failover', () => {
     });
   });
 
+  it('warn of too few remaining nodes also while those are suspected', async () => {
+    const { context, cluster, printed } = changing('CLUSTER DRAIN', () => undefined);
+    cluster.members.s2.state = 'suspect';
+    await drain(context, 's1', { ...WAIT, waits: false });
+    expect(printed.stderr).toContain('only 1 storage node will remain');
+  });
+
   it.each([
     ['2 of 2 partitions left', ({ s1 }) => (s1.state = 'draining')],
     [

@@ -42,7 +42,9 @@ export async function drain(context: AdminContext, node: string, options: WaitOp
     context.output.result({ ...subject, state: 'done' }, [`${node} is already drained and stopped.`]);
     return EXIT_CODES.ok;
   }
-  const others = state.members.filter((each) => each !== member && each.role === member.role && each.state === 'up');
+  const others = state.members.filter(
+    (each) => each !== member && each.role === member.role && ['up', 'suspect'].includes(each.state),
+  );
   const wanted = Number(state.info['copies_wanted']);
   if (others.length > 0 && others.length < wanted) {
     context.output.note(
