@@ -26,6 +26,8 @@ import type { SavedTable } from './saved-table.js';
 
 /** The interval between progress log lines. The cluster's launcher keeps waiting while their `doneBytes` changes. */
 const REPORT_EVERY_MS = 2_000;
+/** After this time the lines are warnings, so that the log level WARN does not hide them. */
+const SLOW_RECOVERY_MS = 30_000;
 
 export interface LogOpeningParts {
   readonly disk: Disk;
@@ -237,7 +239,8 @@ export class LogOpening {
     if (nowMs < this.reportAtMs) return;
     this.reportAtMs = nowMs + REPORT_EVERY_MS;
     const { logger, nodeId } = this.parts;
-    logger.log('INFO', 'PERSISTENCE', this.progress, { nodeId, details: { doneBytes, totalBytes } });
+    const level = nowMs - this.beganAtMs < SLOW_RECOVERY_MS ? 'INFO' : 'WARN';
+    logger.log(level, 'PERSISTENCE', this.progress, { nodeId, details: { doneBytes, totalBytes } });
   }
 
   private logLine({ records, orphans }: Restorer, report: RecoveryReport): void {

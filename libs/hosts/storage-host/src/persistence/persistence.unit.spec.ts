@@ -88,6 +88,21 @@ describe('a storage node with persistence', () => {
     expect(promised).toEqual([]);
   });
 
+  it('reports its progress in reading the log, with warnings once that is slow', () => {
+    const rig = new Rig();
+    for (let i = 0; i < 12; i++) rig.call(['set', 'k', 'v'.repeat(MIB / 2)]);
+    rig.isHolding = true;
+    rig.kill();
+    const levels = () =>
+      rig.bench.logger.lines.filter(({ fields }) => fields?.details?.doneBytes !== undefined).map(({ level }) => level);
+    for (let step = 0; step < 200 && rig.held.length > 0; step++) {
+      rig.bench.time.advance(levels().length === 0 ? 100 : 10_000);
+      for (const turn of rig.held.splice(0)) turn();
+      rig.bench.network.settle();
+    }
+    expect([...new Set(levels())]).toEqual(['INFO', 'WARN']);
+  });
+
   it('restores a full store without eviction within its limit', () => {
     const rig = new Rig({}, 256);
     rig.bench.stores = [{ ...DEFAULT_STORE, memoryLimitBytes: 2 * MIB, policy: 'noeviction' }];
