@@ -7,6 +7,13 @@ import { type Check, type Expected, hypercache, type Read } from './fixture.js';
 
 const RETRYABLE_ERROR = /^-(?:TRYAGAIN|CLUSTERDOWN|LOADING|TIMEOUT|NOREPLICAS)/;
 
+export type Reading = [command: string[], reply: Printable];
+
+export const words = (line: string): string[] => line.split(' ');
+
+export const checksOf = (database: string, reads: Reading[]): Check[] =>
+  reads.map(([command, reply]) => ({ database, command, reply }));
+
 /** Retries only while the service reports that it is not available yet. */
 export function run(raw: RawConnection, command: readonly string[]): Promise<Printable> {
   return eventually(`${command[0]} is served`, async () => {
@@ -65,11 +72,12 @@ async function expectChecks(gateway: ServiceProcess, checks: readonly Check[]): 
   for (const [index, check] of checks.entries()) expect(actual[index]).toEqual(check);
 }
 
-/** Runs the fixture's RESTORE-TO, if it has one. Its other checks no longer hold afterwards. */
-export async function expectRestorable(gateway: ServiceProcess, { restore }: Expected): Promise<void> {
-  if (restore === undefined) return;
-  await withRaw(gateway.ports.respPort, (raw) => write(raw, restore.database, [restore.command]));
-  await expectChecks(gateway, restore.checks);
+/** Runs the fixture's RESTORE-TO and UNDO commands, if it has any. Its other checks no longer hold afterwards. */
+export async function expectRestorable(gateway: ServiceProcess, { restore, undos = [] }: Expected): Promise<void> {
+  for (const { database, command, checks } of restore === undefined ? undos : [restore, ...undos]) {
+    await withRaw(gateway.ports.respPort, (raw) => write(raw, database, [command]));
+    await expectChecks(gateway, checks);
+  }
 }
 
 export async function expectContents(gateway: ServiceProcess, expected: Expected): Promise<void> {

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { FEATURES } from '#libs/control/cluster';
 import { withRaw } from '../client-cases/target.js';
 import { ensureBuilt } from '../support/hypercache.js';
+import { explorationSize } from '../support/long-run.js';
 import { fileNeeds } from '../support/prerequisites.js';
 import type { ServiceProcess } from '../support/service-process.js';
 import { ROOT } from '../support/source-tree.js';
@@ -30,9 +31,15 @@ const LIMIT_MS = 300_000;
 const RECOVERY_LIMIT_MS = 60_000;
 const NEW_KEY = 'written-after-upgrade';
 
-const archives = ['standalone.tar.gz', 'cluster.tar.gz', 'cluster-level-1.tar.gz', 'cluster-raised.tar.gz'].flatMap(
-  fixturesNamed,
-);
+/** The releases whose cluster folders are opened. */
+const CLUSTER_RELEASES = explorationSize({ short: [RELEASES[0], RELEASES.at(-1)!], long: RELEASES });
+
+const archives = [
+  ...fixturesNamed('standalone.tar.gz'),
+  ...['cluster.tar.gz', 'cluster-level-1.tar.gz', 'cluster-raised.tar.gz'].flatMap((file) =>
+    fixturesNamed(file, CLUSTER_RELEASES),
+  ),
+];
 
 /** The expected replies after a new key is written to each database. Change feeds are left out, because they grow. */
 function withNewKey(expected: Expected): Expected {
@@ -112,7 +119,7 @@ describe('released data', () => {
     LIMIT_MS,
   );
 
-  it.each(RELEASES.filter(({ featureLevel }) => featureLevel >= FEATURES.coordinatorRecovery))(
+  it.each(CLUSTER_RELEASES.filter(({ featureLevel }) => featureLevel >= FEATURES.coordinatorRecovery))(
     'recovers a lost coordinator from the storage nodes of $version',
     async ({ version }) => {
       const { folder, expected } = unpack(join(FIXTURES, version, 'cluster.tar.gz'));

@@ -71,6 +71,8 @@ export interface Expected {
   readonly replicatedStores?: string[];
   /** A RESTORE-TO of large values, and the replies that must follow it. */
   readonly restore?: (Read & { readonly checks: Check[] }) | undefined;
+  /** The same for UNDO commands that select changes by their author. Since release 0.5.0. */
+  readonly undos?: (Read & { readonly checks: Check[] })[] | undefined;
 }
 
 export interface Deployment {
@@ -87,8 +89,8 @@ export interface Deployment {
 }
 
 /** Returns `<version>/<file>` for each release that has the file. */
-export function fixturesNamed(file: string): string[] {
-  return RELEASES.map(({ version }) => `${version}/${file}`).filter((path) => existsSync(join(FIXTURES, path)));
+export function fixturesNamed(file: string, releases = RELEASES): string[] {
+  return releases.map(({ version }) => `${version}/${file}`).filter((path) => existsSync(join(FIXTURES, path)));
 }
 
 /** Runs the `hypercache` command of a built checkout and returns its output. Rejects if the command fails. */

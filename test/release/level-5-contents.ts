@@ -1,19 +1,17 @@
 // Writes the contents that need feature level 5: search indexes, a replicated disk tier, the history of large values, a durable
 // store, the state of a live export, and the kept replies of plain writes.
-import type { Printable, RawConnection } from '../support/raw-connection.js';
+import { fieldsOf, type Printable, type RawConnection } from '../support/raw-connection.js';
 import type { ServiceProcess } from '../support/service-process.js';
 import { until } from '../support/until.js';
-import { read, storeDefinition, write } from './checks.js';
+import { checksOf, read, type Reading, storeDefinition, words, write } from './checks.js';
 import { MAX_DURATION_MS } from './contents.js';
-import { type Check, type Expected, EXPIRES_AT_MS, inspect, type Topology } from './fixture.js';
+import { type Expected, EXPIRES_AT_MS, inspect, type Topology } from './fixture.js';
 
 /** Too many elements for the packed form. */
 const ELEMENTS = Array.from({ length: 200 }, (_, i) => `element-${String(i).padStart(3, '0')}`.padEnd(80, '.'));
 /** Together they exceed the memory of the tiered store, and push the values before them to disk. */
 const FILLERS = Array.from({ length: 100 }, (_, i) => [`filler:${i}`, `${i}:`.padEnd(30_000, 'x')]);
 const CUTOVER_RECORD = '1800000000000 cutover';
-
-type Reading = [command: string[], reply: Printable];
 
 interface Plan {
   readonly options: string;
@@ -31,7 +29,6 @@ interface LargeValue {
   readonly replies: [before: Printable, after: Printable];
 }
 
-const words = (line: string): string[] => line.split(' ');
 const streamEntry = (i: number, text: string): Printable => [`${i + 1}-0`, ['text', text]];
 
 const LARGE_VALUES: Record<string, LargeValue> = {
@@ -241,9 +238,6 @@ export async function expectValuesOnDisk(node: ServiceProcess): Promise<void> {
   expect(keys).toContainEqual(expect.stringMatching(/^(?:hash|list|set|zset|stream)$/));
 }
 
-const checksOf = (database: string, reads: Reading[]): Check[] =>
-  reads.map(([command, reply]) => ({ database, command, reply }));
-
 /** The release's replies count as expected only if they agree with what was written. */
 export async function recordLevel5Contents(
   gateway: ServiceProcess,
@@ -264,18 +258,7 @@ export async function recordLevel5Contents(
     // An export continues only in a store with the same identity. The omitted positions advance.
     { database: '0', command: words('HC.BACKUP POSITION versions'), omitted: [1, 3] },
   ]);
-  expect(dryRun.reply).toEqual([
-    'set',
-    large.length + 1,
-    'deleted',
-    0,
-    'left',
-    0,
-    'skipped',
-    0,
-    'took_ms',
-    expect.any(Number),
-  ]);
+  expect(fieldsOf(dryRun.reply)).toMatchObject({ set: large.length + 1, deleted: 0, left: 0, skipped: 0 });
   expect(identity.reply).toEqual([expect.stringContaining('/'), expect.any(Number)]);
 
   const stores: Expected['stores'] = {};

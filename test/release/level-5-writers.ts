@@ -1,7 +1,8 @@
 // The clients of the upgrade load that need feature level 5.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { FEATURES } from '#libs/control/cluster';
-import type { Printable } from '../support/raw-connection.js';
+import { fieldsOf } from '../support/raw-connection.js';
+import { words } from './checks.js';
 import type { Send, Writer } from './writer.js';
 
 const REPLICATED = 'REPLICAS 3 CONSISTENCY quorum';
@@ -10,17 +11,17 @@ const INITIAL_VALUES = 100;
 const VALUE_BYTES = 30_000;
 /** The first fields of a hash exceed the limits of the packed form. */
 const INITIAL_FIELDS = 200;
+/** Enough for every storage node to be the primary of some. */
+const OLDER_KEYS = 30;
 /** Separates a restored time from the writes before and after it. */
 const GAP_MS = 50;
 
-const words = (line: string): string[] => line.split(' ');
 const numbersBelow = (count: number): number[] => [...Array(count).keys()];
 const fieldOf = (number: number): string => `field-${number}`.padEnd(80, '.');
 
-function fieldIn(reply: Printable, name: string): number {
-  expect(reply).toContain(name);
-  const fields = reply as Printable[];
-  return Number(fields[fields.indexOf(name) + 1]);
+export async function timeBetweenWrites(): Promise<number> {
+  await sleep(GAP_MS);
+  return sleep(GAP_MS, Date.now());
 }
 
 /** Creates a store, and runs the writer's commands in it. */
@@ -37,6 +38,9 @@ function inStore(store: string, options: string, writer: Writer, probe: string[]
     verify: (send) => writer.verify(selecting(send)),
   };
 }
+
+export const withHistory = (writer: Writer): Writer =>
+  inStore('versions', `${REPLICATED} HISTORY 1h`, writer, [words('RESTORE-TO -0s MATCH * DRYRUN')]);
 
 /** A gateway repeats a plain write through a failover, so each of the client's attempts counts at most once. */
 function counterWriter(level: number): Writer {
@@ -78,12 +82,37 @@ function historyWriter(): Writer {
     ...writer,
     async verify(send) {
       await writer.verify(send);
-      await sleep(GAP_MS);
-      const restore = words(`RESTORE-TO ${Date.now()} MATCH hash`);
-      await sleep(GAP_MS);
+      const restore = words(`RESTORE-TO ${await timeBetweenWrites()} MATCH hash`);
       await send(['DEL', 'hash']);
-      expect(fieldIn(await send(restore), 'skipped')).toBe(0);
+      expect(fieldsOf(await send(restore))['skipped']).toBe(0);
       await writer.verify(send);
+    },
+  };
+}
+
+/**
+ * Writes and deletes its keys before the first node is upgraded. A history that restarted would still pass the check of
+ * {@link historyWriter}, but could not bring these back.
+ */
+function olderHistoryWriter(): Writer {
+  const keys = numbersBelow(OLDER_KEYS).map((number) => `older:${number}`);
+  const elements = numbersBelow(INITIAL_FIELDS).map(fieldOf);
+  const remove = ['DEL', 'older:set', ...keys];
+  let writtenAtMs: number | undefined;
+  return {
+    level: FEATURES.largeHistories,
+    async write(send) {
+      if (writtenAtMs !== undefined) return;
+      await send(['MSET', ...keys.flatMap((key) => [key, key])]);
+      await send(['SADD', 'older:set', ...elements]);
+      writtenAtMs = await timeBetweenWrites();
+      await send(remove);
+    },
+    async verify(send) {
+      await send(words(`RESTORE-TO ${writtenAtMs} MATCH older:*`));
+      expect(await send(['MGET', ...keys])).toEqual(keys);
+      expect(await send(words('SORT_RO older:set ALPHA'))).toEqual(elements.toSorted());
+      await send(remove);
     },
   };
 }
@@ -104,13 +133,17 @@ function tierWriter(store: string): Writer {
         expect([number, await send(['GET', `value:${number}`])]).toEqual([number, valueOf(number)]);
       }
       await hash.verify(send);
-      expect(fieldIn(await send(['HSTATS', store]), 'disk_items')).toBeGreaterThan(0);
+      expect(fieldsOf(await send(['HSTATS', store]))['disk_items']).toBeGreaterThan(0);
     },
   };
 }
 
 /** Every query must find all acknowledged documents, whichever build indexed them. */
-function searchWriter(index: string, definition: string, add: (key: string, number: number) => string[]): Writer {
+export function searchWriter(
+  index: string,
+  definition: string,
+  add: (key: string, number: number) => string[],
+): Writer {
   const keys: string[] = [];
   const verify = async (send: Send): Promise<void> => {
     const query = ['FT.SEARCH', index, '@n:[0 +inf]', ...words(`NOCONTENT SORTBY n LIMIT 0 ${keys.length + 1}`)];
@@ -134,7 +167,8 @@ export function level5Writers(): Writer[] {
     counterWriter(FEATURES.operationTickets),
     inStore('durable', 'DURABLE yes', counterWriter(FEATURES.durableStores)),
     inStore('archive', `${REPLICATED} ENGINE tiered MAXMEMORY 2097152`, tierWriter('archive')),
-    inStore('versions', `${REPLICATED} HISTORY 1h`, historyWriter(), [words('RESTORE-TO -0s MATCH * DRYRUN')]),
+    withHistory(historyWriter()),
+    withHistory(olderHistoryWriter()),
     searchWriter('items', 'ON HASH PREFIX 1 items: SCHEMA n NUMERIC', (key, n) => words(`HSET ${key} n ${n}`)),
     searchWriter('docs', 'ON JSON PREFIX 1 docs: SCHEMA $.n AS n NUMERIC', (key, n) =>
       words(`JSON.SET ${key} $ {"n":${n}}`),

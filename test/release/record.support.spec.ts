@@ -39,6 +39,12 @@ import {
   writeLevel5AfterCheckpoint,
   writeLevel5BeforeCheckpoint,
 } from './level-5-contents.js';
+import {
+  expectPackedHistory,
+  recordLevel6Contents,
+  writeLevel6AfterCheckpoint,
+  writeLevel6BeforeCheckpoint,
+} from './level-6-contents.js';
 import { readLibrary } from './library-surface.js';
 import { BACKENDS, expectEntries, LIBRARY_FILE, startBackend, type StoredEntries, writeEntries } from './library.js';
 import { buildRelease, RELEASES } from './releases.js';
@@ -71,8 +77,8 @@ function newFixture(name: string): string {
 }
 
 const isLevel1 = ({ environment }: Topology): boolean => environment['HC_FEATURE_LEVEL'] === '1';
-/** The stores of level 5 have their own replication factors, so the raised cluster would only repeat them. */
-const hasLevel5 = (topology: Topology): boolean => !isLevel1(topology) && !topology.isRaised;
+/** The stores of levels 5 and 6 have their own replication factors, so the raised cluster would only repeat them. */
+const hasLaterStores = (topology: Topology): boolean => !isLevel1(topology) && !topology.isRaised;
 
 /** Writes all contents that the topology supports, and returns the replies that they must give after a restart. */
 async function fill(deployment: Deployment, topology: Topology): Promise<Expected> {
@@ -87,7 +93,8 @@ async function fill(deployment: Deployment, topology: Topology): Promise<Expecte
   await send(writeBeforeCheckpoint);
   if (hasAllLevels) await send(writeLevel3BeforeCheckpoint);
   if (hasAllLevels) await send(writeLevel4BeforeCheckpoint);
-  if (hasLevel5(topology)) await send((raw) => writeLevel5BeforeCheckpoint(raw, topology));
+  if (hasLaterStores(topology)) await send((raw) => writeLevel5BeforeCheckpoint(raw, topology));
+  if (hasLaterStores(topology)) await writeLevel6BeforeCheckpoint(gateway, topology);
   if (topology.isRaised) await send((raw) => raiseFactor(raw, 2));
   const outcomes = await interrupt('checkpoint');
   const checkpointAtMs = await send(takeCheckpoint);
@@ -95,22 +102,33 @@ async function fill(deployment: Deployment, topology: Topology): Promise<Expecte
   await send(writeAfterCheckpoint);
   if (hasAllLevels) await send(writeLevel3AfterCheckpoint);
   if (hasAllLevels) await send(writeLevel4AfterCheckpoint);
-  if (hasLevel5(topology)) await send((raw) => writeLevel5AfterCheckpoint(raw, topology));
+  if (hasLaterStores(topology)) await send((raw) => writeLevel5AfterCheckpoint(raw, topology));
+  if (hasLaterStores(topology)) await writeLevel6AfterCheckpoint(gateway);
   outcomes.push(...(await interrupt('log')));
   await sleep(SETTLE_MS);
 
   const { stores, checks } = await recordContents(deployment, checkpointAtMs);
   const level3 = hasAllLevels ? await recordLevel3Contents(deployment, checkpointAtMs) : undefined;
   const level4 = hasAllLevels ? await recordLevel4Contents(gateway) : [];
-  const level5 = hasLevel5(topology) ? await recordLevel5Contents(gateway, topology, checkpointAtMs) : undefined;
+  const level5 = hasLaterStores(topology) ? await recordLevel5Contents(gateway, topology, checkpointAtMs) : undefined;
+  const level6 = hasLaterStores(topology) ? await recordLevel6Contents(gateway, topology, checkpointAtMs) : undefined;
   return {
-    ...level5,
+    restore: level5?.restore,
+    undos: level6?.undos,
+    replicatedStores: [level5, level6].flatMap((level) => level?.replicatedStores ?? []),
     topology,
     featureLevel: topology.clustered ? await featureLevelOf(gateway) : null,
     logins,
     permissions: level3?.permissions ?? [],
-    stores: { ...stores, ...level3?.stores, ...level5?.stores },
-    checks: [...checks, ...(level3?.checks ?? []), ...level4, ...(level5?.checks ?? []), ...outcomes],
+    stores: { ...stores, ...level3?.stores, ...level5?.stores, ...level6?.stores },
+    checks: [
+      ...checks,
+      ...(level3?.checks ?? []),
+      ...level4,
+      ...(level5?.checks ?? []),
+      ...(level6?.checks ?? []),
+      ...outcomes,
+    ],
   };
 }
 
@@ -137,7 +155,7 @@ function expectRecords(records: Expected['records'], { clustered, isRaised }: To
 
 function expectKeptReplies({ storageNodes }: Deployment, topology: Topology): void {
   for (const place of ['checkpoint', 'log'] as const) {
-    const replies = [keptReplyIn(place), ...(hasLevel5(topology) ? [keptCountIn(place)] : [])];
+    const replies = [keptReplyIn(place), ...(hasLaterStores(topology) ? [keptCountIn(place)] : [])];
     expect(replies.filter((reply) => !storageNodes.some((node) => filesContain(node, place, reply)))).toEqual([]);
   }
 }
@@ -157,7 +175,10 @@ it.each(Object.entries(TOPOLOGIES))(
       const records = await Promise.all(deployment.storageNodes.map(recordsOf));
       if (!isLevel1(topology)) for (const each of records) expectRecords(each, topology);
       if (topology.clustered && !isLevel1(topology)) expectKeptReplies(deployment, topology);
-      if (hasLevel5(topology)) for (const node of deployment.storageNodes) await expectValuesOnDisk(node);
+      for (const node of hasLaterStores(topology) ? deployment.storageNodes : []) {
+        await expectValuesOnDisk(node);
+        await expectPackedHistory(node);
+      }
       pack(archive, folder, { ...expected, records: records[0] });
     } finally {
       await deployment.stop();
@@ -204,7 +225,10 @@ it(
       const address = `127.0.0.1:${deployment.gateway.ports.respPort}`;
       await hypercache(release, 'backup', join(source, BACKUP_FILE), '--gateways', address);
       const checks = expected.checks.flatMap(inBackup);
-      pack(archive, source, { ...expected, checks, restore: undefined }, [BACKUP_FILE, EXPECTED_FILE]);
+      pack(archive, source, { ...expected, checks, restore: undefined, undos: undefined }, [
+        BACKUP_FILE,
+        EXPECTED_FILE,
+      ]);
     });
     const { folder, expected } = unpack(archive);
     await withDeployment(folder, STANDALONE, async ({ gateway }) => {

@@ -13,7 +13,7 @@ import {
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Prerequisite } from '../support/prerequisites.js';
-import { ROOT } from '../support/source-tree.js';
+import { ROOT, RUN_BUILD } from '../support/source-tree.js';
 
 export interface Release {
   readonly version: string;
@@ -28,6 +28,7 @@ export const RELEASES: readonly Release[] = [
   { version: '0.2.0', commit: '414036be906ff007227c3b79410cbab74dc04e66', featureLevel: 3 },
   { version: '0.3.0', commit: '017677f75b7b063220bc1a8e19781289ffb568d4', featureLevel: 4 },
   { version: '0.4.0', commit: 'd86ab3e52414b42ee3831b0bf1560c986404d49b', featureLevel: 5 },
+  { version: '0.5.0', commit: 'e7d982154d7cebd9efa868e33027d7aee89fcc81', featureLevel: 6 },
 ];
 
 const BUILDS = join(ROOT, '.cache/releases');
@@ -36,8 +37,6 @@ const BUILD_TOOLS = ['@swc/core', 'esbuild'];
 /** Later releases list the packages that they bundle as development dependencies, so their build needs those. */
 const BUILT_WITH_TOOLS_ALONE = ['0.1.0', '0.2.0'];
 const NPM_CI = ['ci', '--include=dev', '--include=optional', '--ignore-scripts', '--prefer-offline'];
-/** `scripts/build.mjs` would first install all development dependencies. */
-const RUN_BUILD = "await (await import('./scripts/lib/build.mjs')).build({ quiet: true })";
 
 /** A shallow clone or a source archive lacks the released commits. */
 export function commitOf({ version, commit }: Release): Prerequisite {
@@ -66,7 +65,7 @@ export async function buildRelease({ version, commit }: Release): Promise<string
     await run('npm', [...NPM_CI, '--prefix', folder]);
     // Without Vite's bundler, a build omits the web console.
     rmSync(join(folder, 'node_modules/@rolldown'), { recursive: true, force: true });
-    await run(process.execPath, ['--input-type=module', '--eval', RUN_BUILD]);
+    await run(process.execPath, RUN_BUILD);
     if (!existsSync(target)) renameSync(folder, target);
   } finally {
     rmSync(folder, { recursive: true, force: true });

@@ -3,6 +3,7 @@
 import { FEATURE_LEVEL, FEATURES, FIRST_FEATURE_LEVEL } from '#libs/control/cluster';
 import { withRaw } from '../client-cases/target.js';
 import { valuesOf } from '../support/read-values.js';
+import { LEVEL_6_INDEX } from './level-6-writers.js';
 import { buildRelease, commitOf, type Release, RELEASES } from './releases.js';
 import { UpgradeLoad } from './upgrade-load.js';
 import { type HyperCacheCluster, startCluster } from '../support/hypercache.js';
@@ -105,13 +106,7 @@ const publishAcross = (channel: string): Promise<unknown> =>
 /** The first node of each role stays on the release until the last step. */
 const lastNodes = (): ServiceProcess[] => [cluster.coordinators[0], cluster.storageNodes[0], cluster.gateways[0]];
 
-/** Release 0.4.0 cannot parse this definition. */
-const createNewIndex = (): Promise<unknown> =>
-  run(
-    ...'FT.CREATE new PREFIX 1 new: LANGUAGE german SCHEMA v VECTOR FLAT 6 TYPE FLOAT16 DIM 2 DISTANCE_METRIC L2'.split(
-      ' ',
-    ),
-  );
+const createNewIndex = (): Promise<unknown> => run(...`FT.CREATE new PREFIX 1 new: ${LEVEL_6_INDEX}`.split(' '));
 
 function upgradeSteps(release: Release): void {
   /** The oldest release is held at the first level for a while, so that every level is covered. */
@@ -157,7 +152,7 @@ function upgradeSteps(release: Release): void {
       expect(await run('STORE', 'CREATE', 'tasks', 'TOGETHER', 'task:')).toMatch(
         initialLevel < FEATURES.together ? 'TOGETHER: needs feature level 3' : /^OK$/,
       );
-      expect(await createNewIndex()).toContain('needs feature level');
+      expect(await createNewIndex()).toMatch(initialLevel < FEATURES.searchLanguages ? 'needs feature level' : /^OK$/);
     },
     LIMIT_MS,
   );

@@ -5,6 +5,7 @@ import { withRaw } from '../client-cases/target.js';
 import type { Printable } from '../support/raw-connection.js';
 import { DeadlineError, eventually } from '../support/until.js';
 import { level5Writers } from './level-5-writers.js';
+import { level6Writers } from './level-6-writers.js';
 import type { Send, Writer } from './writer.js';
 
 const PAUSE_MS = 25;
@@ -173,6 +174,7 @@ export class UpgradeLoad {
     transactionWriter('script', (keys) => [['EVAL', INCREMENT_ALL, '3', ...keys]]),
     functionWriter(),
     ...level5Writers(),
+    ...level6Writers(),
   ];
   private readonly prepared = new Set<Writer>();
   private requests = 0;

@@ -149,3 +149,9 @@ export function printable(value: RespValue): Printable {
   if (typeof value === 'object' && value !== null) throw new Error('a reply that no test expects');
   return value;
 }
+
+/** Converts a reply of alternating names and values. */
+export function fieldsOf(reply: Printable): Record<string, Printable> {
+  const items = reply as Printable[];
+  return Object.fromEntries(items.flatMap((name, at) => (at % 2 === 0 ? [[name, items[at + 1]]] : [])));
+}

@@ -38,3 +38,10 @@ export function folderNames(folder: string): string[] {
     .filter((entry) => entry.isDirectory())
     .map((entry) => entry.name);
 }
+
+/** The arguments with which Node builds the checkout in its folder. `scripts/build.mjs` would first install dependencies and choose a Node. */
+export const RUN_BUILD = [
+  '--input-type=module',
+  '--eval',
+  "await (await import('./scripts/lib/build.mjs')).build({ quiet: true })",
+];

@@ -1,5 +1,5 @@
 /**
- * Detects message contents that an earlier release cannot read: one of the first feature level, or the last release.
+ * Detects message contents that an earlier release cannot read: one of the first feature level, or of level 5.
  */
 import { decodeClusterTable, FIRST_FEATURE_LEVEL } from '#libs/control/cluster';
 import { EventReader } from '#libs/data/events';
@@ -55,7 +55,7 @@ export function laterFormatIn({ subject, payload }: Passage, partitionCount: num
 }
 
 /** Returns undefined if release 0.4.0 can read the message. */
-export function unreleasedFormatIn({ subject, payload }: Passage): string | undefined {
+export function level6FormatIn({ subject, payload }: Passage): string | undefined {
   const text = latin1Text(payload, 0, payload.length);
   if (subject === TABLES) return /FLOAT16|LANGUAGE/.test(text) ? 'a new index definition' : undefined;
   if (subject.startsWith(DIAGNOSTICS)) return text.includes('search-cursor') ? 'a read of a cursor' : undefined;

@@ -1,13 +1,13 @@
 /**
- * Scenarios with two releases in one cluster. One coordinator and one storage node run the first release, and then the
- * last one, until they are upgraded.
+ * Scenarios with two releases in one cluster. One coordinator and one storage node run the first release, and then
+ * release 0.4.0, until they are upgraded.
  */
 import { FEATURE_LEVEL, FIRST_FEATURE_LEVEL } from '#libs/control/cluster';
 import { crc16, latin1Bytes } from '#libs/foundation/kernel';
 import { RespError } from '#libs/protocol/resp';
 import { flush, get, select, set } from './client-command.js';
 import { coordinatorName, storageName } from './cluster-settings.js';
-import { laterFormatIn, unreleasedFormatIn } from './later-formats.js';
+import { laterFormatIn, level6FormatIn } from './later-formats.js';
 import type { SimClient } from './sim-client.js';
 import type { Scenario, Stage } from './stage.js';
 
@@ -16,10 +16,10 @@ const KEYS = Array.from({ length: 30 }, (_, i) => `k${i}`);
 const LIMIT_MS = 10_000;
 /** The formats that must appear once the feature level has been raised. */
 const LATER = [`a table of feature level ${FEATURE_LEVEL}`, 'an event record of format 4', 'a command of version 2'];
-const RELEASED_LEVEL = 5;
+const INTERMEDIATE_LEVEL = 5;
 const VECTOR = 'v VECTOR FLAT 6 DIM 1 DISTANCE_METRIC L2 TYPE';
 /** Commands that need a later level, and the formats that they send. The cursor's id names the gateway gw2. */
-const UNRELEASED_COMMANDS = [
+const LEVEL_6_COMMANDS = [
   `FT.CREATE half SCHEMA ${VECTOR} FLOAT16`,
   `FT.ALTER plain SCHEMA ADD b${VECTOR} BFLOAT16`,
   'FT.CREATE german LANGUAGE german SCHEMA t TEXT',
@@ -27,7 +27,7 @@ const UNRELEASED_COMMANDS = [
   'FT.AGGREGATE plain * WITHCURSOR',
   `FT.CURSOR READ plain ${(1 + crc16(latin1Bytes('gw2'), 0, 3)) * 2 ** 32}`,
 ];
-const UNRELEASED = ['a new index definition', 'a hybrid search', 'a read of a cursor'];
+const LEVEL_6_FORMATS = ['a new index definition', 'a hybrid search', 'a read of a cursor'];
 
 export const UPGRADE_SCENARIOS: readonly Scenario[] = [
   {
@@ -58,19 +58,19 @@ export const UPGRADE_SCENARIOS: readonly Scenario[] = [
         useAll(stage, client, `after ${i}`);
       }
       stage.demand(received.size === 0, `the earlier release got ${[...received].join(', ')}`);
-      upgrade(stage, earlier, RELEASED_LEVEL);
+      upgrade(stage, earlier, INTERMEDIATE_LEVEL);
       stage.demand(errorOf(stage, client, `FT.CREATE plain SCHEMA ${VECTOR} FLOAT32`) === '', 'no index was created');
-      for (const line of UNRELEASED_COMMANDS)
+      for (const line of LEVEL_6_COMMANDS)
         stage.demand(errorOf(stage, client, line).includes('needs feature level'), `${line} was not refused`);
-      for (const format of UNRELEASED) stage.demand(!received.has(format), `the last release got ${format}`);
+      for (const format of LEVEL_6_FORMATS) stage.demand(!received.has(format), `a node of level 5 got ${format}`);
       upgrade(stage, earlier, FEATURE_LEVEL);
       useAll(stage, client, 'last');
-      for (const line of UNRELEASED_COMMANDS) {
+      for (const line of LEVEL_6_COMMANDS) {
         const error = errorOf(stage, client, line);
         stage.demand(error === '' || error.startsWith('Cursor not found'), `${line}: ${error}`);
       }
       stage.demand(
-        [...LATER, ...UNRELEASED].every((format) => received.has(format)),
+        [...LATER, ...LEVEL_6_FORMATS].every((format) => received.has(format)),
         `after its update it got only ${[...received].join(', ')}`,
       );
     },
@@ -93,12 +93,12 @@ function errorOf(stage: Stage, client: SimClient, line: string): string {
   return reply instanceof RespError ? reply.message : '';
 }
 
-/** Collects the formats beyond the first feature level that these machines receive, and the unreleased ones of all. */
+/** Collects the formats beyond the first feature level that these machines receive, and those of level 6 that any receives. */
 function watchFormats({ cluster }: Stage, machines: readonly string[]): ReadonlySet<string> {
   const found = new Set<string>();
   cluster.network.onArrival = (passage) => {
     const later = machines.includes(passage.to) ? laterFormatIn(passage, cluster.settings.partitionCount) : undefined;
-    for (const format of [later, unreleasedFormatIn(passage)]) if (format !== undefined) found.add(format);
+    for (const format of [later, level6FormatIn(passage)]) if (format !== undefined) found.add(format);
   };
   return found;
 }
