@@ -1,4 +1,6 @@
 // One configuration for every suite; scripts/test.mjs chooses what runs and collects the coverage.
+import { hasSpareMemory } from './scripts/lib/test-workers.mjs';
+
 export default {
   runtime: './scripts/lib/test-runtime.mjs',
   testEnvironment: './scripts/lib/test-environment.mjs',
@@ -25,5 +27,5 @@ export default {
   ],
   testTimeout: 120000,
   // Spec files stay loaded, so a worker's heap grows. A worker is restarted if its heap exceeds this after a file.
-  workerIdleMemoryLimit: '560MiB',
+  workerIdleMemoryLimit: hasSpareMemory() ? '1400MiB' : '560MiB',
 };

@@ -1,9 +1,12 @@
 // npm test [-- --only <step or suite>[,...]] [--no-install] [path ...]: the checks and the specs of one tier (lib/test-tiers.mjs).
 // The last line of the output is "N passed, N failed, N skipped": jest's tests, plus one for each other step.
 import { randomInt } from 'node:crypto';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { ensureReady } from './lib/bootstrap.mjs';
 import { ensureCondaTools } from './lib/conda-tools.mjs';
 import { ensureDebianTools } from './lib/debian-tools.mjs';
+import { CACHE_DIR } from './lib/paths.mjs';
 import { repeatFailedEndToEnd, summaryLines } from './lib/test-results.mjs';
 import {
   CHECKS,
@@ -13,7 +16,8 @@ import {
   readLineCoverage,
   runJest,
 } from './lib/test-steps.mjs';
-import { isExploration, selectSpecs, SUITES, tierOf, TIERS } from './lib/test-tiers.mjs';
+import { laneOf, selectSpecs, SUITES, tierOf, TIERS } from './lib/test-tiers.mjs';
+import { largestFiles, TIMES_VARIABLE } from './lib/test-times.mjs';
 
 const LANES = 2;
 const STILL_RUNNING_EVERY_MS = 60_000;
@@ -103,15 +107,20 @@ async function runAlone(path) {
   return (await runLane({ name: 'again', files: [path] }))[0];
 }
 
-async function runSpecs(files, coverage) {
+/** Explorations need neither the build nor other programs, so they do not wait for `prepared`. */
+async function runSpecs(files, { coverage, timesFile, prepared }) {
+  rmSync(timesFile, { force: true });
+  process.env[TIMES_VARIABLE] = timesFile;
+  const lane = (name, settings) => runLane({ name, files: files.filter((file) => laneOf(file) === name), ...settings });
   const lanes = await Promise.all([
-    runLane({ name: 'jest', files: files.filter((file) => !isExploration(file)), coverage }),
-    runLane({ name: 'explore', files: files.filter(isExploration), background: true }),
+    prepared.then(() => lane('jest', { coverage })),
+    lane('explore', { background: true }),
   ]);
+  lanes.push(await lane('faults'));
   const results = await repeatFailedEndToEnd(lanes.flat(), runAlone);
   results.forEach(count);
   if (coverage) checkCoverage();
-  for (const line of [...missing, ...summaryLines(results)]) console.log(line);
+  for (const line of [...largestFiles(timesFile), ...missing, ...summaryLines(results)]) console.log(line);
 }
 
 function checkCoverage() {
@@ -144,11 +153,15 @@ if (suites.length > 0 && files.length === 0) usage('no spec matches');
 if (tier === 'long') startLongRun();
 const withServers = files.filter((file) => /\.(int|e2e)\.spec\.ts$/.test(file));
 const allTools = withServers.some((file) => tierOf(file) !== 'short');
-if (withServers.length > 0) await ensureDebianTools({ install, all: allTools });
-if (allTools) await ensureCondaTools({ install, long: withServers.some((file) => tierOf(file) === 'long') });
-// `npm test` has made the other checks.
-await runChecks(tier === 'e2e' && options.only.length === 0 ? ['build'] : Object.keys(CHECKS).filter(selected));
-if (files.length > 0) await runSpecs(files, tier !== 'e2e' && suites.length === SUITES.length && paths.length === 0);
+const prepared = Promise.all([
+  withServers.length > 0 && ensureDebianTools({ install, all: allTools }),
+  allTools && ensureCondaTools({ install, long: withServers.some((file) => tierOf(file) === 'long') }),
+  // `npm test` has made the other checks.
+  runChecks(tier === 'e2e' && options.only.length === 0 ? ['build'] : Object.keys(CHECKS).filter(selected)),
+]);
+const coverage = tier !== 'e2e' && suites.length === SUITES.length && paths.length === 0;
+const timesFile = join(CACHE_DIR, `${tier}-times.jsonl`);
+await (files.length > 0 ? runSpecs(files, { coverage, timesFile, prepared }) : prepared);
 if (totals.passed + totals.failed === 0) console.log('FAIL no test ran');
 process.exitCode = totals.failed > 0 || totals.passed === 0 ? 1 : 0;
 console.log(`${totals.passed} passed, ${totals.failed} failed, ${totals.skipped} skipped`);

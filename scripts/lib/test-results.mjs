@@ -28,7 +28,6 @@ import { isEndToEnd } from './test-tiers.mjs';
 
 /** More failed files than this are a real failure, and repeating them all would take too long. */
 export const MAX_REPEATED_FILES = 10;
-const SLOWEST_FILES = 5;
 /** Jest's heading for an error that belongs to no test. test-faults.mjs reports its evidence in this way. */
 const FAILURE_OUTSIDE_TESTS = 'Test suite failed to run';
 
@@ -87,12 +86,10 @@ export async function repeatFailedEndToEnd(results, runAlone) {
 
 /**
  * @param {readonly FileResult[]} results
- * @returns {string[]} lines that name the slowest files, and those that were skipped, flaky or failed
+ * @returns {string[]} lines that name the files that were skipped, flaky or failed
  */
 export function summaryLines(results) {
-  const slowest = results.toSorted((a, b) => b.seconds - a.seconds).slice(0, SLOWEST_FILES);
   return [
-    ...slowest.map(({ path, seconds }) => `slowest: ${path} (${seconds.toFixed(0)} s)`),
     ...results.filter(({ skipped }) => skipped > 0).map(({ path, skipped }) => `skipped: ${path} (${skipped})`),
     ...results
       .filter(({ isFlaky }) => isFlaky)

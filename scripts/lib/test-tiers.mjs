@@ -23,6 +23,33 @@ export const isEndToEnd = (path) => path.endsWith('.e2e.spec.ts');
  */
 export const isExploration = (path) => /\.(sim|(property|load|slow|long)\.unit)\.spec\.ts$/.test(path);
 
+/** The folders and files in `test` whose end-to-end specs kill or freeze members of a cluster, or rely on its failure detector. */
+const WITH_FAULTS = [
+  'cache/gateways',
+  'cli/(admin-commands|cluster-script)',
+  'clients/(cluster-port|sentinel|shared-port|workloads)',
+  'cluster/',
+  'deployment/(kubernetes|runbooks|scale-down|three-hosts)',
+  'durability/',
+  'failover/',
+  'history/change-feed',
+  'migration/way-back',
+  'nats/',
+  'observability/(jaeger|monitoring|observability)',
+  'release/(data|.*upgrade)',
+  'tooling/chaos',
+];
+
+/**
+ * The lanes `jest` and `explore` run side by side. `faults` runs after them, because a starved process looks like a second fault.
+ * @param {string} path
+ * @returns {'jest' | 'explore' | 'faults'}
+ */
+export function laneOf(path) {
+  if (isExploration(path)) return 'explore';
+  return isEndToEnd(path) && WITH_FAULTS.some((start) => new RegExp(`^test/${start}`).test(path)) ? 'faults' : 'jest';
+}
+
 /**
  * @param {string} path
  * @returns {Tier}

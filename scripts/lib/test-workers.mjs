@@ -27,7 +27,23 @@ function thisMachine() {
  * @param {Machine} machine
  * @returns {number}
  */
-export function jestWorkers({ cores, memoryBytes, limitBytes } = thisMachine()) {
-  const usableBytes = Math.min(memoryBytes, limitBytes || Infinity);
-  return Math.max(1, Math.min(cores, Math.floor(usableBytes / BYTES_PER_WORKER), MAX_WORKERS));
+export function jestWorkers(machine = thisMachine()) {
+  return Math.max(1, Math.min(machine.cores, Math.floor(usableBytes(machine) / BYTES_PER_WORKER), MAX_WORKERS));
+}
+
+/**
+ * Whether each worker can have twice its usual memory.
+ * @param {Machine} machine
+ * @returns {boolean}
+ */
+export function hasSpareMemory(machine = thisMachine()) {
+  return usableBytes(machine) >= 2 * BYTES_PER_WORKER * jestWorkers(machine);
+}
+
+/**
+ * @param {Machine} machine
+ * @returns {number}
+ */
+function usableBytes({ memoryBytes, limitBytes }) {
+  return Math.min(memoryBytes, limitBytes || Infinity);
 }

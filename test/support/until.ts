@@ -1,7 +1,9 @@
 // Helpers that wait for a condition instead of a fixed time.
 import { unmetExpectations } from '../../scripts/lib/test-faults.mjs';
 
-const POLL_MS = 10;
+/** The pause between polls is a tenth of the wait so far, within these bounds. Faster polls take CPU time from the servers. */
+const MIN_POLL_MS = 10;
+const MAX_POLL_MS = 100;
 /** Many waits include the start of a process, which can take ten seconds on a busy machine. */
 const LIMIT_MS = 60_000;
 
@@ -15,10 +17,11 @@ export class DeadlineError extends Error {
 }
 
 async function holdsWithin(condition: Condition, limitMs: number): Promise<boolean> {
-  const deadline = performance.now() + limitMs;
+  const startedAt = performance.now();
   while (!(await condition())) {
-    if (performance.now() > deadline) return false;
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    const waitedMs = performance.now() - startedAt;
+    if (waitedMs > limitMs) return false;
+    await new Promise((resolve) => setTimeout(resolve, Math.min(MAX_POLL_MS, Math.max(MIN_POLL_MS, waitedMs / 10))));
   }
   return true;
 }

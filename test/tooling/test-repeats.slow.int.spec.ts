@@ -94,10 +94,11 @@ function runFailingOnce(specs) {
 }
 
 it(
-  'repeats the specs that missed a deadline',
+  'repeats the specs that missed a deadline, and names the largest',
   () => {
     const { status, stdout } = runFailingOnce(DEADLINES);
     for (const name of Object.keys(DEADLINES)) expect(stdout).toContain(`flaky: test/${name}.`);
+    expect(stdout).toMatch(/^largest: test\/\S+ \(\d+ s of CPU, \d+ s elapsed\)$/m);
     expect(status).toBe(0);
   },
   LIMIT_MS,

@@ -7,7 +7,7 @@ import {
   repeatFailedEndToEnd,
   summaryLines,
 } from '../../scripts/lib/test-results.mjs';
-import { selectSpecs, SUITES } from '../../scripts/lib/test-tiers.mjs';
+import { laneOf, selectSpecs, SUITES } from '../../scripts/lib/test-tiers.mjs';
 import { ROOT } from '../support/source-tree.js';
 
 describe('the tiers', () => {
@@ -28,6 +28,14 @@ describe('the tiers', () => {
   });
 });
 
+it.each([
+  ['test/failover/a.e2e', 'faults'],
+  ['test/release/older-upgrades.long.e2e', 'faults'],
+  ['test/durability/a.int', 'jest'],
+  ['test/clients/a.smoke.e2e', 'jest'],
+  ['libs/a.property.unit', 'explore'],
+])('runs %s in the lane %s', (name, lane) => expect(laneOf(`${name}.spec.ts`)).toBe(lane));
+
 describe('a failed file', () => {
   const result = (path, failed) => ({
     path,
@@ -47,7 +55,7 @@ describe('a failed file', () => {
       return result(path, path.startsWith('flaky') ? 0 : 2);
     });
     expect(repeated).toEqual(['flaky.e2e.spec.ts', 'broken.e2e.spec.ts']);
-    expect(summaryLines(results).filter((line) => !line.startsWith('slowest'))).toEqual([
+    expect(summaryLines(results)).toEqual([
       'flaky: flaky.e2e.spec.ts missed a deadline, and then passed alone',
       'failed: broken.e2e.spec.ts (2)',
     ]);
@@ -77,7 +85,7 @@ describe('a missing program', () => {
 
   function runWith(CI) {
     const args = ['node_modules/jest/bin/jest.js', '--json', '--runInBand', `--testMatch=**/${SPEC}`];
-    const options = { cwd: ROOT, env: { ...process.env, CI }, encoding: 'utf8' };
+    const options = { cwd: ROOT, env: { ...process.env, CI, TEST_TIMES_FILE: undefined }, encoding: 'utf8' };
     const { status, stdout, stderr } = spawnSync(process.execPath, args, options);
     return { status, stderr, ...fileResults([SPEC], JSON.parse(stdout).testResults)[0] };
   }

@@ -1,8 +1,16 @@
 import { availableParallelism } from 'node:os';
-import { jestWorkers } from '../../scripts/lib/test-workers.mjs';
+import { hasSpareMemory, jestWorkers } from '../../scripts/lib/test-workers.mjs';
 import { STRIDE } from '../support/free-port.js';
 
 const GIB = 2 ** 30;
+
+it.each([
+  [2, 23.5, 0, true],
+  [2, 23.5, 8, false],
+  [4, 15.6, 0, false],
+])('%i cores with %d GiB and a limit of %i GiB have spare memory: %s', (cores, memoryGib, limitGib, expected) => {
+  expect(hasSpareMemory({ cores, memoryBytes: memoryGib * GIB, limitBytes: limitGib * GIB })).toBe(expected);
+});
 
 describe('the number of Jest workers', () => {
   it.each([

@@ -1,0 +1,63 @@
+// @ts-check
+// Records the time of each spec file. Elapsed time depends on what else runs, so the files are ranked by their CPU time.
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+import { relative } from 'node:path';
+import { ROOT } from './paths.mjs';
+
+/** @typedef {{ path: string, cpuSeconds: number, seconds: number }} FileTime */
+
+/** Names the file to which each worker appends a line of JSON for each spec file. */
+export const TIMES_VARIABLE = 'TEST_TIMES_FILE';
+const LARGEST_FILES = 10;
+const PROCESS_STAT = '/proc/self/stat';
+const TICKS_PER_SECOND = 100;
+
+/**
+ * Includes the child processes that have ended, where the system reports them.
+ * @returns {number}
+ */
+function usedCpuSeconds() {
+  const { user, system } = process.cpuUsage();
+  const own = (user + system) / 1e6;
+  if (!existsSync(PROCESS_STAT)) return own;
+  const fields = readFileSync(PROCESS_STAT, 'utf8')
+    .replace(/^.*\) /s, '')
+    .split(' ');
+  const [childUser, childSystem] = fields.slice(13, 15).map(Number);
+  return own + (childUser + childSystem) / TICKS_PER_SECOND;
+}
+
+/**
+ * @param {string} specPath
+ * @returns {() => void} a function that records the time since this call
+ */
+export function startTiming(specPath) {
+  const file = process.env[TIMES_VARIABLE];
+  const [cpuAtStart, uptimeAtStart] = [usedCpuSeconds(), process.uptime()];
+  return () => {
+    if (file === undefined) return;
+    const time = { cpuSeconds: usedCpuSeconds() - cpuAtStart, seconds: process.uptime() - uptimeAtStart };
+    appendFileSync(file, `${JSON.stringify({ path: relative(ROOT, specPath), ...time })}\n`);
+  };
+}
+
+/**
+ * @param {string} file
+ * @returns {string[]} lines that name the spec files with the most CPU time
+ */
+export function largestFiles(file) {
+  if (!existsSync(file)) return [];
+  /** @type {FileTime[]} */
+  const times = readFileSync(file, 'utf8')
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+  const total = times.reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0);
+  const largest = times.toSorted((a, b) => b.cpuSeconds - a.cpuSeconds).slice(0, LARGEST_FILES);
+  return [
+    ...largest.map(
+      (time) => `largest: ${time.path} (${time.cpuSeconds.toFixed(0)} s of CPU, ${time.seconds.toFixed(0)} s elapsed)`,
+    ),
+    `all files: ${total.toFixed(0)} s of CPU, listed in ${relative(ROOT, file)}`,
+  ];
+}
