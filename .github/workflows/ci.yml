@@ -13,13 +13,18 @@ permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        # The weekly run, and one that is started by hand, add the long tier.
+        command: ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && '[".ci/run", "npm run test:long"]' || '[".ci/run"]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: ${{ matrix.command == '.ci/run' && 90 || 360 }}
     # The specs expect the programs of Debian 12, which the test script installs as root.
     container:
       image: node:24-bookworm
@@ -36,7 +41,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
-      - run: .ci/run
+      - run: ${{ matrix.command }}
 
   pack:
     runs-on: ubuntu-24.04
