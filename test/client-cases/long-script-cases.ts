@@ -22,7 +22,7 @@ async function slowly(port: number, ...words: string[]): Promise<string> {
   }
 }
 
-export function longScriptCases(ports: () => number[]): void {
+export function longScriptCases(ports: () => number[], jobs = 50_000): void {
   const at = (gateway: number) => ({ host: '127.0.0.1', port: ports().at(gateway) });
   const opened = [];
   const errors = [];
@@ -39,18 +39,18 @@ export function longScriptCases(ports: () => number[]): void {
   });
 
   it(
-    'lets BullMQ add and drain 50,000 jobs',
+    `lets BullMQ add and drain ${jobs} jobs`,
     async () => {
       const producer = open(new Queue('large', { connection: at(0) }));
       const other = open(new Queue('large', { connection: at(-1) }));
-      await producer.addBulk(numbers(50_000).map((data) => ({ name: 'job', data })));
-      expect(await other.getWaitingCount()).toBe(50_000);
+      await producer.addBulk(numbers(jobs).map((data) => ({ name: 'job', data })));
+      expect(await other.getWaitingCount()).toBe(jobs);
       const worker = open(new Worker('large', null, { connection: at(-1) }));
       const first = await worker.getNextJob('token');
       await first.moveToCompleted('done', 'token', false);
       await other.drain();
       expect(await producer.getJobCounts()).toMatchObject({ waiting: 0, completed: 1 });
-      expect([first.data, await producer.getJob('50000')]).toEqual([0, undefined]);
+      expect([first.data, await producer.getJob(String(jobs))]).toEqual([0, undefined]);
     },
     LIMIT_MS,
   );

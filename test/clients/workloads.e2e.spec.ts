@@ -5,6 +5,7 @@ import { untilReplicated } from '../client-cases/target.js';
 import { PROGRAM_PREREQUISITES, programCases } from '../programs/program-cases.js';
 import { REDISVL_PYTHON, redisvlCases } from '../programs/redisvl-cases.js';
 import { type HyperCacheCluster, type Standalone, startCluster, startStandalone } from '../support/hypercache.js';
+import { explorationSize, isLongRun } from '../support/long-run.js';
 import { describeWith, fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('nats-server');
@@ -18,10 +19,12 @@ describe('on a standalone server', () => {
 
   const ports = () => [standalone.service.ports.respPort];
   describe('long scripts', () => {
-    longScriptCases(ports);
+    longScriptCases(ports, explorationSize({ short: 5_000, long: 50_000 }));
   });
-  describeWith(PROGRAM_PREREQUISITES, 'programs in other languages', () => programCases(ports));
-  describeWith([REDISVL_PYTHON], 'RedisVL', () => redisvlCases(ports));
+  if (isLongRun()) {
+    describeWith(PROGRAM_PREREQUISITES, 'programs in other languages', () => programCases(ports));
+    describeWith([REDISVL_PYTHON], 'RedisVL', () => redisvlCases(ports));
+  }
 });
 
 describe('on a cluster with two gateways and three replicas', () => {

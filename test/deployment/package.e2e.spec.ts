@@ -18,6 +18,7 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import semver from 'semver';
+import { explorationSize } from '../support/long-run.js';
 import { withRaw } from '../client-cases/target.js';
 import { readCli } from '../release/surface.js';
 import {
@@ -378,10 +379,8 @@ describe('a project that embeds the server', () => {
       symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name));
   });
 
-  it.each([
-    ['oldest', 'node'],
-    ['current', process.execPath],
-  ])(
+  const nodes = Object.entries({ oldest: 'node', current: process.execPath });
+  it.each(explorationSize({ short: nodes.slice(0, 1), long: nodes }))(
     'runs the example and the README on the %s Node, and leaves no file or process',
     async (_, node) => {
       const before = files();

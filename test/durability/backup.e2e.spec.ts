@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
+import { explorationSize } from '../support/long-run.js';
 import {
   type HyperCacheCluster,
   type Standalone,
@@ -145,7 +146,7 @@ timed('backups of a cluster under transfers restore with the right sum', async (
   expect(await metricOf(second, 'hypercache_backup_age_seconds')).toBeUndefined();
   const writers = startWriters(cluster.gateways);
   try {
-    for (const gateway of [first, second, first]) {
+    for (const gateway of explorationSize({ short: [first], long: [first, second, first] })) {
       await writers.progress();
       const { links } = writers.state;
       // A failover would lose the cut.

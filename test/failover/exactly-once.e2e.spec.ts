@@ -1,6 +1,7 @@
 // Clients that never retry pipeline plain commands while storage nodes and NATS servers fail.
 import { withRaw } from '../client-cases/target.js';
 import { CountedWrites, type Pipeline } from '../support/counted-writes.js';
+import { explorationSize } from '../support/long-run.js';
 import { NatsFailover } from '../support/nats-failover.js';
 import { rejoin } from '../support/nats-server.js';
 import { usersConfig } from '../support/nats-users.js';
@@ -11,7 +12,7 @@ import { eventually, until } from '../support/until.js';
 fileNeeds('nats-server');
 
 const LIMIT_MS = 900_000;
-const TIMES = 10;
+const TIMES = explorationSize({ short: 1, long: 10 });
 const HOUR_MS = 3_600_000;
 const ROUNDS_AROUND = 10;
 /** Stores with the same replication factor fail over together, so each level has its own cluster. */
@@ -72,7 +73,7 @@ describe.each(LEVELS)('at the level $level', ({ level, options }) => {
     },
   ];
 
-  async function expectOneEffect(name: string, { cause, repair }: (typeof FAULTS)[number], times: number) {
+  async function expectOneEffect(name: string, { cause, repair }: (typeof FAULTS)[number], rounds: number[]) {
     const clients = [0, 1, 2, 3].map((i) => new CountedWrites(`${name.replaceAll(' ', '-')}${i}`, level === 'one'));
     /** Each client sends pipelines until there is none. */
     const load = (next: (client: CountedWrites, index: number) => Pipeline | false) =>
@@ -87,16 +88,16 @@ describe.each(LEVELS)('at the level $level', ({ level, options }) => {
         ),
       );
     const progress = () => {
-      const before = clients.map(({ rounds }) => rounds);
+      const before = clients.map((client) => client.rounds);
       return until(
         'all clients are served',
-        () => clients.every(({ rounds }, i) => rounds > before[i] + ROUNDS_AROUND),
+        () => clients.every((client, i) => client.rounds > before[i] + ROUNDS_AROUND),
         2 * PATIENCE_MS,
       );
     };
     await untilHealthy();
     await load((client, index) => index === 0 && client.first());
-    for (let round = 0; round < times; round++) {
+    for (const round of rounds) {
       let isOver = false;
       const disturb = async () => {
         await progress();
@@ -114,8 +115,8 @@ describe.each(LEVELS)('at the level $level', ({ level, options }) => {
   }
 
   it.each(FAULTS)(
-    'ten $fault cause no error and no second effect',
-    (fault) => expectOneEffect(fault.fault, fault, TIMES),
+    '$fault cause no error and no second effect',
+    (fault) => expectOneEffect(fault.fault, fault, [...Array(TIMES).keys()]),
     LIMIT_MS,
   );
 
@@ -124,13 +125,15 @@ describe.each(LEVELS)('at the level $level', ({ level, options }) => {
     { clock: 'behind', offsetMs: -HOUR_MS },
     { clock: 'ahead', offsetMs: HOUR_MS },
   ])(
-    "neither does a kill of each storage node, with one node's clock an hour $clock",
+    "neither does a kill of a storage node, with one node's clock an hour $clock",
     async ({ clock, offsetMs }) => {
       const skewed = node(0);
       await skewed.kill();
       skewed.configure({ NODE_OPTIONS: shiftClock(offsetMs) });
       await skewed.start();
-      await expectOneEffect(clock, FAULTS[0], 3);
+      // The short run kills a node whose successor's clock is later than its own.
+      const victims = explorationSize({ short: [offsetMs < 0 ? 0 : 1], long: [0, 1, 2] });
+      await expectOneEffect(clock, FAULTS[0], victims);
       const aheadMs = Date.parse(String(skewed.log().at(-1)!['timestamp'])) - Date.now();
       expect(Math.round(aheadMs / HOUR_MS) * HOUR_MS).toBe(offsetMs);
     },

@@ -7,6 +7,7 @@ import { TcpProxy } from '../cache/tcp-proxy.js';
 import { makeCertificate } from '../support/certificates.js';
 import { followingServers, WAIT_MS } from '../support/following-servers.js';
 import { freePort } from '../support/free-port.js';
+import { explorationSize } from '../support/long-run.js';
 import { migrationServers, timed } from '../support/migration-servers.js';
 import { dumpKeys, MixedLoad } from '../support/mixed-load.js';
 import { describeWith, fileNeeds, findProgram } from '../support/prerequisites.js';
@@ -269,8 +270,9 @@ for (const program of ['redis-server-8', 'valkey-server']) {
   });
 }
 
-for (const program of ['redis-server', 'redis-server-8', 'valkey-server']) {
-  const hasFieldExpiry = program !== 'redis-server';
+const SOURCES = ['redis-server', 'redis-server-8', 'valkey-server'];
+
+for (const program of explorationSize({ short: ['valkey-server'], long: SOURCES })) {
   describeWith([program], program, () => {
     timed('never fails over to the import, by FAILOVER or by Sentinel', async () => {
       const { client, url, port: sourcePort } = await startSource(program);
@@ -308,7 +310,12 @@ for (const program of ['redis-server', 'redis-server-8', 'valkey-server']) {
       await follower.stop();
       expect(await clientOf(port).get('count')).toBe('4');
     });
+  });
+}
 
+for (const program of explorationSize({ short: ['redis-server-8'], long: SOURCES })) {
+  const hasFieldExpiry = program !== 'redis-server';
+  describeWith([program], program, () => {
     timed('is followed from a snapshot on disk, and its append-only files are imported', async () => {
       const settings = ['--repl-diskless-sync', 'no', '--appendonly', 'yes', '--aof-timestamp-enabled', 'yes'];
       const { client, url, file } = await startSource(program, ...settings);

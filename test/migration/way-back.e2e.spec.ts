@@ -4,6 +4,7 @@ import { Queue, Worker } from 'bullmq';
 import { Cluster, type Redis } from 'ioredis';
 import { followingServers, WAIT_MS } from '../support/following-servers.js';
 import { type HyperCacheCluster, startCluster } from '../support/hypercache.js';
+import { isLongRun } from '../support/long-run.js';
 import { migrationServers, timed } from '../support/migration-servers.js';
 import { dumpKeys, MixedLoad } from '../support/mixed-load.js';
 import { describeWith, fileNeeds } from '../support/prerequisites.js';
@@ -120,10 +121,12 @@ async function roundTrip(url: string, redis: Redis | Cluster, primaries: readonl
 }
 
 describe('a round trip keeps every key and runs every job once, although a storage node and the export are killed', () => {
-  timed('with one Redis', async () => {
-    const { url, port, client } = await startSource();
-    await roundTrip(url, clientOf(port, { maxRetriesPerRequest: null }), [client]);
-  });
+  if (isLongRun()) {
+    timed('with one Redis', async () => {
+      const { url, port, client } = await startSource();
+      await roundTrip(url, clientOf(port, { maxRetriesPerRequest: null }), [client]);
+    });
+  }
 
   timed('with a Redis Cluster', async () => {
     const nodes = await startRedisCluster('redis-server', 3);

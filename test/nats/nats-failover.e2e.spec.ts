@@ -1,5 +1,6 @@
 // No request may fail while three NATS servers are restarted in turn, or while one of them hangs.
 import { untilReplicated, withRaw } from '../client-cases/target.js';
+import { explorationSize } from '../support/long-run.js';
 import { NatsFailover } from '../support/nats-failover.js';
 import { rejoin } from '../support/nats-server.js';
 import { usersConfig } from '../support/nats-users.js';
@@ -28,7 +29,7 @@ describe.each([
   }, 120_000);
   afterAll(() => rig.stop());
 
-  it.each(ROUNDS)(
+  it.each(explorationSize({ short: [0], long: ROUNDS }))(
     'server %i',
     async (index) => {
       const server = rig.servers[index];

@@ -4,7 +4,9 @@ import { cpSync, mkdirSync, statSync, symlinkSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { basename, join, relative } from 'node:path';
 import { promisify } from 'node:util';
-import { readText, ROOT } from './source-tree.js';
+import { OLDEST_NODE } from './installed-package.js';
+import { isLongRun } from './long-run.js';
+import { readText, ROOT, RUN_BUILD } from './source-tree.js';
 
 interface Instruction {
   readonly name: string;
@@ -99,6 +101,10 @@ export class ImageBuilder {
     if (args[0] === 'ci' && !args.includes('--omit=dev')) {
       symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
       return;
+    }
+    // One build shows that Docker's files suffice, and that the oldest Node can build the services, as it must for `npm pack`.
+    if (args.join(' ') === 'run build' && OLDEST_NODE.isPresent && !isLongRun()) {
+      await promisify(execFile)(OLDEST_NODE.path, RUN_BUILD, { cwd: folder });
     }
     const env = { ...process.env, npm_config_prefer_offline: 'true' };
     await promisify(execFile)('npm', args, { cwd: folder, env });

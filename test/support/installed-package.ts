@@ -5,7 +5,8 @@ import { cpSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } fr
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 import { watchForCrashes } from './crashes.js';
-import { temporaryFolder } from './hypercache.js';
+import { ensureBuilt, temporaryFolder } from './hypercache.js';
+import { isLongRun } from './long-run.js';
 import { findProgram } from './prerequisites.js';
 import { readText, ROOT } from './source-tree.js';
 import { untilReady } from './until.js';
@@ -42,7 +43,10 @@ export class InstalledPackage {
     writeFileSync(join(this.project, 'package.json'), '{ "private": true }');
   }
 
-  /** Packs a copy without dist, so that packing must build it, and the checkout's own dist is left alone. */
+  /**
+   * Packs a copy, so that the checkout's own dist is left alone. Packing must build the console and the libraries, and in the
+   * long run also the services.
+   */
   async pack(): Promise<{ tarball: string; files: string[] }> {
     const copy = join(this.folder, 'checkout');
     for (const name of readdirSync(ROOT).filter((entry) => !NOT_COPIED.includes(entry))) {
@@ -50,6 +54,11 @@ export class InstalledPackage {
         recursive: true,
         filter: (path) => !path.endsWith('/node_modules'),
       });
+    }
+    if (!isLongRun()) {
+      ensureBuilt();
+      const rebuilt = ['console', 'cache', 'embedded'].map((name) => join(ROOT, 'dist', name));
+      cpSync(join(ROOT, 'dist'), join(copy, 'dist'), { recursive: true, filter: (path) => !rebuilt.includes(path) });
     }
     symlinkSync(join(ROOT, 'node_modules'), join(copy, 'node_modules'));
     const report = await this.run(['npm', 'pack', '--json', '--pack-destination', this.folder], copy);

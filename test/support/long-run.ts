@@ -15,3 +15,6 @@ export function explorationSeed(): number {
   // fast-check prints seeds as signed integers; the simulator takes unsigned ones.
   return Number(text) >>> 0;
 }
+
+/** Whether this is `npm run test:long`, which also repeats checks with further peers and setups. */
+export const isLongRun = (): boolean => explorationSize({ short: false, long: true });

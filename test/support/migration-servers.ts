@@ -1,11 +1,17 @@
-// Starts the `hypercache` command and real servers for the migration specs. Everything is stopped after each test.
+// Starts the `hypercache` command and real servers for the migration specs. All but the standalone server stop after each test.
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { freePort } from './free-port.js';
-import { type HyperCacheCluster, startCluster, startStandalone, temporaryFolder } from './hypercache.js';
+import {
+  type HyperCacheCluster,
+  type Standalone,
+  startCluster,
+  startStandalone,
+  temporaryFolder,
+} from './hypercache.js';
 import { downAfter } from './patience.js';
 import { ROOT } from './source-tree.js';
 
@@ -18,10 +24,12 @@ export const timed = (title: string, test: () => Promise<void>): void => it(titl
 export function migrationServers() {
   const folder = temporaryFolder();
   const cleanups: (() => unknown)[] = [];
+  let shared: Standalone | undefined;
 
   afterEach(async () => {
     for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
   });
+  afterAll(() => shared?.stop());
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
   function launch(program: string, args: readonly string[]) {
@@ -70,10 +78,14 @@ export function migrationServers() {
     return { port, client, child, url: `redis://127.0.0.1:${port}`, file: join(dir, 'dump.rdb') };
   }
 
-  async function standalone(environment = {}): Promise<number> {
-    const { service, stop } = await startStandalone(environment);
-    cleanups.push(stop);
-    return service.ports.respPort;
+  /** Returns the port of the file's standalone server, without the keys and functions of earlier tests. */
+  async function standalone(): Promise<number> {
+    shared ??= await startStandalone();
+    const { respPort } = shared.service.ports;
+    const client = clientOf(respPort);
+    await client.flushall();
+    await client.call('FUNCTION', 'FLUSH');
+    return respPort;
   }
 
   async function cluster(storageNodes: number): Promise<HyperCacheCluster> {

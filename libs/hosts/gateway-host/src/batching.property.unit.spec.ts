@@ -168,7 +168,7 @@ it.each(SETUPS)('gives the same results in batches as one by one, with $feature 
       expect(seen).toEqual(run(steps, setup, false).seen);
     }),
     {
-      numRuns: explorationSize(setup === SETUPS[0] ? { short: 10, long: 500 } : { short: 3, long: 50 }),
+      numRuns: explorationSize(setup === SETUPS[0] ? { short: 10, long: 500 } : { short: 1, long: 50 }),
       endOnFailure: true,
     },
   );

@@ -2,10 +2,11 @@
 import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { ALL_COMMANDS } from '#libs/commands';
+import { explorationSize } from '../../../../test/support/long-run.js';
 import { EXEMPT, FAMILIES, GENERIC, OTHERS, PLACEHOLDERS, SCRIPTS, VARYING } from './pipeline-commands.support.spec.js';
 import { pipelineRig, STORES } from './pipeline-rig.support.spec.js';
 
-const RUNS = process.env.TEST_LONG === '1' ? 200 : 24;
+const RUNS = explorationSize({ short: 8, long: 200 });
 const DUMP = Buffer.from(pipelineRig('standalone', 'plain').run('set k 5', 'dump k')[1], 'latin1');
 /** The figure that shows that a kind of store has been used as such. */
 const FIGURES = { tiered: 'disk_hits', full: 'evicted_pressure', history: 'history_bytes' };

@@ -1,5 +1,6 @@
 /** A cut has what DUMP returned at its moment, whatever changes the store while it is read. */
 import { SeededRng } from '#libs/testing/test-ports';
+import { explorationSize } from '../../../../../test/support/long-run.js';
 import { Cluster, formed, manyKeys } from '../whole-stack.support.spec.js';
 import { beginCut, connect, contentOf, heldBy, NOTHING_HELD } from './cuts-rig.support.spec.js';
 
@@ -74,28 +75,31 @@ describe.each([
   ['a standalone server', standalone, ['SWAPDB 0 1', 'FLUSHDB', 'FLUSHALL']],
   ['a cluster', () => formed({ partitionCount: 16 }), ['FLUSHDB', 'FLUSHALL']],
 ])('on %s', (_, start, bulkChanges) => {
-  it.each([1, 2, 3])('two cuts keep their moments under random writes, with seed %i', (seed) => {
-    const cluster = start();
-    const rng = new SeededRng(seed);
-    const { ask } = connect(cluster);
-    const write = (count: number): void => {
-      for (let i = 0; i < count; i++) ask(...drawChange(rng));
-      cluster.advance(200);
-    };
-    fill(cluster);
-    const moments = [1, 2].map(() => {
-      const moment = { expected: contentOf(cluster), cut: beginCut(cluster) };
-      write(40);
-      return { ...moment, reading: moment.cut.reading() };
-    });
-    while (moments.map(({ reading }) => reading.step()).includes(true)) write(8);
-    for (const { expected, reading, cut } of moments) {
-      expect(reading.finish().content).toEqual(expected);
-      expect(contentOf(cluster)).not.toEqual(expected);
-      ask(`HC.BACKUP END ${cut.id}`);
-    }
-    expect(heldBy(cluster)).toEqual(NOTHING_HELD);
-  });
+  it.each(explorationSize({ short: [1], long: [1, 2, 3] }))(
+    'two cuts keep their moments under random writes, with seed %i',
+    (seed) => {
+      const cluster = start();
+      const rng = new SeededRng(seed);
+      const { ask } = connect(cluster);
+      const write = (count: number): void => {
+        for (let i = 0; i < count; i++) ask(...drawChange(rng));
+        cluster.advance(200);
+      };
+      fill(cluster);
+      const moments = [1, 2].map(() => {
+        const moment = { expected: contentOf(cluster), cut: beginCut(cluster) };
+        write(40);
+        return { ...moment, reading: moment.cut.reading() };
+      });
+      while (moments.map(({ reading }) => reading.step()).includes(true)) write(8);
+      for (const { expected, reading, cut } of moments) {
+        expect(reading.finish().content).toEqual(expected);
+        expect(contentOf(cluster)).not.toEqual(expected);
+        ask(`HC.BACKUP END ${cut.id}`);
+      }
+      expect(heldBy(cluster)).toEqual(NOTHING_HELD);
+    },
+  );
 
   it.each(bulkChanges)('a cut outlasts %s', (command) => {
     const cluster = start();

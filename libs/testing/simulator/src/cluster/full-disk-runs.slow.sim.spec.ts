@@ -1,8 +1,9 @@
+import { explorationSize } from '../../../../../test/support/long-run.js';
 import { simulateCluster } from './cluster-run.js';
 import { drawClusterPlan } from './draw-cluster-plan.js';
 import { withFullDisks } from './draw-full-disks.js';
 
-it.each([15, 29])(
+it.each(explorationSize({ short: [15], long: [15, 29] }))(
   'three replicas lose no write when all disks fill among other faults, with seed %i',
   (seed) => {
     const plan = withFullDisks(drawClusterPlan(seed, undefined, 3));

@@ -5,24 +5,19 @@ import { explorationSize } from '../../../../../test/support/long-run.js';
 import { SCENARIOS } from '../scenarios.js';
 import { runScenario, type Scenario } from '../stage.js';
 
-/** Scenarios that take about a second or more per seed, and whose seed changes only the timing. */
-const SLOW = [
-  'a-store-of-one-copy-is-back-with-its-node',
-  'a-node-that-was-forgotten-while-it-was-cut-off-takes-new-keys-along',
-  'the-last-copy-takes-over-where-stores-are-available',
-  'the-last-copy-counts-once-the-others-are-forgotten',
-  'flapping-node-changes-the-table-ever-less',
-  'copies-of-filters-hide-nothing-for-long',
-  'replicas-answer-within-the-bound',
-  'entries-expire-after-clocks-were-set-back',
-  'node-with-the-wrong-time-leads-nothing',
-  'node-with-the-right-time-leads-again',
-  'changes-are-seen-beside-a-node-that-is-ahead',
-  'changes-are-seen-beside-a-node-that-is-behind',
+/** Scenarios whose seed chooses a fault or its victim's role. In the others, it changes only the timing or picks among equal nodes. */
+const VARIED = [
+  'one-disk-fills-long-before-the-others',
+  'a-failover-keeps-a-transaction-whole',
+  'death-before-the-first-table',
+  'cut-off-from-the-coordinator-alone',
+  'coordinator-leader-killed-under-load',
+  'a-transaction-survives-a-crash-at-each-step',
+  'a-repeated-transaction-takes-effect-once',
 ];
 
 const seedsOf = ({ name, seeds }: Scenario): number =>
-  explorationSize({ short: Math.min(seeds, SLOW.includes(name) ? 1 : 3), long: seeds });
+  explorationSize({ short: Math.min(seeds, VARIED.some((start) => name.startsWith(start)) ? 3 : 1), long: seeds });
 
 export function testScenariosOf(specPath: string): void {
   const parts = readdirSync(import.meta.dirname)

@@ -2,7 +2,7 @@ import { explorationSize } from '../../../../../test/support/long-run.js';
 import { REPLAY_SUITE } from './replay-suite.js';
 
 const SIZE = { seconds: REPLAY_SUITE.defaultSeconds, copies: 0 };
-const SEEDS = Array.from({ length: explorationSize({ short: 2, long: 30 }) }, (_, i) => i + 1);
+const SEEDS = Array.from({ length: explorationSize({ short: 1, long: 30 }) }, (_, i) => i + 1);
 const TIMEOUT_MS = 300_000;
 
 describe('a follower of the replay feed stays equal through failovers and moves', () => {

@@ -1,6 +1,7 @@
 /** After random commands of all types, a restore gives the state that clients read at that time. */
 import fc from 'fast-check';
 import { SeededRng } from '#libs/testing/test-ports';
+import { explorationSize } from '../../../../../../test/support/long-run.js';
 import { ReplicatedBench } from '../../replication/replicated-bench.support.spec.js';
 import { MIB, SUBJECTS } from '../../storage-bench.support.spec.js';
 import { restoreIn } from './history-rig.support.spec.js';
@@ -120,7 +121,7 @@ describe('a restore of values of every type and size', () => {
         run.keep(HOUR);
         run.check();
       });
-      fc.assert(property, { numRuns: 2 });
+      fc.assert(property, { numRuns: explorationSize({ short: 1, long: 2 }) });
     },
     120_000,
   );
