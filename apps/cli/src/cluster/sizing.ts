@@ -11,6 +11,9 @@ const PROCESS_BYTES = { gateway: 150 * MIB, coordinator: 100 * MIB, nats: 100 * 
 /** The share of the machine for all stores. A single storage node takes the same share by default. */
 const STORES_SHARE = 0.6;
 const MIN_NODE_BYTES = 16 * MIB;
+/** Removing one of this many storage nodes would cost a replica, so their limit first falls as far as the next constant. */
+const REPLICA_NODES = 3;
+const MIN_REPLICA_BYTES = 200 * MIB;
 
 /** Converts between the memory limit of a storage node and the memory that is reserved for the node. */
 interface NodeReserve {
@@ -96,11 +99,18 @@ function fitToMemory(wanted: Counts, memoryBytes: number, constraints: SizeConst
   let { gateways, storage } = wanted;
   const nodeBytes = constraints.nodeMemoryBytes ?? constraints.minNodeMemoryBytes ?? 0;
   const { bytesFor } = reserveOf(constraints);
-  const storageBytes = (): number => storage * bytesFor(Math.max((STORES_SHARE * memoryBytes) / storage, nodeBytes));
+  const holdsReplicas = (): boolean => constraints.reservesPeak !== false && storage <= REPLICA_NODES;
+  const storageBytes = (): number => {
+    const keepsReplicas = holdsReplicas() && gateways === (constraints.gateways ?? 1);
+    return (
+      storage *
+      bytesFor(Math.max(keepsReplicas ? MIN_REPLICA_BYTES : (STORES_SHARE * memoryBytes) / storage, nodeBytes))
+    );
+  };
   while (otherProcessesBytes(gateways, constraints) + storageBytes() > memoryBytes) {
     const canRemoveGateway = constraints.gateways === undefined && gateways > 1;
     const canRemoveStorage = constraints.storage === undefined && storage > (constraints.minStorage ?? 1);
-    const hasSpareGateway = gateways / CPU_WEIGHTS.gateway > storage / CPU_WEIGHTS.storage;
+    const hasSpareGateway = holdsReplicas() || gateways / CPU_WEIGHTS.gateway > storage / CPU_WEIGHTS.storage;
     if (canRemoveGateway && (hasSpareGateway || !canRemoveStorage)) gateways--;
     else if (canRemoveStorage) storage--;
     else break;

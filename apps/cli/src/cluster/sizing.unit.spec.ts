@@ -29,8 +29,15 @@ describe('sizeCluster', () => {
   });
 
   it('runs fewer processes if memory is short', () => {
-    expect(sizing(64, 4 * GIB)).toMatchObject({ fits: true, size: { gateways: 3, storage: 1 } });
+    expect(sizing(64, 4 * GIB)).toMatchObject({ fits: true, size: { gateways: 1, storage: 3 } });
     expect(sizing(64, 512 * MIB)).toMatchObject({ fits: false, neededBytes: 769 * MIB });
+  });
+
+  it.each([8, 10, 64])('gives a new folder on %i cores at least the replicas of the smaller reserve', (cores) => {
+    for (let mib = 800; mib < 8_000; mib += 25) {
+      const earlier = sizing(cores, mib * MIB, { reservesPeak: false }).size.storage;
+      expect(sizing(cores, mib * MIB).size.storage).toBeGreaterThanOrEqual(Math.min(3, earlier));
+    }
   });
 
   it('runs as many storage nodes as the replication factor needs', () => {
