@@ -26,9 +26,10 @@ export const isExploration = (path) => /\.(sim|(property|load|slow|long)\.unit)\
 /** The folders and files in `test` whose end-to-end specs kill or freeze members of a cluster, or rely on its failure detector. */
 const WITH_FAULTS = [
   'cache/gateways',
-  'cli/(admin-commands|cluster-script)',
+  'cli/(admin-commands|cluster-script|sanity)',
   'clients/(cluster-port|sentinel|shared-port|workloads)',
   'cluster/',
+  'console/console.e2e',
   'deployment/(kubernetes|runbooks|scale-down|three-hosts)',
   'durability/',
   'failover/',
@@ -37,6 +38,7 @@ const WITH_FAULTS = [
   'nats/',
   'observability/(jaeger|monitoring|observability)',
   'release/(data|.*upgrade)',
+  'stores/memory-advice',
   'tooling/chaos',
 ];
 

@@ -12,7 +12,8 @@ import { eventually, until } from '../support/until.js';
 fileNeeds('nats-server');
 
 const LIMIT_MS = 900_000;
-const TIMES = explorationSize({ short: 1, long: 10 });
+/** A round chooses its victim. The NATS server of round 1 has a gateway and a storage node as its clients. */
+const ROUNDS = explorationSize({ short: [1], long: [...Array(10).keys()] });
 const HOUR_MS = 3_600_000;
 const ROUNDS_AROUND = 10;
 /** Stores with the same replication factor fail over together, so each level has its own cluster. */
@@ -116,7 +117,7 @@ describe.each(LEVELS)('at the level $level', ({ level, options }) => {
 
   it.each(FAULTS)(
     '$fault cause no error and no second effect',
-    (fault) => expectOneEffect(fault.fault, fault, [...Array(TIMES).keys()]),
+    (fault) => expectOneEffect(fault.fault, fault, ROUNDS),
     LIMIT_MS,
   );
 

@@ -29,7 +29,8 @@ describe.each([
   }, 120_000);
   afterAll(() => rig.stop());
 
-  it.each(explorationSize({ short: [0], long: ROUNDS }))(
+  // Server 1 has a gateway and a storage node as its clients.
+  it.each(explorationSize({ short: [1], long: ROUNDS }))(
     'server %i',
     async (index) => {
       const server = rig.servers[index];

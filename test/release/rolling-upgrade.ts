@@ -256,25 +256,24 @@ function upgradeSteps(release: Release): void {
     );
   }
 
-  if (release.featureLevel < FEATURE_LEVEL) {
-    it(
-      'then refuses a node at the level of the release, which logs the reason',
-      async () => {
-        const [service] = cluster.storageNodes;
-        await service.terminate();
-        service.configure({ HC_FEATURE_LEVEL: String(release.featureLevel) });
-        service.spawn();
-        const reason = `the cluster works at feature level ${FEATURE_LEVEL}, and this node at ${release.featureLevel} at most: start the release that the others run`;
-        await until(
-          'the reason is logged',
-          () => service.log().some(({ message }) => message.startsWith(reason)),
-          60_000,
-        );
-        await useAllKeys('without the refused node');
-      },
-      LIMIT_MS,
-    );
-  }
+  it(
+    'then refuses a node at an earlier level, which logs the reason',
+    async () => {
+      const level = Math.min(release.featureLevel, FEATURE_LEVEL - 1);
+      const [service] = cluster.storageNodes;
+      await service.terminate();
+      service.configure({ HC_FEATURE_LEVEL: String(level) });
+      service.spawn();
+      const reason = `the cluster works at feature level ${FEATURE_LEVEL}, and this node at ${level} at most: start the release that the others run`;
+      await until(
+        'the reason is logged',
+        () => service.log().some(({ message }) => message.startsWith(reason)),
+        60_000,
+      );
+      await useAllKeys('without the refused node');
+    },
+    LIMIT_MS,
+  );
 }
 
 export function describeUpgrade(release: Release): void {

@@ -10,7 +10,9 @@ export function replicaReadCases(cluster: () => HyperCacheCluster): void {
     it('serves reads from all owners, and shows each connection its own writes', async () => {
       const port = cluster().gateways[0].ports.respPort;
       await withRaw(port, async (raw) => {
-        expect(await raw.run('STORE', 'ALTER', 'default', 'REPLICA-STALENESS-MS', '1000')).toBe('OK');
+        expect(await raw.run('STORE', 'ALTER', 'default', 'CONSISTENCY', 'one', 'REPLICA-STALENESS-MS', '1000')).toBe(
+          'OK',
+        );
         for (let i = 0; i < KEYS; i++) {
           expect(await raw.run('SET', `key${i}`, `${i}`)).toBe('OK');
           expect(await raw.run('GET', `key${i}`)).toBe(`${i}`);

@@ -8,6 +8,8 @@ import type { ServiceProcess } from '../support/service-process.js';
 import { eventually } from '../support/until.js';
 
 const MIB = 1024 * 1024;
+/** The statistics count the entries of every replica. */
+const REPLICAS = 3;
 const VALUE = 'v'.repeat(100_000);
 
 const at = <T>(gateway: ServiceProcess, body: (raw: RawConnection) => Promise<T>): Promise<T> =>
@@ -29,7 +31,7 @@ export function runTimeCases(cluster: () => HyperCacheCluster): void {
       expect(await run(first, 'STORE', 'CREATE', 'web', 'TYPE', 'session', 'MAXMEMORY', '64mb')).toBe('OK');
       await at(first, async (raw) => {
         expect(await raw.run('SELECT', 'web')).toBe('OK');
-        for (let i = 0; i < 50; i++) expect(await raw.run('SET', `key:${i}`, 'a')).toBe('OK');
+        for (let i = 0; i < 50; i++) expect(await raw.run('CONSISTENCY', 'ALL', 'SET', `key:${i}`, 'a')).toBe('OK');
       });
       await inStore(second, 'web', async (raw) => {
         expect(await raw.run('GET', 'key:7')).toBe('a');
@@ -40,7 +42,7 @@ export function runTimeCases(cluster: () => HyperCacheCluster): void {
       expect(fieldsOf(await run(second, 'STORE', 'INFO', 'web'))).toMatchObject({
         type: 'session',
         nodes: 3,
-        items: 50,
+        items: 50 * REPLICAS,
       });
       expect(await run(first, 'STORE', 'CREATE', 'web')).toBe('-ERR there is a store "web" already');
     }, 60_000);
@@ -98,7 +100,7 @@ export function runTimeCases(cluster: () => HyperCacheCluster): void {
       expect(fieldsOf(await run(second, 'STORE', 'INFO', 'web'))).toMatchObject({
         default_ttl_ms: 60_000,
         ttl_prefixes: ['cart:', 5000],
-        items: 50,
+        items: 50 * REPLICAS,
       });
       await eventually('changes are made again', async () =>
         expect(await run(second, 'STORE', 'ALTER', 'web', 'TTL', '0')).toBe('OK'),
@@ -119,11 +121,16 @@ export function runTimeCases(cluster: () => HyperCacheCluster): void {
       });
       expect(created.status).toBe(201);
       await inStore(second, 'api', async (raw) => {
-        expect(await raw.run('SET', 'k', 'v')).toBe('OK');
+        expect(await raw.run('CONSISTENCY', 'ALL', 'SET', 'k', 'v')).toBe('OK');
         expect(await raw.run('PTTL', 'k')).toBeGreaterThan(3_500_000);
       });
       const stats = await send(first, 'GET', 'stores/api/stats');
-      expect(JSON.parse(stats.body)).toMatchObject({ store: 'api', nodes: 3, items: 1, expiring_items: 1 });
+      expect(JSON.parse(stats.body)).toMatchObject({
+        store: 'api',
+        nodes: 3,
+        items: REPLICAS,
+        expiring_items: REPLICAS,
+      });
       expect((await send(second, 'PATCH', 'stores/api', { default_ttl_ms: null })).status).toBe(200);
       expect((await send(second, 'DELETE', 'stores/api')).status).toBe(204);
       expect((await send(second, 'GET', 'stores/api')).status).toBe(404);
@@ -135,7 +142,7 @@ export function runTimeCases(cluster: () => HyperCacheCluster): void {
         storage_nodes_up: 3,
         gateways_up: 2,
         stores: 3,
-        items: 50,
+        items: 50 * REPLICAS,
       });
     });
   });

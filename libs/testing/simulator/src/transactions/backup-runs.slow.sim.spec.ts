@@ -4,7 +4,7 @@ import { useScripts } from '../sim-scripts.js';
 import { BACKUP_SUITE } from './backup-suite.js';
 
 const SIZE = { seconds: BACKUP_SUITE.defaultSeconds, copies: 0 };
-const SEEDS = Array.from({ length: explorationSize({ short: 1, long: 40 }) }, (_, i) => i + 5);
+const SEEDS = Array.from({ length: explorationSize({ short: 2, long: 40 }) }, (_, i) => i + 5);
 const TIMEOUT_MS = 300_000;
 
 beforeAll(() => useScripts(SHARED_SCRIPTS));

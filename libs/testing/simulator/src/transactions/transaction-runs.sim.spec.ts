@@ -5,7 +5,7 @@ import { TRANSACTION_SUITE } from './transaction-suite.js';
 
 const SIZE = { seconds: TRANSACTION_SUITE.defaultSeconds, copies: 0 };
 /** The first seed has three replicas, and the second has one. */
-const SEEDS = Array.from({ length: explorationSize({ short: 1, long: 40 }) }, (_, i) => i + 5);
+const SEEDS = Array.from({ length: explorationSize({ short: 2, long: 40 }) }, (_, i) => i + 5);
 const TIMEOUT_MS = 120_000;
 
 beforeAll(() => useScripts(SHARED_SCRIPTS));
