@@ -1,6 +1,7 @@
 // Debian's nats-server 2.9 crashes when it is asked for a message of a stream that is still being created.
 import { connectNats, type NatsBus, NatsStreams } from '#libs/adapters/bus-nats';
 import { utf8Bytes } from '#libs/foundation/kernel';
+import { explorationSize } from '../../../../../../test/support/long-run.js';
 import { type NatsServer, startNatsServer } from '../../../../../../test/support/nats-server.js';
 import { ChangeStream, type LastMessage, NO_LAST_MESSAGE } from './change-stream.js';
 import { fileNeeds } from '../../../../../../test/support/prerequisites.js';
@@ -14,7 +15,7 @@ const NODES = 3;
 /** The number of partitions that each node leads. */
 const PARTITIONS = 85;
 /** Streams are created one after another, because each is half-created for only about a millisecond. */
-const STREAMS = 30;
+const STREAMS = explorationSize({ short: 10, long: 30 });
 const LIMITS = { maxBytes: 0, maxAgeMs: 0, replicas: 1 };
 
 describe('JetStream', () => {
@@ -28,7 +29,7 @@ describe('JetStream', () => {
   });
 
   afterEach(async () => {
-    await Promise.all(buses.map((bus) => bus.close()));
+    await Promise.all(buses.splice(0).map((bus) => bus.close()));
     await nats.stop();
   });
 
@@ -44,7 +45,7 @@ describe('JetStream', () => {
         expect(node).toEqual({ fault: undefined, last: new Set([NO_LAST_MESSAGE]) });
       }
     }
-  }, 30_000);
+  });
 
   it('reports that the stream was removed', async () => {
     const [bus] = buses;
@@ -74,12 +75,14 @@ describe('JetStream', () => {
     }
   });
 
-  /** Retries until the stream replies. */
+  /** Retries until the stream replies. A closed bus fails at once, so retries after the test's end would block the worker. */
   async function lastOf(api: ChangeStream, subject: string): Promise<LastMessage> {
-    for (;;) {
+    const own = buses;
+    while (own.length > 0) {
       const last = await new Promise<LastMessage | undefined>((done) => api.last(subject, done));
       if (last !== undefined) return last;
       expect(nats.log()).not.toContain('panic');
     }
+    throw new Error('the test has ended');
   }
 });
