@@ -138,7 +138,7 @@ async function valueOf(server: Redis, key: string, hasFieldExpiry: boolean): Pro
   switch (await server.type(key)) {
     case 'string':
       if (key.includes('visitors')) return server.pfcount(key);
-      return (await server.getBuffer(key))!.toString('latin1');
+      return (await server.getBuffer(key))?.toString('latin1');
     case 'list':
       return server.lrange(key, 0, -1);
     case 'set':
