@@ -3,9 +3,13 @@
 import sequencer from '@jest/test-sequencer';
 import { isEndToEnd } from './test-tiers.mjs';
 
+/** Each of these takes minutes. */
+const LONGEST = /(release.(data|upgrade)|clients.workloads|deployment.package|tooling.chaos)\.e2e\.spec\.ts$/;
+
 export default class EndToEndFirst extends (sequencer.default ?? sequencer) {
   async sort(tests) {
     const sorted = await super.sort(tests);
-    return [...sorted.filter(({ path }) => isEndToEnd(path)), ...sorted.filter(({ path }) => !isEndToEnd(path))];
+    const rank = ({ path }) => Number(isEndToEnd(path)) + Number(LONGEST.test(path));
+    return sorted.toSorted((a, b) => rank(b) - rank(a));
   }
 }
