@@ -45,7 +45,7 @@ export {
 export { importingKeys } from './cross-partition/import-keys.js';
 export { hasOneRound, runShares } from './cross-partition/shares.js';
 export { dropReply } from './context/replies.js';
-export { BY_KEYS, type CommandOrder, WHOLE_CONNECTION } from './table/command-order.js';
+export { BY_KEYS, type CommandOrder, READS_HISTORY, WHOLE_CONNECTION } from './table/command-order.js';
 export { ALL_COMMANDS } from './all-commands.js';
 export { ALL_KEYS, countedKeys, holdsFor, KEY_VALUE_PAIRS, NO_KEYS, ONE_KEY, TWO_KEYS } from './table/command-row.js';
 export type {
@@ -133,6 +133,8 @@ export {
   type ChangeAuthor,
   type ChangesPage,
   type ChangesStep,
+  type ForgettablePage,
+  type ForgettableStep,
   type KeyEffect,
   type ListedChange,
   type NamedKey,

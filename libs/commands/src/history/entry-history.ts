@@ -85,7 +85,25 @@ export interface ChangesPage {
   readonly next: Uint8Array | undefined;
 }
 
+/** One batch of a search for keys that have superseded versions, within the operation's database and partition. */
+export interface ForgettableStep {
+  readonly pattern: Uint8Array | undefined;
+  /** A `next` position, or undefined for the first batch. */
+  readonly from: Uint8Array | undefined;
+}
+
+export interface ForgettablePage {
+  readonly keys: readonly Uint8Array[];
+  /** Undefined after the last batch. */
+  readonly next: Uint8Array | undefined;
+}
+
 export interface EntryHistory {
+  /** No change on this node is later than this time. */
+  readonly latestMs: number;
+  forgettable(step: ForgettableStep): HistoryAnswer<ForgettablePage>;
+  /** Returns the time of the latest marker that has been applied to the operation's partition, with all earlier ones. */
+  forgottenUntil(): HistoryAnswer<number>;
   /** The author id of the operation's own changes, or 0. */
   readonly callerId: number;
   /** Whether the caller may see authors, and filter by them. */

@@ -41,6 +41,11 @@ function execute(context: StorageContext): Outcome {
   if (answer === 'later') return 'wait-disk';
   if (!answer.ok) return failWith(context, answer.error);
   const entry = answer.value;
+  if (entry?.forgottenUntilMs !== undefined)
+    return failWith(
+      context,
+      `TRIMMED first=${entry.forgottenUntilMs + 1} HISTORY-FORGET has erased the key's earlier versions`,
+    );
   if (entry === undefined) reply.nullBulk();
   else if (entry.type !== STRING_TYPE || entry.value === undefined) return fail(context, 'WRONG_TYPE');
   else reply.bulk(entry.value, 0, entry.value.length);

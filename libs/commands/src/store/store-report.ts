@@ -55,6 +55,24 @@ export const STORE_VALUES = {
   history_bytes: 'sum',
   /** The earliest time that the history reaches if its size limit has trimmed versions within the retention; otherwise 0. */
   history_cut_ms: 'max',
+  /** The served shards that have lost versions within the retention, the end of the latest loss, and the code of a cause. */
+  history_lost_shards: 'sum',
+  history_lost_ms: 'max',
+  history_loss_code: 'max',
+  /** The shards, served or not, whose history is damaged, and those that wait for another owner's history. */
+  history_damaged_shards: 'sum',
+  history_awaited_shards: 'sum',
+  /** The damaged histories that this process has replaced by another owner's. */
+  history_repairs: 'sum',
+  /** The bytes of the node's event log that are not in the history yet. */
+  history_lag_bytes: 'max',
+  /** An estimate of what the current values alone take of the limit. */
+  history_needed_bytes: 'max',
+  /** 1 for a node whose history's disk fails or hangs, and for one whose current values exceed the limit. */
+  history_failing_nodes: 'sum',
+  history_suspended_nodes: 'sum',
+  /** The size of the history's files, which all stores of a node share. */
+  history_disk_bytes: 'sum',
 } as const satisfies Record<string, 'sum' | 'max'>;
 
 export type StoreValueName = keyof typeof STORE_VALUES;

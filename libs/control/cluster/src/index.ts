@@ -218,6 +218,7 @@ export {
 export {
   alteredStore,
   DEFAULT_HISTORY_BYTES,
+  type ForgetMarker,
   DEFAULT_REPLICATION_FACTOR,
   DURABLE_REPLICAS,
   DEFAULT_STORE_ID,

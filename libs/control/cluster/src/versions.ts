@@ -130,6 +130,10 @@ export const FEATURES = {
   authors: 6,
   /** An owner that has a history asks the others for one that begins earlier. */
   earlierHistories: 6,
+  /** Histories have checksums and linked pages, and their transfers carry the cause of a loss. */
+  checkedHistories: 7,
+  /** HISTORY-FORGET: its markers in the table, and `forgotten` versions in histories. */
+  forgottenVersions: 7,
 } as const;
 export type Feature = keyof typeof FEATURES;
 

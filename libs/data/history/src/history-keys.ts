@@ -68,6 +68,12 @@ export function pageKey(storeId: number, run: number, lastKey: Uint8Array): Uint
   return bytes;
 }
 
+/** Throws DecodeError. */
+export function readPageKey(key: Uint8Array): { readonly run: number; readonly lastKey: Uint8Array } {
+  const view = viewOf(key, 11);
+  return { run: view.getUint32(3) * HIGH + view.getUint32(7), lastKey: key.subarray(11) };
+}
+
 export function pagesOf(storeId: number, run: number): KeyRange {
   const from = pageKey(storeId, run, new Uint8Array(0));
   return { from, to: successor(from) };
@@ -95,6 +101,11 @@ export function valueKey(version: Uint8Array): Uint8Array {
   const bytes = Uint8Array.from(version);
   bytes[0] = KINDS.value;
   return bytes;
+}
+
+/** The inverse of {@link valueKey}. */
+export function versionKeyOfValue(key: Uint8Array): Uint8Array {
+  return concatBytes([Uint8Array.of(KINDS.version), key.subarray(1)]);
 }
 
 /** The entry and the moment of a new version. */

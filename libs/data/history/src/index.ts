@@ -15,6 +15,8 @@ export {
   pagesOf,
   prefixLength,
   readBlockKey,
+  readPageKey,
+  versionKeyOfValue,
   valueKey,
   versionKeyLength,
   versionMs,
@@ -51,7 +53,9 @@ export {
 } from './key-history.js';
 export {
   encodeBase,
+  encodeForgotten,
   encodeLeftOut,
+  trimTimeOf,
   encodeString,
   encodeVersion,
   isLive,
@@ -87,3 +91,13 @@ export {
   type Rows,
   sizeOfRow,
 } from './packed-rows.js';
+export {
+  AFTER_ALL_KEYS,
+  BEFORE_ALL_KEYS,
+  checksumOfRow,
+  decodeChecked,
+  decodePage,
+  encodeChecked,
+  encodePage,
+} from './checked-rows.js';
+export { LOSS_CAUSES, type LossCause, lossCauseOf, lossCode } from './loss-causes.js';

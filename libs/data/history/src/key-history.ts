@@ -43,11 +43,20 @@ export interface HistoricalEntry {
   readonly expiresAtMs: number;
   /** Undefined for a large value, which must be replayed from its chain. */
   readonly value: Uint8Array | undefined;
+  /** Set if the state is unknown, because the key's versions up to this time were erased. */
+  readonly forgottenUntilMs?: number;
 }
 
 /** Returns the first flush of the database after `moment`. `clears` must be in time order. */
 export function clearedAfter(clears: readonly Cleared[], database: number, moment: Moment): Cleared | undefined {
-  return clears.find((cleared) => clearsDatabase(cleared, database) && isAfter(cleared, moment));
+  let low = 0;
+  for (let high = clears.length; low < high;) {
+    const middle = (low + high) >>> 1;
+    if (isAfter(clears[middle], moment)) high = middle;
+    else low = middle + 1;
+  }
+  while (low < clears.length && !clearsDatabase(clears[low], database)) low++;
+  return clears.at(low);
 }
 
 /**
@@ -62,6 +71,8 @@ export function entryAt(
 ): HistoricalEntry | undefined | 'more' {
   if (versions.length === 0) return undefined;
   const [latest] = versions;
+  const { forgottenUntilMs = -1 } = latest;
+  if (upTo.ms <= forgottenUntilMs) return { type: 0, expiresAtMs: 0, value: undefined, forgottenUntilMs };
   const cleared = clearedAfter(clears, database, latest);
   if (!isLive(latest.cause) || (cleared !== undefined && !isAfter(cleared, upTo))) return undefined;
   const { expiresAtMs } = latest;
@@ -102,7 +113,9 @@ export function historyRows(
 }
 
 export function versionRow(version: KeyVersion): HistoryRow {
-  return { ...version, cause: version.cause === 'left-out' || isLinkKind(version.cause) ? 'set' : version.cause };
+  const { cause } = version;
+  if (cause === 'forgotten') throw new DecodeError('an erased version has no row');
+  return { ...version, cause: cause === 'left-out' || isLinkKind(cause) ? 'set' : cause };
 }
 
 export function clearedRow({ ms, sequence, signature }: Cleared): HistoryRow {

@@ -3,13 +3,13 @@
  *
  * Value in the ordered store: format u8, cause u8, epoch u32, in format 2 the record's signature without a definition,
  * then the payload. For `set` and `found` the payload is the engine's entry
- * body, and for `left-out` that body without key and value; for `expire` it is the expiry (u64, 0 for none). The other causes have an entry
- * body whose value is a link; see version-link.ts.
+ * body, and for `left-out` that body without key and value; for `expire` it is the expiry (u64, 0 for none), and for `forgotten`
+ * the time up to which versions were erased (u64). The other causes have an entry body whose value is a link; see version-link.ts.
  */
 import { encodeEntryBody, EntryHeader, parseEntryBody, type ValueType } from '#libs/data/engine';
 import { SIGNATURE_FLAGS, SIGNATURE_FLAGS_AT, signatureLength } from '#libs/data/events';
 import { ByteReader, ByteWriter, copyBytes, DecodeError, UnsupportedVersionError } from '#libs/foundation/kernel';
-import { readVersionMoment, u32At, type VersionAddress } from './history-keys.js';
+import { isPartKey, readVersionMoment, u32At, type VersionAddress, versionMs } from './history-keys.js';
 import type { Moment } from './moment.js';
 import { type LinkKind, readLink, type VersionLink } from './version-link.js';
 
@@ -27,6 +27,8 @@ export const VERSION_CAUSES = {
   elements: 10,
   relinked: 11,
   range: 12,
+  /** Stands for the versions that HISTORY-FORGET has erased. It is older than all others. */
+  forgotten: 13,
 } as const;
 export type VersionCause = keyof typeof VERSION_CAUSES;
 
@@ -49,6 +51,8 @@ export interface KeyVersion extends Moment {
   readonly valueLength: number;
   /** Undefined if this version stores no value. */
   readonly value: Uint8Array | undefined;
+  /** Only for the cause `forgotten`. */
+  readonly forgottenUntilMs?: number | undefined;
   /** Present if the version is a part of a large value's chain. */
   readonly link?: VersionLink | undefined;
   /** Undefined if the change has no author. */
@@ -121,6 +125,23 @@ export function encodeString(head: VersionHead, value: Uint8Array): Uint8Array {
   return encodeWithoutKey('set', head, value);
 }
 
+export function encodeForgotten(untilMs: number): Uint8Array {
+  const writer = new ByteWriter();
+  writer.u8(FORMAT);
+  writer.u8(VERSION_CAUSES.forgotten);
+  writer.u32(0);
+  writer.u53(untilMs);
+  return writer.toBytes();
+}
+
+/** Returns the time by which the trim of a packed version is planned. Its value follows its key. */
+export function trimTimeOf(row: Uint8Array, keyAt: number, keyLength: number): number {
+  const ms = versionMs(row, keyAt);
+  const valueAt = keyAt + keyLength;
+  if (ms > 0 || row[valueAt + 1] !== VERSION_CAUSES.forgotten || isPartKey(row, keyAt, keyLength)) return ms;
+  return new ByteReader(row, valueAt + HEAD_BYTES).u53();
+}
+
 function encodeWithoutKey(
   cause: VersionCause,
   { epoch, type, expiresAtMs, signature = NO_BYTES }: VersionHead,
@@ -156,6 +177,7 @@ export function readVersion(key: Uint8Array, bytes: Uint8Array): KeyVersion {
     link: undefined,
     signature: at === HEAD_BYTES ? undefined : bytes.subarray(HEAD_BYTES, at),
   };
+  if (cause === 'forgotten') return { ...version, forgottenUntilMs: new ByteReader(bytes, at).u53() };
   if (cause === 'expire') {
     if (bytes.length !== at + 8) throw new DecodeError('a version is of the wrong length');
     version.expiresAtMs = new ByteReader(bytes, at).u53();
@@ -177,11 +199,11 @@ export function readVersion(key: Uint8Array, bytes: Uint8Array): KeyVersion {
 
 /** Whether the entry exists after a version with this cause. */
 export function isLive(cause: VersionCause): boolean {
-  return cause !== 'deleted' && cause !== 'expired' && cause !== 'evicted';
+  return cause !== 'deleted' && cause !== 'expired' && cause !== 'evicted' && cause !== 'forgotten';
 }
 
 export function isLinkKind(cause: VersionCause): cause is LinkKind {
-  return VERSION_CAUSES[cause] >= VERSION_CAUSES.base;
+  return VERSION_CAUSES[cause] >= VERSION_CAUSES.base && VERSION_CAUSES[cause] <= VERSION_CAUSES.range;
 }
 
 /** Returns the cause of the encoded version at `at`. Throws DecodeError. */

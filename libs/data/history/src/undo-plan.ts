@@ -12,7 +12,7 @@ import { latin1Text } from '#libs/foundation/kernel';
 import type { SignedChange } from './change-filter.js';
 import { type Cleared, clearedAfter } from './key-history.js';
 import { isLive, type KeyVersion } from './key-version.js';
-import { isAfter, type Moment } from './moment.js';
+import { BEGINNING, isAfter, type Moment } from './moment.js';
 
 /** A key whose partners exceed this is left alone. Each counts for its name and `PARTNER_OVERHEAD_BYTES`. */
 const MAX_PARTNER_BYTES = 8 * 1024 * 1024;
@@ -47,6 +47,12 @@ export class UndoPlan {
       this.take(cleared, isSelected(cleared));
     if (!isLapse(version)) this.take(version, isSelected(version));
     this.later = version;
+  }
+
+  /** Call this if the period has erased versions. Any of them may be the first selected change, so the target is unknown. */
+  addForgotten(): void {
+    this.target = BEGINNING;
+    this.isContested = false;
   }
 
   private take(change: Cleared | KeyVersion, isSelected: boolean): void {

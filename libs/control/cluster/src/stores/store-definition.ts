@@ -77,10 +77,21 @@ export interface StoreDefinition {
   readonly historyMs: number;
   /** The disk space that the history may use on each storage node, including the current values. */
   readonly maxHistoryBytes: number;
+  /** Their times increase strictly. Absent if there are none. */
+  readonly forgetMarkers?: readonly ForgetMarker[];
   /** Keys that begin with the same one of these prefixes (UTF-8) share a partition. Fixed when the store is created. */
   readonly together: readonly string[];
   /** Whether the store refuses whatever could lose an acknowledged write; see durable-stores.ts. */
   readonly durable: boolean;
+}
+
+/** Makes every owner erase the versions of the matching keys that had been superseded by a time. */
+export interface ForgetMarker {
+  /** A database, or ALL_DATABASES. */
+  readonly database: number;
+  /** A glob, with one character per byte. */
+  readonly pattern: string;
+  readonly atMs: number;
 }
 
 /** The store that holds the change feeds' consumer groups. It evicts only entries with an expiry, and groups have none. */

@@ -96,6 +96,7 @@ export class LogOpening {
       if (table === undefined) resume();
       else this.noteGone(table, (error) => (error === undefined ? resume() : done(error)));
     });
+    if (table !== undefined) stores.entryHistory?.expect(table);
     // Entry histories may not have read the whole log yet.
     const retainsAtStart = table?.stores.some(({ historyMs }) => historyMs > 0) ?? false;
     const log = new EventLog(disk, { ...logOptions, retainsAtStart }, nodeLog);

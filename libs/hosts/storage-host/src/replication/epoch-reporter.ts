@@ -3,7 +3,7 @@
  * begin. Each report is repeated until a table shows that it was received.
  *
  * Once an epoch is reported as served, the previous owners are removed, and their histories with them. So the report
- * waits until those histories have arrived here, up to a timeout. It is sent at once if a previous owner is down,
+ * waits until those histories have arrived here, as long as they make progress. It is sent at once if a previous owner is down,
  * because commits would wait for that owner.
  */
 import {
@@ -18,7 +18,7 @@ import type { Bus } from '#libs/foundation/ports';
 import type { NodeStores } from '../node/node-stores.js';
 
 const REPEAT_MS = 500;
-/** The longest wait for a history to arrive. Those of a batch arrive in turn, so each one restarts it. */
+/** The longest wait without progress. The histories of a batch arrive in turn, so the progress of any one counts. */
 const MAX_HISTORY_WAIT_MS = 10_000;
 
 interface PendingReport {
@@ -43,8 +43,8 @@ export class EpochReporter {
   private routing: RoutingTable | undefined;
   private hasNewReport = false;
   private sentAtMs = -Infinity;
-  /** The partitions whose histories were arriving at the last check, and when one last ended. */
-  private arriving: readonly number[] = [];
+  /** The progress of the histories at the last check, and when it last grew. */
+  private progress = 0;
   private arrivedAtMs = -Infinity;
 
   constructor(private readonly parts: EpochReporterParts) {}
@@ -74,8 +74,8 @@ export class EpochReporter {
   /** Sends new reports at once, and repeats the others periodically. Call this often. */
   tick(nowMs: number): void {
     if (this.pending.size === 0 || (!this.hasNewReport && nowMs - this.sentAtMs < REPEAT_MS)) return;
-    if (this.arriving.some((partition) => !this.isArriving(partition))) this.arrivedAtMs = nowMs;
-    this.arriving = [...this.pending.keys()].filter((partition) => this.isArriving(partition));
+    const progress = this.parts.stores.entryHistory?.arrivalProgress ?? 0;
+    if (progress !== this.progress) [this.progress, this.arrivedAtMs] = [progress, nowMs];
     const due = [...this.pending].filter(([partition, report]) => !this.isEarly(partition, report, nowMs));
     if (due.length === 0) return;
     this.hasNewReport = false;

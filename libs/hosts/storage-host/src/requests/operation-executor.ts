@@ -58,6 +58,7 @@ import type { NodeTransactions } from '../transactions/node-transactions.js';
 import { TransactionPacer } from '../transactions/transaction-pacer.js';
 import { TransactionExecution } from '../transactions/transaction-execution.js';
 import { ReplyEstimator } from './reply-estimator.js';
+import { readsOnlyHistory } from './waiting-operations.js';
 import type { NodeIndexes } from '../search/node-indexes.js';
 
 const MINUS = 0x2d;
@@ -199,7 +200,8 @@ export class OperationExecutor implements StorageContext {
     const { store, partitions } = keyspace.scope;
     const awaitKey = (name: string): void => void (this.awaitedKeys = [name]);
     const { author } = this.events.signer;
-    return nodeStores.entryHistory?.of({ store, partition: partitions[0], request, database, nowMs, author, awaitKey });
+    const asked = { store, partition: partitions[0], request, database, nowMs, author, awaitKey };
+    return nodeStores.entryHistory?.of({ ...asked, waitsAlone: readsOnlyHistory(this.running?.command) });
   }
 
   get cuts(): Cuts {

@@ -1,4 +1,4 @@
-import { hcFiltercopy, hcTx, holdsFor, KeyIndexes } from '#libs/commands';
+import { hcFiltercopy, hcTx, holdsFor, KeyIndexes, READS_HISTORY } from '#libs/commands';
 import { BOUNDS } from '#libs/foundation/kernel';
 import { OPERATION_FLAGS } from '#libs/protocol/wire';
 import type { Call } from '../gateways/call.js';
@@ -55,6 +55,11 @@ export function usesOtherKeys({ command, request, flowId, flags }: Call): boolea
   if (command === hcTx) return (flags & OPERATION_FLAGS.ordered) !== 0;
   if (command.route === 'all' || command.route === 'cursor') return true;
   return command.crossesDatabases === true || holdsFor(command.readsOtherKeys, request);
+}
+
+/** Such a command does not hold its key while it waits for the disk. Its gateway keeps the order of the connection. */
+export function readsOnlyHistory(command: Call['command']): boolean {
+  return command?.order === READS_HISTORY;
 }
 
 /**
@@ -133,7 +138,8 @@ export class WaitingOperations {
   ): string | undefined {
     const { buffer, recordOffset, recordLength, storeId } = call;
     if (this.bytes > 0 && this.bytes + recordLength > this.maxBytes()) return undefined;
-    const names = this.namesOf(call).concat(otherNames);
+    const waitsAlone = otherNames.length > 0 && readsOnlyHistory(call.command);
+    const names = waitsAlone ? otherNames : this.namesOf(call).concat(otherNames);
     if (names.length === 0) return undefined;
     const partitions = call.partitions();
     const isLarge = recordLength >= BOUNDS.largeBytes;

@@ -4,12 +4,23 @@ import type { StoreShards } from './store-shards.js';
 
 type FilterValueName = Extract<keyof StoreValues, `filter_${string}`>;
 
-const NO_HISTORY: HistoryValues = {
+export const NO_HISTORY: HistoryValues = {
   history_shards: 0,
   history_ready_shards: 0,
   history_since_ms: 0,
   history_bytes: 0,
   history_cut_ms: 0,
+  history_lost_shards: 0,
+  history_lost_ms: 0,
+  history_loss_code: 0,
+  history_damaged_shards: 0,
+  history_awaited_shards: 0,
+  history_repairs: 0,
+  history_lag_bytes: 0,
+  history_needed_bytes: 0,
+  history_failing_nodes: 0,
+  history_suspended_nodes: 0,
+  history_disk_bytes: 0,
 };
 
 /** Returns this node's report on each of its stores. */

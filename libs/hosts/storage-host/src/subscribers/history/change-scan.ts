@@ -3,7 +3,6 @@ import type { ChangesPage, ChangesStep, ListedChange } from '#libs/commands';
 import { isStagingKey } from '#libs/data/events';
 import {
   clearedRow,
-  clearsDatabase,
   databaseRange,
   isInPeriod,
   isPartKey,
@@ -17,7 +16,7 @@ import type { OrderedEntry } from '#libs/foundation/ports';
 import { globMatch } from '#libs/protocol/resp';
 import type { HistoryAuthors } from './history-authors.js';
 import { isLastPage } from './history-disk.js';
-import { type EntryPlace, isListed, isWithin, listed } from './history-reader.js';
+import { type EntryPlace, flushesOf, isListed, isWithin, listed } from './history-reader.js';
 import type { VersionLayers } from './layers/version-layers.js';
 import type { Task } from './task.js';
 
@@ -66,7 +65,7 @@ export class ChangeScan {
   }
 
   private *flushes(place: EntryPlace, { filter }: ChangesStep): Task<ChangesPage> {
-    const clears = place.store.shards[place.partition].clears.filter((each) => clearsDatabase(each, place.database));
+    const clears = flushesOf(place);
     const selected = clears.filter(yield* this.authors.selector(place, filter, clears));
     const rows = selected.map((each) => ({ ...clearedRow(each), key: undefined, next: each.signature ?? NO_BYTES }));
     return { changes: yield* this.authors.describe(place, rows), next: undefined };

@@ -4,12 +4,14 @@
  */
 import type { CollectionEntry, EntryView, FrozenCollection } from '#libs/data/engine';
 import { isPartialStamp } from '#libs/data/events';
-import { BEGINNING, encodeLeftOut, entryPrefix, LATEST, partsOf, versionKey } from '#libs/data/history';
+import { BEGINNING, encodeLeftOut, entryPrefix, LATEST, versionKey } from '#libs/data/history';
 import { latin1Text } from '#libs/foundation/kernel';
 import type { OrderedEntry, Timers } from '#libs/foundation/ports';
 import type { ShardCopy } from '../../stores/shard-copies.js';
 import type { StoreShards } from '../../stores/store-shards.js';
-import type { HistoryDisk } from './history-disk.js';
+import { HistoryWrites } from './history-writes.js';
+import { compareKeys } from './layers/merged-rows.js';
+import { PendingRun, type PendingRunParts } from './layers/pending-run.js';
 import type { LogRecorder } from './log-recorder.js';
 import type { ShardWriter } from './shard-writer.js';
 import { attempt, type Task, waitFor } from './task.js';
@@ -18,8 +20,7 @@ import type { VersionChains } from './version-chains.js';
 /** A failing log drops its callbacks, so the wait for the recorder is repeated after this time. */
 const CATCH_UP_MS = 5_000;
 
-export interface FoundCollectionsParts {
-  readonly disk: HistoryDisk;
+export interface FoundCollectionsParts extends PendingRunParts {
   readonly chains: VersionChains;
   readonly recorder: LogRecorder;
   readonly timers: Timers;
@@ -76,7 +77,7 @@ export class FoundCollections implements ShardCopy {
     const count = views.length;
     while (count > 0 && writer.isCurrent && this.parts.recorder.isReading) {
       if (!(yield* this.catchUp())) continue;
-      for (const view of views.slice(0, count)) if (writer.isCurrent) yield* this.writeBase(view);
+      yield* this.writeRun(views.slice(0, count));
       break;
     }
     for (const { slot } of views.splice(0, count)) slot?.release();
@@ -97,7 +98,23 @@ export class FoundCollections implements ShardCopy {
     });
   }
 
-  private *writeBase(view: View): Task {
+  /** The run is the shard's oldest, so its bases hide the versions with the same keys. */
+  private *writeRun(views: readonly View[]): Task {
+    const { writer, parts } = this;
+    const run = new PendingRun(parts, writer);
+    try {
+      for (const view of views.toSorted((a, b) => compareKeys(a.prefix, b.prefix)))
+        if (writer.isCurrent) yield* this.writeBase(view, run);
+      if (!writer.isCurrent || run.output.run.extent.bytes === 0) return;
+      const writes = new HistoryWrites();
+      writer.shard.runs = [...run.commit(writes), ...writer.shard.runs];
+      yield* waitFor((done) => writes.applyTo(parts.disk, [], done));
+    } finally {
+      run.end();
+    }
+  }
+
+  private *writeBase(view: View, run: PendingRun): Task {
     const { writer } = this;
     const { chains } = this.parts;
     const { prefix, stamp, slot, type } = view;
@@ -110,10 +127,9 @@ export class FoundCollections implements ShardCopy {
     const key = shown?.key ?? versionKey(prefix, BEGINNING);
     const head = { epoch: 0, ...(shown?.version ?? view), stamp };
     const { collections } = this.store.engine;
-    // An interrupted attempt may have left parts.
-    if (writer.isCurrent) this.parts.disk.dropRange(partsOf(key));
-    const put = (part: OrderedEntry): Task => writer.put(part);
+    const addBase = run.output.reserve(key);
+    const put = (part: OrderedEntry): Task => run.add(part);
     const base = slot && (yield* attempt(chains.writeParts(put, key, { collections, slot, type }, head)));
-    yield* writer.put({ key, value: base ?? encodeLeftOut(head.epoch, head) });
+    addBase(base ?? encodeLeftOut(head.epoch, head));
   }
 }

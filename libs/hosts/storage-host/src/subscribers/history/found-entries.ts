@@ -23,9 +23,10 @@ import type { NodeState } from '../../context/node-state.js';
 import type { NodeStores } from '../../node/node-stores.js';
 import type { StoreShards } from '../../stores/store-shards.js';
 import { FoundCollections, type FoundCollectionsParts } from './found-collections.js';
-import type { HistoryIndex } from './history-index.js';
+import type { HistoryIncidents } from './history-incidents.js';
 import { HistoryWrites } from './history-writes.js';
 import { MAX_SHARD_BYTES } from './layers/recent-versions.js';
+import { largeValueRow } from './layers/run-writer.js';
 import { ShardWriter } from './shard-writer.js';
 import { runTask, type Task, waitFor } from './task.js';
 
@@ -39,7 +40,7 @@ interface Walk {
 }
 
 export interface FoundEntriesParts extends FoundCollectionsParts {
-  readonly historyIndex: HistoryIndex;
+  readonly incidents: HistoryIncidents;
   readonly stores: NodeStores;
   readonly state: NodeState;
   /** Returns the latest time of any event so far. */
@@ -78,7 +79,7 @@ export class FoundEntries {
     yield* this.endStep();
   }
 
-  /** Finds a complete shard on this node whose history has not begun, or may lack bases. */
+  /** Finds a complete shard on this node whose history has not begun, or may lack bases. Loose rows would hide new bases. */
   private next(): Walk | undefined {
     const { historyIndex, stores, recorder } = this.parts;
     const { ownership } = this.parts.state;
@@ -86,8 +87,10 @@ export class FoundEntries {
       const store = stores.byId.get(history.storeId);
       if (store === undefined) continue;
       const partition = history.shards.findIndex(
-        ({ sinceMs, awaitsHistory, hasBases }, each) =>
-          (sinceMs === 0 ? !awaitsHistory : !hasBases && recorder.keepsLargeValues) &&
+        ({ sinceMs, awaitsHistory, hasBases, loose, health }, each) =>
+          (sinceMs === 0
+            ? !awaitsHistory
+            : !hasBases && recorder.keepsLargeValues && loose.bytes === 0 && health === 'sound') &&
           ownership.isOwner(each) &&
           !this.parts.isInherited(each) &&
           stores.positions.incomplete[store.groupIn(each)] === 0,
@@ -100,7 +103,7 @@ export class FoundEntries {
   private *walk(walk: Walk): Task {
     const { store, writer } = walk;
     const { shard, partition } = writer;
-    const { recorder, stores, latestMs } = this.parts;
+    const { recorder, stores } = this.parts;
     const large = recorder.keepsLargeValues ? new FoundCollections(this.parts, store, writer) : undefined;
     const hasEntries = store.count(partition) > 0 && (shard.sinceMs === 0 || store.engine.collections.usedBytes > 0);
     try {
@@ -115,17 +118,27 @@ export class FoundEntries {
       }
     } catch (error) {
       // Another walk would find the versions of this one.
-      if (writer.isCurrent && shard.sinceMs === 0) recorder.end(writer.store, partition);
+      if (writer.isCurrent && shard.sinceMs === 0) recorder.end(writer.store, partition, 'damaged');
       throw error;
     } finally {
       large?.end();
       this.rows = new RowBuffer();
     }
-    // The new history lacks the authors that the log has defined so far.
-    if (shard.sinceMs === 0) stores.events.signer.redefineAll();
-    shard.sinceMs ||= latestMs();
+    if (shard.sinceMs === 0) this.begin(walk);
     shard.hasBases = large !== undefined;
     this.writes.touch(writer.store, partition);
+  }
+
+  private begin({ store, writer }: Walk): void {
+    const { stores, incidents, latestMs } = this.parts;
+    const { shard, partition } = writer;
+    // The new history lacks the authors that the log has defined so far.
+    stores.events.signer.redefineAll();
+    shard.sinceMs = latestMs();
+    shard.forgottenMs = Math.min(writer.store.lastMarkerMs, shard.oldestMs - 1);
+    // A partition that has never been written may have moved before its first owner had begun a history.
+    if (shard.loss === 'not-supplied' && store.sequenceIn(partition) === 0) shard.loss = undefined;
+    if (shard.loss !== undefined) incidents.add('HistoryLost', writer, shard.loss, shard.sinceMs);
   }
 
   private endRun({ store, partition }: ShardWriter): void {
@@ -176,6 +189,7 @@ export class FoundEntries {
     if (!isRoot && !isLargeValue(versionLength(version))) return this.rows.addVersion(version);
     const key = versionKey(entryPrefix(storeId, partition, database, buffer, keyOffset, keyLength), BEGINNING);
     const value = isRoot ? encodeLeftOut(0, entry) : encodeVersion(version);
-    this.writes.putVersion(store, partition, { key, value });
+    this.rows.add(key, value);
+    if (!isRoot) this.writes.put(store, partition, largeValueRow({ key, value }, store.blocks.isChecked));
   }
 }

@@ -1,5 +1,4 @@
 import { garbageKey } from '#libs/data/history';
-import { DecodeError } from '#libs/foundation/kernel';
 import {
   type DiskCallback,
   DiskError,
@@ -12,7 +11,7 @@ import {
   type OrderedWrite,
   type Timers,
 } from '#libs/foundation/ports';
-import { runTask, type Task, waitFor } from './task.js';
+import { runTask, type Task, type TaskError, waitFor } from './task.js';
 
 const NAME = 'history';
 /** The delay before a failed write is retried. */
@@ -31,11 +30,16 @@ export class HistoryDisk {
   fault: DiskError | undefined;
   /** Steps are numbered from 1 in the order in which they are requested. */
   lastTicket = 0;
+  /** Counts the reads and steps that have succeeded. */
+  completions = 0;
+  /** Returns the writes that every batch of {@link discard} ends with. */
+  closingWrites: () => readonly OrderedWrite[] = () => [];
+  /** Undefined until a step needs it. */
   private store: OrderedStore | undefined;
   private readonly steps: { readonly run: Step; readonly done: (() => void)[] }[] = [];
   private isWorking = false;
-  private isClearing = false;
-  private onCleared: () => void = () => undefined;
+  /** If this is not 0, the files are to be removed, which makes the steps up to this ticket unnecessary. */
+  private clearTicket = 0;
   private isClosed = false;
   private hasLoggedContent = false;
 
@@ -45,29 +49,20 @@ export class HistoryDisk {
     private readonly logger: Logger,
   ) {}
 
-  /** Call this first. Writes that are requested meanwhile wait. */
-  open(onOpened: () => void): void {
-    if (this.isClearing) {
-      this.onCleared = () => this.open(onOpened);
-      return;
-    }
-    this.stores.open(NAME, (error, store) => {
-      this.note(error);
-      if (error !== undefined) return this.later(() => this.open(onOpened));
-      this.store = store;
-      if (this.isClosed) return store.close(() => undefined);
-      onOpened();
-    });
+  /** The ticket of the step that is running, or 0. */
+  get runningTicket(): number {
+    return this.steps.length === 0 ? 0 : this.lastTicket - this.steps.length + 1;
   }
 
-  /** Removes any data of an earlier process. Used if no store has a history. */
+  /** Call this before reading what an earlier process has written. */
+  open(onOpened: () => void): void {
+    this.add((_store, answer) => answer(undefined), onOpened);
+  }
+
+  /** Removes the files, also if writes are failing. Queued steps count as completed. */
   clear(): void {
-    this.isClearing = true;
-    this.stores.remove(NAME, (error) => {
-      this.isClearing = false;
-      this.note(error);
-      this.onCleared();
-    });
+    this.clearTicket = this.lastTicket + 1;
+    this.add(nothing, nothing);
   }
 
   apply(writes: readonly OrderedWrite[], done: () => void): void {
@@ -81,7 +76,7 @@ export class HistoryDisk {
   /** Applies the writes and then removes the ranges. If the process ends in between, the next one removes them. */
   discard(ranges: readonly OrderedRange[], writes: readonly OrderedWrite[] = [], done = nothing): void {
     const marks = ranges.map((range) => ({ key: garbageKey(range), value: range.to }));
-    this.apply([...writes, ...marks], done);
+    this.apply([...writes, ...marks, ...this.closingWrites()], done);
     for (const range of ranges) this.dropRange(range);
     const unmarks = marks.map(({ key }) => ({ key, value: undefined }));
     if (unmarks.length > 0) this.apply(unmarks, nothing);
@@ -93,20 +88,12 @@ export class HistoryDisk {
     if (later < this.steps.length) yield* waitFor((done) => this.steps[this.steps.length - 1 - later].done.push(done));
   }
 
-  *get(key: Uint8Array): Task<Uint8Array | undefined> {
-    const result = yield* waitFor<DiskError | Uint8Array | undefined>((done) =>
-      this.store?.get(key, (error, value) => done(error ?? value)),
-    );
-    if (result instanceof Error) throw result;
-    return result;
+  get(key: Uint8Array): Task<Uint8Array | undefined> {
+    return this.read<Uint8Array | undefined>((store, done) => store.get(key, done), undefined);
   }
 
-  *page(range: OrderedRange, options: OrderedReadOptions): Task<readonly OrderedEntry[]> {
-    const result = yield* waitFor<DiskError | readonly OrderedEntry[]>((done) =>
-      this.store?.read(range, options, (error, entries) => done(error ?? entries)),
-    );
-    if (result instanceof Error) throw result;
-    return result;
+  page(range: OrderedRange, options: OrderedReadOptions): Task<readonly OrderedEntry[]> {
+    return this.read<readonly OrderedEntry[]>((store, done) => store.read(range, options, done), []);
   }
 
   /** Like {@link apply}, for a task. */
@@ -114,12 +101,11 @@ export class HistoryDisk {
     return waitFor((done) => this.apply(writes, done));
   }
 
-  /** Runs a task that reads. Data that cannot be decoded, because another release wrote it or it is corrupt, results in an `io` error. */
-  run<T>(task: Task<T>, done: (error: DiskError | undefined, value: T) => void): void {
+  /** Runs a task that reads, and logs its failure. */
+  run<T>(task: Task<T>, done: (error: TaskError | undefined, value: T) => void): void {
     runTask(task, (error, value) => {
-      if (error === undefined || error instanceof DiskError) return done(error, value);
-      this.logContent(error);
-      done(new DiskError('io', NAME, error.message), value);
+      if (error !== undefined && !this.isClosed) this.logContent(error);
+      done(error, value);
     });
   }
 
@@ -135,29 +121,56 @@ export class HistoryDisk {
     this.work();
   }
 
+  private *read<T>(start: (store: OrderedStore, done: DiskCallback<T>) => void, empty: T): Task<T> {
+    const { store } = this;
+    if (store === undefined) return empty;
+    const result = yield* waitFor<DiskError | T>((done) => start(store, (error, value) => done(error ?? value)));
+    if (result instanceof DiskError) throw result;
+    this.completions++;
+    return result;
+  }
+
   private work(): void {
-    const { store, steps } = this;
-    if (this.isWorking || store === undefined || steps.length === 0) return;
+    const { store, steps, clearTicket } = this;
+    if (this.isWorking || steps.length === 0) return;
     this.isWorking = true;
-    const [{ run, done }] = steps;
-    run(store, (error) => {
-      this.note(error);
-      if (error !== undefined) {
-        return this.later(() => {
-          this.isWorking = false;
-          this.work();
-        });
-      }
-      this.isWorking = false;
-      steps.shift();
-      if (this.isClosed && steps.length === 0) return store.close(() => undefined);
-      if (!this.isClosed) for (const each of done) each();
-      this.work();
+    if (clearTicket > 0) return this.remove(clearTicket);
+    if (store !== undefined) return steps[0].run(store, (error) => this.complete(error, 1));
+    const onOpened: DiskCallback<OrderedStore> = (error, opened) => {
+      this.store = opened;
+      this.complete(error, 0);
+    };
+    this.stores.open(NAME, onOpened, { salvages: true });
+  }
+
+  private remove(ticket: number): void {
+    const { store } = this;
+    this.store = undefined;
+    if (store !== undefined) return store.close(() => this.remove(ticket));
+    this.stores.remove(NAME, (error) => {
+      if (error === undefined && this.clearTicket === ticket) this.clearTicket = 0;
+      this.complete(error, ticket - this.runningTicket + 1);
     });
   }
 
+  private complete(error: DiskError | undefined, stepCount: number): void {
+    this.note(error);
+    if (error !== undefined) {
+      return this.later(() => {
+        this.isWorking = false;
+        this.work();
+      });
+    }
+    this.isWorking = false;
+    this.completions++;
+    const completed = this.steps.splice(0, stepCount);
+    if (this.isClosed && this.steps.length === 0) return this.store?.close(nothing);
+    if (!this.isClosed) for (const { done } of completed) for (const each of done) each();
+    this.work();
+  }
+
   /** Logs only once, because clients may request the same data repeatedly. */
-  private logContent(error: DecodeError): void {
+  private logContent(error: TaskError): void {
     if (!this.hasLoggedContent)
       this.logger.log('ERROR', 'STORAGE_ENGINE', 'the history of entries does not read', { error });
     this.hasLoggedContent = true;

@@ -1,150 +1,109 @@
-/** The histories of a node's stores: which exist, how they are loaded, and how they are discarded. */
-import { OLD_MARK_KEY, MARK_KEY, keyAfter, pagesOf, rangeOf, decodeCleared, readShard } from '#libs/data/history';
-import { ByteReader } from '#libs/foundation/kernel';
-import type { OrderedEntry, OrderedRange } from '#libs/foundation/ports';
-import { type HistoryDisk, isLastPage } from './history-disk.js';
-import { Extent } from './layers/extent.js';
+/** The histories of a node's stores: which exist, what the root says of them, and how they are discarded. */
+import { type LossCause, MARK_KEY, pagesOf, rangeOf, storeKey } from '#libs/data/history';
+import { crc32 } from '#libs/foundation/kernel';
+import type { OrderedRange, OrderedWrite } from '#libs/foundation/ports';
+import type { HistoryDisk } from './history-disk.js';
+import { encodeRoot, MARK_BYTES } from './history-root.js';
+import { HistoryWrites } from './history-writes.js';
 import { RecentVersions } from './layers/recent-versions.js';
 import { type ShardHistory, StoreHistory } from './store-history.js';
-import type { Task } from './task.js';
 
-const LOAD_STEP = { maxEntries: 1_024, maxBytes: 256 * 1024 };
 const SHARD_KINDS = ['shard', 'cleared', 'version', 'value'] as const;
 
 export class HistoryIndex {
   readonly stores = new Map<number, StoreHistory>();
   readonly recent: RecentVersions;
+  /** How far the log has been read. It is saved with each batch that changes a shard. */
+  mark: Uint8Array | undefined;
 
   constructor(private readonly disk: HistoryDisk) {
     this.recent = new RecentVersions(disk);
+    disk.closingWrites = () => this.rootWrites();
   }
 
   /** Starts a store's history, at the same time as other owners. Any history left by an earlier process is removed. */
-  begin(storeId: number, partitionCount: number, isOwner: (partition: number) => boolean): void {
+  begin(storeId: number, partitionCount: number, isOwner: (partition: number) => boolean): StoreHistory {
     this.drop(storeId);
-    this.add(storeId, partitionCount).shards.forEach((shard, partition) => {
+    const store = this.add(storeId, partitionCount);
+    store.shards.forEach((shard, partition) => {
       shard.awaitsHistory = !isOwner(partition);
     });
+    return store;
   }
 
-  /** Continues a store's history with the data that is on disk. */
+  /** Adds a store whose history is to be loaded from disk. It replaces the result of a load that has failed. */
   add(storeId: number, partitionCount: number): StoreHistory {
+    this.stores.get(storeId)?.shards.forEach((shard) => this.end(shard, undefined));
     const store = new StoreHistory(storeId, partitionCount, this.recent);
     this.stores.set(storeId, store);
     return store;
   }
 
+  /** Switches to the formats with checksums, for good. */
+  beginChecks(): void {
+    if (this.recent.isChecked) return;
+    this.recent.firstCheckedRun = this.recent.nextRun;
+    const writes = new HistoryWrites();
+    for (const store of this.stores.values())
+      for (const [partition, { sinceMs }] of store.shards.entries()) if (sinceMs > 0) writes.touch(store, partition);
+    writes.applyTo(this.disk);
+  }
+
   drop(storeId: number): void {
-    this.stores.get(storeId)?.shards.forEach((shard) => this.end(shard));
+    this.stores.get(storeId)?.shards.forEach((shard) => this.end(shard, undefined));
     this.stores.delete(storeId);
     this.discard((['store', 'page', ...SHARD_KINDS] as const).map((kind) => rangeOf(kind, storeId)));
   }
 
-  /** Discards the shard's history, so that it starts again. */
-  endShard({ storeId, shards }: StoreHistory, partition: number): void {
+  /** Discards the shard's history, so that it starts again. That is a loss with this cause, unless another owner supplies it. */
+  endShard(store: StoreHistory, partition: number, cause: LossCause): void {
+    this.discard(this.detach(store, partition, cause));
+  }
+
+  /** Like {@link endShard}, but returns the ranges that the caller must discard. */
+  detach(store: StoreHistory, partition: number, cause: LossCause): readonly OrderedRange[] {
+    const { storeId, shards } = store;
     const pages = shards[partition].runs.map(({ id }) => pagesOf(storeId, id));
-    this.end(shards[partition]);
-    this.discard([...SHARD_KINDS.map((kind) => rangeOf(kind, storeId, partition)), ...pages]);
+    this.end(shards[partition], cause);
+    store.savedChecksum = undefined;
+    return [...SHARD_KINDS.map((kind) => rangeOf(kind, storeId, partition)), ...pages];
   }
 
-  /** Like {@link endShard}, for all shards of the store. */
-  endStore({ storeId, shards }: StoreHistory): void {
-    for (const shard of shards) this.end(shard);
-    this.discard((['page', ...SHARD_KINDS] as const).map((kind) => rangeOf(kind, storeId)));
-  }
-
-  /** Loads what earlier processes have left of the added stores, and removes the rest. Returns how far they had read the log. */
-  *load(nowMs: number): Task<Uint8Array | undefined> {
-    const { disk, recent } = this;
-    yield* this.convert();
-    yield* this.each(rangeOf('garbage'), ({ key, value }) => disk.discard([{ from: key.subarray(1), to: value }]));
-    yield* disk.whenWritten(disk.lastTicket);
-    const orphans = new Set<number>();
-    for (const kind of ['store', 'shard', 'cleared'] as const) {
-      yield* this.each(rangeOf(kind), (entry) => this.restore(entry, orphans, nowMs));
-    }
-    yield* this.each(rangeOf('block'), (block) => recent.restore(block, this.stores));
-    for (const id of orphans) this.drop(id);
-    // A history that an earlier process had not finished initializing may have gaps.
+  /** Like {@link endShard}, for all shards. It removes the files, which needs no free space. */
+  endAll(cause: LossCause): void {
     for (const store of this.stores.values()) {
-      store.shards.forEach(({ sinceMs, bytes }, partition) => {
-        if (sinceMs === 0 && bytes > 0) this.endShard(store, partition);
-      });
+      for (const shard of store.shards) this.end(shard, cause);
+      store.savedChecksum = undefined;
     }
-    return yield* disk.get(MARK_KEY);
+    this.mark = undefined;
+    this.disk.clear();
   }
 
-  /** Removes everything, after the stored histories turned out to be unreadable. */
-  dropAll(): void {
-    for (const store of this.stores.values()) for (const shard of store.shards) this.end(shard);
-    this.disk.dropRange({ from: OLD_MARK_KEY, to: Uint8Array.of(0xff) });
-  }
-
-  /**
-   * Takes over from a release up to 0.4.0, whose versions stay as loose rows. That release finds no mark after a rollback, so it
-   * discards its history. It does not know the layers, which are therefore out of date if its mark is there.
-   */
-  private *convert(): Task {
-    const { disk } = this;
-    const mark = yield* disk.get(OLD_MARK_KEY);
-    if (mark === undefined) return;
-    for (const kind of ['page', 'block', 'garbage', 'value'] as const) disk.dropRange(rangeOf(kind));
-    const marks = [
-      { key: OLD_MARK_KEY, value: undefined },
-      { key: MARK_KEY, value: mark },
-    ];
-    disk.discard([rangeOf('order')], marks);
-    yield* disk.whenWritten(disk.lastTicket);
-  }
-
-  private *each(range: OrderedRange, visit: (entry: OrderedEntry) => void): Task {
-    for (let { from } = range; ;) {
-      const entries = yield* this.disk.page({ from, to: range.to }, LOAD_STEP);
-      for (const entry of entries) visit(entry);
-      if (isLastPage(entries, LOAD_STEP)) return;
-      from = keyAfter(entries[entries.length - 1].key);
-    }
-  }
-
-  /** Loads one entry of kind `store`, `shard` or `cleared`. */
-  private restore({ key, value }: OrderedEntry, orphans: Set<number>, nowMs: number): void {
-    const { storeId, partition } = key.length > 3 ? readShard(key) : { storeId: key[1] * 256 + key[2], partition: -1 };
-    const store = this.stores.get(storeId);
-    if (store === undefined) orphans.add(storeId);
-    if (store === undefined || partition >= store.shards.length) return;
-    const reader = new ByteReader(value);
-    if (partition < 0) {
-      store.floorMs = reader.u53();
-      return;
-    }
-    const shard = store.shards[partition];
-    if (key.length > 5) {
-      shard.clears.push(decodeCleared(key, value));
-      return;
-    }
-    shard.decode(reader, store.floorMs, nowMs);
-    const { recent } = this;
-    recent.nextBlock = Math.max(recent.nextBlock, shard.loadsFromBlock);
-    recent.nextRun = Math.max(recent.nextRun, ...shard.runs.map(({ id }) => id + 1));
-  }
-
-  private end(shard: ShardHistory): void {
+  private end(shard: ShardHistory, cause: LossCause | undefined): void {
     if (shard.recent !== undefined) this.recent.forget(shard.recent);
-    Object.assign(shard, {
-      sinceMs: 0,
-      loose: new Extent(),
-      runs: [],
-      layout: shard.layout + 1,
-      hasBases: false,
-      clears: [],
-      resets: shard.resets + 1,
-      awaitsHistory: true,
-      fetch: 'none',
-    });
+    shard.reset(cause);
   }
 
   private discard(ranges: readonly OrderedRange[]): void {
     this.disk.discard(ranges);
     this.recent.dropBlocks();
+  }
+
+  private rootWrites(): readonly OrderedWrite[] {
+    const { isChecked, firstCheckedRun, nextRun, nextBlock } = this.recent;
+    if (!isChecked && this.mark === undefined) return [];
+    const writes: OrderedWrite[] = [];
+    const checksums = new Map<number, number>();
+    for (const [id, store] of this.stores) {
+      if (store.savedChecksum === undefined) {
+        const value = store.encode();
+        store.savedChecksum = crc32(value);
+        writes.push({ key: storeKey(id), value });
+      }
+      checksums.set(id, store.savedChecksum);
+    }
+    const mark = this.mark ?? new Uint8Array(MARK_BYTES);
+    const value = isChecked ? encodeRoot({ mark, firstCheckedRun, nextRun, nextBlock, checksums }) : mark;
+    return [...writes, { key: MARK_KEY, value }];
   }
 }

@@ -3,22 +3,27 @@ import type {
   ChangesPage,
   ChangesStep,
   EntryHistory,
+  ForgettablePage,
+  ForgettableStep,
   HistoryAnswer,
   RestoredPiece,
   RestoreStep,
 } from '#libs/commands';
-import { isoText, type HistoricalEntry } from '#libs/data/history';
-import { ERRORS, errorText, latin1Text } from '#libs/foundation/kernel';
+import { isoText, type HistoricalEntry, LOSS_CAUSES } from '#libs/data/history';
+import { ERRORS, errorText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { globMatch } from '#libs/protocol/resp';
 import type { Timers } from '#libs/foundation/ports';
 import type { StoreShards } from '../../stores/store-shards.js';
 import { keyName, lockName } from '../../stores/key-name.js';
 import type { AskedOperation } from '../../node/asked-operation.js';
 import type { ChangeScan } from './change-scan.js';
+import type { ForgettableKeys } from './forgettable-keys.js';
+import type { HistoryStatus } from './history-status.js';
 import type { HistoryIndex } from './history-index.js';
 import type { StoreHistory } from './store-history.js';
 import type { LogRecorder } from './log-recorder.js';
 import type { HistoryDisk } from './history-disk.js';
-import type { Task } from './task.js';
+import { type Task, waitFor } from './task.js';
 import type { HistoryReader } from './history-reader.js';
 import type { OpenPiece } from './open-piece.js';
 import type { Restoration } from './restoration.js';
@@ -29,6 +34,7 @@ const MAX_READS = 256;
 const MAX_QUEUED_READS = 64 * 1024;
 /** How often and how many times a read checks whether prepared transactions have been resolved. */
 const RESOLUTION_CHECKS = { delayMs: 2, count: 250 } as const;
+const BEGINNING = 'TRYAGAIN the history of the store is being begun';
 
 export interface HistoryLookupParts {
   readonly disk: HistoryDisk;
@@ -37,13 +43,15 @@ export interface HistoryLookupParts {
   readonly reader: HistoryReader;
   readonly restoration: Restoration;
   readonly scan: ChangeScan;
+  readonly forgettable: ForgettableKeys;
+  readonly status: HistoryStatus;
   readonly timers: Timers;
+  /** Returns the latest time of any event so far. */
+  latestMs(): number;
   /** Calls back once the history of earlier processes has been loaded, at once if it already is. */
   whenOpen(done: () => void): void;
   /** Runs the operations that wait for a key. */
   wake(name: string): void;
-  /** Returns the error text for a store that has no history. */
-  whyNone(store: StoreShards): string;
 }
 
 type Answer<T> = Exclude<HistoryAnswer<T>, 'later'>;
@@ -51,6 +59,11 @@ type Answer<T> = Exclude<HistoryAnswer<T>, 'later'>;
 interface Question<T> {
   /** The history must reach back to this time, both before and after the read. Without it, any history will do. */
   readonly atMs?: number;
+  /** The history must have lost nothing from this time on. */
+  readonly lossFreeMs?: number;
+  /** The key that is read, if it is only one. The markers of other keys need not have been applied. */
+  readonly key?: Uint8Array;
+  readonly ignoresMarkers?: boolean;
   /** Equal requests share an answer, unless it depends on the caller. */
   readonly authorId?: number | undefined;
   /** Whether the read first waits for the partition's prepared transactions, which may have been acknowledged. */
@@ -65,7 +78,9 @@ interface Question<T> {
 export class HistoryLookup implements EntryHistory {
   private asked!: AskedOperation;
   private ready: { readonly id: string; readonly answer: Answer<unknown> } | undefined;
-  private activeReads = 0;
+  /** Each ends its read with an error. */
+  private readonly activeReads = new Set<(answer: Answer<never>) => void>();
+  private lastWaiter = 0;
   private readonly queuedReads: (() => void)[] = [];
   private isStartingReads = false;
 
@@ -84,22 +99,49 @@ export class HistoryLookup implements EntryHistory {
     return this.asked.author?.seesAuthors === true;
   }
 
+  get latestMs(): number {
+    return this.parts.latestMs();
+  }
+
+  /** Ends all reads, because the history's disk has failed. */
+  failReads(error: string): void {
+    for (const finish of Array.from(this.activeReads)) finish({ ok: false, error });
+  }
+
+  forgettable(step: ForgettableStep): HistoryAnswer<ForgettablePage> {
+    const { partition, database } = this.asked;
+    const read = (store: StoreHistory): Task<ForgettablePage> =>
+      this.parts.forgettable.step({ store, partition, database }, step, this.latestMs);
+    return this.ask({ read, ignoresMarkers: true, awaitsTransactions: step.from === undefined });
+  }
+
+  forgottenUntil(): HistoryAnswer<number> {
+    const { partition } = this.asked;
+    return this.ask({
+      read: ({ shards }) => waitFor<number>((done) => done(shards[partition].forgottenMs)),
+      ignoresMarkers: true,
+    });
+  }
+
   changes(step: ChangesStep): HistoryAnswer<ChangesPage> {
     const { partition, database } = this.asked;
     const read = (store: StoreHistory): Task<ChangesPage> => this.parts.scan.step({ store, partition, database }, step);
-    return this.ask({ read, awaitsTransactions: step.from === undefined });
+    return this.ask({ read, lossFreeMs: step.filter.fromMs, awaitsTransactions: step.from === undefined });
   }
 
   versions(maxCount: number): HistoryAnswer<readonly AuthoredRow[]> {
     const { partition, database } = this.asked;
     const key = this.firstKey();
-    return this.ask({ read: (store) => this.parts.reader.versions({ store, partition, database }, key, maxCount) });
+    return this.ask({
+      key,
+      read: (store) => this.parts.reader.versions({ store, partition, database }, key, maxCount),
+    });
   }
 
   entryAt(atMs: number): HistoryAnswer<HistoricalEntry | undefined> {
     const { partition, database } = this.asked;
     const key = this.firstKey();
-    return this.ask({ atMs, read: (store) => this.parts.reader.entry({ store, partition, database }, key, atMs) });
+    return this.ask({ key, atMs, read: (store) => this.parts.reader.entry({ store, partition, database }, key, atMs) });
   }
 
   restore(step: RestoreStep): HistoryAnswer<RestoredPiece> {
@@ -137,26 +179,30 @@ export class HistoryLookup implements EntryHistory {
   }
 
   private ask<T>(question: Question<T>): HistoryAnswer<T> {
-    const { store, partition, database, request } = this.asked;
+    const { store, partition, database, request, waitsAlone } = this.asked;
     const id = `${question.authorId ?? 0} ${idOf(this.asked)}`;
     if (this.ready?.id === id) return this.ready.answer as Answer<T>;
     if (this.queuedReads.length >= MAX_QUEUED_READS) return { ok: false, error: errorText('BUSY') };
-    const name = keyName(store.definition.id, database, request.buffer, request.offsets[1], request.lengths[1]);
+    const name = waitsAlone
+      ? `history ${++this.lastWaiter}`
+      : keyName(store.definition.id, database, request.buffer, request.offsets[1], request.lengths[1]);
     // An immediate answer is returned directly, because the operation cannot be woken before this returns.
     const immediate: { answer?: Answer<T> } = {};
     let isLater = false;
-    const start = (): void => {
-      this.activeReads++;
-      this.begin(store, partition, question, (answer) => {
-        this.activeReads--;
-        if (!isLater) return void (immediate.answer = answer);
-        this.use(id, answer, name);
-        this.startQueuedReads();
-      });
+    const finish = (answer: Answer<T>): void => {
+      if (!this.activeReads.delete(finish)) return;
+      if (!isLater) return void (immediate.answer = answer);
+      this.use(id, answer, name);
+      this.startQueuedReads();
     };
-    if (this.activeReads < MAX_READS) start();
+    const start = (): void => {
+      this.activeReads.add(finish);
+      this.begin(store, partition, question, finish);
+    };
+    if (this.activeReads.size < MAX_READS) start();
     else this.queuedReads.push(start);
     isLater = true;
+    if (waitsAlone && immediate.answer === undefined) this.asked.awaitKey(name);
     return immediate.answer ?? 'later';
   }
 
@@ -165,7 +211,7 @@ export class HistoryLookup implements EntryHistory {
     if (this.isStartingReads) return;
     this.isStartingReads = true;
     try {
-      while (this.activeReads < MAX_READS && this.queuedReads.length > 0) this.queuedReads.shift()?.();
+      while (this.activeReads.size < MAX_READS && this.queuedReads.length > 0) this.queuedReads.shift()?.();
     } finally {
       this.isStartingReads = false;
     }
@@ -191,26 +237,49 @@ export class HistoryLookup implements EntryHistory {
   private read<T>(
     store: StoreShards,
     partition: number,
-    { atMs, read }: Question<T>,
+    question: Question<T>,
     done: (answer: Answer<T>) => void,
   ): void {
     const { historyIndex, recorder } = this.parts;
     const refuse = (error: string): void => done({ ok: false, error });
     const isKept = (): boolean => historyIndex.stores.has(store.definition.id);
     const catchUp = (then: () => void): void => (isKept() ? recorder.whenCaughtUp(then) : then());
+    const failure = store.definition.historyMs > 0 ? this.parts.status.readError : undefined;
+    if (failure !== undefined) return refuse(failure);
     this.parts.whenOpen(() =>
       catchUp(() => {
         const history = historyIndex.stores.get(store.definition.id);
-        if (history === undefined) return refuse(this.parts.whyNone(store));
-        const fault = reachFault(history, partition, atMs);
+        if (history === undefined) return refuse(this.parts.status.whyNone(store));
+        const fault = this.faultOf(store, history, partition, question);
         if (fault !== undefined) return refuse(fault);
-        this.parts.disk.run(read(history), (error, value) => {
-          const lateFault = error === undefined ? reachFault(history, partition, atMs) : errorText('VALUE_UNREADABLE');
+        const { resets } = history.shards[partition];
+        this.parts.disk.run(question.read(history), (error, value) => {
+          const lateFault =
+            error === undefined
+              ? this.faultOf(store, history, partition, question)
+              : readFault(store, history, partition);
+          if (history.shards[partition].resets !== resets) return refuse(BEGINNING);
           if (lateFault === undefined) done({ ok: true, value });
           else refuse(lateFault);
         });
       }),
     );
+  }
+
+  private faultOf(
+    store: StoreShards,
+    history: StoreHistory,
+    partition: number,
+    question: Question<unknown>,
+  ): string | undefined {
+    const { atMs, lossFreeMs = 0, key, ignoresMarkers } = question;
+    const hasLoss = lossFreeMs > 0 && this.parts.status.lossIn(store, partition) !== undefined;
+    const fault = reachFault(history, partition, hasLoss ? lossFreeMs : atMs);
+    if (fault !== undefined || ignoresMarkers === true) return fault;
+    const isErased = history
+      .dueMarkers(partition)
+      .some(({ pattern }) => key === undefined || globMatch(latin1Bytes(pattern), key, 0, key.length));
+    return isErased ? 'TRYAGAIN versions of the history are being erased' : undefined;
   }
 
   private use(id: string, answer: Answer<unknown>, name: string): void {
@@ -238,8 +307,16 @@ function idOf({ store, partition, database, request }: AskedOperation): string {
 
 function reachFault(history: StoreHistory, partition: number, atMs: number | undefined): string | undefined {
   const reachMs = history.reachMs(partition);
-  if (reachMs === undefined) return 'TRYAGAIN the history of the store is being begun';
+  if (reachMs === undefined) return BEGINNING;
   if (atMs === undefined || atMs >= reachMs) return undefined;
   const { prefix, text } = ERRORS.HISTORY_TRIMMED;
-  return `${prefix} first=${reachMs} ${text}: it begins at ${isoText(reachMs)}`;
+  const loss = history.lossAtReach(partition);
+  const cause = loss === undefined ? '' : `, because ${LOSS_CAUSES[loss].text}`;
+  return `${prefix} first=${reachMs} ${text}: it begins at ${isoText(reachMs)}${cause}`;
+}
+
+function readFault({ factor }: StoreShards, { shards }: StoreHistory, partition: number): string {
+  if (shards[partition].health === 'sound') return errorText('VALUE_UNREADABLE');
+  const subject = `the history of partition ${partition} is damaged`;
+  return factor > 1 ? `TRYAGAIN ${subject}, and is being fetched from another owner` : `IOERR ${subject}`;
 }

@@ -18,8 +18,8 @@ export const HISTORY_HEAD_BYTES = FRAME_HEADER_BYTES + 2;
 
 /**
  * `none`: no such history exists. `later`: try again later. `part`: the piece continues on the next page. `piece`: it
- * ends here. Only a comparison gets `earlier`, if the history begins earlier, or `unchanged` with its start (64 bits), if
- * nothing has changed between the two starts.
+ * ends here. Only a comparison gets `earlier`, if the history begins earlier, or `unchanged` with its start (64 bits)
+ * and from level 7 the code of its loss (64 bits), if nothing has changed between the two starts.
  */
 const HISTORY_OUTCOMES = { none: 0, later: 1, part: 2, piece: 3, earlier: 4, unchanged: 5 } as const;
 type HistoryOutcome = keyof typeof HISTORY_OUTCOMES;

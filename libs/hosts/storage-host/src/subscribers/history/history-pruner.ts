@@ -2,20 +2,23 @@
  * Decides when shards are trimmed and their runs merged. Trimming rewrites a shard's oldest layers, so it waits until that
  * frees a good share of them, or until versions have outlived the retention by too much.
  */
+import type { ForgetMarker, StoreDefinition } from '#libs/control/cluster';
 import { DecodeError } from '#libs/foundation/kernel';
-import type { Clock, Logger } from '#libs/foundation/ports';
+import type { Clock } from '#libs/foundation/ports';
 import type { NodeStores } from '../../node/node-stores.js';
+import type { ForgettableKeys } from './forgettable-keys.js';
+import type { HistoryIncidents } from './history-incidents.js';
 import { HistoryWrites } from './history-writes.js';
 import type { Run } from './layers/extent.js';
 import { RunMerge } from './layers/run-merge.js';
-import { ShardTrim, type ShardTrimParts } from './layers/shard-trim.js';
-import type { LogRecorder } from './log-recorder.js';
+import { ShardTrim, type ShardTrimParts, type TrimPlan } from './layers/shard-trim.js';
+import { FLUSH_BYTES } from './shard-flushes.js';
 import { ShardWriter } from './shard-writer.js';
 import type { ShardHistory, StoreHistory } from './store-history.js';
-import { runTask, type Task, waitFor } from './task.js';
+import { outcomeOf, runTask, type Task, waitFor } from './task.js';
 
-/** The most flushes that a shard keeps. The history before the oldest kept flush is pruned. */
-const MAX_CLEARS = 256;
+/** One visit converts about this much of a history from the formats of earlier releases. */
+const CONVERTED_BYTES = 4 * 1024 * 1024;
 /** A restore delays trimming until the history is this many times its limit. */
 const MAX_HELD_FACTOR = 3;
 /** A transfer counts as running for this long after its last read. */
@@ -41,17 +44,26 @@ const MAX_PAUSE_SHARE = 0.9;
 
 export interface HistoryPrunerParts extends ShardTrimParts {
   readonly stores: NodeStores;
-  readonly recorder: LogRecorder;
-  readonly logger: Logger;
+  readonly forgettable: ForgettableKeys;
+  readonly incidents: HistoryIncidents;
   readonly clock: Clock;
   nowMs(): number;
   /** Returns the latest time of any event so far. */
   latestMs(): number;
 }
 
-interface Limits {
-  readonly historyMs: number;
-  readonly maxHistoryBytes: number;
+/** What one visit trims in a store. */
+interface Visit {
+  /** Versions are due up to this time, and overdue up to the second. Up to the third, the size limit makes them go. */
+  readonly dueMs: number;
+  readonly overdueMs: number;
+  readonly forcedMs: number;
+  /** The start of the retention. */
+  readonly retainedMs: number;
+  convertedBytes: number;
+  hasErased: boolean;
+  /** Returns the earliest time that a restore needs. */
+  heldMs(): number;
 }
 
 export class HistoryPruner {
@@ -61,6 +73,9 @@ export class HistoryPruner {
   readonly tooLarge = new Map<number, { readonly usedBytes: number; readonly maxHistoryBytes: number }>();
   /** The share of the time for which each store's writers pause, until the running visit ends. */
   private readonly pauseShares = new Map<StoreHistory, number>();
+  /** The stores that were above their limit after their last visit, and the shards whose last merge found bad data. */
+  private readonly oversized = new WeakSet<StoreHistory>();
+  private readonly undecodable = new WeakSet<ShardHistory>();
   private isBusy = false;
 
   constructor(private readonly parts: HistoryPrunerParts) {}
@@ -85,11 +100,13 @@ export class HistoryPruner {
   }
 
   /** Whether the size limit has trimmed what the retention would keep. A retention that has just been raised does not count. */
-  isCutShort({ floorMs, bytes }: StoreHistory, { historyMs, maxHistoryBytes }: Limits): boolean {
+  isCutShort({ floorMs, bytes }: StoreHistory, { historyMs, maxHistoryBytes }: StoreDefinition): boolean {
     return floorMs > this.parts.nowMs() - historyMs && bytes > maxHistoryBytes / 2;
   }
 
+  /** A damaged shard cannot be merged, so pausing the writers would not help. */
   private shareOfLimits(store: StoreHistory): number {
+    if (store.shards.some(({ health }) => health !== 'sound')) return 0;
     const limitBytes = this.parts.stores.byId.get(store.storeId)?.definition.maxHistoryBytes ?? Infinity;
     return store.shards.reduce((most, { runs }) => Math.max(most, runs.length / MAX_RUNS), store.bytes / limitBytes);
   }
@@ -101,65 +118,131 @@ export class HistoryPruner {
     }
   }
 
-  private *prune(store: StoreHistory, limits: Limits): Task {
-    const { historyIndex, nowMs, latestMs } = this.parts;
-    const { bytes } = store;
-    const forcedMs = Math.max(excessFlushMs(store), sizeHorizonMs(store, limits.maxHistoryBytes, latestMs()));
-    const dueMs = Math.max(forcedMs, nowMs() - limits.historyMs);
-    const overdueMs = Math.max(OVERDUE_SHARE * limits.historyMs, bytes / IDLE_REWRITE_BYTES_PER_MS);
-    const isHoldRespected = bytes <= MAX_HELD_FACTOR * limits.maxHistoryBytes;
-    const heldMs = (): number => (isHoldRespected ? store.hold.heldMs(this.parts.clock.monotonicMs()) : Infinity);
-    const isHopeless = baseBytesOf(store) > limits.maxHistoryBytes;
+  private *prune(store: StoreHistory, definition: StoreDefinition): Task {
+    const { maxHistoryBytes } = definition;
+    const visit = this.plan(store, definition);
+    const isHopeless = baseBytesOf(store) > maxHistoryBytes;
     let isAllTrimmed = true;
     for (const [partition, shard] of store.shards.entries()) {
-      if (historyIndex.stores.get(store.storeId) !== store) return;
-      if (shard.fetch !== 'none') {
+      if (this.parts.historyIndex.stores.get(store.storeId) !== store) return;
+      const isAvailable = (): boolean => shard.fetch === 'none' && shard.health === 'sound';
+      if (!isAvailable() || (shard.sinceMs > 0 && !(yield* this.pruneShard(store, partition, visit))))
         isAllTrimmed = false;
-        continue;
-      }
-      const horizonMs = Math.min(dueMs, heldMs());
-      const { oldestMs } = shard;
-      const isUrgent = oldestMs <= forcedMs || oldestMs <= horizonMs - overdueMs;
-      if (shard.sinceMs > 0 && oldestMs <= horizonMs && (isUrgent || isWorthTrimming(shard, horizonMs))) {
-        const writer = new ShardWriter(this.parts, store, partition);
-        if (!(yield* this.guard(writer, this.trim(writer, horizonMs, heldMs)))) isAllTrimmed = false;
-      }
-      while (shard.runs.length > MAX_RUNS) {
+      while (shard.runs.length > MAX_RUNS && isAvailable()) {
         const writer = new ShardWriter(this.parts, store, partition);
         if (!(yield* this.guard(writer, this.mergeSmallest(writer)))) break;
       }
     }
+    if (visit.hasErased) yield* this.dropBlocks();
+    if (store.bytes > maxHistoryBytes) this.oversized.add(store);
+    else this.oversized.delete(store);
     // The base was too large before, so everything was due, and it still is.
-    if (isHopeless && isAllTrimmed && heldMs() === Infinity && baseBytesOf(store) > limits.maxHistoryBytes)
+    if (isHopeless && isAllTrimmed && visit.heldMs() === Infinity && baseBytesOf(store) > maxHistoryBytes)
       this.giveUp(store);
   }
 
-  /** Returns false if the task has failed. A history that cannot be decoded could never shrink, so it starts again. */
-  private *guard(writer: ShardWriter, task: Task<boolean>): Task<boolean> {
-    const outcome = yield* waitFor<Error | boolean>((done) => {
-      // A task may end without using the disk, and a long series of those must not nest.
-      runTask(task, (error, isDone) => this.parts.disk.apply([], () => done(error ?? isDone)));
-    });
-    if (outcome instanceof DecodeError && writer.isCurrent) {
-      const message = `the history of partition ${writer.partition} does not read, and begins anew`;
-      this.parts.logger.log('ERROR', 'STORAGE_ENGINE', message, { error: outcome });
-      this.parts.recorder.end(writer.store, writer.partition);
+  private plan(store: StoreHistory, { historyMs, maxHistoryBytes }: StoreDefinition): Visit {
+    const { clock, nowMs, latestMs } = this.parts;
+    const { bytes } = store;
+    const retainedMs = nowMs() - historyMs;
+    const forcedMs = sizeHorizonMs(store, maxHistoryBytes, latestMs(), !this.oversized.has(store));
+    const isHoldRespected = bytes <= MAX_HELD_FACTOR * maxHistoryBytes;
+    return {
+      retainedMs,
+      forcedMs,
+      dueMs: Math.max(forcedMs, retainedMs),
+      overdueMs: retainedMs - Math.max(OVERDUE_SHARE * historyMs, bytes / IDLE_REWRITE_BYTES_PER_MS),
+      convertedBytes: 0,
+      hasErased: false,
+      heldMs: () => (isHoldRespected ? store.hold.heldMs(clock.monotonicMs()) : Infinity),
+    };
+  }
+
+  /** Returns false if a trim was due and has not happened. */
+  private *pruneShard(store: StoreHistory, partition: number, visit: Visit): Task<boolean> {
+    const writer = new ShardWriter(this.parts, store, partition);
+    const { shard } = writer;
+    const markers = store.dueMarkers(partition);
+    if (markers.length > 0 && !(yield* this.guard(writer, this.forget(writer, markers, visit)))) return false;
+    const { overdueMs, forcedMs } = visit;
+    const horizonMs = Math.min(visit.dueMs, visit.heldMs());
+    const { oldestMs, residueMs } = shard;
+    const isOverdue = Math.min(oldestMs, residueMs || Infinity) <= Math.min(overdueMs, horizonMs);
+    if (isOverdue || (oldestMs <= horizonMs && (oldestMs <= forcedMs || isWorthTrimming(shard, horizonMs)))) {
+      // All chains get a base together, so that each does not cause a trim of its own.
+      const plan = { horizonMs, overdueMs: isOverdue ? horizonMs : overdueMs };
+      return yield* this.guard(writer, this.trim(writer, plan, horizonMs, visit));
     }
+    const { isChecked, firstCheckedRun } = this.parts.historyIndex.recent;
+    const isOutdated = shard.loose.bytes > 0 || (isChecked && shard.runs.some(({ id }) => id < firstCheckedRun));
+    if (!isOutdated || visit.convertedBytes >= CONVERTED_BYTES) return true;
+    visit.convertedBytes += shard.bytes;
+    return yield* this.guard(writer, this.trim(writer, { horizonMs: store.floorMs }, Infinity, visit));
+  }
+
+  /** Returns false if the task has failed. A history whose merges keep finding bad data could never shrink, so it is damaged. */
+  private *guard(writer: ShardWriter, task: Task<boolean>): Task<boolean> {
+    const { shard } = writer;
+    const { layout } = shard;
+    const outcome = yield* outcomeOf(task);
+    const hasFailedBefore = this.undecodable.delete(shard);
+    if (outcome instanceof Error && shard.layout === layout) {
+      shard.suspect();
+      if (outcome instanceof DecodeError && !hasFailedBefore) this.undecodable.add(shard);
+      else if (outcome instanceof DecodeError) {
+        shard.health = 'damaged';
+        this.parts.incidents.add('HistoryDamaged', writer, 'damaged');
+      }
+    }
+    // A task may end without using the disk, and a long series of those must not delay operations.
+    if (writer.isCurrent) yield* waitFor((done) => this.parts.disk.apply([], done));
     return outcome === true;
   }
 
-  private *trim(writer: ShardWriter, horizonMs: number, heldMs: () => number): Task<boolean> {
-    const { disk, historyIndex } = this.parts;
-    const { shard } = writer;
-    if (this.isBeingSent(shard)) return false;
-    if (shard.recent !== undefined && shard.recent.extent.fromMs <= horizonMs) {
-      const writes = new HistoryWrites();
-      historyIndex.recent.toRun(shard.recent, writes);
-      writes.applyTo(disk);
-      historyIndex.recent.dropBlocks();
+  /** Applies markers. Most match nothing in a shard, and then cost only a few seeks. */
+  private *forget(writer: ShardWriter, due: readonly ForgetMarker[], visit: Visit): Task<boolean> {
+    const { store, partition, shard } = writer;
+    const { lateChanges, rewrites } = shard;
+    const { atMs } = due[due.length - 1];
+    const markers: ForgetMarker[] = [];
+    for (const marker of due) if (yield* this.parts.forgettable.hasAny(store, partition, marker)) markers.push(marker);
+    const trims = Number(markers.length > 0);
+    visit.hasErased ||= trims > 0;
+    if (trims > 0 && !(yield* this.trim(writer, { horizonMs: store.floorMs, markers }, atMs, visit))) return false;
+    if (!writer.isCurrent || shard.lateChanges !== lateChanges || shard.rewrites !== rewrites + trims) return false;
+    shard.forgottenMs = atMs;
+    new HistoryWrites().touch(store, partition).applyTo(this.parts.disk);
+    return true;
+  }
+
+  /** A block has versions of many shards, so an erased one stays on disk until all of those have been packed. */
+  private *dropBlocks(): Task {
+    const { historyIndex, disk } = this.parts;
+    for (const shard of [...historyIndex.stores.values()].flatMap(({ shards }) => shards)) {
+      historyIndex.recent.pack(shard);
+      yield* disk.whenWritten(shard.ticket);
     }
-    const mayTrim = (floorMs: number): boolean => floorMs <= heldMs() && !this.isBeingSent(shard);
-    return yield* new ShardTrim(this.parts, writer, horizonMs).run(mayTrim);
+  }
+
+  /** Rewrites the layers that have versions up to `upToMs`. */
+  private *trim(writer: ShardWriter, plan: Omit<TrimPlan, 'runs'>, upToMs: number, visit: Visit): Task<boolean> {
+    const { store, shard } = writer;
+    const lastMs = Math.max(upToMs, plan.horizonMs);
+    if (this.isBeingSent(shard)) return false;
+    if ((shard.recent?.extent.fromMs ?? Infinity) <= lastMs) this.parts.historyIndex.recent.pack(shard);
+    return yield* new ShardTrim(this.parts, writer, { ...plan, runs: shard.runsUpTo(lastMs) }).run((floorMs) => {
+      if (floorMs > Math.max(store.floorMs, visit.heldMs()) || this.isBeingSent(shard)) return false;
+      if (floorMs > Math.max(store.floorMs, visit.retainedMs)) this.cut(store, floorMs, visit);
+      return true;
+    });
+  }
+
+  /** A history at its limit is cut again and again, so only the first cut is an incident. */
+  private cut(store: StoreHistory, floorMs: number, { retainedMs }: Visit): void {
+    if (store.cutMs <= Math.max(0, retainedMs))
+      for (const partition of begunIn(store))
+        this.parts.incidents.add('HistoryLost', { store, partition }, 'size-limit', floorMs);
+    store.cutMs = floorMs;
   }
 
   /** A transfer could get a version as a change, and then miss the chain that a new base has replaced. */
@@ -177,41 +260,44 @@ export class HistoryPruner {
   }
 
   private giveUp(history: StoreHistory): void {
-    const { historyIndex, logger, stores } = this.parts;
+    const { historyIndex, incidents, stores, latestMs } = this.parts;
     const { storeId } = history;
     const store = stores.byId.get(storeId);
     if (store === undefined || historyIndex.stores.get(storeId) !== history) return;
-    const { name, maxHistoryBytes } = store.definition;
+    const { maxHistoryBytes } = store.definition;
     this.tooLarge.set(storeId, { usedBytes: store.engine.usedBytes, maxHistoryBytes });
+    for (const partition of begunIn(history))
+      incidents.add('HistoryLost', { store: history, partition }, 'too-large', latestMs());
     historyIndex.drop(storeId);
-    const why = 'its present values alone exceed its limit';
-    logger.log('WARN', 'STORAGE_ENGINE', `the history of store '${name}' is given up: ${why}`);
   }
 }
 
-/** Returns the time of the latest flush that a shard has too many, or 0. */
-function excessFlushMs({ shards }: StoreHistory): number {
-  return shards.reduce((ms, { clears }) => Math.max(ms, clears.at(-MAX_CLEARS - 1)?.ms ?? 0), 0);
+function begunIn({ shards }: StoreHistory): readonly number[] {
+  return shards.flatMap(({ sinceMs }, partition) => (sinceMs > 0 ? partition : []));
 }
 
 /** Estimates the time up to which versions must go for the history to fit its limit. Returns 0 if it fits. */
-function sizeHorizonMs(store: StoreHistory, limitBytes: number, latestMs: number): number {
+function sizeHorizonMs(store: StoreHistory, limitBytes: number, latestMs: number, flushesFreeBase: boolean): number {
   const excess = store.bytes - limitBytes;
   if (excess <= 0) return 0;
   const wanted = excess + Math.min(HEADROOM_SHARE * limitBytes, Math.max(0, limitBytes - baseBytesOf(store)) / 2);
   let low = store.shards.reduce((ms, { oldestMs }) => Math.min(ms, oldestMs), latestMs);
   for (let high = latestMs; low < high;) {
     const middle = Math.floor((low + high) / 2);
-    if (store.shards.reduce((sum, shard) => sum + dueBytesOf(shard, middle), 0) >= wanted) high = middle;
+    if (store.shards.reduce((sum, shard) => sum + dueBytesOf(shard, middle, flushesFreeBase), 0) >= wanted)
+      high = middle;
     else low = middle + 1;
   }
   return low;
 }
 
-/** Estimates what a trim can remove at most. A flush may remove the base too. */
-function dueBytesOf(shard: ShardHistory, horizonMs: number): number {
-  const isFlushed = (shard.clears.at(0)?.ms ?? Infinity) <= horizonMs;
-  return shard.sum((extent) => extent.bytesUpTo(horizonMs) + (isFlushed ? extent.baseBytes : 0));
+/** Estimates what a trim can remove at most. A flush may remove the base too, which is assumed until a trim has freed too little. */
+function dueBytesOf(shard: ShardHistory, horizonMs: number, flushesFreeBase: boolean): number {
+  const flushes = shard.flushes.countUpTo(horizonMs);
+  const freesBase = flushesFreeBase && flushes > 0;
+  return (
+    FLUSH_BYTES * flushes + shard.sum((extent) => extent.bytesUpTo(horizonMs) + (freesBase ? extent.baseBytes : 0))
+  );
 }
 
 function isWorthTrimming(shard: ShardHistory, horizonMs: number): boolean {

@@ -2,6 +2,8 @@
 import type { AuthoredRow, RestoreStep } from '#libs/commands';
 import {
   type ChangeFilter,
+  type Cleared,
+  clearedAfter,
   databaseRange,
   endOfMs,
   isAfter,
@@ -83,7 +85,7 @@ export class HistoryReader {
       if (isListed(version)) found.push(listed(version));
       return found.length >= maxCount;
     });
-    const rows = historyRows(found, place.store.shards[place.partition].clears, place.database);
+    const rows = historyRows(found, flushesOf(place), place.database);
     return yield* this.authors.describe(place, rows.slice(0, maxCount));
   }
 
@@ -91,7 +93,8 @@ export class HistoryReader {
   *entry(place: EntryPlace, key: Uint8Array, atMs: number): Task<HistoricalEntry | undefined> {
     const prefix = prefixOf(place, key);
     const entry = yield* this.entryOf(place, prefix, endOfMs(atMs));
-    if (entry?.type !== VALUE_TYPE.STRING || entry.value !== undefined) return entry;
+    if (entry?.type !== VALUE_TYPE.STRING || entry.value !== undefined || entry.forgottenUntilMs !== undefined)
+      return entry;
     return { ...entry, value: yield* this.chains.lock.hold(this.replayString(prefix, atMs)) };
   }
 
@@ -138,14 +141,17 @@ export class HistoryReader {
     isCut: boolean,
   ): Task<UndoPlan> {
     const { store, partition, database } = place;
-    const clears = [...store.shards[partition].clears];
+    const clears = flushesOf(place);
     // The changes of the history's first millisecond cannot be told from its initial state.
     const period = { ...filter, fromMs: Math.max(filter.fromMs, 1 + (store.reachMs(partition) ?? 0)) };
     const plan = new UndoPlan({ database, key }, clears);
     for (let page = versions; page.length > 0;) {
-      const isSelected = yield* this.authors.selector(place, period, [...clears, ...page]);
+      const removals =
+        clears.length === 0 ? clears : page.flatMap((version) => clearedAfter(clears, database, version) ?? []);
+      const isSelected = yield* this.authors.selector(place, period, [...removals, ...page]);
       for (const version of page) {
-        plan.add(version, isSelected);
+        if ((version.forgottenUntilMs ?? -1) >= period.fromMs) plan.addForgotten();
+        else plan.add(version, isSelected);
         if (version.ms < period.fromMs) return plan;
       }
       if (!isCut) break;
@@ -159,7 +165,7 @@ export class HistoryReader {
     const found: KeyVersion[] = [];
     yield* this.chains.search(versionKey(prefix, upTo), ({ version }) => {
       if (found.length === 0 || version.cause !== 'expire') found.push(version);
-      return entryAt(found, place.store.shards[place.partition].clears, place.database, upTo) !== 'more';
+      return entryAt(found, flushesOf(place), place.database, upTo) !== 'more';
     });
     return entryIn(place, found, upTo);
   }
@@ -171,12 +177,12 @@ export class HistoryReader {
   }
 }
 
-function entryIn(
-  { store, partition, database }: EntryPlace,
-  versions: readonly KeyVersion[],
-  upTo: Moment,
-): HistoricalEntry | undefined {
-  const entry = entryAt(versions, store.shards[partition].clears, database, upTo);
+export function flushesOf({ store, partition, database }: EntryPlace): readonly Cleared[] {
+  return store.shards[partition].flushes.of(database);
+}
+
+function entryIn(place: EntryPlace, versions: readonly KeyVersion[], upTo: Moment): HistoricalEntry | undefined {
+  const entry = entryAt(versions, flushesOf(place), place.database, upTo);
   return entry === 'more' ? undefined : entry;
 }
 
@@ -187,7 +193,7 @@ interface Group {
 }
 
 /** Groups versions by entry, keeping their order. */
-function groupsOf(entries: readonly OrderedEntry[]): readonly Group[] {
+export function groupsOf(entries: readonly OrderedEntry[]): readonly Group[] {
   const groups: Group[] = [];
   for (const { key, value } of entries) {
     const last = groups.at(-1)?.prefix;
@@ -210,8 +216,8 @@ export function isWithin(range: KeyRange, position: Uint8Array): boolean {
 }
 
 /** A collection that was written in units is listed once. */
-export function isListed({ link }: KeyVersion): boolean {
-  return link?.kind !== 'unit' || link.index === 0;
+export function isListed({ cause, link }: KeyVersion): boolean {
+  return cause !== 'forgotten' && (link?.kind !== 'unit' || link.index === 0);
 }
 
 function prefixOf({ store, partition, database }: EntryPlace, key: Uint8Array): Uint8Array {

@@ -1,9 +1,11 @@
 /**
- * Fetches a shard's history from another owner, if this node has none or one that begins later. Records have the same times
+ * Fetches a shard's history from another owner, if this node has none, a damaged one or one that begins later.
+ * Records have the same times
  * in all owners' logs, so their history up to this node's last record joins seamlessly with what this node's log adds
  * after it. If no owner has a history, this node's begins with the entries in memory.
  */
 import { isUsed, type RoutingTable } from '#libs/control/cluster';
+import { lossCauseOf } from '#libs/data/history';
 import { BOUNDS, ByteReader, concatBytes, DecodeError } from '#libs/foundation/kernel';
 import type { Position } from '#libs/durability/ownership';
 import type { Bus, Clock, RequestOutcome, Rng, Timers } from '#libs/foundation/ports';
@@ -18,9 +20,10 @@ import type { ShardHistory, StoreHistory } from './store-history.js';
 import type { HistoryDisk } from './history-disk.js';
 import { FetchedRun } from './layers/fetched-run.js';
 import type { LogRecorder } from './log-recorder.js';
-import { readPieceEntries, readPieceHead } from './history-transfer.js';
+import { readPieceEntries, readPieceHead } from './history-piece.js';
+import type { HistoryIncidents } from './history-incidents.js';
 import { ShardWriter } from './shard-writer.js';
-import { runTask, type Task } from './task.js';
+import { runTask, type Task, waitFor } from './task.js';
 import type { VersionChains } from './version-chains.js';
 import { decodeHistoryReply, encodeHistoryRequest } from './history-messages.js';
 
@@ -30,11 +33,16 @@ const MAX_TRANSFERS = 4;
 const MAX_EXTENSIONS = 2;
 /**
  * If an owner that may have the history is busy or down, all owners are asked again up to this many times, every
- * RETRY_MS.
+ * RETRY_MS. A try does not count if any transfer has made progress since the last.
  */
 const MAX_TRIES = 30;
 const RETRY_MS = 1_000;
+/** A damaged history is kept for about an hour while such an owner may come back. The delay grows by RETRY_MS with each try. */
+const MAX_REPAIR_TRIES = 85;
 const PAGE_MS = 5_000;
+/** A request is repeated this often: a replica may lack the last records for a moment, and a long transfer must survive a lost page. */
+const MAX_REPEATS = 3;
+const REPEAT_MS = 50;
 /**
  * The pause between two pages, as a multiple of the last page's duration and at most MAX_PAUSE_MS. It leaves time for
  * operations.
@@ -62,6 +70,7 @@ interface Transfer extends Round {
   /** Undefined while the histories are only compared. */
   readonly run: FetchedRun | undefined;
   page: number;
+  repeats: number;
   askedAtMs: number;
   /** The received parts of the current piece. */
   parts: Uint8Array[];
@@ -78,6 +87,7 @@ export interface HistoryReceiverParts {
   readonly historyIndex: HistoryIndex;
   readonly recorder: LogRecorder;
   readonly chains: VersionChains;
+  readonly incidents: HistoryIncidents;
   readonly stores: NodeStores;
   readonly state: NodeState;
   /** Whether the partition's history may have arrived with its move. */
@@ -89,8 +99,14 @@ export interface HistoryReceiverParts {
 }
 
 export class HistoryReceiver {
+  /** Counts the pages that have brought a shard further than any earlier attempt. */
+  progress = 0;
+  private readonly furthestPage = new WeakMap<ShardHistory, number>();
   private readonly transfers = new Map<ShardHistory, Transfer>();
-  private readonly tries = new WeakMap<ShardHistory, { readonly count: number; readonly notBeforeMs: number }>();
+  private readonly tries = new WeakMap<
+    ShardHistory,
+    { readonly count: number; readonly notBeforeMs: number; readonly progress: number }
+  >();
   /** What a shard's history was last compared with. Another start, or other reachable owners, need a new comparison. */
   private readonly compared = new WeakMap<ShardHistory, { routing: RoutingTable; sinceMs: number; peers: string }>();
   private routing!: RoutingTable;
@@ -101,8 +117,13 @@ export class HistoryReceiver {
   step(routing: RoutingTable): void {
     this.routing = routing;
     for (const transfer of this.transfers.values()) if (!this.isCurrent(transfer)) this.end(transfer);
-    this.beginDue(MAX_TRANSFERS, (store, partition) => this.lacksHistory(store, partition));
+    this.fetchNext();
     this.compareNext();
+  }
+
+  private fetchNext(): void {
+    if (this.parts.recorder.isCaughtUp)
+      this.beginDue(MAX_TRANSFERS, (store, partition) => this.lacksHistory(store, partition));
   }
 
   /** Whether other owners may have more history of this node's replicas in the partition. */
@@ -133,9 +154,9 @@ export class HistoryReceiver {
     return this.transfers.get(writer.shard) === transfer && writer.isCurrent && !isRaised;
   }
 
-  private lacksHistory(store: StoreHistory, partition: number): boolean {
-    const { awaitsHistory, sinceMs } = store.shards[partition];
-    return awaitsHistory && sinceMs === 0 && this.hasShard(store, partition);
+  lacksHistory(store: StoreHistory, partition: number): boolean {
+    const { awaitsHistory, sinceMs, needsRepair } = store.shards[partition];
+    return (sinceMs === 0 ? awaitsHistory : needsRepair) && this.hasShard(store, partition);
   }
 
   /** Whether another owner may have an earlier history that the retention would keep. */
@@ -179,28 +200,41 @@ export class HistoryReceiver {
     const owners = this.peersOf(writer.store, writer.partition);
     const peers = owners.filter((node) => reachable[node] === 1).map((node) => nodes[node].nodeId);
     // An owner that comes back is compared with anyway.
-    this.ask({ writer, peers, isUncertain: writer.shard.sinceMs === 0 && peers.length < owners.length });
+    this.ask({ writer, peers, isUncertain: needsCopy(writer.shard) && peers.length < owners.length });
   }
 
   /** A shard that has a history first compares it, unless the peer's `isEarlier`. */
   private ask({ writer, peers, isUncertain }: Round, isEarlier = false): void {
     const { rng, stores } = this.parts;
     const { store, partition, shard } = writer;
-    if (peers.length === 0) return this.giveUp(shard, isUncertain);
-    const run = shard.sinceMs === 0 || isEarlier ? new FetchedRun(this.parts, writer) : undefined;
+    if (peers.length === 0) return this.giveUp(writer, isUncertain);
+    const run = needsCopy(shard) || isEarlier ? new FetchedRun(this.parts, writer, 'replace') : undefined;
     const asked = { id: rng.nextU32(), upTo: this.lastIn(store, partition), factor: stores.factors[store.storeId] };
-    const transfer = { writer, peers, isUncertain, ...asked, run, page: 0, askedAtMs: 0, parts: [] };
+    const transfer = { writer, peers, isUncertain, ...asked, run, page: 0, repeats: 0, askedAtMs: 0, parts: [] };
     this.transfers.set(shard, transfer);
     this.askPage(transfer);
   }
 
   /** Gives up, but retries later if some owner may have the history. */
-  private giveUp(shard: ShardHistory, isUncertain: boolean): void {
-    const count = 1 + (this.tries.get(shard)?.count ?? 0);
-    shard.awaitsHistory = isUncertain && count < MAX_TRIES;
-    if (!shard.awaitsHistory) return void this.tries.delete(shard);
-    this.tries.set(shard, { count, notBeforeMs: this.parts.clock.monotonicMs() + RETRY_MS });
-    this.compared.delete(shard);
+  private giveUp({ store, partition, shard }: ShardWriter, isUncertain: boolean): void {
+    const { progress, parts } = this;
+    const last = this.tries.get(shard);
+    const count = (last?.count ?? 1) + Number(last?.progress === progress);
+    // Errors of a disk may pass, so they never end a history.
+    if (shard.health === 'unreadable' || (isUncertain && count < (shard.needsRepair ? MAX_REPAIR_TRIES : MAX_TRIES))) {
+      const delayMs = RETRY_MS * (shard.needsRepair ? Math.min(count, MAX_REPAIR_TRIES) : 1);
+      this.tries.set(shard, { count, progress, notBeforeMs: parts.clock.monotonicMs() + delayMs });
+      return void this.compared.delete(shard);
+    }
+    if (shard.health === 'damaged') parts.recorder.end(store, partition, 'damaged');
+    if (isUncertain && shard.sinceMs === 0) shard.loss ??= 'not-supplied';
+    shard.awaitsHistory = false;
+    this.forgetTries(shard);
+  }
+
+  private forgetTries(shard: ShardHistory): void {
+    this.tries.delete(shard);
+    this.furthestPage.delete(shard);
   }
 
   private end({ writer, run }: Transfer): void {
@@ -226,6 +260,7 @@ export class HistoryReceiver {
     this.parts.guard(() => {
       if (outcome.ok) answer = this.take(transfer, outcome.message.payload);
     });
+    if (answer === 'later' && this.mayRepeat(transfer, outcome)) return this.repeat(transfer);
     if (answer !== 'taken') {
       this.end(transfer);
       this.ask({
@@ -235,6 +270,16 @@ export class HistoryReceiver {
       });
     }
     if (transfer.run === undefined) this.compareNext();
+  }
+
+  private mayRepeat({ run, page, repeats, peers }: Transfer, outcome: RequestOutcome): boolean {
+    const isReachable = this.routing.reachable[this.routing.nodeIndexOf(peers[0])] === 1;
+    return run !== undefined && repeats < MAX_REPEATS && isReachable && (outcome.ok ? page === 1 : page > 1);
+  }
+
+  private repeat(transfer: Transfer): void {
+    transfer.page--;
+    this.askPageAfter(transfer, REPEAT_MS * ++transfer.repeats);
   }
 
   /** Ends an obsolete transfer, unless another has taken its place. */
@@ -250,7 +295,12 @@ export class HistoryReceiver {
     if ((run === undefined) !== (outcome === 'earlier' || outcome === 'unchanged'))
       throw new DecodeError('a reply about a history does not fit its request');
     if (run === undefined)
-      return this.takeComparison(transfer, outcome === 'unchanged' ? new ByteReader(bytes).u53() : undefined);
+      return this.takeComparison(transfer, outcome === 'unchanged' ? new ByteReader(bytes) : undefined);
+    transfer.repeats = 0;
+    if (transfer.page > (this.furthestPage.get(transfer.writer.shard) ?? 0)) {
+      this.furthestPage.set(transfer.writer.shard, transfer.page);
+      this.progress++;
+    }
     transfer.parts.push(bytes.slice());
     if (transfer.parts.reduce((sum, part) => sum + part.length, 0) > BOUNDS.maxAssemblyBytes) {
       throw new DecodeError('a piece of a history is too large');
@@ -261,18 +311,18 @@ export class HistoryReceiver {
   }
 
   /** If nothing has changed since the peer's start, this history is complete from then on too. */
-  private takeComparison(transfer: Transfer, unchangedSinceMs: number | undefined): Reaction {
+  private takeComparison(transfer: Transfer, unchanged: ByteReader | undefined): Reaction {
     const { store, partition, shard } = transfer.writer;
-    if (unchangedSinceMs === undefined) {
+    if (unchanged === undefined) {
       this.end(transfer);
       this.ask(transfer, true);
       return 'taken';
     }
+    const unchangedSinceMs = unchanged.u53();
     if (unchangedSinceMs === 0 || unchangedSinceMs >= shard.sinceMs) return 'none';
+    shard.loss = unchanged.remaining > 0 ? lossCauseOf(unchanged.u53()) : undefined;
     shard.sinceMs = unchangedSinceMs;
-    const writes = new HistoryWrites();
-    writes.touch(store, partition);
-    writes.applyTo(this.parts.disk);
+    new HistoryWrites().touch(store, partition).applyTo(this.parts.disk);
     this.end(transfer);
     return 'taken';
   }
@@ -283,27 +333,40 @@ export class HistoryReceiver {
     const { storeId, reachMs } = readPieceHead(reader);
     if (storeId !== store.storeId) throw new DecodeError('a history is of another store');
     transfer.parts = [];
-    const { versions, clears } = readPieceEntries(reader, storeId, partition);
-    run.add(versions, clears, () => {
-      if (reachMs === 0) this.pause(transfer);
-      else runTask(this.parts.chains.lock.hold(this.commit(transfer, run, reachMs)), () => this.abandon(transfer));
+    run.add(readPieceEntries(reader, storeId, partition), () => {
+      if (reachMs === 0) return this.pause(transfer);
+      runTask(this.parts.chains.lock.hold(this.commit(transfer, run, reachMs)), () => {
+        this.abandon(transfer);
+        this.fetchNext();
+      });
     });
   }
 
   private pause(transfer: Transfer): void {
-    const { clock, timers } = this.parts;
-    const tookMs = clock.monotonicMs() - transfer.askedAtMs;
-    timers.after(Math.min(PAUSE_FACTOR * tookMs, MAX_PAUSE_MS), () => {
-      if (this.isCurrent(transfer)) this.askPage(transfer);
-      else this.abandon(transfer);
-    });
+    const tookMs = this.parts.clock.monotonicMs() - transfer.askedAtMs;
+    this.askPageAfter(transfer, Math.min(PAUSE_FACTOR * tookMs, MAX_PAUSE_MS));
+  }
+
+  private askPageAfter(transfer: Transfer, delayMs: number): void {
+    this.parts.timers.after(delayMs, () =>
+      this.isCurrent(transfer) ? this.askPage(transfer) : this.abandon(transfer),
+    );
   }
 
   /** The peer may have trimmed its history since the comparison. */
   private *commit(transfer: Transfer, run: FetchedRun, reachMs: number): Task {
-    const { shard } = transfer.writer;
-    if (!this.isCurrent(transfer) || (shard.sinceMs > 0 && reachMs >= shard.sinceMs)) return;
-    this.tries.delete(shard);
-    yield* run.commit(reachMs);
+    const { writer } = transfer;
+    const { store, shard } = writer;
+    if (!this.isCurrent(transfer) || (!needsCopy(shard) && reachMs >= shard.sinceMs)) return;
+    this.forgetTries(shard);
+    if (shard.isBroken) {
+      store.repairs++;
+      this.parts.incidents.add('HistoryRepaired', writer, 'damaged');
+    }
+    yield* waitFor((done) => run.commit(reachMs, done));
   }
+}
+
+function needsCopy({ sinceMs, needsRepair }: ShardHistory): boolean {
+  return sinceMs === 0 || needsRepair;
 }

@@ -67,8 +67,10 @@ export class HistoryRig {
     store: Partial<StoreOverrides> = {},
     partitionCount = 2,
     private readonly persistence: { readonly retentionBytes?: number; readonly checkpointBytes?: number } = {},
+    featureLevel?: number,
   ) {
     this.bench = new StorageBench(partitionCount);
+    this.bench.featureLevel = featureLevel ?? this.bench.featureLevel;
     const runLater = (turn: () => void): void => this.bench.time.endOfTurn(turn);
     this.disk = new MemoryDisk({ runLater });
     this.contents = new MemoryOrderedStores({ runLater, fault: (...asked) => this.fault(...asked) });
@@ -105,11 +107,20 @@ export class HistoryRig {
     return this.run([command])[0];
   }
 
+  at(partition: number, command: readonly string[]): string {
+    return this.bench.gateway('s1', 100, `g${++this.gateways}`).call({ command, partition })[0];
+  }
+
+  /** The history's ordered store. */
+  get store(): OrderedStore {
+    return this.opened.at(-1)!;
+  }
+
   /** The number of history keys on disk, and their size including values. */
   get kept(): { readonly count: number; readonly bytes: number } {
     let kept = { count: 0, bytes: 0 };
     const range = { from: Uint8Array.of(0), to: Uint8Array.of(255) };
-    this.opened.at(-1)?.read(range, { maxEntries: 1e9, maxBytes: 1e9 }, (_error, entries) => {
+    this.opened.at(-1)?.read(range, { maxEntries: 1e9, maxBytes: 1e9 }, (_error, entries = []) => {
       kept = {
         count: entries.length,
         bytes: entries.reduce((sum, { key, value }) => sum + key.length + value.length, 0),

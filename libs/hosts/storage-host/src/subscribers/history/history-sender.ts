@@ -2,6 +2,7 @@
  * Sends this node's histories of a partition to other nodes. The next primary gets them with the partition's move. An
  * owner that has a replica but not its past requests them store by store, page by page.
  */
+import { lossCode } from '#libs/data/history';
 import { contains } from '#libs/durability/conflicts';
 import { DecodeError } from '#libs/foundation/kernel';
 import type { Bus, BusSubscription, TimerHandle } from '#libs/foundation/ports';
@@ -21,6 +22,8 @@ import { numbers, type StoreHistory } from './store-history.js';
 const MAX_TRANSFERS = 16;
 /** A transfer is dropped if its next page is not requested within this time. */
 const KEPT_MS = 10_000;
+/** No operation waits for a fetch, so it outlasts a disk that stalls for this long. */
+const MAX_STALLED_MS = 30_000;
 
 /** Owners trim at different moments. A trimmed history counts as earlier only by more than this share of its period. */
 const MIN_GAIN_SHARE = 1 / 4;
@@ -34,6 +37,8 @@ interface Transfer {
   readonly copy: HistoryTransfer;
   /** The page that is expected next. */
   page: number;
+  /** The last page, which is sent again if its request is repeated. */
+  last?: HistoryReply;
   /** The unsent part of the last piece that was read. */
   rest: Uint8Array;
   expiry: TimerHandle;
@@ -91,8 +96,12 @@ export class HistorySender {
     if (asked.partition >= this.parts.stores.positions.partitionCount) {
       throw new DecodeError(`partition ${asked.partition}, which there is not`);
     }
-    if (asked.page === 0) return this.begin(asked, reply);
     const transfer = this.transfers.get(asked.transfer);
+    if (transfer === undefined && asked.page === 0) return this.begin(asked, reply);
+    if (transfer?.last !== undefined && asked.page === transfer.page - 1) {
+      this.keep(asked.transfer, transfer);
+      return reply(transfer.last);
+    }
     if (transfer === undefined || transfer.page !== asked.page || transfer.copy.isReading) reply(LATER);
     else this.resume(asked.transfer, transfer, reply);
   }
@@ -102,18 +111,22 @@ export class HistorySender {
     const store = historyIndex.stores.get(storeId);
     const entries = stores.byId.get(storeId);
     if (store === undefined || entries === undefined) return reply(NONE);
-    const { sinceMs, fetch, resets } = store.shards[partition];
+    const { sinceMs, fetch, resets, health } = store.shards[partition];
     // Another owner's history may still be arriving here. Owners that have only asked for one must not wait for each other.
-    if (sinceMs === 0) return reply(fetch === 'arriving' ? LATER : NONE);
+    if (sinceMs === 0 || health === 'damaged') return reply(fetch === 'arriving' ? LATER : NONE);
+    if (health !== 'sound' || this.parts.disk.fault !== undefined) return reply(LATER);
     if (otherMs !== undefined && this.earlierStart(store, partition, otherMs) === undefined) return reply(NONE);
     const hasAll = contains(stores.positions.vector(entries.groupIn(partition)), upTo);
     // During a switch, the requested position may already be in the store's next group.
     if (!hasAll || stores.isSwitching || this.transfers.size >= MAX_TRANSFERS) return reply(LATER);
     if (otherMs !== undefined) return this.compare(store, partition, otherMs, reply);
     const isBeforeRaise = (ms: number): boolean => entries.isBeforeRaise(ms);
-    const copy = new HistoryTransfer(this.parts, partition, [
-      { store, resets, sequence: upTo.sequence, isBeforeRaise },
-    ]);
+    const copy = new HistoryTransfer(
+      this.parts,
+      partition,
+      [{ store, resets, sequence: upTo.sequence, isBeforeRaise }],
+      MAX_STALLED_MS,
+    );
     const transfer = { copy, page: 0, rest: NONE.bytes, expiry: this.expiryOf(id) };
     this.transfers.set(id, transfer);
     this.resume(id, transfer, reply);
@@ -122,9 +135,10 @@ export class HistorySender {
   private compare(store: StoreHistory, partition: number, otherMs: number, reply: Reply): void {
     this.parts.recorder.whenCaughtUp(() => {
       const reachMs = this.earlierStart(store, partition, otherMs);
+      const loss = store.blocks.isChecked ? [lossCode(store.lossAtReach(partition))] : [];
       if (reachMs === undefined) reply(NONE);
       else if (store.shards[partition].oldestMs <= otherMs) reply({ ...NONE, outcome: 'earlier' });
-      else reply({ outcome: 'unchanged', bytes: numbers(reachMs) });
+      else reply({ outcome: 'unchanged', bytes: numbers(reachMs, ...loss) });
     });
   }
 
@@ -137,9 +151,13 @@ export class HistorySender {
       : undefined;
   }
 
-  private resume(id: number, transfer: Transfer, reply: Reply): void {
+  private keep(id: number, transfer: Transfer): void {
     transfer.expiry.cancel();
     transfer.expiry = this.expiryOf(id);
+  }
+
+  private resume(id: number, transfer: Transfer, reply: Reply): void {
+    this.keep(id, transfer);
     if (transfer.rest.length > 0) return reply(this.nextPage(transfer));
     transfer.copy.next((piece) => {
       if (piece === undefined) {
@@ -157,7 +175,8 @@ export class HistorySender {
     const length = this.parts.data.maxPayloadBytes - HISTORY_HEAD_BYTES;
     transfer.page++;
     transfer.rest = rest.subarray(length);
-    return { outcome: transfer.rest.length > 0 ? 'part' : 'piece', bytes: rest.subarray(0, length) };
+    transfer.last = { outcome: transfer.rest.length > 0 ? 'part' : 'piece', bytes: rest.subarray(0, length) };
+    return transfer.last;
   }
 
   private expiryOf(id: number): TimerHandle {

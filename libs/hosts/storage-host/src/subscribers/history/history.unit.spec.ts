@@ -65,6 +65,29 @@ describe('the history of a store', () => {
     expect(rig.run([['getat', 'other', '-1m']], 3)).toEqual([text('1')]);
   });
 
+  it('keeps the past of a database however often another is flushed, until the flushes fill its limit', () => {
+    const rig = new HistoryRig({ maxHistoryBytes: MIB });
+    const flushOften = (count: number): void => {
+      for (let i = 0; i < count; i++) {
+        rig.run([['set', `key${i}`, '1']], 9);
+        rig.clear('flushdb', 9);
+        rig.bench.time.advance(2);
+      }
+      rig.bench.time.advance(3_000);
+    };
+    rig.one('set', 'a', 'old');
+    const early = String(rig.nowMs + 1);
+    rig.bench.time.advance(10);
+    rig.one('set', 'a', 'new');
+    flushOften(300);
+    rig.kill();
+    expect(rig.one('getat', 'a', early)).toBe(text('old'));
+    rig.run([['set', 'large', 'x'.repeat(850_000)]]);
+    flushOften(300);
+    expect(rig.one('getat', 'a', early)).toMatch(/^-TRIMMED .*because it reached MAXHISTORY/);
+    expect(rig.bench.logger.matching(/has lost the versions before/)).toHaveLength(1);
+  });
+
   it('stays within its size limit, and prunes the oldest versions first', () => {
     const rig = new HistoryRig({ maxHistoryBytes: MIB });
     for (let i = 0; i < 100; i++) {
@@ -101,6 +124,7 @@ describe('the history of a store', () => {
     expect(rig.one('history', 'key1')).toContain("the present values of store 'default' alone exceed");
     expect(rig.bench.hosts.get('s1')?.notices().join()).toContain('alone exceed');
     expect(rig.kept.count).toBeLessThan(3);
+    expect(rig.bench.logger.matching(/has lost .*current values alone/)).toHaveLength(1);
     rig.clear('flushall');
     rig.bench.time.advance(2_000);
     expect(rig.one('history', 'key1')).toBe('*0\r\n');

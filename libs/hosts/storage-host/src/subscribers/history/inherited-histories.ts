@@ -6,19 +6,19 @@ import { ByteReader } from '#libs/foundation/kernel';
 import type { NodeState } from '../../context/node-state.js';
 import type { HybridClock } from '../../persistence/hybrid-clock.js';
 import type { HistoryIndex } from './history-index.js';
-import { HistoryWrites } from './history-writes.js';
 import type { StoreHistory } from './store-history.js';
 import type { HistoryDisk } from './history-disk.js';
 import type { LogRecorder } from './log-recorder.js';
-import { readPieceEntries, readPieceHead } from './history-transfer.js';
+import { readPieceEntries, readPieceHead } from './history-piece.js';
+import { FetchedRun } from './layers/fetched-run.js';
+import { ShardWriter } from './shard-writer.js';
 
 /** The most bytes that may wait for the disk. A history that arrives faster is abandoned. */
 const MAX_UNWRITTEN_BYTES = 32 * 1024 * 1024;
 
 interface Inheritance {
-  readonly store: StoreHistory;
-  /** The shard's `resets` when the first piece arrived. */
-  readonly resets: number;
+  readonly writer: ShardWriter;
+  readonly run: FetchedRun;
   pieces: number;
   /** 0 until the whole history has arrived. */
   reachMs: number;
@@ -56,55 +56,48 @@ export class InheritedHistories {
     const inheritance = this.inheritanceOf(store, partition);
     inheritance.reachMs = reachMs;
     inheritance.hasGap ||= index !== inheritance.pieces++ || this.unwrittenBytes > MAX_UNWRITTEN_BYTES;
-    if (inheritance.hasGap) return;
-    const { versions, clears } = readPieceEntries(reader, storeId, partition);
-    const writes = new HistoryWrites();
-    for (const version of versions) writes.putVersion(store, partition, version);
-    for (const cleared of clears) writes.putCleared(store, partition, cleared);
-    const { bytes } = writes;
+    if (inheritance.hasGap || !inheritance.writer.isCurrent) return;
+    const bytes = reader.remaining;
+    // This stays if the piece is malformed.
+    inheritance.hasGap = true;
+    inheritance.run.add(readPieceEntries(reader, storeId, partition), () => (this.unwrittenBytes -= bytes));
+    inheritance.hasGap = false;
     this.unwrittenBytes += bytes;
-    this.parts.disk.apply(writes.finish(), () => {
-      this.unwrittenBytes -= bytes;
-    });
   }
 
   /** Discards the histories of an aborted move. */
   forget(partition: number): void {
-    const { historyIndex, recorder } = this.parts;
-    for (const { store } of this.arriving.get(partition)?.values() ?? []) {
-      if (historyIndex.stores.get(store.storeId) === store) recorder.end(store, partition);
-    }
+    for (const inheritance of this.arriving.get(partition)?.values() ?? []) this.discard(inheritance);
     this.arriving.delete(partition);
   }
 
   /** Activates the histories of partitions that this node now serves. */
   settle(): void {
-    const { historyIndex, disk, recorder } = this.parts;
-    const { ownership } = this.parts.state;
-    const writes = new HistoryWrites();
     for (const [partition, inheritances] of this.arriving) {
-      if (!ownership.isServing(partition)) continue;
+      if (!this.parts.state.ownership.isServing(partition)) continue;
       this.arriving.delete(partition);
-      for (const { store, resets, reachMs, hasGap } of inheritances.values()) {
-        if (historyIndex.stores.get(store.storeId) !== store) continue;
-        const shard = store.shards[partition];
-        if (reachMs === 0 || hasGap || shard.resets !== resets) recorder.end(store, partition);
-        else {
-          shard.sinceMs = reachMs;
-          writes.touch(store, partition);
-        }
+      for (const inheritance of inheritances.values()) {
+        const { writer, run, reachMs, hasGap } = inheritance;
+        if (reachMs === 0 || hasGap || !writer.isCurrent) this.discard(inheritance);
+        else run.commit(reachMs);
+        run.end();
       }
     }
-    const changes = writes.finish();
-    if (changes.length > 0) disk.apply(changes, () => undefined);
+  }
+
+  private discard({ writer: { store, partition }, run }: Inheritance): void {
+    const { historyIndex, recorder } = this.parts;
+    run.end();
+    if (historyIndex.stores.get(store.storeId) === store) recorder.end(store, partition, 'not-supplied');
   }
 
   private inheritanceOf(store: StoreHistory, partition: number): Inheritance {
     const stores = this.arriving.get(partition) ?? new Map<number, Inheritance>();
     this.arriving.set(partition, stores);
     const known = stores.get(store.storeId);
-    if (known?.store === store) return known;
-    const made = { store, resets: store.shards[partition].resets, pieces: 0, reachMs: 0, hasGap: false };
+    if (known?.writer.store === store) return known;
+    const writer = new ShardWriter(this.parts, store, partition);
+    const made = { writer, run: new FetchedRun(this.parts, writer, 'prepend'), pieces: 0, reachMs: 0, hasGap: false };
     stores.set(store.storeId, made);
     return made;
   }

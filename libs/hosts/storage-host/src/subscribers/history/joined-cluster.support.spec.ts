@@ -1,8 +1,9 @@
-import { rangeOf, sizeOfRow } from '#libs/data/history';
+import { decodeChecked, decodePage, rangeOf, sizeOfRow } from '#libs/data/history';
 import { ByteReader } from '#libs/foundation/kernel';
 import type { Fate } from '#libs/testing/test-ports';
 import { ReplicatedBench } from '../../replication/replicated-bench.support.spec.js';
 import { SUBJECTS, type TestOperation } from '../../storage-bench.support.spec.js';
+import { FLUSH_BYTES } from './shard-flushes.js';
 
 export const HOUR = 3_600_000;
 const KIB = 1024;
@@ -66,16 +67,21 @@ export class JoinedCluster extends ReplicatedBench {
     const host = this.bench.hosts.get(node)!;
     const store = host.stores.get(0);
     const bytes = { counted: store ? host.nodeStores.entryHistory!.report(store).history_bytes : 0, kept: 0 };
-    this.opened.get(node)?.[0].read(EVERYTHING, { maxEntries: 1e9, maxBytes: 1e9 }, (_error, entries) => {
-      for (const { key, value } of entries) {
-        const kind = key[0];
-        if (kind === rangeOf('shard').from[0] && !store) bytes.counted += new ByteReader(value, 8).u53();
-        if (kind === rangeOf('cleared').from[0]) bytes.kept += key.length + value.length;
-        if (kind === rangeOf('version').from[0]) bytes.kept += sizeOfRow(key.length, value.length);
-        if (kind === rangeOf('page').from[0] || kind === rangeOf('value').from[0]) bytes.kept += value.length;
-        if (kind === rangeOf('block').from[0]) bytes.kept += rowBytesOf(value);
-      }
-    });
+    this.opened
+      .get(node)
+      ?.at(-1)
+      ?.read(EVERYTHING, { maxEntries: 1e9, maxBytes: 1e9 }, (_error, entries = []) => {
+        for (const { key, value } of entries) {
+          const kind = key[0];
+          if (kind === rangeOf('shard').from[0] && !store) bytes.counted += new ByteReader(value, 8).u53();
+          if (kind === rangeOf('cleared').from[0]) bytes.kept += FLUSH_BYTES;
+          if (kind === rangeOf('version').from[0]) bytes.kept += sizeOfRow(key.length, value.length);
+          if (kind === rangeOf('page').from[0])
+            bytes.kept += (decodeChecked(key, value) ? decodePage(key, value).rows : value).length;
+          if (kind === rangeOf('value').from[0]) bytes.kept += (decodeChecked(key, value) ?? value).length;
+          if (kind === rangeOf('block').from[0]) bytes.kept += rowBytesOf(value);
+        }
+      });
     this.wait(25);
     return bytes;
   }

@@ -4,9 +4,15 @@
  */
 import { factorInEpoch, isUsed } from '#libs/control/cluster';
 import type { EventLog, EventLogError, LogPosition, LogReader, LogReaderVisitor } from '#libs/durability/event-log';
-import { type Cleared, HistoryExtractor, type HistoryVisitor, MARK_KEY, type NewVersion } from '#libs/data/history';
+import {
+  type Cleared,
+  HistoryExtractor,
+  type HistoryVisitor,
+  type LossCause,
+  type NewVersion,
+} from '#libs/data/history';
 import { ByteReader, DecodeError } from '#libs/foundation/kernel';
-import type { Logger, OrderedWrite } from '#libs/foundation/ports';
+import type { Logger } from '#libs/foundation/ports';
 import type { NodeStores } from '../../node/node-stores.js';
 import type { NodeLog } from '../../persistence/node-log.js';
 import type { HistoryIndex } from './history-index.js';
@@ -36,6 +42,8 @@ export interface LogRecorderParts {
 export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
   /** Whether the last read reached what was then the end of the log. */
   isCaughtUp = false;
+  /** Counts the reads that did not. */
+  piecesBehind = 0;
   private readonly extractor = new HistoryExtractor(this);
   private reader: LogReader | undefined;
   /** The first segment that is retained until the resume position is known, or 0. */
@@ -74,7 +82,7 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
     if (events === undefined) return;
     this.reader = mark === undefined ? undefined : readerAt(events, mark);
     this.release();
-    if (this.reader === undefined) this.restart('the log does not go on where they end');
+    if (this.reader === undefined) this.restart('log-gap', 'the log does not go on where they end');
   }
 
   /** Reads pieces until the end of the log. */
@@ -83,7 +91,7 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
     const { events } = this.parts.log;
     if (this.isBusy || reader === undefined || events === undefined) return;
     if (events.end.segment - reader.position.segment > MAX_SEGMENTS_BEHIND) {
-      return this.restart('their disk does not keep up with the log');
+      return this.restart('lag', 'their disk does not keep up with the log');
     }
     this.parts.onStep();
     this.isBusy = true;
@@ -93,6 +101,7 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
       if (reader !== this.reader) return;
       this.isCaughtUp = isAtEnd || hasReached(reader, end);
       if (error !== undefined) return this.fail(error);
+      if (!this.isCaughtUp) this.piecesBehind++;
       if (!isAtEnd) return this.write(reader);
       this.isBusy = false;
       this.wake(asked);
@@ -103,19 +112,28 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
     for (const { done } of this.waiting.splice(0, count)) done();
   }
 
-  get isFarBehind(): boolean {
+  get lagBytes(): number {
     const { events } = this.parts.log;
-    if (this.reader === undefined || events === undefined) return false;
+    if (this.reader === undefined || events === undefined) return 0;
     const { segment, bytes } = this.reader.position;
     let lagBytes = -bytes;
     for (let each = segment; each <= events.end.segment; each++) lagBytes += events.bytesOf(each);
-    return lagBytes > TOLERATED_LAG.bytes || events.end.segment - segment > TOLERATED_LAG.segments;
+    return Math.max(0, lagBytes);
+  }
+
+  get isFarBehind(): boolean {
+    const { events } = this.parts.log;
+    if (this.reader === undefined || events === undefined) return false;
+    return (
+      this.lagBytes > TOLERATED_LAG.bytes || events.end.segment - this.reader.position.segment > TOLERATED_LAG.segments
+    );
   }
 
   /** Calls back once every write acknowledged so far is in the history. */
   whenCaughtUp(done: () => void): void {
     const { log } = this.parts;
     const wait = (): void => {
+      if (this.parts.historyIndex.stores.size === 0) return done();
       this.waiting.push({ end: log.events?.end, done });
       this.step();
     };
@@ -124,13 +142,18 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
     else log.whenDurable(wait);
   }
 
+  /** Stops reading, because no store has a history. Those who wait for it continue. */
+  stop(): void {
+    this.close();
+    this.wake(this.waiting.length);
+  }
+
   close(): void {
     this.release();
     this.reader?.close();
     this.reader = undefined;
     this.isBusy = false;
     this.isCaughtUp = false;
-    this.waiting = [];
     this.writes = new HistoryWrites();
   }
 
@@ -145,7 +168,7 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
 
   /** Changes that the log has lost are still applied in memory, so every history must start again. */
   onGap(): void {
-    this.endAll('the log lacks something');
+    this.endAll('log-gap', 'the log lacks something');
   }
 
   get keepsLargeValues(): boolean {
@@ -159,11 +182,25 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
   onVersion(version: NewVersion): void {
     const store = this.storeIn(version.storeId, version.partition);
     this.parts.historyIndex.recent.add(store, version);
+    store.shards[version.partition].flushes.onChange(version.database);
+    this.reopenMarkers(store, version.partition, version.ms);
   }
 
   onCleared(storeId: number, partition: number, cleared: Cleared): void {
     const store = this.storeIn(storeId, partition);
+    // The first partition also has the flushes that removed nothing, so that HISTORY-SCAN lists them.
+    if (!store.shards[partition].flushes.onFlush(cleared) && partition > 0) return;
     this.writes.putCleared(store, partition, cleared);
+    this.reopenMarkers(store, partition, cleared.ms);
+  }
+
+  /** A replica that catches up gets changes after the markers that cover them. */
+  private reopenMarkers(store: StoreHistory, partition: number, ms: number): void {
+    const shard = store.shards[partition];
+    if (ms <= store.lastMarkerMs) shard.lateChanges++;
+    if (ms > shard.forgottenMs) return;
+    shard.forgottenMs = Math.max(0, ms - 1);
+    this.writes.touch(store, partition);
   }
 
   onEnded(partition: number, factor: number, raisedEpoch = 0): void {
@@ -172,7 +209,7 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
       const definition = stores.byId.get(store.storeId)?.definition;
       const isAffected =
         factor === 0 || (definition !== undefined && factorInEpoch(definition, raisedEpoch) === factor);
-      if (isAffected && partition < store.shards.length) this.end(store, partition);
+      if (isAffected && partition < store.shards.length) this.end(store, partition, 'not-supplied');
     }
   }
 
@@ -183,33 +220,33 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
   }
 
   /** Discards the shard's history. */
-  end(store: StoreHistory, partition: number): void {
+  end(store: StoreHistory, partition: number, cause: LossCause): void {
     this.writes.forget(store.shards[partition]);
-    this.parts.historyIndex.endShard(store, partition);
+    this.parts.historyIndex.endShard(store, partition, cause);
   }
 
-  private endAll(why: string): void {
+  private endAll(cause: LossCause, why: string): void {
     const { historyIndex, logger } = this.parts;
     const stores = [...historyIndex.stores.values()];
     if (stores.some(({ shards }) => shards.some(({ sinceMs }) => sinceMs > 0))) {
       logger.log('WARN', 'STORAGE_ENGINE', `histories of entries begin anew: ${why}`);
     }
     this.writes = new HistoryWrites();
-    for (const store of stores) historyIndex.endStore(store);
+    historyIndex.endAll(cause);
   }
 
-  private restart(why: string): void {
+  private restart(cause: LossCause, why: string): void {
     const { events } = this.parts.log;
-    const { waiting } = this;
     this.close();
-    this.waiting = waiting;
-    this.endAll(why);
+    this.endAll(cause, why);
     if (events === undefined) return;
     const { segment, bytes } = events.end;
     this.reader =
       (bytes === 0 ? undefined : events.reader(segment, bytes, PIECE_BYTES)) ??
       events.reader(segment + 1, undefined, PIECE_BYTES);
-    if (this.reader !== undefined) this.parts.disk.apply([markOf(events, this.reader)], () => undefined);
+    if (this.reader === undefined) return;
+    this.parts.historyIndex.mark = markOf(events, this.reader);
+    new HistoryWrites().applyTo(this.parts.disk);
   }
 
   private write(reader: LogReader): void {
@@ -217,7 +254,7 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
     const { writes } = this;
     this.writes = new HistoryWrites();
     historyIndex.recent.save(writes);
-    if (log.events !== undefined) writes.putOther(markOf(log.events, reader));
+    if (log.events !== undefined) historyIndex.mark = markOf(log.events, reader);
     writes.applyTo(disk, [], () => {
       if (reader !== this.reader) return;
       // Under steady writes, a read never finds the log at its end.
@@ -232,7 +269,7 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
 
   private fail(error: EventLogError): void {
     this.parts.logger.log('ERROR', 'STORAGE_ENGINE', 'the log does not read', { error });
-    this.restart('a part of the log does not read');
+    this.restart('log-gap', 'a part of the log does not read');
   }
 }
 
@@ -240,9 +277,9 @@ function hasReached({ position }: LogReader, { segment, bytes }: LogPosition): b
   return position.segment > segment || (position.segment === segment && position.bytes >= bytes);
 }
 
-/** Returns the write that saves how far the log has been read. */
-function markOf({ id }: EventLog, { position }: LogReader): OrderedWrite {
-  return { key: MARK_KEY, value: numbers(id, position.segment, position.bytes) };
+/** Encodes how far the log has been read. */
+function markOf({ id }: EventLog, { position }: LogReader): Uint8Array {
+  return numbers(id, position.segment, position.bytes);
 }
 
 /**

@@ -1,8 +1,7 @@
 /** The entry histories of a storage node, one for each store that enables it. Nothing is kept if no store does. */
-import { isUsed, type RoutingTable } from '#libs/control/cluster';
+import { type ClusterTable, isUsed, type RoutingTable } from '#libs/control/cluster';
 import type { CommandTable, EntryHistory, HistoryValues } from '#libs/commands';
-import { errorText } from '#libs/foundation/kernel';
-import type { OrderedStores } from '#libs/foundation/ports';
+import { DiskError, type OrderedStores } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
 import type { NodeState } from '../../context/node-state.js';
 import type { NodeStores } from '../../node/node-stores.js';
@@ -10,8 +9,14 @@ import type { HybridClock } from '../../persistence/hybrid-clock.js';
 import type { NodeLog } from '../../persistence/node-log.js';
 import type { StoragePorts } from '../../context/storage-ports.js';
 import type { StoreShards } from '../../stores/store-shards.js';
-import type { AskedOperation, EntryHistories } from '../../node/asked-operation.js';
+import type { AskedOperation, EntryHistories, HistoryIncident } from '../../node/asked-operation.js';
 import { ChangeScan } from './change-scan.js';
+import { ForgettableKeys } from './forgettable-keys.js';
+import { HistoryChecker } from './history-checker.js';
+import { HistoryIncidents } from './history-incidents.js';
+import { HistoryLoader } from './history-loader.js';
+import { HistoryStatus } from './history-status.js';
+import type { StoreHistory } from './store-history.js';
 import { HistoryAuthors } from './history-authors.js';
 import { RecentChanges } from './recent-changes.js';
 import { HistoryLookup } from './history-lookup.js';
@@ -27,11 +32,12 @@ import type { HistoryTransfer } from './history-transfer.js';
 import { HistorySender } from './history-sender.js';
 import { HistoryReader } from './history-reader.js';
 import { Restoration } from './restoration.js';
-import { runTask } from './task.js';
 import { VersionChains } from './version-chains.js';
 
 /** The interval between pruning runs. */
 const PRUNE_MS = 1_000;
+/** While the disk returns errors, loading is tried this often. The histories then count as damaged. */
+const LOAD_TRIES = { count: 60, delayMs: 1_000 } as const;
 
 export interface NodeHistoryParts {
   readonly ports: StoragePorts;
@@ -71,6 +77,13 @@ export class NodeHistory implements EntryHistories {
   private readonly sender: HistorySender;
   private readonly receiver: HistoryReceiver;
   private readonly restoration: Restoration;
+  private readonly checker: HistoryChecker;
+  private readonly incidents: HistoryIncidents;
+  private readonly status: HistoryStatus;
+  /** The table of an earlier process, until its histories have been loaded. */
+  private savedTable: ClusterTable | undefined;
+  /** The stores whose history was suspended, and has not begun again. */
+  private readonly suspended = new Set<number>();
   private state: 'new' | 'unused' | 'opening' | 'open' | 'closed' = 'new';
   /** Operations that arrived before the history was open. The node's bound on waiting operations limits them. */
   private waiting: (() => void)[] = [];
@@ -104,11 +117,32 @@ export class NodeHistory implements EntryHistories {
     const chains = new VersionChains(layers, () => this.routing.table.hashSeed);
     const authors = new HistoryAuthors(layers, parts.commands);
     const reader = new HistoryReader(layers, chains, authors);
-    const shared = { ...parts, ...ports, layers, chains, reader, disk, historyIndex, recorder, latestMs, isInherited };
+    const forgettable = new ForgettableKeys(layers, chains);
+    const incidents = (this.incidents = new HistoryIncidents(stores, logger));
+    const shared = {
+      ...parts,
+      ...ports,
+      forgettable,
+      incidents,
+      layers,
+      chains,
+      reader,
+      disk,
+      historyIndex,
+      recorder,
+      latestMs,
+      isInherited,
+    };
     this.sender = new HistorySender(shared);
     this.receiver = new HistoryReceiver(shared);
     this.found = new FoundEntries(shared);
     this.pruner = new HistoryPruner({ ...shared, nowMs: shardTimeMs });
+    const { pruner, receiver } = this;
+    this.status = new HistoryStatus({ ...shared, pruner, receiver, nowMs: shardTimeMs });
+    this.checker = new HistoryChecker({
+      ...shared,
+      awaitsHistory: (store) => store.shards.some((_, partition) => receiver.lacksHistory(store, partition)),
+    });
     this.recentChanges = new RecentChanges(stores.events);
     this.restoration = new Restoration({ ...shared, recentChanges: this.recentChanges });
     this.entryHistory = new HistoryLookup({
@@ -116,7 +150,7 @@ export class NodeHistory implements EntryHistories {
       restoration: this.restoration,
       scan: new ChangeScan(layers, authors),
       whenOpen: (done) => this.whenOpen(done),
-      whyNone: (store) => this.whyNone(store),
+      status: this.status,
     });
   }
 
@@ -125,31 +159,19 @@ export class NodeHistory implements EntryHistories {
   }
 
   report(store: StoreShards): HistoryValues {
-    const history = this.historyIndex.stores.get(store.definition.id);
-    const values = {
-      history_shards: 0,
-      history_ready_shards: 0,
-      history_since_ms: 0,
-      history_bytes: history?.bytes ?? 0,
-      history_cut_ms: history !== undefined && this.pruner.isCutShort(history, store.definition) ? history.floorMs : 0,
-    };
-    for (let partition = 0; partition < store.engine.partitionCount; partition++) {
-      if (!store.decides(partition)) continue;
-      const reachMs = history?.reachMs(partition);
-      values.history_shards++;
-      if (reachMs !== undefined) values.history_ready_shards++;
-      values.history_since_ms = Math.max(values.history_since_ms, reachMs ?? 0);
-    }
-    return values;
+    return this.status.report(store);
   }
 
   notices(): readonly string[] {
-    const { fault } = this.disk;
-    const names = [...this.pruner.tooLarge.keys()].map((id) => this.parts.stores.byId.get(id)?.definition.name);
-    return [
-      ...(fault === undefined ? [] : [`the history of entries cannot be written: ${fault.message}`]),
-      ...names.filter((name) => name !== undefined).map(textTooLarge),
-    ];
+    return this.status.notices();
+  }
+
+  takeIncidents(): readonly HistoryIncident[] {
+    return this.incidents.take();
+  }
+
+  expect(table: ClusterTable): void {
+    this.savedTable = table;
   }
 
   startTransfer(partition: number): HistoryTransfer | undefined {
@@ -166,7 +188,12 @@ export class NodeHistory implements EntryHistories {
   }
 
   isArriving(partition: number): boolean {
-    return this.state === 'open' && this.receiver.isWanted(partition);
+    return this.state === 'opening' || (this.state === 'open' && this.receiver.isWanted(partition));
+  }
+
+  /** Fetches begin only once the history has caught up with the log, so catching up is progress too. */
+  get arrivalProgress(): number {
+    return this.receiver.progress + this.recorder.piecesBehind;
   }
 
   /** Call this with each table, once its stores exist. */
@@ -181,13 +208,17 @@ export class NodeHistory implements EntryHistories {
       const isFirst = this.state === 'unused';
       this.state = 'opening';
       this.disk.open(() => this.load(isFirst));
-    } else if (this.state === 'open') this.followStores();
+    } else if (this.state === 'opening' && !isWanted) this.disk.clear();
+    else if (this.state === 'open') this.followStores();
   }
 
   /** Call this several times a second. */
   tick(nowMs: number): void {
     const isYetToOpen = this.state === 'new' || this.state === 'opening';
     if (isYetToOpen && this.wanted().length > 0) this.recorder.hold();
+    this.status.tick();
+    const { readError } = this.status;
+    if (readError !== undefined) this.entryHistory.failReads(readError);
     if (this.state !== 'open') return;
     this.recorder.step();
     this.paceWriters();
@@ -195,6 +226,7 @@ export class NodeHistory implements EntryHistories {
       this.inherited.settle();
       this.receiver.step(this.routing);
       this.found.step();
+      this.checker.step();
     }
     if (nowMs - this.prunedAtMs < PRUNE_MS) return;
     this.prunedAtMs = nowMs;
@@ -202,6 +234,7 @@ export class NodeHistory implements EntryHistories {
     this.followStores();
     this.restoration.tick();
     this.pruner.step();
+    this.incidents.log();
   }
 
   stop(): void {
@@ -211,12 +244,12 @@ export class NodeHistory implements EntryHistories {
     this.disk.close();
   }
 
-  /** A failing disk does not hold writers, because it may never recover. */
+  /** A disk that fails or hangs does not hold writers, because it may never recover. */
   private paceWriters(): void {
-    const { disk, recorder, pruner, historyIndex } = this;
+    const { status, recorder, pruner, historyIndex } = this;
     const { isFarBehind } = recorder;
     for (const [id, store] of this.parts.stores.byId) {
-      const history = disk.fault === undefined ? historyIndex.stores.get(id) : undefined;
+      const history = status.isFailing ? undefined : historyIndex.stores.get(id);
       store.awaitsHistory = history !== undefined && (isFarBehind || pruner.pausesWriters(history));
     }
   }
@@ -233,7 +266,9 @@ export class NodeHistory implements EntryHistories {
       const before = tooLarge.get(id);
       const hasCapacity =
         before !== undefined && (engine.usedBytes < before.usedBytes / 2 || maxHistoryBytes > before.maxHistoryBytes);
-      if (hasCapacity) tooLarge.delete(id);
+      if (hasCapacity) this.suspended.add(id);
+      if (hasCapacity || historyMs === 0) tooLarge.delete(id);
+      if (historyMs === 0) this.suspended.delete(id);
       return historyMs > 0 && !tooLarge.has(id);
     });
   }
@@ -242,22 +277,44 @@ export class NodeHistory implements EntryHistories {
    * Loads the history of earlier processes, provided that the log continues from it. `isFirst` means that there is
    * none, because no store had a history until now. The other owners then start theirs too, and need not be asked.
    */
-  private load(isFirst: boolean): void {
+  private load(isFirst: boolean, triesLeft: number = LOAD_TRIES.count): void {
     if (this.state === 'closed') return;
-    const kept = isFirst ? [] : this.wanted();
-    for (const { definition } of kept) this.historyIndex.add(definition.id, this.routing.partitionCount);
-    runTask(this.historyIndex.load(this.latestMs()), (error, mark) => {
+    const { disk, historyIndex, status } = this;
+    const ids = new Set([...historyIndex.stores.keys(), ...this.wanted().map(({ definition }) => definition.id)]);
+    const stores = isFirst ? [] : Array.from(ids, (id) => historyIndex.add(id, this.routing.partitionCount));
+    disk.run(new HistoryLoader(disk, historyIndex, this.latestMs()).load(), (error) => {
       if (this.state === 'closed') return;
-      if (error !== undefined) {
-        this.parts.ports.logger.log('ERROR', 'STORAGE_ENGINE', 'the history of entries does not read', { error });
-        this.historyIndex.dropAll();
-      }
+      status.loadFault = error instanceof DiskError && triesLeft > 0 ? error : undefined;
+      if (status.loadFault !== undefined)
+        return void this.parts.ports.timers.after(LOAD_TRIES.delayMs, () => this.load(isFirst, triesLeft - 1));
+      if (error !== undefined) historyIndex.endAll('damaged');
+      for (const store of stores) this.reportBroken(store, error === undefined ? 'missing' : 'damaged');
+      this.savedTable = undefined;
       this.state = 'open';
       this.sender.start();
-      this.recorder.begin(mark);
+      this.recorder.begin(historyIndex.mark);
       this.followStores();
       for (const done of this.waiting.splice(0)) done();
     });
+  }
+
+  /** Reports the shards that an earlier process had, and that have no history now. */
+  private reportBroken(store: StoreHistory, cause: 'missing' | 'damaged'): void {
+    const hadHistory =
+      this.savedTable?.stores.some(({ id, historyMs }) => id === store.storeId && historyMs > 0) === true;
+    const entries = this.parts.stores.byId.get(store.storeId);
+    for (const [partition, shard] of store.shards.entries()) {
+      if (shard.sinceMs > 0) continue;
+      if (!this.isHolder(store, partition)) shard.loss = undefined;
+      else if (hadHistory && (entries?.sequenceIn(partition) ?? 0) > 0) shard.loss ??= cause;
+      if (shard.isBroken) this.incidents.add('HistoryDamaged', { store, partition }, shard.loss ?? cause);
+    }
+  }
+
+  private isHolder({ storeId }: StoreHistory, partition: number): boolean {
+    const { routing, parts } = this;
+    const place = routing.table.partitions[partition].owners.indexOf(routing.nodeIndexOf(parts.options.nodeId));
+    return place >= 0 && place < parts.stores.factors[storeId];
   }
 
   private whenOpen(done: () => void): void {
@@ -270,22 +327,36 @@ export class NodeHistory implements EntryHistories {
     const wanted = new Set(this.wanted().map(({ definition }) => definition.id));
     for (const id of historyIndex.stores.keys()) if (!wanted.has(id)) historyIndex.drop(id);
     // This comes first, because a recorder that starts again resets the existing histories.
-    if (wanted.size === 0) recorder.close();
-    else if (!recorder.isReading) recorder.begin(undefined);
-    const isOwner = (partition: number): boolean => this.parts.state.ownership.isOwner(partition);
-    for (const id of wanted)
-      if (!historyIndex.stores.has(id)) historyIndex.begin(id, this.routing.partitionCount, isOwner);
+    if (wanted.size === 0) return this.rest();
+    if (!recorder.isReading) recorder.begin(undefined);
+    if (isUsed('checkedHistories', this.routing.table.featureLevel)) historyIndex.beginChecks();
+    for (const id of wanted) this.followStore(historyIndex.stores.get(id) ?? this.begin(id));
   }
 
-  private whyNone({ definition: { id, name, engine, historyMs } }: StoreShards): string {
-    const none = errorText('NO_HISTORY');
-    if (engine === 'tiered') return `${none}: tiered stores have none`;
-    if (historyMs === 0) return `${none}: STORE ALTER ${name} HISTORY 24h begins one`;
-    if (this.pruner.tooLarge.has(id)) return `${none}: ${textTooLarge(name)}`;
-    return 'TRYAGAIN the history of the store is being begun';
+  /** Removes the files once no store has a history. */
+  private rest(): void {
+    if (!this.recorder.isReading) return;
+    this.historyIndex.endAll('missing');
+    this.recorder.stop();
   }
-}
 
-function textTooLarge(name: string): string {
-  return `the present values of store '${name}' alone exceed what its history may take`;
+  private begin(storeId: number): StoreHistory {
+    const { ownership } = this.parts.state;
+    const store = this.historyIndex.begin(storeId, this.routing.partitionCount, (partition) =>
+      ownership.isOwner(partition),
+    );
+    if (this.suspended.delete(storeId)) for (const shard of store.shards) shard.loss = 'too-large';
+    return store;
+  }
+
+  private followStore(store: StoreHistory): void {
+    const { lastMarkerMs } = store;
+    store.setMarkers(this.parts.stores.byId.get(store.storeId)?.definition.forgetMarkers);
+    if (store.lastMarkerMs > lastMarkerMs) this.prunedAtMs = -Infinity;
+    // Other nodes are recording these partitions. If this one becomes an owner, it must get their history.
+    for (const [partition, shard] of store.shards.entries()) {
+      const isServed = this.routing.table.partitions[partition].owners.length > 0;
+      if (shard.sinceMs === 0 && isServed && !this.isHolder(store, partition)) shard.loss ??= 'not-supplied';
+    }
+  }
 }

@@ -7,6 +7,7 @@ import type { Timers } from '#libs/foundation/ports';
 import type { CollectionRestore } from './collection-restore.js';
 import type { HistoryPiece, PieceEntry } from './history-reader.js';
 import type { ShardWatch } from './recent-changes.js';
+import type { ShardHistory } from './store-history.js';
 import { runTask, type Task, type TaskError, waitFor } from './task.js';
 import type { VersionChains } from './version-chains.js';
 
@@ -38,7 +39,7 @@ export class OpenPiece {
 
   /** `start` is the position at which `read` begins. `watch` is for an undo. */
   constructor(
-    private readonly parts: { readonly chains: VersionChains; readonly timers: Timers },
+    private readonly parts: { readonly chains: VersionChains; readonly timers: Timers; readonly shard: ShardHistory },
     private readonly start: Uint8Array,
     read: Task<HistoryPiece>,
     readonly watch: ShardWatch | undefined,
@@ -78,8 +79,11 @@ export class OpenPiece {
     if (this.large !== undefined) return this.large;
     const large: LargeValue = { past: 'loading' };
     this.large = large;
-    runTask(this.parts.chains.lock.hold(this.replay(versionKey(prefix, upTo), large)), () => {
-      if (large.past === 'loading') this.settle(large, 'missing');
+    runTask(this.parts.chains.lock.hold(this.replay(versionKey(prefix, upTo), large)), (error) => {
+      if (large.past !== 'loading') return;
+      // Damage may be repaired, so it fails the step instead of skipping the key.
+      if (this.parts.shard.health !== 'sound') this.failure = error;
+      this.settle(large, this.failure === undefined ? 'missing' : 'loading');
     });
     return large;
   }

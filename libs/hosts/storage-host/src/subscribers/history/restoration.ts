@@ -125,7 +125,12 @@ export class Restoration {
     const isWatched = step.undo !== undefined && step.mode === 'apply';
     const watch = isWatched ? this.parts.recentChanges.watch(store.storeId, partition) : undefined;
     const start = step.from ?? databaseRange(store.storeId, partition, database).from;
-    const piece = new OpenPiece(this.parts, start, this.read(place, step, isWatched), watch);
+    const piece = new OpenPiece(
+      { ...this.parts, shard: store.shards[partition] },
+      start,
+      this.read(place, step, isWatched),
+      watch,
+    );
     piece.usedAtMs = this.parts.clock.monotonicMs();
     // The watch must end even if the operation never runs again.
     if (isWatched) this.pieces.set(piece, '');
@@ -174,6 +179,7 @@ export class Restoration {
   private restore(target: RestorationTarget, piece: OpenPiece, current: PieceEntry): Effect {
     const { store, database, nowMs, isDryRun } = target;
     const { key, entry } = current;
+    if (entry?.forgottenUntilMs !== undefined) return 'skipped';
     if (!isDryRun && store.transactions.isLocked(key, 0, key.length)) return 'locked';
     if (!isDryRun && piece.watch?.hasChanged(database, key) === true) return 'stale';
     if (entry === undefined || (entry.expiresAtMs !== 0 && entry.expiresAtMs <= nowMs)) return this.remove(target, key);

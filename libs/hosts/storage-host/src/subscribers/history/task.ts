@@ -31,9 +31,20 @@ export function runTask<T>(task: Task<T>, done: (error: TaskError | undefined, v
   else step.value(() => runTask(task, done));
 }
 
+/** Returns the task's error instead of throwing it. */
+export function* outcomeOf<T>(task: Task<T>): Task<T | TaskError> {
+  try {
+    return yield* task;
+  } catch (error) {
+    if (error instanceof DiskError || error instanceof DecodeError) return error;
+    throw error;
+  }
+}
+
 /** Returns undefined if the task fails. */
-export function attempt<T>(task: Task<T>): Task<T | undefined> {
-  return waitFor((done) => runTask(task, (_error, value) => done(value)));
+export function* attempt<T>(task: Task<T>): Task<T | undefined> {
+  const outcome = yield* outcomeOf(task);
+  return outcome instanceof Error ? undefined : outcome;
 }
 
 /** Runs tasks concurrently. Once all have ended, it fails with the first error. */

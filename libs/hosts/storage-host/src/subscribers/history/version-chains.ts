@@ -46,6 +46,8 @@ export interface Chain {
   readonly ranges: readonly KeyRange[];
   readonly baseBytes: number;
   readonly changeBytes: number;
+  /** The time of the oldest change of the contents, or Infinity. */
+  readonly firstChangeMs: number;
 }
 
 export class VersionChains {
@@ -77,7 +79,7 @@ export class VersionChains {
   *find(end: Uint8Array): Task<Chain | undefined> {
     const { storeId, partition } = readShard(end);
     const ranges: KeyRange[] = [];
-    const sizes = { baseBytes: 0, changeBytes: 0 };
+    const sizes = { baseBytes: 0, changeBytes: 0, firstChangeMs: Infinity };
     let later: KeyVersion | undefined;
     let last: StoredVersion | undefined;
     const endsRange = (stored: StoredVersion): boolean => {
@@ -87,6 +89,7 @@ export class VersionChains {
       sizes[isChange ? 'changeBytes' : 'baseBytes'] += sizeOfRow(key.length, value.length);
       if (cause === 'expire') return false;
       if (!precedes(version, later)) return true;
+      if (isChange) sizes.firstChangeMs = version.ms;
       later = version;
       last ??= stored;
       return cause === 'relinked' || !isContinuation(link);

@@ -15,6 +15,7 @@ import { MemoryOrderedStores } from '#libs/testing/ordered-memory';
 import { ManualTime } from '#libs/testing/test-ports';
 import { HistoryDisk } from '../history-disk.js';
 import { HistoryIndex } from '../history-index.js';
+import { HistoryLoader } from '../history-loader.js';
 import { HistoryWrites } from '../history-writes.js';
 import { ShardWriter } from '../shard-writer.js';
 import { runTask, type Task } from '../task.js';
@@ -40,6 +41,7 @@ class Node {
 
   constructor() {
     this.restart();
+    this.parts.historyIndex.mark = new Uint8Array(24);
     const writes = new HistoryWrites();
     for (const partition of PARTITIONS) {
       this.store.shards[partition].sinceMs = 1;
@@ -66,7 +68,7 @@ class Node {
     disk.open(() => undefined);
     this.settle();
     historyIndex.add(0, PARTITIONS.length);
-    this.run(historyIndex.load(this.nowMs));
+    this.run(new HistoryLoader(disk, historyIndex, this.nowMs).load());
   }
 
   settle(operations = Infinity): void {
@@ -115,8 +117,10 @@ class Node {
         key: versionKey(entryPrefix(0, partition, 0, keyBuffer, 0, keyBuffer.length), version),
         value: encodeVersion(version),
       };
-      if (isLoose) writes.putVersion(this.store, partition, entry);
-      else this.parts.historyIndex.recent.add(this.store, version);
+      if (isLoose) {
+        this.store.shards[partition].loose.add(8 + entry.key.length + entry.value.length, version.ms);
+        writes.put(this.store, partition, entry);
+      } else this.parts.historyIndex.recent.add(this.store, version);
       this.model[partition].push(entry);
     }
     for (const versions of this.model) versions.sort((a, b) => compareKeys(a.key, b.key));
@@ -125,10 +129,13 @@ class Node {
   }
 
   toRun(partition: number): void {
-    const { recent } = this.store.shards[partition];
-    const writes = new HistoryWrites();
-    if (recent !== undefined) this.parts.historyIndex.recent.toRun(recent, writes);
-    this.apply(writes);
+    this.parts.historyIndex.recent.pack(this.store.shards[partition]);
+    this.settle();
+  }
+
+  upgrade(): void {
+    this.parts.historyIndex.beginChecks();
+    this.settle();
   }
 
   /** Returns the model without what is superseded up to a time. */
@@ -176,6 +183,7 @@ const step = fc.oneof(
   { weight: 2, arbitrary: fc.record({ type: fc.constant('merge'), partition, from: fc.nat(3), crashAfter }) },
   { weight: 2, arbitrary: fc.record({ type: fc.constant('trim'), partition, backMs: fc.nat(60), crashAfter }) },
   { weight: 1, arbitrary: fc.record({ type: fc.constant('restart') }) },
+  { weight: 2, arbitrary: fc.record({ type: fc.constant('upgrade') }) },
 );
 
 function merge(node: Node, { partition, from, crashAfter }): void {
@@ -194,7 +202,10 @@ function trim(node: Node, { partition, backMs, crashAfter }): void {
   node.toRun(partition);
   const writer = new ShardWriter(node.parts, node.store, partition);
   const before = writer.shard.runs.at(0)?.id;
-  node.run(new ShardTrim(node.parts, writer, horizonMs).run(always), crashAfter);
+  node.run(
+    new ShardTrim(node.parts, writer, { horizonMs, runs: writer.shard.runsUpTo(horizonMs) }).run(always),
+    crashAfter,
+  );
   if (crashAfter !== undefined) node.restart();
   // After a crash, the trim has happened completely or not at all.
   const hasHappened = crashAfter === undefined || node.read(partition).length !== node.model[partition].length;
@@ -214,6 +225,7 @@ it('reads as one sorted list, and leaves no pages behind', () => {
         if (each.packs) node.toRun(each.changes[0].partition);
       } else if (each.type === 'merge') merge(node, each);
       else if (each.type === 'trim') trim(node, each);
+      else if (each.type === 'upgrade') node.upgrade();
       else node.restart();
       for (const at of PARTITIONS) expect(summary(node.read(at))).toEqual(summary(node.model[at]));
     }

@@ -14,18 +14,17 @@ import {
   Row,
   type RowBuffer,
   sizeOfRow,
-  valueKey,
   versionKey,
   versionKeyLength,
   versionLength,
   versionMs,
 } from '#libs/data/history';
-import { ByteReader, copyBytes } from '#libs/foundation/kernel';
+import { ByteReader, copyBytes, crc32 } from '#libs/foundation/kernel';
 import type { OrderedEntry } from '#libs/foundation/ports';
 import type { HistoryDisk } from '../history-disk.js';
-import type { HistoryWrites } from '../history-writes.js';
-import { ShardRows, type StoreHistory } from '../store-history.js';
-import { RunWriter } from './run-writer.js';
+import { HistoryWrites } from '../history-writes.js';
+import { type ShardHistory, ShardRows, type StoreHistory } from '../store-history.js';
+import { largeValueRow, RunWriter } from './run-writer.js';
 
 /** Bounds the blocks that are kept, and therefore the memory and the work of a restart. */
 const MAX_SAVED_BYTES = 16 * 1024 * 1024;
@@ -40,6 +39,8 @@ const SECTION_HEAD_BYTES = 8;
 export class RecentVersions {
   nextBlock = 0;
   nextRun = 0;
+  /** The runs from this one on have checksums. Infinity below feature level 7. */
+  firstCheckedRun = Infinity;
   private firstBlock = 0;
   private savedBytes = 0;
   /** Oldest first. */
@@ -47,6 +48,15 @@ export class RecentVersions {
   private readonly unsaved = new Set<ShardRows>();
 
   constructor(private readonly disk: HistoryDisk) {}
+
+  get isChecked(): boolean {
+    return this.firstCheckedRun !== Infinity;
+  }
+
+  /** Versions up to `baseMs` form the run's base. */
+  newRun(storeId: number, baseMs?: number): RunWriter {
+    return new RunWriter(storeId, this.nextRun++, this.isChecked, baseMs);
+  }
 
   /** The version can be read at once. It survives a restart after the next {@link save}. */
   add(store: StoreHistory, version: NewVersion): void {
@@ -70,8 +80,16 @@ export class RecentVersions {
     if (this.unsaved.size > 0) writes.putOther({ key: blockKey(this.nextBlock), value: this.takeBlock() });
   }
 
-  /** Adds a shard's recent versions to a batch, as its newest run. */
-  toRun(recent: ShardRows, writes: HistoryWrites): void {
+  /** Writes a shard's recent versions as its newest run. */
+  pack({ recent }: ShardHistory): void {
+    if (recent === undefined) return;
+    const writes = new HistoryWrites();
+    this.toRun(recent, writes);
+    writes.applyTo(this.disk);
+    this.dropBlocks();
+  }
+
+  private toRun(recent: ShardRows, writes: HistoryWrites): void {
     this.addRun(recent.store, recent.partition, recent.rows, writes);
     this.forget(recent);
   }
@@ -79,16 +97,15 @@ export class RecentVersions {
   /** Adds rows to a batch, as a shard's newest run. Of rows with the same key, only one is kept. */
   addRun(store: StoreHistory, partition: number, rows: RowBuffer, writes: HistoryWrites): void {
     const { buffer, starts } = rows.sorted();
-    const writer = new RunWriter(store.storeId, this.nextRun++);
+    const writer = this.newRun(store.storeId);
     const row = new Row();
     for (const start of starts) {
       if (row.buffer !== buffer || compareRows(buffer, row.start, buffer, start) !== 0)
         writer.addRow(row.open(buffer, start));
     }
-    writer.endPage();
     const shard = store.shards[partition];
     shard.runs = [...shard.runs, writer.run];
-    for (const write of writer.take()) writes.put(store, partition, write);
+    for (const write of writer.finish()) writes.put(store, partition, write);
   }
 
   forget(recent: ShardRows): void {
@@ -115,8 +132,10 @@ export class RecentVersions {
       const at = reader.skip(length);
       const shard = store?.shards.at(partition);
       if (store === undefined || shard === undefined || shard.sinceMs === 0 || block < shard.loadsFromBlock) continue;
-      const recent = this.rowsOf(store, partition, block);
       const { buffer, starts } = readRows(value.subarray(at, at + length));
+      if (starts.length === 0) continue;
+      const recent = this.rowsOf(store, partition, block);
+      recent.checksum = crc32(value, at, length, recent.checksum);
       for (const start of starts) {
         recent.rows.addRow(row.open(buffer, start));
         recent.extent.add(row.size, versionMs(buffer, row.keyAt));
@@ -132,7 +151,7 @@ export class RecentVersions {
     const key = versionKey(entryPrefix(store.storeId, partition, database, keyBuffer, keyOffset, keyLength), version);
     const value = encodeVersion(version);
     rows.add(key, value);
-    this.disk.apply([{ key: valueKey(key), value }], () => undefined);
+    this.disk.apply([largeValueRow({ key, value }, this.isChecked)], () => undefined);
     store.shards[partition].ticket = this.disk.lastTicket;
   }
 
@@ -162,6 +181,8 @@ export class RecentVersions {
       view.setUint32(at + 4, rows.length, true);
       copyBytes(rows, 0, block, at + SECTION_HEAD_BYTES, rows.length);
       at += SECTION_HEAD_BYTES + rows.length;
+      recent.checksum = crc32(rows, 0, rows.length, recent.checksum);
+      recent.store.savedChecksum = undefined;
       recent.savedLength = recent.rows.length;
     }
     this.unsaved.clear();

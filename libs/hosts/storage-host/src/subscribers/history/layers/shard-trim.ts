@@ -2,12 +2,19 @@
  * Merges the oldest layers of a shard, and leaves out what no time from the horizon on needs. Of each entry's versions up to
  * the horizon, only the last state stays.
  *
- * A change of a large value supersedes nothing by itself. When such changes are half as large as their base, the last of them
- * is rewritten as a new base.
+ * A change of a large value supersedes nothing by itself. When such changes are half as large as their base, or overdue, the
+ * last of them is rewritten as a new base.
+ *
+ * For a key that a marker matches, the horizon is the marker's time. A `forgotten` version takes the place of what that removes.
  */
+import type { ForgetMarker } from '#libs/control/cluster';
+import { isStagingKey } from '#libs/data/events';
 import {
   AUTHORS_DATABASE,
+  BEGINNING,
   causeAt,
+  encodeForgotten,
+  versionKey,
   type Cleared,
   clearedAfter,
   encodeString,
@@ -16,7 +23,6 @@ import {
   isPartKey,
   keyAfterEntry,
   keyAfterVersion,
-  type PastValue,
   prefixLength,
   readVersion,
   readVersionKey,
@@ -24,10 +30,12 @@ import {
   Row,
   versionMs,
 } from '#libs/data/history';
-import { compareBytes, DecodeError, equalBytes } from '#libs/foundation/kernel';
+import { ALL_DATABASES, compareBytes, DecodeError, equalBytes, latin1Bytes } from '#libs/foundation/kernel';
+import { globMatch } from '#libs/protocol/resp';
 import type { ShardWriter } from '../shard-writer.js';
-import type { Task } from '../task.js';
+import { outcomeOf, type Task } from '../task.js';
 import type { Chain, VersionChains } from '../version-chains.js';
+import type { Run } from './extent.js';
 import type { LayerRow } from './merged-rows.js';
 import { RunMerge, type RunMergeParts } from './run-merge.js';
 
@@ -43,39 +51,58 @@ export interface ShardTrimParts extends RunMergeParts {
  */
 type Need = 'state' | 'value' | 'nothing' | Uint8Array;
 
+export interface TrimPlan {
+  readonly horizonMs: number;
+  /** The changes of a large value up to this time are replaced by a base, however small they are. */
+  readonly overdueMs?: number;
+  readonly markers?: readonly ForgetMarker[];
+  /** The oldest runs. They must have all versions up to the horizon and the markers. */
+  readonly runs: readonly Run[];
+}
+
 export class ShardTrim {
   private readonly merge: RunMerge;
   private readonly clears: readonly Cleared[];
+  private readonly markers: readonly (ForgetMarker & { readonly glob: Uint8Array })[];
+  private readonly lastMarkerMs: number;
+  private readonly horizonMs: number;
   /** The latest time of a change up to the horizon. Earlier times cannot be read afterwards. */
   private floorMs: number;
+  private residueMs = 0;
   private need: Need = 'state';
+  /** The time of the last marker of the current entry, and the time up to which it lacks versions. Each may be 0. */
+  private forgetMs = 0;
+  private erasedMs = 0;
   /** The last row that was not a part, and whether it was kept as a base. */
   private readonly version = new Row();
   private keepsParts = false;
 
-  /** The shard's recent versions must be after the horizon. */
   constructor(
     private readonly parts: ShardTrimParts,
     private readonly writer: ShardWriter,
-    private readonly horizonMs: number,
+    private readonly plan: TrimPlan,
   ) {
-    const { shard } = writer;
-    this.merge = new RunMerge(parts, writer, shard.runsUpTo(horizonMs), horizonMs);
-    this.clears = shard.clears.filter(({ ms }) => ms <= horizonMs);
+    const { horizonMs, markers = [], runs } = plan;
+    this.horizonMs = horizonMs;
+    this.markers = markers.map((marker) => ({ ...marker, glob: latin1Bytes(marker.pattern) }));
+    this.lastMarkerMs = markers.at(-1)?.atMs ?? 0;
+    this.merge = new RunMerge(parts, writer, runs, horizonMs);
+    this.clears = writer.shard.flushes.all.filter(({ ms }) => ms <= horizonMs);
     this.floorMs = this.clears.at(-1)?.ms ?? 0;
   }
 
   /** `mayTrim` is asked last, with the new earliest time. Returns whether the shard was trimmed. */
   run(mayTrim: (floorMs: number) => boolean): Task<boolean> {
-    const { store, partition } = this.writer;
-    const { writes } = this.merge;
+    const { store, partition, shard } = this.writer;
     return this.merge.run(
       (row) => this.decide(row),
       () => {
+        this.endEntry();
         if (!mayTrim(this.floorMs)) return false;
         store.floorMs = Math.max(store.floorMs, this.floorMs);
-        writes.putFloor(store);
-        for (let i = 0; i < this.clears.length; i++) writes.removeCleared(store, partition);
+        shard.residueMs = this.residueMs;
+        shard.rewrites++;
+        this.merge.writes.removeCleared(store, partition, this.clears);
         return true;
       },
       this.parts.chains.lock,
@@ -87,13 +114,50 @@ export class ShardTrim {
     const { buffer, keyAt, keyLength } = row;
     // An interrupted write of a base leaves parts that belong to no version.
     if (isPartKey(buffer, keyAt, keyLength)) return this.keepsParts && this.continues(row, version.keyLength);
-    if (!this.continues(row, prefixLength(buffer, keyAt))) this.need = 'state';
+    if (!this.continues(row, prefixLength(buffer, keyAt))) this.beginEntry(row);
     version.open(buffer, row.start);
+    this.keepsParts = false;
+    const cause = causeAt(buffer, row.valueAt);
+    if (cause === 'forgotten') {
+      this.erasedMs = Math.max(this.erasedMs, readVersion(row.key(), row.value()).forgottenUntilMs ?? 0);
+      return false;
+    }
     const ms = versionMs(buffer, keyAt);
     if (ms <= this.horizonMs) this.floorMs = Math.max(this.floorMs, ms);
-    const verdict = ms > this.horizonMs || this.decideOld(row);
-    this.keepsParts = verdict === true && causeAt(buffer, row.valueAt) === 'base';
+    const isOld = ms <= this.horizonMs || ms <= this.forgetMs;
+    if (!isOld && cause === 'relinked' && ms <= this.lastMarkerMs) return this.keepRelinked(row);
+    const verdict = !isOld || this.decideOld(row);
+    if (verdict === false && this.forgetMs > this.horizonMs) this.erasedMs = this.forgetMs;
+    this.keepsParts = verdict === true && cause === 'base';
     return verdict;
+  }
+
+  private beginEntry(row: Row): void {
+    this.endEntry();
+    this.need = 'state';
+    if (this.markers.length > 0) this.forgetMs = this.markerTimeOf(row);
+  }
+
+  private endEntry(): void {
+    const { erasedMs } = this;
+    this.erasedMs = 0;
+    if (erasedMs <= this.horizonMs) this.floorMs = Math.max(this.floorMs, erasedMs);
+    else {
+      const key = versionKey(readVersionKey(this.version.key()).prefix, BEGINNING);
+      this.merge.pending.output.add({ key, value: encodeForgotten(erasedMs) });
+    }
+  }
+
+  /** A staging key may have the elements of any key that was restored, so all markers match it. */
+  private markerTimeOf(row: Row): number {
+    const { database, key } = readVersionKey(row.key());
+    if (database === AUTHORS_DATABASE) return 0;
+    if (isStagingKey(key, { database, keyOffset: 0, keyLength: key.length })) return this.lastMarkerMs;
+    const marker = this.markers.findLast(
+      (each) =>
+        (each.database === database || each.database === ALL_DATABASES) && globMatch(each.glob, key, 0, key.length),
+    );
+    return marker?.atMs ?? 0;
   }
 
   /** Whether a row's key begins like that of the last version. */
@@ -104,7 +168,7 @@ export class ShardTrim {
   }
 
   private decideOld(row: LayerRow): boolean | Task {
-    const { need } = this;
+    const { need, forgetMs } = this;
     if (need === 'nothing') return false;
     if (typeof need === 'object') return compareBytes(row.buffer, row.keyAt, row.keyLength, need, 0, need.length) < 0;
     const cause = causeAt(row.buffer, row.valueAt);
@@ -112,7 +176,8 @@ export class ShardTrim {
     const isNeeded = isDefinition ? this.isInUse(row) : isLive(cause) && !this.isFlushed(row);
     this.need = isNeeded && cause === 'expire' ? 'value' : 'nothing';
     if (isNeeded && cause !== 'base' && isLinkKind(cause)) return this.keepChain(row);
-    return isNeeded && (cause !== 'expire' || need === 'state');
+    // The times between a kept value and the marker can still be read, so they need their expiries.
+    return isNeeded && (cause !== 'expire' || need === 'state' || forgetMs > this.horizonMs);
   }
 
   /** Whether versions after the horizon may refer to an author's definition. */
@@ -121,9 +186,16 @@ export class ShardTrim {
   }
 
   private isFlushed(row: Row): boolean {
-    if (this.clears.length === 0) return false;
+    if (this.clears.length === 0 && this.forgetMs === 0) return false;
     const place = readVersionKey(row.key());
-    return clearedAfter(this.clears, place.database, place) !== undefined;
+    const cleared = clearedAfter(this.writer.shard.flushes.of(place.database), place.database, place);
+    return cleared !== undefined && cleared.ms <= Math.max(this.horizonMs, this.forgetMs);
+  }
+
+  /** A marker may erase the versions of the collection's former key. */
+  private *keepRelinked(row: LayerRow): Task {
+    const chain = yield* this.parts.chains.find(row.key());
+    if (chain === undefined || !(yield* this.rebase(row, chain))) this.merge.keep(row);
   }
 
   /** A relinked collection always gets a base, because the versions of its former key are removed. */
@@ -131,9 +203,13 @@ export class ShardTrim {
     const key = row.key();
     const chain = yield* this.parts.chains.find(key);
     if (chain === undefined) return this.merge.keep(row);
+    const { firstChangeMs, changeBytes, baseBytes } = chain;
     const isRelinked = chain.ranges.length > 1;
-    if ((isRelinked || chain.changeBytes > MAX_CHANGE_SHARE * chain.baseBytes) && (yield* this.rebase(row, chain)))
-      return;
+    const isOverdue = firstChangeMs <= (this.plan.overdueMs ?? 0);
+    if (isRelinked || isOverdue || this.forgetMs > 0 || changeBytes > MAX_CHANGE_SHARE * baseBytes) {
+      if (yield* this.rebase(row, chain)) return;
+      if (this.forgetMs > 0) return this.merge.keep(row);
+    } else if (firstChangeMs < (this.residueMs || Infinity)) this.residueMs = firstChangeMs;
     this.need = isRelinked ? keyAfterEntry(readVersionKey(key).prefix) : keyAfterVersion(chain.root.key);
     this.merge.keep(row);
   }
@@ -141,28 +217,20 @@ export class ShardTrim {
   /** Returns false if the chain does not give a whole value. */
   private *rebase(row: LayerRow, chain: Chain): Task<boolean> {
     const { chains } = this.parts;
-    const { merge } = this;
+    const { pending } = this.merge;
     const { key, version } = chain.last;
-    let past: PastValue;
-    try {
-      past = yield* chains.replay(chain);
-    } catch (error) {
-      if (error instanceof DecodeError) return false;
-      throw error;
-    }
+    const past = yield* outcomeOf(chains.replay(chain));
+    if (past instanceof DecodeError && this.writer.shard.health === 'sound') return false;
+    if (past instanceof Error) throw past;
     if (past.bytes !== undefined) {
       // The new value takes the place of the old one, which is never the larger.
-      yield* merge.add({ key, value: encodeString(version, past.bytes) });
+      yield* pending.add({ key, value: encodeString(version, past.bytes) });
       return true;
     }
-    // The base precedes its parts but is known only after them, so it gets a page of its own.
-    merge.output.endPage();
+    const addBase = pending.output.reserve(key);
     const head = { ...version, stamp: version.link?.stamp ?? 0 };
-    const value = yield* chains.writeParts((part) => merge.add(part), key, past, head);
-    merge.output.endPage();
-    merge.output.add({ key, value });
-    merge.output.endPage();
-    merge.drop(row);
+    addBase(yield* chains.writeParts((part) => pending.add(part), key, past, head));
+    this.merge.drop(row);
     return true;
   }
 }

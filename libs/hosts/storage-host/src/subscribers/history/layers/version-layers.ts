@@ -1,29 +1,24 @@
 /** Reads a shard's versions as if each were a row of the ordered store, whichever layer has it. */
 import {
+  AFTER_ALL_KEYS,
+  BEFORE_ALL_KEYS,
   isLargeValue,
   keyAfter,
   type KeyRange,
-  NO_ROWS,
-  pageKey,
-  pagesOf,
   rangeOf,
-  readRows,
   readShard,
-  Row,
   RowBuffer,
   type Rows,
-  valueKey,
 } from '#libs/data/history';
-import { concatBytes, DecodeError } from '#libs/foundation/kernel';
 import type { OrderedEntry, OrderedReadOptions } from '#libs/foundation/ports';
 import { type HistoryDisk, isLastPage } from '../history-disk.js';
 import type { HistoryIndex } from '../history-index.js';
 import type { ShardHistory } from '../store-history.js';
-import { type Task, waitFor } from '../task.js';
+import { outcomeOf, type Task, waitFor } from '../task.js';
 import type { Run } from './extent.js';
-import { compareKeys, type Layer, MergedRows, type Segment } from './merged-rows.js';
+import { compareKeys, type Layer, type LayerRow, MergedRows, type Segment } from './merged-rows.js';
+import { RunPages } from './run-pages.js';
 
-const ALL_KEYS: KeyRange = { from: new Uint8Array(0), to: Uint8Array.of(0xff) };
 const ONE_PAGE = { maxEntries: 1, maxBytes: 1 };
 /** The limits of one read of a merge or a long scan. */
 const LONG_READ = { maxEntries: 512, maxBytes: 128 * 1024 };
@@ -31,7 +26,15 @@ const LONG_READ = { maxEntries: 512, maxBytes: 128 * 1024 };
 const MAX_CACHED_BYTES = 8 * 1024 * 1024;
 const SEGMENT_OVERHEAD_BYTES = 512;
 
+/** Some layers of a shard. */
+export interface LayerChoice {
+  readonly runs: readonly Run[];
+  readonly withLoose?: boolean;
+  readonly recent?: Rows | undefined;
+}
+
 export class VersionLayers {
+  private readonly pages: RunPages;
   /** The segment that was last read from each run, so that a scan in small steps reads each page once. Oldest first. */
   private readonly cached = new Map<Run, Segment>();
   private cachedBytes = 0;
@@ -39,7 +42,9 @@ export class VersionLayers {
   constructor(
     private readonly disk: HistoryDisk,
     private readonly historyIndex: HistoryIndex,
-  ) {}
+  ) {
+    this.pages = new RunPages(disk, historyIndex.recent);
+  }
 
   /** Like {@link HistoryDisk.page}, for a range within the versions of one shard. Versions before `fromMs` may be left out. */
   *page(range: KeyRange, limits: OrderedReadOptions, fromMs = 0): Task<readonly OrderedEntry[]> {
@@ -51,34 +56,38 @@ export class VersionLayers {
       const runs = shard.runs.filter(({ extent }) => extent.toMs >= fromMs);
       const layers = this.layersOf(storeId, { runs, loose: shard.loose, recent: shard.recent }, range, limits);
       yield* this.disk.whenWritten(ticket);
-      const entries = yield* this.collect(new MergedRows(layers, range, limits.isReverse), limits);
+      const entries = yield* outcomeOf(this.collect(new MergedRows(layers, range, limits.isReverse), limits));
       // A merge removes the pages of the runs that it replaces.
       if (shard.layout !== layout) continue;
-      if (entries === undefined) throw new DecodeError('the history lacks a large value');
-      return entries;
+      if (!(entries instanceof Error)) return entries;
+      shard.suspect();
+      throw entries;
     }
   }
 
-  /** Returns all rows of some runs of a shard, with its loose rows if `withLoose`. */
-  merge(storeId: number, partition: number, runs: readonly Run[], withLoose: boolean): MergedRows {
+  /** Returns all rows of some layers of a shard. It does not use the cache. */
+  merge(storeId: number, partition: number, { runs, withLoose, recent }: LayerChoice): MergedRows {
     const range = rangeOf('version', storeId, partition);
     const layers = runs.map(({ id }): Layer => ({
       inMemory: () => undefined,
-      read: (from) => this.readFrom(storeId, id, from, LONG_READ),
+      read: (from) => this.pages.from(storeId, id, from, LONG_READ),
     }));
-    return new MergedRows(withLoose ? [this.looseLayer(range, LONG_READ), ...layers] : layers, range);
+    if (recent !== undefined) layers.push(memoryLayer(recent));
+    return new MergedRows(withLoose === true ? [this.looseLayer(range, LONG_READ), ...layers] : layers, range);
   }
 
-  /** Returns undefined if a large value is missing. */
-  private *collect(rows: MergedRows, { maxEntries, maxBytes }: OrderedReadOptions): Task<OrderedEntry[] | undefined> {
+  *largeValue(row: LayerRow): Task<Uint8Array> {
+    return row.largeValue ?? (yield* this.pages.largeValue(row));
+  }
+
+  private *collect(rows: MergedRows, { maxEntries, maxBytes }: OrderedReadOptions): Task<OrderedEntry[]> {
     const entries: OrderedEntry[] = [];
     for (let bytes = 0; entries.length < maxEntries && bytes < maxBytes; rows.advance()) {
       if (rows.needsDisk) yield* rows.load();
       const { row } = rows;
       if (row === undefined) break;
       const key = row.key();
-      const value = row.isLarge ? (row.largeValue ?? (yield* this.disk.get(valueKey(key)))) : row.value();
-      if (value === undefined) return undefined;
+      const value = row.isLarge ? yield* this.largeValue(row) : row.value();
       entries.push({ key, value });
       bytes += key.length + value.length;
     }
@@ -93,9 +102,7 @@ export class VersionLayers {
   ): Layer[] {
     const layers = shard.runs.map((run) => this.runLayer(storeId, run, limits.isReverse === true));
     if (shard.loose.bytes > 0) layers.unshift(this.looseLayer(range, limits));
-    if (shard.recent === undefined) return layers;
-    const segment = { ...ALL_KEYS, rows: shard.recent.rows.sorted() };
-    return [...layers, { inMemory: () => segment, read: () => waitFor((done) => done(segment)) }];
+    return shard.recent === undefined ? layers : [...layers, memoryLayer(shard.recent.rows.sorted())];
   }
 
   private looseLayer(range: KeyRange, limits: OrderedReadOptions): Layer {
@@ -133,24 +140,11 @@ export class VersionLayers {
     const isContinued = previous !== undefined && compareKeys(bound, isReverse ? previous.from : previous.to) === 0;
     const maxBytes = isContinued ? Math.min(2 * sizeOf(previous), LONG_READ.maxBytes) : 1;
     const limits = { ...LONG_READ, maxBytes };
-    // Pages are found by their last key, so the one that contains the bound follows it.
-    let segment = yield* this.readFrom(storeId, run.id, bound, isReverse ? ONE_PAGE : limits);
-    if (isReverse && compareKeys(segment.from, bound) >= 0) {
-      const before = { from: pagesOf(storeId, run.id).from, to: pageKey(storeId, run.id, bound) };
-      const rows = rowsOf((yield* this.disk.page(before, { ...limits, isReverse })).toReversed());
-      segment = { rows, from: keyAt(rows, 0) ?? ALL_KEYS.from, to: bound };
-    }
+    let segment = yield* this.pages.from(storeId, run.id, bound, isReverse ? ONE_PAGE : limits);
+    if (isReverse && compareKeys(segment.from, bound) >= 0)
+      segment = yield* this.pages.before(storeId, run.id, bound, limits);
     this.remember(run, segment);
     return segment;
-  }
-
-  private *readFrom(storeId: number, id: number, from: Uint8Array, limits: OrderedReadOptions): Task<Segment> {
-    const pages = yield* this.disk.page({ from: pageKey(storeId, id, from), to: pagesOf(storeId, id).to }, limits);
-    const rows = rowsOf(pages);
-    const [first = from, last] = [keyAt(rows, 0), keyAt(rows, -1)];
-    if (last !== undefined && compareKeys(last, from) < 0) throw new DecodeError('a page of a history is misplaced');
-    const to = last === undefined || isLastPage(pages, limits) ? ALL_KEYS.to : keyAfter(last);
-    return { rows, from: compareKeys(first, from) < 0 ? first : from, to };
   }
 
   private remember(run: Run, segment: Segment): void {
@@ -170,15 +164,9 @@ export class VersionLayers {
   }
 }
 
-function rowsOf(pages: readonly OrderedEntry[]): Rows {
-  if (pages.length === 0) return NO_ROWS;
-  // LevelDB returns Buffers. Plain arrays keep the functions that read rows monomorphic.
-  return readRows(concatBytes(pages.map(({ value }) => value)));
-}
-
-function keyAt({ buffer, starts }: Rows, index: number): Uint8Array | undefined {
-  const start = starts.at(index);
-  return start === undefined ? undefined : new Row().open(buffer, start).key();
+function memoryLayer(rows: Rows): Layer {
+  const segment = { from: BEFORE_ALL_KEYS, to: AFTER_ALL_KEYS, rows };
+  return { inMemory: () => segment, read: () => waitFor((done) => done(segment)) };
 }
 
 function sizeOf({ rows, from, to }: Segment): number {

@@ -1,0 +1,72 @@
+/** The flushes in a shard's history. Every read needs them, so they are all in memory. */
+import { checksumOfRow, type Cleared, clearedKey, clearsDatabase, encodeCleared, isAfter } from '#libs/data/history';
+import { ALL_DATABASES } from '#libs/foundation/kernel';
+
+/** What a flush counts for against the history's limit. It is several times its size, because it also takes memory. */
+export const FLUSH_BYTES = 256;
+const EVERY_DATABASE = -1;
+
+export class ShardFlushes {
+  /** Of all flushes, in any order. */
+  checksum = 0;
+  private list: Cleared[] = [];
+  private readonly byDatabase = new Map<number, readonly Cleared[]>();
+  /** One bit for each database that may have changed since its last flush. */
+  private changed = EVERY_DATABASE;
+
+  /** Oldest first. */
+  get all(): readonly Cleared[] {
+    return this.list;
+  }
+
+  /** Returns the flushes of a database, oldest first. The result never changes. */
+  of(database: number): readonly Cleared[] {
+    const flushes = this.byDatabase.get(database) ?? this.list.filter((each) => clearsDatabase(each, database));
+    this.byDatabase.set(database, flushes);
+    return flushes;
+  }
+
+  countUpTo(ms: number): number {
+    let low = 0;
+    for (let high = this.list.length; low < high;) {
+      const middle = (low + high) >>> 1;
+      if (this.list[middle].ms > ms) high = middle;
+      else low = middle + 1;
+    }
+    return low;
+  }
+
+  onChange(database: number): void {
+    this.changed |= 1 << database;
+  }
+
+  /** Takes a flush of the log, and returns whether it may have removed a key. */
+  onFlush({ database }: Cleared): boolean {
+    const flushed = this.changed & (database === ALL_DATABASES ? EVERY_DATABASE : 1 << database);
+    this.changed &= ~flushed;
+    return flushed !== 0;
+  }
+
+  /** Returns false if the flush is known. When a history is transferred, earlier flushes can arrive after later ones. */
+  add(cleared: Cleared): boolean {
+    const at = 1 + this.list.findLastIndex((each) => isAfter(cleared, each));
+    if (at < this.list.length && !isAfter(this.list[at], cleared)) return false;
+    this.list.splice(at, 0, cleared);
+    this.toggle(cleared);
+    return true;
+  }
+
+  /** Returns those of the flushes that were there. */
+  remove(flushes: readonly Cleared[]): readonly Cleared[] {
+    const unwanted = new Set(flushes);
+    const removed = this.list.filter((each) => unwanted.has(each));
+    this.list = this.list.filter((each) => !unwanted.has(each));
+    for (const cleared of removed) this.toggle(cleared);
+    return removed;
+  }
+
+  private toggle(cleared: Cleared): void {
+    this.checksum ^= checksumOfRow(clearedKey(0, 0, cleared), encodeCleared(cleared));
+    this.byDatabase.clear();
+  }
+}
