@@ -1,4 +1,5 @@
 /** A store's cluster-wide statistics as reply fields, for HSTATS, STORE INFO and REST. */
+import { lossCauseOf } from '#libs/data/history';
 import type { NearFilterFigures } from '../context/gateway-context.js';
 import type { Field } from './definition-reply.js';
 import { ratio, type StoreSummary } from './store-summary.js';
@@ -59,7 +60,20 @@ export function statisticsFields(summary: StoreSummary): readonly Field[] {
 
 /** Returns the statistics that end a reply. Add new ones here, so that the released fields keep their positions. */
 export function trailingStatistics({ values }: StoreSummary): readonly Field[] {
-  return [['history_cut_ms', values.history_cut_ms]];
+  return [
+    ['history_cut_ms', values.history_cut_ms],
+    ['history_lost_shards', values.history_lost_shards],
+    ['history_lost_ms', values.history_lost_ms],
+    ['history_loss_cause', lossCauseOf(values.history_loss_code) ?? 'none'],
+    ['history_damaged_shards', values.history_damaged_shards],
+    ['history_awaited_shards', values.history_awaited_shards],
+    ['history_repairs', values.history_repairs],
+    ['history_lag_bytes', values.history_lag_bytes],
+    ['history_needed_bytes', values.history_needed_bytes],
+    ['history_failing_nodes', values.history_failing_nodes],
+    ['history_suspended_nodes', values.history_suspended_nodes],
+    ['history_disk_bytes', values.history_disk_bytes],
+  ];
 }
 
 /** Returns the filter's statistics, which are zero for a store without a filter. */

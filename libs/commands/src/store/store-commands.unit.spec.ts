@@ -283,11 +283,38 @@ describe('statistics', () => {
   it.each([
     ['STORE INFO', 'history_bytes'],
     ['HSTATS', 'near_filter_refreshes'],
-  ])('end with the latest cut of a history in %s, after %s', (command, previous) => {
-    nodes(...[5_000, 7_000, 0].map((ms) => [report('sessions', { history_cut_ms: ms })]));
-    expect([...fieldsOf(bench.run(`${command} sessions`))].slice(-2)).toEqual([
+  ])('end with the state of the history in %s, after %s', (command, previous) => {
+    const common = {
+      history_lost_shards: 1,
+      history_damaged_shards: 2,
+      history_awaited_shards: 3,
+      history_repairs: 4,
+      history_lag_bytes: 50,
+      history_needed_bytes: 60,
+      history_failing_nodes: 1,
+      history_disk_bytes: 100,
+    };
+    const own = [
+      { history_cut_ms: 5_000, history_lost_ms: 900, history_loss_code: 7 },
+      { history_cut_ms: 7_000, history_lost_ms: 800, history_loss_code: 2 },
+      { history_suspended_nodes: 1 },
+    ];
+    nodes(...own.map((values) => [report('sessions', { ...common, ...values })]));
+    const fields = [...fieldsOf(bench.run(`${command} sessions`))];
+    expect(fields.slice(fields.findIndex(([name]) => name === previous))).toEqual([
       [previous, 0],
       ['history_cut_ms', 7_000],
+      ['history_lost_shards', 3],
+      ['history_lost_ms', 900],
+      ['history_loss_cause', 'damaged'],
+      ['history_damaged_shards', 6],
+      ['history_awaited_shards', 9],
+      ['history_repairs', 12],
+      ['history_lag_bytes', 50],
+      ['history_needed_bytes', 60],
+      ['history_failing_nodes', 3],
+      ['history_suspended_nodes', 1],
+      ['history_disk_bytes', 300],
     ]);
   });
 
@@ -295,7 +322,13 @@ describe('statistics', () => {
     const node = (id: string, ...values: (string | number)[]) => [id, [['sessions', values, []]]];
     bench.value = [node('older', 'items', 1), node('newer', 'unknown', 9, 'items', 2)];
     const fields = Object.fromEntries(fieldsOf(bench.run('STORE INFO sessions')));
-    expect(fields).toMatchObject({ nodes: 2, items: 3, history_cut_ms: 0 });
+    expect(fields).toMatchObject({
+      nodes: 2,
+      items: 3,
+      history_cut_ms: 0,
+      history_lost_ms: 0,
+      history_loss_cause: 'none',
+    });
     expect(fields).not.toHaveProperty('unknown');
   });
 

@@ -21,6 +21,7 @@ import {
   StoreSummary,
   trailingStatistics,
 } from '#libs/commands';
+import { LOSS_CAUSES } from '#libs/data/history';
 import { KEY_PATH_ENCODINGS } from '../keys/key-queries.js';
 import { REST_BOUNDS } from '../rest-options.js';
 import { filterStatisticsReply } from '../stores/store-replies.js';
@@ -125,6 +126,17 @@ const STATISTICS_FIELDS = {
   history_cut_ms: count(
     'The Unix time in milliseconds to which the size limit has cut the history short; 0 if it has not.',
   ),
+  history_lost_shards: count('The partitions that have lost versions within the retention, other than by such a cut.'),
+  history_lost_ms: count('The Unix time in milliseconds at which the latest of those losses ends; 0 without one.'),
+  history_loss_cause: worstOf(['none', ...Object.keys(LOSS_CAUSES)]),
+  history_damaged_shards: count('The partition replicas whose history is damaged and not yet repaired.'),
+  history_awaited_shards: count('The partition replicas that wait for the history of another owner.'),
+  history_repairs: count('The partition replicas whose history was repaired since their node started.'),
+  history_lag_bytes: count('The most bytes of event log that any storage node has yet to add to its history.'),
+  history_needed_bytes: count('An estimate of what the current values take of the size limit on the fullest node.'),
+  history_failing_nodes: count('The storage nodes whose history disk is full, fails or hangs.'),
+  history_suspended_nodes: count('The storage nodes without a history, because the current values exceed its limit.'),
+  history_disk_bytes: count('The size of the history files on all storage nodes. All stores share these files.'),
   health: worstOf(HEALTH),
   pressure: worstOf(PRESSURE_LEVELS),
 };
