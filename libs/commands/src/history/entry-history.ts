@@ -67,7 +67,7 @@ export interface AuthoredRow extends HistoryRow {
 export interface ChangesStep {
   readonly filter: ChangeFilter;
   readonly pattern: Uint8Array | undefined;
-  /** A `next` position, undefined for the first batch, or `flushes` to list all of those instead. */
+  /** A `next` position, undefined for the first batch, or `flushes` to list the newest of those instead. */
   readonly from: Uint8Array | 'flushes' | undefined;
   readonly count: number;
 }

@@ -14,6 +14,8 @@ import { writeHistoryRow } from './history-row.js';
 import { NO_HISTORY } from './no-history.js';
 
 export const MAX_CHANGES = 1_000;
+/** FLUSHES returns the newest flushes up to this number, and the others of the same millisecond, oldest first. */
+export const MAX_FLUSHES = 300;
 
 /**
  * HC.CHANGES cursor from count pattern [option ...]: lists changes in the cursor's partition, with the filters of
@@ -57,7 +59,12 @@ function execute(context: StorageContext): Outcome {
   if (options.isMalformed || filter === undefined || patternError(request, 4) !== undefined)
     return fail(context, 'SYNTAX');
   if (history === undefined) return failWith(context, NO_HISTORY);
-  const answer = history.changes({ filter, pattern: patternArgument(request, 4), from, count });
+  const answer = history.changes({
+    filter,
+    pattern: patternArgument(request, 4),
+    from,
+    count: from === 'flushes' ? MAX_FLUSHES : count,
+  });
   if (answer === 'later') return 'wait-disk';
   if (!answer.ok) return failWith(context, answer.error);
   if (options.namesAuthor && !history.showsAuthors) return failWith(context, NO_AUTHORS);

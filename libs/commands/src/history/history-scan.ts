@@ -12,7 +12,7 @@ import { fail, failWith } from '../context/replies.js';
 import type { GatewayCommand } from '../table/command.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import { AUTHOR_ARGUMENTS, ChangeOptions, FILTER_OPTIONS } from './change-options.js';
-import { MAX_CHANGES } from './hc-changes.js';
+import { MAX_CHANGES, MAX_FLUSHES } from './hc-changes.js';
 import { writeFields } from './history-row.js';
 import { isRepeatable, STEP_RETRIES } from './restore-request.js';
 
@@ -23,6 +23,7 @@ const MAX_PARALLEL = 16;
 const PAGE_MS = 2_000;
 /** The records of one flush in different partitions are at most this far apart. */
 const FLUSH_SPAN_MS = 60_000;
+const TIME_DIGITS = 16;
 const CURSOR = /^(\d{1,5})(?:-((?:[\da-f]{2})+))?$/;
 
 export const historyScan: GatewayCommand = defineGatewayCommand({
@@ -62,10 +63,15 @@ function run(context: GatewayContext): void {
   if (partitionCount === 0) return void fail(context, 'CLUSTER_DOWN');
   const cursor = CURSOR.exec(latin1Text(request.buffer, request.offsets[1], request.lengths[1]));
   if (cursor === null || Number(cursor[1]) > partitionCount) return void failWith(context, 'ERR invalid cursor');
+  const flushesUntil = Number(cursor[1]) === 0 ? cursor[2] : undefined;
+  const filters =
+    flushesUntil === undefined
+      ? options.words(FILTER_OPTIONS)
+      : [...options.words(['from']), ...options.words(), 'until', String(Number(flushesUntil))];
   const query: Query = {
     partitionCount,
     count: Math.min(Number(countText), MAX_CHANGES),
-    words: [options.get('match') ?? '*', ...options.words(FILTER_OPTIONS)],
+    words: [options.get('match') ?? '*', ...filters],
     shows: context.visibleKeys()?.readableBy(historyScan, request, session.store) ?? (() => true),
   };
   context.proceed(historyScan, (procedure) => new Listing(procedure, query).start(Number(cursor[1]), cursor[2] ?? '-'));
@@ -82,14 +88,17 @@ interface Query {
 interface Change {
   readonly partition: number;
   readonly position: string;
+  readonly ms: number;
   readonly key: Uint8Array | null;
   readonly fields: readonly (readonly [string, Uint8Array | number | null])[];
 }
 
-/** Cursors count partitions from 1, because 0 stands for the flushes, which come first. */
+/** Cursors count partitions from 1, because 0 stands for the flushes, which come first. Their position is a time. */
 class Listing {
   private readonly changes: Change[] = [];
   private readonly endsAtMs: number;
+  /** Some partition has left out the flushes before this time. */
+  private flushesFromMs = 0;
   private isFinished = false;
 
   constructor(
@@ -101,20 +110,22 @@ class Listing {
 
   start(number: number, position: string): void {
     if (number > 0) this.walk(number - 1, position, 1);
-    else this.listFlushes(0, []);
+    else this.listFlushes(0, [], position === '-');
   }
 
-  private listFlushes(first: number, records: readonly Change[]): void {
+  private listFlushes(first: number, records: readonly Change[], isFirstPage: boolean): void {
     if (first < this.query.partitionCount) {
       return this.readAll(
         first,
         MAX_PARALLEL,
         () => 'flushes',
-        (found) => this.listFlushes(first + MAX_PARALLEL, records.concat(found)),
+        (found) => this.listFlushes(first + MAX_PARALLEL, records.concat(found), isFirstPage),
       );
     }
-    for (const flush of distinctFlushes(records)) this.changes.push(flush);
-    if (this.changes.length >= this.query.count) this.reply('1');
+    const { flushesFromMs } = this;
+    for (const flush of distinctFlushes(records.filter(({ ms }) => ms >= flushesFromMs))) this.changes.push(flush);
+    if (flushesFromMs > 0) this.reply(`0-${String(flushesFromMs - 1).padStart(TIME_DIGITS, '0')}`);
+    else if (this.changes.length >= this.query.count || !isFirstPage) this.reply('1');
     else this.walk(0, '-', 1);
   }
 
@@ -168,6 +179,8 @@ class Listing {
       if (!Array.isArray(value)) return this.fail(errorText('INTERNAL'));
       const [next, ...rows] = value as readonly RespValue[];
       const changes = rows.map((row) => changeOf(partition, row));
+      if (from === 'flushes' && changes.length >= MAX_FLUSHES)
+        this.flushesFromMs = Math.max(this.flushesFromMs, changes[0].ms);
       into.push(...changes.filter(({ key }) => key === null || query.shows(key)));
       if (next === null || into.length + this.changes.length >= query.count) task.done();
       else this.read(task, textOf(next));
@@ -196,24 +209,34 @@ class Listing {
 
 function changeOf(partition: number, row: RespValue): Change {
   const [position, key, fields] = row as [Uint8Array, Uint8Array | null, [Uint8Array, Uint8Array | number | null][]];
-  return { partition, position: textOf(position), key, fields: fields.map(([name, value]) => [textOf(name), value]) };
+  return {
+    partition,
+    position: textOf(position),
+    ms: fields[0][1] as number,
+    key,
+    fields: fields.map(([name, value]) => [textOf(name), value]),
+  };
 }
 
-/** A flush has a record in each partition. Returns the first record of each flush, newest first. */
+/** A flush has a record in each partition that had keys. Returns the first record of each flush, newest first. */
 function distinctFlushes(records: readonly Change[]): Change[] {
-  const timeOf = ({ fields }: Change): number => fields[0][1] as number;
-  const flushes: { readonly first: Change; readonly partitions: Set<number> }[] = [];
-  for (const record of records.toSorted((a, b) => timeOf(a) - timeOf(b))) {
-    const flush = flushes.find(
-      ({ first, partitions }) =>
-        first.position === record.position &&
-        timeOf(record) - timeOf(first) <= FLUSH_SPAN_MS &&
-        !partitions.has(record.partition),
-    );
-    if (flush === undefined) flushes.push({ first: record, partitions: new Set([record.partition]) });
-    else flush.partitions.add(record.partition);
-  }
-  return flushes.map(({ first }) => first).toReversed();
+  /** By author: the times of its flushes, and for each partition the index of the first one that lacks its record. */
+  const authors = new Map<string, { readonly times: number[]; readonly next: Map<number, number> }>();
+  const beginsFlush = ({ position, partition, ms }: Change): boolean => {
+    const author = authors.get(position) ?? { times: [] as number[], next: new Map<number, number>() };
+    authors.set(position, author);
+    const { times, next } = author;
+    let at = next.get(partition) ?? 0;
+    while (at < times.length && ms - times[at] > FLUSH_SPAN_MS) at++;
+    next.set(partition, at + 1);
+    if (at < times.length) return false;
+    times.push(ms);
+    return true;
+  };
+  return records
+    .toSorted((a, b) => a.ms - b.ms)
+    .filter(beginsFlush)
+    .toReversed();
 }
 
 function textOf(value: RespValue): string {

@@ -184,6 +184,18 @@ describe('HISTORY-SCAN', () => {
     expect(found('addr 10.0.0')).toEqual([]);
   });
 
+  it('lists hundreds of flushes once each, on several pages', () => {
+    const cluster = new AuthoredCluster({ ...STANDALONE, partitionCount: 4 });
+    const client = cluster.login();
+    for (const key of manyKeys(350)) {
+      client.all(['mset', 'a', '1', key, '1'], 'flushdb');
+      cluster.advance(3);
+    }
+    const changes = client.scan('count 1000');
+    const times = changes.filter(({ key }) => key === null).map(({ at_ms }) => at_ms);
+    expect([changes.length, times.length, new Set(times).size]).toEqual([1_050, 350, 350]);
+  });
+
   it('returns each change once, in pages of any size', () => {
     const cluster = new AuthoredCluster();
     const client = cluster.login();

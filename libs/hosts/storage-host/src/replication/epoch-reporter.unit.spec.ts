@@ -8,14 +8,14 @@ describe('the report of a served epoch', () => {
     const request = (_: string, bytes: Uint8Array): void => {
       for (const { partition } of decodeEpochReports(bytes).served) reported.add(partition);
     };
-    const stores = { entryHistory: { isArriving: (partition: number) => arriving.has(partition) } };
+    const stores = { entryHistory: { isArriving: (partition: number) => arriving.has(partition), arrivalProgress: 0 } };
     const parts = { control: { request }, subject: 'epochs', nodeId: 's1', incarnation: 1, stores };
     const reporter = new EpochReporter(parts as unknown as EpochReporterParts);
     const partitions = [0, 1, 2].map(() => ({ epoch: 2, outgoing: [0] }));
     reporter.follow({ table: { clusterId: 'x1', partitions }, reachable: [1] } as unknown as RoutingTable);
     for (const partition of arriving) reporter.served(partition, 2, 0);
     const at = (nowMs: number, arrived = -1): number[] => {
-      arriving.delete(arrived);
+      if (arriving.delete(arrived)) stores.entryHistory.arrivalProgress++;
       reporter.tick(nowMs);
       return [...reported];
     };

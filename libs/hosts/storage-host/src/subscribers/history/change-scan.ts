@@ -64,10 +64,13 @@ export class ChangeScan {
     return { changes: yield* this.authors.describe(place, changes.slice(0, count)), next };
   }
 
-  private *flushes(place: EntryPlace, { filter }: ChangesStep): Task<ChangesPage> {
+  private *flushes(place: EntryPlace, { filter, count }: ChangesStep): Task<ChangesPage> {
     const clears = flushesOf(place);
     const selected = clears.filter(yield* this.authors.selector(place, filter, clears));
-    const rows = selected.map((each) => ({ ...clearedRow(each), key: undefined, next: each.signature ?? NO_BYTES }));
+    const fromMs = selected.at(-count)?.ms ?? 0;
+    const rows = selected
+      .filter(({ ms }) => ms >= fromMs)
+      .map((each) => ({ ...clearedRow(each), key: undefined, next: each.signature ?? NO_BYTES }));
     return { changes: yield* this.authors.describe(place, rows), next: undefined };
   }
 }

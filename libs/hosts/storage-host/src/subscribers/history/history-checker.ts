@@ -53,6 +53,8 @@ export class HistoryChecker {
   private recheckAtMs = 0;
   private isRechecking = false;
   private stepBytes = 0;
+  /** The stores whose stray runs wait for the end of their repairs. */
+  private readonly unswept = new Set<StoreHistory>();
 
   constructor(private readonly parts: HistoryCheckerParts) {}
 
@@ -64,6 +66,12 @@ export class HistoryChecker {
       if (withUnreadable) this.recheckAtMs = nowMs + RECHECK_MS;
       this.isRechecking = true;
       runTask(this.recheck(withUnreadable), () => (this.isRechecking = false));
+    }
+    for (const store of this.unswept) {
+      const isKept = this.parts.historyIndex.stores.get(store.storeId) === store;
+      if (isKept && this.parts.awaitsHistory(store)) continue;
+      this.unswept.delete(store);
+      if (isKept) runTask(this.dropStrayRuns(store), () => undefined);
     }
     if (this.isPassing || nowMs < this.passAtMs) return;
     this.passAtMs = nowMs + PASS_EVERY_MS;
@@ -168,7 +176,7 @@ export class HistoryChecker {
   private *dropStrayRuns(store: StoreHistory): Task {
     const { disk, historyIndex } = this.parts;
     const { storeId, shards } = store;
-    if (this.parts.awaitsHistory(store) || shards.some(({ pendingRuns }) => pendingRuns > 0)) return;
+    if (this.parts.awaitsHistory(store)) return void this.unswept.add(store);
     const known = new Set(shards.flatMap(({ runs }) => runs.map(({ id }) => id)));
     const to = pagesOf(storeId, historyIndex.recent.nextRun).from;
     for (let { from } = rangeOf('page', storeId); historyIndex.stores.get(storeId) === store;) {

@@ -137,7 +137,9 @@ export class HistorySender {
       const reachMs = this.earlierStart(store, partition, otherMs);
       const loss = store.blocks.isChecked ? [lossCode(store.lossAtReach(partition))] : [];
       if (reachMs === undefined) reply(NONE);
-      else if (store.shards[partition].oldestMs <= otherMs) reply({ ...NONE, outcome: 'earlier' });
+      // A marker may have erased the changes in between.
+      else if (store.shards[partition].oldestMs <= otherMs || store.lastMarkerMs >= reachMs)
+        reply({ ...NONE, outcome: 'earlier' });
       else reply({ outcome: 'unchanged', bytes: numbers(reachMs, ...loss) });
     });
   }

@@ -69,7 +69,7 @@ describe('the history of a store', () => {
     const rig = new HistoryRig({ maxHistoryBytes: MIB });
     const flushOften = (count: number): void => {
       for (let i = 0; i < count; i++) {
-        rig.run([['set', `key${i}`, '1']], 9);
+        rig.run([['set', 'a', '1']], 9);
         rig.clear('flushdb', 9);
         rig.bench.time.advance(2);
       }
@@ -82,7 +82,7 @@ describe('the history of a store', () => {
     flushOften(300);
     rig.kill();
     expect(rig.one('getat', 'a', early)).toBe(text('old'));
-    rig.run([['set', 'large', 'x'.repeat(850_000)]]);
+    rig.run([['set', 'large', 'x'.repeat(900_000)]]);
     flushOften(300);
     expect(rig.one('getat', 'a', early)).toMatch(/^-TRIMMED .*because it reached MAXHISTORY/);
     expect(rig.bench.logger.matching(/has lost the versions before/)).toHaveLength(1);

@@ -142,11 +142,14 @@ describe('the history of a partition that moves', () => {
     const earlyMs = nowMs();
     bench.time.advance(200);
     faults.set('s1', () => 'io');
+    run(['set', keys[1], 'unrecorded']);
     begin('s2');
     finish('s2');
     expect(run(['get', keys[0]])).toEqual([text('first')]);
     expect(run(['getat', keys[0], `${earlyMs}`])[0]).toMatch(/^-TRIMMED /);
     expect(run(['getat', keys[0], `${nowMs()}`])).toEqual([text('first')]);
+    bench.time.advance(1_000);
+    expect(bench.logger.matching(/has lost the versions .* did not receive it/)).toHaveLength(1);
   });
 
   it('stays within its size limit at the target, and prunes the oldest versions first', () => {

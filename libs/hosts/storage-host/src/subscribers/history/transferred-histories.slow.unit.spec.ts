@@ -213,6 +213,45 @@ describe('the history of a partition that a node received as a snapshot', () => 
     expect(isReported()).toBe(true);
   });
 
+  it('keeps the previous owners for as long as a slow transfer makes progress, also if a page is lost', () => {
+    const rig = new JoinedCluster();
+    const { bench } = rig;
+    const firstMs = rig.fill();
+    rig.wait(200);
+    for (const node of ['s1', 's2']) {
+      const { historyIndex } = bench.hosts.get(node)!.nodeStores.entryHistory as never;
+      for (const shard of historyIndex.stores.get(0).shards) historyIndex.recent.pack(shard);
+      const store = rig.opened.get(node)!.at(-1)!;
+      const read = store.read.bind(store);
+      store.read = (...asked) => void bench.time.after(2_500, () => read(...asked));
+    }
+    let requests = 0;
+    bench.network.rule = ({ subject }) =>
+      subject.startsWith(SUBJECTS.historyOf('')) && ++requests === 30 ? 'drop' : 'deliver';
+    rig.learn('s3', 1);
+    rig.wait(500);
+    for (const [partition, { epoch }] of bench.partitions.entries())
+      bench.plan(partition, {
+        owner: 's3',
+        owners: ['s3', 's2'],
+        outgoing: ['s1', 's2'],
+        epoch: epoch + 1,
+        movingTo: undefined,
+      });
+    bench.publishTable();
+    const served = () =>
+      bench.network
+        .payloadsOf(SUBJECTS.epochReports)
+        .map(decodeEpochReports)
+        .filter(({ nodeId }) => nodeId === 's3')
+        .at(-1)?.served ?? [];
+    rig.wait(35_000);
+    expect(served()).toEqual([]);
+    for (let i = 0; i < 100 && served().length < 2; i++) rig.wait(1_000);
+    expect(rig.at(firstMs)).toEqual(valuesOf(LONG));
+    expect(bench.logger.matching(/has lost/)).toEqual([]);
+  });
+
   it('is fetched again by a node that owned nothing for a while', () => {
     const rig = new JoinedCluster();
     const firstMs = rig.fill();
@@ -264,7 +303,10 @@ describe('the history of a partition that a node received as a snapshot', () => 
   it('is restored to an owner that has lost its own', () => {
     const rig = new JoinedCluster();
     const firstMs = rig.fill();
-    rig.opened.get('s2')?.[0].deleteRange(EVERYTHING, () => undefined);
+    rig.opened
+      .get('s2')!
+      .at(-1)!
+      .deleteRange(EVERYTHING, () => undefined);
     rig.wait(25);
     rig.bench.kill('s2');
     rig.start('s2');
@@ -303,7 +345,10 @@ describe('the history of a partition that a node received as a snapshot', () => 
     rig.wait(100);
     if (hasChanged) rig.flush();
     if (hasChanged) rig.run(['set', 'late', '1']);
-    rig.opened.get('s2')?.[0].deleteRange(EVERYTHING, () => undefined);
+    rig.opened
+      .get('s2')!
+      .at(-1)!
+      .deleteRange(EVERYTHING, () => undefined);
     rig.wait(25);
     rig.answer('no-responders');
     rig.bench.kill('s2');
