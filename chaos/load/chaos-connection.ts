@@ -66,7 +66,8 @@ export class ChaosConnection {
     );
     socket.on('data', (chunk) => this.onData(chunk));
     socket.on('error', () => undefined);
-    socket.on('close', () => this.end(LOST));
+    // 'close' follows 'end' only in a later turn, and a request that is sent in between would be lost.
+    for (const event of ['end', 'close']) socket.on(event, () => this.end(LOST));
   }
 
   /** Resolves to undefined if the gateway cannot be reached. */

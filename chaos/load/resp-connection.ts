@@ -17,7 +17,7 @@ export class RespConnection implements ReplyConnection {
   ) {
     socket.on('data', (chunk) => this.onData(chunk));
     socket.on('error', () => undefined);
-    socket.on('close', () => this.close());
+    for (const event of ['end', 'close']) socket.on(event, () => this.close());
   }
 
   /** The commands count as one request, whose outcome is that of the last. */

@@ -96,7 +96,7 @@ export class ActivityLoad {
       const session = new TrackedSession(`${activity.name}:${this.sessions++}`, connection, this.random, client);
       try {
         const round = await activity(session);
-        while (!this.isStopped && !client.shouldReconnect && !connection.socket.destroyed) {
+        while (!this.isStopped && !client.shouldReconnect && connection.socket.readable) {
           await round();
           await client.pause();
         }

@@ -11,8 +11,11 @@ export class RespConnection<Session> {
   readonly client: TcpClientSocket;
   /** The monotonic time at which a connection that is waiting for its last reply is destroyed. */
   finishByMs = Infinity;
+  /** While false, input is discarded, so none of it is executed. */
+  acceptsInput = true;
   private readonly session: Session;
   private quietChecks = 0;
+  private wasAtRest = false;
   private closed = false;
   private seenWrittenBytes = 0;
 
@@ -34,6 +37,7 @@ export class RespConnection<Session> {
       socket.resume();
     }
     socket.on('end', () => {
+      this.acceptsInput = false;
       this.guard(() => handler.onEnd?.(this.session));
       onEnd(this);
     });
@@ -54,6 +58,13 @@ export class RespConnection<Session> {
     const isQuiet = this.client.queuedBytes === 0 && !this.client.awaitingReply;
     this.quietChecks = isQuiet ? this.quietChecks + 1 : 0;
     return this.quietChecks >= QUIET_CHECKS;
+  }
+
+  /** Whether all replies were already written at the previous call, and no input has been accepted since. */
+  isAtRest(): boolean {
+    const { wasAtRest } = this;
+    this.wasAtRest = this.isAnswered();
+    return wasAtRest && this.wasAtRest;
   }
 
   /**
@@ -80,7 +91,8 @@ export class RespConnection<Session> {
   private readonly onData = (chunk: Uint8Array): void => {
     const { client, state } = this;
     state.traffic.bytesIn += chunk.length;
-    if (client.isEnding) return;
+    if (client.isEnding || !this.acceptsInput) return;
+    this.wasAtRest = false;
     client.lastTick = state.tick;
     client.awaitingReply = true;
     try {

@@ -441,6 +441,36 @@ describe('RespListener', () => {
       await expect(connectTo(port)).rejects.toThrow('ECONNREFUSED');
     });
 
+    it('answers a request that has arrived but was not read yet', async () => {
+      const handler = echoHandler();
+      const { listener, port } = await listen(handler, { isIdle: () => true });
+      const client = await connectTo(port);
+      await until(() => handler.sessions.length === 1);
+      client.send(Buffer.from('ping'));
+      await listener.close({ graceMs: 20_000 });
+      await until(() => client.closed);
+      expect(client.text).toBe('+OK\r\n');
+    });
+
+    it('answers every accepted request of a client that always has one in flight', async () => {
+      let accepted = 0;
+      let answered = 0;
+      const onData = (socket: ClientSocket, { length }: Uint8Array): void => {
+        accepted += length;
+        setTimeout(() => {
+          answered += length;
+          socket.write(Buffer.alloc(length, '+'));
+        }, 200);
+      };
+      const { listener, port } = await listen({ ...echoHandler(), onData }, { isIdle: () => answered === accepted });
+      const client = await connectTo(port);
+      const timer = setInterval(() => client.closed || client.send(Buffer.from('?')), 2);
+      await until(() => accepted > 0);
+      await listener.close({ graceMs: 10_000 }).finally(() => clearInterval(timer));
+      await until(() => client.closed);
+      expect(client.text.length).toBe(accepted);
+    }, 30_000);
+
     it('asks the host which connections are idle', async () => {
       const handler = echoHandler();
       let busy = true;

@@ -13,6 +13,8 @@ const REFUSAL = Buffer.from('-ERR max number of clients reached\r\n');
 const MAX_REFUSALS = 256;
 /** The interval at which connections that wait for their last reply are checked. */
 const FINISH_CHECK_MS = 20;
+/** How long a closing listener still accepts requests from a client that does not pause. */
+const LAST_INPUT_MS = 250;
 /**
  * How long commands may still run after a client has half-closed (`printf 'PING\r
  * ' | nc`).
@@ -41,6 +43,7 @@ export class RespListener<Session> {
   /** Connections that are to be ended once they are idle. */
   private readonly finishing = new Set<RespConnection<Session>>();
   private finishTimer: NodeJS.Timeout | undefined;
+  private inputEndsAtMs = Infinity;
   private sweepTimer: NodeJS.Timeout | undefined;
 
   /**
@@ -93,12 +96,14 @@ export class RespListener<Session> {
   }
 
   /**
-   * Stops accepting and closes each connection once it is idle, so that in-flight replies still reach their clients.
+   * Stops accepting and closes each connection when its client pauses, so that an exchange of several requests can finish.
+   * After {@link LAST_INPUT_MS} it accepts no more input, so that a busy client also gets all its replies.
    * Destroys the remaining connections after `graceMs`. Resolves when all are closed.
    */
   async close({ graceMs }: { readonly graceMs: number }): Promise<void> {
     clearInterval(this.sweepTimer);
     const closed = this.server.close();
+    this.inputEndsAtMs = performance.now() + Math.min(LAST_INPUT_MS, graceMs / 2);
     for (const connection of this.connections) this.finish(connection, graceMs);
     const cutOff = setTimeout(() => this.destroyAll(), graceMs);
     await closed;
@@ -170,7 +175,8 @@ export class RespListener<Session> {
     connection.finishByMs = Math.min(connection.finishByMs, nowMs + withinMs);
     if (this.isFinished(connection, nowMs)) return;
     this.finishing.add(connection);
-    this.finishTimer ??= setInterval(this.checkFinishing, FINISH_CHECK_MS);
+    // An immediate runs just after the sockets were read, so a check sees the requests that have arrived.
+    this.finishTimer ??= setInterval(() => setImmediate(this.checkFinishing), FINISH_CHECK_MS);
   }
 
   private readonly checkFinishing = (): void => {
@@ -186,8 +192,9 @@ export class RespListener<Session> {
   private isFinished(connection: RespConnection<Session>, nowMs: number): boolean {
     // The replies to a half-closed client's pipeline are paced by its reading. A listener that closes has its own limit.
     if (connection.isSending()) connection.finishByMs = Math.max(connection.finishByMs, nowMs + HALF_CLOSED_MS);
+    if (nowMs >= this.inputEndsAtMs) connection.acceptsInput = false;
     if (nowMs >= connection.finishByMs) connection.client.destroy();
-    else if (connection.isAnswered()) connection.client.end();
+    else if (connection.acceptsInput ? connection.isAtRest() : connection.isAnswered()) connection.client.end();
     return connection.client.isEnding;
   }
 
