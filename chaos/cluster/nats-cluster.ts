@@ -10,7 +10,7 @@ import { bodyOf } from './body-of.js';
 const SERVERS = 3;
 const USERS = ['gateway', 'storage-node', 'coordinator', 'operator', 'route'];
 /** The first file includes the others. */
-const FILES = ['infra/systemd/nats-cluster.conf', 'infra/nats/nats-users.conf', 'infra/nats/nats.conf'];
+const FILES = ['infra/nats/nats-cluster.conf', 'infra/nats/nats-users.conf', 'infra/nats/nats.conf'];
 /** The ports in those files. */
 const SHIPPED_PORTS = { client: 4222, route: 6222, monitor: 8222 };
 
@@ -44,8 +44,9 @@ export class NatsCluster {
     return this.servers.map(({ id }) => id);
   }
 
+  /** By name, as in Compose, so that an address that a server announces would be a second entry for a client. */
   get urls(): string {
-    return this.servers.map(({ ports }) => `nats://${LOOPBACK}:${ports.client}`).join();
+    return this.servers.map(({ ports }) => `nats://localhost:${ports.client}`).join();
   }
 
   /** The environment variables with which a service of this role logs in. */

@@ -1,5 +1,5 @@
 /**
- * The only use of the client library's internals. The shape is checked at each connect, so an upgrade that changes it
+ * Describes the client library's internals that the adapter uses. The shape is checked at each connect, so an upgrade that changes it
  * fails there and in the tests, not under load.
  *
  * The public API reports neither the unwritten bytes nor, immediately, whether the client is connected, and it cannot
@@ -20,8 +20,13 @@ export interface ClientInternals {
   readonly outbound: { readonly buffers: readonly Uint8Array[]; size(): number; reset(): void };
   /** With `isStale`, too many pings are unanswered, and `cancel` also disconnects. */
   readonly heartbeats: { interval: number; start(): void; cancel(isStale?: boolean): void };
-  /** `selectServer` moves the `next` one to the end of the list, except at the first connect. */
-  readonly servers: { length(): number; next(): unknown; getCurrentServer(): unknown; selectServer(): unknown };
+  /** `resolves` has the addresses of an entry that is a host name. */
+  readonly servers: { length(): number; getCurrentServer(): { readonly resolves?: readonly ServerAddress[] } };
+  /** Each `dial` reads its timeout from here. */
+  readonly options: { timeout: number };
+  /** Resolves one entry of the server list, and calls `dial` for its addresses until one succeeds. */
+  _doDial(entry: unknown): Promise<void>;
+  dial(address: ServerAddress): Promise<void>;
   /** The library creates a transport and a parser for each connection attempt. */
   readonly transport: { socket?: Socket | undefined; readonly isClosed: boolean; setupHandlers(): void };
   readonly parser: { parse(bytes: Uint8Array): void };
@@ -31,6 +36,11 @@ export interface ClientInternals {
   sendCommand(line: string | Uint8Array, ...payload: Uint8Array[]): void;
   /** Passes a parsed message to its subscription. All bytes are views of what the parser was given. */
   processMsg(line: MessageLine, data: Uint8Array): void;
+}
+
+interface ServerAddress {
+  readonly hostname: string;
+  readonly port: number;
 }
 
 interface MessageLine {
@@ -49,10 +59,11 @@ export function clientInternals(connection: NatsConnection): ClientInternals {
     typeof internals.heartbeats?.start !== 'function' ||
     typeof internals.heartbeats.cancel !== 'function' ||
     typeof internals.heartbeats.interval !== 'number' ||
-    typeof internals.servers?.next !== 'function' ||
-    typeof internals.servers.length !== 'function' ||
+    typeof internals.servers?.length !== 'function' ||
     typeof internals.servers.getCurrentServer !== 'function' ||
-    typeof internals.servers.selectServer !== 'function' ||
+    typeof internals.options?.timeout !== 'number' ||
+    typeof internals._doDial !== 'function' ||
+    typeof internals.dial !== 'function' ||
     typeof internals.transport?.socket?.writableLength !== 'number' ||
     typeof internals.transport.isClosed !== 'boolean' ||
     typeof internals.transport.setupHandlers !== 'function' ||
@@ -69,21 +80,6 @@ export function clientInternals(connection: NatsConnection): ClientInternals {
 /** Returns the published bytes that the operating system has not accepted yet. */
 export function pendingBytes(internals: ClientInternals): number {
   return internals.outbound.size() + (internals.transport.socket?.writableLength ?? 0);
-}
-
-/** Makes the connection ask `isAlive` before it gives up a server that does not answer pings, and then leave for another at once. */
-export function takeOverStaleCheck(internals: ClientInternals, isAlive: () => boolean): void {
-  const { heartbeats, servers } = internals;
-  // The first server stays at the head of the list, so a reconnect would wait for the silent one's handshake again.
-  if (servers.next() === servers.getCurrentServer()) servers.selectServer();
-  const cancel = heartbeats.cancel.bind(heartbeats);
-  heartbeats.cancel = (isStale = false) => {
-    if (isStale && isAlive()) return heartbeats.start();
-    cancel(isStale);
-    // The library waits for the unwritten bytes before it reconnects, but a frozen or unreachable server never takes them.
-    const { socket } = internals.transport;
-    if (isStale && socket !== undefined && socket.writableLength > 0) socket.destroy();
-  };
 }
 
 /**

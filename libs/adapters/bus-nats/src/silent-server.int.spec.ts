@@ -5,6 +5,7 @@ import { until } from '../../../../test/support/until.js';
 import { connectNats, type NatsBus, type NatsOptions } from './index.js';
 
 const PAYLOAD = new Uint8Array(1_000_000);
+const INFO = { version: '2.9.10', headers: true, max_payload: PAYLOAD.length };
 
 describe('nats bus with a server that does not read', () => {
   const sockets: Socket[] = [];
@@ -14,7 +15,7 @@ describe('nats bus with a server that does not read', () => {
   async function listen(): Promise<string> {
     const server = createServer((socket) => {
       sockets.push(socket.on('error', () => undefined));
-      socket.write(`INFO ${JSON.stringify({ version: '2.9.10', headers: true, max_payload: PAYLOAD.length })}\r\n`);
+      socket.write(`INFO ${JSON.stringify(INFO)}\r\n`);
       socket.on('data', (chunk) => chunk.includes('PING') && socket.pause().write('PONG\r\n'));
     });
     servers.push(server);
@@ -48,6 +49,30 @@ describe('nats bus with a server that does not read', () => {
     const silentPort = sockets[0].localPort;
     await until('the bus has connected again', () => sockets.length > 1);
     expect(sockets[1].localPort).not.toBe(silentPort);
+  }, 30_000);
+
+  /** Connects by name. The server then announces addresses, which puts its name at the head of the client's list. */
+  async function openAndAnnounce(othersOf: (own: string) => string[]): Promise<void> {
+    const own = await listen();
+    await open({ servers: [own.replace('127.0.0.1', 'localhost')], pingIntervalMs: 400, attemptTimeoutMs: 600_000 });
+    sockets[0].write(`INFO ${JSON.stringify({ ...INFO, connect_urls: othersOf(own) })}\r\n`);
+  }
+
+  it('passes over the silent server both by name and by address', async () => {
+    const other = await listen();
+    await openAndAnnounce((own) => [own, other]);
+    await until('the bus has connected again', () => sockets.length > 1);
+    expect(`127.0.0.1:${sockets[1].localPort}`).toBe(other);
+  }, 30_000);
+
+  it('gives up another address that is silent too, and returns to the first server', async () => {
+    const other = await listen();
+    let isAbandoned = false;
+    servers[0].removeAllListeners('connection');
+    servers[0].on('connection', (socket) => socket.resume().on('close', () => (isAbandoned = true)));
+    await openAndAnnounce(() => [other]);
+    await until('the bus has connected again', () => isAbandoned && sockets.length > 1);
+    expect(`127.0.0.1:${sockets[1].localPort}`).not.toBe(other);
   }, 30_000);
 
   it('closes although its send buffer is full', async () => {

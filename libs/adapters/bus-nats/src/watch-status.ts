@@ -1,7 +1,8 @@
 import { errors, type NatsConnection } from '@nats-io/transport-node';
 import type { BusStatus } from '#libs/foundation/ports';
-import { clientInternals, takeOverStaleCheck } from './client-internals.js';
+import { clientInternals } from './client-internals.js';
 import type { NatsErrorKind, NatsOptions } from './nats-options.js';
+import { takeOverStaleCheck } from './silent-server.js';
 
 export interface StatusListener {
   onStatus(status: BusStatus, server: string): void;

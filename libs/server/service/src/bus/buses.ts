@@ -37,25 +37,17 @@ export interface BusNeeds {
 
 export type ConnectBuses = (needs: BusNeeds) => Promise<Buses>;
 
-/**
- * A hung server is left within three pings, which must be well before its clients are declared down. With two of three
- * storage nodes on that server, requests would otherwise fail instead of waiting.
- */
-const PINGS_UNTIL_DOWN = 6;
-const MIN_PING_INTERVAL_MS = 100;
-
 /** Connects to NATS. Rejects with a NatsConnectError whose message names the servers. */
 export const natsBuses: ConnectBuses = async (needs) => {
   const { config, role, nodeId, logger, signal } = needs;
   const { nats, cluster } = config;
-  const [{ NatsConnections, NatsStreams }, { natsOptions }] = await Promise.all([
+  const [{ NatsConnections, NatsStreams }, { memberNatsOptions }] = await Promise.all([
     import('#libs/adapters/bus-nats'),
     import('./nats-settings.js'),
   ]);
   const log = new NatsLog(logger);
   const connections = await NatsConnections.open({
-    ...natsOptions(nats),
-    failoverPingIntervalMs: Math.max(MIN_PING_INTERVAL_MS, cluster.downAfterMs / PINGS_UNTIL_DOWN),
+    ...memberNatsOptions(config),
     ...(needs.isClusterPort === true &&
       nats.gatewayUser !== '' && {
         credentials: { kind: 'user', user: nats.gatewayUser, password: nats.gatewayPassword } as const,

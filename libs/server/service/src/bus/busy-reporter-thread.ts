@@ -31,11 +31,11 @@ export async function startBusyReporter(
 ): Promise<BusyReporterThread | undefined> {
   const { name: cluster, maxBusyMs, heartbeatIntervalMs: heartbeatMs } = config.cluster;
   if (program === undefined || maxBusyMs === 0) return undefined;
-  const { natsOptions } = await import('./nats-settings.js');
+  const { memberNatsOptions } = await import('./nats-settings.js');
   const inboxPrefix = new ReplySubjects(cluster).inboxOf(role);
   const workerData: BusyReporterData = {
     memory: new SharedArrayBuffer(SHARED_WORK_BYTES),
-    nats: { ...natsOptions(config.nats), name: `${nodeId}-busy`, inboxPrefix, maxReconnectAttempts: -1 },
+    nats: { ...memberNatsOptions(config), name: `${nodeId}-busy`, inboxPrefix, maxReconnectAttempts: -1 },
     options: { cluster, nodeId, heartbeatMs, maxBusyMs },
   };
   const resourceLimits = { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB };

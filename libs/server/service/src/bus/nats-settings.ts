@@ -1,5 +1,20 @@
 import type { NatsCredentials, NatsOptions, NatsTlsOptions } from '#libs/adapters/bus-nats';
-import { type NatsConfig, usesTls } from '#libs/server/config';
+import { type HyperCacheConfig, type NatsConfig, usesTls } from '#libs/server/config';
+
+/**
+ * A hung server is left within three pings, which must be well before its clients are declared down. With two of three
+ * storage nodes on that server, requests would otherwise fail instead of waiting.
+ */
+const PINGS_UNTIL_DOWN = 6;
+const MIN_PING_INTERVAL_MS = 100;
+
+/** Returns the options for every connection of a cluster member, including that of its busy reporter. */
+export function memberNatsOptions({ nats, cluster }: HyperCacheConfig): NatsOptions {
+  return {
+    ...natsOptions(nats),
+    failoverPingIntervalMs: Math.max(MIN_PING_INTERVAL_MS, cluster.downAfterMs / PINGS_UNTIL_DOWN),
+  };
+}
 
 /** Converts the section `nats` to the adapter's options. */
 export function natsOptions(nats: NatsConfig): NatsOptions {
