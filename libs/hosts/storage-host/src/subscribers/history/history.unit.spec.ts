@@ -88,6 +88,18 @@ describe('the history of a store', () => {
     expect(rig.bench.logger.matching(/has lost the versions before/)).toHaveLength(1);
   });
 
+  it('does not grow by the flushes that remove nothing in a partition', () => {
+    const rig = new HistoryRig();
+    const key = rig.bench.keyIn(1);
+    rig.one('set', key, 'kept');
+    for (let i = 0; i < 1_000; i++) rig.clear('flushdb', 9);
+    rig.run([['set', key, 'flushed']], 9);
+    rig.clear('flushdb', 9);
+    rig.bench.time.advance(200);
+    expect(rig.kept.count).toBeLessThan(300);
+    expect([0, 9].flatMap((database) => rig.run([['getat', key, '-0s']], database))).toEqual([text('kept'), NIL]);
+  });
+
   it('stays within its size limit, and prunes the oldest versions first', () => {
     const rig = new HistoryRig({ maxHistoryBytes: MIB });
     for (let i = 0; i < 100; i++) {

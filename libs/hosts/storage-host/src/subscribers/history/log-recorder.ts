@@ -182,11 +182,14 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
   onVersion(version: NewVersion): void {
     const store = this.storeIn(version.storeId, version.partition);
     this.parts.historyIndex.recent.add(store, version);
+    store.shards[version.partition].flushes.onChange(version.database);
     this.reopenMarkers(store, version.partition, version.ms);
   }
 
   onCleared(storeId: number, partition: number, cleared: Cleared): void {
     const store = this.storeIn(storeId, partition);
+    // The first partition keeps all its flushes, so that HISTORY-SCAN lists them.
+    if (!store.shards[partition].flushes.onFlush(cleared) && partition > 0) return;
     this.writes.putCleared(store, partition, cleared);
     this.reopenMarkers(store, partition, cleared.ms);
   }

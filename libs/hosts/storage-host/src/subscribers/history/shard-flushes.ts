@@ -1,14 +1,20 @@
 /** The flushes in a shard's history. Every read needs them, so they are all in memory. */
 import { checksumOfRow, type Cleared, clearedKey, clearsDatabase, encodeCleared, isAfter } from '#libs/data/history';
+import { ALL_DATABASES } from '#libs/foundation/kernel';
 
 /** What a flush counts for against the history's limit. It is several times its size, because it also takes memory. */
 export const FLUSH_BYTES = 256;
+/** Beyond this number, flushes that removed nothing are left out. Up to it, they help to tell flushes apart across partitions. */
+const FEW_FLUSHES = 256;
+const EVERY_DATABASE = -1;
 
 export class ShardFlushes {
   /** Of all flushes, in any order. */
   checksum = 0;
   private list: Cleared[] = [];
   private readonly byDatabase = new Map<number, readonly Cleared[]>();
+  /** One bit for each database that may have changed since its last flush. */
+  private changed = EVERY_DATABASE;
 
   /** Oldest first. */
   get all(): readonly Cleared[] {
@@ -30,6 +36,17 @@ export class ShardFlushes {
       else low = middle + 1;
     }
     return low;
+  }
+
+  onChange(database: number): void {
+    this.changed |= 1 << database;
+  }
+
+  /** Takes a flush of the log, and returns whether it is worth keeping. */
+  onFlush({ database }: Cleared): boolean {
+    const flushed = this.changed & (database === ALL_DATABASES ? EVERY_DATABASE : 1 << database);
+    this.changed &= ~flushed;
+    return flushed !== 0 || this.list.length < FEW_FLUSHES;
   }
 
   /** Returns false if the flush is known. When a history is transferred, earlier flushes can arrive after later ones. */
