@@ -57,6 +57,7 @@ export class NodeEvents {
       this.reportLog(persistence, nowMs);
     }
     this.reportMemory(nowMs);
+    this.reportHistories();
     this.reportReplicas(replicas, nowMs);
   }
 
@@ -100,6 +101,16 @@ export class NodeEvents {
       if (nowMs < atMs + EVENT_INTERVAL_MS) continue;
       this.shortAtMs.delete(store);
       publish('MemoryPressureEnded', { nodeId, store });
+    }
+  }
+
+  /** The history has already merged and logged its incidents. */
+  private reportHistories(): void {
+    const { nodeId, stores, publish } = this.parts;
+    for (const { name, store, cause, partitions, untilMs } of stores.entryHistory?.takeIncidents() ?? []) {
+      const fields = { nodeId, store, cause, partitions: `${partitions.length}` };
+      if (name === 'HistoryLost') publish(name, { ...fields, untilMs: `${untilMs}` });
+      else publish(name, fields);
     }
   }
 

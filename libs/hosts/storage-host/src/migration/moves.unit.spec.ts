@@ -279,6 +279,7 @@ describe('a move', () => {
       forget: () => undefined,
       isArriving: () => false,
       notices: () => [],
+      takeIncidents: () => [],
       of: () => {
         throw new Error('nobody asks');
       },
