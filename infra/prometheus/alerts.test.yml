@@ -605,3 +605,100 @@ tests:
               description: No backup of all stores has been completed for more than 26 hours.
               runbook_url: docs/operations/runbooks.md#hypercachebackuptooold
       - { alertname: HyperCacheBackupTooOld, eval_time: 35m, exp_alerts: [] }
+
+  - interval: 1m
+    input_series:
+      - { series: 'hypercache_history_shortened{node="s1",store="a",cause="damaged"}', values: '0x9 1x10 0x80' }
+      - { series: 'hypercache_history_shortened{node="s2",store="a",cause="damaged"}', values: '0x9 1x10 0x80' }
+      - { series: 'hypercache_history_shortened{node="s1",store="young",cause="damaged"}', values: '0x100' }
+    alert_rule_test:
+      - { alertname: HyperCacheHistoryShort, eval_time: 5m, exp_alerts: [] }
+      - alertname: HyperCacheHistoryShort
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: warning, store: a, cause: damaged }
+            exp_annotations:
+              summary: 'The history of store a falls short of its retention: damaged'
+              description: Versions within the retention are lost, so keys cannot be restored to those times.
+              runbook_url: docs/operations/runbooks.md#hypercachehistoryshort
+      - { alertname: HyperCacheHistoryShort, eval_time: 25m, exp_alerts: [] }
+
+  - interval: 1m
+    input_series:
+      - { series: 'hypercache_history_needed_bytes{node="s1",store="a"}', values: '50x9 60x10' }
+      - { series: 'hypercache_history_limit_bytes{node="s1",store="a"}', values: '100x20' }
+      - { series: 'hypercache_history_needed_bytes{node="s1",store="b"}', values: '60x20' }
+      - { series: 'hypercache_history_limit_bytes{node="s1",store="b"}', values: '1000x20' }
+    alert_rule_test:
+      - { alertname: HyperCacheHistoryNearLimit, eval_time: 9m, exp_alerts: [] }
+      - alertname: HyperCacheHistoryNearLimit
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: warning, store: a }
+            exp_annotations:
+              summary: 'The current values of store a take 60% of MAXHISTORY'
+              description: If they outgrow the limit, the whole history is discarded.
+              runbook_url: docs/operations/runbooks.md#hypercachehistorynearlimit
+
+  - interval: 1m
+    input_series:
+      - { series: 'hypercache_history_damaged_partitions{node="s1",store="a"}', values: '0x9 2x4 0x90' }
+      - { series: 'hypercache_history_repairs_total{node="s1",store="a"}', values: '0x14 2x90' }
+      - { series: 'hypercache_history_repairs_total{node="s2",store="a"}', values: '0x100' }
+      - { series: 'hypercache_history_repairs_total{node="s3",store="a"}', values: '_x20 1x80' }
+      - { series: 'process_start_time_seconds{node="s2"}', values: '0x100' }
+      - { series: 'process_start_time_seconds{node="s3"}', values: '_x20 1200x80' }
+    alert_rule_test:
+      - { alertname: HyperCacheHistoryDamaged, eval_time: 5m, exp_alerts: [] }
+      - alertname: HyperCacheHistoryDamaged
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: warning, node: s1, store: a }
+            exp_annotations:
+              summary: 'The history of store a was damaged on s1'
+              description: The damage awaits repair, or was repaired in the last hour.
+              runbook_url: docs/operations/runbooks.md#hypercachehistorydamaged
+      - alertname: HyperCacheHistoryDamaged
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: warning, node: s1, store: a }
+            exp_annotations:
+              summary: 'The history of store a was damaged on s1'
+              description: The damage awaits repair, or was repaired in the last hour.
+              runbook_url: docs/operations/runbooks.md#hypercachehistorydamaged
+          - exp_labels: { severity: warning, node: s3, store: a }
+            exp_annotations:
+              summary: 'The history of store a was damaged on s3'
+              description: The damage awaits repair, or was repaired in the last hour.
+              runbook_url: docs/operations/runbooks.md#hypercachehistorydamaged
+      - { alertname: HyperCacheHistoryDamaged, eval_time: 90m, exp_alerts: [] }
+
+  - interval: 1m
+    input_series:
+      - { series: 'hypercache_history_disk_failing{node="s1"}', values: '0x9 1x20' }
+      - { series: 'hypercache_history_disk_failing{node="s2"}', values: '0x30' }
+      - { series: 'hypercache_history_lag_bytes{node="s2"}', values: '0x9 99000000x2 34000000x20' }
+      - { series: 'hypercache_history_lag_bytes{node="s3"}', values: '0x9 99000000x20' }
+    alert_rule_test:
+      - { alertname: HyperCacheHistoryDiskFailing, eval_time: 5m, exp_alerts: [] }
+      - alertname: HyperCacheHistoryDiskFailing
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: warning, node: s1 }
+            exp_annotations:
+              summary: 'The disk of s1 cannot keep its history up to date'
+              description: The disk is full, failing or too slow. Versions are lost if this lasts.
+              runbook_url: docs/operations/runbooks.md#hypercachehistorydiskfailing
+      - alertname: HyperCacheHistoryDiskFailing
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { severity: warning, node: s1 }
+            exp_annotations:
+              summary: 'The disk of s1 cannot keep its history up to date'
+              description: The disk is full, failing or too slow. Versions are lost if this lasts.
+              runbook_url: docs/operations/runbooks.md#hypercachehistorydiskfailing
+          - exp_labels: { severity: warning, node: s3 }
+            exp_annotations:
+              summary: 'The disk of s3 cannot keep its history up to date'
+              description: The disk is full, failing or too slow. Versions are lost if this lasts.
+              runbook_url: docs/operations/runbooks.md#hypercachehistorydiskfailing

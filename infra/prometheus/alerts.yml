@@ -365,3 +365,43 @@ groups:
           summary: The last backup is {{ $value | humanizeDuration }} old
           description: No backup of all stores has been completed for more than 26 hours.
           runbook_url: docs/operations/runbooks.md#hypercachebackuptooold
+
+  - name: hypercache-history
+    rules:
+      - alert: HyperCacheHistoryShort
+        expr: max by (store, cause) (hypercache_history_shortened) == 1
+        labels: { severity: warning }
+        annotations:
+          summary: 'The history of store {{ $labels.store }} falls short of its retention: {{ $labels.cause }}'
+          description: Versions within the retention are lost, so keys cannot be restored to those times.
+          runbook_url: docs/operations/runbooks.md#hypercachehistoryshort
+
+      - alert: HyperCacheHistoryNearLimit
+        expr: max by (store) (hypercache_history_needed_bytes / hypercache_history_limit_bytes) > 0.5
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The current values of store {{ $labels.store }} take {{ $value | humanizePercentage }} of MAXHISTORY'
+          description: If they outgrow the limit, the whole history is discarded.
+          runbook_url: docs/operations/runbooks.md#hypercachehistorynearlimit
+
+      # A repair at startup can precede the first scrape, so increase() does not see it.
+      - alert: HyperCacheHistoryDamaged
+        expr: |
+          hypercache_history_damaged_partitions > 0
+            or increase(hypercache_history_repairs_total[1h]) > 0
+            or (hypercache_history_repairs_total > 0 and on (node) time() - process_start_time_seconds < 3600)
+        labels: { severity: warning }
+        annotations:
+          summary: 'The history of store {{ $labels.store }} was damaged on {{ $labels.node }}'
+          description: The damage awaits repair, or was repaired in the last hour.
+          runbook_url: docs/operations/runbooks.md#hypercachehistorydamaged
+
+      - alert: HyperCacheHistoryDiskFailing
+        expr: hypercache_history_disk_failing == 1 or min_over_time(hypercache_history_lag_bytes[5m]) > 64 * 1024 * 1024
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The disk of {{ $labels.node }} cannot keep its history up to date'
+          description: The disk is full, failing or too slow. Versions are lost if this lasts.
+          runbook_url: docs/operations/runbooks.md#hypercachehistorydiskfailing

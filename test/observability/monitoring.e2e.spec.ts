@@ -107,6 +107,8 @@ describe('a Prometheus that scrapes a cluster', () => {
     await withRaw(cluster.gateways[0].ports.respPort, async (raw) => {
       const create = ['STORE', 'CREATE', 'tiered', 'ENGINE', 'tiered', 'MAXMEMORY', '2097152'];
       await eventually('the store exists', async () => expect(await raw.run(...create)).toMatch(/^OK$|exists/), 60_000);
+      const alter = ['STORE', 'ALTER', 'default', 'HISTORY', '1h'];
+      await eventually('a store keeps a history', async () => expect(await raw.run(...alter)).toBe('OK'));
       await eventually('a backup is recorded', async () => expect(await raw.run('HC.BACKUP', 'RECORD')).toBe('OK'));
     });
     await useStores();
@@ -169,6 +171,11 @@ describe('a Prometheus that scrapes a cluster', () => {
       const rules = groups.flatMap((group) => group.rules);
       expect(rules).toEqual(alertRules().map(() => expect.objectContaining({ health: 'ok' })));
     });
+  });
+
+  it('raises no alert for a young history', async () => {
+    expect(await samplesOf('hypercache_history_reach_seconds < hypercache_history_retention_seconds')).not.toEqual([]);
+    expect(await samplesOf('ALERTS{alertname=~"HyperCacheHistory.+"}')).toEqual([]);
   });
 
   it(

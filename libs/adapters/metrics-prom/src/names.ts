@@ -133,6 +133,54 @@ export const METRICS = {
     name: 'hypercache_disk_errors_total',
     help: 'Operations that failed because a value could not be read from disk, by tiered store.',
   },
+  historyReach: {
+    name: 'hypercache_history_reach_seconds',
+    help: 'How far back the history reaches in all partitions that this node serves, up to the retention, by store.',
+  },
+  historyRetention: {
+    name: 'hypercache_history_retention_seconds',
+    help: 'How far back the history is set to reach, by store.',
+  },
+  historyShortened: {
+    name: 'hypercache_history_shortened',
+    help: '1 while the history lacks versions that its retention would keep, by store and cause. A young history has 0.',
+  },
+  historyLost: {
+    name: 'hypercache_history_lost_partitions',
+    help: 'Served partitions that have lost versions within the retention, other than by a cut to the size limit, by store.',
+  },
+  historyDamaged: {
+    name: 'hypercache_history_damaged_partitions',
+    help: 'Partition replicas whose history is damaged and not yet repaired, by store.',
+  },
+  historyRepairs: {
+    name: 'hypercache_history_repairs_total',
+    help: 'Partition replicas whose history was repaired from another owner, by store.',
+  },
+  historyBytes: {
+    name: 'hypercache_history_bytes',
+    help: 'Size of the history before compression, by store.',
+  },
+  historyNeeded: {
+    name: 'hypercache_history_needed_bytes',
+    help: 'Estimated size of the current values in the history, by store.',
+  },
+  historyLimit: {
+    name: 'hypercache_history_limit_bytes',
+    help: 'Size limit of the history (MAXHISTORY), by store.',
+  },
+  historyLag: {
+    name: 'hypercache_history_lag_bytes',
+    help: 'Bytes of the event log that are not in the history yet.',
+  },
+  historyDiskBytes: {
+    name: 'hypercache_history_disk_bytes',
+    help: 'Size of the history’s files, while any store keeps a history.',
+  },
+  historyDiskFailing: {
+    name: 'hypercache_history_disk_failing',
+    help: '1 while the history’s disk is full, fails or hangs.',
+  },
   filterLookups: {
     name: 'hypercache_filter_lookups_total',
     help: 'Lookups that consulted the filter, by store.',

@@ -8,6 +8,7 @@ import {
   type StoreShards,
   type StoreStatistics,
 } from '#libs/hosts/storage-host';
+import { addHistoryMetrics } from './history-metrics.js';
 import { addStorageTransactionMetrics } from './transaction-metrics.js';
 
 type StoreTier = NonNullable<StoreShards['tier']>;
@@ -20,6 +21,7 @@ export function addStorageMetrics(registry: MetricsRegistry, host: StorageHost):
   addStoreCounters(registry, host);
   addFilterMetrics(registry, host);
   addDiskMetrics(registry, host);
+  addHistoryMetrics(registry, host);
   addStorageTransactionMetrics(registry, host);
   const { statistics } = host;
   const total = (value: () => number) => (): MetricSample[] => [{ labels: {}, value: value() }];
