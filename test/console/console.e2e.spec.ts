@@ -906,6 +906,37 @@ describe('the console of a cluster', () => {
     await run('STORE ALTER default HISTORY OFF');
   });
 
+  scenario('says what a history has lost, and lists the changes since then', async () => {
+    const untilSet = (field: string) =>
+      until(field, async () => new RegExp(`${field},[1-9]`).test(String(await run('STORE INFO outgrown'))), 60_000);
+    const open = (name: string) => page.evaluate(`location.hash = '#/${name}?store=outgrown'`);
+    await run('STORE CREATE outgrown HISTORY 1h MAXHISTORY 1mb');
+    await untilSet('history_since_ms');
+    await page.reload();
+    await run('SELECT outgrown');
+    try {
+      for (let i = 0; i < 30; i++) await run(`SET large:${i} ${'x'.repeat(50_000)}`);
+      await open('stores');
+      await page.getByText('The history is suspended on 3 nodes').waitFor();
+      await row('Stores', 'outgrown').getByText('check history').waitFor();
+      await open('changes');
+      await card('Changes').getByText('The history is suspended').waitFor();
+      await card('Changes').getByRole('alert').getByText('alone exceed').waitFor();
+
+      await run('STORE ALTER outgrown MAXHISTORY 1gb');
+      await untilSet('history_since_ms');
+      await open('stores');
+      await page.getByText(/are lost in \d+ partitions: the current values alone/).waitFor();
+      await run('DEL large:1');
+      await open('changes');
+      await page.getByText(/has lost changes before .*, because the current values alone/).waitFor();
+      await row('Changes', 'large:1').getByText('deleted').waitFor();
+    } finally {
+      await run('SELECT default');
+      await run('STORE DROP outgrown');
+    }
+  });
+
   scenario('drains a node after asking, and shows the moves', async () => {
     for (let i = 0; i < 1000; i++) redis.send('SET', `key:${i}`, 'x'.repeat(2000));
     await redis.replies(1000, LIMIT_MS);

@@ -1,6 +1,6 @@
 /** The requests that list the changes in a database's history, and undo them. */
 import { timeArgument } from '../data/times.js';
-import { get, post, storePath } from './client.js';
+import { ApiError, get, post, storePath } from './client.js';
 import type { Database } from './keys.js';
 import type { ChangePage, Undone } from './replies.js';
 
@@ -36,4 +36,17 @@ export function readChanges(
 export function undo({ store, database, filter }: Selection, isDryRun: boolean): Promise<Undone> {
   const json = { ...fieldsOf(filter), match: filter.match ?? '*', dry_run: isDryRun };
   return post(`${storePath(store)}/undo`, json, { database });
+}
+
+/** Where a history begins, and why if it has lost the earlier versions. */
+export interface HistoryStart {
+  readonly firstMs: number;
+  readonly cause: string | undefined;
+}
+
+/** Returns undefined for any error other than a time before the history. */
+export function historyStartOf(error: unknown): HistoryStart | undefined {
+  if (!(error instanceof ApiError) || error.code !== 'HISTORY_TRIMMED') return undefined;
+  const found = /first=(\d+)(?:.*, because (.+))?/.exec(error.detail);
+  return found === null ? undefined : { firstMs: Number(found[1]), cause: found[2] };
 }

@@ -76,6 +76,18 @@ export interface StoreStatistics {
   readonly history_since_ms: number;
   readonly history_progress: number;
   readonly history_bytes: number;
+  readonly history_cut_ms: number;
+  readonly history_lost_shards: number;
+  readonly history_lost_ms: number;
+  readonly history_loss_cause: string;
+  readonly history_damaged_shards: number;
+  readonly history_awaited_shards: number;
+  readonly history_repairs: number;
+  readonly history_lag_bytes: number;
+  readonly history_needed_bytes: number;
+  readonly history_failing_nodes: number;
+  readonly history_suspended_nodes: number;
+  readonly history_disk_bytes: number;
 }
 
 export interface Store {
@@ -84,6 +96,7 @@ export interface Store {
   readonly policy: string;
   readonly replicas: number;
   readonly history_ms: number;
+  readonly max_history_bytes: number;
   readonly filter: { readonly enabled: boolean };
   readonly [setting: string]: unknown;
 }

@@ -5,8 +5,9 @@ import type { Store, StoreStatistics } from '../api/replies.js';
 import { SessionContext } from '../api/session.js';
 import { usePolled, useResource } from '../api/use-resource.js';
 import { formatBytes, formatCount, formatPercent, formatTime } from '../data/format.js';
+import { historyProblems } from '../data/history-problems.js';
 import { Allowed } from '../parts/allowed.js';
-import { Badge, Failure, Loaded } from '../parts/feedback.js';
+import { Badge, Failure, Loaded, Notices } from '../parts/feedback.js';
 import { DialogButton, fieldText } from '../parts/form.js';
 import { Card, Table } from '../parts/layout.js';
 import { keysLink, useRoute } from '../route.js';
@@ -64,7 +65,10 @@ export function StoresPage(): ReactNode {
         >
           <SettingList store={selected} />
           {selected.history_ms > 0 && (
-            <HistoryState statistics={statistics.data?.stores.find(({ store }) => store === selected.name)} />
+            <HistoryState
+              store={selected}
+              statistics={statistics.data?.stores.find(({ store }) => store === selected.name)}
+            />
           )}
         </Card>
       )}
@@ -72,15 +76,26 @@ export function StoresPage(): ReactNode {
   );
 }
 
-function HistoryState({ statistics }: { readonly statistics: StoreStatistics | undefined }): ReactNode {
+function HistoryState({ store, statistics }: Omit<StoreRowProps, 'isSelected'>): ReactNode {
   if (statistics === undefined) return undefined;
-  const { history_since_ms: sinceMs, history_progress: progress, history_bytes: bytes } = statistics;
+  const {
+    history_since_ms: sinceMs,
+    history_progress: progress,
+    history_bytes: bytes,
+    history_disk_bytes: diskBytes,
+  } = statistics;
+  const problems = historyProblems(statistics, store.max_history_bytes);
+  const isIntact = problems.length === 0;
   return (
-    <p className={sinceMs === 0 ? 'notice' : 'good'}>
-      {sinceMs === 0
-        ? `Keys cannot be restored yet: ${formatPercent(progress)} of the partitions have a history.`
-        : `The history is complete since ${formatTime(sinceMs)}, and takes ${formatBytes(bytes)} on all nodes.`}
-    </p>
+    <>
+      <Notices texts={problems} />
+      <p className={isIntact ? (sinceMs === 0 ? 'notice' : 'good') : 'muted'}>
+        {sinceMs === 0
+          ? `Keys cannot be restored yet: ${formatPercent(progress)} of the partitions have a history.`
+          : `The history ${isIntact ? 'is complete since' : 'begins at'} ${formatTime(sinceMs)}, and takes ${formatBytes(bytes)} on all nodes.`}
+        {diskBytes > 0 && ` The history files of all stores take ${formatBytes(diskBytes)}.`}
+      </p>
+    </>
   );
 }
 
@@ -107,7 +122,15 @@ function StoreRow({ store, isSelected, statistics: figures }: StoreRowProps): Re
         {figures?.replicas ?? store.replicas}
         {figures && figures.replicas < store.replicas && <span className="muted"> rising to {store.replicas}</span>}
       </td>
-      <td>{figures && <Badge state={figures.health} />}</td>
+      <td>
+        {figures && <Badge state={figures.health} />}
+        {figures && historyProblems(figures, store.max_history_bytes).length > 0 && (
+          <>
+            {' '}
+            <Badge state="check history" />
+          </>
+        )}
+      </td>
       <td>{figures && formatCount(figures.keys)}</td>
       <td>
         {figures && formatBytes(figures.used_bytes)}

@@ -16,6 +16,14 @@ export function Badge({ state }: { readonly state: string }): ReactNode {
   return <span className={`badge ${TONES[state] ?? 'warning'}`}>{state}</span>;
 }
 
+export function Notices({ texts }: { readonly texts: readonly string[] }): ReactNode {
+  return texts.map((text) => (
+    <p key={text} className="notice">
+      {text}
+    </p>
+  ));
+}
+
 export function Failure({ error, children }: { readonly error?: Error; readonly children?: ReactNode }): ReactNode {
   return (
     error !== undefined && (

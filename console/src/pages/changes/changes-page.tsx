@@ -1,14 +1,16 @@
 /** Lists who changed which keys, and undoes the listed changes. The filter is part of the page's address. */
 import { type ReactNode, type SubmitEvent, useState } from 'react';
-import { type ChangeFilter, type Selection, UNDO_ROUTE } from '../../api/changes.js';
+import { type ChangeFilter, type HistoryStart, type Selection, UNDO_ROUTE } from '../../api/changes.js';
 import { hasCode } from '../../api/client.js';
-import type { Undone } from '../../api/replies.js';
+import type { StoreStatistics, Undone } from '../../api/replies.js';
 import { useMay } from '../../api/session.js';
+import { usePolled } from '../../api/use-resource.js';
 import { decoded } from '../../data/bytes.js';
 import { counted, formatExactTime } from '../../data/format.js';
+import { historyOutages } from '../../data/history-problems.js';
 import { AUTHOR_COLUMNS, AuthorCells, hasAuthors } from '../../parts/author.js';
 import { BytesText } from '../../parts/bytes-text.js';
-import { Empty, Loaded } from '../../parts/feedback.js';
+import { Empty, Loaded, Notices } from '../../parts/feedback.js';
 import { fieldText } from '../../parts/form.js';
 import { AffectedKeys } from '../../parts/key-names.js';
 import { Card, Table } from '../../parts/layout.js';
@@ -103,12 +105,14 @@ function ChangesCard({ selection, onUndo }: ChangesCardProps): ReactNode {
   );
   return (
     <Card title="Changes" aside={undoButton}>
-      {hasCode(list.error, 'NO_HISTORY') ? (
+      <Outages store={selection.store} />
+      {isHistoryOff(list.error) ? (
         <Empty>This store keeps no history. You can turn it on in the store’s settings.</Empty>
       ) : (
         <Loaded resource={list}>
           {(data) => (
             <>
+              {data.loss && <Loss {...data.loss} />}
               <Progress data={data} list={list} />
               <ChangeTable selection={selection} data={data} />
             </>
@@ -117,6 +121,26 @@ function ChangesCard({ selection, onUndo }: ChangesCardProps): ReactNode {
       )}
       {isUndoing && <UndoDialog selection={selection} onUndo={onUndo} onClose={() => setUndoing(false)} />}
     </Card>
+  );
+}
+
+/** A suspended history has the same code, and its error says why. */
+function isHistoryOff(error: Error | undefined): boolean {
+  return hasCode(error, 'NO_HISTORY') && error?.message.includes('alone exceed') !== true;
+}
+
+function Outages({ store }: { readonly store: string }): ReactNode {
+  const { data } = usePolled<{ stores: StoreStatistics[] }>('cluster/stats');
+  const statistics = data?.stores.find((each) => each.store === store);
+  return statistics && <Notices texts={historyOutages(statistics)} />;
+}
+
+function Loss({ firstMs, cause }: HistoryStart): ReactNode {
+  return (
+    <p role="status" className="notice">
+      The history has lost changes before {formatExactTime(firstMs)}
+      {cause && `, because ${cause}`}. Only the changes since then are listed.
+    </p>
   );
 }
 
@@ -139,7 +163,8 @@ function Progress({ data, list }: { readonly data: ChangeList; readonly list: Ch
 }
 
 function ChangeTable({ selection, data }: { readonly selection: Selection; readonly data: ChangeList }): ReactNode {
-  const { changes, cursor } = data;
+  const { changes, cursor, loss } = data;
+  const none = loss === undefined ? 'No changes found.' : 'No changes found after the loss.';
   const showsAuthors = hasAuthors(changes);
   return (
     <>
@@ -148,7 +173,7 @@ function ChangeTable({ selection, data }: { readonly selection: Selection; reado
       )}
       <Table
         columns={['Time', 'Key', 'Cause', ...(showsAuthors ? AUTHOR_COLUMNS : [])]}
-        empty={cursor === null ? 'No changes found.' : 'No changes found so far.'}
+        empty={cursor === null ? none : 'No changes found so far.'}
       >
         {changes.map((change) => (
           <ChangeRow key={change.id} selection={selection} change={change} showsAuthor={showsAuthors} />

@@ -1,6 +1,5 @@
 /** Makes the dry run of an undo. A period that begins before the history is shortened, because the gateway refuses it. */
-import { type Selection, undo } from '../../api/changes.js';
-import { ApiError } from '../../api/client.js';
+import { historyStartOf, type Selection, undo } from '../../api/changes.js';
 import type { Undone } from '../../api/replies.js';
 
 /** Trimming can move the history's start between two attempts. */
@@ -17,15 +16,9 @@ export async function previewUndo(selection: Selection, isWanted: () => boolean)
     try {
       return { outcome: await undo({ ...selection, filter }, true), isShortened: attempt > 1 };
     } catch (error) {
-      const firstMs = refusedBeforeMs(error);
+      const firstMs = historyStartOf(error)?.firstMs;
       if (firstMs === undefined || attempt === MAX_ATTEMPTS || !isWanted()) throw error;
       filter = { ...filter, from: String(firstMs) };
     }
   }
-}
-
-/** Returns undefined for any error other than a time before the history. */
-function refusedBeforeMs(error: unknown): number | undefined {
-  const first = error instanceof ApiError && error.code === 'HISTORY_TRIMMED' && /first=(\d+)/.exec(error.detail);
-  return first ? Number(first[1]) : undefined;
 }

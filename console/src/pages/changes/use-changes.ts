@@ -1,7 +1,9 @@
 /** Loads the selected changes in bounded portions. The gateway returns them by key, so they are sorted here. */
 import { useState } from 'react';
-import { readChanges, type Selection } from '../../api/changes.js';
-import type { Change } from '../../api/replies.js';
+import { type HistoryStart, historyStartOf, readChanges, type Selection } from '../../api/changes.js';
+import { get, storePath } from '../../api/client.js';
+import type { Change, StoreStatistics } from '../../api/replies.js';
+import { useMay } from '../../api/session.js';
 import { type Resource, useResource } from '../../api/use-resource.js';
 
 const PAGE_CHANGES = 500;
@@ -20,6 +22,8 @@ export interface ChangeList {
   /** Null once the list is complete. */
   readonly cursor: string | null;
   readonly loads: number;
+  /** Present if the selected period reaches into a loss. The list then begins after it. */
+  readonly loss?: HistoryStart | undefined;
 }
 
 const NOTHING: ChangeList = { changes: [], cursor: '0', loads: 0 };
@@ -33,7 +37,8 @@ export interface Changes extends Resource<ChangeList> {
 /** The selection must stay the same while the component is mounted. */
 export function useChanges(selection: Selection): Changes {
   const [previous, setPrevious] = useState(NOTHING);
-  const list = useResource('changes', (isWanted) => extended(selection, previous, isWanted), {
+  const mayReadStatistics = useMay('GET stores/{store}/stats');
+  const list = useResource('changes', (isWanted) => extended(selection, previous, isWanted, mayReadStatistics), {
     revision: previous.loads,
   });
   return {
@@ -43,16 +48,38 @@ export function useChanges(selection: Selection): Changes {
   };
 }
 
-async function extended(selection: Selection, previous: ChangeList, isWanted: () => boolean): Promise<ChangeList> {
-  const changes = [...previous.changes];
+async function extended(
+  selection: Selection,
+  previous: ChangeList,
+  isWanted: () => boolean,
+  mayReadStatistics: boolean,
+): Promise<ChangeList> {
+  let changes = [...previous.changes];
+  let nextId = changes.reduce((next, { id }) => Math.max(next, id + 1), 0);
   const wanted = changes.length + CHANGES_PER_LOAD;
-  let { cursor } = previous;
+  let { cursor, loss } = previous;
   for (let i = 0; i < MAX_REQUESTS_PER_LOAD && cursor !== null && changes.length < wanted && isWanted(); i++) {
-    const page = await readChanges(selection, cursor, PAGE_CHANGES);
-    for (const change of page.changes) changes.push({ ...change, id: changes.length });
-    cursor = page.cursor;
+    const filter = loss === undefined ? selection.filter : { ...selection.filter, from: String(loss.firstMs) };
+    try {
+      const page = await readChanges({ ...selection, filter }, cursor, PAGE_CHANGES);
+      for (const change of page.changes) changes.push({ ...change, id: nextId++ });
+      cursor = page.cursor;
+    } catch (error) {
+      const start = historyStartOf(error);
+      if (start === undefined || start.firstMs <= (loss?.firstMs ?? 0)) throw error;
+      // The error is about one partition. The store's start saves a refusal by each of the others.
+      const firstMs = Math.max(start.firstMs, mayReadStatistics ? await storeStartMs(selection.store) : 0);
+      loss = { ...start, firstMs };
+      changes = changes.filter((change) => (change.at_ms ?? 0) >= firstMs);
+    }
   }
-  return { changes: changes.toSorted(newestFirst), cursor, loads: previous.loads + 1 };
+  return { changes: changes.toSorted(newestFirst), cursor, loads: previous.loads + 1, loss };
+}
+
+/** Returns 0 if it is unknown. */
+async function storeStartMs(store: string): Promise<number> {
+  const statistics = await get<StoreStatistics>(`${storePath(store)}/stats`).catch(() => undefined);
+  return statistics?.history_since_ms ?? 0;
 }
 
 /** Within a millisecond, the version orders the changes of one key. */
