@@ -1,11 +1,12 @@
 /** The rules of `doctor` and `status`: what is wrong with a cluster, and what to do about it. */
 import { busyWorkOf, isRetired, isRunning, namesIn, type ClusterState, type Member } from './cluster-state.js';
 import type { AdminError } from './failures.js';
-import { durationText, percentText, plural, sizeText } from './format.js';
+import { type Finding, SEVERITIES } from './finding.js';
+import { percentText, plural, sizeText } from './format.js';
+import { historyFindings, withoutHistorySymptoms } from './history-findings.js';
 import { RUNBOOKS, type Runbook } from './runbooks.js';
 import type { Store } from './stores.js';
 
-const SEVERITIES = ['critical', 'warning', 'notice'] as const;
 const NODE_MEMORY_WARNING_RATIO = 0.95;
 /** Disk space is low below both of these. That is at least twice the space at which writes are refused. */
 const LOW_DISK_RATIO = 0.2;
@@ -13,16 +14,7 @@ const LOW_DISK_BYTES = 2 * 1024 ** 3;
 
 export type Health = 'ok' | 'degraded' | 'critical';
 
-export interface Finding {
-  /** `critical`: requests or failovers fail. `warning`: they are at risk. `notice`: a state that may be intended. */
-  readonly severity: (typeof SEVERITIES)[number];
-  /** A stable name for scripts. */
-  readonly code: string;
-  readonly node?: string;
-  readonly problem: string;
-  readonly action: string;
-  readonly runbook: Runbook;
-}
+export type { Finding };
 
 /** Returns the most severe findings first. */
 export function diagnose(state: ClusterState, stores: readonly Store[] = [], nowMs: number = Date.now()): Finding[] {
@@ -40,10 +32,10 @@ export function diagnose(state: ClusterState, stores: readonly Store[] = [], now
     ...durableStores(state, stores),
     ...volatileReplicas(state, stores),
     ...unreplicatedTiers(stores),
-    ...shortHistories(stores, nowMs),
+    ...historyFindings(stores, nowMs),
     ...maintenance(state),
   ];
-  return bySeverity(findings);
+  return bySeverity(withoutHistorySymptoms(findings));
 }
 
 export function bySeverity(findings: readonly Finding[]): Finding[] {
@@ -309,26 +301,6 @@ function* unreplicatedTiers(stores: readonly Store[]): Iterable<Finding> {
       problem: `The tiered store ${String(name)} has one replica, so it does not survive the loss of a storage node.`,
       action: `Run STORE ALTER ${String(name)} REPLICAS ${factor}, unless that is intended.`,
       runbook: RUNBOOKS.durability,
-    };
-  }
-}
-
-function* shortHistories(stores: readonly Store[], nowMs: number): Iterable<Finding> {
-  for (const store of stores) {
-    const [cutMs, retentionMs] = [Number(store['history_cut_ms'] ?? 0), Number(store['history_ms'] ?? 0)];
-    if (cutMs === 0 || retentionMs === 0) continue;
-    const name = String(store['name']);
-    // This machine's clock may differ from those of the storage nodes.
-    const reachMs = Math.min(Math.max(nowMs - cutMs, 0), retentionMs);
-    const limit = sizeText(Number(store['max_history_bytes']));
-    yield {
-      severity: 'warning',
-      code: 'history-cut-short',
-      problem:
-        `The history of store ${name} reaches back ${durationText(reachMs)} of its ${durationText(retentionMs)} retention, ` +
-        `because it is limited to ${limit} per storage node.`,
-      action: `Raise the limit with STORE ALTER ${name} MAXHISTORY <size>, or shorten the retention with HISTORY <time>.`,
-      runbook: RUNBOOKS.historyRetention,
     };
   }
 }

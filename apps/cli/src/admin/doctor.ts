@@ -5,6 +5,7 @@ import { readClusterState } from './cluster-state.js';
 import { accessFinding, bySeverity, diagnose, healthOf, type Finding } from './diagnosis.js';
 import { EXIT_CODES, failureOf } from './failures.js';
 import { plural } from './format.js';
+import { withNodeReports } from './history-findings.js';
 import { readImportFindings } from './import-findings.js';
 import type { Output } from './output.js';
 import { readStores } from './stores.js';
@@ -14,7 +15,7 @@ export async function runDoctor({ gateway, output, interrupt }: AdminContext): P
   try {
     // The statistics would wait for a busy node. They may also wait for a failed one, so the state is read again after them.
     const isAnyBusy = Boolean((await readClusterState(gateway)).info['busy_nodes']);
-    const stores = isAnyBusy ? [] : await readStores(gateway);
+    const stores = isAnyBusy ? [] : await withNodeReports(gateway, await readStores(gateway));
     findings = diagnose(await readClusterState(gateway), stores);
     // Reading a key would wait for a node that is busy or unavailable.
     if (!isAnyBusy && healthOf(findings) !== 'critical') findings.push(...(await readImportFindings(gateway)));
