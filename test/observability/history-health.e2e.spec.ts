@@ -1,57 +1,51 @@
-// What `doctor`, REST and the metrics say while a store outgrows its history, on a standalone service in this process.
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+// What `doctor`, REST and the metrics say while a store of a standalone server outgrows its history.
+import { execFile } from 'node:child_process';
 import { join } from 'node:path';
-import type { RunningService } from '#libs/server/service';
-import type { Finding } from '../../apps/cli/src/admin/diagnosis.js';
-import { runDoctor } from '../../apps/cli/src/admin/doctor.js';
-import { Output } from '../../apps/cli/src/admin/output.js';
-import { RespClient } from '../../apps/cli/src/connection/resp-client.js';
-import { startInProcess } from '../../apps/standalone/src/in-process.support.spec.js';
+import { type Standalone, startStandalone } from '../support/hypercache.js';
+import { RawConnection } from '../support/raw-connection.js';
+import { ROOT } from '../support/source-tree.js';
 import { until } from '../support/until.js';
 
 const WAIT_MS = 60_000;
 
-let folder: string;
-let service: RunningService;
-let gateway: RespClient;
+let server: Standalone;
+let redis: RawConnection;
 let keys = 0;
 
-const run = (line: string) => gateway.run(...(line.split(' ') as [string]));
+const run = (line: string) => redis.run(...line.split(' '));
 const statistics = async () =>
-  (await fetch(`http://127.0.0.1:${service.report.httpPort}/api/v1/stores/default/stats`)).json();
+  (await fetch(`http://127.0.0.1:${server.service.ports.httpPort}/api/v1/stores/default/stats`)).json();
 const untilSet = (field: string) => until(`${field} is set`, async () => (await statistics())[field] > 0, WAIT_MS);
 
 async function growTo(megabytes: number): Promise<void> {
   while (keys < megabytes * 20) await run(`SET key${keys++} ${'x'.repeat(50_000)}`);
 }
 
-async function findings(): Promise<Finding[]> {
-  let printed = '';
-  const stream = { write: (text: string) => (printed += text) };
-  await runDoctor({ gateway, output: new Output(stream, stream, true), interrupt: new AbortController().signal });
+async function findings() {
+  const address = `127.0.0.1:${server.service.ports.respPort}`;
+  const args = [join(ROOT, 'dist/apps/cli/src/main.js'), 'doctor', '--json', '--gateways', address];
+  const printed = await new Promise<string>((resolve) =>
+    execFile(process.execPath, args, (_error, stdout) => resolve(stdout)),
+  );
   return JSON.parse(printed).findings.filter(({ code }) => code.startsWith('history-'));
 }
 
 /** Returns the history's samples by the end of their name, and the causes of a short reach. */
 async function metrics() {
-  const text = await (await fetch(`http://127.0.0.1:${service.report.adminPort}/metrics`)).text();
+  const { body: text } = await server.service.admin('/metrics');
   const samples = [...text.matchAll(/^hypercache_history_(\w+)\{.*\} (\S+)$/gm)];
   const causes = [...text.matchAll(/^hypercache_history_shortened\{.*cause="(.+?)".* 1$/gm)].map(([, cause]) => cause);
   return { ...Object.fromEntries(samples.map(([, name, value]) => [name, Number(value)])), causes };
 }
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'hc-history-health-'));
-  service = await startInProcess({ HC_DATA_DIR: folder });
-  gateway = new RespClient({ host: '127.0.0.1', port: service.report.respPort }, undefined);
-  await gateway.open({});
-}, WAIT_MS);
+  server = await startStandalone({ HC_PARTITIONS: '4' });
+  redis = await RawConnection.open(server.service.ports.respPort);
+}, 4 * WAIT_MS);
 
 afterAll(async () => {
-  gateway.close();
-  await service.stop();
-  rmSync(folder, { recursive: true });
+  redis?.close();
+  await server?.stop();
 });
 
 it(
