@@ -717,6 +717,15 @@ describe('stores', () => {
   });
 
   it.each([
+    [2, 4],
+    [8, 8],
+  ])('raise a MAXHISTORY of %i MiB in the default store at a restart, but never lower it', (before, after) => {
+    const stores = [storeFromPreset('general', { name: 'default', maxHistoryBytes: before * MIB })];
+    const next = restarted(new World({ stores }).formed('s1'), { minDefaultHistoryBytes: 4 * MIB });
+    expect(next.table.stores[0].maxHistoryBytes).toBe(after * MIB);
+  });
+
+  it.each([
     [0, 60_000, 0],
     [1_000, 60_000, 0],
     [60_000, 60_000, 0],

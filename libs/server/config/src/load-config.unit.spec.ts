@@ -451,6 +451,15 @@ describe('the history of the store default', () => {
     expect(retentions(given)).toEqual({ default: ms });
   });
 
+  it('takes the disk limit of only that store from HC_MAX_HISTORY', () => {
+    const config = load({ yaml: 'stores: [{ name: other }]', env: { HC_MAX_HISTORY: '4gb' } });
+    const limits = config.stores.map((store) => [
+      store.name,
+      storeDefinition(store, storeDefaults(config)).maxHistoryBytes,
+    ]);
+    expect(Object.fromEntries(limits)).toEqual({ default: 4 * 2 ** 30, other: 2 ** 30 });
+  });
+
   it('overrides only that store, and only if it is on', () => {
     const yaml = 'stores: [{ name: default, history_ms: 5000 }, { name: cold, engine: tiered }]';
     expect(retentions({ yaml, argv: ['--history', '1s'] })).toEqual({ default: 1_000, cold: 0 });

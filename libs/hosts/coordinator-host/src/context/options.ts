@@ -105,6 +105,8 @@ export interface CoordinatorOptions {
   readonly defaultStoreChanges?: StoreChanges | undefined;
   /** The retention of an existing store `default` is raised to this whenever this coordinator becomes the leader. */
   readonly minDefaultHistoryMs?: number;
+  /** Its `MAXHISTORY` is raised to this in the same way. */
+  readonly minDefaultHistoryBytes?: number;
 }
 
 /** The options that have no default. */

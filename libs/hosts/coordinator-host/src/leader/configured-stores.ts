@@ -32,14 +32,16 @@ export function alterDefaultStore(
   else warnOfSharedFailover(DEFAULT_STORE_NAME, stateManager, log);
 }
 
-/** Never shortens the retention, because an election would then discard versions that STORE ALTER asked to keep. */
+/** Never lowers the retention or the limit, because an election would then discard versions that STORE ALTER asked to keep. */
 export function extendDefaultHistory(
-  { minDefaultHistoryMs: historyMs = 0 }: CoordinatorOptions,
+  { minDefaultHistoryMs: historyMs = 0, minDefaultHistoryBytes: maxHistoryBytes = 0 }: CoordinatorOptions,
   stateManager: StateManager,
   log: LimitedLog,
 ): void {
   const store = stateManager.state.table?.stores.find(({ name }) => name === DEFAULT_STORE_NAME);
-  if (store !== undefined && store.historyMs < historyMs) alterDefaultStore({ historyMs }, stateManager, log);
+  if (store === undefined) return;
+  if (store.maxHistoryBytes < maxHistoryBytes) alterDefaultStore({ maxHistoryBytes }, stateManager, log);
+  if (store.historyMs < historyMs) alterDefaultStore({ historyMs }, stateManager, log);
 }
 
 function warnOfSharedFailover(name: string, { state }: StateManager, log: LimitedLog): void {

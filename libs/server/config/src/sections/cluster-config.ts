@@ -1,9 +1,16 @@
-import { CLUSTER_LIMITS, DEFAULT_REPLICATION_FACTOR, FEATURE_LEVEL, FIRST_FEATURE_LEVEL } from '#libs/control/cluster';
+import {
+  CLUSTER_LIMITS,
+  DEFAULT_REPLICATION_FACTOR,
+  FEATURE_LEVEL,
+  FIRST_FEATURE_LEVEL,
+  STORE_LIMITS,
+} from '#libs/control/cluster';
 import { SLOT_COUNT } from '#libs/foundation/kernel';
 import { FailureDetectorConfig } from './failure-detector-config.js';
 import { RingConfig } from './ring-config.js';
 import {
   BooleanSetting,
+  BytesSetting,
   ChoiceSetting,
   IntegerSetting,
   MillisecondsSetting,
@@ -175,6 +182,16 @@ export class ClusterConfig {
     flag: 'history',
   })
   history = 0;
+
+  @BytesSetting({
+    doc: 'The `MAXHISTORY` of the store `default`. In an existing store, it raises the limit but never lowers it.',
+    defaultText: 'the store’s own',
+    omittable: true,
+    env: ['HC_MAX_HISTORY'],
+    min: STORE_LIMITS.minMemoryBytes,
+    max: STORE_LIMITS.maxMemoryBytes,
+  })
+  maxHistory: number | undefined;
 
   @MillisecondsSetting({
     doc:

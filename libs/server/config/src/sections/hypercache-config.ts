@@ -108,6 +108,7 @@ export function storeDefaults({ memory, cluster }: HyperCacheConfig): StoreDefau
     replicas: cluster.replicationFactor,
     isDefaultDurable: cluster.durable,
     defaultHistoryMs: cluster.history,
+    defaultMaxHistoryBytes: cluster.maxHistory,
   };
 }
 

@@ -267,6 +267,8 @@ export type StoreDefaults = Pick<StoreDefinition, 'memoryLimitBytes' | 'replicas
   readonly isDefaultDurable?: boolean;
   /** Overrides the retention of the store `default`, unless it is 0. */
   readonly defaultHistoryMs?: number;
+  /** Overrides the history's disk limit in the store `default`. */
+  readonly defaultMaxHistoryBytes?: number | undefined;
 };
 
 /** Returns the store's definition, with omitted settings taken from the preset of its type. */
@@ -289,7 +291,7 @@ export function storeDefinition(store: StoreConfig, defaults: StoreDefaults): St
     engine: store.engine,
     maxDiskBytes: store.maxDisk,
     historyMs,
-    maxHistoryBytes: store.maxHistory,
+    maxHistoryBytes: (name === DEFAULT_STORE_NAME && defaults.defaultMaxHistoryBytes) || store.maxHistory,
     consistency: durable && store.consistency === 'one' ? undefined : store.consistency,
     failover: store.failover,
     conflicts: store.conflicts,

@@ -86,6 +86,7 @@ function coordinatorOf(context: ServiceContext): CoordinatorHost {
       defaultStoreChanges: context.role === 'standalone' ? defaultStoreChanges(context.config) : undefined,
       ...(cluster.durable && { defaultStoreChanges: { durable: true } }),
       minDefaultHistoryMs: cluster.history,
+      minDefaultHistoryBytes: cluster.maxHistory ?? 0,
     },
   });
   host.onFailed = (error) => endFailed(error, timers);
