@@ -293,4 +293,23 @@ describe('scaling the chart down', () => {
     },
     2 * LIMIT_MS,
   );
+
+  it(
+    'lets the job log in with a new secret during a password change, and refuses the old password after a restart',
+    async () => {
+      secrets['next-auth'] = { password: 'next-password' };
+      const next = { auth: { existingSecret: 'next-auth' } };
+      const setUser = (...rules: string[]) => clients['default'].call('ACL', 'SETUSER', 'default', ...rules);
+      await setUser('>next-password');
+      expect([await runJob(5), await runJob(5, next)]).toMatchObject([{ code: 0 }, { code: 0 }]);
+      await setUser('resetpass', '>next-password');
+      await expect(clients['default'].auth('my-password')).rejects.toThrow('WRONGPASS');
+      for (const client of Object.values(clients)) client.disconnect();
+      await gateway.terminate();
+      gateway.configure({ HC_PASSWORD: 'next-password' });
+      await gateway.start(LIMIT_MS);
+      expect([await runJob(5), await runJob(5, next)]).toMatchObject([outcome(1, '401'), { code: 0 }]);
+    },
+    2 * LIMIT_MS,
+  );
 });
