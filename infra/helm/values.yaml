@@ -5,6 +5,8 @@ image:
   repository: hypercache
   # The chart's appVersion if empty. A role's imageTag overrides it.
   tag: ''
+  # Each role has its own image. A digest (sha256:...) replaces its tag. For NATS, put the digest into nats.image.
+  digest: { coordinator: '', storage: '', gateway: '' }
   pullPolicy: IfNotPresent
   pullSecrets: []
 
@@ -18,6 +20,8 @@ cluster:
   # How long the store `default` keeps earlier versions, such as 24h or 7d; off if empty. In an existing cluster, it turns
   # history on or extends it, but never shortens it.
   history: ''
+  # The disk limit of that history on each storage node, such as 4gb; 1gb if empty. It never lowers an existing limit.
+  maxHistory: ''
 
 # Settings of all roles by variable name, such as HC_LOG_LEVEL: DEBUG. Lists and mappings are passed as JSON. Each role also has
 # `settings` of its own, and `extraEnv` for variables that come from secrets.
@@ -49,6 +53,24 @@ tls:
 antiAffinity: required
 # DoNotSchedule enforces an even spread of each role over the zones, and needs a zone label on every Kubernetes node.
 zoneSpread: ScheduleAnyway
+
+# These six values apply to all pods, and merge with the chart's defaults. The sections coordinator, storage, gateway, nats,
+# backup, updater and scaleDown accept them too.
+podLabels: {}
+priorityClassName: ''
+# Its terms are added to those of antiAffinity.
+affinity: {}
+# The default is user, group and fsGroup 1000, with the runtime's seccomp profile. '' removes a field.
+podSecurityContext: {}
+extraVolumes: []
+extraVolumeMounts: []
+
+# The account of all pods except the updater, which has its own. Its token is not mounted.
+serviceAccount:
+  create: false
+  # If empty, <name> with `create`, and otherwise the namespace's default account.
+  name: ''
+  annotations: {}
 
 # The job that drains surplus storage nodes before an upgrade or a rollback removes them.
 scaleDown:
@@ -141,6 +163,8 @@ gateway:
     targetCpuPercent: 70
   service:
     type: ClusterIP
+    # The networks that may use a LoadBalancer, such as 10.0.0.0/8.
+    loadBalancerSourceRanges: []
     annotations: {}
   resources:
     requests: { cpu: '1', memory: 512Mi }
@@ -179,4 +203,9 @@ nats:
 serviceMonitor:
   enabled: false
   interval: 15s
+  labels: {}
+
+# The alert rules of infra/prometheus/alerts.yml. They need the Prometheus Operator, and assume one cluster per Prometheus.
+prometheusRule:
+  enabled: false
   labels: {}

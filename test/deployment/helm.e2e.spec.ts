@@ -6,6 +6,7 @@ import { ensureBuilt, temporaryFolder } from '../support/hypercache.js';
 import { runProgram } from '../support/programs.js';
 import { readText, ROOT } from '../support/source-tree.js';
 import { helm, preparePod, render, userSecrets, workload, type Manifest } from './helm-chart.js';
+import { DATABASE_TERM, PLATFORM_VALUES, REQUIRED } from './platform-values.js';
 import { fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('helm', 'openssl');
@@ -214,7 +215,56 @@ describe('the Helm chart', () => {
       expect(pod.metadata.labels).toMatchObject(matchLabels);
   }, 60_000);
 
+  it('merges the values of a platform team with its defaults in every pod', async () => {
+    const manifests = await render(folder, PLATFORM_VALUES);
+    const pods = manifests.flatMap(({ spec }) => (spec?.jobTemplate?.spec ?? spec)?.template ?? []);
+    expect(pods).toHaveLength(7);
+    for (const { metadata, spec } of pods) {
+      const component = metadata.labels['app.kubernetes.io/component'];
+      const isStorage = component === 'storage-node';
+      expect(metadata.labels).toMatchObject({ team: 'shop', tier: isStorage ? 'data' : 'common' });
+      expect(spec).toMatchObject({
+        priorityClassName: isStorage ? 'highest' : 'high',
+        affinity: PLATFORM_VALUES.affinity,
+        securityContext: { runAsNonRoot: true, runAsUser: 1_000_680_000, runAsGroup: 0 },
+      });
+      expect(spec.securityContext).not.toHaveProperty('fsGroup');
+      expect(spec.volumes).toContainEqual(PLATFORM_VALUES.extraVolumes[0]);
+      expect(spec.volumes.at(-1).name).toBe(isStorage ? 'own' : 'scratch');
+      expect(spec.containers[0].volumeMounts).toContainEqual(PLATFORM_VALUES.extraVolumeMounts[0]);
+      // The hook cannot use an account that does not exist yet.
+      const accounts: Manifest = { [component]: 'hypercache', updater: 'hypercache-updater', 'scale-down': undefined };
+      expect(spec.serviceAccountName).toBe(accounts[component]);
+    }
+    const podOf = (role: string) => workload(manifests, role)?.spec.template.spec;
+    expect(podOf('storage-node').affinity.podAntiAffinity[REQUIRED]).toEqual([expect.anything(), DATABASE_TERM]);
+    expect(podOf('gateway').containers[0].image).toBe(`hypercache/gateway@${PLATFORM_VALUES.image.digest.gateway}`);
+    expect(manifests.flatMap(({ spec }) => spec?.loadBalancerSourceRanges ?? [])).toEqual(['10.0.0.0/8']);
+  }, 60_000);
+
+  it('offers the alert rules of Compose as a PrometheusRule', async () => {
+    const manifests = await render(folder, { prometheusRule: { enabled: true, labels: { release: 'prometheus' } } });
+    const rule = manifests.find(({ kind }) => kind === 'PrometheusRule');
+    expect(rule?.spec).toEqual(parse(readText('infra/prometheus/alerts.yml')));
+    expect(rule?.metadata.labels.release).toBe('prometheus');
+  }, 60_000);
+
+  it('sizes the production history for a full node, and the volume for a restore', async () => {
+    const manifests = await render(folder, VARIANTS['the production values'][0]);
+    const { template, volumeClaimTemplates } = workload(manifests, 'storage-node')!.spec;
+    const gib = (size: string) => Number(/^(\d+)(Gi|gb)$/.exec(size)?.[1]);
+    const entries = 0.6 * gib(template.spec.containers[0].resources.limits.memory);
+    const history = gib(envOf(manifests, 'coordinator')['HC_MAX_HISTORY']);
+    expect(history).toBeGreaterThanOrEqual(3 * entries);
+    expect(gib(volumeClaimTemplates[0].spec.resources.requests.storage)).toBeGreaterThan(3 * (entries + history) + 1);
+  }, 60_000);
+
   it.each([
+    [{ podLabels: { 'app.kubernetes.io/name': 'other' } }, 'app.kubernetes.io/name'],
+    [{ image: { digest: { gateway: 'latest' } } }, 'digest'],
+    [{ image: PLATFORM_VALUES.image, gateway: { imageTag: 'next' } }, 'change or remove the digest'],
+    [{ gateway: { service: { loadBalancerSourceRanges: ['10.0.0.0/8'] } } }, 'type: LoadBalancer'],
+    [{ serviceAccount: { name: 'hypercache-updater' } }, "the updater's account"],
     [{ networkPolicy: { clients: [{ podselector: {} }] } }, 'podselector'],
     [{ storage: { replicas: 2 } }, 'at least cluster.replicationFactor'],
     [{ storage: { replicas: 2 }, cluster: { replicationFactor: 2, durable: true } }, 'at least 3 with cluster.durable'],

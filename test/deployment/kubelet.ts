@@ -161,10 +161,11 @@ export class Kubelet {
   }
 
   private async filesOf(
-    { configMap, serviceAccountToken }: Manifest,
+    { configMap, emptyDir, serviceAccountToken }: Manifest,
     account: string,
   ): Promise<Record<string, string>> {
     const path = `/api/v1/namespaces/${this.namespace}`;
+    if (emptyDir !== undefined) return {};
     if (configMap !== undefined) return (await this.plane.call('GET', `${path}/configmaps/${configMap.name}`)).data;
     const { status } = await this.plane.call('POST', `${path}/serviceaccounts/${account}/token`, { spec: {} });
     return { [serviceAccountToken.path]: status.token };

@@ -14,6 +14,7 @@ import { eventually, until } from '../support/until.js';
 import { CONTROL_PLANE_PROGRAMS, ControlPlane } from './control-plane.js';
 import type { Manifest } from './helm-chart.js';
 import { componentOf, Kubelet, readyConditionOf, type PodState } from './kubelet.js';
+import { PLATFORM_VALUES } from './platform-values.js';
 
 const FIRST_CHART = RELEASES.find(({ version }) => version === '0.2.0') as Release;
 fileNeeds('helm', 'nats-server', ...CONTROL_PLANE_PROGRAMS, commitOf(FIRST_CHART));
@@ -288,6 +289,23 @@ describe('the chart on Kubernetes', () => {
       await budgetCounts('gateway', 0);
       expect(await mayEvict(names[1])).toBe(true);
       kubelet.serviceOf = () => undefined;
+    },
+    LIMIT_MS,
+  );
+
+  it(
+    'applies the production values and those of a platform team to an existing release, which keeps its volumes',
+    async () => {
+      for (const [value, name] of ['high', 'highest'].entries())
+        await plane.call('POST', '/apis/scheduling.k8s.io/v1/priorityclasses', { metadata: { name }, value });
+      const flags = ['--reset-then-reuse-values', `--values=${CHART}/values-production.yaml`];
+      await helm('upgrade', CHART, flags, PLATFORM_VALUES);
+      await waitFor('the last pod is replaced', () =>
+        expect(podNamed('hypercache-storage-0').spec).toMatchObject({ serviceAccountName: 'hypercache', priority: 1 }),
+      );
+      await progressIs(FINISHED);
+      const storage = (await sets()).find(({ metadata }) => metadata.name === 'hypercache-storage');
+      expect(storage?.spec.volumeClaimTemplates[0].spec.resources.requests.storage).toBe('10Gi');
     },
     LIMIT_MS,
   );

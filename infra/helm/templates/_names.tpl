@@ -23,7 +23,13 @@ helm.sh/chart: hypercache-{{ (first .).Chart.Version | replace "+" "_" }}
 {{- define "hypercache.image" -}}
 {{- $ := first . }}
 {{- $tag := (get $.Values (last . | trimSuffix "-node")).imageTag | default $.Values.image.tag | default $.Chart.AppVersion }}
-{{- printf "%s/%s:%s" $.Values.image.repository (last .) $tag | quote }}
+{{- $digest := get ($.Values.image.digest | default dict) (last . | trimSuffix "-node") }}
+{{- printf "%s/%s%s" $.Values.image.repository (last .) (empty $digest | ternary (print ":" $tag) (print "@" $digest)) | quote }}
+{{- end }}
+
+{{/* Takes $. Empty for the namespace's default account. */}}
+{{- define "hypercache.serviceAccount" -}}
+{{- with .Values.serviceAccount }}{{ .name | default (empty .create | ternary "" (include "hypercache.name" $)) }}{{ end }}
 {{- end }}
 
 {{/* The names of a StatefulSet's pods, which are also their node IDs, separated by commas. */}}

@@ -1,24 +1,5 @@
 {{/* The parts that pods share. Unless noted, each template takes (list $ role). */}}
 
-{{/* Takes $. 1000 is the images' user `node`. */}}
-{{- define "hypercache.podSecurity" -}}
-automountServiceAccountToken: false
-enableServiceLinks: false
-securityContext:
-  runAsNonRoot: true
-  runAsUser: 1000
-  runAsGroup: 1000
-  fsGroup: 1000
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: { type: RuntimeDefault }
-{{- with .Values.image.pullSecrets }}
-imagePullSecrets:
-  {{- range . }}
-  - name: {{ quote . }}
-  {{- end }}
-{{- end }}
-{{- end }}
-
 {{- define "hypercache.containerSecurity" -}}
 securityContext:
   allowPrivilegeEscalation: false
@@ -26,21 +7,27 @@ securityContext:
   capabilities: { drop: [ALL] }
 {{- end }}
 
+{{/* Keeps the pods of a role apart. Empty for jobs and the updater. */}}
+{{- define "hypercache.defaultAffinity" -}}
+{{- if has (last .) (list "coordinator" "storage-node" "gateway" "nats") }}
+{{- $selector := dict "matchLabels" (include "hypercache.selector" . | fromYaml) }}
+{{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $selector -}}
+podAntiAffinity:
+  {{- /* Gateways hold no data, and a strict rule would block autoscaling and rolling updates. */}}
+  {{- if and (eq (first .).Values.antiAffinity "required") (ne (last .) "gateway") }}
+  requiredDuringSchedulingIgnoredDuringExecution:
+    {{- list $term | toYaml | nindent 4 }}
+  {{- else }}
+  preferredDuringSchedulingIgnoredDuringExecution:
+    {{- list (dict "weight" 100 "podAffinityTerm" $term) | toYaml | nindent 4 }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "hypercache.placement" -}}
 {{- $ := first . }}
 {{- $role := get $.Values (last . | trimSuffix "-node") }}
-{{- $selector := dict "matchLabels" (include "hypercache.selector" . | fromYaml) }}
-{{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $selector -}}
-affinity:
-  podAntiAffinity:
-    {{- /* Gateways hold no data, and a strict rule would block autoscaling and rolling updates. */}}
-    {{- if and (eq $.Values.antiAffinity "required") (ne (last .) "gateway") }}
-    requiredDuringSchedulingIgnoredDuringExecution:
-      {{- list $term | toYaml | nindent 6 }}
-    {{- else }}
-    preferredDuringSchedulingIgnoredDuringExecution:
-      {{- list (dict "weight" 100 "podAffinityTerm" $term) | toYaml | nindent 6 }}
-    {{- end }}
+{{- $selector := dict "matchLabels" (include "hypercache.selector" . | fromYaml) -}}
 topologySpreadConstraints:
   - maxSkew: 1
     topologyKey: topology.kubernetes.io/zone
@@ -85,6 +72,9 @@ HC_NATS_TLS_CA_FILE: /etc/hypercache/nats-tls/ca.crt
 {{- if eq $role "coordinator" }}
 HC_CLUSTER_COORDINATORS: {{ include "hypercache.podNames" . }}
 HC_CLUSTER_FORMATION_DELAY_MS: 10000
+{{- with $.Values.cluster.maxHistory }}
+HC_MAX_HISTORY: {{ quote . }}
+{{- end }}
 {{- else if eq $role "storage-node" }}
 HC_DRAIN_TIMEOUT_MS: {{ mul $.Values.storage.drainTimeoutSeconds 1000 }}
 {{- end }}
@@ -172,10 +162,10 @@ nats-creds: { secretName: {{ quote $values.nats.existingSecret }} }
 {{- $secrets := include "hypercache.secretVolumes" . | fromYaml -}}
 metadata:
   labels:
-    {{- include "hypercache.selector" . | nindent 4 }}
+    {{- include "hypercache.podLabels" . | nindent 4 }}
   annotations: {{ toJson $role.podAnnotations }}
 spec:
-  {{- include "hypercache.podSecurity" $ | nindent 2 }}
+  {{- include "hypercache.podFields" . | nindent 2 }}
   {{- include "hypercache.placement" . | nindent 2 }}
   terminationGracePeriodSeconds: {{ add 30 ($role.drainTimeoutSeconds | default 0) }}
   containers:
@@ -236,6 +226,7 @@ spec:
         {{- range $name, $_ := $secrets }}
         - { name: {{ $name }}, mountPath: /etc/hypercache/{{ $name }}, readOnly: true }
         {{- end }}
+        {{- include "hypercache.extra" (list $ "extraVolumeMounts" (last .)) | nindent 8 }}
   volumes:
     - { name: tmp, emptyDir: {} }
     {{- if $isGateway }}
@@ -244,4 +235,5 @@ spec:
     {{- range $name, $secret := $secrets }}
     - { name: {{ $name }}, secret: {{ toJson $secret }} }
     {{- end }}
+    {{- include "hypercache.extra" (list $ "extraVolumes" (last .)) | nindent 4 }}
 {{- end }}

@@ -1,4 +1,4 @@
-{{/* How the pods of the StatefulSets are replaced. Each template takes $. */}}
+{{/* How the pods of the StatefulSets are replaced. Unless noted, each template takes $. */}}
 
 {{/* Empty if the updater is off. The value is missing after `helm upgrade --reuse-values` from release 0.2.0. */}}
 {{- define "hypercache.hasUpdater" -}}
@@ -17,4 +17,13 @@
 updateStrategy:
   type: RollingUpdate
   rollingUpdate: { partition: {{ if include "hypercache.hasUpdater" . }}10000{{ else }}0{{ end }} }
+{{- end }}
+
+{{/* Takes (list $ role). An existing StatefulSet keeps its size, because Kubernetes would reject the upgrade. */}}
+{{- define "hypercache.volumeSize" -}}
+{{- with (lookup "apps/v1" "StatefulSet" (first .).Release.Namespace (include "hypercache.roleName" .)).spec }}
+{{- (first .volumeClaimTemplates).spec.resources.requests.storage }}
+{{- else }}
+{{- (include "hypercache.ownValues" . | fromJson).persistence.size }}
+{{- end }}
 {{- end }}

@@ -38,11 +38,11 @@ spec:
       template:
         metadata:
           labels:
-            {{- include "hypercache.selector" (list . "backup") | nindent 12 }}
+            {{- include "hypercache.podLabels" (list . "backup") | nindent 12 }}
           annotations: {{ toJson $backup.podAnnotations }}
         spec:
           restartPolicy: Never
-          {{- include "hypercache.podSecurity" . | nindent 10 }}
+          {{- include "hypercache.podFields" (list . "backup") | nindent 10 }}
           nodeSelector: {{ toJson $backup.nodeSelector }}
           tolerations: {{ toJson $backup.tolerations }}
           containers:
@@ -87,10 +87,12 @@ spec:
                 {{- if $tls.existingSecret }}
                 - { name: tls, mountPath: /etc/hypercache/tls, readOnly: true }
                 {{- end }}
+                {{- include "hypercache.extra" (list . "extraVolumeMounts" "backup") | nindent 16 }}
           volumes:
             - name: backups
               persistentVolumeClaim: { claimName: {{ $backup.existingClaim | default (printf "%s-backup" $name) | quote }} }
             {{- if $tls.existingSecret }}
             - { name: tls, secret: { secretName: {{ quote $tls.existingSecret }} } }
             {{- end }}
+            {{- include "hypercache.extra" (list . "extraVolumes" "backup") | nindent 12 }}
 {{- end }}

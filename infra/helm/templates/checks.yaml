@@ -28,3 +28,14 @@
 {{- else if and $nats.tls.enabled (not $nats.tls.existingSecret) }}
 {{- fail "TLS for the bundled NATS needs nats.tls.existingSecret" }}
 {{- end }}
+{{- range $role, $digest := .Values.image.digest }}
+{{- if and $digest (get $.Values $role).imageTag }}
+{{- fail (printf "%s.imageTag has no effect with image.digest.%s: change or remove the digest" $role $role) }}
+{{- end }}
+{{- end }}
+{{- if and .Values.gateway.service.loadBalancerSourceRanges (ne .Values.gateway.service.type "LoadBalancer") }}
+{{- fail "gateway.service.loadBalancerSourceRanges needs gateway.service.type: LoadBalancer" }}
+{{- end }}
+{{- if eq (include "hypercache.serviceAccount" .) (include "hypercache.roleName" (list . "updater")) }}
+{{- fail "serviceAccount.name must not be the updater's account, which may delete pods" }}
+{{- end }}

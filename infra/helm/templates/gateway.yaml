@@ -28,6 +28,9 @@ metadata:
   annotations: {{ toJson $gateway.service.annotations }}
 spec:
   type: {{ $gateway.service.type }}
+  {{- with $gateway.service.loadBalancerSourceRanges }}
+  loadBalancerSourceRanges: {{ toJson . }}
+  {{- end }}
   selector:
     {{- include "hypercache.selector" $this | nindent 4 }}
   ports:

@@ -51,10 +51,10 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "hypercache.selector" $this | nindent 8 }}
+        {{- include "hypercache.podLabels" $this | nindent 8 }}
       annotations: {{ merge (dict "checksum/config" (toJson $files | sha256sum)) $nats.podAnnotations | toJson }}
     spec:
-      {{- include "hypercache.podSecurity" . | nindent 6 }}
+      {{- include "hypercache.podFields" $this | nindent 6 }}
       {{- include "hypercache.placement" $this | nindent 6 }}
       terminationGracePeriodSeconds: 60
       containers:
@@ -96,9 +96,11 @@ spec:
             {{- if $nats.tls.enabled }}
             - { name: tls, mountPath: /etc/nats-tls, readOnly: true }
             {{- end }}
+            {{- include "hypercache.extra" (list . "extraVolumeMounts" "nats") | nindent 12 }}
       volumes:
         - { name: config, configMap: { name: {{ $name }} } }
         {{- if $nats.tls.enabled }}
         - { name: tls, secret: { secretName: {{ quote $nats.tls.existingSecret }} } }
         {{- end }}
+        {{- include "hypercache.extra" (list . "extraVolumes" "nats") | nindent 8 }}
 {{- end }}

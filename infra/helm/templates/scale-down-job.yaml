@@ -19,10 +19,10 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "hypercache.selector" (list . "scale-down") | nindent 8 }}
+        {{- include "hypercache.podLabels" (list . "scale-down") | nindent 8 }}
     spec:
       restartPolicy: Never
-      {{- include "hypercache.podSecurity" . | nindent 6 }}
+      {{- include "hypercache.podFields" (list . "scale-down") | nindent 6 }}
       nodeSelector: {{ toJson .Values.gateway.nodeSelector }}
       tolerations: {{ toJson .Values.gateway.tolerations }}
       containers:
@@ -57,10 +57,16 @@ spec:
           resources:
             requests: { cpu: 50m, memory: 128Mi }
             limits: { memory: 256Mi }
-      {{- if $tls.existingSecret }}
+      {{- if or $tls.existingSecret (include "hypercache.extra" (list . "extraVolumes" "scale-down")) }}
           volumeMounts:
+            {{- if $tls.existingSecret }}
             - { name: tls, mountPath: /etc/hypercache/tls, readOnly: true }
+            {{- end }}
+            {{- include "hypercache.extra" (list . "extraVolumeMounts" "scale-down") | nindent 12 }}
       volumes:
+        {{- if $tls.existingSecret }}
         - { name: tls, secret: { secretName: {{ quote $tls.existingSecret }} } }
+        {{- end }}
+        {{- include "hypercache.extra" (list . "extraVolumes" "scale-down") | nindent 8 }}
       {{- end }}
 {{- end }}

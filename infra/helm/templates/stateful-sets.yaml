@@ -32,7 +32,7 @@ spec:
         storageClassName: {{ quote . }}
         {{- end }}
         resources:
-          requests: { storage: {{ $role.persistence.size }} }
+          requests: { storage: {{ include "hypercache.volumeSize" $this }} }
 ---
 apiVersion: v1
 kind: Service

@@ -63,11 +63,10 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "hypercache.selector" $this | nindent 8 }}
+        {{- include "hypercache.podLabels" $this | nindent 8 }}
       annotations: {{ toJson (dig "podAnnotations" dict (.Values.updater | default dict)) }}
     spec:
-      serviceAccountName: {{ $name }}
-      {{- include "hypercache.podSecurity" . | nindent 6 }}
+      {{- include "hypercache.podFields" $this | nindent 6 }}
       nodeSelector: {{ toJson .Values.coordinator.nodeSelector }}
       tolerations: {{ toJson .Values.coordinator.tolerations }}
       containers:
@@ -98,6 +97,7 @@ spec:
           volumeMounts:
             - { name: program, mountPath: /etc/hypercache/updater, readOnly: true }
             - { name: credentials, mountPath: /etc/hypercache/kubernetes, readOnly: true }
+            {{- include "hypercache.extra" (list . "extraVolumeMounts" "updater") | nindent 12 }}
       volumes:
         - { name: program, configMap: { name: {{ $name }} } }
         - name: credentials
@@ -105,4 +105,5 @@ spec:
             sources:
               - serviceAccountToken: { path: token }
               - configMap: { name: kube-root-ca.crt }
+        {{- include "hypercache.extra" (list . "extraVolumes" "updater") | nindent 8 }}
 {{- end }}
