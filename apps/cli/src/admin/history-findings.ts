@@ -173,7 +173,7 @@ function* size(store: Store, nowMs: number): Iterable<Finding> {
         `because it is limited to ${limit}.`,
       action: isNear
         ? `${raise}. The current values take about ${sizeText(neededBytes)}, and the whole history is discarded if they outgrow the limit.`
-        : `${raise} or more, or shorten the retention with HISTORY <time>.`,
+        : `${raise} or more, or shorten the retention with HISTORY <time>. After a raise, this warning stays until the history has grown back to its retention.`,
       runbook: RUNBOOKS.historyRetention,
     };
   } else if (neededBytes > NEAR_LIMIT_RATIO * limitBytes) {

@@ -100,8 +100,13 @@ export class HistoryPruner {
   }
 
   /** Whether the size limit has trimmed what the retention would keep. A retention that has just been raised does not count. */
-  isCutShort({ floorMs, bytes }: StoreHistory, { historyMs, maxHistoryBytes }: StoreDefinition): boolean {
-    return floorMs > this.parts.nowMs() - historyMs && bytes > maxHistoryBytes / 2;
+  isCutShort(
+    { floorMs, cutMs, bytes, blocks }: StoreHistory,
+    { historyMs, maxHistoryBytes }: StoreDefinition,
+  ): boolean {
+    // Below level 7, the time of the cut does not survive a restart.
+    const isCut = cutMs === floorMs || (!blocks.isChecked && bytes > maxHistoryBytes / 2);
+    return isCut && floorMs > Math.max(0, this.parts.nowMs() - historyMs);
   }
 
   /** A damaged shard cannot be merged, so pausing the writers would not help. */

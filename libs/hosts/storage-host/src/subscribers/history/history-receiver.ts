@@ -361,7 +361,7 @@ export class HistoryReceiver {
     this.forgetTries(shard);
     if (shard.isBroken) {
       store.repairs++;
-      this.parts.incidents.add('HistoryRepaired', writer, 'damaged');
+      this.parts.incidents.add('HistoryRepaired', writer, shard.needsRepair ? 'damaged' : (shard.loss ?? 'damaged'));
     }
     yield* waitFor((done) => run.commit(reachMs, done));
   }

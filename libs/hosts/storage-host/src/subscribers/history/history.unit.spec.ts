@@ -117,7 +117,7 @@ describe('the history of a store', () => {
     const rig = new HistoryRig({ maxHistoryBytes: MIB, historyMs: MINUTE });
     const host = rig.bench.hosts.get('s1')!;
     const report = () => host.nodeStores.entryHistory!.report(host.stores.get(0)!);
-    rig.run([['set', 'a', '1']]);
+    rig.run([['set', 'a', 'x'.repeat(600_000)]]);
     wait(rig, 2 * MINUTE);
     rig.alter({ maxHistoryBytes: MIB, historyMs: 60 * MINUTE });
     expect(report().history_cut_ms).toBe(0);
