@@ -7,6 +7,7 @@ import { collectionCases } from './collection-cases.js';
 import { commandCases } from './command-cases.js';
 import { connectionCases } from './connection-cases.js';
 import { diagnosticsCases } from './diagnostics-cases.js';
+import { dropInCases } from './drop-in-cases.js';
 import { ioredisCases } from './ioredis-cases.js';
 import { jsonCases } from './json-cases.js';
 import { libraryCases } from './library-cases.js';
@@ -43,6 +44,7 @@ export function allCases(target: AskTarget): void {
   migrateCases(target);
   serverCases(target);
   diagnosticsCases(target);
+  dropInCases(target);
   sizeCases(target);
   streamCases(target);
   blockingCases(target);

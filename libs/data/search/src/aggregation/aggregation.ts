@@ -22,6 +22,7 @@ export interface CursorOptions {
 export class Aggregation implements Selection {
   readonly query: Selection['query'];
   readonly scorer: Selection['scorer'];
+  readonly showsScores: boolean = false;
   readonly runMs: number;
   readonly sortBy = undefined;
   readonly wanted = Infinity;
@@ -35,7 +36,6 @@ export class Aggregation implements Selection {
   readonly cursor: CursorOptions | undefined;
   /** True once the pipeline has all its rows. */
   isComplete = false;
-  private addsScores = false;
   private batches = new Batches(1);
   /** The documents that were counted, less those of the batches so far. Undefined if a node refused the first request. */
   private unread: number | undefined;
@@ -52,15 +52,15 @@ export class Aggregation implements Selection {
     const pipeline = (this.pipeline = new Pipeline(schema, memory));
     while (!reader.isDone) {
       const option = reader.keyword('FT.AGGREGATE');
-      if (option === 'ADDSCORES') this.addsScores = true;
+      if (option === 'ADDSCORES') this.showsScores = true;
       else if (option === 'WITHCURSOR') this.cursor = readCursorOptions(reader);
       else if (!pipeline.read(option, reader)) common.read(option, reader);
     }
     // redis-py names a costly scorer in every aggregation, even if no row shows a score.
-    this.scorer = this.addsScores ? common.scorer : SCORERS.BM25STD;
+    this.scorer = this.showsScores ? common.scorer : SCORERS.BM25STD;
     this.runMs = common.runMs;
     this.query = parseQuery(text, schema, common);
-    pipeline.resolve([...this.query.distances.keys()], this.addsScores ? [SCORE] : []);
+    pipeline.resolve([...this.query.distances.keys()], this.showsScores ? [SCORE] : []);
     this.columns = pipeline.columns;
     this.loadsAll = pipeline.loadsAll;
     const { batchRows, defaultCursorRows } = SEARCH_BOUNDS;
@@ -80,7 +80,7 @@ export class Aggregation implements Selection {
     const total = parts.reduce((sum, part) => sum + part.total, 0);
     if (this.batch.count === 1) this.unread = total;
     if (needsBatches(this, total)) return this.planBatches(total);
-    const rows = mergeHits(parts, this).hits.map(({ row, score }) => (this.addsScores ? row.set(SCORE, score) : row));
+    const rows = mergeHits(parts, this).hits.map(({ row, score }) => (this.showsScores ? row.set(SCORE, score) : row));
     if (this.isTooLarge(rows) && this.split()) return;
     if (this.unread !== undefined) this.unread = Math.max(0, this.unread - rows.length);
     pipeline.add(rows, budget);

@@ -1,7 +1,7 @@
 /** The functions of APPLY and FILTER. */
 import { SEARCH_BOUNDS, SearchError } from '../bounds.js';
 import { metersBetween, parsePoint } from '../language/points.js';
-import { changeCase, trimmed } from '../language/text.js';
+import { changeCase, SPACES, stripped } from '../language/text.js';
 import { numberText, toNumber, type Value } from '../values.js';
 import { dateOf, DAY_SECONDS, formatTime, MAX_SECONDS, parseTime, startOfMonth } from './calendar.js';
 
@@ -31,7 +31,11 @@ export const FUNCTIONS: ReadonlyMap<string, Definition> = new Map(
     contains: [2, 2, (value, part) => occurrences(asText(value), asText(part))],
     substr: [3, 3, (value, offset, count) => substring(asText(value), asNumber(offset), asNumber(count))],
     format: [1, MAX_FORMAT_ARGUMENTS, format],
-    split: [1, 2, (value, separators = ',') => split(asText(value), asText(separators))],
+    split: [
+      1,
+      3,
+      (value, separators = ',', padding = SPACES) => split(asText(value), asText(separators), asText(padding)),
+    ],
     geodistance: [2, 4, geodistance],
     minute: ofTime((seconds) => seconds - (seconds % 60)),
     hour: ofTime((seconds) => seconds - (seconds % 3600)),
@@ -98,13 +102,14 @@ function format(pattern: Value, ...values: Value[]): string {
   });
 }
 
-function split(text: string, separators: string): Value {
+function split(text: string, separators: string, padding: string): Value {
   const [first, ...others] = new Set(separators);
   const parts = others
     .reduce((joined, other) => joined.replaceAll(other, () => first), text)
     .split(first, MAX_SPLIT_PARTS + 1);
   if (parts.length > MAX_SPLIT_PARTS) throw new SearchError(`ERR split returns at most ${MAX_SPLIT_PARTS} parts`);
-  return parts.map(trimmed).filter((part) => part !== '');
+  const characters = [...new Set(padding)].join('');
+  return parts.map((part) => stripped(part, characters)).filter((part) => part !== '');
 }
 
 /** Each point is one string or two numbers. The result is in meters, to the centimeter. */

@@ -62,7 +62,7 @@ export class HybridSearch {
     const both = { runMs: this.runMs, sortBy: undefined, wanted: fusion.window, columns, loadsAll: pipeline.loadsAll };
     const textQuery = { filter: filterOf(text.text, schema, common), nearest: undefined, distances: new Map() };
     this.selections = [
-      { ...both, query: textQuery, scorer: common.scorer },
+      { ...both, query: textQuery, scorer: common.scorer, showsScores: true },
       { ...both, query: vectorQuery, scorer: SCORERS.BM25STD },
     ];
   }
@@ -99,12 +99,14 @@ export class HybridSearch {
     this.parts.set(alias, part);
   }
 
-  /** Rows have every named score. They have the key and `__score` if there is no LOAD, or if a step uses them. */
+  /** Rows have every named score. They have the key and an unnamed `__score` if there is no LOAD, or if a step uses them. */
   private resolve(): Column[] {
     const { pipeline, parts } = this;
     const hasLoad = pipeline.loadsAll || pipeline.columns.length > 0;
     const computed = [KEY, ...parts.keys()];
-    const isShown = (name: string): boolean => !hasLoad || (name !== KEY && name !== SCORE) || pipeline.uses(name);
+    const isRenamed = (this.fusion.alias ?? SCORE) !== SCORE;
+    const hidden = hasLoad ? [KEY, SCORE] : isRenamed ? [SCORE] : [];
+    const isShown = (name: string): boolean => !hidden.includes(name) || pipeline.uses(name);
     pipeline.resolve([], computed);
     return [
       ...pipeline.columns.filter(({ source }) => computed.includes(source)),

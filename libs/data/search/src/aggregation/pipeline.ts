@@ -184,6 +184,8 @@ export class Pipeline {
   }
 
   private readSort(reader: WordReader): void {
+    // Only the last SORTBY has the default limit, because a later one must see all rows.
+    if (this.arrangement !== undefined) this.arrangement.count ??= Infinity;
     const arrangement = this.arrange(({ keys }) => keys.length === 0);
     const keys = new WordReader(reader.list('SORTBY'));
     while (!keys.isDone) checkCount(arrangement.keys.push(readSortKey(keys)), 'keys in a SORTBY');

@@ -82,7 +82,9 @@ class HitFinder {
     private readonly budget: Budget,
   ) {
     this.matchers = new Matchers(view.index, visibleDocuments(view, budget), selection.scorer, budget);
-    this.matcher = this.matchers.root(selection.query.filter);
+    const { filter, nearest } = selection.query;
+    const scoresAll = filter.kind === 'all' && nearest === undefined && selection.showsScores === true;
+    this.matcher = scoresAll ? this.matchers.scoredAll() : this.matchers.root(filter);
     this.highlighter =
       selection.highlight && new Highlighter(selection.highlight, selection, view.index.schema, budget);
   }

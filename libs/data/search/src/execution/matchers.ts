@@ -49,6 +49,12 @@ export class Matchers {
     return { ...matcher, ...this.intersection([this.visible, matcher]) };
   }
 
+  /** Matches all visible documents. As in Redis, each scores as if it had one word of rarity 1. */
+  scoredAll(): Matcher {
+    const scoreOf = this.scorer.word(1, this.index);
+    return { ...this.visible, score: (document) => scoreOf(1, document) };
+  }
+
   /** Returns undefined if the document has no vector within the clause's radius. */
   distance({ field, vector, radius }: VectorClause, document: Document): number | undefined {
     const slot = document.values[field.position];
@@ -251,7 +257,10 @@ export class Matchers {
     budget.spend(index.textFields.length);
     const frequencyIn = (document: Document): number =>
       occurrences.reduce((sum, { term, field }) => sum + field.weight * term.frequencyIn(document.id), 0);
-    const scoreOf = this.scorer.word(index.documentsWith(occurrences[0].term.text), index);
+    const scoreOf = this.scorer.word(
+      this.scorer.rarity(index.documentsWith(occurrences[0].term.text), index.documentCount),
+      index,
+    );
     return { ...matcher, score: (document) => scoreOf(frequencyIn(document), document) };
   }
 

@@ -10,8 +10,10 @@ const LEGACY_B = 0.5;
 const TANH_STRETCH = 4;
 
 export interface Scorer {
-  /** Returns the score of a word that `matching` documents have, as a function of its weighted frequency. */
-  word(matching: number, index: SearchIndex): (frequency: number, document: Document) => number;
+  /** Returns the weight of a word that `matching` documents have. */
+  rarity(matching: number, documentCount: number): number;
+  /** Returns the score of a word as a function of its weighted frequency. */
+  word(rarity: number, index: SearchIndex): (frequency: number, document: Document) => number;
   /** Combines the scores of a union's operands. Those of an intersection always add up. */
   either(a: number, b: number): number;
   total(score: number, document: Document, index: SearchIndex, budget: Budget): number;
@@ -20,10 +22,10 @@ export interface Scorer {
 }
 
 const BM25STD: Scorer = {
-  word(matching, { documentCount, termCount }) {
-    const rarity = Math.log(1 + (documentCount - matching + 0.5) / (matching + 0.5));
+  rarity: (matching, documentCount) => Math.log(1 + (documentCount - matching + 0.5) / (matching + 0.5)),
+  word(rarity, { documentCount, termCount }) {
     return (frequency, document) => {
-      const relativeLength = (document.termCount * documentCount) / termCount;
+      const relativeLength = termCount === 0 ? 1 : (document.termCount * documentCount) / termCount;
       return (rarity * frequency * (K1 + 1)) / (frequency + K1 * (1 - B + B * relativeLength));
     };
   },
@@ -37,27 +39,27 @@ export const SCORERS = {
   'BM25STD.TANH': { ...BM25STD, total: (score, _, { schema }) => Math.tanh((score * schema.score) / TANH_STRETCH) },
   BM25: {
     ...BM25STD,
-    word(matching, { documentCount, termCount }) {
-      const rarity = coarseRarity(matching, documentCount);
+    rarity: coarseRarity,
+    word(rarity, { documentCount, termCount }) {
       const saturation = K1 * (1 - LEGACY_B + (LEGACY_B * termCount) / documentCount);
       return (frequency) => (rarity * frequency) / (frequency + saturation);
     },
   },
   TFIDF: tfidf((frequencies) => frequencies.reduce((a, b) => Math.max(a, b), 0)),
   'TFIDF.DOCNORM': tfidf((frequencies) => frequencies.reduce((a, b) => a + b, 0)),
-  DISMAX: { word: () => (frequency) => frequency, either: Math.max, total: (score) => score },
+  DISMAX: { rarity: () => 1, word: () => (frequency) => frequency, either: Math.max, total: (score) => score },
   DOCSCORE: { ...BM25STD, total: (_score, _document, { schema }) => schema.score },
 } as const satisfies Record<string, Scorer>;
 
 function tfidf(divisorOf: (frequencies: readonly number[]) => number): Scorer {
   return {
     ...BM25STD,
-    word(matching, { documentCount }) {
-      const rarity = coarseRarity(matching, documentCount);
-      return (frequency) => rarity * frequency;
+    rarity: coarseRarity,
+    word: (rarity) => (frequency) => rarity * frequency,
+    total(score, document, index, budget) {
+      const divisor = score === 0 ? 0 : divisorOf(frequenciesOf(document, index, budget));
+      return divisor === 0 ? 0 : (score * index.schema.score) / divisor;
     },
-    total: (score, document, index, budget) =>
-      score === 0 ? 0 : (score * index.schema.score) / divisorOf(frequenciesOf(document, index, budget)),
   };
 }
 

@@ -256,6 +256,8 @@ class QueryParser {
     const given = inQuotes === undefined ? this.literal(word) : unescapedPunctuation(word.slice(1, -1));
     const text = field.flags.has('CASESENSITIVE') ? given : changeCase(given);
     if (before !== '' || after !== '') return affixed({ fields, text }, before, after);
+    const isParameter = word[0] === '$';
+    if (text === '' && isParameter && !field.flags.has('INDEXEMPTY')) return NOTHING;
     return text === '' ? this.empty(fields) : { kind: 'term', fields, text, match: 'exact' };
   }
 

@@ -40,6 +40,8 @@ export interface Highlight {
 export interface Selection {
   readonly query: Query;
   readonly scorer: Scorer;
+  /** Otherwise the query `*` is not scored, and lists the documents in the stable order of their keys. */
+  readonly showsScores?: boolean;
   readonly runMs: number;
   readonly sortBy: SortKey | undefined;
   /** The number of leading hits that the gateway needs. */
@@ -126,6 +128,7 @@ export function parseSearch(words: readonly string[], schema: Schema): SearchReq
   return {
     query,
     scorer: common.scorer,
+    showsScores: flags.has('WITHSCORES'),
     runMs: common.runMs,
     sortBy,
     offset,

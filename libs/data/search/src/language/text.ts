@@ -7,6 +7,7 @@ export const DEFAULT_STOP_WORDS: ReadonlySet<string> = new Set(
 );
 
 const WORDS = /(?:[\w\x80-\xff]+|\\[^])+/g;
+export const SPACES = ' \t\r\n';
 const NOT_ASCII = /[\x80-\xff]/;
 
 /** Changes the case of UTF-8 text. Of other bytes, only ASCII letters change. */
@@ -33,9 +34,14 @@ export function unescapedPunctuation(text: string): string {
 
 /** `String.trim` would also remove the byte A0, which ends many UTF-8 characters. */
 export function trimmed(text: string): string {
+  return stripped(text, SPACES);
+}
+
+/** Removes the given characters from both ends. */
+export function stripped(text: string, characters: string): string {
   let [start, end] = [0, text.length];
-  while (start < end && ' \t\r\n'.includes(text[start])) start++;
-  while (end > start && ' \t\r\n'.includes(text[end - 1])) end--;
+  while (start < end && characters.includes(text[start])) start++;
+  while (end > start && characters.includes(text[end - 1])) end--;
   return text.slice(start, end);
 }
 

@@ -68,6 +68,8 @@ export class Monitors {
   /** As in Redis, administrative commands are not shown. */
   show(session: GatewaySession, command: CommandRow, request: Request): void {
     if (command.flags.includes('admin')) return;
+    // A monitor that leaves expects the reply next. Other monitors still see the command.
+    if (command.name === 'reset' || command.name === 'quit') this.sessions.delete(session);
     if (this.shownBytes >= MAX_BYTES_PER_SECOND) this.dropped++;
     else this.emit(session.database, clientAddress(session), shownWords(request, MONITOR_LIMITS));
   }

@@ -28,7 +28,7 @@ export class Footprint {
     return Math.max(this.first, 0);
   }
 
-  /** Adds a storage command or a script call. Returns false if one of its keys is too long. */
+  /** Adds a storage command or a script call. Returns false if a key of a storage command is too long. */
   addRequest(command: CommandRow, request: Request): boolean {
     const isScript = command.route === 'gateway';
     this.mayWrite ||= isScript ? !command.flags.includes('readonly') : command.flags.includes('write');
@@ -39,7 +39,11 @@ export class Footprint {
     const count = KEYS.find(command, request);
     for (let i = 0; i < count; i++) {
       const key = KEYS.at(i);
-      if (lengths[key] > BOUNDS.maxKeyBytes) return false;
+      if (lengths[key] > BOUNDS.maxKeyBytes) {
+        // Programs pass data in KEYS. A script fails only when it uses such an argument as a key.
+        if (isScript) continue;
+        return false;
+      }
       if (!this.spans) this.addPartition(this.routing.partitionOf(this.storeId, buffer, offsets[key], lengths[key]));
     }
     return true;

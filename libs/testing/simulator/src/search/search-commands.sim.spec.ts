@@ -296,7 +296,7 @@ describe('inside MULTI', () => {
 
 it('replies with maps in RESP3', () => {
   const reply = run('HSET d:1 n 2', 'HELLO 3', 'FT.SEARCH i * WITHSCORES WITHSORTKEYS SORTBY n');
-  const result = Object.entries({ id: 'd:1', score: 0, sortkey: '#2', extra_attributes: [['n', '2']], values: [] });
+  const result = Object.entries({ id: 'd:1', score: 1, sortkey: '#2', extra_attributes: [['n', '2']], values: [] });
   expect(reply).toEqual(
     Object.entries({ attributes: [], format: 'STRING', results: [result], total_results: 1, warning: [] }),
   );
