@@ -25,7 +25,8 @@ export function notAllowed(path: string, value: unknown, allowed: string, origin
   if (origin === BY_DEFAULT) return `${path}: ${show(value)} (${BY_DEFAULT}) is not allowed: use ${allowed}`;
   const where = origin === undefined ? '' : ` (${origin})`;
   if (value === undefined) return `${path}: is missing: use ${allowed}${where}`;
-  return `${path}: ${show(value)} is not allowed: use ${allowed}${where}`;
+  const cause = typeof value === 'string' && value.includes('\u00a0') ? ', and contains a non-breaking space' : '';
+  return `${path}: ${show(value)} is not allowed${cause}: use ${allowed}${where}`;
 }
 
 const MAX_SHOWN_LENGTH = 80;

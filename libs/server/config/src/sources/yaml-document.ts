@@ -2,6 +2,7 @@
 import { isAlias, isPair, isScalar, LineCounter, parseDocument, visit } from 'yaml';
 import type { Document, Node, ScalarTag, YAMLError } from 'yaml';
 import { isPublicPath } from '../schema/secrets.js';
+import { misplacedSpaces } from './yaml-spaces.js';
 
 export interface ParsedYaml {
   readonly document: Document;
@@ -36,10 +37,14 @@ export function parseYaml(text: string, name: string): ParsedYaml {
   // At the default log level the library prints warnings, with their source text, to stderr.
   const options = { lineCounter: lines, prettyErrors: false, merge: true, logLevel: 'error' } as const;
   const document: Document = parseDocument(text, options);
-  const found = document.errors.filter(({ code }, i) => i === 0 || code !== TOO_DEEP);
+  const ofParser = document.errors
+    .filter(({ code }, i) => i === 0 || code !== TOO_DEEP)
+    .map(({ code, message, pos }) => ({ offset: pos[0], message: TEXTS[code] ?? message.split('\n')[0] }));
+  const spaces = document.errors.some(({ code }) => code === TOO_DEEP) ? [] : misplacedSpaces(text, document);
+  const found = spaces.length > 0 ? spaces : ofParser;
   const errors = found
     .slice(0, MAX_SYNTAX_ERRORS)
-    .map(({ code, message, pos }) => `${positionOf(name, lines, pos[0])}: ${TEXTS[code] ?? message.split('\n')[0]}`);
+    .map(({ offset, message }) => `${positionOf(name, lines, offset)}: ${message}`);
   if (found.length > errors.length) errors.push(`${name}: ${found.length - errors.length} more errors of syntax`);
   // A document marker with nothing after it is an empty file.
   const { contents } = document;
