@@ -68,6 +68,9 @@ raft: # Consensus among coordinators; use the same values on all of them
 network: # Listening addresses; port 0 picks a free port
   host: 127.0.0.1 # Addresses to listen on: one, a list, or several separated by commas, such as 127.0.0.1,::1. A leading - skips an address that the machine does not have. 0.0.0.0 or * is every IPv4 address and ::* every IPv6 address; use them only with a password or on a trusted network.
   resp_port: 6379 # Port of Redis's protocol (gateway).
+  # unix_socket: '' # Path of a Unix socket for Redis's protocol (gateway). It needs the same logins as the port, and has no TLS. If it cannot be opened, the server logs a warning and serves the port. Default: none.
+  unix_socket_perm: 0 # Permissions of the Unix socket as octal digits, such as '770'. With 0, the umask decides.
+  unix_socket_only: false # Whether the Unix socket replaces the Redis port. The server then cannot start without it.
   # cluster_port: 0 # Port on which a storage node serves Redis Cluster clients itself. The node then needs the users, TLS files and limits of a gateway. Other services ignore it. Default: 0: none.
   http_port: 8080 # Port for REST and its documentation (gateway).
   admin_port: 6380 # Port for health checks and metrics (every service).
@@ -79,6 +82,7 @@ network: # Listening addresses; port 0 picks a free port
 
 protocols: # Gateway protocols and compression between nodes
   resp_enabled: true # Whether the gateway serves the Redis protocol.
+  redis_mode: auto # What the Redis port looks like to clients: a plain Redis (standalone) or a Redis Cluster (cluster). With auto, a standalone server looks plain, and a gateway like a cluster node. Cluster ports ignore it.
   rest_enabled: true # Whether the gateway serves REST.
   binary_enabled: false # Whether this gateway or storage node sends operations, replies and replication over direct TCP connections to the nodes that also enable it, instead of through NATS. NATS is still required. Unused in standalone mode.
   direct_path: true # Whether a standalone server passes scanned commands to its storage node by reference. If not, each is encoded and scanned again, as in a cluster, which is slower. The results are the same.

@@ -31,3 +31,23 @@ test('a session expires after an hour', async () => {
   await server.advanceTime(11 * 60_000);
   assert.equal(await redis.get('session'), null);
 });
+
+test('a price comes from the database while the cache is down', async (t) => {
+  // Without these options, ioredis would hold commands until the server is back.
+  const cache = new Redis(server.url, { enableOfflineQueue: false, maxRetriesPerRequest: 0 });
+  for (const client of [cache, redis]) client.on('error', () => {});
+  t.after(() => {
+    cache.disconnect();
+    return server.clearFaults();
+  });
+  const connected = () => new Promise((resolve) => cache.once('ready', resolve));
+  const priceOf = async (item) => (await cache.get(item).catch(() => null)) ?? 'from the database';
+  await connected();
+  await cache.set('kettle', 'from the cache');
+
+  await server.goOffline();
+  assert.equal(await priceOf('kettle'), 'from the database');
+
+  await Promise.all([connected(), server.goOnline()]);
+  assert.equal(await priceOf('kettle'), 'from the cache');
+});

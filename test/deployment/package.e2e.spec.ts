@@ -386,7 +386,7 @@ describe('a project that embeds the server', () => {
       const before = files();
       const run = (...args: string[]) =>
         installed.run(['env', `TMPDIR=${folder}/tmp`, 'FORCE_COLOR=0', node, ...args], folder);
-      expect(await run('--test', '--test-reporter=tap')).toContain('# pass 2');
+      expect(await run('--test', '--test-reporter=tap')).toContain('# pass 3');
       expect(await run('--input-type=module', '-e', README_EXAMPLE)).toBe('null\n');
       expect(files()).toEqual(before);
       expect(processes()).toEqual([]);

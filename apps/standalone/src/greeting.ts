@@ -6,7 +6,9 @@ export function greeting({ context, report }: RunningService, startMs: number): 
   const hosts = context.addresses.map(({ host }) => host);
   const at = (scheme: string, port: number): string => hosts.map((host) => scheme + hostAndPort(host, port)).join(' ');
   const { resp: respTls, rest: restTls } = context.tls;
+  const { network, protocols } = context.config;
   const places = [
+    ...(network.unixSocketOnly && protocols.respEnabled ? [`RESP ${network.unixSocket}`] : []),
     ...(report.respPort === 0 ? [] : [`RESP ${at(respTls ? 'rediss://' : '', report.respPort)}`]),
     ...(report.httpPort === 0 ? [] : [`HTTP ${at(restTls ? 'https://' : 'http://', report.httpPort)}`]),
     `admin ${at('http://', report.adminPort)}`,

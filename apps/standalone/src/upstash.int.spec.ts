@@ -1,11 +1,12 @@
 /** Upstash's protocol and its access rules, against a whole standalone service in this process. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { get } from 'node:http';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { RunningService } from '#libs/server/service';
 import { RawConnection } from '../../../test/support/raw-connection.js';
+import { ROOT } from '../../../test/support/source-tree.js';
 import { eventually } from '../../../test/support/until.js';
 import { startInProcess } from './in-process.support.spec.js';
 
@@ -55,6 +56,31 @@ describe('on a server without a login', () => {
     await run('ACL SETUSER reader on >p:w ~a* &news +@read +subscribe +acl|whoami');
   }, 60_000);
   afterAll(stop);
+
+  it("lets the guide's read-only user read keys, but not list them", async () => {
+    const [rule] = /^ACL SETUSER .*/m.exec(readFileSync(join(ROOT, 'docs/guides/upstash.md'), 'utf8'));
+    expect(await run(rule.replace('reader', 'guest'))).toBe('OK');
+    for (const line of ['GET a', 'HGETALL a', 'JSON.GET a', 'TTL a'])
+      expect(await run(`ACL DRYRUN guest ${line}`)).toBe('OK');
+    for (const line of [
+      'KEYS *',
+      'SCAN 0',
+      'HISTORY-SCAN 0 0 0',
+      'HISTORY a',
+      'RANDOMKEY',
+      'FT.SEARCH i *',
+      'MEMORY PREFIXES',
+      'SET a 1',
+      'GETDEL a',
+    ])
+      expect(await run(`ACL DRYRUN guest ${line}`)).toContain('no permissions');
+    expect(await run('INFO hypercache')).toContain('default_bypasses_rules:1');
+  });
+
+  it.each(['/', '/pipeline', '/redis/pipeline'])('tells a client at %s where the protocol is', async (path) => {
+    const [, body] = await send(`/..${path}`, ['PING'], { headers: { 'Upstash-Encoding': 'base64' } });
+    expect(body.error).toContain('/upstash');
+  });
 
   it('takes a command from the path, the body and the query, as bytes', async () => {
     expect(await send('/set/%ff%2F?EX=100&NX&_token=x', Uint8Array.of(0xfe, 0))).toEqual(result('OK'));

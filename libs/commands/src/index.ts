@@ -198,3 +198,4 @@ export {
 export { definitionOf, type IndexDefinition } from './search/definitions.js';
 export type { NodeSearch, OpenIndex } from './search/node-search.js';
 export { documentSource, indexedType } from './search/sources.js';
+export { missingDatabaseOf, missingDatabaseText, usesDatabase } from './connection/missing-database.js';

@@ -4,6 +4,7 @@ import { namesIn } from './cluster-state.js';
 import type { Finding } from './diagnosis.js';
 import { unlessRefused } from './failures.js';
 import type { Gateway } from './gateway-session.js';
+import { openDefaultFindings } from './open-default-finding.js';
 import { RUNBOOKS } from './runbooks.js';
 
 const NATS_OPEN: Finding = {
@@ -18,7 +19,7 @@ const NATS_OPEN: Finding = {
 export async function readAccessFindings(gateway: Gateway): Promise<Finding[]> {
   const info = String((await unlessRefused(gateway.run('INFO', 'hypercache'), /^NOPERM/)) ?? '');
   const overridden = namesIn(/^overridden_users:(.*)$/m.exec(info)?.[1]).map(overriddenUser);
-  return /^nats_bypasses_login:1$/m.test(info) ? [NATS_OPEN, ...overridden] : overridden;
+  return [...(/^nats_bypasses_login:1$/m.test(info) ? [NATS_OPEN] : []), ...overridden, ...openDefaultFindings(info)];
 }
 
 function overriddenUser(entry: string): Finding {

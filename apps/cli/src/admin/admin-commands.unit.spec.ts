@@ -181,6 +181,7 @@ describe('doctor', () => {
 
   it.each([
     ['nats_bypasses_login:0\r\noverridden_users:\r\n', 0, /No problems/],
+    ['default_bypasses_rules:1\r\n', 0, /limited rights protect nothing/],
     ['nats_bypasses_login:1\r\n', 1, /NATS does not/],
     [
       'overridden_users:a%2Cb=password+rules,c=state\r\n',

@@ -1,4 +1,5 @@
 /** Reads the cluster's state from a gateway. The field names are those of the JSON output. */
+import { NO_CLUSTER_SUPPORT, readClusterReport } from '../connection/cluster-report.js';
 import { fieldsOf, listOf, type Reply } from '../connection/resp-client.js';
 import { AdminError, unlessRefused } from './failures.js';
 import type { Gateway } from './gateway-session.js';
@@ -25,7 +26,6 @@ const FIGURES = [
 ] as const;
 const CONDITIONS = ['persistent', 'checkpoint_failed', 'log_unwritable', 'disk_full'] as const;
 const ROLES = ['coordinator', 'storage-node', 'gateway'];
-const NO_CLUSTER_SUPPORT = /^ERR (This instance has cluster support disabled|unknown (sub)?command)/i;
 
 export type Figure = (typeof FIGURES)[number];
 
@@ -93,9 +93,10 @@ export async function readPlacement(gateway: Gateway): Promise<Placement> {
 }
 
 export async function readClusterState(gateway: Gateway): Promise<ClusterState> {
+  const placed = readPlacement(gateway);
   const [placement, info, leaderReply] = await Promise.all([
-    readPlacement(gateway),
-    readClusterInfo(gateway),
+    placed,
+    readClusterInfo(gateway, placed),
     unlessRefused(gateway.run('CLUSTER', 'LEADER'), NO_CLUSTER_SUPPORT),
   ]);
   const leader = textOf(fieldsOf(leaderReply ?? null)['id']);
@@ -103,10 +104,18 @@ export async function readClusterState(gateway: Gateway): Promise<ClusterState> 
 }
 
 /** Undefined for a standalone server. */
-async function readClusterInfo(gateway: Gateway): Promise<ClusterState['info'] | undefined> {
-  const reply = await unlessRefused(gateway.run('CLUSTER', 'INFO'), NO_CLUSTER_SUPPORT);
+async function readClusterInfo(
+  gateway: Gateway,
+  placement: Promise<Placement>,
+): Promise<ClusterState['info'] | undefined> {
+  const reply = await readClusterReport(async (subcommand) => {
+    // A standalone server has one member of each role. Its users need no right to CLUSTER HEALTH.
+    const mayLackRight = subcommand === 'HEALTH' && (await placement).members.length <= ROLES.length;
+    const asked = unlessRefused(gateway.run('CLUSTER', subcommand), NO_CLUSTER_SUPPORT);
+    return mayLackRight ? unlessRefused(asked, /^NOPERM/) : asked;
+  });
   if (reply === undefined) return undefined;
-  const lines = String(reply).matchAll(/^(?:hypercache_)?(\w+):(.*)$/gm);
+  const lines = reply.matchAll(/^(?:hypercache_)?(\w+):(.*)$/gm);
   return Object.fromEntries([...lines].map(([, name, value]) => [name, value]));
 }
 

@@ -3,6 +3,7 @@ import { connect, type Socket } from 'node:net';
 import { connect as connectTls, type ConnectionOptions, TLSSocket } from 'node:tls';
 import { decodeReply, encodeCommand, replyLength, RespError } from '#libs/protocol/resp';
 import { addressText, type Address, type Connection } from './connection-options.js';
+import { NO_CLUSTER_SUPPORT, readClusterReport } from './cluster-report.js';
 import { NEEDS_TLS, speaksTls, TLS_FLAG_ADVICE } from './speaks-tls.js';
 
 const CONNECT_LIMIT_MS = 5_000;
@@ -108,7 +109,12 @@ export class RespClient {
     const probe = (this.probe = new RespClient(this.address, this.tls));
     try {
       await probe.open(this.login);
-      const busy = /^hypercache_busy_nodes:(.+)$/m.exec(String(await probe.run('CLUSTER', 'INFO')))?.[1];
+      const report = await readClusterReport((subcommand) =>
+        probe.run('CLUSTER', subcommand).catch((error: unknown) => {
+          if (!(error instanceof ReplyError && NO_CLUSTER_SUPPORT.test(error.reply))) throw error;
+        }),
+      );
+      const busy = /^hypercache_busy_nodes:(.+)$/m.exec(report ?? '')?.[1];
       if (busy === undefined) return;
       for (const [node, work] of busy.split(',').map((entry) => entry.split('='))) {
         const count = (this.busyCounts.get(node) ?? 0) + 1;

@@ -45,7 +45,7 @@ async function connectAndPing(address: Address, connect: Connect): Promise<RespC
 }
 
 /**
- * A standalone server rejects CLUSTER NODES, and so does a gateway with `sentinel.emulate_replication`. A gateway that
+ * A standalone server rejects CLUSTER NODES, and so does a gateway that looks like a plain Redis. A gateway that
  * never started is listed without an address.
  */
 async function listGateways(client: RespClient): Promise<ListedGateway[]> {

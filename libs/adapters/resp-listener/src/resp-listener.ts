@@ -5,6 +5,7 @@ import { RespConnection } from './resp-connection.js';
 import { SharedReader, withSharedReads } from './shared-reads.js';
 import { SocketServer, type TlsCredentials } from './socket-server.js';
 import { type ListenerState, TcpClientSocket } from './tcp-client-socket.js';
+import type { UnixSocket } from './unix-socket.js';
 
 const REFUSAL = Buffer.from('-ERR max number of clients reached\r\n');
 /**
@@ -88,6 +89,20 @@ export class RespListener<Session> {
     const port = await this.server.start();
     this.startSweeps();
     return port;
+  }
+
+  /** Also accepts clients on a Unix socket. They share the limits of the others. */
+  startUnix(address: UnixSocket): Promise<void> {
+    this.state.unixPath = address.path;
+    return this.server.startUnix(address, this.acceptPlain);
+  }
+
+  /** Stops accepting and drops all connections, as a crash would. The listener can then start again. */
+  async interrupt(): Promise<void> {
+    clearInterval(this.sweepTimer);
+    const closed = this.server.close();
+    this.destroyAll();
+    await closed;
   }
 
   /** Uses other TLS credentials for new connections. */

@@ -2,6 +2,7 @@
 import net from 'node:net';
 import tls from 'node:tls';
 import { ListenError } from './listen-error.js';
+import { listenOnPath, type UnixSocket } from './unix-socket.js';
 
 const BACKLOG = 4_096;
 
@@ -49,6 +50,7 @@ export class SocketServer {
   /** Does not listen itself. It receives the connections of all addresses. */
   private readonly tlsServer: tls.Server | undefined;
   private handshakes = 0;
+  private removeSocketFile: (() => void) | undefined;
 
   constructor(private readonly options: SocketServerOptions) {
     this.tlsServer = options.tls && this.createTlsServer(options.tls);
@@ -79,6 +81,15 @@ export class SocketServer {
     return port;
   }
 
+  /** Also listens on a Unix socket, whose connections have no TLS. */
+  async startUnix(address: UnixSocket, onSocket: (socket: net.Socket) => void): Promise<void> {
+    const server = net.createServer(this.options.socket, (socket) => {
+      if (this.admit(socket)) onSocket(socket);
+    });
+    this.removeSocketFile = await listenOnPath(server, address, BACKLOG);
+    this.servers.push(server.on('error', () => this.count('failedAccepts')));
+  }
+
   /** Uses other credentials for new connections. Sessions from before the change cannot be resumed. */
   setCredentials(credentials: TlsCredentials): void {
     this.tlsServer?.setSecureContext(this.contextOptions(credentials));
@@ -86,6 +97,8 @@ export class SocketServer {
 
   /** Stops accepting. Resolves when every connection has closed. */
   async close(): Promise<void> {
+    this.removeSocketFile?.();
+    this.removeSocketFile = undefined;
     await Promise.all(this.servers.splice(0).map((server) => new Promise((resolve) => server.close(resolve))));
   }
 
@@ -108,10 +121,18 @@ export class SocketServer {
     });
   }
 
-  private readonly accept = (socket: net.Socket): void => {
-    if (!this.options.hasCapacity()) return void socket.destroy();
+  private admit(socket: net.Socket): boolean {
+    if (!this.options.hasCapacity()) {
+      socket.destroy();
+      return false;
+    }
     this.sockets.add(socket);
     socket.on('close', () => this.sockets.delete(socket));
+    return true;
+  }
+
+  private readonly accept = (socket: net.Socket): void => {
+    if (!this.admit(socket)) return;
     if (this.tlsServer === undefined) return this.options.onSocket(socket);
     this.handshakes++;
     // A client that leaves during the handshake must not hold its place until the timeout.

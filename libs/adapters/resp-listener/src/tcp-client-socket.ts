@@ -19,6 +19,8 @@ const PIECE_BYTES = 512 * 1024;
 
 /** The state that all connections of a listener share. */
 export interface ListenerState {
+  /** The address of the connections that have no IP address. */
+  unixPath?: string;
   readonly traffic: ListenerTraffic;
   /** Incremented at every idle sweep. It is a clock that costs nothing to read. */
   tick: number;
@@ -53,8 +55,9 @@ export class TcpClientSocket implements ClientSocket {
     private readonly state: ListenerState,
     private readonly onDrain: () => void,
   ) {
-    this.remoteAddress = addressText(socket.remoteAddress, socket.remotePort);
-    this.localAddress = addressText(socket.localAddress, socket.localPort);
+    const path = socket.localAddress === undefined ? state.unixPath : undefined;
+    this.remoteAddress = addressText(path ?? socket.remoteAddress, socket.remotePort);
+    this.localAddress = addressText(path ?? socket.localAddress, socket.localPort);
     this.lastTick = state.tick;
     this.isTls = socket instanceof TLSSocket;
     this.descriptor = this.isTls ? -1 : descriptorOf(socket);

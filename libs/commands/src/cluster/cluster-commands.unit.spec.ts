@@ -18,7 +18,7 @@ describe('CLUSTER', () => {
       expect(bench.run(`CLUSTER ${name}`)).toBe(DISABLED);
     expect(bench.run('CLUSTER KEYSLOT foo')).toBe(':12182\r\n');
     expect(bench.run('CLUSTER KEYSLOT {foo}bar')).toBe(':12182\r\n');
-    expect(bench.run('CLUSTER HELP')).toMatch(/^\*48\r\n\+CLUSTER <subcommand>/);
+    expect(bench.run('CLUSTER HELP')).toMatch(/^\*50\r\n\+CLUSTER <subcommand>/);
   });
 
   it('SLOTS gives one range with the primary and the replicas that are not down', () => {

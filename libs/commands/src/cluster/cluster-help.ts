@@ -17,6 +17,8 @@ export const clusterHelp = defineHelpCommand({ id: 207, container: 'cluster', gr
   '    coordinator, which then exits, or a node with the only replicas of a store, whose entries are then lost.',
   'GETKEYSINSLOT <slot> <count>',
   '    Return up to <count> keys of a hash slot.',
+  'HEALTH',
+  '    Return the same as INFO, even if the cluster looks like a plain Redis.',
   'INFO',
   '    Return the state of the cluster.',
   'KEYSLOT <key>',

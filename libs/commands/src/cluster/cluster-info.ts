@@ -64,7 +64,7 @@ function healthFields(cluster: ClusterView): readonly (readonly [string, string 
   ];
 }
 
-function renderClusterInfo(cluster: ClusterView): string {
+export function renderClusterInfo(cluster: ClusterView): string {
   // A slot is ok if every store is served in it.
   const { state, slots: ok, refusedStores, cause } = cluster.coverage();
   const shards = announcedShards(cluster);
@@ -105,6 +105,7 @@ function renderClusterInfo(cluster: ClusterView): string {
     ...coordinatorFields(cluster),
     ...replicationFields(cluster),
     ...healthFields(cluster),
+    ...(cluster.mode === 'standalone' ? [['hypercache_mode', cluster.mode] as const] : []),
   ];
   return fields.map(([name, value]) => `${name}:${value}\r\n`).join('');
 }

@@ -6,12 +6,18 @@ import { failWith } from '../context/replies.js';
  * clients fall back to a plain connection.
  */
 export function isClusterMode(context: GatewayContext): boolean {
-  return context.cluster.mode === 'cluster' || refuse(context);
+  const { mode, chosenMode = mode } = context.cluster;
+  return chosenMode === 'cluster' || refuse(context);
 }
 
 /** Like {@link isClusterMode}, for the commands from which clients conclude that they must route by slot. */
 export function announcesSlots(context: GatewayContext): boolean {
   return context.cluster.emulatedRole === undefined ? isClusterMode(context) : refuse(context);
+}
+
+/** Like {@link isClusterMode}, regardless of what clients are shown. */
+export function isRealCluster(context: GatewayContext): boolean {
+  return context.cluster.mode === 'cluster' || refuse(context);
 }
 
 function refuse(context: GatewayContext): false {

@@ -5,6 +5,7 @@ import { clusterEpoch } from './cluster-epoch.js';
 import { clusterEvents } from './cluster-events.js';
 import { clusterFailover } from './cluster-failover.js';
 import { clusterForget } from './cluster-forget.js';
+import { clusterHealth } from './cluster-health.js';
 import { clusterHelp } from './cluster-help.js';
 import { clusterInfo } from './cluster-info.js';
 import { clusterKeyslot } from './cluster-keyslot.js';
@@ -45,6 +46,7 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
   clusterFailover,
   clusterRebalance,
   clusterMembers,
+  clusterHealth,
   clusterMoves,
   clusterEvents,
   clusterRepair,

@@ -86,9 +86,9 @@ function prefixLimitRefusal(length: number, earlierCount: number): string | unde
   return earlierCount < BOUNDS.maxTrackedPrefixes ? undefined : `ERR more than ${BOUNDS.maxTrackedPrefixes} prefixes`;
 }
 
-function unknownClientText({ settings }: GatewayContext): string {
+function unknownClientText({ cluster }: GatewayContext): string {
   const text = 'ERR The client ID you want redirect to does not exist';
-  const isCluster = settings.all().get('cluster-enabled') === 'yes';
+  const isCluster = cluster.mode === 'cluster';
   return isCluster ? `${text} at this gateway: connect both clients to the same gateway, or use RESP3` : text;
 }
 

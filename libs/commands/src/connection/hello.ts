@@ -95,7 +95,7 @@ function parseOptions(context: GatewayContext, options: HelloOptions): number {
 /** The server name is `redis`, because clients check it. */
 function writeGreeting(context: GatewayContext): void {
   const { reply, session, zone } = context;
-  const { mode, emulatedRole } = context.cluster;
+  const { mode, shownMode = mode, emulatedRole } = context.cluster;
   reply.mapHeader(zone === '' ? 7 : 8);
   reply.bulkText('server');
   reply.bulkText('redis');
@@ -106,7 +106,7 @@ function writeGreeting(context: GatewayContext): void {
   reply.bulkText('id');
   reply.integer(session.id);
   reply.bulkText('mode');
-  reply.bulkText(emulatedRole === undefined ? mode : 'standalone');
+  reply.bulkText(shownMode);
   reply.bulkText('role');
   reply.bulkText(emulatedRole?.role === 'slave' ? 'replica' : 'master');
   reply.bulkText('modules');

@@ -8,6 +8,7 @@ import { integerArgument } from '../arguments/number-arguments.js';
 import { argumentText, type Request } from '../arguments/request.js';
 import { fail, failWith } from '../context/replies.js';
 import { failUnknownStore } from '../store/known-store.js';
+import { missingDatabaseOf, missingDatabaseText } from './missing-database.js';
 
 /** SELECT index | store: one of the sixteen databases of the default store, or another store by its name. */
 export const select = defineGatewayCommand({
@@ -35,11 +36,17 @@ export function storeOf(request: Request): string {
 function run(context: GatewayContext): void {
   const { reply, request, session } = context;
   if (integerArgument(request, 1) === undefined) return selectByName(context);
+  const missing = missingDatabaseOf(request, context.settings.promisedDatabases);
+  if (missing !== undefined) {
+    session.missingDatabase = missing;
+    return void failWith(context, missingDatabaseText(missing));
+  }
   const database = databaseArgument(request, 1);
   if (isDatabaseError(database)) return void failWith(context, DATABASE_ERRORS[database]);
   if (session.store !== DEFAULT_STORE_NAME && !context.selectStore(DEFAULT_STORE_NAME))
     return void fail(context, 'UNKNOWN_STORE');
   session.database = database;
+  session.missingDatabase = undefined;
   reply.ok();
 }
 
@@ -48,5 +55,6 @@ function selectByName(context: GatewayContext): void {
   const name = latin1Text(request.buffer, request.offsets[1], Math.min(request.lengths[1], MAX_STORE_NAME_BYTES));
   if (!context.selectStore(name)) return failUnknownStore(context, name);
   session.database = 0;
+  session.missingDatabase = undefined;
   reply.ok();
 }

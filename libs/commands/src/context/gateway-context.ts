@@ -99,6 +99,8 @@ export interface ClientSession {
   abortsOnError: boolean;
   /** True after READONLY. */
   isReadOnly: boolean;
+  /** Set while the last SELECT asked for a database that the configuration promises, but that does not exist. */
+  missingDatabase?: number | undefined;
   /** True after CLUSTER NODES. */
   hasListedNodes?: boolean;
   /** The options that the client has set with REPLCONF. */
@@ -272,6 +274,10 @@ export interface HealthView {
 
 export interface ClusterView {
   readonly mode: 'standalone' | 'cluster';
+  /** The mode after `protocols.redis_mode`. Defaults to `mode`. */
+  readonly chosenMode?: ClusterView['mode'];
+  /** The mode that clients are shown, which `sentinel.emulate_replication` also changes. Defaults to `mode`. */
+  readonly shownMode?: ClusterView['mode'];
   readonly clusterId: string;
   readonly tableVersion: number;
   /** The feature level that all members may use, or 0 before the first cluster table arrives. */
@@ -340,6 +346,8 @@ export type SettingsPlan =
 
 /** The settings behind CONFIG GET and CONFIG SET. Each is known by its path or its Redis name, and values are text. */
 export interface RuntimeSettings {
+  /** The number of databases that the configuration asks for, if it is more than there are. */
+  readonly promisedDatabases?: number | undefined;
   /** Returns all values, ordered by name. */
   all(): ReadonlyMap<string, string>;
   /** Validates new values as a whole, without applying them. */

@@ -245,6 +245,11 @@ export class GatewayHost {
     );
   }
 
+  /** Lets a test refuse commands with errors of its choice. Undefined ends that. */
+  injectErrors(errorOf: GatewayParts['runner']['injectError']): void {
+    this.parts.runner.injectError = errorOf;
+  }
+
   /** Executes one command, encoded as a RESP array, for a caller in this process. The reply is RESP3. */
   execute(command: Uint8Array, options: ExecuteOptions, onReply: (reply: Uint8Array) => void): void {
     const { connections, reply } = this.parts;

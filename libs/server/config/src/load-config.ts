@@ -67,7 +67,7 @@ export function loadEmbeddedConfig(settings: Readonly<Record<string, unknown>>):
 }
 
 function configOf(
-  source: Source & { storeDirectives?: readonly string[] },
+  source: Source & { storeDirectives?: readonly string[]; promisedDatabases?: number | undefined },
   role: Role,
   file?: string,
 ): HyperCacheConfig {
@@ -79,11 +79,13 @@ function configOf(
   config.origin = {
     ...config.origin,
     storeDirectives,
+    promisedDatabases: source.promisedDatabases,
     warnings: [
       ...warnings,
       ...memoryWarnings(config),
       ...(holdsStores ? processMemoryWarnings(config) : []),
       ...carrierWarnings(config, role),
+      ...sentinelWarnings(config),
     ],
   };
   return config;
@@ -95,6 +97,13 @@ function carrierWarnings({ protocols, nats, tls }: HyperCacheConfig, role: Role)
     return ['protocols.binary_enabled has no effect in standalone mode, which has no other nodes'];
   if (!usesTls(nats) || tls.binary.certFile !== '') return [];
   return ['protocols.binary_enabled: NATS uses TLS, but direct connections are unencrypted until tls.binary is set'];
+}
+
+function sentinelWarnings({ sentinel }: HyperCacheConfig): string[] {
+  if (!sentinel.emulateReplication || sentinel.masterNames.length > 0) return [];
+  return [
+    'sentinel.emulate_replication has no effect without sentinel.master_names; to look like a plain Redis, set protocols.redis_mode to standalone',
+  ];
 }
 
 function roleDefaults(role: Role): Layer {

@@ -26,6 +26,18 @@ export interface EmbeddedServer extends AsyncDisposable {
   readonly pid: number;
   /** Moves the server's wall clock forward, so that keys expire. Timeouts are not affected. Rejects with a data folder. */
   advanceTime(ms: number): Promise<void>;
+  /** Drops all Redis and HTTP connections, and refuses new ones. The data stays. */
+  goOffline(): Promise<void>;
+  /** Accepts connections again, on the same ports. */
+  goOnline(): Promise<void>;
+  /** Refuses the next call of a command, such as `GET`, `CONFIG SET` or `*` for any, with an error such as `OOM no memory`. */
+  failNext(command: string, error: string): Promise<void>;
+  /** Like {@link failNext}, for every call until {@link clearFaults}. */
+  failAll(command: string, error: string): Promise<void>;
+  /** Sends every reply this much later. 0 ends the delay. */
+  delayReplies(ms: number): Promise<void>;
+  /** Ends all failures, the delay and an outage. */
+  clearFaults(): Promise<void>;
   /** Resolves once the server's process has ended. It may be called more than once. */
   stop(): Promise<void>;
 }
@@ -34,6 +46,8 @@ const OPTIONS = ['port', 'dataDir', 'settings', 'log'];
 /** Another process can take a free port between the server's choice and its use. */
 const START_ATTEMPTS = 3;
 const PORT_IN_USE = /network\.(\w+): port \d+ is in use/;
+/** The longest time that a timer can wait. */
+const MAX_DELAY_MS = 2 ** 31 - 1;
 const MAX_AHEAD_YEARS = 20;
 const MAX_AHEAD_MS = MAX_AHEAD_YEARS * 365.25 * 86_400_000;
 /** On Node 20, the sandbox of a test runner may lack the symbol. Compilers then use the second one for `await using`. */
@@ -88,14 +102,33 @@ function serverOf(child: ServerProcess, { hasDataFolder, ...addresses }: Embedde
       throw new RangeError(`advanceTime takes 0 or more whole milliseconds, and ${MAX_AHEAD_YEARS} years in total`);
     }
     aheadMs += ms;
-    await child.setClockAhead(aheadMs);
+    await child.ask({ type: 'clock', aheadMs });
   };
   return {
     ...addresses,
     upstashUrl: `${addresses.httpUrl}/upstash`,
     pid: child.pid,
     advanceTime,
+    goOffline: () => child.ask({ type: 'offline' }),
+    goOnline: () => child.ask({ type: 'online' }),
+    failNext: (command, error) => fail(child, command, error, true),
+    failAll: (command, error) => fail(child, command, error, false),
+    delayReplies: (ms) => delayReplies(child, ms),
+    clearFaults: () => child.ask({ type: 'clear' }),
     stop,
     [DISPOSE]: stop,
   };
+}
+
+async function fail(child: ServerProcess, command: string, error: string, isOnce: boolean): Promise<void> {
+  if (typeof command !== 'string') throw new TypeError('The command must be a name, such as "GET"');
+  if (typeof error !== 'string' || !/^[^\r\n]+$/.test(error))
+    throw new TypeError('The error must be one line of text, such as "ERR failed"');
+  await child.ask({ type: 'fail', command, error, isOnce });
+}
+
+async function delayReplies(child: ServerProcess, delayMs: number): Promise<void> {
+  if (!Number.isInteger(delayMs) || delayMs < 0 || delayMs > MAX_DELAY_MS)
+    throw new RangeError(`delayReplies takes 0 to ${MAX_DELAY_MS} whole milliseconds`);
+  await child.ask({ type: 'delay', delayMs });
 }

@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import {
   compatibilityFlags,
   EMBEDDED_SETTINGS_VARIABLE,
+  type EmbeddedOutcome,
+  type EmbeddedRequest,
   PACKAGE_ROOT,
   PARENT_GUARD_URL,
 } from '#libs/server/service-process';
@@ -68,11 +70,12 @@ export class ServerProcess {
     });
   }
 
-  async setClockAhead(aheadMs: number): Promise<void> {
+  async ask(request: EmbeddedRequest): Promise<void> {
     if (this.isEnding) throw new Error('The server has stopped');
     // If the message cannot be sent, the end of the process rejects the call.
-    this.child.send(aheadMs, () => undefined);
-    await this.nextMessage();
+    this.child.send(request, () => undefined);
+    const { failure } = (await this.nextMessage()) as EmbeddedOutcome;
+    if (failure !== undefined) throw new Error(failure);
   }
 
   /** Rejects if a graceful stop fails, because the data folder may then lack writes. */

@@ -9,3 +9,16 @@ export interface EmbeddedReport {
   readonly httpUrl: string;
   readonly hasDataFolder: boolean;
 }
+
+/** A message from the parent. The server sends one {@link EmbeddedOutcome} for each, in order. */
+export type EmbeddedRequest =
+  | { readonly type: 'clock'; readonly aheadMs: number }
+  | { readonly type: 'offline' }
+  | { readonly type: 'online' }
+  | { readonly type: 'fail'; readonly command: string; readonly error: string; readonly isOnce: boolean }
+  | { readonly type: 'delay'; readonly delayMs: number }
+  | { readonly type: 'clear' };
+
+export interface EmbeddedOutcome {
+  readonly failure?: string;
+}

@@ -9,6 +9,7 @@ export { inProcessBuses, natsBuses, type Buses, type BusNeeds, type ConnectBuses
 export { CoordinatorModule } from './modules/coordinator.module.js';
 export { GatewayModule } from './modules/gateway.module.js';
 export { HealthController } from './modules/health.controller.js';
+export { InjectedFaults } from './faults/injected-faults.js';
 export { StartError } from './listeners/ports.js';
 export type { ReadyReport } from './lifecycle/ready-report.js';
 export { makeRest } from './modules/make-rest.js';

@@ -26,6 +26,7 @@ import type { GatewayAnswers } from '#libs/hosts/script-host';
 import type { DirectCarrier } from './bus/direct-carrier.js';
 import type { StorageHost } from '#libs/hosts/storage-host';
 import type { SharedCalls } from '#libs/protocol/wire';
+import type { InjectedFaults } from './faults/injected-faults.js';
 import type { ListenerTls, TlsProtocol } from './listeners/listener-tls.js';
 import type { ServiceHealth } from './lifecycle/service-health.js';
 import type { ServiceLifecycle } from './lifecycle/service-lifecycle.js';
@@ -93,6 +94,8 @@ export interface ServiceContext {
   /** Begins the graceful stop of the process. Undefined if the service does not own its process. */
   readonly stopProcess?: (() => void) | undefined;
   readonly tools: ProcessTools;
+  /** Only in the server of `startServer()`. */
+  readonly faults?: InjectedFaults | undefined;
 }
 
 /** Injection tokens for the context and for the parts of it that are injected separately. */

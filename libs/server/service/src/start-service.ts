@@ -40,6 +40,7 @@ import { orderedPortsOf } from './data-folder/ordered-stores.js';
 import { addDataFolderMetrics } from './metrics/data-folder-metrics.js';
 import { endWithoutBus } from './lifecycle/end-without-bus.js';
 import { followSettings } from './lifecycle/follow-settings.js';
+import type { InjectedFaults } from './faults/injected-faults.js';
 import { HttpListener } from './listeners/http-listener.js';
 import { ListenerTls } from './listeners/listener-tls.js';
 import { LoggingBus } from './bus/logging-bus.js';
@@ -79,6 +80,8 @@ export interface ServiceDefinition {
   readonly setUpApi?: (app: NestExpressApplication) => void;
   /** Default: the system's clock. */
   readonly clock?: Clock;
+  /** See {@link ServiceContext.faults}. */
+  readonly faults?: InjectedFaults;
   /** See {@link ServiceContext.stopProcess}. */
   readonly stopProcess?: () => void;
   /** Called after the recovery of the data, before the process joins the cluster. */
@@ -184,6 +187,7 @@ export async function startService(
     health: new ServiceHealth(),
     lifecycle: new ServiceLifecycle(logger),
     tools,
+    faults: definition.faults,
     stopSignal: signal,
     stopProcess: definition.stopProcess,
   };
@@ -280,6 +284,7 @@ async function startApps(definition: ServiceDefinition, context: ServiceContext,
   // Half of the shutdown timeout, as for Redis clients. The other half is for the later phases.
   lifecycle.onStop('close-listeners', 'HTTP', () => apiListener.close(config.limits.shutdownTimeoutMs / 2));
   await apiListener.open();
+  context.faults?.addPort(apiListener);
 }
 
 function apiListenerOf(
@@ -290,6 +295,7 @@ function apiListenerOf(
   if (makeApi === undefined || context.endpoints.httpPort === 0) return undefined;
   return new HttpListener('http_port', context, async () => {
     const api = await createApp(await makeApi(context, hosts), context);
+    if (context.faults !== undefined) api.use(context.faults.delays.middleware);
     setUpApi?.(api);
     return api;
   });

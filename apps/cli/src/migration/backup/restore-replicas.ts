@@ -2,6 +2,7 @@
 import { DURABLE_REPLICAS, FEATURES, isUsed } from '#libs/control/cluster';
 import { fieldsOf, textOf } from '#libs/protocol/rdb';
 import { RespError } from '#libs/protocol/resp';
+import { NO_CLUSTER_SUPPORT, readClusterReport } from '../../connection/cluster-report.js';
 import type { Connection } from '../connection.js';
 import { counted } from '../messages.js';
 import type { Reporter } from '../reporter.js';
@@ -21,10 +22,9 @@ export function withReplicas(store: StoreFields, replicas: number | undefined, r
 export async function checkDurableStores(target: Connection, stores: readonly StoreFields[]): Promise<void> {
   const name = stores.find(({ durable }) => durable === 1)?.name;
   if (name === undefined) return;
-  const reply = await target.reply(['CLUSTER', 'INFO']);
-  const text = reply instanceof RespError ? reply.message : textOf(reply);
-  const level = Number(/^hypercache_feature_level:(\d+)/m.exec(text)?.[1] ?? Infinity);
-  if (isUsed('durableStores', level) && !text.includes('cluster support disabled')) return;
+  const text = await clusterReportOf(target);
+  const level = Number(/^hypercache_feature_level:(\d+)/m.exec(text ?? '')?.[1] ?? Infinity);
+  if (isUsed('durableStores', level) && text !== undefined) return;
   throw target.failure(
     `the store ${name} is durable, which needs a cluster at feature level ${FEATURES.durableStores}; ` +
       `--replicas ${name}=1 restores it as an ordinary store`,
@@ -60,7 +60,15 @@ async function configuredFactor(target: Connection): Promise<number | undefined>
 }
 
 async function possibleReplicas(target: Connection): Promise<number> {
-  const reply = await target.reply(['CLUSTER', 'INFO']);
-  const text = reply instanceof Uint8Array ? textOf(reply) : '';
+  const text = (await clusterReportOf(target)) ?? '';
   return Number(/^hypercache_copies_possible:(\d+)/m.exec(text)?.[1] ?? Infinity);
+}
+
+/** Undefined for a standalone server, and empty if the user may not ask. */
+function clusterReportOf(target: Connection): Promise<string | undefined> {
+  return readClusterReport(async (subcommand) => {
+    const reply = await target.reply(['CLUSTER', subcommand]);
+    if (!(reply instanceof RespError)) return textOf(reply);
+    return NO_CLUSTER_SUPPORT.test(reply.message) ? undefined : '';
+  });
 }

@@ -39,7 +39,7 @@ import { ActiveMoves } from './active-moves.js';
 import type { RequestEvents } from './earlier-steps.js';
 import { RebalanceProgress } from './rebalance-progress.js';
 import { NodeReports } from './node-reports.js';
-import type { GatewayOptions } from '../context/options.js';
+import { type GatewayOptions, shownMode } from '../context/options.js';
 import { redisIdOf } from '../context/redis-id.js';
 import { isSameAddress, type SentinelGroup } from '../sentinel/sentinel-group.js';
 import { ClusterHealth, type ClusterHealthParts } from '../health/cluster-health.js';
@@ -85,6 +85,14 @@ export class GatewayClusterView implements ClusterView {
 
   get mode(): 'standalone' | 'cluster' {
     return this.options.mode;
+  }
+
+  get shownMode(): ClusterView['mode'] {
+    return shownMode(this.options);
+  }
+
+  get chosenMode(): ClusterView['mode'] {
+    return this.options.redisMode ?? this.mode;
   }
 
   get clusterId(): string {
@@ -267,7 +275,8 @@ export class GatewayClusterView implements ClusterView {
     const { roster } = this.sentinels;
     if (roster !== undefined && !isSameAddress(advertise, roster.master))
       return { role: 'slave', master: roster.master };
-    return { role: 'master', replicas: roster?.replicas ?? [] };
+    // Clients such as Redisson expect WAIT to reach the number of replicas that the master reports.
+    return { role: 'master', replicas: roster?.replicas.slice(0, liveReplicas(this.routing)) ?? [] };
   }
 
   leader(): LeaderView | undefined {
@@ -324,6 +333,18 @@ function ownView({ nodeId, advertise, zone, storageNodeId }: GatewayOptions): Cl
     ...(storageNodeId !== undefined && { zone }),
     partitionCount: 0,
   };
+}
+
+/** Returns the number of reachable replicas, without the primary, that every partition of the store `default` has. */
+function liveReplicas(routing: RoutingTable | undefined): number {
+  if (routing === undefined) return 0;
+  const factor = routing.table.stores.find(({ name }) => name === DEFAULT_STORE_NAME)?.replicas ?? 1;
+  const fewest = routing.table.partitions.reduce(
+    (least, { owners }) =>
+      Math.min(least, owners.slice(0, factor).filter((node) => routing.reachable[node] === 1).length),
+    factor,
+  );
+  return Math.max(0, fewest - 1);
 }
 
 function stateOf(status: NodeStatus): ClusterNodeView['state'] {

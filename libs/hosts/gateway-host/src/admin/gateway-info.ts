@@ -59,7 +59,7 @@ export class GatewayInfo implements ServerInfo {
     ['commandstats', () => commandSection(this.parts.commands, this.parts.statistics)],
     ['errorstats', () => errorSection(this.parts.statistics)],
     ['latencystats', (_, latencies) => latencySection(latencies)],
-    ['cluster', () => [['cluster_enabled', Number(this.redisMode === 'cluster')]]],
+    ['cluster', () => [['cluster_enabled', Number(this.parts.view.shownMode === 'cluster')]]],
     ['keyspace', (nodes) => keyspaceSection(nodes, this.parts.stores())],
     ['hypercache', () => this.hypercache()],
   ]);
@@ -134,11 +134,6 @@ export class GatewayInfo implements ServerInfo {
     return [...nodes].filter(([nodeId]) => map?.covers(nodeId) !== false).map(([, stats]) => stats);
   }
 
-  private get redisMode(): GatewayOptions['mode'] {
-    const { view, options } = this.parts;
-    return view.emulatedRole === undefined ? options.mode : 'standalone';
-  }
-
   private server(): Rows {
     const { options, view, clock, process } = this.parts;
     const uptimeSeconds = Math.floor((clock.monotonicMs() - this.startedAtMs) / 1000);
@@ -149,7 +144,7 @@ export class GatewayInfo implements ServerInfo {
     ];
     return [
       ['redis_version', options.redisVersion],
-      ['redis_mode', this.redisMode],
+      ['redis_mode', view.shownMode],
       ['hypercache_version', options.softwareVersion],
       ...(ofProcess ?? []),
       ['run_id', view.self.redisId],
@@ -243,6 +238,7 @@ export class GatewayInfo implements ServerInfo {
     return [
       ['nats_bypasses_login', Number(needsLogin && this.parts.isNatsOpen())],
       ['overridden_users', overridden.join(',')],
+      ['default_bypasses_rules', Number(users.areRulesBypassed)],
     ];
   }
 }

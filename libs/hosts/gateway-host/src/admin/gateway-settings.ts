@@ -12,7 +12,7 @@ import {
 import { inOptionWords, type RuntimeSettings, type SettingsPlan } from '#libs/commands';
 import { DATABASE_COUNT, RESET_SETTING } from '#libs/foundation/kernel';
 import type { SettingChange } from '#libs/foundation/ports';
-import type { GatewayOptions } from '../context/options.js';
+import { type GatewayOptions, shownMode } from '../context/options.js';
 import { PERSISTENCE_SETTINGS } from './persistence-settings.js';
 import type { LoggingNodes } from './storage-reports.js';
 import { DEFAULT_STORE_SETTINGS, REDIS_ALIASES, SettingRefusal } from './redis-settings.js';
@@ -39,7 +39,7 @@ export class GatewaySettings implements RuntimeSettings {
   ) {
     this.fixed = new Map([
       ['bind', options.advertise.host],
-      ['cluster-enabled', options.mode === 'cluster' ? 'yes' : 'no'],
+      ['cluster-enabled', shownMode(options) === 'cluster' ? 'yes' : 'no'],
       ['databases', String(DATABASE_COUNT)],
       ['port', String(options.listenPort ?? options.advertise.respPort)],
       ['proto-max-bulk-len', String(options.maxValueBytes)],
@@ -48,6 +48,10 @@ export class GatewaySettings implements RuntimeSettings {
       ['slave-read-only', 'no'],
       ['save', ''],
     ]);
+  }
+
+  get promisedDatabases(): number | undefined {
+    return this.options.promisedDatabases;
   }
 
   all(): ReadonlyMap<string, string> {

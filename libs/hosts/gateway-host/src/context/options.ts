@@ -20,6 +20,10 @@ export interface GatewayOptions {
   readonly nodeId: string;
   /** In standalone mode one process holds all partitions, so multi-key operations are atomic. */
   readonly mode: 'standalone' | 'cluster';
+  /** The mode that Redis clients are shown. See {@link shownMode} for the default. */
+  readonly redisMode?: 'standalone' | 'cluster' | undefined;
+  /** The number of databases that the configuration asks for, if it is more than there are. */
+  readonly promisedDatabases?: number | undefined;
   readonly softwareVersion: string;
   /** The highest feature level that this process supports. Defaults to the level of its release. */
   readonly featureLevel?: number;
@@ -103,6 +107,11 @@ export interface GatewayOptions {
   readonly needsTokenOrCertificate?: boolean;
   readonly transactions: TransactionOptions;
   readonly scripts: ScriptOptions;
+}
+
+/** The mode that INFO, HELLO, CONFIG and CLUSTER report. */
+export function shownMode({ mode, redisMode, sentinel }: GatewayOptions): GatewayOptions['mode'] {
+  return redisMode ?? (sentinel?.emulateReplication === true ? 'standalone' : mode);
 }
 
 /** The settings of the section `transactions`. */

@@ -513,6 +513,7 @@ export class CommandContext implements GatewayContext {
     target.name = '';
     target.protocol = 2;
     target.database = 0;
+    target.missingDatabase = undefined;
     target.user = DEFAULT_USER;
     target.permissions = this.registry.users.permissionsOf(DEFAULT_USER);
     target.authenticated = !this.passwordRequired;

@@ -12,11 +12,14 @@ import {
   isQueued,
   isScriptCall,
   levelArgument,
+  missingDatabaseOf,
+  missingDatabaseText,
   multi,
   notForListenersText,
   type StorageCommand,
   unknownCommandText,
   unknownLevelText,
+  usesDatabase,
   wrongArityText,
 } from '#libs/commands';
 import { BOUNDS, equalsIgnoreCase, errorText, latin1Bytes } from '#libs/foundation/kernel';
@@ -89,6 +92,8 @@ export class CommandRunner {
   private readonly order: PipelineOrder;
   readonly extender: RunExtender;
   readonly pipelined: PipelinedTransactions;
+  /** Set only while a test makes commands fail. Returns the error that refuses a command. */
+  injectError: ((command: Command, session: GatewaySession) => string | undefined) | undefined = undefined;
 
   constructor(private readonly parts: CommandRunnerParts) {
     const { table } = parts;
@@ -170,6 +175,10 @@ export class CommandRunner {
     if (denial !== undefined) return denial;
     if (session.subscriptions !== undefined && session.protocol === 2 && !isForListeners(command))
       return notForListenersText(command);
+    if (session.missingDatabase !== undefined && usesDatabase(command))
+      return missingDatabaseText(session.missingDatabase);
+    const injected = this.injectError?.(command, session);
+    if (injected !== undefined) return injected;
     return session.isMonitor && (command.route !== 'gateway' || isScriptCall(command)) ? NOT_FOR_MONITORS : undefined;
   }
 
@@ -177,7 +186,11 @@ export class CommandRunner {
   private mayBatch(session: GatewaySession, isWrapped: boolean): boolean {
     const { port, near, router, tracer, diagnostics } = this.parts;
     const examinesCommands =
-      port !== undefined || near.isActive || router.reads.isActive || diagnostics.monitors.isActive;
+      port !== undefined ||
+      near.isActive ||
+      router.reads.isActive ||
+      diagnostics.monitors.isActive ||
+      this.injectError !== undefined;
     return !isWrapped && !examinesCommands && tracer.followsOnlySamples && session.isBatchable;
   }
 
@@ -187,9 +200,16 @@ export class CommandRunner {
 
   /** Queues a command after MULTI. It counts as a call once it runs. */
   private queue(session: GatewaySession, command: Command): void {
-    const { scanner, transactions, tracer } = this.parts;
+    const { scanner, transactions, tracer, router } = this.parts;
     if (this.isExplaining)
       return this.refuse(session, 'ERR EXPLAIN inside a transaction applies to EXEC only', command);
+    // At EXEC, the commands after a failed SELECT would run in the previous database.
+    const missing =
+      command.name === 'select' ? missingDatabaseOf(scanner, router.options.promisedDatabases) : undefined;
+    if (missing !== undefined) {
+      session.missingDatabase = missing;
+      return this.refuse(session, missingDatabaseText(missing), command);
+    }
     const refusal = transactions.queue(session, command, scanner);
     if (refusal !== undefined) return this.refuse(session, refusal, command);
     tracer.logLocal(session, command)?.onReply(QUEUED);

@@ -1,4 +1,5 @@
 // The Sentinel port of gateways on a manual network. test/clients/sentinel.e2e.spec.ts uses real clients and a real Sentinel.
+import { storeFromPreset } from '#libs/control/cluster';
 import { encodeCommand } from '#libs/protocol/resp';
 import { FakeSocket } from '#libs/testing/test-ports';
 import { parsed } from '../diagnostics.support.spec.js';
@@ -6,8 +7,9 @@ import { loginOf } from '../sessions/user-directory.js';
 import { Cluster } from '../whole-stack.support.spec.js';
 
 /** Gateway n has the Redis port 700n and the Sentinel port 2700n. They join in the given order. */
-function rig(numbers = [1, 2, 3], sentinel = {}, respPortOf = (n) => 7000 + n) {
-  const cluster = new Cluster({ nodes: 1, partitionCount: 4 });
+function rig(numbers = [1, 2, 3], sentinel = {}, respPortOf = (n) => 7000 + n, replicas = 1) {
+  const stores = [storeFromPreset('general', { name: 'default', replicas })];
+  const cluster = new Cluster({ nodes: replicas, stores, partitionCount: 4 });
   const add = (n) => {
     const advertise = { host: 'h', respPort: respPortOf(n), httpPort: 0, adminPort: 0 };
     const gateway = cluster.addGateway(`g${n}`, { advertise, sentinel: { masterNames: ['m'], ...sentinel } });
@@ -221,8 +223,15 @@ describe('the Redis port', () => {
     expect(call('cluster slots')).toMatch(/^\*1/);
   });
 
+  it.each([1, 2, 3])('reports only the replicas that WAIT counts, at a replication factor of %i', (factor) => {
+    const { call } = rig([1, 2, 3], { emulateReplication: true }, undefined, factor).cluster.client('g1');
+    expect(call('info replication')).toContain(`connected_slaves:${factor - 1}`);
+    expect(parsed(call('role'))[2]).toHaveLength(factor - 1);
+    expect(call('set k v', `wait ${factor - 1} 0`)).toBe(`+OK\r\n:${factor - 1}\r\n`);
+  });
+
   it('follows the announced roles with emulate_replication', () => {
-    const { cluster, serverOf } = rig([1, 2], { emulateReplication: true });
+    const { cluster, serverOf } = rig([1, 2], { emulateReplication: true }, undefined, 2);
     const [one, two] = ['g1', 'g2'].map((id) => cluster.client(id).call);
     const offset = /master_repl_offset:(\d+)/.exec(one('info replication'))[1];
     expect(parsed(one('role'))).toEqual(['master', Number(offset), [['h', '7002', offset]]]);

@@ -29,6 +29,7 @@ export class ClientState {
   libraryVersion = '';
   protocol: RespVersion = 2;
   database = 0;
+  missingDatabase: number | undefined = undefined;
   store: string;
   storeId: number;
   user = 'default';
@@ -122,6 +123,7 @@ export class ClientState {
   get isBatchable(): boolean {
     return (
       this.authenticated &&
+      this.missingDatabase === undefined &&
       this.transaction === undefined &&
       this.watches === undefined &&
       this.subscriptions === undefined &&

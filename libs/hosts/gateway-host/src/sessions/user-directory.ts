@@ -80,6 +80,12 @@ export class UserDirectory {
     })).toSorted((a, b) => (a.name < b.name ? -1 : 1));
   }
 
+  /** Whether an enabled user has limited rights, while a client without a login has all. */
+  get areRulesBypassed(): boolean {
+    if (!this.isOpen || this.permissionsOf(DEFAULT_USER) !== undefined) return false;
+    return [...this.users.values()].some(({ name, isEnabled }) => isEnabled && this.permissionsOf(name) !== undefined);
+  }
+
   has(name: string): boolean {
     return this.users.has(name);
   }

@@ -1,6 +1,7 @@
 /** Merges the file, the environment and the flags, and applies the Redis directives that depend on each other. */
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { isAbsolute, join } from 'node:path';
+import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import { applyDefaultStore } from './default-store.js';
 import { Merge, type Sources } from './merge.js';
 import { isIgnored } from './names.js';
@@ -15,7 +16,8 @@ export function combineSources(sources: Sources): Merge {
   applyTls(merge);
   applyUsers(merge);
   checkProtectedMode(merge);
-  checkSocketOnly(merge);
+  applySocket(merge);
+  noteDatabases(merge);
   warnOfRedisData(merge);
   const ignored = new Set(merge.directives.map(({ name }) => name).filter(isIgnored));
   if (ignored.size > 0) merge.warnings.push(`these Redis directives are ignored: ${[...ignored].join(', ')}`);
@@ -38,13 +40,27 @@ function applyPersistence(merge: Merge): void {
   }
 }
 
-/** In Redis, port 0 closes the TCP port. Here it picks a free port, which would expose a server meant to have only a socket. */
-function checkSocketOnly(merge: Merge): void {
-  const socket = merge.last('unixsocket');
+/** As in Redis, a relative path starts at `dir`, and `port 0` leaves only the socket. Without one, it picks a free port. */
+function applySocket(merge: Merge): void {
+  const socket = merge.layer.get('network.unix_socket');
+  if (typeof socket?.value !== 'string' || socket.value === '') return;
+  const dir = merge.last('dir');
+  if (dir !== undefined && socket.origin === merge.last('unixsocket')?.origin && !isAbsolute(socket.value))
+    merge.layer.set('network.unix_socket', { ...socket, value: join(dir.words[0], socket.value) });
   const port = merge.last('port');
-  if (socket === undefined || socket.words[0] === '' || port === undefined || Number(port.words[0]) !== 0) return;
-  if (merge.layer.get('network.resp_port')?.origin !== port.origin) return;
-  merge.errors.push(`unixsocket: is not supported, and port 0 allows no TCP port; set a port (${socket.origin})`);
+  if (port === undefined || Number(port.words[0]) !== 0) return;
+  if (merge.layer.get('network.resp_port')?.origin === port.origin) merge.set('network.unix_socket_only', true, port);
+}
+
+function noteDatabases(merge: Merge): void {
+  for (const { name, words, origin } of ['databases', 'cluster-databases'].flatMap((each) => merge.last(each) ?? [])) {
+    const count = Number(words[0]);
+    if (Number.isNaN(count) || count <= DATABASE_COUNT) continue;
+    merge.promisedDatabases = Math.max(count, merge.promisedDatabases ?? 0);
+    merge.warnings.push(
+      `${name}: there are only ${DATABASE_COUNT}, and a client that selects a higher one cannot read or write; use named stores instead (${origin})`,
+    );
+  }
 }
 
 function warnOfRedisData(merge: Merge): void {

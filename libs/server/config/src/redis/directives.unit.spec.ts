@@ -190,6 +190,24 @@ describe('Redis directives', () => {
     expect(folder.warnings(given)).toEqual(['these Redis directives are ignored: daemonize, hz, repl-timeout']);
   });
 
+  it('give a Unix socket, which only the directive port 0 leaves without TCP', () => {
+    const text = 'unixsocket r.sock\nunixsocketperm 0770\ndir /data\nport 0';
+    expect(folder.load(conf(text)).network).toMatchObject({
+      unixSocket: '/data/r.sock',
+      unixSocketPerm: '0770',
+      unixSocketOnly: true,
+    });
+    for (const line of ['--resp-port 0', '--port 7000', '--unixsocket ""'])
+      expect(folder.load(conf(text, { argv: flags(line) })).network.unixSocketOnly).toBe(false);
+    expect(folder.errors(conf(text, { argv: flags('--redis-mode cluster') }))).toContain('without a Redis TCP port');
+  });
+
+  it('warn of missing databases, and of replication without master names', () => {
+    expect(folder.warnings(conf('databases 64'))[0]).toContain('named stores');
+    expect(folder.load(conf('databases 16')).origin.promisedDatabases).toBeUndefined();
+    expect(folder.warnings(conf('sentinel.emulate_replication yes'))[0]).toContain('without sentinel.master_names');
+  });
+
   it('warn where the result differs from Redis', () => {
     folder.write('dump.rdb', '');
     expect(folder.warnings(conf(`appendonly no\nmaxmemory 8mb\ndir ${folder.path}`))).toEqual([
@@ -212,7 +230,7 @@ describe('Redis directives', () => {
     ['tls-port 7000\ntls-ciphers HIGH', 'cannot be ignored safely'],
     ['tls-port 7000', 'needs tls-cert-file'],
     ['tls-cert-file c', 'no effect without a tls-port'],
-    ['port 0\nunixsocket redis.sock', 'allows no TCP port'],
+    ['unixsocketperm 789', 'octal digits'],
     ['protected-mode yes\nbind * -::*', 'without a password'],
     ['save 60', 'pairs of seconds and changes'],
     ['cluster-nme main', 'unknown'],

@@ -35,6 +35,8 @@ function size(path: string): Alias {
 export const ALIASES: ReadonlyMap<string, Alias> = new Map<string, Alias>([
   ['port', { path: 'network.resp_port' }],
   ['bind', { path: 'network.host' }],
+  ['unixsocket', { path: 'network.unix_socket' }],
+  ['unixsocketperm', { path: 'network.unix_socket_perm' }],
   ['dir', { path: 'persistence.data_dir' }],
   ['requirepass', { path: 'security.password' }],
   ['appendfsync', { path: 'persistence.appendfsync' }],
@@ -140,7 +142,7 @@ const IGNORED: ReadonlySet<string> = new Set(
   maxmemory-eviction-tenacity maxmemory-samples no-appendfsync-on-rewrite pidfile proc-title-template
   propagation-error-behavior rdbchecksum rdbcompression sanitize-dump-payload server-cpulist
   server_cpulist set-proc-title socket-mark-id stop-writes-on-bgsave-error supervised tcp-backlog
-  tls-prefer-server-ciphers unixsocket unixsocketperm shutdown-timeout
+  tls-prefer-server-ciphers shutdown-timeout
   cluster-config-file cluster-enabled cluster-link-sendbuf-limit cluster-migration-barrier cluster-node-timeout
   cluster-port cluster-preferred-endpoint-type cluster-require-full-coverage
   cluster-blacklist-ttl cluster-compatibility-sample-ratio cluster-config-save-behavior cluster-databases

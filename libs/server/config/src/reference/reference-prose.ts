@@ -33,6 +33,8 @@ A redis.conf is recognized by its content and follows Redis's quoting rules. Eac
 | port | Sets \`network.resp_port\`; 0 picks a free port. Port 6380 needs another \`network.admin_port\` |
 | bind | Sets \`network.host\` |
 | dir | Sets \`persistence.data_dir\`. RDB and AOF files are not loaded |
+| unixsocket, unixsocketperm | Set \`network.unix_socket\` and its permissions. A relative path starts at \`dir\`. With \`port 0\`, no Redis TCP port is opened |
+| databases | There are always 16. A connection that selects a higher one below this number cannot read or write until a successful \`SELECT\` or \`RESET\` |
 | requirepass | Sets \`security.password\` |
 | maxmemory, maxmemory-policy | Set the limit and the policy of the store \`default\`: at every start in standalone mode, and in a cluster when the coordinators create it. Without a policy, the store evicts, unlike Redis |
 | appendonly, save | Persistence is on with \`appendonly yes\` or any save point, and off with \`save ""\` otherwise. \`appendonly no\` alone changes nothing. The save intervals are not used |
@@ -45,7 +47,7 @@ A redis.conf is recognized by its content and follows Redis's quoting rules. Eac
 | proto-max-bulk-len | Sets \`limits.max_value_bytes\`, up to 512mb |
 | availability-zone | Sets \`cluster.zone\` |
 | slowlog-log-slower-than, slowlog-max-len, their commandlog names, latency-monitor-threshold, tracking-table-max-keys, and the listpack, ziplist and intset limits | Set the matching settings |
-| rename-command, loadmodule, replicaof, slaveof, unixsocket with port 0; with TLS, tls-ciphers, tls-ciphersuites, tls-ca-cert-dir and tls-auth-clients-user | Refused unless they are empty or off, because ignoring them would be unsafe |
+| rename-command, loadmodule, replicaof, slaveof; with TLS, tls-ciphers, tls-ciphersuites, tls-ca-cert-dir and tls-auth-clients-user | Refused unless they are empty or off, because ignoring them would be unsafe |
 | Other Redis directives | Ignored, and named in one warning |
 
 An unknown directive is an error. The \`lrm\` policies become \`lru\`, and the keyspace event classes that Redis 8 added are left out,

@@ -17,6 +17,7 @@ export function checkRelations(config: HyperCacheConfig, originOf: OriginOf): re
     ...coordinatorRelations(config, fault),
     ...raftRelations(config, fault),
     ...portRelations(config, fault),
+    ...respRelations(config, fault),
     ...limitRelations(config, fault),
     ...memoryRelations(config, fault),
     ...natsRelations(config),
@@ -128,6 +129,18 @@ function portRelations({ network, protocols }: HyperCacheConfig, fault: Fault): 
     const other = ports.slice(0, i).find(([, taken]) => port !== 0 && taken === port);
     return other === undefined ? [] : [fault(path, port, `another port than ${other[0]}`)];
   });
+}
+
+function respRelations({ network, protocols, sentinel }: HyperCacheConfig, fault: Fault): string[] {
+  const errors: string[] = [];
+  if (network.unixSocketOnly && network.unixSocket === '')
+    errors.push(fault('network.unix_socket_only', true, 'false without network.unix_socket'));
+  if (protocols.redisMode !== 'cluster') return errors;
+  if (network.unixSocketOnly)
+    errors.push(fault('protocols.redis_mode', 'cluster', 'auto or standalone without a Redis TCP port'));
+  if (sentinel.emulateReplication && sentinel.masterNames.length > 0)
+    errors.push(fault('protocols.redis_mode', 'cluster', 'auto or standalone with sentinel.emulate_replication'));
+  return errors;
 }
 
 function limitRelations({ limits }: HyperCacheConfig, fault: Fault): string[] {

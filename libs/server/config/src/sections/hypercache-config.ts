@@ -118,6 +118,8 @@ export interface ConfigOrigin {
   readonly values: Layer;
   /** The Redis directives that set the limit or the policy of the store `default`. */
   readonly storeDirectives?: readonly string[];
+  /** The number of databases that a Redis directive asks for, if it is more than there are. */
+  readonly promisedDatabases?: number | undefined;
   /** Whether the server uses no data folder, and keeps even its stores' definitions, users and settings only in memory. */
   readonly isDiskless?: boolean;
   /** Warnings to log, such as an environment variable that looks like a setting but is not one. */

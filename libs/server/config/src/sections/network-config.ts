@@ -1,5 +1,5 @@
 import { parseHostList } from '../machine/listen-addresses.js';
-import { BooleanSetting, PortSetting, TextSetting } from '../schema/setting-types.js';
+import { BooleanSetting, ChoiceSetting, PortSetting, TextSetting } from '../schema/setting-types.js';
 import { settingDecorator } from '../schema/setting.js';
 
 /** Where the node listens. Port 0 takes any free port. */
@@ -19,6 +19,24 @@ export class NetworkConfig {
 
   @PortSetting({ doc: "Port of Redis's protocol (gateway).", env: ['HC_RESP_PORT'], flag: 'resp-port' })
   respPort = 6_379;
+
+  @TextSetting({
+    doc:
+      "Path of a Unix socket for Redis's protocol (gateway). It needs the same logins as the port, and has no TLS. If it " +
+      'cannot be opened, the server logs a warning and serves the port.',
+    defaultText: 'none',
+  })
+  unixSocket = '';
+
+  @TextSetting({
+    doc: "Permissions of the Unix socket as octal digits, such as `'770'`. With 0, the umask decides.",
+    pattern: /^0*[0-7]{1,3}$/,
+    allowed: 'octal digits from 0 to 777',
+  })
+  unixSocketPerm = '0';
+
+  @BooleanSetting({ doc: 'Whether the Unix socket replaces the Redis port. The server then cannot start without it.' })
+  unixSocketOnly = false;
 
   @PortSetting({
     doc:
@@ -93,6 +111,16 @@ export class ProtocolsConfig {
     flag: 'resp-enabled',
   })
   respEnabled = true;
+
+  @ChoiceSetting({
+    doc:
+      'What the Redis port looks like to clients: a plain Redis (`standalone`) or a Redis Cluster (`cluster`). With ' +
+      '`auto`, a standalone server looks plain, and a gateway like a cluster node. Cluster ports ignore it.',
+    choices: ['auto', 'standalone', 'cluster'],
+    env: ['HC_REDIS_MODE'],
+    flag: 'redis-mode',
+  })
+  redisMode: 'auto' | 'standalone' | 'cluster' = 'auto';
 
   @BooleanSetting({ doc: 'Whether the gateway serves REST.', env: ['HC_REST_ENABLED'], flag: 'rest-enabled' })
   restEnabled = true;

@@ -8,8 +8,11 @@ import type { Response } from 'express';
 import { NotModified } from '../conditional/precondition-interceptor.js';
 import { failure, type Problem, problem, PROBLEM_CONTENT_TYPE, ProblemException, problemOfStatus } from './problem.js';
 import { contextOf, type RestRequest } from '../http/request-context.js';
-import { API_PREFIX, REST_OPTIONS, type RestOptions } from '../rest-options.js';
+import { API_PREFIX, isUpstashUrl, REST_OPTIONS, type RestOptions } from '../rest-options.js';
 import { methodsAt } from '../http/routes.js';
+
+/** Upstash's clients show only the field `error`. */
+const UPSTASH_HINT = 'ERR Redis over HTTP is served under /upstash: use the URL http(s)://<host>:<port>/upstash';
 
 @Catch()
 @Injectable()
@@ -32,7 +35,8 @@ export class ProblemFilter extends BaseExceptionFilter {
       return;
     }
     for (const [name, value] of Object.entries(failed.headers)) response.setHeader(name, value);
-    sendProblem(response, { ...failed.problem, correlation_id: contextOf(request).correlationId });
+    const hint = isFromUpstashClient(request) && { error: UPSTASH_HINT };
+    sendProblem(response, { ...failed.problem, correlation_id: contextOf(request).correlationId, ...hint });
   }
 
   private problemOf(error: unknown, request: RestRequest): ProblemException {
@@ -71,6 +75,13 @@ export function sendProblem(response: Response, body: Problem): void {
   response.setHeader('Content-Length', bytes.length);
   response.removeHeader('ETag');
   response.end(bytes);
+}
+
+/** Recognizes such a client at a wrong URL, by its headers or by the paths that it posts to. */
+function isFromUpstashClient({ url, method, path, headers }: RestRequest): boolean {
+  if (isUpstashUrl(url)) return false;
+  const isUpstashPath = method === 'POST' && ['/', '/pipeline', '/multi-exec'].includes(path);
+  return isUpstashPath || Object.keys(headers).some((name) => name.startsWith('upstash-'));
 }
 
 function isNotFound(error: unknown): boolean {

@@ -43,10 +43,21 @@ export class HttpListener {
   /** Rejects with a StartError if the port cannot be used. */
   async open(): Promise<void> {
     await this.prepare();
+    await this.listen();
+    this.tls?.watch((credentials) => this.server.setCredentials(credentials));
+  }
+
+  async listen(): Promise<void> {
     await this.server
       .start()
       .catch((error: unknown) => Promise.reject(listenError(this.setting, error, this.isShared)));
-    this.tls?.watch((credentials) => this.server.setCredentials(credentials));
+  }
+
+  /** Stops accepting and drops all connections, until the next {@link listen}. */
+  async interrupt(): Promise<void> {
+    const closed = this.server.close();
+    this.server.destroySockets();
+    await closed;
   }
 
   /** Closes idle connections and waits for the others, which are destroyed after `limitMs`. */

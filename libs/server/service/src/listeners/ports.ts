@@ -47,11 +47,12 @@ export async function chooseEndpoints(
 ): Promise<Endpoints> {
   const { respPort, clusterPort, httpPort, adminPort } = config.network;
   const isGateway = role === 'gateway' || role === 'standalone';
+  const hasRespPort = isGateway && config.protocols.respEnabled && !config.network.unixSocketOnly;
   const choose = (port: number, isUsed: boolean): Promise<number> | number =>
     isUsed ? port || freePort(addresses) : 0;
   return {
     host: resolveAdvertiseHost(config),
-    respPort: role === 'storage-node' ? clusterPort : await choose(respPort, isGateway && config.protocols.respEnabled),
+    respPort: role === 'storage-node' ? clusterPort : await choose(respPort, hasRespPort),
     httpPort: await choose(httpPort, isGateway && config.protocols.restEnabled),
     adminPort: await choose(adminPort, true),
   };

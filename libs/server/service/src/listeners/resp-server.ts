@@ -5,6 +5,7 @@ import { METRICS, type MetricsRegistry } from '#libs/adapters/metrics-prom';
 import { RespListener, type ListenerTraffic, type ListenerTuning } from '#libs/adapters/resp-listener';
 import { listenError } from './ports.js';
 import { addSentinelListener } from './sentinel-listener.js';
+import { hasUnixSocket, openUnixSocket } from './socket-file.js';
 import { SERVICE_CONTEXT, type ServiceContext } from '../service-context.js';
 import { whenReady } from '../lifecycle/when-ready.js';
 
@@ -19,7 +20,7 @@ export class RespServer {
     @Inject(GatewayHost) gateway: GatewayHost,
   ) {
     const { config, endpoints, lifecycle, metrics } = context;
-    if (endpoints.respPort === 0) return;
+    if (endpoints.respPort === 0 && !hasUnixSocket(context)) return;
     const listener = this.makeListener(gateway);
     context.settings.onChange((changed) => listener.tune(listenerTuning(changed)));
     lifecycle.onStart('open-listeners', 'RESP', () => this.open(listener));
@@ -30,6 +31,7 @@ export class RespServer {
       gateway.endBlockingCommands();
       return listener.close({ graceMs });
     });
+    context.faults?.addPort({ interrupt: () => listener.interrupt(), listen: () => this.listen(listener) });
     addListenerMetrics(metrics, listener.traffic);
     if (gateway.sentinel !== undefined) addSentinelListener(context, gateway.sentinel);
   }
@@ -40,16 +42,16 @@ export class RespServer {
   }
 
   private makeListener(gateway: GatewayHost): RespListener<GatewaySession> {
-    const { config, addresses, endpoints, logger, tls } = this.context;
+    const { config, addresses, endpoints, faults, logger, tls } = this.context;
     return new RespListener({
-      addresses,
+      addresses: endpoints.respPort === 0 ? [] : addresses,
       port: endpoints.respPort,
       reusePort: this.isShared,
       tls: tls.resp?.serverOptions,
-      handler: gateway.sockets,
+      handler: faults?.delays.around(gateway.sockets) ?? gateway.sockets,
       ...listenerTuning(config),
       highWaterBytes: HIGH_WATER_BYTES,
-      isIdle: (session) => gateway.isIdle(session),
+      isIdle: (session) => gateway.isIdle(session) && faults?.delays.holds(session.socket) !== true,
       isListening: (session) => session.subscriptions !== undefined || session.isMonitor,
       onHandlerError: (error, remoteAddress) => {
         logger.log('ERROR', 'RESP_SERVER', 'a connection was closed by a defect', {
@@ -65,9 +67,14 @@ export class RespServer {
     // Clients may write as soon as the port opens. If the cluster is still not serving after the wait, commands return
     // errors.
     await whenReady(health, config.limits.requestTimeoutMs);
+    await this.listen(listener);
+    tls.resp?.watch((credentials) => listener.setCredentials(credentials));
+  }
+
+  private async listen(listener: RespListener<GatewaySession>): Promise<void> {
     const setting = this.context.role === 'storage-node' ? 'cluster_port' : 'resp_port';
     await listener.start().catch((error: unknown) => Promise.reject(listenError(setting, error, this.isShared)));
-    tls.resp?.watch((credentials) => listener.setCredentials(credentials));
+    if (hasUnixSocket(this.context)) await openUnixSocket(this.context, listener);
   }
 }
 

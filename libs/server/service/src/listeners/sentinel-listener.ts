@@ -18,9 +18,9 @@ const HANDOVER_MS = 250;
 const CLOSE_GRACE_MS = 1_000;
 
 /** Undefined without master names, or without a Redis port to announce. */
-export function sentinelOptions({ sentinel, protocols }: HyperCacheConfig): GatewayOptions['sentinel'] {
+export function sentinelOptions({ sentinel, protocols, network }: HyperCacheConfig): GatewayOptions['sentinel'] {
   const { masterNames, user, password, emulateReplication } = sentinel;
-  if (masterNames.length === 0 || !protocols.respEnabled) return undefined;
+  if (masterNames.length === 0 || !protocols.respEnabled || network.unixSocketOnly) return undefined;
   const login = password === '' ? undefined : { name: user, hash: passwordHash(utf8Bytes(password)) };
   return { masterNames, login, emulateReplication };
 }

@@ -41,6 +41,7 @@ function makeGateway(context: ServiceContext): GatewayHost {
     context.carrier?.follow(table, host.incarnation);
   };
   context.settings.onChange((config) => host.tune(gatewayTuning(config)));
+  context.faults?.attach(host);
   host.onIdLost = (to) => endWithoutId(memberId(context, 'gateway'), context.config.cluster.name, to);
   lifecycle.onStart('start-hosts', 'gateway', async () => host.start());
   if (context.config.network.reusePort) {
@@ -64,13 +65,15 @@ function makeGateway(context: ServiceContext): GatewayHost {
 }
 
 export function gatewayOptions(context: ServiceContext): GatewayOptions {
-  const { cluster, limits, security } = context.config;
+  const { cluster, limits, origin, protocols, security } = context.config;
   return {
     ...GATEWAY_DEFAULTS,
     cluster: cluster.name,
     clusterId: cluster.id,
     nodeId: memberId(context, 'gateway'),
     mode: context.role === 'standalone' ? 'standalone' : 'cluster',
+    redisMode: protocols.redisMode === 'auto' || context.role === 'storage-node' ? undefined : protocols.redisMode,
+    promisedDatabases: origin.promisedDatabases,
     softwareVersion: context.softwareVersion,
     featureLevel: cluster.featureLevel,
     capabilities: capabilitiesOf(context),
