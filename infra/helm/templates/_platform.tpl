@@ -64,6 +64,8 @@ enableServiceLinks: false
 securityContext: {{ include "hypercache.podSecurityContext" . }}
 {{- with include "hypercache.podAccount" . }}
 serviceAccountName: {{ quote . }}
+{{- /* Kubernetes restores a removed name from this deprecated alias, so Helm must own and remove both. */}}
+serviceAccount: {{ quote . }}
 {{- end }}
 {{- with (include "hypercache.ownValues" . | fromJson).priorityClassName | default $.Values.priorityClassName }}
 priorityClassName: {{ quote . }}
