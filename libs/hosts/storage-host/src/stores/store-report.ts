@@ -1,3 +1,4 @@
+/** The statistics that a storage node reports for each of its stores. */
 import type { HistoryValues, StoreReport, StoreValues } from '#libs/commands';
 import type { StoreFilter } from '#libs/data/filter';
 import type { StoreShards } from './store-shards.js';
