@@ -2,6 +2,7 @@ import { DiskError, type DiskErrorCode } from '#libs/foundation/ports';
 
 /** Matches LevelDB's errors for a full disk, which quote the system's messages. */
 const NO_SPACE = /no space left|quota exceeded/i;
+const DAMAGE = /^Corruption: |\.(ldb|sst): (No such file|Invalid argument|The system cannot find)/;
 
 /** The library has its own error codes, and reports why a store did not open in the error's cause. */
 export function levelErrorOf(error: unknown, name: string): DiskError {
@@ -15,7 +16,12 @@ function codeOf(code: string | undefined, reason: string): DiskErrorCode {
   return code === 'LEVEL_DATABASE_NOT_OPEN' ? 'closed' : 'io';
 }
 
+export function corruption(message: string): Error {
+  return new Error(`Corruption: ${message}`);
+}
+
+/** Includes a missing table, which LevelDB reports as an I/O error. */
 export function isCorruption(error: unknown): boolean {
-  const { code, cause } = (error ?? {}) as { code?: string; cause?: unknown };
-  return code === 'LEVEL_CORRUPTION' || (cause !== undefined && isCorruption(cause));
+  const { message = '', cause } = (error ?? {}) as { message?: string; cause?: unknown };
+  return DAMAGE.test(message) || (cause !== undefined && isCorruption(cause));
 }

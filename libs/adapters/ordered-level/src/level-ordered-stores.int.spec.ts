@@ -84,7 +84,7 @@ it('never writes or flushes during a compaction', async () => {
     const run = level[name].bind(level);
     level[name] = (...args) => (calls.push(name), run(...args).finally(() => calls.push('end')));
   }
-  const store = new LevelOrderedStore('s', level, () => Promise.resolve());
+  const store = new LevelOrderedStore('s', level);
   const key = Uint8Array.of(1);
   try {
     await Promise.all([

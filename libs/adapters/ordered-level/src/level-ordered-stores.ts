@@ -1,3 +1,4 @@
+import { rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import {
   checkDiskPath,
@@ -7,10 +8,12 @@ import {
   type OrderedStore,
   type OrderedStores,
 } from '#libs/foundation/ports';
+import { LevelFolder } from './files/level-folder.js';
 import { isCorruption, levelErrorOf } from './level-errors.js';
 import { LevelOrderedStore } from './level-ordered-store.js';
 import type { Level } from './load-level.js';
 import { preventMapping } from './mapping-ballast.js';
+import { Salvage } from './salvage.js';
 
 /** The memory of each store: LevelDB's block cache, and its write buffer, of which there may be two. */
 const CACHE_BYTES = 8 * 1024 * 1024;
@@ -40,7 +43,7 @@ const BALLAST_FOLDER = 'ballast.tmp';
 /** Ordered stores as LevelDB databases (LSM trees with Bloom filters), each in its own folder under one root. */
 export class LevelOrderedStores implements OrderedStores {
   private readonly root: string;
-  private readonly opened = new Set<LevelOrderedStore>();
+  private readonly opened = new Map<string, LevelOrderedStore>();
 
   constructor(
     private readonly Level: Level,
@@ -56,6 +59,9 @@ export class LevelOrderedStores implements OrderedStores {
       const { Level } = this;
       if (options.savesMemory === true) this.onSavingMemory?.();
       const isUnmapped = await preventMapping(Level, `${this.root}/${BALLAST_FOLDER}`);
+      const salvage = options.salvages === true ? new Salvage(new LevelFolder(folder), options.onSalvaged) : undefined;
+      const isChecked = await salvage?.checkFirst();
+      await salvage?.repair();
       const level = new Level<Uint8Array, Uint8Array>(folder, {
         keyEncoding: 'view',
         valueEncoding: 'view',
@@ -65,31 +71,39 @@ export class LevelOrderedStores implements OrderedStores {
         maxOpenFiles: MAX_OPEN_FILES,
         ...(options.savesMemory === true && (isUnmapped ? SAVING_MEMORY : SAVING_MAPPED_MEMORY)),
       });
-      const reopen = async (error: unknown): Promise<void> => {
-        await level.close();
-        if (options.salvages === true && isCorruption(error)) await Level.repair(folder);
+      await level.open().catch(async (error: unknown) => {
+        if (salvage === undefined || !isCorruption(error)) throw error;
+        await salvage.repair(true);
         await level.open();
-      };
-      await level.open().catch(reopen);
-      const store = new LevelOrderedStore(name, level, reopen);
-      this.opened.add(store);
+      });
+      const store = new LevelOrderedStore(name, level, salvage);
+      this.opened.set(name, store);
+      if (isChecked === false) store.checkInBackground();
       return store;
     });
   }
 
   remove(name: string, done: DiskCallback): void {
-    this.attempt(name, done, (folder) => this.Level.destroy(folder));
+    this.attempt(name, done, (folder) => this.destroy(folder));
   }
 
   /** Closes all stores that are still open. */
   async close(): Promise<void> {
-    const closed = [...this.opened].map((store) => new Promise<void>((resolve) => store.close(() => resolve())));
+    const closed = [...this.opened.values()].map(
+      (store) => new Promise<void>((resolve) => store.close(() => resolve())),
+    );
     this.opened.clear();
     await Promise.all(closed);
   }
 
+  /** LevelDB's own removal needs space for a lock file, and leaves the files that it does not know. */
+  private destroy(folder: string): Promise<void> {
+    return rm(folder, { recursive: true, force: true });
+  }
+
   private attempt<T>(name: string, done: DiskCallback<T>, run: (folder: string) => Promise<T>): void {
-    const invalid = checkDiskPath(name);
+    const isOpen = this.opened.get(name)?.isClosed === false;
+    const invalid = isOpen ? new DiskError('io', name, `${name} is open`) : checkDiskPath(name);
     const outcome = invalid ? Promise.reject(invalid) : run(`${this.root}/${name}`);
     outcome.then(
       (value) => done(undefined, value),

@@ -49,6 +49,15 @@ export interface OrderedStore {
   deleteRange(range: OrderedRange, done: DiskCallback): void;
   /** Frees the disk space of the range's completed deletions. Later changes wait for it, but reads do not. */
   compact(range: OrderedRange, done: DiskCallback): void;
+  /**
+   * Like {@link compact}, but leaves no deleted value in any file. It handles a bounded first part of the range, and returns the end
+   * of that part.
+   */
+  purge(range: OrderedRange, done: DiskCallback<Uint8Array>): void;
+  /** Makes a store that salvages verify its files. Call it after a read has returned wrong data. */
+  check(done: DiskCallback): void;
+  /** Returns the size of all files, including deleted values. */
+  fileBytes(done: DiskCallback<number>): void;
   /** Estimates the size of the range on disk. Recent writes may not be included. */
   approximateBytes(range: OrderedRange, done: DiskCallback<number>): void;
   /** Closes the store after earlier calls finish. Later calls fail with `closed`. */
@@ -58,8 +67,10 @@ export interface OrderedStore {
 export interface OrderedOpenOptions {
   /** Keeps the resident memory small even if all of a large store is read, at the cost of slower reads. */
   readonly savesMemory?: boolean;
-  /** Makes a damaged store continue with what is readable. Keys may then be missing, and deleted ones may return. */
+  /** Makes a damaged store continue with what is readable. Keys may then be missing, and earlier values may return. */
   readonly salvages?: boolean;
+  /** Called after each repair of the files, at the opening or later. */
+  readonly onSalvaged?: () => void;
 }
 
 /** Opens and removes ordered stores by name. Names follow the rules for disk paths. */

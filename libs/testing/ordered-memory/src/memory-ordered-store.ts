@@ -20,6 +20,9 @@ export type OrderedOperation =
   | 'read'
   | 'deleteRange'
   | 'compact'
+  | 'purge'
+  | 'check'
+  | 'fileBytes'
   | 'approximateBytes';
 
 type Perform = <T>(operation: OrderedOperation, done: DiskCallback<T>, run: () => T) => void;
@@ -84,6 +87,18 @@ export class MemoryOrderedStore implements OrderedStore {
 
   compact(_range: OrderedRange, done: DiskCallback): void {
     this.run('compact', done, () => undefined);
+  }
+
+  purge({ to }: OrderedRange, done: DiskCallback<Uint8Array>): void {
+    this.run('purge', done, () => to);
+  }
+
+  check(done: DiskCallback): void {
+    this.run('check', done, () => undefined);
+  }
+
+  fileBytes(done: DiskCallback<number>): void {
+    this.run('fileBytes', done, () => this.keys.bytes);
   }
 
   approximateBytes(range: OrderedRange, done: DiskCallback<number>): void {

@@ -7,11 +7,16 @@ export class StoredKeys {
   /** Keyed by a string with one character per key byte, which sorts like the bytes. */
   private readonly entries = new Map<string, OrderedEntry>();
   private ordered: readonly string[] | undefined;
+  private knownBytes: number | undefined;
   /** For each key that has changed since the last sync, its entry at that time. */
   private readonly synced = new Map<string, OrderedEntry | undefined>();
 
   get all(): readonly OrderedEntry[] {
     return [...this.entries.values()];
+  }
+
+  get bytes(): number {
+    return (this.knownBytes ??= this.all.reduce((sum, { key, value }) => sum + key.length + value.length, 0));
   }
 
   copy(): StoredKeys {
@@ -30,12 +35,13 @@ export class StoredKeys {
       if (entry === undefined) this.entries.delete(name);
       else if (!keepsDeletions || this.entries.has(name)) this.entries.set(name, entry);
     }
-    this.ordered = undefined;
+    this.ordered = this.knownBytes = undefined;
     this.sync();
   }
 
   apply({ key, value }: OrderedWrite): void {
     const name = nameOf(key);
+    this.knownBytes = undefined;
     if (!this.synced.has(name)) this.synced.set(name, this.entries.get(name));
     if (value === undefined) {
       if (this.entries.delete(name)) this.ordered = undefined;

@@ -92,6 +92,16 @@ export function orderedStoreContract(name: string, makeHarness: () => Promise<Or
       expect(await get('a')).toBe('new');
     });
 
+    it('keeps its values in a purge and a check, and counts their bytes', async () => {
+      await apply(put('a', 'one'), put('b', 'two'), put('c', 'three'));
+      await apply(del('b'));
+      expect(text(await valueOf<Uint8Array>((done) => store.purge(range('a', 'z'), done)))).toBe('z');
+      await valueOf<void>((done) => store.check(done));
+      expect([await get('a'), await get('b'), await get('c')]).toEqual(['one', undefined, 'three']);
+      expect(await read('', 'z')).toHaveLength(2);
+      expect(await valueOf<number>((done) => store.fileBytes(done))).toBeGreaterThanOrEqual(10);
+    });
+
     it('stores arbitrary bytes under arbitrary keys', async () => {
       await apply(put('a', 'one'), put('b', ''), put('\u0000\u00ff', '\u00fe\u0000'));
       expect([await get('a'), await get('b'), await get('\u0000\u00ff'), await get('c')]).toEqual([

@@ -285,7 +285,13 @@ export class ValueDisk {
         this.resumeWaiting();
       });
     };
-    this.ports.ordered.open(NAME, opened, { savesMemory: true, salvages: true });
+    const onSalvaged = (): void =>
+      this.ports.logger.log(
+        'WARN',
+        'STORAGE_ENGINE',
+        'files of tiered stores were damaged; their intact parts are kept',
+      );
+    this.ports.ordered.open(NAME, opened, { savesMemory: true, salvages: true, onSalvaged });
   }
 
   /** Logs once when the disk fails, and once when it recovers. */

@@ -1,4 +1,4 @@
-import { garbageKey } from '#libs/data/history';
+import { garbageKey, keyAfter, rangeOf } from '#libs/data/history';
 import {
   type DiskCallback,
   DiskError,
@@ -11,11 +11,15 @@ import {
   type OrderedWrite,
   type Timers,
 } from '#libs/foundation/ports';
+import { DeadRanges } from './dead-ranges.js';
 import { runTask, type Task, type TaskError, waitFor } from './task.js';
 
 const NAME = 'history';
 /** The delay before a failed write is retried. */
 const RETRY_MS = 1_000;
+/** Wrong data causes at most one check of the files in this time. */
+const CHECK_PAUSE_MS = 60_000;
+const GARBAGE_KIND = rangeOf('garbage').from[0];
 
 const nothing = (): void => undefined;
 
@@ -34,6 +38,9 @@ export class HistoryDisk {
   completions = 0;
   /** Returns the writes that every batch of {@link discard} ends with. */
   closingWrites: () => readonly OrderedWrite[] = () => [];
+  /** Called when damaged files have been repaired, so that rows may be missing. */
+  onSalvaged: () => void = nothing;
+  readonly dead = new DeadRanges();
   /** Undefined until a step needs it. */
   private store: OrderedStore | undefined;
   private readonly steps: { readonly run: Step; readonly done: (() => void)[] }[] = [];
@@ -42,6 +49,7 @@ export class HistoryDisk {
   private clearTicket = 0;
   private isClosed = false;
   private hasLoggedContent = false;
+  private checking: 'allowed' | 'running' | 'paused' = 'allowed';
 
   constructor(
     private readonly stores: OrderedStores,
@@ -66,11 +74,21 @@ export class HistoryDisk {
   }
 
   apply(writes: readonly OrderedWrite[], done: () => void): void {
-    this.add((store, answer) => store.apply(writes, answer), done);
+    this.add(
+      (store, answer) => store.apply(writes, answer),
+      () => {
+        for (const { key, value } of writes)
+          if (value === undefined && key[0] !== GARBAGE_KIND) this.dead.add({ from: key, to: keyAfter(key) });
+        done();
+      },
+    );
   }
 
   dropRange(range: OrderedRange): void {
-    this.add((store, answer) => store.deleteRange(range, answer), nothing);
+    this.add(
+      (store, answer) => store.deleteRange(range, answer),
+      () => this.dead.add(range),
+    );
   }
 
   /** Applies the writes and then removes the ranges. If the process ends in between, the next one removes them. */
@@ -96,6 +114,16 @@ export class HistoryDisk {
     return this.read<readonly OrderedEntry[]>((store, done) => store.read(range, options, done), []);
   }
 
+  /** Returns the key up to which deleted values have left the files. It fails during a check, because LevelDB may abort on damage. */
+  *purge(range: OrderedRange): Task<Uint8Array> {
+    if (this.checking === 'running') throw new DiskError('io', NAME, 'the files are being checked');
+    return yield* this.call<Uint8Array>((store, done) => store.purge(range, done), range.to);
+  }
+
+  fileBytes(): Task<number> {
+    return this.call<number>((store, done) => store.fileBytes(done), 0);
+  }
+
   /** Like {@link apply}, for a task. */
   write(writes: readonly OrderedWrite[]): Task {
     return waitFor((done) => this.apply(writes, done));
@@ -105,6 +133,7 @@ export class HistoryDisk {
   run<T>(task: Task<T>, done: (error: TaskError | undefined, value: T) => void): void {
     runTask(task, (error, value) => {
       if (error !== undefined && !this.isClosed) this.logContent(error);
+      if (error !== undefined && !(error instanceof DiskError)) this.check();
       done(error, value);
     });
   }
@@ -122,12 +151,26 @@ export class HistoryDisk {
   }
 
   private *read<T>(start: (store: OrderedStore, done: DiskCallback<T>) => void, empty: T): Task<T> {
+    const result = yield* this.call(start, empty);
+    this.completions++;
+    return result;
+  }
+
+  private *call<T>(start: (store: OrderedStore, done: DiskCallback<T>) => void, empty: T): Task<T> {
     const { store } = this;
     if (store === undefined) return empty;
     const result = yield* waitFor<DiskError | T>((done) => start(store, (error, value) => done(error ?? value)));
     if (result instanceof DiskError) throw result;
-    this.completions++;
     return result;
+  }
+
+  private check(): void {
+    if (this.checking !== 'allowed' || this.store === undefined) return;
+    this.checking = 'running';
+    this.store.check(() => {
+      this.checking = 'paused';
+      this.later(() => (this.checking = 'allowed'), CHECK_PAUSE_MS);
+    });
   }
 
   private work(): void {
@@ -140,7 +183,11 @@ export class HistoryDisk {
       this.store = opened;
       this.complete(error, 0);
     };
-    this.stores.open(NAME, onOpened, { salvages: true });
+    const onSalvaged = (): void => {
+      this.logger.log('WARN', 'STORAGE_ENGINE', 'files of the history were damaged; their intact parts are kept');
+      this.onSalvaged();
+    };
+    this.stores.open(NAME, onOpened, { salvages: true, onSalvaged });
   }
 
   private remove(ticket: number): void {
@@ -176,8 +223,8 @@ export class HistoryDisk {
     this.hasLoggedContent = true;
   }
 
-  private later(action: () => void): void {
-    if (!this.isClosed) this.timers.after(RETRY_MS, action);
+  private later(action: () => void, delayMs = RETRY_MS): void {
+    if (!this.isClosed) this.timers.after(delayMs, action);
   }
 
   /** Logs once when the disk fails, and once when it recovers. */

@@ -7,6 +7,7 @@ import { encodeRoot, MARK_BYTES } from './history-root.js';
 import { HistoryWrites } from './history-writes.js';
 import { RecentVersions } from './layers/recent-versions.js';
 import { type ShardHistory, StoreHistory } from './store-history.js';
+import type { Task } from './task.js';
 
 const SHARD_KINDS = ['shard', 'cleared', 'version', 'value'] as const;
 
@@ -77,6 +78,15 @@ export class HistoryIndex {
     }
     this.mark = undefined;
     this.disk.clear();
+  }
+
+  /** A block has versions of many shards, so a removed one stays on disk until all of those have been packed. */
+  *packAll(): Task {
+    for (const shard of [...this.stores.values()].flatMap(({ shards }) => shards)) {
+      this.recent.pack(shard);
+      yield* this.disk.whenWritten(shard.ticket);
+    }
+    this.recent.dropBlocks();
   }
 
   private end(shard: ShardHistory, cause: LossCause | undefined): void {

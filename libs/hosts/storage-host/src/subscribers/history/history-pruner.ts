@@ -138,7 +138,7 @@ export class HistoryPruner {
         if (!(yield* this.guard(writer, this.mergeSmallest(writer)))) break;
       }
     }
-    if (visit.hasErased) yield* this.dropBlocks();
+    if (visit.hasErased) yield* this.parts.historyIndex.packAll();
     if (store.bytes > maxHistoryBytes) this.oversized.add(store);
     else this.oversized.delete(store);
     // The base was too large before, so everything was due, and it still is.
@@ -218,15 +218,6 @@ export class HistoryPruner {
     shard.forgottenMs = atMs;
     new HistoryWrites().touch(store, partition).applyTo(this.parts.disk);
     return true;
-  }
-
-  /** A block has versions of many shards, so an erased one stays on disk until all of those have been packed. */
-  private *dropBlocks(): Task {
-    const { historyIndex, disk } = this.parts;
-    for (const shard of [...historyIndex.stores.values()].flatMap(({ shards }) => shards)) {
-      historyIndex.recent.pack(shard);
-      yield* disk.whenWritten(shard.ticket);
-    }
   }
 
   /** Rewrites the layers that have versions up to `upToMs`. */

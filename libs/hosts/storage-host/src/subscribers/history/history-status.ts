@@ -10,6 +10,7 @@ import type { HistoryDisk } from './history-disk.js';
 import type { HistoryIndex } from './history-index.js';
 import type { HistoryPruner } from './history-pruner.js';
 import type { HistoryReceiver } from './history-receiver.js';
+import type { HistoryReclaimer } from './history-reclaimer.js';
 import type { LogRecorder } from './log-recorder.js';
 
 /** After one write has taken the first time, writers no longer wait for the history. After the second, its disk counts as hung. */
@@ -24,6 +25,7 @@ export interface HistoryStatusParts {
   readonly recorder: LogRecorder;
   readonly pruner: HistoryPruner;
   readonly receiver: HistoryReceiver;
+  readonly reclaimer: HistoryReclaimer;
   readonly stores: NodeStores;
   readonly clock: Clock;
   nowMs(): number;
@@ -98,6 +100,7 @@ export class HistoryStatus {
       history_repairs: history?.repairs ?? 0,
       history_lag_bytes: recorder.lagBytes,
       history_needed_bytes: engine.usedBytes + VERSION_OVERHEAD_BYTES * keys,
+      history_disk_bytes: this.parts.reclaimer.diskBytes,
       history_failing_nodes: Number(this.failure !== undefined),
       history_suspended_nodes: Number(pruner.tooLarge.has(definition.id)),
     };

@@ -24,6 +24,7 @@ import { FoundEntries } from './found-entries.js';
 import { HistoryIndex } from './history-index.js';
 import { HistoryDisk } from './history-disk.js';
 import { HistoryPruner } from './history-pruner.js';
+import { HistoryReclaimer } from './history-reclaimer.js';
 import { InheritedHistories } from './inherited-histories.js';
 import { VersionLayers } from './layers/version-layers.js';
 import { LogRecorder } from './log-recorder.js';
@@ -73,6 +74,7 @@ export class NodeHistory implements EntryHistories {
   private readonly recorder: LogRecorder;
   private readonly found: FoundEntries;
   private readonly pruner: HistoryPruner;
+  private readonly reclaimer: HistoryReclaimer;
   private readonly inherited: InheritedHistories;
   private readonly sender: HistorySender;
   private readonly receiver: HistoryReceiver;
@@ -137,12 +139,14 @@ export class NodeHistory implements EntryHistories {
     this.receiver = new HistoryReceiver(shared);
     this.found = new FoundEntries(shared);
     this.pruner = new HistoryPruner({ ...shared, nowMs: shardTimeMs });
-    const { pruner, receiver } = this;
-    this.status = new HistoryStatus({ ...shared, pruner, receiver, nowMs: shardTimeMs });
+    this.reclaimer = new HistoryReclaimer(shared);
+    const { pruner, receiver, reclaimer } = this;
+    this.status = new HistoryStatus({ ...shared, pruner, receiver, reclaimer, nowMs: shardTimeMs });
     this.checker = new HistoryChecker({
       ...shared,
       awaitsHistory: (store) => store.shards.some((_, partition) => receiver.lacksHistory(store, partition)),
     });
+    disk.onSalvaged = () => this.checker.checkAll();
     this.recentChanges = new RecentChanges(stores.events);
     this.restoration = new Restoration({ ...shared, recentChanges: this.recentChanges });
     this.entryHistory = new HistoryLookup({
@@ -222,6 +226,7 @@ export class NodeHistory implements EntryHistories {
     if (this.state !== 'open') return;
     this.recorder.step();
     this.paceWriters();
+    this.reclaimer.step();
     if (this.recorder.isCaughtUp) {
       this.inherited.settle();
       this.receiver.step(this.routing);
@@ -291,6 +296,7 @@ export class NodeHistory implements EntryHistories {
       for (const store of stores) this.reportBroken(store, error === undefined ? 'missing' : 'damaged');
       this.savedTable = undefined;
       this.state = 'open';
+      if (historyIndex.mark !== undefined) this.reclaimer.purgeAll();
       this.sender.start();
       this.recorder.begin(historyIndex.mark);
       this.followStores();
