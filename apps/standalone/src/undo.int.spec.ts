@@ -147,3 +147,13 @@ describe('an undo', () => {
     expect((await send('GET default/history/a1')).body.versions[0]).toMatchObject({ user: 'job', command: 'undo' });
   });
 });
+
+it('erases the versions of a pattern that the caller may write, and names only readable keys', async () => {
+  for (const line of ['ACL SETUSER eraser on >pw %W~e* %R~e1 +@all', 'MSET e1 old e2 old', 'DEL e1 e2'])
+    await run(line);
+  const forget = (body: object) => send('POST default/forget', body, 'eraser');
+  expect((await forget({ match: '*' })).status).toBe(403);
+  expect((await forget({ match: 'e*', dry_run: true })).body).toMatchObject({ forgotten_keys: ['e1'] });
+  expect(await forget({ match: 'e*' })).toMatchObject({ status: 200, body: { forgotten: 2 } });
+  expect((await changes('match=e*')).filter(({ cause }) => cause === 'set')).toEqual([]);
+});

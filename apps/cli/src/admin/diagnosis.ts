@@ -4,6 +4,7 @@ import type { AdminError } from './failures.js';
 import { type Finding, SEVERITIES } from './finding.js';
 import { percentText, plural, sizeText } from './format.js';
 import { historyFindings, withoutHistorySymptoms } from './history-findings.js';
+import { doubtfulRetentions } from './retention-findings.js';
 import { RUNBOOKS, type Runbook } from './runbooks.js';
 import type { Store } from './stores.js';
 
@@ -33,6 +34,7 @@ export function diagnose(state: ClusterState, stores: readonly Store[] = [], now
     ...volatileReplicas(state, stores),
     ...unreplicatedTiers(stores),
     ...historyFindings(stores, nowMs),
+    ...doubtfulRetentions(stores),
     ...maintenance(state),
   ];
   return bySeverity(withoutHistorySymptoms(findings));

@@ -36,7 +36,6 @@ const PLAIN_OPTIONS = {
   MAXTTL: 'max_ttl_ms',
   CHANGES: 'changes',
   MAXDISK: 'max_disk_bytes',
-  HISTORY: 'history_ms',
   MAXHISTORY: 'max_history_bytes',
   CONSISTENCY: 'consistency',
   FAILOVER: 'failover',
@@ -65,6 +64,8 @@ export function placesOf(store: string): Place[] {
 export function changeableOptions(store: StoreFields): string[] {
   return [
     ...Object.entries(PLAIN_OPTIONS).flatMap(([option, field]) => [option, String(store[field])]),
+    // A short retention without its unit would get a warning.
+    ...['HISTORY', `${store.history_ms}ms`],
     ...['TIMESTAMPS', store['timestamps'] === 1 ? 'yes' : 'no'],
     ...['FILTER', store['filter_enabled'] === 1 ? String(store['filter_false_positive_rate']) : 'OFF'],
     ...(store.durable === 1 ? ['DURABLE', 'yes'] : []),

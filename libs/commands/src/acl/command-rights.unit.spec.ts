@@ -64,6 +64,7 @@ describe('the rows of commands', () => {
       'hc.filtercopy',
       'hc.restore',
       'hc.restoreex',
+      'history-forget',
       'restore-to',
       'swapdb',
       'undo',

@@ -22,6 +22,8 @@ export interface Procedure {
   /** True once the client has closed its side of the connection. It may still be waiting for the reply. */
   hasClientEnded(): boolean;
   changeIndex(edit: IndexEdit, onOutcome: (outcome: ChangeOutcome) => void): void;
+  /** Adds a marker for the request's database to the store, and logs who asked for it. */
+  forgetHistory(pattern: string, atMs: number, onOutcome: (outcome: ChangeOutcome) => void): void;
   monotonicMs(): number;
   after(delayMs: number, resume: () => void): void;
   /** Ends the command. Call it exactly once. */

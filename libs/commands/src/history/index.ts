@@ -1,8 +1,10 @@
 import type { Command } from '../table/command.js';
 import { getat } from './getat.js';
 import { hcChanges } from './hc-changes.js';
+import { hcForgettable } from './hc-forgettable.js';
 import { hcRestore, hcRestoreEx } from './hc-restore.js';
 import { history } from './history.js';
+import { historyForget } from './history-forget.js';
 import { historyScan } from './history-scan.js';
 import { restoreTo } from './restore-to.js';
 import { undo } from './undo.js';
@@ -17,4 +19,6 @@ export const HISTORY_COMMANDS: readonly Command[] = [
   historyScan,
   hcChanges,
   hcRestoreEx,
+  historyForget,
+  hcForgettable,
 ];

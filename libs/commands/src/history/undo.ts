@@ -1,4 +1,4 @@
-import { parseTime } from '#libs/data/history';
+import { parseTime, secondsHint } from '#libs/data/history';
 import type { Request } from '../arguments/request.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
@@ -77,5 +77,7 @@ function period(from: string, until: string | undefined, nowMs: number): Restore
   const untilMs = until === undefined ? nowMs : parseTime(until, nowMs);
   if (typeof atMs === 'string') return atMs;
   if (untilMs === undefined) return NO_TIME;
-  return untilMs < atMs ? 'ERR UNTIL is before FROM' : { atMs, untilMs: Math.min(untilMs, nowMs) };
+  return untilMs < atMs
+    ? `ERR UNTIL is before FROM${secondsHint(untilMs)}`
+    : { atMs, untilMs: Math.min(untilMs, nowMs) };
 }

@@ -1,3 +1,4 @@
+import { retentionWarning } from '#libs/control/cluster';
 import { RespError } from '#libs/protocol/resp';
 import { READS_STATISTICS } from '../table/command-order.js';
 import { defineGatewayCommand } from '../table/define-command.js';
@@ -33,6 +34,8 @@ function run(context: GatewayContext): void {
     ...definitionFields(store),
     ...raiseFields(store, context.cluster),
   ];
+  const warning = retentionWarning(store);
+  const warnings: readonly Field[] = warning === undefined ? [] : [['history_warning', warning]];
   context.runCommand(['HC.STOREREPORT', store.name], (reply, value) => {
     const statistics: readonly Field[] =
       value instanceof RespError
@@ -41,7 +44,7 @@ function run(context: GatewayContext): void {
             ['statistics_error', value.message],
           ]
         : allStatistics(summariesOf(value).get(store.name) ?? new StoreSummary());
-    replyFields(reply, [...definition, ...statistics]);
+    replyFields(reply, [...definition, ...statistics, ...warnings]);
   });
 }
 

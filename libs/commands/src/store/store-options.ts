@@ -19,7 +19,7 @@ import {
   type StoreNumber,
   type TtlPrefixChange,
 } from '#libs/control/cluster';
-import { parseDuration } from '#libs/data/history';
+import { isAmbiguousRetention, parseDuration } from '#libs/data/history';
 import { equalBytes, parseByteSize, utf8Bytes, utf8Text } from '#libs/foundation/kernel';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { argumentBytes, argumentIs, argumentText, quotedText, type Request } from '../arguments/request.js';
@@ -164,6 +164,7 @@ function history(draft: Draft, request: Request, at: number): string | undefined
   const ms = isOff ? 0 : allowed('historyMs', parseDuration(argumentText(request, at)));
   if (ms === undefined) return `${STORE_NUMBERS.historyMs.advice}, a time such as 24h or 7d, or OFF`;
   draft.historyMs = ms;
+  if (ms > 0 && isAmbiguousRetention(argumentText(request, at))) draft.isHistoryAmbiguous = true;
   return undefined;
 }
 

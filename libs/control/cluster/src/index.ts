@@ -323,4 +323,5 @@ export { librariesBytes, type TableLibrary } from './scripts/library.js';
 export { DURABLE_NEEDS_CLUSTER, sharedFailoverWarning } from './stores/durable-stores.js';
 export { decodeDiskReport, encodeDiskReport } from './codec/disk-report-codec.js';
 export { type DiskStats, diskStatsOf } from './messages/disk-report.js';
+export { retentionAt, retentionWarning } from './stores/history-retention.js';
 export { findIndex, INDEX_EXISTS, indexesBytes, type TableIndex, UNKNOWN_INDEX } from './stores/store-indexes.js';

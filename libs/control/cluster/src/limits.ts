@@ -49,6 +49,9 @@ export const CLUSTER_LIMITS = {
   maxIndexes: 1024,
   maxIndexBytes: 32 * KIB,
   maxIndexNameLength: 256,
+  /** The markers of HISTORY-FORGET in one store, and their size. They also share the libraries' capacity. */
+  maxForgetMarkers: 1024,
+  maxForgetMarkersBytes: 64 * KIB,
   /** The highest store id. Store ids have 16 bits on the wire. */
   maxStoreId: 0xffff,
   /** Changes in one request. */

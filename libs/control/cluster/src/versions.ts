@@ -134,6 +134,8 @@ export const FEATURES = {
   checkedHistories: 7,
   /** HISTORY-FORGET: its markers in the table, and `forgotten` versions in histories. */
   forgottenVersions: 7,
+  /** Stores in the table have the grace of a shortened retention, and the mark of an ambiguous one. */
+  guardedRetentions: 7,
 } as const;
 export type Feature = keyof typeof FEATURES;
 

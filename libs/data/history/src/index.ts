@@ -76,7 +76,7 @@ export {
 } from './change-filter.js';
 export { nameOfKey, UndoPlan } from './undo-plan.js';
 export { BEGINNING, endOfMs, isAfter, type Moment } from './moment.js';
-export { isoText, parseDuration, parseTime } from './times.js';
+export { isAmbiguousRetention, isoText, parseDuration, parseTime, secondsHint } from './times.js';
 export { KeySelection } from './key-selection.js';
 export { nextPart, PastValue, type StableCollection } from './past-value.js';
 export { isContinuation, stampBefore } from './version-link.js';

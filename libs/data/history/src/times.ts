@@ -1,37 +1,69 @@
 /** Parses and formats times and durations. The caller supplies the current time. */
 
-const DAY_MS = 86_400_000;
-const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: DAY_MS, w: 7 * DAY_MS };
-const DURATION = /^(\d{1,15})(ms|[smhdw])?$/i;
-const ISO = /^(\d{4})-(\d\d)-(\d\d)(?:[T ](\d\d):(\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(?:(Z)|([+-])(\d\d):?(\d\d))?)?$/i;
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+const UNITS: readonly (readonly [name: RegExp, ms: number])[] = [
+  [/^(ms|msecs?|milliseconds?)$/i, 1],
+  [/^(s|secs?|seconds?)$/i, 1_000],
+  [/^(m|mins?|minutes?)$/i, 60_000],
+  [/^(h|hrs?|hours?)$/i, HOUR_MS],
+  [/^(d|days?)$/i, DAY_MS],
+  [/^(w|weeks?)$/i, 7 * DAY_MS],
+];
+const NUMBER = /^\d{1,15}$/;
+const DURATION = /^\d{1,15} ?[a-z]+(?: ?\d{1,15} ?[a-z]+){0,5}$/i;
+const BEFORE_NOW = /^(?:now ?- ?|-)/i;
+const FRACTION = String.raw`(?:[.,](\d{1,9}))?`;
+const ZONE = String.raw`(?: ?(?:Z|UTC|GMT|([+-])(\d\d)(?::?(\d\d))?))`;
+const ISO = new RegExp(
+  String.raw`^(\d{4})-(\d\d)-(\d\d)(?:[T ](\d\d):(\d\d)(?::(\d\d)${FRACTION})?${ZONE}?| UTC)?$`,
+  'i',
+);
+const BASIC_ISO = new RegExp(String.raw`^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(?:(\d\d)${FRACTION})?${ZONE}$`, 'i');
 
-/** Parses a duration such as `90000`, `90s`, `24h` or `7d` into milliseconds. Returns undefined for any other text. */
+/** Parses a duration such as `90000`, `90s`, `1h30m` or `7days` into milliseconds. Returns undefined for any other text. */
 export function parseDuration(text: string): number | undefined {
-  const match = DURATION.exec(text);
-  if (match === null) return undefined;
-  const ms = Number(match[1]) * UNITS[(match[2] ?? 'ms').toLowerCase()];
+  if (NUMBER.test(text)) return Number(text);
+  if (!DURATION.test(text)) return undefined;
+  let [ms, previousUnitMs] = [0, Infinity];
+  for (const [, count, unit] of text.matchAll(/(\d+) ?([a-z]+)/gi)) {
+    const unitMs = UNITS.find(([name]) => name.test(unit))?.[1];
+    // Units must descend, so that the M of `1M2d` is not taken for minutes.
+    if (unitMs === undefined || unitMs >= previousUnitMs) return undefined;
+    ms += Number(count) * unitMs;
+    previousUnitMs = unitMs;
+  }
   return Number.isSafeInteger(ms) ? ms : undefined;
 }
 
+/** Whether a retention may be meant in another unit: a bare number under an hour, or `M`, which is not months. */
+export function isAmbiguousRetention(text: string): boolean {
+  return NUMBER.test(text) ? Number(text) < HOUR_MS : /^\d+ ?M$/.test(text);
+}
+
 /**
- * Parses a time into Unix milliseconds. Accepts Unix milliseconds, ISO 8601 (UTC unless it names a zone), and a duration before now
- * such as `-10m`. Returns undefined for any other text.
+ * Parses a time into Unix milliseconds. Accepts Unix milliseconds, ISO 8601 (UTC unless it names a zone), `now`, and a duration
+ * before now such as `-10m` or `now-10m`. Returns undefined for any other text.
  */
 export function parseTime(text: string, nowMs: number): number | undefined {
-  if (/^\d{1,15}$/.test(text)) return Number(text);
-  if (text.startsWith('-')) {
-    const ago = parseDuration(text.slice(1));
-    return ago === undefined ? undefined : Math.max(0, nowMs - ago);
-  }
-  return parseIso(text);
+  if (NUMBER.test(text)) return Number(text);
+  if (/^now$/i.test(text)) return nowMs;
+  if (!BEFORE_NOW.test(text)) return parseIso(text);
+  const ago = parseDuration(text.replace(BEFORE_NOW, ''));
+  return ago === undefined ? undefined : Math.max(0, nowMs - ago);
+}
+
+/** Returns the end of an error about a time that is too early: a hint if it has the ten digits of Unix seconds, or nothing. */
+export function secondsHint(ms: number): string {
+  return ms >= 1e9 && ms < 1e10 ? `; ${ms} looks like Unix seconds, but times are milliseconds: use ${ms}000` : '';
 }
 
 function parseIso(text: string): number | undefined {
-  const match = ISO.exec(text);
+  const match = ISO.exec(text) ?? BASIC_ISO.exec(text);
   if (match === null) return undefined;
   const [year, month, day, hour, minute, second] = match.slice(1, 7).map((digits) => Number(digits ?? 0));
   const millis = Number((match[7] ?? '').slice(0, 3).padEnd(3, '0'));
-  const [, , , , , , , , , sign, zoneHours, zoneMinutes] = match;
+  const [sign, zoneHours, zoneMinutes = '0'] = match.slice(8);
   if (month < 1 || month > 12 || day < 1 || day > daysIn(year, month)) return undefined;
   if (hour > 23 || minute > 59 || second > 59) return undefined;
   const zone = sign === undefined ? 0 : (Number(zoneHours) * 60 + Number(zoneMinutes)) * (sign === '-' ? -1 : 1);

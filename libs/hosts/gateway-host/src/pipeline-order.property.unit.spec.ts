@@ -49,9 +49,10 @@ function expand(rows, family: string, pick): { name: string; words: unknown[] }[
 /** Most commands of a pipeline use the same three keys, so that any change of their order shows. */
 function pipelineOf(family: string, store: string, pick) {
   const own = rowsOf(FAMILIES[family].templates);
-  const special = { history: /^(restore-to|undo|getat|history|history-scan)$/, indexed: /^ft\.(search|aggregate)$/ }[
-    store
-  ];
+  const special = {
+    history: /^(restore-to|undo|getat|history|history-scan|history-forget)$/,
+    indexed: /^ft\.(search|aggregate)$/,
+  }[store];
   const generic = rowsOf(GENERIC);
   const favoured = [...own, ...generic].filter(
     ({ name }) => special?.test(name) ?? /^(eval|multi|move|scan)/.test(name),

@@ -1,5 +1,5 @@
 /**
- * Detects message contents that an earlier release cannot read: one of the first feature level, or of level 5.
+ * Detects message contents that an earlier release cannot read: one of the first feature level, or of level 5 or 6.
  */
 import { decodeClusterTable, FIRST_FEATURE_LEVEL } from '#libs/control/cluster';
 import { EventReader } from '#libs/data/events';
@@ -27,6 +27,8 @@ const PAYLOAD_FORMAT = 1;
 const COMMAND_VERSION = 1;
 /** The prefix of coordinator snapshots that declare their format. */
 const SNAPSHOT_MAGIC = 'HCCS';
+
+export const LEVEL_7_FIELDS = ['forgetMarkers', 'retentionGrace', 'isHistoryAmbiguous'] as const;
 
 const events = new EventReader();
 
@@ -61,6 +63,13 @@ export function level6FormatIn({ subject, payload }: Passage): string | undefine
   if (subject.startsWith(DIAGNOSTICS)) return text.includes('search-cursor') ? 'a read of a cursor' : undefined;
   const isOperation = text.startsWith(MAGIC) && readFrameType(payload) === FRAME_TYPES.OPERATIONS;
   return isOperation && text.includes('hybrid') ? 'a hybrid search' : undefined;
+}
+
+/** Returns the parts of a table that release 0.5.0 would drop. */
+export function level7FormatsIn({ subject, payload }: Passage): readonly string[] {
+  if (subject !== TABLES) return [];
+  const { stores } = decodeClusterTable(payload);
+  return LEVEL_7_FIELDS.filter((field) => stores.some((store) => field in store));
 }
 
 function laterLevelIn(payload: Uint8Array): string | undefined {

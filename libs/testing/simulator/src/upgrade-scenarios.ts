@@ -1,13 +1,13 @@
 /**
  * Scenarios with two releases in one cluster. One coordinator and one storage node run the first release, and then
- * release 0.4.0, until they are upgraded.
+ * releases 0.4.0 and 0.5.0, until they are upgraded.
  */
 import { FEATURE_LEVEL, FIRST_FEATURE_LEVEL } from '#libs/control/cluster';
 import { crc16, latin1Bytes } from '#libs/foundation/kernel';
 import { RespError } from '#libs/protocol/resp';
 import { flush, get, select, set } from './client-command.js';
 import { coordinatorName, storageName } from './cluster-settings.js';
-import { laterFormatIn, level6FormatIn } from './later-formats.js';
+import { laterFormatIn, LEVEL_7_FIELDS, level6FormatIn, level7FormatsIn } from './later-formats.js';
 import type { SimClient } from './sim-client.js';
 import type { Scenario, Stage } from './stage.js';
 
@@ -63,14 +63,19 @@ export const UPGRADE_SCENARIOS: readonly Scenario[] = [
       for (const line of LEVEL_6_COMMANDS)
         stage.demand(errorOf(stage, client, line).includes('needs feature level'), `${line} was not refused`);
       for (const format of LEVEL_6_FORMATS) stage.demand(!received.has(format), `a node of level 5 got ${format}`);
+      upgrade(stage, earlier, 6);
+      stage.demand(shortenAndForget(stage, client).includes('needs feature level'), 'HISTORY-FORGET was not refused');
+      for (const field of LEVEL_7_FIELDS) stage.demand(!received.has(field), `a node of level 6 got ${field}`);
       upgrade(stage, earlier, FEATURE_LEVEL);
       useAll(stage, client, 'last');
+      const forgetError = shortenAndForget(stage, client);
+      stage.demand(forgetError === '', `HISTORY-FORGET: ${forgetError}`);
       for (const line of LEVEL_6_COMMANDS) {
         const error = errorOf(stage, client, line);
         stage.demand(error === '' || error.startsWith('Cursor not found'), `${line}: ${error}`);
       }
       stage.demand(
-        [...LATER, ...LEVEL_6_FORMATS].every((format) => received.has(format)),
+        [...LATER, ...LEVEL_6_FORMATS, ...LEVEL_7_FIELDS].every((format) => received.has(format)),
         `after its update it got only ${[...received].join(', ')}`,
       );
     },
@@ -87,18 +92,26 @@ function upgrade(stage: Stage, machines: readonly string[], level: number): void
   cluster.queue.runFor(1_000);
 }
 
+/** Uses the features of level 7, and returns the error of HISTORY-FORGET. */
+function shortenAndForget(stage: Stage, client: SimClient): string {
+  for (const line of ['STORE ALTER default HISTORY 1h', 'STORE ALTER default HISTORY 30M'])
+    stage.demand(errorOf(stage, client, line) === '', `${line} failed`);
+  return errorOf(stage, client, 'HISTORY-FORGET MATCH k*');
+}
+
 /** Returns '' if the command succeeds. */
 function errorOf(stage: Stage, client: SimClient, line: string): string {
   const { reply } = stage.ask(client, { words: line.split(' '), steps: [], keepsReply: true });
   return reply instanceof RespError ? reply.message : '';
 }
 
-/** Collects the formats beyond the first feature level that these machines receive, and those of level 6 that any receives. */
+/** Collects the formats beyond the first feature level that these machines receive, and those from level 6 on that any receives. */
 function watchFormats({ cluster }: Stage, machines: readonly string[]): ReadonlySet<string> {
   const found = new Set<string>();
   cluster.network.onArrival = (passage) => {
     const later = machines.includes(passage.to) ? laterFormatIn(passage, cluster.settings.partitionCount) : undefined;
-    for (const format of [later, level6FormatIn(passage)]) if (format !== undefined) found.add(format);
+    for (const format of [later, level6FormatIn(passage), ...level7FormatsIn(passage)])
+      if (format !== undefined) found.add(format);
   };
   return found;
 }

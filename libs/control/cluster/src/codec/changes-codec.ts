@@ -22,6 +22,8 @@ import {
 } from '../generated/hypercache/control/v1/changes_pb.js';
 import { CLUSTER_LIMITS } from '../limits.js';
 import {
+  fromMarker,
+  toMarker,
   toPrefix,
   toNearStaleness,
   toRate,
@@ -125,6 +127,10 @@ function fromChange(change: ClusterChange): MessageInitShape<typeof ChangeSchema
       const { storeId, action, name, words, maxBytes } = change;
       return { change: { case: 'changeIndex', value: { storeId, action, name, words: [...words], maxBytes } } };
     }
+    case 'ForgetHistory': {
+      const { storeId, marker, maxBytes } = change;
+      return { change: { case: 'forgetHistory', value: { storeId, marker: fromMarker(marker), maxBytes } } };
+    }
     case 'DeleteLibrary':
       return { change: { case: 'deleteLibrary', value: { name: change.name } } };
     case 'FlushScripts':
@@ -168,6 +174,7 @@ function fromFields(name: string, changes: StoreChanges): MessageInitShape<typeo
     isTiered: changes.engine === undefined ? undefined : changes.engine === 'tiered',
     maxDiskBytes: toBigInt(changes.maxDiskBytes),
     historyMs: toBigInt(changes.historyMs),
+    isHistoryAmbiguous: changes.isHistoryAmbiguous === true,
     maxHistoryBytes: toBigInt(changes.maxHistoryBytes),
     consistency: changes.consistency,
     failover: changes.failover,
@@ -224,6 +231,11 @@ function toChange({ change }: ChangeMessage): ClusterChange {
       const action = toChoice(INDEX_ACTIONS, change.value.action, 'action on an index');
       return { type: 'ChangeIndex', storeId, action, name, words, maxBytes };
     }
+    case 'forgetHistory': {
+      const { storeId, marker, maxBytes } = change.value;
+      check(marker !== undefined, 'a request to forget versions: without its marker');
+      return { type: 'ForgetHistory', storeId, marker: toMarker(marker), maxBytes };
+    }
     case 'deleteLibrary':
       return { type: 'DeleteLibrary', name: change.value.name };
     case 'flushScripts':
@@ -271,6 +283,7 @@ function toChanges(fields: StoreFields): StoreChanges {
     const value = fields[field];
     if (value !== undefined) changes[field] = toStoreNumber(field, value);
   }
+  if (fields.isHistoryAmbiguous) changes.isHistoryAmbiguous = true;
   if (fields.durable !== undefined) changes.durable = fields.durable;
   if (fields.timestamps !== undefined) changes.timestamps = fields.timestamps;
   if (fields.standsForRandom !== undefined) changes.standsForRandom = fields.standsForRandom;

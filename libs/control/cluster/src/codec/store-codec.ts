@@ -1,11 +1,13 @@
 /** Stores of the cluster table as protobuf messages; the rest of the table is in cluster-table-codec.ts. */
 import type { MessageInitShape } from '@bufbuild/protobuf';
-import { utf8Bytes } from '#libs/foundation/kernel';
+import { ALL_DATABASES, DATABASE_COUNT, latin1Bytes, latin1Text, utf8Bytes } from '#libs/foundation/kernel';
 import type { TableStore } from '../table/cluster-table.js';
 import { check, toChoice, toNumber } from './decode.js';
 import type {
   ClusterTable as DecodedTable,
   ClusterTableSchema,
+  ForgetMarker as MarkerMessage,
+  ForgetMarkerSchema,
   TableStore as StoreMessage,
 } from '../generated/hypercache/control/v1/cluster_table_pb.js';
 import { CLUSTER_LIMITS } from '../limits.js';
@@ -15,6 +17,7 @@ import {
   DEFAULT_HISTORY_BYTES,
   STORE_TYPES,
   storeFromPreset,
+  type ForgetMarker,
   type TtlPrefix,
 } from '../stores/store-definition.js';
 import { isStoreNameShape, TTL_PREFIX_ADVICE } from '../stores/store-faults.js';
@@ -60,6 +63,12 @@ export function fromStores(stores: readonly TableStore[]): Pick<TableMessage, 's
         aliases: [...aliases],
         definition: [...definition],
       })),
+      forgetMarkers: (store.forgetMarkers ?? []).map(fromMarker),
+      retentionGrace: store.retentionGrace && {
+        historyMs: BigInt(store.retentionGrace.historyMs),
+        untilMs: BigInt(store.retentionGrace.untilMs),
+      },
+      isHistoryAmbiguous: store.isHistoryAmbiguous === true,
       raisingTo: store.raisingTo ?? 0,
       raises: (store.raises ?? []).map(({ from, epoch, atMs }) => ({ from, epoch, atMs: BigInt(atMs) })),
     })),
@@ -84,6 +93,9 @@ export function toStores({ stores: messages, ttlPrefixes: prefixMessages, togeth
     ...toStore(message, prefixesOf.get(message.id) ?? []),
     ...toRaises(message),
     ...toIndexes(message),
+    ...toMarkers(message),
+    ...toGrace(message),
+    ...(message.isHistoryAmbiguous && { isHistoryAmbiguous: true }),
     together: toTogether(together.filter(({ storeId }) => storeId === message.id).map(({ prefix }) => prefix)),
   }));
 }
@@ -94,13 +106,38 @@ function toIndexes({ id, indexes }: StoreMessage): Pick<TableStore, 'indexes'> {
   return { indexes: indexes.map(({ name, aliases, definition }) => ({ name, aliases, definition })) };
 }
 
+export function fromMarker({ database, pattern, atMs }: ForgetMarker): MessageInitShape<typeof ForgetMarkerSchema> {
+  return { database, pattern: latin1Bytes(pattern), atMs: BigInt(atMs) };
+}
+
+export function toMarker({ database, pattern, atMs }: MarkerMessage): ForgetMarker {
+  check(database < DATABASE_COUNT || database === ALL_DATABASES, `a marker of the unknown database ${database}`);
+  return { database, pattern: latin1Text(pattern, 0, pattern.length), atMs: toNumber(atMs, 'time of a marker') };
+}
+
+function toMarkers({ id, forgetMarkers }: StoreMessage): Pick<TableStore, 'forgetMarkers'> {
+  check(forgetMarkers.length <= CLUSTER_LIMITS.maxForgetMarkers, `store ${id}: too many markers`);
+  const markers = forgetMarkers.map(toMarker);
+  check(ascend(markers.map(({ atMs }) => atMs)), `store ${id}: its markers do not ascend`);
+  return markers.length === 0 ? {} : { forgetMarkers: markers };
+}
+
+function toGrace({ retentionGrace: grace }: StoreMessage): Pick<TableStore, 'retentionGrace'> {
+  if (grace === undefined) return {};
+  const historyMs = toNumber(grace.historyMs, 'previous retention');
+  return { retentionGrace: { historyMs, untilMs: toNumber(grace.untilMs, 'end of a grace') } };
+}
+
+function ascend(numbers: readonly number[]): boolean {
+  return numbers.every((each, at) => each > (numbers[at - 1] ?? 0));
+}
+
 function toRaises({ id, replicas, raisingTo, raises }: StoreMessage): Pick<TableStore, 'raisingTo' | 'raises'> {
   const factors = [
     ...raises.map(({ from }) => from),
     replicas || 1,
     ...(raisingTo === 0 ? [] : [toReplicas(raisingTo)]),
   ];
-  const ascend = (numbers: readonly number[]): boolean => numbers.every((each, at) => each > (numbers[at - 1] ?? 0));
   check(ascend(factors) && ascend(raises.map(({ epoch }) => epoch)), `store ${id}: its raises do not ascend`);
   const completed = raises.map(({ from, epoch, atMs }) => ({ from, epoch, atMs: toNumber(atMs, 'time of a raise') }));
   return { ...(raisingTo !== 0 && { raisingTo }), ...(completed.length > 0 && { raises: completed }) };

@@ -1,6 +1,6 @@
 /** A change that an operator or tool makes to a running cluster: to stores, settings, users, scripts or partition ownership. */
 import type { TableLibrary } from '../scripts/library.js';
-import type { StoreChanges, StoreDefinition } from '../stores/store-definition.js';
+import type { ForgetMarker, StoreChanges, StoreDefinition } from '../stores/store-definition.js';
 import type { UserEdit } from '../users/user-edits.js';
 import type { ClusterUser } from '../users/user.js';
 
@@ -17,6 +17,7 @@ export type ClusterChange =
   /** Removes the user. A user with that name in a gateway's configuration applies again. */
   | { readonly type: 'RemoveUser'; readonly name: string }
   | ChangeIndex
+  | ForgetHistory
   | ScriptChange
   | NodeChange;
 
@@ -36,6 +37,15 @@ export interface IndexEdit {
   readonly name: string;
   /** The whole new definition, or the alias. */
   readonly words: readonly string[];
+}
+
+export interface ForgetHistory {
+  readonly type: 'ForgetHistory';
+  readonly storeId: number;
+  /** The coordinator raises its time above that of the store's last marker. */
+  readonly marker: ForgetMarker;
+  /** As in {@link LoadLibraries}. */
+  readonly maxBytes: number;
 }
 
 export interface ChangeIndex extends IndexEdit {

@@ -38,7 +38,8 @@ function indexChanges(before: TableIndex | undefined, { name, aliases, definitio
 }
 
 function settingsOf(store: TableStore): Map<string, string> {
-  const { indexes: _indexes, raises: _raises, raisingTo: _raisingTo, filter, ...plain } = store;
+  const { indexes: _indexes, raises: _raises, raisingTo: _raisingTo, filter, ...rest } = store;
+  const { forgetMarkers: _markers, retentionGrace: _grace, isHistoryAmbiguous: _isAmbiguous, ...plain } = rest;
   const settings = [
     ...Object.entries({ ...plain, replicas: requestedFactor(store) }),
     ...Object.entries(filter).map(([name, value]) => [`filter_${name}`, value] as const),

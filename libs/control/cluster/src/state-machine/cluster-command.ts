@@ -46,6 +46,8 @@ export type ClusterCommand =
       readonly type: 'Change';
       readonly requestId: string;
       readonly changes: readonly ClusterChange[];
+      /** The leader's time. A caller that only validates the changes omits it. */
+      readonly wallMs?: number;
     } & Partial<KnownOfNodes>);
 
 /** Information about nodes that the coordinators have in addition to the table. */

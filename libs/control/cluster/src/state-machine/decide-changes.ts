@@ -6,6 +6,7 @@ import type { ClusterEvent } from './cluster-event.js';
 import type { ClusterState } from './cluster-state.js';
 import type { ClusterTable, TableStore } from '../table/cluster-table.js';
 import { raiseOfGroups, refusedFactor, withRequestedFactor } from './decide-factors.js';
+import { decideForgetMarker } from './decide-forget-markers.js';
 import { decideNodeChange } from './decide-node-changes.js';
 import { refusedAs as refused } from './decide-parts.js';
 import { decideScriptChange } from './decide-script-changes.js';
@@ -14,6 +15,7 @@ import { evolveAll } from './evolve.js';
 import { CLUSTER_LIMITS } from '../limits.js';
 import { replicasObstacle } from '../table/replication.js';
 import { requestedFactor } from '../stores/factor-raises.js';
+import { withRetention } from '../stores/history-retention.js';
 import { nextStoreId } from '../stores/store-ids.js';
 import {
   alteredStore,
@@ -32,12 +34,16 @@ import { decideIndexChange } from './decide-index-changes.js';
 const NO_NODES: ReadonlySet<string> = new Set();
 const SETTING_PATH = /^[a-z0-9_]+(\.[a-z0-9_]+)*$/;
 
+interface KnownToLeader extends KnownOfNodes {
+  readonly wallMs: number;
+}
+
 export function decideChanges(
   before: ClusterState,
   table: ClusterTable,
   requestId: string,
   changes: readonly ClusterChange[],
-  { coordinators = NO_NODES, lost = NO_NODES, unfitNodes = NO_NODES }: Partial<KnownOfNodes> = {},
+  { coordinators = NO_NODES, lost = NO_NODES, unfitNodes = NO_NODES, wallMs = 0 }: Partial<KnownToLeader> = {},
 ): Decision {
   if (requestId !== '' && before.requests.has(requestId)) return { ok: true, events: [] };
   if (changes.length > CLUSTER_LIMITS.maxChangesAtOnce) {
@@ -46,7 +52,7 @@ export function decideChanges(
       `${changes.length} changes at once; at most ${CLUSTER_LIMITS.maxChangesAtOnce} are taken`,
     );
   }
-  const known = { coordinators, lost, unfitNodes };
+  const known = { coordinators, lost, unfitNodes, wallMs };
   const events: ClusterEvent[] = [];
   let made: readonly ClusterEvent[] = [];
   let state = before;
@@ -67,17 +73,19 @@ function decideChange(
   table: ClusterTable,
   requestId: string,
   change: ClusterChange,
-  known: KnownOfNodes,
+  known: KnownToLeader,
 ): ClusterEvent | readonly ClusterEvent[] | Refusal | undefined {
   switch (change.type) {
     case 'CreateStore':
       return createStore(state, table, requestId, change.definition);
     case 'AlterStore':
-      return alterStore(table, requestId, change.name, change.changes);
+      return alterStore(table, requestId, change, known.wallMs);
     case 'DropStore':
       return dropStore(table, requestId, change.name);
     case 'ChangeIndex':
       return decideIndexChange(table, requestId, change);
+    case 'ForgetHistory':
+      return decideForgetMarker(table, requestId, change, known.wallMs);
     case 'ChangeSetting':
       return changeSetting(table, requestId, change.path, change.value);
     case 'ResetSetting': {
@@ -119,7 +127,8 @@ function createStore(
   }
   const isDefault = definition.name === DEFAULT_STORE_NAME;
   const id = isDefault ? DEFAULT_STORE_ID : nextStoreId(table.stores, state.lastStoreId);
-  const store = { ...definition, id };
+  const { isHistoryAmbiguous: _, ...unmarked } = definition;
+  const store = { ...(isUsed('guardedRetentions', table.featureLevel) ? definition : unmarked), id };
   return (
     refusedDefinition(table, store) ?? refusedPlacement(table, store) ?? { type: 'StoreDefined', store, requestId }
   );
@@ -128,14 +137,16 @@ function createStore(
 function alterStore(
   table: ClusterTable,
   requestId: string,
-  name: string,
-  changes: StoreChanges,
+  { name, changes }: { readonly name: string; readonly changes: StoreChanges },
+  wallMs: number,
 ): readonly ClusterEvent[] | Refusal | undefined {
   const current = find(table, name);
   if (current === undefined) return unknownStore(table, name);
   const requested = { ...current, replicas: requestedFactor(current) };
-  const altered = alteredStore(requested, changes);
-  if (isSameDefinition(requested, altered)) return undefined;
+  const isGuarded = isUsed('guardedRetentions', table.featureLevel);
+  const altered = alteredStore(isGuarded ? withRetention(requested, changes, wallMs) : requested, changes);
+  if (isSameDefinition(requested, altered) && requested.isHistoryAmbiguous === altered.isHistoryAmbiguous)
+    return undefined;
   if (current.engine !== altered.engine) {
     return refused('invalid', `engine "${altered.engine}": is fixed when a store is created`);
   }

@@ -3,6 +3,7 @@ import { assertNever } from '#libs/foundation/kernel';
 import { CLUSTER_LIMITS, libraryCapacityBytes } from '../limits.js';
 import type { ChangeIndex } from '../messages/cluster-change.js';
 import { librariesBytes } from '../scripts/library.js';
+import { markersBytes } from '../stores/forget-markers.js';
 import { findIndex, INDEX_EXISTS, indexesBytes, type TableIndex, UNKNOWN_INDEX } from '../stores/store-indexes.js';
 import type { ClusterTable, TableStore } from '../table/cluster-table.js';
 import { FEATURES, isUsed } from '../versions.js';
@@ -77,7 +78,10 @@ function refusedSize(table: ClusterTable, store: TableStore, maxBytes: number): 
       'full',
       `there can be at most ${MAX_EARLIER_INDEXES} indexes below feature level ${FEATURES.manyIndexes}`,
     );
-  const capacityBytes = Math.min(maxBytes, libraryCapacityBytes(table.partitions.length));
+  const capacityBytes = Math.max(
+    0,
+    Math.min(maxBytes, libraryCapacityBytes(table.partitions.length)) - markersBytes(stores),
+  );
   if (indexesBytes(stores) + librariesBytes(table.libraries ?? []) <= capacityBytes) return undefined;
   return refused('full', `index definitions and function libraries together can have at most ${capacityBytes} bytes`);
 }

@@ -7,6 +7,7 @@ import { isUsed } from '../versions.js';
 import type { Refusal } from './cluster-command.js';
 import type { ClusterEvent } from './cluster-event.js';
 import { refusedAs as refused } from './decide-parts.js';
+import { markersBytes } from '../stores/forget-markers.js';
 import { indexesBytes } from '../stores/store-indexes.js';
 
 export function decideScriptChange(
@@ -44,7 +45,10 @@ function loadLibraries(
   if (conflict !== undefined) return refused('exists', conflict);
   const { maxLibraries } = CLUSTER_LIMITS;
   if (after.length > maxLibraries) return refused('full', `There can be at most ${maxLibraries} libraries`);
-  const capacityBytes = Math.max(0, Math.min(maxBytes, libraryCapacityBytes(partitions.length)) - indexesBytes(stores));
+  const capacityBytes = Math.max(
+    0,
+    Math.min(maxBytes, libraryCapacityBytes(partitions.length)) - indexesBytes(stores) - markersBytes(stores),
+  );
   if (librariesBytes(after) > capacityBytes) {
     return refused('full', `All libraries together can have at most ${capacityBytes} bytes`);
   }

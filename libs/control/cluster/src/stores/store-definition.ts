@@ -75,6 +75,10 @@ export interface StoreDefinition {
   readonly maxDiskBytes: number;
   /** How long the history of entries is retained; 0 disables history. */
   readonly historyMs: number;
+  /** Set if `historyMs` was given in a form that suggests a mistaken unit. */
+  readonly isHistoryAmbiguous?: boolean;
+  /** The longer retention that still applies for a while after `historyMs` was shortened. */
+  readonly retentionGrace?: { readonly historyMs: number; readonly untilMs: number };
   /** The disk space that the history may use on each storage node, including the current values. */
   readonly maxHistoryBytes: number;
   /** Their times increase strictly. Absent if there are none. */
@@ -142,7 +146,9 @@ export const STORE_PRESETS: Readonly<Record<StoreType, Omit<StoreDefinition, 'na
 };
 
 export type StoreOverrides = { readonly name: string } & {
-  readonly [Field in Exclude<keyof StoreDefinition, 'name' | 'type'>]?: StoreDefinition[Field] | undefined;
+  readonly [Field in Exclude<keyof StoreDefinition, 'name' | 'type' | 'forgetMarkers' | 'retentionGrace'>]?:
+    | StoreDefinition[Field]
+    | undefined;
 };
 
 /** Returns the preset of a type with the overrides applied. Fields that are undefined are ignored. */
@@ -221,13 +227,15 @@ export interface StoreChanges {
   readonly engine?: StoreEngineName;
   readonly maxDiskBytes?: number;
   readonly historyMs?: number;
+  /** Counts only together with `historyMs`. */
+  readonly isHistoryAmbiguous?: boolean;
   readonly maxHistoryBytes?: number;
   readonly together?: readonly string[];
   readonly durable?: boolean;
 }
 
 export function alteredStore<Store extends StoreDefinition>(store: Store, changes: StoreChanges): Store {
-  const { type, ttlPrefixes, ttlPrefixChanges, filter, ...rest } = definedOf(changes);
+  const { type, ttlPrefixes, ttlPrefixChanges, filter, isHistoryAmbiguous: _, ...rest } = definedOf(changes);
   return {
     ...store,
     ...(type === undefined || type === store.type ? {} : behaviourOf(type, rest)),

@@ -7,6 +7,7 @@ import {
   CLUSTER_LIMITS,
   decide,
   evolveAll,
+  retentionWarning,
   type AnyEventNotice,
   type ClusterCommand,
   type ClusterEvent,
@@ -103,14 +104,17 @@ export class StateManager {
 
   apply(command: ClusterCommand): Outcome {
     if (this.speculative === undefined || !this.isLeading) return blocked('this coordinator does not lead');
-    const decision = decide(this.speculative, command, this.unfitNodes);
+    const timed = command.type === 'Change' ? { ...command, wallMs: this.wallMs() } : command;
+    const decision = decide(this.speculative, timed, this.unfitNodes);
     if (!decision.ok || decision.events.length === 0) return decision;
     const pending = this.speculative.eventIndex - this.replicated.cluster.eventIndex;
     if (pending >= COORDINATOR_BOUNDS.maxPendingEvents) return blocked('too many changes wait to be agreed on');
     for (const events of logEntriesOf(decision.events)) {
       const problem = this.propose(events, this.speculative.eventIndex);
       if (problem !== undefined) return blocked(problem);
-      this.speculative = evolveAll(this.speculative, events);
+      const before: ClusterState = this.speculative;
+      this.speculative = evolveAll(before, events);
+      this.warnOfRetentions(before, this.speculative);
       for (const event of events) if (event.type === 'NodeForgotten') this.struck.add(event.nodeId);
       this.listener.onDecided(events);
     }
@@ -128,11 +132,24 @@ export class StateManager {
 
   private propose(events: readonly ClusterEvent[], baseEventIndex: number): string | undefined {
     if (events.length > CLUSTER_LIMITS.maxEventsAtOnce) return 'these are too many changes at once';
-    const atMs = Math.max(0, Math.floor(this.ports.clock.wallMs()));
+    const atMs = this.wallMs();
     const command: ReplicatedCommand = { type: 'events', batch: { baseEventIndex, atMs, events } };
     const proposal = this.member?.propose(encodeCommand(command), commandVersion(command));
     if (proposal === undefined) return 'this coordinator belongs to no group';
     return proposal.ok ? undefined : `the change cannot be proposed now: ${proposal.problem ?? proposal.reason}`;
+  }
+
+  private wallMs(): number {
+    return Math.max(0, Math.floor(this.ports.clock.wallMs()));
+  }
+
+  private warnOfRetentions(before: ClusterState, after: ClusterState): void {
+    for (const store of after.table?.stores ?? []) {
+      const warning = retentionWarning(store);
+      if (warning === undefined) continue;
+      const isKnown = before.table?.stores.some((each) => each.id === store.id && retentionWarning(each) === warning);
+      if (isKnown !== true) this.ports.logger.log('WARN', 'COORDINATOR', `store "${store.name}": ${warning}`);
+    }
   }
 
   private note(notice: AnyEventNotice, encoded: Uint8Array): void {

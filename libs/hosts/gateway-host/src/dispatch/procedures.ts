@@ -4,27 +4,29 @@ import {
   type ChangeOutcome,
   type ClusterChange,
   CONSISTENCY_LEVELS,
+  type ForgetMarker,
   type IndexEdit,
   type TableStore,
 } from '#libs/control/cluster';
-import { latin1Bytes } from '#libs/foundation/kernel';
-import type { Clock, Timers } from '#libs/foundation/ports';
+import { latin1Bytes, utf8Text } from '#libs/foundation/kernel';
+import type { Clock, Logger, Timers } from '#libs/foundation/ports';
 import { REPLIES } from '#libs/protocol/resp';
 import { CONSISTENCY, consistencyOf } from '#libs/protocol/wire';
-import { identityOfSteps } from '../sessions/client-identity.js';
+import { type ClientIdentity, identityOfSteps } from '../sessions/client-identity.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 import type { LocalTrace, LocalTraces } from '../tracing/local-traces.js';
 import type { NestedCommands } from './nested-commands.js';
 
 const MINUS = 0x2d;
+const MAX_LOGGED_PATTERN_BYTES = 1024;
 
 export interface ProceduresParts {
-  readonly ports: { readonly clock: Clock; readonly timers: Timers };
+  readonly ports: { readonly clock: Clock; readonly timers: Timers; readonly logger: Logger };
   readonly nested: NestedCommands;
   readonly localTraces: LocalTraces;
   readonly cursors: Cursors;
-  /** Index definitions share the libraries' part of the cluster table. */
+  /** Index definitions and the markers of HISTORY-FORGET share the libraries' part of the cluster table. */
   readonly scripts: { readonly maxLibrariesBytes: number };
   stores(): readonly TableStore[];
   change(changes: readonly ClusterChange[], onOutcome: (outcome: ChangeOutcome) => void): void;
@@ -52,6 +54,8 @@ export class Procedures {
       isClientGone: () => session.isClosed,
       hasClientEnded: () => session.pacing.hasEndedInput || session.isAbandoned,
       changeIndex: (edit, onOutcome) => this.changeIndex(session, edit, onOutcome),
+      forgetHistory: (pattern, atMs, onOutcome) =>
+        this.forgetHistory({ store, storeId }, client(), { database, pattern, atMs }, onOutcome),
       monotonicMs: () => ports.clock.monotonicMs(),
       after: (delayMs, resume) => void ports.timers.after(delayMs, localTraces.keep(resume)),
     };
@@ -82,6 +86,20 @@ export class Procedures {
 
   private storeOf({ storeId }: Pick<GatewaySession, 'storeId'>): TableStore | undefined {
     return this.parts.stores().find(({ id }) => id === storeId);
+  }
+
+  private forgetHistory(
+    { store, storeId }: Pick<GatewaySession, 'store' | 'storeId'>,
+    { user, address, name }: ClientIdentity,
+    marker: ForgetMarker,
+    onOutcome: (outcome: ChangeOutcome) => void,
+  ): void {
+    const { ports, scripts } = this.parts;
+    const pattern = utf8Text(latin1Bytes(marker.pattern.slice(0, MAX_LOGGED_PATTERN_BYTES)));
+    const details = { user, address, name, store, database: marker.database, pattern };
+    // The line comes first, because the change may be made even if this gateway never learns the outcome.
+    ports.logger.log('WARN', 'GATEWAY', 'HISTORY-FORGET was requested', { details });
+    this.parts.change([{ type: 'ForgetHistory', storeId, marker, maxBytes: scripts.maxLibrariesBytes }], onOutcome);
   }
 
   private changeIndex({ storeId }: GatewaySession, edit: IndexEdit, onOutcome: (outcome: ChangeOutcome) => void): void {

@@ -37,6 +37,7 @@ const ROUTES: readonly Route[] = [
   route('stores/[^/]+/history/.+', READ),
   route('stores/[^/]+/restore', ['POST']),
   route('stores/[^/]+/undo', ['POST']),
+  route('stores/[^/]+/forget', ['POST']),
   route('stores/[^/]+/batch/(?:get|set|delete|describe)', ['POST']),
   route('config', [...READ, 'PATCH']),
   route('cluster', READ),

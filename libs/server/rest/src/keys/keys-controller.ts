@@ -14,6 +14,7 @@ import { type Entry, entryOf, writtenOf } from './entry.js';
 import { CREATED_HEADER, expiryArguments, expiryOf, TTL_HEADER } from './expiry.js';
 import { GetQuery, KeyQuery, PutQuery } from './key-queries.js';
 import { keyRequestOf } from './key-request.js';
+import { queryTime } from './query-time.js';
 import { failure } from '../problems/problem.js';
 import { BodyReader } from '../http/request-body.js';
 import type { RestRequest, RestResponse } from '../http/request-context.js';
@@ -59,7 +60,7 @@ export class KeysController {
   }
 
   private async valueAt(target: CommandTarget, key: Uint8Array, at: string): Promise<Uint8Array> {
-    const value = await this.commands.run(target, ['GETAT', key, at]);
+    const value = await this.commands.run(target, ['GETAT', key, queryTime(at)]);
     if (value instanceof Uint8Array) return value;
     throw failure('NO_SUCH_KEY', 'the store had no entry under this key at that time');
   }

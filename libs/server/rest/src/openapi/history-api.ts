@@ -25,6 +25,7 @@ export function describeHistory(): void {
   describeChanges();
   describeRestore();
   describeUndo();
+  describeForget();
 }
 
 function databaseInputs(): MethodDecorator[] {
@@ -141,6 +142,33 @@ function describeUndo(): void {
       ...{ set: 2, deleted: 0, left: 0, skipped: 0, conflicts: 1 },
       ...{ from_ms: 1_767_319_500_000, until_ms: 1_767_323_100_000, took_ms: 12 },
       ...{ set_keys: ['user:41', 'user:42'], deleted_keys: [], conflict_keys: ['user:43'] },
+    }),
+    ...writeProblems(),
+  );
+}
+
+function describeForget(): void {
+  const request = { match: 'user:42:*', dry_run: true };
+  describe(
+    HistoryController,
+    'forget',
+    ApiTags('keys'),
+    ApiOperation({
+      operationId: 'forgetVersions',
+      summary: 'Erase the earlier versions of entries',
+      description: 'Current values stay. This cannot be undone.',
+    }),
+    ...databaseInputs(),
+    ApiConsumes('application/json'),
+    ApiBody({
+      required: true,
+      schema: ref('Forget'),
+      examples: { example: { summary: 'An example', value: request } },
+    }),
+    jsonResponse(200, 'The versions are erased', 'Forgotten', {
+      forgotten: 1,
+      took_ms: 12,
+      forgotten_keys: ['user:42:token'],
     }),
     ...writeProblems(),
   );

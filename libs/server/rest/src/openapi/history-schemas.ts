@@ -80,6 +80,16 @@ export const HISTORY_SCHEMAS = {
     ['into', 'dry_run'],
   ),
   Restored: object('The result of a restore or a dry run.', OUTCOME_FIELDS, OPTIONAL_OUTCOME_FIELDS),
+  Forget: object('A request to erase the earlier versions of keys.', { match: MATCH, dry_run: DRY_RUN }, ['dry_run']),
+  Forgotten: object(
+    'The result of erasing versions, or of a dry run.',
+    {
+      forgotten: count('Keys that had earlier versions.'),
+      took_ms: OUTCOME_FIELDS.took_ms,
+      forgotten_keys: names('In a dry run, those of the keys that the caller may read.'),
+    },
+    ['forgotten_keys'],
+  ),
   Undo: object(
     'A request to undo the changes that match all of its fields.',
     {

@@ -1,7 +1,7 @@
 import { BatchBody, GetEntry, KeyEntry, SetEntry } from '../batch/batch-entries.js';
 import { GetQuery, HistoryScanQuery, PutQuery } from '../keys/key-queries.js';
 import { methodsAt } from '../http/routes.js';
-import { RestoreBody, UndoBody } from '../stores/history-controller.js';
+import { ForgetBody, RestoreBody, UndoBody } from '../stores/history-controller.js';
 import { FilterBody, StoreBody, StoreChangesBody, TtlPrefixBody } from '../stores/store-body.js';
 import { RestFixture } from '../testing/rest-fixture.js';
 import { faultsOf, type Schemas } from '../testing/schema-faults.js';
@@ -82,6 +82,7 @@ describe('the OpenAPI document', () => {
       '/api/v1/stores/{store}/command',
       '/api/v1/stores/{store}/documents/{key}',
       '/api/v1/stores/{store}/filter',
+      '/api/v1/stores/{store}/forget',
       '/api/v1/stores/{store}/groups/{key}',
       '/api/v1/stores/{store}/history',
       '/api/v1/stores/{store}/history/{key}',
@@ -156,6 +157,7 @@ describe('the OpenAPI document', () => {
     expect(propertiesOf('TtlPrefix')).toEqual([...fieldsOf(TtlPrefixBody)].toSorted());
     expect(propertiesOf('BatchGet')).toEqual([...fieldsOf(BatchBody)]);
     expect(propertiesOf('Restore')).toEqual([...fieldsOf(RestoreBody)].toSorted());
+    expect(propertiesOf('Forget')).toEqual([...fieldsOf(ForgetBody)].toSorted());
     expect(propertiesOf('Undo')).toEqual([...fieldsOf(UndoBody)].toSorted());
     const queriesOf = (method: string, path = 'keys/{key}'): string[] =>
       document.paths[`/api/v1/stores/{store}/${path}`][method].parameters

@@ -8,6 +8,7 @@ import { CommandRunner } from '../commands/command-runner.js';
 import { databaseOf } from '../commands/database.js';
 import { ADDRESS, CLIENT_NAME, DatabaseQuery, HistoryQuery, HistoryScanQuery, USER_NAME } from '../keys/key-queries.js';
 import { keyRequestOf } from '../keys/key-request.js';
+import { queryTime } from '../keys/query-time.js';
 import { BodyReader } from '../http/request-body.js';
 import { contextOf, type RestRequest } from '../http/request-context.js';
 import { API_PREFIX, REST_BOUNDS } from '../rest-options.js';
@@ -64,6 +65,16 @@ export class UndoBody {
   dry_run?: boolean | null;
 }
 
+/** Body of a request to erase earlier versions. */
+export class ForgetBody {
+  @IsString(PATTERN)
+  match!: string;
+
+  @IsOptional()
+  @IsBoolean({ message: 'true or false' })
+  dry_run?: boolean | null;
+}
+
 /** One of a key's versions: the fields of HISTORY, with the value in base64. */
 export type VersionReply = Readonly<Record<string, string | number | null | readonly string[]>>;
 
@@ -73,7 +84,7 @@ interface ChangePageReply {
   readonly changes: readonly VersionReply[];
 }
 
-/** Reads the history of entries, restores earlier versions, and undoes changes. */
+/** Reads the history of entries, restores or erases earlier versions, and undoes changes. */
 @Controller(`${API_PREFIX}/stores/:store`)
 export class HistoryController {
   constructor(
@@ -85,7 +96,8 @@ export class HistoryController {
   async changes(@Param('store') store: string, @Req() request: RestRequest): Promise<ChangePageReply> {
     this.commands.store(store);
     const query = validated(HistoryScanQuery, request.query);
-    const { cursor = '0', match, from, until, user, addr, name, count } = query;
+    const { cursor = '0', match, user, addr, name, count } = query;
+    const [from, until] = [query.from, query.until].map((time) => time && queryTime(time));
     const words = ['HISTORY-SCAN', cursor, ...optionWords({ match, from, until, user, addr, name, count })];
     authorize(request, words, store);
     const target = {
@@ -136,6 +148,19 @@ export class HistoryController {
     if (isDryRun === true) words.push('DRYRUN');
     authorize(request, words, store);
     return fieldsOf(await this.commands.run({ store, database, origin: contextOf(request).origin }, words));
+  }
+
+  @Post('forget')
+  @HttpCode(200)
+  async forget(@Param('store') store: string, @Req() request: RestRequest): Promise<VersionReply> {
+    this.commands.store(store);
+    const database = databaseOf(store, validated(DatabaseQuery, request.query).database);
+    const json = await this.bodies.readJson(request, REST_BOUNDS.maxStoreBodyBytes);
+    const { match, dry_run: isDryRun } = validated(ForgetBody, json);
+    const words = ['HISTORY-FORGET', 'MATCH', match, ...(isDryRun === true ? ['DRYRUN'] : [])];
+    authorize(request, words, store);
+    const target = { store, database, origin: contextOf(request).origin, visibleKeys: callerOf(request).visibleKeys() };
+    return fieldsOf(await this.commands.run(target, words));
   }
 }
 

@@ -92,6 +92,29 @@ describe('the history of entries over REST', () => {
     expect([response.status, await response.json()]).toMatchObject([400, { detail }]);
   });
 
+  it.each([
+    ['2027-01-01T12:00:00.5+01:00', '2027-01-01T12:00:00.5+01:00'],
+    ['2027-01-01+12:00:00%20+0100', '2027-01-01 12:00:00 +0100'],
+    ['20270101T120000+01', '20270101T120000+01'],
+    ['2027-01-01+12:00', '2027-01-01 12:00'],
+  ])('reads the time %s in a URL', async (typed, time) => {
+    rest.gateway.replies.push(`*2\r\n${bulk('0')}*0\r\n`, bulk('v'));
+    await rest.fetch(`${STORE}/history?from=${typed}&until=${typed}`);
+    expect(lastCommand()).toEqual(['HISTORY-SCAN', '0', 'FROM', time, 'UNTIL', time]);
+    await rest.fetch(`${STORE}/keys/k?at=${typed}`);
+    expect(lastCommand()).toEqual(['GETAT', 'k', time]);
+  });
+
+  it('erases earlier versions', async () => {
+    rest.gateway.replies.push(map({ forgotten: ':1\r\n', forgotten_keys: `*1\r\n${bulk('u1')}` }));
+    const { status, body } = await rest.post(`${STORE}/forget?database=2`, { match: 'u*', dry_run: true });
+    expect([status, body]).toEqual([200, { forgotten: 1, forgotten_keys: ['u1'] }]);
+    for (const bad of [{}, { match: '*', dryrun: true }])
+      expect((await rest.post(`${STORE}/forget`, bad)).status).toBe(400);
+    expect(lastCommand().join(' ')).toBe('HISTORY-FORGET MATCH u* DRYRUN');
+    expect(rest.gateway.executed.at(-1)?.options.database).toBe(2);
+  });
+
   it('undoes the selected changes', async () => {
     rest.gateway.replies.push(map({ conflicts: ':1\r\n', conflict_keys: `*1\r\n${bulk('u1')}` }));
     const selection = { match: 'u*', name: 'job', addr: null, user: 'ada', until: '-1m', from: '-1h' };

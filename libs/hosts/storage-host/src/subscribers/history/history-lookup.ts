@@ -9,7 +9,7 @@ import type {
   RestoredPiece,
   RestoreStep,
 } from '#libs/commands';
-import { isoText, type HistoricalEntry, LOSS_CAUSES } from '#libs/data/history';
+import { isoText, type HistoricalEntry, LOSS_CAUSES, secondsHint } from '#libs/data/history';
 import { ERRORS, errorText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { globMatch } from '#libs/protocol/resp';
 import type { Timers } from '#libs/foundation/ports';
@@ -312,7 +312,7 @@ function reachFault(history: StoreHistory, partition: number, atMs: number | und
   const { prefix, text } = ERRORS.HISTORY_TRIMMED;
   const loss = history.lossAtReach(partition);
   const cause = loss === undefined ? '' : `, because ${LOSS_CAUSES[loss].text}`;
-  return `${prefix} first=${reachMs} ${text}: it begins at ${isoText(reachMs)}${cause}`;
+  return `${prefix} first=${reachMs} ${text}: it begins at ${isoText(reachMs)}${cause}${secondsHint(atMs)}`;
 }
 
 function readFault({ factor }: StoreShards, { shards }: StoreHistory, partition: number): string {

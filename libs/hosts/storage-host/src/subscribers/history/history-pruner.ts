@@ -2,7 +2,7 @@
  * Decides when shards are trimmed and their runs merged. Trimming rewrites a shard's oldest layers, so it waits until that
  * frees a good share of them, or until versions have outlived the retention by too much.
  */
-import type { ForgetMarker, StoreDefinition } from '#libs/control/cluster';
+import { type ForgetMarker, retentionAt, type StoreDefinition } from '#libs/control/cluster';
 import { DecodeError } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
 import type { NodeStores } from '../../node/node-stores.js';
@@ -146,9 +146,11 @@ export class HistoryPruner {
       this.giveUp(store);
   }
 
-  private plan(store: StoreHistory, { historyMs, maxHistoryBytes }: StoreDefinition): Visit {
+  private plan(store: StoreHistory, definition: StoreDefinition): Visit {
     const { clock, nowMs, latestMs } = this.parts;
     const { bytes } = store;
+    const { maxHistoryBytes } = definition;
+    const historyMs = retentionAt(definition, clock.wallMs());
     const retainedMs = nowMs() - historyMs;
     const forcedMs = sizeHorizonMs(store, maxHistoryBytes, latestMs(), !this.oversized.has(store));
     const isHoldRespected = bytes <= MAX_HELD_FACTOR * maxHistoryBytes;

@@ -4,7 +4,7 @@
 
 import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
-import type { TableLibrary, TableUser, TogetherPrefixes } from "./cluster_table_pb.js";
+import type { ForgetMarker, TableLibrary, TableUser, TogetherPrefixes } from "./cluster_table_pb.js";
 import { file_hypercache_control_v1_cluster_table } from "./cluster_table_pb.js";
 import type { Message } from "@bufbuild/protobuf";
 
@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hypercache/control/v1/changes.proto.
  */
 export const file_hypercache_control_v1_changes: GenFile = /*@__PURE__*/
-  fileDesc("CiNoeXBlcmNhY2hlL2NvbnRyb2wvdjEvY2hhbmdlcy5wcm90bxIVaHlwZXJjYWNoZS5jb250cm9sLnYxIpQBCg1DaGFuZ2VSZXF1ZXN0EhYKDmZvcm1hdF92ZXJzaW9uGAEgASgNEhIKCmNsdXN0ZXJfaWQYAiABKAkSEgoKcmVxdWVzdF9pZBgDIAEoCRIuCgdjaGFuZ2VzGAQgAygLMh0uaHlwZXJjYWNoZS5jb250cm9sLnYxLkNoYW5nZRITCgt0cmFjZXBhcmVudBgFIAEoCSLBCAoGQ2hhbmdlEjoKDGNyZWF0ZV9zdG9yZRgBIAEoCzIiLmh5cGVyY2FjaGUuY29udHJvbC52MS5TdG9yZUZpZWxkc0gAEjkKC2FsdGVyX3N0b3JlGAIgASgLMiIuaHlwZXJjYWNoZS5jb250cm9sLnYxLlN0b3JlRmllbGRzSAASNgoKZHJvcF9zdG9yZRgDIAEoCzIgLmh5cGVyY2FjaGUuY29udHJvbC52MS5Ecm9wU3RvcmVIABI+Cg5jaGFuZ2Vfc2V0dGluZxgEIAEoCzIkLmh5cGVyY2FjaGUuY29udHJvbC52MS5DaGFuZ2VTZXR0aW5nSAASPAoNcmVzZXRfc2V0dGluZxgFIAEoCzIjLmh5cGVyY2FjaGUuY29udHJvbC52MS5SZXNldFNldHRpbmdIABI1CgpkcmFpbl9ub2RlGAYgASgLMh8uaHlwZXJjYWNoZS5jb250cm9sLnYxLk5vZGVOYW1lSAASNwoMdW5kcmFpbl9ub2RlGAcgASgLMh8uaHlwZXJjYWNoZS5jb250cm9sLnYxLk5vZGVOYW1lSAASOAoLZm9yZ2V0X25vZGUYCCABKAsyIS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRm9yZ2V0Tm9kZUgAEjoKDG1vdmVfcHJpbWFyeRgJIAEoCzIiLmh5cGVyY2FjaGUuY29udHJvbC52MS5Nb3ZlUHJpbWFyeUgAEjUKCXJlYmFsYW5jZRgKIAEoCzIgLmh5cGVyY2FjaGUuY29udHJvbC52MS5SZWJhbGFuY2VIABI3CgxjYW5jZWxfbW92ZXMYCyABKAsyHy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuTm9kZU5hbWVIABI5Cg5mYWlsX292ZXJfbm9kZRgMIAEoCzIfLmh5cGVyY2FjaGUuY29udHJvbC52MS5Ob2RlTmFtZUgAEjYKC3JlbW92ZV91c2VyGA4gASgLMh8uaHlwZXJjYWNoZS5jb250cm9sLnYxLlVzZXJOYW1lSAASNwoLY2hhbmdlX3VzZXIYDyABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVXNlckVkaXRzSAASPgoObG9hZF9saWJyYXJpZXMYECABKAsyJC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuTG9hZExpYnJhcmllc0gAEj4KDmRlbGV0ZV9saWJyYXJ5GBEgASgLMiQuaHlwZXJjYWNoZS5jb250cm9sLnYxLkRlbGV0ZUxpYnJhcnlIABI8Cg1mbHVzaF9zY3JpcHRzGBIgASgLMiMuaHlwZXJjYWNoZS5jb250cm9sLnYxLkZsdXNoU2NyaXB0c0gAEjoKDGNoYW5nZV9pbmRleBgTIAEoCzIiLmh5cGVyY2FjaGUuY29udHJvbC52MS5DaGFuZ2VJbmRleEgAQggKBmNoYW5nZUoECA0QDiJNCglVc2VyRWRpdHMSMQoHaW5pdGlhbBgBIAEoCzIgLmh5cGVyY2FjaGUuY29udHJvbC52MS5UYWJsZVVzZXISDQoFZWRpdHMYAiADKAkiGAoIVXNlck5hbWUSDAoEbmFtZRgBIAEoCSIbCghOb2RlTmFtZRIPCgdub2RlX2lkGAEgASgJIiwKCkZvcmdldE5vZGUSDwoHbm9kZV9pZBgBIAEoCRINCgVmb3JjZRgCIAEoCCIwCgtNb3ZlUHJpbWFyeRIRCglwYXJ0aXRpb24YASABKA0SDgoGdGFyZ2V0GAIgASgJIgsKCVJlYmFsYW5jZSL9CQoLU3RvcmVGaWVsZHMSDAoEbmFtZRgBIAEoCRIRCgR0eXBlGAIgASgJSACIAQESHwoSbWVtb3J5X2xpbWl0X2J5dGVzGAMgASgESAGIAQESGwoOZGVmYXVsdF90dGxfbXMYBCABKARIAogBARIdChVyZXBsYWNlc190dGxfcHJlZml4ZXMYBSABKAgSNgoMdHRsX3ByZWZpeGVzGAYgAygLMiAuaHlwZXJjYWNoZS5jb250cm9sLnYxLlR0bFByZWZpeBJCChJ0dGxfcHJlZml4X2NoYW5nZXMYByADKAsyJi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVHRsUHJlZml4Q2hhbmdlEhMKBnBvbGljeRgIIAEoCUgDiAEBEhsKDmV2aWN0aW9uX3Njb3BlGAkgASgJSASIAQESGAoLaWRsZV90dGxfbXMYCiABKARIBYgBARIXCgptYXhfdHRsX21zGAsgASgESAaIAQESGwoOZmlsdGVyX2VuYWJsZWQYDCABKAhIB4gBARInChpmaWx0ZXJfZmFsc2VfcG9zaXRpdmVfcmF0ZRgNIAEoAUgIiAEBEhcKCnRpbWVzdGFtcHMYDiABKAhICYgBARIlChhmaWx0ZXJfbmVhcl9zdGFsZW5lc3NfbXMYDyABKA1ICogBARIVCghyZXBsaWNhcxgQIAEoDUgLiAEBEhgKC2NvbnNpc3RlbmN5GBEgASgJSAyIAQESFQoIZmFpbG92ZXIYEiABKAlIDYgBARIUCgdjaGFuZ2VzGBMgASgJSA6IAQESFgoJaXNfdGllcmVkGBQgASgISA+IAQESGwoObWF4X2Rpc2tfYnl0ZXMYFSABKARIEIgBARIWCgljb25mbGljdHMYICABKAlIEYgBARIXCgpoaXN0b3J5X21zGBYgASgESBKIAQESHgoRbWF4X2hpc3RvcnlfYnl0ZXMYFyABKARIE4gBARIeChFzdGFuZHNfZm9yX3JhbmRvbRghIAEoCEgUiAEBEiEKFHJlcGxpY2Ffc3RhbGVuZXNzX21zGCIgASgNSBWIAQESOQoIdG9nZXRoZXIYIyABKAsyJy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVG9nZXRoZXJQcmVmaXhlcxIUCgdkdXJhYmxlGCQgASgISBaIAQFCBwoFX3R5cGVCFQoTX21lbW9yeV9saW1pdF9ieXRlc0IRCg9fZGVmYXVsdF90dGxfbXNCCQoHX3BvbGljeUIRCg9fZXZpY3Rpb25fc2NvcGVCDgoMX2lkbGVfdHRsX21zQg0KC19tYXhfdHRsX21zQhEKD19maWx0ZXJfZW5hYmxlZEIdChtfZmlsdGVyX2ZhbHNlX3Bvc2l0aXZlX3JhdGVCDQoLX3RpbWVzdGFtcHNCGwoZX2ZpbHRlcl9uZWFyX3N0YWxlbmVzc19tc0ILCglfcmVwbGljYXNCDgoMX2NvbnNpc3RlbmN5QgsKCV9mYWlsb3ZlckIKCghfY2hhbmdlc0IMCgpfaXNfdGllcmVkQhEKD19tYXhfZGlza19ieXRlc0IMCgpfY29uZmxpY3RzQg0KC19oaXN0b3J5X21zQhQKEl9tYXhfaGlzdG9yeV9ieXRlc0IUChJfc3RhbmRzX2Zvcl9yYW5kb21CFwoVX3JlcGxpY2Ffc3RhbGVuZXNzX21zQgoKCF9kdXJhYmxlIisKCVR0bFByZWZpeBIOCgZwcmVmaXgYASABKAkSDgoGdHRsX21zGAIgASgEIkEKD1R0bFByZWZpeENoYW5nZRIOCgZwcmVmaXgYASABKAkSEwoGdHRsX21zGAIgASgESACIAQFCCQoHX3R0bF9tcyIZCglEcm9wU3RvcmUSDAoEbmFtZRgBIAEoCSIsCg1DaGFuZ2VTZXR0aW5nEgwKBHBhdGgYASABKAkSDQoFdmFsdWUYAiABKAkiHAoMUmVzZXRTZXR0aW5nEgwKBHBhdGgYASABKAkijwEKC0NoYW5nZVJlcGx5EhYKDmZvcm1hdF92ZXJzaW9uGAEgASgNEhAKCGFjY2VwdGVkGAIgASgIEi8KB3JlZnVzYWwYAyABKA4yHi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuUmVmdXNhbBIOCgZyZWFzb24YBCABKAkSFQoNdGFibGVfdmVyc2lvbhgFIAEoBCJqCg1Mb2FkTGlicmFyaWVzEjYKCWxpYnJhcmllcxgBIAMoCzIjLmh5cGVyY2FjaGUuY29udHJvbC52MS5UYWJsZUxpYnJhcnkSDgoGcG9saWN5GAIgASgJEhEKCW1heF9ieXRlcxgDIAEoDSIdCg1EZWxldGVMaWJyYXJ5EgwKBG5hbWUYASABKAkiDgoMRmx1c2hTY3JpcHRzIl8KC0NoYW5nZUluZGV4EhAKCHN0b3JlX2lkGAEgASgNEg4KBmFjdGlvbhgCIAEoCRIMCgRuYW1lGAMgASgJEg0KBXdvcmRzGAQgAygJEhEKCW1heF9ieXRlcxgFIAEoDSrSAQoHUmVmdXNhbBIXChNSRUZVU0FMX1VOU1BFQ0lGSUVEEAASEwoPUkVGVVNBTF9JTlZBTElEEAESEgoOUkVGVVNBTF9FWElTVFMQAhITCg9SRUZVU0FMX1VOS05PV04QAxIQCgxSRUZVU0FMX0ZVTEwQBBIXChNSRUZVU0FMX1VOQVZBSUxBQkxFEAUSFQoRUkVGVVNBTF9OT19RVU9SVU0QBhIYChRSRUZVU0FMX1VOS05PV05fTk9ERRAHEhQKEFJFRlVTQUxfQ09ORkxJQ1QQCGIGcHJvdG8z", [file_hypercache_control_v1_cluster_table]);
+  fileDesc("CiNoeXBlcmNhY2hlL2NvbnRyb2wvdjEvY2hhbmdlcy5wcm90bxIVaHlwZXJjYWNoZS5jb250cm9sLnYxIpQBCg1DaGFuZ2VSZXF1ZXN0EhYKDmZvcm1hdF92ZXJzaW9uGAEgASgNEhIKCmNsdXN0ZXJfaWQYAiABKAkSEgoKcmVxdWVzdF9pZBgDIAEoCRIuCgdjaGFuZ2VzGAQgAygLMh0uaHlwZXJjYWNoZS5jb250cm9sLnYxLkNoYW5nZRITCgt0cmFjZXBhcmVudBgFIAEoCSKBCQoGQ2hhbmdlEjoKDGNyZWF0ZV9zdG9yZRgBIAEoCzIiLmh5cGVyY2FjaGUuY29udHJvbC52MS5TdG9yZUZpZWxkc0gAEjkKC2FsdGVyX3N0b3JlGAIgASgLMiIuaHlwZXJjYWNoZS5jb250cm9sLnYxLlN0b3JlRmllbGRzSAASNgoKZHJvcF9zdG9yZRgDIAEoCzIgLmh5cGVyY2FjaGUuY29udHJvbC52MS5Ecm9wU3RvcmVIABI+Cg5jaGFuZ2Vfc2V0dGluZxgEIAEoCzIkLmh5cGVyY2FjaGUuY29udHJvbC52MS5DaGFuZ2VTZXR0aW5nSAASPAoNcmVzZXRfc2V0dGluZxgFIAEoCzIjLmh5cGVyY2FjaGUuY29udHJvbC52MS5SZXNldFNldHRpbmdIABI1CgpkcmFpbl9ub2RlGAYgASgLMh8uaHlwZXJjYWNoZS5jb250cm9sLnYxLk5vZGVOYW1lSAASNwoMdW5kcmFpbl9ub2RlGAcgASgLMh8uaHlwZXJjYWNoZS5jb250cm9sLnYxLk5vZGVOYW1lSAASOAoLZm9yZ2V0X25vZGUYCCABKAsyIS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRm9yZ2V0Tm9kZUgAEjoKDG1vdmVfcHJpbWFyeRgJIAEoCzIiLmh5cGVyY2FjaGUuY29udHJvbC52MS5Nb3ZlUHJpbWFyeUgAEjUKCXJlYmFsYW5jZRgKIAEoCzIgLmh5cGVyY2FjaGUuY29udHJvbC52MS5SZWJhbGFuY2VIABI3CgxjYW5jZWxfbW92ZXMYCyABKAsyHy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuTm9kZU5hbWVIABI5Cg5mYWlsX292ZXJfbm9kZRgMIAEoCzIfLmh5cGVyY2FjaGUuY29udHJvbC52MS5Ob2RlTmFtZUgAEjYKC3JlbW92ZV91c2VyGA4gASgLMh8uaHlwZXJjYWNoZS5jb250cm9sLnYxLlVzZXJOYW1lSAASNwoLY2hhbmdlX3VzZXIYDyABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVXNlckVkaXRzSAASPgoObG9hZF9saWJyYXJpZXMYECABKAsyJC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuTG9hZExpYnJhcmllc0gAEj4KDmRlbGV0ZV9saWJyYXJ5GBEgASgLMiQuaHlwZXJjYWNoZS5jb250cm9sLnYxLkRlbGV0ZUxpYnJhcnlIABI8Cg1mbHVzaF9zY3JpcHRzGBIgASgLMiMuaHlwZXJjYWNoZS5jb250cm9sLnYxLkZsdXNoU2NyaXB0c0gAEjoKDGNoYW5nZV9pbmRleBgTIAEoCzIiLmh5cGVyY2FjaGUuY29udHJvbC52MS5DaGFuZ2VJbmRleEgAEj4KDmZvcmdldF9oaXN0b3J5GBQgASgLMiQuaHlwZXJjYWNoZS5jb250cm9sLnYxLkZvcmdldEhpc3RvcnlIAEIICgZjaGFuZ2VKBAgNEA4iaQoNRm9yZ2V0SGlzdG9yeRIQCghzdG9yZV9pZBgBIAEoDRIzCgZtYXJrZXIYAiABKAsyIy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRm9yZ2V0TWFya2VyEhEKCW1heF9ieXRlcxgDIAEoDSJNCglVc2VyRWRpdHMSMQoHaW5pdGlhbBgBIAEoCzIgLmh5cGVyY2FjaGUuY29udHJvbC52MS5UYWJsZVVzZXISDQoFZWRpdHMYAiADKAkiGAoIVXNlck5hbWUSDAoEbmFtZRgBIAEoCSIbCghOb2RlTmFtZRIPCgdub2RlX2lkGAEgASgJIiwKCkZvcmdldE5vZGUSDwoHbm9kZV9pZBgBIAEoCRINCgVmb3JjZRgCIAEoCCIwCgtNb3ZlUHJpbWFyeRIRCglwYXJ0aXRpb24YASABKA0SDgoGdGFyZ2V0GAIgASgJIgsKCVJlYmFsYW5jZSKbCgoLU3RvcmVGaWVsZHMSDAoEbmFtZRgBIAEoCRIRCgR0eXBlGAIgASgJSACIAQESHwoSbWVtb3J5X2xpbWl0X2J5dGVzGAMgASgESAGIAQESGwoOZGVmYXVsdF90dGxfbXMYBCABKARIAogBARIdChVyZXBsYWNlc190dGxfcHJlZml4ZXMYBSABKAgSNgoMdHRsX3ByZWZpeGVzGAYgAygLMiAuaHlwZXJjYWNoZS5jb250cm9sLnYxLlR0bFByZWZpeBJCChJ0dGxfcHJlZml4X2NoYW5nZXMYByADKAsyJi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVHRsUHJlZml4Q2hhbmdlEhMKBnBvbGljeRgIIAEoCUgDiAEBEhsKDmV2aWN0aW9uX3Njb3BlGAkgASgJSASIAQESGAoLaWRsZV90dGxfbXMYCiABKARIBYgBARIXCgptYXhfdHRsX21zGAsgASgESAaIAQESGwoOZmlsdGVyX2VuYWJsZWQYDCABKAhIB4gBARInChpmaWx0ZXJfZmFsc2VfcG9zaXRpdmVfcmF0ZRgNIAEoAUgIiAEBEhcKCnRpbWVzdGFtcHMYDiABKAhICYgBARIlChhmaWx0ZXJfbmVhcl9zdGFsZW5lc3NfbXMYDyABKA1ICogBARIVCghyZXBsaWNhcxgQIAEoDUgLiAEBEhgKC2NvbnNpc3RlbmN5GBEgASgJSAyIAQESFQoIZmFpbG92ZXIYEiABKAlIDYgBARIUCgdjaGFuZ2VzGBMgASgJSA6IAQESFgoJaXNfdGllcmVkGBQgASgISA+IAQESGwoObWF4X2Rpc2tfYnl0ZXMYFSABKARIEIgBARIWCgljb25mbGljdHMYICABKAlIEYgBARIXCgpoaXN0b3J5X21zGBYgASgESBKIAQESHgoRbWF4X2hpc3RvcnlfYnl0ZXMYFyABKARIE4gBARIeChFzdGFuZHNfZm9yX3JhbmRvbRghIAEoCEgUiAEBEiEKFHJlcGxpY2Ffc3RhbGVuZXNzX21zGCIgASgNSBWIAQESOQoIdG9nZXRoZXIYIyABKAsyJy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVG9nZXRoZXJQcmVmaXhlcxIUCgdkdXJhYmxlGCQgASgISBaIAQESHAoUaXNfaGlzdG9yeV9hbWJpZ3VvdXMYJSABKAhCBwoFX3R5cGVCFQoTX21lbW9yeV9saW1pdF9ieXRlc0IRCg9fZGVmYXVsdF90dGxfbXNCCQoHX3BvbGljeUIRCg9fZXZpY3Rpb25fc2NvcGVCDgoMX2lkbGVfdHRsX21zQg0KC19tYXhfdHRsX21zQhEKD19maWx0ZXJfZW5hYmxlZEIdChtfZmlsdGVyX2ZhbHNlX3Bvc2l0aXZlX3JhdGVCDQoLX3RpbWVzdGFtcHNCGwoZX2ZpbHRlcl9uZWFyX3N0YWxlbmVzc19tc0ILCglfcmVwbGljYXNCDgoMX2NvbnNpc3RlbmN5QgsKCV9mYWlsb3ZlckIKCghfY2hhbmdlc0IMCgpfaXNfdGllcmVkQhEKD19tYXhfZGlza19ieXRlc0IMCgpfY29uZmxpY3RzQg0KC19oaXN0b3J5X21zQhQKEl9tYXhfaGlzdG9yeV9ieXRlc0IUChJfc3RhbmRzX2Zvcl9yYW5kb21CFwoVX3JlcGxpY2Ffc3RhbGVuZXNzX21zQgoKCF9kdXJhYmxlIisKCVR0bFByZWZpeBIOCgZwcmVmaXgYASABKAkSDgoGdHRsX21zGAIgASgEIkEKD1R0bFByZWZpeENoYW5nZRIOCgZwcmVmaXgYASABKAkSEwoGdHRsX21zGAIgASgESACIAQFCCQoHX3R0bF9tcyIZCglEcm9wU3RvcmUSDAoEbmFtZRgBIAEoCSIsCg1DaGFuZ2VTZXR0aW5nEgwKBHBhdGgYASABKAkSDQoFdmFsdWUYAiABKAkiHAoMUmVzZXRTZXR0aW5nEgwKBHBhdGgYASABKAkijwEKC0NoYW5nZVJlcGx5EhYKDmZvcm1hdF92ZXJzaW9uGAEgASgNEhAKCGFjY2VwdGVkGAIgASgIEi8KB3JlZnVzYWwYAyABKA4yHi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuUmVmdXNhbBIOCgZyZWFzb24YBCABKAkSFQoNdGFibGVfdmVyc2lvbhgFIAEoBCJqCg1Mb2FkTGlicmFyaWVzEjYKCWxpYnJhcmllcxgBIAMoCzIjLmh5cGVyY2FjaGUuY29udHJvbC52MS5UYWJsZUxpYnJhcnkSDgoGcG9saWN5GAIgASgJEhEKCW1heF9ieXRlcxgDIAEoDSIdCg1EZWxldGVMaWJyYXJ5EgwKBG5hbWUYASABKAkiDgoMRmx1c2hTY3JpcHRzIl8KC0NoYW5nZUluZGV4EhAKCHN0b3JlX2lkGAEgASgNEg4KBmFjdGlvbhgCIAEoCRIMCgRuYW1lGAMgASgJEg0KBXdvcmRzGAQgAygJEhEKCW1heF9ieXRlcxgFIAEoDSrSAQoHUmVmdXNhbBIXChNSRUZVU0FMX1VOU1BFQ0lGSUVEEAASEwoPUkVGVVNBTF9JTlZBTElEEAESEgoOUkVGVVNBTF9FWElTVFMQAhITCg9SRUZVU0FMX1VOS05PV04QAxIQCgxSRUZVU0FMX0ZVTEwQBBIXChNSRUZVU0FMX1VOQVZBSUxBQkxFEAUSFQoRUkVGVVNBTF9OT19RVU9SVU0QBhIYChRSRUZVU0FMX1VOS05PV05fTk9ERRAHEhQKEFJFRlVTQUxfQ09ORkxJQ1QQCGIGcHJvdG8z", [file_hypercache_control_v1_cluster_table]);
 
 /**
  * Asks a coordinator to change stores, settings or partition ownership atomically.
@@ -178,6 +178,14 @@ export type Change = Message<"hypercache.control.v1.Change"> & {
      */
     value: ChangeIndex;
     case: "changeIndex";
+  } | {
+    /**
+     * Needs feature level 7.
+     *
+     * @generated from field: hypercache.control.v1.ForgetHistory forget_history = 20;
+     */
+    value: ForgetHistory;
+    case: "forgetHistory";
   } | { case: undefined; value?: undefined };
 };
 
@@ -187,6 +195,35 @@ export type Change = Message<"hypercache.control.v1.Change"> & {
  */
 export const ChangeSchema: GenMessage<Change> = /*@__PURE__*/
   messageDesc(file_hypercache_control_v1_changes, 1);
+
+/**
+ * @generated from message hypercache.control.v1.ForgetHistory
+ */
+export type ForgetHistory = Message<"hypercache.control.v1.ForgetHistory"> & {
+  /**
+   * @generated from field: uint32 store_id = 1;
+   */
+  storeId: number;
+
+  /**
+   * @generated from field: hypercache.control.v1.ForgetMarker marker = 2;
+   */
+  marker?: ForgetMarker | undefined;
+
+  /**
+   * As in LoadLibraries.
+   *
+   * @generated from field: uint32 max_bytes = 3;
+   */
+  maxBytes: number;
+};
+
+/**
+ * Describes the message hypercache.control.v1.ForgetHistory.
+ * Use `create(ForgetHistorySchema)` to create a new message.
+ */
+export const ForgetHistorySchema: GenMessage<ForgetHistory> = /*@__PURE__*/
+  messageDesc(file_hypercache_control_v1_changes, 2);
 
 /**
  * @generated from message hypercache.control.v1.UserEdits
@@ -212,7 +249,7 @@ export type UserEdits = Message<"hypercache.control.v1.UserEdits"> & {
  * Use `create(UserEditsSchema)` to create a new message.
  */
 export const UserEditsSchema: GenMessage<UserEdits> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 2);
+  messageDesc(file_hypercache_control_v1_changes, 3);
 
 /**
  * @generated from message hypercache.control.v1.UserName
@@ -229,7 +266,7 @@ export type UserName = Message<"hypercache.control.v1.UserName"> & {
  * Use `create(UserNameSchema)` to create a new message.
  */
 export const UserNameSchema: GenMessage<UserName> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 3);
+  messageDesc(file_hypercache_control_v1_changes, 4);
 
 /**
  * @generated from message hypercache.control.v1.NodeName
@@ -246,7 +283,7 @@ export type NodeName = Message<"hypercache.control.v1.NodeName"> & {
  * Use `create(NodeNameSchema)` to create a new message.
  */
 export const NodeNameSchema: GenMessage<NodeName> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 4);
+  messageDesc(file_hypercache_control_v1_changes, 5);
 
 /**
  * @generated from message hypercache.control.v1.ForgetNode
@@ -270,7 +307,7 @@ export type ForgetNode = Message<"hypercache.control.v1.ForgetNode"> & {
  * Use `create(ForgetNodeSchema)` to create a new message.
  */
 export const ForgetNodeSchema: GenMessage<ForgetNode> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 5);
+  messageDesc(file_hypercache_control_v1_changes, 6);
 
 /**
  * @generated from message hypercache.control.v1.MovePrimary
@@ -294,7 +331,7 @@ export type MovePrimary = Message<"hypercache.control.v1.MovePrimary"> & {
  * Use `create(MovePrimarySchema)` to create a new message.
  */
 export const MovePrimarySchema: GenMessage<MovePrimary> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 6);
+  messageDesc(file_hypercache_control_v1_changes, 7);
 
 /**
  * @generated from message hypercache.control.v1.Rebalance
@@ -307,7 +344,7 @@ export type Rebalance = Message<"hypercache.control.v1.Rebalance"> & {
  * Use `create(RebalanceSchema)` to create a new message.
  */
 export const RebalanceSchema: GenMessage<Rebalance> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 7);
+  messageDesc(file_hypercache_control_v1_changes, 8);
 
 /**
  * All fields of a new store, or the changed fields of an existing one.
@@ -462,6 +499,13 @@ export type StoreFields = Message<"hypercache.control.v1.StoreFields"> & {
    * @generated from field: optional bool durable = 36;
    */
   durable?: boolean | undefined;
+
+  /**
+   * Describes history_ms. Ignored below feature level 7.
+   *
+   * @generated from field: bool is_history_ambiguous = 37;
+   */
+  isHistoryAmbiguous: boolean;
 };
 
 /**
@@ -469,7 +513,7 @@ export type StoreFields = Message<"hypercache.control.v1.StoreFields"> & {
  * Use `create(StoreFieldsSchema)` to create a new message.
  */
 export const StoreFieldsSchema: GenMessage<StoreFields> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 8);
+  messageDesc(file_hypercache_control_v1_changes, 9);
 
 /**
  * @generated from message hypercache.control.v1.TtlPrefix
@@ -491,7 +535,7 @@ export type TtlPrefix = Message<"hypercache.control.v1.TtlPrefix"> & {
  * Use `create(TtlPrefixSchema)` to create a new message.
  */
 export const TtlPrefixSchema: GenMessage<TtlPrefix> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 9);
+  messageDesc(file_hypercache_control_v1_changes, 10);
 
 /**
  * @generated from message hypercache.control.v1.TtlPrefixChange
@@ -515,7 +559,7 @@ export type TtlPrefixChange = Message<"hypercache.control.v1.TtlPrefixChange"> &
  * Use `create(TtlPrefixChangeSchema)` to create a new message.
  */
 export const TtlPrefixChangeSchema: GenMessage<TtlPrefixChange> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 10);
+  messageDesc(file_hypercache_control_v1_changes, 11);
 
 /**
  * @generated from message hypercache.control.v1.DropStore
@@ -532,7 +576,7 @@ export type DropStore = Message<"hypercache.control.v1.DropStore"> & {
  * Use `create(DropStoreSchema)` to create a new message.
  */
 export const DropStoreSchema: GenMessage<DropStore> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 11);
+  messageDesc(file_hypercache_control_v1_changes, 12);
 
 /**
  * @generated from message hypercache.control.v1.ChangeSetting
@@ -554,7 +598,7 @@ export type ChangeSetting = Message<"hypercache.control.v1.ChangeSetting"> & {
  * Use `create(ChangeSettingSchema)` to create a new message.
  */
 export const ChangeSettingSchema: GenMessage<ChangeSetting> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 12);
+  messageDesc(file_hypercache_control_v1_changes, 13);
 
 /**
  * @generated from message hypercache.control.v1.ResetSetting
@@ -571,7 +615,7 @@ export type ResetSetting = Message<"hypercache.control.v1.ResetSetting"> & {
  * Use `create(ResetSettingSchema)` to create a new message.
  */
 export const ResetSettingSchema: GenMessage<ResetSetting> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 13);
+  messageDesc(file_hypercache_control_v1_changes, 14);
 
 /**
  * @generated from message hypercache.control.v1.ChangeReply
@@ -612,7 +656,7 @@ export type ChangeReply = Message<"hypercache.control.v1.ChangeReply"> & {
  * Use `create(ChangeReplySchema)` to create a new message.
  */
 export const ChangeReplySchema: GenMessage<ChangeReply> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 14);
+  messageDesc(file_hypercache_control_v1_changes, 15);
 
 /**
  * @generated from message hypercache.control.v1.LoadLibraries
@@ -643,7 +687,7 @@ export type LoadLibraries = Message<"hypercache.control.v1.LoadLibraries"> & {
  * Use `create(LoadLibrariesSchema)` to create a new message.
  */
 export const LoadLibrariesSchema: GenMessage<LoadLibraries> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 15);
+  messageDesc(file_hypercache_control_v1_changes, 16);
 
 /**
  * @generated from message hypercache.control.v1.DeleteLibrary
@@ -660,7 +704,7 @@ export type DeleteLibrary = Message<"hypercache.control.v1.DeleteLibrary"> & {
  * Use `create(DeleteLibrarySchema)` to create a new message.
  */
 export const DeleteLibrarySchema: GenMessage<DeleteLibrary> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 16);
+  messageDesc(file_hypercache_control_v1_changes, 17);
 
 /**
  * @generated from message hypercache.control.v1.FlushScripts
@@ -673,7 +717,7 @@ export type FlushScripts = Message<"hypercache.control.v1.FlushScripts"> & {
  * Use `create(FlushScriptsSchema)` to create a new message.
  */
 export const FlushScriptsSchema: GenMessage<FlushScripts> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 17);
+  messageDesc(file_hypercache_control_v1_changes, 18);
 
 /**
  * See IndexEdit in cluster-change.ts.
@@ -712,7 +756,7 @@ export type ChangeIndex = Message<"hypercache.control.v1.ChangeIndex"> & {
  * Use `create(ChangeIndexSchema)` to create a new message.
  */
 export const ChangeIndexSchema: GenMessage<ChangeIndex> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 18);
+  messageDesc(file_hypercache_control_v1_changes, 19);
 
 /**
  * @generated from enum hypercache.control.v1.Refusal

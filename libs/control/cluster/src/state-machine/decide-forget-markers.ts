@@ -1,0 +1,48 @@
+/** Adds the marker of a HISTORY-FORGET to its store, as a StoreAltered event. */
+import { CLUSTER_LIMITS, libraryCapacityBytes } from '../limits.js';
+import type { ForgetHistory } from '../messages/cluster-change.js';
+import { librariesBytes } from '../scripts/library.js';
+import { foldedBefore, markersBytes, withMarker } from '../stores/forget-markers.js';
+import { retentionAt } from '../stores/history-retention.js';
+import type { ForgetMarker } from '../stores/store-definition.js';
+import { indexesBytes } from '../stores/store-indexes.js';
+import type { ClusterTable } from '../table/cluster-table.js';
+import { FEATURES, isUsed } from '../versions.js';
+import type { Refusal } from './cluster-command.js';
+import type { ClusterEvent } from './cluster-event.js';
+import { refusedAs as refused } from './decide-parts.js';
+
+export function decideForgetMarker(
+  table: ClusterTable,
+  requestId: string,
+  change: ForgetHistory,
+  wallMs: number,
+): ClusterEvent | Refusal {
+  if (!isUsed('forgottenVersions', table.featureLevel))
+    return refused('invalid', `HISTORY-FORGET needs feature level ${FEATURES.forgottenVersions}`);
+  const store = table.stores.find(({ id }) => id === change.storeId);
+  if (store === undefined) return refused('invalid', 'the store has been dropped');
+  const { maxForgetMarkers } = CLUSTER_LIMITS;
+  const capacityBytes = capacityBytesFor(table, change);
+  const fits = (forgetMarkers: readonly ForgetMarker[]): boolean =>
+    forgetMarkers.length <= maxForgetMarkers && markersBytes([{ ...store, forgetMarkers }]) <= capacityBytes;
+  const all = withMarker(store.forgetMarkers ?? [], change.marker);
+  const forgetMarkers = fits(all) ? all : foldedBefore(all, change.marker.atMs - retentionAt(store, wallMs));
+  if (fits(forgetMarkers)) return { type: 'StoreAltered', store: { ...store, forgetMarkers }, requestId };
+  return refused(
+    'full',
+    `nothing was erased: within its retention, this store can forget at most ${maxForgetMarkers} patterns with ${capacityBytes} bytes in all; ` +
+      'wait, shorten the retention, or use MATCH *',
+  );
+}
+
+/** Markers share a part of the table with function libraries and search indexes. */
+function capacityBytesFor(
+  { stores, partitions, libraries = [] }: ClusterTable,
+  { storeId, maxBytes }: ForgetHistory,
+): number {
+  const usedBytes =
+    librariesBytes(libraries) + indexesBytes(stores) + markersBytes(stores.filter(({ id }) => id !== storeId));
+  const freeBytes = Math.min(maxBytes, libraryCapacityBytes(partitions.length)) - usedBytes;
+  return Math.max(0, Math.min(CLUSTER_LIMITS.maxForgetMarkersBytes, freeBytes));
+}
