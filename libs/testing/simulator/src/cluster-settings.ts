@@ -47,6 +47,8 @@ export interface ClusterSettings {
   readonly isSafe?: boolean;
   /** Whether the store `default` is tiered. */
   readonly isTiered?: boolean;
+  /** Whether storage nodes have the disk for a history. */
+  readonly allowsHistory?: boolean;
   /** Whether the store `default` has a change feed. */
   readonly hasChanges: boolean;
   /** When storage nodes sync their logs. If undefined, they have no logs and lose their data in a crash. */

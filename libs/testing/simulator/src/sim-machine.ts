@@ -272,8 +272,9 @@ export class SimMachine {
     } else if (role === 'storage-node') {
       const { bootId, acceptsRollback } = this;
       const options = { ...storageSettings(world.settings, name, { bootId, acceptsRollback }), featureLevel };
-      const tier = world.settings.isTiered === true && { ordered: simOrderedStores(process, this.storage) };
-      this.startStorageNode(new StorageHost({ ...ports, ...folder, ...tier }, options, COMMANDS));
+      const { isTiered = false, allowsHistory = false } = world.settings;
+      const ordered = (isTiered || allowsHistory) && { ordered: simOrderedStores(process, this.storage) };
+      this.startStorageNode(new StorageHost({ ...ports, ...folder, ...ordered }, options, COMMANDS));
     } else {
       const options = { ...coordinatorSettings(world.settings, name), featureLevel };
       this.startCoordinator(new CoordinatorHost({ bus: control, ...folder, clock, timers, rng, logger, options }));

@@ -44,6 +44,7 @@ export const UPGRADE_SCENARIOS: readonly Scenario[] = [
       consistency: 'QUORUM',
       storageSync: 'always',
       snapshotEvery: 20,
+      allowsHistory: true,
     },
     run: (stage) => {
       const { cluster, seed } = stage;
@@ -94,9 +95,14 @@ function upgrade(stage: Stage, machines: readonly string[], level: number): void
 
 /** Uses the features of level 7, and returns the error of HISTORY-FORGET. */
 function shortenAndForget(stage: Stage, client: SimClient): string {
-  for (const line of ['STORE ALTER default HISTORY 1h', 'STORE ALTER default HISTORY 30M'])
-    stage.demand(errorOf(stage, client, line) === '', `${line} failed`);
-  return errorOf(stage, client, 'HISTORY-FORGET MATCH k*');
+  const retain = (time: string): void =>
+    stage.demand(errorOf(stage, client, `STORE ALTER default HISTORY ${time}`) === '', `HISTORY ${time} failed`);
+  retain('1h');
+  retain('30M');
+  const error = errorOf(stage, client, 'HISTORY-FORGET MATCH k*');
+  // With a history, all records have authors, and none has format 4.
+  retain('OFF');
+  return error;
 }
 
 /** Returns '' if the command succeeds. */
