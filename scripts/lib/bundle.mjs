@@ -5,6 +5,7 @@ import { createRequire, isBuiltin } from 'node:module';
 import { dirname, join } from 'node:path';
 import { bindConstants } from './bind-constants.mjs';
 import { writeAssets } from './bundle-assets.mjs';
+import { STANDALONE, writeEmbeddedScript } from './embedded-script.mjs';
 import { inRoot } from './paths.mjs';
 import { restoreConstants } from './restore-constants.mjs';
 
@@ -93,6 +94,7 @@ export async function bundle(programs) {
   const prefixes = { [CLI]: 'cli-', [TRACE_EXPORTER]: 'exporter-' };
   const inputs = await Promise.all(groups.map((group) => bundleGroup(bundler, group, prefixes[group[0]] ?? '')));
   writeAssets(bundler, inputs.flat(), packageOf);
+  if (entryPoints.includes(STANDALONE)) await writeEmbeddedScript(bundler);
 }
 
 async function bundleGroup(bundler, entryPoints, chunkPrefix) {

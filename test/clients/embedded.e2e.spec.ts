@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -45,6 +45,15 @@ slowly('runs several servers with their own data, settings and clocks', async ()
   expect(() => process.kill(one.pid, 0)).toThrow('ESRCH');
   await expect(one.advanceTime(1)).rejects.toThrow('has stopped');
   expect(await run(two, 'GET a')).toBe('1');
+});
+
+slowly('replaces a damaged cache of its compiled code', async () => {
+  const cache = join(ROOT, `.cache/embedded-${process.version}-${process.platform}-${process.arch}`);
+  await start();
+  const damaged = readFileSync(cache).fill(7, 1_000, 100_000);
+  writeFileSync(cache, damaged);
+  expect(await run(await start(), 'EVAL return(1) 0')).toBe(1);
+  expect(readFileSync(cache).equals(damaged)).toBe(false);
 });
 
 slowly('expires keys and fields when the clock moves, but times out no client', async () => {

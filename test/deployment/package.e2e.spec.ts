@@ -97,6 +97,7 @@ describe('the package', () => {
       'dist/assets/third-party-licences.txt',
       'dist/embedded/index.cjs',
       'dist/embedded/index.d.cts',
+      'dist/libs/server/launcher/src/cached-start.js',
       'dist/libs/server/launcher/src/parent-guard.js',
       'package.json',
     ]);

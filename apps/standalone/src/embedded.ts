@@ -66,6 +66,10 @@ export function attachToParent(settings: string): Partial<RunOptions> {
     faults,
     isShortLived: true,
     configure: () => loadEmbeddedConfig(JSON.parse(settings)),
-    onReady: (service) => send(reportOf(service)),
+    onReady: (service) => {
+      // cached-start.ts must save the code first, because the parent may kill this process once it has the report.
+      (process as NodeJS.EventEmitter).emit('embedded-ready');
+      send(reportOf(service));
+    },
   };
 }

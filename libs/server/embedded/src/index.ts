@@ -5,7 +5,7 @@ import { ServerProcess } from './server-process.js';
 export interface ServerOptions {
   /** The port for Redis clients. Default: a free port. */
   readonly port?: number | undefined;
-  /** A folder that keeps the data between runs. Without it, the server writes no file. */
+  /** A folder that keeps the data between runs. Without it, the server writes no file outside its package. */
   readonly dataDir?: string | undefined;
   /** Settings with the names and structure of the YAML file, such as `{ limits: { max_clients: 10 } }`. */
   readonly settings?: Readonly<Record<string, object | undefined>> | undefined;

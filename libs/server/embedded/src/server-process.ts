@@ -1,5 +1,6 @@
 /** The child process of an embedded server. This file uses no timers and no clock, because the caller may have faked them. */
 import { type ChildProcess, spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import {
@@ -12,6 +13,9 @@ import {
 } from '#libs/server/service-process';
 
 const PROGRAM = join(PACKAGE_ROOT, 'dist/apps/standalone/src/main.js');
+const CACHED_PROGRAM = join(PACKAGE_ROOT, 'dist/libs/server/launcher/src/cached-start.js');
+/** A build without the bundler lacks it. */
+const CACHED_SCRIPT = join(PACKAGE_ROOT, 'dist/shared/embedded-script.js');
 const MAX_REASON_LENGTH = 16_384;
 /** The parent's settings, loaders, debugger and tracing are not meant for the server. */
 const PARENT_VARIABLES = /^(HC_|OTEL_|NODE_OPTIONS$|WATCH_REPORT_DEPENDENCIES$)/;
@@ -33,7 +37,12 @@ export class ServerProcess {
 
   constructor(settings: object, printsLog: boolean) {
     const inherited = Object.entries(process.env).filter(([name]) => !PARENT_VARIABLES.test(name));
-    const args = [...compatibilityFlags(process.versions.node), '--import', PARENT_GUARD_URL, PROGRAM];
+    const args = [
+      ...compatibilityFlags(process.versions.node),
+      '--import',
+      PARENT_GUARD_URL,
+      mayCacheCode() ? CACHED_PROGRAM : PROGRAM,
+    ];
     this.child = spawn(process.execPath, args, {
       // Node passes NODE_V8_COVERAGE on unless it is set here.
       env: {
@@ -98,6 +107,12 @@ export class ServerProcess {
     const method = holds ? 'ref' : 'unref';
     for (const handle of [this.child, this.child.channel, this.child.stderr as Socket | null]) handle?.[method]?.();
   }
+}
+
+/** The cache needs Node itself, and a package outside Yarn's archives. */
+function mayCacheCode(): boolean {
+  if (process.env['NODE_DISABLE_COMPILE_CACHE']) return false;
+  return !['bun', 'deno', 'pnp'].some((name) => name in process.versions) && existsSync(CACHED_SCRIPT);
 }
 
 /** JSON turns NaN and Infinity into null, which selects a setting's default. As text, the server refuses them. */
