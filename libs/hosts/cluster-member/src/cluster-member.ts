@@ -114,6 +114,8 @@ export class ClusterMember {
   routing: RoutingTable | undefined;
   /** Tables with a lower fence come from coordinators that a recovery has replaced. It never decreases. */
   fence = 0;
+  /** When a coordinator last published a table. The leader repeats it every few seconds. */
+  tableHeardAtMs = -Infinity;
   /** Replies to pings and indirect probes. */
   readonly probes: ProbeResponder;
   /** Follows the busy reports of the other members. */
@@ -157,7 +159,10 @@ export class ClusterMember {
   /** Subscribes to cluster tables, starts the heartbeats and requests the first table. */
   start(): void {
     this.subscriptions = [
-      this.bus.subscribe(this.subjects.table, ({ payload }) => this.receive(payload, false)),
+      this.bus.subscribe(this.subjects.table, ({ payload }) => {
+        this.tableHeardAtMs = this.ports.clock.monotonicMs();
+        this.receive(payload, false);
+      }),
       this.bus.subscribe(this.subjects.refused(this.options.nodeId), ({ payload }) => this.onRefused(payload)),
       this.bus.subscribe(this.subjects.idLost(this.options.nodeId), ({ payload }) => this.onIdLost(payload)),
       this.bus.subscribe(this.subjects.busy, ({ payload }) => this.onBusyReport(payload)),

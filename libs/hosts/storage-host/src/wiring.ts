@@ -345,7 +345,14 @@ function wireMembership(parts: Omit<StorageParts, keyof MembershipParts>, listen
     follow: listener.onTable,
     onFailed: listener.onFailed,
   });
-  const drain = new Drain({ clock: ports.clock, logger: ports.logger, options, incarnation, stores });
+  const drain = new Drain({
+    clock: ports.clock,
+    logger: ports.logger,
+    options,
+    incarnation,
+    stores,
+    tableHeardAtMs: (): number => member.tableHeardAtMs,
+  });
   const readiness = new SwitchReadiness({ ...parts, log: persistence?.log, onReady: () => member.announce() });
   const heartbeat = new HeartbeatReport({
     ...parts,

@@ -9,6 +9,7 @@ import {
   type ClusterTable,
   NO_NODE,
   type RoutingTable,
+  sharesOf,
   type TablePartition,
 } from '#libs/control/cluster';
 import type { Clock, Logger } from '#libs/foundation/ports';
@@ -17,6 +18,10 @@ import type { StorageOptions } from '../context/options.js';
 
 /** If no table shows the drain after this time, no coordinator is receiving the heartbeats. */
 const COORDINATOR_TIMEOUT_MS = 3_000;
+/** With a long drain timeout, this share of it applies instead, so that the drain outlasts a slow election. */
+const COORDINATOR_TIMEOUT_SHARE = 1 / 40;
+/** After this time without any table, the coordinators or NATS have stopped too. */
+const MAX_SILENCE_MS = 30_000;
 
 export interface DrainParts {
   readonly options: Pick<StorageOptions, 'nodeId' | 'drainTimeoutMs'>;
@@ -24,6 +29,7 @@ export interface DrainParts {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly stores: Pick<NodeStores, 'hasSeenEpoch'>;
+  tableHeardAtMs(): number;
 }
 
 export class Drain {
@@ -54,12 +60,16 @@ export class Drain {
     const self = this.indexIn(routing);
     if (onDone === undefined) return;
     const left = routing === undefined || self === NO_NODE ? 0 : this.remainingPartitions(routing.table, self);
-    const reason = left === 0 ? '' : this.reasonToGiveUp(routing?.table, self);
-    if (reason === undefined) return;
-    this.onDone = undefined;
     const { logger, options } = this.parts;
     const { nodeId } = options;
-    if (reason === '') logger.log('INFO', 'MEMBERSHIP', 'nothing is left to hand over', { nodeId });
+    this.wasAcknowledged ||= routing?.table.nodes[self]?.status === 'draining';
+    // Two owners that stop together must not each count on the other. The tables put their drains in order, so an owner
+    // decides only once a table shows its own drain.
+    const isOwner = routing !== undefined && self !== NO_NODE && sharesOf(routing.table, nodeId) > 0;
+    const reason = left === 0 && (this.wasAcknowledged || !isOwner) ? '' : this.reasonToGiveUp(routing?.table, self);
+    if (reason === undefined) return;
+    this.onDone = undefined;
+    if (left === 0) logger.log('INFO', 'MEMBERSHIP', 'nothing is left to hand over', { nodeId });
     else logger.log('WARN', 'MEMBERSHIP', `of ${left} partitions a copy goes with this node: ${reason}`, { nodeId });
     onDone();
   }
@@ -78,13 +88,15 @@ export class Drain {
 
   /** Returns why further waiting is pointless, or undefined if the drain can still finish. */
   private reasonToGiveUp(table: ClusterTable | undefined, self: number): string | undefined {
-    const { clock, options } = this.parts;
+    const { clock, options, tableHeardAtMs } = this.parts;
     const { drainTimeoutMs: timeoutMs } = options;
     const waitedMs = clock.monotonicMs() - this.startedAtMs;
     if (table !== undefined && takersOf(table, self).length === 0) return 'no other storage node is up';
     if (waitedMs >= timeoutMs) return `it has not handed them over within ${timeoutMs} ms`;
-    this.wasAcknowledged ||= table?.nodes[self].status === 'draining';
-    return this.wasAcknowledged || waitedMs < COORDINATOR_TIMEOUT_MS ? undefined : 'no coordinator answers';
+    const isAnswered = this.wasAcknowledged
+      ? Math.min(waitedMs, clock.monotonicMs() - tableHeardAtMs()) < MAX_SILENCE_MS
+      : waitedMs < Math.max(COORDINATOR_TIMEOUT_MS, timeoutMs * COORDINATOR_TIMEOUT_SHARE);
+    return isAnswered ? undefined : 'no coordinator answers';
   }
 
   /**
@@ -117,9 +129,10 @@ export class Drain {
   }
 }
 
+/** A suspect node counts, because the copying itself can delay its heartbeats. It is soon either up or down. */
 function takersOf({ nodes }: ClusterTable, self: number): readonly number[] {
   return nodes.flatMap(({ role, status }, index) => {
-    const isUp = role === 'storage-node' && (status === 'up' || status === 'joining');
+    const isUp = role === 'storage-node' && (status === 'up' || status === 'joining' || status === 'suspect');
     return isUp && index !== self ? [index] : [];
   });
 }

@@ -50,7 +50,7 @@ describe('a storage node that drains', () => {
     expect(isDrained()).toBe(true);
   });
 
-  it.each(['draining', 'left', 'down', 'suspect'] as const)('does not wait if all other nodes are %s', (status) => {
+  it.each(['draining', 'left', 'down'] as const)('does not wait if all other nodes are %s', (status) => {
     const { publish, drain, isDrained } = twoNodes();
     drain();
     publish({ s1: 'draining' });
@@ -152,6 +152,34 @@ describe('a storage node that drains', () => {
     for (const partition of [0, 1]) bench.plan(partition, { owner: 's2', epoch: 2, owners: ['s2', 's1', 's3'] });
     publish();
     drain();
+    publish({ s1: 'draining' });
+    expect(isDrained()).toBe(true);
+  });
+
+  it('does not count on an owner that stops at the same moment, and waits for a suspected node to take over', () => {
+    const { bench, publish, drain, isDrained } = twoNodes();
+    for (const nodeId of ['s3', 's4']) bench.node(nodeId);
+    for (const partition of [0, 1]) bench.plan(partition, { owner: 's2', epoch: 2, owners: ['s2', 's1', 's3'] });
+    publish();
+    drain();
+    publish({ s1: 'draining', s3: 'draining' });
+    expect(isDrained()).toBe(false);
+    publish({ s1: 'draining', s2: 'suspect', s3: 'left', s4: 'suspect' });
+    expect(isDrained()).toBe(false);
+    for (const partition of [0, 1]) bench.plan(partition, { owner: 's2', epoch: 3, owners: ['s2', 's1', 's4'] });
+    publish({ s1: 'draining', s3: 'left' });
+    expect(isDrained()).toBe(true);
+  });
+
+  it('uses a long timeout through an election, but not after the coordinators have stopped', () => {
+    const { bench, publish, drain, isDrained } = twoNodes(600_000);
+    drain();
+    for (let round = 0; round < 6; round++) {
+      bench.time.advance(10_000);
+      publish({ s1: 'draining' });
+    }
+    expect(isDrained()).toBe(false);
+    bench.time.advance(31_000);
     expect(isDrained()).toBe(true);
   });
 
