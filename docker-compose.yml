@@ -1,10 +1,16 @@
 # A whole cluster on one machine: NATS, three coordinators, three storage nodes, two gateways, and monitoring.
 #   docker compose up --build                          redis-cli -p 6379, Jaeger on 16686, Prometheus on 9090, Grafana on 3000
-#   docker compose up -d --scale storage-node=5        grows the cluster; partitions move by themselves
+#   infra/docker/scale.sh 5                            grows or shrinks the cluster to five storage nodes
+#   infra/docker/upgrade.sh                            applies a new release or new settings, one container at a time
 # Written for docker-compose 1.29 and for Compose v2. Ports are published on the loopback interface; HC_BIND=0.0.0.0 opens
 # them, which needs HC_PASSWORD, and HC_ADVERTISE_HOST for cluster clients. See docs/deployment-guide.md.
 
+x-logging: &logging
+  driver: json-file
+  options: { max-size: 20m, max-file: '5' }
+
 x-service: &service
+  logging: *logging
   restart: unless-stopped
   stop_grace_period: 20s
   read_only: true
@@ -26,21 +32,61 @@ x-service: &service
     # Containers start one after the other: the cluster forms with the nodes that have joined after this time.
     HC_CLUSTER_FORMATION_DELAY_MS: ${HC_CLUSTER_FORMATION_DELAY_MS:-4000}
     OTEL_EXPORTER_OTLP_ENDPOINT: ${OTEL_EXPORTER_OTLP_ENDPOINT:-http://jaeger:4318}
+    # An empty setting keeps its default (docs/reference/configuration.md). Secrets belong with the roles that need them.
+    HC_MAX_HISTORY: ${HC_MAX_HISTORY:-}
+    HC_APPENDFSYNC: ${HC_APPENDFSYNC:-}
+    HC_NODE_MEMORY_LIMIT: ${HC_NODE_MEMORY_LIMIT:-}
+    HC_PERSISTENCE_CHECKPOINT_BYTES: ${HC_PERSISTENCE_CHECKPOINT_BYTES:-}
+    HC_PERSISTENCE_RETENTION_BYTES: ${HC_PERSISTENCE_RETENTION_BYTES:-}
+    HC_MAX_CLIENTS: ${HC_MAX_CLIENTS:-}
+    HC_MAX_VALUE_BYTES: ${HC_MAX_VALUE_BYTES:-}
+    HC_REQUEST_TIMEOUT_MS: ${HC_REQUEST_TIMEOUT_MS:-}
+    HC_LIMITS_CLIENT_IDLE_TIMEOUT_MS: ${HC_LIMITS_CLIENT_IDLE_TIMEOUT_MS:-}
+    HC_COMPRESSION: ${HC_COMPRESSION:-}
+    HC_CLUSTER_SUSPECT_AFTER_MS: ${HC_CLUSTER_SUSPECT_AFTER_MS:-}
+    HC_CLUSTER_DOWN_AFTER_MS: ${HC_CLUSTER_DOWN_AFTER_MS:-}
+    HC_CLUSTER_LOST_AFTER_MS: ${HC_CLUSTER_LOST_AFTER_MS:-}
+    HC_CLUSTER_REPLACE_AFTER_MS: ${HC_CLUSTER_REPLACE_AFTER_MS:-}
+    HC_REBALANCE_MAX_BYTES_PER_SECOND: ${HC_REBALANCE_MAX_BYTES_PER_SECOND:-}
+    HC_REBALANCE_MAX_CONCURRENT_MOVES: ${HC_REBALANCE_MAX_CONCURRENT_MOVES:-}
+    HC_CHANGES_NOTIFY_KEYSPACE_EVENTS: ${HC_CHANGES_NOTIFY_KEYSPACE_EVENTS:-}
+    HC_DIAGNOSTICS_SLOWLOG_LOG_SLOWER_THAN: ${HC_DIAGNOSTICS_SLOWLOG_LOG_SLOWER_THAN:-}
+    HC_LOG_COMPONENTS: ${HC_LOG_COMPONENTS:-}
+    HC_LOGGING_INCLUDE_KEYS: ${HC_LOGGING_INCLUDE_KEYS:-}
+    HC_TRACING_DISABLED: ${HC_TRACING_DISABLED:-}
+    HC_TRACING_SAMPLES_PER_SECOND: ${HC_TRACING_SAMPLES_PER_SECOND:-}
   depends_on: &needs-nats
     nats: { condition: service_healthy }
 
 x-coordinator: &coordinator
   <<: *service
-  build: { context: ., target: coordinator }
   image: hypercache/coordinator
   environment: &coordinator-environment
     <<: *environment
     # The same list on every coordinator; a majority must run for the cluster to change.
     HC_CLUSTER_COORDINATORS: coordinator-1,coordinator-2,coordinator-3
+    # Holds the cluster at a feature level, so that an upgrade can be rolled back: see docs/operations/upgrades.md.
+    HC_FEATURE_LEVEL: ${HC_FEATURE_LEVEL:-}
+    HC_PARTITIONS: ${HC_PARTITIONS:-}
+    HC_STORES: ${HC_STORES:-}
+
+# Only one service builds each image, because parallel builds of one tag can fail. The others must not look for it in a
+# registry, and docker-compose 1.29 builds in the order of the dependencies.
+x-further-coordinator: &further-coordinator
+  <<: *coordinator
+  pull_policy: never
+  depends_on:
+    <<: *needs-nats
+    coordinator-1: { condition: service_started }
+
+x-needs-coordinators: &needs-coordinators
+  <<: *needs-nats
+  coordinator-1: { condition: service_started }
+  coordinator-2: { condition: service_started }
+  coordinator-3: { condition: service_started }
 
 x-gateway: &gateway
   <<: *service
-  build: { context: ., target: gateway }
   image: hypercache/gateway
   environment: &gateway-environment
     <<: *environment
@@ -53,11 +99,11 @@ x-gateway: &gateway
     HC_ADVERTISE_HTTP_PORT: ${HC_HTTP_PORT:-8080}
     HC_PASSWORD: ${HC_PASSWORD:-}
     HC_REST_TOKENS: ${HC_REST_TOKENS:-}
+    HC_HTTP_ALLOWED_HOSTS: ${HC_HTTP_ALLOWED_HOSTS:-}
+    HC_HTTP_ALLOWED_ORIGINS: ${HC_HTTP_ALLOWED_ORIGINS:-}
+    HC_HTTP_CONSOLE: ${HC_HTTP_CONSOLE:-}
   depends_on:
-    <<: *needs-nats
-    coordinator-1: { condition: service_started }
-    coordinator-2: { condition: service_started }
-    coordinator-3: { condition: service_started }
+    <<: *needs-coordinators
     storage-node: { condition: service_started }
 
 services:
@@ -66,6 +112,7 @@ services:
     command: ['--config', '/etc/nats/hypercache.conf']
     environment: { GOGC: '800', GOMEMLIMIT: 1GiB, GODEBUG: madvdontneed=0 } # Fewer garbage collections: docs/performance.md
     restart: unless-stopped
+    logging: *logging
     volumes:
       - ./infra/nats/nats.conf:/etc/nats/hypercache.conf:ro
     healthcheck:
@@ -76,6 +123,7 @@ services:
 
   coordinator-1:
     <<: *coordinator
+    build: { context: ., target: coordinator }
     environment:
       <<: *coordinator-environment
       HC_NODE_ID: coordinator-1
@@ -83,7 +131,7 @@ services:
       - coordinator-1-data:/data
 
   coordinator-2:
-    <<: *coordinator
+    <<: *further-coordinator
     environment:
       <<: *coordinator-environment
       HC_NODE_ID: coordinator-2
@@ -91,36 +139,49 @@ services:
       - coordinator-2-data:/data
 
   coordinator-3:
-    <<: *coordinator
+    <<: *further-coordinator
     environment:
       <<: *coordinator-environment
       HC_NODE_ID: coordinator-3
     volumes:
       - coordinator-3-data:/data
 
-  # The replicas share one volume and each use a folder in it: replica 2 is storage-2 again after `down` and `up`.
+  # The containers share one volume. Each takes a free folder in it and becomes that folder's node, those with data first.
   # For the memory that each node needs, see docs/deployment-guide.md#memory.
   storage-node:
     <<: *service
     build: { context: ., target: storage-node }
     image: hypercache/storage-node
-    # Longer than a node needs to transfer its partitions (HC_DRAIN_TIMEOUT_MS) and then exit.
-    stop_grace_period: 45s
+    environment:
+      <<: *environment
+      # Nodes that stop together first copy partitions until the others have a majority of each. `down` copies nothing.
+      HC_DRAIN_TIMEOUT_MS: ${HC_DRAIN_TIMEOUT_MS:-600000}
+    # Keep this longer than HC_DRAIN_TIMEOUT_MS.
+    stop_grace_period: ${STORAGE_NODE_STOP_GRACE:-11m}
+    # As process 1, a node that is still loading its code would ignore SIGTERM, and run for that whole period.
+    init: true
+    # `down` then stops the coordinators later, so the nodes learn from them that all are stopping.
+    depends_on: *needs-coordinators
     entrypoint: ['sh', '/app/own-folder.sh', 'storage']
     command: ['node', '--initial-old-space-size=96', 'dist/apps/storage-node/src/main.js']
     volumes:
       - storage-data:/data
-    scale: 3
+    # Change this with infra/docker/scale.sh.
+    scale: ${STORAGE_NODES:-3}
 
   # A service with fixed ports cannot be scaled. Add each gateway as a separate service, like gateway-2.
   gateway:
     <<: *gateway
+    build: { context: ., target: gateway }
     ports:
       - '${HC_BIND:-127.0.0.1}:${HC_RESP_PORT:-6379}:6379'
       - '${HC_BIND:-127.0.0.1}:${HC_HTTP_PORT:-8080}:8080'
 
   gateway-2:
     <<: *gateway
+    pull_policy: never
+    depends_on:
+      gateway: { condition: service_started }
     environment:
       <<: *gateway-environment
       HC_NODE_ID: gateway-2
@@ -134,12 +195,14 @@ services:
   jaeger:
     image: jaegertracing/jaeger:2.20.0
     restart: unless-stopped
+    logging: *logging
     ports:
       - '127.0.0.1:${JAEGER_PORT:-16686}:16686'
 
   prometheus:
     image: prom/prometheus:v3.13.1
     restart: unless-stopped
+    logging: *logging
     command:
       - --config.file=/etc/prometheus/prometheus.yml
       - --storage.tsdb.path=/prometheus
@@ -153,6 +216,7 @@ services:
   alertmanager:
     image: prom/alertmanager:v0.28.1
     restart: unless-stopped
+    logging: *logging
     volumes:
       - ./infra/alertmanager:/etc/alertmanager:ro
       - alertmanager-data:/alertmanager
@@ -163,6 +227,7 @@ services:
   grafana:
     image: grafana/grafana:13.1.1
     restart: unless-stopped
+    logging: *logging
     environment:
       GF_AUTH_ANONYMOUS_ENABLED: 'true'
       GF_AUTH_ANONYMOUS_ORG_ROLE: Viewer

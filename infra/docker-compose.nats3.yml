@@ -13,10 +13,14 @@ x-nats: &nats
     - hypercache
     - --cluster
     - nats://0.0.0.0:6222
+    - --no_advertise
     - --routes
     - nats://nats:6222,nats://nats-2:6222,nats://nats-3:6222
   environment: { GOGC: '800', GOMEMLIMIT: 1GiB, GODEBUG: madvdontneed=0 }
   restart: unless-stopped
+  logging:
+    driver: json-file
+    options: { max-size: 20m, max-file: '5' }
   volumes:
     - ./infra/nats/nats.conf:/etc/nats/hypercache.conf:ro
   healthcheck:
@@ -30,7 +34,12 @@ services:
     command: *command
   nats-2: *nats
   nats-3: *nats
-  coordinator-1: { environment: *three }
+  # All other services depend on this one, so `down` stops the NATS servers last.
+  coordinator-1:
+    environment: *three
+    depends_on:
+      nats-2: { condition: service_started }
+      nats-3: { condition: service_started }
   coordinator-2: { environment: *three }
   coordinator-3: { environment: *three }
   storage-node: { environment: *three }

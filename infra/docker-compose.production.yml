@@ -9,6 +9,8 @@ x-environment: &environment
   HC_REPLICATION_FACTOR: '3'
   HC_DURABLE: 'true'
   HC_HISTORY: ${HC_HISTORY:-24h}
+  # At least three times a node's entries, so twice STORAGE_NODE_MEMORY. The files can take 1.5 times this, plus 64 MiB.
+  HC_MAX_HISTORY: ${HC_MAX_HISTORY:-4gb}
   # Only the storage node's limit applies to a store.
   HC_MEMORY_LIMIT: ${HC_MEMORY_LIMIT:-0}
 
@@ -49,6 +51,9 @@ x-nats: &nats
       "nats://route:${ROUTE_NATS_PASSWORD:-}@nats-3:6222"]
     NATS_SERVER_NAME: nats-1
   restart: unless-stopped
+  logging:
+    driver: json-file
+    options: { max-size: 20m, max-file: '5' }
   # Lame duck mode moves the services to the other servers before this one exits.
   stop_signal: SIGUSR2
   stop_grace_period: 45s
@@ -72,7 +77,12 @@ services:
     environment:
       <<: *nats-environment
       NATS_SERVER_NAME: nats-3
-  coordinator-1: { environment: *coordinator }
+  # All other services depend on this one, so `down` stops the NATS servers last.
+  coordinator-1:
+    environment: *coordinator
+    depends_on:
+      nats-2: { condition: service_started }
+      nats-3: { condition: service_started }
   coordinator-2: { environment: *coordinator }
   coordinator-3: { environment: *coordinator }
   storage-node:

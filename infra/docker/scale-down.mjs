@@ -1,6 +1,8 @@
 // Prepares a cluster for the removal of storage nodes: drains every storage node that --keep does not name, and exits with 0
-// once none of them holds a replica. SIGTERM alone is not enough, because a stopping node expects to return and keeps its
-// replicas. On failure, the drains that this program started are cancelled. The Helm chart runs it before each upgrade.
+// once none of them holds a replica and the new owners have the history. SIGTERM alone is not enough, because a stopping node
+// expects to return and keeps its replicas.
+// On failure, the drains that this program started are cancelled. The Helm chart runs it before each upgrade,
+// and scale.sh runs it for Compose.
 import { readFileSync } from 'node:fs';
 import http from 'node:http';
 import https from 'node:https';
@@ -10,7 +12,11 @@ import { parseArgs } from 'node:util';
 
 const USAGE = `usage: node scale-down.mjs --url GATEWAY_URL --keep ID,ID,... [--timeout SECONDS] [--allow-eviction]
          [--cacert FILE] [--cert FILE --key FILE] [--sni NAME]
---keep names all storage nodes and coordinators that stay. HC_PASSWORD is the password of the user "default".`;
+--keep names all storage nodes and coordinators that stay. HC_PASSWORD is the password of the user "default".
+Without it, the first of HC_REST_TOKENS is used.`;
+const PASSWORD_ADVICE =
+  'The cluster does not accept HC_PASSWORD. If you changed it, log in with the old one and run ' +
+  'ACL SETUSER default ">NEW_PASSWORD" first (docs/operations/security.md#change-a-password).';
 const POLL_MS = 1_000;
 const REQUEST_TIMEOUT_MS = 10_000;
 const MAX_OUTAGE_MS = 60_000;
@@ -42,6 +48,7 @@ function readOptions() {
   if (!/^[1-9]\d*$/.test(values.timeout)) throw new Error('--timeout must be a positive number of seconds');
   const read = (path) => (path === undefined ? undefined : readFileSync(path));
   const password = process.env.HC_PASSWORD;
+  const token = process.env.HC_REST_TOKENS?.split(',')[0].trim();
   return {
     url: new URL(values.url),
     keep: new Set(values.keep.split(',')),
@@ -51,6 +58,7 @@ function readOptions() {
       // A new connection for each request lets a load balancer choose another gateway.
       agent: false,
       auth: password ? `default:${password}` : undefined,
+      headers: token && !password ? { authorization: `Bearer ${token}` } : {},
       ca: read(values.cacert),
       cert: read(values.cert),
       key: read(values.key),
@@ -70,7 +78,8 @@ async function call({ url, connection }, method, path) {
   const body = await text(response);
   if (response.statusCode < 300) return JSON.parse(body);
   const Failure = PERMANENT_STATUSES.has(response.statusCode) ? Refusal : Error;
-  throw new Failure(`${method} ${path} returned ${response.statusCode}: ${body}`);
+  const advice = response.statusCode === 401 ? `\n${PASSWORD_ADVICE}` : '';
+  throw new Failure(`${method} ${path} returned ${response.statusCode}: ${body}${advice}`);
 }
 
 const isRunning = ({ state }) => state !== 'down' && state !== 'left';
@@ -139,6 +148,19 @@ async function checkMemory(options, { staying, holders }) {
   checkFit('all stores', totalBytes, sum(staying.map((node) => node.capacity_bytes)));
 }
 
+/** Counts the replicas that still wait for their history. Releases up to 0.5.0 do not report them. */
+async function countAwaitedHistories(options, { staying }) {
+  const { stores } = await call(options, 'GET', 'stores');
+  let count = 0;
+  for (const { name } of stores.filter((store) => store.history_ms > 0)) {
+    const statistics = await call(options, 'GET', `stores/${encodeURIComponent(name)}/stats`);
+    if (statistics.nodes < staying.filter((node) => node.copies > 0).length)
+      throw new Error(`not all storage nodes have reported on the store "${name}"`);
+    count += statistics.history_awaited_shards ?? 0;
+  }
+  return count;
+}
+
 class ScaleDown {
   /** The nodes that this run has told to drain. */
   started = new Set();
@@ -174,6 +196,11 @@ class ScaleDown {
     const { leaving, undrained, partitionsLeft } = cluster;
     checkCoordinators(cluster);
     if (undrained.length === 0 && partitionsLeft === 0) {
+      const awaited = leaving.length === 0 ? 0 : await countAwaitedHistories(this.options, cluster);
+      if (awaited > 0) {
+        this.report(`${awaited} replicas still wait for their history`);
+        return false;
+      }
       this.report(leaving.length === 0 ? 'no storage node is being removed' : `safe to stop: ${idsOf(leaving)}`);
       return true;
     }

@@ -10,7 +10,9 @@ export interface ComposeService {
   readonly command?: readonly string[];
   readonly environment?: Readonly<Record<string, string>>;
   readonly volumes?: readonly string[];
-  readonly scale?: number;
+  readonly scale?: string;
+  readonly pull_policy?: string;
+  readonly logging?: { readonly options: Texts };
   readonly mem_limit?: string;
 }
 
@@ -21,6 +23,9 @@ interface ComposeFile {
 export const PRODUCTION_FILES = ['docker-compose.yml', 'infra/docker-compose.production.yml'];
 
 export const compose = (path: string): ComposeFile => parse(readText(path), { merge: true }) as ComposeFile;
+
+/** The role of a service that runs one of this project's images. */
+export const roleOf = ({ image }: ComposeService): string | undefined => /^hypercache\/(.+)/.exec(image ?? '')?.[1];
 
 function interpolate(text: string, variables: Texts): string {
   return text.replaceAll(/\$\{(\w+):([-?])([^}]*)}/g, (_, name: string, operator: string, rest: string) => {

@@ -12,7 +12,7 @@ import { runProgram, startProgram, type Program } from '../support/programs.js';
 import { RawConnection } from '../support/raw-connection.js';
 import { readText, ROOT } from '../support/source-tree.js';
 import { eventually } from '../support/until.js';
-import { PRODUCTION_FILES, resolveServices, type ComposeService } from './compose-files.js';
+import { PRODUCTION_FILES, resolveServices, roleOf, type ComposeService } from './compose-files.js';
 
 fileNeeds('nats-server', 'openssl');
 
@@ -58,8 +58,8 @@ function startNats(service: string): void {
 }
 
 function startReplicas(service: string): void {
-  const { build, scale = 1 } = services[service];
-  const program = join(ROOT, `dist/apps/${build?.target}/src/main.js`);
+  const scale = Number(services[service].scale ?? 1);
+  const program = join(ROOT, `dist/apps/${roleOf(services[service])}/src/main.js`);
   for (let replica = 1; replica <= scale; replica++) {
     const env = {
       // In a container, own-folder.sh sets the ID of a storage node.
@@ -134,7 +134,7 @@ describe('the production setup', () => {
     const variables = parseEnv((await makeEnv('cluster')).text);
     password = variables['HC_PASSWORD'] as string;
     services = resolveServices(PRODUCTION_FILES, variables);
-    const own = Object.keys(services).filter((name) => services[name].build !== undefined);
+    const own = Object.keys(services).filter((name) => roleOf(services[name]) !== undefined);
     for (const service of [...NATS_SERVERS, ...own]) {
       ports[service] = {};
       for (const port of [4222, 6222, 8222, 6379, 8080]) ports[service][port] = await freePort();

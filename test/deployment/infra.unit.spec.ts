@@ -8,7 +8,7 @@ import { advisedMemoryBytes, renderConfigurationReference } from '#libs/server/c
 import { METRICS } from '#libs/adapters/metrics-prom';
 import { alertRules, dashboards } from '../support/monitoring-files.js';
 import { readText, ROOT, sourceFiles } from '../support/source-tree.js';
-import { compose, PRODUCTION_FILES, resolveServices } from './compose-files.js';
+import { compose, PRODUCTION_FILES, resolveServices, roleOf } from './compose-files.js';
 
 interface Dashboard {
   readonly panels: readonly { readonly id: number; readonly targets?: readonly { readonly expr: string }[] }[];
@@ -74,15 +74,24 @@ describe('containers', () => {
 
   it('are built from targets and programs that exist', () => {
     const targets = services.flatMap(({ build }) => (build === undefined ? [] : [build.target]));
-    expect(new Set(targets)).toEqual(new Set(['coordinator', 'storage-node', 'gateway']));
+    expect(targets).toEqual(['coordinator', 'storage-node', 'gateway']);
     for (const target of [...targets, 'standalone']) expect(dockerfile).toContain(` AS ${target}\n`);
     const programs = [...dockerfile.matchAll(/dist\/(apps\/[a-z-]+\/src\/main)\.js/g)].map(([, path]) => `${path}.ts`);
     expect(programs).toHaveLength(4);
     expect(programs.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
   });
 
+  it('never pull an image that another service builds', () => {
+    const users = services.filter((service) => roleOf(service) !== undefined && service.build === undefined);
+    expect(users.map((service) => service.pull_policy)).toEqual(['never', 'never', 'never']);
+  });
+
+  it('rotate their logs', () => {
+    expect(services.filter(({ image, logging }) => image && !logging?.options['max-size'])).toEqual([]);
+  });
+
   it('come from images of one exact version', () => {
-    const others = services.flatMap(({ image, build }) => (build === undefined && image ? [image] : []));
+    const others = services.flatMap((service) => (roleOf(service) === undefined ? (service.image ?? []) : []));
     expect(others.filter((image) => !/:v?\d+\.\d+(?:\.\d+)?(?:-[a-z]+)?$/.test(image))).toEqual([]);
   });
 });
@@ -91,6 +100,22 @@ describe('the production setup', () => {
   const required = [...readText(PRODUCTION_FILES[1]).matchAll(/\$\{(\w+):\?/g)].map(([, name]) => name);
   const passwords = Object.fromEntries(required.map((name) => [name, 'given']));
   const resolved = resolveServices(PRODUCTION_FILES, passwords);
+
+  it.each([
+    ['HC_FEATURE_LEVEL', ['coordinator']],
+    ['HC_APPENDFSYNC', ['coordinator', 'storage-node', 'gateway']],
+    ['HC_PASSWORD', ['gateway']],
+    ['HC_REST_TOKENS', ['gateway']],
+    ['HC_RESP_PORT', []],
+  ])('passes %s on to %j', (name, roles) => {
+    const all = Object.values(resolveServices(PRODUCTION_FILES, { ...passwords, [name]: 'set' }));
+    expect([...new Set(all.filter(({ environment }) => environment?.[name] === 'set').map(roleOf))]).toEqual(roles);
+  });
+
+  it("has room for a history of three times a node's entries", () => {
+    const historyGib = Number.parseInt(resolved['coordinator-1'].environment?.['HC_MAX_HISTORY'] as string);
+    expect(historyGib).toBeGreaterThanOrEqual(3 * 0.6 * Number.parseInt(resolved['storage-node'].mem_limit as string));
+  });
 
   it('has no password with a default', () => {
     const variables = Object.values(resolved).flatMap(({ environment }) => Object.entries(environment ?? {}));

@@ -1,5 +1,6 @@
 /** The rules of `doctor` and `status`: what is wrong with a cluster, and what to do about it. */
 import { busyWorkOf, isRetired, isRunning, namesIn, type ClusterState, type Member } from './cluster-state.js';
+import { missingContainers } from './compose-findings.js';
 import type { AdminError } from './failures.js';
 import { type Finding, SEVERITIES } from './finding.js';
 import { percentText, plural, sizeText } from './format.js';
@@ -25,6 +26,7 @@ export function diagnose(state: ClusterState, stores: readonly Store[] = [], now
   if (seesNoPeer && state.hasAllMembers) return [ISOLATED_GATEWAY];
   const findings = [
     ...availability(state),
+    ...missingContainers(state.members),
     ...state.members.flatMap((member) => [...membership(member, state), ...storageNode(member, state)]),
     ...state.members.filter(isRunning).flatMap((member) => [...diskSpace(member)]),
     ...busyNodes(state),

@@ -11,6 +11,7 @@ import {
   StorageHost,
 } from '#libs/hosts/storage-host';
 import { readBootId } from '../data-folder/boot-id.js';
+import { isInSharedVolume, watchIdleFolders } from '../data-folder/idle-folders.js';
 import { watchBufferGarbage } from '../memory/buffer-garbage.js';
 import { capabilitiesOf } from '../bus/compression.js';
 import { endWithoutId } from '../lifecycle/end-without-id.js';
@@ -91,6 +92,10 @@ function makeStorage(context: ServiceContext): StorageHost {
   const isRebalancing = (): boolean => host.routing?.movingTo.some((node) => node !== NO_NODE) === true;
   const endWatch = watchBufferGarbage(context, usedBytes, isRebalancing);
   lifecycle.onStop('stop-storage', 'garbage', async () => endWatch());
+  if (isInSharedVolume(config.persistence.dataDir)) {
+    const watch = watchIdleFolders(context, () => host.routing?.table);
+    lifecycle.onStop('stop-storage', 'idle folders', async () => watch.cancel());
+  }
   lifecycle.onStop('stop-storage', 'storage node', async () => {
     await new Promise<void>((resolve) => host.drain(resolve));
     await context.portGateway?.stop();
