@@ -1,7 +1,11 @@
 // Docker's health check: whether this container's service can do its work. READY_CHECK selects another check of /readyz.
-const query = process.env.READY_CHECK ? `?check=${process.env.READY_CHECK}` : '';
-const response = await fetch(`http://127.0.0.1:${process.env.HC_ADMIN_PORT ?? 6380}/readyz${query}`, {
-  signal: AbortSignal.timeout(2_500),
-}).catch((error) => ({ ok: false, text: () => error.message }));
-console.log(await response.text());
-process.exitCode = response.ok ? 0 : 1;
+// It runs every few seconds in each container. `fetch`, or an `import` of node:http, would load a much larger HTTP client.
+const { get } = process.getBuiltinModule('node:http');
+const { HC_ADMIN_PORT = 6380, READY_CHECK } = process.env;
+const url = `http://127.0.0.1:${HC_ADMIN_PORT}/readyz${READY_CHECK ? `?check=${READY_CHECK}` : ''}`;
+
+process.exitCode = 1;
+get(url, { agent: false, signal: AbortSignal.timeout(2_500) }, (response) => {
+  if (response.statusCode === 200) process.exitCode = 0;
+  response.pipe(process.stdout);
+}).on('error', (error) => console.log(error.message));
