@@ -104,8 +104,8 @@ function step(title: string, action: () => Promise<unknown>): void {
       expect(failedStep).toBeUndefined();
       failedStep = title;
       await measured(title, action);
-      await expectAllData();
       failedStep = undefined;
+      await expectAllData();
       const failures = [...load.failures];
       process.stderr.write(`${load.written} writes; retried: ${[...load.retried].join(' ')}; failed: ${failures}\n`);
       load.retried.clear();
@@ -128,6 +128,8 @@ describeIfPermitted(DOCKER_ENGINE, 'the production setup in Docker', () => {
     await project.compose('up', '-d');
     await serving();
     await settled(3);
+    const hasHistory = async () => /history_since_ms,[1-9]/.test(String(await load.call('STORE', 'INFO', 'default')));
+    await until('the history has begun', hasHistory, WAIT_MS);
     await fill('key', KEYS);
     await fill('past', OVERWRITTEN_KEYS, ' before');
     // The engine may run in a virtual machine with its own clock.
@@ -175,9 +177,8 @@ describeIfPermitted(DOCKER_ENGINE, 'the production setup in Docker', () => {
     for (const container of await project.containers()) {
       await project.run('docker', 'restart', container);
       await caughtUp(container);
-      expect(await load.call('CLUSTER', 'INFO')).toContain('under_replicated:0');
+      await settled(3);
     }
-    await settled(3);
   });
 
   step('a new password and a rolling upgrade', async () => {
