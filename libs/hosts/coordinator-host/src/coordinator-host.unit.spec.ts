@@ -357,6 +357,13 @@ describe('durability', () => {
     expect(world.restart()?.message).toMatch(/coordinator\/raft is empty although/);
   });
 
+  it('does not elect itself with an empty table after the loss of its segments', () => {
+    const world = new World().formed('s1');
+    world.disk.files.set('coordinator/log-reports.bin', new Uint8Array(0));
+    for (const path of world.disk.files.keys()) if (path.endsWith('.seg')) world.disk.files.delete(path);
+    expect(world.restart()?.message).toMatch(/coordinator\/raft has lost its log/);
+  });
+
   it('founds its group again if the first attempt was interrupted', () => {
     const world = new World();
     world.start();

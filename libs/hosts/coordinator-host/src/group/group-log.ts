@@ -2,7 +2,7 @@
 import { type Disk, type DiskStep, inTurn } from '#libs/foundation/ports';
 import { type Configuration, NO_ID, type StoredLog } from '#libs/control/raft';
 import { RaftLogFiles, type RaftLogError } from '#libs/control/raft-log';
-import { CoordinatorFilesError, IDENTITY_PATH, RAFT_FOLDER } from './identity-file.js';
+import { CoordinatorFilesError, IDENTITY_PATH, LOG_REPORTS_PATH, RAFT_FOLDER } from './identity-file.js';
 
 /** While this file exists, the identity and the log are void, and may be partly removed. */
 const DISCARD_PATH = 'coordinator/discarded';
@@ -22,7 +22,15 @@ export function openLog(
         new CoordinatorFilesError(`${RAFT_FOLDER} is empty although ${IDENTITY_PATH} says it is not. ${advice}`),
       );
     }
-    done(undefined, files, log);
+    const { snapshot, entries, hardState } = log;
+    const isBareFounder = snapshot.index === 0 && entries.length === 0 && snapshot.configuration.voters.length === 1;
+    if (!isBareFounder || hardState.term === 0) return done(undefined, files, log);
+    // Without its entries, a founder would elect itself beside the real group. Reports show that it has had entries.
+    disk.readFile(LOG_REPORTS_PATH, (readError) => {
+      if (readError !== undefined) return done(undefined, files, log);
+      const advice = `Empty the folder "coordinator", CLUSTER FORGET ${nodeId} and start it again. Without other coordinators, see "Lost coordinator folders" in docs/operations/durability.md`;
+      files.close(() => done(new CoordinatorFilesError(`${RAFT_FOLDER} has lost its log. ${advice}`)));
+    });
   });
 }
 

@@ -19,6 +19,7 @@ import { isSubjectToken } from '#libs/protocol/wire';
 
 /** The path of the identity file, relative to the data folder. */
 export const IDENTITY_PATH = 'coordinator/identity.bin';
+export const LOG_REPORTS_PATH = 'coordinator/log-reports.bin';
 /** The folder of the Raft log and snapshots, relative to the data folder. */
 export const RAFT_FOLDER = 'coordinator/raft';
 

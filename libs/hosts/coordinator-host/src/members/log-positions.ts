@@ -20,7 +20,8 @@ import {
 } from '#libs/control/cluster';
 import type { Bus, Disk } from '#libs/foundation/ports';
 import type { LimitedLog } from '../context/limited-log.js';
-import { loadLogReports, LOG_REPORTS_PATH, saveLogReports } from './log-reports-file.js';
+import { LOG_REPORTS_PATH } from '../group/identity-file.js';
+import { loadLogReports, saveLogReports } from './log-reports-file.js';
 
 /** The minimum interval between two writes of the file. */
 const SAVE_INTERVAL_MS = 500;

@@ -2,9 +2,7 @@
 import { decodeLogReports, encodeLogReports, type LogReports } from '#libs/control/cluster';
 import { ByteReader, ByteWriter, crc32, DecodeError } from '#libs/foundation/kernel';
 import type { Disk } from '#libs/foundation/ports';
-
-/** Relative to the data folder. */
-export const LOG_REPORTS_PATH = 'coordinator/log-reports.bin';
+import { LOG_REPORTS_PATH } from '../group/identity-file.js';
 
 /** The reports are undefined if the file does not exist or cannot be read. */
 export function loadLogReports(disk: Disk, done: (error: Error | undefined, saved?: LogReports) => void): void {
