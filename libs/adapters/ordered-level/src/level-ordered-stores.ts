@@ -18,8 +18,8 @@ import { Salvage } from './salvage.js';
 /** The memory of each store: LevelDB's block cache, and its write buffer, of which there may be two. */
 const CACHE_BYTES = 8 * 1024 * 1024;
 const WRITE_BUFFER_BYTES = 8 * 1024 * 1024;
-/** Files are small enough to merge quickly, and few enough to all stay open. */
-const FILE_BYTES = 16 * 1024 * 1024;
+/** One merge can rewrite more than ten files. It needs their space twice, and a purge must wait for it. */
+const FILE_BYTES = 4 * 1024 * 1024;
 const MAX_OPEN_FILES = 512;
 /**
  * An open table keeps its index in memory, under 1 % of its size, and a read of another table must load that index.

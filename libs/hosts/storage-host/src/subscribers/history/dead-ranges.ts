@@ -2,7 +2,7 @@ import type { OrderedRange } from '#libs/foundation/ports';
 import { compareKeys } from './layers/merged-rows.js';
 
 /** At this number, neighbours are joined, together with the keys between them. */
-const MAX_RANGES = 4_096;
+const MAX_RANGES = 16_384;
 
 /** Covers the deleted keys whose values may still be in the files. */
 export class DeadRanges {

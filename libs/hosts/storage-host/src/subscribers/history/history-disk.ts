@@ -120,6 +120,10 @@ export class HistoryDisk {
     return yield* this.call<Uint8Array>((store, done) => store.purge(range, done), range.to);
   }
 
+  bytesOf(range: OrderedRange): Task<number> {
+    return this.call<number>((store, done) => store.approximateBytes(range, done), 0);
+  }
+
   fileBytes(): Task<number> {
     return this.call<number>((store, done) => store.fileBytes(done), 0);
   }

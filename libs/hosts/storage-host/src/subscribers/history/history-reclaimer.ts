@@ -4,11 +4,12 @@
  */
 import type { Clock, OrderedRange } from '#libs/foundation/ports';
 import type { NodeStores } from '../../node/node-stores.js';
+import { densestGroups, type SizedRange } from './dense-ranges.js';
 import type { HistoryDisk } from './history-disk.js';
 import type { HistoryIndex } from './history-index.js';
 import { compareKeys } from './layers/merged-rows.js';
 import type { StoreHistory } from './store-history.js';
-import { attempt, runTask, type Task, waitFor } from './task.js';
+import { all, attempt, runTask, type Task, waitFor } from './task.js';
 
 const MIB = 1024 * 1024;
 /** A round begins this long after a start, an erasure, the end of a history, or a round that has failed. */
@@ -18,16 +19,19 @@ const DELAY_SHARE = 1 / 16;
 const REWRITE_BYTES_PER_MS = 2_048;
 /** No deleted row waits longer. */
 const MAX_DELAY_MS = 3_600_000;
-const MEASURE_MS = 250;
-/** The files are crowded above the first multiple of the limits. Above the second, a round hardly pauses for writes. */
-const CROWDED_FACTOR = 1.25;
-const URGENT_FACTOR = 1.4;
+/** The interval of measuring the files. It grows with their number, and is longer while nothing is written. */
+const MEASURE = { minMs: 250, bytesPerMs: MIB, idleFactor: 8 } as const;
+/** Above this multiple of the limits, the files are crowded, and the ranges that free the most are purged. */
+const CROWDED_FACTOR = 1.2;
+/** Between these multiples, writers pause for a growing share of each period. */
+const WRITER_PAUSE = { fromFactor: 1.35, toFactor: 1.5, maxShare: 0.9, periodMs: 500 } as const;
 /** This much does not count, because the blocks and LevelDB's logs and newest tables take it with any limit. */
 const FIXED_BYTES = 64 * MIB;
 /** Files that exceed the counted size by less than this share of the limits are not crowded, as during a restore. */
 const MIN_DEAD_SHARE = 1 / 8;
-/** The pause after a purge, as a multiple of its duration. */
-const PAUSE_FACTORS = { none: 4, crowded: 1, urgent: 0 } as const;
+/** The pause after a purge, as a multiple of its duration. Trims and the recorder can only write meanwhile. */
+const PAUSE_FACTORS = { usual: 4, crowded: 1 } as const;
+const SIZED_AT_ONCE = 128;
 const ALL_KEYS = { from: Uint8Array.of(0), to: Uint8Array.of(255) };
 
 export interface HistoryReclaimerParts {
@@ -46,8 +50,9 @@ interface Removals {
 export class HistoryReclaimer {
   /** The size of the files. */
   diskBytes = 0;
-  private pressure: keyof typeof PAUSE_FACTORS = 'none';
-  private measureAtMs = 0;
+  private isCrowded = false;
+  private pauseShare = 0;
+  private measured = { atMs: -Infinity, ticket: 0 };
   private removals = new Map<StoreHistory, Removals>();
   private dueAtMs = Infinity;
   private retryAtMs = 0;
@@ -55,6 +60,11 @@ export class HistoryReclaimer {
   private pause: { readonly fromMs: number; readonly purgeMs: number; readonly end: () => void } | undefined;
 
   constructor(private readonly parts: HistoryReclaimerParts) {}
+
+  get pausesWriters(): boolean {
+    const { periodMs } = WRITER_PAUSE;
+    return this.isInRound && this.parts.clock.monotonicMs() % periodMs < periodMs * this.pauseShare;
+  }
 
   /** Call this when it is unknown what has been deleted, as after a restart. */
   purgeAll(): void {
@@ -67,18 +77,26 @@ export class HistoryReclaimer {
     const { disk, clock } = this.parts;
     const { pause } = this;
     const nowMs = clock.monotonicMs();
-    if (nowMs >= this.measureAtMs) {
-      this.measureAtMs = Infinity;
+    const ticket = disk.lastTicket;
+    const intervalMs = Math.max(MEASURE.minMs, this.diskBytes / MEASURE.bytesPerMs);
+    if (nowMs - this.measured.atMs >= intervalMs * (ticket === this.measured.ticket ? MEASURE.idleFactor : 1)) {
+      this.measured.atMs = Infinity;
       this.noteRemovals();
-      runTask(this.measure(), () => (this.measureAtMs = nowMs + MEASURE_MS));
+      runTask(this.measure(), () => (this.measured = { atMs: nowMs, ticket }));
     }
-    if (pause !== undefined && nowMs >= pause.fromMs + PAUSE_FACTORS[this.pressure] * pause.purgeMs) pause.end();
+    const factor = this.isCrowded ? PAUSE_FACTORS.crowded : PAUSE_FACTORS.usual;
+    if (pause !== undefined && nowMs >= pause.fromMs + factor * pause.purgeMs) pause.end();
     if (this.isInRound || nowMs < this.retryAtMs || disk.fault !== undefined) return;
     const isDue = nowMs >= this.dueAtMs;
-    if (!isDue && (this.pressure === 'none' || disk.dead.isEmpty)) return;
+    if (!isDue && (!this.isCrowded || disk.dead.isEmpty)) return;
     if (isDue) this.dueAtMs = Infinity;
     this.isInRound = true;
-    runTask(this.round(isDue), () => (this.isInRound = false));
+    runTask(isDue ? this.purgeDead() : this.purgeDensest(), (error) => {
+      this.isInRound = false;
+      if (error === undefined) return;
+      this.retryAtMs = clock.monotonicMs() + MIN_DELAY_MS;
+      this.schedule(MIN_DELAY_MS);
+    });
   }
 
   private schedule(delayMs: number): void {
@@ -109,28 +127,61 @@ export class HistoryReclaimer {
       limit += stores.byId.get(id)?.definition.maxHistoryBytes ?? 0;
       counted += store.bytes;
     }
-    if (bytes <= Math.max(CROWDED_FACTOR * limit, counted + MIN_DEAD_SHARE * limit)) this.pressure = 'none';
-    else this.pressure = bytes > URGENT_FACTOR * limit ? 'urgent' : 'crowded';
+    const { fromFactor, toFactor, maxShare } = WRITER_PAUSE;
+    this.isCrowded = bytes > Math.max(CROWDED_FACTOR * limit, counted + MIN_DEAD_SHARE * limit);
+    this.pauseShare = this.isCrowded ? Math.min(maxShare, (bytes / limit - fromFactor) / (toFactor - fromFactor)) : 0;
   }
 
-  private *round(withBlocks: boolean): Task {
-    const { disk, historyIndex, clock } = this.parts;
-    if (withBlocks) yield* historyIndex.packAll();
+  private *purgeDead(): Task {
+    const { disk, historyIndex } = this.parts;
+    yield* historyIndex.packAll();
     yield* disk.whenWritten(disk.lastTicket);
-    for (let ranges = disk.dead.take(); ranges.length > 0;) {
-      const beganMs = clock.monotonicMs();
-      const reached = yield* attempt(disk.purge({ from: ranges[0].from, to: ranges[ranges.length - 1].to }));
-      const fromMs = clock.monotonicMs();
-      if (reached === undefined) {
-        for (const range of ranges) disk.dead.add(range);
-        this.retryAtMs = fromMs + MIN_DELAY_MS;
-        return this.schedule(MIN_DELAY_MS);
+    let ranges = disk.dead.take();
+    try {
+      while (ranges.length > 0) {
+        ranges = yield* this.purgeStart(ranges);
+        if (this.isCrowded) yield* this.purgeDensest();
       }
-      ranges = rangesFrom(ranges, reached);
-      yield* this.measure();
-      yield* waitFor((end) => (this.pause = { fromMs, purgeMs: fromMs - beganMs, end }));
-      this.pause = undefined;
+    } finally {
+      for (const range of ranges) disk.dead.add(range);
     }
+  }
+
+  private *purgeDensest(): Task {
+    const { dead } = this.parts.disk;
+    let left = dead.take();
+    try {
+      const sized = (left = yield* this.withSizes(left));
+      for (const group of densestGroups(sized)) {
+        for (let rest: readonly OrderedRange[] = group; rest.length > 0;) rest = yield* this.purgeStart(rest);
+        left.splice(left.indexOf(group[0]), group.length);
+      }
+    } finally {
+      for (const range of left) dead.add(range);
+    }
+  }
+
+  private *withSizes(ranges: readonly OrderedRange[]): Task<SizedRange[]> {
+    const { disk } = this.parts;
+    const sized: SizedRange[] = [];
+    const tasks = ranges.map(function* ({ from, to }, i): Task {
+      const gapBytes = i === 0 ? 0 : yield* disk.bytesOf({ from: ranges[i - 1].to, to: from });
+      sized[i] = { from, to, gapBytes, bytes: yield* disk.bytesOf({ from, to }) };
+    });
+    while (tasks.length > 0) yield* all(tasks.splice(0, SIZED_AT_ONCE));
+    return sized;
+  }
+
+  /** Purges a first part of the sorted ranges, pauses, and returns the rest. */
+  private *purgeStart(ranges: readonly OrderedRange[]): Task<OrderedRange[]> {
+    const { disk, clock } = this.parts;
+    const beganMs = clock.monotonicMs();
+    const reached = yield* disk.purge({ from: ranges[0].from, to: ranges[ranges.length - 1].to });
+    const fromMs = clock.monotonicMs();
+    yield* this.measure();
+    yield* waitFor((end) => (this.pause = { fromMs, purgeMs: fromMs - beganMs, end }));
+    this.pause = undefined;
+    return rangesFrom(ranges, reached);
   }
 }
 

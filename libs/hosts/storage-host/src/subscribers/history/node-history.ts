@@ -252,10 +252,10 @@ export class NodeHistory implements EntryHistories {
   /** A disk that fails or hangs does not hold writers, because it may never recover. */
   private paceWriters(): void {
     const { status, recorder, pruner, historyIndex } = this;
-    const { isFarBehind } = recorder;
+    const isPaused = recorder.isFarBehind || this.reclaimer.pausesWriters;
     for (const [id, store] of this.parts.stores.byId) {
       const history = status.isFailing ? undefined : historyIndex.stores.get(id);
-      store.awaitsHistory = history !== undefined && (isFarBehind || pruner.pausesWriters(history));
+      store.awaitsHistory = history !== undefined && (isPaused || pruner.pausesWriters(history));
     }
   }
 
