@@ -1,11 +1,12 @@
 /** Merges the file, the environment and the flags, and applies the Redis directives that depend on each other. */
 import { existsSync } from 'node:fs';
-import { isAbsolute, join } from 'node:path';
+import { join } from 'node:path';
 import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import { applyDefaultStore } from './default-store.js';
 import { Merge, type Sources } from './merge.js';
 import { isIgnored } from './names.js';
 import { checkProtectedMode } from './protected-mode.js';
+import { applySocket } from './socket.js';
 import { applyTls } from './tls.js';
 import { applyUsers } from './users.js';
 
@@ -38,18 +39,6 @@ function applyPersistence(merge: Merge): void {
       `appendonly no: does not turn persistence off, because Redis would still write snapshots; add save "" (${appendOnly.origin})`,
     );
   }
-}
-
-/** As in Redis, a relative path starts at `dir`, and `port 0` leaves only the socket. Without one, it picks a free port. */
-function applySocket(merge: Merge): void {
-  const socket = merge.layer.get('network.unix_socket');
-  if (typeof socket?.value !== 'string' || socket.value === '') return;
-  const dir = merge.last('dir');
-  if (dir !== undefined && socket.origin === merge.last('unixsocket')?.origin && !isAbsolute(socket.value))
-    merge.layer.set('network.unix_socket', { ...socket, value: join(dir.words[0], socket.value) });
-  const port = merge.last('port');
-  if (port === undefined || Number(port.words[0]) !== 0) return;
-  if (merge.layer.get('network.resp_port')?.origin === port.origin) merge.set('network.unix_socket_only', true, port);
 }
 
 function noteDatabases(merge: Merge): void {

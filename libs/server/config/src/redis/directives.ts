@@ -43,7 +43,8 @@ function problemOf({ name, words }: Directive): string | undefined {
     const isOff = /^(?:no one)?$/i.test(words.join(' '));
     return isOff ? undefined : `${name}: is not supported and cannot be ignored safely; ${refusal}`;
   }
-  if (isIgnored(name)) return undefined;
+  // socket.ts checks the two directives of the Unix socket.
+  if (isIgnored(name) || name === 'unixsocket' || name === 'unixsocketperm') return undefined;
   if (settingOf(name) === undefined && !COMBINED.includes(name)) {
     return `unknown directive${suggestionText(name, [...DIRECTIVE_NAMES, ...SETTINGS_BY_PATH.keys()])}`;
   }

@@ -202,6 +202,23 @@ describe('Redis directives', () => {
     expect(folder.errors(conf(text, { argv: flags('--redis-mode cluster') }))).toContain('without a Redis TCP port');
   });
 
+  it.each([
+    ['unixsocket /r.sock\nunixsocketperm 789', 'octal digits'],
+    ['unixsocketperm 700 # private\nunixsocket /r.sock', 'octal digits'],
+    ['unixsocket /r.sock\nunixsocketperm', 'octal digits'],
+    ['unixsocket /my folder/r.sock', 'one path'],
+  ])('open no socket for %j, and start if there is a port', (text, advice) => {
+    expect(folder.load(conf(text)).network.unixSocket).toBe('');
+    expect(folder.warnings(conf(text))).toEqual([expect.stringContaining(advice)]);
+    expect(folder.errors(conf(`${text}\nport 0`))).toContain(advice);
+    const argv = flags('--unixsocket /s --unixsocketperm 700');
+    expect(folder.load(conf(text, { argv })).network.unixSocket).toBe('/s');
+  });
+
+  it('start with invalid permissions and no socket', () => {
+    expect(folder.warnings(conf('unixsocketperm 2770\nport 0'))).toEqual([expect.stringContaining('octal digits')]);
+  });
+
   it('warn of missing databases, and of replication without master names', () => {
     expect(folder.warnings(conf('databases 64'))[0]).toContain('named stores');
     expect(folder.load(conf('databases 16')).origin.promisedDatabases).toBeUndefined();
@@ -230,7 +247,7 @@ describe('Redis directives', () => {
     ['tls-port 7000\ntls-ciphers HIGH', 'cannot be ignored safely'],
     ['tls-port 7000', 'needs tls-cert-file'],
     ['tls-cert-file c', 'no effect without a tls-port'],
-    ['unixsocketperm 789', 'octal digits'],
+    ['unixsocket /s\nport 0\nunixsocketperm 789', 'octal digits'],
     ['protected-mode yes\nbind * -::*', 'without a password'],
     ['save 60', 'pairs of seconds and changes'],
     ['cluster-nme main', 'unknown'],
