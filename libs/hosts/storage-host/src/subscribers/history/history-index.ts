@@ -45,8 +45,10 @@ export class HistoryIndex {
     if (this.recent.isChecked) return;
     this.recent.firstCheckedRun = this.recent.nextRun;
     const writes = new HistoryWrites();
-    for (const store of this.stores.values())
+    for (const store of this.stores.values()) {
+      store.savedChecksum = undefined;
       for (const [partition, { sinceMs }] of store.shards.entries()) if (sinceMs > 0) writes.touch(store, partition);
+    }
     writes.applyTo(this.disk);
   }
 
