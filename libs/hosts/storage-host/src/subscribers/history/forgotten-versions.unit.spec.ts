@@ -107,3 +107,36 @@ it('is applied by an owner that was down, also to the changes that it had missed
     expect(hasSecret(rig, rig.opened.get(node)!.at(-1))).toBe(false);
   }
 });
+
+it('keeps the past of a collection that is being restored while another key is forgotten', () => {
+  const rig = new HistoryRig({}, 1);
+  const elements = Array.from({ length: 14_000 }, (_, i) => `element${i}`);
+  const filledMs = write(rig, ['rpush', 'list', ...elements], ['set', 'other', 'SECRET']);
+  write(rig, ['del', 'list'], ['del', 'other']);
+  let steps = 0;
+  const onStep = (): void => {
+    if (++steps !== 2) return;
+    forget(rig, 'other');
+    write(rig);
+  };
+  expect(rig.restore(filledMs, { pattern: 'list', onStep })).toEqual([1, 0, 0, 0]);
+  expect(steps).toBeGreaterThan(2);
+  rig.bench.time.advance(2_000);
+  const restoredMs = write(rig);
+  write(rig, ['del', 'list']);
+  expect([rig.restore(restoredMs), rig.one('llen', 'list')]).toEqual([[1, 0, 0, 0], ':14000\r\n']);
+});
+
+it('does not let a running restore write a version that was erased after it had been read', () => {
+  const rig = new HistoryRig({}, 1);
+  const leakedMs = write(rig, ['hset', 'hash', ...FIELDS], ['set', 'token', 'SECRET']);
+  write(rig, ['del', 'hash'], ['del', 'token']);
+  let steps = 0;
+  const onStep = (): void => {
+    if (++steps !== 1) return;
+    forget(rig, 'token');
+    write(rig);
+    expect([rig.one('getat', 'token', `${leakedMs}`), rig.one('get', 'token')]).toEqual([ERASED, NIL]);
+  };
+  expect([rig.restore(leakedMs, { onStep }), rig.one('get', 'token')]).toEqual([[1, 0, 0, 1], NIL]);
+});

@@ -63,7 +63,7 @@ interface Question<T> {
   readonly lossFreeMs?: number;
   /** The key that is read, if it is only one. The markers of other keys need not have been applied. */
   readonly key?: Uint8Array;
-  readonly ignoresMarkers?: boolean;
+  readonly ignoresMarkers?: (store: StoreHistory) => boolean;
   /** Equal requests share an answer, unless it depends on the caller. */
   readonly authorId?: number | undefined;
   /** Whether the read first waits for the partition's prepared transactions, which may have been acknowledged. */
@@ -112,14 +112,14 @@ export class HistoryLookup implements EntryHistory {
     const { partition, database } = this.asked;
     const read = (store: StoreHistory): Task<ForgettablePage> =>
       this.parts.forgettable.step({ store, partition, database }, step, this.latestMs);
-    return this.ask({ read, ignoresMarkers: true, awaitsTransactions: step.from === undefined });
+    return this.ask({ read, ignoresMarkers: () => true, awaitsTransactions: step.from === undefined });
   }
 
   forgottenUntil(): HistoryAnswer<number> {
     const { partition } = this.asked;
     return this.ask({
       read: ({ shards }) => waitFor<number>((done) => done(shards[partition].forgottenMs)),
-      ignoresMarkers: true,
+      ignoresMarkers: () => true,
     });
   }
 
@@ -153,6 +153,8 @@ export class HistoryLookup implements EntryHistory {
         atMs: step.atMs,
         authorId: step.undo?.filter.authorId,
         awaitsTransactions: step.mode === 'check',
+        // An open piece may hold the lock that erasing waits for. It checks each of its keys against new markers instead.
+        ignoresMarkers: (history) => restoration.continued(history, partition, step) !== undefined,
         read: (history) => restoration.open(history, partition, step),
       });
     if (found === 'later' || !found.ok) return found;
@@ -275,7 +277,7 @@ export class HistoryLookup implements EntryHistory {
     const { atMs, lossFreeMs = 0, key, ignoresMarkers } = question;
     const hasLoss = lossFreeMs > 0 && this.parts.status.lossIn(store, partition) !== undefined;
     const fault = reachFault(history, partition, hasLoss ? lossFreeMs : atMs);
-    if (fault !== undefined || ignoresMarkers === true) return fault;
+    if (fault !== undefined || ignoresMarkers?.(history) === true) return fault;
     const isErased = history
       .dueMarkers(partition)
       .some(({ pattern }) => key === undefined || globMatch(latin1Bytes(pattern), key, 0, key.length));

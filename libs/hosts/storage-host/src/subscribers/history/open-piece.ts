@@ -33,6 +33,8 @@ export class OpenPiece {
   usedAtMs = 0;
   /** Set if the piece could not be read. */
   failure: TaskError | undefined;
+  /** The last marker that had been applied when the read began. */
+  readonly forgottenMs: number;
   private piece: HistoryPiece | undefined;
   private index = 0;
   private onLoaded: (() => void) | undefined;
@@ -44,6 +46,7 @@ export class OpenPiece {
     read: Task<HistoryPiece>,
     readonly watch: ShardWatch | undefined,
   ) {
+    this.forgottenMs = parts.shard.forgottenMs;
     runTask(read, (error, piece) => {
       [this.failure, this.piece] = [error, piece];
       this.onLoaded?.();

@@ -5,8 +5,9 @@
 import type { HistoryAnswer, KeyEffect, NamedKey, RestoredPiece, RestoreStep } from '#libs/commands';
 import { ABSENT, encodeEntryBody, type EntryRef, EntryView, type ValueType } from '#libs/data/engine';
 import { databaseRange, type HistoricalEntry } from '#libs/data/history';
-import { ByteWriter, equalBytes, errorText, hexText, latin1Text } from '#libs/foundation/kernel';
+import { ByteWriter, equalBytes, errorText, hexText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import type { Clock, Rng, Timers } from '#libs/foundation/ports';
+import { globMatch } from '#libs/protocol/resp';
 import type { NodeState } from '../../context/node-state.js';
 import type { NodeStores } from '../../node/node-stores.js';
 import type { StoreShards } from '../../stores/store-shards.js';
@@ -40,7 +41,7 @@ interface RestorationTarget extends RestoreSite {
   readonly database: number;
 }
 
-/** `absent`: the entry existed neither then nor now. `stale`: the key has changed since its history was read. */
+/** `absent`: the entry existed neither then nor now. `stale`: the key has changed or been forgotten since its history was read. */
 type Effect = Exclude<CollectionOutcome, 'empty'> | 'deleted' | 'absent' | 'skipped' | 'locked' | 'stale';
 
 export class Restoration {
@@ -180,6 +181,7 @@ export class Restoration {
     const { store, database, nowMs, isDryRun } = target;
     const { key, entry } = current;
     if (entry?.forgottenUntilMs !== undefined) return 'skipped';
+    if (isMarkedAfter(store, key, piece.forgottenMs)) return 'stale';
     if (!isDryRun && store.transactions.isLocked(key, 0, key.length)) return 'locked';
     if (!isDryRun && piece.watch?.hasChanged(database, key) === true) return 'stale';
     if (entry === undefined || (entry.expiresAtMs !== 0 && entry.expiresAtMs <= nowMs)) return this.remove(target, key);
@@ -240,6 +242,11 @@ export class Restoration {
     if (store.isNoted) remover.notes.add(store, partition, old);
     return true;
   }
+}
+
+function isMarkedAfter({ definition: { forgetMarkers } }: StoreShards, key: Uint8Array, ms: number): boolean {
+  if (forgetMarkers === undefined || (forgetMarkers.at(-1)?.atMs ?? 0) <= ms) return false;
+  return forgetMarkers.some(({ pattern, atMs }) => atMs > ms && globMatch(latin1Bytes(pattern), key, 0, key.length));
 }
 
 function reportedEffect(effect: Exclude<KeyEffect, 'conflict'> | 'absent', isContested: boolean): KeyEffect {
