@@ -471,6 +471,29 @@ describe('RespListener', () => {
       expect(client.text.length).toBe(accepted);
     }, 30_000);
 
+    it('answers the rest of a pipeline that the host has held back', async () => {
+      let accepted = 0;
+      let isPaused = false;
+      const onData = (socket: ClientSocket, { length }: Uint8Array): void => {
+        socket.write(Buffer.alloc(length, '+'));
+        if (accepted++ > 0) return;
+        isPaused = true;
+        socket.pauseReading();
+        setTimeout(() => {
+          isPaused = false;
+          socket.resumeReading();
+        }, 400);
+      };
+      const { listener, port } = await listen({ ...echoHandler(), onData }, { isIdle: () => !isPaused });
+      const client = await connectTo(port);
+      client.send(Buffer.from('?'));
+      await until(() => accepted > 0);
+      client.send(Buffer.from('???'));
+      await listener.close({ graceMs: 20_000 });
+      await until(() => client.closed);
+      expect(client.text).toBe('++++');
+    });
+
     it('asks the host which connections are idle', async () => {
       const handler = echoHandler();
       let busy = true;

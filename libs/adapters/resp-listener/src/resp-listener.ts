@@ -14,8 +14,8 @@ const REFUSAL = Buffer.from('-ERR max number of clients reached\r\n');
 const MAX_REFUSALS = 256;
 /** The interval at which connections that wait for their last reply are checked. */
 const FINISH_CHECK_MS = 20;
-/** How long a closing listener still accepts requests from a client that does not pause. */
-const LAST_INPUT_MS = 250;
+/** How long a closing listener waits for a client to pause. Afterwards, any moment without an open request will do. */
+const PAUSE_WAIT_MS = 250;
 /**
  * How long commands may still run after a client has half-closed (`printf 'PING\r
  * ' | nc`).
@@ -44,6 +44,7 @@ export class RespListener<Session> {
   /** Connections that are to be ended once they are idle. */
   private readonly finishing = new Set<RespConnection<Session>>();
   private finishTimer: NodeJS.Timeout | undefined;
+  private pauseWaitEndsAtMs = Infinity;
   private inputEndsAtMs = Infinity;
   private sweepTimer: NodeJS.Timeout | undefined;
 
@@ -112,13 +113,14 @@ export class RespListener<Session> {
 
   /**
    * Stops accepting and closes each connection when its client pauses, so that an exchange of several requests can finish.
-   * After {@link LAST_INPUT_MS} it accepts no more input, so that a busy client also gets all its replies.
+   * After half of `graceMs` it accepts no more input, so that a busy client also gets all its replies.
    * Destroys the remaining connections after `graceMs`. Resolves when all are closed.
    */
   async close({ graceMs }: { readonly graceMs: number }): Promise<void> {
     clearInterval(this.sweepTimer);
     const closed = this.server.close();
-    this.inputEndsAtMs = performance.now() + Math.min(LAST_INPUT_MS, graceMs / 2);
+    this.pauseWaitEndsAtMs = performance.now() + PAUSE_WAIT_MS;
+    this.inputEndsAtMs = performance.now() + graceMs / 2;
     for (const connection of this.connections) this.finish(connection, graceMs);
     const cutOff = setTimeout(() => this.destroyAll(), graceMs);
     await closed;
@@ -208,8 +210,9 @@ export class RespListener<Session> {
     // The replies to a half-closed client's pipeline are paced by its reading. A listener that closes has its own limit.
     if (connection.isSending()) connection.finishByMs = Math.max(connection.finishByMs, nowMs + HALF_CLOSED_MS);
     if (nowMs >= this.inputEndsAtMs) connection.acceptsInput = false;
+    const awaitsPause = connection.acceptsInput && nowMs < this.pauseWaitEndsAtMs;
     if (nowMs >= connection.finishByMs) connection.client.destroy();
-    else if (connection.acceptsInput ? connection.isAtRest() : connection.isAnswered()) connection.client.end();
+    else if (awaitsPause ? connection.isAtRest() : connection.isAnswered()) connection.client.end();
     return connection.client.isEnding;
   }
 
