@@ -463,6 +463,14 @@ describe('the history of the store default', () => {
     expect(Object.fromEntries(limits)).toEqual({ default: 4 * 2 ** 30, other: 2 ** 30 });
   });
 
+  it.each([
+    ['stores: [{ name: default, max_history: 20gb }]', '4gb', 20 * 2 ** 30],
+    ['stores: [{ name: default }]', '256mb', 2 ** 28],
+  ])('lets HC_MAX_HISTORY lower only the default limit: %s', (yaml, HC_MAX_HISTORY, bytes) => {
+    const config = load({ yaml, env: { HC_MAX_HISTORY } });
+    expect(storeDefinition(config.stores[0], storeDefaults(config)).maxHistoryBytes).toBe(bytes);
+  });
+
   it('overrides only that store, and only if it is on', () => {
     const yaml = 'stores: [{ name: default, history_ms: 5000 }, { name: cold, engine: tiered }]';
     expect(retentions({ yaml, argv: ['--history', '1s'] })).toEqual({ default: 1_000, cold: 0 });

@@ -267,9 +267,14 @@ export type StoreDefaults = Pick<StoreDefinition, 'memoryLimitBytes' | 'replicas
   readonly isDefaultDurable?: boolean;
   /** Overrides the retention of the store `default`, unless it is 0. */
   readonly defaultHistoryMs?: number;
-  /** Overrides the history's disk limit in the store `default`. */
+  /** Overrides the history's disk limit in the store `default`, unless that store sets a higher one. */
   readonly defaultMaxHistoryBytes?: number | undefined;
 };
+
+function maxHistoryOf({ name, maxHistory }: StoreConfig, { defaultMaxHistoryBytes }: StoreDefaults): number {
+  if (name !== DEFAULT_STORE_NAME || !defaultMaxHistoryBytes) return maxHistory;
+  return maxHistory === DEFAULT_HISTORY_BYTES ? defaultMaxHistoryBytes : Math.max(maxHistory, defaultMaxHistoryBytes);
+}
 
 /** Returns the store's definition, with omitted settings taken from the preset of its type. */
 export function storeDefinition(store: StoreConfig, defaults: StoreDefaults): StoreDefinition {
@@ -291,7 +296,7 @@ export function storeDefinition(store: StoreConfig, defaults: StoreDefaults): St
     engine: store.engine,
     maxDiskBytes: store.maxDisk,
     historyMs,
-    maxHistoryBytes: (name === DEFAULT_STORE_NAME && defaults.defaultMaxHistoryBytes) || store.maxHistory,
+    maxHistoryBytes: maxHistoryOf(store, defaults),
     consistency: durable && store.consistency === 'one' ? undefined : store.consistency,
     failover: store.failover,
     conflicts: store.conflicts,
