@@ -196,7 +196,7 @@ class ScaleDown {
     const { leaving, undrained, partitionsLeft } = cluster;
     checkCoordinators(cluster);
     if (undrained.length === 0 && partitionsLeft === 0) {
-      const awaited = leaving.length === 0 ? 0 : await countAwaitedHistories(this.options, cluster);
+      const awaited = leaving.some(isRunning) ? await countAwaitedHistories(this.options, cluster) : 0;
       if (awaited > 0) {
         this.report(`${awaited} replicas still wait for their history`);
         return false;
