@@ -5,7 +5,9 @@ set -eu
 cd "$(dirname "$0")/../.."
 . infra/docker/compose-lib.sh
 
-USAGE='usage: infra/docker/scale.sh NODES [--timeout SECONDS] [--allow-eviction]'
+USAGE='usage: infra/docker/scale.sh NODES [--timeout SECONDS] [--allow-eviction]
+If REST uses TLS, add: --url https://127.0.0.1:8080 [--cacert FILE] [--sni NAME] [--cert FILE --key FILE]
+The files are read in the container of the gateway.'
 
 need_number() { case $1 in '' | 0* | *[!0-9]*) fail "$USAGE" 2 ;; esac }
 
@@ -39,6 +41,7 @@ options=$*
 while [ $# -gt 0 ]; do
   case $1 in
     --allow-eviction) shift ;;
+    --url | --cacert | --sni | --cert | --key) [ $# -gt 1 ] && shift 2 || fail "$USAGE" 2 ;;
     --timeout) need_number "${2-}" && WAIT_SECONDS=$2 && shift 2 ;;
     *) fail "$USAGE" 2 ;;
   esac

@@ -13,6 +13,19 @@ failed_first() {
     sort | cut -d / -f 2
 }
 
+# Servers with new passwords would refuse every service that has not been replaced yet, and the upgrade could never finish.
+check_nats_logins() {
+  server=$(containers_of nats)
+  [ -n "$server" ] || return 0
+  current=$(docker inspect --format '{{range .Config.Env}}{{println .}}{{end}}' "$server" | tr '\n' ' ')
+  for login in $(compose config | sed -En 's/^ +((COORDINATOR|STORAGE_NODE|GATEWAY|ROUTE)_NATS_PASSWORD): ([[:alnum:]_-]+)$/\1=\3/p'); do
+    case " $current" in
+      *" $login "*) ;;
+      *) fail "${login%%=*} has changed, so all containers must restart together: see docs/operations/security.md#nats-users" ;;
+    esac
+  done
+}
+
 wait_for_nats_server() { wait_until "$1" wget -q -O /dev/null http://127.0.0.1:8222/healthz; }
 
 # Compose leaves a container alone if its image and settings are current.
@@ -43,6 +56,7 @@ case $* in
   *) fail "$USAGE" 2 ;;
 esac
 find_cluster
+check_nats_logins
 [ $# -gt 0 ] || compose build
 
 # The number is recorded, so that a run that ends between a removal and a start loses no node.
