@@ -160,6 +160,11 @@ export class StepFinder {
     if (drained === undefined) return undefined;
     // A cluster that stops as a whole must start again with all its replicas.
     if (this.replicaLags.mayStopWithAll(drained)) return 'blocked';
+    if (this.replicaLags.isStopping(drained) && this.table.stores.some(({ durable }) => durable)) {
+      // A durable store never gives up a replica for a stop, so only the primary role moves.
+      const primary = surplus.find((id) => this.indexOf(id) === current.primary);
+      return primary === undefined ? 'blocked' : this.removal(partition, ids, goal, primary, URGENCY.offDraining);
+    }
     return this.removal(partition, ids, goal, drained, URGENCY.offDraining);
   }
 

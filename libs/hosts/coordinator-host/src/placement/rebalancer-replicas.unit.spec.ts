@@ -301,6 +301,13 @@ describe('the rebalancer, with several replicas', () => {
     expect(tableOf(four.state).partitions.some(({ owners }) => owners.includes(1))).toBe(false);
   });
 
+  it('keeps the replicas of a durable store when two of three nodes stop', () => {
+    const both = after(stopping(formed(many(3), 60, 3)), { type: 'NodeDraining', nodeId: 'n2', requestId: '' });
+    const table = { ...tableOf(both), stores: tableOf(both).stores.map((store) => ({ ...store, durable: true })) };
+    const { taken } = settle(new Rebalancer({ ...ALL_IN_SYNC, isStopping: (id) => id !== 'n0' }), { ...both, table });
+    expect(taken).toEqual({ remove: 0, move: 0, 'hand-back': 40 });
+  });
+
   it('moves sole replicas off a stopping node', () => {
     const draining = after(formed(many(3), 48, 3, 1), { type: 'NodeDraining', nodeId: 'n1', requestId: '' });
     const { state, taken } = settle(new Rebalancer({ ...ALL_IN_SYNC, isStopping: () => true }), draining);

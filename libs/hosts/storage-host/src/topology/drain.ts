@@ -105,18 +105,20 @@ export class Drain {
    * - those that are moving to it, because the coordinators may already have committed the move;
    * - those whose change of owners needs its agreement;
    * - those that cannot spare its replica, provided that another node can take it or enough others can agree without
-   *   it.
+   *   it. With a durable store, the coordinators remove no stopping owner without a replacement.
    */
   private remainingPartitions(table: ClusterTable, self: number): number {
     // The only storage node has nothing to hand over.
     if (!table.nodes.some(({ role }, index) => role === 'storage-node' && index !== self)) return 0;
     const takers = takersOf(table, self);
+    const mayDropReplica = !table.stores.some(({ durable }) => durable);
     const canGo = (owners: readonly number[]): boolean =>
       takers.some((taker) => !owners.includes(taker)) ||
-      canAgree(
-        table,
-        owners.filter((owner) => owner !== self),
-      );
+      (mayDropReplica &&
+        canAgree(
+          table,
+          owners.filter((owner) => owner !== self),
+        ));
     const isLeft = (partition: TablePartition, index: number): boolean => {
       const { owners, outgoing, primary, epoch, movingTo } = partition;
       if (primary === self) this.led.add(index);

@@ -1,4 +1,10 @@
-import { type ClusterTable, decodeHeartbeat, encodeClusterTable, type NodeStatus } from '#libs/control/cluster';
+import {
+  type ClusterTable,
+  decodeHeartbeat,
+  encodeClusterTable,
+  type NodeStatus,
+  storeFromPreset,
+} from '#libs/control/cluster';
 import { ReplicatedBench } from '../replication/replicated-bench.support.spec.js';
 import { StorageBench, SUBJECTS } from '../storage-bench.support.spec.js';
 
@@ -191,6 +197,17 @@ describe('a storage node that drains', () => {
     expect(isDrained()).toBe(false);
     for (const partition of [0, 1]) bench.plan(partition, { owner: 's2', epoch: 3, owners: ['s2'] });
     publish({ s1: 'draining' });
+    expect(isDrained()).toBe(true);
+  });
+
+  it('does not wait to lose a replica of a durable store that no node can take', () => {
+    const { bench, publish, drain, isDrained } = twoNodes();
+    bench.node('s3');
+    bench.stores = [...bench.stores, { id: 1, ...storeFromPreset('general', { name: 'orders', durable: true }) }];
+    for (const partition of [0, 1]) bench.plan(partition, { owner: 's2', epoch: 2, owners: ['s2', 's1', 's3'] });
+    publish();
+    drain();
+    publish({ s1: 'draining', s3: 'draining' });
     expect(isDrained()).toBe(true);
   });
 
