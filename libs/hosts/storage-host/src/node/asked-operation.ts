@@ -36,6 +36,8 @@ export interface EntryHistories extends MovedHistories {
   of(asked: AskedOperation): EntryHistory;
   /** Whether this node may still have to fetch history of the partition from other owners. */
   isArriving(partition: number): boolean;
+  /** Whether other owners are fetching histories from this node. */
+  readonly isSending: boolean;
   /** Grows while the histories that this node lacks are on their way. */
   readonly arrivalProgress: number;
   /** Takes the table that an earlier process has saved. The disk must have the histories of its stores. */

@@ -28,7 +28,7 @@ export interface DrainParts {
   readonly incarnation: number;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly stores: Pick<NodeStores, 'hasSeenEpoch'>;
+  readonly stores: Pick<NodeStores, 'hasSeenEpoch' | 'entryHistory'>;
   tableHeardAtMs(): number;
 }
 
@@ -66,7 +66,9 @@ export class Drain {
     // Two owners that stop together must not each count on the other. The tables put their drains in order, so an owner
     // decides only once a table shows its own drain.
     const isOwner = routing !== undefined && self !== NO_NODE && sharesOf(routing.table, nodeId) > 0;
-    const reason = left === 0 && (this.wasAcknowledged || !isOwner) ? '' : this.reasonToGiveUp(routing?.table, self);
+    // If all earlier owners of a partition stop, no other node could supply its history.
+    const isNeeded = left > 0 || this.parts.stores.entryHistory?.isSending === true;
+    const reason = !isNeeded && (this.wasAcknowledged || !isOwner) ? '' : this.reasonToGiveUp(routing?.table, self);
     if (reason === undefined) return;
     this.onDone = undefined;
     if (left === 0) logger.log('INFO', 'MEMBERSHIP', 'nothing is left to hand over', { nodeId });

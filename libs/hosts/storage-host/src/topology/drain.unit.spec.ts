@@ -7,6 +7,7 @@ import {
 } from '#libs/control/cluster';
 import { ReplicatedBench } from '../replication/replicated-bench.support.spec.js';
 import { StorageBench, SUBJECTS } from '../storage-bench.support.spec.js';
+import { JoinedCluster } from '../subscribers/history/joined-cluster.support.spec.js';
 
 /** Node s1, which owns everything, and s2; the test is their coordinator. */
 function twoNodes(drainTimeoutMs = 30_000) {
@@ -54,6 +55,24 @@ describe('a storage node that drains', () => {
     bench.plan(1, { owner: 's2', epoch: 2 });
     publish({ s1: 'draining' });
     expect(isDrained()).toBe(true);
+  });
+
+  it('waits while other owners fetch its histories', () => {
+    const rig = new JoinedCluster();
+    const { bench } = rig;
+    rig.fill();
+    rig.answer('keep', 4);
+    rig.join();
+    let isDrained = false;
+    bench.hosts.get('s1')!.drain(() => (isDrained = true));
+    const table = bench.makeTable();
+    const nodes = table.nodes.map((node) => (node.nodeId === 's1' ? { ...node, status: 'draining' as const } : node));
+    bench.coordinator.publish(SUBJECTS.table, encodeClusterTable({ ...table, nodes }));
+    rig.wait(1_000);
+    expect(isDrained).toBe(false);
+    bench.network.release();
+    rig.wait(5_000);
+    expect(isDrained).toBe(true);
   });
 
   it.each(['draining', 'left', 'down'] as const)('does not wait if all other nodes are %s', (status) => {

@@ -5,7 +5,7 @@
 import { lossCode } from '#libs/data/history';
 import { contains } from '#libs/durability/conflicts';
 import { DecodeError } from '#libs/foundation/kernel';
-import type { Bus, BusSubscription, TimerHandle } from '#libs/foundation/ports';
+import type { Bus, BusSubscription, Clock, TimerHandle } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
 import type { NodeStores } from '../../node/node-stores.js';
 import { HistoryTransfer, type HistoryTransferParts } from './history-transfer.js';
@@ -22,6 +22,8 @@ import { numbers, type StoreHistory } from './store-history.js';
 const MAX_TRANSFERS = 16;
 /** A transfer is dropped if its next page is not requested within this time. */
 const KEPT_MS = 10_000;
+/** Owners fetch their partitions in turn, so another transfer may follow within this time. */
+const FOLLOW_UP_MS = 3_000;
 /** No operation waits for a fetch, so it outlasts a disk that stalls for this long. */
 const MAX_STALLED_MS = 30_000;
 
@@ -46,6 +48,7 @@ interface Transfer {
 
 export interface HistorySenderParts extends HistoryTransferParts {
   readonly data: Bus;
+  readonly clock: Clock;
   readonly subjects: Subjects;
   readonly options: { readonly nodeId: string };
   readonly stores: NodeStores;
@@ -56,8 +59,13 @@ export interface HistorySenderParts extends HistoryTransferParts {
 export class HistorySender {
   private readonly transfers = new Map<number, Transfer>();
   private subscription: BusSubscription | undefined;
+  private askedAtMs = -Infinity;
 
   constructor(private readonly parts: HistorySenderParts) {}
+
+  get isSending(): boolean {
+    return this.transfers.size > 0 || this.parts.clock.monotonicMs() < this.askedAtMs + FOLLOW_UP_MS;
+  }
 
   /** Starts serving other owners. Call it once the history of earlier processes has been loaded. */
   start(): void {
@@ -154,6 +162,7 @@ export class HistorySender {
   }
 
   private keep(id: number, transfer: Transfer): void {
+    this.askedAtMs = this.parts.clock.monotonicMs();
     transfer.expiry.cancel();
     transfer.expiry = this.expiryOf(id);
   }

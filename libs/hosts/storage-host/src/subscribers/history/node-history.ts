@@ -195,6 +195,10 @@ export class NodeHistory implements EntryHistories {
     return this.state === 'opening' || (this.state === 'open' && this.receiver.isWanted(partition));
   }
 
+  get isSending(): boolean {
+    return this.sender.isSending;
+  }
+
   /** Fetches begin only once the history has caught up with the log, so catching up is progress too. */
   get arrivalProgress(): number {
     return this.receiver.progress + this.recorder.piecesBehind;
@@ -309,10 +313,13 @@ export class NodeHistory implements EntryHistories {
     const hadHistory =
       this.savedTable?.stores.some(({ id, historyMs }) => id === store.storeId && historyMs > 0) === true;
     const entries = this.parts.stores.byId.get(store.storeId);
+    // If the files are there, the earlier process was still fetching what they lack.
+    const wasFetching = this.historyIndex.mark !== undefined && (entries?.factor ?? 1) > 1;
     for (const [partition, shard] of store.shards.entries()) {
       if (shard.sinceMs > 0) continue;
       if (!this.isHolder(store, partition)) shard.loss = undefined;
-      else if (hadHistory && (entries?.sequenceIn(partition) ?? 0) > 0) shard.loss ??= cause;
+      else if (hadHistory && (entries?.sequenceIn(partition) ?? 0) > 0)
+        shard.loss ??= wasFetching ? 'not-supplied' : cause;
       if (shard.isBroken) this.incidents.add('HistoryDamaged', { store, partition }, shard.loss ?? cause);
     }
   }
