@@ -321,7 +321,7 @@ function wireInputs(
     wake: listener.onKeyReady,
     guard: (action) => intake.guard(action),
   });
-  if (history !== undefined) pipeline.attachWatches(history.recentChanges);
+  if (history !== undefined) pipeline.attachWatches(history);
   return {
     intake,
     cuts,

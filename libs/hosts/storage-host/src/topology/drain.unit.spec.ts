@@ -71,7 +71,8 @@ describe('a storage node that drains', () => {
     rig.wait(1_000);
     expect(isDrained).toBe(false);
     bench.network.release();
-    rig.wait(5_000);
+    // The transfers that the new owner has abandoned expire first.
+    rig.wait(12_000);
     expect(isDrained).toBe(true);
   });
 

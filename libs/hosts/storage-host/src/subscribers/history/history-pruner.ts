@@ -47,6 +47,8 @@ export interface HistoryPrunerParts extends ShardTrimParts {
   readonly forgettable: ForgettableKeys;
   readonly incidents: HistoryIncidents;
   readonly clock: Clock;
+  /** Waits until the disk has room for a rewrite. */
+  whenRoom(): Task;
   nowMs(): number;
   /** Returns the latest time of any event so far. */
   latestMs(): number;
@@ -203,6 +205,7 @@ export class HistoryPruner {
     }
     // A task may end without using the disk, and a long series of those must not delay operations.
     if (writer.isCurrent) yield* waitFor((done) => this.parts.disk.apply([], done));
+    yield* this.parts.whenRoom();
     return outcome === true;
   }
 

@@ -23,8 +23,10 @@ const MAX_DELAY_MS = 3_600_000;
 const MEASURE = { minMs: 250, bytesPerMs: MIB, idleFactor: 8 } as const;
 /** Above this multiple of the limits, the files are crowded, and the ranges that free the most are purged. */
 const CROWDED_FACTOR = 1.2;
-/** Between these multiples, writers pause for a growing share of each period. */
-const WRITER_PAUSE = { fromFactor: 1.35, toFactor: 1.5, maxShare: 0.9, periodMs: 500 } as const;
+/** Writers are then limited to this rate. It is halved for each step by which the files grow, which is a share of the limits. */
+const WRITE_RATE = { bytesPerMs: 16_384, minBytesPerMs: 256, stepShare: 0.05, minStepBytes: 8 * MIB } as const;
+/** Above this multiple, trims wait for the purges, because they write before they free anything. */
+const FULL_FACTOR = 1.3;
 /** This much does not count, because the blocks and LevelDB's logs and newest tables take it with any limit. */
 const FIXED_BYTES = 64 * MIB;
 /** Files that exceed the counted size by less than this share of the limits are not crowded, as during a restore. */
@@ -51,7 +53,9 @@ export class HistoryReclaimer {
   /** The size of the files. */
   diskBytes = 0;
   private isCrowded = false;
-  private pauseShare = 0;
+  private isFull = false;
+  private onRoom: (() => void) | undefined;
+  private bytesPerMs = Infinity;
   private measured = { atMs: -Infinity, ticket: 0 };
   private removals = new Map<StoreHistory, Removals>();
   private dueAtMs = Infinity;
@@ -61,9 +65,13 @@ export class HistoryReclaimer {
 
   constructor(private readonly parts: HistoryReclaimerParts) {}
 
-  get pausesWriters(): boolean {
-    const { periodMs } = WRITER_PAUSE;
-    return this.isInRound && this.parts.clock.monotonicMs() % periodMs < periodMs * this.pauseShare;
+  /** The rate to which writers are limited. That is pointless while purges fail. */
+  get writeBytesPerMs(): number {
+    return this.parts.clock.monotonicMs() < this.retryAtMs ? Infinity : this.bytesPerMs;
+  }
+
+  *whenRoom(): Task {
+    if (this.isFull && this.isInRound) yield* waitFor((done) => (this.onRoom = done));
   }
 
   /** Call this when it is unknown what has been deleted, as after a restart. */
@@ -84,6 +92,7 @@ export class HistoryReclaimer {
       this.noteRemovals();
       runTask(this.measure(), () => (this.measured = { atMs: nowMs, ticket }));
     }
+    if (!this.isFull || !this.isInRound) this.onRoom?.();
     const factor = this.isCrowded ? PAUSE_FACTORS.crowded : PAUSE_FACTORS.usual;
     if (pause !== undefined && nowMs >= pause.fromMs + factor * pause.purgeMs) pause.end();
     if (this.isInRound || nowMs < this.retryAtMs || disk.fault !== undefined) return;
@@ -119,17 +128,22 @@ export class HistoryReclaimer {
   }
 
   private *measure(): Task {
-    const { disk, historyIndex, stores } = this.parts;
+    const { disk, historyIndex, stores, clock } = this.parts;
     this.diskBytes = (yield* attempt(disk.fileBytes())) ?? this.diskBytes;
     const bytes = this.diskBytes - FIXED_BYTES;
     let [limit, counted] = [0, 0];
     for (const [id, store] of bytes > 0 ? historyIndex.stores : []) {
-      limit += stores.byId.get(id)?.definition.maxHistoryBytes ?? 0;
+      // A restore or a damaged shard keeps a history from being trimmed to its limit.
+      const isHeld =
+        store.hold.heldMs(clock.monotonicMs()) !== Infinity || store.shards.some(({ needsRepair }) => needsRepair);
+      limit += Math.max(stores.byId.get(id)?.definition.maxHistoryBytes ?? 0, isHeld ? store.bytes : 0);
       counted += store.bytes;
     }
-    const { fromFactor, toFactor, maxShare } = WRITER_PAUSE;
     this.isCrowded = bytes > Math.max(CROWDED_FACTOR * limit, counted + MIN_DEAD_SHARE * limit);
-    this.pauseShare = this.isCrowded ? Math.min(maxShare, (bytes / limit - fromFactor) / (toFactor - fromFactor)) : 0;
+    this.isFull = this.isCrowded && bytes > FULL_FACTOR * limit;
+    const { bytesPerMs, minBytesPerMs, stepShare, minStepBytes } = WRITE_RATE;
+    const steps = (bytes - CROWDED_FACTOR * limit) / Math.max(stepShare * limit, minStepBytes);
+    this.bytesPerMs = steps > 0 ? Math.max(minBytesPerMs, bytesPerMs / 2 ** steps) : Infinity;
   }
 
   private *purgeDead(): Task {

@@ -69,6 +69,21 @@ it('defers writes while trimming falls behind', () => {
   expect(Array.from({ length: 10 }, () => run(['set', 'a', '1']))).toEqual(Array(10).fill(OK));
 });
 
+it('limits the bytes of writers while the files are too large, but delays no light traffic', () => {
+  const { bench, run } = slowNode();
+  const { store } = bench.hosts.get('s1')!.nodeStores.entryHistory!['disk'];
+  const accepted = (value: string, id = 0) =>
+    Array.from({ length: 40 }, () => run(['set', 'a', value], id)).filter((reply) => reply === OK).length;
+  store.fileBytes = (done) => done(undefined, 300 * MIB);
+  bench.time.advance(3_000);
+  expect([accepted('1'), accepted(VALUE, 1)]).toEqual([40, 40]);
+  const count = accepted(VALUE);
+  expect([count > 10, count < 16]).toEqual([true, true]);
+  store.fileBytes = (done) => done(undefined, MIB);
+  bench.time.advance(3_000);
+  expect(accepted(VALUE)).toBe(40);
+});
+
 it('answers a read while writes keep the history from reaching the end of the log', () => {
   const { bench, disk, run } = slowNode();
   run(['set', 'a', 'first']);

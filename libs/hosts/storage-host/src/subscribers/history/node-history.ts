@@ -34,6 +34,7 @@ import { HistorySender } from './history-sender.js';
 import { HistoryReader } from './history-reader.js';
 import { Restoration } from './restoration.js';
 import { VersionChains } from './version-chains.js';
+import { WriteBudget } from './write-budget.js';
 
 /** The interval between pruning runs. */
 const PRUNE_MS = 1_000;
@@ -67,7 +68,8 @@ export function historyOf(parts: NodeHistoryParts): NodeHistory | undefined {
 }
 
 export class NodeHistory implements EntryHistories {
-  readonly recentChanges: RecentChanges;
+  private readonly recentChanges: RecentChanges;
+  private readonly budget: WriteBudget;
   private readonly entryHistory: HistoryLookup;
   private readonly disk: HistoryDisk;
   private readonly historyIndex: HistoryIndex;
@@ -138,7 +140,8 @@ export class NodeHistory implements EntryHistories {
     this.sender = new HistorySender(shared);
     this.receiver = new HistoryReceiver(shared);
     this.found = new FoundEntries(shared);
-    this.pruner = new HistoryPruner({ ...shared, nowMs: shardTimeMs });
+    this.pruner = new HistoryPruner({ ...shared, nowMs: shardTimeMs, whenRoom: () => this.reclaimer.whenRoom() });
+    this.budget = new WriteBudget(ports.clock, historyIndex.stores);
     this.reclaimer = new HistoryReclaimer(shared);
     const { pruner, receiver, reclaimer } = this;
     this.status = new HistoryStatus({ ...shared, pruner, receiver, reclaimer, nowMs: shardTimeMs });
@@ -246,6 +249,13 @@ export class NodeHistory implements EntryHistories {
     this.incidents.log();
   }
 
+  /** Call this before the turn's batch is reset. */
+  endTurn(): void {
+    this.recentChanges.endTurn();
+    this.budget.charge(this.parts.stores.events);
+    if (this.budget.isSpent) this.paceWriters();
+  }
+
   stop(): void {
     this.state = 'closed';
     this.sender.stop();
@@ -255,11 +265,14 @@ export class NodeHistory implements EntryHistories {
 
   /** A disk that fails or hangs does not hold writers, because it may never recover. */
   private paceWriters(): void {
-    const { status, recorder, pruner, historyIndex } = this;
-    const isPaused = recorder.isFarBehind || this.reclaimer.pausesWriters;
+    const { status, recorder, pruner, historyIndex, budget } = this;
+    const { isFarBehind } = recorder;
+    budget.bytesPerMs = status.readError === undefined ? this.reclaimer.writeBytesPerMs : Infinity;
     for (const [id, store] of this.parts.stores.byId) {
-      const history = status.isFailing ? undefined : historyIndex.stores.get(id);
-      store.awaitsHistory = history !== undefined && (isPaused || pruner.pausesWriters(history));
+      const history = historyIndex.stores.get(id);
+      store.awaitsHistory =
+        history !== undefined &&
+        (budget.isSpent || (!status.isFailing && (isFarBehind || pruner.pausesWriters(history))));
     }
   }
 
