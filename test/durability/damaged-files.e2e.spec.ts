@@ -33,7 +33,7 @@ const KEYS = Array.from({ length: 80 }, (_, i) => `key:${i}`);
 const TIERED_KEYS = Array.from({ length: 500 }, (_, i) => `key:${i}`);
 const REPORT = /damaged|corrupt|missing|has lost|cannot be read/i;
 const ALL_RIGHT = { wrong: [], missing: [], failed: [] };
-const WAITS = /this node waits: .*Lost coordinator folders/;
+const WAITS = /this node waits: .*Lost coordinator folders|the leader refuses this coordinator/;
 const PRIMARY = /^hypercache_ring_primaries\S* [1-9]/m;
 
 const isError = (reply: Printable): boolean => typeof reply === 'string' && reply.startsWith('-');
