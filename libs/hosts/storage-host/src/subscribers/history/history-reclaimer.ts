@@ -19,8 +19,8 @@ const DELAY_SHARE = 1 / 16;
 const REWRITE_BYTES_PER_MS = 2_048;
 /** No deleted row waits longer. */
 const MAX_DELAY_MS = 3_600_000;
-/** The interval of measuring the files. It grows with their number, and is longer while nothing is written. */
-const MEASURE = { minMs: 250, bytesPerMs: MIB, idleFactor: 8 } as const;
+/** The interval of measuring the files. It grows with their number, and is longer while nothing is written or much room is left. */
+const MEASURE = { minMs: 250, bytesPerMs: MIB, idleFactor: 8, roomBytes: 256 * MIB } as const;
 /** Above this multiple of the limits, the files are crowded, and the ranges that free the most are purged. */
 const CROWDED_FACTOR = 1.2;
 /** Writers are then limited to this rate. It is halved for each step by which the files grow, which is a share of the limits. */
@@ -54,6 +54,7 @@ export class HistoryReclaimer {
   diskBytes = 0;
   private isCrowded = false;
   private isFull = false;
+  private hasRoom = false;
   private onRoom: (() => void) | undefined;
   private bytesPerMs = Infinity;
   private measured = { atMs: -Infinity, ticket: 0 };
@@ -87,7 +88,10 @@ export class HistoryReclaimer {
     const nowMs = clock.monotonicMs();
     const ticket = disk.lastTicket;
     const intervalMs = Math.max(MEASURE.minMs, this.diskBytes / MEASURE.bytesPerMs);
-    if (nowMs - this.measured.atMs >= intervalMs * (ticket === this.measured.ticket ? MEASURE.idleFactor : 1)) {
+    if (
+      nowMs - this.measured.atMs >=
+      intervalMs * (ticket === this.measured.ticket || this.hasRoom ? MEASURE.idleFactor : 1)
+    ) {
       this.measured.atMs = Infinity;
       this.noteRemovals();
       runTask(this.measure(), () => (this.measured = { atMs: nowMs, ticket }));
@@ -132,7 +136,7 @@ export class HistoryReclaimer {
     this.diskBytes = (yield* attempt(disk.fileBytes())) ?? this.diskBytes;
     const bytes = this.diskBytes - FIXED_BYTES;
     let [limit, counted] = [0, 0];
-    for (const [id, store] of bytes > 0 ? historyIndex.stores : []) {
+    for (const [id, store] of historyIndex.stores) {
       // A restore or a damaged shard keeps a history from being trimmed to its limit.
       const isHeld =
         store.hold.heldMs(clock.monotonicMs()) !== Infinity || store.shards.some(({ needsRepair }) => needsRepair);
@@ -140,6 +144,7 @@ export class HistoryReclaimer {
       counted += store.bytes;
     }
     this.isCrowded = bytes > Math.max(CROWDED_FACTOR * limit, counted + MIN_DEAD_SHARE * limit);
+    this.hasRoom = limit - bytes > MEASURE.roomBytes;
     this.isFull = this.isCrowded && bytes > FULL_FACTOR * limit;
     const { bytesPerMs, minBytesPerMs, stepShare, minStepBytes } = WRITE_RATE;
     const steps = (bytes - CROWDED_FACTOR * limit) / Math.max(stepShare * limit, minStepBytes);
