@@ -1,6 +1,6 @@
 /** The finding of `doctor` about a Compose cluster with fewer storage containers than folders with data. */
 import { isRunning, type Member } from './cluster-state.js';
-import type { Finding } from './diagnosis.js';
+import type { Finding } from './finding.js';
 import { plural } from './format.js';
 import { RUNBOOKS } from './runbooks.js';
 

@@ -31,7 +31,7 @@ describe('parseClusterOptions', () => {
   });
 
   it('rejects --history with an invalid time or with --join', () => {
-    expect(() => parse({ history: '1day' })).toThrow(/^--history 1day: allowed is a time .* 24h/);
+    expect(() => parse({ history: '1dya' })).toThrow(/^--history 1dya: allowed is a time .* 24h/);
     expect(() => parse({ history: '24h', join: '1' })).toThrow('--history applies to a whole cluster');
   });
 
