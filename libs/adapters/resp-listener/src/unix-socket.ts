@@ -1,6 +1,6 @@
 /**
  * Listens on a Unix socket without ever removing another server's. Node removes the path that it has bound when it
- * closes, whoever owns it by then. The server therefore binds a temporary name, and links the real one to it.
+ * closes, even if another server owns it by then. The server therefore binds a temporary name, and links the real one to it.
  */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
