@@ -396,7 +396,7 @@ export class GatewayHost {
     const inFlight = router.operations.count + router.deferred.count + changes.count + questions.count + waits.count;
     const transactions = this.parts.submitter.waitingCount + this.parts.tasks.count + this.parts.crossPartition.count;
     const queries = this.parts.diagnostics.queries.count + this.parts.scripts.confirmations.count;
-    if (inFlight + blocked.count + transactions + queries === 0) this.onIdle();
+    if (inFlight + blocked.count + this.parts.procedures.count + transactions + queries === 0) this.onIdle();
   }
 
   private onTable(routing: RoutingTable): void {

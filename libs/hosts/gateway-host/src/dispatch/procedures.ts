@@ -65,6 +65,8 @@ export interface ProcedureCall extends Pick<ProcedureCaller, 'request' | 'refusa
 }
 
 export class Procedures {
+  /** The commands in a selected store that have not finished. Between two steps, nothing else shows that they are in flight. */
+  count = 0;
   /** Each ends a pause early. */
   private readonly paused = new Set<() => void>();
   private isStopping = false;
@@ -78,7 +80,9 @@ export class Procedures {
     finish: (write: WriteReply) => void,
   ): void {
     let hasWritten = false;
+    if (call.scope === 'store') this.count++;
     startTask(settled(run(new Procedure(this.callerOf(call, () => (hasWritten = true))))), (result) => {
+      if (call.scope === 'store') this.count--;
       const written = hasWritten ? (this.parts.routing()?.partitionCount ?? 0) : 0;
       for (let partition = 0; partition < written; partition++) call.session.noteWrite(partition);
       finish(result instanceof RespError ? (reply) => reply.error(result.message) : result);

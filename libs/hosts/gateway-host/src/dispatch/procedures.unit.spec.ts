@@ -11,17 +11,21 @@ const COMMANDS = [
   { words: 'restore-to TIME match k:*', writes: true },
   { words: 'unlink-match k:*', writes: true },
   { words: 'ft.dropindex idx dd', writes: true },
-  { words: `migrate target 6379  0 60000 keys ${KEYS.join(' ')}`, writes: true },
+  {
+    words: `migrate target 6379  0 60000 keys ${KEYS.join(' ')}`,
+    writes: true,
+    stopError: /IOERR MIGRATE was interrupted/,
+  },
   { words: 'history-scan 0' },
   { words: 'history-forget match k:*' },
   { words: 'memory prefixes' },
   { words: 'ft.aggregate idx * withcursor' },
   { words: 'ft.search idx *', isOneStep: true },
-  { words: 'save', ignoresStore: true },
+  { words: 'save', ignoresStore: true, stopError: /shutting down/ },
   { words: 'waitaof 1 1 0', ignoresStore: true, isOneStep: true },
 ];
 
-describe.each(COMMANDS)('$words', ({ words, writes = false, ignoresStore = false, isOneStep = false }) => {
+describe.each(COMMANDS)('$words', ({ words, writes = false, ignoresStore = false, isOneStep = false, stopError }) => {
   let cluster, admin, client, command, gatewayBus;
 
   beforeAll(() => {
@@ -113,5 +117,13 @@ describe.each(COMMANDS)('$words', ({ words, writes = false, ignoresStore = false
     during(() => cluster.cutOff('s1', true));
     expect(JSON.stringify(client.reply())).toMatch(SUCCEEDS);
     expect(admin.run('dbsize')).toBe(writes ? 0 : KEYS.length);
+  });
+
+  it('is answered by a gateway that stops', () => {
+    let isStopped = false;
+    during(() => cluster.gateways.get('g1').stop(() => (isStopped = true)));
+    expect(JSON.stringify(client.reply())).toMatch(stopError ?? SUCCEEDS);
+    expect(admin.run('dbsize')).toBe(writes && !stopError ? 0 : KEYS.length);
+    expect(isStopped).toBe(true);
   });
 });
