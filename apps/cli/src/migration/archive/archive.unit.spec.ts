@@ -99,15 +99,20 @@ describe('an archiver', () => {
     await expect(rig.archived(first!.atMs)).rejects.toThrow('has no point up to');
   });
 
-  it('removes nothing, and takes a full backup, if the newest chain lacks a piece', async () => {
-    const rig = new ArchiveRig(undefined, { everyMs: 60_000, keepMs: 1 });
-    for (const name of 'abcd') await rig.point(`SET ${name} 1`);
-    await rig.objects.remove(rig.names(/pieces\/0+3-/)[0]);
-    const names = rig.names();
-    await rig.archiver.cleanUp();
-    expect([rig.names(), baseOf((await rig.point())!)]).toEqual([names, 5]);
-    expect(await rig.archived()).toEqual(await rig.live());
-  });
+  it.each(['missing', 'damaged'])(
+    'removes nothing, and takes a full backup, if a needed piece is %s',
+    async (fault) => {
+      const rig = new ArchiveRig(undefined, { everyMs: 60_000, keepMs: 1 });
+      for (const name of 'abcd') await rig.point(`SET ${name} 1`);
+      const [piece] = rig.names(/pieces\/0+3-/);
+      await rig.objects.remove(piece);
+      if (fault === 'damaged') await rig.objects.create(piece, Buffer.of(1));
+      const names = rig.names();
+      await rig.archiver.cleanUp();
+      expect([rig.names(), baseOf((await rig.point())!)]).toEqual([names, 5]);
+      expect(await rig.archived()).toEqual(await rig.live());
+    },
+  );
 
   it('lets one of two writers add the next point', async () => {
     const rig = new ArchiveRig();

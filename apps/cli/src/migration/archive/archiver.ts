@@ -33,6 +33,8 @@ export class Archiver {
   /** The cluster's time up to which the archive has all writes. It is 0 until this process has confirmed that. */
   restorableMs = 0;
   private head: Head | undefined;
+  /** What the last failed cleanup has found. A listing of the objects may not show it. */
+  private damage: Damage | undefined;
   private tails: readonly FeedTail[] = [];
   private hasTestedConditions = false;
   private flushRepeats = 0;
@@ -84,7 +86,8 @@ export class Archiver {
     if (head?.point === undefined) return;
     // Both clocks must agree that a point is old.
     const cutoffMs = Math.min(this.restorableMs, Date.now()) - this.schedule.keepMs;
-    if ((await cleanUp(head.archive, head.point, cutoffMs).catch(asDamage)) instanceof Damage) this.head = undefined;
+    const damage = await cleanUp(head.archive, head.point, cutoffMs).catch(asDamage);
+    if (damage instanceof Damage) [this.head, this.damage] = [undefined, damage];
   }
 
   private tailsAfter(point: Point | undefined): readonly FeedTail[] {
@@ -100,6 +103,7 @@ export class Archiver {
     if (number === 0) return { archive, number, atMs: 0, point: undefined };
     try {
       const point = await archive.point(number);
+      if (this.damage !== undefined && this.damage.number >= baseOf(point)) throw this.damage;
       await requireChain(archive, point, await archive.list('pieces'));
       return { archive, number, atMs: point.atMs, point };
     } catch (error) {
@@ -160,6 +164,7 @@ export class Archiver {
   private advance(from: Head, point: Point, coveredMs: number): void {
     if (this.head !== from) return;
     this.head = { archive: from.archive, number: point.number, atMs: point.atMs, point };
+    this.damage = undefined;
     this.restorableMs = coveredMs;
   }
 
