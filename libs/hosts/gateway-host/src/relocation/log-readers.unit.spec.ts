@@ -197,3 +197,17 @@ it('a standalone server opens whole if its disk stops after any write of a reloc
   }
   expect(outcomes).toEqual(new Set(['', 'q:']));
 });
+
+it('needs consent to end a history that was turned on meanwhile', () => {
+  const { cluster, client, table } = filled();
+  const { changes } = cluster.gateways.get('g1')['parts'];
+  let begin;
+  changes.request = (...call) => (begin = call);
+  cluster.operator.post('store alter default together q:');
+  cluster.advance(500);
+  delete changes.request;
+  expect(client.run('store alter default history 1h')).toBe('OK');
+  changes.request(...begin);
+  expect(cluster.operator.reply()).toMatch(/not changed.*history/);
+  expect(table().stores[0].together).not.toContain('q:');
+});

@@ -127,7 +127,10 @@ export class Relocations {
     try {
       const begun = yield* change('begin');
       const copied = begun.ok
-        ? yield* this.untilAborted(relocation.id, this.copy(procedure, routing, relocation.id))
+        ? yield* this.untilAborted(
+            relocation.id,
+            this.copy(procedure, routing, relocation.id, isForced || store.historyMs > 0),
+          )
         : new RespError(begun.reason);
       const outcome = copied instanceof RespError ? copied : yield* change('switch', copied);
       const details = {
@@ -199,10 +202,12 @@ export class Relocations {
   }
 
   /** Returns the time of the switch. */
-  private *copy({ caller }: Procedure, routing: RoutingTable, id: number): Task<number> {
+  private *copy({ caller }: Procedure, routing: RoutingTable, id: number, mayHaveHistory: boolean): Task<number> {
     const cancellation = (): string | undefined => {
       if (caller.monotonicMs() >= (this.running.get(id) ?? 0))
         return `the pause has exceeded ${MAX_PAUSE_MS} ms; add FORCE to accept that`;
+      if (!mayHaveHistory && (caller.store()?.historyMs ?? 0) > 0)
+        return 'a history was turned on meanwhile, and would end for the keys that move; add FORCE to accept that';
       return this.pending?.relocation.id === id ? caller.cancellation() : ABORTED;
     };
     const procedure = new Procedure({ ...caller, cancellation });
