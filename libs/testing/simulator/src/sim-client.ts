@@ -33,6 +33,7 @@ interface Unanswered {
   readonly mayWait: boolean;
   readonly start: Start;
   readonly tableVersion: number;
+  readonly switches: number | undefined;
   readonly onResult: ((result: CommandResult) => void) | undefined;
 }
 
@@ -49,6 +50,8 @@ export interface ClientSetting {
   gatewayPausedMs(): number;
   /** Returns the gateway's table version, or 0 while it has no table. */
   tableVersion(): number;
+  /** The changes of prefixes that the gateway knows of. After one, it starts a connection's commands only when the earlier ones have ended. */
+  switches?(): number;
   onFinding(text: string): void;
   onClosed(): void;
 }
@@ -86,12 +89,22 @@ export class SimClient {
     const { history, queue } = this.setting;
     const start = this.now();
     const tableVersion = this.setting.tableVersion();
+    const switches = this.setting.switches?.();
     for (const command of commands) {
       const firstId = history.takeId();
       for (let i = 1; i < command.steps.length; i++) history.takeId();
       const mayWait = mayWrite(command) && this.unansweredReads > 0;
       if (isRead(command)) this.unansweredReads++;
-      this.unanswered.push({ command, firstId, invokeMs: queue.nowMs, mayWait, start, tableVersion, onResult });
+      this.unanswered.push({
+        command,
+        firstId,
+        invokeMs: queue.nowMs,
+        mayWait,
+        start,
+        tableVersion,
+        switches,
+        onResult,
+      });
     }
     this.connection?.send(concatBytes(commands.map(encode)));
   }
@@ -116,7 +129,8 @@ export class SimClient {
       const result = interpret(answered.command, reply);
       if (result.finding !== undefined) this.setting.onFinding(`connection ${this.id}: ${result.finding}`);
       this.checkDuration(answered);
-      if (this.unanswered.at(0)?.mayWait === true) this.restart = this.now();
+      const spansSwitch = answered.switches !== this.setting.switches?.();
+      if (spansSwitch || this.unanswered.at(0)?.mayWait === true) this.restart = this.now();
       this.record(answered, result, this.setting.queue.nowMs);
     }
   }

@@ -8,7 +8,7 @@ function makeClient() {
   const queue = new EventQueue();
   const history = new History();
   const findings: string[] = [];
-  const state = { pausedMs: 0, closed: 0, sent: '' };
+  const state = { pausedMs: 0, switches: 0, closed: 0, sent: '' };
   const client = new SimClient(1, {
     queue,
     history,
@@ -16,6 +16,7 @@ function makeClient() {
     replyWithinMs: 100,
     gatewayPausedMs: () => state.pausedMs,
     tableVersion: () => 1,
+    switches: () => state.switches,
     onFinding: (text) => findings.push(text),
     onClosed: () => state.closed++,
   });
@@ -72,6 +73,18 @@ describe('simulated client', () => {
     receive(reply);
     expect(outcomes()).toEqual(['unknown']);
     expect(findings).toHaveLength(1);
+  });
+
+  it('starts a deadline when the command that was in flight at a change of prefixes has ended', () => {
+    const { send, receive, queue, state, findings } = makeClient();
+    send(get('before'));
+    state.switches++;
+    send(get('first'), get('second'));
+    for (let replies = 0; replies < 3; replies++) {
+      queue.runFor(90);
+      receive('$-1\r\n');
+    }
+    expect(findings).toEqual(['connection 1: GET second was answered after 180 ms']);
   });
 
   it('detects surplus, malformed and late replies, but allows for pauses of the gateway', () => {

@@ -170,6 +170,7 @@ export class SimCluster {
       },
       gatewayPausedMs: () => this.machine(gateway).excusedMs,
       tableVersion: () => machine.gateway?.routing?.tableVersion ?? 0,
+      switches: () => machine.gateway?.routing?.switchesOf(DEFAULT_STORE_ID) ?? 0,
       onFinding: (text) => this.find(text),
       onClosed,
     });
