@@ -3,6 +3,7 @@ import { busyWarning, machineFacts, machineText, type MachineFacts } from '../li
 import type { Resources } from '../lib/resources.js';
 import type { Result } from '../lib/result-file.js';
 import { progress } from '../lib/suite.js';
+import { cost } from './cost.js';
 import { findPeers, type FoundPeers } from './find-peers.js';
 import { latency } from './latency.js';
 import { memory } from './memory.js';
@@ -24,6 +25,7 @@ const PARTS: Readonly<Record<PartName, Part & { readonly title: string }>> = {
   start: { title: 'Start time and idle use', ...start },
   workloads: { title: 'Everyday workloads', ...workloads },
   replicated: { title: 'Three replicas', ...replicated },
+  cost: { title: 'Cost at a fixed rate', ...cost },
 };
 
 export const print = (...paragraphs: readonly string[]): void => console.log(`${paragraphs.join('\n\n')}\n`);
