@@ -12,7 +12,11 @@ export interface TimerHandle {
 
 export interface Timers {
   after(delayMs: number, callback: () => void): TimerHandle;
-  every(intervalMs: number, callback: () => void): TimerHandle;
+  /**
+   * While the process has little work, the timers may use `idleIntervalMs`, a multiple of `intervalMs`. `wasIdle` then says that
+   * a call was due only after that time.
+   */
+  every(intervalMs: number, callback: (wasIdle?: boolean) => void, idleIntervalMs?: number): TimerHandle;
   /** Runs the callback after all ready input of this event-loop turn has been handled. Batches are sent then. */
   endOfTurn(callback: () => void): void;
 }

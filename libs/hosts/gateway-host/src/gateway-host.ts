@@ -36,6 +36,7 @@ import { wireGateway, type GatewayParts } from './wiring.js';
 
 /** The interval at which the gateway checks deadlines and resumes paused connections. */
 const SWEEP_MS = 25;
+const IDLE_SWEEP_MS = 50;
 
 /**
  * A gateway reads client commands, sends each one to the primary of its keys and writes the replies in command order.
@@ -206,7 +207,11 @@ export class GatewayHost {
       if (status === 'connected') router.lost.onReconnect(clock.monotonicMs());
       else router.onDisconnect();
     });
-    this.sweepTimer = timers.every(SWEEP_MS, () => this.sweep(clock.monotonicMs()));
+    this.sweepTimer = timers.every(
+      SWEEP_MS,
+      (wasIdle) => this.sweep(clock.monotonicMs(), wasIdle === true ? IDLE_SWEEP_MS : SWEEP_MS),
+      IDLE_SWEEP_MS,
+    );
     member.start();
   }
 
@@ -335,7 +340,7 @@ export class GatewayHost {
     this.parts.connections.receive(session, chunk);
   }
 
-  private sweep(nowMs: number): void {
+  private sweep(nowMs: number, intervalMs: number): void {
     const { router, nearFilters, waits, connections, member } = this.parts;
     const { isStopping } = this.lifecycle;
     member.onTick(nowMs);
@@ -344,7 +349,7 @@ export class GatewayHost {
     for (const [nodeId, link] of router.links.byNode) link.isNodeBusy = member.extensions.isBusy(nodeId, nowMs);
     router.sweep(nowMs, extensionMs);
     this.info.tick(nowMs);
-    this.parts.diagnostics.tick(nowMs, SWEEP_MS);
+    this.parts.diagnostics.tick(nowMs, intervalMs);
     if (!isStopping) this.view.sweep(nowMs);
     if (!isStopping) nearFilters.step(nowMs);
     waits.step(nowMs, isStopping);

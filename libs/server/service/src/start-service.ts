@@ -14,14 +14,7 @@ import { LuaScripts } from '#libs/adapters/scripts-lua';
 import { SnowballStemmers } from '#libs/adapters/stemmers-snowball';
 import { MetricsRegistry } from '#libs/adapters/metrics-prom';
 import { browserGuard, REST_APPLICATION_OPTIONS } from '#libs/server/rest';
-import {
-  CoalescedTimers,
-  SystemClock,
-  SystemProcessUsage,
-  SystemRng,
-  SystemTimers,
-  TcpDialer,
-} from '#libs/adapters/runtime-node';
+import { CoalescedTimers, SystemClock, SystemProcessUsage, SystemRng, TcpDialer } from '#libs/adapters/runtime-node';
 import { createTelemetry, type ManagedTelemetry } from '#libs/adapters/telemetry-otel';
 import { DiskReserve, ReservedDisk } from '#libs/durability/disk-reserve';
 import { VolatileDisk } from '#libs/durability/volatile-disk';
@@ -119,8 +112,7 @@ export async function startService(
   const orderedPorts = isStorage ? orderedPortsOf(config, definition.role, logger) : {};
   const digests = isStorage ? await loadDigests() : undefined;
   const settings = new RuntimeConfig(config);
-  // A coordinator has few periodic tasks, so a common beat would wake it more often.
-  const timers = definition.role === 'coordinator' ? new SystemTimers() : new CoalescedTimers();
+  const timers = new CoalescedTimers();
   const tracing = { ...telemetryOptions(config, definition.role, nodeId), logger };
   const telemetry = await createTelemetry(tracing, definition.traceExporter);
   const clock = definition.clock ?? new SystemClock();

@@ -103,7 +103,7 @@ export function watchBufferGarbage(
   });
   const handles = [
     timers.every(CHECK_INTERVAL_MS, () => garbage.check()),
-    timers.every(SURGE_INTERVAL_MS, () => garbage.checkSurge()),
+    timers.every(SURGE_INTERVAL_MS, () => garbage.checkSurge(), CHECK_INTERVAL_MS),
   ];
   return () => handles.forEach((handle) => handle.cancel());
 }
