@@ -155,11 +155,13 @@ export class Relocations {
   }
 
   /** A gateway serves clients before the table lists it as reachable. A relocation of its own would count as abandoned until then. */
-  private *joined({ caller }: Procedure): Task<RoutingTable> {
+  private *joined(procedure: Procedure): Task<RoutingTable> {
+    const { caller } = procedure;
     for (const endMs = caller.monotonicMs() + JOINING.maxMs; caller.monotonicMs() < endMs;) {
       const routing = this.parts.routing();
       if (routing?.reachable[routing.nodeIndexOf(this.parts.options.nodeId)] === 1) return routing;
       yield* caller.pause(JOINING.pollMs);
+      procedure.check();
     }
     throw new RespError(`${UNCHANGED} the gateway has not joined the cluster yet`);
   }
@@ -214,7 +216,10 @@ export class Relocations {
     const endMs = caller.monotonicMs() + SETTLING.maxMs;
     const isUnsettled = (): Task<boolean> =>
       waitFor((done) => this.askUnsettled([id], (rows, silent) => done(rows.length + silent.length > 0)));
-    while ((yield* isUnsettled()) && caller.monotonicMs() < endMs) yield* caller.pause(SETTLING.pollMs);
+    while ((yield* isUnsettled()) && caller.monotonicMs() < endMs) {
+      yield* caller.pause(SETTLING.pollMs);
+      procedure.check();
+    }
     const steps = new RelocationSteps(procedure, routing, this.parts.options.maxValueBytes);
     yield* steps.copy(id);
     const owners = [...new Set(routing.table.partitions.flatMap((partition) => partition.owners))];

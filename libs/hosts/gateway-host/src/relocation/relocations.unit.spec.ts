@@ -186,3 +186,12 @@ describe('a change of prefixes under faults', () => {
     expect(cluster.alter('notogether force')).toMatch(/do not fit/);
   });
 });
+
+it('ends a change of prefixes if its gateway stops before it has joined', () => {
+  const cluster = new RelocatingCluster();
+  const gateway = cluster.gateways.get('g1');
+  gateway.routing.reachable[gateway.routing.nodeIndexOf('g1')] = 0;
+  expect(cluster.operator.call('store alter default together q:')).toBe('');
+  gateway.stop(() => undefined);
+  expect(cluster.operator.reply()).toContain('shutting down');
+});
