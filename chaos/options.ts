@@ -81,10 +81,10 @@ Transfers between accounts in different partitions must keep their sum in every 
   --help               this text
 
   --production         measure the availability of the recommended setup: three NATS servers, logins, and a durable store
-                       with history. Faults come one at a time. It needs Linux. The defaults become ${PRODUCTION_PRESET.minutes} minutes and
-                       ${PRODUCTION_PRESET.keys} keys, and --faults selects among
-                       ${STEP_NAMES.slice(0, 7).join(', ')},
-                       ${STEP_NAMES.slice(7, -ILLNESS_STEPS.length).join(', ')},
+                       with history and an archive. Faults come one at a time. It needs Linux. The defaults become
+                       ${PRODUCTION_PRESET.minutes} minutes and ${PRODUCTION_PRESET.keys} keys, and --faults selects among
+                       ${STEP_NAMES.slice(0, 8).join(', ')},
+                       ${STEP_NAMES.slice(8, -ILLNESS_STEPS.length).join(', ')},
                        ${ILLNESS_STEPS.join(', ')}
                        (all); illnesses selects that last line, whose disk faults are skipped without a C compiler
   --rate <n>           with --production: requests per second (${PRODUCTION_PRESET.rate})

@@ -13,10 +13,12 @@ import { whenSettled } from './cluster/settled.js';
 import { whenWhole } from './cluster/whole.js';
 import { verify } from './verify/verify.js';
 import { reportText } from './verify/report.js';
+import { ChaosConnection } from './load/chaos-connection.js';
 import { type Client, pinnedClients } from './load/client.js';
 import { Load } from './load/load.js';
 import { keyNames, Workload } from './load/operation.js';
 import { Recorder } from './load/recorder.js';
+import { RestConnection } from './load/rest-connection.js';
 import { StallWatch } from './load/running-time.js';
 import { TransferLoad } from './load/transfer-load.js';
 import { episodesOf, episodesWithGatewayKills } from './nemesis/draw-episode.js';
@@ -62,7 +64,11 @@ export async function runChaos(options: ChaosOptions, isPrivileged: boolean, res
   await cluster.start(level, exposuresOf(options.production?.steps ?? [], cluster.cast));
   await createPressureStores(cluster.addressOf(cluster.cast.gateways[0]), faults);
   if (faults.includes('raise')) await createWideStore(cluster);
-  if (cluster.isProduction) await whenSettled(cluster);
+  if (cluster.isProduction) {
+    await whenSettled(cluster);
+    cluster.archiver.start();
+    await cluster.archiver.pointAfter(0);
+  }
   progress('the cluster is ready');
 
   const recorder = new Recorder(level);
@@ -74,6 +80,7 @@ export async function runChaos(options: ChaosOptions, isPrivileged: boolean, res
   const production = beginProduction?.({ cluster, journal, nowMs: () => recorder.nowMs() });
   const { findings, notes } = await runLoadAndFaults(options, { cluster, recorder, nemesis, production });
   stalls.stop();
+  if (production !== undefined) findings.push(...(await production.compareArchive(resources)));
   if (options.carrier) {
     const carrier = await checkCarrier(cluster, world);
     findings.push(...carrier.findings);
@@ -140,7 +147,13 @@ async function runLoadAndFaults(
   const load = new Load(
     recorder,
     new Workload(rng.fork('workload'), names),
-    clientsFor('operations', clients),
+    [
+      { clients: clientsFor('operations', clients), open: (gateway) => ChaosConnection.open(gateway, recorder) },
+      {
+        clients: production?.clientsFor('rest', addresses.length) ?? [],
+        open: (gateway) => RestConnection.open(gateway, recorder),
+      },
+    ],
     rng.fork('load'),
   );
   const transferLoad =

@@ -10,6 +10,7 @@ import type { Level } from '#libs/testing/linearizability';
 import { ClusterView, type RingReply } from '../../bench/lib/cluster-view.js';
 import { metricOf } from '../../bench/lib/metrics.js';
 import { ROOT } from '../../bench/lib/root.js';
+import { Archiver } from '../archive/archiver.js';
 import { type Cure, type Exposure, IllnessInjector } from '../illness/illness-injector.js';
 import type { Illness } from '../illness/illness.js';
 import type { Address } from '../load/client.js';
@@ -57,6 +58,8 @@ export const PRODUCTION_FLAGS = ['--durable', 'true', '--history', '24h'];
 export class ChaosCluster {
   readonly isProduction: boolean;
   readonly cast: Cast;
+  /** Only a production run starts it. */
+  readonly archiver: Archiver;
   /** Describes each process that exited unexpectedly. */
   readonly unexpectedExits: string[] = [];
   private readonly processes = new Map<string, ClusterProcess>();
@@ -88,6 +91,9 @@ export class ChaosCluster {
     };
     this.folders = { data: join(folder, 'nodes'), logs: join(folder, 'logs'), run: join(folder, 'run') };
     for (const each of Object.values(this.folders)) mkdirSync(each, { recursive: true });
+    this.archiver = new Archiver(this.dataFolderOf('archive'), join(this.folders.logs, 'archiver.log'), () =>
+      this.cast.gateways.map((id) => this.addressOf(id)),
+    );
     this.options = {
       ...size,
       name: 'chaos',
@@ -162,8 +168,8 @@ export class ChaosCluster {
     return found;
   }
 
-  addressOf(gateway: string): Address {
-    return { host: this.world.hostOf(gateway), port: this.of(gateway).ports.resp, password: this.password };
+  addressOf(gateway: string, protocol: 'resp' | 'http' = 'resp'): Address {
+    return { host: this.world.hostOf(gateway), port: this.of(gateway).ports[protocol], password: this.password };
   }
 
   /** Reads the ring through the first gateway that replies. Throws if none does. */
@@ -237,6 +243,7 @@ export class ChaosCluster {
 
   /** Kills all processes, including paused ones. */
   async end(): Promise<void> {
+    await this.archiver.end();
     await Promise.all([...this.processes.values()].map((one) => one.kill()));
     this.illnesses?.close();
   }
@@ -248,6 +255,7 @@ export class ChaosCluster {
 
   /** Only sends signals, for when this program must exit without waiting. */
   endAtOnce(): void {
+    void this.archiver.end();
     for (const one of this.processes.values()) void one.kill();
   }
 

@@ -12,8 +12,8 @@ import { afterRunning } from './running-time.js';
 export const PATIENCE_MS = 25_000;
 const CONNECT_LIMIT_MS = 5_000;
 
-const LOST: Classified = { outcome: 'unknown', reason: CONNECTION_LOST };
-const UNANSWERED: Classified = {
+export const LOST: Classified = { outcome: 'unknown', reason: CONNECTION_LOST };
+export const UNANSWERED: Classified = {
   outcome: 'unknown',
   reason: 'no answer',
   defect: `no answer within ${PATIENCE_MS / 1_000} s`,

@@ -4,13 +4,26 @@
  * operation and tries again.
  */
 import type { SimRng } from '#libs/testing/simulator';
-import { ChaosConnection } from './chaos-connection.js';
-import { type Client, NOT_CONNECTED } from './client.js';
-import type { Workload } from './operation.js';
+import { type Client, NOT_CONNECTED, type OnEnd, type Open } from './client.js';
+import type { Operation, Workload } from './operation.js';
 import type { Recorder } from './recorder.js';
 
 /** The most operations that a client without a schedule has in flight. */
 const MAX_PIPELINE = 6;
+
+export interface Connection {
+  /** Whether it takes further operations. */
+  readonly isOpen: boolean;
+  readonly isIdle: boolean;
+  perform(operations: readonly Operation[], track: () => OnEnd): Promise<void>;
+  close(): void;
+}
+
+/** The clients of one protocol. */
+export interface ClientGroup {
+  readonly clients: readonly Client[];
+  readonly open: Open<Connection>;
+}
 
 export class Load {
   private isStopped = false;
@@ -19,10 +32,12 @@ export class Load {
   constructor(
     private readonly recorder: Recorder,
     private readonly workload: Workload,
-    clients: readonly Client[],
+    groups: readonly ClientGroup[],
     rng: SimRng,
   ) {
-    this.clients = clients.map((client, i) => this.work(client, rng.fork(`client ${i}`)));
+    this.clients = groups.flatMap(({ clients, open }) =>
+      clients.map((client, i) => this.work(client, open, rng.fork(`client ${i}`))),
+    );
   }
 
   /** Resolves once every operation has a reply or has been given up. */
@@ -31,23 +46,25 @@ export class Load {
     await Promise.all(this.clients);
   }
 
-  private async work(client: Client, rng: SimRng): Promise<void> {
-    let connection: ChaosConnection | undefined;
-    let answered: Promise<void> | undefined;
+  private async work(client: Client, open: Open<Connection>, rng: SimRng): Promise<void> {
+    let connection: Connection | undefined;
+    const pending = new Set<Promise<unknown>>();
     for (; !this.isStopped; await client.pause()) {
       if (connection?.isIdle === true && client.shouldReconnect) connection.close();
-      if (connection?.isOpen !== true)
-        connection = await client.connect((gateway) => ChaosConnection.open(gateway, this.recorder));
+      if (connection?.isOpen !== true) connection = await client.connect(open);
       if (connection === undefined) {
         this.refused();
         continue;
       }
       const count = client.isScheduled ? 1 : 1 + rng.below(MAX_PIPELINE);
       const operations = Array.from({ length: count }, () => this.workload.next());
-      answered = connection.perform(operations, () => client.track());
+      const answered: Promise<unknown> = connection
+        .perform(operations, () => client.track())
+        .then(() => pending.delete(answered));
+      pending.add(answered);
       if (!client.isScheduled) await answered;
     }
-    await answered;
+    await Promise.all(pending);
     connection?.close();
   }
 

@@ -45,12 +45,17 @@ export type Cut = (typeof CUTS)[number];
 export const IO_WAYS = ['writes', 'syncs', 'both'] as const;
 export type IoWay = (typeof IO_WAYS)[number];
 
+/** `gather` gives the store TOGETHER prefixes, and `spread` removes them. */
+export type PrefixWay = 'gather' | 'spread';
+
 export type FaultAction =
   | { readonly kind: 'kill' | 'pause' | 'disk' | 'join' | 'overload' | 'memory' }
   /** Restarts the targets in order, each after the previous one has caught up. Only a production run has this fault. */
   | { readonly kind: 'roll' }
-  /** Only a production run has this fault. */
+  /** Only a production run has these three faults. */
   | { readonly kind: 'ill'; readonly illness: Illness }
+  | { readonly kind: 'prefixes'; readonly way: PrefixWay }
+  | { readonly kind: 'archiver' }
   | { readonly kind: 'nats'; readonly way: 'kill' | 'pause' }
   | { readonly kind: 'partition' | 'carrier' | 'bus'; readonly way: Cut }
   | { readonly kind: 'io'; readonly way: IoWay }
@@ -107,6 +112,10 @@ export function describeFault(fault: Fault): string {
       return `raise the replication factor, and ${fault.way === 'kill' ? `kill ${who} after` : 'wait'} ${lasting}`;
     case 'ill':
       return `${who} for ${lasting}: ${SYMPTOMS[fault.illness].text}`;
+    case 'prefixes':
+      return `${fault.way === 'gather' ? 'add' : 'remove'} TOGETHER prefixes through ${who}`;
+    case 'archiver':
+      return `kill the archiver, down for ${lasting}`;
     case 'roll':
       return `restart ${fault.targets.length} processes in turn`;
     case 'overload':

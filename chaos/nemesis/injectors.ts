@@ -12,6 +12,7 @@ import { overloaded } from '../pressure/overload.js';
 import { failCalls, injectedIn } from '../world/io-errors.js';
 import type { Link } from '../world/world.js';
 import { type Fault, type IoWay, NATS } from './fault.js';
+import { changePrefixes } from './prefixes.js';
 import { raiseFactor } from './raise.js';
 import { type Heal, NotDone, type Scene } from './scene.js';
 
@@ -72,6 +73,17 @@ export const INJECTORS: Readonly<Record<Fault['kind'], Injector>> = {
   },
   ill: (fault, scene) =>
     ill(readyOnes(fault.targets, scene)[0], fault.kind === 'ill' ? fault.illness : 'slow-cpu', scene),
+  prefixes: async (fault, scene) => {
+    await changePrefixes(fault.targets[0], fault.kind === 'prefixes' ? fault.way : 'gather', scene);
+    return async () => undefined;
+  },
+  archiver: async (_fault, { cluster: { archiver } }) => {
+    await archiver.kill();
+    return () => {
+      archiver.start();
+      return archiver.pointAfter(Date.now());
+    };
+  },
   busy: (fault, scene) =>
     keptBusy(readyOnes(fault.targets, scene)[0], fault.kind === 'busy' ? fault.way : 'node', scene),
   raise: async (fault, scene) => {

@@ -3,13 +3,15 @@
  * drop a Pub/Sub message or fail a WATCH.
  */
 import { RespError } from '#libs/protocol/resp';
-import { type Command, CommandClient, NoReply, type Reply } from '../../bench/lib/command-client.js';
+import { type Command, type CommandClient, NoReply, type Reply } from '../../bench/lib/command-client.js';
 import { Xorshift } from '../../bench/lib/xorshift.js';
 import type { Activity } from '../../bench/soak/activity.js';
 import { collections, expiries, scripts, strings } from '../../bench/soak/data-activities.js';
 import { Session, WrongValue } from '../../bench/soak/session.js';
 import { classifyError } from '../load/classify.js';
-import { type Address, type Client, CONNECTION_LOST } from '../load/client.js';
+import { type Client, CONNECTION_LOST } from '../load/client.js';
+import { loggedIn } from '../load/logged-in.js';
+import { records } from './records.js';
 
 /** Longer than a fault. Without a timeout, the pop would hang after a push that failed. */
 const POP_SECONDS = 20;
@@ -30,7 +32,7 @@ const queues: Activity = async (session) => {
   };
 };
 
-const ACTIVITIES = { strings, expiries, collections, scripts, queues };
+const ACTIVITIES = { strings, expiries, collections, scripts, queues, records };
 export type ActivityName = keyof typeof ACTIVITIES;
 
 const MAX_FINDINGS = 10;
@@ -108,17 +110,5 @@ export class ActivityLoad {
         session.close();
       }
     }
-  }
-}
-
-async function loggedIn(gateway: Address): Promise<CommandClient | undefined> {
-  let connection: CommandClient | undefined;
-  try {
-    connection = await CommandClient.connect(gateway);
-    if (gateway.password !== undefined) await connection.call('AUTH', gateway.password);
-    return connection;
-  } catch {
-    connection?.close();
-    return undefined;
   }
 }

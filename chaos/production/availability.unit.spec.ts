@@ -75,7 +75,11 @@ describe('the figures', () => {
       const { availability, journal } = withFault('pause');
       for (let i = 0; i < successes; i++) availability.record(due(i), i + 1, undefined);
       availability.record(due(10_000), 13_000, 'TIMEOUT no reply');
-      const figures = figuresOf({ seconds: 30, availability, journal, readings: [] }, CLEAN);
+      const historyReads = { correct: 1, endedByMove: 0, wrong: 0 };
+      const figures = figuresOf(
+        { seconds: 30, availability, journal, readings: [], historyReads, archive: undefined },
+        CLEAN,
+      );
       expect(demandsOf(figures)[0]).toMatchObject({ isMet, measured: isMet ? '99.9900 %' : '99.9899 %' });
       expect(figuresText(figures)).toContain('longest latency: 3.00 s (10.00 s to 20.00 s: pause gateway-1');
     },

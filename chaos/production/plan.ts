@@ -8,15 +8,21 @@ import { BUSIEST_NATS, type Episode, type Fault, FOLLOWER, LEADER } from '../nem
 /** A step with the name of an illness hits a storage node. */
 export const ILLNESS_STEPS = [...ILLNESSES, 'hung-leader-disk', 'slow-nats'] as const;
 
-/** In the order in which they run. */
+/**
+ * In the order in which they run. An hour repeats the first four. The archiver reads the whole store after a change of prefixes,
+ * so those come early: the final restore then depends on the points that were taken during the other faults.
+ */
 export const STEP_NAMES = [
   'kill-storage',
+  'kill-archiver',
   'pause-nats',
   'kill-leader',
+  'gather-keys',
   'pause-gateway',
   'join',
   'kill-nats',
   'pause-storage',
+  'spread-keys',
   'kill-gateway',
   'pause-leader',
   'drain',
@@ -115,6 +121,12 @@ export class Plan {
       case 'kill-follower':
       case 'pause-follower':
         return signal(FOLLOWER);
+      case 'kill-archiver':
+        return { kind: 'archiver', targets: [], ...timing };
+      case 'gather-keys':
+        return { kind: 'prefixes', way: 'gather', targets: gateways.slice(0, 1), delayMs: 0, lastsMs: 0 };
+      case 'spread-keys':
+        return { kind: 'prefixes', way: 'spread', targets: gateways.slice(-1), delayMs: 0, lastsMs: 0 };
       case 'join':
         return { kind: 'join', targets: [newcomer], ...timing };
       case 'drain':

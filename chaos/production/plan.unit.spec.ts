@@ -15,7 +15,18 @@ describe('Plan', () => {
       ['n', 'leader', 'follower', 's', 'g'].map((role) => `${kind} ${role}`),
     );
     const illnesses = [...ILLNESSES.map(() => 'ill s'), 'ill leader', 'ill busiest'];
-    expect(faults.sort()).toEqual([...signals, ...illnesses, 'join s', 'drain s', 'roll nnncccsssgg'].sort());
+    expect(faults.sort()).toEqual(
+      [
+        ...signals,
+        ...illnesses,
+        'archiver ',
+        'prefixes g',
+        'prefixes g',
+        'join s',
+        'drain s',
+        'roll nnncccsssgg',
+      ].sort(),
+    );
   });
 
   it.each(ILLNESSES)('gives %s to exactly the storage nodes that are prepared for it', (illness) => {

@@ -1,4 +1,4 @@
-/** What `--production` adds to a run: scheduled clients, the soak test's activities and samples, and the figures. */
+/** What `--production` adds to a run: scheduled clients, the soak test's activities and samples, history reads, the restore and the figures. */
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -9,10 +9,14 @@ import { writeResult } from '../../bench/lib/result-file.js';
 import { progress } from '../../bench/lib/suite.js';
 import { preloadProbe, type Subject } from '../../bench/soak/deployment.js';
 import { samplesOf } from '../../bench/soak/sample.js';
+import { type ArchiveFigures, checkArchive } from '../archive/check-archive.js';
 import { type ChaosCluster, PRODUCTION_FLAGS } from '../cluster/chaos-cluster.js';
+import { HistoryCheck } from '../history/history-check.js';
+import { HistoryLoad } from '../history/history-load.js';
 import type { Client } from '../load/client.js';
 import type { Episode } from '../nemesis/fault.js';
 import type { Journal } from '../nemesis/journal.js';
+import { prefixChangesIn } from '../nemesis/prefixes.js';
 import { type ChaosOptions, type ProductionOptions, repetitionOf } from '../options.js';
 import type { Verdict } from '../verify/verify.js';
 import { ActivityLoad } from './activity-load.js';
@@ -23,11 +27,14 @@ import { demandsOf, figuresOf, figuresText, progressText } from './report.js';
 import { ScheduledClient, type Surroundings } from './scheduled-client.js';
 
 /**
- * Each part's share of the requests. Only `operations` sends without waiting for replies. The other parts have small shares,
- * so that they catch up soon after a pause.
+ * Each part's share of the requests. Only `operations` and `rest` send without waiting for replies. The other parts have small
+ * shares, so that they catch up soon after a pause.
  */
 const SHARES = {
-  operations: 0.75,
+  operations: 0.64,
+  rest: 0.05,
+  history: 0.05,
+  records: 0.01,
   strings: 0.07,
   expiries: 0.05,
   collections: 0.07,
@@ -35,6 +42,8 @@ const SHARES = {
   queues: 0.02,
   transfers: 0.03,
 };
+/** Each waits for its replies, which come from a disk. Fewer clients would fall behind their schedule. */
+const HISTORY_CLIENTS = 8;
 const PROGRESS_MS = 60_000;
 /** Each sample costs every service a full garbage collection. */
 const SAMPLE_MS = 30_000;
@@ -58,6 +67,9 @@ export class ProductionRun {
   private readonly availability: Availability;
   private readonly plan: Plan;
   private readonly activities: ActivityLoad;
+  private readonly historyCheck = new HistoryCheck(() => this.lastMoveMs());
+  private readonly historyLoad: HistoryLoad;
+  private archive: ArchiveFigures | undefined;
   private readonly readings: Reading[] = [];
   private readonly timers: NodeJS.Timeout[];
   private sampling = Promise.resolve();
@@ -72,6 +84,11 @@ export class ProductionRun {
     this.availability = new Availability(journal, nowMs());
     this.plan = new Plan(cluster.cast, cluster.bus, new SimRng(setup.options.seed).fork('plan'));
     this.activities = new ActivityLoad((name) => this.clientsFor(name, cluster.cast.gateways.length), nowMs);
+    this.historyLoad = new HistoryLoad(
+      this.clientsFor('history', HISTORY_CLIENTS),
+      this.historyCheck,
+      new SimRng(setup.options.seed).fork('history'),
+    );
     const showProgress = (): void =>
       progress(`minute ${Math.round(nowMs() / 60_000)}: ${progressText(this.availability.total)}`);
     this.timers = [
@@ -95,10 +112,11 @@ export class ProductionRun {
   clientsFor(part: keyof typeof SHARES, count: number): Client[] {
     const { cluster, nowMs } = this.stage;
     const { gateways } = cluster.cast;
+    const protocol = part === 'rest' ? 'http' : 'resp';
     const surroundings: Surroundings = {
       nowMs,
       sleep: (ms) => sleep(ms),
-      addressOf: (id) => (cluster.of(id).state === 'ready' ? cluster.addressOf(id) : undefined),
+      addressOf: (id) => (this.isOffered(id) ? cluster.addressOf(id, protocol) : undefined),
       record: (request, failure) => this.record({ ...request, part }, failure),
     };
     const spacingMs = 1_000 / (this.setup.production.rate * SHARES[part]);
@@ -124,19 +142,31 @@ export class ProductionRun {
     this.seconds = nowMs() / 1_000;
     this.availability.endGap(nowMs());
     for (const timer of this.timers) clearInterval(timer);
-    const findings = await this.activities.stop();
+    const [ofActivities] = await Promise.all([this.activities.stop(), this.historyLoad.stop()]);
+    const findings = [...ofActivities, ...this.historyCheck.findings];
+    if (this.historyCheck.counts.correct === 0) findings.push('no history read succeeded');
+    if (!this.availability.byPart.get('rest')?.succeeded) findings.push('no REST request succeeded');
     await this.sampling;
     const done = journal.entries.flatMap(({ spared }, i) => (spared === undefined ? [this.plan.begun[i]] : []));
     const missed = this.setup.production.steps.filter((step) => !done.includes(step));
     return missed.length === 0 ? findings : [...findings, `never done, though asked for: ${missed.join(', ')}`];
   }
 
+  /** Call this after all load has stopped. Returns the findings. */
+  async compareArchive(resources: Resources): Promise<string[]> {
+    progress('the archive is restored and compared');
+    const { figures, findings } = await checkArchive(this.stage.cluster, resources);
+    this.archive = figures;
+    return findings;
+  }
+
   /** Writes the result file, and returns the text for the report. */
   async conclude(verdict: Verdict, longestStallMs: number): Promise<string> {
     const { options, production, machine, startedAt } = this.setup;
     const { cluster, journal } = this.stage;
-    const { seconds, availability, readings } = this;
-    const figures = figuresOf({ seconds, availability, journal, readings }, verdict);
+    const { seconds, availability, readings, archive } = this;
+    const historyReads = this.historyCheck.counts;
+    const figures = figuresOf({ seconds, availability, journal, readings, historyReads, archive }, verdict);
     const { results, faults: _faults, ...chosen } = options;
     const store = await cluster.ask((view) => view.store('default')).catch(() => undefined);
     const settings = { ...chosen, natsServers: cluster.bus.length, serviceFlags: PRODUCTION_FLAGS, store };
@@ -146,6 +176,17 @@ export class ProductionRun {
     return [machineText(machine), busyWarning(machine), figuresText(figures), `written: ${files.join(', ')}`]
       .filter((text) => text !== undefined)
       .join('\n\n');
+  }
+
+  /** The kernel still accepts connections for a killed gateway until its process is gone. */
+  private isOffered(gateway: string): boolean {
+    const { state, stopping } = this.stage.cluster.of(gateway);
+    return state === 'ready' && !(stopping && this.stage.journal.entries.at(-1)?.fault.kind === 'kill');
+  }
+
+  private lastMoveMs(): number | undefined {
+    const change = prefixChangesIn(this.stage.journal).at(-1);
+    return change && Date.now() - this.stage.nowMs() + change.healedMs;
   }
 
   private record(request: Request, failure: string | undefined): void {

@@ -3,7 +3,10 @@ import { atLeast, type Demand, demandsText, none } from '../../bench/lib/demands
 import { formatCount, formatFixed, formatPercent, formatTable, left, right } from '../../bench/lib/table.js';
 import { GAUGES } from '../../bench/soak/gauges.js';
 import { FORMATS } from '../../bench/soak/report.js';
+import type { ArchiveFigures } from '../archive/check-archive.js';
+import type { HistoryCounts } from '../history/history-check.js';
 import { describeEntry, type Journal } from '../nemesis/journal.js';
+import { KEYS_MOVED, prefixChangesIn } from '../nemesis/prefixes.js';
 import type { Verdict } from '../verify/verify.js';
 import type { Availability, Tally } from './availability.js';
 import { growthByRole, type Reading, type RoleGrowth } from './growth.js';
@@ -20,6 +23,10 @@ export interface Figures {
   readonly byPart: Readonly<Record<string, Tally>>;
   readonly verdict: Verdict;
   readonly growth: readonly RoleGrowth[];
+  /** For each change of prefixes. */
+  readonly keysMoved: readonly number[];
+  readonly historyReads: HistoryCounts;
+  readonly archive: ArchiveFigures | undefined;
 }
 
 interface Measured {
@@ -27,9 +34,14 @@ interface Measured {
   readonly availability: Availability;
   readonly journal: Journal;
   readonly readings: readonly Reading[];
+  readonly historyReads: HistoryCounts;
+  readonly archive: ArchiveFigures | undefined;
 }
 
-export function figuresOf({ seconds, availability, journal, readings }: Measured, verdict: Verdict): Figures {
+export function figuresOf(
+  { seconds, availability, journal, readings, historyReads, archive }: Measured,
+  verdict: Verdict,
+): Figures {
   const { total, latencies } = availability;
   const [p50, p99, p999] = [50, 99, 99.9].map((percent) => latencies.percentileMs(percent));
   return {
@@ -45,6 +57,9 @@ export function figuresOf({ seconds, availability, journal, readings }: Measured
     byPart: Object.fromEntries(availability.byPart),
     verdict,
     growth: growthByRole(readings),
+    keysMoved: prefixChangesIn(journal).map(({ effects }) => effects[KEYS_MOVED] ?? 0),
+    historyReads,
+    archive,
   };
 }
 
@@ -82,6 +97,8 @@ export function figuresText(figures: Figures): string {
   return [
     summaryText(figures),
     partsTable(figures),
+    historyText(figures),
+    ...(figures.archive === undefined ? [] : [archiveText(figures.archive)]),
     faultsTable(figures),
     growthTable(figures),
     demandsText(demandsOf(figures)),
@@ -98,6 +115,25 @@ function summaryText({ seconds, total, succeededShare, promptShare, latencyMs, b
     `latency from the time at which a request was due: ${percentiles.join(', ')}`,
     `longest latency: ${longest('longestLatencyMs')}`,
     `longest time without any success: ${longest('longestGapMs')}`,
+  ].join('\n');
+}
+
+function historyText({ historyReads: { correct, endedByMove, wrong } }: Figures): string {
+  return `history reads: ${formatCount(correct)} correct, ${formatCount(wrong)} wrong, and ${formatCount(endedByMove)} from before their key moved`;
+}
+
+function archiveText({ points, longestIntervalMs, kills, comparison }: ArchiveFigures): string {
+  const head = `archive: ${formatCount(points)} points, at most ${duration(longestIntervalMs)} apart; kills of the archiver: ${kills}`;
+  if (comparison === undefined) return `${head}\nrestore: not compared`;
+  const { keys, keysByType, keysWithExpiry, missing, extra, different } = comparison;
+  const listed = (counts: Readonly<Record<string, number>>): string =>
+    Object.entries(counts)
+      .map(([name, count]) => `${name} ${formatCount(count)}`)
+      .join(', ');
+  return [
+    head,
+    `final read: ${formatCount(keys)} keys (${listed(keysByType)}), ${formatCount(keysWithExpiry)} with an expiry`,
+    `restored keys: ${listed({ missing, extra, different })}`,
   ].join('\n');
 }
 
