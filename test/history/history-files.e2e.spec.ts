@@ -105,6 +105,8 @@ it('removes expired versions from the files, beside a longer history, and an end
   await untilBegun('other');
   const [kept] = await fill(1_000, 'other');
   const [deleted] = await fill(20_000);
+  const filledMs = Date.now();
+  await until('the values are older than the retention', () => Date.now() > filledMs + 4_000);
   expect(await run('DEL', ...KEYS)).toBe(KEYS.length);
   await untilGone(deleted);
   await until('the space is free', () => bytesIn(folder) < 2 * MIB);

@@ -12,6 +12,7 @@ import { HistoryWrites } from './history-writes.js';
 import type { Run } from './layers/extent.js';
 import { RunMerge } from './layers/run-merge.js';
 import { ShardTrim, type ShardTrimParts, type TrimPlan } from './layers/shard-trim.js';
+import { neededBytesOf } from './needed-bytes.js';
 import { FLUSH_BYTES } from './shard-flushes.js';
 import { ShardWriter } from './shard-writer.js';
 import type { ShardHistory, StoreHistory } from './store-history.js';
@@ -26,6 +27,8 @@ const TRANSFER_MS = 10_000;
 /** A shard is trimmed once this share of what must be rewritten is due. Any trim costs as much as rewriting `TRIM_COST_BYTES`. */
 const WORTHWHILE_SHARE = 1 / 4;
 const TRIM_COST_BYTES = 64 * 1024;
+/** A deletion is small, but frees an old value. So a shard is also trimmed once all of it is due, if the base is this many times the store's size. */
+const SHRUNK_FACTOR = 4;
 /** Otherwise, versions may be overdue by this share of the retention, or by the time of rewriting the history at this rate. */
 const OVERDUE_SHARE = 1 / 16;
 const IDLE_REWRITE_BYTES_PER_MS = 256;
@@ -62,6 +65,7 @@ interface Visit {
   readonly forcedMs: number;
   /** The start of the retention. */
   readonly retainedMs: number;
+  readonly hasShrunk: boolean;
   convertedBytes: number;
   hasErased: boolean;
   /** Returns the earliest time that a restore needs. */
@@ -151,6 +155,7 @@ export class HistoryPruner {
   private plan(store: StoreHistory, definition: StoreDefinition): Visit {
     const { clock, nowMs, latestMs } = this.parts;
     const { bytes } = store;
+    const shards = this.parts.stores.byId.get(store.storeId);
     const { maxHistoryBytes } = definition;
     const historyMs = retentionAt(definition, clock.wallMs());
     const retainedMs = nowMs() - historyMs;
@@ -161,6 +166,7 @@ export class HistoryPruner {
       forcedMs,
       dueMs: Math.max(forcedMs, retainedMs),
       overdueMs: retainedMs - Math.max(OVERDUE_SHARE * historyMs, bytes / IDLE_REWRITE_BYTES_PER_MS),
+      hasShrunk: shards !== undefined && baseBytesOf(store) > SHRUNK_FACTOR * neededBytesOf(shards),
       convertedBytes: 0,
       hasErased: false,
       heldMs: () => (isHoldRespected ? store.hold.heldMs(clock.monotonicMs()) : Infinity),
@@ -177,7 +183,7 @@ export class HistoryPruner {
     const horizonMs = Math.min(visit.dueMs, visit.heldMs());
     const { oldestMs, residueMs } = shard;
     const isOverdue = Math.min(oldestMs, residueMs || Infinity) <= Math.min(overdueMs, horizonMs);
-    if (isOverdue || (oldestMs <= horizonMs && (oldestMs <= forcedMs || isWorthTrimming(shard, horizonMs)))) {
+    if (isOverdue || (oldestMs <= horizonMs && (oldestMs <= forcedMs || isWorthTrimming(shard, horizonMs, visit)))) {
       // All chains get a base together, so that each does not cause a trim of its own.
       const plan = { horizonMs, overdueMs: isOverdue ? horizonMs : overdueMs };
       return yield* this.guard(writer, this.trim(writer, plan, horizonMs, visit));
@@ -301,7 +307,8 @@ function dueBytesOf(shard: ShardHistory, horizonMs: number, flushesFreeBase: boo
   );
 }
 
-function isWorthTrimming(shard: ShardHistory, horizonMs: number): boolean {
+function isWorthTrimming(shard: ShardHistory, horizonMs: number, { hasShrunk }: Visit): boolean {
+  if (hasShrunk && shard.sum(({ toMs }) => Number(toMs > horizonMs)) === 0) return true;
   const rewritten = shard.sum(({ bytes, baseBytes, fromMs }) => (baseBytes > 0 || fromMs <= horizonMs ? bytes : 0));
   return shard.sum((extent) => extent.bytesUpTo(horizonMs)) >= WORTHWHILE_SHARE * (rewritten + TRIM_COST_BYTES);
 }

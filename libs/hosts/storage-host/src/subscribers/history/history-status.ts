@@ -12,12 +12,11 @@ import type { HistoryPruner } from './history-pruner.js';
 import type { HistoryReceiver } from './history-receiver.js';
 import type { HistoryReclaimer } from './history-reclaimer.js';
 import type { LogRecorder } from './log-recorder.js';
+import { neededBytesOf } from './needed-bytes.js';
 
 /** After one write has taken the first time, writers no longer wait for the history. After the second, its disk counts as hung. */
 const SLOW_WRITE_MS = 2_000;
 const HUNG_WRITE_MS = 15_000;
-/** About what a version takes beyond its entry in memory. It has the key twice, a time and an author. */
-const VERSION_OVERHEAD_BYTES = 48;
 
 export interface HistoryStatusParts {
   readonly disk: HistoryDisk;
@@ -75,9 +74,7 @@ export class HistoryStatus {
     const { definition, engine } = store;
     const history = historyIndex.stores.get(definition.id);
     const values = { ...NO_HISTORY };
-    let keys = 0;
     for (let partition = 0; partition < engine.partitionCount; partition++) {
-      keys += store.count(partition);
       if (history?.shards[partition].isBroken === true) values.history_damaged_shards++;
       if (history !== undefined && receiver.lacksHistory(history, partition)) values.history_awaited_shards++;
       if (!store.decides(partition)) continue;
@@ -99,7 +96,7 @@ export class HistoryStatus {
       history_cut_ms: history !== undefined && pruner.isCutShort(history, definition) ? history.floorMs : 0,
       history_repairs: history?.repairs ?? 0,
       history_lag_bytes: recorder.lagBytes,
-      history_needed_bytes: engine.usedBytes + VERSION_OVERHEAD_BYTES * keys,
+      history_needed_bytes: neededBytesOf(store),
       history_disk_bytes: this.parts.reclaimer.diskBytes,
       history_failing_nodes: Number(this.failure !== undefined),
       history_suspended_nodes: Number(pruner.tooLarge.has(definition.id)),

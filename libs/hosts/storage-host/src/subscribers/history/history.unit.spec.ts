@@ -44,6 +44,17 @@ describe('the history of a store', () => {
     expect(rig.one('history', 'gone')).toBe('*0\r\n');
   });
 
+  it('prunes large old values as soon as their deletion has left its retention period', () => {
+    const rig = new HistoryRig({ historyMs: 2_000 });
+    const keys = Array.from({ length: 200 }, (_, i) => `key${i}`);
+    for (const key of keys) rig.one('set', key, 'v'.repeat(50_000));
+    wait(rig, MINUTE);
+    expect(rig.kept.bytes).toBeGreaterThan(9 * MIB);
+    rig.run(keys.map((key) => ['del', key]));
+    rig.bench.time.advance(5_000);
+    expect(rig.kept.bytes).toBeLessThan(50_000);
+  });
+
   it('prunes entries that were flushed before its retention period', () => {
     const rig = new HistoryRig();
     rig.run(Array.from({ length: 500 }, (_, i) => ['set', `key${i}`, 'v'.repeat(100)]));
