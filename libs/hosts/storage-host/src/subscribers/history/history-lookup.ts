@@ -34,6 +34,8 @@ const MAX_READS = 256;
 const MAX_QUEUED_READS = 64 * 1024;
 /** How often and how many times a read checks whether prepared transactions have been resolved. */
 const RESOLUTION_CHECKS = { delayMs: 2, count: 250 } as const;
+/** The same for the read of one key whose history is being fetched. The wait must end well before the request's deadline. */
+const ARRIVAL_CHECKS = { delayMs: 25, count: 32 } as const;
 const BEGINNING = 'TRYAGAIN the history of the store is being begun';
 
 export interface HistoryLookupParts {
@@ -50,6 +52,8 @@ export interface HistoryLookupParts {
   latestMs(): number;
   /** Calls back once the history of earlier processes has been loaded, at once if it already is. */
   whenOpen(done: () => void): void;
+  /** Has a missing history fetched first. Returns false unless it may arrive soon. */
+  hurry(store: StoreHistory, partition: number): boolean;
   /** Runs the operations that wait for a key. */
   wake(name: string): void;
 }
@@ -237,7 +241,18 @@ export class HistoryLookup implements EntryHistory {
       else if (checksLeft === 0) done({ ok: false, error: 'TRYAGAIN the outcome of a transaction is not known yet' });
       else this.parts.timers.after(RESOLUTION_CHECKS.delayMs, () => check(checksLeft - 1));
     };
-    check(RESOLUTION_CHECKS.count);
+    this.whenArrived(store, partition, question.key === undefined ? 0 : ARRIVAL_CHECKS.count, () =>
+      check(RESOLUTION_CHECKS.count),
+    );
+  }
+
+  /** It does not wait while other reads are queued, because they may be of shards that have a history. */
+  private whenArrived(store: StoreShards, partition: number, checksLeft: number, done: () => void): void {
+    const { historyIndex, hurry, timers } = this.parts;
+    const history = historyIndex.stores.get(store.definition.id);
+    if (checksLeft === 0 || history === undefined || !hurry(history, partition) || this.queuedReads.length > 0)
+      return done();
+    timers.after(ARRIVAL_CHECKS.delayMs, () => this.whenArrived(store, partition, checksLeft - 1, done));
   }
 
   private read<T>(

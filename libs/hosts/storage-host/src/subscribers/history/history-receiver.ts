@@ -29,6 +29,8 @@ import { decodeHistoryReply, encodeHistoryRequest } from './history-messages.js'
 
 /** The most shard histories that are fetched at once. */
 const MAX_TRANSFERS = 4;
+/** Shards that a read waits for may begin until there are this many transfers. */
+const MAX_URGENT_TRANSFERS = 8;
 /** Shards that have a history leave the other transfers to those without one. */
 const MAX_EXTENSIONS = 2;
 /**
@@ -129,6 +131,19 @@ export class HistoryReceiver {
   /** Whether other owners may have more history of this node's replicas in the partition. */
   isWanted(partition: number): boolean {
     return [...this.parts.historyIndex.stores.values()].some((store) => this.lacksHistory(store, partition));
+  }
+
+  /** Fetches a missing history ahead of the others. Returns false unless it may arrive soon. */
+  hurry(routing: RoutingTable, store: StoreHistory, partition: number): boolean {
+    this.routing = routing;
+    const shard = store.shards[partition];
+    if (shard.sinceMs > 0 || !this.lacksHistory(store, partition)) return false;
+    if (this.transfers.has(shard)) return true;
+    if (this.peersOf(store, partition).length === 0) return false;
+    if (this.parts.clock.monotonicMs() < (this.tries.get(shard)?.notBeforeMs ?? 0)) return false;
+    if (this.parts.recorder.isCaughtUp && this.transfers.size < MAX_URGENT_TRANSFERS)
+      this.begin(new ShardWriter(this.parts, store, partition));
+    return true;
   }
 
   private compareNext(): void {

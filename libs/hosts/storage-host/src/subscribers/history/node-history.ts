@@ -159,6 +159,7 @@ export class NodeHistory implements EntryHistories {
       scan: new ChangeScan(layers, authors),
       whenOpen: (done) => this.whenOpen(done),
       status: this.status,
+      hurry: (store, partition) => this.state === 'open' && receiver.hurry(this.routing, store, partition),
     });
   }
 

@@ -117,6 +117,21 @@ describe('the history of a partition that a node received as a snapshot', () => 
     expect(rig.at(rig.nowMs)).toEqual(valuesOf('second'));
   });
 
+  it('answers the read of a key that was sent shortly before it arrived', () => {
+    const rig = new JoinedCluster();
+    rig.set('first');
+    const firstMs = rig.nowMs;
+    rig.wait(100);
+    rig.answer('keep');
+    rig.join();
+    const gateway = rig.bench.gateway('s3', 100, 'early');
+    gateway.post(['getat', KEYS[0], `${firstMs}`]);
+    rig.wait(200);
+    rig.bench.network.release();
+    rig.wait(500);
+    expect(gateway.replies.map((reply) => reply.text)).toEqual([valuesOf('first')[0]]);
+  });
+
   it('comes from another owner if one dies during the transfer', () => {
     const rig = new JoinedCluster();
     const firstMs = rig.fill();
