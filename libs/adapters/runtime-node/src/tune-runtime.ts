@@ -3,7 +3,7 @@ import { useNativeChecksum } from './native-checksum.js';
 import { useNativeCopy } from './native-copy.js';
 import { setV8Flags } from './v8-flags.js';
 
-/** The first Node release whose V8 knows the flags for loops, compiler jobs and external memory. */
+/** The first Node release whose V8 knows the flags for compiler jobs, workers and external memory. */
 const SINCE_NODE = 24;
 
 /**
@@ -16,9 +16,6 @@ const INLINING_FLAGS = [
   '--max-inlined-bytecode-size-cumulative=4000',
   '--max-inlined-bytecode-size-absolute=16000',
 ];
-
-/** Most loops on the request path take a few steps, so copies of their bodies only fill the instruction cache. */
-const LOOP_FLAGS = ['--no-turbo-loop-peeling', '--no-turboshaft-loop-unrolling'];
 
 /**
  * By default, V8's background threads free the working memory of finished Maglev compilations. When all cores are in use,
@@ -47,6 +44,6 @@ export function tuneRuntime({ setsFlags = true } = {}): void {
   (Module as { flushCompileCache?: () => void }).flushCompileCache?.();
   if (!setsFlags) return;
   setV8Flags(INLINING_FLAGS);
-  setV8Flags([...LOOP_FLAGS, PROMPT_COMPILER_CLEANUP_FLAG, QUIET_WORKERS_FLAG], SINCE_NODE);
+  setV8Flags([PROMPT_COMPILER_CLEANUP_FLAG, QUIET_WORKERS_FLAG], SINCE_NODE);
   setV8Flags(['--external-memory-accounted-in-global-limit'], SINCE_NODE);
 }
