@@ -301,6 +301,11 @@ describe('on a platform without a binary of LevelDB', () => {
     for (const [folder, words] of Object.entries(STORES)) {
       const server = await installed.launch(startIn(folder));
       expect(await installed.redisCli(server.respPort, ...words)).toBe('OK');
+      // A new history removes its first database and creates another, so a stop in between would leave none.
+      if (folder === 'history')
+        await until('the history has begun', async () =>
+          /^history_since_ms\n[1-9]/m.test(await installed.redisCli(server.respPort, 'STORE', 'INFO', 'default')),
+        );
       const database = join(project, folder, folder === 'tiered' ? 'values' : folder, 'CURRENT');
       await until('the database exists', () => existsSync(database));
       expect(await server.stop()).toEqual([0, null]);
