@@ -20,6 +20,7 @@ const WARM_UP_RUNS = 10;
 interface Round {
   /** By process. */
   readonly cores: Readonly<Record<string, number>>;
+  /** Both are 0 without requests. */
   readonly p50Ms: number;
   readonly p99Ms: number;
 }
@@ -48,7 +49,7 @@ async function measureRound(
   await load.end();
   const toMs = Date.now();
   const cores = members.map(({ name, pid }, i) => [name, (cpuMsOf(pid) - before[i]) / (toMs - fromMs)] as const);
-  const { p50Ms, p99Ms } = load.window(fromMs, toMs);
+  const { p50Ms, p99Ms } = perSecond > 0 ? load.window(fromMs, toMs) : { p50Ms: 0, p99Ms: 0 };
   return { cores: Object.fromEntries(cores), p50Ms, p99Ms };
 }
 
