@@ -17,11 +17,13 @@ export const hcBackupArchive = defineGatewayCommand({
   since: 'hypercache',
   flags: ['admin', 'noscript', 'no_multi'],
   tips: ['nondeterministic_output'],
-  summary: "Returns or sets the archiver's report. OFF removes it, with the archive's metrics.",
+  summary:
+    "Returns or sets the archiver's report. PAUSE makes a rebalance wait briefly. OFF removes the report, with the archive's metrics.",
   complexity: 'O(1)',
   arguments: [
     { name: 'restorable-ms', type: 'string', optional: true },
     { name: 'interval-ms', type: 'integer', optional: true },
+    { name: 'pause', type: 'pure-token', token: 'PAUSE', optional: true },
   ],
   run,
 });
@@ -33,14 +35,16 @@ function run(context: GatewayContext): void {
   if (request.count === 3 && argumentIs(request, 2, 'off')) {
     return context.changeCluster([{ type: 'ResetSetting', path: ARCHIVE_PATH }], replyToChange);
   }
-  if (request.count !== 4) return reply.error('ERR syntax error');
+  const asksForPause = request.count === 5 && argumentIs(request, 4, 'pause');
+  if (request.count !== 4 && !asksForPause) return reply.error('ERR syntax error');
   const [givenMs, intervalMs] = [2, 3].map((index) => integerArgument(request, index) ?? -1);
   if (givenMs < 0 || intervalMs <= 0) return reply.error('ERR value is not an integer or out of range');
   const reportedAtMs = Math.floor(context.nowMs);
   const last = archiveReportOf(cluster.tableSettings);
   // An archiver that has just started sends 0. A time in the future would silence the alert.
   const restorableMs = Math.min(reportedAtMs, givenMs || (last?.restorableMs ?? 0));
-  const value = archiveReportText({ restorableMs, intervalMs, reportedAtMs, sinceMs: last?.sinceMs ?? reportedAtMs });
+  const sinceMs = last?.sinceMs ?? reportedAtMs;
+  const value = archiveReportText({ restorableMs, intervalMs, reportedAtMs, sinceMs, asksForPause });
   context.changeCluster([{ type: 'ChangeSetting', path: ARCHIVE_PATH, value }], replyToChange);
 }
 
@@ -53,5 +57,6 @@ function replyReport({ reply, cluster, nowMs }: GatewayContext): void {
     ['interval_ms', report.intervalMs],
     ['reported_at_ms', report.reportedAtMs],
     ['now_ms', Math.floor(nowMs)],
+    ['asks_for_pause', Number(report.asksForPause)],
   ]);
 }

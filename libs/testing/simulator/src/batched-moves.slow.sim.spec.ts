@@ -1,5 +1,12 @@
 // A fourth storage node joins or is drained under load, and a process crashes in the middle of a batch of moves.
-import { type ClusterTable, decodeClusterTable, DEFAULT_STORE_ID, NO_NODE } from '#libs/control/cluster';
+import {
+  ARCHIVE_PATH,
+  archiveReportText,
+  type ClusterTable,
+  decodeClusterTable,
+  DEFAULT_STORE_ID,
+  NO_NODE,
+} from '#libs/control/cluster';
 import { groupOf } from '#libs/durability/replication';
 import type { StorageHost } from '#libs/hosts/storage-host';
 import { subjectsOf } from '#libs/protocol/wire';
@@ -106,6 +113,15 @@ class RebalancingCluster {
   begin(): void {
     if (this.change === 'join') return this.cluster.machine(FOURTH).start();
     this.cluster.machine('gw1').gateway!.change([{ type: 'DrainNode', nodeId: FOURTH }], () => undefined);
+  }
+
+  reportArchive(asksForPause: boolean): void {
+    const reportedAtMs = Math.floor(this.cluster.queue.nowMs);
+    const value = archiveReportText({ restorableMs: 1, intervalMs: 1, sinceMs: 1, reportedAtMs, asksForPause });
+    this.cluster
+      .machine('gw1')
+      .gateway!.change([{ type: 'ChangeSetting', path: ARCHIVE_PATH, value }], () => undefined);
+    this.cluster.queue.runFor(100);
   }
 
   /** Changes `rebalance.max_bytes_per_second` of the running nodes. 0 means no limit. */
@@ -365,6 +381,25 @@ describe('a batch of moves', () => {
     expect(run.publishedVersions.size).toBeLessThanOrEqual(run.moves.size / 2);
     expect(writes).toEqual({ preparing: new Set(SYNCED_FILES), paused: new Set() });
     expect(run.cluster.history.operations.filter(({ outcome }) => outcome !== 'ok')).toEqual([]);
+  });
+
+  it('waits while the archiver asks for a pause', () => {
+    const run = new RebalancingCluster('join', 1);
+    run.reportArchive(true);
+    run.begin();
+    run.cluster.queue.runFor(3 * QUIET_MS);
+    expect(run.moves.size).toBe(0);
+    run.reportArchive(false);
+    run.settle();
+    run.verify();
+  });
+
+  it('does not wait for the archiver while an owner is down', () => {
+    const run = new RebalancingCluster('join', 1);
+    run.reportArchive(true);
+    run.begin();
+    run.cluster.crash('st1', 'kept');
+    expect(run.cluster.runUntil(() => run.moves.size > 0, LIMIT_MS)).toBe(true);
   });
 
   it('makes those writes during the pause if the requests to prepare are lost', () => {

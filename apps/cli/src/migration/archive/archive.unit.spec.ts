@@ -228,6 +228,27 @@ describe('the commands', () => {
     expect(source.call('HC.BACKUP ARCHIVE OFF', 'HC.BACKUP ARCHIVE')).toBe('*-1\r\n');
   });
 
+  it('ask for a pause of the rebalance from a point that a move has ended until the next', async () => {
+    const rig = new ArchiveRig();
+    const reports = (pause: number) =>
+      until(`the report has ${pause}`, () => rig.call('HC.BACKUP ARCHIVE').includes(`asks_for_pause\r\n:${pause}`));
+    await rig.point('SET a 1');
+    rig.call('SET a 2');
+    let isMoving = true;
+    rig.fault = (request, replies) =>
+      isMoving && request.includes('LOGS') ? '-ERR the cut is lost: partition 1 has moved or failed over\r\n' : replies;
+    const running = runArchiver(rig.job, rig.objects, { everyMs: 20, keepMs: 60_000 });
+    try {
+      await reports(1);
+      isMoving = false;
+      await reports(0);
+      expect(await rig.archived()).toEqual(await rig.live());
+    } finally {
+      rig.interruption.abort(new ToolError('interrupted'));
+      await running;
+    }
+  });
+
   it.each([
     [{ follow: true, keep: '700000' }, '--keep 700000: use a duration with its unit'],
     [{ follow: true, keep: '3M' }, '--keep 3M'],
@@ -246,6 +267,7 @@ describe('the commands', () => {
     for (const keys of [Buffer.of(0), Buffer.of(16, 0, 0, 0, 0), Buffer.of(0, 2, 0, 0, 0, 1)]) {
       expect(rig.call(['HC.CUTKEYS', '0', 'id', '0', keys])).toBe('-ERR syntax error\r\n');
     }
-    for (const words of ['1', 'x 1', '1 0']) expect(rig.call(`HC.BACKUP ARCHIVE ${words}`)).toMatch(/^-ERR/);
+    for (const words of ['1', 'x 1', '1 0', '1 1 x', '1 1 PAUSE x'])
+      expect(rig.call(`HC.BACKUP ARCHIVE ${words}`)).toMatch(/^-ERR/);
   });
 });

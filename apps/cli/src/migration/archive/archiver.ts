@@ -32,6 +32,8 @@ interface Head {
 export class Archiver {
   /** The cluster's time up to which the archive has all writes. It is 0 until this process has confirmed that. */
   restorableMs = 0;
+  /** Whether the last point was lost to a new epoch. The report then asks a rebalance to wait for the next. */
+  asksForPause = false;
   private head: Head | undefined;
   /** What the last failed cleanup has found. A listing of the objects may not show it. */
   private damage: Damage | undefined;
@@ -77,6 +79,7 @@ export class Archiver {
       'ARCHIVE',
       String(isOwn ? this.restorableMs : 0),
       String(this.schedule.everyMs),
+      ...(this.asksForPause ? ['PAUSE'] : []),
     ]);
   }
 
@@ -115,7 +118,7 @@ export class Archiver {
   private async addAfter(head: Head, connection: Connection): Promise<Point | undefined> {
     const { job, schedule } = this;
     const { archive, point: previous } = head;
-    if (previous === undefined) await awaitRebalance(job, connection);
+    if (previous === undefined && !this.asksForPause) await awaitRebalance(job, connection);
     const [number, id] = [head.number + 1, randomBytes(8).toString('hex')];
     const since = previous === undefined || isFullDue(previous, schedule) ? number : previous.full.number;
     const renewal = { since, forMs: RENEWAL_SHARE * schedule.everyMs };

@@ -31,7 +31,7 @@ export async function runArchiver(job: Job, objects: ObjectStore, schedule: Sche
     setInterval(() => void cleanUp.run(), Math.min(CLEAN_UP_MS, schedule.keepMs)),
   ];
   try {
-    await addPoints(job, archiver, schedule, () => [report, cleanUp].forEach((chore) => void chore.run()));
+    await addPoints(job, archiver, schedule, { report, cleanUp });
   } finally {
     timers.forEach(clearInterval);
     await Promise.all([report.running, cleanUp.running]);
@@ -42,12 +42,18 @@ export async function runArchiver(job: Job, objects: ObjectStore, schedule: Sche
   );
 }
 
-/** Calls `onCurrent` when the archive is first known to be up to date. */
-async function addPoints(job: Job, archiver: Archiver, schedule: Schedule, onCurrent: () => void): Promise<void> {
+/** Runs the chores when the archive is first known to be up to date. */
+async function addPoints(
+  job: Job,
+  archiver: Archiver,
+  schedule: Schedule,
+  { report, cleanUp }: Record<'report' | 'cleanUp', Chore>,
+): Promise<void> {
   const { signal, reporter } = job;
   for (let failures = 0, wasCurrent = false; !signal.aborted;) {
     const startMs = performance.now();
     let waitMs: number;
+    let hasMoved = false;
     try {
       const point = await archiver.addPoint();
       const tookMs = performance.now() - startMs;
@@ -59,11 +65,16 @@ async function addPoints(job: Job, archiver: Archiver, schedule: Schedule, onCur
           `The point took ${secondsText(tookMs)}, so this interval is lengthened to ${secondsText(tookMs + waitMs)}.`,
         );
       }
-      if (!wasCurrent && archiver.restorableMs > 0) onCurrent();
+      if (!wasCurrent && archiver.restorableMs > 0) [report, cleanUp].forEach((chore) => void chore.run());
       [failures, wasCurrent] = [0, archiver.restorableMs > 0];
     } catch (error) {
       warnOf(job, 'The point', error);
+      hasMoved = error instanceof Error && error.message.includes('has moved or failed over');
       waitMs = Math.min(RETRY_MS.first * 2 ** failures++, RETRY_MS.max, schedule.everyMs);
+    }
+    if (hasMoved || archiver.asksForPause) {
+      archiver.asksForPause = hasMoved;
+      report.refresh();
     }
     await restUntil(job, archiver, performance.now() + waitMs);
   }
@@ -102,6 +113,7 @@ async function connected<Result>(job: Job, task: (connection: Connection) => Pro
 /** A task beside the points. Its runs do not overlap, and an expected failure is only a warning. */
 class Chore {
   running: Promise<unknown> | undefined;
+  private isOutdated = false;
 
   constructor(
     private readonly job: Job,
@@ -110,9 +122,20 @@ class Chore {
   ) {}
 
   run(): Promise<unknown> {
-    return (this.running ??= this.task()
-      .catch((error: unknown) => warnOf(this.job, this.subject, error))
-      .finally(() => (this.running = undefined)));
+    return (this.running ??= this.runUntilCurrent().finally(() => (this.running = undefined)));
+  }
+
+  /** Runs the task, or repeats it after the run that is in progress. */
+  refresh(): void {
+    this.isOutdated = true;
+    void this.run();
+  }
+
+  private async runUntilCurrent(): Promise<void> {
+    do {
+      this.isOutdated = false;
+      await this.task().catch((error: unknown) => warnOf(this.job, this.subject, error));
+    } while (this.isOutdated);
   }
 }
 

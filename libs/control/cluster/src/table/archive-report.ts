@@ -12,15 +12,18 @@ export interface ArchiveReport {
   readonly reportedAtMs: number;
   /** The time of the first report. It distinguishes this cluster from a replacement with the same configured id. */
   readonly sinceMs: number;
+  /** Whether the last point was lost to a new epoch, so that a rebalance should wait for the next. */
+  readonly asksForPause: boolean;
 }
 
-export function archiveReportText({ restorableMs, intervalMs, reportedAtMs, sinceMs }: ArchiveReport): string {
-  return `${restorableMs} ${intervalMs} ${reportedAtMs} ${sinceMs}`;
+export function archiveReportText(report: ArchiveReport): string {
+  const { restorableMs, intervalMs, reportedAtMs, sinceMs, asksForPause } = report;
+  return `${restorableMs} ${intervalMs} ${reportedAtMs} ${sinceMs} ${Number(asksForPause)}`;
 }
 
 export function archiveReportOf(settings: readonly TableSetting[] = []): ArchiveReport | undefined {
   const value = settings.find(({ path }) => path === ARCHIVE_PATH)?.value;
   if (value === undefined) return undefined;
-  const [restorableMs, intervalMs, reportedAtMs, sinceMs] = value.split(' ').map(Number);
-  return { restorableMs, intervalMs, reportedAtMs, sinceMs };
+  const [restorableMs, intervalMs, reportedAtMs, sinceMs, pause] = value.split(' ').map(Number);
+  return { restorableMs, intervalMs, reportedAtMs, sinceMs, asksForPause: pause === 1 };
 }

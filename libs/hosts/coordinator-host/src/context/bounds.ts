@@ -45,6 +45,8 @@ export const COORDINATOR_BOUNDS = {
   handBackMs: 15_000,
   /** The longest time that planned changes of primaries wait for a returning node to catch up in all its partitions. */
   catchUpWaitMs: 10_000,
+  /** The longest time that a rebalance waits for a point of the archive. */
+  archivePauseMs: 60_000,
   /**
    * The first and the longest delay between retries, from a partition's second failed promotion in a row. Each delay
    * doubles.

@@ -6,10 +6,12 @@ import {
   type ClusterEvent,
   type ClusterTable,
   type Heartbeat,
+  isReachable,
   type MoveFinished,
   wantedOwners,
 } from '#libs/control/cluster';
 import { COORDINATOR_BOUNDS } from '../context/bounds.js';
+import { ArchivePause } from './archive-pause.js';
 import { FailedTargets } from './failed-targets.js';
 import { MoveBatch } from './move-batch.js';
 import { MoveWatch } from './move-watch.js';
@@ -41,6 +43,7 @@ export class Rebalancing {
   private readonly batchMs: number;
   private isDecidingBatch = false;
   private readonly failedTargets: FailedTargets;
+  private readonly archivePause = new ArchivePause();
   /** By partition. */
   private readonly changes = new Map<number, PendingChange>();
   /** The storage nodes that have returned and not caught up yet, each with the time until which changes wait for it. */
@@ -114,10 +117,12 @@ export class Rebalancing {
     if (state.table === undefined || state.table.switchEpoch !== undefined || this.isDecidingBatch) return;
     this.dropEnded(state.table, nowMs);
     this.takeUrgentSteps(state.table, nowMs);
+    const awaitsArchive = this.archivePause.isOn(state.table.settings, nowMs);
     if (nowMs < this.startAtMs) return;
     for (const step of this.rebalancer.stepsOffUnfitNodes(stateManager.state.table ?? state.table, this.changesLeft)) {
       this.take(step, nowMs);
     }
+    if (awaitsArchive && !this.isAnyStopping && hasAllReplicas(state.table)) return;
     const { replicated, alone } = COORDINATOR_BOUNDS.maxMoves;
     const maxMoves = options.maxConcurrentMoves || (wantedOwners(state.table) > 1 ? replicated : alone);
     const moves = maxMoves - this.moves.count;
@@ -233,4 +238,11 @@ export class Rebalancing {
   private postpone(untilMs: number): void {
     this.startAtMs = Math.max(this.startAtMs, untilMs);
   }
+}
+
+function hasAllReplicas(table: ClusterTable): boolean {
+  const wanted = wantedOwners(table);
+  return table.partitions.every(
+    ({ owners }) => owners.length >= wanted && owners.every((owner) => isReachable(table.nodes[owner].status)),
+  );
 }

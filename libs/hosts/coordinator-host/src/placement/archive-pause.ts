@@ -1,0 +1,27 @@
+/**
+ * Every new epoch ends the cut of a backup, so an archive would get no point for as long as a rebalance lasts. The
+ * archiver's report can therefore ask for a pause. The rebalance then runs for at least as long as it has paused.
+ */
+import { archiveReportOf, type TableSetting } from '#libs/control/cluster';
+import { COORDINATOR_BOUNDS } from '../context/bounds.js';
+
+export class ArchivePause {
+  private startMs: number | undefined;
+  private nextAtMs = -Infinity;
+  /** A report starts at most one pause, and none if it precedes this leader, because its archiver may have died. */
+  private usedReportMs: number | undefined;
+
+  /** Call this on every tick. */
+  isOn(settings: readonly TableSetting[] | undefined, nowMs: number): boolean {
+    const { asksForPause = false, reportedAtMs = 0 } = archiveReportOf(settings) ?? {};
+    this.usedReportMs ??= reportedAtMs;
+    if (asksForPause && reportedAtMs !== this.usedReportMs && nowMs >= this.nextAtMs) this.startMs ??= nowMs;
+    if (this.startMs === undefined) return false;
+    this.usedReportMs = reportedAtMs;
+    const pausedMs = nowMs - this.startMs;
+    if (asksForPause && pausedMs < COORDINATOR_BOUNDS.archivePauseMs) return true;
+    this.startMs = undefined;
+    this.nextAtMs = nowMs + pausedMs;
+    return false;
+  }
+}
