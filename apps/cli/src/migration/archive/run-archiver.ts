@@ -12,7 +12,8 @@ import { Archiver } from './archiver.js';
 import { baseOf, timeText } from './point.js';
 import { restMs, type Schedule } from './schedule.js';
 
-const RETRY_MS = { first: 500, max: 30_000 } as const;
+/** After a move, a rebalance may be waiting for the next try. */
+const RETRY_MS = { first: 500, max: 30_000, maxAfterMove: 4_000 } as const;
 const FEED_POLL_MS = 250;
 const CLEAN_UP_MS = 3_600_000;
 
@@ -70,7 +71,11 @@ async function addPoints(
     } catch (error) {
       warnOf(job, 'The point', error);
       hasMoved = error instanceof Error && error.message.includes('has moved or failed over');
-      waitMs = Math.min(RETRY_MS.first * 2 ** failures++, RETRY_MS.max, schedule.everyMs);
+      waitMs = Math.min(
+        RETRY_MS.first * 2 ** failures++,
+        hasMoved ? RETRY_MS.maxAfterMove : RETRY_MS.max,
+        schedule.everyMs,
+      );
     }
     if (hasMoved || archiver.asksForPause) {
       archiver.asksForPause = hasMoved;

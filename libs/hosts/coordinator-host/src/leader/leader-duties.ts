@@ -218,8 +218,8 @@ export class LeaderDuties {
   }
 
   private newRebalancing(nowMs: number): Rebalancing {
-    const { options, stateManager, registry } = this.parts;
+    const { options, stateManager, registry, log } = this.parts;
     const absentMs = registry.absentMs.bind(registry);
-    return new Rebalancing({ options, stateManager, replicaLags: this.replicaLags, absentMs }, nowMs);
+    return new Rebalancing({ options, stateManager, replicaLags: this.replicaLags, absentMs, log }, nowMs);
   }
 }

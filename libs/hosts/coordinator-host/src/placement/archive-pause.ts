@@ -4,6 +4,7 @@
  */
 import { archiveReportOf, type TableSetting } from '#libs/control/cluster';
 import { COORDINATOR_BOUNDS } from '../context/bounds.js';
+import type { LimitedLog } from '../context/limited-log.js';
 
 export class ArchivePause {
   private startMs: number | undefined;
@@ -11,12 +12,17 @@ export class ArchivePause {
   /** A report starts at most one pause, and none if it precedes this leader, because its archiver may have died. */
   private usedReportMs: number | undefined;
 
+  constructor(private readonly log: Pick<LimitedLog, 'log'>) {}
+
   /** Call this on every tick. */
   isOn(settings: readonly TableSetting[] | undefined, nowMs: number): boolean {
     const { asksForPause = false, reportedAtMs = 0 } = archiveReportOf(settings) ?? {};
     this.usedReportMs ??= reportedAtMs;
-    if (asksForPause && reportedAtMs !== this.usedReportMs && nowMs >= this.nextAtMs) this.startMs ??= nowMs;
-    if (this.startMs === undefined) return false;
+    if (this.startMs === undefined) {
+      if (!asksForPause || reportedAtMs === this.usedReportMs || nowMs < this.nextAtMs) return false;
+      this.startMs = nowMs;
+      this.log.log('INFO', 'COORDINATOR', 'moves that are not urgent wait for the next point of the archive');
+    }
     this.usedReportMs = reportedAtMs;
     const pausedMs = nowMs - this.startMs;
     if (asksForPause && pausedMs < COORDINATOR_BOUNDS.archivePauseMs) return true;

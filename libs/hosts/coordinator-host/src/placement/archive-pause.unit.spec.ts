@@ -10,7 +10,7 @@ const report = (reportedAtMs: number, asksForPause = true) => [
 const range = (from: number, to: number) => Array.from({ length: to - from }, (_, i) => from + i);
 
 function pausedSeconds(settingsAt: (second: number) => ReturnType<typeof report>): number[] {
-  const pause = new ArchivePause();
+  const pause = new ArchivePause({ log: () => undefined });
   return range(0, 240).filter((second) => pause.isOn(settingsAt(second), second * 1_000));
 }
 

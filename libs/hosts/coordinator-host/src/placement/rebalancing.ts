@@ -11,6 +11,7 @@ import {
   wantedOwners,
 } from '#libs/control/cluster';
 import { COORDINATOR_BOUNDS } from '../context/bounds.js';
+import type { LimitedLog } from '../context/limited-log.js';
 import { ArchivePause } from './archive-pause.js';
 import { FailedTargets } from './failed-targets.js';
 import { MoveBatch } from './move-batch.js';
@@ -27,6 +28,7 @@ export interface RebalancingParts {
   readonly options: CoordinatorOptions;
   readonly stateManager: StateManager;
   readonly replicaLags: ReplicaLags;
+  readonly log: LimitedLog;
   /** Returns how long a member has been absent. */
   absentMs(nodeId: string, nowMs: number): number;
 }
@@ -43,7 +45,7 @@ export class Rebalancing {
   private readonly batchMs: number;
   private isDecidingBatch = false;
   private readonly failedTargets: FailedTargets;
-  private readonly archivePause = new ArchivePause();
+  private readonly archivePause: ArchivePause;
   /** By partition. */
   private readonly changes = new Map<number, PendingChange>();
   /** The storage nodes that have returned and not caught up yet, each with the time until which changes wait for it. */
@@ -64,6 +66,7 @@ export class Rebalancing {
     this.batchMs = Math.min(COORDINATOR_BOUNDS.moveBatchHeartbeats * options.heartbeatMs, options.moveTimeoutMs / 2);
     this.batch = new MoveBatch(this.batchMs);
     this.failedTargets = new FailedTargets(options.moveRetryMs);
+    this.archivePause = new ArchivePause(parts.log);
     this.startAtMs = nowMs + options.rebalanceDelayMs;
   }
 
