@@ -125,9 +125,9 @@ export class Backlog {
     this.copiedMs[group] = wallMs;
   }
 
-  /** Whether a snapshot of the group arrived at or after `wallMs`. */
-  isCopiedSince(group: number, wallMs: number): boolean {
-    return this.copiedMs[group] >= wallMs;
+  /** Returns the arrival time of the group's last snapshot, or 0. */
+  copiedAtMs(group: number): number {
+    return this.copiedMs[group];
   }
 
   /** Returns the sequence of the group's last record, or 0 if the group is unknown. */

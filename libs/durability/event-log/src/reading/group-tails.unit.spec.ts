@@ -301,6 +301,15 @@ describe('GroupTails', () => {
     expect(world.startOf(2, 0)).toEqual({ after: { epoch: 4, sequence: 90 }, wholeFromMs: copiedMs });
   });
 
+  it('do not count the time before a snapshot as complete if records arrived during it', () => {
+    const world = new TailRig();
+    const firstMs = world.append(run(2, 4, 91, 91, 400));
+    world.rig.settle();
+    world.appendEach(run(3, 1, 1, 32));
+    world.appendSnapshotEnd(2, 4, 91);
+    expect(world.startOf(2, 0)).toEqual({ after: { epoch: 4, sequence: 90 }, wholeFromMs: firstMs });
+  });
+
   it.each([
     ['since', false],
     ['before a restart', true],

@@ -134,7 +134,8 @@ export class TailIndex {
       first = span.firsts[at];
       epochBefore = span.epochsBefore[at];
       wholeFromMs = span.copiedMs[at] || span.latestMs;
-      isCopied = span.copiedMs[at] > 0;
+      // Records that arrived during a snapshot precede its end, possibly in an earlier span.
+      isCopied ||= span.copiedMs[at] > 0;
       if (first === 1) return { after: NOWHERE, wholeFromMs: 0 };
       if (span.skips[at] > 0) return { after: { epoch: epochBefore, sequence: first - 1 }, wholeFromMs };
     }

@@ -80,11 +80,16 @@ export class GroupRecords {
     durability.findTail(group, wallMs, (start) => {
       const oldest = backlog.oldest(group);
       const { after, wholeFromMs } = start ?? oldest;
-      // The backlog may reach back further than a log with little retention.
-      if (after !== undefined) return done(oldest.wholeFromMs < wholeFromMs ? oldest : { after, wholeFromMs });
+      const copiedMs = backlog.copiedAtMs(group);
+      if (after !== undefined) {
+        // Until the end of a snapshot is written, the log takes the group for idle before the records that came with it.
+        const loggedMs = copiedMs >= wallMs && after.sequence > 0 ? Math.max(wholeFromMs, copiedMs) : wholeFromMs;
+        // The backlog may reach back further than a log with little retention.
+        return done(oldest.wholeFromMs < loggedMs ? oldest : { after, wholeFromMs: loggedMs });
+      }
       // A snapshot has arrived that the log does not have yet, and never will if it fails. The records before it are
       // unknown here.
-      if (backlog.isCopiedSince(group, wallMs)) return done(oldest);
+      if (copiedMs >= wallMs) return done(oldest);
       // Records that were too large for the backlog, or have left it already, are not in the log until they are written.
       if (backlog.hasDroppedSince(group, wholeFromMs)) {
         if (retries === 0) return done(oldest);

@@ -60,6 +60,14 @@ describe("the start of a group's records", () => {
     expect(found).toEqual([expected]);
   });
 
+  it.each([0, 300])('is unknown if the log, whole from %i, has only records that arrived during a snapshot', (ms) => {
+    const after = { epoch: 5, sequence: 25 };
+    const { backlog, find } = recordsWith({ after, wholeFromMs: ms });
+    backlog.noteSnapshot(GROUP, 900);
+    expect(find(500)).toEqual({ after, wholeFromMs: 900 });
+    expect(find(901)).toEqual({ after, wholeFromMs: ms });
+  });
+
   it('is unknown if a snapshot has arrived that the log does not have yet', () => {
     const { backlog, find } = recordsWith({ after: undefined, wholeFromMs: 300 });
     backlog.begin(GROUP, LAST.epoch, LAST.sequence, 900);
