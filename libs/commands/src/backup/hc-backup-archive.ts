@@ -5,6 +5,7 @@ import { argumentIs } from '../arguments/request.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { replyToChange } from '../store/change-reply.js';
 import { replyFields } from '../store/definition-reply.js';
+import { knowsStores } from '../store/known-store.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 
 export const NO_ARCHIVES = `ERR an archive needs feature level ${FEATURES.archives}`;
@@ -30,6 +31,7 @@ export const hcBackupArchive = defineGatewayCommand({
 
 function run(context: GatewayContext): void {
   const { request, reply, cluster } = context;
+  if (!knowsStores(context)) return;
   if (!isUsed('archives', cluster.featureLevel)) return reply.error(NO_ARCHIVES);
   if (request.count === 2) return replyReport(context);
   if (request.count === 3 && argumentIs(request, 2, 'off')) {

@@ -5,6 +5,7 @@ import { argumentText, quotedText, type Request } from '../arguments/request.js'
 import type { GatewayContext } from '../context/gateway-context.js';
 import { replyToChange } from '../store/change-reply.js';
 import type { GatewayCommand } from '../table/command.js';
+import { knowsStores } from '../store/known-store.js';
 import { defineContainerCommand, defineGatewayCommand } from '../table/define-command.js';
 import { defineHelpCommand } from '../table/define-help-command.js';
 import type { Use } from '../table/request-uses.js';
@@ -120,6 +121,9 @@ function defineStep(id: number, step: 'renew' | 'end', summary: string): Gateway
 }
 
 function atLevel(run: GatewayCommand['run']): GatewayCommand['run'] {
-  return (context) =>
-    isUsed('backupCuts', context.cluster.featureLevel) ? run(context) : context.reply.error(BELOW_LEVEL);
+  return (context) => {
+    if (!knowsStores(context)) return;
+    if (isUsed('backupCuts', context.cluster.featureLevel)) run(context);
+    else context.reply.error(BELOW_LEVEL);
+  };
 }

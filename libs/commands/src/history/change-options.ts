@@ -83,6 +83,7 @@ export class ChangeOptions {
   error({ cluster }: GatewayContext): string | undefined {
     if (this.isMalformed) return errorText('SYNTAX');
     if (this.filter(0) === undefined) return NO_TIME;
+    if (cluster.tableVersion === 0) return errorText('CLUSTER_DOWN');
     if (!isUsed('authors', cluster.featureLevel))
       return 'ERR this command needs feature level 6: upgrade all members of the cluster';
     const match = this.indexOf('match');

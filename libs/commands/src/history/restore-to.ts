@@ -6,6 +6,7 @@ import type { GatewayContext } from '../context/gateway-context.js';
 import { patternArgument, patternError } from '../generic/pattern-argument.js';
 import { fail, failWith } from '../context/replies.js';
 import { argumentIs, argumentText, type Request } from '../arguments/request.js';
+import { knowsStores } from '../store/known-store.js';
 import { NO_TIME } from './no-history.js';
 import { pastTime, replyOutcome, type RestoreRequest } from './restore-request.js';
 import { type Use } from '../table/request-uses.js';
@@ -56,6 +57,7 @@ function run(context: GatewayContext): void {
     else return void fail(context, 'SYNTAX');
   }
   if (into !== undefined && isDatabaseError(into)) return void failWith(context, DATABASE_ERRORS[into]);
+  if (!knowsStores(context)) return;
   if (into !== undefined && !isUsed('largeHistories', context.cluster.featureLevel)) {
     return void failWith(context, 'ERR INTO needs feature level 5: upgrade all members of the cluster');
   }

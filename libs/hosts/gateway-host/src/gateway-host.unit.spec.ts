@@ -74,6 +74,14 @@ describe('a gateway', () => {
     'HSTATS default',
     'HGET_FILTER default',
     'CLUSTER REPAIR default',
+    'BLPOP queue 1',
+    'XREAD BLOCK 10 STREAMS queue 0',
+    'HC.BACKUP BEGIN',
+    'HC.BACKUP ARCHIVE',
+    'HISTORY-SCAN 0',
+    'HISTORY-FORGET MATCH *',
+    'UNDO FROM -1m MATCH * WHOLE',
+    'RESTORE-TO -1m MATCH * INTO 1',
   ])('answers %s as it does GET while it has no table', (command) => {
     const client = new GatewayBench({ noTable: true }).client();
     expect(client.call(command)).toBe('-CLUSTERDOWN The cluster is down\r\n');
