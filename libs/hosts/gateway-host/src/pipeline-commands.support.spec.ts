@@ -256,7 +256,8 @@ export const OTHERS = {
   'function|delete': ['lib'],
   'store|create store|drop': ['other'],
   'store|alter': ['other ttl 1h'],
-  wait: ['0 10'],
+  // With a lower number, the reply is the number of replicas that happen to have the writes.
+  wait: ['2 500'],
 };
 
 /** These are drawn too, but only the type of their reply is compared. */

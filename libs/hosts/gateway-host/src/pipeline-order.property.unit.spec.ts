@@ -100,7 +100,10 @@ function prepare(rig, family: string, store: string): string {
   rig.run(['function', 'load', 'replace', SCRIPTS.$library]);
   rig.run(...['$confined', '$undeclared', '$reading'].map((name) => ['script', 'load', SCRIPTS[name]]));
   if (store === 'indexed') rig.run('ft.create index on hash prefix 1 hash: schema f numeric g tag');
-  if (store === 'full') rig.fill();
+  // UNDO would report an index of the last run as missing, if its flush was within the allowed clock skew.
+  if (store === 'history') rig.run('ft.create other schema g numeric', 'ft.dropindex other');
+  // With few entries, one of several primaries may evict all that it has. Which keys remain then depends on timing.
+  if (store === 'full') rig.fill(rig.cluster.storage.size > 1 ? 240 : 48);
   for (const each of new Set([family, 'string']))
     rig.run(...keysOf(each).flatMap((key) => FAMILIES[each].create.map((line) => line.replace('@', key))));
   if (store === 'tiered') rig.fill();

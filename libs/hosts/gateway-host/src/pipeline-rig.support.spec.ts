@@ -4,6 +4,7 @@ import { decodeReply, replyLength, RespError } from '#libs/protocol/resp';
 import { Cluster } from './whole-stack.support.spec.js';
 
 const MAX_WAIT_MS = 20_000;
+const FILL_BYTES = 1_440_000;
 /** The delays of the storage nodes' incoming messages. Gateways have none. */
 const DELAYS_MS = [0, 7, 2];
 
@@ -63,8 +64,8 @@ export function pipelineRig(mode: 'standalone' | 'cluster', store: keyof typeof 
   if (store === 'history') client.run('store alter default history 1h');
   cluster.advance(3000);
   /** Pushes the other values out of a tiered store's memory, and fills a full store. */
-  const fill = () => {
-    const writes = Array.from({ length: 48 }, (_, i) => ['set', `filler${i}`, 'f'.repeat(30_000)]);
+  const fill = (count = 48) => {
+    const writes = Array.from({ length: count }, (_, i) => ['set', `filler${i}`, 'f'.repeat(FILL_BYTES / count)]);
     client.run('select 9', ...writes, 'select 0');
     cluster.advance(100);
   };
