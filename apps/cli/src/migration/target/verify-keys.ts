@@ -79,10 +79,15 @@ function replicated(key: RdbKey): RdbKey {
     return releasedKey({ ...key, value: { ...value, bytes: hyperLogLogRegisters(value.bytes) ?? value.bytes } });
   }
   if (value.type !== 'stream') return releasedKey(key);
+  // Redis 7.0 drops a pending id whose entry is deleted when it is claimed, which is how a release by XNACK is replayed.
+  const hasReleased = value.groups.some(({ pending }) => pending.some(({ consumer }) => consumer === ''));
+  const ids = new Set(hasReleased ? value.entries.map(({ id }) => idText(id)) : []);
   const groups = value.groups.map((group) => ({
     ...group,
     consumers: [],
-    pending: group.pending.map((entry) => ({ ...entry, deliveries: 0 })),
+    pending: group.pending
+      .filter(({ id, consumer }) => consumer !== '' || ids.has(idText(id)))
+      .map((entry) => ({ ...entry, deliveries: 0 })),
   }));
   return releasedKey({ ...key, value: { ...value, groups } });
 }

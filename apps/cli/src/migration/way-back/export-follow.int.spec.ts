@@ -180,6 +180,16 @@ describeBesideRedis('export --follow to Redis', () => {
     expect((await run('INFO commandstats'))[0]).not.toMatch(/unlink|restore/);
   });
 
+  it('verifies a stream in which XNACK has released a deleted entry', async () => {
+    const source = new Rig();
+    source.call('XADD x 1 f a', 'XADD x 2 f b', 'XGROUP CREATE x g 0', 'XREADGROUP GROUP g c STREAMS x >');
+    const follower = follow(source);
+    await follower.prints('Following');
+    expect(source.call('XDEL x 1', 'XNACK x g FAIL IDS 2 1 2')).toBe(':2\r\n');
+    await follower.stop();
+    expect((await run('XPENDING x g'))[0]).toMatch(/^\*4\r\n:1\r\n\$3\r\n2-0\r\n/);
+  });
+
   it(
     'follows whole keys and flushes through its own restarts',
     async () => {
