@@ -41,3 +41,12 @@ compareWithRedis('a capped stream', {
   readBack: [['XLEN', 's']],
   runs: 5,
 });
+
+compareWithRedis('a stream whose last entry was deleted', {
+  setUp: fc.constant([
+    ...Array.from({ length: 150 }, (_, i) => ['XADD', 's', `${i + 1}`, 'f', 'v']),
+    ['XDEL', 's', '150'],
+  ]),
+  command: words('XTRIM', 's', 'MINID', '~', fc.constantFrom('149', '150', '150', '151')),
+  runs: 5,
+});

@@ -115,6 +115,8 @@ export class TrimOptions {
     let kept = Math.min(length, maxLength ?? length);
     if (minId !== undefined) {
       kept = stream.entries(minId).count + (addedId !== undefined && compareIds(addedId, minId) >= 0 ? 1 : 0);
+      // Redis keeps a node whose last id is not below MINID, even if that entry has been deleted.
+      if (kept === 0 && isByNodes && compareIds(stream.header().maxDeletedId, minId) >= 0) kept = 1;
     }
     let removed = this.withinLimit(length - kept);
     if (removed < Math.max(1, knownNode)) return NO_TRIM;

@@ -68,8 +68,11 @@ class Options {
 
   constructor(request: Request) {
     let index = 2;
-    while (index > 0 && index < request.count) index = this.read(request, index);
-    this.isValid = index === request.count && !(this.keepsExistingExpiry && (this.expiry & OPTION.persist) !== 0);
+    while (index > 0 && index < request.count) {
+      index = this.read(request, index);
+      if (this.keepsExistingExpiry && (this.expiry & OPTION.persist) !== 0) index = 0;
+    }
+    this.isValid = index === request.count;
   }
 
   /** Returns the index after the option, or 0 if it is invalid. */

@@ -207,6 +207,11 @@ describe('INCREX', () => {
     expect(request()).toBe('*2\r\n:1\r\n:1\r\n');
   });
 
+  it('reports ENX with PERSIST before a later invalid increment', () => {
+    expect(bench.run('INCREX k ENX PERSIST BYINT x')).toBe('-ERR syntax error\r\n');
+    expect(bench.run('INCREX k ENX BYINT x PERSIST')).toMatch(/^-ERR Increment is not/);
+  });
+
   it('saturates integers and floats', () => {
     expect(bench.run('INCREX k BYINT -9 LBOUND -3 SATURATE')).toBe('*2\r\n:-3\r\n:-3\r\n');
     expect(bench.run('INCREX k BYFLOAT 9 UBOUND 0.5 SATURATE')).toBe('*2\r\n$3\r\n0.5\r\n$3\r\n3.5\r\n');
