@@ -67,6 +67,9 @@ const scans = (rig: HistoryRig, ...options: string[]) =>
 describe('a node without replicas', () => {
   const cases = SEEDS.flatMap((seed) => KINDS.flatMap((kind) => DAMAGES.map((how) => ({ kind, how, seed }))));
 
+  // This seed turns the mark into a row that marks garbage.
+  if (!SEEDS.includes(13)) cases.push({ kind: 'mark', how: 'key', seed: 13 });
+
   it.each(cases)('reports a $kind row with damage "$how" (seed $seed), and keeps recording', (each) => {
     const { rig, times, errors } = filledRig();
     damage(rig.bench, rig.store, each);

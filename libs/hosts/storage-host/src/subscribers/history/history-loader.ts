@@ -29,6 +29,8 @@ export class HistoryLoader {
     const { disk, index } = this;
     yield* this.convert();
     for (const { key, value } of yield* this.all(rangeOf('garbage'))) {
+      // A range without a start could remove every row, and with them all signs of the damage.
+      if (key.length === 1) throw new DecodeError('a range of garbage in the histories has no start');
       disk.dropRange({ from: key.subarray(1), to: value });
       disk.apply([{ key, value: undefined }], () => undefined);
     }
