@@ -14,9 +14,14 @@ const COUNT = (PORTS.end - PORTS.first) / STRIDE;
 let next = randomInt(COUNT);
 
 /** Returns a free loopback port, for a program that cannot choose one. Successive calls return different ports. */
-export async function freePort(): Promise<number> {
+export function freePort(): Promise<number> {
+  return firstFree(workerPort, 1);
+}
+
+/** Returns the next port that no other Jest worker chooses. Another program may be using it. */
+export function workerPort(): number {
   const residue = Number(process.env['JEST_WORKER_ID'] ?? 0) % STRIDE;
-  return firstFree(() => PORTS.first + (next++ % COUNT) * STRIDE + residue, 1);
+  return PORTS.first + (next++ % COUNT) * STRIDE + residue;
 }
 
 /** Returns the first of two consecutive free ports. */

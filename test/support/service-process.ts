@@ -5,6 +5,7 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { NODE_FLAGS } from '#libs/server/launcher';
 import { reportCrash, watchForCrashes } from './crashes.js';
+import { workerPort } from './free-port.js';
 import { ROOT } from './source-tree.js';
 import { DeadlineError, untilReady } from './until.js';
 
@@ -215,7 +216,8 @@ export class ServiceProcess {
   }
 
   private defaults(): Record<string, string> {
-    const { respPort, httpPort, adminPort } = this.readyPorts ?? { respPort: 0, httpPort: 0, adminPort: 0 };
+    // A port that the service chose could be chosen by a service of another worker while this one is down.
+    const { respPort = workerPort(), httpPort = workerPort(), adminPort = workerPort() } = this.readyPorts ?? {};
     return {
       HC_NODE_ID: this.id,
       HC_DATA_DIR: this.dataFolder,
