@@ -7,6 +7,7 @@ import { NO_CALL, READ_PLACES } from '../in-flight/in-flight-operations.js';
 import type { InFlightRecords } from '../in-flight/in-flight-records.js';
 import type { OperationRoutes } from '../in-flight/large-operations.js';
 import type { InFlightFrame } from '../in-flight/node-link.js';
+import type { PartitionRoutes } from '../in-flight/partition-routes.js';
 import { type Decision, type Operation, RetryPolicy, type Silence } from '../retries/retry-policy.js';
 import type { ClientFlow } from '../sessions/client-flow.js';
 import type { HeldTicket, ReplySink } from '../sessions/reply-sink.js';
@@ -15,6 +16,7 @@ import type { RouterEvents } from './router-events.js';
 
 export interface RepeatingRouter extends Pick<OperationRoutes, 'operations' | 'fields'> {
   readonly records: InFlightRecords;
+  readonly routes: PartitionRoutes;
   readonly failover: FailoverWait;
   hasCapacity(operations: number): boolean;
 }
@@ -177,7 +179,7 @@ export class OperationRepeats {
 
   /** Returns the record with which a sent operation whose outcome is unknown may be held, if any. */
   recordToRepeat(slot: number, cause: Silence['cause'], mayWait: boolean, nowMs: number): Uint8Array | undefined {
-    const { operations, records } = this.router;
+    const { operations, records, routes } = this.router;
     const frame = operations.frames[slot] as InFlightFrame;
     const operation = this.describe(slot, nowMs);
     const silence: Silence = {
@@ -193,12 +195,25 @@ export class OperationRepeats {
     const parts = isShare ? operation.partitions.map((each) => ({ ...operation, partitions: [each] })) : [operation];
     const decisions = parts.map((part) => this.policy.onSilence(part, silence));
     if (decisions.includes('fail')) return undefined;
+    if (silence.holdsWrites) {
+      for (const each of operation.partitions) operations.flows[slot]?.reads.onRepeated(each, routes.generation[each]);
+    }
     const record = records.copyOf(slot);
     for (const [index, decision] of decisions.entries()) {
       if (decision === 'repeat' || decision === 'ask') this.policy.onDoubt(parts[index], 'repeated');
       this.mark(slot, record, decision, index);
     }
     return record;
+  }
+
+  /** Whether the reply to this sent read would overtake a read of its connection that waits to run again, and so fail it. */
+  overtakesRead(slot: number): boolean {
+    const { operations, records, routes } = this.router;
+    if (!this.holdsWrites(slot) || operations.readPlaces[slot] === READ_PLACES.replica) return false;
+    const { reads } = operations.flows[slot] as ClientFlow;
+    let overtakes = false;
+    records.forEachPartition(slot, (each) => (overtakes ||= reads.awaitsRepeat(each, routes.generation[each])));
+    return overtakes;
   }
 
   /** Returns the record with which a held operation may be sent, if any. */

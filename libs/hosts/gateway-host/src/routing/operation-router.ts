@@ -513,6 +513,8 @@ export class OperationRouter {
       if (!isExecuted && !this.onUnusualStatus(slot, status, nowMs)) continue;
       if (frame[replyOffset] !== MINUS) succeededFromMs = operations.countsFromMs[slot];
       else if (status === REPLY_STATUS.executed && this.replacesError(slot, nowMs)) continue;
+      const overtakes = this.routes.heldCount > 0 && this.repeats.overtakesRead(slot);
+      if (overtakes && this.repeat(slot, 'no-reply', nowMs)) continue;
       const first = operations.firstCalls[slot];
       if (status === REPLY_STATUS.executedRun) countedBytes += this.completeRun(slot, sentIn, nowMs);
       else if (first === NO_CALL || sentIn.calls?.runEndOf(first) === first + 1)

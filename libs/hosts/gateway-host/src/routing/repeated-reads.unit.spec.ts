@@ -1,5 +1,6 @@
 // Reads pass through failovers and lost replies without a kept reply, because later writes wait for them.
 import { FRAME_TYPES, OPERATION_FLAGS, OperationsReader } from '#libs/protocol/wire';
+import { GATEWAY_DEFAULTS } from '../context/options.js';
 import { bulk, coordinatorRig } from '../transactions/coordinator-rig.support.spec.js';
 
 const LARGE = 'x'.repeat(2 ** 20);
@@ -115,5 +116,31 @@ describe('tickets', () => {
     expect(ticketsOf(...pairs)).toEqual([[false], Array(399).fill(true)]);
     ticketsOf(...Array(300).fill(`GET ${key}`));
     expect(ticketsOf(`GET ${key}`)).toEqual([[false]]);
+  });
+});
+
+describe('a read that times out at a slow primary', () => {
+  it.each([
+    ['GET', 'GET'],
+    ['GET', 'MGET'],
+    ['MGET', 'GET'],
+  ])('runs again, and so does a later one whose reply comes in time (%s, %s)', (...names) => {
+    const { rig, client, other, key } = start({ partitionCount: 16 });
+    const { cluster } = rig;
+    const sameNode = Array.from({ length: 64 }, (_, i) => `k${i}`).find(
+      (each) => rig.primaryOf(each) === rig.primaryOf(key) && rig.partitionOf(each) !== rig.partitionOf(key),
+    );
+    const slow = `.re.g1.${rig.primaryOf(key)}.`;
+    cluster.network.rule = ({ subject }) => (subject.includes(slow) ? 'keep' : 'deliver');
+    for (const name of names) {
+      client.post(name === 'GET' ? `GET ${key}` : `MGET ${sameNode} ${key}`);
+      cluster.advance(0.6 * GATEWAY_DEFAULTS.requestTimeoutMs);
+    }
+    client.post(`INCR ${key}`);
+    other.call(`SET ${key} 5`);
+    cluster.network.release();
+    cluster.advance(200);
+    const replies = names.map((name) => (name === 'GET' ? bulk(5) : `*2\r\n${bulk(null)}${bulk(5)}`));
+    expect(client.socket.take()).toBe(`${replies.join('')}:6\r\n`);
   });
 });

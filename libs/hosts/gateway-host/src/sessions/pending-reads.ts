@@ -18,6 +18,8 @@ export class PendingReads {
   private ticketsLeft = 0;
   private splitsLeft = 0;
   private readonly partitions = new PartitionSet();
+  /** By partition, the generation of its route in which a read was last queued to run again. */
+  private repeated: Map<number, number> | undefined = undefined;
 
   /** Whether the connection has lately sent writes behind its reads. */
   get wantsTickets(): boolean {
@@ -36,6 +38,16 @@ export class PendingReads {
   clear(): void {
     this.hasAny = false;
     this.partitions.clear();
+    this.repeated = undefined;
+  }
+
+  onRepeated(partition: number, generation: number): void {
+    (this.repeated ??= new Map()).set(partition, generation);
+  }
+
+  /** Whether a read waits to run again. The generation ends when the partition's operations are sent. */
+  awaitsRepeat(partition: number, generation: number): boolean {
+    return this.repeated?.get(partition) === generation;
   }
 
   /** Call this when a write follows an unanswered operation that may be a read. */
