@@ -11,7 +11,7 @@ export const RAFT_LOG_BOUNDS = {
   hardStateRecords: 1_000,
   /** Maximum size of the entries of one Ready, which are written as one batch. */
   maxBatchBytes: 32 * MIB,
-  /** Maximum writes waiting for the disk. A node has at most one Ready and one snapshot in progress. */
+  /** Maximum writes waiting for the disk. A node has at most one Ready, one snapshot and one floor in progress. */
   maxQueuedWrites: 16,
   /** The pause before a write that found no space is repeated. */
   spaceRetryMs: 100,

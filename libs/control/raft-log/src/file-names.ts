@@ -7,7 +7,7 @@ const SEGMENT = /^log-(\d{16})\.seg$/;
 const SNAPSHOT = /^snapshot-(\d{16})\.bin$/;
 
 export const HARD_STATE_NAME = 'hard-state.bin';
-/** Exists if part of the log was lost, and records where the log ended. */
+/** Records a position that the log has reached: its end before a loss, or a recent commit of a group's only member. */
 export const LOSS_NAME = 'loss.bin';
 
 export function segmentName(sequence: number): string {

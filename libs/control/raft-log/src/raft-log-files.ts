@@ -13,7 +13,16 @@ import {
   type DiskFile,
   type DiskStep,
 } from '#libs/foundation/ports';
-import type { Configuration, Entry, Ready, Snapshot, StoredLog } from '#libs/control/raft';
+import {
+  type Configuration,
+  type Entry,
+  LOG_START,
+  type LogPosition,
+  reaches,
+  type Ready,
+  type Snapshot,
+  type StoredLog,
+} from '#libs/control/raft';
 import { RAFT_LOG_BOUNDS } from './bounds.js';
 import { HARD_STATE_NAME, LOSS_NAME, segmentName, snapshotName } from './file-names.js';
 import { HardStateFile } from './hard-state-file.js';
@@ -43,6 +52,8 @@ export class RaftLogFiles {
   private lastRemoved = 0;
   private isClosing = false;
   private damage: string | undefined;
+  private floor = LOG_START;
+  private isRaisingFloor = false;
 
   constructor(
     private readonly disk: Disk,
@@ -64,6 +75,7 @@ export class RaftLogFiles {
       this.snapshots = [...recovered.snapshots];
       const { log, loss } = recovered;
       if (log === undefined) return done(undefined, undefined);
+      this.floor = log.floor;
       if (loss !== undefined) this.damage = `${loss.path} is damaged: ${loss.problem}`;
       const answer: RaftLogCallback = (failed) => (failed === undefined ? done(undefined, log) : refuse(done, failed));
       this.enqueue(
@@ -106,6 +118,24 @@ export class RaftLogFiles {
   saveSnapshot(snapshot: Snapshot, compactTo: number, done: RaftLogCallback): void {
     assert(compactTo <= snapshot.index, `entry ${compactTo} is not covered by snapshot ${snapshot.index}`);
     this.enqueue(() => [this.writingSnapshot(snapshot), this.removingSegmentsTo(compactTo)], done);
+  }
+
+  /**
+   * Records an entry that is durable and committed, so that a log that is cut before it does not pass for one with a torn
+   * last batch. The log does not depend on this write. If it is skipped or fails, a later call makes up for it.
+   */
+  raiseFloor(position: LogPosition): void {
+    if (this.isRaisingFloor || reaches(this.floor, position)) return;
+    this.isRaisingFloor = true;
+    const write: DiskStep = (next) =>
+      this.disk.writeFileAtomic(this.path(LOSS_NAME), encodeLoss(position), (error) => {
+        if (error === undefined) this.floor = position;
+        next(undefined);
+      });
+    this.enqueue(
+      () => [write],
+      () => (this.isRaisingFloor = false),
+    );
   }
 
   /** Closes the files after all earlier calls finish, even if the disk has failed. */

@@ -62,8 +62,9 @@ export class Recovery {
   private problem: RaftLogError | undefined;
   private loss: Damage | undefined;
   private readonly lostSegments: number[] = [];
-  /** The furthest position that the log had reached before earlier losses. */
+  /** The furthest position that the log is known to have reached. */
   private floor = LOG_START;
+  private floorProblem: RaftLogError | undefined;
   /** Where the log ended before it was damaged. Undefined if the end is unreadable too. */
   private end: LogPosition | undefined = LOG_START;
 
@@ -119,9 +120,21 @@ export class Recovery {
     }
     const { isReplaced, ...rest } = replayed ?? { entries: [], termBefore: snapshot.term, isReplaced: true };
     const { segments, tail, loss, lostSegments } = this;
-    if (loss !== undefined && isAlone(snapshot, rest.entries)) return done(damagedAlone(loss.path, loss.problem));
+    // Only votes depend on the floor, so a member that is alone can do without an unreadable one.
+    const refusal = isAlone(snapshot, rest.entries)
+      ? this.lossAlone(later(snapshot, rest.entries.at(-1) ?? snapshot))
+      : this.floorProblem;
+    if (refusal !== undefined) return done(refusal);
     const log = { snapshot, ...rest, ...this.termsAfter(loss) };
     done(undefined, { log, segments, snapshots, tail, isReplaced, loss, lostSegments });
+  }
+
+  private lossAlone(end: LogPosition): RaftLogError | undefined {
+    const { loss, floor } = this;
+    if (loss !== undefined) return damagedAlone(loss.path, loss.problem);
+    if (reaches(end, floor)) return undefined;
+    const problem = `the log ends at entry ${end.index}, but ${LOSS_NAME} shows that it had reached entry ${floor.index}`;
+    return damagedAlone(this.folder, problem);
   }
 
   /**
@@ -153,7 +166,9 @@ export class Recovery {
     } catch (cause) {
       if (!(cause instanceof DecodeError)) throw cause;
       const path = this.path(name);
-      this.problem = cause instanceof UnsupportedVersionError ? unsupported(path, cause) : damaged(path, cause.message);
+      if (cause instanceof UnsupportedVersionError) this.problem = unsupported(path, cause);
+      else if (name === LOSS_NAME) this.floorProblem = damaged(path, cause.message);
+      else this.problem = damaged(path, cause.message);
     }
   }
 

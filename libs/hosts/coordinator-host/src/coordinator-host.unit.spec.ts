@@ -329,6 +329,29 @@ describe('durability', () => {
     expect(world.status('s1')).toBe('up');
   });
 
+  it.each([0.3, 0.7, 0.99])('refuses a log that was cut to %d of its size, until the loss is accepted', (share) => {
+    const world = new World().formed('s1', 's2');
+    world.run(2000);
+    const path = `${RAFT_FOLDER}/log-0000000000000001.seg`;
+    const bytes = world.disk.files.get(path) as Uint8Array;
+    const cut = bytes.slice(0, Math.floor(share * bytes.length));
+    world.disk.files.set(path, cut);
+    for (let i = 0; i < 2; i++)
+      expect(world.restart()?.message).toMatch(/is damaged: the log ends at entry .*loss\.bin/);
+    expect(world.disk.files.get(path)).toBe(cut);
+    world.disk.files.delete(`${RAFT_FOLDER}/loss.bin`);
+    expect(world.restart()).toBeUndefined();
+  });
+
+  it('replaces a damaged record of the end of its log', () => {
+    const world = new World().formed('s1');
+    world.run(2000);
+    world.disk.files.set(`${RAFT_FOLDER}/loss.bin`, Uint8Array.of(1));
+    expect(world.restart()).toBeUndefined();
+    world.run(2000);
+    expect(world.disk.files.get(`${RAFT_FOLDER}/loss.bin`)?.length).toBeGreaterThan(1);
+  });
+
   it('refuses damaged files, names them, and does not modify them', () => {
     const world = new World().formed('s1');
     for (const path of [IDENTITY_PATH, `${RAFT_FOLDER}/hard-state.bin`, `${RAFT_FOLDER}/log-0000000000000001.seg`]) {
@@ -361,6 +384,8 @@ describe('durability', () => {
     const world = new World().formed('s1');
     world.disk.files.set('coordinator/log-reports.bin', new Uint8Array(0));
     for (const path of world.disk.files.keys()) if (path.endsWith('.seg')) world.disk.files.delete(path);
+    expect(world.restart()?.message).toMatch(/the log ends at entry 0/);
+    world.disk.files.delete(`${RAFT_FOLDER}/loss.bin`);
     expect(world.restart()?.message).toMatch(/coordinator\/raft has lost its log/);
   });
 
@@ -369,11 +394,13 @@ describe('durability', () => {
     world.start();
     const founded = new Map(world.disk.files);
     for (const cut of [1, 2]) {
+      world.host.stop(() => undefined);
+      world.time.advance(0);
       world.disk.files.clear();
       for (const [path, bytes] of [...founded].slice(0, cut)) world.disk.files.set(path, bytes);
       const { raftId } = decodeIdentity(founded.get(IDENTITY_PATH) as Uint8Array);
       world.disk.files.set(IDENTITY_PATH, encodeIdentity({ raftId, cluster: 'test', groupId: '' }));
-      expect(world.restart()).toBeUndefined();
+      expect(world.start()).toBeUndefined();
       expect(world.host.isLeading).toBe(true);
     }
   });

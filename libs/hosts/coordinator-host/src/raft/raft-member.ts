@@ -228,6 +228,7 @@ export class RaftMember {
       this.node.transferLeadership();
       this.work();
     }
+    this.raiseFloor();
     this.end(onStopped);
   }
 
@@ -253,8 +254,17 @@ export class RaftMember {
       if (this.isOver) return;
       this.catchUp();
       this.work();
+      this.raiseFloor();
       this.armTimer();
     });
+  }
+
+  /** No peer would notice that the only member has lost the end of its log. Storage nodes would drop the stores that it forgot. */
+  private raiseFloor(): void {
+    if (!this.isUnhurried || !this.isLeader) return;
+    const index = Math.min(this.node.status.applied, this.parts.storage.lastIndex);
+    const term = this.node.termAt(index);
+    if (term !== undefined) this.parts.files.raiseFloor({ term, index });
   }
 
   private receive(payload: Uint8Array): void {
