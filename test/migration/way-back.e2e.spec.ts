@@ -143,6 +143,28 @@ describe('a round trip keeps every key and runs every job once, although a stora
 });
 
 describeWith(['valkey-server'], 'a Valkey cluster', () => {
+  timed('gets the writes again that one slot has lost while the connection stayed open', async () => {
+    const [[{ url, client: target }], port] = await Promise.all([startRedisCluster('valkey-server', 2), standalone()]);
+    const source = clientOf(port);
+    const push = async (key: string): Promise<void> => {
+      const length = await source.rpush(key, 'element');
+      await until('the push has arrived', async () => (await target.llen(key)) === length, WAIT_MS);
+    };
+    const exporter = startFollower(port, 'export', url, '--verify');
+    await exporter.prints('Copied');
+    await push('b');
+    const keys = await target.cluster('GETKEYSINSLOT', await target.cluster('KEYSLOT', 'b'), 10);
+    const earlier = await Promise.all(
+      keys.map(async (key) => ['restore', key, 0, await target.dumpBuffer(key), 'REPLACE']),
+    );
+    for (const key of ['b', 'f', 'f']) await push(key);
+    await target.multi(earlier).exec();
+    await source.rpush('b', 'element');
+    await exporter.prints('Continuing from the position');
+    await exporter.stop();
+    expect([await target.llen('b'), await target.llen('f')]).toEqual([3, 2]);
+  });
+
   timed('gets a copy under writes, and catches up after it has lost writes and moved a slot', async () => {
     const [[from, to], port] = await Promise.all([startRedisCluster('valkey-server', 2), standalone()]);
     const source = clientOf(port);

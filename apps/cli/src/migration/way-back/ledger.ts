@@ -1,8 +1,8 @@
 /**
  * Writes to the target in *rounds*, and keeps the markers. A round commits each lane that it has writes for, and at least one lane
  * on every primary. The next round starts only after all of them have succeeded. A primary that has any marker of a round
- * therefore has all earlier rounds, even if a failover has taken its latest writes. Shards behind a proxy fail over
- * separately, so the markers of a sole primary also have a checksum; see `hasLostCommits`.
+ * therefore has all earlier rounds, even if a failover has taken its latest writes. That does not hold if the connection survives
+ * the loss, as it does behind a proxy, so the markers of a sharded target also have a checksum; see `hasLostCommits`.
  *
  * Nothing is retried here. After a failure, a new ledger reads the markers again.
  */
@@ -129,20 +129,19 @@ export class Ledger {
   async commit({ state, upTo, writes = [], all }: Round): Promise<FailedWrite[]> {
     const { target, names, tokens, run } = this;
     const round = ++this.round;
-    const mayHideShards = target.slotOf !== undefined && this.primaries.length === 1;
-    const sum = mayHideShards ? tokens.reduce((total, token) => total + (token?.round ?? 0), 0) : undefined;
-    const stateText = JSON.stringify(state);
     const byLane = this.byLane(writes);
     const results = this.primaries.map(({ connection, lanes }) => {
       const used = lanes.filter((lane, i) => i === 0 || all !== undefined || byLane.has(lane));
+      const sum = lanes.reduce((total, lane) => total + (tokens[lane]?.round ?? 0), 0);
       const commits = used.map((lane) => {
         const before = tokens[lane];
         tokens[lane] = { run, round, upTo: all === 'reset' ? upTo : laterId(upTo, before?.upTo ?? FIRST_ID) };
+        const rounds: Marker['rounds'] = target.slotOf && [sum, before?.round ?? 0, lanes.length];
         return {
           marker: names[lane],
           expected: this.inherited.delete(lane) ? '' : tokenText(before),
           token: tokenText(tokens[lane]),
-          state: sum === undefined ? stateText : JSON.stringify({ ...state, rounds: [sum, before?.round ?? 0] }),
+          state: JSON.stringify({ ...state, rounds }),
           writes: byLane.get(lane) ?? [],
         };
       });

@@ -46,8 +46,11 @@ export interface Marker {
   readonly token: Token;
   readonly state: ExportState;
   readonly stale: readonly WantedKey[];
-  /** Before this round: the sum of the rounds in all lanes' tokens, and this lane's round. Only where shards may be hidden. */
-  readonly rounds: readonly [sum: number, own: number] | undefined;
+  /**
+   * On a sharded target, before this round: the sum of the rounds in the tokens of the primary's lanes, this lane's round, and the
+   * number of those lanes. Release 0.5.0 omits that number, and writes the others only if the primary has all slots.
+   */
+  readonly rounds: readonly [sum: number, own: number, lanes?: number] | undefined;
 }
 
 export function isExportMarker(key: Uint8Array): boolean {
@@ -95,12 +98,17 @@ export function latestOf(markers: readonly Marker[]): Marker {
   return markers.reduce((a, b) => (a.token.round >= b.token.round ? a : b));
 }
 
-/** Whether a lane lacks a commit from before the latest round, as after the failover of one shard behind a proxy. */
+/**
+ * Whether a lane of one primary lacks a commit from before its latest round, as after the failover of a shard behind a proxy. The
+ * checksum does not apply if the primary has since gained or lost slots.
+ */
 export function hasLostCommits(markers: readonly Marker[]): boolean {
   const latest = latestOf(markers);
+  if (latest.rounds === undefined) return false;
+  const [expected, , lanes = SLOT_COUNT] = latest.rounds;
   let sum = 0;
   for (const { token, rounds } of markers) sum += token.round === latest.token.round ? (rounds?.[1] ?? 0) : token.round;
-  return latest.rounds !== undefined && sum < latest.rounds[0];
+  return lanes === markers.length && sum < expected;
 }
 
 function staleKeyOf(field: string): WantedKey {

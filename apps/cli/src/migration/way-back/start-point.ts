@@ -96,9 +96,9 @@ export async function findStart(
   );
 }
 
-/** Combines the last round that each primary has, or each lane if that does not cover all lanes. */
+/** Combines the last round of each primary, or of each of its lanes if one of them has lost an earlier round. */
 function resumedState(found: readonly (readonly Marker[])[]): ExportState {
-  const states = (hasLostCommits(found.flat()) ? found.flat() : found.map(latestOf)).map(({ state }) => state);
+  const states = found.flatMap((own) => (hasLostCommits(own) ? own : [latestOf(own)])).map(({ state }) => state);
   return {
     ...states[0],
     from: states.map(({ from }) => from).reduce(earlierId),
