@@ -828,6 +828,10 @@ describe('the console of a cluster', () => {
     expect(await enter('LRANGE twins 0 -1')).toBe('1) "a"\n2) "b"\n3) "c"');
     expect(await enter('MGET a b')).toBe('1) "1"\n2) (nil)');
     await run('CONFIG SET slowlog-log-slower-than 0');
+    await eventually('the scan of the page Keys has ended', async () => {
+      for (const line of ['SLOWLOG RESET', 'DBSIZE', 'DBSIZE']) await run(line);
+      expect((await run('SLOWLOG GET 100')).map((entry) => entry[3][0])).not.toContain('SCAN');
+    });
     await run('SLOWLOG RESET');
     await Promise.all([
       page.waitForResponse(/cluster\/stats/),
