@@ -26,6 +26,20 @@ describe.each(['standalone', 'cluster'] as const)('a pipeline to a %s server', (
     expect(run('set k v4', 'multi', 'getat k -0s', 'exec')[3]).toEqual(['v4']);
   });
 
+  it.each([
+    ['getat $k -0s', (value) => value],
+    ['history $k count 1', (rows) => rows[0][rows[0].indexOf('value') + 1]],
+    ['history-scan 0 match $k count 100', (page) => (page[1].length === 2 ? 'new' : 'old')],
+  ])('finds a transaction across partitions in the history at once, with %s', (read, valueIn) => {
+    const { cluster, run } = pipelineRig(mode, 'history', true);
+    for (const key of manyKeys(6)) {
+      run(`set ${key} old`);
+      cluster.advance(20);
+      const replies = run('multi', 'set other new', `set ${key} new`, 'exec', read.replace('$k', key));
+      expect(valueIn(replies[4])).toBe('new');
+    }
+  });
+
   it('lets many clients read the history of a thousand keys each', () => {
     const { cluster, run, connectClient } = pipelineRig(mode, 'history');
     const keys = manyKeys(1_000);

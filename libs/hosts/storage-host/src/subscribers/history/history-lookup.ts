@@ -16,6 +16,7 @@ import type { Timers } from '#libs/foundation/ports';
 import type { StoreShards } from '../../stores/store-shards.js';
 import { keyName, lockName } from '../../stores/key-name.js';
 import type { AskedOperation } from '../../node/asked-operation.js';
+import type { NodeStores } from '../../node/node-stores.js';
 import type { ChangeScan } from './change-scan.js';
 import type { ForgettableKeys } from './forgettable-keys.js';
 import type { HistoryStatus } from './history-status.js';
@@ -47,6 +48,7 @@ export interface HistoryLookupParts {
   readonly scan: ChangeScan;
   readonly forgettable: ForgettableKeys;
   readonly status: HistoryStatus;
+  readonly stores: Pick<NodeStores, 'events'>;
   readonly timers: Timers;
   /** Returns the latest time of any event so far. */
   latestMs(): number;
@@ -196,6 +198,8 @@ export class HistoryLookup implements EntryHistory {
     const name = waitsAlone
       ? `history ${++this.lastWaiter}`
       : keyName(store.definition.id, database, request.buffer, request.offsets[1], request.lengths[1]);
+    // The log does not have this turn's changes yet, and they may complete a transaction that has been acknowledged.
+    if (waitsAlone && this.parts.stores.events.length > 0) return this.askAfterTurn(name);
     // An immediate answer is returned directly, because the operation cannot be woken before this returns.
     const immediate: { answer?: Answer<T> } = {};
     let isLater = false;
@@ -214,6 +218,13 @@ export class HistoryLookup implements EntryHistory {
     isLater = true;
     if (waitsAlone && immediate.answer === undefined) this.asked.awaitKey(name);
     return immediate.answer ?? 'later';
+  }
+
+  /** The operation runs again, so that a relative time is also later than the turn's changes. */
+  private askAfterTurn(name: string): 'later' {
+    this.parts.timers.after(0, () => this.parts.wake(name));
+    this.asked.awaitKey(name);
+    return 'later';
   }
 
   /** A read can end at once, so this loops instead of recursing. */
