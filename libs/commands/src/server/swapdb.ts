@@ -20,8 +20,8 @@ export const swapdb = defineStorageCommand({
   summary: 'Atomically exchanges the keys of two databases.',
   complexity: 'O(N) where N is the number of keys in the store plus the size of both databases.',
   differences:
-    'It rewrites every key, so both databases together may hold at most 20,000 keys and 16 MiB, none of them in a disk ' +
-    'tier, and the store at most 500,000 keys. The change feed and the history show a deletion and a write for each key.',
+    'It rewrites every key, so both databases together may hold at most 20,000 keys and 16 MiB, ' +
+    'and the store at most 500,000 keys. The change feed and the history show a deletion and a write for each key.',
   arguments: [
     { name: 'index1', type: 'integer' },
     { name: 'index2', type: 'integer' },

@@ -10,6 +10,7 @@ import {
   EntryView,
   isCollectionRoot,
   parseEntryBody,
+  type StoreEngine,
   VALUE_TYPE,
   type ValueType,
 } from '#libs/data/engine';
@@ -23,6 +24,7 @@ const MAX_SWAPPED_KEYS = 20_000;
 const MAX_SWAPPED_BYTES = 16 * 1024 * 1024;
 /** Finding a database's entries visits those of all databases in the same partitions. */
 const MAX_VISITED_KEYS = 500_000;
+const TOO_MANY_BYTES = `ERR SWAPDB is limited to ${MAX_SWAPPED_BYTES} bytes in both databases together`;
 
 /** An entry on its way to the other database. */
 interface MovedEntry {
@@ -52,12 +54,10 @@ export class DatabaseSwapper {
     const partitions = Array.from({ length: partitionCount }, (_, partition) => partition).filter(
       (partition) => store.count(partition, first) + store.count(partition, second) > 0,
     );
-    const refusal = this.checkCounts(partitions, first, second);
+    const refusal = this.checkCounts(partitions, first, second) ?? this.loadFromDisk(partitions, first, second);
     if (refusal !== undefined) return refusal;
-    const refs = partitions.map((partition) => this.entriesOf(partition, first, second));
-    if (this.bytesOf(refs.flat()) > MAX_SWAPPED_BYTES) {
-      return `ERR SWAPDB is limited to ${MAX_SWAPPED_BYTES} bytes in both databases together`;
-    }
+    const refs = partitions.map((partition) => this.entriesOf(store.engine, partition, first, second));
+    if (this.bytesOf(refs.flat()) > MAX_SWAPPED_BYTES) return TOO_MANY_BYTES;
     const bodies = new ByteWriter();
     const moved = partitions.flatMap((partition, i) => this.encode(partition, refs[i], first + second, bodies));
     if (store.cuts.length > 0) for (const each of moved) this.saveForCuts(each, bodies.buffer);
@@ -75,16 +75,13 @@ export class DatabaseSwapper {
   }
 
   private checkCounts(partitions: readonly number[], first: number, second: number): string | undefined {
-    const { engine, tier } = this.parts.scope.store;
+    const { store } = this.parts.scope;
     let swapped = 0;
     let visited = 0;
     for (const partition of partitions) {
-      if (tier !== undefined && tier.keys.count(partition, first) + tier.keys.count(partition, second) > 0) {
-        return 'ERR SWAPDB cannot swap databases that have values in the disk tier';
-      }
-      if (engine.isFull(partition)) return errorText('PARTITION_FULL');
-      swapped += engine.count(partition, first) + engine.count(partition, second);
-      visited += engine.count(partition);
+      if (store.engine.isFull(partition)) return errorText('PARTITION_FULL');
+      swapped += store.count(partition, first) + store.count(partition, second);
+      visited += store.count(partition);
     }
     if (swapped > MAX_SWAPPED_KEYS)
       return `ERR SWAPDB is limited to ${MAX_SWAPPED_KEYS} keys in both databases together`;
@@ -92,9 +89,19 @@ export class DatabaseSwapper {
     return undefined;
   }
 
-  private entriesOf(partition: number, first: number, second: number): readonly EntryRef[] {
+  /** Blocks, because the store's limit may not let all values stay in memory while others are read. Returns the error, if any. */
+  private loadFromDisk(partitions: readonly number[], first: number, second: number): string | undefined {
+    const { tier } = this.parts.scope.store;
+    if (tier === undefined) return undefined;
+    const wanted = partitions.flatMap((partition) =>
+      this.entriesOf(tier.keys, partition, first, second).map((ref) => tier.loader.wanted(partition, ref)),
+    );
+    if (wanted.reduce((bytes, { stub }) => bytes + stub.length, 0) > MAX_SWAPPED_BYTES) return TOO_MANY_BYTES;
+    return wanted.every((each) => tier.loader.loadNow(each)) ? undefined : errorText('VALUE_UNREADABLE');
+  }
+
+  private entriesOf(engine: StoreEngine, partition: number, first: number, second: number): readonly EntryRef[] {
     const { entry } = this;
-    const { engine } = this.parts.scope.store;
     const refs: EntryRef[] = [];
     engine.forEach(partition, (ref) => {
       engine.read(ref, entry);

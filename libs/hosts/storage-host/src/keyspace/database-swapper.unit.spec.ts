@@ -1,13 +1,14 @@
 import { ChangeExtractor, ChangeReader, FEED_LEVELS, readableChange } from '#libs/data/change-feed';
 import { ByteWriter } from '#libs/foundation/kernel';
 import { HistoryRig, NIL, text } from '../subscribers/history/history-rig.support.spec.js';
+import { entries, tieredStore, TierRig } from '../tier/tier-rig.support.spec.js';
 
 const OK = '+OK\r\n';
 const FIELDS = Array.from({ length: 4_000 }, (_, i) => `word ${i}`);
 
 let gateways = 0;
 
-function swap(rig: HistoryRig, partitionCount = rig.bench.partitionCount): string {
+function swap(rig: HistoryRig | TierRig, partitionCount = rig.bench.partitionCount): string {
   const routes = rig.bench.partitions.map(({ epoch }, partition) => ({ partition, epoch, generation: 0 }));
   const operation = { command: ['swapdb', '0', '1'], partition: 0, routes: routes.slice(1, partitionCount) };
   return rig.bench.gateway('s1', 100, `swap${++gateways}`).call(operation)[0];
@@ -109,5 +110,54 @@ describe('SWAPDB', () => {
     rig.one('mset', ...Array.from({ length: 40_000 }, (_, i) => `{a}${i}`));
     expect(swap(rig)).toMatch(/^-ERR SWAPDB is limited to \d+ keys/);
     expect(read(rig)).toEqual(before);
+  });
+});
+
+describe('SWAPDB in a tiered store', () => {
+  const store = { ...tieredStore({ name: 'default' }), id: 0 };
+  const strings = entries(300, 10_000);
+  const reads = [...strings.map(([key]) => ['get', key]), ['hget', 'large', FIELDS[0]], ['pexpiretime', 'key0']];
+  const readBoth = (rig: TierRig) =>
+    [0, 1].map((database) => reads.map((each) => rig.run([each], store.id, database)[0]));
+
+  function filledRig(): TierRig {
+    const rig = new TierRig(store);
+    rig.one('hset', 'large', ...FIELDS);
+    rig.run([['set', 'key0', 'one', 'pxat', '4000000000000']], store.id, 1);
+    for (const entry of strings) rig.one('set', ...entry);
+    rig.checkpoint();
+    expect(rig.tier.count).toBeGreaterThan(200);
+    return rig;
+  }
+
+  it('exchanges more values than fit in memory, durably', () => {
+    const rig = filledRig();
+    const [zero, one] = readBoth(rig);
+    expect(zero.slice(0, -1)).toEqual([...strings.map(([, value]) => text(value)), text(FIELDS[1])]);
+    expect(swap(rig)).toBe(OK);
+    rig.bench.time.advance(1_000);
+    expect(rig.engine.usedBytes).toBeLessThanOrEqual(rig.engine.limitBytes);
+    expect(readBoth(rig)).toEqual([one, zero]);
+    rig.kill();
+    expect(readBoth(rig)).toEqual([one, zero]);
+  });
+
+  it('changes nothing if a value is unreadable', () => {
+    const rig = filledRig();
+    const before = readBoth(rig);
+    rig.bench.time.advance(1_000);
+    const failsAfter = rig.reads + 100;
+    rig.fault = (operation) => (operation === 'get' && rig.reads > failsAfter ? 'io' : undefined);
+    expect(swap(rig)).toMatch(/^-IOERR /);
+    rig.fault = () => undefined;
+    expect(readBoth(rig)).toEqual(before);
+  });
+
+  it('reads no value if they are too large together', () => {
+    const rig = new TierRig(store);
+    for (const entry of entries(200, 100_000)) rig.one('set', ...entry);
+    const { reads: before } = rig;
+    expect(swap(rig)).toMatch(/^-ERR SWAPDB is limited to \d+ bytes/);
+    expect(rig.reads).toBe(before);
   });
 });

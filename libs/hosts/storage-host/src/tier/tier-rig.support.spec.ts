@@ -33,7 +33,8 @@ export class TierRig {
   private kills = 0;
 
   constructor(
-    store = tieredStore(),
+    /** With the id of the store `default`, it replaces the memory store. */
+    private readonly store = tieredStore(),
     private readonly options: Partial<StorageOptions> = {
       persistence: { sync: 'everysec', segmentBytes: MIB, checkpointBytes: 64 * MIB },
     },
@@ -42,7 +43,7 @@ export class TierRig {
   ) {
     this.bench = new StorageBench(partitionCount, MIB, extraCommands);
     const general = storeFromPreset('general', { name: 'default', memoryLimitBytes: 256 * MIB });
-    this.bench.stores = [{ id: MEMORY, ...general }, store];
+    this.bench.stores = store.id === MEMORY ? [store] : [{ id: MEMORY, ...general }, store];
     this.disk = new MemoryDisk({ runLater: (turn) => this.bench.time.endOfTurn(turn) });
     this.start('s1');
     this.bench.publishTable();
@@ -73,7 +74,7 @@ export class TierRig {
   }
 
   /** Returns the replies in command order, whenever they arrive. */
-  run(commands: readonly (readonly string[])[], store = TIERED, database = 0, nodeId = 's1'): string[] {
+  run(commands: readonly (readonly string[])[], store = this.store.id, database = 0, nodeId = 's1'): string[] {
     const gateway = this.bench.gateway(nodeId, 100, `g${++this.gateways}`);
     const ids = gateway.post(...commands.map((command) => ({ command, store, database })));
     this.bench.network.settle();
@@ -116,13 +117,13 @@ export class TierRig {
   }
 
   get tier() {
-    const tier = this.bench.hosts.get('s1')?.stores.get(TIERED)?.tier;
+    const tier = this.bench.hosts.get('s1')?.stores.get(this.store.id)?.tier;
     if (tier === undefined) throw new Error('the store has nothing on disk');
     return tier;
   }
 
   get engine() {
-    const engine = this.bench.hosts.get('s1')?.stores.get(TIERED)?.engine;
+    const engine = this.bench.hosts.get('s1')?.stores.get(this.store.id)?.engine;
     if (engine === undefined) throw new Error('there is no store');
     return engine;
   }
