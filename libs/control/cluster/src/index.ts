@@ -276,7 +276,7 @@ export {
   type PolicyChoice,
   type PolicyName,
 } from './stores/store-policies.js';
-export { nextStoreId, numberedStores } from './stores/store-ids.js';
+export { laterStoreId, nextStoreId, numberedStores } from './stores/store-ids.js';
 export type { ClusterCommand, Decision, Refusal } from './state-machine/cluster-command.js';
 export {
   PRIMARY_CHANGE_REASONS,

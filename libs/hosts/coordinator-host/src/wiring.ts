@@ -169,6 +169,7 @@ function wireMembership(consensus: Consensus, { traceIdOfFailure }: TraceLookups
   });
   const monitor = new MemberMonitor(monitorOptions(options), rng);
   const registry = new MemberRegistry(monitor, options);
+  stateManager.keptStoreId = () => registry.keptStoreId;
   const sickNodes = new SickNodes({ options, log, publish: eventPublisher(bus, clock, consensus.subjects) });
   const failures = new FailureWatch({
     sickNodes,

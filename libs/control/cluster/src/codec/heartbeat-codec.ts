@@ -126,6 +126,7 @@ function toHeartbeat(bytes: Uint8Array): Heartbeat {
       : { keptClusterId: message.keptClusterId === '' ? '' : toToken(message.keptClusterId, 'kept cluster id') }),
     ...(message.keptTogether === undefined ? {} : { keptTogether: toTogether(message.keptTogether.prefixes) }),
     ...(message.keptPlacement && { keptPlacement: toPlacement(message.keptPlacement) }),
+    ...(message.keptStoreId > 0 && { keptStoreId: message.keptStoreId & CLUSTER_LIMITS.maxStoreId }),
     ...(message.predecessors.length === 0 ? {} : { predecessors: toPredecessors(message.predecessors) }),
     ...(message.folderPosition === undefined ? {} : { folderPosition: toFolderPosition(message.folderPosition) }),
     ...(message.delays === undefined ? {} : { delays: toDelayReport(message.delays) }),

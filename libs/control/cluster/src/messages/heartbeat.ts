@@ -42,6 +42,8 @@ export interface Heartbeat {
   readonly keptTogether?: readonly string[];
   /** Sent with `keptTogether` if a change of those prefixes has ever begun. */
   readonly keptPlacement?: StorePlacement;
+  /** The last store id that a storage node's data folder has seen, unless the cluster's table has reached it. */
+  readonly keptStoreId?: number;
   /** If `keptClusterId` is empty: incarnations of earlier processes that used this data folder but saved no table. */
   readonly predecessors?: readonly number[];
   /** Sent by a storage node until it is admitted, unless it already knows that its folder lacks data. */
@@ -78,7 +80,7 @@ export interface DelayReport {
 /** The contents that a storage node found in its data folder at startup. */
 export type FolderReport = Pick<
   Heartbeat,
-  'keptClusterId' | 'keptTogether' | 'keptPlacement' | 'predecessors' | 'folderPosition'
+  'keptClusterId' | 'keptTogether' | 'keptPlacement' | 'keptStoreId' | 'predecessors' | 'folderPosition'
 >;
 
 /**

@@ -49,6 +49,8 @@ export type ClusterCommand =
       readonly requester?: Requester | undefined;
       /** The leader's time. A caller that only validates the changes omits it. */
       readonly wallMs?: number;
+      /** The latest store id in the storage nodes' folders. It is ahead if the coordinators have lost the end of their log. */
+      readonly keptStoreId?: number;
     } & Partial<KnownOfNodes>);
 
 /** Information about nodes that the coordinators have in addition to the table. */

@@ -16,7 +16,7 @@ import { CLUSTER_LIMITS } from '../limits.js';
 import { replicasObstacle } from '../table/replication.js';
 import { requestedFactor } from '../stores/factor-raises.js';
 import { withRetention } from '../stores/history-retention.js';
-import { nextStoreId } from '../stores/store-ids.js';
+import { laterStoreId, nextStoreId } from '../stores/store-ids.js';
 import {
   alteredStore,
   DEFAULT_STORE_ID,
@@ -37,6 +37,7 @@ const SETTING_PATH = /^[a-z0-9_]+(\.[a-z0-9_]+)*$/;
 
 interface KnownToLeader extends KnownOfNodes {
   readonly wallMs: number;
+  readonly keptStoreId: number;
   readonly requester?: Requester | undefined;
 }
 
@@ -50,6 +51,7 @@ export function decideChanges(
     lost = NO_NODES,
     unfitNodes = NO_NODES,
     wallMs = 0,
+    keptStoreId = 0,
     requester,
   }: Partial<KnownToLeader> = {},
 ): Decision {
@@ -60,7 +62,7 @@ export function decideChanges(
       `${changes.length} changes at once; at most ${CLUSTER_LIMITS.maxChangesAtOnce} are taken`,
     );
   }
-  const known = { coordinators, lost, unfitNodes, wallMs };
+  const known = { coordinators, lost, unfitNodes, wallMs, keptStoreId };
   const events: ClusterEvent[] = [];
   let made: readonly ClusterEvent[] = [];
   let state = before;
@@ -86,7 +88,7 @@ function decideChange(
 ): ClusterEvent | readonly ClusterEvent[] | Refusal | undefined {
   switch (change.type) {
     case 'CreateStore':
-      return createStore(state, table, requestId, change.definition);
+      return createStore(laterStoreId(state.lastStoreId, known.keptStoreId), table, requestId, change.definition);
     case 'AlterStore':
       return alterStore(table, requestId, change, known.wallMs);
     case 'DropStore':
@@ -125,7 +127,7 @@ function decideChange(
 }
 
 function createStore(
-  state: ClusterState,
+  lastStoreId: number,
   table: ClusterTable,
   requestId: string,
   definition: StoreDefinition,
@@ -137,7 +139,7 @@ function createStore(
     return refused('full', `there are ${CLUSTER_LIMITS.maxStores} stores already, and no more are allowed`);
   }
   const isDefault = definition.name === DEFAULT_STORE_NAME;
-  const id = isDefault ? DEFAULT_STORE_ID : nextStoreId(table.stores, state.lastStoreId);
+  const id = isDefault ? DEFAULT_STORE_ID : nextStoreId(table.stores, lastStoreId);
   const { isHistoryAmbiguous: _, ...unmarked } = definition;
   const store = { ...(isUsed('guardedRetentions', table.featureLevel) ? definition : unmarked), id };
   return (

@@ -15,6 +15,12 @@ export function nextStoreId(stores: readonly TableStore[], lastId: number): numb
   return id;
 }
 
+/** Returns the id that was assigned later, allowing for a wrap-around. 0 means that none was assigned. */
+export function laterStoreId(a: number, b: number): number {
+  if (a === 0 || b === 0) return a || b;
+  return ((b - a) & CLUSTER_LIMITS.maxStoreId) < CLUSTER_LIMITS.maxStoreId / 2 ? b : a;
+}
+
 /** Assigns ids to the stores of a new cluster. */
 export function numberedStores(definitions: readonly StoreDefinition[]): TableStore[] {
   let lastId = DEFAULT_STORE_ID;

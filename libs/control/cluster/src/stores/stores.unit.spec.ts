@@ -287,6 +287,19 @@ describe('changes', () => {
     expect(run(state, [{ type: 'ResetSetting', path: 'a.b0' }, setting(999)])).toMatchObject({ lastStoreId: 255 });
   });
 
+  it.each([
+    [1, 0, 2],
+    [0, 60_000, 60_001],
+    [7, 0, 8],
+    [7, 9, 10],
+    [9, 7, 10],
+    [65_534, 2, 3],
+    [2, 65_534, 3],
+  ])('follow the id %d, or the id %d of a storage node if that is later, with %d', (lastStoreId, keptStoreId, id) => {
+    const command = { type: 'Change', requestId: '', changes: [createOf('new')], keptStoreId };
+    expect(decide({ ...FORMED, lastStoreId }, command).events).toMatchObject([{ store: { id } }]);
+  });
+
   it('produce no events if nothing changes', () => {
     const set = after(
       FORMED,

@@ -1,5 +1,12 @@
 /** Member state that is not in the table: the last heartbeats and the failure detector's suspicion levels. */
-import type { ClusterTable, Heartbeat, HeldBack, Member, TableNode } from '#libs/control/cluster';
+import {
+  type ClusterTable,
+  type Heartbeat,
+  type HeldBack,
+  laterStoreId,
+  type Member,
+  type TableNode,
+} from '#libs/control/cluster';
 import type { MemberMonitor } from '#libs/control/membership';
 import { Absences } from './absences.js';
 import type { CoordinatorOptions } from '../context/options.js';
@@ -33,6 +40,11 @@ export class MemberRegistry {
 
   get busyMembers(): ReadonlySet<string> {
     return this.monitor.busyMembers;
+  }
+
+  /** The latest store id that a storage node reports of its folder, or 0. */
+  get keptStoreId(): number {
+    return [...this.heartbeats.values()].reduce((id, { keptStoreId = 0 }) => laterStoreId(id, keptStoreId), 0);
   }
 
   /** Monitors exactly the table's members. Members that are new to this process count as seen now. */

@@ -47,6 +47,8 @@ export class StateManager {
   readonly replicated = new ReplicatedState();
   /** The storage nodes that should lead only the partitions that no other owner can lead, according to heartbeats. */
   unfitNodes: ReadonlySet<string> = new Set();
+  /** Returns the latest store id that a storage node reports of its folder, or 0. */
+  keptStoreId: () => number = () => 0;
   private member: RaftMember | undefined;
   /** Set only while this coordinator is the leader. */
   private speculative: ClusterState | undefined;
@@ -104,8 +106,9 @@ export class StateManager {
 
   apply(command: ClusterCommand): Outcome {
     if (this.speculative === undefined || !this.isLeading) return blocked('this coordinator does not lead');
-    const timed = command.type === 'Change' ? { ...command, wallMs: this.wallMs() } : command;
-    const decision = decide(this.speculative, timed, this.unfitNodes);
+    const informed =
+      command.type === 'Change' ? { ...command, wallMs: this.wallMs(), keptStoreId: this.keptStoreId() } : command;
+    const decision = decide(this.speculative, informed, this.unfitNodes);
     if (!decision.ok || decision.events.length === 0) return decision;
     const pending = this.speculative.eventIndex - this.replicated.cluster.eventIndex;
     if (pending >= COORDINATOR_BOUNDS.maxPendingEvents) return blocked('too many changes wait to be agreed on');

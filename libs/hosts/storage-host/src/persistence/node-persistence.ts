@@ -112,15 +112,16 @@ export class NodePersistence {
     const { settings, nodeId } = this.parts;
     const { clusterId: keptClusterId, defaultStore, predecessors } = this.savedTable;
     const { position } = this.rollback;
-    const checked = position === undefined ? {} : { folderPosition: position };
-    const report = { keptClusterId, predecessors, ...checked };
+    const keptStoreId = this.savedTable.storeIdBeyond(table);
+    const always = { ...(position && { folderPosition: position }), ...(keptStoreId !== undefined && { keptStoreId }) };
+    const report = { keptClusterId, predecessors, ...always };
     if (settings.acceptsLoss !== true) return report;
     // A new cluster must place the keys of this folder as the old one did.
     if (table === undefined && defaultStore !== undefined) {
       const { together, placement } = defaultStore;
-      return { ...checked, keptTogether: together, ...(placement && { keptPlacement: placement }) };
+      return { ...always, keptTogether: together, ...(placement && { keptPlacement: placement }) };
     }
-    return keptClusterId !== '' || (table !== undefined && mayReturnEmpty(table, nodeId)) ? checked : report;
+    return keptClusterId !== '' || (table !== undefined && mayReturnEmpty(table, nodeId)) ? always : report;
   }
 
   /** The table in the data folder. */

@@ -15,6 +15,7 @@ import {
   hasSameRest,
   isUsed,
   lastRaise,
+  laterStoreId,
   settledPartition,
   type TablePartition,
   type TableStore,
@@ -93,6 +94,16 @@ export class SavedTable {
   noteStart(incarnation: number, done: () => void): void {
     if (this.clusterId !== '') return done();
     this.disk.writeFileAtomic(TABLE_FILE, withChecksum(encodeFirstStarts([...this.predecessors, incarnation])), done);
+  }
+
+  /**
+   * Returns the last store id that this folder has seen, if the table has not reached it. The coordinators have then forgotten
+   * stores. The log may still have their records, which a new store with the same id would get at the next start.
+   */
+  storeIdBeyond(table: ClusterTable | undefined): number | undefined {
+    const lastId = table?.lastStoreId ?? 0;
+    const laterId = laterStoreId(lastId, this.table?.lastStoreId ?? 0);
+    return laterId === lastId ? undefined : laterId;
   }
 
   /** Returns the error for a folder that has a log but not this file. */

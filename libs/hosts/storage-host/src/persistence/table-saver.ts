@@ -82,8 +82,12 @@ export class TableSaver {
 
   /** The table that the file should hold. */
   private get table(): ClusterTable | undefined {
-    const table = this.prepared ?? this.newest?.routing.table ?? this.parts.savedTable.table;
-    return table !== undefined && this.fence > (table.fence ?? 0) ? { ...table, fence: this.fence } : table;
+    const { savedTable } = this.parts;
+    const table = this.prepared ?? this.newest?.routing.table ?? savedTable.table;
+    if (table === undefined) return undefined;
+    const fenced = this.fence > (table.fence ?? 0) ? { ...table, fence: this.fence } : table;
+    const lastStoreId = savedTable.storeIdBeyond(table);
+    return lastStoreId === undefined ? fenced : { ...fenced, lastStoreId };
   }
 
   private advance(): void {
