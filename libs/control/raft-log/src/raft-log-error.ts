@@ -41,7 +41,7 @@ export function damagedAlone(path: string, problem: string): RaftLogError {
     'damaged',
     path,
     `${path} is damaged: ${problem}. As far as the log reads this member is alone, so nobody can send it what is lost. ` +
-      'Restore its folder from a copy, which lacks what was changed since; docs/operations/durability.md says what to do where there is none. ' +
+      'In a cluster, move its folder away and run hypercache recover. For a standalone server, see docs/operations/durability.md. ' +
       'Where there are other members after all, restore nothing: remove this one from the group, empty its folder and let it join again.',
   );
 }

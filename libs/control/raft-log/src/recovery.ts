@@ -227,7 +227,7 @@ export function ioError(cause: Error & { readonly path: string }): RaftLogError 
 }
 
 /** Returns true if the readable part of the log names no other member, which could have a copy. */
-function isAlone({ configuration }: Snapshot, entries: readonly Entry[]): boolean {
+export function isAlone({ configuration }: Snapshot, entries: readonly Entry[]): boolean {
   const newest = entries.findLast(({ type }) => type === ENTRY_TYPES.CONFIGURATION);
   return membersOf(newest === undefined ? configuration : decodeConfiguration(newest.data)).length === 1;
 }

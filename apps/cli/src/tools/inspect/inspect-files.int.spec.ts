@@ -3,7 +3,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
-import { decodeSegment } from '#libs/control/raft-log';
+import { decodeSegment, encodeLoss } from '#libs/control/raft-log';
 import { crc32 } from '#libs/foundation/kernel';
 import { Printer } from '../printer.js';
 import { ToolError } from '../tool-error.js';
@@ -132,6 +132,14 @@ describe('inspecting the data folder of release 0.1.0', () => {
       fs.writeFileSync(at(RAFT_SEGMENT), Buffer.concat(rest));
       expect((await inspect('raft')).error).toMatch(/^1 of/);
     }
+  });
+
+  it("reports a single coordinator's log that was cut between two batches", async () => {
+    const { batches, offsets } = decodeSegment(fs.readFileSync(at(RAFT_SEGMENT)), 1);
+    fs.writeFileSync(at('coordinator/raft/loss.bin'), encodeLoss(batches.flat().at(-1)));
+    expect((await inspect('raft')).error).toBeUndefined();
+    fs.truncateSync(at(RAFT_SEGMENT), offsets[batches.length - 1]);
+    expect((await inspect('raft')).lineOf(RAFT_SEGMENT)).toMatchObject({ status: 'damaged' });
   });
 
   it('recognizes damage by later batches if there is no manifest', async () => {

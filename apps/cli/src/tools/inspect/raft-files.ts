@@ -32,6 +32,7 @@ export async function inspectRaft(dataFolder: string, report: FileReport): Promi
   const identity = join(dataFolder, IDENTITY_PATH);
   const hasGroup = Boolean(ifReadable(() => decodeIdentity(readFileSync(identity)))?.groupId);
   const hasSavedTable = ifReadable(() => decodeSavedTable(readFileSync(join(dataFolder, TABLE_FILE)))) !== undefined;
+  const floor = ifReadable(() => decodeLoss(readFileSync(join(folder, LOSS_NAME))));
   const names = namesIn(folder);
   const [snapshots, segments] = [snapshotsIn(names), segmentsIn(names)];
   if (existsSync(identity)) report.addWhole('identity', identity, decodeIdentity);
@@ -45,7 +46,7 @@ export async function inspectRaft(dataFolder: string, report: FileReport): Promi
   const check = ifReadable(() => {
     const { term } = decodeHardState(readFileSync(hardState));
     const snapshot = decodeSnapshot(readFileSync(join(folder, snapshotName(snapshots.at(-1) ?? 0))));
-    return new RaftLogCheck({ term, snapshot, hasSavedTable });
+    return new RaftLogCheck({ term, snapshot, floor, hasSavedTable });
   });
   await inspectSegments(folder, segments, check, report);
 }
