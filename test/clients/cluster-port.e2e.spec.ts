@@ -25,7 +25,7 @@ const VALKEY = findProgram('valkey-server');
 fileNeeds('nats-server', 'openssl', 'redis-cli', REDIS_PY, VALKEY);
 
 /** Below the ranges from which launchers, services and outgoing connections take free ports. */
-const FIRST_PORT = randomInt(10_000, 11_000);
+const FIRST_PORT = randomInt(7_400, 7_900);
 const KEYS = Array.from({ length: 200 }, (_, i) => `key:${i}`);
 const LIMIT_MS = 45_000;
 
