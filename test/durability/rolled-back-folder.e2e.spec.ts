@@ -1,4 +1,5 @@
 // Services restart from old copies of their data folders.
+import { execFile } from 'node:child_process';
 import { cpSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { withRaw } from '../client-cases/target.js';
@@ -10,6 +11,7 @@ import { fileNeeds } from '../support/prerequisites.js';
 fileNeeds('nats-server');
 
 const KEYS = 300;
+const MAIN = join(import.meta.dirname, '../../dist/apps/cli/src/main.js');
 
 describe('a storage node with an old copy of its data folder', () => {
   let cluster: HyperCacheCluster;
@@ -86,6 +88,12 @@ describe('a standalone server whose coordinator has forgotten a store', () => {
       return replies;
     });
 
+  async function problems(): Promise<string[]> {
+    const args = [MAIN, 'doctor', '--json', '--gateways', `127.0.0.1:${standalone.service.ports.respPort}`];
+    const output = await new Promise<string>((resolve) => execFile(process.execPath, args, (_, text) => resolve(text)));
+    return JSON.parse(output).findings.map(({ code }) => code);
+  }
+
   async function restart(meanwhile = (): void => undefined): Promise<void> {
     await standalone.service.terminate();
     meanwhile();
@@ -93,7 +101,7 @@ describe('a standalone server whose coordinator has forgotten a store', () => {
   }
 
   it.each(['an old copy of its folder', 'an empty folder'])(
-    'does not show its keys in a new store, with %s',
+    'is reported by doctor, and does not show its keys in a new store, with %s',
     async (kind) => {
       standalone = await startStandalone();
       const folder = join(standalone.service.dataFolder, 'coordinator');
@@ -107,7 +115,9 @@ describe('a standalone server whose coordinator has forgotten a store', () => {
         else renameSync(`${folder}.copy`, folder);
       });
       await restart(() => standalone.service.configure({ HC_PERSISTENCE_ACCEPT_LOSS: 'no' }));
+      await eventually('doctor reports the loss', async () => expect(await problems()).toContain('stores-lost'));
       expect(await run('STORE CREATE fresh', 'SELECT fresh', 'SET own 1')).toEqual(Array(3).fill('OK'));
+      expect(await problems()).not.toContain('stores-lost');
       await restart();
       expect(await run('GET kept', 'SELECT fresh', 'KEYS *')).toEqual(['1', 'OK', ['own']]);
     },

@@ -179,6 +179,7 @@ describe('doctor', () => {
       1,
       info({ slow_nodes: 's1', lagging_replicas: 's2', absent_members: 1 }),
     ],
+    [['stores-lost'], 1, (cluster) => ['s1', 's2'].map((id) => set(id, { knows_lost_stores: 1 })(cluster))],
     [['sync-overdue'], 1, set('s1', { sync_overdue: 1 })],
     [['node-demoted'], 1, info({ slow_nodes: 's1', sick_nodes: 's1=slow-disk', demoted_nodes: 's1' })],
     [['node-slow'], 1, info({ sick_nodes: 's1=slow-disk', demotion_obstacles: 's1=unreplicated' })],

@@ -25,7 +25,14 @@ const FIGURES = [
   'disk_capacity_bytes',
   'raft_write_wait_ms',
 ] as const;
-const CONDITIONS = ['persistent', 'checkpoint_failed', 'log_unwritable', 'disk_full', 'sync_overdue'] as const;
+const CONDITIONS = [
+  'persistent',
+  'checkpoint_failed',
+  'log_unwritable',
+  'disk_full',
+  'sync_overdue',
+  'knows_lost_stores',
+] as const;
 const ROLES = ['coordinator', 'storage-node', 'gateway'];
 
 export type Figure = (typeof FIGURES)[number];

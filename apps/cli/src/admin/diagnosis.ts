@@ -28,6 +28,7 @@ export function diagnose(state: ClusterState, stores: readonly Store[] = [], now
   if (seesNoPeer && state.hasAllMembers) return [ISOLATED_GATEWAY];
   const findings = [
     ...availability(state),
+    ...lostStores(state),
     ...delayFindings(state.members),
     ...missingContainers(state.members),
     ...sicknessFindings(state, stores),
@@ -138,6 +139,18 @@ function* availability({ leader, info, unowned, members }: ClusterState): Iterab
       runbook: RUNBOOKS.lostCoordinators,
     };
   }
+}
+
+function* lostStores({ members }: ClusterState): Iterable<Finding> {
+  const ids = members.filter((member) => member.knows_lost_stores === true).map(({ id }) => id);
+  if (ids.length === 0) return;
+  yield {
+    severity: 'warning',
+    code: 'stores-lost',
+    problem: `The coordinators have forgotten stores that existed on ${ids.join(', ')}. Recent users and settings may be lost too.`,
+    action: 'Create the missing stores again, and restore their keys from a backup. Any new store ends this warning.',
+    runbook: RUNBOOKS.lostCoordinatorFolders,
+  };
 }
 
 function* membership(member: Member, { info }: ClusterState): Iterable<Finding> {

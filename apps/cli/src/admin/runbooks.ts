@@ -40,6 +40,7 @@ export const RUNBOOKS = {
   historyDamaged: section('runbooks', 'HyperCacheHistoryDamaged'),
   historyDisk: section('runbooks', 'HyperCacheHistoryDiskFailing'),
   durability: section('durability', 'What survives'),
+  lostCoordinatorFolders: section('durability', 'Lost coordinator folders'),
   historyRetention: section('history', 'Retention', 'guides'),
   users: section('security', 'Users'),
   rules: section('security', 'Rules'),

@@ -22,7 +22,7 @@ function run({ cluster, reply }: GatewayContext): void {
   const members = cluster.members();
   reply.arrayHeader(members.length);
   for (const member of members)
-    replyFields(reply, [...tableFields(member), ...heartbeatFields(member), ...delayFields(member)]);
+    replyFields(reply, [...tableFields(member), ...heartbeatFields(member), ...problemFields(member)]);
 }
 
 function tableFields({ node, state, partitions, primaryOf }: MemberView): Field[] {
@@ -77,11 +77,12 @@ function heartbeatFields({ node, heartbeat, unservedPartitions, replicaLagMs }: 
   ];
 }
 
-/** Each field is present only while the member reports such a delay. */
-function delayFields({ heartbeat }: MemberView): Field[] {
+/** Each field is present only while the member reports that problem. */
+function problemFields({ heartbeat, knowsLostStores }: MemberView): Field[] {
   const fields: Field[] = [];
   if (heartbeat?.slowNatsServer) fields.push(['slow_nats_server', heartbeat.slowNatsServer]);
   if (heartbeat?.raftWriteWaitMs) fields.push(['raft_write_wait_ms', heartbeat.raftWriteWaitMs]);
+  if (knowsLostStores) fields.push(['knows_lost_stores', 1]);
   return fields;
 }
 

@@ -172,6 +172,8 @@ export interface MemberView {
   readonly unservedPartitions: number;
   /** The longest wait for its acknowledgement that a primary reported in its last heartbeat. */
   readonly replicaLagMs: number;
+  /** Whether its data folder has seen a store that the coordinators have forgotten. This ends when the next store is created. */
+  readonly knowsLostStores: boolean;
 }
 
 /** The leader of the coordinators. */

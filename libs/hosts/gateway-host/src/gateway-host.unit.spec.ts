@@ -1,6 +1,7 @@
 import {
   decodeHeartbeat,
   decodeLeave,
+  encodeClusterTable,
   encodeHeartbeat,
   encodeRefused,
   FEATURE_LEVEL,
@@ -191,6 +192,19 @@ describe('the view that a gateway has of the members', () => {
     bench.network.time.advance(5_000);
     expect(member('s1').state).toBe('suspect');
     expect(client.call('cluster members')).not.toContain('used_bytes');
+  });
+
+  it('marks a node in CLUSTER MEMBERS only if it knows a later store than the table', () => {
+    const bench = new GatewayBench();
+    const client = bench.client();
+    bench.network.bus().publish(SUBJECTS.table, encodeClusterTable({ ...bench.makeTable(), lastStoreId: 5 }));
+    // A node that has no table yet reports its last store, even if nothing is lost.
+    const marks = [undefined, 4, 5, 6].map((keptStoreId) => {
+      bench.network.bus().publish(SUBJECTS.heartbeat, heartbeatOf('s1', {}, 'storage-node', { keptStoreId }));
+      bench.network.settle();
+      return client.call('cluster members').includes('knows_lost_stores');
+    });
+    expect(marks).toEqual([false, false, false, true]);
   });
 
   it('names the configured members that are absent', () => {

@@ -1,6 +1,6 @@
 /** Joins the cluster table with the members' heartbeats, for CLUSTER MEMBERS. */
 import type { MemberView } from '#libs/commands';
-import { isLive, type RoutingTable } from '#libs/control/cluster';
+import { isLive, laterStoreId, type RoutingTable } from '#libs/control/cluster';
 import type { NodeReports } from './node-reports.js';
 
 export function memberViews(routing: RoutingTable, reports: NodeReports): MemberView[] {
@@ -11,6 +11,7 @@ export function memberViews(routing: RoutingTable, reports: NodeReports): Member
   }
   const owned = routing.nodes.map(() => 0);
   for (const { owners } of routing.table.partitions) for (const owner of owners) owned[owner]++;
+  const { lastStoreId = 0 } = routing.table;
   return routing.nodes.map((node, index) => {
     const heartbeat = heartbeats[index];
     const unserved = heartbeat?.replication?.lagging.filter(({ partition, owners }) => {
@@ -26,6 +27,7 @@ export function memberViews(routing: RoutingTable, reports: NodeReports): Member
       primaryOf: [...routing.partitionsOf(index)],
       unservedPartitions: unserved?.length ?? 0,
       replicaLagMs: lagMs.get(node.nodeId) ?? 0,
+      knowsLostStores: laterStoreId(lastStoreId, heartbeat?.keptStoreId ?? 0) !== lastStoreId,
     };
   });
 }
