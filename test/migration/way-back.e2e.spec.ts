@@ -191,6 +191,7 @@ describeWith(['valkey-server'], 'a Valkey cluster', () => {
     await until('the claims have arrived', async () => (await from.client.llen('b')) === 2, WAIT_MS);
     await load.run(WRITES_PER_STEP);
     await from.client.call('CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', 0, 4_000, 'NODE', to.id);
+    await exporter.prints('Slots of the target have moved');
     await exporter.prints('Continuing from the position');
     load.paused = [];
     await load.run(WRITES_PER_STEP);

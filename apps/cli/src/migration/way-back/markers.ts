@@ -98,17 +98,19 @@ export function latestOf(markers: readonly Marker[]): Marker {
   return markers.reduce((a, b) => (a.token.round >= b.token.round ? a : b));
 }
 
-/**
- * Whether a lane of one primary lacks a commit from before its latest round, as after the failover of a shard behind a proxy. The
- * checksum does not apply if the primary has since gained or lost slots.
- */
+/** Whether a primary has gained or lost slots since its latest round. The checksum then does not apply. */
+export function hasMovedLanes(markers: readonly Marker[]): boolean {
+  const { rounds } = latestOf(markers);
+  return rounds !== undefined && (rounds[2] ?? SLOT_COUNT) !== markers.length;
+}
+
+/** Whether a lane of one primary lacks a commit from before its latest round, as after the failover of a shard behind a proxy. */
 export function hasLostCommits(markers: readonly Marker[]): boolean {
   const latest = latestOf(markers);
-  if (latest.rounds === undefined) return false;
-  const [expected, , lanes = SLOT_COUNT] = latest.rounds;
+  if (latest.rounds === undefined || hasMovedLanes(markers)) return false;
   let sum = 0;
   for (const { token, rounds } of markers) sum += token.round === latest.token.round ? (rounds?.[1] ?? 0) : token.round;
-  return lanes === markers.length && sum < expected;
+  return sum < latest.rounds[0];
 }
 
 function staleKeyOf(field: string): WantedKey {

@@ -10,7 +10,7 @@ import { recordedCutover } from './cutover-record.js';
 import { type ExportTarget, withKeys } from './export-target.js';
 import { Refusal } from './failures.js';
 import type { Ledger } from './ledger.js';
-import { type ExportState, hasLostCommits, latestOf, type Marker } from './markers.js';
+import { type ExportState, hasLostCommits, hasMovedLanes, latestOf, type Marker } from './markers.js';
 import { isSameStore, PREFIXES_CHANGED, type StoreReader } from './store-reader.js';
 
 /** Expiries within this time are held at the start. The `ExpiryKeeper` has time for the later ones. */
@@ -18,6 +18,8 @@ const NEAR_MS = 300_000;
 const NEAR_PER_KEY_MS = 0.3;
 /** The target's clock may be ahead of the source's by this much. */
 const CLOCK_MARGIN_MS = 10_000;
+const SLOTS_MOVED =
+  'Slots of the target have moved. If a shard behind a proxy has lost writes before that, only --verify finds them.';
 
 export interface StartOptions {
   readonly overwrite?: boolean;
@@ -68,6 +70,7 @@ export async function findStart(
       job.reporter.warn('Copying again, because the target has only a part of the keys.');
       return copy;
     }
+    if (found.some(hasMovedLanes)) job.reporter.warn(SLOTS_MOVED);
     const state = resumedState(found);
     return {
       kind: 'markers',
