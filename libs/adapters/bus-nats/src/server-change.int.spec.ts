@@ -42,6 +42,27 @@ function slowDown(slow: readonly NatsServer[]): () => void {
   };
 }
 
+/** Watches the first server until it is found to be slow, and returns the servers that the watch would move to. */
+async function choicesAfterSlowing(slow: readonly NatsServer[]): Promise<(string | undefined)[]> {
+  const { bus } = await open(servers[0]);
+  const choices: (string | undefined)[] = [];
+  const watch = new SlowServerWatch({
+    client: {},
+    connection: () => bus.connection,
+    onSlow: (_server, faster) => choices.push(faster),
+  });
+  const heal = slowDown(slow);
+  const running = watch.run();
+  try {
+    await until('the servers have been compared', () => choices.length > 0);
+  } finally {
+    heal();
+    watch.stop();
+    await running;
+  }
+  return choices;
+}
+
 describe('nats bus in a cluster', () => {
   it.each(['lame-duck', 'slow'])(
     'leaves a %s server without losing, repeating or reordering a message',
@@ -101,23 +122,13 @@ describe('nats bus in a cluster', () => {
   );
 
   it('finds no server to move to if all are slow', async () => {
-    const { bus } = await open(servers[0]);
-    const choices: (string | undefined)[] = [];
-    const watch = new SlowServerWatch({
-      client: {},
-      connection: () => bus.connection,
-      onSlow: (_server, faster) => choices.push(faster),
-    });
-    const heal = slowDown(servers);
-    const running = watch.run();
-    try {
-      await until('the servers have been compared', () => choices.length > 0);
-    } finally {
-      heal();
-      watch.stop();
-      await running;
-    }
-    expect(choices).toEqual([undefined]);
+    expect(await choicesAfterSlowing(servers)).toEqual([undefined]);
+  }, 90_000);
+
+  it('finds a faster server although this process is busy half of the time', async () => {
+    const work = setInterval(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10), 20);
+    const [choice] = await choicesAfterSlowing([servers[0]]).finally(() => clearInterval(work));
+    expect(servers.slice(1).map(({ port }) => `127.0.0.1:${port}`)).toContain(choice);
   }, 90_000);
 
   it('holds messages while it reconnects after a kill, and gives up when no server is left', async () => {

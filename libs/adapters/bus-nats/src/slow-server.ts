@@ -97,10 +97,13 @@ async function timeLostMs(probe: NatsConnection | undefined): Promise<number> {
   if (probe === undefined) return COMPARISON_MS;
   let lostMs = 0;
   const measure = async (): Promise<void> => {
+    const before = performance.eventLoopUtilization();
     for (const endMs = performance.now() + COMPARISON_MS; performance.now() < endMs; await wait(COMPARISON_PAUSE_MS)) {
       const delayMs = await pingMs(probe);
       if (delayMs >= SLOW_PING_MS) lostMs += delayMs;
     }
+    // The delays include only idle time. Without this, a busy process could never lose enough of a comparison.
+    if (lostMs > 0) lostMs /= 1 - performance.eventLoopUtilization(before).utilization;
   };
   await within(measure(), 2 * COMPARISON_MS).catch(() => (lostMs = COMPARISON_MS));
   await probe.close();
