@@ -59,7 +59,7 @@ describe('cluster ports', () => {
 
   beforeAll(async () => {
     const ports = ['--resp-port', '0', '--http-port', '0', '--nats-port', '0', '--cluster-port', String(FIRST_PORT)];
-    await cluster.start([...ports, '--', '--zone', 'a', '--partitions', '16']);
+    await cluster.start([...ports, '--', '--zone', 'a']);
     await settled(0, 1, 2);
   }, 90_000);
 
@@ -284,7 +284,6 @@ describe('cluster ports with TLS, users, tracing and the direct carrier', () => 
     const { cert, key } = makeCertificate(folder, 'server', { issuer });
     login = { password: 'secret', tls: { ca: readFileSync(issuer.cert) } };
     const environment = {
-      HC_PARTITIONS: '16',
       HC_REPLICATION_FACTOR: '2',
       HC_PASSWORD: 'secret',
       HC_SECURITY_USERS: JSON.stringify([{ name: 'reader', password: 'pw', rules: '~app:* +@read +info' }]),

@@ -65,7 +65,6 @@ describeWith(['nats-server', 'redis-server', REDIS_PY], 'three gateways with a S
   beforeAll(async () => {
     const environment = {
       ...NO_SLOW_NODES,
-      HC_PARTITIONS: '16',
       HC_PASSWORD: password,
       HC_SENTINEL_MASTER_NAMES: name,
       HC_SENTINEL_PASSWORD: sentinelPassword,

@@ -4,7 +4,13 @@ import { longScriptCases, longScriptClusterCases } from '../client-cases/long-sc
 import { untilReplicated } from '../client-cases/target.js';
 import { PROGRAM_PREREQUISITES, programCases } from '../programs/program-cases.js';
 import { REDISVL_PYTHON, redisvlCases } from '../programs/redisvl-cases.js';
-import { type HyperCacheCluster, type Standalone, startCluster, startStandalone } from '../support/hypercache.js';
+import {
+  DEFAULT_PARTITIONS,
+  type HyperCacheCluster,
+  type Standalone,
+  startCluster,
+  startStandalone,
+} from '../support/hypercache.js';
 import { explorationSize, isLongRun } from '../support/long-run.js';
 import { describeWith, fileNeeds } from '../support/prerequisites.js';
 
@@ -30,7 +36,8 @@ describe('on a standalone server', () => {
 describe('on a cluster with two gateways and three replicas', () => {
   let cluster: HyperCacheCluster;
   beforeAll(async () => {
-    cluster = await startCluster({ gateways: 2, storageNodes: 3, environment: { HC_REPLICATION_FACTOR: '3' } });
+    const environment = { ...DEFAULT_PARTITIONS, HC_REPLICATION_FACTOR: '3' };
+    cluster = await startCluster({ gateways: 2, storageNodes: 3, environment });
     await untilReplicated(cluster.gateways[0].ports.respPort);
   }, 120_000);
   afterAll(() => cluster?.stop());

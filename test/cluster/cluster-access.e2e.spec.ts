@@ -42,7 +42,7 @@ async function accessFindings(password: string) {
 afterAll(() => cluster.remove());
 
 describe('a cluster without a configured password', () => {
-  beforeAll(() => cluster.start([...FLAGS, '--', '--partitions', '16']), LIMIT_MS);
+  beforeAll(() => cluster.start(FLAGS), LIMIT_MS);
   afterAll(() => cluster.stop('SIGTERM'), LIMIT_MS);
 
   it(
@@ -68,7 +68,7 @@ describe('the same cluster with a password in its file', () => {
     };
     writeFileSync(fileOf('settings.json'), JSON.stringify(settings));
     cluster = new ClusterScript(cluster.folder);
-    await cluster.start([...FLAGS, '--gateways', '2', '--', '--partitions', '16', '--config', fileOf('settings.json')]);
+    await cluster.start([...FLAGS, '--gateways', '2', '--', '--config', fileOf('settings.json')]);
   }, LIMIT_MS);
 
   it(

@@ -44,7 +44,7 @@ describe('a new cluster with two gateways', () => {
   beforeAll(async () => {
     ensureBuilt();
     const nats = await startNatsServer({ config: usersConfig() });
-    const environment = { HC_CLUSTER_REPLICATION_FACTOR: '1', HC_CLUSTER_PARTITIONS: '16' };
+    const environment = { HC_CLUSTER_REPLICATION_FACTOR: '1' };
     const size = { coordinators: 1, storageNodes: 2, gateways: 2, environment };
     cluster = new HyperCacheCluster(nats, temporaryFolder(), size);
     for (const service of cluster.services) logIn(service);

@@ -38,7 +38,6 @@ describe('a cluster with the direct carrier', () => {
       HC_BINARY_ENABLED: 'true',
       HC_BINARY_PORT: '0',
       HC_CLUSTER_REPLICATION_FACTOR: '2',
-      HC_CLUSTER_PARTITIONS: '16',
     };
     cluster = new HyperCacheCluster(nats, temporaryFolder(), { storageNodes: 2, gateways: 3, environment });
     for (const service of cluster.services) logIn(service);

@@ -22,7 +22,7 @@ const eventually = (what: string, attempt: () => Promise<void>): Promise<void> =
 describe('a cluster that began with one storage node', () => {
   let cluster: HyperCacheCluster;
   beforeAll(async () => {
-    cluster = await startCluster({ storageNodes: 1, environment: { ...LONG_DEADLINES, HC_PARTITIONS: '16' } });
+    cluster = await startCluster({ storageNodes: 1, environment: LONG_DEADLINES });
   }, TIMEOUT_MS);
   afterAll(() => cluster?.stop());
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { parseEnv } from 'node:util';
 import { Redis } from 'ioredis';
 import { freePort } from '../support/free-port.js';
-import { ensureBuilt, temporaryFolder } from '../support/hypercache.js';
+import { ensureBuilt, FEW_PARTITIONS, temporaryFolder } from '../support/hypercache.js';
 import { findNatsServer } from '../support/nats-server.js';
 import { fileNeeds } from '../support/prerequisites.js';
 import { runProgram, startProgram, type Program } from '../support/programs.js';
@@ -65,6 +65,7 @@ function startReplicas(service: string): void {
       // In a container, own-folder.sh sets the ID of a storage node.
       HC_NODE_ID: `storage-${replica}`,
       ...environmentOf(service),
+      ...FEW_PARTITIONS,
       HC_DATA_DIR: join(folder, service, String(replica)),
       HC_ADMIN_PORT: '0',
       HC_RESP_PORT: String(ports[service][6379]),

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { parseEnv } from 'node:util';
 import { Redis } from 'ioredis';
 import { freePort } from '../support/free-port.js';
-import { ensureBuilt, temporaryFolder } from '../support/hypercache.js';
+import { ensureBuilt, FEW_PARTITIONS, temporaryFolder } from '../support/hypercache.js';
 import { findNatsServer } from '../support/nats-server.js';
 import { runProgram, startProgram, type Program } from '../support/programs.js';
 import { readText, ROOT } from '../support/source-tree.js';
@@ -50,7 +50,10 @@ function start(host: string, unit: string): void {
   const command = program === INSTALLED ? [...CLI, ...args] : [findNatsServer(), ...args.slice(1)];
   const own = (port: string): string => String(ports[host][port]);
   const listeners = { HC_ADMIN_PORT: own(env['HC_ADMIN_PORT']), HC_RESP_PORT: own('6379'), HC_HTTP_PORT: own('8080') };
-  running.set(`${host} ${unit}`, startProgram(command, join(folder, host), { ...env, ...listeners }));
+  running.set(
+    `${host} ${unit}`,
+    startProgram(command, join(folder, host), { ...env, ...listeners, ...FEW_PARTITIONS }),
+  );
 }
 
 function stop(host: string, unit: string) {

@@ -82,7 +82,7 @@ async function expectEverything() {
 }
 
 beforeAll(async () => {
-  await script.start([...FLAGS, '--', '--partitions', '32']);
+  await script.start(FLAGS);
   expect(await redis('STORE', 'CREATE', 'orders', 'REPLICAS', '3', 'CONSISTENCY', 'QUORUM')).toBe('OK');
   expect(await redis('ACL', 'SETUSER', 'reader', 'on', '>secret', '~*', '+@read')).toBe('OK');
   expect(await redis('CONFIG', 'SET', 'slowlog-max-len', '77')).toBe('OK');

@@ -168,7 +168,7 @@ describe('a storage node that joins', () => {
     await cluster.add('storage-node', 'storage-4').start();
     await eventually('the new node has its share', async () => {
       const owners = await partitionOwners();
-      expect(owners.get('storage-4')).toBe(64);
+      expect(owners.get('storage-4')).toBe(4);
       expect(owners.size).toBe(4);
     }, 30_000); // oxfmt-ignore
     joined = true;

@@ -31,7 +31,6 @@ describe('with the direct carrier and a cluster port', () => {
       HC_BINARY_ENABLED: 'true',
       HC_BINARY_PORT: '0',
       HC_CLUSTER_REPLICATION_FACTOR: '3',
-      HC_PARTITIONS: '16',
       HC_CLUSTER_REPLACE_AFTER_MS: '600000',
       HC_CLUSTER_FAILURE_DETECTOR_FLAP_HALF_LIFE_MS: '0',
     };

@@ -73,7 +73,7 @@ async function roundTrip(url: string, redis: Redis | Cluster, primaries: readonl
   // BullMQ warns that the store `default` evicts keys.
   const warn = mock.method(console, 'warn', () => undefined);
   const cluster = await startCluster({
-    environment: { HC_CLUSTER_PARTITIONS: '16', HC_CLUSTER_REPLICATION_FACTOR: '3' },
+    environment: { HC_CLUSTER_REPLICATION_FACTOR: '3' },
   });
   cleanups.push(
     () => warn.mock.restore(),

@@ -17,7 +17,6 @@ describe('a cluster under a burst of 16 KiB values', () => {
     ensureBuilt();
     const environment = {
       HC_CLUSTER_REPLICATION_FACTOR: '1',
-      HC_CLUSTER_PARTITIONS: '16',
       HC_LIMITS_REQUEST_TIMEOUT_MS: '20000',
     };
     const sizes = { coordinators: 1, storageNodes: 1, gateways: 2, environment };

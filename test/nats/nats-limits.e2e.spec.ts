@@ -40,7 +40,6 @@ describe('a cluster with one NATS user per role and a max_payload of 128KB', () 
       ...downAfter(),
       HC_CLUSTER_REPLICATION_FACTOR: '2',
       HC_CHANGES_JETSTREAM: 'true',
-      HC_CLUSTER_PARTITIONS: '16',
     };
     cluster = new HyperCacheCluster(nats, temporaryFolder(), {
       coordinators: 2,

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { withRaw } from '../client-cases/target.js';
-import type { HyperCacheCluster } from '../support/hypercache.js';
+import { FEW_PARTITIONS, type HyperCacheCluster } from '../support/hypercache.js';
 import { fieldsOf, type RawConnection } from '../support/raw-connection.js';
 import { rest } from '../support/rest-client.js';
 import { eventually, until } from '../support/until.js';
@@ -83,7 +83,7 @@ export function filterCases(cluster: () => HyperCacheCluster): void {
     const NEAR_KEYS = 5_000;
     const NEAR_MISSES = 5_000;
     const STALENESS_MS = 1_000;
-    const PARTITIONS = 256;
+    const PARTITIONS = Number(FEW_PARTITIONS.HC_PARTITIONS);
 
     async function figuresOf(raw: RawConnection, command: string): Promise<Record<string, number>> {
       const fields = Object.entries(fieldsOf(await raw.run(command, 'near')));

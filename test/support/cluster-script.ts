@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { checkForCrash, watchForCrashes } from './crashes.js';
-import { ensureBuilt, temporaryFolder } from './hypercache.js';
+import { ensureBuilt, FEW_PARTITIONS, temporaryFolder } from './hypercache.js';
 import { ROOT } from './source-tree.js';
 import { untilReady } from './until.js';
 
@@ -29,7 +29,7 @@ const START_LIMIT_MS = 90_000;
 function spawnScript(args: readonly string[], environment: Readonly<Record<string, string>>): ChildProcess {
   const { NATS_URL: _, ...inherited } = process.env;
   return spawn(process.execPath, [join(ROOT, 'scripts/cluster.mjs'), ...args], {
-    env: { ...inherited, ...environment },
+    env: { ...inherited, ...FEW_PARTITIONS, ...environment },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
 }

@@ -26,11 +26,15 @@ export interface ClusterOptions {
   readonly coordinators?: number;
   readonly gateways?: number;
   readonly storageNodes?: number;
-  /** Settings of every service. */
+  /** Settings of every service. Unless they say otherwise, the cluster has {@link FEW_PARTITIONS}. */
   readonly environment?: Environment;
   /** The built checkout that the services initially run from. The default is this checkout. */
   readonly release?: string;
 }
+
+/** Forming and moving the default of 256 takes seconds. The smoke, workload and upgrade specs keep that default. */
+export const FEW_PARTITIONS = { HC_PARTITIONS: '16' };
+export const DEFAULT_PARTITIONS = { HC_PARTITIONS: '256' };
 
 let built = false;
 
@@ -142,6 +146,7 @@ export class HyperCacheCluster {
       // A cluster that formed without a slow node would lack replicas at the first fault.
       HC_CLUSTER_FORMATION_DELAY_MS: '60000',
       HC_CLUSTER_COORDINATORS: names.join(','),
+      ...FEW_PARTITIONS,
       ...this.options.environment,
       ...environment,
     });

@@ -89,7 +89,7 @@ export function migrationServers() {
   }
 
   async function cluster(storageNodes: number): Promise<HyperCacheCluster> {
-    const started = await startCluster({ storageNodes, environment: { ...downAfter(), HC_CLUSTER_PARTITIONS: '16' } });
+    const started = await startCluster({ storageNodes, environment: downAfter() });
     cleanups.push(() => started.stop());
     await started.whenReady();
     return started;

@@ -69,7 +69,7 @@ function connect(gateway = 0, db = 0): Redis {
 async function startSite(partitions: number, gatewayCount: number): Promise<void> {
   cluster = await startCluster({
     gateways: gatewayCount,
-    environment: { ...SETTINGS, HC_CLUSTER_PARTITIONS: String(partitions) },
+    environment: { ...SETTINGS, HC_PARTITIONS: String(partitions) },
   });
   await cluster.whenReady();
   client = connect();
