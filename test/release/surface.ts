@@ -15,6 +15,7 @@ const SCRIPTS = ['start', 'cluster', 'sanity', 'sim', 'chaos', 'config-check', '
 const ADMIN_PATHS = ['/health', '/healthz', '/readyz', '/metrics'];
 const DOCUMENTATION_PATHS = ['/docs', '/docs-json'];
 const USAGE_EXIT_CODE = 2;
+const CONCURRENT_PROGRAMS = 2;
 
 /** Runs inside the checkout, so `#libs/*` resolves to its build. Subjects are listed by value, because their names are internal. */
 const PRINT_TABLES = `
@@ -37,6 +38,16 @@ async function nodeOutput(checkout: string, args: readonly string[]): Promise<st
     return error;
   });
   return stdout === '' ? stderr : stdout;
+}
+
+async function mapConcurrently<T, R>(items: readonly T[], task: (item: T) => Promise<R>): Promise<R[]> {
+  const results: R[] = [];
+  const pending = items.entries();
+  const work = async (): Promise<void> => {
+    for (const [index, item] of pending) results[index] = await task(item);
+  };
+  await Promise.all(Array.from({ length: CONCURRENT_PROGRAMS }, work));
+  return results;
 }
 
 /** The YAML path of each row of the configuration reference, alone and with each of its variables and flags. */
@@ -79,27 +90,24 @@ export async function readCli(checkout: string, words: readonly string[] = []): 
   const surface: Surface = { [['hypercache', ...words].join(' ')]: sorted(flags) };
   // `help` has no flags, and its own help lists the commands again.
   const subcommands = matches(help.split('\nCommands:\n')[1] ?? '', /^ {2}(?!help )([a-z][\w-]*)/gm);
-  for (const subcommand of subcommands) Object.assign(surface, await readCli(checkout, [...words, subcommand]));
-  return surface;
+  return Object.assign(surface, ...(await mapConcurrently(subcommands, (name) => readCli(checkout, [...words, name]))));
 }
 
 /** The flags in the help of each service, script and benchmark suite, by command line. */
 export async function readFlags(checkout: string): Promise<Surface> {
   const suites = matches(await nodeOutput(checkout, ['scripts/bench.mjs', '--help']), /^ {2}([a-z][\w-]*) /gm);
-  const pending = [
+  const paths = [
     ...ROLES.map((role) => `dist/apps/${role}/src/main.js`),
-    ...SCRIPTS.map((script) => `scripts/${script}.mjs`),
-    ...suites.map((suite) => `scripts/bench.mjs ${suite}`),
+    ...SCRIPTS.map((name) => `scripts/${name}.mjs`),
   ];
-  const flags: Surface = Object.fromEntries(pending.map((program) => [program, []]));
-  const work = async (): Promise<void> => {
-    for (let program = pending.shift(); program !== undefined; program = pending.shift()) {
-      const help = await fullHelp(checkout, program.split(' '));
-      flags[program] = flagsIn(help);
-    }
-  };
-  await Promise.all([work(), work(), work()]);
-  return flags;
+  const programs = [
+    ...paths.map((path) => ({ line: path, path })),
+    // The script would check the whole build for each suite, and then start this file.
+    ...suites.map((suite) => ({ line: `scripts/bench.mjs ${suite}`, path: `dist/bench/${suite}.js` })),
+  ];
+  return Object.fromEntries(
+    await mapConcurrently(programs, async ({ line, path }) => [line, flagsIn(await fullHelp(checkout, [path]))]),
+  );
 }
 
 /** Starts a cluster and uses it, because a metric shows its labels only once it has a sample. */
