@@ -1,6 +1,6 @@
 // The reads that compare a running deployment with what a release recorded.
 import { withRaw } from '../client-cases/target.js';
-import type { Printable, RawConnection } from '../support/raw-connection.js';
+import { fieldsOf, type Printable, type RawConnection } from '../support/raw-connection.js';
 import type { ServiceProcess } from '../support/service-process.js';
 import { eventually } from '../support/until.js';
 import { type Check, type Expected, hypercache, type Read } from './fixture.js';
@@ -33,15 +33,19 @@ function without(positions: readonly number[] | undefined, reply: Printable): Pr
   return Array.isArray(reply) ? reply.filter((_, index) => !positions?.includes(index)) : reply;
 }
 
+function only(names: readonly string[] | undefined, reply: Printable): Printable {
+  return names !== undefined && Array.isArray(reply) ? names.map((name) => fieldsOf(reply)[name]) : reply;
+}
+
 /** Returns the reads with their current replies. */
 export function read(gateway: ServiceProcess, reads: readonly Read[]): Promise<Check[]> {
   return withRaw(gateway.ports.respPort, async (raw) => {
     const checks: Check[] = [];
-    for (const { database, command, omitted, omittedInRows } of reads) {
+    for (const { database, command, omitted, omittedInRows, fields } of reads) {
       if (database !== checks.at(-1)?.database) expect(await run(raw, ['SELECT', database])).toBe('OK');
-      const rows = without(omitted, await run(raw, command));
+      const rows = only(fields, without(omitted, await run(raw, command)));
       const reply = Array.isArray(rows) ? rows.map((row) => without(omittedInRows, row)) : rows;
-      checks.push({ database, command, omitted, omittedInRows, reply });
+      checks.push({ database, command, omitted, omittedInRows, fields, reply });
     }
     return checks;
   });
@@ -62,20 +66,23 @@ export async function storeDefinition(gateway: ServiceProcess, name: string): Pr
   return definition;
 }
 
-/** Restores a backup with the `hypercache` command of the gateway's own build. */
-export async function restoreBackup(gateway: ServiceProcess, file: string): Promise<void> {
-  await hypercache(gateway.release, 'restore', file, '--verify', '--gateways', `127.0.0.1:${gateway.ports.respPort}`);
+/** Restores a backup or an archive with the `hypercache` command of the gateway's own build. */
+export async function restoreBackup(gateway: ServiceProcess, path: string, ...flags: string[]): Promise<void> {
+  const address = `127.0.0.1:${gateway.ports.respPort}`;
+  await hypercache(gateway.release, 'restore', path, '--verify', '--gateways', address, ...flags);
 }
 
-async function expectChecks(gateway: ServiceProcess, checks: readonly Check[]): Promise<void> {
+export async function expectChecks(gateway: ServiceProcess, checks: readonly Check[]): Promise<void> {
   const actual = await read(gateway, checks);
   for (const [index, check] of checks.entries()) expect(actual[index]).toEqual(check);
 }
 
 /** Runs the fixture's RESTORE-TO and UNDO commands, if it has any. Its other checks no longer hold afterwards. */
 export async function expectRestorable(gateway: ServiceProcess, { restore, undos = [] }: Expected): Promise<void> {
-  for (const { database, command, checks } of restore === undefined ? undos : [restore, ...undos]) {
-    await withRaw(gateway.ports.respPort, (raw) => write(raw, database, [command]));
+  for (const { database, command, fields = {}, checks } of restore === undefined ? undos : [restore, ...undos]) {
+    const [{ reply }] = await read(gateway, [{ database, command }]);
+    expect([command, reply]).toEqual([command, expect.any(Array)]);
+    expect([command, fieldsOf(reply)]).toMatchObject([command, fields]);
     await expectChecks(gateway, checks);
   }
 }

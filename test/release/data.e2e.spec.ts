@@ -1,15 +1,16 @@
 // The current build opens the data folders that each release wrote, serves every item, and keeps new writes.
-// It also restores their backups.
+// It also restores their backups and archives.
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { FEATURES } from '#libs/control/cluster';
 import { withRaw } from '../client-cases/target.js';
 import { ensureBuilt } from '../support/hypercache.js';
-import { explorationSize } from '../support/long-run.js';
 import { fileNeeds } from '../support/prerequisites.js';
+import { rotated } from '../support/rotation.js';
 import type { ServiceProcess } from '../support/service-process.js';
 import { ROOT } from '../support/source-tree.js';
 import { eventually } from '../support/until.js';
+import { ARCHIVE_FIXTURE, ARCHIVE_FOLDER, expectPointsRestored } from './archive.js';
 import { expectContents, expectRestorable, featureLevelOf, restoreBackup, run, storeDefinition } from './checks.js';
 import {
   BACKUP_ARCHIVE,
@@ -20,6 +21,7 @@ import {
   fixturesNamed,
   hypercache,
   recordsOf,
+  RESTORE_TARGET,
   unpack,
   type Expected,
 } from './fixture.js';
@@ -31,15 +33,42 @@ const LIMIT_MS = 300_000;
 const RECOVERY_LIMIT_MS = 60_000;
 const NEW_KEY = 'written-after-upgrade';
 
-/** The releases whose cluster folders are opened. */
-const CLUSTER_RELEASES = explorationSize({ short: [RELEASES[0], RELEASES.at(-1)!], long: RELEASES });
+const NEWEST = RELEASES.at(-1)!.version;
 
-const archives = [
-  ...fixturesNamed('standalone.tar.gz'),
-  ...['cluster.tar.gz', 'cluster-level-1.tar.gz', 'cluster-raised.tar.gz'].flatMap((file) =>
-    fixturesNamed(file, CLUSTER_RELEASES),
+const CLUSTER_FILES = ['cluster.tar.gz', 'cluster-level-1.tar.gz', 'cluster-raised.tar.gz'];
+const RECOVERABLE = RELEASES.filter(({ featureLevel }) => featureLevel >= FEATURES.coordinatorRecovery);
+
+interface Case {
+  readonly check: 'open' | 'recover' | 'backup' | 'archive';
+  readonly fixture: string;
+}
+
+const casesOf = (check: Case['check'], fixtures: string[]): Case[] => fixtures.map((fixture) => ({ check, fixture }));
+const isNewest = ({ fixture }: Case): boolean => fixture.startsWith(`${NEWEST}/`);
+
+/** The newest release runs in every turn. Of the older ones, a turn has about two cases on a standalone server and one on a cluster. */
+const CASES = [
+  ...rotated(
+    'cases of released standalone data',
+    [
+      ...casesOf('open', fixturesNamed('standalone.tar.gz')),
+      ...casesOf('backup', fixturesNamed(BACKUP_ARCHIVE)),
+      ...casesOf('archive', fixturesNamed(ARCHIVE_FIXTURE)),
+    ],
+    { turns: 5, always: isNewest },
+  ),
+  ...rotated(
+    'cases of released clusters',
+    [
+      ...CLUSTER_FILES.flatMap((file) => casesOf('open', fixturesNamed(file))),
+      ...casesOf('recover', fixturesNamed('cluster.tar.gz', RECOVERABLE)),
+    ],
+    { turns: 15, always: isNewest },
   ),
 ];
+
+const fixturesFor = (check: Case['check']): string[] =>
+  CASES.filter((each) => each.check === check).map(({ fixture }) => fixture);
 
 /** The expected replies after a new key is written to each database. Change feeds are left out, because they grow. */
 function withNewKey(expected: Expected): Expected {
@@ -67,7 +96,7 @@ function expectNoOpenTransactions(node: ServiceProcess): Promise<void> {
 describe('released data', () => {
   beforeAll(ensureBuilt, LIMIT_MS);
 
-  it.each(archives)(
+  it.each(fixturesFor('open'))(
     '%s opens, accepts writes and survives a restart',
     async (archive) => {
       const { folder, expected } = unpack(join(FIXTURES, archive));
@@ -119,10 +148,10 @@ describe('released data', () => {
     LIMIT_MS,
   );
 
-  it.each(CLUSTER_RELEASES.filter(({ featureLevel }) => featureLevel >= FEATURES.coordinatorRecovery))(
-    'recovers a lost coordinator from the storage nodes of $version',
-    async ({ version }) => {
-      const { folder, expected } = unpack(join(FIXTURES, version, 'cluster.tar.gz'));
+  it.each(fixturesFor('recover'))(
+    'recovers a lost coordinator from the storage nodes of %s',
+    async (archive) => {
+      const { folder, expected } = unpack(join(FIXTURES, archive));
       rmSync(join(folder, 'coordinator-1'), { recursive: true });
       const deployment = await deploy(ROOT, folder, expected.topology);
       const recover = (...flags: string[]) =>
@@ -140,15 +169,30 @@ describe('released data', () => {
     LIMIT_MS,
   );
 
-  it.each(fixturesNamed(BACKUP_ARCHIVE))(
+  it.each(fixturesFor('backup'))(
     '%s is restored completely',
     async (archive) => {
       const { folder, expected } = unpack(join(FIXTURES, archive));
-      const deployment = await deploy(ROOT, folder, expected.topology);
+      const deployment = await deploy(ROOT, folder, { clustered: false, environment: RESTORE_TARGET });
       try {
         await deployment.start();
         await restoreBackup(deployment.gateway, join(folder, BACKUP_FILE));
         await expectContents(deployment.gateway, expected);
+      } finally {
+        await deployment.stop();
+      }
+    },
+    LIMIT_MS,
+  );
+
+  it.each(fixturesFor('archive'))(
+    '%s is restored to each of its points',
+    async (archive) => {
+      const { folder, expected } = unpack(join(FIXTURES, archive));
+      const deployment = await deploy(ROOT, folder, { clustered: false, environment: RESTORE_TARGET });
+      try {
+        await deployment.start();
+        await expectPointsRestored(deployment.gateway, join(folder, ARCHIVE_FOLDER), expected);
       } finally {
         await deployment.stop();
       }

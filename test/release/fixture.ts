@@ -3,8 +3,8 @@ import { execFile, execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { HyperCacheCluster, temporaryFolder } from '../support/hypercache.js';
-import { type NatsServer, startNatsServer } from '../support/nats-server.js';
+import { DEFAULT_PARTITIONS, FEW_PARTITIONS, HyperCacheCluster, temporaryFolder } from '../support/hypercache.js';
+import { type NatsServer, type NatsServerOptions, startNatsServer } from '../support/nats-server.js';
 import type { Printable } from '../support/raw-connection.js';
 import { ServiceProcess } from '../support/service-process.js';
 import { ROOT } from '../support/source-tree.js';
@@ -18,6 +18,8 @@ export const BACKUP_FILE = 'standalone.backup';
 export const BEFORE = 'before-checkpoint';
 export const AFTER = 'after-checkpoint';
 export const EXPIRES_AT_MS = Date.UTC(2120, 0, 1);
+/** A backup restores into any number of partitions. With few, its histories and indexes take much less CPU time. */
+export const RESTORE_TARGET = FEW_PARTITIONS;
 const MAX_OUTPUT_BYTES = 64 * 2 ** 20;
 
 export interface Topology {
@@ -35,10 +37,27 @@ export interface Read {
   readonly omitted?: number[] | undefined;
   /** The same for the elements of each row in an array of arrays. */
   readonly omittedInRows?: number[] | undefined;
+  /** For a reply of names and values: `reply` has only the values of these names. */
+  readonly fields?: string[] | undefined;
 }
 
 export interface Check extends Read {
   readonly reply: Printable;
+}
+
+/** A RESTORE-TO or an UNDO, and the replies that must follow it. */
+export interface Restoration {
+  readonly database: string;
+  readonly command: string[];
+  /** Some fields of its own reply. Since release 0.6.0. */
+  readonly fields?: Record<string, Printable>;
+  readonly checks: Check[];
+}
+
+/** A point of an archive, and the replies that must follow its restore. */
+export interface ArchivedPoint {
+  readonly time: string;
+  readonly checks: Check[];
 }
 
 /** Whether a user's ACL rules allow a command. An allowed command changes nothing. */
@@ -69,10 +88,12 @@ export interface Expected {
   readonly records?: Record<'checkpoint' | 'log', RecordSummary>;
   /** The stores whose checks must also hold without the first storage node. Since release 0.4.0, like the next field. */
   readonly replicatedStores?: string[];
-  /** A RESTORE-TO of large values, and the replies that must follow it. */
-  readonly restore?: (Read & { readonly checks: Check[] }) | undefined;
-  /** The same for UNDO commands that select changes by their author. Since release 0.5.0. */
-  readonly undos?: (Read & { readonly checks: Check[] })[] | undefined;
+  /** A RESTORE-TO of large values. */
+  readonly restore?: Restoration | undefined;
+  /** The commands that follow it, in their order. Since release 0.5.0. */
+  readonly undos?: Restoration[] | undefined;
+  /** Only in an archive of `backup --follow`. The other fields describe its latest point. */
+  readonly earlierPoints?: ArchivedPoint[];
 }
 
 export interface Deployment {
@@ -133,10 +154,18 @@ export function unpack(archive: string): { folder: string; expected: Expected } 
 }
 
 /** Prepares the services of the build in `release` for the data folders in `folder`, without starting them. */
-export async function deploy(release: string, folder: string, topology: Topology): Promise<Deployment> {
+export async function deploy(
+  release: string,
+  folder: string,
+  topology: Topology,
+  natsOptions: NatsServerOptions = {},
+): Promise<Deployment> {
   const { clustered, environment } = topology;
   if (clustered) {
-    const cluster = new HyperCacheCluster(await startNatsServer(), folder, { release, environment });
+    const cluster = new HyperCacheCluster(await startNatsServer(natsOptions), folder, {
+      release,
+      environment: { ...DEFAULT_PARTITIONS, ...environment },
+    });
     return {
       gateway: cluster.gateways[0],
       services: cluster.services,

@@ -5,6 +5,7 @@ import { fieldsOf } from '../support/raw-connection.js';
 import { words } from './checks.js';
 import type { Send, Writer } from './writer.js';
 
+export const HISTORY_STORE = 'versions';
 const REPLICATED = 'REPLICAS 3 CONSISTENCY quorum';
 /** The first values of the tiered store exceed its memory. */
 const INITIAL_VALUES = 100;
@@ -40,7 +41,7 @@ function inStore(store: string, options: string, writer: Writer, probe: string[]
 }
 
 export const withHistory = (writer: Writer): Writer =>
-  inStore('versions', `${REPLICATED} HISTORY 1h`, writer, [words('RESTORE-TO -0s MATCH * DRYRUN')]);
+  inStore(HISTORY_STORE, `${REPLICATED} HISTORY 1h`, writer, [words('RESTORE-TO -0s MATCH * DRYRUN')]);
 
 /** A gateway repeats a plain write through a failover, so each of the client's attempts counts at most once. */
 function counterWriter(level: number): Writer {

@@ -29,7 +29,7 @@ const ONE = { FLOAT16: '\x00\x3c', BFLOAT16: '\x80\x3f' };
 const ZERO = '\0\0';
 
 /** Writes on a new connection, which has this name. */
-function writeAs(gateway: ServiceProcess, name: string, store: string, commands: string[][]): Promise<void> {
+export function writeAs(gateway: ServiceProcess, name: string, store: string, commands: string[][]): Promise<void> {
   const login = [words(`AUTH ${USER} secret`), words(`CLIENT SETNAME ${name}`)];
   return withRaw(gateway.ports.respPort, (raw) => write(raw, store, [...login, ...commands]));
 }

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { withRaw } from '../client-cases/target.js';
 import { temporaryFolder } from '../support/hypercache.js';
 import type { RawConnection } from '../support/raw-connection.js';
+import { addPoint, ARCHIVE_FIXTURE, ARCHIVE_FOLDER, expectPointsRestored, writeEarlierPoints } from './archive.js';
 import { expectContents, expectRestorable, featureLevelOf, restoreBackup } from './checks.js';
 import { recordContents, takeCheckpoint, writeAfterCheckpoint, writeBeforeCheckpoint, writeUsers } from './contents.js';
 import {
@@ -45,13 +46,19 @@ import {
   writeLevel6AfterCheckpoint,
   writeLevel6BeforeCheckpoint,
 } from './level-6-contents.js';
+import {
+  moveAndEraseAfterCheckpoint,
+  recordLevel7Contents,
+  writeLevel7AfterCheckpoint,
+  writeLevel7BeforeCheckpoint,
+} from './level-7-contents.js';
 import { readLibrary } from './library-surface.js';
 import { BACKENDS, expectEntries, LIBRARY_FILE, startBackend, type StoredEntries, writeEntries } from './library.js';
 import { buildRelease, RELEASES } from './releases.js';
 import { readCli, readEndpoints, readFlags, readTables, startUsedCluster } from './surface.js';
-import { interruptTransactions, KEEP_TRANSACTIONS_OPEN } from './transactions.js';
+import { interruptTransactions, KEEP_TRANSACTIONS_OPEN, LONGEST_LOCKS } from './transactions.js';
 
-const LIMIT_MS = 600_000;
+const LIMIT_MS = 900_000;
 /** Time for replicas and histories to reach the disk, and for sampled metrics to appear. */
 const SETTLE_MS = 3_000;
 const STANDALONE: Topology = { clustered: false, environment: {} };
@@ -67,7 +74,7 @@ mkdirSync(target, { recursive: true });
 
 let release: string;
 beforeAll(async () => {
-  release = await buildRelease(RELEASES.at(-1)!);
+  release = await buildRelease(RELEASES.at(-1)!, { withScripts: true });
 }, LIMIT_MS);
 
 function newFixture(name: string): string {
@@ -77,7 +84,7 @@ function newFixture(name: string): string {
 }
 
 const isLevel1 = ({ environment }: Topology): boolean => environment['HC_FEATURE_LEVEL'] === '1';
-/** The stores of levels 5 and 6 have their own replication factors, so the raised cluster would only repeat them. */
+/** The stores of levels 5 to 7 have their own replication factors, so the raised cluster would only repeat them. */
 const hasLaterStores = (topology: Topology): boolean => !isLevel1(topology) && !topology.isRaised;
 
 /** Writes all contents that the topology supports, and returns the replies that they must give after a restart. */
@@ -95,15 +102,18 @@ async function fill(deployment: Deployment, topology: Topology): Promise<Expecte
   if (hasAllLevels) await send(writeLevel4BeforeCheckpoint);
   if (hasLaterStores(topology)) await send((raw) => writeLevel5BeforeCheckpoint(raw, topology));
   if (hasLaterStores(topology)) await writeLevel6BeforeCheckpoint(gateway, topology);
+  const level7AtMs = hasLaterStores(topology) ? await writeLevel7BeforeCheckpoint(gateway, topology) : undefined;
   if (topology.isRaised) await send((raw) => raiseFactor(raw, 2));
   const outcomes = await interrupt('checkpoint');
   const checkpointAtMs = await send(takeCheckpoint);
   if (topology.isRaised) await send((raw) => raiseFactor(raw, 3));
+  if (hasLaterStores(topology)) await moveAndEraseAfterCheckpoint(deployment);
   await send(writeAfterCheckpoint);
   if (hasAllLevels) await send(writeLevel3AfterCheckpoint);
   if (hasAllLevels) await send(writeLevel4AfterCheckpoint);
   if (hasLaterStores(topology)) await send((raw) => writeLevel5AfterCheckpoint(raw, topology));
   if (hasLaterStores(topology)) await writeLevel6AfterCheckpoint(gateway);
+  if (hasLaterStores(topology)) await writeLevel7AfterCheckpoint(gateway);
   outcomes.push(...(await interrupt('log')));
   await sleep(SETTLE_MS);
 
@@ -112,21 +122,23 @@ async function fill(deployment: Deployment, topology: Topology): Promise<Expecte
   const level4 = hasAllLevels ? await recordLevel4Contents(gateway) : [];
   const level5 = hasLaterStores(topology) ? await recordLevel5Contents(gateway, topology, checkpointAtMs) : undefined;
   const level6 = hasLaterStores(topology) ? await recordLevel6Contents(gateway, topology, checkpointAtMs) : undefined;
+  const level7 = level7AtMs === undefined ? undefined : await recordLevel7Contents(gateway, topology, level7AtMs);
   return {
     restore: level5?.restore,
-    undos: level6?.undos,
-    replicatedStores: [level5, level6].flatMap((level) => level?.replicatedStores ?? []),
+    undos: [level6, level7].flatMap((level) => level?.undos ?? []),
+    replicatedStores: [level5, level6, level7].flatMap((level) => level?.replicatedStores ?? []),
     topology,
     featureLevel: topology.clustered ? await featureLevelOf(gateway) : null,
     logins,
     permissions: level3?.permissions ?? [],
-    stores: { ...stores, ...level3?.stores, ...level5?.stores, ...level6?.stores },
+    stores: { ...stores, ...level3?.stores, ...level5?.stores, ...level6?.stores, ...level7?.stores },
     checks: [
       ...checks,
       ...(level3?.checks ?? []),
       ...level4,
       ...(level5?.checks ?? []),
       ...(level6?.checks ?? []),
+      ...(level7?.checks ?? []),
       ...outcomes,
     ],
   };
@@ -165,9 +177,9 @@ it.each(Object.entries(TOPOLOGIES))(
   async (name, topology) => {
     const archive = newFixture(`${name}.tar.gz`);
     const folder = temporaryFolder();
-    const deployment = await deploy(release, folder, topology);
+    const deployment = await deploy(release, folder, topology, { config: KEEP_TRANSACTIONS_OPEN });
     try {
-      for (const node of deployment.storageNodes) node.configure(KEEP_TRANSACTIONS_OPEN);
+      for (const node of deployment.storageNodes) node.configure(LONGEST_LOCKS);
       await deployment.start();
       const expected = await fill(deployment, topology);
       await deployment.kill();
@@ -207,12 +219,14 @@ async function withDeployment<T>(
   }
 }
 
-/** A backup has no versions, timestamps, history, change feeds, run-time settings or state of an export. */
+/** A backup has no versions, timestamps, history, change feeds, run-time settings or state of an export or archiver. */
 function inBackup(check: Check): Check[] {
   const { database, command, reply } = check;
   const [name, key] = command;
   if (name === 'HC.GET') return [{ database, command: ['GET', key], reply: Array.isArray(reply) ? reply[0] : null }];
-  return ['HISTORY', 'GETAT', 'CONFIG', 'HC.BACKUP'].includes(name) || key?.startsWith('__changes__:') ? [] : [check];
+  return ['HISTORY', 'GETAT', 'CONFIG', 'HC.BACKUP', 'STORE'].includes(name) || key?.startsWith('__changes__:')
+    ? []
+    : [check];
 }
 
 it(
@@ -235,6 +249,31 @@ it(
       await restoreBackup(gateway, join(folder, BACKUP_FILE));
       await expectContents(gateway, expected);
     });
+  },
+  LIMIT_MS,
+);
+
+it(
+  'records an archive',
+  async () => {
+    const fixture = newFixture(ARCHIVE_FIXTURE);
+    const source = temporaryFolder();
+    await withDeployment(source, STANDALONE, async (deployment) => {
+      const archive = join(source, ARCHIVE_FOLDER);
+      const earlierPoints = await writeEarlierPoints(deployment.gateway, archive);
+      const expected = await fill(deployment, STANDALONE);
+      await addPoint(release, deployment.gateway, archive);
+      const unchanged = earlierPoints.at(-1)!.checks.filter(({ database }) => database !== '0');
+      const checks = [...expected.checks.flatMap(inBackup), ...unchanged];
+      pack(fixture, source, { ...expected, checks, earlierPoints, restore: undefined, undos: undefined }, [
+        ARCHIVE_FOLDER,
+        EXPECTED_FILE,
+      ]);
+    });
+    const { folder, expected } = unpack(fixture);
+    await withDeployment(folder, STANDALONE, ({ gateway }) =>
+      expectPointsRestored(gateway, join(folder, ARCHIVE_FOLDER), expected),
+    );
   },
   LIMIT_MS,
 );

@@ -29,6 +29,7 @@ export const RELEASES: readonly Release[] = [
   { version: '0.3.0', commit: '017677f75b7b063220bc1a8e19781289ffb568d4', featureLevel: 4 },
   { version: '0.4.0', commit: 'd86ab3e52414b42ee3831b0bf1560c986404d49b', featureLevel: 5 },
   { version: '0.5.0', commit: 'e7d982154d7cebd9efa868e33027d7aee89fcc81', featureLevel: 6 },
+  { version: '0.6.0', commit: '3edb2a459013b01f7b06636ba67fbc17e31edfe0', featureLevel: 7 },
 ];
 
 const BUILDS = join(ROOT, '.cache/releases');
@@ -36,6 +37,14 @@ const BUILDS = join(ROOT, '.cache/releases');
 const BUILD_TOOLS = ['@swc/core', 'esbuild'];
 /** Later releases list the packages that they bundle as development dependencies, so their build needs those. */
 const BUILT_WITH_TOOLS_ALONE = ['0.1.0', '0.2.0'];
+/** What only the specs, the benchmarks, the code checks and the web console use. It is most of an install. */
+const UNNEEDED_PACKAGES = [
+  /^@(?:balena|elastic|jest|socket\.io|types|upstash|vercel)\//,
+  /^(?:@bufbuild\/(?:buf|protoc-gen-es)|dependency-cruiser|oxfmt|oxlint|typescript|wabt)$/,
+  /^(?:@swc\/jest|fast-check|istanbul-.*|jest|playwright-core|swc-plugin-.*|vega.*)$/,
+  /^(?:@keyv\/redis|bee-queue|bentocache|bull|bullmq|cacheable|redis|socket\.io.*)$/,
+  /^(?:react|react-dom|uplot|vite)$/,
+];
 const NPM_CI = ['ci', '--include=dev', '--include=optional', '--ignore-scripts', '--prefer-offline'];
 
 /** A shallow clone or a source archive lacks the released commits. */
@@ -46,11 +55,14 @@ export function commitOf({ version, commit }: Release): Prerequisite {
   };
 }
 
-/** Returns the folder of the built release. The first call builds it with the dependencies of its own lockfile. */
-export async function buildRelease({ version, commit }: Release): Promise<string> {
+/**
+ * Returns the folder of the built release. The first call builds it with the dependencies of its own lockfile.
+ * @param withScripts also installs what its npm scripts and benchmarks need
+ */
+export async function buildRelease({ version, commit }: Release, { withScripts = false } = {}): Promise<string> {
   mkdirSync(BUILDS, { recursive: true });
   // `npm ci` fails if its prefix contains a symbolic link.
-  const target = join(realpathSync(BUILDS), version);
+  const target = join(realpathSync(BUILDS), withScripts ? `${version}-with-scripts` : version);
   if (existsSync(target)) return target;
   // The folder gets its final name only when the build is complete.
   const folder = mkdtempSync(`${target}-partial-`);
@@ -61,7 +73,7 @@ export async function buildRelease({ version, commit }: Release): Promise<string
     await run('git', ['archive', '--output', archive, commit], ROOT);
     await run('tar', ['-xf', archive]);
     rmSync(archive);
-    if (BUILT_WITH_TOOLS_ALONE.includes(version)) keepOnlyBuildTools(join(folder, 'package.json'));
+    if (!withScripts) keepNeededPackages(join(folder, 'package.json'), version);
     await run('npm', [...NPM_CI, '--prefix', folder]);
     // Without Vite's bundler, a build omits the web console.
     rmSync(join(folder, 'node_modules/@rolldown'), { recursive: true, force: true });
@@ -74,8 +86,14 @@ export async function buildRelease({ version, commit }: Release): Promise<string
 }
 
 /** The lockfile stays unchanged, and `npm ci` skips the packages that the manifest no longer needs. */
-function keepOnlyBuildTools(path: string): void {
+function keepNeededPackages(path: string, version: string): void {
+  const isNeeded = (name: string): boolean =>
+    BUILT_WITH_TOOLS_ALONE.includes(version)
+      ? BUILD_TOOLS.includes(name)
+      : !UNNEEDED_PACKAGES.some((pattern) => pattern.test(name));
   const manifest = JSON.parse(readFileSync(path, 'utf8'));
-  manifest.devDependencies = Object.fromEntries(BUILD_TOOLS.map((name) => [name, manifest.devDependencies[name]]));
+  manifest.devDependencies = Object.fromEntries(
+    Object.entries(manifest.devDependencies).filter(([name]) => isNeeded(name)),
+  );
   writeFileSync(path, JSON.stringify(manifest, null, 2));
 }

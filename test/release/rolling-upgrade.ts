@@ -1,12 +1,16 @@
 // A cluster of a release is upgraded to the current build node by node, while clients use it. The tests of a release run
 // in order on one cluster.
+import { join } from 'node:path';
 import { FEATURE_LEVEL, FEATURES, FIRST_FEATURE_LEVEL } from '#libs/control/cluster';
 import { withRaw } from '../client-cases/target.js';
 import { valuesOf } from '../support/read-values.js';
+import { addPoint, ARCHIVE_FOLDER } from './archive.js';
+import { restoreBackup } from './checks.js';
+import { RESTORE_TARGET } from './fixture.js';
 import { LEVEL_6_INDEX } from './level-6-writers.js';
 import { buildRelease, commitOf, type Release, RELEASES } from './releases.js';
 import { UpgradeLoad } from './upgrade-load.js';
-import { type HyperCacheCluster, startCluster } from '../support/hypercache.js';
+import { DEFAULT_PARTITIONS, type HyperCacheCluster, startCluster, startStandalone } from '../support/hypercache.js';
 import { describeWith } from '../support/prerequisites.js';
 import type { ServiceProcess } from '../support/service-process.js';
 import { ROOT } from '../support/source-tree.js';
@@ -17,6 +21,7 @@ const LIMIT_MS = 360_000;
 const KEYS = 200;
 /** Half of the keys have the prefix that a new cluster keeps together from release 0.2.0 on. */
 const keyOf = (i: number): string => (i % 2 === 0 ? `key${i}` : `bull:${i}`);
+const ALL_KEYS = Array.from({ length: KEYS }, (_, i) => keyOf(i));
 
 let cluster: HyperCacheCluster;
 let load: UpgradeLoad;
@@ -29,8 +34,7 @@ const run = (...words: string[]): Promise<unknown> =>
 /** Reads every key through one gateway, and overwrites it through the other. */
 async function useAllKeys(next: string): Promise<void> {
   const [reader, writer] = cluster.gateways.map(({ ports }) => ports.respPort);
-  const keys = Array.from({ length: KEYS }, (_, i) => keyOf(i));
-  expect(await valuesOf(reader, keys)).toEqual(keys.map(() => value));
+  expect(await valuesOf(reader, ALL_KEYS)).toEqual(ALL_KEYS.map(() => value));
   await eventually('every key is written', () =>
     withRaw(writer, async (raw) => {
       for (let i = 0; i < KEYS; i++) raw.send('SET', keyOf(i), next);
@@ -106,11 +110,14 @@ const publishAcross = (channel: string): Promise<unknown> =>
 /** The first node of each role stays on the release until the last step. */
 const lastNodes = (): ServiceProcess[] => [cluster.coordinators[0], cluster.storageNodes[0], cluster.gateways[0]];
 
+const archiveFolder = (): string => join(cluster.folder, ARCHIVE_FOLDER);
+
 const createNewIndex = (): Promise<unknown> => run(...`FT.CREATE new PREFIX 1 new: ${LEVEL_6_INDEX}`.split(' '));
 
 function upgradeSteps(release: Release): void {
   /** The oldest release is held at the first level for a while, so that every level is covered. */
   const initialLevel = release === RELEASES[0] ? FIRST_FEATURE_LEVEL : release.featureLevel;
+  const hasArchives = initialLevel >= FEATURES.archives;
   let build: string;
 
   beforeAll(async () => {
@@ -121,6 +128,7 @@ function upgradeSteps(release: Release): void {
       gateways: 2,
       storageNodes: 3,
       environment: {
+        ...DEFAULT_PARTITIONS,
         HC_REPLICATION_FACTOR: '3',
         // A stopping storage node keeps its partitions, because the other nodes have replicas.
         HC_DRAIN_TIMEOUT_MS: '0',
@@ -135,6 +143,7 @@ function upgradeSteps(release: Release): void {
     load = new UpgradeLoad(cluster.gateways.map(({ ports }) => ports.respPort));
     value = null;
     await useAllKeys('before the upgrade');
+    if (hasArchives) await addPoint(build, cluster.gateways[0], archiveFolder());
   }, BUILD_LIMIT_MS);
   afterAll(() => cluster?.stop());
 
@@ -241,6 +250,24 @@ function upgradeSteps(release: Release): void {
     },
     LIMIT_MS,
   );
+
+  if (hasArchives) {
+    it(
+      'continues the archive that the release began',
+      async () => {
+        const { line } = await addPoint(ROOT, cluster.gateways[0], archiveFolder());
+        expect(line).toMatch(/^Point 2 /);
+        const { service, stop } = await startStandalone(RESTORE_TARGET);
+        try {
+          await restoreBackup(service, archiveFolder(), '--store', 'default');
+          expect(await valuesOf(service.ports.respPort, ALL_KEYS)).toEqual(ALL_KEYS.map(() => value));
+        } finally {
+          await stop();
+        }
+      },
+      LIMIT_MS,
+    );
+  }
 
   if (release.featureLevel < FEATURES.clusterScope) {
     it(

@@ -1,7 +1,7 @@
 // A tiered store of 0.3.0, the last release whose tier did not survive a restart, keeps its values through a rolling
 // upgrade, and can then be replicated.
 import { withRaw } from '../client-cases/target.js';
-import { type HyperCacheCluster, startCluster } from '../support/hypercache.js';
+import { DEFAULT_PARTITIONS, type HyperCacheCluster, startCluster } from '../support/hypercache.js';
 import { describeWith } from '../support/prerequisites.js';
 import { ROOT } from '../support/source-tree.js';
 import { eventually } from '../support/until.js';
@@ -40,7 +40,7 @@ describeWith(['nats-server', commitOf(RELEASE)], `a tiered store of ${RELEASE.ve
   }
 
   it('stays whole while each node is upgraded, and after its factor is raised', async () => {
-    const environment = { HC_REPLICATION_FACTOR: '3', HC_DRAIN_TIMEOUT_MS: '0' };
+    const environment = { ...DEFAULT_PARTITIONS, HC_REPLICATION_FACTOR: '3', HC_DRAIN_TIMEOUT_MS: '0' };
     cluster = await startCluster({ release: await buildRelease(RELEASE), gateways: 1, storageNodes: 3, environment });
     await cluster.whenReady();
     await run('default', [['STORE', 'CREATE', 'cold', 'ENGINE', 'tiered', 'MAXMEMORY', '2097152']]);

@@ -8,8 +8,13 @@ import { type Check, type Deployment } from './fixture.js';
 
 /** No other data uses this store, because the keys of the unfinished transactions stay locked. */
 export const TRANSACTION_STORE = 'transactions';
-/** The release must not finish the transactions itself while the recording continues. This is the longest timeout. */
-export const KEEP_TRANSACTIONS_OPEN = { HC_TRANSACTIONS_LOCK_TIMEOUT_MS: '60000' };
+/**
+ * The release must not finish the transactions itself, however long the recording takes. With this configuration, NATS keeps
+ * the storage nodes' requests to finish them from the gateways.
+ */
+export const KEEP_TRANSACTIONS_OPEN = 'mappings { "hc.*.v1.tx.unresolved": "dropped.$1" }';
+/** A slow recording must not lose a transaction before it is prepared. */
+export const LONGEST_LOCKS = { HC_TRANSACTIONS_LOCK_TIMEOUT_MS: '60000' };
 
 /** How the request that is lost begins on the wire, by the outcome that recovery must reach without it. */
 const LOST_REQUESTS = { aborted: 'HC.TX\r\n\x04', committed: 'HC.TX\r\n\x05' };

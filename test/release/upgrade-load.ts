@@ -6,6 +6,7 @@ import type { Printable } from '../support/raw-connection.js';
 import { DeadlineError, eventually } from '../support/until.js';
 import { level5Writers } from './level-5-writers.js';
 import { level6Writers } from './level-6-writers.js';
+import { level7Writers } from './level-7-writers.js';
 import type { Send, Writer } from './writer.js';
 
 const PAUSE_MS = 25;
@@ -175,6 +176,7 @@ export class UpgradeLoad {
     functionWriter(),
     ...level5Writers(),
     ...level6Writers(),
+    ...level7Writers(),
   ];
   private readonly prepared = new Set<Writer>();
   private requests = 0;
