@@ -14,13 +14,13 @@ export interface ProductionOptions {
   /** The time from the start of one fault to the start of the next. */
   readonly faultEverySeconds: number;
   readonly steps: readonly StepName[];
-  /** Whether the run ends after each step has run once. */
-  readonly once: boolean;
   readonly save: boolean;
 }
 
 export interface ChaosOptions {
   readonly minutes: number;
+  /** Whether the run ends early, as soon as each fault has had its effect. */
+  readonly once: boolean;
   readonly seed: number;
   readonly faults: readonly FaultKind[];
   readonly storage: number;
@@ -44,7 +44,7 @@ export interface ChaosOptions {
 
 const PRESET = { minutes: 5, storage: 3, coordinators: 3, gateways: 2, keys: 64, clients: 16, transfers: 4, copies: 1 };
 const PRODUCTION_PRESET = { ...PRESET, minutes: 60, keys: 1_000, copies: 3, rate: 300, faultEverySeconds: 120 };
-const PRODUCTION_FLAGS = ['rate', 'fault-every', 'once', 'save'] as const;
+const PRODUCTION_FLAGS = ['rate', 'fault-every', 'save'] as const;
 const SETUP_FLAGS = ['storage', 'coordinators', 'gateways', 'copies', 'carrier', 'tiered'] as const;
 const MAX_SEED = 0xffff_ffff;
 const MAX_MINUTES = 24 * 60;
@@ -59,6 +59,7 @@ faults, reads every key and checks the recorded history: every key is linearizab
 Transfers between accounts in different partitions must keep their sum in every read.
 
   --minutes <n>        duration of load and faults; 0.1 is six seconds (${PRESET.minutes})
+  --once               end earlier, as soon as each fault has run once
   --seed <n>           seed of the faults and the load (random, and printed)
   --faults <list>      any of ${FAULT_KINDS.join(', ')}
                        (${DEFAULT_KINDS.join(', ')});
@@ -89,7 +90,6 @@ Transfers between accounts in different partitions must keep their sum in every 
                        (all); illnesses selects that last line, whose disk faults are skipped without a C compiler
   --rate <n>           with --production: requests per second (${PRODUCTION_PRESET.rate})
   --fault-every <n>    with --production: seconds from the start of one fault to the next (${PRODUCTION_PRESET.faultEverySeconds}, or less in a short run)
-  --once               with --production: end after each fault has run once
   --save               with --production: also write bench/results/availability-<day>-<commit>.json
 
 HC_* variables are passed to the services: HC_APPENDFSYNC=always npm run chaos. With HC_PERSISTENCE=false, kills lose
@@ -141,6 +141,7 @@ export function parseChaosOptions(args: string[], now = new Date()): ChaosOption
   const minutes = values.minutes === undefined ? preset.minutes : minutesOf(values.minutes);
   return {
     minutes,
+    once: values.once === true,
     seed,
     faults: isProduction ? [] : faultsOf(values.faults, values.carrier === true),
     storage: count('storage', 1, MAX_PROCESSES),
@@ -162,7 +163,6 @@ function productionOf(
     readonly rate?: string;
     readonly 'fault-every'?: string;
     readonly faults?: string;
-    readonly once?: boolean;
     readonly save?: boolean;
   },
   minutes: number,
@@ -178,7 +178,6 @@ function productionOf(
     rate: integerFlag('rate', values.rate, rate, { min: 20, max: 20_000 }),
     faultEverySeconds: integerFlag('fault-every', values['fault-every'], faultEverySeconds, { min: 1, max: 86_400 }),
     steps,
-    once: values.once === true,
     save: values.save === true,
   };
 }
@@ -206,14 +205,14 @@ export function repetitionOf(options: ChaosOptions): string {
     .filter((name) => options[name] !== preset[name])
     .map((name) => ` --${name} ${options[name]}`);
   const kinds = production === undefined ? faultsFlag(faults, DEFAULT_KINDS) : productionFlags(production);
-  return `npm run chaos -- --seed ${seed} --minutes ${minutes}${kinds}${counts.join('')}${options.carrier ? ' --carrier' : ''}${options.tiered ? ' --tiered' : ''}`;
+  return `npm run chaos -- --seed ${seed} --minutes ${minutes}${kinds}${options.once ? ' --once' : ''}${counts.join('')}${options.carrier ? ' --carrier' : ''}${options.tiered ? ' --tiered' : ''}`;
 }
 
 const faultsFlag = (chosen: readonly string[], preset: readonly string[]): string =>
   chosen.join() === preset.join() ? '' : ` --faults ${chosen.join()}`;
 
-function productionFlags({ rate, faultEverySeconds, steps, once }: ProductionOptions): string {
-  return ` --production --rate ${rate} --fault-every ${faultEverySeconds}${faultsFlag(steps, STEP_NAMES)}${once ? ' --once' : ''}`;
+function productionFlags({ rate, faultEverySeconds, steps }: ProductionOptions): string {
+  return ` --production --rate ${rate} --fault-every ${faultEverySeconds}${faultsFlag(steps, STEP_NAMES)}`;
 }
 
 function faultsOf(text: string | undefined, hasCarrier: boolean): readonly FaultKind[] {

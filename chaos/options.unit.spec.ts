@@ -9,6 +9,7 @@ describe('the flags of chaos', () => {
   it('default to the faults that need no privileges', () => {
     expect(parseChaosOptions(['--seed', '17'], NOW)).toEqual({
       minutes: 5,
+      once: false,
       seed: 17,
       faults: ['kill', 'pause', 'nats', 'join', 'drain', 'busy'],
       storage: 3,
@@ -48,7 +49,7 @@ describe('the flags of chaos', () => {
 
   it('default to an hour with three replicas in a production run', () => {
     const options = parseChaosOptions(['--production', '--seed', '3', '--faults', 'roll', '--once']);
-    expect(options).toMatchObject({ minutes: 60, copies: 3, production: { steps: ['roll'], once: true } });
+    expect(options).toMatchObject({ minutes: 60, copies: 3, once: true, production: { steps: ['roll'] } });
     expect(repetitionOf(options)).toBe(
       'npm run chaos -- --seed 3 --minutes 60 --production --rate 300 --fault-every 120 --faults roll --once',
     );

@@ -57,7 +57,7 @@ export async function runChaos(options: ChaosOptions, isPrivileged: boolean, res
     if (isClean) cluster.removeData();
   });
   process.once('exit', () => cluster.endAtOnce());
-  const length = options.production?.once === true ? 'once each' : `${minutes} minutes`;
+  const length = options.once ? 'once each' : `${minutes} minutes`;
   progress(`seed ${seed}, ${(options.production?.steps ?? faults).join(', ')}, ${length}; results in ${results}`);
   const level = levelFor(options);
   const beginProduction = options.production && (await ProductionRun.prepare(options, options.production, resources));
@@ -135,7 +135,7 @@ interface Parts {
  * report.
  */
 async function runLoadAndFaults(
-  { seed, keys, clients, transfers, faults, minutes, tiered }: ChaosOptions,
+  { seed, keys, clients, transfers, faults, minutes, once, tiered }: ChaosOptions,
   { cluster, recorder, nemesis, production }: Parts,
 ): Promise<{ findings: string[]; notes: string[] }> {
   const rng = new SimRng(seed);
@@ -164,7 +164,8 @@ async function runLoadAndFaults(
   const episodes = transferLoad === undefined ? episodesOf : episodesWithGatewayKills;
   do await sleep(QUIET_MS);
   while (recorder.acknowledgedWrites < WRITES_BEFORE_FAULTS && recorder.nowMs() < MAX_FIRST_WRITES_MS);
-  await nemesis.run(production?.episodes() ?? episodes(seed, cluster.cast, faults), minutes * 60_000);
+  const awaitedKinds = once && production === undefined ? faults : undefined;
+  await nemesis.run(production?.episodes() ?? episodes(seed, cluster.cast, faults), minutes * 60_000, awaitedKinds);
   await sleep(QUIET_MS);
   await production?.sample();
   const [ofChurn = [], ofProduction = []] = await Promise.all([

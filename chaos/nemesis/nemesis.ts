@@ -7,9 +7,9 @@ import type { ChaosCluster } from '../cluster/chaos-cluster.js';
 import { dismissNewcomer } from '../cluster/dismiss-newcomer.js';
 import { whenSettled } from '../cluster/settled.js';
 import type { World } from '../world/world.js';
-import { BUSIEST_NATS, type Episode, type Fault, FOLLOWER, LEADER } from './fault.js';
+import { BUSIEST_NATS, type Episode, type Fault, type FaultKind, FOLLOWER, LEADER } from './fault.js';
 import { INJECTORS } from './injectors.js';
-import { describeEntry, type Journal } from './journal.js';
+import { describeEntry, type Journal, missedFaults } from './journal.js';
 import { NotDone } from './scene.js';
 
 /** Faults that can prevent a process from starting. */
@@ -28,13 +28,17 @@ export class Nemesis {
     private readonly onEntry: (line: string) => void,
   ) {}
 
-  /** Runs episodes until the time is up, and then heals the active faults at once. */
-  async run(episodes: Iterable<Episode>, durationMs: number): Promise<void> {
+  /**
+   * Runs episodes until the time is up, and then heals the active faults at once. With `awaitedKinds`, it ends earlier, as
+   * soon as each of them has had its effect.
+   */
+  async run(episodes: Iterable<Episode>, durationMs: number, awaitedKinds?: readonly FaultKind[]): Promise<void> {
     const timer = setTimeout(() => this.ending.abort(), durationMs);
     for (const episode of episodes) {
       await this.lasting(episode.calmMs);
       if (this.ending.signal.aborted) break;
       await this.execute(episode);
+      if (awaitedKinds !== undefined && missedFaults(awaitedKinds, this.journal).length === 0) break;
     }
     clearTimeout(timer);
   }

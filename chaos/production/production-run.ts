@@ -128,7 +128,7 @@ export class ProductionRun {
   }
 
   episodes(): Iterable<Episode> {
-    return this.plan.episodes(this.setup.production, this.stage.nowMs);
+    return this.plan.episodes({ ...this.setup.production, once: this.setup.options.once }, this.stage.nowMs);
   }
 
   /** Samples every process, after the previous round has ended. */
