@@ -1,7 +1,7 @@
 // A replicated cluster keeps the writes that were acknowledged at QUORUM, and serves clients while storage nodes fail.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { withRaw } from '../client-cases/target.js';
+import { untilReplicated, withRaw } from '../client-cases/target.js';
 import { UPSTASH_CASES, upstashClient } from '../client-cases/upstash-cases.js';
 import { ensureBuilt, type HyperCacheCluster, startCluster } from '../support/hypercache.js';
 import { LONG_DEADLINES, PATIENCE_MS, withSlowFailureDetector } from '../support/patience.js';
@@ -9,6 +9,7 @@ import { valuesOf } from '../support/read-values.js';
 import type { ServiceProcess } from '../support/service-process.js';
 import { eventually as eventuallyWithin } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
+import { queueFailoverCases } from './queue-failover-cases.js';
 
 fileNeeds('nats-server');
 
@@ -17,6 +18,8 @@ ensureBuilt();
 
 const KEYS = 300;
 const TIMEOUT_MS = 4 * PATIENCE_MS;
+const DEFAULT_DEADLINE = { HC_REQUEST_TIMEOUT_MS: '2000' };
+const MAKE_SAFE = ['STORE', 'ALTER', 'default', 'CONSISTENCY', 'quorum', 'FAILOVER', 'safe'];
 
 const eventually = (what: string, attempt: () => Promise<void>): Promise<void> =>
   eventuallyWithin(what, attempt, PATIENCE_MS);
@@ -159,8 +162,7 @@ describe('a cluster with three replicas', () => {
     async () => {
       const { respPort, httpPort } = cluster.gateways[0].ports;
       const url = `http://127.0.0.1:${httpPort}/upstash`;
-      const alter = ['STORE', 'ALTER', 'default', 'CONSISTENCY', 'quorum', 'FAILOVER', 'safe'];
-      expect(await withRaw(respPort, (raw) => raw.run(...alter))).toBe('OK');
+      expect(await withRaw(respPort, (raw) => raw.run(...MAKE_SAFE))).toBe('OK');
       await Promise.all(cluster.storageNodes.map(whenInSync));
       const runCases = (round: string) => Promise.all(UPSTASH_CASES.map(([, run], i) => run(url, `${round}${i}:`)));
       await withSlowFailureDetector(respPort, () => runCases('before'));
@@ -176,4 +178,20 @@ describe('a cluster with three replicas', () => {
     },
     TIMEOUT_MS,
   );
+
+  describe('and gateways with the default deadlines', () => {
+    let gateways: ServiceProcess[];
+    beforeAll(async () => {
+      const start = (id: string) => cluster.add('gateway', id, DEFAULT_DEADLINE).start();
+      gateways = await Promise.all(['gateway-2', 'gateway-3'].map(start));
+      expect(await withRaw(gateways[0].ports.respPort, (raw) => raw.run(...MAKE_SAFE))).toBe('OK');
+      await untilReplicated(gateways[0].ports.respPort);
+      await Promise.all(cluster.storageNodes.map(whenInSync));
+    }, TIMEOUT_MS);
+
+    queueFailoverCases(
+      () => cluster,
+      () => gateways,
+    );
+  });
 });

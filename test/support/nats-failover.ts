@@ -1,4 +1,5 @@
 // A cluster over three NATS servers, with clients that keep sending commands while a server goes away.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { withRaw } from '../client-cases/target.js';
 import { ensureBuilt, HyperCacheCluster, temporaryFolder, type ClusterOptions } from './hypercache.js';
 import { type NatsServer, startNatsCluster } from './nats-server.js';
@@ -7,9 +8,10 @@ import { until } from './until.js';
 
 /** Commands that each client must finish before and after the fault. */
 const COMMANDS_AROUND = 50;
+/** Without a pause, the clients take both cores for as long as a fault lasts. */
+const PAUSE_MS = 10;
 
 export interface LoadResult {
-  readonly commands: number;
   readonly failedReads: readonly string[];
   readonly failedWrites: readonly string[];
   /** Replies that show a lost or repeated increment. */
@@ -68,6 +70,7 @@ export class NatsFailover {
             least = most = value;
           }
           counts[client]++;
+          await sleep(PAUSE_MS);
         }
       }),
     );
@@ -89,7 +92,7 @@ export class NatsFailover {
       load.isOver = true;
       await Promise.all(loops).finally(() => expect(result.wrongReplies).toEqual([]));
     }
-    return { ...result, commands: counts.reduce((sum, count) => sum + count) };
+    return result;
   }
 
   /** Counts the log lines of all services that start with `text`. */

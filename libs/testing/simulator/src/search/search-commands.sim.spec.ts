@@ -7,6 +7,9 @@ import { Stage } from '../stage.js';
 
 let stage: Stage;
 let client: SimClient;
+/** The next test forms a new cluster if this one has crashed a node, or has changed a store or a user. */
+let isReusable = false;
+const LASTING = /^(STORE (CREATE|ALTER)|ACL) /;
 
 function plain(value: RespValue | undefined): unknown {
   if (value instanceof RespError) return `-${value.message}`;
@@ -17,6 +20,7 @@ function plain(value: RespValue | undefined): unknown {
 /** Pipelines the commands, and returns the last reply. Single quotes enclose a word with spaces. */
 function run(...lines: string[]): unknown {
   const replies: unknown[] = [];
+  if (lines.some((line) => LASTING.test(line))) isReusable = false;
   const commands = lines.map((line) => line.match(/'[^']*'|[^ ]+/g)!.map((word) => word.replace(/^'(.*)'$/, '$1')));
   client.send(
     commands.map((words) => ({ words, steps: [], keepsReply: true, isBlocking: true })),
@@ -31,7 +35,7 @@ const many = (count: number, line: (i: number) => string): string[] => Array.fro
 const pass = (ms: number): boolean => stage.cluster.runUntil(() => false, ms);
 const fieldOf = (reply: unknown, name: string): unknown => (reply as unknown[])[(reply as unknown[]).indexOf(name) + 1];
 
-beforeEach(() => {
+function form(): void {
   stage = new Stage(1, {
     storageNodes: 3,
     lateStorageNodes: 0,
@@ -42,10 +46,20 @@ beforeEach(() => {
   });
   stage.form();
   pass(1000);
+}
+
+beforeEach(() => {
+  if (!isReusable) form();
+  isReusable = true;
   client = stage.client();
-  expect(run('FT.CREATE i PREFIX 1 d: SCHEMA t TAG n NUMERIC body TEXT')).toBe('OK');
+  expect(run('FLUSHALL', 'FT.CREATE i PREFIX 1 d: SCHEMA t TAG n NUMERIC body TEXT')).toBe('OK');
 });
 afterEach(() => expect(stage.cluster.findings).toEqual([]));
+
+function crash(node: string): void {
+  isReusable = false;
+  stage.cluster.crash(node);
+}
 
 it('merges the pages, groups and tags of all nodes, also after a failover', () => {
   run(...many(40, (i) => `HSET d:${i} t t${i % 2} n ${i}`), 'HSET other t t0', 'SET d:string 1');
@@ -66,7 +80,7 @@ it('merges the pages, groups and tags of all nodes, also after a failover', () =
     expect(fieldOf(run('FT.INFO i'), 'num_docs')).toBe(40);
   };
   check();
-  stage.cluster.crash(stage.cluster.primaryOf('d:37'));
+  crash(stage.cluster.primaryOf('d:37'));
   pass(3000);
   check();
 });
@@ -146,8 +160,7 @@ it('aggregates in batches, and counts each document once if a node fails between
     Aggregation.prototype,
     'take',
     function (this: Aggregation, ...given: Parameters<typeof take>) {
-      if (this.batch.count > 1 && this.batch.index === 0)
-        stage.cluster.queue.after(0, () => stage.cluster.crash('st1'));
+      if (this.batch.count > 1 && this.batch.index === 0) stage.cluster.queue.after(0, () => crash('st1'));
       return take.apply(this, given);
     },
   );
