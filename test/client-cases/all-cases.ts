@@ -21,23 +21,29 @@ import { streamCases } from './stream-cases.js';
 import { withRaw, type AskTarget } from './target.js';
 import { trackingCases } from './tracking-cases.js';
 
-/** The settings that the cases need. The time limits allow for 40 MiB values and first scripts on a busy machine. */
-export const CASES_ENVIRONMENT = {
-  HC_STORES: '[{"name":"sessions","memory_limit":"64mb"}]',
-  HC_REQUEST_TIMEOUT_MS: '15000',
-  HC_TRANSACTIONS_MAX_RUN_MS: '5000',
-};
-
-export function allCases(target: AskTarget): void {
+function flushBeforeEach(target: AskTarget): void {
   beforeEach(async () => {
     const flushed = await withRaw(target().respPorts[0], (raw) => raw.run('FLUSHALL'));
     if (flushed !== 'OK') throw new Error(`FLUSHALL answered ${String(flushed)}`);
   });
+}
+
+/** The short pass of `npm test`. */
+export function smokeCases(target: AskTarget): void {
+  flushBeforeEach(target);
   commandCases(target);
   collectionCases(target);
   connectionCases(target);
   channelCases(target);
   ioredisCases(target);
+  streamCases(target);
+  blockingCases(target);
+  trackingCases(target);
+  aclCases(target);
+}
+
+export function furtherCases(target: AskTarget): void {
+  flushBeforeEach(target);
   nodeRedisCases(target);
   jsonCases(target);
   redisToolsCases(target);
@@ -46,11 +52,7 @@ export function allCases(target: AskTarget): void {
   diagnosticsCases(target);
   dropInCases(target);
   sizeCases(target);
-  streamCases(target);
-  blockingCases(target);
-  trackingCases(target);
   bullmqCases(target);
   libraryCases(target);
   passwordCases(target);
-  aclCases(target);
 }
