@@ -20,7 +20,7 @@ import { text } from 'node:stream/consumers';
 import semver from 'semver';
 import { explorationSize } from '../support/long-run.js';
 import { withRaw } from '../client-cases/target.js';
-import { readCli } from '../release/surface.js';
+import { FEW_PARTITIONS } from '../support/hypercache.js';
 import {
   FREE_CLUSTER_PORTS,
   FREE_PORTS,
@@ -236,6 +236,7 @@ describe('the package', () => {
       await once(collector.listen(0, '127.0.0.1'), 'listening');
       const launch = (role: string) => {
         const variables = {
+          ...FEW_PARTITIONS,
           ...LONG_DEADLINES,
           NATS_URL: nats.url,
           HC_NODE_ID: `${role}-1`,
@@ -442,7 +443,12 @@ describe('the installed cluster', () => {
   const admin = (line: string) => hypercache(...line.split(' '), '--gateways', `127.0.0.1:${cluster.respPort}`);
 
   beforeAll(async () => {
-    const variables = { ...NO_SLOW_NODES, ...downAfter(), HC_REQUEST_TIMEOUT_MS: LONG_DEADLINES.HC_REQUEST_TIMEOUT_MS };
+    const variables = {
+      ...FEW_PARTITIONS,
+      ...NO_SLOW_NODES,
+      ...downAfter(),
+      HC_REQUEST_TIMEOUT_MS: LONG_DEADLINES.HC_REQUEST_TIMEOUT_MS,
+    };
     cluster = await installed.launch(['hypercache', 'cluster', '--data-dir', 'cluster', ...FREE_CLUSTER_PORTS], {
       variables,
     });
@@ -557,7 +563,14 @@ describe('the installed cluster', () => {
 it(
   'has run every subcommand above',
   async () => {
-    const commands = Object.keys(await readCli(join(project, 'node_modules/hypercache')));
+    const script = `const { createProgram } = await import('./dist/apps/cli/src/program.js');
+      const linesOf = (command) => [
+        command.name(),
+        ...command.commands.flatMap(linesOf).map((line) => command.name() + ' ' + line),
+      ];
+      console.log(JSON.stringify(linesOf(await createProgram({ args: [] }))));`;
+    const commands = JSON.parse(await installed.run([process.execPath, '--input-type=module', '-e', script], ROOT));
+    expect(await hypercache('help', 'start')).toContain('--resp-port');
     const wasRun = (command: string) =>
       installed.commandLines.some((line) => `hypercache ${line}`.startsWith(`${command} `));
     expect(commands).toContain('hypercache config check');

@@ -18,7 +18,7 @@ function printHelp(text: string): void {
   process.stdout.off('error', exitOnOutputError).on('error', exitOnOutputError).write(text);
 }
 
-async function createProgram(invocation: Invocation): Promise<Command> {
+export async function createProgram(invocation: Invocation): Promise<Command> {
   const program = new Command('hypercache')
     .description('A Redis-compatible, event-sourced distributed cache.')
     .version(packageVersion(), '-v, --version', 'print the version')
