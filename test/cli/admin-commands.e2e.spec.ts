@@ -8,11 +8,14 @@ import { ensureBuilt, HyperCacheCluster, startStandalone, temporaryFolder } from
 import { startNatsServer } from '../support/nats-server.js';
 import { logIn, usersConfig } from '../support/nats-users.js';
 import { downAfter, NO_SLOW_NODES, withSlowFailureDetector } from '../support/patience.js';
+import { takeTurns } from '../support/rotation.js';
 import { ROOT } from '../support/source-tree.js';
 import { eventually, until } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('nats-server', 'openssl');
+
+const inTurn = takeTurns('scenarios of the admin commands', ['moves', 'killed node', 'standalone']);
 
 const LIMIT_MS = 240_000;
 const ESCAPED_KEY = 'hot\u001b[2J\u0007key';
@@ -210,7 +213,7 @@ describe('against a cluster', () => {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('moves', it)(
     'failover moves the primaries of a node, or of one partition',
     async () => {
       await whenHealthy();
@@ -233,7 +236,7 @@ describe('against a cluster', () => {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('killed node', it)(
     'doctor names a killed node, and sanity finds its markers after the restart',
     async () => {
       const markers = join(folder, 'markers.json');
@@ -269,7 +272,7 @@ describe('against a cluster', () => {
     2 * LIMIT_MS,
   );
 
-  it(
+  inTurn('moves', it)(
     'drain times out while it cannot finish, and can be undone',
     async () => {
       await whenHealthy();
@@ -339,7 +342,7 @@ describe('against a cluster', () => {
   );
 });
 
-it(
+inTurn('standalone', it)(
   'works against a standalone server with mutual TLS, and reports data that a restart has lost',
   async () => {
     const ca = makeCertificate(folder, 'ca');

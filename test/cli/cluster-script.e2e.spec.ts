@@ -7,11 +7,14 @@ import { Redis } from 'ioredis';
 import { crashes } from '../../scripts/lib/test-faults.mjs';
 import { ClusterScript, runClusterScript, type ProcessRow } from '../support/cluster-script.js';
 import { rest } from '../support/rest-client.js';
+import { takeTurns } from '../support/rotation.js';
 import { areAllThreadsStopped } from '../support/stopped-threads.js';
 import { eventually, until } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('nats-server', 'redis-cli');
+
+const inTurn = takeTurns('small clusters of the launcher', ['leaving node', 'restarts']);
 
 const KEYS = Array.from({ length: 100 }, (_, index) => `key:${index}`);
 const REQUEST_TIMEOUT_MS = 1_000;
@@ -156,7 +159,7 @@ describe('a cluster of three storage nodes', () => {
   });
 });
 
-describe('a storage node that leaves while no coordinator answers', () => {
+inTurn('leaving node', describe)('a storage node that leaves while no coordinator answers', () => {
   const cluster = new ClusterScript();
   afterAll(() => cluster.remove());
 
@@ -174,7 +177,7 @@ describe('a storage node that leaves while no coordinator answers', () => {
   });
 });
 
-describe('a cluster that restarts dead processes', () => {
+inTurn('restarts', describe)('a cluster that restarts dead processes', () => {
   const cluster = new ClusterScript();
   afterAll(() => cluster.remove());
 

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import { ensureBuilt, temporaryFolder } from '../support/hypercache.js';
 import { runProgram } from '../support/programs.js';
+import { rotated } from '../support/rotation.js';
 import { readText, ROOT } from '../support/source-tree.js';
 import { helm, preparePod, render, userSecrets, workload, type Manifest } from './helm-chart.js';
 import { DATABASE_TERM, PLATFORM_VALUES, REQUIRED } from './platform-values.js';
@@ -75,6 +76,10 @@ describe('the Helm chart', () => {
   const namesOf = (manifests: Manifest[], wanted: string) =>
     manifests.filter(({ kind }) => kind === wanted).map(({ metadata }) => metadata.name);
 
+  const pairs = Object.keys(VARIANTS).flatMap((variant) => ROLES.map((role) => `${variant} ${role}`));
+  const always = (pair: string) => /^(defaults|the production values) /.test(pair);
+  const checked = rotated("config checks of the chart's roles", pairs, { turns: ROLES.length, always });
+
   it.each(Object.keys(VARIANTS))(
     'passes lint and config check with %s',
     async (variant) => {
@@ -82,7 +87,7 @@ describe('the Helm chart', () => {
       expect(await helm(folder, ['lint', '--strict'], values)).toMatchObject({ code: 0 });
       const manifests = await render(folder, values);
       expect(envOf(manifests, 'gateway')).toMatchObject(gatewayEnv);
-      for (const role of ROLES) {
+      for (const role of ROLES.filter((each) => checked.includes(`${variant} ${each}`))) {
         const { code, output } = await check(envOf(manifests, role));
         expect(output).toMatch(/^defaults and environment: ok/);
         expect(output).not.toContain('warning');

@@ -9,6 +9,7 @@ import { commitOf, RELEASES, type Release } from '../release/releases.js';
 import { startCluster, temporaryFolder, type HyperCacheCluster } from '../support/hypercache.js';
 import { fileNeeds, findProgram } from '../support/prerequisites.js';
 import { runProgram } from '../support/programs.js';
+import { takeTurns } from '../support/rotation.js';
 import { ROOT } from '../support/source-tree.js';
 import { eventually, until } from '../support/until.js';
 import { CONTROL_PLANE_PROGRAMS, ControlPlane } from './control-plane.js';
@@ -18,6 +19,8 @@ import { PLATFORM_VALUES } from './platform-values.js';
 
 const FIRST_CHART = RELEASES.find(({ version }) => version === '0.2.0') as Release;
 fileNeeds('helm', 'nats-server', ...CONTROL_PLANE_PROGRAMS, commitOf(FIRST_CHART));
+
+const inTurn = takeTurns('updates on Kubernetes', ['simulated pods', 'real nodes', 'production values']);
 
 const LIMIT_MS = 120_000;
 const POLL_MS = 100;
@@ -144,7 +147,7 @@ describe('the chart on Kubernetes', () => {
     LIMIT_MS,
   );
 
-  it.each(['storage', 'coordinator'])(
+  inTurn('simulated pods', it.each(['storage', 'coordinator']))(
     'stops no other %s pod for an update or a drain while the first one is unready',
     async (role) => {
       const [third, second, first] = podsOf(role);
@@ -162,7 +165,7 @@ describe('the chart on Kubernetes', () => {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('simulated pods', it)(
     'waits for minReadySeconds between pods, also in a restart by kubectl',
     async () => {
       kubelet.skipsMinReady = false;
@@ -183,7 +186,7 @@ describe('the chart on Kubernetes', () => {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('simulated pods', it)(
     'starts all pods at once although none is ready, and repairs them if none can start',
     async () => {
       const all = [...podsOf('coordinator'), ...podsOf('storage')];
@@ -207,14 +210,13 @@ describe('the chart on Kubernetes', () => {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('real nodes', it)(
     'lets no real storage node go while another is catching up, and loses no write',
     async () => {
       // A node with little memory would otherwise evict from the partitions that it leads.
       const stores = JSON.stringify([{ name: 'default', consistency: 'quorum', policy: 'noeviction' }]);
       const environment = {
         HC_REPLICATION_FACTOR: '3',
-        HC_PARTITIONS: '16',
         HC_STORES: stores,
       };
       const { storageNodes, gateways } = (cluster = await startCluster({ environment }));
@@ -262,7 +264,7 @@ describe('the chart on Kubernetes', () => {
     3 * LIMIT_MS,
   );
 
-  it(
+  inTurn('real nodes', it)(
     'keeps the gateways in the Service and lets them be evicted while partitions have no primary',
     async () => {
       const { storageNodes, gateways, nats } = cluster as HyperCacheCluster;
@@ -293,7 +295,7 @@ describe('the chart on Kubernetes', () => {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('production values', it)(
     'applies the production values and those of a platform team to an existing release, which keeps its volumes',
     async () => {
       for (const [value, name] of ['high', 'highest'].entries())

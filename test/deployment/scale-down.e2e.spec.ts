@@ -2,11 +2,13 @@
 // The tests share one cluster and run in order.
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { freePort } from '../support/free-port.js';
 import { ensureBuilt, temporaryFolder } from '../support/hypercache.js';
 import { findNatsServer } from '../support/nats-server.js';
 import { startProgram, type Program } from '../support/programs.js';
+import { takeTurns } from '../support/rotation.js';
 import { ServiceProcess, type Role } from '../support/service-process.js';
 import { ROOT } from '../support/source-tree.js';
 import { eventually, until } from '../support/until.js';
@@ -15,9 +17,12 @@ import { fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('helm', 'nats-server', 'openssl');
 
+const inTurn = takeTurns('runs of the scale-down job', ['refusals', 'removal']);
+
 const KEYS = Array.from({ length: 2_000 }, (_, index) => `key:${index}`);
 const STORES = ['default', 'single'];
 const LIMIT_MS = 120_000;
+const WRITE_PAUSE_MS = 10;
 const valuesFor = (replicas: number, more: object = {}): object => ({
   auth: { existingSecret: 'my-auth' },
   tls: { existingSecret: 'my-tls', serverName: 'localhost', clientAuth: true },
@@ -189,7 +194,7 @@ describe('scaling the chart down', () => {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('refusals', it)(
     'fails while a surplus node is down with replicas, and cancels its drains',
     async () => {
       expect(await runJob(3, { scaleDown: { timeoutSeconds: 2 } })).toMatchObject(outcome(1, 'not finished after 2 s'));
@@ -213,7 +218,7 @@ describe('scaling the chart down', () => {
     2 * LIMIT_MS,
   );
 
-  it(
+  inTurn('refusals', it)(
     'refuses too few storage nodes, fewer coordinators and a wrong password',
     async () => {
       expect(await runJob(2, { cluster: { replicationFactor: 2 } })).toMatchObject(
@@ -226,7 +231,7 @@ describe('scaling the chart down', () => {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('refusals', it)(
     'refuses if the entries would not fit into the remaining nodes',
     async () => {
       const client = clients['default'];
@@ -244,7 +249,7 @@ describe('scaling the chart down', () => {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('removal', it)(
     'loses nothing when the drained nodes are killed at once, also in a store with one replica',
     async () => {
       await clients['single'].call('STORE', 'CREATE', 'single', 'REPLICAS', '1');
@@ -253,7 +258,7 @@ describe('scaling the chart down', () => {
       let isWriting = true;
       const writers = STORES.map(async (store) => {
         const acknowledged: string[] = [];
-        for (let i = 0; isWriting; i++) {
+        for (let i = 0; isWriting; i++, await sleep(WRITE_PAUSE_MS)) {
           const reply = await clients[store].set(`late:${i}`, `late:${i}`).catch(() => undefined);
           if (reply === 'OK') acknowledged.push(`late:${i}`);
         }
@@ -280,7 +285,7 @@ describe('scaling the chart down', () => {
     2 * LIMIT_MS,
   );
 
-  it(
+  inTurn('removal', it)(
     'brings no old entry back when it scales up on the retained volumes',
     async () => {
       for (const store of STORES) await clients[store].del(KEYS.slice(1_000));
@@ -294,7 +299,7 @@ describe('scaling the chart down', () => {
     2 * LIMIT_MS,
   );
 
-  it(
+  inTurn('refusals', it)(
     'lets the job log in with a new secret during a password change, and refuses the old password after a restart',
     async () => {
       secrets['next-auth'] = { password: 'next-password' };

@@ -3,6 +3,7 @@ import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { explorationSize } from '../support/long-run.js';
 import {
@@ -14,17 +15,21 @@ import {
 } from '../support/hypercache.js';
 import { withSlowFailureDetector } from '../support/patience.js';
 import { fileNeeds } from '../support/prerequisites.js';
+import { takeTurns } from '../support/rotation.js';
 import type { ServiceProcess } from '../support/service-process.js';
 import { ROOT } from '../support/source-tree.js';
 import { eventually, until } from '../support/until.js';
 
 fileNeeds('nats-server');
 
+const inTurn = takeTurns('scenarios of backups', ['cluster', 'pipe', 'faults']);
+
 const TIME_LIMIT_MS = 300_000;
 const MAIN = join(ROOT, 'dist/apps/cli/src/main.js');
 const ACCOUNTS = Array.from({ length: 200 }, (_, i) => `account:${i}`);
 /** Makes a backup longer than the buffers of a pipe, so that it stalls while its output is not read. */
 const FILLERS = 4_000;
+const PAUSE_MS = 10;
 const TRANSFER = "redis.call('DECRBY', KEYS[1], ARGV[1]) return redis.call('INCRBY', KEYS[2], ARGV[1])";
 const folder = temporaryFolder();
 const clients: Redis[] = [];
@@ -81,6 +86,7 @@ function startWriters(gateways: readonly ServiceProcess[]) {
         ? client.eval(TRANSFER, 2, from, to, amount)
         : client.multi().decrby(from, amount).incrby(to, amount).exec();
       await sent.then(() => state.transfers++).catch(() => undefined);
+      await sleep(PAUSE_MS);
     }
   };
   const chain = async (): Promise<void> => {
@@ -90,6 +96,7 @@ function startWriters(gateways: readonly ServiceProcess[]) {
     while (state.isOn) {
       const written = ends[state.links % 2].call('CONSISTENCY', 'QUORUM', 'SET', `link:${state.links}`, 1);
       await written.then(() => state.links++).catch(() => undefined);
+      await sleep(PAUSE_MS);
     }
   };
   const loops = gateways.flatMap((each) => [true, false, false].map((form) => transfer(clientOf(each), form)));
@@ -128,7 +135,7 @@ async function metricOf(service: ServiceProcess, name: string): Promise<number |
 }
 
 beforeAll(async () => {
-  const environment = { HC_CLUSTER_PARTITIONS: '64', HC_REPLICATION_FACTOR: '3' };
+  const environment = { HC_REPLICATION_FACTOR: '3' };
   cluster = await startCluster({ gateways: 2, environment });
   target = await startStandalone();
   await cluster.whenReady();
@@ -141,7 +148,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-timed('backups of a cluster under transfers restore with the right sum', async () => {
+inTurn('cluster', timed)('backups of a cluster under transfers restore with the right sum', async () => {
   const [first, second] = cluster.gateways;
   expect(await metricOf(second, 'hypercache_backup_age_seconds')).toBeUndefined();
   const writers = startWriters(cluster.gateways);
@@ -167,50 +174,56 @@ timed('backups of a cluster under transfers restore with the right sum', async (
   expect(JSON.stringify(cluster.services.map((each) => each.log()))).not.toMatch(/"WARN"[^}]*backup\.last/);
 });
 
-timed('a standalone server is backed up to a pipe, and only a whole backup is restored from one', async () => {
-  const source = await startStandalone();
-  let writers: ReturnType<typeof startWriters> | undefined;
-  try {
-    await prepare(source.service);
-    writers = startWriters([source.service]);
-    await writers.progress();
-    const { links } = writers.state;
-    const backup = await stalledBackup(addressOf(source.service));
-    await writers.progress();
-    const { code, bytes, messages } = await backup.finish();
-    expect([code, messages]).toEqual([0, expect.stringMatching(/Backed up .* to standard output/)]);
-    expect(await restoreFromPipe(bytes)).toMatchObject({ code: 0 });
-    expect(await restoreFromPipe(bytes.subarray(0, -1))).toEqual({
-      code: 1,
-      errors: expect.stringMatching(/standard input: at offset \d+: the file ends .* Nothing was changed/),
-    });
-    await expectOneMoment(links);
-    expect([
-      readdirSync(folder).filter((name) => name.startsWith('hypercache-')),
-      existsSync(join(folder, '-')),
-    ]).toEqual([[], false]);
+inTurn('pipe', timed)(
+  'a standalone server is backed up to a pipe, and only a whole backup is restored from one',
+  async () => {
+    const source = await startStandalone();
+    let writers: ReturnType<typeof startWriters> | undefined;
+    try {
+      await prepare(source.service);
+      writers = startWriters([source.service]);
+      await writers.progress();
+      const { links } = writers.state;
+      const backup = await stalledBackup(addressOf(source.service));
+      await writers.progress();
+      const { code, bytes, messages } = await backup.finish();
+      expect([code, messages]).toEqual([0, expect.stringMatching(/Backed up .* to standard output/)]);
+      expect(await restoreFromPipe(bytes)).toMatchObject({ code: 0 });
+      expect(await restoreFromPipe(bytes.subarray(0, -1))).toEqual({
+        code: 1,
+        errors: expect.stringMatching(/standard input: at offset \d+: the file ends .* Nothing was changed/),
+      });
+      await expectOneMoment(links);
+      expect([
+        readdirSync(folder).filter((name) => name.startsWith('hypercache-')),
+        existsSync(join(folder, '-')),
+      ]).toEqual([[], false]);
 
-    const unread = await stalledBackup(addressOf(source.service));
-    unread.child.stdout.destroy();
-    expect(await unread.finish()).toMatchObject({ code: 1, messages: expect.stringContaining('output is incomplete') });
-    const interrupted = await stalledBackup(addressOf(source.service));
-    interrupted.child.kill('SIGTERM');
-    await eventually('the cut has ended', async () =>
-      expect(await metricOf(source.service, 'hypercache_backup_cuts')).toBe(0),
-    );
-    expect(await interrupted.finish()).toMatchObject({ code: 1, messages: expect.stringContaining('by SIGTERM') });
+      const unread = await stalledBackup(addressOf(source.service));
+      unread.child.stdout.destroy();
+      expect(await unread.finish()).toMatchObject({
+        code: 1,
+        messages: expect.stringContaining('output is incomplete'),
+      });
+      const interrupted = await stalledBackup(addressOf(source.service));
+      interrupted.child.kill('SIGTERM');
+      await eventually('the cut has ended', async () =>
+        expect(await metricOf(source.service, 'hypercache_backup_cuts')).toBe(0),
+      );
+      expect(await interrupted.finish()).toMatchObject({ code: 1, messages: expect.stringContaining('by SIGTERM') });
 
-    await writers.stop();
-    await source.service.terminate();
-    await source.service.start();
-    expect(await metricOf(source.service, 'hypercache_backup_age_seconds')).toBeGreaterThanOrEqual(0);
-  } finally {
-    await writers?.stop();
-    await source.stop();
-  }
-});
+      await writers.stop();
+      await source.service.terminate();
+      await source.service.start();
+      expect(await metricOf(source.service, 'hypercache_backup_age_seconds')).toBeGreaterThanOrEqual(0);
+    } finally {
+      await writers?.stop();
+      await source.stop();
+    }
+  },
+);
 
-timed('a backup outlasts its gateway, and reports a storage node that fails', async () => {
+inTurn('faults', timed)('a backup outlasts its gateway, and reports a storage node that fails', async () => {
   const [first, second] = cluster.gateways;
   const writers = startWriters([second]);
   try {

@@ -5,11 +5,12 @@ import { SeededRng } from '#libs/testing/test-ports';
 import { untilReplicated } from '../client-cases/target.js';
 import { type Damage, damageFile, DAMAGES, filesIn } from '../support/file-damage.js';
 import { type HyperCacheCluster, type Standalone, startCluster, startStandalone } from '../support/hypercache.js';
-import { explorationSeed, explorationSize, isLongRun } from '../support/long-run.js';
+import { explorationSeed } from '../support/long-run.js';
 import { downAfter, LONG_DEADLINES, PATIENCE_MS } from '../support/patience.js';
 import { pipeline } from '../support/pipelines.js';
 import { fileNeeds } from '../support/prerequisites.js';
 import { fieldsOf, type Printable } from '../support/raw-connection.js';
+import { rotated } from '../support/rotation.js';
 import type { ServiceProcess } from '../support/service-process.js';
 import { eventually, until } from '../support/until.js';
 
@@ -42,16 +43,11 @@ const noise = (text: string, length: number) =>
     .update(text)
     .digest('hex');
 
-/** The long run gives each group every kind of damage. */
-function casesOf(groups: readonly string[][]) {
-  return groups.flatMap((files, i) =>
-    (isLongRun() ? DAMAGES : [DAMAGES[(SEED + i) % DAMAGES.length]]).map((how, j) => ({
-      files,
-      how,
-      index: i,
-      seed: SEED + 3 * i + j,
-    })),
+function casesOf(name: string, groups: readonly string[][], turns: number) {
+  const cases = groups.flatMap((files, i) =>
+    DAMAGES.map((how, j) => ({ files, how, index: i, seed: SEED + 3 * i + j })),
   );
+  return rotated(`damaged files of ${name}`, cases, { turns });
 }
 
 /** What clients have written: values with a history, and values in a tiered store. */
@@ -196,7 +192,7 @@ describe(`a standalone server (seed ${SEED})`, () => {
     save(service);
   });
 
-  it.each(casesOf([...STORAGE_FILES, ...COORDINATOR_FILES.map((file) => [file])]))(
+  it.each(casesOf('a standalone server', [...STORAGE_FILES, ...COORDINATOR_FILES.map((file) => [file])], 7))(
     'is right or reports it: $how $files',
     async ({ files, how, seed }) => {
       const { service } = standalone;
@@ -234,15 +230,10 @@ describe(`three replicas (seed ${SEED})`, () => {
     await cluster.storageNodes[0].start();
   }, 240_000);
 
-  // The short run leaves most kinds that a standalone server has too to that server.
-  const groups = [
-    ['seals.bin'],
-    ['earlier-owners'],
-    ...STORAGE_FILES.slice(0, explorationSize({ short: 2, long: Infinity })),
-  ];
+  const groups = [['seals.bin'], ['earlier-owners'], ...STORAGE_FILES];
   const coordinatorFiles = ['log-reports.bin', ...COORDINATOR_FILES];
 
-  it.each(casesOf(groups))(
+  it.each(casesOf('three replicas', groups, 14))(
     'serve every value and version: $how $files',
     async ({ files, how, index, seed }) => {
       const [node] = cluster.storageNodes;

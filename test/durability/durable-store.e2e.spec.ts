@@ -8,10 +8,13 @@ import { fileNeeds } from '../support/prerequisites.js';
 import { runProgram } from '../support/programs.js';
 import { firstServed, valuesOf } from '../support/read-values.js';
 import { rest } from '../support/rest-client.js';
+import { takeTurns } from '../support/rotation.js';
 import { ROOT } from '../support/source-tree.js';
 import { eventually } from '../support/until.js';
 
 fileNeeds('nats-server');
+
+const inTurn = takeTurns('clusters with a durable store', ['growth', 'little memory']);
 
 // A build must not count against the time limit of a test.
 ensureBuilt();
@@ -34,10 +37,10 @@ const cli = (port: number, folder: string, ...args: string[]) =>
     folder,
   );
 
-describe('a durable store in a cluster that grows from one storage node', () => {
+inTurn('growth', describe)('a durable store in a cluster that grows from one storage node', () => {
   let cluster: HyperCacheCluster;
   beforeAll(async () => {
-    cluster = await startCluster({ storageNodes: 1, environment: { ...LONG_DEADLINES, HC_PARTITIONS: '16' } });
+    cluster = await startCluster({ storageNodes: 1, environment: LONG_DEADLINES });
   }, TIMEOUT_MS);
   afterAll(() => cluster?.stop());
 
@@ -131,7 +134,7 @@ describe('a durable store in a cluster that grows from one storage node', () => 
   });
 });
 
-describe('a launcher cluster that restarts with too little memory', () => {
+inTurn('little memory', describe)('a launcher cluster that restarts with too little memory', () => {
   const FREE_PORTS = ['--resp-port', '0', '--http-port', '0', '--nats-port', '0'];
   const VALUE = 'x'.repeat(50_000);
   const KEYS = Array.from({ length: 400 }, (_, i) => `key${i}`);

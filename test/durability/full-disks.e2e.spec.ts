@@ -9,11 +9,14 @@ import { startNatsServer } from '../support/nats-server.js';
 import { PATIENCE_MS } from '../support/patience.js';
 import { fileNeeds } from '../support/prerequisites.js';
 import { valuesOf } from '../support/read-values.js';
+import { takeTurns } from '../support/rotation.js';
 import { describeWithVolumes, SmallVolume } from '../support/small-volume.js';
 import { ROOT } from '../support/source-tree.js';
 import { eventually, until } from '../support/until.js';
 
 fileNeeds('nats-server');
+
+const inTurn = takeTurns('ways to fill separate volumes', ['all at once', 'one early']);
 
 const MIB = 1024 * 1024;
 const TIMEOUT_MS = 180_000;
@@ -70,7 +73,7 @@ describeWithVolumes('three equal volumes', () => {
     await cluster.stop();
   });
 
-  it(
+  inTurn('all at once', it)(
     'that clients fill warn, refuse writes, serve QUORUM reads through failovers, and resume',
     async () => {
       await start('QUORUM');
@@ -99,7 +102,7 @@ describeWithVolumes('three equal volumes', () => {
     TIMEOUT_MS,
   );
 
-  it(
+  inTurn('one early', it)(
     'serve reads after the loss of a node, although another was full long before',
     async () => {
       await start('ONE');

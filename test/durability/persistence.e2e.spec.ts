@@ -5,6 +5,7 @@ import { type HyperCacheCluster, type Standalone, startCluster, startStandalone 
 import { explorationSize } from '../support/long-run.js';
 import { encoded, RawConnection } from '../support/raw-connection.js';
 import { valuesOf } from '../support/read-values.js';
+import { rotated } from '../support/rotation.js';
 import type { ServiceProcess } from '../support/service-process.js';
 import { eventually } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
@@ -13,6 +14,11 @@ fileNeeds('nats-server');
 
 /** The second kill shows that a recovered log can be continued. */
 const KILLS = explorationSize({ short: 2, long: 3 });
+const SYNC_MODES = [
+  ['everysec', {}],
+  ['always', { HC_APPENDFSYNC: 'always' }],
+  ['everysec, with checkpoints', { HC_PERSISTENCE_CHECKPOINT_BYTES: '64kb', HC_PERSISTENCE_SEGMENT_BYTES: '64kb' }],
+];
 const BATCH = 50;
 const BATCHES_BEFORE_THE_KILL = 40;
 
@@ -55,11 +61,7 @@ describe('a standalone HyperCache', () => {
   let standalone: Standalone;
   afterEach(() => standalone?.stop());
 
-  it.each([
-    ['everysec', {}],
-    ['always', { HC_APPENDFSYNC: 'always' }],
-    ['everysec, with checkpoints', { HC_PERSISTENCE_CHECKPOINT_BYTES: '64kb', HC_PERSISTENCE_SEGMENT_BYTES: '64kb' }],
-  ])(
+  it.each(rotated('sync modes', SYNC_MODES, { turns: 3 }))(
     'keeps every write that it acknowledged before each kill -9 (%s)',
     async (_, environment) => {
       standalone = await startStandalone(environment);

@@ -7,10 +7,13 @@ import { ensureBuilt, HyperCacheCluster, startStandalone, temporaryFolder } from
 import { startNatsServer } from '../support/nats-server.js';
 import { logIn, rejections, usersConfig } from '../support/nats-users.js';
 import { fileNeeds } from '../support/prerequisites.js';
+import { takeTurns } from '../support/rotation.js';
 import { ROOT } from '../support/source-tree.js';
 import { eventually, until } from '../support/until.js';
 
 fileNeeds('nats-server');
+
+const inTurn = takeTurns('long stalls', ['storage node', 'standalone']);
 
 const LIMIT_MS = 180_000;
 const TURN_MS = 25_000;
@@ -47,7 +50,6 @@ describe('a storage node in a turn of 25 s', () => {
     ensureBuilt();
     const nats = await startNatsServer({ config: usersConfig() });
     const environment = {
-      HC_PARTITIONS: '16',
       HC_STORES: JSON.stringify([{ name: 'default', consistency: 'quorum' }]),
       // The tests end each script. It gets the longest time that can be set, and the other limits outlast that.
       HC_TRANSACTIONS_MAX_RUN_MS: '60000',
@@ -100,7 +102,7 @@ describe('a storage node in a turn of 25 s', () => {
 
   const admin = (...words) => cli(...words, '--gateways', `127.0.0.1:${cluster.gateways[1].ports.respPort}`);
 
-  it(
+  inTurn('storage node', it)(
     'keeps its role and its connections, is named, and answers everything afterwards',
     async () => {
       const [runner, direct, overNats, operator] = clients;
@@ -233,7 +235,7 @@ describe('a storage node in a turn of 25 s', () => {
   });
 });
 
-describe('a standalone server that gets no CPU', () => {
+inTurn('standalone', describe)('a standalone server that gets no CPU', () => {
   it(
     'answers every write of a pipeline with OK',
     async () => {

@@ -7,6 +7,7 @@ import { rejoin } from '../support/nats-server.js';
 import { usersConfig } from '../support/nats-users.js';
 import { PATIENCE_MS } from '../support/patience.js';
 import { fileNeeds } from '../support/prerequisites.js';
+import { rotated } from '../support/rotation.js';
 import { eventually, until } from '../support/until.js';
 
 fileNeeds('nats-server');
@@ -32,112 +33,123 @@ function shiftClock(offsetMs: number): string {
   return `--import=data:text/javascript,${encodeURIComponent(source)}`;
 }
 
-describe.each(LEVELS)('at the level $level', ({ level, options }) => {
-  let rig: NatsFailover;
-  const port = (index: number): number => rig.cluster.gateways[index % 2].ports.respPort;
-  const run = (...words: string[]) => withRaw(port(0), (raw) => raw.run(...words));
-  const untilInfo = (text: RegExp) =>
-    eventually(
-      `CLUSTER INFO has ${text}`,
-      async () => expect(await run('CLUSTER', 'INFO')).toMatch(text),
-      2 * PATIENCE_MS,
-    );
-  const untilHealthy = () => untilInfo(/under_replicated:0.*partitions_lagging:0.*down_nodes:\r/s);
+/** A turn has one level with one clock. The simulator covers all of them with every fault. */
+const setups = rotated(
+  'levels and clocks of exactly-once writes',
+  LEVELS.flatMap(({ level }) => ['behind', 'ahead'].map((clock) => ({ level, clock }))),
+  { turns: 4 },
+);
 
-  beforeAll(async () => {
-    const environment = {
-      HC_CLUSTER_REPLICATION_FACTOR: '3',
-      HC_PARTITIONS: '16',
-      HC_CLUSTER_REPLACE_AFTER_MS: '600000',
-      HC_CLUSTER_FAILURE_DETECTOR_FLAP_HALF_LIFE_MS: '0',
-    };
-    rig = await NatsFailover.start({ storageNodes: 3, gateways: 2, environment });
-    expect(await run('STORE', 'ALTER', 'default', 'CONSISTENCY', level, ...options)).toBe('OK');
-  }, LIMIT_MS);
-  afterAll(() => rig?.stop());
-
-  const node = (round: number) => rig.cluster.storageNodes[round % 3];
-  const FAULTS = [
-    { fault: 'kills of storage nodes', cause: (round) => node(round).kill(), repair: (round) => node(round).start() },
-    {
-      fault: 'freezes of storage nodes',
-      cause: (round) => {
-        node(round).signal('SIGSTOP');
-        return untilInfo(new RegExp(`down_nodes:.*${node(round).id}`));
-      },
-      repair: (round) => node(round).signal('SIGCONT'),
-    },
-    {
-      fault: 'kills of NATS servers',
-      cause: (round) => process.kill(rig.servers[round % 3].pid, 'SIGKILL'),
-      repair: (round) => rejoin(rig.servers[round % 3], rig.servers, usersConfig()),
-    },
-  ];
-
-  async function expectOneEffect(name: string, { cause, repair }: (typeof FAULTS)[number], rounds: number[]) {
-    const clients = [0, 1, 2, 3].map((i) => new CountedWrites(`${name.replaceAll(' ', '-')}${i}`, level === 'one'));
-    /** Each client sends pipelines until there is none. */
-    const load = (next: (client: CountedWrites, index: number) => Pipeline | false) =>
-      Promise.all(
-        clients.map((client, i) =>
-          withRaw(port(i), async (raw) => {
-            for (let index = 0, pipeline; (pipeline = next(client, index)); index++) {
-              raw.write(pipeline.bytes);
-              pipeline.check(await raw.replies(pipeline.count, 2 * PATIENCE_MS));
-            }
-          }),
-        ),
-      );
-    const progress = () => {
-      const before = clients.map((client) => client.rounds);
-      return until(
-        'all clients are served',
-        () => clients.every((client, i) => client.rounds > before[i] + ROUNDS_AROUND),
+describe.each(LEVELS.filter(({ level }) => setups.some((setup) => setup.level === level)))(
+  'at the level $level',
+  ({ level, options }) => {
+    let rig: NatsFailover;
+    const port = (index: number): number => rig.cluster.gateways[index % 2].ports.respPort;
+    const run = (...words: string[]) => withRaw(port(0), (raw) => raw.run(...words));
+    const untilInfo = (text: RegExp) =>
+      eventually(
+        `CLUSTER INFO has ${text}`,
+        async () => expect(await run('CLUSTER', 'INFO')).toMatch(text),
         2 * PATIENCE_MS,
       );
-    };
-    await untilHealthy();
-    await load((client, index) => index === 0 && client.first());
-    for (const round of rounds) {
-      let isOver = false;
-      const disturb = async () => {
-        await progress();
-        await cause(round);
-        await progress();
+    const untilHealthy = () => untilInfo(/under_replicated:0.*partitions_lagging:0.*down_nodes:\r/s);
+
+    beforeAll(async () => {
+      const environment = {
+        HC_CLUSTER_REPLICATION_FACTOR: '3',
+        HC_CLUSTER_REPLACE_AFTER_MS: '600000',
+        HC_CLUSTER_FAILURE_DETECTOR_FLAP_HALF_LIFE_MS: '0',
       };
-      await Promise.all([load((client) => !isOver && client.next()), disturb().finally(() => (isOver = true))]).finally(
-        () => repair(round),
-      );
+      rig = await NatsFailover.start({ storageNodes: 3, gateways: 2, environment });
+      expect(await run('STORE', 'ALTER', 'default', 'CONSISTENCY', level, ...options)).toBe('OK');
+    }, LIMIT_MS);
+    afterAll(() => rig?.stop());
+
+    const node = (round: number) => rig.cluster.storageNodes[round % 3];
+    const FAULTS = [
+      { fault: 'kills of storage nodes', cause: (round) => node(round).kill(), repair: (round) => node(round).start() },
+      {
+        fault: 'freezes of storage nodes',
+        cause: (round) => {
+          node(round).signal('SIGSTOP');
+          return untilInfo(new RegExp(`down_nodes:.*${node(round).id}`));
+        },
+        repair: (round) => node(round).signal('SIGCONT'),
+      },
+      {
+        fault: 'kills of NATS servers',
+        cause: (round) => process.kill(rig.servers[round % 3].pid, 'SIGKILL'),
+        repair: (round) => rejoin(rig.servers[round % 3], rig.servers, usersConfig()),
+      },
+    ];
+
+    async function expectOneEffect(name: string, { cause, repair }: (typeof FAULTS)[number], rounds: number[]) {
+      const clients = [0, 1, 2, 3].map((i) => new CountedWrites(`${name.replaceAll(' ', '-')}${i}`, level === 'one'));
+      /** Each client sends pipelines until there is none. */
+      const load = (next: (client: CountedWrites, index: number) => Pipeline | false) =>
+        Promise.all(
+          clients.map((client, i) =>
+            withRaw(port(i), async (raw) => {
+              for (let index = 0, pipeline; (pipeline = next(client, index)); index++) {
+                raw.write(pipeline.bytes);
+                pipeline.check(await raw.replies(pipeline.count, 2 * PATIENCE_MS));
+              }
+            }),
+          ),
+        );
+      const progress = () => {
+        const before = clients.map((client) => client.rounds);
+        return until(
+          'all clients are served',
+          () => clients.every((client, i) => client.rounds > before[i] + ROUNDS_AROUND),
+          2 * PATIENCE_MS,
+        );
+      };
       await untilHealthy();
+      await load((client, index) => index === 0 && client.first());
+      for (const round of rounds) {
+        let isOver = false;
+        const disturb = async () => {
+          await progress();
+          await cause(round);
+          await progress();
+        };
+        await Promise.all([
+          load((client) => !isOver && client.next()),
+          disturb().finally(() => (isOver = true)),
+        ]).finally(() => repair(round));
+        await untilHealthy();
+        expect(clients.flatMap(({ problems }) => problems)).toEqual([]);
+      }
+      await load((client, index) => index === 0 && client.last());
       expect(clients.flatMap(({ problems }) => problems)).toEqual([]);
     }
-    await load((client, index) => index === 0 && client.last());
-    expect(clients.flatMap(({ problems }) => problems)).toEqual([]);
-  }
 
-  it.each(FAULTS)(
-    '$fault cause no error and no second effect',
-    (fault) => expectOneEffect(fault.fault, fault, ROUNDS),
-    LIMIT_MS,
-  );
+    it.each(rotated('faults of exactly-once writes', FAULTS, { turns: 3 }))(
+      '$fault cause no error and no second effect',
+      (fault) => expectOneEffect(fault.fault, fault, ROUNDS),
+      LIMIT_MS,
+    );
 
-  // Behind comes first, because a node's time does not go back after a restart.
-  it.each([
-    { clock: 'behind', offsetMs: -HOUR_MS },
-    { clock: 'ahead', offsetMs: HOUR_MS },
-  ])(
-    "neither does a kill of a storage node, with one node's clock an hour $clock",
-    async ({ clock, offsetMs }) => {
-      const skewed = node(0);
-      await skewed.kill();
-      skewed.configure({ NODE_OPTIONS: shiftClock(offsetMs) });
-      await skewed.start();
-      // The short run kills a node whose successor's clock is later than its own.
-      const victims = explorationSize({ short: [offsetMs < 0 ? 0 : 1], long: [0, 1, 2] });
-      await expectOneEffect(clock, FAULTS[0], victims);
-      const aheadMs = Date.parse(String(skewed.log().at(-1)!['timestamp'])) - Date.now();
-      expect(Math.round(aheadMs / HOUR_MS) * HOUR_MS).toBe(offsetMs);
-    },
-    LIMIT_MS,
-  );
-});
+    // Behind comes first, because a node's time does not go back after a restart.
+    const CLOCKS = [
+      { clock: 'behind', offsetMs: -HOUR_MS },
+      { clock: 'ahead', offsetMs: HOUR_MS },
+    ];
+    it.each(CLOCKS.filter(({ clock }) => setups.some((setup) => setup.level === level && setup.clock === clock)))(
+      "neither does a kill of a storage node, with one node's clock an hour $clock",
+      async ({ clock, offsetMs }) => {
+        const skewed = node(0);
+        await skewed.kill();
+        skewed.configure({ NODE_OPTIONS: shiftClock(offsetMs) });
+        await skewed.start();
+        // The short run kills a node whose successor's clock is later than its own.
+        const victims = explorationSize({ short: [offsetMs < 0 ? 0 : 1], long: [0, 1, 2] });
+        await expectOneEffect(clock, FAULTS[0], victims);
+        const aheadMs = Date.parse(String(skewed.log().at(-1)!['timestamp'])) - Date.now();
+        expect(Math.round(aheadMs / HOUR_MS) * HOUR_MS).toBe(offsetMs);
+      },
+      LIMIT_MS,
+    );
+  },
+);

@@ -9,11 +9,14 @@ import { runProgram } from '../support/programs.js';
 import { fillOtherQueues, QUEUE_PREFIX, QueueLoad } from '../support/queue-load.js';
 import { type Printable, printable } from '../support/raw-connection.js';
 import { rest } from '../support/rest-client.js';
+import { takeTurns } from '../support/rotation.js';
 import type { ServiceProcess } from '../support/service-process.js';
 import { ROOT } from '../support/source-tree.js';
 import { eventually, until } from '../support/until.js';
 
 fileNeeds('nats-server');
+
+const inTurn = takeTurns('faults in a change of prefixes', ['source and leader', 'target', 'gateway', 'everything']);
 ensureBuilt();
 
 const TIMEOUT_MS = 4 * PATIENCE_MS;
@@ -80,6 +83,10 @@ async function relocate(prefixes: string[]): Promise<void> {
   expect(await alter(prefixes, 'FORCE')).toBe('OK');
   await expectIntact(prefixes);
   await whenSettled();
+}
+
+async function startWith(prefixes: string[]): Promise<void> {
+  if (String((await get('stores/default')).together) !== String(prefixes)) await relocate(prefixes);
 }
 
 /**
@@ -156,27 +163,32 @@ timed('clients get no error from changes without a fault', async () => {
   expect(load.errors).toEqual([]);
 });
 
-timed('a kill of the source aborts the spreading', async () => {
+inTurn('source and leader', timed)('a kill of the source aborts the spreading', async () => {
+  await startWith(GATHERED);
   expect(await killDuring(SPREAD, [await queuePrimary()])).toMatch(UNCHANGED);
   await expectIntact(GATHERED);
 });
 
-timed('the spreading outlasts a kill of the leading coordinator', async () => {
+inTurn('source and leader', timed)('the spreading outlasts a kill of the leading coordinator', async () => {
+  await startWith(GATHERED);
   expect(await killDuring(SPREAD, [serviceOf((await get('cluster/leader')).id)])).toBe('OK');
   await expectIntact(SPREAD);
 });
 
-timed('a kill of the target aborts the gathering', async () => {
+inTurn('target', timed)('a kill of the target aborts the gathering', async () => {
+  await startWith(SPREAD);
   expect(await killDuring(GATHERED, [await queuePrimary()])).toMatch(UNCHANGED);
   await expectIntact(SPREAD);
 });
 
-timed('a kill of the driving gateway aborts the gathering', async () => {
+inTurn('gateway', timed)('a kill of the driving gateway aborts the gathering', async () => {
+  await startWith(SPREAD);
   expect(await killDuring(GATHERED, [driver])).toBe('no reply');
   await expectIntact(SPREAD);
 });
 
-timed('a gateway that is frozen across the switch loses no acknowledged write', async () => {
+inTurn('gateway', timed)('a gateway that is frozen across the switch loses no acknowledged write', async () => {
+  await startWith(SPREAD);
   driver.signal('SIGSTOP');
   try {
     expect(await alter(GATHERED, 'FORCE', other)).toBe('OK');
@@ -187,7 +199,8 @@ timed('a gateway that is frozen across the switch loses no acknowledged write', 
   await whenSettled();
 });
 
-timed('a restart of everything halfway loses no acknowledged write', async () => {
+inTurn('everything', timed)('a restart of everything halfway loses no acknowledged write', async () => {
+  await startWith(GATHERED);
   // If the reply that hands a job to the worker is lost, BullMQ leaves the job until its lock expires.
   await load.worker.pause();
   expect(await killDuring(SPREAD, cluster.services)).toBe('no reply');

@@ -11,10 +11,13 @@ import {
 import { type NatsServer, startNatsServer } from '../support/nats-server.js';
 import { LONG_DEADLINES, PATIENCE_MS, withSlowFailureDetector } from '../support/patience.js';
 import type { Printable } from '../support/raw-connection.js';
+import { takeTurns } from '../support/rotation.js';
 import { eventually } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('nats-server');
+
+const inTurn = takeTurns('faults of change feeds', ['kill', 'raise', 'raise and kill']);
 
 // A build must not count against the time limit of a test.
 ensureBuilt();
@@ -144,7 +147,7 @@ describe('a change feed', () => {
     TIMEOUT_MS,
   );
 
-  it(
+  inTurn('kill', it)(
     'publishes each change to JetStream once and in order, even if its storage node is killed',
     async () => {
       const nats = await startNatsServer({ args: ['-js'] });
@@ -171,11 +174,11 @@ describe('a change feed', () => {
     TIMEOUT_MS,
   );
 
-  it(
+  inTurn('raise', it)(
     'publishes each change to JetStream once while the replication factor is raised',
     async () => {
       const nats = await startNatsServer({ args: ['-js'] });
-      const environment = { ...LONG_DEADLINES, HC_CHANGES_JETSTREAM: 'true', HC_PARTITIONS: '16' };
+      const environment = { ...LONG_DEADLINES, HC_CHANGES_JETSTREAM: 'true' };
       cluster = new HyperCacheCluster(nats, temporaryFolder(), { storageNodes: 2, environment });
       await cluster.start();
       await cluster.whenReady();
@@ -187,7 +190,7 @@ describe('a change feed', () => {
     TIMEOUT_MS,
   );
 
-  it(
+  inTurn('raise and kill', it)(
     'has the changes from before and after a raise of the replication factor, also after kill -9',
     async () => {
       standalone = await startStandalone(LONG_DEADLINES);

@@ -7,6 +7,7 @@ import { ensureBuilt, temporaryFolder } from '../support/hypercache.js';
 import { LONG_DEADLINES } from '../support/patience.js';
 import { pipeline } from '../support/pipelines.js';
 import { fieldsOf, type Word } from '../support/raw-connection.js';
+import { rotated } from '../support/rotation.js';
 import { ServiceProcess } from '../support/service-process.js';
 import { describeWithVolumes, SmallVolume } from '../support/small-volume.js';
 import { eventually, until } from '../support/until.js';
@@ -62,42 +63,47 @@ afterEach(async () => {
   rmSync(root, { recursive: true, force: true });
 });
 
-it.each([
+const DAMAGES = [
   ['a flipped bit', '.ldb'],
   ['a flipped bit', '.log'],
   ['the removal', '.ldb'],
-])('refuses an undo after %s of a %s file, says why, and keeps recording', async (how, ending) => {
-  await start('1h');
-  const values = await fill(1_000);
-  // LevelDB skips the rest of a damaged part of its log, but continues after it.
-  await all([
-    ['SET', 'padding', randomBytes(60_000)],
-    ['HISTORY', 'padding'],
-  ]);
-  if (ending === '.ldb') await service.terminate().then(() => service.start());
-  const fromMs = Date.now() + 50;
-  await until('that time has passed', () => Date.now() > fromMs + 50);
-  expect(await run('DEL', ...KEYS)).toBe(KEYS.length);
-  await run('HISTORY', KEYS[0]);
-  await service.terminate();
-  const part = values.map(middleOf).find((each) => filesWith(folder, each).length > 0)!;
-  for (const file of filesWith(folder, part)) {
-    expect(file).toContain(ending);
-    if (how === 'the removal') rmSync(file);
-    else flipBit(file, readFileSync(file).indexOf(part));
-  }
-  await service.start();
-  await untilBegun();
-  await until('the loss is logged', () => /has lost the versions.*damaged/.test(service.stdout));
-  expect(await run('UNDO', 'FROM', `${fromMs}`, 'MATCH', '*')).toMatch(/^-TRIMMED/);
-  expect(
+];
+
+it.each(rotated('damaged history files', DAMAGES, { turns: 3 }))(
+  'refuses an undo after %s of a %s file, says why, and keeps recording',
+  async (how, ending) => {
+    await start('1h');
+    const values = await fill(1_000);
+    // LevelDB skips the rest of a damaged part of its log, but continues after it.
     await all([
-      ['GET', KEYS[0]],
-      ['SET', KEYS[0], 'new'],
-      ['GETAT', KEYS[0], '-0s'],
-    ]),
-  ).toEqual([null, 'OK', 'new']);
-});
+      ['SET', 'padding', randomBytes(60_000)],
+      ['HISTORY', 'padding'],
+    ]);
+    if (ending === '.ldb') await service.terminate().then(() => service.start());
+    const fromMs = Date.now() + 50;
+    await until('that time has passed', () => Date.now() > fromMs + 50);
+    expect(await run('DEL', ...KEYS)).toBe(KEYS.length);
+    await run('HISTORY', KEYS[0]);
+    await service.terminate();
+    const part = values.map(middleOf).find((each) => filesWith(folder, each).length > 0)!;
+    for (const file of filesWith(folder, part)) {
+      expect(file).toContain(ending);
+      if (how === 'the removal') rmSync(file);
+      else flipBit(file, readFileSync(file).indexOf(part));
+    }
+    await service.start();
+    await untilBegun();
+    await until('the loss is logged', () => /has lost the versions.*damaged/.test(service.stdout));
+    expect(await run('UNDO', 'FROM', `${fromMs}`, 'MATCH', '*')).toMatch(/^-TRIMMED/);
+    expect(
+      await all([
+        ['GET', KEYS[0]],
+        ['SET', KEYS[0], 'new'],
+        ['GETAT', KEYS[0], '-0s'],
+      ]),
+    ).toEqual([null, 'OK', 'new']);
+  },
+);
 
 it('removes expired versions from the files, beside a longer history, and an ended history across a restart', async () => {
   await start('2s');

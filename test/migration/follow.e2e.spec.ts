@@ -11,9 +11,12 @@ import { explorationSize } from '../support/long-run.js';
 import { migrationServers, timed } from '../support/migration-servers.js';
 import { dumpKeys, MixedLoad } from '../support/mixed-load.js';
 import { describeWith, fileNeeds, findProgram } from '../support/prerequisites.js';
+import { rotated, takeTurns } from '../support/rotation.js';
 import { until } from '../support/until.js';
 
 fileNeeds('nats-server', 'redis-server', 'openssl');
+
+const inTurn = takeTurns('imports under a mixed load', ['Valkey', 'Redis Cluster', 'append-only files']);
 
 const servers = migrationServers();
 const { folder, cleanups, start, succeed, clientOf, background, standalone, cluster } = servers;
@@ -34,7 +37,7 @@ async function reachTarget(source: Redis): Promise<void> {
 }
 
 describeWith(['valkey-server'], 'Valkey', () => {
-  timed('is cut over under a mixed load, although both links break', async () => {
+  inTurn('Valkey', timed)('is cut over under a mixed load, although both links break', async () => {
     const source = await startSource('valkey-server');
     const port = await standalone();
     const [sourceLink, targetLink] = [await proxyTo(source.port), await proxyTo(port)];
@@ -132,7 +135,7 @@ describeWith(['valkey-server'], 'Valkey', () => {
   });
 });
 
-timed(
+inTurn('Redis Cluster', timed)(
   'cuts over from a Redis Cluster of three primaries to a cluster, under a mixed load with a cut link and a kill',
   async () => {
     const nodes = await startRedisCluster('redis-server', 3, 0, '--repl-backlog-size', '64mb');
@@ -222,7 +225,7 @@ async function moveAtomically(program: string, slot: number, from: ClusterNode, 
   await until('the slot has left', async () => (await from.client.cluster('COUNTKEYSINSLOT', slot)) === 0, WAIT_MS);
 }
 
-for (const program of ['redis-server-8', 'valkey-server']) {
+for (const program of rotated('resharding sources', ['redis-server-8', 'valkey-server'], { turns: 2 })) {
   describeWith([program], `a cluster of ${program}`, () => {
     timed('is followed through a resharding under a load, and its files are imported together', async () => {
       const nodes = await startRedisCluster(program, 2, 1, '--appendonly', 'yes');
@@ -316,43 +319,51 @@ for (const program of explorationSize({ short: ['valkey-server'], long: SOURCES 
 for (const program of explorationSize({ short: ['redis-server-8'], long: SOURCES })) {
   const hasFieldExpiry = program !== 'redis-server';
   describeWith([program], program, () => {
-    timed('is followed from a snapshot on disk, and its append-only files are imported', async () => {
-      const settings = ['--repl-diskless-sync', 'no', '--appendonly', 'yes', '--aof-timestamp-enabled', 'yes'];
-      const { client, url, file } = await startSource(program, ...settings);
-      const port = await standalone();
-      const target = clientOf(port);
-      const rewrite = async (usesRdb: string): Promise<void> => {
-        await client.config('SET', 'aof-use-rdb-preamble', usesRdb);
-        await client.bgrewriteaof();
-        await until('the rewrite ends', async () => !/aof_rewrite_(in_progress|scheduled):1/.test(await client.info()));
-      };
-      const load = await MixedLoad.start(client, [client], hasFieldExpiry);
-      cleanups.push(() => load.stop());
-      await load.run(1_500);
-      const follower = follow(port, url, '--verify');
-      await follower.prints('Following its writes');
-      await rewrite('yes');
-      await load.run(3_000);
-      if (hasFieldExpiry) {
-        await client.call('HSETEX', 'expiring', 'EX', 3_600, 'FIELDS', 1, 'field', 5);
-        await client.restore('restored', 3_600_000, (await client.dumpBuffer('expiring'))!);
-      }
-      await load.stop();
-      await follower.stop();
-      const expected = await dumpKeys([client], hasFieldExpiry);
-      expect(await dumpKeys([target], hasFieldExpiry)).toEqual(expected);
+    inTurn('append-only files', timed)(
+      'is followed from a snapshot on disk, and its append-only files are imported',
+      async () => {
+        const settings = ['--repl-diskless-sync', 'no', '--appendonly', 'yes', '--aof-timestamp-enabled', 'yes'];
+        const { client, url, file } = await startSource(program, ...settings);
+        const port = await standalone();
+        const target = clientOf(port);
+        const rewrite = async (usesRdb: string): Promise<void> => {
+          await client.config('SET', 'aof-use-rdb-preamble', usesRdb);
+          await client.bgrewriteaof();
+          await until(
+            'the rewrite ends',
+            async () => !/aof_rewrite_(in_progress|scheduled):1/.test(await client.info()),
+          );
+        };
+        const load = await MixedLoad.start(client, [client], hasFieldExpiry);
+        cleanups.push(() => load.stop());
+        await load.run(1_500);
+        const follower = follow(port, url, '--verify');
+        await follower.prints('Following its writes');
+        await rewrite('yes');
+        await load.run(3_000);
+        if (hasFieldExpiry) {
+          await client.call('HSETEX', 'expiring', 'EX', 3_600, 'FIELDS', 1, 'field', 5);
+          await client.restore('restored', 3_600_000, (await client.dumpBuffer('expiring'))!);
+        }
+        await load.stop();
+        await follower.stop();
+        const expected = await dumpKeys([client], hasFieldExpiry);
+        expect(await dumpKeys([target], hasFieldExpiry)).toEqual(expected);
 
-      const aofFolder = join(dirname(file), 'appendonlydir');
-      expect(await succeed(port, 'import', aofFolder, '--overwrite')).toMatch(/Imported \d+ keys and [\d,]{5,} later/);
-      expect(await dumpKeys([target], hasFieldExpiry)).toEqual(expected);
-      await rewrite('no');
-      // A base of commands lacks the pending entries that a trim has deleted.
-      await client.call('DEBUG', 'LOADAOF');
-      await target.call('FUNCTION', 'FLUSH');
-      expect(await succeed(port, 'import', aofFolder, '--overwrite')).toContain('Imported 0 keys and');
-      await succeed(port, 'import', url, '--follow', '--verify-only');
-      expect(await target.call('FCALL', 'bump', 1, 'new')).toBe(3);
-    });
+        const aofFolder = join(dirname(file), 'appendonlydir');
+        expect(await succeed(port, 'import', aofFolder, '--overwrite')).toMatch(
+          /Imported \d+ keys and [\d,]{5,} later/,
+        );
+        expect(await dumpKeys([target], hasFieldExpiry)).toEqual(expected);
+        await rewrite('no');
+        // A base of commands lacks the pending entries that a trim has deleted.
+        await client.call('DEBUG', 'LOADAOF');
+        await target.call('FUNCTION', 'FLUSH');
+        expect(await succeed(port, 'import', aofFolder, '--overwrite')).toContain('Imported 0 keys and');
+        await succeed(port, 'import', url, '--follow', '--verify-only');
+        expect(await target.call('FCALL', 'bump', 1, 'new')).toBe(3);
+      },
+    );
   });
 }
 

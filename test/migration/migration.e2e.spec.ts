@@ -6,10 +6,13 @@ import { dirname, join } from 'node:path';
 import type { Redis } from 'ioredis';
 import { freePort } from '../support/free-port.js';
 import { migrationServers, timed } from '../support/migration-servers.js';
+import { rotated, takeTurns } from '../support/rotation.js';
 import { eventually, until } from '../support/until.js';
 import { describeWith, fileNeeds, findProgram } from '../support/prerequisites.js';
 
 fileNeeds('nats-server', 'redis-cli', 'redis-server', 'memcached');
+
+const inTurn = takeTurns('migrations with a cluster', ['every type', 'to standalone', 'to five nodes']);
 
 const LATER_MS = 4_000_000_000_000;
 /** Enough elements for collections that are both read and written in pieces. */
@@ -63,7 +66,7 @@ async function contentOf(client: Redis) {
 const loadIntoRedis = async (file: string) =>
   (await startRedis('redis-server', '--dir', folder, '--dbfilename', file)).client;
 
-timed('copies every type from Redis into a cluster and back', async () => {
+inTurn('every type', timed)('copies every type from Redis into a cluster and back', async () => {
   const source = await startRedis();
   await fill(source.client, LARGE);
   const { respPort } = (await cluster(3)).gateways[0].ports;
@@ -76,7 +79,9 @@ timed('copies every type from Redis into a cluster and back', async () => {
   expect(await contentOf(await loadIntoRedis('sync.rdb'))).toEqual(expected);
 });
 
-for (const program of ['redis-server', 'redis-server-8', 'valkey-server']) {
+const PEERS = ['redis-server', 'redis-server-8', 'valkey-server'];
+
+for (const program of rotated('peers of import and export', PEERS, { turns: 3 })) {
   describeWith([program], program, () => {
     timed('is imported from its file and while it runs', async () => {
       const source = await startRedis(findProgram(program).path, '--maxmemory-policy', 'allkeys-lfu');
@@ -221,7 +226,7 @@ timed('imports from Memcached', async () => {
   expect(await target.ttl('brief')).toBeGreaterThan(300);
 });
 
-timed('restores a backup of three nodes under writes into standalone and into five nodes', async () => {
+async function expectRestoredInto(startTarget: () => Promise<number>): Promise<void> {
   const source = await startRedis();
   await fill(source.client, 2_100);
   const three = await cluster(3);
@@ -250,15 +255,20 @@ timed('restores a backup of three nodes under writes into standalone and into fi
   const users = await writer.call('ACL', 'LIST');
   await three.stop();
 
-  for (const startTarget of [() => standalone(), async () => (await cluster(5)).gateways[0].ports.respPort]) {
-    const port = await startTarget();
-    await succeed(port, 'restore', 'all.backup', '--replicas', 'jobs=3', '--verify');
-    await succeed(port, 'import', source.url, '--verify-only');
-    const target = clientOf(port);
-    expect([await target.call('ACL', 'LIST'), await target.call('FCALL', 'greet', 0)]).toEqual([users, 'hello']);
-    expect(JSON.stringify(await target.call('STORE', 'INFO', 'jobs'))).toMatch(/"replicas",3,.*"together",\["mail:"\]/);
-    await target.call('SELECT', 'jobs');
-    expect(Number(await target.get('mail:count'))).toBeGreaterThanOrEqual(before);
-    expect(await target.exists(Array.from({ length: before }, (_, i) => `mail:${i + 1}`))).toBe(before);
-  }
+  const port = await startTarget();
+  await succeed(port, 'restore', 'all.backup', '--replicas', 'jobs=3', '--verify');
+  await succeed(port, 'import', source.url, '--verify-only');
+  const target = clientOf(port);
+  expect([await target.call('ACL', 'LIST'), await target.call('FCALL', 'greet', 0)]).toEqual([users, 'hello']);
+  expect(JSON.stringify(await target.call('STORE', 'INFO', 'jobs'))).toMatch(/"replicas",3,.*"together",\["mail:"\]/);
+  await target.call('SELECT', 'jobs');
+  expect(Number(await target.get('mail:count'))).toBeGreaterThanOrEqual(before);
+  expect(await target.exists(Array.from({ length: before }, (_, i) => `mail:${i + 1}`))).toBe(before);
+}
+
+describe('a backup of three nodes under writes', () => {
+  inTurn('to standalone', timed)('is restored into a standalone server', () => expectRestoredInto(standalone));
+  inTurn('to five nodes', timed)('is restored into five nodes', () =>
+    expectRestoredInto(async () => (await cluster(5)).gateways[0].ports.respPort),
+  );
 });

@@ -2,6 +2,7 @@
 // worker at the last gateway, and one at the first.
 import { spawnSync } from 'node:child_process';
 import { withRaw } from '../client-cases/target.js';
+import { takeTurns } from '../support/rotation.js';
 import { Program } from './program.js';
 
 /** Debian's modules are not visible to another Python on the PATH. */
@@ -21,6 +22,7 @@ export const PROGRAM_PREREQUISITES = [
 const range = (length: number, from = 0): number[] => Array.from({ length }, (_, i) => from + i);
 
 export function programCases(respPorts: () => readonly number[]): void {
+  const inTurn = takeTurns('programs', ['Celery', 'RQ and PHP', 'Sidekiq and Django']);
   const programs: Program[] = [];
   const portOf = (gateway: number): number => respPorts().at(gateway)!;
   const urlOf = (gateway: number): string => `redis://127.0.0.1:${portOf(gateway)}`;
@@ -49,7 +51,7 @@ export function programCases(respPorts: () => readonly number[]): void {
   beforeEach(async () => expect(await redis('FLUSHALL')).toBe('OK'));
   afterEach(() => Promise.all(programs.splice(0).map((program) => program.stop())));
 
-  it(
+  inTurn('Celery', it)(
     'Celery runs tasks, groups, chords, chains and retries',
     async () => {
       const celery = [PYTHON, '-m', 'celery', '--app', 'celery_app', 'worker', '--loglevel', 'INFO', '--hostname'];
@@ -68,7 +70,7 @@ export function programCases(respPorts: () => readonly number[]): void {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('RQ and PHP', it)(
     'RQ runs jobs once, with dependencies, schedules and retries',
     async () => {
       const workerAt = (gateway: number) => ['rq', 'worker', '--with-scheduler', '--url', urlOf(gateway)];
@@ -88,7 +90,7 @@ export function programCases(respPorts: () => readonly number[]): void {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('Sidekiq and Django', it)(
     'Sidekiq runs jobs once, with schedules and dead jobs',
     async () => {
       const workers = await startWorkers(() => ['sidekiq', '--require', './sidekiq_app.rb'], /Upgrade to Sidekiq Pro/);
@@ -105,7 +107,7 @@ export function programCases(respPorts: () => readonly number[]): void {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('Sidekiq and Django', it)(
     'django-redis stores many keys, locks, and loses none of 400 concurrent increments',
     async () => {
       expect(await start(0, [PYTHON, 'django_app.py', urlOf(0), urlOf(-1)]).result()).toEqual({
@@ -176,7 +178,7 @@ export function programCases(respPorts: () => readonly number[]): void {
     return `${(await server.untilPrinted(/http:\/\/127\.0\.0\.1:\d+(?=\))/))[0]}/session.php`;
   }
 
-  it(
+  inTurn('RQ and PHP', it)(
     'PHP loses no update of a session under concurrent requests',
     async () => {
       const pages = await Promise.all([0, -1].map(startPhp));

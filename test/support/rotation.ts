@@ -22,3 +22,15 @@ export function rotated<T>(name: string, cases: readonly T[], { turns, always = 
   if (resting.size > 0) process.stderr.write(`SHARE rotated: ${share.length} of ${cases.length} ${name}\n`);
   return share;
 }
+
+/**
+ * Lets groups of tests take turns, one group in each. `inTurn(group, it)` returns `it`, or any other function that declares tests,
+ * in the turn of that group. In the other turns, it returns a function that declares nothing.
+ */
+export function takeTurns<Group extends string>(name: string, groups: readonly Group[]) {
+  const due = rotated(name, groups, { turns: groups.length });
+  return <Args extends unknown[]>(group: Group, declare: (...args: Args) => void): ((...args: Args) => void) => {
+    if (!groups.includes(group)) throw new Error(`"${group}" is not one of the ${name}, so it would never run`);
+    return due.includes(group) ? declare : () => undefined;
+  };
+}

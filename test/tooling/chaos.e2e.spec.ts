@@ -5,11 +5,14 @@ import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Cast, episodesOf } from '../../chaos/nemesis/draw-episode.js';
 import type { Episode, FaultKind } from '../../chaos/nemesis/fault.js';
-import { ensureBuilt, temporaryFolder } from '../support/hypercache.js';
+import { ensureBuilt, FEW_PARTITIONS, temporaryFolder } from '../support/hypercache.js';
+import { takeTurns } from '../support/rotation.js';
 import { ROOT } from '../support/source-tree.js';
 import { fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('nats-server');
+
+const inTurn = takeTurns('clean chaos runs', ['kills', 'pressure']);
 
 const LIMIT_MS = 240_000;
 /** The total of calm periods, faults and their delays, excluding the time that restarts take. */
@@ -26,7 +29,7 @@ afterAll(() => folders.forEach((folder) => rmSync(folder, { recursive: true, for
 function chaos(args: readonly string[], environment: Readonly<Record<string, string>> = {}): Promise<Run> {
   ensureBuilt();
   const child = spawn(process.execPath, [join(ROOT, 'scripts/chaos.mjs'), ...args], {
-    env: { ...process.env, ...environment },
+    env: { ...process.env, ...FEW_PARTITIONS, ...environment },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   let output = '';
@@ -65,7 +68,7 @@ const lengthOf = ({ calmMs, faults }: Episode): number =>
   calmMs + Math.max(...faults.map(({ delayMs, lastsMs }) => delayMs + lastsMs)); // oxfmt-ignore
 
 describe('npm run chaos', () => {
-  it('has no findings when storage nodes are killed and paused', async () => {
+  inTurn('kills', it)('has no findings when storage nodes are killed and paused', async () => {
     const cast = { storage: ['storage-1', 'storage-2'], coordinators: ['coordinator-1'], gateways: ['gateway-1'], newcomer: 'storage-3' }; // oxfmt-ignore
     const size = ['--storage', '2', '--coordinators', '1', '--gateways', '1', '--clients', '8'];
     const seed = seedThat(['kill', 'pause'], cast);
@@ -79,9 +82,9 @@ describe('npm run chaos', () => {
     expect(linesOf(results, 'faults.jsonl').join()).toMatch(/storage-1/);
   }, LIMIT_MS); // oxfmt-ignore
 
-  it('has no findings under overload and memory pressure, and counts their effects', async () => {
+  inTurn('pressure', it)('has no findings under overload and memory pressure, and counts their effects', async () => {
     const size = ['--storage', '2', '--coordinators', '1', '--gateways', '1', '--clients', '8'];
-    const run = await chaos(['--minutes', '1', '--seed', '1', '--faults', 'overload,memory', ...size, '--results', resultsFolder()]); // oxfmt-ignore
+    const run = await chaos(['--minutes', '2', '--once', '--seed', '1', '--faults', 'overload,memory', ...size, '--results', resultsFolder()]); // oxfmt-ignore
     expect(run.output).toMatch(/^overload, done .*clients paused at the output limit [1-9]/m);
     expect(run.output).toMatch(/^memory, done .*evictions [1-9].*writes refused with OOM [1-9]/m);
     expect(run.output).toMatch(/PASS: 64 keys are linearizable/);

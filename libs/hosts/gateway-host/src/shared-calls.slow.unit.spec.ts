@@ -1,23 +1,29 @@
 /** Runs the gateway's specs again with a storage node in its process, which takes runs of commands. */
+import { rotated } from '../../../../test/support/rotation.js';
 import { formed, useSharedCalls } from './whole-stack.support.spec.js';
 
+const SPECS = [
+  'blocking/blocking-commands',
+  'change-feed/change-feeds',
+  'diagnostics/hot-keys',
+  'diagnostics/monitors',
+  'dispatch/large-commands',
+  'flow-control',
+  'full-disk',
+  'pubsub/keyspace-events',
+  'scripts/running-scripts',
+  'sessions/acl-rules',
+  'together',
+  'tracing/request-traces',
+  'tracking/tracking',
+  'transactions/commit-faults',
+  'transactions/cross-partition',
+  'whole-stack',
+];
+
 useSharedCalls();
-await import('./blocking/blocking-commands.unit.spec.js');
-await import('./change-feed/change-feeds.unit.spec.js');
-await import('./diagnostics/hot-keys.unit.spec.js');
-await import('./diagnostics/monitors.unit.spec.js');
-await import('./dispatch/large-commands.unit.spec.js');
-await import('./flow-control.unit.spec.js');
-await import('./full-disk.unit.spec.js');
-await import('./pubsub/keyspace-events.unit.spec.js');
-await import('./scripts/running-scripts.unit.spec.js');
-await import('./sessions/acl-rules.unit.spec.js');
-await import('./together.unit.spec.js');
-await import('./tracing/request-traces.unit.spec.js');
-await import('./tracking/tracking.unit.spec.js');
-await import('./transactions/commit-faults.unit.spec.js');
-await import('./transactions/cross-partition.unit.spec.js');
-await import('./whole-stack.unit.spec.js');
+for (const name of rotated('gateway specs with shared calls', SPECS, { turns: 4 }))
+  await import(`./${name}.unit.spec.js`);
 
 it('passes the commands of these specs by reference', () => {
   const cluster = formed({ nodes: 1 });

@@ -10,7 +10,7 @@ import {
 import { groupOf } from '#libs/durability/replication';
 import type { StorageHost } from '#libs/hosts/storage-host';
 import { subjectsOf } from '#libs/protocol/wire';
-import { explorationSize } from '../../../../test/support/long-run.js';
+import { rotated } from '../../../../test/support/rotation.js';
 import { get, set } from './client-command.js';
 import { CLUSTER_NAME } from './cluster-settings.js';
 import { findDivergence } from './cluster/replica-state.js';
@@ -323,12 +323,6 @@ const CASES = (['join', 'drain'] as const)
     })),
   );
 
-/** Each victim at each moment once. The change and the loss of power alternate. */
-const SAMPLED_CASES = Array.from(
-  { length: CASES.length / 4 },
-  (_, i) => CASES[(i % 2) * (CASES.length / 2) + 2 * i + (Math.floor(i / 2) % 2)],
-);
-
 const SYNCED_FILES = ['seals.bin', 'stores.table'];
 
 /**
@@ -355,7 +349,7 @@ function joinAndWatchWrites(run: RebalancingCluster): Record<'preparing' | 'paus
 }
 
 describe('a batch of moves', () => {
-  it.each(explorationSize({ short: SAMPLED_CASES, long: CASES }))(
+  it.each(rotated('crashes in a batch of moves', CASES, { turns: 7 }))(
     'of a $change survives a crash of the $victim when $moment (power $power, down for $downMs ms, seed $seed)',
     ({ change, moment, victim, power, downMs, seed }) => {
       const run = new RebalancingCluster(change, seed, power);

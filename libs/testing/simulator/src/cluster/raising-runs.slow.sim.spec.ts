@@ -1,3 +1,4 @@
+import { rotated } from '../../../../../test/support/rotation.js';
 import type { ClusterPlan } from './cluster-plan.js';
 import { simulateCluster } from './cluster-run.js';
 import { drawClusterPlan } from './draw-cluster-plan.js';
@@ -19,12 +20,9 @@ function planWith(firstCopies: number, hasWideStore: boolean): ClusterPlan {
 }
 
 describe('a raise of the replication factor under faults', () => {
-  it.each([
-    [1, false],
-    [1, true],
-    [2, false],
-    [2, true],
-  ])(
+  const raises = [1, 2].flatMap((copies) => [false, true].map((isWide) => [copies, isWide]));
+
+  it.each(rotated('raises of the replication factor', raises, { turns: 3 }))(
     'loses no write and no change, from %i replicas (beside a store with three: %s)',
     (firstCopies, hasWideStore) => {
       const { problem, switches, followed, gaps } = simulateCluster(planWith(firstCopies, hasWideStore));
