@@ -7,23 +7,19 @@ import { ensureReady } from './lib/bootstrap.mjs';
 import { ensureCondaTools } from './lib/conda-tools.mjs';
 import { ensureDebianTools } from './lib/debian-tools.mjs';
 import { CACHE_DIR } from './lib/paths.mjs';
+import { checkShares } from './lib/test-budget.mjs';
+import { checkCoverage, coverageFolder } from './lib/test-coverage.mjs';
 import { repeatFailedEndToEnd, summaryLines } from './lib/test-results.mjs';
-import {
-  CHECKS,
-  leastCovered,
-  listSpecs,
-  MIN_LINE_COVERAGE_PERCENT,
-  readLineCoverage,
-  runJest,
-} from './lib/test-steps.mjs';
-import { laneOf, selectSpecs, SUITES, tierOf, TIERS } from './lib/test-tiers.mjs';
-import { largestFiles, TIMES_VARIABLE } from './lib/test-times.mjs';
+import { CHECKS, CHECKS_OF_TIER, listSpecs, runJest } from './lib/test-steps.mjs';
+import { isSlow, laneOf, selectSpecs, SUITES, tierOf, TIERS } from './lib/test-tiers.mjs';
+import { largestFiles, readTimes, TIMES_VARIABLE } from './lib/test-times.mjs';
+import { currentTurn, TURN_VARIABLE } from './lib/test-turn.mjs';
 
 const LANES = 2;
 const STILL_RUNNING_EVERY_MS = 60_000;
-const NAMES = [...Object.keys(CHECKS), ...SUITES];
-/** Matches what test/support/prerequisites.ts prints. */
-const MISSING_PREREQUISITE = /(?<=^SKIP )missing: .*$/gm;
+const NAMES = [...Object.keys(CHECKS), ...SUITES, 'coverage'];
+/** Matches what prerequisites.ts and rotation.ts in test/support print. */
+const NOTICE = /(?<=^SKIP )missing: .*$|(?<=^SHARE )rotated: .*$/gm;
 
 function usage(problem) {
   console.error(
@@ -55,7 +51,7 @@ function parseArguments(args) {
 }
 
 const totals = { passed: 0, failed: 0, skipped: 0 };
-const missing = new Set();
+const notices = new Set();
 
 /** Runs one step with its time and, when it fails, its output. */
 async function timed(name, step) {
@@ -75,12 +71,13 @@ function count({ passed, failed, skipped = 0 }) {
   totals.failed += failed;
 }
 
+const countStep = ({ ok }) => count({ passed: ok ? 1 : 0, failed: ok ? 0 : 1 });
+
 async function runChecks(names) {
   const queue = [...names];
   const lane = async () => {
     for (let name = queue.shift(); name !== undefined; name = queue.shift()) {
-      const { ok } = await timed(name, CHECKS[name]);
-      count({ passed: ok ? 1 : 0, failed: ok ? 0 : 1 });
+      countStep(await timed(name, CHECKS[name]));
     }
   };
   await Promise.all(Array.from({ length: LANES }, lane));
@@ -90,7 +87,7 @@ async function runLane(lane) {
   if (lane.files.length === 0) return [];
   const { results } = await timed(lane.name, async () => {
     const { ok, output, results } = await runJest(lane);
-    for (const line of output.match(MISSING_PREREQUISITE) ?? []) missing.add(line);
+    for (const line of output.match(NOTICE) ?? []) notices.add(line);
     const failed = results.filter((result) => result.failed > 0);
     // Jest itself can fail after all of its tests have passed.
     if (!ok && failed.length === 0) count({ passed: 0, failed: 1 });
@@ -107,28 +104,37 @@ async function runAlone(path) {
   return (await runLane({ name: 'again', files: [path] }))[0];
 }
 
-/** Explorations need neither the build nor other programs, so they do not wait for `prepared`. */
-async function runSpecs(files, { coverage, timesFile, prepared }) {
+/**
+ * Explorations need neither the build nor other programs, so they do not wait for `prepared`. Only a run of a whole tier
+ * collects coverage, and has enough files to compare each with the others.
+ */
+async function runSpecs(files, { tier, isWholeTier, prepared }) {
+  const timesFile = join(CACHE_DIR, `${tier}-times.jsonl`);
   rmSync(timesFile, { force: true });
   process.env[TIMES_VARIABLE] = timesFile;
   const lane = (name, settings) => runLane({ name, files: files.filter((file) => laneOf(file) === name), ...settings });
   const lanes = await Promise.all([
-    prepared.then(() => lane('jest', { coverage })),
+    prepared.then(() => lane('jest', { coverageFolder: isWholeTier ? coverageFolder(tier) : undefined })),
     lane('explore', { background: true }),
   ]);
   lanes.push(await lane('faults'));
+  const budget = isWholeTier && tier !== 'long' ? checkShares(readTimes(timesFile)) : undefined;
   const results = await repeatFailedEndToEnd(lanes.flat(), runAlone);
   results.forEach(count);
-  if (coverage) checkCoverage();
-  for (const line of [...largestFiles(timesFile), ...missing, ...summaryLines(results)]) console.log(line);
+  for (const line of [...largestFiles(timesFile), ...notices, ...summaryLines(results)]) console.log(line);
+  if (budget === undefined) return;
+  for (const line of budget.lines) console.log(line);
+  console.log(`${budget.ok ? 'ok  ' : 'FAIL'} budget`);
+  countStep(budget);
 }
 
-function checkCoverage() {
-  const lineCoverage = readLineCoverage();
-  const ok = lineCoverage >= MIN_LINE_COVERAGE_PERCENT;
-  const limits = `line coverage ${lineCoverage} %, at least ${MIN_LINE_COVERAGE_PERCENT} % is needed`;
-  console.log(`${ok ? 'ok  ' : 'FAIL'} coverage  ${limits}${ok ? '' : `\n${leastCovered()}`}`);
-  count({ passed: ok ? 1 : 0, failed: ok ? 0 : 1 });
+function startTurn() {
+  try {
+    process.env[TURN_VARIABLE] = String(currentTurn());
+  } catch (error) {
+    usage(error.message);
+  }
+  console.log(`${TURN_VARIABLE}=${process.env[TURN_VARIABLE]}`);
 }
 
 /** One seed for all workers, so that a repeated file draws the same cases and a failure can be replayed. */
@@ -145,23 +151,26 @@ if (!process.stdout.isTTY) {
 }
 const options = parseArguments(process.argv.slice(2));
 await ensureReady({ build: false, install: options.install });
-const selected = (name) => options.only.length === 0 || options.only.includes(name);
-const { tier, paths, install } = options;
-const suites = SUITES.filter(selected);
-const files = suites.length > 0 ? selectSpecs(await listSpecs(), { tier, suites, paths }) : [];
-if (suites.length > 0 && files.length === 0) usage('no spec matches');
+const { tier, only, paths, install } = options;
+const hasSpecs = only.length === 0 || only.some((name) => SUITES.includes(name));
+const files = hasSpecs ? selectSpecs(await listSpecs(), options) : [];
+if (hasSpecs && files.length === 0) usage('no spec matches');
 if (tier === 'long') startLongRun();
+else if (hasSpecs) startTurn();
 const withServers = files.filter((file) => /\.(int|e2e)\.spec\.ts$/.test(file));
-const allTools = withServers.some((file) => tierOf(file) !== 'short');
+const allTools = withServers.some(isSlow);
+const isWholeTier = only.length === 0 && paths.length === 0;
+const checks = only.length > 0 ? Object.keys(CHECKS).filter((name) => only.includes(name)) : CHECKS_OF_TIER[tier];
 const prepared = Promise.all([
   withServers.length > 0 && ensureDebianTools({ install, all: allTools }),
   allTools && ensureCondaTools({ install, long: withServers.some((file) => tierOf(file) === 'long') }),
-  // `npm test` has made the other checks.
-  runChecks(tier === 'e2e' && options.only.length === 0 ? ['build'] : Object.keys(CHECKS).filter(selected)),
+  runChecks(tier === 'e2e' && only.length === 0 && !isWholeTier ? ['build'] : checks),
 ]);
-const coverage = tier !== 'e2e' && suites.length === SUITES.length && paths.length === 0;
-const timesFile = join(CACHE_DIR, `${tier}-times.jsonl`);
-await (files.length > 0 ? runSpecs(files, { coverage, timesFile, prepared }) : prepared);
+await (hasSpecs ? runSpecs(files, { tier, isWholeTier, prepared }) : prepared);
+if (only.includes('coverage') || (tier === 'long' && isWholeTier)) {
+  const folders = (tier === 'long' ? ['long'] : ['short', 'e2e']).map(coverageFolder);
+  countStep(await timed('coverage', async () => checkCoverage(folders)));
+}
 if (totals.passed + totals.failed === 0) console.log('FAIL no test ran');
 process.exitCode = totals.failed > 0 || totals.passed === 0 ? 1 : 0;
 console.log(`${totals.passed} passed, ${totals.failed} failed, ${totals.skipped} skipped`);

@@ -1,5 +1,5 @@
 // Compiles the cache library as it is packed: JavaScript and type declarations, without the server. The ordinary build does
-// not do this, because declarations need tsc, which is slower than SWC. `npm test` checks the types, so this step does not.
+// not do this, because declarations need tsc, which is slower than SWC. CI checks the types, so this step does not.
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { run } from './child.mjs';

@@ -1,4 +1,4 @@
-// Two ways from TypeScript to dist. SWC takes a second or two and leaves types alone, which `npm test` checks. Its program is an optional
+// Two ways from TypeScript to dist. SWC takes a second or two and leaves types alone, which CI checks. Its program is an optional
 // package: where that is missing, as in the images' build, tsc does the same in half a minute.
 import { createRequire } from 'node:module';
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';

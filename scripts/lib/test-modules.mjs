@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs';
 import { registerHooks } from 'node:module';
 import { fileURLToPath } from 'node:url';
+import { asSharedWork } from './test-times.mjs';
 
 /** The condition in package.json under which `#libs/x` is a source. */
 const SOURCES = 'hc-src';
@@ -30,7 +31,7 @@ function resolve(specifier, context, nextResolve) {
 
 function load(url, context, nextLoad) {
   if (!isTypeScript(url)) return nextLoad(url, context);
-  const { code, sourceMapPath } = transformer.transform(fileURLToPath(url), options);
+  const { code, sourceMapPath } = asSharedWork(() => transformer.transform(fileURLToPath(url), options));
   sourceMaps.set(url, sourceMapPath);
   return { format: 'module', source: code, shortCircuit: true };
 }

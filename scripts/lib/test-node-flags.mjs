@@ -1,6 +1,6 @@
 // The V8 flags for Jest and its workers.
 import { spawnSync } from 'node:child_process';
-import { tierOf } from './test-tiers.mjs';
+import { isSlow } from './test-tiers.mjs';
 import { hasSpareMemory } from './test-workers.mjs';
 
 /**
@@ -25,8 +25,7 @@ const LARGE_HEAP = [
  * @param {string[]} files the specs to run
  */
 export function testNodeFlags(files) {
-  const heapMib =
-    files.every((file) => tierOf(file) === 'short') && process.env.TEST_LONG !== '1' ? SHORT_HEAP_MIB : HEAP_MIB;
+  const heapMib = files.some(isSlow) || process.env.TEST_LONG === '1' ? HEAP_MIB : SHORT_HEAP_MIB;
   const flags = [...FEWER_COLLECTIONS, ...(hasSpareMemory() ? LARGE_HEAP : [`--max-old-space-size=${heapMib}`])];
   const { status } = spawnSync(process.execPath, [...flags, '--eval', '0'], { stdio: 'ignore' });
   return status === 0 ? flags : [];

@@ -1,15 +1,15 @@
-// Runs the e2e specs first. Without timings, as in a fresh clone, Jest orders specs by file size, so a short file that takes a
-// minute would start last and leave the other core idle.
+// Starts the costliest specs first, so that no worker is left with a long file at the end. The end-to-end specs precede the
+// others, because they also wait. Jest's own order needs the timings of an earlier run, which a fresh clone lacks.
+import { relative } from 'node:path';
 import sequencer from '@jest/test-sequencer';
+import { ROOT } from './paths.mjs';
+import { shareOf } from './test-shares.mjs';
 import { isEndToEnd } from './test-tiers.mjs';
 
-/** Each of these takes minutes. */
-const LONGEST = /(release.(data|upgrade)|clients.workloads|deployment.package|tooling.chaos)\.e2e\.spec\.ts$/;
-
-export default class EndToEndFirst extends (sequencer.default ?? sequencer) {
+export default class CostliestFirst extends (sequencer.default ?? sequencer) {
   async sort(tests) {
     const sorted = await super.sort(tests);
-    const rank = ({ path }) => Number(isEndToEnd(path)) + Number(LONGEST.test(path));
-    return sorted.toSorted((a, b) => rank(b) - rank(a));
+    const share = ({ path }) => shareOf(relative(ROOT, path)) ?? 0;
+    return sorted.toSorted((a, b) => isEndToEnd(b.path) - isEndToEnd(a.path) || share(b) - share(a));
   }
 }

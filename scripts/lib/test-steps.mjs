@@ -1,4 +1,4 @@
-// The steps of `npm test`, each a function that says whether it passed and what to show when not. The checks do not depend
+// The steps of the tiers, each a function that says whether it passed and what to show when not. The checks do not depend
 // on each other and run side by side; the jest runs come last, because they need the build.
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { constants } from 'node:os';
@@ -10,8 +10,6 @@ import { testNodeFlags } from './test-node-flags.mjs';
 import { fileResults } from './test-results.mjs';
 import { jestWorkers } from './test-workers.mjs';
 
-/** Least line coverage of apps and libs, in per cent. The short tier alone must reach it, so the tiers together do too. */
-export const MIN_LINE_COVERAGE_PERCENT = 90;
 const CHECK_TIMEOUT_MS = 10 * 60_000;
 const JEST_TIMEOUT_MS = 70 * 60_000;
 const LONG_JEST_TIMEOUT_MS = 4 * 60 * 60_000;
@@ -60,7 +58,13 @@ export const CHECKS = {
   lint: () => node('oxlint/bin/oxlint'),
 };
 
-const COVERAGE_SUMMARY = inRoot('coverage', 'coverage-summary.json');
+/** The checks that each tier makes, unless others are named. */
+export const CHECKS_OF_TIER = {
+  short: ['build', 'lint'],
+  e2e: ['build', 'types', 'format', 'imports'],
+  long: Object.keys(CHECKS),
+};
+
 /** Tests start hundreds of services; Node keeps their compiled modules here, which saves a fifth of each start. */
 const COMPILED_MODULES = join(CACHE_DIR, 'compiled');
 
@@ -80,15 +84,15 @@ export async function listSpecs() {
 
 /**
  * Runs specs, and leaves Jest's results in `.cache/<name>-results.json`.
- * @param {{ name: string, files: string[], coverage?: boolean, background?: boolean }} lane
+ * @param {{ name: string, files: string[], coverageFolder?: string, background?: boolean }} lane
  * @returns {Promise<{ ok: boolean, output: string, results: import('./test-results.mjs').FileResult[] }>}
  */
-export async function runJest({ name, files, coverage, background }) {
+export async function runJest({ name, files, coverageFolder, background }) {
   const resultsFile = join(CACHE_DIR, `${name}-results.json`);
   const timeoutMs = process.env.TEST_LONG === '1' ? LONG_JEST_TIMEOUT_MS : JEST_TIMEOUT_MS;
   mkdirSync(CACHE_DIR, { recursive: true });
   rmSync(resultsFile, { force: true });
-  if (coverage) rmSync(COVERAGE_SUMMARY, { force: true });
+  if (coverageFolder) rmSync(coverageFolder, { recursive: true, force: true });
   const args = [
     ...testNodeFlags(files),
     inRoot('node_modules/jest/bin/jest.js'),
@@ -97,7 +101,7 @@ export async function runJest({ name, files, coverage, background }) {
   ];
   args.push('--json', `--outputFile=${resultsFile}`);
   if (background) args.push(`--testTimeout=${timeoutMs}`);
-  if (coverage) args.push('--coverage', '--coverageReporters=json-summary', '--coverageDirectory=coverage');
+  if (coverageFolder) args.push('--coverage', '--coverageReporters=lcovonly', `--coverageDirectory=${coverageFolder}`);
   const { ok, output } = await run(process.execPath, [...args, '--runTestsByPath', ...files], {
     env: { ...process.env, NODE_COMPILE_CACHE: COMPILED_MODULES },
     timeoutMs,
@@ -105,23 +109,4 @@ export async function runJest({ name, files, coverage, background }) {
   });
   const reported = existsSync(resultsFile) ? JSON.parse(readFileSync(resultsFile, 'utf8')).testResults : [];
   return { ok, output, results: fileResults(files, reported) };
-}
-
-/** In per cent, of the last run with coverage. */
-export function readLineCoverage() {
-  if (!existsSync(COVERAGE_SUMMARY)) return 0;
-  const { pct } = JSON.parse(readFileSync(COVERAGE_SUMMARY, 'utf8')).total.lines;
-  return typeof pct === 'number' ? pct : 0;
-}
-
-/** The files with the most uncovered lines, for the message of a failed coverage gate. */
-export function leastCovered(count = 15) {
-  if (!existsSync(COVERAGE_SUMMARY)) return '';
-  const { total, ...files } = JSON.parse(readFileSync(COVERAGE_SUMMARY, 'utf8'));
-  return Object.entries(files)
-    .map(([file, { lines }]) => ({ file, uncovered: lines.total - lines.covered, pct: lines.pct }))
-    .sort((a, b) => b.uncovered - a.uncovered)
-    .slice(0, count)
-    .map(({ file, uncovered, pct }) => `  ${file.replace(inRoot(''), '')}: ${uncovered} lines uncovered (${pct} %)`)
-    .join('\n');
 }

@@ -1,13 +1,16 @@
 // @ts-check
-// Assigns each spec file to a tier and a lane, by its path.
+// Assigns each spec file to a tier and a lane, by its path and its share of the time.
+import { shareOf, SHARES } from './test-shares.mjs';
 
 /** @typedef {'short' | 'e2e' | 'long'} Tier */
-/** @typedef {{ tier: Tier, suites: readonly string[], paths: readonly string[] }} Selection */
+/** @typedef {{ tier: Tier, only: readonly string[], paths: readonly string[] }} Selection */
 
 /** The tiers of `npm test`, `npm run test:e2e` and `npm run test:long`. */
 export const TIERS = ['short', 'e2e', 'long'];
 /** The kinds of specs, as in `name.<kind>.spec.ts`. */
 export const SUITES = ['unit', 'int', 'sim', 'e2e'];
+/** A unit spec with a larger share leaves `npm test` for the next tier. */
+const QUICK_CPU_SECONDS = 2;
 
 /**
  * @param {string} path
@@ -56,28 +59,46 @@ export function laneOf(path) {
 }
 
 /**
+ * The chaos runner uses bench/lib too.
  * @param {string} path
+ * @returns {boolean}
+ */
+const isLong = (path) => /^bench\/(?!lib\/)/.test(path) || /\.long\.(\w+\.)+spec\.ts$/.test(path);
+
+/**
+ * Whether a spec needs much time, or a program that `npm test` does not install.
+ * @param {string} path
+ * @returns {boolean}
+ */
+export const isSlow = (path) =>
+  isLong(path) ||
+  /\.(slow|load)\.(\w+\.)+spec\.ts$/.test(path) ||
+  (isEndToEnd(path) && !path.endsWith('.smoke.e2e.spec.ts'));
+
+/**
+ * @param {string} path
+ * @param {import('./test-shares.mjs').Shares} shares
  * @returns {Tier}
  */
-export function tierOf(path) {
-  // The chaos runner uses bench/lib too.
-  if (/^bench\/(?!lib\/)/.test(path) || /\.long\.(\w+\.)+spec\.ts$/.test(path)) return 'long';
-  if (/\.(slow|load)\.(\w+\.)+spec\.ts$/.test(path)) return 'e2e';
-  return isEndToEnd(path) && !path.endsWith('.smoke.e2e.spec.ts') ? 'e2e' : 'short';
+export function tierOf(path, shares = SHARES) {
+  if (isLong(path)) return 'long';
+  const isQuick = isEndToEnd(path) || (path.endsWith('.unit.spec.ts') && shareOf(path, shares) <= QUICK_CPU_SECONDS);
+  return isQuick && !isSlow(path) ? 'short' : 'e2e';
 }
 
 /**
- * The long tier includes the other two. A file that matches one of `paths` runs whatever its tier is.
+ * The long tier includes the other two. A file that matches one of `paths` runs whatever its tier is. If `only` names a suite
+ * in the short tier, all of its specs run, except the slow ones.
  * @param {readonly string[]} files
  * @param {Selection} selection
  * @returns {string[]}
  */
-export function selectSpecs(files, { tier, suites, paths }) {
+export function selectSpecs(files, { tier, only, paths }) {
   return files
-    .filter((file) => suites.some((suite) => file.endsWith(`.${suite}.spec.ts`)))
-    .filter((file) =>
-      paths.length > 0
-        ? paths.some((path) => new RegExp(path, 'i').test(file))
-        : tier === 'long' || tierOf(file) === tier,
-    );
+    .filter((file) => only.length === 0 || only.some((suite) => file.endsWith(`.${suite}.spec.ts`)))
+    .filter((file) => {
+      if (paths.length > 0) return paths.some((path) => new RegExp(path, 'i').test(file));
+      if (tier === 'short' && only.length > 0) return !isSlow(file);
+      return tier === 'long' || tierOf(file) === tier;
+    });
 }

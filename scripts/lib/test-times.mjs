@@ -12,13 +12,31 @@ const LARGEST_FILES = 10;
 const PROCESS_STAT = '/proc/self/stat';
 const TICKS_PER_SECOND = 100;
 
+let sharedCpuSeconds = 0;
+
+/**
+ * Runs work that a worker does once for all of its files, and that is charged to none of them.
+ * @template T
+ * @param {() => T} work
+ * @returns {T}
+ */
+export function asSharedWork(work) {
+  const before = process.cpuUsage();
+  try {
+    return work();
+  } finally {
+    const { user, system } = process.cpuUsage(before);
+    sharedCpuSeconds += (user + system) / 1e6;
+  }
+}
+
 /**
  * Includes the child processes that have ended, where the system reports them.
  * @returns {number}
  */
 function usedCpuSeconds() {
   const { user, system } = process.cpuUsage();
-  const own = (user + system) / 1e6;
+  const own = (user + system) / 1e6 - sharedCpuSeconds;
   if (!existsSync(PROCESS_STAT)) return own;
   const fields = readFileSync(PROCESS_STAT, 'utf8')
     .replace(/^.*\) /s, '')
@@ -43,15 +61,22 @@ export function startTiming(specPath) {
 
 /**
  * @param {string} file
- * @returns {string[]} lines that name the spec files with the most CPU time
+ * @returns {FileTime[]}
  */
-export function largestFiles(file) {
+export function readTimes(file) {
   if (!existsSync(file)) return [];
-  /** @type {FileTime[]} */
-  const times = readFileSync(file, 'utf8')
+  return readFileSync(file, 'utf8')
     .trimEnd()
     .split('\n')
     .map((line) => JSON.parse(line));
+}
+
+/**
+ * @param {string} file
+ * @returns {string[]} lines that name the spec files with the most CPU time
+ */
+export function largestFiles(file) {
+  const times = readTimes(file);
   const total = times.reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0);
   const largest = times.toSorted((a, b) => b.cpuSeconds - a.cpuSeconds).slice(0, LARGEST_FILES);
   return [

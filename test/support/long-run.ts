@@ -3,11 +3,11 @@ export function explorationSize<T>(sizes: { readonly short: T; readonly long: T 
   return process.env['TEST_LONG'] === '1' ? sizes.long : sizes.short;
 }
 
-/** The seed of `npm test`. Any value must pass. */
+/** The seed of CI. Any value must pass. */
 const DEFAULT_SEED = 1_000_003;
 const SEED_COUNT = 0x1_0000_0000;
 
-/** Returns the seed of random tests: TEST_SEED if set, else a fixed one for `npm test` and a new one for `npm run test:long`. */
+/** Returns the seed of random tests: TEST_SEED if set, else a fixed one for CI and a new one for `npm run test:long`. */
 export function explorationSeed(): number {
   const text = process.env['TEST_SEED'] ?? '';
   if (text === '') return explorationSize({ short: DEFAULT_SEED, long: Math.floor(Math.random() * SEED_COUNT) });

@@ -7,24 +7,32 @@ import {
   repeatFailedEndToEnd,
   summaryLines,
 } from '../../scripts/lib/test-results.mjs';
-import { laneOf, selectSpecs, SUITES } from '../../scripts/lib/test-tiers.mjs';
+import { laneOf, selectSpecs, tierOf } from '../../scripts/lib/test-tiers.mjs';
 import { ROOT } from '../support/source-tree.js';
 
 describe('the tiers', () => {
-  const SHORT = ['a.unit', 'a.property.unit', 'a.int', 'a.sim', 'a.smoke.e2e'].map((name) => `${name}.spec.ts`);
-  const E2E = ['b.e2e', 'b.slow.sim', 'b.slow.int', 'b.slow.property.unit', 'b.load.unit'].map(
-    (name) => `${name}.spec.ts`,
-  );
-  const ALL = [...SHORT, ...E2E, 'c.long.sim.spec.ts', 'bench/d.unit.spec.ts'];
-  const select = (tier, paths = [], suites = SUITES) => selectSpecs(ALL, { tier, suites, paths });
+  const specs = (...names) => names.map((name) => `${name}.spec.ts`);
+  const SHORT = specs('a.unit', 'a.property.unit', 'a.smoke.e2e');
+  const E2E = specs('b.int', 'b.sim', 'b.e2e', 'b.slow.sim', 'b.slow.int', 'b.slow.property.unit', 'b.load.unit');
+  const ALL = [...SHORT, ...E2E, ...specs('c.long.sim', 'bench/d.unit')];
+  const select = (tier, paths = [], only = []) => selectSpecs(ALL, { tier, only, paths });
 
   it('share no spec, and the long run has all specs', () => {
     expect([select('short'), select('e2e'), select('long')]).toEqual([SHORT, E2E, ALL]);
   });
 
   it('give way to a path, and are narrowed by a suite', () => {
-    expect(select('short', ['b.e2e', 'c.long'])).toEqual(['b.e2e.spec.ts', 'c.long.sim.spec.ts']);
-    expect(select('e2e', [], ['sim'])).toEqual(['b.slow.sim.spec.ts']);
+    expect(select('short', ['b.e2e', 'c.long'])).toEqual(specs('b.e2e', 'c.long.sim'));
+    expect(select('e2e', [], ['sim'])).toEqual(specs('b.sim', 'b.slow.sim'));
+  });
+
+  it('let npm test run the suites that it names, without their slow specs', () => {
+    expect(select('short', [], ['types', 'int', 'sim', 'e2e'])).toEqual(specs('a.smoke.e2e', 'b.int', 'b.sim'));
+  });
+
+  it('move a costly unit spec out of npm test', () => {
+    const shares = { defaults: { unit: 0.3 }, files: { 'a.unit.spec.ts': 2, 'b.unit.spec.ts': 3 } };
+    expect(specs('a.unit', 'b.unit', 'c.unit').map((path) => tierOf(path, shares))).toEqual(['short', 'e2e', 'short']);
   });
 });
 

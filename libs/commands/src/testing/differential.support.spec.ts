@@ -20,7 +20,7 @@ export interface Comparison {
   readonly readBack?: readonly Words[];
   /** Removes what may differ between two correct replies, such as the order of a set. */
   readonly comparable?: (command: Words, reply: string) => unknown;
-  /** Sequences per protocol version in `npm test`. `npm run test:long` runs twenty times as many. */
+  /** Sequences per protocol version in CI. `npm run test:long` runs twenty times as many. */
   readonly runs?: number;
 }
 
