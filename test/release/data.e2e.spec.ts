@@ -46,26 +46,14 @@ interface Case {
 const casesOf = (check: Case['check'], fixtures: string[]): Case[] => fixtures.map((fixture) => ({ check, fixture }));
 const isNewest = ({ fixture }: Case): boolean => fixture.startsWith(`${NEWEST}/`);
 
-/** The newest release runs in every turn. Of the older ones, a turn has about two cases on a standalone server and one on a cluster. */
-const CASES = [
-  ...rotated(
-    'cases of released standalone data',
-    [
-      ...casesOf('open', fixturesNamed('standalone.tar.gz')),
-      ...casesOf('backup', fixturesNamed(BACKUP_ARCHIVE)),
-      ...casesOf('archive', fixturesNamed(ARCHIVE_FIXTURE)),
-    ],
-    { turns: 5, always: isNewest },
-  ),
-  ...rotated(
-    'cases of released clusters',
-    [
-      ...CLUSTER_FILES.flatMap((file) => casesOf('open', fixturesNamed(file))),
-      ...casesOf('recover', fixturesNamed('cluster.tar.gz', RECOVERABLE)),
-    ],
-    { turns: 15, always: isNewest },
-  ),
+const ALL_CASES = [
+  ...['standalone.tar.gz', ...CLUSTER_FILES].flatMap((file) => casesOf('open', fixturesNamed(file))),
+  ...casesOf('recover', fixturesNamed('cluster.tar.gz', RECOVERABLE)),
+  ...casesOf('backup', fixturesNamed(BACKUP_ARCHIVE)),
+  ...casesOf('archive', fixturesNamed(ARCHIVE_FIXTURE)),
 ];
+/** A turn has all cases of the newest release, and one of an older release. */
+const CASES = rotated('cases of released data', ALL_CASES, { turns: Infinity, always: isNewest });
 
 const fixturesFor = (check: Case['check']): string[] =>
   CASES.filter((each) => each.check === check).map(({ fixture }) => fixture);

@@ -83,7 +83,11 @@ export async function writeLevel7BeforeCheckpoint(gateway: ServiceProcess, { clu
 
 /** Call this before other writes, because the purge that follows it leaves a history without recent blocks. */
 export async function moveAndEraseAfterCheckpoint({ gateway, storageNodes }: Deployment): Promise<void> {
-  await send(gateway, MOVED, [`STORE ALTER ${MOVED} TOGETHER early: late: FORCE`, 'DEL late:1', 'LPOP late:list']);
+  // A gateway that has just been restarted serves keys before it can change prefixes.
+  await eventually('the keys have moved', () =>
+    send(gateway, MOVED, [`STORE ALTER ${MOVED} TOGETHER early: late: FORCE`]),
+  );
+  await send(gateway, MOVED, ['DEL late:1', 'LPOP late:list']);
   await send(gateway, ERASED, ['DEL secret:late', 'HISTORY-FORGET MATCH secret:l*']);
   await eventually(
     'the erased values are purged',

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withRaw } from '../client-cases/target.js';
-import { temporaryFolder } from '../support/hypercache.js';
+import { FEW_PARTITIONS, temporaryFolder } from '../support/hypercache.js';
 import type { RawConnection } from '../support/raw-connection.js';
 import { addPoint, ARCHIVE_FIXTURE, ARCHIVE_FOLDER, expectPointsRestored, writeEarlierPoints } from './archive.js';
 import { expectContents, expectRestorable, featureLevelOf, restoreBackup } from './checks.js';
@@ -61,12 +61,17 @@ import { interruptTransactions, KEEP_TRANSACTIONS_OPEN, LONGEST_LOCKS } from './
 const LIMIT_MS = 900_000;
 /** Time for replicas and histories to reach the disk, and for sampled metrics to appear. */
 const SETTLE_MS = 3_000;
-const STANDALONE: Topology = { clustered: false, environment: {} };
+/** CI opens all of these folders twice, at a cost that grows with their partitions. The rolling upgrade has the default number. */
+const topologyOf = (clustered: boolean, settings = {}): Topology => ({
+  clustered,
+  environment: { ...FEW_PARTITIONS, ...settings },
+});
+const STANDALONE = topologyOf(false);
 const TOPOLOGIES: Record<string, Topology> = {
   standalone: STANDALONE,
-  cluster: { clustered: true, environment: { HC_REPLICATION_FACTOR: '3' } },
-  'cluster-level-1': { clustered: true, environment: { HC_REPLICATION_FACTOR: '3', HC_FEATURE_LEVEL: '1' } },
-  'cluster-raised': { clustered: true, environment: { HC_REPLICATION_FACTOR: '1' }, isRaised: true },
+  cluster: topologyOf(true, { HC_REPLICATION_FACTOR: '3' }),
+  'cluster-level-1': topologyOf(true, { HC_REPLICATION_FACTOR: '3', HC_FEATURE_LEVEL: '1' }),
+  'cluster-raised': { ...topologyOf(true, { HC_REPLICATION_FACTOR: '1' }), isRaised: true },
 };
 
 const target = join(FIXTURES, RELEASES.at(-1)!.version);
@@ -74,7 +79,7 @@ mkdirSync(target, { recursive: true });
 
 let release: string;
 beforeAll(async () => {
-  release = await buildRelease(RELEASES.at(-1)!, { withScripts: true });
+  release = await buildRelease(RELEASES.at(-1)!);
 }, LIMIT_MS);
 
 function newFixture(name: string): string {
@@ -302,8 +307,9 @@ it(
   'records the surface',
   async () => {
     const file = newFixture('surface.json');
-    const [tables, flags, cli] = [await readTables(release), await readFlags(release), await readCli(release)];
-    const library = readLibrary(release);
+    const whole = await buildRelease(RELEASES.at(-1)!, { withScripts: true });
+    const [tables, flags, cli] = [await readTables(whole), await readFlags(whole), await readCli(whole)];
+    const library = readLibrary(whole);
     const cluster = await startUsedCluster(release);
     try {
       await sleep(SETTLE_MS);
