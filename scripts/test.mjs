@@ -113,11 +113,12 @@ async function runSpecs(files, { tier, isWholeTier, prepared }) {
   rmSync(timesFile, { force: true });
   process.env[TIMES_VARIABLE] = timesFile;
   const lane = (name, settings) => runLane({ name, files: files.filter((file) => laneOf(file) === name), ...settings });
-  const lanes = await Promise.all([
-    prepared.then(() => lane('jest', { coverageFolder: isWholeTier ? coverageFolder(tier) : undefined })),
-    lane('explore', { background: true }),
-  ]);
-  lanes.push(await lane('faults'));
+  const foreground = async () => {
+    await prepared;
+    const results = await lane('jest', { coverageFolder: isWholeTier ? coverageFolder(tier) : undefined });
+    return [...results, ...(await lane('faults'))];
+  };
+  const lanes = await Promise.all([foreground(), lane('explore', { background: true })]);
   const budget = isWholeTier && tier !== 'long' ? checkShares(readTimes(timesFile)) : undefined;
   const results = await repeatFailedEndToEnd(lanes.flat(), runAlone);
   results.forEach(count);

@@ -47,7 +47,7 @@ const WITH_FAULTS = [
 ];
 
 /**
- * The lanes `jest` and `explore` run side by side. `faults` runs after them, because a starved process looks like a second fault.
+ * The lane `faults` runs after `jest`, because a starved process looks like a second fault. `explore` yields to both.
  * @param {string} path
  * @returns {'jest' | 'explore' | 'faults'}
  */

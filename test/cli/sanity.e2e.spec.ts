@@ -5,12 +5,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { makeCertificate } from '../support/certificates.js';
 import { startCluster, startStandalone, type HyperCacheCluster } from '../support/hypercache.js';
+import { takeTurns } from '../support/rotation.js';
 import { ROOT } from '../support/source-tree.js';
 import { eventually } from '../support/until.js';
 import { withRaw } from '../client-cases/target.js';
 import { fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('nats-server', 'openssl');
+
+const inTurn = takeTurns('standalone servers for sanity', ['plain', 'TLS']);
 
 let cluster: HyperCacheCluster;
 
@@ -115,7 +118,7 @@ describe('npm run sanity', () => {
   });
 });
 
-describe('npm run sanity against a standalone server', () => {
+inTurn('plain', describe)('npm run sanity against a standalone server', () => {
   it('passes every check, and leaves no key behind', async () => {
     const standalone = await startStandalone();
     try {
@@ -132,7 +135,7 @@ describe('npm run sanity against a standalone server', () => {
   });
 });
 
-describe('npm run sanity against a server with mutual TLS', () => {
+inTurn('TLS', describe)('npm run sanity against a server with mutual TLS', () => {
   it('passes with a client certificate, and names a wrong flag or an unknown CA', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'hc-sanity-'));
     const ca = makeCertificate(folder, 'ca');

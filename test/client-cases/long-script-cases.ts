@@ -4,10 +4,14 @@ import BeeQueue from 'bee-queue';
 import Bull from 'bull';
 import { Queue, Worker } from 'bullmq';
 import { withRaw } from './target.js';
+import { explorationSize } from '../support/long-run.js';
 import { RawConnection } from '../support/raw-connection.js';
 import { eventually, until } from '../support/until.js';
 
 const LIMIT_MS = 360_000;
+const BULLMQ_JOBS = explorationSize({ short: 5_000, long: 50_000 });
+/** The keys of this queue are in several partitions, so a cluster runs few of its jobs in a second. */
+const BEE_JOBS = explorationSize({ short: 100, long: 1_000 });
 const numbers = (count: number): number[] => Array.from({ length: count }, (_, i) => i);
 const sorted = (values: number[]): number[] => values.toSorted((a, b) => a - b);
 
@@ -22,7 +26,7 @@ async function slowly(port: number, ...words: string[]): Promise<string> {
   }
 }
 
-export function longScriptCases(ports: () => number[], jobs = 50_000): void {
+export function longScriptCases(ports: () => number[]): void {
   const at = (gateway: number) => ({ host: '127.0.0.1', port: ports().at(gateway) });
   const opened = [];
   const errors = [];
@@ -39,18 +43,18 @@ export function longScriptCases(ports: () => number[], jobs = 50_000): void {
   });
 
   it(
-    `lets BullMQ add and drain ${jobs} jobs`,
+    `lets BullMQ add and drain ${BULLMQ_JOBS} jobs`,
     async () => {
       const producer = open(new Queue('large', { connection: at(0) }));
       const other = open(new Queue('large', { connection: at(-1) }));
-      await producer.addBulk(numbers(jobs).map((data) => ({ name: 'job', data })));
-      expect(await other.getWaitingCount()).toBe(jobs);
+      await producer.addBulk(numbers(BULLMQ_JOBS).map((data) => ({ name: 'job', data })));
+      expect(await other.getWaitingCount()).toBe(BULLMQ_JOBS);
       const worker = open(new Worker('large', null, { connection: at(-1) }));
       const first = await worker.getNextJob('token');
       await first.moveToCompleted('done', 'token', false);
       await other.drain();
       expect(await producer.getJobCounts()).toMatchObject({ waiting: 0, completed: 1 });
-      expect([first.data, await producer.getJob(String(jobs))]).toEqual([0, undefined]);
+      expect([first.data, await producer.getJob(String(BULLMQ_JOBS))]).toEqual([0, undefined]);
     },
     LIMIT_MS,
   );
@@ -70,17 +74,17 @@ export function longScriptCases(ports: () => number[], jobs = 50_000): void {
   );
 
   it(
-    'lets bee-queue save 1,000 jobs at once',
+    `lets bee-queue save ${BEE_JOBS} jobs at once`,
     async () => {
       const producer = open(new BeeQueue('all', { redis: at(0), isWorker: false, getEvents: false }));
       const worker = open(new BeeQueue('all', { redis: at(-1), getEvents: false }));
       const processed = [];
       worker.process(4, async ({ data }) => void processed.push(data));
       await producer.ready();
-      const failures = await producer.saveAll(numbers(1_000).map((number) => producer.createJob({ number })));
+      const failures = await producer.saveAll(numbers(BEE_JOBS).map((number) => producer.createJob({ number })));
       expect([...failures.values()]).toEqual([]);
-      await until('all jobs are processed', () => processed.length >= 1_000 || errors.length > 0, LIMIT_MS);
-      expect(sorted(processed.map(({ number }) => number))).toEqual(numbers(1_000));
+      await until('all jobs are processed', () => processed.length >= BEE_JOBS || errors.length > 0, LIMIT_MS);
+      expect(sorted(processed.map(({ number }) => number))).toEqual(numbers(BEE_JOBS));
     },
     LIMIT_MS,
   );

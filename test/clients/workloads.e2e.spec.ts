@@ -11,7 +11,7 @@ import {
   startCluster,
   startStandalone,
 } from '../support/hypercache.js';
-import { explorationSize, isLongRun } from '../support/long-run.js';
+import { isLongRun } from '../support/long-run.js';
 import { describeWith, fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('nats-server');
@@ -25,7 +25,7 @@ describe('on a standalone server', () => {
 
   const ports = () => [standalone.service.ports.respPort];
   describe('long scripts', () => {
-    longScriptCases(ports, explorationSize({ short: 5_000, long: 50_000 }));
+    longScriptCases(ports);
   });
   if (isLongRun()) {
     describeWith(PROGRAM_PREREQUISITES, 'programs in other languages', () => programCases(ports));

@@ -6,12 +6,15 @@ import { UPSTASH_CASES, upstashClient } from '../client-cases/upstash-cases.js';
 import { ensureBuilt, type HyperCacheCluster, startCluster } from '../support/hypercache.js';
 import { LONG_DEADLINES, PATIENCE_MS, withSlowFailureDetector } from '../support/patience.js';
 import { valuesOf } from '../support/read-values.js';
+import { takeTurns } from '../support/rotation.js';
 import type { ServiceProcess } from '../support/service-process.js';
 import { eventually as eventuallyWithin } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
 import { queueFailoverCases } from './queue-failover-cases.js';
 
 fileNeeds('nats-server');
+
+const inTurn = takeTurns('kills beside a replicated store', ['unreplicated store', 'Upstash']);
 
 // A build must not count against the time limit of a test.
 ensureBuilt();
@@ -122,7 +125,7 @@ describe('a cluster with three replicas', () => {
       expect(await answersOf(port)).toEqual(Array.from({ length: KEYS }, (_, i) => `${i}`));
     });
 
-  it(
+  inTurn('unreplicated store', it)(
     'returns errors for an unreplicated store while its node is down, and keeps it through a failover and a drain',
     async () => {
       const port = cluster.gateways[0].ports.respPort;
@@ -157,7 +160,7 @@ describe('a cluster with three replicas', () => {
     TIMEOUT_MS,
   );
 
-  it(
+  inTurn('Upstash', it)(
     "serves Upstash's clients before, while and after a storage node is killed",
     async () => {
       const { respPort, httpPort } = cluster.gateways[0].ports;

@@ -7,11 +7,14 @@ import { launchChromium, openConsole, screenshot, type Tab } from '../support/br
 import { type HyperCacheCluster, type Standalone, startCluster, startStandalone } from '../support/hypercache.js';
 import { downAfter } from '../support/patience.js';
 import { RawConnection } from '../support/raw-connection.js';
+import { takeTurns } from '../support/rotation.js';
 import { readText, ROOT } from '../support/source-tree.js';
 import { eventually, until } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('nats-server', 'chromium');
+
+const inTurn = takeTurns('scenarios of the page Changes', ['many changes', 'undo', 'lost history']);
 
 const LIMIT_MS = 300_000;
 const PASSWORD = 'pässword';
@@ -491,26 +494,29 @@ describe('the console of a standalone server', () => {
     expect(await run('EXISTS new:1')).toBe(0);
   });
 
-  scenario('loads many changes in portions, and cuts the names of a preview short', async () => {
-    await run('SELECT 2');
-    await redis.run('MSET', ...Array.from({ length: 1600 }, (_, index) => [`bulk:${index}`, 'v']).flat());
-    await run('SELECT 0');
-    await page.evaluate(`location.hash = '#/changes?store=default&database=2'`);
-    await page.getByText('The list is incomplete').waitFor();
-    await row('By author and command', 'MSET').getByText('1,600').waitFor();
-    await page.getByText('Load more').click();
-    await page.getByText('1,600 changes, newest first.').waitFor();
-    await page.getByText('Undo', { exact: true }).click();
-    await page.getByText('The history does not reach further back').waitFor();
-    await page.getByText('and 1,580 more').waitFor();
-    await screenshot(page, 'undo-many');
-    await page.keyboard.press('Escape');
-    await page.getByLabel('Database').selectOption('3');
-    await page.getByText('No changes found.').waitFor();
-    for (const line of ['SELECT 2', 'FLUSHDB', 'SELECT 0']) await run(line);
-    await page.getByLabel('Database').selectOption('2');
-    await page.getByText('All keys').waitFor();
-  });
+  inTurn('many changes', scenario)(
+    'loads many changes in portions, and cuts the names of a preview short',
+    async () => {
+      await run('SELECT 2');
+      await redis.run('MSET', ...Array.from({ length: 1600 }, (_, index) => [`bulk:${index}`, 'v']).flat());
+      await run('SELECT 0');
+      await page.evaluate(`location.hash = '#/changes?store=default&database=2'`);
+      await page.getByText('The list is incomplete').waitFor();
+      await row('By author and command', 'MSET').getByText('1,600').waitFor();
+      await page.getByText('Load more').click();
+      await page.getByText('1,600 changes, newest first.').waitFor();
+      await page.getByText('Undo', { exact: true }).click();
+      await page.getByText('The history does not reach further back').waitFor();
+      await page.getByText('and 1,580 more').waitFor();
+      await screenshot(page, 'undo-many');
+      await page.keyboard.press('Escape');
+      await page.getByLabel('Database').selectOption('3');
+      await page.getByText('No changes found.').waitFor();
+      for (const line of ['SELECT 2', 'FLUSHDB', 'SELECT 0']) await run(line);
+      await page.getByLabel('Database').selectOption('2');
+      await page.getByText('All keys').waitFor();
+    },
+  );
 
   scenario('creates, edits and drops a store', async () => {
     await goTo('Stores');
@@ -843,7 +849,7 @@ describe('the console of a cluster', () => {
     expect(entries.map((entry) => entry[3].join(' '))).toEqual(['SLOWLOG RESET']);
   });
 
-  scenario('finds who deleted keys, and undoes their changes without losing later writes', async () => {
+  inTurn('undo', scenario)('finds who deleted keys, and undoes their changes without losing later writes', async () => {
     const values = () => run('MGET user:1 user:2 user:3 user:4 price junk');
     await goTo('Changes');
     await page.getByText('This store keeps no history.').waitFor();
@@ -937,7 +943,7 @@ describe('the console of a cluster', () => {
     await run('STORE ALTER default HISTORY OFF');
   });
 
-  scenario('says what a history has lost, and lists the changes since then', async () => {
+  inTurn('lost history', scenario)('says what a history has lost, and lists the changes since then', async () => {
     const untilSet = (field: string) =>
       until(field, async () => new RegExp(`${field},[1-9]`).test(String(await run('STORE INFO outgrown'))), 60_000);
     const open = (name: string) => page.evaluate(`location.hash = '#/${name}?store=outgrown'`);

@@ -8,11 +8,14 @@ import { freePort } from '../support/free-port.js';
 import { ensureBuilt, FEW_PARTITIONS, temporaryFolder } from '../support/hypercache.js';
 import { findNatsServer } from '../support/nats-server.js';
 import { runProgram, startProgram, type Program } from '../support/programs.js';
+import { takeTurns } from '../support/rotation.js';
 import { readText, ROOT } from '../support/source-tree.js';
 import { eventually } from '../support/until.js';
 import { describeWith, fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('nats-server', 'openssl');
+
+const inTurn = takeTurns('faults of three hosts', ['host', 'NATS']);
 
 const HOSTS = ['host-a', 'host-b', 'host-c'];
 const UNITS = ['nats', 'coordinator', 'storage-node', 'gateway'];
@@ -173,7 +176,7 @@ describe('three hosts with systemd', () => {
     3 * LIMIT_MS,
   );
 
-  it(
+  inTurn('host', it)(
     'keep serving while one host is shut down, and take it back',
     async () => {
       for (const unit of UNITS.toReversed()) expect(await stop('host-a', unit)).toMatchObject({ code: 0 });
@@ -186,7 +189,7 @@ describe('three hosts with systemd', () => {
     3 * LIMIT_MS,
   );
 
-  it(
+  inTurn('NATS', it)(
     'recover from the loss of all NATS servers without a restart',
     async () => {
       // Otherwise the read waits a minute for NATS.

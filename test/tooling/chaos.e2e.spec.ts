@@ -12,7 +12,7 @@ import { fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('nats-server');
 
-const inTurn = takeTurns('clean chaos runs', ['kills', 'pressure']);
+const inTurn = takeTurns('chaos runs', ['kills', 'pressure', 'lost writes']);
 
 const LIMIT_MS = 240_000;
 /** The total of calm periods, faults and their delays, excluding the time that restarts take. */
@@ -91,7 +91,7 @@ describe('npm run chaos', () => {
     expect(run.code).toBe(0);
   }, LIMIT_MS); // oxfmt-ignore
 
-  it('detects the acknowledged writes that a kill loses without persistence', async () => {
+  inTurn('lost writes', it)('detects the acknowledged writes that a kill loses without persistence', async () => {
     const cast = { storage: ['storage-1'], coordinators: ['coordinator-1'], gateways: ['gateway-1'], newcomer: 'storage-2' }; // oxfmt-ignore
     const size = ['--storage', '1', '--coordinators', '1', '--gateways', '1', '--clients', '8'];
     const seed = seedThat(['kill'], cast);

@@ -1,4 +1,5 @@
 // Fills filters to their capacity, and counts the false positives among items that were never added.
+import { rotated } from '../../../../test/support/rotation.js';
 import { StorageBench } from '../testing/storage-bench.support.spec.js';
 
 const BATCH = 5_000;
@@ -14,7 +15,7 @@ function countOnes(bench: StorageBench, command: string, prefix: string, from: n
 }
 
 describe('the measured error rate', () => {
-  it.each([
+  const filters = [
     { rate: 0.25, capacity: 20_000, option: 'NONSCALING', items: 20_000, probes: 20_000 },
     { rate: 0.01, capacity: 100, option: 'NONSCALING', items: 100, probes: 50_000 },
     { rate: 0.01, capacity: 100_000, option: 'NONSCALING', items: 100_000, probes: 100_000 },
@@ -22,7 +23,9 @@ describe('the measured error rate', () => {
     { rate: 0.01, capacity: 100, option: 'EXPANSION 2', items: 102_300, probes: 100_000 },
     { rate: 0.01, capacity: 1_000, option: 'EXPANSION 1', items: 20_000, probes: 50_000 },
     { rate: 0.001, capacity: 1_000, option: 'EXPANSION 4', items: 85_000, probes: 200_000 },
-  ])(
+  ];
+
+  it.each(rotated('sizes of Bloom filters', filters, { turns: 3 }))(
     'is within $rate for $items items, from a capacity of $capacity with $option',
     ({ rate, capacity, option, items, probes }) => {
       const bench = new StorageBench(16 * 1024 * 1024);
