@@ -17,12 +17,15 @@ import { startNatsServer } from '../support/nats-server.js';
 import { logIn, passwordOf, rejections, usersConfig } from '../support/nats-users.js';
 import { fileNeeds, findProgram } from '../support/prerequisites.js';
 import { RawConnection } from '../support/raw-connection.js';
+import { takeTurns } from '../support/rotation.js';
 import { eventually, until } from '../support/until.js';
 
 const PYTHON = '/usr/bin/python3';
 const REDIS_PY = { name: 'redis-py', isPresent: spawnSync(PYTHON, ['-c', 'import redis']).status === 0 };
 const VALKEY = findProgram('valkey-server');
 fileNeeds('nats-server', 'openssl', 'redis-cli', REDIS_PY, VALKEY);
+
+const inTurn = takeTurns('faults beside cluster ports', ['changes of nodes', 'long scripts']);
 
 /** Below the ranges from which launchers, services and outgoing connections take free ports. */
 const FIRST_PORT = randomInt(7_400, 7_900);
@@ -172,80 +175,84 @@ describe('cluster ports', () => {
     }
   }, 120_000);
 
-  it('serves cluster clients locally through a join, a drain and a kill', async () => {
-    const ioredis = new Cluster([{ host: '127.0.0.1', port: FIRST_PORT }]).on('error', () => undefined);
-    const nodeRedis = createCluster({
-      rootNodes: [{ url: `redis://127.0.0.1:${FIRST_PORT}` }],
-      defaults: { disableOfflineQueue: true },
-      topologyRefreshOnReconnectionAttemptStrategy: 100,
-    }).on('error', () => undefined);
-    const stopFile = join(cluster.folder, 'stop');
-    const python = new Program([PYTHON, 'cluster_app.py'], { PORT: String(FIRST_PORT), STOP_FILE: stopFile });
-    const adminPortOf = (node) =>
-      JSON.parse(readFileSync(join(cluster.folder, `run/storage-${node + 1}.json`), 'utf8')).adminPort;
+  inTurn('changes of nodes', it)(
+    'serves cluster clients locally through a join, a drain and a kill',
+    async () => {
+      const ioredis = new Cluster([{ host: '127.0.0.1', port: FIRST_PORT }]).on('error', () => undefined);
+      const nodeRedis = createCluster({
+        rootNodes: [{ url: `redis://127.0.0.1:${FIRST_PORT}` }],
+        defaults: { disableOfflineQueue: true },
+        topologyRefreshOnReconnectionAttemptStrategy: 100,
+      }).on('error', () => undefined);
+      const stopFile = join(cluster.folder, 'stop');
+      const python = new Program([PYTHON, 'cluster_app.py'], { PORT: String(FIRST_PORT), STOP_FILE: stopFile });
+      const adminPortOf = (node) =>
+        JSON.parse(readFileSync(join(cluster.folder, `run/storage-${node + 1}.json`), 'utf8')).adminPort;
 
-    /** Returns the commands that the ports have received, and those that took the in-process path. */
-    async function counts(nodes: number[]) {
-      const pages = await Promise.all(
-        nodes.map(async (node) => (await fetch(`http://127.0.0.1:${adminPortOf(node)}/metrics`)).text()),
-      );
-      const sum = (pattern) =>
-        [...pages.join('').matchAll(pattern)].reduce((total, match) => total + Number(match[1]), 0);
-      return {
-        all: sum(/^hypercache_requests_total{.*operation="[GS]ET".*} (\d+)/gm),
-        local: sum(/^hypercache_direct_path_operations_total{.*} (\d+)/gm),
-      };
-    }
+      /** Returns the commands that the ports have received, and those that took the in-process path. */
+      async function counts(nodes: number[]) {
+        const pages = await Promise.all(
+          nodes.map(async (node) => (await fetch(`http://127.0.0.1:${adminPortOf(node)}/metrics`)).text()),
+        );
+        const sum = (pattern) =>
+          [...pages.join('').matchAll(pattern)].reduce((total, match) => total + Number(match[1]), 0);
+        return {
+          all: sum(/^hypercache_requests_total{.*operation="[GS]ET".*} (\d+)/gm),
+          local: sum(/^hypercache_direct_path_operations_total{.*} (\d+)/gm),
+        };
+      }
 
-    async function round(value: string) {
-      await Promise.all(KEYS.map((key) => ioredis.set(key, value)));
-      expect(await Promise.all(KEYS.map((key) => nodeRedis.get(key)))).toEqual(KEYS.map(() => value));
-    }
+      async function round(value: string) {
+        await Promise.all(KEYS.map((key) => ioredis.set(key, value)));
+        expect(await Promise.all(KEYS.map((key) => nodeRedis.get(key)))).toEqual(KEYS.map(() => value));
+      }
 
-    async function check(...nodes: number[]) {
-      await settled(...nodes);
-      const measure = async () => {
-        const before = await counts(nodes);
-        await round(nodes.join());
-        const benchmark = [
-          '--cluster',
-          '-p',
-          String(FIRST_PORT),
-          '-t',
-          'set,get',
-          '-n',
-          '300',
-          '-c',
-          '8',
-          '-r',
-          '1000',
-          '-q',
-        ];
-        await promisify(execFile)(join(dirname(VALKEY.path), 'valkey-benchmark'), benchmark, { timeout: 20_000 });
-        const after = await counts(nodes);
-        expect((after.local - before.local) / (after.all - before.all)).toBeGreaterThan(0.99);
-      };
-      await eventually('the clients have the new map', measure, LIMIT_MS);
-    }
+      async function check(...nodes: number[]) {
+        await settled(...nodes);
+        const measure = async () => {
+          const before = await counts(nodes);
+          await round(nodes.join());
+          const benchmark = [
+            '--cluster',
+            '-p',
+            String(FIRST_PORT),
+            '-t',
+            'set,get',
+            '-n',
+            '300',
+            '-c',
+            '8',
+            '-r',
+            '1000',
+            '-q',
+          ];
+          await promisify(execFile)(join(dirname(VALKEY.path), 'valkey-benchmark'), benchmark, { timeout: 20_000 });
+          const after = await counts(nodes);
+          expect((after.local - before.local) / (after.all - before.all)).toBeGreaterThan(0.99);
+        };
+        await eventually('the clients have the new map', measure, LIMIT_MS);
+      }
 
-    try {
-      await nodeRedis.connect();
-      await python.untilPrinted(/connected/);
-      await check(0, 1, 2);
-      joined = await cluster.join(1);
-      await check(0, 1, 2, 3);
-      expect(await joined.stop('SIGTERM')).toBe(0);
-      await check(0, 1, 2);
-      process.kill(row('storage-3').pid!, 'SIGKILL');
-      await check(0, 1);
-      writeFileSync(stopFile, '');
-      expect(await python.result()).toEqual({ values: Array.from({ length: 20 }, (_, i) => i), primaries: 2 });
-    } finally {
-      ioredis.disconnect();
-      nodeRedis.destroy();
-      await python.stop();
-    }
-  }, 240_000);
+      try {
+        await nodeRedis.connect();
+        await python.untilPrinted(/connected/);
+        await check(0, 1, 2);
+        joined = await cluster.join(1);
+        await check(0, 1, 2, 3);
+        expect(await joined.stop('SIGTERM')).toBe(0);
+        await check(0, 1, 2);
+        process.kill(row('storage-3').pid!, 'SIGKILL');
+        await check(0, 1);
+        writeFileSync(stopFile, '');
+        expect(await python.result()).toEqual({ values: Array.from({ length: 20 }, (_, i) => i), primaries: 2 });
+      } finally {
+        ioredis.disconnect();
+        nodeRedis.destroy();
+        await python.stop();
+      }
+    },
+    240_000,
+  );
 });
 
 describe('cluster ports with TLS, users, tracing and the direct carrier', () => {
@@ -408,10 +415,13 @@ describe('cluster ports with TLS, users, tracing and the direct carrier', () => 
     }
   });
 
-  it.each([
-    ['its storage node', ['{k}']],
-    ['the port itself', ['{k}', ...KEYS]],
-  ])(
+  inTurn(
+    'long scripts',
+    it.each([
+      ['its storage node', ['{k}']],
+      ['the port itself', ['{k}', ...KEYS]],
+    ]),
+  )(
     'stay members, and are named once, during a long script in %s',
     async (_, keys) => {
       const ports = await portsOf('{k}');

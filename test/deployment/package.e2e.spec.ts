@@ -33,12 +33,15 @@ import {
 import { startNatsServer } from '../support/nats-server.js';
 import { downAfter, LONG_DEADLINES, NO_SLOW_NODES, PATIENCE_MS, withSlowFailureDetector } from '../support/patience.js';
 import { describeWith, fileNeeds } from '../support/prerequisites.js';
+import { takeTurns } from '../support/rotation.js';
 import { BUCKET, startSeaweedFs } from '../support/seaweedfs.js';
 import { keyPath, rest } from '../support/rest-client.js';
 import { readText, ROOT } from '../support/source-tree.js';
 import { eventually, until, untilReady } from '../support/until.js';
 
 fileNeeds('nats-server', 'redis-cli');
+
+const inTurn = takeTurns('special installs of the package', ['without LevelDB', 'embedded']);
 
 const OLDEST_VERSION = semver.minVersion(JSON.parse(readText('package.json')).engines.node).version;
 
@@ -284,7 +287,7 @@ describe('the package', () => {
   );
 });
 
-describe('on a platform without a binary of LevelDB', () => {
+inTurn('without LevelDB', describe)('on a platform without a binary of LevelDB', () => {
   const REASON = /LevelDB.*No native build was found for platform=/;
   const binaries = () => join(project, 'node_modules/hypercache/dist/assets/level/prebuilds');
   const startIn = (folder: string) => ['hypercache', 'start', ...FREE_PORTS, '--data-dir', folder];
@@ -363,7 +366,7 @@ describe('on a platform without a binary of LevelDB', () => {
   );
 });
 
-describe('a project that embeds the server', () => {
+inTurn('embedded', describe)('a project that embeds the server', () => {
   let folder: string;
   const files = () => readdirSync(folder, { recursive: true }).filter((path) => !path.startsWith('node_modules'));
   const tool = (path: string, ...args: string[]) =>

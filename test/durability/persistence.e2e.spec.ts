@@ -5,12 +5,14 @@ import { type HyperCacheCluster, type Standalone, startCluster, startStandalone 
 import { explorationSize } from '../support/long-run.js';
 import { encoded, RawConnection } from '../support/raw-connection.js';
 import { valuesOf } from '../support/read-values.js';
-import { rotated } from '../support/rotation.js';
+import { rotated, takeTurns } from '../support/rotation.js';
 import type { ServiceProcess } from '../support/service-process.js';
 import { eventually } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('nats-server');
+
+const inTurn = takeTurns('ends of a server', ['SHUTDOWN', 'killed cluster']);
 
 /** The second kill shows that a recovered log can be continued. */
 const KILLS = explorationSize({ short: 2, long: 3 });
@@ -86,7 +88,7 @@ describe('a standalone HyperCache', () => {
     expect(await withRaw(service.ports.respPort, (raw) => raw.run('GET', 'a'))).toBeNull();
   }, 60_000);
 
-  it.each(['NOSAVE', 'SAVE'])(
+  inTurn('SHUTDOWN', it.each(['NOSAVE', 'SAVE']))(
     'exits with code 0 at SHUTDOWN %s, and keeps the writes before it but none after it',
     async (option) => {
       standalone = await startStandalone();
@@ -105,22 +107,28 @@ describe('a standalone HyperCache', () => {
     60_000,
   );
 
-  it('needs FORCE for SHUTDOWN SAVE without persistence, and stops during a pause', async () => {
-    standalone = await startStandalone({ HC_PERSISTENCE: 'false' });
-    const { service } = standalone;
-    const exited = service.whenExited();
-    await withRaw(service.ports.respPort, async (raw) => {
-      expect(await raw.run('SHUTDOWN', 'SAVE')).toMatch(/^-ERR Errors trying to SHUTDOWN/);
-      expect(await raw.run('CLIENT', 'PAUSE', '600000', 'WRITE')).toBe('OK');
-      await withRaw(service.ports.respPort, async (writer) => {
-        writer.send('SET', 'a', '1');
-        await eventually('the write is held', async () => expect(await raw.run('INFO')).toContain('blocked_clients:1'));
-        raw.send('SHUTDOWN', 'SAVE', 'FORCE');
-        expect(await writer.untilEnd()).toMatch(/^-TRYAGAIN/);
+  inTurn('SHUTDOWN', it)(
+    'needs FORCE for SHUTDOWN SAVE without persistence, and stops during a pause',
+    async () => {
+      standalone = await startStandalone({ HC_PERSISTENCE: 'false' });
+      const { service } = standalone;
+      const exited = service.whenExited();
+      await withRaw(service.ports.respPort, async (raw) => {
+        expect(await raw.run('SHUTDOWN', 'SAVE')).toMatch(/^-ERR Errors trying to SHUTDOWN/);
+        expect(await raw.run('CLIENT', 'PAUSE', '600000', 'WRITE')).toBe('OK');
+        await withRaw(service.ports.respPort, async (writer) => {
+          writer.send('SET', 'a', '1');
+          await eventually('the write is held', async () =>
+            expect(await raw.run('INFO')).toContain('blocked_clients:1'),
+          );
+          raw.send('SHUTDOWN', 'SAVE', 'FORCE');
+          expect(await writer.untilEnd()).toMatch(/^-TRYAGAIN/);
+        });
       });
-    });
-    expect(await exited).toEqual({ code: 0, signal: null });
-  }, 60_000);
+      expect(await exited).toEqual({ code: 0, signal: null });
+    },
+    60_000,
+  );
 
   it('reports and changes the sync mode of its log', async () => {
     standalone = await startStandalone();
@@ -135,7 +143,7 @@ describe('a standalone HyperCache', () => {
   }, 60_000);
 });
 
-describe('a storage node of a cluster', () => {
+inTurn('killed cluster', describe)('a storage node of a cluster', () => {
   let cluster: HyperCacheCluster;
   afterEach(() => cluster?.stop());
 

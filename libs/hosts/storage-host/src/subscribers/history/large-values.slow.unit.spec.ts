@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { SeededRng } from '#libs/testing/test-ports';
 import { explorationSize } from '../../../../../../test/support/long-run.js';
+import { rotated } from '../../../../../../test/support/rotation.js';
 import { ReplicatedBench } from '../../replication/replicated-bench.support.spec.js';
 import { MIB, SUBJECTS } from '../../storage-bench.support.spec.js';
 import { restoreIn } from './history-rig.support.spec.js';
@@ -85,12 +86,14 @@ function move(run: Run): void {
 }
 
 describe('a restore of values of every type and size', () => {
-  it.each([
+  const disturbances = [
     ['a restart', 3, restart],
     ['a failover', 3, (run: Run) => run.own(['s2', 's1'])],
     ['a move to a new replica', 3, join],
     ['a move without replicas', 1, move],
-  ])(
+  ];
+
+  it.each(rotated('disturbances of large values', disturbances, { turns: 4 }))(
     'gives the state of each earlier time, also after %s and trimming',
     (_, replicas, disturb) => {
       const property = fc.property(fc.noShrink(fc.nat()), (seed) => {
