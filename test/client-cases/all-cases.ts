@@ -42,17 +42,19 @@ export function smokeCases(target: AskTarget): void {
   aclCases(target);
 }
 
-export function furtherCases(target: AskTarget): void {
+/** With `hasLoads`, these include the cases with large values, long pipelines and Redis's tools. */
+export function furtherCases(target: AskTarget, hasLoads: boolean): void {
   flushBeforeEach(target);
   nodeRedisCases(target);
   jsonCases(target);
-  redisToolsCases(target);
   migrateCases(target);
   serverCases(target);
   diagnosticsCases(target);
   dropInCases(target);
-  sizeCases(target);
   bullmqCases(target);
   libraryCases(target);
   passwordCases(target);
+  if (!hasLoads) return;
+  redisToolsCases(target);
+  sizeCases(target);
 }

@@ -14,7 +14,7 @@ import { queueFailoverCases } from './queue-failover-cases.js';
 
 fileNeeds('nats-server');
 
-const inTurn = takeTurns('kills beside a replicated store', ['unreplicated store', 'Upstash']);
+const inTurn = takeTurns('kills beside a replicated store', ['every node', 'unreplicated store', 'Upstash']);
 
 // A build must not count against the time limit of a test.
 ensureBuilt();
@@ -77,7 +77,7 @@ describe('a cluster with three replicas', () => {
   const fieldsOf = (words: readonly unknown[]): Record<string, unknown> =>
     Object.fromEntries(words.flatMap((word, i) => (i % 2 === 0 ? [[String(word), words[i + 1]]] : [])));
 
-  it(
+  inTurn('every node', it)(
     'keeps and serves every key while storage nodes are killed one after the other',
     async () => {
       const port = cluster.gateways[0].ports.respPort;

@@ -44,7 +44,7 @@ interface Case {
 }
 
 const casesOf = (check: Case['check'], fixtures: string[]): Case[] => fixtures.map((fixture) => ({ check, fixture }));
-const isNewest = ({ fixture }: Case): boolean => fixture.startsWith(`${NEWEST}/`);
+const readsNewest = ({ check, fixture }: Case): boolean => check !== 'recover' && fixture.startsWith(`${NEWEST}/`);
 
 const ALL_CASES = [
   ...['standalone.tar.gz', ...CLUSTER_FILES].flatMap((file) => casesOf('open', fixturesNamed(file))),
@@ -52,8 +52,8 @@ const ALL_CASES = [
   ...casesOf('backup', fixturesNamed(BACKUP_ARCHIVE)),
   ...casesOf('archive', fixturesNamed(ARCHIVE_FIXTURE)),
 ];
-/** A turn has all cases of the newest release, and one of an older release. */
-const CASES = rotated('cases of released data', ALL_CASES, { turns: Infinity, always: isNewest });
+/** A turn reads every fixture of the newest release, and adds one recovery or one fixture of an older release. */
+const CASES = rotated('cases of released data', ALL_CASES, { turns: Infinity, always: readsNewest });
 
 const fixturesFor = (check: Case['check']): string[] =>
   CASES.filter((each) => each.check === check).map(({ fixture }) => fixture);
@@ -136,26 +136,28 @@ describe('released data', () => {
     LIMIT_MS,
   );
 
-  it.each(fixturesFor('recover'))(
-    'recovers a lost coordinator from the storage nodes of %s',
-    async (archive) => {
-      const { folder, expected } = unpack(join(FIXTURES, archive));
-      rmSync(join(folder, 'coordinator-1'), { recursive: true });
-      const deployment = await deploy(ROOT, folder, expected.topology);
-      const recover = (...flags: string[]) =>
-        hypercache(ROOT, 'recover', '--nats-servers', deployment.nats!.url, ...flags);
-      try {
-        for (const service of deployment.services) service.spawn();
-        await eventually('there is a plan', () => recover(), RECOVERY_LIMIT_MS);
-        expect(await recover('--yes')).toContain('The coordinators are recovered');
-        await Promise.all(deployment.services.map((service) => service.whenReady()));
-        await expectContents(deployment.gateway, expected);
-      } finally {
-        await deployment.stop();
-      }
-    },
-    LIMIT_MS,
-  );
+  for (const archive of fixturesFor('recover')) {
+    it(
+      `recovers a lost coordinator from the storage nodes of ${archive}`,
+      async () => {
+        const { folder, expected } = unpack(join(FIXTURES, archive));
+        rmSync(join(folder, 'coordinator-1'), { recursive: true });
+        const deployment = await deploy(ROOT, folder, expected.topology);
+        const recover = (...flags: string[]) =>
+          hypercache(ROOT, 'recover', '--nats-servers', deployment.nats!.url, ...flags);
+        try {
+          for (const service of deployment.services) service.spawn();
+          await eventually('there is a plan', () => recover(), RECOVERY_LIMIT_MS);
+          expect(await recover('--yes')).toContain('The coordinators are recovered');
+          await Promise.all(deployment.services.map((service) => service.whenReady()));
+          await expectContents(deployment.gateway, expected);
+        } finally {
+          await deployment.stop();
+        }
+      },
+      LIMIT_MS,
+    );
+  }
 
   it.each(fixturesFor('backup'))(
     '%s is restored completely',

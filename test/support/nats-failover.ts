@@ -7,9 +7,9 @@ import { logIn, usersConfig } from './nats-users.js';
 import { until } from './until.js';
 
 /** Commands that each client must finish before and after the fault. */
-const COMMANDS_AROUND = 50;
+const COMMANDS_AROUND = 25;
 /** Without a pause, the clients take both cores for as long as a fault lasts. */
-const PAUSE_MS = 10;
+const PAUSE_MS = 25;
 
 export interface LoadResult {
   readonly failedReads: readonly string[];

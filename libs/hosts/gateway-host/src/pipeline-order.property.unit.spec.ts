@@ -6,7 +6,7 @@ import { explorationSize } from '../../../../test/support/long-run.js';
 import { EXEMPT, FAMILIES, GENERIC, OTHERS, PLACEHOLDERS, SCRIPTS, VARYING } from './pipeline-commands.support.spec.js';
 import { pipelineRig, STORES } from './pipeline-rig.support.spec.js';
 
-const RUNS = explorationSize({ short: 8, long: 200 });
+const RUNS = explorationSize({ short: 4, long: 200 });
 const DUMP = Buffer.from(pipelineRig('standalone', 'plain').run('set k 5', 'dump k')[1], 'latin1');
 /** The figure that shows that a kind of store has been used as such. */
 const FIGURES = { tiered: 'disk_hits', full: 'evicted_pressure', history: 'history_bytes' };

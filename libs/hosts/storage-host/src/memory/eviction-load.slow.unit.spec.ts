@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { POLICY_NAMES } from '#libs/data/engine';
 import { MemoryRig, OK, OOM, storeOf } from './memory-rig.support.spec.js';
+import { explorationSize } from '../../../../../test/support/long-run.js';
 import { MIB } from '../storage-bench.support.spec.js';
 
 describe('a store that fills up', () => {
@@ -280,7 +281,7 @@ describe("the node's memory", () => {
           expect(rig.host.nodeStores.memory.usedBytes).toBeLessThanOrEqual(MIB);
         }
       }),
-      { numRuns: 25 },
+      { numRuns: explorationSize({ short: 8, long: 25 }) },
     );
   });
 });

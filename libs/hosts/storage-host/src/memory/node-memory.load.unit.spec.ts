@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import type { StoreOverrides } from '#libs/control/cluster';
 import { POLICY_NAMES } from '#libs/data/engine';
 import { MemoryRig, OK, OOM, storeOf } from './memory-rig.support.spec.js';
+import { explorationSize } from '../../../../../test/support/long-run.js';
 import { MIB } from '../storage-bench.support.spec.js';
 
 /** A node whose first store holds nearly all of its memory in short entries. */
@@ -193,7 +194,7 @@ describe('stores of one node', () => {
           expect(rig.host.nodeStores.memory.usedBytes).toBeLessThanOrEqual(NODE);
         }
       }),
-      { numRuns: 20 },
+      { numRuns: explorationSize({ short: 8, long: 20 }) },
     );
   });
 });
