@@ -6,6 +6,9 @@ import { eventually } from '../support/until.js';
 import { type Check, type Expected, hypercache, type Read } from './fixture.js';
 
 const RETRYABLE_ERROR = /^-(?:TRYAGAIN|CLUSTERDOWN|LOADING|TIMEOUT|NOREPLICAS)/;
+const PIPELINED_READS = 32;
+
+const isRetryable = (reply: Printable): boolean => typeof reply === 'string' && RETRYABLE_ERROR.test(reply);
 
 export type Reading = [command: string[], reply: Printable];
 
@@ -18,7 +21,7 @@ export const checksOf = (database: string, reads: Reading[]): Check[] =>
 export function run(raw: RawConnection, command: readonly string[]): Promise<Printable> {
   return eventually(`${command[0]} is served`, async () => {
     const reply = await raw.run(...command);
-    if (typeof reply === 'string' && RETRYABLE_ERROR.test(reply)) throw new Error(reply);
+    if (isRetryable(reply)) throw new Error(String(reply));
     return reply;
   });
 }
@@ -37,15 +40,35 @@ function only(names: readonly string[] | undefined, reply: Printable): Printable
   return names !== undefined && Array.isArray(reply) ? names.map((name) => fieldsOf(reply)[name]) : reply;
 }
 
+/** Pipelines the commands, and repeats those that the service could not serve yet. */
+async function runAll(raw: RawConnection, commands: readonly (readonly string[])[]): Promise<Printable[]> {
+  const replies: Printable[] = [];
+  for (const command of commands) raw.send(...command);
+  while (replies.length < commands.length) replies.push(await raw.next());
+  for (const [index, reply] of replies.entries()) {
+    if (isRetryable(reply)) replies[index] = await run(raw, commands[index]);
+  }
+  return replies;
+}
+
 /** Returns the reads with their current replies. */
 export function read(gateway: ServiceProcess, reads: readonly Read[]): Promise<Check[]> {
   return withRaw(gateway.ports.respPort, async (raw) => {
     const checks: Check[] = [];
-    for (const { database, command, omitted, omittedInRows, fields } of reads) {
-      if (database !== checks.at(-1)?.database) expect(await run(raw, ['SELECT', database])).toBe('OK');
-      const rows = only(fields, without(omitted, await run(raw, command)));
-      const reply = Array.isArray(rows) ? rows.map((row) => without(omittedInRows, row)) : rows;
-      checks.push({ database, command, omitted, omittedInRows, fields, reply });
+    while (checks.length < reads.length) {
+      const next = reads.slice(checks.length, checks.length + PIPELINED_READS);
+      const end = next.findIndex(({ database }) => database !== next[0].database);
+      const batch = end === -1 ? next : next.slice(0, end);
+      expect(await run(raw, ['SELECT', batch[0].database])).toBe('OK');
+      const replies = await runAll(
+        raw,
+        batch.map(({ command }) => command),
+      );
+      for (const [index, { database, command, omitted, omittedInRows, fields }] of batch.entries()) {
+        const rows = only(fields, without(omitted, replies[index]));
+        const reply = Array.isArray(rows) ? rows.map((row) => without(omittedInRows, row)) : rows;
+        checks.push({ database, command, omitted, omittedInRows, fields, reply });
+      }
     }
     return checks;
   });
