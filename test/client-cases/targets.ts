@@ -1,5 +1,11 @@
 // Starts the servers on which the client cases run. Call each function in a `describe`, or at the top level of a spec file.
-import { type HyperCacheCluster, type Standalone, startCluster, startStandalone } from '../support/hypercache.js';
+import {
+  type ClusterOptions,
+  type HyperCacheCluster,
+  type Standalone,
+  startCluster,
+  startStandalone,
+} from '../support/hypercache.js';
 import { type AskTarget, type Guarded, PASSWORD, untilReplicated } from './target.js';
 
 /** The time limits allow for 40 MiB values and first scripts on a busy machine. */
@@ -25,11 +31,11 @@ export function useStandalone(): AskTarget {
 }
 
 /** Two gateways and three storage nodes with three replicas. */
-export function useCluster(settings = {}): { target: AskTarget; cluster: () => HyperCacheCluster } {
+export function useCluster(options: ClusterOptions = {}): { target: AskTarget; cluster: () => HyperCacheCluster } {
   let cluster: HyperCacheCluster;
   beforeAll(async () => {
-    const environment = { ...ENVIRONMENT, ...settings, HC_REPLICATION_FACTOR: '3' };
-    cluster = await startCluster({ gateways: 2, storageNodes: 3, environment });
+    const environment = { ...ENVIRONMENT, ...options.environment, HC_REPLICATION_FACTOR: '3' };
+    cluster = await startCluster({ ...options, gateways: 2, storageNodes: 3, environment });
     await untilReplicated(cluster.gateways[0].ports.respPort);
   });
   afterAll(() => cluster?.stop());

@@ -9,7 +9,7 @@ import { eventually } from '../support/until.js';
 
 fileNeeds('nats-server');
 
-const { target, cluster } = useCluster(DEFAULT_PARTITIONS);
+const { target, cluster } = useCluster({ environment: DEFAULT_PARTITIONS, collectsAtStart: true });
 
 describe('a cluster', () => {
   smokeCases(target);

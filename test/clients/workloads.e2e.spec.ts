@@ -37,7 +37,7 @@ describe('on a cluster with two gateways and three replicas', () => {
   let cluster: HyperCacheCluster;
   beforeAll(async () => {
     const environment = { ...DEFAULT_PARTITIONS, HC_REPLICATION_FACTOR: '3' };
-    cluster = await startCluster({ gateways: 2, storageNodes: 3, environment });
+    cluster = await startCluster({ gateways: 2, storageNodes: 3, environment, collectsAtStart: true });
     await untilReplicated(cluster.gateways[0].ports.respPort);
   }, 120_000);
   afterAll(() => cluster?.stop());

@@ -378,7 +378,7 @@ describe('an idle service', () => {
   let standalone: Standalone;
 
   beforeAll(async () => {
-    idle = await startCluster({ gateways: 1, storageNodes: 1 });
+    idle = await startCluster({ gateways: 1, storageNodes: 1, collectsAtStart: true });
     standalone = await startStandalone();
   }, 120_000);
   afterAll(async () => {

@@ -124,6 +124,7 @@ function upgradeSteps(release: Release): void {
     build = await buildRelease(release);
     cluster = await startCluster({
       release: build,
+      collectsAtStart: true,
       coordinators: 3,
       gateways: 2,
       storageNodes: 3,

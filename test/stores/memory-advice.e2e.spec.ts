@@ -70,6 +70,7 @@ describe('the peak memory of a storage node', () => {
 
   it('stays within the advice under eviction, checkpoints and snapshot transfers', async () => {
     cluster = await startCluster({
+      collectsAtStart: true,
       environment: {
         ...NODE_TUNABLES,
         ...LONG_DEADLINES,

@@ -30,6 +30,8 @@ export interface ClusterOptions {
   readonly environment?: Environment;
   /** The built checkout that the services initially run from. The default is this checkout. */
   readonly release?: string;
+  /** Keeps the collections at the start of each service. The smoke, workload and upgrade specs do, and those that measure memory. */
+  readonly collectsAtStart?: boolean;
 }
 
 /** Forming and moving the default of 256 takes seconds. The smoke, workload and upgrade specs keep that default. */
@@ -151,6 +153,7 @@ export class HyperCacheCluster {
       ...environment,
     });
     service.release = this.options.release ?? service.release;
+    service.skipsFirstCollection = this.options.collectsAtStart !== true;
     return service;
   }
 }

@@ -40,6 +40,8 @@ const PORT_TAKEN = /port \d+ is in use/;
 /** Node ends its own report of an exception with its version. */
 const UNCAUGHT_EXCEPTION = /^Node\.js v\d+/m;
 const ENDING_SIGNALS = ['SIGINT', 'SIGKILL', 'SIGTERM'];
+/** `collectGarbage` does nothing if V8 exposes its function under another name. */
+const HIDDEN_COLLECTOR_FLAG = '--expose-gc-as=unusedGc';
 const MAX_OUTPUT_CHARS = 4_000_000;
 /** These variables of the test's own environment must not reach a service. */
 const FOREIGN_VARIABLES = /^(?:HC_|NATS_|OTEL_|NODE_OPTIONS$|NODE_V8_COVERAGE$)/;
@@ -63,6 +65,8 @@ export class ServiceProcess {
   startMs = 0;
   /** The built checkout that the next run uses. */
   release = ROOT;
+  /** Whether the service skips the full collections of its start, which take a fifth of that start's CPU time. */
+  skipsFirstCollection = false;
 
   /**
    * @param folder the folder that the service may write to
@@ -117,7 +121,8 @@ export class ServiceProcess {
     this.stderr = '';
     this.mayEnd = false;
     const main = join(this.release, 'dist', 'apps', this.role, 'src', 'main.js');
-    const child = spawn(process.execPath, [...NODE_FLAGS, main, ...this.args], {
+    const flags = this.skipsFirstCollection ? [...NODE_FLAGS, HIDDEN_COLLECTOR_FLAG] : NODE_FLAGS;
+    const child = spawn(process.execPath, [...flags, main, ...this.args], {
       cwd: this.folder,
       env: { ...ownEnvironment(), ...this.defaults(), ...this.environment },
       stdio: ['ignore', 'pipe', 'pipe'],
