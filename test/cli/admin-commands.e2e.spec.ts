@@ -15,7 +15,7 @@ import { fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('nats-server', 'openssl');
 
-const inTurn = takeTurns('scenarios of the admin commands', ['moves', 'killed node', 'standalone']);
+const inTurn = takeTurns('scenarios of the admin commands', ['moves', 'killed node', 'standalone', 'losses']);
 
 const LIMIT_MS = 240_000;
 const ESCAPED_KEY = 'hot\u001b[2J\u0007key';
@@ -295,7 +295,7 @@ describe('against a cluster', () => {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('losses', it)(
     'drain waits until the node can be stopped, and sanity passes afterwards',
     async () => {
       const drained = await run('drain', 'storage-3');
@@ -320,7 +320,7 @@ describe('against a cluster', () => {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('losses', it)(
     'doctor distinguishes lost coordinators from a NATS outage',
     async () => {
       const whenFound = (code: string) =>

@@ -6,6 +6,7 @@ import { Queue, Worker } from 'bullmq';
 import { withRaw } from './target.js';
 import { explorationSize } from '../support/long-run.js';
 import { RawConnection } from '../support/raw-connection.js';
+import { takeTurns } from '../support/rotation.js';
 import { eventually, until } from '../support/until.js';
 
 const LIMIT_MS = 360_000;
@@ -28,6 +29,7 @@ async function slowly(port: number, ...words: string[]): Promise<string> {
 
 export function longScriptCases(ports: () => number[]): void {
   const at = (gateway: number) => ({ host: '127.0.0.1', port: ports().at(gateway) });
+  const inTurn = takeTurns('long scripts', ['job queues', 'many keys', 'endless script']);
   const opened = [];
   const errors = [];
   const open = (instance) => (opened.push(instance), instance.on('error', (error) => errors.push(error)));
@@ -42,7 +44,7 @@ export function longScriptCases(ports: () => number[]): void {
     expect(errors.splice(0)).toEqual([]);
   });
 
-  it(
+  inTurn('job queues', it)(
     `lets BullMQ add and drain ${BULLMQ_JOBS} jobs`,
     async () => {
       const producer = open(new Queue('large', { connection: at(0) }));
@@ -59,7 +61,7 @@ export function longScriptCases(ports: () => number[]): void {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('job queues', it)(
     'lets Bull add jobs in bulk and find its worker',
     async () => {
       const [producer, worker] = [0, -1].map((gateway) => open(new Bull('bulk', { redis: at(gateway) })));
@@ -73,7 +75,7 @@ export function longScriptCases(ports: () => number[]): void {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('job queues', it)(
     `lets bee-queue save ${BEE_JOBS} jobs at once`,
     async () => {
       const producer = open(new BeeQueue('all', { redis: at(0), isWorker: false, getEvents: false }));
@@ -89,7 +91,7 @@ export function longScriptCases(ports: () => number[]): void {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('many keys', it)(
     'runs scripts that write 20,000 keys, and sweep a part of them',
     async () => {
       const fill = "for i = 1, 20000 do redis.call('SET', 'site' .. i % 4 .. ':' .. i, i) end";
@@ -110,7 +112,7 @@ export function longScriptCases(ports: () => number[]): void {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('endless script', it)(
     'ends an endless script with an error and without a change',
     async () => {
       const reply = await slowly(ports()[0], 'EVAL', "redis.call('SET', KEYS[1], 1) while true do end", '1', 'a');

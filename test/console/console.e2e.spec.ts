@@ -14,7 +14,7 @@ import { fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('nats-server', 'chromium');
 
-const inTurn = takeTurns('scenarios of the page Changes', ['many changes', 'undo', 'lost history']);
+const inTurn = takeTurns('costly scenarios of the console', ['many changes', 'cluster']);
 
 const LIMIT_MS = 300_000;
 const PASSWORD = 'pässword';
@@ -776,7 +776,7 @@ describe('the console of a standalone server', () => {
   });
 });
 
-describe('the console of a cluster', () => {
+inTurn('cluster', describe)('the console of a cluster', () => {
   let cluster: HyperCacheCluster;
   beforeAll(async () => {
     cluster = await startCluster({
@@ -849,7 +849,7 @@ describe('the console of a cluster', () => {
     expect(entries.map((entry) => entry[3].join(' '))).toEqual(['SLOWLOG RESET']);
   });
 
-  inTurn('undo', scenario)('finds who deleted keys, and undoes their changes without losing later writes', async () => {
+  scenario('finds who deleted keys, and undoes their changes without losing later writes', async () => {
     const values = () => run('MGET user:1 user:2 user:3 user:4 price junk');
     await goTo('Changes');
     await page.getByText('This store keeps no history.').waitFor();
@@ -943,7 +943,7 @@ describe('the console of a cluster', () => {
     await run('STORE ALTER default HISTORY OFF');
   });
 
-  inTurn('lost history', scenario)('says what a history has lost, and lists the changes since then', async () => {
+  scenario('says what a history has lost, and lists the changes since then', async () => {
     const untilSet = (field: string) =>
       until(field, async () => new RegExp(`${field},[1-9]`).test(String(await run('STORE INFO outgrown'))), 60_000);
     const open = (name: string) => page.evaluate(`location.hash = '#/${name}?store=outgrown'`);

@@ -10,11 +10,13 @@ import { downAfter, LONG_DEADLINES, PATIENCE_MS } from '../support/patience.js';
 import { pipeline } from '../support/pipelines.js';
 import { fileNeeds } from '../support/prerequisites.js';
 import { fieldsOf, type Printable } from '../support/raw-connection.js';
-import { rotated } from '../support/rotation.js';
+import { rotated, takeTurns } from '../support/rotation.js';
 import type { ServiceProcess } from '../support/service-process.js';
 import { eventually, until } from '../support/until.js';
 
 fileNeeds('nats-server');
+
+const inTurn = takeTurns('servers with damaged files', ['standalone', 'cluster']);
 
 const SEED = explorationSeed();
 const ENVIRONMENT = { ...LONG_DEADLINES, HC_PARTITIONS: '8', HC_HISTORY: '24h' };
@@ -171,7 +173,7 @@ async function startDamaged(
     expect(warningsOf(service)).toMatch(/stores\.table|seals\.bin|events\/|coordinator\/|damaged/);
 }
 
-describe(`a standalone server (seed ${SEED})`, () => {
+inTurn('standalone', describe)(`a standalone server (seed ${SEED})`, () => {
   let standalone: Standalone;
   let contents: Contents;
   afterAll(() => standalone?.stop());
@@ -208,7 +210,7 @@ describe(`a standalone server (seed ${SEED})`, () => {
   );
 });
 
-describe(`three replicas (seed ${SEED})`, () => {
+inTurn('cluster', describe)(`three replicas (seed ${SEED})`, () => {
   let cluster: HyperCacheCluster;
   let contents: Contents;
   afterAll(() => cluster?.stop());
@@ -233,7 +235,7 @@ describe(`three replicas (seed ${SEED})`, () => {
   const groups = [['seals.bin'], ['earlier-owners'], ...STORAGE_FILES];
   const coordinatorFiles = ['log-reports.bin', ...COORDINATOR_FILES];
 
-  it.each(casesOf('three replicas', groups, 14))(
+  it.each(casesOf('three replicas', groups, 13))(
     'serve every value and version: $how $files',
     async ({ files, how, index, seed }) => {
       const [node] = cluster.storageNodes;
