@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFi
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
 import { Redis } from 'ioredis';
-import { freePort } from '../support/free-port.js';
+import { freePort, workerPort } from '../support/free-port.js';
 import { ensureBuilt, FEW_PARTITIONS, temporaryFolder } from '../support/hypercache.js';
 import { findNatsServer } from '../support/nats-server.js';
 import { fileNeeds } from '../support/prerequisites.js';
@@ -67,7 +67,8 @@ function startReplicas(service: string): void {
       ...environmentOf(service),
       ...FEW_PARTITIONS,
       HC_DATA_DIR: join(folder, service, String(replica)),
-      HC_ADMIN_PORT: '0',
+      // Services that start together can choose the same free port.
+      HC_ADMIN_PORT: String(workerPort()),
       HC_RESP_PORT: String(ports[service][6379]),
       HC_HTTP_PORT: String(ports[service][8080]),
       // No collector runs.
