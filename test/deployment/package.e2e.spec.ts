@@ -41,7 +41,7 @@ import { eventually, until, untilReady } from '../support/until.js';
 
 fileNeeds('nats-server', 'redis-cli');
 
-const inTurn = takeTurns('special installs of the package', ['without LevelDB', 'embedded']);
+const inTurn = takeTurns('special uses of the package', ['without LevelDB', 'embedded', 'other storage']);
 
 const OLDEST_VERSION = semver.minVersion(JSON.parse(readText('package.json')).engines.node).version;
 
@@ -145,7 +145,7 @@ describe('the package', () => {
     RUN_LIMIT_MS,
   );
 
-  it(
+  inTurn('other storage', it)(
     'writes no file without persistence, unless the data folder exists',
     async () => {
       const useOnce = async (...words: string[]) => {
@@ -486,7 +486,7 @@ describe('the installed cluster', () => {
     RUN_LIMIT_MS,
   );
 
-  describeWith(['weed'], 'with a bucket', () => {
+  inTurn('other storage', describeWith)(['weed'], 'with a bucket', () => {
     it(
       'keeps its data through an archive',
       async () => {

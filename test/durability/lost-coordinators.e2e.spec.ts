@@ -5,10 +5,14 @@ import { join } from 'node:path';
 import { withRaw } from '../client-cases/target.js';
 import { ClusterScript } from '../support/cluster-script.js';
 import { fileNeeds } from '../support/prerequisites.js';
+import { takeTurns } from '../support/rotation.js';
 import { ROOT } from '../support/source-tree.js';
 import { eventually, until } from '../support/until.js';
 
 fileNeeds('nats-server');
+
+/** The recovery of a stopped cluster has found a bug, so it always runs. */
+const inTurn = takeTurns('turns of the recovery of a running cluster', ['rest', 'run']);
 
 const LIMIT_MS = 240_000;
 const WAIT_MS = 60_000;
@@ -93,7 +97,7 @@ beforeAll(async () => {
   await eventually('the keys are written', async () => expect(await inStore('MSET', ...pairs)).toBe('OK'), WAIT_MS);
 }, LIMIT_MS);
 
-it(
+inTurn('run', it)(
   'names the problem, allows a backup, and recovers a running cluster',
   async () => {
     expect(await recover('--yes')).toEqual(outcome(1, /have a quorum|still has its data/));

@@ -5,11 +5,14 @@ import { startCluster, type HyperCacheCluster } from '../support/hypercache.js';
 import { downAfter } from '../support/patience.js';
 import { encoded, RawConnection, type Printable } from '../support/raw-connection.js';
 import { keyPath, rest } from '../support/rest-client.js';
+import { takeTurns } from '../support/rotation.js';
 import type { ServiceProcess } from '../support/service-process.js';
 import { eventually, until } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('nats-server');
+
+const inTurn = takeTurns('faults of single processes', ['storage node', 'gateway and coordinator', 'join']);
 
 /** No deadline is extended here, so this must outlast a stall of the machine. */
 const REQUEST_TIMEOUT_MS = 6_000;
@@ -68,7 +71,7 @@ async function partitionOwners(): Promise<Map<string, number>> {
   return counts;
 }
 
-describe('a storage node that is killed', () => {
+inTurn('storage node', describe)('a storage node that is killed', () => {
   it('makes only its own keys fail, each with an error, until it is back', async () => {
     await expectAllKeysWork();
     const victim = cluster.storageNodes[1];
@@ -93,7 +96,7 @@ describe('a storage node that is killed', () => {
   });
 });
 
-describe('a gateway that is killed', () => {
+inTurn('gateway and coordinator', describe)('a gateway that is killed', () => {
   it('leaves the other one serving, and restarts on its port', async () => {
     const held = await RawConnection.open(port(0));
     await cluster.gateways[0].kill();
@@ -107,7 +110,7 @@ describe('a gateway that is killed', () => {
   });
 });
 
-describe('a coordinator that is killed', () => {
+inTurn('gateway and coordinator', describe)('a coordinator that is killed', () => {
   it('fails no request, and restarts with its table', async () => {
     const before = await clusterInfo();
     await cluster.coordinator.kill();
@@ -150,7 +153,7 @@ describe('a nats-server that is stopped', () => {
   });
 });
 
-describe('a storage node that joins', () => {
+inTurn('join', describe)('a storage node that joins', () => {
   it('takes its share while a client works, with no request failing and no value lost', async () => {
     const expected = new Map<string, string>();
     let joined = false;

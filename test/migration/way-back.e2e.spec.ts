@@ -9,9 +9,13 @@ import { migrationServers, timed } from '../support/migration-servers.js';
 import { dumpKeys, MixedLoad } from '../support/mixed-load.js';
 import { describeWith, fileNeeds } from '../support/prerequisites.js';
 import { rest } from '../support/rest-client.js';
+import { takeTurns } from '../support/rotation.js';
 import { until } from '../support/until.js';
 
 fileNeeds('nats-server', 'redis-server');
+
+/** The round trip is the costliest case, and the others have found bugs. */
+const inTurn = takeTurns('turns of the round trip', ['run', 'rest']);
 
 const QUEUE = { prefix: '{jobs}' };
 const JOBS_PER_STEP = 20;
@@ -120,27 +124,30 @@ async function roundTrip(url: string, redis: Redis | Cluster, primaries: readonl
   expect(application.runs.toSorted((a, b) => a - b)).toEqual(Array.from({ length: application.added }, (_, i) => i));
 }
 
-describe('a round trip keeps every key and runs every job once, although a storage node and the export are killed', () => {
-  if (isLongRun()) {
-    timed('with one Redis', async () => {
-      const { url, port, client } = await startSource();
-      await roundTrip(url, clientOf(port, { maxRetriesPerRequest: null }), [client]);
-    });
-  }
+inTurn('run', describe)(
+  'a round trip keeps every key and runs every job once, although a storage node and the export are killed',
+  () => {
+    if (isLongRun()) {
+      timed('with one Redis', async () => {
+        const { url, port, client } = await startSource();
+        await roundTrip(url, clientOf(port, { maxRetriesPerRequest: null }), [client]);
+      });
+    }
 
-  timed('with a Redis Cluster', async () => {
-    const nodes = await startRedisCluster('redis-server', 3);
-    const client = new Cluster([{ host: '127.0.0.1', port: nodes[0].port }], {
-      redisOptions: { protocol: 2, maxRetriesPerRequest: null },
+    timed('with a Redis Cluster', async () => {
+      const nodes = await startRedisCluster('redis-server', 3);
+      const client = new Cluster([{ host: '127.0.0.1', port: nodes[0].port }], {
+        redisOptions: { protocol: 2, maxRetriesPerRequest: null },
+      });
+      cleanups.push(() => client.disconnect());
+      await roundTrip(
+        nodes[1].url,
+        client,
+        nodes.map((node) => node.client),
+      );
     });
-    cleanups.push(() => client.disconnect());
-    await roundTrip(
-      nodes[1].url,
-      client,
-      nodes.map((node) => node.client),
-    );
-  });
-});
+  },
+);
 
 describeWith(['valkey-server'], 'a Valkey cluster', () => {
   timed('gets the writes again that one slot has lost while the connection stayed open', async () => {
