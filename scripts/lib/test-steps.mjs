@@ -26,7 +26,10 @@ async function buildStep() {
   }
 }
 
-/** The console has the browser's globals instead of Node's, and the scripts are JavaScript, so each is a project of its own. */
+/**
+ * The console has the browser's globals instead of Node's, and the scripts are JavaScript, so each is a project of its own.
+ * The native compiler takes a seventh of the CPU time. The package `typescript` stays for the tools that need its API.
+ */
 async function checkTypes() {
   const results = [];
   for (const args of [
@@ -34,7 +37,7 @@ async function checkTypes() {
     ['-p', 'console'],
     ['-p', 'scripts'],
   ]) {
-    results.push(await node('typescript/bin/tsc', '--noEmit', ...args));
+    results.push(await node('typescript-native/bin/tsc', '--noEmit', '--singleThreaded', ...args));
   }
   return { ok: results.every(({ ok }) => ok), output: results.map(({ output }) => output).join('') };
 }
