@@ -105,7 +105,7 @@ async function runAlone(path) {
 }
 
 /**
- * Explorations need neither the build nor other programs, so they do not wait for `prepared`. Only a run of a whole tier
+ * The background lanes need neither the build nor other programs, so they do not wait for `prepared`. Only a run of a whole tier
  * collects coverage, and has enough files to compare each with the others.
  */
 async function runSpecs(files, { tier, isWholeTier, prepared }) {
@@ -113,12 +113,16 @@ async function runSpecs(files, { tier, isWholeTier, prepared }) {
   rmSync(timesFile, { force: true });
   process.env[TIMES_VARIABLE] = timesFile;
   const lane = (name, settings) => runLane({ name, files: files.filter((file) => laneOf(file) === name), ...settings });
+  const coverageOf = (name) => (isWholeTier ? coverageFolder(tier, name) : undefined);
   const foreground = async () => {
     await prepared;
-    const results = await lane('jest', { coverageFolder: isWholeTier ? coverageFolder(tier) : undefined });
-    return [...results, ...(await lane('faults'))];
+    return [...(await lane('jest', { coverageFolder: coverageOf('jest') })), ...(await lane('faults'))];
   };
-  const lanes = await Promise.all([foreground(), lane('explore', { background: true })]);
+  const background = async () => [
+    ...(await lane('compute', { background: true, coverageFolder: coverageOf('compute') })),
+    ...(await lane('explore', { background: true })),
+  ];
+  const lanes = await Promise.all([foreground(), background()]);
   const budget = isWholeTier && tier !== 'long' ? checkShares(readTimes(timesFile)) : undefined;
   const results = await repeatFailedEndToEnd(lanes.flat(), runAlone);
   results.forEach(count);
@@ -169,7 +173,8 @@ const prepared = Promise.all([
 ]);
 await (hasSpecs ? runSpecs(files, { tier, isWholeTier, prepared }) : prepared);
 if (only.includes('coverage') || (tier === 'long' && isWholeTier)) {
-  const folders = (tier === 'long' ? ['long'] : ['short', 'e2e']).map(coverageFolder);
+  const folders = ['jest', 'compute'].map((lane) => coverageFolder(tier === 'long' ? tier : 'e2e', lane));
+  if (tier !== 'long') folders.push(coverageFolder('short', 'jest'));
   countStep(await timed('coverage', async () => checkCoverage(folders)));
 }
 if (totals.passed + totals.failed === 0) console.log('FAIL no test ran');

@@ -1,5 +1,5 @@
 // @ts-check
-// The coverage gate. Each tier leaves an LCOV report, and a line is covered if any of the reports covers it.
+// The coverage gate. Each measured lane of a tier leaves an LCOV report, and a line is covered if any of the reports covers it.
 import { existsSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { inRoot, ROOT } from './paths.mjs';
@@ -10,9 +10,10 @@ const LEAST_COVERED_FILES = 15;
 
 /**
  * @param {string} tier
+ * @param {string} lane
  * @returns {string}
  */
-export const coverageFolder = (tier) => inRoot('coverage', tier);
+export const coverageFolder = (tier, lane) => inRoot('coverage', tier, lane);
 
 /**
  * @param {readonly string[]} reports in the LCOV format
@@ -35,7 +36,7 @@ function mergeReports(reports) {
 }
 
 /**
- * @param {readonly string[]} folders each holds the report of one tier
+ * @param {readonly string[]} folders each holds the report of one lane
  * @returns {{ ok: boolean, output: string, note?: string }}
  */
 export function checkCoverage(folders) {

@@ -20,7 +20,7 @@ export const isEndToEnd = (path) => path.endsWith('.e2e.spec.ts');
 
 /**
  * Whether a spec only computes: simulations, random explorations and specs that fill stores. These run without coverage,
- * which would double their time and mark no new lines. They run at a low priority, while the other specs wait for servers.
+ * which would double their time and mark no new lines.
  * @param {string} path
  * @returns {boolean}
  */
@@ -46,13 +46,18 @@ const WITH_FAULTS = [
   'tooling/chaos',
 ];
 
+/** The unit specs of these libs use no real clock or socket, so they can wait for the CPU. */
+const PURE_UNIT = /^libs\/(commands|control|data|durability|hosts|protocol|testing)\/.*\.unit\.spec\.ts$/;
+
 /**
- * The lane `faults` runs after `jest`, because a starved process looks like a second fault. `explore` yields to both.
+ * The lane `faults` runs after `jest`, because a starved process looks like a second fault. `compute` and `explore` yield
+ * to both, and use the CPU time that they leave while they wait for servers.
  * @param {string} path
- * @returns {'jest' | 'explore' | 'faults'}
+ * @returns {'jest' | 'faults' | 'compute' | 'explore'}
  */
 export function laneOf(path) {
   if (isExploration(path)) return 'explore';
+  if (PURE_UNIT.test(path) && tierOf(path) === 'e2e') return 'compute';
   return isEndToEnd(path) && WITH_FAULTS.some((start) => new RegExp(`^(test|apps)/${start}`).test(path))
     ? 'faults'
     : 'jest';

@@ -42,6 +42,8 @@ it.each([
   ['test/durability/a.int', 'jest'],
   ['test/clients/a.smoke.e2e', 'jest'],
   ['libs/a.property.unit', 'explore'],
+  ['libs/hosts/a.unit', 'jest'],
+  ['libs/hosts/gateway-host/src/flow-control.unit', 'compute'],
 ])('runs %s in the lane %s', (name, lane) => expect(laneOf(`${name}.spec.ts`)).toBe(lane));
 
 describe('a failed file', () => {
