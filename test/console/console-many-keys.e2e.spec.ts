@@ -1,14 +1,17 @@
-// The key list and the key tree of the web console in Chromium, with a million keys.
+// The key list and the key tree of the web console in Chromium, with many keys.
 import type { Browser } from 'playwright-core';
 import { launchChromium, openConsole, screenshot, type Tab } from '../support/browser.js';
 import { type Standalone, startStandalone } from '../support/hypercache.js';
+import { explorationSize } from '../support/long-run.js';
 import { fileNeeds } from '../support/prerequisites.js';
 import { RawConnection } from '../support/raw-connection.js';
 
 fileNeeds('chromium');
 
 const LIMIT_MS = 300_000;
-const KEYS = 1_000_000;
+const KEYS = explorationSize({ short: 200_000, long: 1_000_000 });
+/** The tree shows this many keys of a prefix. */
+const SHOWN = 200;
 const KEYS_PER_COMMAND = 2000;
 
 let server: Standalone;
@@ -16,6 +19,7 @@ let browser: Browser;
 let tab: Tab;
 let scans = 0;
 
+const formatted = (count: number): string => count.toLocaleString('en-US');
 const keys = () => tab.page.getByRole('region', { name: 'Keys' });
 const button = (name: string | RegExp) => keys().getByRole('button', { name, exact: true });
 
@@ -58,14 +62,16 @@ it(
     await button('Stop').click();
     await button('Continue').click();
     await button('user:').click();
-    await keys().getByText('1,000,001 keys in all').waitFor({ timeout: LIMIT_MS });
+    await keys()
+      .getByText(`${formatted(KEYS + 1)} keys in all`)
+      .waitFor({ timeout: LIMIT_MS });
     expect(await keys().locator('.key-row').count()).toBeLessThan(500);
-    await button('249,800 more: show as a list').waitFor();
+    await button(`${formatted(KEYS / 4 - SHOWN)} more: show as a list`).waitFor();
     await button('user:').click();
     await button('rare:').click();
     await keys().getByText('hash', { exact: true }).last().waitFor();
-    await screenshot(tab.page, 'million');
-    await button('749,800 more: show as a list').click();
+    await screenshot(tab.page, 'many-keys');
+    await button(`${formatted((3 * KEYS) / 4 - SHOWN)} more: show as a list`).click();
     await keys().getByText('keys on this page').waitFor();
     expect(await keys().getByLabel('Pattern').inputValue()).toBe('session:*');
   },

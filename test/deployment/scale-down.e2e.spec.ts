@@ -88,6 +88,7 @@ describe('scaling the chart down', () => {
     storage = pods('storage-node', 5);
     [gateway] = pods('gateway', 1);
     services = [...pods('coordinator', 3), ...storage, gateway];
+    for (const service of services) service.skipsFirstCollection = true;
     await Promise.all(services.map((service) => service.start(LIMIT_MS)));
     const { 'ca.crt': ca, 'tls.crt': cert, 'tls.key': key } = secrets['my-tls'];
     for (const store of STORES) {

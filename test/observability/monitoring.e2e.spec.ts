@@ -8,6 +8,7 @@ import { METRICS } from '#libs/adapters/metrics-prom';
 import { withRaw } from '../client-cases/target.js';
 import { startCluster, temporaryFolder, type HyperCacheCluster } from '../support/hypercache.js';
 import { alertRules, dashboards } from '../support/monitoring-files.js';
+import { rotated } from '../support/rotation.js';
 import { readText, ROOT } from '../support/source-tree.js';
 import { eventually, until } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
@@ -26,9 +27,26 @@ function run(program: string, args: string[], input = ''): string {
   return stdout;
 }
 
+/** Like {@link run}, with the path of a file that holds `text` as the last argument. */
+function runOnFile(program: string, args: string[], text: string): string {
+  const folder = temporaryFolder();
+  try {
+    writeFileSync(join(folder, 'input.yml'), text);
+    return run(program, [...args, join(folder, 'input.yml')]);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
 describe('the alert rules', () => {
   it('pass their tests', () => {
-    expect(run('promtool', ['test', 'rules', 'infra/prometheus/alerts.test.yml'])).toContain('SUCCESS');
+    const all = parse(readText('infra/prometheus/alerts.test.yml'));
+    const share = {
+      ...all,
+      rule_files: all.rule_files.map((name: string) => join(ROOT, 'infra/prometheus', name)),
+      tests: rotated('tests of alert rules', all.tests, { turns: 5 }),
+    };
+    expect(runOnFile('promtool', ['test', 'rules'], stringify(share))).toContain('SUCCESS');
   });
 });
 
@@ -37,13 +55,7 @@ describe('the Alertmanager example', () => {
     expect(run('amtool', ['check-config', ALERTMANAGER])).toContain('SUCCESS');
     const uncommented = readText(ALERTMANAGER).replaceAll(/^ {4}# /gm, '    ');
     expect(uncommented).toContain('\n    slack_configs:');
-    const folder = temporaryFolder();
-    try {
-      writeFileSync(join(folder, 'example.yml'), uncommented);
-      expect(run('amtool', ['check-config', join(folder, 'example.yml')])).toContain('SUCCESS');
-    } finally {
-      rmSync(folder, { recursive: true });
-    }
+    expect(runOnFile('amtool', ['check-config'], uncommented)).toContain('SUCCESS');
   });
 
   it.each([

@@ -11,6 +11,8 @@ import { eventually } from '../support/until.js';
 export type Surface = Record<string, string[]>;
 
 const ROLES = ['standalone', 'gateway', 'storage-node', 'coordinator'];
+/** These subcommands leave their flags and their help to the service. */
+const SERVICES = ['start', ...ROLES.slice(1)];
 const SCRIPTS = ['start', 'cluster', 'sanity', 'sim', 'chaos', 'config-check', 'check-history', 'docs', 'test'];
 const ADMIN_PATHS = ['/health', '/healthz', '/readyz', '/metrics'];
 const DOCUMENTATION_PATHS = ['/docs', '/docs-json'];
@@ -27,6 +29,15 @@ const PRINT_TABLES = `
     subjects: Object.values(subjectsOf('CLUSTER')).map((s) => (typeof s === 'string' ? s : s('$1', '$2'))),
     reference: renderConfigurationReference(),
   }));`;
+
+/** Prints the words and the help of each subcommand, except `help`, which has no flags. */
+const PRINT_HELPS = `
+  import { createProgram } from './dist/apps/cli/src/program.js';
+  const helpsOf = (command, words) => [
+    [words, command.helpInformation()],
+    ...command.commands.flatMap((each) => (each.name() === 'help' ? [] : helpsOf(each, [...words, each.name()]))),
+  ];
+  console.log(JSON.stringify(helpsOf(await createProgram({ args: [] }), [])));`;
 
 const sorted = (items: readonly string[]): string[] => [...new Set(items)].toSorted();
 const matches = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map((match) => match[1]);
@@ -83,14 +94,17 @@ function flagsIn(help: string): string[] {
 }
 
 /** The long and short flags of the `hypercache` command and of all its subcommands, by command line. */
-export async function readCli(checkout: string, words: readonly string[] = []): Promise<Surface> {
-  const help = await fullHelp(checkout, ['dist/apps/cli/src/main.js', ...words]);
-  // Only the first column counts, because descriptions mention flags too.
-  const flags = matches(help, /^ +((?:-\w, )?--[a-z][\w-]*)/gm).flatMap((names) => names.split(', '));
-  const surface: Surface = { [['hypercache', ...words].join(' ')]: sorted(flags) };
-  // `help` has no flags, and its own help lists the commands again.
-  const subcommands = matches(help.split('\nCommands:\n')[1] ?? '', /^ {2}(?!help )([a-z][\w-]*)/gm);
-  return Object.assign(surface, ...(await mapConcurrently(subcommands, (name) => readCli(checkout, [...words, name]))));
+export async function readCli(checkout: string): Promise<Surface> {
+  const helps: [string[], string][] = JSON.parse(
+    await nodeOutput(checkout, ['--input-type=module', '--eval', PRINT_HELPS]),
+  );
+  const entries = await mapConcurrently(helps, async ([words, own]) => {
+    const help = SERVICES.includes(words[0]) ? await fullHelp(checkout, ['dist/apps/cli/src/main.js', ...words]) : own;
+    // Only the first column counts, because descriptions mention flags too.
+    const flags = matches(help, /^ +((?:-\w, )?--[a-z][\w-]*)/gm).flatMap((names) => names.split(', '));
+    return [['hypercache', ...words].join(' '), sorted(flags)];
+  });
+  return Object.fromEntries(entries);
 }
 
 /** The flags in the help of each service, script and benchmark suite, by command line. */

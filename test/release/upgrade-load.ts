@@ -9,7 +9,7 @@ import { level6Writers } from './level-6-writers.js';
 import { level7Writers } from './level-7-writers.js';
 import type { Send, Writer } from './writer.js';
 
-const PAUSE_MS = 25;
+const PAUSE_MS = 50;
 const RETRY_LIMIT_MS = 60_000;
 /** The nodes learn of a new feature level one after another. Below level 4, a short script can exceed its time limit on a busy machine. */
 const RETRYABLE_ERROR =

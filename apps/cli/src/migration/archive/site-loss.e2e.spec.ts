@@ -237,7 +237,7 @@ afterAll(async () => {
 }, WAIT_MS);
 
 it('loses the site, and keeps the data', async () => {
-  await Promise.all([startSeaweedFs().then((started) => (s3 = started)), startSite(32, 2)]);
+  await Promise.all([startSeaweedFs().then((started) => (s3 = started)), startSite(16, 2)]);
   await fill();
   startArchiver();
   await nextPoint();

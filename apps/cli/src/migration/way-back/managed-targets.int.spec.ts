@@ -1,5 +1,6 @@
 // Exports to managed services, as far as a proxy can imitate them. Each export that stops has verified all keys.
 import { describeBesideRedis, RealRedis } from '../../../../../test/support/real-redis.js';
+import { rotated } from '../../../../../test/support/rotation.js';
 import { until } from '../../../../../test/support/until.js';
 import { Rig } from '../migration-rig.support.spec.js';
 import { slotOf } from '../replay/share.js';
@@ -61,7 +62,7 @@ describeBesideRedis('a managed service', () => {
     expect(await startExport(new Rig(), server).result).toContain('has 1 key; --overwrite');
   });
 
-  it.each(['sharded', 'sharded-standard'] as const)(
+  it.each(rotated('sharded services', ['sharded', 'sharded-standard'] as const, { turns: 2 }))(
     'is followed slot by slot if it is %s',
     async (kind) => {
       const source = new Rig();

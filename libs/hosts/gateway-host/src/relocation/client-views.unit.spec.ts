@@ -1,10 +1,13 @@
+import { rotated } from '../../../../../test/support/rotation.js';
 import { fields } from '../admin/undo.support.spec.js';
 import { RelocatingCluster } from './relocation.support.spec.js';
 
 const KEYS = Array.from({ length: 24 }, (_, i) => `q:${i}`);
 const each = (client, command) => KEYS.map((key, i) => client.run(command(key, i)));
 
-describe.each(['switch', 'abort'])('a change of prefixes that ends in its %s', (ending) => {
+const ENDINGS = rotated('endings of a change of prefixes', ['switch', 'abort'], { turns: 2 });
+
+describe.each(ENDINGS)('a change of prefixes that ends in its %s', (ending) => {
   let cluster, client;
   const login = (gateway = 'g2') => cluster.login('default', { gateway });
   const shards = () => Array.from(cluster.storage.values(), ({ host }) => host.nodeStores.byId.get(0));

@@ -1,6 +1,7 @@
 import { explorationSeed, explorationSize } from '../../../../../test/support/long-run.js';
 import { simulateCluster, type ClusterRunResult } from './cluster-run.js';
 import { drawClusterPlan } from './draw-cluster-plan.js';
+import { takeTurns } from '../../../../../test/support/rotation.js';
 
 const FIXED = explorationSize({ short: 3, long: 60 });
 const RANDOM = explorationSize({ short: 1, long: 20 });
@@ -10,6 +11,7 @@ const RANDOM = explorationSize({ short: 1, long: 20 });
  */
 const RANDOM_START = explorationSeed();
 const TIMEOUT_MS = 900_000;
+const inTurn = takeTurns('explorations of a cluster without replicas', ['fixed', 'random']);
 
 function simulateFrom(start: number, count: number): ClusterRunResult[] {
   const seeds = Array.from({ length: count }, (_, i) => (start + i) % 0x1_0000_0000);
@@ -22,7 +24,7 @@ const problemsOf = (results: readonly ClusterRunResult[]): string[] =>
   );
 
 describe('a cluster under faults', () => {
-  it(
+  inTurn('fixed', it)(
     `violates no invariant in ${FIXED} runs with plenty of activity`,
     () => {
       const results = simulateFrom(1, FIXED);
@@ -42,7 +44,7 @@ describe('a cluster under faults', () => {
     TIMEOUT_MS,
   );
 
-  it(
+  inTurn('random', it)(
     `violates no invariant in ${RANDOM} random runs, from seed ${RANDOM_START}`,
     () => expect(problemsOf(simulateFrom(RANDOM_START, RANDOM))).toEqual([]),
     TIMEOUT_MS,
@@ -59,7 +61,7 @@ describe('a cluster under faults', () => {
     expect(simulateCluster(drawClusterPlan(seed, undefined, 1)).problem).toBeUndefined();
   });
 
-  it('produces the same run for the same seed, with or without a transcript', () => {
+  inTurn('random', it)('produces the same run for the same seed, with or without a transcript', () => {
     const plan = drawClusterPlan(7, 8);
     const lines: string[] = [];
     expect(simulateCluster(plan, { logLine: (line) => lines.push(line) })).toEqual(simulateCluster(plan));

@@ -1,4 +1,5 @@
 import { explorationSize } from '../../../../../test/support/long-run.js';
+import { rotated } from '../../../../../test/support/rotation.js';
 import { SHARED_SCRIPTS } from '../../../../../test/support/shared-scripts.js';
 import { CLUSTER_SUITE } from '../cluster/cluster-suite.js';
 import { useScripts } from '../sim-scripts.js';
@@ -10,10 +11,12 @@ const TIMEOUT_MS = 600_000;
 
 beforeAll(() => useScripts(SHARED_SCRIPTS));
 
-it.each([
+const RUNS = [
   { suite: CLUSTER_SUITE, seeds: explorationSize({ short: [52, 53], long: [52, 53, 55, 56, 58] }) },
   { suite: TRANSACTION_SUITE, seeds: explorationSize({ short: [75], long: [70, 74, 75, 77] }) },
-])(
+];
+
+it.each(rotated('suites with changes of prefixes', RUNS, { turns: 2 }))(
   `prefixes change under faults: npm run sim -- --suite $suite.name --seconds ${SECONDS}, with the seeds $seeds`,
   ({ suite, seeds }) => {
     const results = seeds.map((seed) => suite.execute(suite.draw(seed, { seconds: SECONDS, copies: 0 }), ''));

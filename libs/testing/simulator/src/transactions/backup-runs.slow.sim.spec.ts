@@ -1,4 +1,5 @@
 import { explorationSize } from '../../../../../test/support/long-run.js';
+import { rotated } from '../../../../../test/support/rotation.js';
 import { SHARED_SCRIPTS } from '../../../../../test/support/shared-scripts.js';
 import { useScripts } from '../sim-scripts.js';
 import { BACKUP_SUITE } from './backup-suite.js';
@@ -12,7 +13,7 @@ const TIMEOUT_MS = 300_000;
 beforeAll(() => useScripts(SHARED_SCRIPTS));
 
 describe('a backup under faults is one moment or fails', () => {
-  it.each(SEEDS)(
+  it.each(rotated('seeds of backups', SEEDS, { turns: 2 }))(
     'npm run sim -- --suite backups --seed %i',
     (seed) => {
       let backups = 0;

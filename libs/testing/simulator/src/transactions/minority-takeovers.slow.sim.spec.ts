@@ -1,5 +1,6 @@
 // A transaction may tear only if a takeover without a majority has lost a part of it.
 import { mock } from 'node:test';
+import { takeTurns } from '../../../../../test/support/rotation.js';
 import { SHARED_SCRIPTS } from '../../../../../test/support/shared-scripts.js';
 import { useScripts } from '../sim-scripts.js';
 import { affects, MinorityTakeovers } from './minority-takeovers.js';
@@ -9,6 +10,7 @@ import { TRANSACTION_SUITE } from './transaction-suite.js';
 const TEARING_SEED = 264;
 const TEAR = /^(the sum of the accounts is|a transaction is torn|.* remains twice)/;
 const TIMEOUT_MS = 120_000;
+const inTurn = takeTurns('checks of accepted tears', ['accepted', 'with a majority', 'from a bug']);
 
 const crash = (machine: string, atMs: number, forMs: number) =>
   ({ kind: 'crash', machine, atMs, forMs, power: false }) as const;
@@ -26,7 +28,7 @@ beforeAll(() => useScripts(SHARED_SCRIPTS));
 afterEach(() => mock.restoreAll());
 
 describe('a run on an available store', () => {
-  it(
+  inTurn('accepted', it)(
     'accepts and counts the tears of a takeover without a majority',
     () => {
       const result = runAvailable(TEARING_SEED);
@@ -37,7 +39,7 @@ describe('a run on an available store', () => {
     TIMEOUT_MS,
   );
 
-  it(
+  inTurn('with a majority', it)(
     'fails on the same tears if every takeover counts as having a majority',
     () => {
       mock.method(MinorityTakeovers.prototype, 'lacksMajority', () => false);
@@ -46,7 +48,7 @@ describe('a run on an available store', () => {
     TIMEOUT_MS,
   );
 
-  it(
+  inTurn('from a bug', it)(
     'fails on the tears that a bug causes outside such a takeover',
     () => {
       const result = runAvailable(TEARING_SEED, 'drops-commit');
