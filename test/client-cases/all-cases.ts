@@ -42,19 +42,17 @@ export function smokeCases(target: AskTarget): void {
   aclCases(target);
 }
 
-/** With `hasLoads`, these include the cases with large values, long pipelines and Redis's tools. */
-export function furtherCases(target: AskTarget, hasLoads: boolean): void {
+/** Each group holds cases of about the same cost. */
+const FURTHER_CASES = {
+  clients: [nodeRedisCases, libraryCases, passwordCases, dropInCases, jsonCases],
+  servers: [migrateCases, serverCases, diagnosticsCases, bullmqCases],
+  loads: [redisToolsCases, sizeCases],
+};
+
+export type CaseGroup = keyof typeof FURTHER_CASES;
+export const CASE_GROUPS = Object.keys(FURTHER_CASES) as CaseGroup[];
+
+export function furtherCases(target: AskTarget, groups: readonly CaseGroup[]): void {
   flushBeforeEach(target);
-  nodeRedisCases(target);
-  jsonCases(target);
-  migrateCases(target);
-  serverCases(target);
-  diagnosticsCases(target);
-  dropInCases(target);
-  bullmqCases(target);
-  libraryCases(target);
-  passwordCases(target);
-  if (!hasLoads) return;
-  redisToolsCases(target);
-  sizeCases(target);
+  for (const declare of groups.flatMap((group) => FURTHER_CASES[group])) declare(target);
 }

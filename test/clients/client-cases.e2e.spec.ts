@@ -1,16 +1,19 @@
 // The client cases that the smoke specs leave out.
-import { furtherCases } from '../client-cases/all-cases.js';
+import { CASE_GROUPS, furtherCases } from '../client-cases/all-cases.js';
 import { useCluster, useStandalone } from '../client-cases/targets.js';
+import { isLongRun } from '../support/long-run.js';
 import { fileNeeds } from '../support/prerequisites.js';
 import { rotated } from '../support/rotation.js';
 
 fileNeeds('nats-server', 'redis-cli', 'redis-benchmark');
 
-const loaded = rotated('servers under the loads of clients', ['standalone', 'cluster'], { turns: 2 });
+/** Every case runs in every turn: one group on a cluster, and the others on a standalone server. */
+const onCluster = rotated('groups of client cases on a cluster', CASE_GROUPS, { turns: CASE_GROUPS.length });
+const onStandalone = CASE_GROUPS.filter((group) => isLongRun() || !onCluster.includes(group));
 
 describe('standalone', () => {
-  furtherCases(useStandalone(), loaded.includes('standalone'));
+  furtherCases(useStandalone(), onStandalone);
 });
 describe('a cluster', () => {
-  furtherCases(useCluster().target, loaded.includes('cluster'));
+  furtherCases(useCluster().target, onCluster);
 });

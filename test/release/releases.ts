@@ -8,6 +8,7 @@ import {
   realpathSync,
   renameSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
@@ -73,16 +74,28 @@ export async function buildRelease({ version, commit }: Release, { withScripts =
     await run('git', ['archive', '--output', archive, commit], ROOT);
     await run('tar', ['-xf', archive]);
     rmSync(archive);
-    if (!withScripts) keepNeededPackages(join(folder, 'package.json'), version);
-    await run('npm', [...NPM_CI, '--prefix', folder]);
-    // Without Vite's bundler, a build omits the web console.
-    rmSync(join(folder, 'node_modules/@rolldown'), { recursive: true, force: true });
+    if (!withScripts && hasPackagesOf(folder)) {
+      symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+    } else {
+      if (!withScripts) keepNeededPackages(join(folder, 'package.json'), version);
+      await run('npm', [...NPM_CI, '--prefix', folder]);
+    }
+    // Without its sources, a build omits the web console.
+    rmSync(join(folder, 'console'), { recursive: true, force: true });
     await run(process.execPath, RUN_BUILD);
     if (!existsSync(target)) renameSync(folder, target);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
   return target;
+}
+
+/** Whether this checkout has every package of the release's lockfile, in the same version and place. */
+function hasPackagesOf(release: string): boolean {
+  const [own, wanted]: Record<string, { integrity?: string }>[] = [ROOT, release].map(
+    (folder) => JSON.parse(readFileSync(join(folder, 'package-lock.json'), 'utf8')).packages,
+  );
+  return Object.entries(wanted).every(([path, { integrity }]) => path in own && own[path].integrity === integrity);
 }
 
 /** The lockfile stays unchanged, and `npm ci` skips the packages that the manifest no longer needs. */

@@ -22,7 +22,7 @@ const SPECS = [
 ];
 
 useSharedCalls();
-for (const name of rotated('gateway specs with shared calls', SPECS, { turns: 4 }))
+for (const name of rotated('gateway specs with shared calls', SPECS, { turns: 8 }))
   await import(`./${name}.unit.spec.js`);
 
 it('passes the commands of these specs by reference', () => {
