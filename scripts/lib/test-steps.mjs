@@ -12,6 +12,8 @@ import { jestWorkers } from './test-workers.mjs';
 
 const CHECK_TIMEOUT_MS = 10 * 60_000;
 const JEST_TIMEOUT_MS = 70 * 60_000;
+/** A test in a background lane can wait for the CPU for minutes. */
+const BACKGROUND_TEST_TIMEOUT_MS = 15 * 60_000;
 const LONG_JEST_TIMEOUT_MS = 4 * 60 * 60_000;
 
 const node = (script, ...args) =>
@@ -92,7 +94,8 @@ export async function listSpecs() {
  */
 export async function runJest({ name, files, coverageFolder, background }) {
   const resultsFile = join(CACHE_DIR, `${name}-results.json`);
-  const timeoutMs = process.env.TEST_LONG === '1' ? LONG_JEST_TIMEOUT_MS : JEST_TIMEOUT_MS;
+  const isLong = process.env.TEST_LONG === '1';
+  const timeoutMs = isLong ? LONG_JEST_TIMEOUT_MS : JEST_TIMEOUT_MS;
   mkdirSync(CACHE_DIR, { recursive: true });
   rmSync(resultsFile, { force: true });
   if (coverageFolder) rmSync(coverageFolder, { recursive: true, force: true });
@@ -103,7 +106,7 @@ export async function runJest({ name, files, coverageFolder, background }) {
     `--maxWorkers=${jestWorkers()}`,
   ];
   args.push('--json', `--outputFile=${resultsFile}`);
-  if (background) args.push(`--testTimeout=${timeoutMs}`);
+  if (background) args.push(`--testTimeout=${isLong ? timeoutMs : BACKGROUND_TEST_TIMEOUT_MS}`);
   if (coverageFolder) args.push('--coverage', '--coverageReporters=lcovonly', `--coverageDirectory=${coverageFolder}`);
   const { ok, output } = await run(process.execPath, [...args, '--runTestsByPath', ...files], {
     env: { ...process.env, NODE_COMPILE_CACHE: COMPILED_MODULES },
