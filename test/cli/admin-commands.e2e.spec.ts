@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { withRaw } from '../client-cases/target.js';
 import { makeCertificate } from '../support/certificates.js';
 import { ensureBuilt, HyperCacheCluster, startStandalone, temporaryFolder } from '../support/hypercache.js';
@@ -15,9 +16,17 @@ import { fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('nats-server', 'openssl');
 
-const inTurn = takeTurns('scenarios of the admin commands', ['moves', 'killed node', 'standalone', 'losses']);
+const inTurn = takeTurns('scenarios of the admin commands', [
+  'moves',
+  'killed node',
+  'standalone',
+  'losses',
+  'top and addresses',
+  'stopped gateway',
+]);
 
 const LIMIT_MS = 240_000;
+const POLL_PAUSE_MS = 1_000;
 const ESCAPED_KEY = 'hot\u001b[2J\u0007key';
 const QUICK_SANITY = ['sanity', '--clients', '2', '--increments', '5', '--max-lag-ms', '8000'];
 const folder = temporaryFolder();
@@ -31,6 +40,18 @@ function start(args: string[]) {
   const ended = new Promise<typeof outcome>((resolve) => child.once('close', (code) => resolve({ ...outcome, code })));
   return { child, outcome, ended };
 }
+
+/** Like `eventually`, with a longer pause between attempts, because each one starts a process. */
+const pollCli = (what: string, attempt: () => Promise<void>, limitMs: number): Promise<void> =>
+  eventually(
+    what,
+    () =>
+      attempt().catch(async (error) => {
+        await sleep(POLL_PAUSE_MS);
+        throw error;
+      }),
+    limitMs,
+  );
 
 const jsonLines = (text: string) =>
   text
@@ -75,7 +96,7 @@ describe('against a cluster', () => {
       return raw.run(...words);
     });
   const whenHealthy = () =>
-    eventually(
+    pollCli(
       'the cluster is healthy',
       async () => expect(await json('doctor')).toEqual({ code: 0, health: 'ok', findings: [] }),
       90_000,
@@ -85,11 +106,7 @@ describe('against a cluster', () => {
     'status, nodes, stores and doctor describe a healthy cluster',
     async () => {
       await whenHealthy();
-      await eventually(
-        'the heartbeats count the keys',
-        async () => expect((await json('status')).keys).toBe(100),
-        30_000,
-      );
+      await pollCli('the heartbeats count the keys', async () => expect((await json('status')).keys).toBe(100), 30_000);
       expect(await json('status')).toMatchObject({
         mode: 'cluster',
         leader: 'coordinator-1',
@@ -107,7 +124,7 @@ describe('against a cluster', () => {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('top and addresses', it)(
     'top prints plain frames to a pipe, and keeps the escapes in a key as text',
     async () => {
       const [text, data] = [launch('top', '--interval', '1'), launch('top', '--interval', '1', '--json')];
@@ -134,7 +151,7 @@ describe('against a cluster', () => {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('stopped gateway', it)(
     'events --follow prints each event once, also across the loss of its gateway',
     async () => {
       await redis('STORE', 'CREATE', 'before');
@@ -163,7 +180,7 @@ describe('against a cluster', () => {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('top and addresses', it)(
     'takes the address and the login from a URL, or the port from --port',
     async () => {
       const port = String(cluster.gateways[0].ports.respPort);
@@ -178,7 +195,7 @@ describe('against a cluster', () => {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('stopped gateway', it)(
     'reports wrong credentials, missing rights and a stopped gateway',
     async () => {
       const login = await json('doctor', '--password', 'wrong');
@@ -249,7 +266,7 @@ describe('against a cluster', () => {
       const early = await run(...QUICK_SANITY, '--verify-markers', markers);
       expect(early).toMatchObject({ code: 1, stdout: expect.stringContaining('no storage node has restarted') });
       await cluster.storageNodes[1].kill();
-      await eventually(
+      await pollCli(
         'doctor sees it',
         async () => {
           const { code, stdout } = await run('doctor');
@@ -302,7 +319,7 @@ describe('against a cluster', () => {
       expect(drained).toMatchObject({ code: 0, stdout: 'storage-3 is drained and can be stopped.\n' });
       expect(drained.stderr).toContain('only 2 storage nodes will remain');
       await cluster.storageNodes[2].terminate();
-      await eventually(
+      await pollCli(
         'it has left',
         async () => expect(await node('storage-3')).toMatchObject({ state: 'left', partitions: 0 }),
         30_000,
@@ -324,7 +341,7 @@ describe('against a cluster', () => {
     'doctor distinguishes lost coordinators from a NATS outage',
     async () => {
       const whenFound = (code: string) =>
-        eventually(
+        pollCli(
           code,
           async () => expect((await json('doctor')).findings[0]).toMatchObject({ code, severity: 'critical' }),
           45_000,

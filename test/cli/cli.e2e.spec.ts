@@ -7,8 +7,11 @@ import { NODE_FLAGS, NODE_TUNABLES } from '#libs/server/launcher';
 import { watchForCrashes } from '../support/crashes.js';
 import { ensureBuilt, temporaryFolder } from '../support/hypercache.js';
 import { RawConnection } from '../support/raw-connection.js';
+import { rotated, takeTurns } from '../support/rotation.js';
 import { readText, ROOT } from '../support/source-tree.js';
 import { until } from '../support/until.js';
+
+const inTurn = takeTurns('kills of a started service', ['launcher', 'service']);
 
 const CLI = join(ROOT, 'dist/apps/cli/src/main.js');
 const FREE_PORTS = ['--resp-port', '0', '--http-port', '0', '--admin-port', '0'];
@@ -93,24 +96,31 @@ describe('hypercache', () => {
     ]);
   });
 
-  it.each([
+  const services = [
     ['start', 'standalone'],
     ['gateway', 'gateway'],
     ['storage-node', 'storage-node'],
     ['coordinator', 'coordinator'],
-  ])('%s --help lists the flags of the service', (name, role) => {
-    const { status, stdout } = run(name, '--help');
-    expect(status).toBe(0);
-    expect(stdout).toMatch(new RegExp(`^Usage: hypercache ${name} [^]*role ${role}[^]*--config <file>[^]*--help-all`));
-  });
+  ];
+  it.each(rotated('help texts of services', services, { turns: 4 }))(
+    '%s --help lists the flags of the service',
+    (name, role) => {
+      const { status, stdout } = run(name, '--help');
+      expect(status).toBe(0);
+      expect(stdout).toMatch(
+        new RegExp(`^Usage: hypercache ${name} [^]*role ${role}[^]*--config <file>[^]*--help-all`),
+      );
+    },
+  );
 
-  it.each([[[]], [['start']], [['status']], [['config', 'check']]])('help %j prints the same as --help', (names) => {
+  const topics: [string[]][] = [[[]], [['start']], [['status']], [['config', 'check']]];
+  it.each(rotated('help topics', topics, { turns: 4 }))('help %j prints the same as --help', (names) => {
     const { stdout } = run(...names, '--help');
     expect(stdout).toContain(['Usage: hypercache', ...names].join(' '));
     expect(run('help', ...names)).toMatchObject({ status: 0, stdout, stderr: '' });
   });
 
-  it.each([
+  const misuses: [string[], string][] = [
     [[], 'Usage: hypercache'],
     [['strat'], "hypercache: unknown command 'strat' (Did you mean start?)"],
     [['help', 'strat'], "help: unknown command 'strat'"],
@@ -122,9 +132,14 @@ describe('hypercache', () => {
     [['cluster', '--password=hunter2'], "cluster: unknown option '--password';"],
     [['config'], 'Usage: hypercache config'],
     [['config', 'check', 'a', 'b'], 'too many arguments'],
-  ])('rejects %j with exit code 2', (args, message) => {
-    expect(run(...args)).toMatchObject({ status: 2, stdout: '', stderr: expect.stringContaining(message) });
-  });
+  ];
+  const hasPassword = ([args]: [string[], string]): boolean => args.includes('--password=hunter2');
+  it.each(rotated('usage errors', misuses, { turns: 4, always: hasPassword }))(
+    'rejects %j with exit code 2',
+    (args, message) => {
+      expect(run(...args)).toMatchObject({ status: 2, stdout: '', stderr: expect.stringContaining(message) });
+    },
+  );
 
   it('checks the default configuration file of the working directory', () => {
     const file = join(folder, 'configs/hypercache.yaml');
@@ -196,7 +211,7 @@ describe('hypercache start', () => {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('launcher', it)(
     'stops the service gracefully when the launcher is killed',
     async () => {
       const { child, closed, output } = await start();
@@ -207,7 +222,7 @@ describe('hypercache start', () => {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('service', it)(
     'ends with the signal that killed the service',
     async () => {
       const { servicePid, closed } = await start();

@@ -14,7 +14,7 @@ import { fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('nats-server', 'redis-cli');
 
-const inTurn = takeTurns('small clusters of the launcher', ['leaving node', 'restarts']);
+const inTurn = takeTurns('scenarios of the launcher', ['restarts', 'join', 'failures']);
 
 const KEYS = Array.from({ length: 100 }, (_, index) => `key:${index}`);
 const REQUEST_TIMEOUT_MS = 1_000;
@@ -32,6 +32,11 @@ describe('a cluster of three storage nodes', () => {
   const cluster = new ClusterScript();
   const clients: Redis[] = [];
   const row = (id: string): ProcessRow => cluster.state().processes.find((one) => one.id === id) as ProcessRow;
+  let joins = 0;
+  const joinNode = (): Promise<ClusterScript> => {
+    joins++;
+    return cluster.join(1);
+  };
 
   beforeAll(async () => {
     const sizes = ['--gateways', '2', '--storage', '3'];
@@ -100,7 +105,7 @@ describe('a cluster of three storage nodes', () => {
     expect(await Promise.all(KEYS.map((key) => clients[0].get(key)))).toEqual(KEYS.map(() => 'new'));
   });
 
-  it('restarts a gateway on its ports', async () => {
+  inTurn('failures', it)('restarts a gateway on its ports', async () => {
     const { pid, ports } = row('gateway-2');
     process.kill(pid as number, 'SIGKILL');
     await until('the death is reported', () => /^gateway-2 ended/m.test(cluster.output));
@@ -124,8 +129,8 @@ describe('a cluster of three storage nodes', () => {
     );
   });
 
-  it('adds storage nodes, and removes them again without losing data', async () => {
-    const more = await cluster.join(1);
+  inTurn('join', it)('adds storage nodes, and removes them again without losing data', async () => {
+    const more = await joinNode();
     expect(more.output).toMatch(/^storage-4 is ready \(pid \d+\)/m);
     await eventually('it has a share', async () => {
       const { body } = await rest(row('gateway-1').ports.http, 'GET', 'cluster/ring');
@@ -138,19 +143,19 @@ describe('a cluster of three storage nodes', () => {
     expect(await Promise.all(KEYS.map((key) => clients[0].get(key)))).toEqual(KEYS.map(() => 'new'));
   });
 
-  it('refuses another cluster in its folder', async () => {
+  inTurn('failures', it)('refuses another cluster in its folder', async () => {
     const { code, stderr } = await runClusterScript([...FREE_PORTS, '--data-dir', cluster.folder]);
     expect(code).toBe(1);
     expect(stderr).toContain(`a cluster runs in ${cluster.folder} (process ${cluster.pid})`);
   });
 
   it('stops all processes cleanly, including a node from another terminal, and keeps its files', async () => {
-    const more = await cluster.join(1);
+    const more = await joinNode();
     const pids = cluster.state().processes.map(({ pid }) => pid as number);
     const code = await cluster.stop('SIGINT');
     expect(code === 0 ? 0 : `${code}: ${cluster.output}`).toBe(0);
     expect(await more.ended).toBe(0);
-    expect(cluster.logOf('storage-4').match(/"message":"nothing is left to hand over"/g)).toHaveLength(2);
+    expect(cluster.logOf('storage-4').match(/"message":"nothing is left to hand over"/g)).toHaveLength(joins);
     expect(pids.filter(isAlive)).toEqual([]);
     const { state, processes } = cluster.state();
     expect(state).toBe('stopped');
@@ -159,7 +164,7 @@ describe('a cluster of three storage nodes', () => {
   });
 });
 
-inTurn('leaving node', describe)('a storage node that leaves while no coordinator answers', () => {
+describe('a storage node that leaves while no coordinator answers', () => {
   const cluster = new ClusterScript();
   afterAll(() => cluster.remove());
 
@@ -249,7 +254,7 @@ describe('a cluster that cannot start', () => {
     expect(stderr).toBe('cluster: NATS_SERVER: /nowhere/nats-server is no program that can be run\n');
   });
 
-  it('shows the end of the log of the process that failed', async () => {
+  inTurn('failures', it)('shows the end of the log of the process that failed', async () => {
     const { code, stderr } = await runClusterScript([...FREE_PORTS, '--', '--partitions', '3']);
     expect(code).toBe(1);
     expect(stderr).toContain('ended before it was ready');

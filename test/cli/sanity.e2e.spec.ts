@@ -13,7 +13,7 @@ import { fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('nats-server', 'openssl');
 
-const inTurn = takeTurns('standalone servers for sanity', ['plain', 'TLS']);
+const inTurn = takeTurns('scenarios of sanity', ['plain', 'TLS', 'wrong input', 'killed node']);
 
 let cluster: HyperCacheCluster;
 
@@ -77,7 +77,7 @@ describe('npm run sanity', () => {
     await ask('UNDO');
   });
 
-  it('names a wrong password, address or flag', async () => {
+  inTurn('wrong input', it)('names a wrong password, address or flag', async () => {
     const [{ ports }] = cluster.gateways;
     const address = `127.0.0.1:${ports.respPort}`;
     const wrongPassword = await sanity('--gateways', address, '--password', 'guess');
@@ -94,7 +94,7 @@ describe('npm run sanity', () => {
     });
   });
 
-  it('fails if a storage node is down, and names it', async () => {
+  inTurn('killed node', it)('fails if a storage node is down, and names it', async () => {
     await cluster.storageNodes[1].kill();
     await eventually(
       'the check sees it',

@@ -8,10 +8,13 @@ import { serviceArguments } from '#libs/server/launcher';
 import { ClusterScript, runClusterScript, type ProcessRow } from '../support/cluster-script.js';
 import { watchForCrashes } from '../support/crashes.js';
 import { RawConnection } from '../support/raw-connection.js';
+import { takeTurns } from '../support/rotation.js';
 import { until } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('nats-server');
+
+const inTurn = takeTurns('scenarios on a shared port', ['changes of gateways', 'refusals', 'restart']);
 
 const FREE_PORTS = ['--resp-port', '0', '--http-port', '0', '--nats-port', '0'];
 /** The chance that this many connections all reach the same one of two gateways is 2^-39. */
@@ -99,20 +102,24 @@ describe('two gateways on one port', () => {
     }
   });
 
-  it('keeps serving while a gateway is stopped, and uses it again after its restart', async () => {
-    const before = await connectionsByGateway();
-    expect(before.size).toBe(2);
-    process.kill(row('gateway-2').pid as number, 'SIGTERM');
-    await until('gateway-2 has stopped', () => row('gateway-2').state === 'down');
-    const [survivor, ...others] = (await connectionsByGateway()).keys();
-    expect(others).toEqual([]);
-    for (const connection of before.get(survivor) ?? []) expect(await connection.run('GET', 'greeting')).toBe('hello');
-    cluster.signal('SIGUSR2');
-    await until('gateway-2 is ready', () => row('gateway-2').state === 'ready', 30_000);
-    expect((await connectionsByGateway()).size).toBe(2);
-  });
+  inTurn('changes of gateways', it)(
+    'keeps serving while a gateway is stopped, and uses it again after its restart',
+    async () => {
+      const before = await connectionsByGateway();
+      expect(before.size).toBe(2);
+      process.kill(row('gateway-2').pid as number, 'SIGTERM');
+      await until('gateway-2 has stopped', () => row('gateway-2').state === 'down');
+      const [survivor, ...others] = (await connectionsByGateway()).keys();
+      expect(others).toEqual([]);
+      for (const connection of before.get(survivor) ?? [])
+        expect(await connection.run('GET', 'greeting')).toBe('hello');
+      cluster.signal('SIGUSR2');
+      await until('gateway-2 is ready', () => row('gateway-2').state === 'ready', 30_000);
+      expect((await connectionsByGateway()).size).toBe(2);
+    },
+  );
 
-  it('refuses a gateway without the setting, and another cluster', async () => {
+  inTurn('refusals', it)('refuses a gateway without the setting, and another cluster', async () => {
     const gateway = startGateway();
     expect(await gateway.exitCode).toBe(1);
     expect(gateway.output).toContain(`port ${port()} is in use`);
@@ -120,18 +127,21 @@ describe('two gateways on one port', () => {
     expect(other).toMatchObject({ code: 1, stderr: expect.stringContaining(`port ${port()}`) });
   });
 
-  it('gives no connection to a gateway without a table, which still stops gracefully', async () => {
-    const gateway = startGateway('--reuse-port', 'true', '--cluster', 'absent', '--request-timeout-ms', '100');
-    try {
-      await until('the gateway waits', () => gateway.output.includes('waiting for the cluster table'), 30_000);
-      for (let round = 0; round < 5; round++) expect((await connectionsByGateway()).size).toBe(2);
-    } finally {
-      gateway.child.kill('SIGTERM');
-    }
-    expect(await gateway.exitCode).toBe(0);
-  });
+  inTurn('changes of gateways', it)(
+    'gives no connection to a gateway without a table, which still stops gracefully',
+    async () => {
+      const gateway = startGateway('--reuse-port', 'true', '--cluster', 'absent', '--request-timeout-ms', '100');
+      try {
+        await until('the gateway waits', () => gateway.output.includes('waiting for the cluster table'), 30_000);
+        for (let round = 0; round < 5; round++) expect((await connectionsByGateway()).size).toBe(2);
+      } finally {
+        gateway.child.kill('SIGTERM');
+      }
+      expect(await gateway.exitCode).toBe(0);
+    },
+  );
 
-  it('refuses to restart with fewer storage nodes, and keeps them with --auto', async () => {
+  inTurn('restart', it)('refuses to restart with fewer storage nodes, and keeps them with --auto', async () => {
     expect(await cluster.stop('SIGTERM')).toBe(0);
     const fewer = await runClusterScript([...FREE_PORTS, '--data-dir', cluster.folder, '--storage', '1']);
     expect(fewer).toMatchObject({ code: 1, stderr: expect.stringContaining('has the data of 2 storage nodes') });

@@ -14,7 +14,12 @@ import { queueFailoverCases } from './queue-failover-cases.js';
 
 fileNeeds('nats-server');
 
-const inTurn = takeTurns('kills beside a replicated store', ['every node', 'unreplicated store', 'Upstash']);
+const inTurn = takeTurns('kills beside a replicated store', [
+  'every node',
+  'unreplicated store',
+  'Upstash',
+  'job queue',
+]);
 
 // A build must not count against the time limit of a test.
 ensureBuilt();
@@ -182,7 +187,7 @@ describe('a cluster with three replicas', () => {
     TIMEOUT_MS,
   );
 
-  describe('and gateways with the default deadlines', () => {
+  inTurn('job queue', describe)('and gateways with the default deadlines', () => {
     let gateways: ServiceProcess[];
     beforeAll(async () => {
       const start = (id: string) => cluster.add('gateway', id, DEFAULT_DEADLINE).start();

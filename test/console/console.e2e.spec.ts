@@ -15,6 +15,8 @@ import { fileNeeds } from '../support/prerequisites.js';
 fileNeeds('nats-server', 'chromium');
 
 const inTurn = takeTurns('costly scenarios of the console', ['many changes', 'cluster']);
+// This rotation is also used inside the one above, so their numbers of turns must have no common divisor.
+const inTopic = takeTurns('topics of the console', ['editing', 'browsing', 'administration']);
 
 const LIMIT_MS = 300_000;
 const PASSWORD = 'pässword';
@@ -225,7 +227,7 @@ describe('the console of a standalone server', () => {
     expect(await run('GET large')).toBe('small');
   });
 
-  scenario('edits every type of collection', async () => {
+  inTopic('editing', scenario)('edits every type of collection', async () => {
     const change = async (text: string, action: string, label: string, fields?: Record<string, string>) => {
       await button(action, row('Selected key', text)).click();
       await confirm(label, fields);
@@ -329,7 +331,7 @@ describe('the console of a standalone server', () => {
     await keyRow('doc:2').getByText('4.63 d').waitFor();
   });
 
-  scenario('shows the groups and consumers of a stream', async () => {
+  inTopic('browsing', scenario)('shows the groups and consumers of a stream', async () => {
     for (const id of ['1-1', '1-2', '1-3', '1-4']) await run(`XADD jobs:mail ${id} to ada`);
     for (const group of ['senders', HTML_KEY]) await redis.run('XGROUP', 'CREATE', 'jobs:mail', group, '0');
     await run('XREADGROUP GROUP senders worker-1 COUNT 2 STREAMS jobs:mail >');
@@ -359,7 +361,7 @@ describe('the console of a standalone server', () => {
     await run('DEL cart');
   });
 
-  scenario('edits a JSON document, and refuses invalid text and a changed value', async () => {
+  inTopic('editing', scenario)('edits a JSON document, and refuses invalid text and a changed value', async () => {
     await run('JSON.SET order $ {"id":9223372036854775807,"items":[1,2]}');
     await run('EXPIRE order 3600');
     await showKey('order');
@@ -389,7 +391,7 @@ describe('the console of a standalone server', () => {
     await run('DEL order');
   });
 
-  scenario('searches large collections, in both orders', async () => {
+  inTopic('browsing', scenario)('searches large collections, in both orders', async () => {
     const names = Array.from({ length: 3000 }, (_, index) => (index % 1400 === 7 ? `Rare-${index}` : `n-${index}`));
     await redis.run('RPUSH', 'queue', ...names);
     await redis.run('ZADD', 'ranks', ...names.flatMap((name, index) => [String(index), name]));
@@ -416,23 +418,26 @@ describe('the console of a standalone server', () => {
     await run('DEL queue ranks members');
   });
 
-  scenario('shows field expiries, the settings of a Bloom filter, and the newest stream entry first', async () => {
-    await run('HSETEX codes EX 864000 FIELDS 1 pin 1');
-    await run('BF.RESERVE seen 0.001 5000');
-    for (const year of [2020, 2021]) await run(`XADD log ${Date.UTC(year, 5, 15)}-0 a b`);
-    await showKey('codes');
-    await row('Selected key', 'pin').getByText('10 d').waitFor();
-    await showKey('seen');
-    await row('Selected key', 'Error rate').getByText('0.1 %').waitFor();
-    await row('Selected key', 'Capacity').getByText('5,000').waitFor();
-    await showKey('log');
-    const firstRow = card('Selected key').locator('tbody tr').first();
-    await firstRow.getByText('2021-06-1').waitFor();
-    await screenshot(page, 'stream-times');
-    await button('Oldest first').click();
-    await firstRow.getByText('2020-06-1').waitFor();
-    await run('DEL codes seen log');
-  });
+  inTopic('browsing', scenario)(
+    'shows field expiries, the settings of a Bloom filter, and the newest stream entry first',
+    async () => {
+      await run('HSETEX codes EX 864000 FIELDS 1 pin 1');
+      await run('BF.RESERVE seen 0.001 5000');
+      for (const year of [2020, 2021]) await run(`XADD log ${Date.UTC(year, 5, 15)}-0 a b`);
+      await showKey('codes');
+      await row('Selected key', 'pin').getByText('10 d').waitFor();
+      await showKey('seen');
+      await row('Selected key', 'Error rate').getByText('0.1 %').waitFor();
+      await row('Selected key', 'Capacity').getByText('5,000').waitFor();
+      await showKey('log');
+      const firstRow = card('Selected key').locator('tbody tr').first();
+      await firstRow.getByText('2021-06-1').waitFor();
+      await screenshot(page, 'stream-times');
+      await button('Oldest first').click();
+      await firstRow.getByText('2020-06-1').waitFor();
+      await run('DEL codes seen log');
+    },
+  );
 
   scenario('browses keys as a tree, also by keyboard', async () => {
     await redis.run('MSET', `doc:${HTML_KEY}:a`, '1', Buffer.from('doc:é:b'), '2');
@@ -452,7 +457,7 @@ describe('the console of a standalone server', () => {
     await button('List').click();
   });
 
-  scenario('pages through many keys, and shrinks a page of huge elements', async () => {
+  inTopic('browsing', scenario)('pages through many keys, and shrinks a page of huge elements', async () => {
     await run('SELECT 1');
     await redis.run('MSET', ...Array.from({ length: 250 }, (_, index) => [`many:${index}`, 'v']).flat());
     await redis.run('RPUSH', 'huge', 'a'.repeat(4_000_000), 'b'.repeat(4_000_000));
@@ -478,7 +483,7 @@ describe('the console of a standalone server', () => {
     await page.getByLabel('Database').selectOption('0');
   });
 
-  scenario('creates a key, and restores a pattern after a preview', async () => {
+  inTopic('editing', scenario)('creates a key, and restores a pattern after a preview', async () => {
     const secondMs = Math.ceil(Date.now() / 1000) * 1000;
     await until('the next second', () => Date.now() > secondMs + 1);
     await button('New key').click();
@@ -537,28 +542,31 @@ describe('the console of a standalone server', () => {
     expect(await run('SELECT web')).toMatch(/^-/);
   });
 
-  scenario('draws the memory by prefix, opens a prefix, and deletes one after a preview', async () => {
-    await redis.run('MSET', 'img:big:1', 'x'.repeat(1_100_000), 'img:a*:1', 'v', 'img:a*:2', 'v', 'img:ab:1', 'v');
-    await goTo('Keys');
-    await button('Tree').click();
-    await keyRow('img:').getByText('1.05 MiB').waitFor();
-    await button('List').click();
-    await goTo('Memory');
-    await row('Keys of at least 1 MiB', 'img:big:1').waitFor();
-    expect(await card('Memory by prefix').locator('tbody tr').first().textContent()).toMatch(
-      /^img:[\d.]+ %1\.05 MiB4100 %/,
-    );
-    await screenshot(page, 'memory');
-    await card('Memory by prefix').getByRole('link', { name: 'img:', exact: true }).click();
-    await button('Delete keys', row('Memory by prefix', 'img:a*:')).click();
-    await dialog().getByText('Preview: 2 keys').waitFor();
-    expect(await run('EXISTS img:a*:1')).toBe(1);
-    await confirm('Delete');
-    await row('Memory by prefix', 'img:a*:').waitFor({ state: 'detached' });
-    expect(await run('UNLINK-MATCH img:*')).toBe(2);
-  });
+  inTopic('administration', scenario)(
+    'draws the memory by prefix, opens a prefix, and deletes one after a preview',
+    async () => {
+      await redis.run('MSET', 'img:big:1', 'x'.repeat(1_100_000), 'img:a*:1', 'v', 'img:a*:2', 'v', 'img:ab:1', 'v');
+      await goTo('Keys');
+      await button('Tree').click();
+      await keyRow('img:').getByText('1.05 MiB').waitFor();
+      await button('List').click();
+      await goTo('Memory');
+      await row('Keys of at least 1 MiB', 'img:big:1').waitFor();
+      expect(await card('Memory by prefix').locator('tbody tr').first().textContent()).toMatch(
+        /^img:[\d.]+ %1\.05 MiB4100 %/,
+      );
+      await screenshot(page, 'memory');
+      await card('Memory by prefix').getByRole('link', { name: 'img:', exact: true }).click();
+      await button('Delete keys', row('Memory by prefix', 'img:a*:')).click();
+      await dialog().getByText('Preview: 2 keys').waitFor();
+      expect(await run('EXISTS img:a*:1')).toBe(1);
+      await confirm('Delete');
+      await row('Memory by prefix', 'img:a*:').waitFor({ state: 'detached' });
+      expect(await run('UNLINK-MATCH img:*')).toBe(2);
+    },
+  );
 
-  scenario('lists the search indexes and runs a query', async () => {
+  inTopic('browsing', scenario)('lists the search indexes and runs a query', async () => {
     await run('FT.CREATE items PREFIX 1 item: SCHEMA name TEXT');
     await redis.run('HSET', 'item:1', 'name', 'Green teas', HTML_KEY, HTML_VALUE);
     await goTo('Search');
@@ -659,43 +667,49 @@ describe('the console of a standalone server', () => {
     expect(entries.map((entry) => entry[3].join(' '))).toEqual(['SLOWLOG RESET']);
   });
 
-  scenario('shows a restricted user only what it may use, and runs its commands with its rights', async () => {
-    await run('STORE CREATE shop');
-    await run(
-      'ACL SETUSER app on >secret store=default ~doc:* +@read +set -@dangerous -history -history-scan -store -hstats -memory',
-    );
-    await goTo('Overview');
-    await button('Log out default').click();
-    await run('ACL LOG RESET');
-    await logIn('app', 'secret');
-    await card('Keys').getByText('4 keys on this page').waitFor();
-    await page.reload();
-    await card('Keys').getByRole('link', { name: 'doc:1' }).click();
-    await card('Selected key').locator('pre').waitFor();
-    await keyRow('doc:2').getByText('hash').waitFor();
-    expect(await page.getByRole('navigation').getByRole('link').allTextContents()).toEqual([
-      'Keys',
-      'Search',
-      'Command line',
-    ]);
-    expect(await page.getByLabel('Store').locator('option').allTextContents()).toEqual(['default']);
-    expect(await page.getByRole('alert').or(button('Restore keys')).or(card('History')).count()).toBe(0);
-    expect(await run('ACL LOG')).toEqual([]);
-    await screenshot(page, 'restricted');
-    await goTo('Command line');
-    await commandInput().fill('hse');
-    await commandInput().fill('hset');
-    await page.getByRole('note').getByText('not allowed for your user').waitFor();
-    expect(await page.getByRole('listbox').count()).toBe(0);
-    expect(await enter('SET doc:9 mine')).toBe('OK');
-    for (const line of ['GET user:1', 'DEL doc:9', 'SELECT shop'])
-      expect(await enter(line)).toMatch(/^\(error\) NOPERM/);
-    expect(await enter('FLUSHALL')).toContain('no permissions');
-    await button('Log out app').click();
-    await logIn('default', PASSWORD);
-    await commandInput().press('ArrowUp');
-    expect([await commandInput().inputValue(), await page.getByRole('log').locator('> div').count()]).toEqual(['', 0]);
-  });
+  inTopic('administration', scenario)(
+    'shows a restricted user only what it may use, and runs its commands with its rights',
+    async () => {
+      await run('STORE CREATE shop');
+      await run(
+        'ACL SETUSER app on >secret store=default ~doc:* +@read +set -@dangerous -history -history-scan -store -hstats -memory',
+      );
+      await goTo('Overview');
+      await button('Log out default').click();
+      await run('ACL LOG RESET');
+      await logIn('app', 'secret');
+      await card('Keys').getByText('4 keys on this page').waitFor();
+      await page.reload();
+      await card('Keys').getByRole('link', { name: 'doc:1' }).click();
+      await card('Selected key').locator('pre').waitFor();
+      await keyRow('doc:2').getByText('hash').waitFor();
+      expect(await page.getByRole('navigation').getByRole('link').allTextContents()).toEqual([
+        'Keys',
+        'Search',
+        'Command line',
+      ]);
+      expect(await page.getByLabel('Store').locator('option').allTextContents()).toEqual(['default']);
+      expect(await page.getByRole('alert').or(button('Restore keys')).or(card('History')).count()).toBe(0);
+      expect(await run('ACL LOG')).toEqual([]);
+      await screenshot(page, 'restricted');
+      await goTo('Command line');
+      await commandInput().fill('hse');
+      await commandInput().fill('hset');
+      await page.getByRole('note').getByText('not allowed for your user').waitFor();
+      expect(await page.getByRole('listbox').count()).toBe(0);
+      expect(await enter('SET doc:9 mine')).toBe('OK');
+      for (const line of ['GET user:1', 'DEL doc:9', 'SELECT shop'])
+        expect(await enter(line)).toMatch(/^\(error\) NOPERM/);
+      expect(await enter('FLUSHALL')).toContain('no permissions');
+      await button('Log out app').click();
+      await logIn('default', PASSWORD);
+      await commandInput().press('ArrowUp');
+      expect([await commandInput().inputValue(), await page.getByRole('log').locator('> div').count()]).toEqual([
+        '',
+        0,
+      ]);
+    },
+  );
 
   scenario('lists slow requests and hot keys as text, with links to traces', async () => {
     await run('CONFIG SET slowlog-log-slower-than 0');
@@ -849,101 +863,112 @@ inTurn('cluster', describe)('the console of a cluster', () => {
     expect(entries.map((entry) => entry[3].join(' '))).toEqual(['SLOWLOG RESET']);
   });
 
-  scenario('finds who deleted keys, and undoes their changes without losing later writes', async () => {
-    const values = () => run('MGET user:1 user:2 user:3 user:4 price junk');
-    await goTo('Changes');
-    await page.getByText('This store keeps no history.').waitFor();
-    await run('STORE ALTER default HISTORY 1h');
-    const hasBegun = async () => /history_since_ms,[1-9]/.test(String(await run('STORE INFO default')));
-    await until('every partition has a history', hasBegun, 60_000);
-    await run('MSET user:1 Ada user:2 Bob user:3 Cy price 10');
-    await run('ACL SETUSER intern on >secret ~* +@all');
-    const intern = await RawConnection.open(cluster.gateways[0].ports.respPort);
-    for (const line of ['AUTH intern secret', 'CLIENT SETNAME <b>job</b>', 'UNLINK-MATCH user:*', 'INCR price'])
-      await intern.run(...line.split(' '));
-    await intern.run('MSET', 'junk', '1', HTML_KEY, '1');
-    intern.close();
-    await run('MSET user:2 Again user:4 New');
-    const damaged = [null, 'Again', null, 'New', '11', '1'];
+  inTopic('editing', scenario)(
+    'finds who deleted keys, and undoes their changes without losing later writes',
+    async () => {
+      const values = () => run('MGET user:1 user:2 user:3 user:4 price junk');
+      await goTo('Changes');
+      await page.getByText('This store keeps no history.').waitFor();
+      await run('STORE ALTER default HISTORY 1h');
+      const hasBegun = async () => /history_since_ms,[1-9]/.test(String(await run('STORE INFO default')));
+      await until('every partition has a history', hasBegun, 60_000);
+      await run('MSET user:1 Ada user:2 Bob user:3 Cy price 10');
+      await run('ACL SETUSER intern on >secret ~* +@all');
+      const intern = await RawConnection.open(cluster.gateways[0].ports.respPort);
+      for (const line of ['AUTH intern secret', 'CLIENT SETNAME <b>job</b>', 'UNLINK-MATCH user:*', 'INCR price'])
+        await intern.run(...line.split(' '));
+      await intern.run('MSET', 'junk', '1', HTML_KEY, '1');
+      intern.close();
+      await run('MSET user:2 Again user:4 New');
+      const damaged = [null, 'Again', null, 'New', '11', '1'];
 
-    await page.getByLabel('Pattern').fill('user:*');
-    await button('Search').click();
-    await page.getByText('8 changes, newest first.').waitFor();
-    const causes = await card('Changes').locator('tbody td:nth-child(3)').allTextContents();
-    expect(causes.join(' ')).toBe('set set deleted deleted deleted set set set');
-    const deletion = row('Changes', 'user:1').filter({ hasText: 'deleted' });
-    expect((await deletion.getByRole('cell').allTextContents()).slice(3)).toEqual([
-      'UNLINK-MATCH',
-      'intern',
-      expect.stringMatching(/^127\.0\.0\.1:\d+$/),
-      '<b>job</b>',
-    ]);
-    await screenshot(page, 'changes');
-    await deletion.getByRole('link', { name: 'intern' }).click();
-    await page.getByText('6 changes, newest first.').waitFor();
-    await row('Changes', 'price').getByText('INCR').waitFor();
+      await page.getByLabel('Pattern').fill('user:*');
+      await button('Search').click();
+      await page.getByText('8 changes, newest first.').waitFor();
+      const causes = await card('Changes').locator('tbody td:nth-child(3)').allTextContents();
+      expect(causes.join(' ')).toBe('set set deleted deleted deleted set set set');
+      const deletion = row('Changes', 'user:1').filter({ hasText: 'deleted' });
+      expect((await deletion.getByRole('cell').allTextContents()).slice(3)).toEqual([
+        'UNLINK-MATCH',
+        'intern',
+        expect.stringMatching(/^127\.0\.0\.1:\d+$/),
+        '<b>job</b>',
+      ]);
+      await screenshot(page, 'changes');
+      await deletion.getByRole('link', { name: 'intern' }).click();
+      await page.getByText('6 changes, newest first.').waitFor();
+      await row('Changes', 'price').getByText('INCR').waitFor();
 
-    await row('By author and command', 'UNLINK-MATCH').getByRole('cell', { name: '3', exact: true }).waitFor();
-    await card('By author and command').getByRole('link', { name: 'MSET' }).click();
-    await page.getByText('2 changes, newest first.').waitFor();
-    expect(await button('Undo').isDisabled()).toBe(true);
-    await page.getByRole('link', { name: 'Show all commands' }).click();
-    await page.getByText('6 changes, newest first.').waitFor();
+      await row('By author and command', 'UNLINK-MATCH').getByRole('cell', { name: '3', exact: true }).waitFor();
+      await card('By author and command').getByRole('link', { name: 'MSET' }).click();
+      await page.getByText('2 changes, newest first.').waitFor();
+      expect(await button('Undo').isDisabled()).toBe(true);
+      await page.getByRole('link', { name: 'Show all commands' }).click();
+      await page.getByText('6 changes, newest first.').waitFor();
 
-    // This request is never answered, so the preview is cancelled while it loads.
-    await page.route(/\/undo/, () => undefined, { times: 1 });
-    await Promise.all([page.waitForRequest(/\/undo/), button('Undo').click()]);
-    expect(await button('Undo', dialog()).isDisabled()).toBe(true);
-    await confirm('Cancel');
-    const preview = async (): Promise<void> => {
+      // This request is never answered, so the preview is cancelled while it loads.
+      await page.route(/\/undo/, () => undefined, { times: 1 });
+      await Promise.all([page.waitForRequest(/\/undo/), button('Undo').click()]);
+      expect(await button('Undo', dialog()).isDisabled()).toBe(true);
+      await confirm('Cancel');
+      const preview = async (): Promise<void> => {
+        await button('Undo').click();
+        await dialog().getByText('3 set, 2 deleted, 0 unchanged, 0 skipped, 1 conflict.').waitFor();
+      };
+      await preview();
+      expect(await namesIn('To be set')).toEqual(['price', 'user:1', 'user:3']);
+      expect(await namesIn('To be deleted')).toEqual([HTML_KEY, 'junk']);
+      expect(await namesIn('Left alone because of a later change')).toEqual(['user:2']);
+      expect(await page.locator('main img, main b').count()).toBe(0);
+      await screenshot(page, 'undo');
+      await confirm('Cancel');
+      expect(await values()).toEqual(damaged);
+
+      await preview();
+      // A change after the preview is not undone, even if it is by the same user.
+      for (const line of ['AUTH intern secret', 'SET late 1', 'AUTH default any']) await run(line);
+      await confirm('Undo');
+      await card('Undone').getByText('3 set, 2 deleted').waitFor();
+      expect(await values()).toEqual(['Ada', 'Again', 'Cy', 'New', '10', null]);
+      expect(await run('GET late')).toBe('1');
+      await screenshot(page, 'undone');
+      await row('Changes', 'user:1').getByRole('link', { name: 'user:1' }).click();
+      await row('History', 'UNDO').waitFor();
+      await screenshot(page, 'key-authors');
+      await row('History', 'deleted').getByRole('link', { name: '<b>job</b>' }).click();
+      await page.getByText('6 changes, newest first.').waitFor();
+
+      for (const line of [
+        'AUTH intern secret',
+        'MULTI',
+        'SET t1 1',
+        'SET t2 1',
+        'EXEC',
+        'AUTH default any',
+        'SET t2 2',
+      ])
+        await run(line);
+      await page.evaluate(`location.hash = '#/changes?store=default&user=intern&match=t*'`);
+      await page.getByText('2 changes, newest first.').waitFor();
+      const json = { code: 'INVALID_REQUEST', detail: 'UNDO with WHOLE or FORCE needs feature level 7' };
+      await page.route(/\/undo/, (route) => route.fulfill({ status: 400, json }), { times: 1 });
       await button('Undo').click();
-      await dialog().getByText('3 set, 2 deleted, 0 unchanged, 0 skipped, 1 conflict.').waitFor();
-    };
-    await preview();
-    expect(await namesIn('To be set')).toEqual(['price', 'user:1', 'user:3']);
-    expect(await namesIn('To be deleted')).toEqual([HTML_KEY, 'junk']);
-    expect(await namesIn('Left alone because of a later change')).toEqual(['user:2']);
-    expect(await page.locator('main img, main b').count()).toBe(0);
-    await screenshot(page, 'undo');
-    await confirm('Cancel');
-    expect(await values()).toEqual(damaged);
+      await dialog()
+        .getByText(/0 set, 1 deleted.*undone one by one/)
+        .waitFor();
+      await confirm('Cancel');
+      await button('Undo').click();
+      await dialog().getByText('0 set, 0 deleted').waitFor();
+      expect(await namesIn('Group 1 is kept: a key has a later change')).toEqual(['t1', 't2']);
+      await dialog().getByLabel('Force').check();
+      await dialog().getByText('0 set, 2 deleted').waitFor();
+      await confirm('Undo');
+      expect(await run('EXISTS t1 t2')).toBe(0);
+      await run('STORE ALTER default HISTORY OFF');
+    },
+  );
 
-    await preview();
-    // A change after the preview is not undone, even if it is by the same user.
-    for (const line of ['AUTH intern secret', 'SET late 1', 'AUTH default any']) await run(line);
-    await confirm('Undo');
-    await card('Undone').getByText('3 set, 2 deleted').waitFor();
-    expect(await values()).toEqual(['Ada', 'Again', 'Cy', 'New', '10', null]);
-    expect(await run('GET late')).toBe('1');
-    await screenshot(page, 'undone');
-    await row('Changes', 'user:1').getByRole('link', { name: 'user:1' }).click();
-    await row('History', 'UNDO').waitFor();
-    await screenshot(page, 'key-authors');
-    await row('History', 'deleted').getByRole('link', { name: '<b>job</b>' }).click();
-    await page.getByText('6 changes, newest first.').waitFor();
-
-    for (const line of ['AUTH intern secret', 'MULTI', 'SET t1 1', 'SET t2 1', 'EXEC', 'AUTH default any', 'SET t2 2'])
-      await run(line);
-    await page.evaluate(`location.hash = '#/changes?store=default&user=intern&match=t*'`);
-    await page.getByText('2 changes, newest first.').waitFor();
-    const json = { code: 'INVALID_REQUEST', detail: 'UNDO with WHOLE or FORCE needs feature level 7' };
-    await page.route(/\/undo/, (route) => route.fulfill({ status: 400, json }), { times: 1 });
-    await button('Undo').click();
-    await dialog()
-      .getByText(/0 set, 1 deleted.*undone one by one/)
-      .waitFor();
-    await confirm('Cancel');
-    await button('Undo').click();
-    await dialog().getByText('0 set, 0 deleted').waitFor();
-    expect(await namesIn('Group 1 is kept: a key has a later change')).toEqual(['t1', 't2']);
-    await dialog().getByLabel('Force').check();
-    await dialog().getByText('0 set, 2 deleted').waitFor();
-    await confirm('Undo');
-    expect(await run('EXISTS t1 t2')).toBe(0);
-    await run('STORE ALTER default HISTORY OFF');
-  });
-
-  scenario('says what a history has lost, and lists the changes since then', async () => {
+  inTopic('browsing', scenario)('says what a history has lost, and lists the changes since then', async () => {
     const untilSet = (field: string) =>
       until(field, async () => new RegExp(`${field},[1-9]`).test(String(await run('STORE INFO outgrown'))), 60_000);
     const open = (name: string) => page.evaluate(`location.hash = '#/${name}?store=outgrown'`);
@@ -974,7 +999,7 @@ inTurn('cluster', describe)('the console of a cluster', () => {
     }
   });
 
-  scenario('drains a node after asking, and shows the moves', async () => {
+  inTopic('administration', scenario)('drains a node after asking, and shows the moves', async () => {
     for (let i = 0; i < 1000; i++) redis.send('SET', `key:${i}`, 'x'.repeat(2000));
     await redis.replies(1000, LIMIT_MS);
     await goTo('Overview');
@@ -994,7 +1019,7 @@ inTurn('cluster', describe)('the console of a cluster', () => {
     await row('Nodes', 'storage-3').getByText('up', { exact: true }).waitFor();
   });
 
-  scenario('shows a killed node as down, and lists the event', async () => {
+  inTopic('administration', scenario)('shows a killed node as down, and lists the event', async () => {
     await row('Nodes', 'storage-2').getByText('up', { exact: true }).waitFor();
     await cluster.storageNodes[1].kill();
     await row('Nodes', 'storage-2').getByText('down', { exact: true }).waitFor();

@@ -17,7 +17,7 @@ import { fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('helm', 'nats-server', 'openssl');
 
-const inTurn = takeTurns('runs of the scale-down job', ['refusals', 'removal']);
+const inTurn = takeTurns('runs of the scale-down job', ['node down', 'refusals', 'removal']);
 
 const KEYS = Array.from({ length: 2_000 }, (_, index) => `key:${index}`);
 const STORES = ['default', 'single'];
@@ -177,7 +177,7 @@ describe('scaling the chart down', () => {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('node down', it)(
     'leaves a node its replicas after SIGTERM, as a restart needs',
     async () => {
       expect(await storage[4].terminate()).toEqual({ code: 0, signal: null });
@@ -187,7 +187,7 @@ describe('scaling the chart down', () => {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('node down', it)(
     'drains nothing in an upgrade that removes no node, even while one is down',
     async () => {
       expect(await runJob(5)).toMatchObject(outcome(0, 'no storage node is being removed'));
@@ -195,7 +195,7 @@ describe('scaling the chart down', () => {
     LIMIT_MS,
   );
 
-  inTurn('refusals', it)(
+  inTurn('node down', it)(
     'fails while a surplus node is down with replicas, and cancels its drains',
     async () => {
       expect(await runJob(3, { scaleDown: { timeoutSeconds: 2 } })).toMatchObject(outcome(1, 'not finished after 2 s'));
@@ -206,7 +206,7 @@ describe('scaling the chart down', () => {
     LIMIT_MS,
   );
 
-  it(
+  inTurn('node down', it)(
     'cancels its drains when it is stopped',
     async () => {
       const job = await startJob(3);

@@ -14,7 +14,7 @@ import { eventually } from '../support/until.js';
 
 fileNeeds('nats-server');
 
-const inTurn = takeTurns('clusters with a durable store', ['growth', 'little memory']);
+const inTurn = takeTurns('turns of the growing cluster', ['growth', 'rest']);
 
 // A build must not count against the time limit of a test.
 ensureBuilt();
@@ -134,7 +134,7 @@ inTurn('growth', describe)('a durable store in a cluster that grows from one sto
   });
 });
 
-inTurn('little memory', describe)('a launcher cluster that restarts with too little memory', () => {
+describe('a launcher cluster that restarts with too little memory', () => {
   const FREE_PORTS = ['--resp-port', '0', '--http-port', '0', '--nats-port', '0'];
   const VALUE = 'x'.repeat(50_000);
   const KEYS = Array.from({ length: 400 }, (_, i) => `key${i}`);

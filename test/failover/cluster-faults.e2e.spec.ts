@@ -12,7 +12,13 @@ import { fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('nats-server');
 
-const inTurn = takeTurns('faults of single processes', ['storage node', 'gateway and coordinator', 'join']);
+const inTurn = takeTurns('faults of single processes', [
+  'storage node',
+  'gateway and coordinator',
+  'join',
+  'NATS',
+  'requests in flight',
+]);
 
 /** No deadline is extended here, so this must outlast a stall of the machine. */
 const REQUEST_TIMEOUT_MS = 6_000;
@@ -131,7 +137,7 @@ inTurn('gateway and coordinator', describe)('a coordinator that is killed', () =
   });
 });
 
-describe('a nats-server that is stopped', () => {
+inTurn('NATS', describe)('a nats-server that is stopped', () => {
   it('makes requests fail with CLUSTERDOWN, not with TIMEOUT, and the cluster recovers when it is back', async () => {
     await withRaw(port(), async (raw) => {
       await cluster.nats.stop('SIGTERM');
@@ -186,31 +192,34 @@ inTurn('join', describe)('a storage node that joins', () => {
 });
 
 describe('SIGTERM', () => {
-  it('makes a gateway become unready, answer the requests in flight and exit with 0', async () => {
-    const gateway = cluster.add('gateway', 'gateway-3');
-    await gateway.start();
-    const raw = await RawConnection.open(gateway.ports.respPort);
-    const keys = KEYS.slice(0, 40);
-    expect(new Set(await pipelined(raw, keys.map((key) => ['SET', key, 'before'])))).toEqual(new Set(['OK'])); // oxfmt-ignore
-    const frozen = cluster.storageNodes[0];
-    frozen.signal('SIGSTOP');
-    raw.write(Buffer.concat(keys.map((key) => encoded(['APPEND', key, '!']))));
-    const observer = await RawConnection.open(gateway.ports.respPort);
-    await until('operations are in flight', async () => {
-      const info = String(await observer.run('INFO', 'hypercache'));
-      return Number(/operations_in_flight:(\d+)/.exec(info)?.[1]) > 0;
-    });
-    observer.close();
-    gateway.signal('SIGTERM');
-    await until('the gateway is not ready', async () => (await gateway.admin('/readyz')).status === 503);
-    frozen.signal('SIGCONT');
-    const replies: Printable[] = [];
-    for (let i = 0; i < keys.length; i++) replies.push(await raw.next());
-    expect(new Set(replies)).toEqual(new Set([7]));
-    expect(await raw.untilEnd()).toBe('');
-    raw.close();
-    expect(await gateway.whenExited()).toEqual({ code: 0, signal: null });
-  });
+  inTurn('requests in flight', it)(
+    'makes a gateway become unready, answer the requests in flight and exit with 0',
+    async () => {
+      const gateway = cluster.add('gateway', 'gateway-3');
+      await gateway.start();
+      const raw = await RawConnection.open(gateway.ports.respPort);
+      const keys = KEYS.slice(0, 40);
+      expect(new Set(await pipelined(raw, keys.map((key) => ['SET', key, 'before'])))).toEqual(new Set(['OK'])); // oxfmt-ignore
+      const frozen = cluster.storageNodes[0];
+      frozen.signal('SIGSTOP');
+      raw.write(Buffer.concat(keys.map((key) => encoded(['APPEND', key, '!']))));
+      const observer = await RawConnection.open(gateway.ports.respPort);
+      await until('operations are in flight', async () => {
+        const info = String(await observer.run('INFO', 'hypercache'));
+        return Number(/operations_in_flight:(\d+)/.exec(info)?.[1]) > 0;
+      });
+      observer.close();
+      gateway.signal('SIGTERM');
+      await until('the gateway is not ready', async () => (await gateway.admin('/readyz')).status === 503);
+      frozen.signal('SIGCONT');
+      const replies: Printable[] = [];
+      for (let i = 0; i < keys.length; i++) replies.push(await raw.next());
+      expect(new Set(replies)).toEqual(new Set([7]));
+      expect(await raw.untilEnd()).toBe('');
+      raw.close();
+      expect(await gateway.whenExited()).toEqual({ code: 0, signal: null });
+    },
+  );
 
   it('makes a busy gateway answer every command that it executes', async () => {
     const [gateway] = cluster.gateways;

@@ -11,13 +11,12 @@ import { explorationSize } from '../support/long-run.js';
 import { migrationServers, timed } from '../support/migration-servers.js';
 import { dumpKeys, MixedLoad } from '../support/mixed-load.js';
 import { describeWith, fileNeeds, findProgram } from '../support/prerequisites.js';
-import { takeTurns } from '../support/rotation.js';
+import { rotated, takeTurns } from '../support/rotation.js';
 import { until } from '../support/until.js';
 
 fileNeeds('nats-server', 'redis-server', 'openssl');
 
-const RESHARDING = ['redis-server-8', 'valkey-server'];
-const inTurn = takeTurns('imports under a mixed load', ['Valkey', 'Redis Cluster', 'append-only files', ...RESHARDING]);
+const inTurn = takeTurns('imports under a mixed load', ['Valkey', 'Redis Cluster', 'append-only files']);
 
 const servers = migrationServers();
 const { folder, cleanups, start, succeed, clientOf, background, standalone, cluster } = servers;
@@ -226,8 +225,8 @@ async function moveAtomically(program: string, slot: number, from: ClusterNode, 
   await until('the slot has left', async () => (await from.client.cluster('COUNTKEYSINSLOT', slot)) === 0, WAIT_MS);
 }
 
-for (const program of RESHARDING) {
-  inTurn(program, describeWith)([program], `a cluster of ${program}`, () => {
+for (const program of rotated('resharded clusters', ['redis-server-8', 'valkey-server'], { turns: 2 })) {
+  describeWith([program], `a cluster of ${program}`, () => {
     timed('is followed through a resharding under a load, and its files are imported together', async () => {
       const nodes = await startRedisCluster(program, 2, 1, '--appendonly', 'yes');
       const [first, second, added] = nodes;
