@@ -11,6 +11,18 @@ export interface ErrorClass {
 const UNKNOWN = new Set<ErrorCode>(['TIMEOUT', 'PARTLY_EXECUTED', 'NO_REPLICAS', 'LOG_FAILED', 'INTERNAL']);
 const TRANSIENT = new Set<ErrorCode>(['CLUSTER_DOWN', 'COPIES_AWAY', 'NO_REPLICAS']);
 const TRANSIENT_PREFIXES = new Set(['TRYAGAIN', 'TIMEOUT', 'BUSY']);
+/** Redis sends these while it loads its data, or has lost its primary. */
+const REDIS_PREFIXES = ['LOADING', 'MASTERDOWN'];
+const RETRIED_PREFIXES = new Set([
+  ...TRANSIENT_PREFIXES,
+  ...Array.from(TRANSIENT, (code) => ERRORS[code].prefix),
+  ...REDIS_PREFIXES,
+]);
+
+/** Whether a later attempt may not get this error line from HyperCache or Redis. The command may have been executed. */
+export function isTransientError(line: string): boolean {
+  return RETRIED_PREFIXES.has(line.split(' ', 1)[0]);
+}
 
 export function classifyError(code: ErrorCode | undefined): ErrorClass {
   if (code === undefined) return { outcome: 'final', isTransient: false };

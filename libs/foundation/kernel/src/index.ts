@@ -69,5 +69,5 @@ export {
   viewedBytes,
   viewFor,
 } from './view-copy.js';
-export { classifyError, type ErrorClass } from './error-class.js';
+export { classifyError, isTransientError, type ErrorClass } from './error-class.js';
 export { allTasks, startTask, type Task, TaskLock, waitFor } from './task.js';

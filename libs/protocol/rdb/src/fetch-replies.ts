@@ -1,5 +1,5 @@
 /** The protocol between a fetch and the code that talks to the server, and access to replies in RESP2 or RESP3. */
-import { latin1Text } from '#libs/foundation/kernel';
+import { isTransientError, latin1Text } from '#libs/foundation/kernel';
 import { RespError, type RespValue, RespVerbatim } from '#libs/protocol/resp';
 
 export type Words = readonly (string | Uint8Array)[];
@@ -19,19 +19,9 @@ export class FetchError extends Error {
   }
 }
 
-const TRANSIENT_CODES: ReadonlySet<string> = new Set([
-  'TIMEOUT',
-  'TRYAGAIN',
-  'CLUSTERDOWN',
-  'BUSY',
-  'NOREPLICAS',
-  'LOADING',
-  'MASTERDOWN',
-]);
-
 /** Whether the reply is an error that a later attempt may not get. The command may have been executed. */
 export function isTransient(reply: RespValue): boolean {
-  return reply instanceof RespError && TRANSIENT_CODES.has(reply.code);
+  return reply instanceof RespError && isTransientError(reply.message);
 }
 
 export function listOf(reply: RespValue | undefined): readonly RespValue[] {
