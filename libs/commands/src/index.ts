@@ -36,7 +36,7 @@ export { CutPositions } from './backup/cut-positions.js';
 export { type Replay, replayOf } from './backup/replay-change.js';
 export { isStreamGroup } from './backup/replay-stream.js';
 export { MAX_WANTED_KEYS, wantedKeyText } from './backup/wanted-keys.js';
-export type { CutOutcome, Cuts, WantedKey } from './context/cuts.js';
+export type { Cuts, TakenCut, WantedKey } from './context/cuts.js';
 export type { CheckpointAnswer, Checkpoints } from './context/checkpoints.js';
 export type { Collection, CollectionType, Element, Mutation } from './context/collections.js';
 export { DEFAULT_ENCODING_THRESHOLDS, type EncodingThresholds } from './context/encoding-thresholds.js';
@@ -74,7 +74,7 @@ export { commandSyntax, renderCommandReference, spokenName } from './table/comma
 export { CommandTable } from './table/command-table.js';
 export { type CoordinatorsState, coordinatorsState, isGoneUnnoticed } from './cluster/coordinators-state.js';
 export { consistency, levelArgument, unknownLevelText } from './connection/consistency.js';
-export type { ClientTransaction, TransactionControl } from './context/client-transaction.js';
+export type { ClientTransaction } from './context/client-transaction.js';
 export { exec } from './transaction/exec.js';
 export { multi } from './transaction/multi.js';
 export {
@@ -92,37 +92,39 @@ export { hcTx } from './transaction/hc-tx.js';
 export { explain } from './connection/explain.js';
 export { traceparent } from './connection/traceparent.js';
 export { defineContainerCommand, defineGatewayCommand, defineStorageCommand } from './table/define-command.js';
+export type { ClientBuffers, ClientSession, ClientWait, SyncOptions } from './context/client-session.js';
 export type {
-  ClientSession,
-  SyncOptions,
-  ClientBuffers,
-  ClientWait,
   AbsentMember,
   AnnouncedShard,
-  PortShard,
-  EmulatedRole,
+  BusyNode,
   ClusterNodeView,
-  MemberView,
-  NodeReport,
   ClusterView,
   CoverageView,
-  CommandDirectory,
+  EmulatedRole,
   EventsOutcome,
+  HealthView,
+  LeaderlessView,
+  LeaderView,
+  MemberView,
+  MoveView,
+  NodeReport,
+  PortShard,
+  RepairView,
+} from './context/cluster-view.js';
+export type {
+  CommandDirectory,
   GatewayContext,
   KnownUser,
-  LeaderlessView,
-  BusyNode,
-  HealthView,
-  LeaderView,
-  MoveView,
-  RepairView,
   RuntimeSettings,
-  NearFilterFigures,
   SettingsPlan,
-  ShutdownOptions,
-  SyncedLogs,
-  ServerInfo,
 } from './context/gateway-context.js';
+export type {
+  GatewayServices,
+  NearFilterFigures,
+  ServerInfo,
+  ServiceName,
+  SyncedLogs,
+} from './context/gateway-services.js';
 export type { KeyMigration, MigrationOutcome } from './context/key-migration.js';
 export type { ClientTracking, TrackingOptions } from './context/client-tracking.js';
 export type * from './diagnostics/diagnostics.js';
@@ -196,11 +198,14 @@ export { hcNodestats } from './hypercache/hc-nodestats.js';
 export { parseScanCursor, type ScanCursor, scanCursorText, scanTagOf } from './generic/scan-cursor.js';
 export { DEFAULT_SCAN_COUNT } from './generic/scan.js';
 export {
+  accepted,
   CONNECTION_CLOSED,
   type Conversation,
   inParallel,
   Procedure,
   type ProcedureCaller,
+  type ProcedureScope,
+  RETRY_DELAY_MS,
   settled,
   type WriteReply,
 } from './context/procedure.js';

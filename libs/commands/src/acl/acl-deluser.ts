@@ -3,7 +3,7 @@ import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
 import { argumentText } from '../arguments/request.js';
-import { replyToChange } from '../store/change-reply.js';
+import { changeCluster } from '../store/change-reply.js';
 
 /**
  * ACL DELUSER name…: returns the number of removed users, once no gateway that is connected to the cluster accepts
@@ -38,8 +38,5 @@ function run(context: GatewayContext): void {
   const names = [...asked].filter((name) => userFault(newUser(name)) === undefined);
   if (names.length === 0) return reply.integer(0);
   const changes = names.map((name) => ({ type: 'RemoveUser', name }) as const);
-  context.changeCluster(changes, (later, outcome) => {
-    if (outcome.ok) later.integer(known.length);
-    else replyToChange(later, outcome);
-  });
+  changeCluster(context, changes, (later) => later.integer(known.length));
 }

@@ -3,7 +3,7 @@ import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
 import { argumentText, MAX_TEXT_BYTES } from '../arguments/request.js';
-import { replyToChange } from '../store/change-reply.js';
+import { changeCluster } from '../store/change-reply.js';
 import { MAX_RULES } from './read-rules.js';
 import { userChange } from './user-change.js';
 
@@ -39,5 +39,5 @@ function run(context: GatewayContext): void {
   }
   const change = userChange(context, name, words);
   if ('fault' in change) return void failWith(context, `ERR ${change.fault}`);
-  context.changeCluster([change], replyToChange);
+  changeCluster(context, [change]);
 }

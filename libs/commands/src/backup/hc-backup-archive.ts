@@ -3,7 +3,7 @@ import { ARCHIVE_PATH, archiveReportOf, archiveReportText, FEATURES, isUsed } fr
 import { integerArgument } from '../arguments/number-arguments.js';
 import { argumentIs } from '../arguments/request.js';
 import type { GatewayContext } from '../context/gateway-context.js';
-import { replyToChange } from '../store/change-reply.js';
+import { changeCluster } from '../store/change-reply.js';
 import { replyFields } from '../store/definition-reply.js';
 import { knowsStores } from '../store/known-store.js';
 import { defineGatewayCommand } from '../table/define-command.js';
@@ -35,7 +35,7 @@ function run(context: GatewayContext): void {
   if (!isUsed('archives', cluster.featureLevel)) return reply.error(NO_ARCHIVES);
   if (request.count === 2) return replyReport(context);
   if (request.count === 3 && argumentIs(request, 2, 'off')) {
-    return context.changeCluster([{ type: 'ResetSetting', path: ARCHIVE_PATH }], replyToChange);
+    return changeCluster(context, [{ type: 'ResetSetting', path: ARCHIVE_PATH }]);
   }
   const asksForPause = request.count === 5 && argumentIs(request, 4, 'pause');
   if (request.count !== 4 && !asksForPause) return reply.error('ERR syntax error');
@@ -47,7 +47,7 @@ function run(context: GatewayContext): void {
   const restorableMs = Math.min(reportedAtMs, givenMs || (last?.restorableMs ?? 0));
   const sinceMs = last?.sinceMs ?? reportedAtMs;
   const value = archiveReportText({ restorableMs, intervalMs, reportedAtMs, sinceMs, asksForPause });
-  context.changeCluster([{ type: 'ChangeSetting', path: ARCHIVE_PATH, value }], replyToChange);
+  changeCluster(context, [{ type: 'ChangeSetting', path: ARCHIVE_PATH, value }]);
 }
 
 function replyReport({ reply, cluster, nowMs }: GatewayContext): void {

@@ -2,12 +2,13 @@
 import { type ClusterChange, CUTOVER_PATH_PREFIX, FEATURES, isUsed, type TableStore } from '#libs/control/cluster';
 import { idText, parseId } from '#libs/data/change-feed';
 import { bulkOf, listOf } from '#libs/protocol/rdb';
-import { type ReplyWriter, RespError, type RespValue } from '#libs/protocol/resp';
+import type { ReplyWriter } from '#libs/protocol/resp';
 import { argumentText, quotedText, type Request } from '../arguments/request.js';
 import type { GatewayContext } from '../context/gateway-context.js';
+import { accepted } from '../context/procedure.js';
 import type { FeedOutcome } from '../feed/feed-request.js';
 import { replyNoChanges } from '../feed/reply-changes.js';
-import { replyToChange } from '../store/change-reply.js';
+import { changeCluster } from '../store/change-reply.js';
 import { knowsStores } from '../store/known-store.js';
 import type { GatewayCommand } from '../table/command.js';
 import { defineGatewayCommand } from '../table/define-command.js';
@@ -40,13 +41,17 @@ export const hcBackupPosition = defineGatewayCommand({
     const identity = identityOf(context, store);
     const { partitionCount } = context.cluster;
     const ranges = [{ store, after: undefined }];
-    context.readFeeds({ ranges, count: 0, blockMs: undefined, replay: 'position' }, (reply, outcome) => {
-      if (!outcome.ok) return replyFailure(reply, outcome);
-      reply.arrayHeader(4);
-      reply.bulkText(identity);
-      reply.bulkText(idText(outcome.parts[0].upTo));
-      reply.integer(partitionCount);
-      reply.bulkText(idText(outcome.parts[1].upTo));
+    const asked = { ranges, count: 0, blockMs: undefined, replay: 'position' } as const;
+    context.proceed('server', function* ({ caller }) {
+      const outcome = yield* context.services.feeds.readFor(caller.session, asked);
+      return (reply) => {
+        if (!outcome.ok) return replyFailure(reply, outcome);
+        reply.arrayHeader(4);
+        reply.bulkText(identity);
+        reply.bulkText(idText(outcome.parts[0].upTo));
+        reply.integer(partitionCount);
+        reply.bulkText(idText(outcome.parts[1].upTo));
+      };
     });
   }),
 });
@@ -67,12 +72,16 @@ export const hcBackupChanges = defineGatewayCommand({
     const first = { ms: store.placement?.atMs ?? 0, sequence: 0 };
     if (after.ms < first.ms) return replyFailure(context.reply, { ok: false, reason: 'trimmed', first });
     const ranges = [{ store, after, maxReadMs: MAX_PAGE_READ_MS }];
-    context.readFeeds({ ranges, count: Infinity, blockMs: undefined, replay: 'changes' }, (reply, outcome) => {
-      if (!outcome.ok) return replyFailure(reply, outcome);
-      reply.arrayHeader(3);
-      reply.bulkText(identity);
-      reply.bulkText(idText(outcome.parts[0].upTo));
-      reply.bulk(outcome.parts[0].changes);
+    const asked = { ranges, count: Infinity, blockMs: undefined, replay: 'changes' } as const;
+    context.proceed('server', function* ({ caller }) {
+      const outcome = yield* context.services.feeds.readFor(caller.session, asked);
+      return (reply) => {
+        if (!outcome.ok) return replyFailure(reply, outcome);
+        reply.arrayHeader(3);
+        reply.bulkText(identity);
+        reply.bulkText(idText(outcome.parts[0].upTo));
+        reply.bulk(outcome.parts[0].changes);
+      };
     });
   }),
 });
@@ -94,7 +103,7 @@ export const hcBackupFix = defineGatewayCommand({
     const { request } = context;
     const words = ['CONSISTENCY', 'ONE', 'HC.CUT', 'fix', argumentText(request, 3), String(store.id)];
     for (let index = FIRST_WANTED_KEY; index < request.count; index++) words.push(argumentText(request, index));
-    context.runCommand(words, replyPositions);
+    replyPositions(context, words);
   }),
 });
 
@@ -109,7 +118,7 @@ export const hcBackupLogs = defineGatewayCommand({
   run: withStore((context, store) => {
     if (!isUsed('archives', context.cluster.featureLevel)) return context.reply.error(NO_ARCHIVES);
     const id = argumentText(context.request, 3);
-    context.runCommand(['CONSISTENCY', 'ONE', 'HC.CUT', 'logs', id, String(store.id)], replyPositions);
+    replyPositions(context, ['CONSISTENCY', 'ONE', 'HC.CUT', 'logs', id, String(store.id)]);
   }),
 });
 
@@ -133,14 +142,14 @@ function cutover(context: GatewayContext, store: TableStore): void {
   const known = records.find((each) => each.path === path);
   if (request.count === 3) return known === undefined ? reply.nullBulk() : reply.bulkText(known.value);
   const value = argumentText(request, 3);
-  if (value === '') return context.changeCluster([{ type: 'ResetSetting', path }], replyToChange);
+  if (value === '') return changeCluster(context, [{ type: 'ResetSetting', path }]);
   const changes: ClusterChange[] = [{ type: 'ChangeSetting', path, value }];
   if (known === undefined && records.length >= MAX_CUTOVERS) {
     // A record starts with its time.
     const oldest = records.reduce((a, b) => (a.value <= b.value ? a : b));
     changes.unshift({ type: 'ResetSetting', path: oldest.path });
   }
-  context.changeCluster(changes, replyToChange);
+  changeCluster(context, changes);
 }
 
 function rightsOfExport(request: Request): Use[] {
@@ -160,10 +169,14 @@ function identityOf({ cluster }: GatewayContext, { id, placement }: TableStore):
   return `${cluster.clusterId}/${id}${placement?.switches ? `#${placement.switches}` : ''}`;
 }
 
-function replyPositions(reply: ReplyWriter, value: RespValue): void {
-  if (value instanceof RespError) return reply.error(value.message);
-  reply.arrayHeader(listOf(value).length);
-  for (const position of listOf(value)) reply.bulk(bulkOf(position));
+function replyPositions(context: GatewayContext, words: readonly string[]): void {
+  context.proceed('server', function* ({ caller }) {
+    const positions = listOf(accepted(yield* caller.ask(words)));
+    return (reply) => {
+      reply.arrayHeader(positions.length);
+      for (const position of positions) reply.bulk(bulkOf(position));
+    };
+  });
 }
 
 function replyFailure(reply: ReplyWriter, outcome: Extract<FeedOutcome, { ok: false }>): void {
@@ -171,7 +184,7 @@ function replyFailure(reply: ReplyWriter, outcome: Extract<FeedOutcome, { ok: fa
   else replyNoChanges(reply, outcome);
 }
 
-function withStore(run: (context: GatewayContext, store: TableStore) => void): GatewayCommand['run'] {
+function withStore(run: (context: GatewayContext<'feeds'>, store: TableStore) => void): GatewayCommand<'feeds'>['run'] {
   return (context) => {
     const { request, reply, cluster } = context;
     if (!knowsStores(context)) return;

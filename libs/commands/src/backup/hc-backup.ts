@@ -1,9 +1,9 @@
 /** HC.BACKUP: the commands with which `hypercache backup` and `hypercache export` take a cut, keep it and end it. */
 import { FEATURES, isUsed, LAST_BACKUP_PATH } from '#libs/control/cluster';
-import { RespError } from '#libs/protocol/resp';
 import { argumentText, quotedText, type Request } from '../arguments/request.js';
 import type { GatewayContext } from '../context/gateway-context.js';
-import { replyToChange } from '../store/change-reply.js';
+import { accepted, OK } from '../context/procedure.js';
+import { changeCluster } from '../store/change-reply.js';
 import type { GatewayCommand } from '../table/command.js';
 import { knowsStores } from '../store/known-store.js';
 import { defineContainerCommand, defineGatewayCommand } from '../table/define-command.js';
@@ -52,7 +52,7 @@ export const hcBackupRecord = defineGatewayCommand({
   complexity: 'O(1)',
   run: atLevel((context) => {
     const value = String(Math.floor(context.nowMs));
-    context.changeCluster([{ type: 'ChangeSetting', path: LAST_BACKUP_PATH, value }], replyToChange);
+    changeCluster(context, [{ type: 'ChangeSetting', path: LAST_BACKUP_PATH, value }]);
   }),
 });
 
@@ -84,7 +84,7 @@ function storesOfCut(request: Request): Use[] {
   return Array.from({ length: request.count - 2 }, (_, i) => ({ kind: 'entries', name: argumentText(request, i + 2) }));
 }
 
-function begin(context: GatewayContext): void {
+function begin(context: GatewayContext<'takeCut'>): void {
   const { request, cluster } = context;
   const stores = context.stores();
   const storeIds: number[] = [];
@@ -93,12 +93,14 @@ function begin(context: GatewayContext): void {
     if (store === undefined) return context.reply.error(`ERR no such store '${quotedText(request, i)}'`);
     storeIds.push(store.id);
   }
-  context.takeCut(storeIds, (reply, outcome) => {
-    if ('error' in outcome) return reply.error(outcome.error);
-    reply.arrayHeader(3);
-    reply.bulkText(outcome.id);
-    reply.integer(cluster.partitionCount);
-    reply.integer(Math.ceil(outcome.pauseMs * 1_000));
+  context.proceed('server', function* ({ caller }) {
+    const { id, pauseMs } = yield* context.services.takeCut(caller, storeIds);
+    return (reply) => {
+      reply.arrayHeader(3);
+      reply.bulkText(id);
+      reply.integer(cluster.partitionCount);
+      reply.integer(Math.ceil(pauseMs * 1_000));
+    };
   });
 }
 
@@ -113,14 +115,15 @@ function defineStep(id: number, step: 'renew' | 'end', summary: string): Gateway
     complexity: 'O(N) where N is the number of partitions.',
     arguments: [{ name: 'id', type: 'string' }],
     run: atLevel((context) =>
-      context.runCommand(['CONSISTENCY', 'ONE', 'HC.CUT', step, argumentText(context.request, 2)], (reply, value) =>
-        value instanceof RespError ? reply.error(value.message) : reply.ok(),
-      ),
+      context.proceed('server', function* ({ caller }) {
+        accepted(yield* caller.ask(['CONSISTENCY', 'ONE', 'HC.CUT', step, argumentText(caller.request, 2)]));
+        return OK;
+      }),
     ),
   });
 }
 
-function atLevel(run: GatewayCommand['run']): GatewayCommand['run'] {
+function atLevel<Context extends GatewayContext>(run: (context: Context) => void): (context: Context) => void {
   return (context) => {
     if (!knowsStores(context)) return;
     if (isUsed('backupCuts', context.cluster.featureLevel)) run(context);

@@ -1,7 +1,7 @@
 /** The shards and nodes that the CLUSTER commands show to Redis Cluster clients. */
 import { SLOT_COUNT } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
-import type { ClusterNodeView, ClusterView, PortShard } from '../context/gateway-context.js';
+import type { ClusterNodeView, ClusterView, PortShard } from '../context/cluster-view.js';
 
 /** Returns the shards that cluster clients see: those of the cluster ports, or the one shard of the gateways. */
 export function announcedShards(cluster: ClusterView): readonly PortShard[] {

@@ -3,7 +3,7 @@ import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
 import { argumentIs, argumentText } from '../arguments/request.js';
-import { replyToChange } from '../store/change-reply.js';
+import { changeCluster } from '../store/change-reply.js';
 
 /** CLUSTER DRAIN node [UNDO]: moves all partitions off a storage node. Replies OK once the drain has begun. */
 export const clusterDrain = defineGatewayCommand({
@@ -22,9 +22,9 @@ export const clusterDrain = defineGatewayCommand({
 function run(context: GatewayContext): void {
   const { request } = context;
   const nodeId = argumentText(request, 2);
-  if (request.count === 3) return context.changeCluster([{ type: 'DrainNode', nodeId }], replyToChange);
+  if (request.count === 3) return changeCluster(context, [{ type: 'DrainNode', nodeId }]);
   if (request.count > 4 || !argumentIs(request, 3, 'undo')) {
     return void failWith(context, 'ERR CLUSTER DRAIN: after the node nothing but UNDO may follow');
   }
-  context.changeCluster([{ type: 'UndrainNode', nodeId }], replyToChange);
+  changeCluster(context, [{ type: 'UndrainNode', nodeId }]);
 }

@@ -3,7 +3,8 @@ import { utf8Bytes } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import { oneOf, word } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
-import type { EventsOutcome, GatewayContext } from '../context/gateway-context.js';
+import type { EventsOutcome } from '../context/cluster-view.js';
+import type { GatewayContext } from '../context/gateway-context.js';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { failWith } from '../context/replies.js';
 import { argumentIs, argumentText } from '../arguments/request.js';
@@ -38,7 +39,7 @@ export const clusterEvents = defineGatewayCommand({
 
 const DEFAULT_COUNT = 20;
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'clusterEvents'>): void {
   const { request } = context;
   const kinds = new Set<EventKind>();
   let since = 0;
@@ -62,7 +63,10 @@ function run(context: GatewayContext): void {
     if (isSince) since = value;
     else limit = value;
   }
-  context.clusterEvents({ since, limit, kinds: [...kinds] }, writeOutcome);
+  context.proceed('server', function* () {
+    const outcome = yield* context.services.clusterEvents({ since, limit, kinds: [...kinds] });
+    return (reply) => writeOutcome(reply, outcome);
+  });
 }
 
 /** Returns undefined if one of the words is not an event type. */

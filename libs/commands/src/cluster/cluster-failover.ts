@@ -2,7 +2,7 @@ import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
 import { argumentText } from '../arguments/request.js';
-import { replyToChange } from '../store/change-reply.js';
+import { changeCluster } from '../store/change-reply.js';
 
 /**
  * CLUSTER FAILOVER partition [node] | node: changes the primary of one partition, or of all partitions that a node
@@ -38,10 +38,10 @@ function run(context: GatewayContext): void {
     return void failWith(context, `ERR CLUSTER FAILOVER: ${subject} is a partition and a node: ${hint}`);
   }
   if (PARTITION.test(subject) && request.count <= 4) {
-    return context.changeCluster([{ type: 'MovePrimary', partition: Number(subject), target }], replyToChange);
+    return changeCluster(context, [{ type: 'MovePrimary', partition: Number(subject), target }]);
   }
   if (request.count > 3) {
     return void failWith(context, 'ERR CLUSTER FAILOVER: give a partition and the node to take it, or one node alone');
   }
-  context.changeCluster([{ type: 'FailOverNode', nodeId: subject }], replyToChange);
+  changeCluster(context, [{ type: 'FailOverNode', nodeId: subject }]);
 }

@@ -3,7 +3,7 @@ import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
 import { argumentIs, argumentText } from '../arguments/request.js';
-import { replyToChange } from '../store/change-reply.js';
+import { changeCluster } from '../store/change-reply.js';
 
 /**
  * CLUSTER FORGET node [FORCE]: removes a member that will not return from the cluster table. FORCE is required for a
@@ -27,9 +27,9 @@ export const clusterForget = defineGatewayCommand({
 function run(context: GatewayContext): void {
   const { request } = context;
   const nodeId = argumentText(request, 2);
-  if (request.count === 3) return context.changeCluster([{ type: 'ForgetNode', nodeId }], replyToChange);
+  if (request.count === 3) return changeCluster(context, [{ type: 'ForgetNode', nodeId }]);
   if (request.count > 4 || !argumentIs(request, 3, 'force')) {
     return void failWith(context, 'ERR CLUSTER FORGET: after the node nothing but FORCE may follow');
   }
-  context.changeCluster([{ type: 'ForgetNode', nodeId, force: true }], replyToChange);
+  changeCluster(context, [{ type: 'ForgetNode', nodeId, force: true }]);
 }

@@ -1,7 +1,8 @@
 import { COORDINATOR_DATA_LOST, RECOVERY_ADVICE } from '#libs/control/cluster';
 import { latin1Bytes, SLOT_COUNT } from '#libs/foundation/kernel';
 import { defineGatewayCommand } from '../table/define-command.js';
-import type { ClusterView, GatewayContext } from '../context/gateway-context.js';
+import type { ClusterView } from '../context/cluster-view.js';
+import type { GatewayContext } from '../context/gateway-context.js';
 import { announcedNodes, announcedShards } from './announced-shards.js';
 import { isClusterMode } from './cluster-mode.js';
 import { coordinatorsState } from './coordinators-state.js';

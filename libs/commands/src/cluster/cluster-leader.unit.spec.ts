@@ -1,4 +1,4 @@
-import type { ClusterNodeView } from '../context/gateway-context.js';
+import type { ClusterNodeView } from '../context/cluster-view.js';
 import { GatewayBench, gatewayNode } from '../testing/gateway-bench.js';
 
 describe('the leader among the coordinators', () => {

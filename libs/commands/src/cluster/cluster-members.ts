@@ -1,6 +1,7 @@
 import { type DiskStats, isSyncOverdue } from '#libs/control/cluster';
 import { defineGatewayCommand } from '../table/define-command.js';
-import type { GatewayContext, MemberView } from '../context/gateway-context.js';
+import type { MemberView } from '../context/cluster-view.js';
+import type { GatewayContext } from '../context/gateway-context.js';
 import { replyFields, type Field } from '../store/definition-reply.js';
 
 /** CLUSTER MEMBERS: the members of every role, with the figures of their last heartbeats. It asks no other node. */

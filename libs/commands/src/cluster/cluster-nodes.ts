@@ -1,12 +1,7 @@
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { defineGatewayCommand } from '../table/define-command.js';
-import type {
-  AbsentMember,
-  ClusterNodeView,
-  ClusterView,
-  GatewayContext,
-  PortShard,
-} from '../context/gateway-context.js';
+import type { AbsentMember, ClusterNodeView, ClusterView, PortShard } from '../context/cluster-view.js';
+import type { GatewayContext } from '../context/gateway-context.js';
 import { announcedNodes, listedShards, rangesOf } from './announced-shards.js';
 import { announcesSlots } from './cluster-mode.js';
 

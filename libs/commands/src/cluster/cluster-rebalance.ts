@@ -3,7 +3,7 @@ import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
 import { argumentIs } from '../arguments/request.js';
-import { replyToChange } from '../store/change-reply.js';
+import { changeCluster } from '../store/change-reply.js';
 
 /**
  * CLUSTER REBALANCE [STOP]: recomputes the partition placement at once. STOP ends the current moves and prevents new
@@ -24,9 +24,9 @@ export const clusterRebalance = defineGatewayCommand({
 
 function run(context: GatewayContext): void {
   const { request } = context;
-  if (request.count === 2) return context.changeCluster([{ type: 'Rebalance' }], replyToChange);
+  if (request.count === 2) return changeCluster(context, [{ type: 'Rebalance' }]);
   if (request.count > 3 || !argumentIs(request, 2, 'stop')) {
     return void failWith(context, 'ERR CLUSTER REBALANCE: nothing but STOP may follow');
   }
-  context.changeCluster([{ type: 'CancelMoves', nodeId: '' }], replyToChange);
+  changeCluster(context, [{ type: 'CancelMoves', nodeId: '' }]);
 }

@@ -24,11 +24,14 @@ export const clusterRepair = defineGatewayCommand({
   run,
 });
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'repairs'>): void {
   const { request } = context;
   if (request.count > 3) return void failWith(context, 'ERR CLUSTER REPAIR: name one store, or none for all');
   const store = request.count === 3 ? knownStore(context, 2) : undefined;
   if (request.count === 3 && store === undefined) return;
   const stores = context.stores();
-  context.repairs(store?.id ?? 'all', (reply, nodes) => replyRepairs(reply, nodes, stores));
+  context.proceed('server', function* () {
+    const nodes = yield* context.services.repairs(store?.id ?? 'all');
+    return (reply) => replyRepairs(reply, nodes, stores);
+  });
 }

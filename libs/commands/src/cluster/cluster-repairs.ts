@@ -16,7 +16,10 @@ export const clusterRepairs = defineGatewayCommand({
   run,
 });
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'repairs'>): void {
   const stores = context.stores();
-  context.repairs('nothing', (reply, nodes) => replyRepairs(reply, nodes, stores));
+  context.proceed('server', function* () {
+    const nodes = yield* context.services.repairs('nothing');
+    return (reply) => replyRepairs(reply, nodes, stores);
+  });
 }

@@ -1,6 +1,7 @@
 import type { ReplyWriter } from '#libs/protocol/resp';
 import { defineGatewayCommand } from '../table/define-command.js';
-import type { ClusterNodeView, GatewayContext, PortShard } from '../context/gateway-context.js';
+import type { ClusterNodeView, PortShard } from '../context/cluster-view.js';
+import type { GatewayContext } from '../context/gateway-context.js';
 import { announcedShards, beginNodeMap } from './announced-shards.js';
 import { announcesSlots } from './cluster-mode.js';
 

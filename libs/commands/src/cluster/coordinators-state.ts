@@ -1,4 +1,4 @@
-import type { ClusterNodeView, ClusterView } from '../context/gateway-context.js';
+import type { ClusterNodeView, ClusterView } from '../context/cluster-view.js';
 
 /**
  * The health of the coordinator group. `degraded`: there is a leader, but a coordinator is down. `no-quorum`: there is

@@ -1,6 +1,6 @@
 import type { TableStore } from '#libs/control/cluster';
 import type { ReplyWriter } from '#libs/protocol/resp';
-import type { RepairView } from '../context/gateway-context.js';
+import type { RepairView } from '../context/cluster-view.js';
 import { replyFields } from '../store/definition-reply.js';
 
 /** Writes one map per storage node. A node that did not reply has only its name and state. */

@@ -1,5 +1,5 @@
 /** Selects clients for CLIENT LIST, KILL and UNBLOCK, on this gateway and on the others. */
-import type { ClientSession } from '../context/gateway-context.js';
+import type { ClientSession } from '../context/client-session.js';
 import type { ClientFilter, RemoteOutcome } from '../context/remote-clients.js';
 import { flagLetters } from './client-line.js';
 

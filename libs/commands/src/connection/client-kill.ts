@@ -2,7 +2,7 @@ import { oneOf } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { argumentText } from '../arguments/request.js';
-import type { ClientFilter, RemoteOutcome } from '../context/remote-clients.js';
+import type { ClientFilter } from '../context/remote-clients.js';
 import { FILTER_ARGUMENTS, filterArguments, matchingClients, type ParsedFilter } from './client-filter-arguments.js';
 import { unansweredText } from './client-filter.js';
 
@@ -30,7 +30,7 @@ export const clientKill = defineGatewayCommand({
   run,
 });
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'remoteClients'>): void {
   const { reply, request } = context;
   if (request.count === 3) {
     const killed = killMatching(context, {
@@ -41,16 +41,16 @@ function run(context: GatewayContext): void {
   }
   const filter = filterArguments(context, 'kill');
   if (typeof filter === 'string') return reply.error(filter);
-  const remote = reachesOthers(context, filter) ? context.remoteClients() : undefined;
+  const remote = reachesOthers(context, filter) ? context.services.remoteClients() : undefined;
   const killed = killMatching(context, filter);
   if (remote === undefined) return reply.integer(killed);
-  context.waitFor<RemoteOutcome>(
-    (done) => remote.kill(filter, done),
-    (later, { count, unanswered }) => {
+  context.proceed('server', function* () {
+    const { count, unanswered } = yield* remote.kill(filter);
+    return (later) => {
       if (unanswered.length === 0 || killed + count === filter.ids?.size) later.integer(killed + count);
       else later.error(unansweredText({ count, unanswered }));
-    },
-  );
+    };
+  });
 }
 
 /** An address is unique only at one gateway. Programs send TYPE alone to empty one gateway, as after a failover. */

@@ -1,4 +1,4 @@
-import type { ClientSession } from '../context/gateway-context.js';
+import type { ClientSession } from '../context/client-session.js';
 
 /**
  * Formats a client as a line of CLIENT LIST. Tools parse it, so the fields are in the order of Redis 7.4. Fields

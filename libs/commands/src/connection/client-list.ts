@@ -21,16 +21,16 @@ export const clientList = defineGatewayCommand({
   run,
 });
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'remoteClients'>): void {
   const filter = filterArguments(context, 'list');
   if (typeof filter === 'string') return context.reply.error(filter);
   const local = matchingClients(context, filter).map((session) => clientLine(session, context.nowMs));
-  const remote = local.length === filter.ids?.size ? undefined : context.remoteClients();
+  const remote = local.length === filter.ids?.size ? undefined : context.services.remoteClients();
   if (remote === undefined) return writeLines(context.reply, local);
-  context.waitFor<readonly string[]>(
-    (done) => remote.list(filter, done),
-    (reply, lines) => writeLines(reply, local.concat(lines)),
-  );
+  context.proceed('server', function* () {
+    const lines = yield* remote.list(filter);
+    return (reply) => writeLines(reply, local.concat(lines));
+  });
 }
 
 function writeLines(reply: ReplyWriter, lines: readonly string[]): void {

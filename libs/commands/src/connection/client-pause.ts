@@ -1,7 +1,7 @@
 /** CLIENT PAUSE and CLIENT UNPAUSE, which cover all gateways. */
-import type { ReplyWriter } from '#libs/protocol/resp';
 import { argumentIs, quotedText } from '../arguments/request.js';
 import { timeoutArgument } from '../arguments/timeout-argument.js';
+import { confirm } from '../context/confirm.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { oneOf, word } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
@@ -34,10 +34,11 @@ export const clientUnpause = defineGatewayCommand({
   summary: 'Ends the pause of CLIENT PAUSE.',
   differences: 'Covers all gateways, and also ends a pause of `ALL`.',
   complexity: 'O(N) where N is the number of paused clients.',
-  run: (context) => context.waitFor((done) => context.clientPause.unpause(done), writeOutcome),
+  run: (context: GatewayContext<'clientPause'>) =>
+    confirm(context, (done) => context.services.clientPause.unpause(done)),
 });
 
-function pause(context: GatewayContext): void {
+function pause(context: GatewayContext<'clientPause'>): void {
   const { request, reply } = context;
   if (request.count > 4) {
     const name = quotedText(request, 1);
@@ -49,10 +50,5 @@ function pause(context: GatewayContext): void {
   }
   const durationMs = timeoutArgument(request, 2, context.nowMs);
   if (typeof durationMs === 'string') return reply.error(durationMs);
-  context.waitFor((done) => context.clientPause.pause(mode, durationMs, done), writeOutcome);
-}
-
-function writeOutcome(reply: ReplyWriter, error: string | undefined): void {
-  if (error === undefined) reply.ok();
-  else reply.error(error);
+  confirm(context, (done) => context.services.clientPause.pause(mode, durationMs, done));
 }

@@ -4,6 +4,7 @@ import { integerArgument } from '../arguments/number-arguments.js';
 import { onOffArgument } from '../arguments/on-off-argument.js';
 import { argumentIs, argumentText } from '../arguments/request.js';
 import type { TrackingMode, TrackingOptions } from '../context/client-tracking.js';
+import { confirm } from '../context/confirm.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { oneOf, word } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
@@ -37,14 +38,15 @@ export const clientTracking = defineGatewayCommand({
   run,
 });
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'tracking'>): void {
   const { request, reply, session } = context;
+  const { tracking } = context.services;
   const given = parseArguments(context);
   if (typeof given === 'string') return reply.error(given);
   const isOn = onOffArgument(request, 2);
   if (isOn === undefined) return reply.error(errorText('SYNTAX'));
   if (!isOn) {
-    context.disableTracking();
+    tracking.disable(session);
     return reply.ok();
   }
   const current = session.tracking?.options;
@@ -55,7 +57,12 @@ function run(context: GatewayContext): void {
   const mode: TrackingMode = (['bcast', 'optin', 'optout'] as const).find((name) => switches.has(name)) ?? 'default';
   const added = mode === 'bcast' && given.prefixes.length === 0 ? [''] : given.prefixes;
   const prefixes = [...new Set([...known, ...added])].toSorted();
-  context.enableTracking({ mode, isNoLoop: switches.has('noloop'), redirectId, prefixes });
+  if (!context.hasConnection) return reply.error('ERR CLIENT TRACKING needs a RESP connection');
+  const redirect = redirectId === 0 ? undefined : [...context.clients()].find(({ id }) => id === redirectId);
+  const error = tracking.enable(session, { mode, isNoLoop: switches.has('noloop'), redirectId, prefixes }, redirect);
+  if (error !== undefined) reply.error(error);
+  else if (tracking.awaitsConfirmation(session)) confirm(context, (done) => tracking.whenConfirmed(session, done));
+  else reply.ok();
 }
 
 /** Returns the options after ON or OFF, or an error text. */

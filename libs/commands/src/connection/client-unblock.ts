@@ -4,7 +4,6 @@ import type { GatewayContext } from '../context/gateway-context.js';
 import { fail, failWith } from '../context/replies.js';
 import { oneOf, word } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
-import type { RemoteOutcome } from '../context/remote-clients.js';
 import { unansweredText } from './client-filter.js';
 
 const UNBLOCKED_TEXT = 'UNBLOCKED client unblocked via CLIENT UNBLOCK';
@@ -28,7 +27,7 @@ export const clientUnblock = defineGatewayCommand({
   run,
 });
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'remoteClients'>): void {
   const { request, reply } = context;
   if (request.count > 4) {
     return reply.error("ERR unknown subcommand or wrong number of arguments for 'UNBLOCK'. Try CLIENT HELP.");
@@ -41,13 +40,13 @@ function run(context: GatewayContext): void {
   if (id === undefined) return void fail(context, 'NOT_AN_INTEGER');
   const error = withError ? UNBLOCKED_TEXT : undefined;
   const session = [...context.clients()].find((client) => client.id === id);
-  const remote = session === undefined ? context.remoteClients() : undefined;
+  const remote = session === undefined ? context.services.remoteClients() : undefined;
   if (remote === undefined) return reply.integer(session?.wait?.interrupt(error) === true ? 1 : 0);
-  context.waitFor<RemoteOutcome>(
-    (done) => remote.unblock(id, error, done),
-    (later, outcome) => {
+  context.proceed('server', function* () {
+    const outcome = yield* remote.unblock(id, error);
+    return (later) => {
       if (outcome.count > 0 || outcome.unanswered.length === 0) later.integer(Math.min(outcome.count, 1));
       else later.error(unansweredText(outcome));
-    },
-  );
+    };
+  });
 }

@@ -4,13 +4,3 @@ export interface ClientTransaction {
   /** The memory that the queue takes. */
   readonly heldBytes: number;
 }
-
-/** The transaction state of the current client. The dispatcher itself queues commands and runs EXEC. */
-export interface TransactionControl {
-  begin(): void;
-  /** Drops the queued commands, and ends all watches. */
-  discard(): void;
-  /** Watches the keys of the request. Writes the reply, which is deferred until the primaries have registered them. */
-  watch(): void;
-  unwatch(): void;
-}

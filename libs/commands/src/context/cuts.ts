@@ -40,5 +40,8 @@ export interface WantedKey {
   readonly key: Uint8Array;
 }
 
-/** A cut that all primaries have taken, or the text of an error reply. No node was paused for longer than `pauseMs`. */
-export type CutOutcome = { readonly id: string; readonly pauseMs: number } | { readonly error: string };
+/** A cut that all primaries have taken. No node was paused for longer than `pauseMs`. */
+export interface TakenCut {
+  readonly id: string;
+  readonly pauseMs: number;
+}

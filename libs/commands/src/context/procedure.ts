@@ -1,5 +1,5 @@
 /**
- * The runtime of gateway commands that work in steps. Such a command is a task that returns its reply, or throws RespError.
+ * The runtime of gateway commands that reply later. Such a command is a task that returns its reply, or throws RespError.
  * Each step runs in the caller's store and database, at its level, with it as the author, and in its trace. No step begins
  * once the caller is gone, has lost its rights, or has had its store dropped.
  */
@@ -10,6 +10,7 @@ import { type ReplyWriter, RespError, type RespValue, type RespVersion } from '#
 import type { Request } from '../arguments/request.js';
 import type { Cursors } from '../search/cursor-table.js';
 import type { Use } from '../table/request-uses.js';
+import type { ClientSession } from './client-session.js';
 
 /** A step is repeated for this long after its first failure. That covers failovers, and histories that are starting. */
 const MAX_RETRY_MS = 20_000;
@@ -17,6 +18,17 @@ export const RETRY_DELAY_MS = 200;
 export const CONNECTION_CLOSED = 'ERR the connection was closed';
 
 export type WriteReply = (reply: ReplyWriter) => void;
+
+export const OK: WriteReply = (reply) => reply.ok();
+
+/**
+ * Where the steps of a command run, and what ends it.
+ * - `store`: in the selected store and database. A gateway that stops lets the command finish.
+ * - A store: in that one. As in the following cases, no step begins once the gateway stops.
+ * - `server`: the command uses no store.
+ * - `process`: nor does it end with its connection.
+ */
+export type ProcedureScope = 'store' | TableStore | 'server' | 'process';
 
 export interface StepRules {
   /** When the step is repeated after a transient error. The router waits for a failover in any case. */
@@ -41,6 +53,7 @@ export interface Conversation {
 /** The client of a command, and what the gateway does for it. */
 export interface ProcedureCaller {
   readonly request: Request;
+  readonly session: ClientSession;
   readonly user: string;
   readonly protocol: RespVersion;
   readonly database: number;
@@ -59,8 +72,11 @@ export interface ProcedureCaller {
   hasEndedInput(): boolean;
   /** Runs a command without ACL rules. The value is RESP3. */
   send(words: readonly Uint8Array[], writes: boolean, database?: number): Task<RespValue>;
+  /** Runs a command of the gateway's own in the store `default`, whatever becomes of the client. */
+  ask(words: Words): Task<RespValue>;
   connect(): Conversation;
-  change(change: ClusterChange): Task<ChangeOutcome>;
+  /** Applies changes atomically. On success, this gateway's cluster table already contains them. */
+  change(...changes: readonly ClusterChange[]): Task<ChangeOutcome>;
   changeIndex(edit: IndexEdit): Task<ChangeOutcome>;
   /** Adds a marker for the request's database to the store, and logs who asked for it. */
   forgetHistory(pattern: string, atMs: number): Task<ChangeOutcome>;
@@ -112,6 +128,12 @@ export function* settled<T>(task: Task<T>): Task<T | RespError> {
     if (error instanceof RespError) return error;
     throw error;
   }
+}
+
+/** Throws the value if it is an error reply. */
+export function accepted(value: RespValue): RespValue {
+  if (value instanceof RespError) throw value;
+  return value;
 }
 
 /** Works on `count` items, `width` at a time. After an error it begins no more, and throws once the others have ended. */

@@ -1,3 +1,5 @@
+import type { Task } from '#libs/foundation/kernel';
+
 /** A client matches if it meets all conditions that are present. */
 export interface ClientFilter {
   readonly ids?: ReadonlySet<number> | undefined;
@@ -14,8 +16,8 @@ export interface RemoteOutcome {
 /** The clients of the other gateways. */
 export interface RemoteClients {
   /** Fetches their lines of CLIENT LIST. A gateway that does not reply is left out. */
-  list(filter: ClientFilter, done: (lines: readonly string[]) => void): void;
-  kill(filter: ClientFilter, done: (outcome: RemoteOutcome) => void): void;
+  list(filter: ClientFilter): Task<readonly string[]>;
+  kill(filter: ClientFilter): Task<RemoteOutcome>;
   /** See `ClientWait.interrupt`. */
-  unblock(id: number, error: string | undefined, done: (outcome: RemoteOutcome) => void): void;
+  unblock(id: number, error: string | undefined): Task<RemoteOutcome>;
 }

@@ -1,5 +1,7 @@
 /** The data that the diagnostic commands read. All text from clients has one character per byte. */
+import type { Task } from '#libs/foundation/kernel';
 import type { VisibleKeys } from '../acl/visible-keys.js';
+import type { ClientSession } from '../context/client-session.js';
 
 export interface SlowLogEntry {
   /** Grows with each entry. */
@@ -80,19 +82,19 @@ export interface NodeMemory {
   readonly stores: readonly { readonly name: string; readonly usedBytes: number; readonly limitBytes: number }[];
 }
 
-/** Receives the ids of the gateways that did not confirm a reset in time. */
-export type OnReset = (unconfirmed: readonly string[]) => void;
-
-/** The diagnostics of all gateways. Each method calls back once, and leaves out gateways that do not reply in time. */
+/** The diagnostics of all gateways. Each method leaves out gateways that do not reply in time. */
 export interface Diagnostics {
   /** Returns the newest entries first. */
-  slowLog(count: number, done: (entries: readonly SlowLogEntry[]) => void): void;
-  slowLogLength(done: (length: number) => void): void;
-  resetSlowLog(done: OnReset): void;
-  latencyEvents(done: (events: readonly LatencyEvent[]) => void): void;
+  slowLog(count: number): Task<readonly SlowLogEntry[]>;
+  slowLogLength(): Task<number>;
+  /** Returns the ids of the gateways that did not confirm it in time. */
+  resetSlowLog(): Task<readonly string[]>;
+  latencyEvents(): Task<readonly LatencyEvent[]>;
   /** Without names, removes all events. */
-  resetLatencyEvents(names: readonly string[], done: (reset: LatencyReset) => void): void;
-  commandLatencies(done: (latencies: readonly CommandLatency[]) => void): void;
-  placementAdvice(done: (advice: readonly PlacementAdvice[]) => void): void;
-  hotKeys(query: HotKeysQuery, done: (keys: readonly HotKey[]) => void): void;
+  resetLatencyEvents(names: readonly string[]): Task<LatencyReset>;
+  commandLatencies(): Task<readonly CommandLatency[]>;
+  placementAdvice(): Task<readonly PlacementAdvice[]>;
+  hotKeys(query: HotKeysQuery): Task<readonly HotKey[]>;
+  /** Starts to send the commands of all gateways to a client, after its current reply. */
+  monitor(session: ClientSession): Task;
 }

@@ -27,7 +27,7 @@ export const hotkeys = defineGatewayCommand({
 
 const DEFAULT_COUNT = 10;
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'diagnostics'>): void {
   const { request, reply } = context;
   let count: number | undefined = DEFAULT_COUNT;
   let store = '';
@@ -44,7 +44,10 @@ function run(context: GatewayContext): void {
   if (count === undefined || count < 1 || count > MAX_HOT_KEYS)
     return reply.error(`ERR COUNT must be an integer from 1 to ${MAX_HOT_KEYS}`);
   const query = { count, store, visible: context.visibleKeys() };
-  context.diagnose((diagnostics, done) => diagnostics.hotKeys(query, done), writeKeys);
+  context.proceed('server', function* () {
+    const keys = yield* context.services.diagnostics.hotKeys(query);
+    return (reply) => writeKeys(reply, keys);
+  });
 }
 
 function writeKeys(reply: ReplyWriter, keys: readonly HotKey[]): void {

@@ -17,17 +17,17 @@ export const latencyDoctor = defineGatewayCommand({
   run,
 });
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'diagnostics'>): void {
   const isOff = context.settings.all().get('latency-monitor-threshold') === '0';
-  context.diagnose<readonly LatencyEvent[]>(
-    (diagnostics, done) => diagnostics.latencyEvents(done),
-    (reply, events) => {
+  context.proceed('server', function* () {
+    const events = yield* context.services.diagnostics.latencyEvents();
+    return (reply) => {
       const lines = events.toSorted((a, b) => b.maxMs - a.maxMs).map(describe);
       if (isOff) lines.push('Latency events are disabled. Enable them with CONFIG SET latency-monitor-threshold <ms>.');
       else if (lines.length === 0) lines.push('No delay has reached latency-monitor-threshold.');
       reply.verbatim('txt', latin1Bytes(`${lines.join('\n')}\n`));
-    },
-  );
+    };
+  });
 }
 
 function describe({ name, samples, maxMs }: LatencyEvent, index: number): string {

@@ -22,17 +22,17 @@ export const latencyGraph = defineGatewayCommand({
 const COLUMNS = 80;
 const ROWS = 4;
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'diagnostics'>): void {
   const { request, nowMs } = context;
   const wanted = quotedText(request, 2);
-  context.diagnose<readonly LatencyEvent[]>(
-    (diagnostics, done) => diagnostics.latencyEvents(done),
-    (reply, events) => {
+  context.proceed('server', function* () {
+    const events = yield* context.services.diagnostics.latencyEvents();
+    return (reply) => {
       const event = events.find(({ name }) => name === wanted);
       if (event === undefined) reply.error(`ERR No samples available for event '${wanted}'`);
       else reply.verbatim('txt', latin1Bytes(graphOf(event, Math.floor(nowMs / 1000))));
-    },
-  );
+    };
+  });
 }
 
 function graphOf({ name, samples, maxMs }: LatencyEvent, nowSecond: number): string {

@@ -19,7 +19,7 @@ export const latencyHistogram = defineGatewayCommand({
   run,
 });
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'diagnostics'>): void {
   const { request, table } = context;
   const known = new Set(table.all().map(({ name }) => name));
   const wanted = request.count === 2 ? known : new Set<string>();
@@ -27,14 +27,14 @@ function run(context: GatewayContext): void {
     const name = argumentText(request, i).toLowerCase();
     if (known.has(name)) wanted.add(name);
   }
-  context.diagnose<readonly CommandLatency[]>(
-    (diagnostics, done) => diagnostics.commandLatencies(done),
-    (reply, latencies) => {
+  context.proceed('server', function* () {
+    const latencies = yield* context.services.diagnostics.commandLatencies();
+    return (reply) => {
       const shown = latencies.filter(({ name }) => wanted.has(name) || wanted.has(name.split('|')[0]));
       reply.mapHeader(shown.length);
       for (const latency of shown) writeHistogram(reply, latency);
-    },
-  );
+    };
+  });
 }
 
 function writeHistogram(reply: ReplyWriter, { name, buckets }: CommandLatency): void {

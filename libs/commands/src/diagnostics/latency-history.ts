@@ -1,5 +1,4 @@
 import { argumentText } from '../arguments/request.js';
-import type { LatencyEvent } from './diagnostics.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 
@@ -18,11 +17,11 @@ export const latencyHistory = defineGatewayCommand({
   run,
 });
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'diagnostics'>): void {
   const wanted = argumentText(context.request, 2);
-  context.diagnose<readonly LatencyEvent[]>(
-    (diagnostics, done) => diagnostics.latencyEvents(done),
-    (reply, events) => {
+  context.proceed('server', function* () {
+    const events = yield* context.services.diagnostics.latencyEvents();
+    return (reply) => {
       const samples = events.find(({ name }) => name === wanted)?.samples ?? [];
       reply.arrayHeader(samples.length);
       for (const { second, ms } of samples) {
@@ -30,6 +29,6 @@ function run(context: GatewayContext): void {
         reply.integer(second);
         reply.integer(ms);
       }
-    },
-  );
+    };
+  });
 }

@@ -17,8 +17,11 @@ export const latencyLatest = defineGatewayCommand({
   run,
 });
 
-function run(context: GatewayContext): void {
-  context.diagnose((diagnostics, done) => diagnostics.latencyEvents(done), writeLatest);
+function run(context: GatewayContext<'diagnostics'>): void {
+  context.proceed('server', function* () {
+    const events = yield* context.services.diagnostics.latencyEvents();
+    return (reply) => writeLatest(reply, events);
+  });
 }
 
 function writeLatest(reply: ReplyWriter, events: readonly LatencyEvent[]): void {

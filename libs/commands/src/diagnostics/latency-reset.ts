@@ -1,6 +1,5 @@
 import { argumentText } from '../arguments/request.js';
 import { failUnconfirmed } from './reset-reply.js';
-import type { LatencyReset } from './diagnostics.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 
@@ -22,15 +21,14 @@ const MAX_NAMES = 256;
 /** No event has a longer name. */
 const MAX_NAME_CHARS = 128;
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'diagnostics'>): void {
   const { request } = context;
   if (request.count - 2 > MAX_NAMES) return context.reply.error(`ERR at most ${MAX_NAMES} events can be named`);
   const names = Array.from({ length: request.count - 2 }, (_, i) =>
     argumentText(request, i + 2).slice(0, MAX_NAME_CHARS),
   );
-  context.diagnose<LatencyReset>(
-    (diagnostics, done) => diagnostics.resetLatencyEvents(names, done),
-    (reply, { removed, unconfirmed }) =>
-      unconfirmed.length === 0 ? reply.integer(removed) : failUnconfirmed(reply, unconfirmed),
-  );
+  context.proceed('server', function* () {
+    const { removed, unconfirmed } = yield* context.services.diagnostics.resetLatencyEvents(names);
+    return (reply) => (unconfirmed.length === 0 ? reply.integer(removed) : failUnconfirmed(reply, unconfirmed));
+  });
 }

@@ -26,8 +26,11 @@ const PROCESS_BYTES = 256 * MIB;
 const UNEVEN_FACTOR = 2;
 const MIN_UNEVEN_BYTES = 64 * MIB;
 
-function run(context: GatewayContext): void {
-  context.nodeMemory((reply, nodes) => reply.verbatim('txt', utf8Bytes(`${memoryReport(nodes)}\n`)));
+function run(context: GatewayContext<'nodeMemory'>): void {
+  context.proceed('server', function* () {
+    const nodes = yield* context.services.nodeMemory();
+    return (reply) => reply.verbatim('txt', utf8Bytes(`${memoryReport(nodes)}\n`));
+  });
 }
 
 export function memoryReport(nodes: readonly NodeMemory[]): string {

@@ -17,10 +17,13 @@ export const memoryStats = defineGatewayCommand({
   run,
 });
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'nodeMemory'>): void {
   let clientBytes = 0;
   for (const { buffers } of context.clients()) clientBytes += buffers.totalBytes;
-  context.nodeMemory((reply, nodes) => writeStats(reply, nodes, clientBytes));
+  context.proceed('server', function* () {
+    const nodes = yield* context.services.nodeMemory();
+    return (reply) => writeStats(reply, nodes, clientBytes);
+  });
 }
 
 function writeStats(reply: ReplyWriter, nodes: readonly NodeMemory[], clientBytes: number): void {

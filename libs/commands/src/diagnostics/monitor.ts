@@ -1,4 +1,5 @@
 import type { GatewayContext } from '../context/gateway-context.js';
+import { OK } from '../context/procedure.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 
 /** MONITOR: replies once the other gateways have confirmed that they send their commands. RESET ends it. */
@@ -14,6 +15,9 @@ export const monitor = defineGatewayCommand({
   run,
 });
 
-function run(context: GatewayContext): void {
-  context.monitor();
+function run(context: GatewayContext<'diagnostics'>): void {
+  context.proceed('server', function* ({ caller }) {
+    yield* context.services.diagnostics.monitor(caller.session);
+    return OK;
+  });
 }

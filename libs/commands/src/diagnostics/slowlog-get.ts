@@ -26,7 +26,7 @@ export const slowlogGet = defineGatewayCommand({
 
 const DEFAULT_COUNT = 10;
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'diagnostics'>): void {
   const { reply, request } = context;
   if (request.count > 3) {
     const name = quotedText(request, 1);
@@ -34,7 +34,10 @@ function run(context: GatewayContext): void {
   }
   const count = request.count === 3 ? integerArgument(request, 2) : DEFAULT_COUNT;
   if (count === undefined || count < -1) return reply.error('ERR count should be greater than or equal to -1');
-  context.diagnose((diagnostics, done) => diagnostics.slowLog(count < 0 ? Infinity : count, done), writeEntries);
+  context.proceed('server', function* () {
+    const entries = yield* context.services.diagnostics.slowLog(count < 0 ? Infinity : count);
+    return (reply) => writeEntries(reply, entries);
+  });
 }
 
 function writeEntries(reply: ReplyWriter, entries: readonly SlowLogEntry[]): void {

@@ -1,7 +1,7 @@
 import { defineGatewayCommand } from '../table/define-command.js';
 
 /** SLOWLOG LEN */
-export const slowlogLen = defineGatewayCommand({
+export const slowlogLen = defineGatewayCommand<'diagnostics'>({
   id: 252,
   name: 'slowlog|len',
   arity: 2,
@@ -12,8 +12,8 @@ export const slowlogLen = defineGatewayCommand({
   complexity: 'O(N) where N is the number of gateways.',
   tips: ['nondeterministic_output'],
   run: (context) =>
-    context.diagnose<number>(
-      (diagnostics, done) => diagnostics.slowLogLength(done),
-      (reply, length) => reply.integer(length),
-    ),
+    context.proceed('server', function* () {
+      const length = yield* context.services.diagnostics.slowLogLength();
+      return (reply) => reply.integer(length);
+    }),
 });

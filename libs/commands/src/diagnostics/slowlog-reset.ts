@@ -2,7 +2,7 @@ import { defineGatewayCommand } from '../table/define-command.js';
 import { failUnconfirmed } from './reset-reply.js';
 
 /** SLOWLOG RESET */
-export const slowlogReset = defineGatewayCommand({
+export const slowlogReset = defineGatewayCommand<'diagnostics'>({
   id: 253,
   name: 'slowlog|reset',
   arity: 2,
@@ -12,8 +12,8 @@ export const slowlogReset = defineGatewayCommand({
   summary: 'Empties the slow log on all gateways.',
   complexity: 'O(N) where N is the number of gateways.',
   run: (context) =>
-    context.diagnose<readonly string[]>(
-      (diagnostics, done) => diagnostics.resetSlowLog(done),
-      (reply, unconfirmed) => (unconfirmed.length === 0 ? reply.ok() : failUnconfirmed(reply, unconfirmed)),
-    ),
+    context.proceed('server', function* () {
+      const unconfirmed = yield* context.services.diagnostics.resetSlowLog();
+      return (reply) => (unconfirmed.length === 0 ? reply.ok() : failUnconfirmed(reply, unconfirmed));
+    }),
 });

@@ -116,10 +116,12 @@ function parse(request: Request): KeyMigration | string {
   };
 }
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'keyMigrations'>): void {
   const migration = parse(context.request);
   if (typeof migration === 'string') return context.reply.error(migration);
-  context.migrate(migration, (reply, outcome) =>
-    typeof outcome === 'string' ? reply.simple(outcome) : reply.error(outcome.error),
-  );
+  if (!context.hasConnection) return context.reply.error('ERR MIGRATE needs a RESP connection');
+  context.proceed('store', function* (procedure) {
+    const outcome = yield* context.services.keyMigrations.run(procedure, migration);
+    return (reply) => (typeof outcome === 'string' ? reply.simple(outcome) : reply.error(outcome.error));
+  });
 }

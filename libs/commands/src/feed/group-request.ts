@@ -31,5 +31,4 @@ export type GroupOutcome =
   /** `count` is the number of groups or changes affected. `part` holds the changes that were read. */
   | { readonly ok: true; readonly count: number; readonly part?: FeedPart }
   | Extract<FeedOutcome, { ok: false }>
-  | { readonly ok: false; readonly reason: 'no group' | 'exists' | 'full' }
-  | { readonly ok: false; readonly reason: 'failed'; readonly message: string };
+  | { readonly ok: false; readonly reason: 'no group' | 'exists' | 'full' };

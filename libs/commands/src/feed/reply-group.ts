@@ -11,8 +11,6 @@ export function replyGroupFailure(reply: ReplyWriter, outcome: Extract<GroupOutc
       return reply.error('BUSYGROUP Consumer Group name already exists');
     case 'full':
       return reply.error('BUSY the group has as many unacknowledged changes as it may have: use XACK');
-    case 'failed':
-      return reply.error(outcome.message);
     default:
       return replyNoChanges(reply, outcome);
   }

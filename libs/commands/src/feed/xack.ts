@@ -8,7 +8,7 @@ import { replyGroupFailure } from './reply-group.js';
 import { refuse } from './stream-options.js';
 
 /** XACK __changes__:store group id [id ...] */
-export function acknowledgeFeed(context: GatewayContext): void {
+export function acknowledgeFeed(context: GatewayContext<'feeds'>): void {
   const { request } = context;
   const store = feedStore(context, 1);
   if (store === undefined) return;
@@ -19,10 +19,13 @@ export function acknowledgeFeed(context: GatewayContext): void {
     ids.push(id);
   }
   const group = utf8Text(argumentBytes(request, 2));
-  context.useGroup({ type: 'acknowledge', store, group, ids }, (reply, outcome) => {
-    if (outcome.ok) reply.integer(outcome.count);
-    // As in Redis, a missing group has nothing to acknowledge.
-    else if (outcome.reason === 'no group') reply.integer(0);
-    else replyGroupFailure(reply, outcome);
+  context.proceed('server', function* ({ caller }) {
+    const outcome = yield* context.services.feeds.useGroup(caller.session, { type: 'acknowledge', store, group, ids });
+    return (reply) => {
+      if (outcome.ok) reply.integer(outcome.count);
+      // As in Redis, a missing group has nothing to acknowledge.
+      else if (outcome.reason === 'no group') reply.integer(0);
+      else replyGroupFailure(reply, outcome);
+    };
   });
 }

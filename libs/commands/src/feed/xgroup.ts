@@ -8,7 +8,7 @@ import { replyGroupFailure } from './reply-group.js';
 import { refuse } from './stream-options.js';
 
 /** XGROUP CREATE __changes__:store group id|$ [MKSTREAM] */
-export function createFeedGroup(context: GatewayContext): void {
+export function createFeedGroup(context: GatewayContext<'feeds'>): void {
   const { request } = context;
   const store = feedStore(context, 2);
   if (store === undefined) return;
@@ -17,19 +17,26 @@ export function createFeedGroup(context: GatewayContext): void {
   const id = argumentText(request, 4);
   const after = id === '$' ? undefined : parseId(id);
   if (after === undefined && id !== '$') return refuse(context, INVALID_ID);
-  context.useGroup({ type: 'create', store, group: utf8Text(argumentBytes(request, 3)), after }, (reply, outcome) => {
-    if (outcome.ok) reply.ok();
-    else replyGroupFailure(reply, outcome);
+  const group = utf8Text(argumentBytes(request, 3));
+  context.proceed('server', function* ({ caller }) {
+    const outcome = yield* context.services.feeds.useGroup(caller.session, { type: 'create', store, group, after });
+    return (reply) => {
+      if (outcome.ok) reply.ok();
+      else replyGroupFailure(reply, outcome);
+    };
   });
 }
 
 /** XGROUP DESTROY __changes__:store group */
-export function destroyFeedGroup(context: GatewayContext): void {
+export function destroyFeedGroup(context: GatewayContext<'feeds'>): void {
   const store = feedStore(context, 2);
   if (store === undefined) return;
   const group = utf8Text(argumentBytes(context.request, 3));
-  context.useGroup({ type: 'destroy', store, group }, (reply, outcome) => {
-    if (outcome.ok) reply.integer(outcome.count);
-    else replyGroupFailure(reply, outcome);
+  context.proceed('server', function* ({ caller }) {
+    const outcome = yield* context.services.feeds.useGroup(caller.session, { type: 'destroy', store, group });
+    return (reply) => {
+      if (outcome.ok) reply.integer(outcome.count);
+      else replyGroupFailure(reply, outcome);
+    };
   });
 }

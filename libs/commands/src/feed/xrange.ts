@@ -8,7 +8,7 @@ import { replyChanges, replyNoChanges } from './reply-changes.js';
 import { idBeforeStart, idOfEnd, MAX_COUNT, refuse } from './stream-options.js';
 
 /** XRANGE __changes__:store start end [COUNT n] */
-export function readFeedRange(context: GatewayContext): void {
+export function readFeedRange(context: GatewayContext<'feeds'>): void {
   const { request } = context;
   const store = feedStore(context, 1);
   if (store === undefined) return;
@@ -22,10 +22,13 @@ export function readFeedRange(context: GatewayContext): void {
   if (count === undefined) return refuse(context, 'ERR value is not an integer or out of range');
   if (count <= 0) return context.reply.arrayHeader(0);
   const asked = { ranges: [{ store, after, until }], count: Math.min(count, MAX_COUNT), blockMs: undefined };
-  context.readFeeds(asked, (reply, outcome) => {
-    if (!outcome.ok) return replyNoChanges(reply, outcome);
-    const [part] = outcome.parts;
-    if (part === undefined) reply.arrayHeader(0);
-    else replyChanges(reply, part);
+  context.proceed('server', function* ({ caller }) {
+    const outcome = yield* context.services.feeds.readFor(caller.session, asked);
+    return (reply) => {
+      if (!outcome.ok) return replyNoChanges(reply, outcome);
+      const [part] = outcome.parts;
+      if (part === undefined) reply.arrayHeader(0);
+      else replyChanges(reply, part);
+    };
   });
 }

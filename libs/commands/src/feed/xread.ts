@@ -6,13 +6,16 @@ import { replyChanges, replyNoChanges } from './reply-changes.js';
 import { readOptions, streamRanges } from './stream-options.js';
 
 /** XREAD [COUNT n] [BLOCK ms] STREAMS __changes__:store [...] id [...] */
-export function readFeeds(context: GatewayContext): void {
+export function readFeeds(context: GatewayContext<'feeds'>): void {
   const options = readOptions(context, 1);
   if (options === undefined) return;
   const ranges = streamRanges(context, options.streamsAt, '$');
   if (ranges === undefined) return;
   const { count, blockMs } = options;
-  context.readFeeds({ ranges, count, blockMs }, (reply, outcome) => replyStreams(reply, ranges, outcome));
+  context.proceed('server', function* ({ caller }) {
+    const outcome = yield* context.services.feeds.readFor(caller.session, { ranges, count, blockMs });
+    return (reply) => replyStreams(reply, ranges, outcome);
+  });
 }
 
 /**

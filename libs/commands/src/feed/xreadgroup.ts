@@ -6,7 +6,7 @@ import { readOptions, refuse, streamRanges } from './stream-options.js';
 import { replyStreams } from './xread.js';
 
 /** XREADGROUP GROUP group consumer [COUNT n] [BLOCK ms] [NOACK] STREAMS __changes__:store id */
-export function readFeedAsGroup(context: GatewayContext): void {
+export function readFeedAsGroup(context: GatewayContext<'feeds'>): void {
   const { request } = context;
   if (!argumentIs(request, 1, 'group')) return refuse(context, 'ERR syntax error');
   const options = readOptions(context, 4);
@@ -18,8 +18,11 @@ export function readFeedAsGroup(context: GatewayContext): void {
   const { count, blockMs, isAcknowledged } = options;
   const [group, consumer] = [2, 3].map((index) => utf8Text(argumentBytes(request, index)));
   const asked = { type: 'read', store, group, consumer, after, count, blockMs, isAcknowledged } as const;
-  context.useGroup(asked, (reply, outcome) => {
-    if (!outcome.ok) return replyGroupFailure(reply, outcome);
-    replyStreams(reply, ranges, { ok: true, parts: outcome.part === undefined ? [] : [outcome.part] });
+  context.proceed('server', function* ({ caller }) {
+    const outcome = yield* context.services.feeds.useGroup(caller.session, asked);
+    return (reply) => {
+      if (!outcome.ok) return replyGroupFailure(reply, outcome);
+      replyStreams(reply, ranges, { ok: true, parts: outcome.part === undefined ? [] : [outcome.part] });
+    };
   });
 }

@@ -39,7 +39,7 @@ function run(context: GatewayContext): void {
   const error = patternError(request, 1);
   if (error !== undefined) return void failWith(context, error);
   const pattern = argumentBytes(request, 1);
-  context.proceed((procedure) => unlinkAll(procedure, pattern, isDryRun));
+  context.proceed('store', (procedure) => unlinkAll(procedure, pattern, isDryRun));
 }
 
 function* unlinkAll(procedure: Procedure, pattern: Uint8Array, isDryRun: boolean): Task<WriteReply> {

@@ -22,11 +22,16 @@ export const wait = defineGatewayCommand({
   run,
 });
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'replicaWaits'>): void {
   const replicas = integerArgument(context.request, 1);
   if (replicas === undefined) return void fail(context, 'NOT_AN_INTEGER');
   const timeoutMs = integerArgument(context.request, 2);
   if (timeoutMs === undefined) return void failWith(context, 'ERR timeout is not an integer or out of range');
   if (timeoutMs < 0) return void failWith(context, 'ERR timeout is negative');
-  context.awaitReplicas(replicas, timeoutMs);
+  // Inside a transaction, WAIT reports the replicas without waiting for more.
+  const waitMs = context.isQueued ? 1 : timeoutMs;
+  context.proceed('server', function* ({ caller }) {
+    const reached = yield* context.services.replicaWaits.run(caller.session, replicas, waitMs);
+    return (reply) => reply.integer(reached);
+  });
 }

@@ -26,7 +26,7 @@ export const waitaof = defineGatewayCommand({
   run,
 });
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'logWaits'>): void {
   const { request, reply } = context;
   const local = integerArgument(request, 1);
   if (local === undefined) return void fail(context, 'NOT_AN_INTEGER');
@@ -35,10 +35,19 @@ function run(context: GatewayContext): void {
   if (replicas === undefined || replicas < 0) return reply.error('ERR value is out of range, must be positive');
   const timeoutMs = timeoutArgument(request, 3, context.nowMs);
   if (typeof timeoutMs === 'string') return reply.error(timeoutMs);
-  context.awaitSyncedLogs({ local, replicas }, timeoutMs, (later, synced) => {
-    if (typeof synced === 'string') return later.error(synced);
-    later.arrayHeader(2);
-    later.integer(synced.local);
-    later.integer(synced.replicas);
+  const waitMs = context.isQueued ? 1 : timeoutMs;
+  context.proceed('server', function* (procedure) {
+    const synced = yield* context.services.logWaits.run(
+      procedure,
+      procedure.caller.session,
+      { local, replicas },
+      waitMs,
+    );
+    return (later) => {
+      if (typeof synced === 'string') return later.error(synced);
+      later.arrayHeader(2);
+      later.integer(synced.local);
+      later.integer(synced.replicas);
+    };
   });
 }

@@ -61,7 +61,7 @@ function run(context: GatewayContext): void {
     isDryRun: options.has('dryrun'),
     shows: context.visibleKeys()?.readableBy(historyForget, request, session.store) ?? (() => true),
   };
-  context.proceed((procedure) => new Erasure(procedure, query).run());
+  context.proceed('store', (procedure) => new Erasure(procedure, query).run());
 }
 
 interface Query {

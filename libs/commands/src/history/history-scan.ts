@@ -73,7 +73,7 @@ function run(context: GatewayContext): void {
     words: [options.get('match') ?? '*', ...filters],
     shows: context.visibleKeys()?.readableBy(historyScan, request, session.store) ?? (() => true),
   };
-  context.proceed((procedure) => new Listing(procedure, query).page(Number(cursor[1]), cursor[2] ?? '-'));
+  context.proceed('store', (procedure) => new Listing(procedure, query).page(Number(cursor[1]), cursor[2] ?? '-'));
 }
 
 interface Query {

@@ -45,7 +45,7 @@ function uses(request: Request, selectedStore: string): readonly Use[] {
   return found;
 }
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'restores'>): void {
   const { request } = context;
   if (!argumentIs(request, 2, 'match')) return void fail(context, 'SYNTAX');
   let isDryRun = false;
@@ -70,5 +70,8 @@ function run(context: GatewayContext): void {
     const atMs = pastTime(time, nowMs);
     return typeof atMs === 'string' ? atMs : { atMs, untilMs: nowMs };
   };
-  context.restoreTo({ into, times, pattern, isDryRun }, replyOutcome);
+  context.proceed('store', function* (procedure) {
+    const outcome = yield* context.services.restores.run(procedure, { into, times, pattern, isDryRun });
+    return (reply) => replyOutcome(reply, outcome);
+  });
 }

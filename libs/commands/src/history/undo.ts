@@ -9,7 +9,7 @@ import { defineGatewayCommand } from '../table/define-command.js';
 import type { Use } from '../table/request-uses.js';
 import { AUTHOR_ARGUMENTS, ChangeOptions, FILTER_OPTIONS } from './change-options.js';
 import { NO_TIME } from './no-history.js';
-import { pastTime, replyOutcome, type RestoreTimes } from './restore-request.js';
+import { pastTime, replyOutcome, type RestoreRequest, type RestoreTimes } from './restore-request.js';
 
 /**
  * UNDO FROM time [UNTIL time] [USER name] [ADDR ip[:port]] [NAME client] MATCH pattern [WHOLE] [FORCE] [DRYRUN]: gives each matching key of the
@@ -49,7 +49,7 @@ function uses(request: Request, name: string): readonly Use[] {
   return [{ kind: 'entries', name }, ...keys, ...options.uses];
 }
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'restores'>): void {
   const { request } = context;
   const options = optionsOf(request);
   const [from, match] = [options.get('from'), options.indexOf('match')];
@@ -59,20 +59,21 @@ function run(context: GatewayContext): void {
   const error = options.error(context) ?? tooOld;
   if (error !== undefined || from === undefined || match === undefined)
     return void failWith(context, error ?? 'ERR UNDO needs FROM and MATCH');
-  context.restoreTo(
-    {
-      times: (nowMs) => period(from, options.get('until'), nowMs),
-      pattern: patternArgument(request, match),
-      isDryRun: options.has('dryrun'),
-      undo: { authors: options.words(), isWhole, isForced },
-    },
-    (reply, outcome) =>
+  const asked: RestoreRequest = {
+    times: (nowMs) => period(from, options.get('until'), nowMs),
+    pattern: patternArgument(request, match),
+    isDryRun: options.has('dryrun'),
+    undo: { authors: options.words(), isWhole, isForced },
+  };
+  context.proceed('store', function* (procedure) {
+    const outcome = yield* context.services.restores.run(procedure, asked);
+    return (reply) =>
       replyOutcome(reply, outcome, {
         conflicts: outcome.counts.conflict,
         from_ms: outcome.atMs,
         until_ms: outcome.untilMs,
-      }),
-  );
+      });
+  });
 }
 
 /** The period ends now at the latest, so that no later write is selected. */

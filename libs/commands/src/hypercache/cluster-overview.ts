@@ -1,7 +1,8 @@
 import { RespError } from '#libs/protocol/resp';
 import { isGoneUnnoticed } from '../cluster/coordinators-state.js';
 import { defineGatewayCommand } from '../table/define-command.js';
-import type { ClusterView, GatewayContext } from '../context/gateway-context.js';
+import type { ClusterView } from '../context/cluster-view.js';
+import type { GatewayContext } from '../context/gateway-context.js';
 import { replyFields, type Field } from '../store/definition-reply.js';
 import { ratioText } from '../store/statistics-reply.js';
 import { StoreSummary, summariesOf } from '../store/store-summary.js';
@@ -23,10 +24,13 @@ export const clusterOverview = defineGatewayCommand({
 function run(context: GatewayContext): void {
   const fields = clusterFields(context.cluster);
   const stores = context.stores();
-  context.runCommand(['HC.STOREREPORT'], (reply, value) => {
-    const statistics: readonly Field[] =
-      value instanceof RespError ? [['statistics_error', value.message]] : totalFields(summariesOf(value));
-    replyFields(reply, [...fields, ['stores', stores.length], ...statistics]);
+  context.proceed('server', function* ({ caller }) {
+    const value = yield* caller.ask(['HC.STOREREPORT']);
+    return (reply) => {
+      const statistics: readonly Field[] =
+        value instanceof RespError ? [['statistics_error', value.message]] : totalFields(summariesOf(value));
+      replyFields(reply, [...fields, ['stores', stores.length], ...statistics]);
+    };
   });
 }
 

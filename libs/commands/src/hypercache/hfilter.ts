@@ -3,7 +3,7 @@ import type { GatewayContext } from '../context/gateway-context.js';
 import { oneOf, word } from '../table/argument-docs.js';
 import { failWith } from '../context/replies.js';
 import { argumentIs, argumentText, quotedText } from '../arguments/request.js';
-import { replyToChange } from '../store/change-reply.js';
+import { changeCluster } from '../store/change-reply.js';
 import { namedStore } from '../table/request-uses.js';
 
 /** HFILTER store enable|disable: enables or disables a store's filter on every storage node. */
@@ -28,5 +28,5 @@ function run(context: GatewayContext): void {
     return void failWith(context, `ERR HFILTER: '${quotedText(request, 2, 64)}': use enable or disable`);
   }
   const name = argumentText(request, 1);
-  context.changeCluster([{ type: 'AlterStore', name, changes: { filter: { enabled } } }], replyToChange);
+  changeCluster(context, [{ type: 'AlterStore', name, changes: { filter: { enabled } } }]);
 }

@@ -23,15 +23,18 @@ export const hgetFilter = defineGatewayCommand({
   run,
 });
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'nearFilter'>): void {
   const store = knownStore(context, 1);
   if (store === undefined) return;
-  const near = nearFilterStatistics(context.nearFilter(store.id));
-  context.runCommand(['HC.STOREREPORT', store.name], (reply, value) => {
-    const statistics: readonly Field[] =
-      value instanceof RespError
-        ? [['statistics_error', value.message]]
-        : filterStatistics(summariesOf(value).get(store.name) ?? new StoreSummary());
-    replyFields(reply, [...filterFields(store), ...statistics, ...near]);
+  const near = nearFilterStatistics(context.services.nearFilter(store.id));
+  context.proceed('server', function* ({ caller }) {
+    const value = yield* caller.ask(['HC.STOREREPORT', store.name]);
+    return (reply) => {
+      const statistics: readonly Field[] =
+        value instanceof RespError
+          ? [['statistics_error', value.message]]
+          : filterStatistics(summariesOf(value).get(store.name) ?? new StoreSummary());
+      replyFields(reply, [...filterFields(store), ...statistics, ...near]);
+    };
   });
 }

@@ -5,7 +5,7 @@ import { oneOf, word } from '../table/argument-docs.js';
 import { switchArgument } from '../arguments/on-off-argument.js';
 import { failWith } from '../context/replies.js';
 import { argumentIs, argumentText, quotedText, type Request } from '../arguments/request.js';
-import { replyToChange } from '../store/change-reply.js';
+import { changeCluster } from '../store/change-reply.js';
 import { nearStalenessArgument, rateArgument } from '../store/store-options.js';
 import { namedStore } from '../table/request-uses.js';
 
@@ -32,7 +32,7 @@ function run(context: GatewayContext): void {
   const filter = filterOf(context.request);
   if (typeof filter === 'string') return void failWith(context, `ERR HSET_FILTER: ${filter}`);
   const name = argumentText(context.request, 1);
-  context.changeCluster([{ type: 'AlterStore', name, changes: { filter } }], replyToChange);
+  changeCluster(context, [{ type: 'AlterStore', name, changes: { filter } }]);
 }
 
 function filterOf(request: Request): Partial<StoreFilter> | string {

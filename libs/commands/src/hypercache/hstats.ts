@@ -25,20 +25,23 @@ export const hstats = defineGatewayCommand({
   run,
 });
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'nearFilter'>): void {
   const store = knownStore(context, 1);
   if (store === undefined) return;
-  const near = nearFilterStatistics(context.nearFilter(store.id));
-  context.runCommand(['HC.STOREREPORT', store.name], (reply, value) => {
-    if (value instanceof RespError) return reply.error(value.message);
-    const summary = summariesOf(value).get(store.name) ?? new StoreSummary();
-    replyFields(reply, [
-      ['store', store.name],
-      ['replicas', store.replicas],
-      ...statisticsFields(summary),
-      ...filterFields(store),
-      ...near,
-      ...trailingStatistics(summary),
-    ]);
+  const near = nearFilterStatistics(context.services.nearFilter(store.id));
+  context.proceed('server', function* ({ caller }) {
+    const value = yield* caller.ask(['HC.STOREREPORT', store.name]);
+    return (reply) => {
+      if (value instanceof RespError) return reply.error(value.message);
+      const summary = summariesOf(value).get(store.name) ?? new StoreSummary();
+      replyFields(reply, [
+        ['store', store.name],
+        ['replicas', store.replicas],
+        ...statisticsFields(summary),
+        ...filterFields(store),
+        ...near,
+        ...trailingStatistics(summary),
+      ]);
+    };
   });
 }

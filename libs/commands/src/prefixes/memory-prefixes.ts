@@ -78,7 +78,7 @@ function run(context: GatewayContext): void {
   const { partitionCount } = cluster;
   const { database: selected } = session;
   const patterns = context.visibleKeys()?.shownPatterns(session.store);
-  context.proceed(function* (procedure) {
+  context.proceed('store', function* (procedure) {
     // A user who may not run SELECT sees only the connection's database.
     const isAll = options.database === ALL_DATABASES;
     const refusal = options.database === selected ? undefined : procedure.caller.refusal(SELECTS, isAll);

@@ -3,10 +3,9 @@ import type { TableLibrary } from '#libs/control/cluster';
 import { latin1Bytes, type ScriptFunction } from '#libs/foundation/kernel';
 import { globMatch, type ReplyWriter } from '#libs/protocol/resp';
 import { argumentIs, argumentText } from '../arguments/request.js';
-import type { GatewayContext } from '../context/gateway-context.js';
 import { word } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
-import { withRegistry } from './registry-commands.js';
+import { type RegistryContext, withRegistry } from './registry-commands.js';
 
 export const functionList = defineGatewayCommand({
   id: 1044,
@@ -25,7 +24,7 @@ export const functionList = defineGatewayCommand({
   run: withRegistry(run),
 });
 
-function run({ request, reply, scripts }: GatewayContext): void {
+function run({ request, reply, services: { scripts } }: RegistryContext): void {
   let withCode = false;
   let pattern: Uint8Array | undefined;
   for (let i = 2; i < request.count; i++) {

@@ -3,10 +3,9 @@ import { CLUSTER_LIMITS, LIBRARY_POLICIES } from '#libs/control/cluster';
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { decodeFunctions, encodeFunctions, RdbError, type RdbFault } from '#libs/protocol/rdb';
 import { argumentBytes, argumentIs } from '../arguments/request.js';
-import type { GatewayContext } from '../context/gateway-context.js';
 import { oneOf, word } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
-import { failFunctionSyntax, loadLibraries, withRegistry } from './registry-commands.js';
+import { failFunctionSyntax, loadLibraries, type RegistryContext, withRegistry } from './registry-commands.js';
 
 const SHARED = {
   group: 'scripting',
@@ -29,7 +28,7 @@ export const functionDump = defineGatewayCommand({
   arity: 2,
   flags: ['noscript'],
   summary: 'Returns all libraries as a payload that FUNCTION RESTORE accepts, here or in Redis.',
-  run: withRegistry(({ reply, scripts }) =>
+  run: withRegistry(({ reply, services: { scripts } }) =>
     reply.bulk(encodeFunctions(scripts.libraries.map(({ code }) => latin1Bytes(code)))),
   ),
 });
@@ -48,7 +47,7 @@ export const functionRestore = defineGatewayCommand({
   run: withRegistry(restore),
 });
 
-function restore(context: GatewayContext): void {
+function restore(context: RegistryContext): void {
   const { request, reply } = context;
   if (request.count > 4) return failFunctionSyntax(context);
   const policy = request.count === 3 ? 'append' : LIBRARY_POLICIES.find((each) => argumentIs(request, 3, each));

@@ -1,6 +1,5 @@
 /** FUNCTION and its subcommands that load, delete and count libraries. */
 import { argumentBytes, argumentIs, argumentText } from '../arguments/request.js';
-import type { GatewayContext } from '../context/gateway-context.js';
 import { oneOf, word } from '../table/argument-docs.js';
 import { defineContainerCommand, defineGatewayCommand } from '../table/define-command.js';
 import { defineHelpCommand } from '../table/define-help-command.js';
@@ -8,8 +7,9 @@ import {
   changeRegistry,
   failFunctionSyntax,
   hasValidFlushMode,
-  loadLibraries,
   killRunning,
+  loadLibraries,
+  type RegistryContext,
   withRegistry,
 } from './registry-commands.js';
 
@@ -90,7 +90,7 @@ export const functionKill = defineGatewayCommand({
   complexity: 'O(1)',
   differences:
     'Also stops a function that has written, and discards its changes. A gateway or standalone server reads no commands while it runs Lua itself.',
-  run: (context) => killRunning(context, 'function'),
+  run: (context: RegistryContext) => killRunning(context, 'function'),
 });
 
 export const functionHelp = defineHelpCommand({ ...SHARED, id: 1049, container: 'function' }, [
@@ -112,7 +112,7 @@ export const functionHelp = defineHelpCommand({ ...SHARED, id: 1049, container: 
   '    Return the number of libraries and functions.',
 ]);
 
-function load(context: GatewayContext): void {
+function load(context: RegistryContext): void {
   const { request, reply } = context;
   const last = request.count - 1;
   for (let i = 2; i < last; i++) {
@@ -122,7 +122,8 @@ function load(context: GatewayContext): void {
   loadLibraries(context, [argumentBytes(request, last)], policy, (later, [{ name }]) => later.bulkText(name));
 }
 
-function stats({ reply, scripts: { libraries } }: GatewayContext): void {
+function stats({ reply, services }: RegistryContext): void {
+  const { libraries } = services.scripts;
   reply.mapHeader(2);
   reply.bulkText('running_script');
   reply.nullBulk();

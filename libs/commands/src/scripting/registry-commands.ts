@@ -1,70 +1,66 @@
 /** The parts that the subcommands of SCRIPT and FUNCTION share. */
 import type { LoadLibraries, TableLibrary } from '#libs/control/cluster';
-import type { ReplyWriter } from '#libs/protocol/resp';
+import { type Task, waitFor } from '#libs/foundation/kernel';
+import { type ReplyWriter, RespError } from '#libs/protocol/resp';
 import { argumentIs, argumentText } from '../arguments/request.js';
+import { confirm } from '../context/confirm.js';
 import type { GatewayContext } from '../context/gateway-context.js';
+import { OK } from '../context/procedure.js';
 import type { RegistryChange } from './script-registry.js';
+
+export type RegistryContext = GatewayContext<'scripts'>;
 
 const NOT_BUSY = 'NOTBUSY No scripts in execution right now.';
 
 /** Wraps a handler so that it runs only while the registry can be used. */
-export function withRegistry(run: (context: GatewayContext) => void): (context: GatewayContext) => void {
+export function withRegistry(run: (context: RegistryContext) => void): (context: RegistryContext) => void {
   return (context) => {
-    const { refusal } = context.scripts;
+    const { refusal } = context.services.scripts;
     if (refusal === undefined) run(context);
     else context.reply.error(refusal);
   };
 }
 
 /** Replies OK if it has stopped a script or function. */
-export function killRunning(context: GatewayContext, kind: 'script' | 'function'): void {
-  const { scripts } = context;
-  context.waitFor<boolean>(
-    (done) => scripts.kill(kind, done),
-    (reply, isKilled) => (isKilled ? reply.ok() : reply.error(NOT_BUSY)),
-  );
+export function killRunning(context: RegistryContext, kind: 'script' | 'function'): void {
+  confirm(context, (done) => context.services.scripts.kill(kind, (isKilled) => done(isKilled ? undefined : NOT_BUSY)));
 }
 
 /** Makes the change, and replies with its error or OK. */
-export function changeRegistry(context: GatewayContext, change: RegistryChange): void {
-  context.waitFor<string | undefined>(
-    (done) => applyChange(context, change, done),
-    (reply, error) => (error === undefined ? reply.ok() : reply.error(error)),
-  );
+export function changeRegistry(context: RegistryContext, change: RegistryChange): void {
+  context.proceed('server', function* () {
+    yield* applyChange(context, change);
+    return OK;
+  });
 }
 
 /** Compiles and loads libraries, and replies with an error or with what `onSuccess` writes. */
 export function loadLibraries(
-  context: GatewayContext,
+  context: RegistryContext,
   sources: readonly Uint8Array[],
   policy: LoadLibraries['policy'],
   onSuccess: (reply: ReplyWriter, libraries: readonly TableLibrary[]) => void,
 ): void {
-  const { scripts } = context;
-  context.waitFor<readonly TableLibrary[] | string>(
-    (done) =>
-      scripts.compileLibraries(sources, (libraries) => {
-        if (typeof libraries === 'string') done(libraries);
-        else applyChange(context, { type: 'LoadLibraries', libraries, policy }, (error) => done(error ?? libraries));
-      }),
-    (reply, result) => (typeof result === 'string' ? reply.error(result) : onSuccess(reply, result)),
-  );
+  const { scripts } = context.services;
+  context.proceed('server', function* () {
+    const libraries = yield* waitFor<readonly TableLibrary[] | string>((done) =>
+      scripts.compileLibraries(sources, done),
+    );
+    if (typeof libraries === 'string') throw new RespError(libraries);
+    yield* applyChange(context, { type: 'LoadLibraries', libraries, policy });
+    return (reply) => onSuccess(reply, libraries);
+  });
 }
 
 /**
  * Cluster clients send a change to every primary, but all cluster ports share one registry. A port therefore accepts a
  * change that has already been made.
  */
-function applyChange(
-  { scripts, cluster }: GatewayContext,
-  change: RegistryChange,
-  done: (error: string | undefined) => void,
-): void {
-  scripts.change(change, (error) => {
-    const isRepeat =
-      error !== undefined && cluster.portShards?.() !== undefined && repeats(change, error, scripts.libraries);
-    done(isRepeat ? undefined : error);
-  });
+function* applyChange({ services: { scripts }, cluster }: RegistryContext, change: RegistryChange): Task {
+  const error = yield* waitFor<string | undefined>((done) => scripts.change(change, done));
+  if (error === undefined || (cluster.portShards?.() !== undefined && repeats(change, error, scripts.libraries)))
+    return;
+  throw new RespError(error);
 }
 
 /** Whether the coordinator refused the change only because the libraries already are as it would leave them. */

@@ -1,10 +1,16 @@
 /** SCRIPT and its subcommands, which manage the cached scripts of all gateways. */
+import { waitFor } from '#libs/foundation/kernel';
 import { argumentBytes, argumentIs, argumentText } from '../arguments/request.js';
-import type { GatewayContext } from '../context/gateway-context.js';
 import { oneOf, word } from '../table/argument-docs.js';
 import { defineContainerCommand, defineGatewayCommand } from '../table/define-command.js';
 import { defineHelpCommand } from '../table/define-help-command.js';
-import { changeRegistry, hasValidFlushMode, killRunning, withRegistry } from './registry-commands.js';
+import {
+  changeRegistry,
+  hasValidFlushMode,
+  killRunning,
+  type RegistryContext,
+  withRegistry,
+} from './registry-commands.js';
 
 const SHARED = { group: 'scripting', since: '2.6.0' } as const;
 const SHA_CHARS = 40;
@@ -81,7 +87,7 @@ export const scriptKill = defineGatewayCommand({
   complexity: 'O(1)',
   differences:
     'Also stops a script that has written, and discards its changes. A gateway or standalone server reads no commands while it runs Lua itself.',
-  run: (context) => killRunning(context, 'script'),
+  run: (context: RegistryContext) => killRunning(context, 'script'),
 });
 
 export const scriptDebug = defineGatewayCommand({
@@ -117,34 +123,39 @@ export const scriptHelp = defineHelpCommand({ id: 1036, container: 'script', gro
   '    Return the source of a cached script.',
 ]);
 
-function load(context: GatewayContext): void {
-  const { request, scripts } = context;
+function load(context: RegistryContext): void {
+  const { request } = context;
+  const { scripts } = context.services;
   const source = argumentBytes(request, 2);
-  context.waitFor<{ readonly sha: string } | string>(
-    (done) => scripts.load(source, done),
-    (reply, loaded) => (typeof loaded === 'string' ? reply.error(loaded) : reply.bulkText(loaded.sha)),
-  );
+  context.proceed('server', function* () {
+    const loaded = yield* waitFor<{ readonly sha: string } | string>((done) => scripts.load(source, done));
+    return (reply) => (typeof loaded === 'string' ? reply.error(loaded) : reply.bulkText(loaded.sha));
+  });
 }
 
-function show(context: GatewayContext): void {
-  const { request, scripts } = context;
+function show(context: RegistryContext): void {
+  const { request } = context;
+  const { scripts } = context.services;
   const sha = request.lengths[2] === SHA_CHARS ? argumentText(request, 2).toLowerCase() : undefined;
-  context.waitFor<Uint8Array | undefined>(
-    (done) => (sha === undefined ? done(undefined) : scripts.sourceOf(sha, done)),
-    (reply, source) => (source === undefined ? reply.error('NOSCRIPT No matching script.') : reply.bulk(source)),
-  );
+  context.proceed('server', function* () {
+    const source = yield* waitFor<Uint8Array | undefined>((done) =>
+      sha === undefined ? done(undefined) : scripts.sourceOf(sha, done),
+    );
+    return (reply) => (source === undefined ? reply.error('NOSCRIPT No matching script.') : reply.bulk(source));
+  });
 }
 
-function exists(context: GatewayContext): void {
-  const { request, scripts } = context;
+function exists(context: RegistryContext): void {
+  const { request } = context;
+  const { scripts } = context.services;
   const shas = Array.from({ length: request.count - 2 }, (_, i) =>
     request.lengths[i + 2] === SHA_CHARS ? argumentText(request, i + 2).toLowerCase() : '',
   );
-  context.waitFor<readonly boolean[]>(
-    (done) => scripts.exist(shas, done),
-    (reply, found) => {
+  context.proceed('server', function* () {
+    const found = yield* waitFor<readonly boolean[]>((done) => scripts.exist(shas, done));
+    return (reply) => {
       reply.arrayHeader(found.length);
       for (const isFound of found) reply.integer(Number(isFound));
-    },
-  );
+    };
+  });
 }

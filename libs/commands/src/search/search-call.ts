@@ -56,7 +56,7 @@ export function defineSearchCommand({ access, isDangerous, run, ...row }: Search
       if (refusal !== undefined) return reply.error(refusal);
       if (session.database !== 0) return reply.error('ERR search indexes exist only in database 0');
       const { featureLevel } = cluster;
-      context.proceed((procedure) => {
+      context.proceed('store', (procedure) => {
         const call = new SearchCall(procedure, featureLevel);
         return call.run(() => run(call, wordsOf(procedure.caller.request)));
       });

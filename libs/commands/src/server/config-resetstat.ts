@@ -1,4 +1,4 @@
-import { type ReplyWriter, RespError, type RespValue } from '#libs/protocol/resp';
+import { accepted, OK } from '../context/procedure.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 
@@ -17,10 +17,10 @@ export const configResetstat = defineGatewayCommand({
 
 function run(context: GatewayContext): void {
   const { settings } = context;
-  const answer = (reply: ReplyWriter, value: RespValue): void => {
+  context.proceed('server', function* ({ caller }) {
+    const value = yield* caller.ask(['HC.RESETSTAT']);
     settings.resetStatistics();
-    if (value instanceof RespError) return reply.error(value.message);
-    reply.ok();
-  };
-  context.runCommand(['HC.RESETSTAT'], answer);
+    accepted(value);
+    return OK;
+  });
 }

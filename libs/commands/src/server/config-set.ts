@@ -62,9 +62,12 @@ function run(context: GatewayContext): void {
   if (!plan.ok) return void failWith(context, failure(plan.name, plan.reason));
   const changes = password === undefined ? plan.changes : [...plan.changes, password];
   if (changes.length === 0) return reply.ok();
-  context.changeCluster(changes, (later, outcome) => {
-    if (outcome.ok) later.ok();
-    else later.error(refusal(outcome.code, outcome.reason));
+  context.proceed('server', function* ({ caller }) {
+    const outcome = yield* caller.change(...changes);
+    return (later) => {
+      if (outcome.ok) later.ok();
+      else later.error(refusal(outcome.code, outcome.reason));
+    };
   });
 }
 

@@ -1,7 +1,8 @@
 import { utf8Bytes } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import { defineGatewayCommand } from '../table/define-command.js';
-import type { GatewayContext, ServerInfo } from '../context/gateway-context.js';
+import type { GatewayContext } from '../context/gateway-context.js';
+import type { ServerInfo } from '../context/gateway-services.js';
 import { argumentText } from '../arguments/request.js';
 
 /** INFO [section…]: `field:value` lines under a title per section; unknown sections are left out. */
@@ -22,17 +23,20 @@ export const info = defineGatewayCommand({
 
 const MAX_SECTION_ARGUMENTS = 64;
 
-function run(context: GatewayContext): void {
-  const { reply, request } = context;
+function run(context: GatewayContext<'info' | 'currentInfo'>): void {
+  const { reply, request, services } = context;
   const names: string[] = [];
   for (let i = 1; i < Math.min(request.count, MAX_SECTION_ARGUMENTS + 1); i++) {
     names.push(argumentText(request, i).toLowerCase());
   }
-  const sections = selectSections(context.info, names);
+  const sections = selectSections(services.info, names);
   const answer = (writer: ReplyWriter, source: ServerInfo): void =>
     writer.verbatim('txt', utf8Bytes(sections.map((section) => renderSection(source, section)).join('\r\n')));
-  if (sections.some((section) => context.info.storageSections.includes(section))) context.currentInfo(sections, answer);
-  else answer(reply, context.info);
+  if (!sections.some((section) => services.info.storageSections.includes(section))) return answer(reply, services.info);
+  context.proceed('server', function* () {
+    const current = yield* services.currentInfo(sections);
+    return (later) => answer(later, current);
+  });
 }
 
 /** Returns the named sections in the server's order. `default`, `all` and `everything` each select several. */

@@ -1,4 +1,4 @@
-import { RespError } from '#libs/protocol/resp';
+import { accepted } from '../context/procedure.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 
 /**
@@ -18,8 +18,8 @@ export const lastsave = defineGatewayCommand({
   categories: ['admin', 'dangerous'],
   tips: ['nondeterministic_output'],
   run: (context) =>
-    context.runCommand(['HC.LASTCHECKPOINT'], (reply, value) => {
-      if (value instanceof RespError) reply.error(value.message);
-      else reply.integer(Number(value));
+    context.proceed('server', function* ({ caller }) {
+      const value = accepted(yield* caller.ask(['HC.LASTCHECKPOINT']));
+      return (reply) => reply.integer(Number(value));
     }),
 });

@@ -18,7 +18,7 @@ export const role = defineGatewayCommand({
 });
 
 /** Clients send ROLE as they connect, so it does not wait for the storage nodes. */
-function run({ reply, info, cluster: { emulatedRole } }: GatewayContext): void {
+function run({ reply, services: { info }, cluster: { emulatedRole } }: GatewayContext<'info'>): void {
   const offset = Number(new Map(info.render('replication')).get('master_repl_offset') ?? 0);
   if (emulatedRole?.role === 'slave') {
     reply.arrayHeader(5);

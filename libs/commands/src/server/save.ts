@@ -1,7 +1,8 @@
+import { OK } from '../context/procedure.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 
 /** SAVE: unlike in Redis, other clients are served while the checkpoints are written. */
-export const save = defineGatewayCommand({
+export const save = defineGatewayCommand<'saves'>({
   id: 163,
   name: 'save',
   arity: 1,
@@ -10,5 +11,9 @@ export const save = defineGatewayCommand({
   since: '1.0.0',
   summary: 'Writes a checkpoint on the storage nodes, and returns when all of them are durable.',
   complexity: 'O(N) where N is the number of entries.',
-  run: (context) => context.save((reply, error) => (error === undefined ? reply.ok() : reply.error(error))),
+  run: (context) =>
+    context.proceed('server', function* (procedure) {
+      yield* context.services.saves.run(procedure);
+      return OK;
+    }),
 });

@@ -1,5 +1,7 @@
+import { RespError } from '#libs/protocol/resp';
 import { argumentIs } from '../arguments/request.js';
 import type { GatewayContext } from '../context/gateway-context.js';
+import { settled } from '../context/procedure.js';
 import { fail } from '../context/replies.js';
 import { oneOf, word } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
@@ -28,7 +30,7 @@ const OPTIONS = ['nosave', 'save', 'now', 'force', 'safe', 'abort'] as const;
 const IN_CLUSTER =
   'ERR SHUTDOWN works only on a standalone server; stop the members of a cluster with SIGTERM or their service manager';
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'saves' | 'stopProcess'>): void {
   const { request, reply } = context;
   const given = new Set<(typeof OPTIONS)[number]>();
   for (let i = 1; i < request.count; i++) {
@@ -41,5 +43,16 @@ function run(context: GatewayContext): void {
   }
   if (given.has('abort')) return reply.error('ERR No shutdown in progress.');
   if (context.cluster.mode === 'cluster') return reply.error(IN_CLUSTER);
-  context.shutDown({ saves: given.has('save'), isForced: given.has('force') });
+  if (!context.hasConnection) return reply.error('ERR SHUTDOWN needs a RESP connection');
+  const { saves, stopProcess } = context.services;
+  if (stopProcess === undefined) return reply.error('ERR this process cannot be stopped by a command');
+  context.proceed('process', function* (procedure) {
+    const error = given.has('save') ? yield* settled(saves.run(procedure)) : undefined;
+    if (error !== undefined && !given.has('force'))
+      throw new RespError(`ERR Errors trying to SHUTDOWN. ${error.message}`);
+    return () => {
+      procedure.caller.session.closeAfterReplies();
+      stopProcess();
+    };
+  });
 }

@@ -1,5 +1,5 @@
 import type { GatewayContext } from '../context/gateway-context.js';
-import { failWith } from '../context/replies.js';
+import { fail } from '../context/replies.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import { READS_ALL_KEYS } from '../table/request-uses.js';
 
@@ -21,11 +21,21 @@ export const sync = defineGatewayCommand({
   run,
 });
 
-function run(context: GatewayContext): void {
-  const { syncOptions, replyMode, hasListedNodes } = context.session;
+const NO_REPLICAS = 'ERR replicas are not supported; SYNC needs REPLCONF capa eof rdb-only 1, as from redis-cli --rdb';
+
+function run(context: GatewayContext<'rdbTransfers'>): void {
+  const { session, reply } = context;
+  const { syncOptions, replyMode, hasListedNodes } = session;
   // `redis-cli --cluster backup` sends no REPLCONF, but accepts an end mark. Unlike a replica, it first lists the nodes.
   const wantsFile =
     syncOptions === undefined ? hasListedNodes === true : syncOptions.isFileOnly && syncOptions.acceptsEndMark;
-  if (wantsFile && replyMode === 'on') return context.sendRdb();
-  failWith(context, 'ERR replicas are not supported; SYNC needs REPLCONF capa eof rdb-only 1, as from redis-cli --rdb');
+  if (!wantsFile || replyMode !== 'on') return reply.error(NO_REPLICAS);
+  if (!context.hasConnection) return reply.error('ERR SYNC needs a RESP connection');
+  const store = context.stores().find(({ name }) => name === session.store);
+  if (store === undefined) return void fail(context, 'UNKNOWN_STORE');
+  // oxlint-disable-next-line require-yield -- The reply is known at once, and the procedure continues after it.
+  context.proceed(store, function* (procedure) {
+    const header = context.services.rdbTransfers.begin(procedure, session);
+    return (first) => first.raw(header);
+  });
 }

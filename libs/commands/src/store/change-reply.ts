@@ -1,12 +1,20 @@
-import type { ChangeOutcome } from '#libs/control/cluster';
-import type { ReplyWriter } from '#libs/protocol/resp';
+import type { ChangeOutcome, ClusterChange } from '#libs/control/cluster';
+import { RespError } from '#libs/protocol/resp';
+import type { GatewayContext } from '../context/gateway-context.js';
+import { OK, type WriteReply } from '../context/procedure.js';
 import { inOptionWords } from './option-words.js';
 
-/** Replies to a cluster change with OK and its warning, if any, or with the reason why it was not made. */
-export function replyToChange(reply: ReplyWriter, outcome: ChangeOutcome, warning?: string): void {
-  if (!outcome.ok) reply.error(changeErrorText({ ...outcome, reason: inOptionWords(outcome.reason) }));
-  else if (warning === undefined) reply.ok();
-  else reply.simple(`OK Warning: ${warning}`);
+/** Applies changes atomically. Replies as `success` does, or with the reason why they were not made. */
+export function changeCluster(context: GatewayContext, changes: readonly ClusterChange[], success = OK): void {
+  context.proceed('server', function* ({ caller }) {
+    const outcome = yield* caller.change(...changes);
+    if (!outcome.ok) throw new RespError(changeErrorText({ ...outcome, reason: inOptionWords(outcome.reason) }));
+    return success;
+  });
+}
+
+export function okWithWarning(warning: string | undefined): WriteReply {
+  return warning === undefined ? OK : (reply) => reply.simple(`OK Warning: ${warning}`);
 }
 
 export function changeErrorText({ code, reason }: Exclude<ChangeOutcome, { ok: true }>): string {

@@ -2,7 +2,7 @@
 import { redisPolicyName, requestedFactor, type StoreDefinition, type TableStore } from '#libs/control/cluster';
 import { utf8Bytes } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
-import type { ClusterView } from '../context/gateway-context.js';
+import type { ClusterView } from '../context/cluster-view.js';
 
 export type FieldValue = string | number | readonly (readonly [string, number])[] | ReadonlySet<string>;
 export type Field = readonly [name: string, value: FieldValue];

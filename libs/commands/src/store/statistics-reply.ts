@@ -1,6 +1,6 @@
 /** A store's cluster-wide statistics as reply fields, for HSTATS, STORE INFO and REST. */
 import { lossCauseOf } from '#libs/data/history';
-import type { NearFilterFigures } from '../context/gateway-context.js';
+import type { NearFilterFigures } from '../context/gateway-services.js';
 import type { Field } from './definition-reply.js';
 import { ratio, type StoreSummary } from './store-summary.js';
 

@@ -1,10 +1,9 @@
-import type { GatewayContext } from '../context/gateway-context.js';
 import type { PlacementAdvice } from '../diagnostics/diagnostics.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import { type Field, replyFields } from './definition-reply.js';
 
 /** STORE ADVICE: one map per store. Prefixes and sizes reveal keys, so the user must be able to read the whole store. */
-export const storeAdvice = defineGatewayCommand({
+export const storeAdvice = defineGatewayCommand<'diagnostics'>({
   id: 918,
   name: 'store|advice',
   arity: 2,
@@ -14,16 +13,16 @@ export const storeAdvice = defineGatewayCommand({
   summary: 'Returns the TOGETHER prefixes that would keep frequent transactions and scripts in one partition.',
   complexity: 'O(N) where N is the number of keys in the stores with such transactions.',
   tips: ['nondeterministic_output'],
-  run: (context: GatewayContext) => {
+  run: (context) => {
     const visible = context.visibleKeys();
-    context.diagnose<readonly PlacementAdvice[]>(
-      (diagnostics, done) => diagnostics.placementAdvice(done),
-      (reply, all) => {
+    context.proceed('server', function* () {
+      const all = yield* context.services.diagnostics.placementAdvice();
+      return (reply) => {
         const shown = all.filter(({ store }) => visible?.showsAllKeys(store) !== false);
         reply.arrayHeader(shown.length);
         for (const advice of shown) replyFields(reply, adviceFields(advice));
-      },
-    );
+      };
+    });
   },
 });
 

@@ -5,7 +5,7 @@ import { failWith } from '../context/replies.js';
 import { argumentIs, argumentText, type Request } from '../arguments/request.js';
 import { writeFields } from '../history/history-row.js';
 import { word } from '../table/argument-docs.js';
-import { replyToChange } from './change-reply.js';
+import { changeCluster, okWithWarning } from './change-reply.js';
 import { STORE_OPTION_DOCS } from './store-option-docs.js';
 import { storeOptions } from './store-options.js';
 import { namedStore } from '../table/request-uses.js';
@@ -34,7 +34,7 @@ export const storeAlter = defineGatewayCommand({
   run,
 });
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'relocations'>): void {
   const { request } = context;
   const { buffer, offsets, lengths } = request;
   const switches = switchesOf(request);
@@ -59,9 +59,14 @@ function run(context: GatewayContext): void {
     );
   if (store !== undefined && isOnlyPrefixes && (isDryRun || !isSamePlacement(store.together, together))) {
     if (hasMisplacedSwitch(request, count)) return void failWith(context, MISPLACED_SWITCH);
-    return context.relocate(
-      { store, together, isDryRun, isForced },
-      (reply, { keys, bytes, pauseMs, endsHistory, needsForce }) => {
+    return context.proceed(store, function* (procedure) {
+      const { keys, bytes, pauseMs, endsHistory, needsForce } = yield* context.services.relocations.run(procedure, {
+        store,
+        together,
+        isDryRun,
+        isForced,
+      });
+      return (reply) => {
         const fields = {
           keys,
           bytes,
@@ -71,14 +76,12 @@ function run(context: GatewayContext): void {
         };
         if (isDryRun) writeFields(reply, Object.entries(fields));
         else reply.ok();
-      },
-    );
+      };
+    });
   }
   const madeDurable = changes.durable === true ? store : undefined;
   const warning = madeDurable && sharedFailoverWarning(alteredStore(madeDurable, changes), stores);
-  context.changeCluster([{ type: 'AlterStore', name, changes }], (reply, outcome) =>
-    replyToChange(reply, outcome, warning),
-  );
+  changeCluster(context, [{ type: 'AlterStore', name, changes }], okWithWarning(warning));
 }
 
 /** Returns the DRYRUN and FORCE at the end. The word after TOGETHER is always a prefix. */

@@ -9,7 +9,7 @@ import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
 import { argumentText } from '../arguments/request.js';
-import { replyToChange } from './change-reply.js';
+import { changeCluster, okWithWarning } from './change-reply.js';
 import { STORE_OPTION_DOCS } from './store-option-docs.js';
 import { storeOptions } from './store-options.js';
 import { namedStore } from '../table/request-uses.js';
@@ -41,7 +41,5 @@ function run(context: GatewayContext): void {
   const whole: StoreFilter = { ...preset.filter, ...filter };
   const definition = { ...preset, ttlPrefixes, filter: whole };
   const warning = sharedFailoverWarning(definition, context.stores());
-  context.changeCluster([{ type: 'CreateStore', definition }], (reply, outcome) =>
-    replyToChange(reply, outcome, warning),
-  );
+  changeCluster(context, [{ type: 'CreateStore', definition }], okWithWarning(warning));
 }

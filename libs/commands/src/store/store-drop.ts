@@ -1,7 +1,7 @@
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { argumentText } from '../arguments/request.js';
-import { replyToChange } from './change-reply.js';
+import { changeCluster } from './change-reply.js';
 import { namedStore } from '../table/request-uses.js';
 
 /** STORE DROP name: deletes the store and its entries on every node. */
@@ -17,5 +17,5 @@ export const storeDrop = defineGatewayCommand({
   complexity: 'O(1); memory is given back afterwards.',
   arguments: [{ name: 'name', type: 'string' }],
   run: (context: GatewayContext) =>
-    context.changeCluster([{ type: 'DropStore', name: argumentText(context.request, 2) }], replyToChange),
+    changeCluster(context, [{ type: 'DropStore', name: argumentText(context.request, 2) }]),
 });

@@ -26,7 +26,7 @@ export const storeInfo = defineGatewayCommand({
   run,
 });
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'relocations'>): void {
   const store = knownStore(context, 2);
   if (store === undefined) return;
   const definition: readonly Field[] = [
@@ -41,18 +41,21 @@ function run(context: GatewayContext): void {
     pending === undefined
       ? []
       : [
-          ['relocation_ms', context.relocationAgeMs()],
+          ['relocation_ms', context.services.relocations.ageMs],
           ['relocation_gateway', pending.gatewayId],
         ];
-  context.runCommand(['HC.STOREREPORT', store.name], (reply, value) => {
-    const statistics: readonly Field[] =
-      value instanceof RespError
-        ? [
-            ['health', 'unknown'],
-            ['statistics_error', value.message],
-          ]
-        : allStatistics(summariesOf(value).get(store.name) ?? new StoreSummary());
-    replyFields(reply, [...definition, ...statistics, ...warnings, ...relocation, ...placementFields(store)]);
+  context.proceed('server', function* ({ caller }) {
+    const value = yield* caller.ask(['HC.STOREREPORT', store.name]);
+    return (reply) => {
+      const statistics: readonly Field[] =
+        value instanceof RespError
+          ? [
+              ['health', 'unknown'],
+              ['statistics_error', value.message],
+            ]
+          : allStatistics(summariesOf(value).get(store.name) ?? new StoreSummary());
+      replyFields(reply, [...definition, ...statistics, ...warnings, ...relocation, ...placementFields(store)]);
+    };
   });
 }
 

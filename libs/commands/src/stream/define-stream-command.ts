@@ -13,7 +13,10 @@ type StorageRow = Parameters<typeof defineStorageCommand>[0];
 let keys = new Int32Array(64);
 
 /** `runOnFeed` serves requests for change feeds. Without it they are rejected. */
-export function defineStreamCommand(row: StorageRow, runOnFeed?: (context: GatewayContext) => void): StorageCommand {
+export function defineStreamCommand(
+  row: StorageRow,
+  runOnFeed?: (context: GatewayContext<'feeds'>) => void,
+): StorageCommand {
   const { execute: _execute, route: _route, blocking: _blocking, ...shared } = row;
   const refusal = `ERR ${row.name.replace('|', ' ').toUpperCase()} is not supported on a change feed`;
   const run = runOnFeed ?? ((context: GatewayContext): void => context.reply.error(refusal));

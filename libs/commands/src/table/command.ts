@@ -1,5 +1,6 @@
 import type { Request } from '../arguments/request.js';
 import type { BlockingForm } from '../blocking/blocking-form.js';
+import type { ServiceName } from '../context/gateway-services.js';
 import type { CommandRoute, CommandRow } from './command-row.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import type { StorageContext } from '../context/storage-context.js';
@@ -11,9 +12,9 @@ import type { CrossPartitionForm } from '../cross-partition/cross-partition-form
 export type Outcome = 'done' | 'wait-commit' | 'wait-copy' | 'wait-disk' | 'wait-key' | 'wait-memory' | 'wait-parts';
 
 /** A command that runs on the gateway. */
-export interface GatewayCommand extends CommandRow {
+export interface GatewayCommand<Needs extends ServiceName = ServiceName> extends CommandRow {
   readonly route: 'gateway';
-  readonly run: (context: GatewayContext) => void;
+  readonly run: (context: GatewayContext<Needs>) => void;
 }
 
 /** A command that the gateway routes to storage nodes. */

@@ -3,6 +3,7 @@
  * such a row fails when its module loads.
  */
 import { assert } from '#libs/foundation/kernel';
+import type { ServiceName } from '../context/gateway-services.js';
 import { hasKeys } from './command-keys.js';
 import { BY_KEYS, WHOLE_CONNECTION } from './command-order.js';
 import { type CommandFlag, type CommandRow, NO_KEYS, type Notifications } from './command-row.js';
@@ -79,8 +80,10 @@ export function defineStorageCommand(
   return command;
 }
 
-/** Defines a command that runs on the gateway. */
-export function defineGatewayCommand(row: Row<GatewayCommand>): GatewayCommand {
+/** Defines a command that runs on the gateway, and uses the services `Needs`. */
+export function defineGatewayCommand<Needs extends ServiceName = never>(
+  row: Row<GatewayCommand<Needs>>,
+): GatewayCommand {
   const command: GatewayCommand = { ...DEFAULTS, ...row, route: 'gateway' };
   assertRow(command);
   return command;

@@ -7,28 +7,30 @@ import {
   type ReplicationReport,
   type TableStore,
 } from '#libs/control/cluster';
-import { assert, AssertionError, latin1Text } from '#libs/foundation/kernel';
-import { ReplyWriter, type RespValue } from '#libs/protocol/resp';
+import { assert, latin1Text, startTask, type Task, waitFor } from '#libs/foundation/kernel';
+import { ReplyWriter, RespError, type RespValue } from '#libs/protocol/resp';
 import type { RingReport } from '#libs/control/ring';
 import { AclLog } from '../acl/acl-log-entries.js';
 import { ALL_COMMANDS } from '../all-commands.js';
+import type { Request } from '../arguments/request.js';
+import type { GatewayServices, ServiceName } from '../context/gateway-services.js';
+import { Procedure, type ProcedureCaller, settled, type WriteReply } from '../context/procedure.js';
 import { unknownCommandText, wrongArityText } from '../table/command-errors.js';
 import { arityMatches } from '../table/command-keys.js';
 import type { Command } from '../table/command.js';
 import { CommandTable } from '../table/command-table.js';
 import type { GroupOutcome, GroupRequest } from '../feed/group-request.js';
 import type { FeedOutcome, FeedRequest } from '../feed/feed-request.js';
+import type { ClientSession } from '../context/client-session.js';
 import type {
   AbsentMember,
-  ClientSession,
   ClusterNodeView,
   EventsOutcome,
-  GatewayContext,
-  KnownUser,
   LeaderView,
   MoveView,
   RepairView,
-} from '../context/gateway-context.js';
+} from '../context/cluster-view.js';
+import type { GatewayContext, KnownUser } from '../context/gateway-context.js';
 import { PlainChannels } from './plain-channels.js';
 import type { RestoreOutcome, RestoreRequest } from '../history/restore-request.js';
 import { requestOf, wordsOf } from './request-text.js';
@@ -89,15 +91,24 @@ export function clientSession(id: number): Mutable<ClientSession> {
     consistency: undefined,
     subscriptions: undefined,
     replyMode: 'on',
+    closeAfterReplies: () => undefined,
   };
 }
 
-const INFO: GatewayContext['info'] = {
+const INFO: GatewayServices['info'] = {
   sections: ['server', 'memory', 'CPU'],
   defaultSections: ['server', 'memory'],
   storageSections: ['memory'],
   render: (section) => [['section', section]],
 };
+
+const NO_STORAGE = 'ERR this bench has no storage nodes';
+
+/** Records requests, and returns a result at once. */
+function answer<Result, Asked>(result: Result, log: Asked[] = [], ...requests: readonly Asked[]): Task<Result> {
+  log.push(...requests);
+  return waitFor((done) => done(result));
+}
 
 /** A fake gateway. It runs commands given as text, and returns their RESP replies as Latin-1 text. */
 export class GatewayBench {
@@ -188,12 +199,70 @@ export class GatewayBench {
     return latin1Text(reply.buffer, 0, reply.length);
   }
 
-  private context(request: GatewayContext['request']): GatewayContext {
+  /** The procedures that the bench supports only change the cluster and ask commands. */
+  private proceed(request: Request, run: (procedure: Procedure) => Task<WriteReply>): void {
+    const caller: Partial<ProcedureCaller> = {
+      request,
+      session: this.session,
+      change: (...changes) => answer(this.outcome, this.changes, ...changes),
+      ask: (words) => answer(this.value, this.commands, words.join(' ')),
+      cancellation: () => NO_STORAGE,
+    };
+    startTask(settled(run(new Procedure(caller as ProcedureCaller))), (result) =>
+      result instanceof RespError ? this.reply.error(result.message) : result(this.reply),
+    );
+  }
+
+  /** The other services are tested on a real gateway. */
+  private services(): Partial<GatewayServices> {
+    const { session } = this;
+    const set = (state: Partial<ClientSession>): undefined => void Object.assign(session, state);
+    return {
+      clusterEvents: (asked) => answer(this.eventsOutcome, this.eventRequests, asked),
+      repairs: (begin) => answer(this.repairs, this.repairsBegun, begin),
+      relocations: {
+        ageMs: 0,
+        run: () => {
+          throw new RespError(NO_STORAGE);
+        },
+      },
+      info: INFO,
+      currentInfo: () => answer(INFO),
+      nodeMemory: () => answer([]),
+      nearFilter: () => this.nearFigures,
+      remoteClients: () => undefined,
+      clientPause: { pause: (_mode, _durationMs, done) => done(undefined), unpause: (done) => done(undefined) },
+      tracking: {
+        enable: (_, options) => set({ tracking: { options, isRedirectBroken: false, hasCachingFlag: false } }),
+        disable: () => set({ tracking: undefined }),
+        awaitsConfirmation: () => false,
+        whenConfirmed: (_, done) => done(),
+      },
+      transactions: {
+        begin: () => set({ transaction: { count: 0, heldBytes: 0 } }),
+        discard: () => set({ transaction: undefined, watches: undefined }),
+        watch: (_session, _request, done) => done(undefined),
+      },
+      feeds: {
+        readFor: (_, asked) => answer(this.feedOutcome, this.feedRequests, asked),
+        useGroup: (_, asked) => answer(this.groupOutcome, this.groupRequests, asked),
+      },
+      restores: { run: (_, asked) => answer(this.restoreOutcome, this.restoreRequests, asked) },
+      replicaWaits: {
+        run: (_, replicas, timeoutMs) => answer(this.replicasReached, this.waits, [replicas, timeoutMs] as const),
+      },
+      saves: { run: () => answer(undefined) },
+    };
+  }
+
+  private context(request: GatewayContext['request']): GatewayContext<ServiceName> {
     const { session, settings } = this;
     return {
       request,
       reply: this.reply,
       session,
+      hasConnection: true,
+      isQueued: false,
       nowMs: this.nowMs,
       nowMicros: 7,
       cluster: {
@@ -252,82 +321,20 @@ export class GatewayBench {
         rewrite: () => this.rewriteFault,
         resetStatistics: () => void this.statisticsResets++,
       },
-      info: INFO,
-      nodeMemory: (answer) => answer(this.reply, []),
-      monitor: () => this.reply.ok(),
-      currentInfo: (_, answer) => answer(this.reply, INFO),
-      diagnose: () => assert(false, 'diagnostics are tested on a real gateway'),
-      get scripts(): never {
-        throw new AssertionError('scripts are tested on a real gateway');
-      },
-      waitFor: (begin, answer) => begin((result) => answer(this.reply, result)),
-      save: (answer) => answer(this.reply, undefined),
-      takeCut: () => assert(false, 'cuts are tested on a real gateway'),
-      sendRdb: () => assert(false, 'SYNC is tested on a real gateway'),
+      services: this.services() as GatewayServices,
+      proceed: (_scope, run) => this.proceed(request, run),
       table: this.table,
       channels: this.channels,
       serverVersion: '7.4.0',
       zone: '',
-      awaitSyncedLogs: () => assert(false, 'WAITAOF is tested on a real gateway'),
-      migrate: () => assert(false, 'MIGRATE is tested on a real gateway'),
-      shutDown: () => assert(false, 'SHUTDOWN is tested on a real gateway'),
       clients: () => [session, ...this.otherSessions],
-      remoteClients: () => undefined,
-      clientPause: { pause: (_mode, _durationMs, done) => done(undefined), unpause: (done) => done(undefined) },
       closeClient: (id) => void this.closed.push(id),
       stores: () => this.stores,
       visibleKeys: () => undefined,
-      nearFilter: () => this.nearFigures,
-      changeCluster: (changes, answer) => {
-        this.changes.push(...changes);
-        answer(this.reply, this.outcome);
-      },
-      clusterEvents: (asked, answer) => {
-        this.eventRequests.push(asked);
-        answer(this.reply, this.eventsOutcome);
-      },
-      readFeeds: (asked, answer) => {
-        this.feedRequests.push(asked);
-        answer(this.reply, this.feedOutcome);
-      },
-      useGroup: (asked, answer) => {
-        this.groupRequests.push(asked);
-        answer(this.reply, this.groupOutcome);
-      },
-      repairs: (begin, answer) => {
-        this.repairsBegun.push(begin);
-        answer(this.reply, this.repairs);
-      },
-      relocationAgeMs: () => 0,
-      relocate: () => this.reply.error('ERR this bench has no storage nodes'),
-      proceed: () => this.reply.error('ERR this bench has no storage nodes'),
-      runCommand: (words, answer) => {
-        this.commands.push(words.join(' '));
-        answer(this.reply, this.value);
-      },
-      restoreTo: (asked, answer) => {
-        this.restoreRequests.push(asked);
-        answer(this.reply, this.restoreOutcome);
-      },
-      awaitReplicas: (replicas, timeoutMs) => {
-        this.waits.push([replicas, timeoutMs]);
-        this.reply.integer(this.replicasReached);
-      },
       selectStore: (name) => {
         if (name !== 'default' && name !== 'sessions') return false;
         session.store = name;
         return true;
-      },
-      enableTracking: (options) => {
-        Object.assign(session, { tracking: { options, isRedirectBroken: false, hasCachingFlag: false } });
-        this.reply.ok();
-      },
-      disableTracking: () => void Object.assign(session, { tracking: undefined }),
-      transactions: {
-        begin: () => void Object.assign(session, { transaction: { count: 0, heldBytes: 0 } }),
-        discard: () => void Object.assign(session, { transaction: undefined, watches: undefined }),
-        watch: () => this.reply.ok(),
-        unwatch: () => void Object.assign(session, { watches: undefined }),
       },
       users: () => this.users,
       aclLog: this.aclLog,

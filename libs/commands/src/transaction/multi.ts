@@ -2,7 +2,7 @@ import { SETS_CONNECTION_STATE } from '../table/command-order.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 
 /** MULTI: the client's following commands are queued until EXEC or DISCARD. */
-export const multi = defineGatewayCommand({
+export const multi = defineGatewayCommand<'transactions'>({
   id: 1001,
   name: 'multi',
   order: SETS_CONNECTION_STATE,
@@ -13,9 +13,9 @@ export const multi = defineGatewayCommand({
   summary: 'Starts a transaction.',
   complexity: 'O(1)',
   differences: 'A transaction uses one store. Change feeds and `CLIENT REPLY` are not allowed in it.',
-  run: ({ session, transactions, reply }) => {
+  run: ({ session, services, reply }) => {
     if (session.transaction !== undefined) return reply.error('ERR MULTI calls can not be nested');
-    transactions.begin();
+    services.transactions.begin(session);
     reply.ok();
   },
 });

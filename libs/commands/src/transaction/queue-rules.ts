@@ -6,7 +6,7 @@ import { databaseArgument, isDatabaseError } from '../arguments/database-argumen
 import { integerArgument } from '../arguments/number-arguments.js';
 import type { Request } from '../arguments/request.js';
 import { storeOf } from '../connection/select.js';
-import type { ClientSession } from '../context/gateway-context.js';
+import type { ClientSession } from '../context/client-session.js';
 import { hasKeys } from '../table/command-keys.js';
 import type { CommandRow } from '../table/command-row.js';
 

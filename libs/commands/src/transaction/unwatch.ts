@@ -1,7 +1,7 @@
 import { SETS_CONNECTION_STATE } from '../table/command-order.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 
-export const unwatch = defineGatewayCommand({
+export const unwatch = defineGatewayCommand<'transactions'>({
   id: 1005,
   name: 'unwatch',
   order: SETS_CONNECTION_STATE,
@@ -11,8 +11,8 @@ export const unwatch = defineGatewayCommand({
   since: '2.2.0',
   summary: 'Ends all watches of the connection.',
   complexity: 'O(N) where N is the number of watched keys.',
-  run: ({ transactions, reply }) => {
-    transactions.unwatch();
+  run: ({ session, services, reply }) => {
+    services.transactions.discard(session);
     reply.ok();
   },
 });

@@ -1,10 +1,11 @@
+import { confirm } from '../context/confirm.js';
 import { isFeedKey } from '../feed/feed-key.js';
 import { ALL_KEYS } from '../table/command-row.js';
 import { BY_KEYS } from '../table/command-order.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 
 /** WATCH key [key ...] */
-export const watch = defineGatewayCommand({
+export const watch = defineGatewayCommand<'transactions'>({
   id: 1004,
   name: 'watch',
   order: BY_KEYS,
@@ -19,11 +20,13 @@ export const watch = defineGatewayCommand({
   complexity: 'O(N) where N is the number of keys.',
   differences: '`EXEC` also fails if the primary of a watched key changes, or an hour after the `WATCH`.',
   arguments: [{ name: 'key', type: 'key', multiple: true }],
-  run: ({ session, transactions, request, reply }) => {
+  run: (context) => {
+    const { session, services, request, reply } = context;
     if (session.transaction !== undefined) return reply.error('ERR WATCH inside MULTI is not allowed');
     for (let i = 1; i < request.count; i++) {
       if (isFeedKey(request, i)) return reply.error('ERR WATCH is not supported on a change feed');
     }
-    transactions.watch();
+    if (!context.hasConnection) return reply.error('ERR WATCH needs a RESP connection');
+    confirm(context, (done) => services.transactions.watch(session, request, done));
   },
 });

@@ -225,7 +225,6 @@ export class GatewayHost {
     this.endBlockingCommands();
     feeds.stop();
     procedures.stop();
-    this.parts.rdbTransfers.stop();
     this.parts.recovery.stop();
     this.onIdle = () => {
       this.onIdle = undefined;
@@ -359,7 +358,6 @@ export class GatewayHost {
     this.parts.crossPartition.sweep(nowMs);
     this.parts.tracking.sweep(nowMs);
     this.pubsub.sweep(nowMs, member.extensions);
-    this.parts.rdbTransfers.sweep(nowMs);
     this.parts.cursors.sweep(nowMs);
     connections.sweep(nowMs);
   }

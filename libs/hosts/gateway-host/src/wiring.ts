@@ -2,7 +2,7 @@
  * Constructs the components of a gateway in dependency order. A component reads only from components that were
  * constructed before it. Calls in the other direction are events.
  */
-import { clientLine, type CommandTable, hcTx } from '#libs/commands';
+import { clientLine, type CommandTable, type GatewayServices, hcTx } from '#libs/commands';
 import {
   type Requester,
   DEFAULT_STORE_ID,
@@ -16,7 +16,7 @@ import {
   type RoutingTable,
   type TableStore,
 } from '#libs/control/cluster';
-import { DecodeError } from '#libs/foundation/kernel';
+import { DecodeError, type Task, waitFor } from '#libs/foundation/kernel';
 import type { Logger } from '#libs/foundation/ports';
 import { ClusterMember, drawIncarnation, eventPublisher, type ClusterMemberHost } from '#libs/hosts/cluster-member';
 import { GatewayAnswers } from '#libs/hosts/script-host';
@@ -32,9 +32,9 @@ import { nodeMemoryOf } from './admin/node-memory.js';
 import { NodeStatsRequests } from './admin/node-stats-requests.js';
 import { RdbTransfers } from './admin/rdb-transfers.js';
 import { Restores } from './admin/restores.js';
-import { type CutTakerParts, takeCut } from './admin/cut-taker.js';
+import { takeCut } from './admin/cut-taker.js';
 import { Saves } from './admin/saves.js';
-import { StorageReports } from './admin/storage-reports.js';
+import { type NodeStats, StorageReports } from './admin/storage-reports.js';
 import { BlockedClients } from './blocking/blocked-clients.js';
 import { GatewayFeeds, type GatewayFeedsParts } from './change-feed/gateway-feeds.js';
 import { ClusterPort } from './cluster-port/cluster-port.js';
@@ -48,7 +48,7 @@ import { Turn } from './context/turn.js';
 import { ClientQueries } from './diagnostics/client-queries.js';
 import { GatewayDiagnostics } from './diagnostics/gateway-diagnostics.js';
 import { ClientConnections } from './dispatch/client-connections.js';
-import { CommandContext, type LaterAnswers } from './dispatch/command-context.js';
+import { CommandContext } from './dispatch/command-context.js';
 import { CommandPlanner } from './dispatch/command-planner.js';
 import { CommandRunner } from './dispatch/command-runner.js';
 import { InternalClient } from './dispatch/internal-client.js';
@@ -171,7 +171,6 @@ interface LongRunning {
   readonly restores: Restores;
   readonly relocations: Relocations;
   readonly procedures: Procedures;
-  readonly rdbTransfers: RdbTransfers;
   readonly keyMigrations: KeyMigrations;
   readonly cursors: SearchCursors;
 }
@@ -543,20 +542,12 @@ function wireLongRunning(
     onAnswer: () => turn.open(),
   };
   const { clock, rng } = ports;
-  const rdbTransfers = new RdbTransfers({
-    clock,
-    rng,
-    logger: ports.logger,
-    hasCuts: () => isUsed('backupCuts', parts.routing()?.table.featureLevel ?? 0),
-    scope: () => base.port?.map?.advertised,
-    run: ({ store, database }, words, onValue) => nested.add(store, words, onValue, { database }),
-  });
   const cursors = new SearchCursors(options.nodeId, clock, diagnostics.queries);
   const procedures = new Procedures({ ...base, connections, cursors, scripts, change });
   const [restores, keyMigrations] = [new Restores({ ...parts, options, rng }), new KeyMigrations(ports)];
   const gate = (connections.relocation = new RelocationGate({ ...base, router, connections }));
   const relocations = new Relocations({ ...base, gate, queries: diagnostics.queries, change });
-  return { feeds: new GatewayFeeds(parts), relocations, restores, procedures, rdbTransfers, keyMigrations, cursors };
+  return { feeds: new GatewayFeeds(parts), relocations, restores, procedures, keyMigrations, cursors };
 }
 
 function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: LongRunning): Runners {
@@ -569,14 +560,12 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
     table,
     cluster: admin.view,
     settings: admin.settings,
-    info: admin.info,
+    services: wireServices(base, dataPath, admin, longRunning),
     options,
     registry: connections,
-    transactions: dataPath.transactions,
-    later: deferredReplies(base, dataPath, admin, longRunning),
-    near: nearFilters,
+    procedures: longRunning.procedures,
     pubsub,
-    tracking: base.tracking,
+    monitors: diagnostics.monitors,
     rng: base.ports.rng,
   });
   const { completions } = router;
@@ -614,45 +603,55 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
   };
 }
 
-/** Collects the asynchronous operations that a gateway command can wait for before it replies. */
-function deferredReplies(
+function wireServices(
   base: Base,
-  { connections, waits, diagnostics }: DataPath,
-  { change, questions, info, nodeStats, reports, scripts, clientPause }: Admin,
-  { feeds, restores, relocations, procedures, rdbTransfers, keyMigrations }: LongRunning,
-): LaterAnswers {
-  const { nested, stores } = base;
+  { connections, waits, diagnostics, nearFilters, transactions }: DataPath,
+  { questions, info, nodeStats, reports, scripts, clientPause }: Admin,
+  { feeds, restores, relocations, keyMigrations }: LongRunning,
+): GatewayServices {
+  const { clock, rng, logger, stopProcess } = base.ports;
   const { queries } = diagnostics;
-  const clients = new ClientQueries({ queries, connections, clock: base.ports.clock });
-  const logWaits = new LogWaits({ ...base, waits, logging: () => reports.logging() });
-  const run: CutTakerParts['run'] = (words, onValue) => nested.add(DEFAULT_STORE_NAME, words, onValue);
+  const clients = new ClientQueries({ queries, connections, clock });
+  const fetchStats = (waitsWhileBusy: boolean): Task<NodeStats> =>
+    waitFor((done) => nodeStats.fetch(waitsWhileBusy, done));
   return {
+    clusterEvents: (request) => waitFor((done) => questions.events(request, done)),
+    repairs: (begin) => waitFor((done) => questions.repairs(begin, done)),
+    relocations,
+    info,
+    *currentInfo(sections) {
+      const stats = yield* fetchStats(info.waitsWhileBusy(sections));
+      return info.withStats(
+        stats,
+        sections.includes('latencystats') ? yield* diagnostics.commandLatencies() : undefined,
+      );
+    },
+    *nodeMemory() {
+      return nodeMemoryOf(yield* fetchStats(true), base.stores());
+    },
+    nearFilter: (storeId) => nearFilters.figuresOf(storeId),
+    diagnostics,
     remoteClients: () => (base.port === undefined && base.hasClusterScope() && queries.hasOthers ? clients : undefined),
     clientPause,
-    diagnostics,
+    tracking: base.tracking,
+    transactions,
+    scripts,
     feeds,
     restores,
-    relocations,
-    rdbTransfers,
+    replicaWaits: waits,
+    logWaits: new LogWaits({ ...base, waits, logging: () => reports.logging() }),
+    saves: new Saves(rng),
+    takeCut: (caller, storeIds) => takeCut(rng, caller, storeIds),
+    rdbTransfers: new RdbTransfers({
+      clock,
+      rng,
+      logger,
+      connections,
+      hasCuts: () => isUsed('backupCuts', base.routing()?.table.featureLevel ?? 0),
+      scope: () => base.port?.map?.advertised,
+    }),
     keyMigrations,
-    scripts,
-    change,
-    procedures,
-    monitors: diagnostics.monitors,
-    info: (sections, onInfo) =>
-      nodeStats.fetch(info.waitsWhileBusy(sections), (stats) => {
-        if (!sections.includes('latencystats')) return onInfo(info.withStats(stats));
-        diagnostics.commandLatencies((latencies) => onInfo(info.withStats(stats, latencies)));
-      }),
-    memory: (onNodes) => nodeStats.fetch(true, (stats) => onNodes(nodeMemoryOf(stats, stores()))),
-    saves: new Saves(base.ports.rng),
-    takeCut: (storeIds, onOutcome) => takeCut({ ...base.ports, run }, storeIds, onOutcome),
-    events: questions.events,
-    repairs: questions.repairs,
-    stopProcess: base.ports.stopProcess,
-    logWaits,
-    run: (words, onValue, isObserver) => nested.add(DEFAULT_STORE_NAME, words, onValue, { isObserver }),
-    awaitReplicas: (session, replicas, timeoutMs, onReached) => waits.begin(session, replicas, timeoutMs, onReached),
+    stopProcess,
   };
 }
 

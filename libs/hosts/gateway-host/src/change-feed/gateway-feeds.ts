@@ -1,17 +1,26 @@
 /** The gateway's side of change feeds: readers and consumer groups. */
-import type { ChangeOutcome, ClusterChange, RoutingTable, TableStore } from '#libs/control/cluster';
-import type { FeedOutcome, FeedRequest, GroupOutcome, GroupRequest } from '#libs/commands';
+import type { RoutingTable, TableStore } from '#libs/control/cluster';
+import {
+  denialError,
+  type FeedOutcome,
+  type FeedRequest,
+  type GroupOutcome,
+  type GroupRequest,
+  settled,
+} from '#libs/commands';
+import { type Task, waitFor } from '#libs/foundation/kernel';
 import type { Bus, Clock, Timers } from '#libs/foundation/ports';
-import type { RespValue } from '#libs/protocol/resp';
+import { RespError } from '#libs/protocol/resp';
 import type { DeadlineExtensions } from '#libs/hosts/cluster-member';
 import type { Subjects } from '#libs/protocol/wire';
+import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { LocalTraces } from '../tracing/local-traces.js';
 import { ChangeFeeds } from './change-feeds.js';
 import { ConsumerGroups } from './consumer-groups.js';
-import { GroupEntries } from './group-entries.js';
+import { GroupEntries, type GroupEntryPorts } from './group-entries.js';
 import { NodeClient } from './node-client.js';
 
-export interface GatewayFeedsParts {
+export interface GatewayFeedsParts extends GroupEntryPorts {
   readonly data: Bus;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -22,10 +31,6 @@ export interface GatewayFeedsParts {
   routing(): RoutingTable | undefined;
   /** Runs an action that decodes a reply, which may be malformed. */
   guard(action: () => void): void;
-  stores(): readonly TableStore[];
-  /** Runs a command in a store. */
-  run(store: string, words: readonly string[], onValue: (value: RespValue) => void): void;
-  change(changes: readonly ClusterChange[], onOutcome: (outcome: ChangeOutcome) => void): void;
   /** Called when a reply to a client is ready to be flushed. */
   onAnswer(): void;
 }
@@ -39,8 +44,9 @@ export class GatewayFeeds {
     const { clock, timers, localTraces } = parts;
     this.feeds = new ChangeFeeds({ nodeClient: new NodeClient(parts), clock, timers });
     this.replays = new ChangeFeeds({ nodeClient: new NodeClient(parts, true), clock, timers });
-    const read: ChangeFeeds['read'] = (request, onOutcome) => this.feeds.read(request, localTraces.keep(onOutcome));
-    this.groups = new ConsumerGroups(new GroupEntries(parts), { read }, () => clock.monotonicMs());
+    const read = (request: FeedRequest): Task<FeedOutcome> =>
+      waitFor((done) => this.feeds.read(request, localTraces.keep(done)));
+    this.groups = new ConsumerGroups(new GroupEntries(parts), read, () => clock.monotonicMs());
   }
 
   /** Reads changes. Calls back once; a blocking request can take much longer than the request timeout. */
@@ -52,11 +58,19 @@ export class GatewayFeeds {
     });
   }
 
-  useGroup(request: GroupRequest, isGone: () => boolean, onOutcome: (outcome: GroupOutcome) => void): void {
-    this.groups.use(request, isGone, (outcome) => {
-      onOutcome(outcome);
+  readFor(session: GatewaySession, request: FeedRequest): Task<FeedOutcome> {
+    return asClient(session, request.ranges, request.blockMs, (isGone) =>
+      waitFor((done) => this.read({ ...request, isGone }, done)),
+    );
+  }
+
+  *useGroup(session: GatewaySession, request: GroupRequest): Task<GroupOutcome> {
+    const use = (isGone: () => boolean): Task<GroupOutcome> => this.groups.use(request, isGone);
+    try {
+      return yield* request.type === 'read' ? asClient(session, [request], request.blockMs, use) : use(() => false);
+    } finally {
       this.parts.onAnswer();
-    });
+    }
   }
 
   /** Completes all blocked reads with an empty result. */
@@ -64,4 +78,31 @@ export class GatewayFeeds {
     this.feeds.stop();
     this.replays.stop();
   }
+}
+
+/**
+ * Runs a client's read, which ends once `isGone` returns true. A read that blocks is shown in INFO and CLIENT LIST, and CLIENT
+ * UNBLOCK can end it. It can also outlast its user's rights, so they are checked again before the reply.
+ */
+function* asClient<Outcome>(
+  session: GatewaySession,
+  feeds: readonly { readonly store: TableStore }[],
+  blockMs: number | undefined,
+  read: (isGone: () => boolean) => Task<Outcome>,
+): Task<Outcome> {
+  let interruption: { readonly error: string | undefined } | undefined;
+  const interrupt = (error?: string): boolean => {
+    const isFirst = interruption === undefined;
+    interruption ??= { error };
+    return isFirst;
+  };
+  const wait = { isWaiting: true, interrupt };
+  if (blockMs !== undefined) session.wait ??= wait;
+  const outcome = yield* settled(read(() => interruption !== undefined || session.isClosed));
+  if (session.wait === wait) session.wait = undefined;
+  if (interruption?.error !== undefined) throw new RespError(interruption.error);
+  if (feeds.some(({ store: { name } }) => session.permissions?.showsFeed(name, name === session.store) === false))
+    throw new RespError(denialError({ reason: 'key', object: '*', isPattern: true }));
+  if (outcome instanceof RespError) throw outcome;
+  return outcome;
 }

@@ -2,6 +2,7 @@
  * Stores consumer groups as entries of a dedicated store, so that they outlive any gateway and are usable at all of
  * them. A state is written by compare-and-set: if two consumers take the same changes, one of them has to read again.
  */
+import { accepted } from '#libs/commands';
 import {
   type ChangeOutcome,
   type ClusterChange,
@@ -10,7 +11,7 @@ import {
   storeFromPreset,
   type TableStore,
 } from '#libs/control/cluster';
-import { utf8Text } from '#libs/foundation/kernel';
+import { type Task, utf8Text, waitFor } from '#libs/foundation/kernel';
 import { RespError, type RespValue } from '#libs/protocol/resp';
 import { type GroupState, groupText, parseGroup } from './group-state.js';
 
@@ -26,49 +27,52 @@ export interface FoundGroup {
   readonly tag: string;
 }
 
+/** Each method throws RespError if it fails. */
 export class GroupEntries {
   constructor(private readonly ports: GroupEntryPorts) {}
 
-  /**
-   * Creates the groups' store if it does not exist, and calls back with the reason if that fails. It holds the groups
-   * of every store, so it gets the highest replication factor of any store.
-   */
-  prepare(done: (fault: string | undefined) => void): void {
-    const stores = this.ports.stores();
-    if (stores.some(({ name }) => name === GROUP_STORE)) return done(undefined);
-    const replicas = Math.max(1, ...stores.map(requestedFactor));
+  /** Creates the groups' store if it does not exist. It holds the groups of every store, so it gets the highest replication factor of any. */
+  *prepare(): Task {
+    if (this.hasStore) return;
+    const replicas = Math.max(1, ...this.ports.stores().map(requestedFactor));
     const definition = storeFromPreset('ttl-only', { name: GROUP_STORE, defaultTtlMs: 0, replicas });
-    this.ports.change([{ type: 'CreateStore', definition }], (outcome) => {
-      // Another gateway may have created it first.
-      done(outcome.ok || outcome.code === 'exists' ? undefined : outcome.reason);
-    });
+    const outcome = yield* waitFor<ChangeOutcome>((done) =>
+      this.ports.change([{ type: 'CreateStore', definition }], done),
+    );
+    // Another gateway may have created it first.
+    if (!outcome.ok && outcome.code !== 'exists') throw new RespError(`CLUSTERDOWN ${outcome.reason}`);
   }
 
-  load(key: string, done: (found: FoundGroup | undefined | RespError) => void): void {
-    if (!this.ports.stores().some(({ name }) => name === GROUP_STORE)) return done(undefined);
-    this.ports.run(GROUP_STORE, ['HC.GET', key], (value) => {
-      if (value instanceof RespError) return done(value);
-      if (!Array.isArray(value)) return done(undefined);
-      const [text, tag] = (value as readonly RespValue[]).map(textOf);
-      const state = parseGroup(text);
-      done(state && { state, tag });
-    });
+  *load(key: string): Task<FoundGroup | undefined> {
+    const value = this.hasStore ? accepted(yield* this.run('HC.GET', key)) : null;
+    if (!Array.isArray(value)) return undefined;
+    const [text, tag] = (value as readonly RespValue[]).map(textOf);
+    const state = parseGroup(text);
+    return state && { state, tag };
   }
 
-  /**
-   * Replaces the entry that has this tag, or creates one if `tag` is undefined. Calls back with false after a
-   * concurrent update.
-   */
-  save(key: string, state: GroupState, tag: string | undefined, done: (saved: boolean | RespError) => void): void {
-    const condition = tag === undefined ? ['IFABSENT'] : ['IFTAG', tag];
-    this.ports.run(GROUP_STORE, ['HC.SET', key, groupText(state), ...condition], (value) => {
-      if (!(value instanceof RespError)) done(true);
-      else done(value.code === 'PRECONDITION' ? false : value);
-    });
+  /** Replaces the entry that has this tag, or creates one if `tag` is undefined. Returns false after a concurrent update. */
+  *save(key: string, state: GroupState, tag: string | undefined): Task<boolean> {
+    const value = yield* this.run(
+      'HC.SET',
+      key,
+      groupText(state),
+      ...(tag === undefined ? ['IFABSENT'] : ['IFTAG', tag]),
+    );
+    if (value instanceof RespError && value.code !== 'PRECONDITION') throw value;
+    return !(value instanceof RespError);
   }
 
-  remove(key: string, done: (removed: number | RespError) => void): void {
-    this.ports.run(GROUP_STORE, ['DEL', key], (value) => done(value instanceof RespError ? value : Number(value)));
+  *remove(key: string): Task<number> {
+    return Number(accepted(yield* this.run('DEL', key)));
+  }
+
+  private get hasStore(): boolean {
+    return this.ports.stores().some(({ name }) => name === GROUP_STORE);
+  }
+
+  private run(...words: readonly string[]): Task<RespValue> {
+    return waitFor((done) => this.ports.run(GROUP_STORE, words, done));
   }
 }
 

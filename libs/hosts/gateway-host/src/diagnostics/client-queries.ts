@@ -1,8 +1,9 @@
 /** CLIENT LIST, KILL and UNBLOCK between gateways. The gateway that receives the command has applied the ACL rules. */
 import { type ClientFilter, clientLine, matchesClient, type RemoteClients, type RemoteOutcome } from '#libs/commands';
+import { type Task, waitFor } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
 import type { GatewaySession } from '../sessions/gateway-session.js';
-import type { GatewayQueries, OnRows, Query } from './gateway-queries.js';
+import type { GatewayQueries, Query } from './gateway-queries.js';
 import { numberAt, type Row, textAt } from './rows.js';
 
 /** A longer list of ids does not fit a request. LIST applies it to the result, and KILL sends it in parts. */
@@ -47,29 +48,26 @@ export class ClientQueries implements RemoteClients {
     );
   }
 
-  list(filter: ClientFilter, done: (lines: readonly string[]) => void): void {
+  *list(filter: ClientFilter): Task<readonly string[]> {
     const { ids } = filter;
     const sent = ids !== undefined && ids.size > MAX_SENT_IDS ? { ...filter, ids: undefined } : filter;
-    this.listQuery(rowOf(sent), (rows) =>
-      done(rows.filter((row) => ids?.has(numberAt(row, 0)) !== false).map((row) => textAt(row, 1))),
-    );
+    const rows = yield* waitFor<readonly Row[]>((done) => this.listQuery(rowOf(sent), done));
+    return rows.filter((row) => ids?.has(numberAt(row, 0)) !== false).map((row) => textAt(row, 1));
   }
 
-  kill(filter: ClientFilter, done: (outcome: RemoteOutcome) => void): void {
+  *kill(filter: ClientFilter): Task<RemoteOutcome> {
     const ids = [...(filter.ids ?? [])];
-    const killFrom = (from: number, before: number): void => {
-      const to = from + MAX_SENT_IDS;
-      const onPart = ({ count, unanswered }: RemoteOutcome): void => {
-        if (to < ids.length && unanswered.length === 0) killFrom(to, before + count);
-        else done({ count: before + count, unanswered });
-      };
-      this.killQuery(rowOf({ ...filter, ids: new Set(ids.slice(from, to)) }), summing(onPart));
-    };
-    killFrom(0, 0);
+    let total = 0;
+    for (;;) {
+      const part = rowOf({ ...filter, ids: new Set(ids.splice(0, MAX_SENT_IDS)) });
+      const { count, unanswered } = yield* sumOf(this.killQuery, part);
+      total += count;
+      if (ids.length === 0 || unanswered.length > 0) return { count: total, unanswered };
+    }
   }
 
-  unblock(id: number, error: string | undefined, done: (outcome: RemoteOutcome) => void): void {
-    this.unblockQuery([idCell(id), error ?? ''], summing(done));
+  unblock(id: number, error: string | undefined): Task<RemoteOutcome> {
+    return sumOf(this.unblockQuery, [idCell(id), error ?? '']);
   }
 
   private matching(parameters: Row): GatewaySession[] {
@@ -84,8 +82,12 @@ export class ClientQueries implements RemoteClients {
   }
 }
 
-function summing(done: (outcome: RemoteOutcome) => void): OnRows {
-  return (rows, unanswered) => done({ count: rows.reduce((sum, row) => sum + numberAt(row, 0), 0), unanswered });
+function sumOf(query: Query, parameters: Row): Task<RemoteOutcome> {
+  return waitFor((done) =>
+    query(parameters, (rows, unanswered) =>
+      done({ count: rows.reduce((sum, row) => sum + numberAt(row, 0), 0), unanswered }),
+    ),
+  );
 }
 
 /** A row holds only safe integers. No client has a larger id, or the id 0. */

@@ -1,6 +1,7 @@
 /** Constructs the diagnostic components of a gateway, and presents them to commands. */
 import type { CommandRow, CommandTable, Diagnostics, Request } from '#libs/commands';
 import type { TableStore } from '#libs/control/cluster';
+import { type Task, waitFor } from '#libs/foundation/kernel';
 import type { BusSubscription } from '#libs/foundation/ports';
 import type { CallReport } from '#libs/hosts/script-host';
 import type { GatewayStatistics } from '../context/statistics.js';
@@ -97,12 +98,17 @@ export class GatewayDiagnostics implements Diagnostics {
     this.hot.reset();
   }
 
-  readonly slowLog: Diagnostics['slowLog'] = (count, done) => this.log.entries(count, done);
-  readonly slowLogLength: Diagnostics['slowLogLength'] = (done) => this.log.length(done);
-  readonly resetSlowLog: Diagnostics['resetSlowLog'] = (done) => this.log.reset(done);
-  readonly latencyEvents: Diagnostics['latencyEvents'] = (done) => this.events.all(done);
-  readonly resetLatencyEvents: Diagnostics['resetLatencyEvents'] = (names, done) => this.events.reset(names, done);
-  readonly commandLatencies: Diagnostics['commandLatencies'] = (done) => this.latencies.all(done);
-  readonly placementAdvice: Diagnostics['placementAdvice'] = (done) => this.advisor.review(done);
-  readonly hotKeys: Diagnostics['hotKeys'] = (query, done) => this.hot.top(query, done);
+  readonly slowLog: Diagnostics['slowLog'] = (count) => waitFor((done) => this.log.entries(count, done));
+  readonly slowLogLength: Diagnostics['slowLogLength'] = () => waitFor((done) => this.log.length(done));
+  readonly resetSlowLog: Diagnostics['resetSlowLog'] = () => waitFor((done) => this.log.reset(done));
+  readonly latencyEvents: Diagnostics['latencyEvents'] = () => waitFor((done) => this.events.all(done));
+  readonly resetLatencyEvents: Diagnostics['resetLatencyEvents'] = (names) =>
+    waitFor((done) => this.events.reset(names, done));
+  readonly commandLatencies: Diagnostics['commandLatencies'] = () => waitFor((done) => this.latencies.all(done));
+  readonly placementAdvice: Diagnostics['placementAdvice'] = () => waitFor((done) => this.advisor.review(done));
+  readonly hotKeys: Diagnostics['hotKeys'] = (query) => waitFor((done) => this.hot.top(query, done));
+
+  monitor(session: GatewaySession): Task {
+    return waitFor((done) => this.monitors.add(session, done));
+  }
 }

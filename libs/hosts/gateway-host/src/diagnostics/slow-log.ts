@@ -1,5 +1,5 @@
 /** This gateway's slow log, and the queries that merge the logs of all gateways. */
-import type { OnReset, SlowLogEntry } from '#libs/commands';
+import type { SlowLogEntry } from '#libs/commands';
 import type { Clock } from '#libs/foundation/ports';
 import type { GatewayOptions } from '../context/options.js';
 import type { GatewayQueries, Query } from './gateway-queries.js';
@@ -59,7 +59,7 @@ export class SlowLog {
     });
   }
 
-  reset(done: OnReset): void {
+  reset(done: (unconfirmed: readonly string[]) => void): void {
     this.queries.reset([], (_, unanswered) => done(unanswered));
   }
 

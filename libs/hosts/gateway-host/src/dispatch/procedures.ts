@@ -1,4 +1,4 @@
-/** Serves the gateway commands that take several steps in a store, and drops a store's search indexes after a flush. */
+/** Serves the gateway commands that reply later, and drops a store's search indexes after a flush. */
 import {
   type CommandRow,
   CONNECTION_CLOSED,
@@ -6,6 +6,7 @@ import {
   type Cursors,
   Procedure,
   type ProcedureCaller,
+  type ProcedureScope,
   settled,
   type WriteReply,
 } from '#libs/commands';
@@ -60,8 +61,7 @@ type Place = Pick<GatewaySession, 'store' | 'storeId' | 'database' | 'levelFlags
 export interface ProcedureCall extends Pick<ProcedureCaller, 'request' | 'refusal' | 'writableKeys'> {
   readonly session: GatewaySession;
   readonly command: CommandRow;
-  /** `server`: the command does not use the selected store. `process`: nor does it end with its connection. Or the store that it names. */
-  readonly scope: 'store' | 'server' | 'process' | TableStore;
+  readonly scope: ProcedureScope;
 }
 
 export class Procedures {
@@ -109,6 +109,7 @@ export class Procedures {
       waitFor(trace === undefined ? start : localTraces.bind(trace, start));
     return {
       ...rights,
+      session,
       user: session.user,
       protocol: session.protocol,
       database,
@@ -124,8 +125,9 @@ export class Procedures {
         if (writes) onWrite();
         return traced((done) => nested.add(store, words, done, { storeId, database: inDatabase, consistency, client }));
       },
+      ask: (words) => traced((done) => nested.add(DEFAULT_STORE_NAME, words, done, { isObserver: session.isObserver })),
       connect: () => this.connect(session, { ...place, actsFor: client }, trace),
-      change: (change) => traced((done) => this.parts.change([change], done, client())),
+      change: (...changes) => traced((done) => this.change(session, client(), changes, done)),
       changeIndex: (edit) => traced((done) => this.changeIndex(place, client(), edit, done)),
       forgetHistory: (pattern, atMs) =>
         traced((done) => this.forgetHistory(place, client(), { database, pattern, atMs }, done)),
@@ -136,6 +138,20 @@ export class Procedures {
           else ports.timers.after(delayMs, localTraces.keep(done));
         }),
     };
+  }
+
+  private change(
+    session: GatewaySession,
+    requester: Requester,
+    changes: readonly ClusterChange[],
+    done: (outcome: ChangeOutcome) => void,
+  ): void {
+    session.awaitsChange = true;
+    const onOutcome = (outcome: ChangeOutcome): void => {
+      session.awaitsChange = false;
+      done(outcome);
+    };
+    this.parts.change(changes, onOutcome, requester);
   }
 
   private pause(delayMs: number, done: () => void): void {

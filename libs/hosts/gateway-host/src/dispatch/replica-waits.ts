@@ -1,8 +1,8 @@
 import { hcAwaitothers, hcAwaitreplicas } from '#libs/commands';
 import { DEFAULT_STORE_ID } from '#libs/control/cluster';
-import { BOUNDS } from '#libs/foundation/kernel';
+import { BOUNDS, type Task, waitFor } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
-import { encodeCommand } from '#libs/protocol/resp';
+import { encodeCommand, RespError } from '#libs/protocol/resp';
 import type { CommandPlanner } from './command-planner.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { OperationRouter } from '../routing/operation-router.js';
@@ -35,6 +35,15 @@ export class ReplicaWaits {
 
   get count(): number {
     return this.waits.size;
+  }
+
+  /** Returns the number of replicas, or throws the error that CLIENT UNBLOCK has asked for. */
+  *run(session: GatewaySession, replicas: number, timeoutMs: number): Task<number> {
+    const outcome = yield* waitFor<number | string>((done) =>
+      this.begin(session, replicas, timeoutMs, (reached, error) => done(error ?? reached)),
+    );
+    if (typeof outcome === 'string') throw new RespError(outcome);
+    return outcome;
   }
 
   /**

@@ -2,11 +2,12 @@
  * Answers INFO, PUBSUB, COMMAND and the other commands of `isAnsweredByGateway` for scripts. A script cannot wait, so the
  * figures of storage nodes are those of their last heartbeats.
  */
-import type { Channels, GatewayCommand, GatewayContext, Request } from '#libs/commands';
+import type { Channels, GatewayCommand, GatewayContext, Request, ServerInfo, ServiceName } from '#libs/commands';
 import { ReplyWriter } from '#libs/protocol/resp';
 import type { PubSub } from '../pubsub/pubsub.js';
 
-export interface ServerReportsParts extends Pick<GatewayContext, 'table' | 'cluster' | 'info'> {
+export interface ServerReportsParts extends Pick<GatewayContext, 'table' | 'cluster'> {
+  readonly info: ServerInfo;
   readonly pubsub: PubSub;
 }
 
@@ -23,9 +24,11 @@ export class ServerReports {
     reply.version = version;
     if (command.name === 'lastsave') reply.integer(this.lastSaveSeconds());
     else {
-      const currentInfo: GatewayContext['currentInfo'] = (_sections, write) => write(reply, info);
+      // Without sections from storage nodes, INFO replies at once.
+      const { sections, defaultSections } = info;
+      const services = { info: { sections, defaultSections, storageSections: [], render: info.render.bind(info) } };
       // These commands use no other member of the context.
-      command.run({ table, cluster, info, channels, request, reply, currentInfo } as GatewayContext);
+      command.run({ table, cluster, channels, request, reply, services } as unknown as GatewayContext<ServiceName>);
     }
     return reply.written();
   };
