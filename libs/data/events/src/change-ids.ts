@@ -44,6 +44,31 @@ export function divisorAt(ids: Uint8Array, at: number): number {
   return new ByteReader(ids, at + NAME_BYTES).u32();
 }
 
+/**
+ * The part of a change whose records have been seen. It is an exact fraction: one record can be as little as 2^-32 of its
+ * change, and the rounding errors of millions of floating-point additions would exceed that.
+ */
+export class SeenShare {
+  private numerator = 0n;
+  /** The least common multiple of the divisors so far. A change has at most one divisor for each partition. */
+  private denominator = 1n;
+
+  get isComplete(): boolean {
+    return this.numerator === this.denominator;
+  }
+
+  addRecord(divisor: number): void {
+    const parts = BigInt(Math.max(divisor, 1));
+    const factor = parts / greatestCommonDivisor(this.denominator, parts);
+    this.denominator *= factor;
+    this.numerator = this.numerator * factor + this.denominator / parts;
+  }
+}
+
+function greatestCommonDivisor(a: bigint, b: bigint): bigint {
+  return b === 0n ? a : greatestCommonDivisor(b, a % b);
+}
+
 function fill(buffer: Uint8Array, offset: number, length: number, high: number, low: number, partitions: number): void {
   let divisor = 0;
   for (READER.open(buffer, offset, length); nextId() >= 0;) divisor += partitions;

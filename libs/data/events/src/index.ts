@@ -104,4 +104,5 @@ export {
   hasChangeIds,
   nameDraftChange,
   nameLocalChange,
+  SeenShare,
 } from './change-ids.js';

@@ -1,17 +1,16 @@
 /**
  * Finds the keys that must be undone together: those that a move has paired and, for UNDO WHOLE, those that share a change id.
- * They may be on different nodes, so the nodes first only report them.
+ * They may be on different nodes, so the nodes first only report them. A group is undone only if it is closed: each partner
+ * of a member is a member, and under WHOLE the members hold every record of their changes.
  */
 import type { KeptReason, KeyEffect, NamedKey } from '#libs/commands';
-import { CHANGE_ID_BYTES, changeNameAt, type DatabaseKey, divisorAt } from '#libs/data/events';
+import { CHANGE_ID_BYTES, changeNameAt, type DatabaseKey, divisorAt, SeenShare } from '#libs/data/events';
 import { nameOfKey } from '#libs/data/history';
 
 /** Keys beyond this are left alone. Each key and partner counts for its name and `KEY_OVERHEAD_BYTES`. */
 const MAX_BYTES = 256 * 1024 * 1024;
 const KEY_OVERHEAD_BYTES = 256;
 const MAX_CHANGES = 1_000_000;
-/** Less than the part of any one record. */
-const ROUNDING = 1e-10;
 
 export interface Member extends DatabaseKey {
   readonly partition: number;
@@ -34,8 +33,7 @@ export interface KeyGroup {
 
 /** A transaction or script. */
 interface Change {
-  /** The part of its records that has been seen. */
-  seen: number;
+  readonly seen: SeenShare;
   readonly member: Member | undefined;
   isUndone: boolean;
   isKept: boolean;
@@ -92,7 +90,7 @@ export class UndoGroups {
 
   /** Returns one bit for each database that may have further members. */
   wantedDatabases(withHistory: number): number {
-    if (this.isWhole) for (const change of this.changes.values()) if (!isComplete(change)) return withHistory;
+    if (this.isWhole) for (const change of this.changes.values()) if (!change.seen.isComplete) return withHistory;
     return this.partnerDatabases;
   }
 
@@ -110,7 +108,7 @@ export class UndoGroups {
       }
     }
     if (this.isWhole)
-      for (const change of this.changes.values()) if (!isComplete(change)) change.member!.reason ??= missing;
+      for (const change of this.changes.values()) if (!change.seen.isComplete) change.member!.reason ??= missing;
     const groups = new Map<Member, KeyGroup>();
     for (const member of this.byName.values()) {
       const group = groups.get(rootOf(member)) ?? { members: [], reason: undefined };
@@ -127,7 +125,7 @@ export class UndoGroups {
     for (const { members, reason } of groups)
       for (const { changes, effect } of members)
         for (const change of changes) note(change, reason === undefined || effect === 'left' ? effect : 'conflict');
-    return [...this.changes.values()].filter((change) => change.isUndone && (change.isKept || !isComplete(change)))
+    return [...this.changes.values()].filter((change) => change.isUndone && (change.isKept || !change.seen.isComplete))
       .length;
   }
 
@@ -137,9 +135,9 @@ export class UndoGroups {
     for (let at = 0; links !== undefined && at < links.changeIds.length; at += CHANGE_ID_BYTES) {
       const name = changeNameAt(links.changeIds, at);
       if (!changes.has(name) && changes.size < MAX_CHANGES)
-        changes.set(name, { seen: 0, member, isUndone: false, isKept: false });
+        changes.set(name, { seen: new SeenShare(), member, isUndone: false, isKept: false });
       const change = changes.get(name);
-      if (change !== undefined) change.seen += 1 / divisorAt(links.changeIds, at);
+      change?.seen.addRecord(divisorAt(links.changeIds, at));
       yield change;
     }
   }
@@ -155,10 +153,6 @@ export function reasonOf({ effect, links }: NamedKey, isWhole: boolean): KeptRea
 function note(change: Change, effect: KeyEffect): void {
   change.isUndone ||= effect === 'set' || effect === 'deleted';
   change.isKept ||= effect === 'conflict' || effect === 'skipped';
-}
-
-function isComplete({ seen }: Change): boolean {
-  return Math.abs(seen - 1) < ROUNDING;
 }
 
 function join(first: Member, second: Member): void {
