@@ -7,6 +7,7 @@ import {
   type NamedKey,
   type RestoredPiece,
   type RestoreStep,
+  type ShardFacts,
   STAGED_KEY_CHANGED,
 } from '#libs/commands';
 import { databaseRange } from '#libs/data/history';
@@ -17,6 +18,7 @@ import type { NodeState } from '../../context/node-state.js';
 import type { NodeStores } from '../../node/node-stores.js';
 import type { StoreShards } from '../../stores/store-shards.js';
 import type { RestoreSite } from './collection-restore.js';
+import { decideEntry, type EntryDecision, isNamed, reportedEffect } from './decide-entry.js';
 import { type Effect, EntryRestorer, type RestorationTarget } from './entry-restorer.js';
 import type { StoreHistory } from './store-history.js';
 import type { EntryPlace, HistoryPiece, HistoryReader, PieceEntry } from './history-reader.js';
@@ -48,8 +50,14 @@ export interface RestorationParts {
   latestMs(): number;
 }
 
-/** `stale`: the key has changed or been forgotten since its history was read. */
-type Attempt = Effect | 'locked' | 'stale';
+/** Why a step ends at an entry. `stale`: the key has changed or been forgotten since its history was read. */
+type Halt = 'more' | 'blocked' | 'locked' | 'stale' | 'refused' | 'lost';
+
+interface Tally {
+  readonly counts: Record<Exclude<KeyEffect, 'conflict'>, number>;
+  readonly named: NamedKey[];
+  ungroupedMs: number;
+}
 
 export class Restoration {
   private readonly entries: EntryRestorer;
@@ -85,60 +93,22 @@ export class Restoration {
   apply(piece: OpenPiece, site: RestoreSite, step: RestoreStep): HistoryAnswer<RestoredPiece> {
     if (!this.pieces.delete(piece) && this.pieces.size >= MAX_OPEN_PIECES)
       return { ok: false, error: errorText('BUSY') };
-    const target = { ...site, database: step.into ?? step.database };
-    const counts = { set: 0, deleted: 0, left: 0, skipped: 0 };
-    const named: NamedKey[] = [];
-    const { undo } = step;
-    const { signer } = this.parts.stores.events;
-    let [isStale, ungroupedMs] = [false, 0];
-    for (; piece.current !== undefined; piece.advance()) {
-      // The piece is registered first, so that it releases its lock even if the step throws.
-      this.pieces.set(piece, '');
-      const { current } = piece;
-      if (isLeftToHome(site, piece, step)) continue;
-      const { key, plan } = current;
-      const { isContested = false, partners = [] } = plan ?? {};
-      const hasIds = undo?.isDetailed === true && plan?.changeIds !== undefined;
-      // The gateway decides on a group once it knows all keys.
-      const isPaired = partners.length > 0 && undo?.pair === undefined;
-      const isGrouped = isPaired || (hasIds && undo.whole !== undefined);
-      const isDryRun = site.isDryRun || isContested || isGrouped;
-      const restore = (): Attempt => this.restore(isDryRun ? { ...target, isDryRun } : target, piece, current, step);
-      const effect =
-        plan === undefined
-          ? restore()
-          : signer.asUndoing(current.upTo.sequence + 1, () => signer.asPaired(undo?.pair, restore));
-      if (effect === 'refused' || effect === 'lost') {
-        this.close(piece);
-        return { ok: false, error: effect === 'lost' ? LOST : errorText('OUT_OF_MEMORY') };
-      }
-      piece.isBlocked = effect === 'blocked';
-      piece.lockedKey = effect === 'locked' ? latin1Text(key, 0, key.length) : undefined;
-      isStale = effect === 'stale';
-      if (effect === 'more' || effect === 'blocked' || effect === 'locked' || effect === 'stale') break;
-      if (effect === 'absent' && step.undo === undefined) continue;
-      if (effect === 'set' && !isDryRun) site.store.statistics.sets++;
-      const reported = reportedEffect(effect, isContested);
-      const links = undo?.isDetailed === true && (isGrouped || hasIds) ? linksOf(piece, current) : undefined;
-      if (!isGrouped && reported !== 'conflict') counts[reported]++;
-      if (isGrouped || hasIds || isNamed(reported, step))
-        named.push({ effect: reported, key, partners: isPaired ? partners : [], links });
-      if (step.mode === 'stage' && !isContested && reported !== 'skipped')
-        this.stage(target, piece, step, effect === 'left');
-      ungroupedMs = Math.max(ungroupedMs, plan?.ungroupedMs ?? 0);
+    // The piece is registered first, so that it releases its lock even if the step throws.
+    this.pieces.set(piece, '');
+    const tally: Tally = { counts: { set: 0, deleted: 0, left: 0, skipped: 0 }, named: [], ungroupedMs: 0 };
+    let halt: Halt | undefined;
+    while (piece.current !== undefined && halt === undefined) {
+      if (!isLeftToHome(site, piece, step)) halt = this.applyCurrent(piece, site, step, tally);
+      if (halt === undefined) piece.advance();
+    }
+    if (halt === 'refused' || halt === 'lost') {
+      this.close(piece);
+      return { ok: false, error: halt === 'lost' ? LOST : errorText('OUT_OF_MEMORY') };
     }
     const { next } = piece;
-    piece.usedAtMs = this.parts.clock.monotonicMs();
-    const id = this.idOf(site.store.definition.id, site.partition, { ...step, from: next });
-    this.pieces.delete(piece);
-    // An identical restore may have reached this entry earlier. Its piece then serves both.
-    if (piece.isDone || isStale || this.pieceOf(id) !== undefined) this.close(piece);
-    else this.pieces.set(piece, id);
-    const moment = { ms: Math.max(this.parts.latestMs(), site.nowMs), sequence: site.store.sequenceIn(site.partition) };
-    const evictions = Object.values(site.store.statistics.evicted).reduce((sum, count) => sum + count);
-    const facts =
-      undo?.isDetailed === true ? { moment, databases: piece.databases, ungroupedMs, evictions } : undefined;
-    return { ok: true, value: { ...counts, named, next, facts } };
+    this.putAside(piece, this.idOf(site.store.definition.id, site.partition, { ...step, from: next }), halt);
+    const facts = step.undo?.isDetailed === true ? this.factsOf(site, piece, tally) : undefined;
+    return { ok: true, value: { ...tally.counts, named: tally.named, next, facts } };
   }
 
   /** Returns the error if the key does not get its staged value. */
@@ -162,6 +132,54 @@ export class Restoration {
     const nowMs = this.parts.clock.monotonicMs();
     for (const piece of this.pieces.keys()) if (nowMs - piece.usedAtMs > KEPT_MS) this.close(piece);
     this.staged.trim(nowMs);
+  }
+
+  private applyCurrent(piece: OpenPiece, site: RestoreSite, step: RestoreStep, tally: Tally): Halt | undefined {
+    const current = piece.current as PieceEntry;
+    const decision = decideEntry(step, site.isDryRun, current.plan);
+    const target = { ...site, database: step.into ?? step.database, isDryRun: decision.action !== 'write' };
+    const effect = obstacleOf(target, piece, decision) ?? this.restore(target, piece, current, step);
+    if (isHalt(effect)) return effect;
+    if (effect === 'absent' && step.undo === undefined) return undefined;
+    if (effect === 'set' && decision.action === 'write') site.store.statistics.sets++;
+    if (effect !== 'skipped' && decision.action === 'stage') this.stage(target, piece, step, effect === 'left');
+    const reported = reportedEffect(decision, effect);
+    if (!decision.isGrouped && reported !== 'conflict') tally.counts[reported]++;
+    if (isNamed(decision, reported, step)) {
+      const links = decision.reportsLinks ? linksOf(piece, current) : undefined;
+      tally.named.push({ effect: reported, key: current.key, partners: decision.partners, links });
+    }
+    tally.ungroupedMs = Math.max(tally.ungroupedMs, current.plan?.ungroupedMs ?? 0);
+    return undefined;
+  }
+
+  /** The records of an undo name the first change that they take back. */
+  private restore(target: RestorationTarget, piece: OpenPiece, current: PieceEntry, { undo }: RestoreStep): Effect {
+    const { signer } = this.parts.stores.events;
+    const restore = (): Effect => this.entries.restore(target, current.key, current.entry, () => piece.load(current));
+    if (current.plan === undefined) return restore();
+    return signer.asUndoing(current.upTo.sequence + 1, () => signer.asPaired(undo?.pair, restore));
+  }
+
+  /** Keeps the piece for the step with this id, unless it is of no further use. */
+  private putAside(piece: OpenPiece, id: string, halt: Halt | undefined): void {
+    const key = halt === 'locked' ? piece.current?.key : undefined;
+    piece.lockedKey = key && latin1Text(key, 0, key.length);
+    piece.isBlocked = halt === 'blocked';
+    piece.usedAtMs = this.parts.clock.monotonicMs();
+    // An identical restore may have reached this entry earlier. Its piece then serves both.
+    if (piece.isDone || halt === 'stale' || this.pieceOf(id) !== undefined) this.close(piece);
+    else this.pieces.set(piece, id);
+  }
+
+  private factsOf(
+    { store, partition, nowMs }: RestoreSite,
+    { databases }: OpenPiece,
+    { ungroupedMs }: Tally,
+  ): ShardFacts {
+    const moment = { ms: Math.max(this.parts.latestMs(), nowMs), sequence: store.sequenceIn(partition) };
+    const evictions = Object.values(store.statistics.evicted).reduce((sum, count) => sum + count);
+    return { moment, databases, ungroupedMs, evictions };
   }
 
   private stage(
@@ -249,25 +267,26 @@ export class Restoration {
       undo && JSON.stringify(undo),
     ].join();
   }
+}
 
-  private restore(target: RestorationTarget, piece: OpenPiece, current: PieceEntry, { mode }: RestoreStep): Attempt {
-    const { store, database, isDryRun } = target;
-    const { key, entry } = current;
-    if (
-      entry?.forgottenUntilMs !== undefined ||
-      piece.predatesMove ||
-      store.homes?.isAway(target.partition, key) === true
-    )
-      return 'skipped';
-    if (isMarkedAfter(store, key, piece.forgottenMs)) return 'stale';
-    if (!isDryRun && store.transactions.isLocked(key, 0, key.length)) return 'locked';
-    if (
-      (!isDryRun || (mode === 'stage' && current.plan?.isContested === false)) &&
-      piece.watch?.hasChanged(database, key) === true
-    )
-      return 'stale';
-    return this.entries.restore(target, key, entry, () => piece.load(current));
-  }
+const HALTS: ReadonlySet<string> = new Set<Halt>(['more', 'blocked', 'locked', 'stale', 'refused', 'lost']);
+
+function isHalt(effect: Effect | Halt): effect is Halt {
+  return HALTS.has(effect);
+}
+
+/** Returns what keeps the piece's current key from getting its past state, if anything does. */
+function obstacleOf(
+  { store, partition, database }: RestorationTarget,
+  piece: OpenPiece,
+  { action }: EntryDecision,
+): 'skipped' | 'locked' | 'stale' | undefined {
+  const { key, entry } = piece.current as PieceEntry;
+  if (entry?.forgottenUntilMs !== undefined || piece.predatesMove || store.homes?.isAway(partition, key) === true)
+    return 'skipped';
+  if (isMarkedAfter(store, key, piece.forgottenMs)) return 'stale';
+  if (action === 'write' && store.transactions.isLocked(key, 0, key.length)) return 'locked';
+  return action !== 'preview' && piece.watch?.hasChanged(database, key) === true ? 'stale' : undefined;
 }
 
 /**
@@ -298,13 +317,4 @@ function linksOf(piece: OpenPiece, { plan }: PieceEntry): KeyLinks | undefined {
 function isMarkedAfter({ definition: { forgetMarkers } }: StoreShards, key: Uint8Array, ms: number): boolean {
   if (forgetMarkers === undefined || (forgetMarkers.at(-1)?.atMs ?? 0) <= ms) return false;
   return forgetMarkers.some(({ pattern, atMs }) => atMs > ms && globMatch(latin1Bytes(pattern), key, 0, key.length));
-}
-
-function reportedEffect(effect: Exclude<KeyEffect, 'conflict'> | 'absent', isContested: boolean): KeyEffect {
-  if (effect === 'absent' || effect === 'left') return 'left';
-  return isContested ? 'conflict' : effect;
-}
-
-function isNamed(effect: KeyEffect, { namesChanges }: RestoreStep): boolean {
-  return effect === 'skipped' || effect === 'conflict' || (effect !== 'left' && namesChanges === true);
 }
