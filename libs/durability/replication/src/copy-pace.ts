@@ -14,6 +14,7 @@ const TOLERATED_MS = 4;
 /** With the longest rest, this guarantees progress under any load. */
 const MIN_WINDOW_BYTES = 32 * 1024;
 const MAX_REST_MS = 50;
+const REST_FACTOR = 2;
 /** The time that promotions usually need: for each partition, and at most. */
 const PROMOTION_MS = 3;
 const MAX_PROMOTIONS_MS = 100;
@@ -21,6 +22,14 @@ const GROWTH_BYTES = 8 * 1024;
 const SHRINK_FACTOR = 0.8;
 /** The shortest delay rises by this much with each chunk, so that a path that has become slower is not taken for a busy one. */
 const DRIFT_MS = 0.005;
+
+/**
+ * The pause after a chunk of a transfer that has only one in flight, such as a move. The longer the chunk's round trip, the
+ * busier the source, the bus and the target are, and the more time is left for operations.
+ */
+export function restAfterChunkMs(roundTripMs: number): number {
+  return Math.min(REST_FACTOR * roundTripMs, MAX_REST_MS);
+}
 
 export class CopyPace {
   private windowBytes = MIN_WINDOW_BYTES;

@@ -47,3 +47,4 @@ export {
   type RepairFigures,
   type RepairReport,
 } from './repair-report.js';
+export { restAfterChunkMs } from './copy-pace.js';

@@ -1,5 +1,6 @@
 import { encodeMoveFinished, type MoveProgress } from '#libs/control/cluster';
 import { EventBatch, EventReader, roleOfKind } from '#libs/data/events';
+import { restAfterChunkMs } from '#libs/durability/replication';
 import { ByteWriter } from '#libs/foundation/kernel';
 import type { Bus, Clock, Logger, Rng, TimerHandle, Timers } from '#libs/foundation/ports';
 import {
@@ -59,13 +60,6 @@ interface OutgoingMove {
 const SEAL_BELOW_BYTES = 64 * 1024;
 /** A partition that changes faster than it can be copied is sealed once its unsent changes exceed this. */
 const MAX_CHANGES_BYTES = 4 * 1024 * 1024;
-/**
- * The pause between two chunks, as a multiple of the last chunk's round trip. The busier the source, bus and target
- * are, the more time is left for operations.
- */
-const PAUSE_FACTOR = 2;
-/** Bounds the pause, so that a move makes progress under any load. */
-const MAX_PAUSE_MS = 50;
 
 export interface MoveSourcePorts {
   readonly control: Bus;
@@ -199,8 +193,7 @@ export class MoveSource {
       return this.finish(move, 'copied', '');
     }
     move.index++;
-    const tookMs = this.parts.ports.clock.monotonicMs() - move.sentAtMs;
-    const pauseMs = Math.min(PAUSE_FACTOR * tookMs, MAX_PAUSE_MS);
+    const pauseMs = restAfterChunkMs(this.parts.ports.clock.monotonicMs() - move.sentAtMs);
     if (move.isSealed || pauseMs < 1) this.resume(move);
     else move.pause = this.parts.ports.timers.after(pauseMs, () => this.resume(move));
   }

@@ -60,7 +60,8 @@ export class InheritedHistories {
     const bytes = reader.remaining;
     // This stays if the piece is malformed.
     inheritance.hasGap = true;
-    inheritance.run.add(readPieceEntries(reader, storeId, partition), () => (this.unwrittenBytes -= bytes));
+    inheritance.run.add(readPieceEntries(reader, storeId, partition));
+    inheritance.run.write(() => (this.unwrittenBytes -= bytes));
     inheritance.hasGap = false;
     this.unwrittenBytes += bytes;
   }

@@ -33,7 +33,7 @@ export class FetchedRun {
   }
 
   /** Throws DecodeError. */
-  add({ versions, clears, state }: PieceEntries, done: () => void): void {
+  add({ versions, clears, state }: PieceEntries): void {
     for (const version of versions) {
       if (compareKeys(version.key, this.lastKey) <= 0)
         throw new DecodeError('the versions of a history are out of order');
@@ -43,6 +43,9 @@ export class FetchedRun {
     for (const cleared of clears) this.clears.push(cleared);
     this.sent = state ?? this.sent;
     this.writer.shard.fetch = 'arriving';
+  }
+
+  write(done: () => void): void {
     this.pending.write(done);
   }
 
