@@ -1,5 +1,5 @@
 /** A connection to the first gateway that accepts one. After a failure, the next command connects again. */
-import type { Connection } from '../connection/connection-options.js';
+import type { ServerAccess } from '../connection/address.js';
 import { ConnectionError, RespClient, type Reply } from '../connection/resp-client.js';
 
 export interface Gateway {
@@ -15,7 +15,7 @@ export class GatewaySession implements Gateway {
   private isClosed = false;
 
   constructor(
-    private readonly connection: Connection,
+    private readonly connection: ServerAccess,
     private readonly onBusy: (message: string) => void,
   ) {}
 

@@ -1,5 +1,5 @@
 /** Runs one admin command against a gateway, and turns its failure into a message and an exit code. */
-import type { Connection } from '../connection/connection-options.js';
+import type { ServerAccess } from '../connection/address.js';
 import { onStopSignal } from '../stop-signals.js';
 import { exitOnOutputError } from '../tools/output-errors.js';
 import type { AdminContext } from './admin-context.js';
@@ -11,7 +11,7 @@ export type AdminAction = (context: AdminContext) => Promise<number>;
 
 export async function runAdmin(
   name: string,
-  connection: Connection,
+  connection: ServerAccess,
   isJson: boolean,
   action: AdminAction,
 ): Promise<number> {

@@ -3,24 +3,14 @@ import { readFileSync } from 'node:fs';
 import { createSecureContext, type ConnectionOptions } from 'node:tls';
 import type { Command } from 'commander';
 import { UsageError } from '../usage-error.js';
-import { type Address, DEFAULT_HOST, parseGatewayList } from './gateway-list.js';
+import type { ServerAccess } from './address.js';
+import { DEFAULT_HOST, parseGatewayList } from './gateway-list.js';
 import { DEFAULT_PORTS } from './server-url.js';
-
-export type { Address };
 
 /** The flags as they were typed. */
 export type ConnectionFlags = {
   readonly [Name in 'gateways' | 'port' | 'user' | 'password' | 'cacert' | 'cert' | 'key' | 'sni']?: string | undefined;
 } & { readonly tls?: boolean | undefined };
-
-export interface Connection {
-  /** At least one. */
-  readonly gateways: readonly Address[];
-  readonly user: string | undefined;
-  readonly password: string | undefined;
-  /** Undefined for plain TCP. */
-  readonly tls: ConnectionOptions | undefined;
-}
 
 export function withConnectionFlags(command: Command, gatewaysHelp = 'Redis addresses, tried in order'): Command {
   return command
@@ -39,7 +29,7 @@ export function withConnectionFlags(command: Command, gatewaysHelp = 'Redis addr
 }
 
 /** Applies the defaults, and reads the files that the flags name. Throws a UsageError if a flag is invalid. */
-export async function parseConnection(flags: ConnectionFlags, env: NodeJS.ProcessEnv): Promise<Connection> {
+export async function parseConnection(flags: ConnectionFlags, env: NodeJS.ProcessEnv): Promise<ServerAccess> {
   const list = parseGatewayList(flags.gateways, flags.port);
   const login = (name: 'user' | 'password'): string | undefined => {
     const value = flags[name] ?? list[name];
@@ -84,8 +74,4 @@ export function readFlagFile(flag: string, path: string | undefined): Buffer | u
   } catch (error) {
     throw new UsageError([`${flag} ${path}: cannot be read (${(error as NodeJS.ErrnoException).code})`]);
   }
-}
-
-export function addressText({ host, port }: Address): string {
-  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }

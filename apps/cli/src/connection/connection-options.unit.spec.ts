@@ -1,4 +1,5 @@
-import { addressText, parseConnection, parseTls } from './connection-options.js';
+import { addressText } from './address.js';
+import { parseConnection, parseTls } from './connection-options.js';
 
 describe('the connection flags', () => {
   it('default to the local gateway without a login', async () => {

@@ -1,5 +1,6 @@
 /** Parses `--gateways` and `--port`. The list holds `host:port` entries and URLs. One login and one kind of transport apply to all. */
 import { requireInteger, UsageError } from '../usage-error.js';
+import type { Address } from './address.js';
 import { DEFAULT_PORTS, parseServerUrl, type ServerUrl, withoutBrackets } from './server-url.js';
 
 export const DEFAULT_HOST = '127.0.0.1';
@@ -11,11 +12,6 @@ const URL_CHARACTERS = /[/@]/;
 const URL_ADVICE =
   '--gateways: use host:port or redis[s]://[user:password@]host[:port], with commas between; ' +
   'percent-encode the user and the password, such as %2C for a comma';
-
-export interface Address {
-  readonly host: string;
-  readonly port: number;
-}
 
 export interface GatewayList {
   /** At least one. */

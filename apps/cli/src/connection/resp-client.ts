@@ -1,12 +1,16 @@
-/** A minimal pipelining RESP2 client. Every error message starts with the server's address. */
-import { connect, type Socket } from 'node:net';
-import { connect as connectTls, type ConnectionOptions, TLSSocket } from 'node:tls';
-import { decodeReply, encodeCommand, replyLength, RespError } from '#libs/protocol/resp';
-import { addressText, type Address, type Connection } from './connection-options.js';
+/**
+ * Runs the commands of the admin tools, with text as arguments and replies. Unlike a `Connection`, it limits the time for
+ * each reply and repeats nothing. Every error message starts with the server's address.
+ */
+import type { Socket } from 'node:net';
+import type { ConnectionOptions } from 'node:tls';
+import { RespError } from '#libs/protocol/resp';
+import { type ConnectionLost, Pipeline } from '../migration/pipeline.js';
+import { dial, whenConnected } from '../migration/tcp-server.js';
+import { type Address, addressText, type ServerAccess } from './address.js';
 import { NO_CLUSTER_SUPPORT, readClusterReport } from './cluster-report.js';
 import { NEEDS_TLS, speaksTls, TLS_FLAG_ADVICE } from './speaks-tls.js';
 
-const CONNECT_LIMIT_MS = 5_000;
 const REPLY_LIMIT_MS = 10_000;
 /** While a reply is late, the client asks this often whether a node is busy. */
 const BUSY_CHECK_MS = 2_000;
@@ -31,24 +35,18 @@ export class ReplyError extends Error {
   }
 }
 
-type Login = Partial<Pick<Connection, 'user' | 'password'>>;
-
-interface PendingCommand {
-  readonly name: string;
-  readonly sentAtMs: number;
-  readonly timeout: NodeJS.Timeout;
-  readonly resolve: (reply: Reply) => void;
-  readonly reject: (error: Error) => void;
-}
+type Login = Partial<Pick<ServerAccess, 'user' | 'password'>>;
 
 export class RespClient {
   readonly name: string;
   private readonly socket: Socket;
-  private readonly pending: PendingCommand[] = [];
-  private unread: Buffer = Buffer.alloc(0);
+  private readonly pipeline: Pipeline;
+  /** The reply limits of the commands in flight, oldest first, with the times at which they were sent. */
+  private readonly limits = new Map<NodeJS.Timeout, number>();
   private login: Login = {};
   /** True for a plain connection until its first reply, or until this side closes it. */
   private mayNeedTls: boolean;
+  private tlsCheck: Promise<boolean> | undefined;
   private busyCheck: NodeJS.Timeout | undefined;
   /** The second connection, while it asks for the busy nodes. */
   private probe: RespClient | undefined;
@@ -61,50 +59,69 @@ export class RespClient {
     private readonly tls?: ConnectionOptions,
     private readonly onBusy?: (message: string) => void,
   ) {
-    const { host, port } = address;
     this.name = addressText(address);
-    this.socket = (tls === undefined ? connect(port, host) : connectTls(port, host, tls)).setNoDelay();
-    this.socket.on('data', (chunk: Buffer) => this.onData(chunk));
+    this.socket = dial(address, tls).on('close', () => {
+      clearInterval(this.busyCheck);
+      this.probe?.close();
+    });
+    this.pipeline = new Pipeline(this.socket, { maxSilenceMs: Infinity });
     this.mayNeedTls = tls === undefined;
-    let reason: string | undefined;
-    this.socket.on('error', (error) => (reason ??= error.message));
-    this.socket.on('close', () => void this.rejectPending(reason ?? 'the connection was closed'));
   }
 
   /** Waits for the connection, and authenticates if there is a password. */
   async open({ user, password }: Login): Promise<void> {
     this.login = { user, password };
-    await this.whenConnected();
+    await whenConnected(this.socket).catch((error: NodeJS.ErrnoException) => {
+      throw this.failure(error.message || error.code);
+    });
     if (password !== undefined) await this.run('AUTH', ...(user === undefined ? [] : [user]), password);
   }
 
   /** Rejects on an error reply. */
   run(name: string, ...args: string[]): Promise<Reply> {
     return new Promise((resolve, reject) => {
-      if (this.isClosed)
-        return reject(new ConnectionError(`${this.name}: the connection was closed before ${name} was sent`));
-      const timeout = setTimeout(
-        () => reject(new ConnectionError(`${this.name}: no reply to ${name} within ${REPLY_LIMIT_MS / 1000} s`)),
-        REPLY_LIMIT_MS,
-      );
-      this.pending.push({ name, sentAtMs: performance.now(), timeout, resolve, reject });
+      if (this.isClosed) return reject(this.failure(`the connection was closed before ${name} was sent`));
+      const giveUp = (): void => reject(this.failure(`no reply to ${name} within ${REPLY_LIMIT_MS / 1000} s`));
+      const limit = setTimeout(giveUp, REPLY_LIMIT_MS);
+      this.limits.set(limit, performance.now());
       if (this.onBusy !== undefined) this.busyCheck ??= setInterval(() => void this.checkBusy(), BUSY_CHECK_MS).unref();
-      this.socket.write(encodeCommand([name, ...args].map((word) => Buffer.from(word, 'utf8'))));
+      void this.exchange(name, args)
+        .then(resolve, reject)
+        .finally(() => {
+          clearTimeout(limit);
+          this.limits.delete(limit);
+        });
     });
   }
 
   get isClosed(): boolean {
-    return this.socket.destroyed;
+    return this.pipeline.isClosed;
   }
 
   close(): void {
     this.mayNeedTls = false;
-    this.socket.destroy();
+    this.pipeline.close();
+  }
+
+  private async exchange(name: string, args: readonly string[]): Promise<Reply> {
+    const [reply] = await this.pipeline.send([[name, ...args]]).catch(async ({ message }: ConnectionLost) => {
+      const needsTls = this.mayNeedTls && (await (this.tlsCheck ??= speaksTls(this.address)));
+      throw this.failure(needsTls ? `${NEEDS_TLS}: ${TLS_FLAG_ADVICE}` : `${message} before ${name} was answered`);
+    });
+    this.mayNeedTls = false;
+    if (reply instanceof RespError)
+      throw new ReplyError(`${this.name}: ${name} answered "${reply.message}"`, reply.message);
+    return decodeStrings(reply);
+  }
+
+  private failure(problem: string | undefined): ConnectionError {
+    return new ConnectionError(`${this.name}: ${problem}`);
   }
 
   /** Restarts the reply limits if a node is busy. A user who may not ask still learns that the gateway is alive. */
   private async checkBusy(): Promise<void> {
-    const waitedMs = performance.now() - (this.pending[0]?.sentAtMs ?? Infinity);
+    const [sentAtMs = Infinity] = this.limits.values();
+    const waitedMs = performance.now() - sentAtMs;
     if (waitedMs < BUSY_CHECK_MS || waitedMs > MAX_BUSY_WAIT_MS || this.probe !== undefined) return;
     const probe = (this.probe = new RespClient(this.address, this.tls));
     try {
@@ -128,59 +145,7 @@ export class RespClient {
       probe.close();
       this.probe = undefined;
     }
-    for (const { timeout } of this.pending) timeout.refresh();
-  }
-
-  private whenConnected(): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const fail = (reason: string | undefined): void => {
-        clearTimeout(timeout);
-        reject(new ConnectionError(`${this.name}: ${reason}`));
-      };
-      const timeout = setTimeout(() => fail(`no connection within ${CONNECT_LIMIT_MS / 1000} s`), CONNECT_LIMIT_MS);
-      this.socket.once('error', (error: NodeJS.ErrnoException) => fail(error.message || error.code));
-      this.socket.once('close', () => fail('the connection was closed'));
-      this.socket.once(this.socket instanceof TLSSocket ? 'secureConnect' : 'connect', () => {
-        clearTimeout(timeout);
-        resolve();
-      });
-    });
-  }
-
-  private onData(chunk: Buffer): void {
-    const bytes = this.unread.length === 0 ? chunk : Buffer.concat([this.unread, chunk]);
-    let offset = 0;
-    while (offset < bytes.length) {
-      const length = replyLength(bytes, offset, bytes.length);
-      if (length === 0) break;
-      if (length < 0) return void this.socket.destroy(new Error('the server does not speak the Redis protocol'));
-      this.onReply(decodeReply(bytes.subarray(offset, offset + length)));
-      offset += length;
-    }
-    this.unread = bytes.subarray(offset);
-  }
-
-  private onReply(reply: unknown): void {
-    this.mayNeedTls = false;
-    const command = this.pending.shift();
-    if (command === undefined) return;
-    clearTimeout(command.timeout);
-    if (reply instanceof RespError) {
-      command.reject(new ReplyError(`${this.name}: ${command.name} answered "${reply.message}"`, reply.message));
-    } else {
-      command.resolve(decodeStrings(reply));
-    }
-  }
-
-  private async rejectPending(reason: string): Promise<void> {
-    clearInterval(this.busyCheck);
-    this.probe?.close();
-    const needsTls = this.mayNeedTls && this.pending.length > 0 && (await speaksTls(this.address));
-    for (const { name, timeout, reject } of this.pending.splice(0)) {
-      clearTimeout(timeout);
-      const problem = needsTls ? `${NEEDS_TLS}: ${TLS_FLAG_ADVICE}` : `${reason} before ${name} was answered`;
-      reject(new ConnectionError(`${this.name}: ${problem}`));
-    }
+    for (const limit of this.limits.keys()) limit.refresh();
   }
 }
 

@@ -1,6 +1,6 @@
 /** Finds out why a server has closed a plain connection without a reply. */
 import { connect } from 'node:tls';
-import type { Address } from './connection-options.js';
+import type { Address } from './address.js';
 
 const PROBE_LIMIT_MS = 3_000;
 

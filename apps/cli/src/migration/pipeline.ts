@@ -1,4 +1,4 @@
-/** One binary-safe RESP2 connection that sends a batch of commands at once and collects their replies. */
+/** The RESP client: one binary-safe RESP2 connection that sends batches of commands and collects their replies. */
 import type { Duplex } from 'node:stream';
 import { ByteWriter } from '#libs/foundation/kernel';
 import type { Words } from '#libs/protocol/rdb';
@@ -24,7 +24,8 @@ interface Batch {
 
 export class Pipeline {
   private readonly unread = new ByteWriter();
-  private batch: Batch | undefined;
+  /** The batches that wait for replies, oldest first. Their callers wait too, which bounds them. */
+  private readonly batches: Batch[] = [];
   private failure: ConnectionLost | undefined;
 
   constructor(
@@ -36,12 +37,12 @@ export class Pipeline {
     socket.on('close', () => this.close());
   }
 
-  /** Sends at least one command. Call it again only after it has settled. Error replies are returned, not thrown. */
+  /** Sends at least one command. Error replies are returned, not thrown. */
   send(commands: readonly Command[]): Promise<RespValue[]> {
     return new Promise((resolve, reject) => {
       if (this.failure !== undefined) return reject(this.failure);
       const silence = new SilenceWatch(this.options, (problem) => this.close(problem));
-      this.batch = { count: commands.length, replies: [], silence, resolve, reject };
+      this.batches.push({ count: commands.length, replies: [], silence, resolve, reject });
       this.socket.write(encode(commands));
     });
   }
@@ -49,32 +50,35 @@ export class Pipeline {
   close(reason = 'the connection was closed'): void {
     this.failure ??= new ConnectionLost(reason);
     this.socket.destroy();
-    this.endBatch()?.reject(this.failure);
+    for (const { silence, reject } of this.batches.splice(0)) {
+      silence.stop();
+      reject(this.failure);
+    }
   }
 
-  private endBatch(): Batch | undefined {
-    const { batch } = this;
-    batch?.silence.stop();
-    this.batch = undefined;
-    return batch;
+  get isClosed(): boolean {
+    return this.socket.destroyed;
   }
 
   private onData(chunk: Uint8Array): void {
-    const { unread, batch } = this;
-    if (batch === undefined) return this.close('the server sent a reply to no command');
-    batch.silence.noteData();
+    const { unread, batches } = this;
+    if (batches.length === 0) return this.close('the server sent a reply to no command');
+    for (const { silence } of batches) silence.noteData();
     unread.bytes(chunk);
     let at = 0;
-    while (at < unread.length && batch.replies.length < batch.count) {
+    while (at < unread.length && batches.length > 0) {
       const length = replyLength(unread.buffer, at, unread.length);
       if (length < 0) return this.close('the reply is not in the Redis protocol');
       if (length === 0) break;
-      batch.replies.push(decodeReply(unread.buffer, at, at + length));
-      at += length;
+      const { count, replies, silence, resolve } = batches[0];
+      replies.push(decodeReply(unread.buffer, at, (at += length)));
+      if (replies.length < count) continue;
+      batches.shift();
+      silence.stop();
+      resolve(replies);
     }
     if (at > 0) unread.buffer.copyWithin(0, at, unread.length);
     unread.truncate(unread.length - at);
-    if (batch.replies.length === batch.count) this.endBatch()?.resolve(batch.replies);
   }
 }
 

@@ -1,6 +1,7 @@
 /** Turns flags into a job, runs it until it ends or is interrupted, and returns the exit code. */
 import type { Writable } from 'node:stream';
-import { addressText, parseConnection, parseTls } from '../connection/connection-options.js';
+import { addressText } from '../connection/address.js';
+import { parseConnection, parseTls } from '../connection/connection-options.js';
 import { onStopSignal } from '../stop-signals.js';
 import { togetherPrefixes } from '../together-prefixes.js';
 import { ToolError } from '../tools/tool-error.js';

@@ -1,5 +1,6 @@
 /** Validates the flags of `hypercache sanity` and applies their defaults. */
-import { parseConnection, type Connection, type ConnectionFlags } from '../connection/connection-options.js';
+import type { ServerAccess } from '../connection/address.js';
+import { type ConnectionFlags, parseConnection } from '../connection/connection-options.js';
 import { parseInteger, UsageError, type IntegerRange } from '../usage-error.js';
 
 export const PRESETS = { clients: '50', increments: '1000', maxLagMs: '1000', monitoringWaitMs: '20000' } as const;
@@ -14,7 +15,7 @@ export type SanityFlags = ConnectionFlags & {
   readonly [Name in keyof typeof PRESETS | 'writeMarkers' | 'verifyMarkers' | 'jaeger' | 'prometheus']?: string;
 } & { readonly json?: boolean };
 
-export interface SanityOptions extends Connection {
+export interface SanityOptions extends ServerAccess {
   readonly clients: number;
   readonly increments: number;
   readonly maxLagMs: number;
