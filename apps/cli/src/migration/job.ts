@@ -1,5 +1,4 @@
 import type { ConnectionOptions, Server } from './connection.js';
-import type { BucketOptions } from './objects/object-store.js';
 import type { Reporter } from './reporter.js';
 
 /** The context that import, export, backup and restore share. */
@@ -7,7 +6,6 @@ export interface Job extends ConnectionOptions {
   /** The HyperCache gateway. */
   readonly server: Server;
   readonly reporter: Reporter;
-  readonly encryption?: BucketOptions['encryption'];
   /** Aborted with a `ToolError` when the user interrupts the command. */
   readonly signal: AbortSignal;
   /** The same signal at first. A step that replaces `signal` with its own keeps this one. */

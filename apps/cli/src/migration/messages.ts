@@ -1,5 +1,5 @@
 import { ToolError } from '../tools/tool-error.js';
-import { bytesText, jsonText } from '../tools/printer.js';
+import { bytesText, safeJson } from './bytes-text.js';
 
 /** Where a key is: one of the 16 databases of the store `default`, or database 0 of another store. */
 export interface Place {
@@ -9,7 +9,7 @@ export interface Place {
 
 /** Quotes a key, so that control characters stay text. */
 export function keyText(key: Uint8Array): string {
-  return jsonText(bytesText(key));
+  return safeJson(JSON.stringify(bytesText(key)));
 }
 
 export function keyAt(key: Uint8Array, { store, database }: Place): string {

@@ -1,5 +1,5 @@
 // A coordinator, a storage node and a gateway in memory, and connections to them that can inject faults.
-import { Duplex, Writable } from 'node:stream';
+import { Duplex } from 'node:stream';
 import { ALL_COMMANDS, CommandTable } from '#libs/commands';
 import { CoordinatorHost } from '#libs/hosts/coordinator-host';
 import { GATEWAY_DEFAULTS, GatewayHost } from '#libs/hosts/gateway-host';
@@ -10,7 +10,6 @@ import { CollectingLogger, CollectingTelemetry, FakeSocket, ManualNetwork, Seede
 import { SHARED_SCRIPTS } from '../../../../test/support/shared-scripts.js';
 import type { Server } from './connection.js';
 import type { Job } from './job.js';
-import { Reporter } from './reporter.js';
 
 const TABLE = new CommandTable(ALL_COMMANDS);
 
@@ -49,11 +48,9 @@ export class Rig {
   }
 
   get job(): Job {
-    const write = (chunk: Buffer, _: unknown, done: () => void): void => {
-      this.output += chunk.toString();
-      done();
-    };
-    const reporter = new Reporter(new Writable({ write }), new Writable({ write }));
+    const print = (text: string): void => void (this.output += `${text}\n`);
+    const ignore = (): void => undefined;
+    const reporter = { begin: print, advance: ignore, status: print, end: ignore, result: print, warn: print };
     const { signal } = this.interruption;
     return { server: this.server, reporter, retryMs: 5_000, consistency: 'quorum', signal, interruption: signal };
   }

@@ -33,7 +33,6 @@ import type { Job } from './job.js';
 import { isExpected } from './messages.js';
 import { isBucketUrl, openObjects } from './objects/open-objects.js';
 import { runRestoreExpiries } from './replay/replay-target.js';
-import { Reporter } from './reporter.js';
 import { runExport } from './run-export.js';
 import { runImport } from './run-import.js';
 import { openMemcachedSource } from './sources/memcached-source.js';
@@ -43,6 +42,7 @@ import type { Source } from './sources/source.js';
 import { STANDARD_STREAM } from './standard-streams.js';
 import { createStore } from './target/create-store.js';
 import { tcpServer } from './tcp-server.js';
+import { TerminalReporter } from './terminal-reporter.js';
 import { type ExportFollowFlags, parseFollowFlags } from './way-back/follow-flags.js';
 import { runExportFollow, runReleaseTarget } from './way-back/run-export-follow.js';
 
@@ -162,7 +162,7 @@ async function start(
 ): Promise<number> {
   const retryMs = 1000 * integerFlag('--retry-seconds', flags.retrySeconds, { min: 0, max: 86_400 });
   const server = tcpServer(await parseConnection(flags, process.env));
-  const reporter = new Reporter(results, process.stderr);
+  const reporter = new TerminalReporter(results, process.stderr);
   const interruption = new AbortController();
   const stopListening = onStopSignal((signal) => {
     // A second signal ends the process at once.

@@ -20,7 +20,8 @@ import {
   STUB_RECORD_KIND,
 } from '#libs/data/events';
 import { ALL_DATABASES, hexText, latin1Bytes, TRACE_ID_BYTES } from '#libs/foundation/kernel';
-import { bytesText, type Line, nameOf, timeText } from './printer.js';
+import { bytesText } from '../migration/bytes-text.js';
+import { type Line, nameOf, timeText } from './printer.js';
 
 export interface DecodeOptions {
   readonly showsValues: boolean;

@@ -1,7 +1,7 @@
 /** Prints the output of the tools: one line per item, as `type name=value ...` or as JSON. */
-import { isUtf8 } from 'node:buffer';
 import { once } from 'node:events';
 import type { Writable } from 'node:stream';
+import { hiddenText, safeJson } from '../migration/bytes-text.js';
 
 export interface Line {
   readonly type: string;
@@ -13,11 +13,7 @@ export interface Line {
 
 /** Fields of decoded messages that are never printed: password hashes, edits that hold them, and the key hash's seed. */
 const SECRET_FIELDS: ReadonlySet<string> = new Set(['passwordHashes', 'edits', 'hashSeed']);
-/** Keys and values are cut to this length. */
-export const MAX_SHOWN_BYTES = 1024;
 const PLAIN_TEXT = /^[\w.:/@*>|~,+-]+$/;
-/** Characters that JSON leaves as they are, but that a terminal may interpret. */
-const CONTROL_CHARACTERS = /[\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g;
 
 export class Printer {
   constructor(
@@ -58,22 +54,7 @@ export function jsonText(data: unknown, indent?: number): string {
     const original = this[name];
     return original instanceof Uint8Array ? hiddenText(original.length) : value;
   };
-  return JSON.stringify(data, replace, indent).replace(
-    CONTROL_CHARACTERS,
-    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  );
-}
-
-export function hiddenText(length: number): string {
-  return `<${length} bytes>`;
-}
-
-/** Returns UTF-8 as text, and other bytes in hexadecimal after `0x`. */
-export function bytesText(buffer: Uint8Array, offset = 0, length = buffer.length - offset): string {
-  const bytes = Buffer.from(buffer.buffer, buffer.byteOffset + offset, length);
-  const shown = bytes.subarray(0, MAX_SHOWN_BYTES);
-  const text = isUtf8(bytes) ? shown.toString() : `0x${shown.toString('hex')}`;
-  return length > shown.length ? `${text}...${hiddenText(length)}` : text;
+  return safeJson(JSON.stringify(data, replace, indent));
 }
 
 /** A time beyond the range of dates prints as its number. */

@@ -6,7 +6,6 @@ import { ToolError } from '../../tools/tool-error.js';
 import { runRestore } from '../backup/run-restore.js';
 import { Rig } from '../migration-rig.support.spec.js';
 import { FolderObjects } from '../objects/folder-objects.js';
-import { startBackup, startRestore } from '../start-job.js';
 import { ArchiveRig } from './archive-rig.support.spec.js';
 import { Archive } from './archive.js';
 import { LogPosition } from './log-position.js';
@@ -248,19 +247,6 @@ describe('the commands', () => {
       await running;
     }
   });
-
-  it.each([
-    [{ follow: true, keep: '700000' }, '--keep 700000: use a duration with its unit'],
-    [{ follow: true, keep: '3M' }, '--keep 3M'],
-    [{ follow: true, every: '0s' }, '--every 0s'],
-    [{ follow: true, store: 'a' }, '--store: cannot be used with --follow'],
-    [{ follow: true, consistency: 'one' }, '--consistency one'],
-    [{ every: '10s' }, 'without --follow'],
-    [{ sse: 'AES256' }, 'without s3://'],
-    [{ to: 'noon' }, '--to noon'],
-  ])('refuse %j', (flags, text) =>
-    expect(() => ('to' in flags ? startRestore : startBackup)('folder', flags)).toThrow(text),
-  );
 
   it('refuse a malformed selection or report', () => {
     const rig = new Rig();

@@ -7,7 +7,7 @@ import { listOf, textOf } from '#libs/protocol/rdb';
 import type { Connection } from '../connection.js';
 import type { Job } from '../job.js';
 import { counted } from '../messages.js';
-import { positionOf } from '../way-back/store-reader.js';
+import { positionOf } from '../sources/store-position.js';
 import { ChangedKeys } from './changed-keys.js';
 import type { FeedTail } from './feed-tail.js';
 import { LogPosition } from './log-position.js';

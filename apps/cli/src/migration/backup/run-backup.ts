@@ -6,6 +6,7 @@ import { Connection } from '../connection.js';
 import type { Job } from '../job.js';
 import { counted, withSentence } from '../messages.js';
 import { compressed } from '../objects/compression.js';
+import type { BucketOptions } from '../objects/object-store.js';
 import { isBucketUrl, openBucket } from '../objects/open-objects.js';
 import { type Output, outputAt } from '../output-file.js';
 import { checkSeesAllKeys, readKeys } from '../read-keys.js';
@@ -28,7 +29,7 @@ const MAX_ATTEMPTS = 4;
 
 /** With `storeNames`, the backup holds only those stores, and no users or function libraries. */
 export async function runBackup(
-  job: Job,
+  job: Job & BucketOptions,
   path: string,
   storeNames: readonly string[],
   isKeyByKey = false,
@@ -46,7 +47,7 @@ export async function runBackup(
   }
 }
 
-async function bucketOutput(url: string, job: Job): Promise<Output> {
+async function bucketOutput(url: string, job: Job & BucketOptions): Promise<Output> {
   const { bucket, path } = await openBucket(url, job);
   if (path === '' || path.endsWith('/'))
     throw new ToolError(`${url} names no object; add a name, or --follow for an archive`);

@@ -3,7 +3,6 @@ import { assertNever, SLOT_COUNT } from '#libs/foundation/kernel';
 import { type CommandStreamReader, RdbError } from '#libs/protocol/rdb';
 import { ToolError } from '../../tools/tool-error.js';
 import { Connection } from '../connection.js';
-import type { Cutover } from '../cutover/cutover.js';
 import type { Job } from '../job.js';
 import { counted, type Place } from '../messages.js';
 import type { RdbSource } from '../sources/rdb-source.js';
@@ -29,6 +28,13 @@ interface StepBatch {
   wantsAck: boolean;
 }
 
+/** The part of a cutover that must see what the replay changes. */
+export interface ReplayObserver {
+  invalidate(): void;
+  noteFlush(): void;
+  write(task: () => Promise<readonly Write[]>): Promise<void>;
+}
+
 export class Replayer {
   /** The number of commands that were applied. */
   commands = 0;
@@ -43,7 +49,7 @@ export class Replayer {
     private readonly job: Job,
     private readonly target: ReplayTarget,
     private readonly share: Share,
-    private readonly cutover: Cutover | undefined,
+    private readonly cutover: ReplayObserver | undefined,
   ) {
     this.writer = new BatchWriter(connection, job, `${MARKER_PREFIX}${share.index}`, target.scope.markerPlace);
     this.translator = new Translator(target, share, (text) => job.reporter.warn(text));
@@ -52,7 +58,7 @@ export class Replayer {
     this.libraries = hasLibraries ? new LibraryMirror(connection, target.libraryNames) : undefined;
   }
 
-  static async open(job: Job, target: ReplayTarget, share: Share, cutover?: Cutover): Promise<Replayer> {
+  static async open(job: Job, target: ReplayTarget, share: Share, cutover?: ReplayObserver): Promise<Replayer> {
     const connection = await Connection.open(job.server, {
       ...job,
       clientName: importClientName(target.scope.markerPlace),

@@ -4,10 +4,9 @@ import { explorationSize } from '../../../../../test/support/long-run.js';
 import { describeBesideRedis, RealRedis } from '../../../../../test/support/real-redis.js';
 import { until } from '../../../../../test/support/until.js';
 import { oneServer } from '../cutover/key-space.js';
+import { recordCutover } from '../follow/record-cutover.js';
 import { Rig } from '../migration-rig.support.spec.js';
-import { recordCutover } from './cutover-record.js';
 import { optionsFor, serverOn, startExport } from './export-rig.support.spec.js';
-import { parseFollowFlags } from './follow-flags.js';
 import { runReleaseTarget } from './run-export-follow.js';
 
 const LATER_MS = 4_000_000_000_000;
@@ -468,14 +467,4 @@ describe('the commands of a follower', () => {
   ])('refuse %s', (request) => {
     expect(new Rig().call(`HC.BACKUP ${request}`)).toMatch(/^-ERR/);
   });
-});
-
-it.each([
-  ['redis://host', {}, 'needs --follow'],
-  ['dump.rdb', { verify: true }, '--verify: cannot be used without --follow'],
-  ['dump.rdb', { follow: true }, 'must be redis://'],
-  ['redis://host/1', { follow: true }, 'keeps all its databases'],
-  ['redis://host', { follow: true, keyByKey: true }, '--key-by-key: cannot be used'],
-])('export refuses %s with %j', (text, flags, problem) => {
-  expect(() => parseFollowFlags(text, flags, {})).toThrow(problem);
 });

@@ -19,6 +19,7 @@ import { Backoff } from '../backoff.js';
 import { Connection } from '../connection.js';
 import type { Job } from '../job.js';
 import { CutLost } from '../sources/cut-source.js';
+import { positionOf, type StorePosition } from '../sources/store-position.js';
 import { CopyNeeded, Refusal } from './failures.js';
 
 /** The least time between two reads of the feed, each of which involves all storage nodes. */
@@ -31,15 +32,6 @@ const MAX_TURN_BYTES = 64 * 1024 * 1024;
 const OPEN_PARTITIONS = { all: 8, wanted: 64 } as const;
 const CLOCKS_DIFFER =
   'The clocks of the storage nodes differ. That delays changes, and some can be missed if partitions move: use --verify.';
-
-export interface StorePosition {
-  readonly identity: string;
-  /** No change so far is later. */
-  readonly latest: ChangeId;
-  /** All future changes are later. It is before `latest` only while the clocks of the storage nodes are far apart. */
-  readonly closed: ChangeId;
-  readonly partitionCount: number;
-}
 
 /** All changes after the previous page, up to an id. */
 export interface FeedPage {
@@ -58,16 +50,6 @@ export const PREFIXES_CHANGED = 'the TOGETHER prefixes of the store have changed
 /** Whether two identities differ at most in their number of changes of prefixes. */
 export function isSameStore(a: string, b: string): boolean {
   return a.replace(/#\d+$/, '') === b.replace(/#\d+$/, '');
-}
-
-export async function positionOf(connection: Connection, store: string): Promise<StorePosition> {
-  const [identity, latest, partitionCount, closed] = listOf(await connection.call(['HC.BACKUP', 'POSITION', store]));
-  return {
-    identity: textOf(identity),
-    latest: parseId(textOf(latest))!,
-    closed: parseId(textOf(closed))!,
-    partitionCount: Number(partitionCount),
-  };
 }
 
 export class StoreReader {

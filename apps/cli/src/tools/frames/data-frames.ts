@@ -23,8 +23,9 @@ import {
   REPLY_STATUS,
   type RequestContext,
 } from '#libs/protocol/wire';
+import { bytesText, hiddenText } from '../../migration/bytes-text.js';
 import { type DecodeOptions, eventLines } from '../event-lines.js';
-import { bytesText, hiddenText, type Line, nameOf } from '../printer.js';
+import { type Line, nameOf } from '../printer.js';
 
 export interface Decoded {
   readonly fields: object;

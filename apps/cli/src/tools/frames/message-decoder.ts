@@ -41,8 +41,9 @@ import {
   PartAssemblers,
   readFrameType,
 } from '#libs/protocol/wire';
+import { bytesText } from '../../migration/bytes-text.js';
 import type { DecodeOptions } from '../event-lines.js';
-import { bytesText, type Line, nameOf } from '../printer.js';
+import { type Line, nameOf } from '../printer.js';
 import { raftEntryLines, tableFields } from '../raft-lines.js';
 import { contextFields, type Decoded, move, operations, publications, replicate, replies } from './data-frames.js';
 

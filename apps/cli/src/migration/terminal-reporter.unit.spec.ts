@@ -1,9 +1,9 @@
 import { PassThrough } from 'node:stream';
-import { Reporter } from './reporter.js';
+import { TerminalReporter } from './terminal-reporter.js';
 
 function report(isTTY: boolean): string {
   const stream = Object.assign(new PassThrough(), { isTTY, columns: 120 });
-  const reporter = new Reporter(stream, stream);
+  const reporter = new TerminalReporter(stream, stream);
   reporter.begin('Importing', 2_000);
   reporter.advance(1_000);
   reporter.warn('a reply with \u001b]0;title\u0007');
