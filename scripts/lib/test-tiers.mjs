@@ -26,11 +26,10 @@ export const isEndToEnd = (path) => path.endsWith('.e2e.spec.ts');
  */
 export const isExploration = (path) => /\.(sim|(property|load|slow|long)\.unit)\.spec\.ts$/.test(path);
 
-/** The folders and files in `test` or `apps` whose end-to-end specs kill or freeze members of a cluster, or rely on its failure detector. */
+/** The folders and files in `test` or `libs` whose end-to-end specs kill or freeze members of a cluster, or rely on its failure detector. */
 const WITH_FAULTS = [
   'cache/gateways',
   'cli/(admin-commands|cluster-script|sanity)',
-  'cli/src/migration/archive/',
   'clients/(cluster-port|sentinel|shared-port|workloads)',
   'cluster/',
   'console/console.e2e',
@@ -44,6 +43,7 @@ const WITH_FAULTS = [
   'release/(data|.*upgrade)',
   'stores/memory-advice',
   'tooling/chaos',
+  'tools/backup/src/archive/',
 ];
 
 /** The unit specs of these libs use no real clock or socket, so they can wait for the CPU. */
@@ -58,7 +58,7 @@ const PURE_UNIT = /^libs\/(commands|control|data|durability|hosts|protocol|testi
 export function laneOf(path) {
   if (isExploration(path)) return 'explore';
   if (PURE_UNIT.test(path) && tierOf(path) === 'e2e') return 'compute';
-  return isEndToEnd(path) && WITH_FAULTS.some((start) => new RegExp(`^(test|apps)/${start}`).test(path))
+  return isEndToEnd(path) && WITH_FAULTS.some((start) => new RegExp(`^(test|libs)/${start}`).test(path))
     ? 'faults'
     : 'jest';
 }

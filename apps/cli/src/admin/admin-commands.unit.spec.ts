@@ -1,6 +1,6 @@
 // The admin commands against scripted replies. test/cli/admin-commands.e2e.spec.ts runs them against real servers.
+import { ConnectionError, ReplyError } from '#libs/tools/client';
 import { readText } from '../../../../test/support/source-tree.js';
-import { ConnectionError, ReplyError } from '../connection/resp-client.js';
 import { poll } from './admin-context.js';
 import { runDoctor } from './doctor.js';
 import { showEvents } from './events.js';

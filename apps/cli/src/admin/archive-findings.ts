@@ -1,6 +1,6 @@
 /** The findings of `doctor` about the archive of `backup --follow`, from the archiver's last report. */
 import { ARCHIVE_REPORT_MS } from '#libs/control/cluster';
-import { fieldsOf } from '../connection/resp-client.js';
+import { fieldsOf } from '#libs/tools/client';
 import { unlessRefused } from './failures.js';
 import type { Finding } from './finding.js';
 import type { Gateway } from './gateway-session.js';

@@ -1,6 +1,5 @@
 /** Reads the cluster's state from a gateway. The field names are those of the JSON output. */
-import { NO_CLUSTER_SUPPORT, readClusterReport } from '../connection/cluster-report.js';
-import { fieldsOf, listOf, type Reply } from '../connection/resp-client.js';
+import { fieldsOf, listOf, NO_CLUSTER_SUPPORT, readClusterReport, type Reply } from '#libs/tools/client';
 import { AdminError, unlessRefused } from './failures.js';
 import type { Gateway } from './gateway-session.js';
 

@@ -1,5 +1,5 @@
 /** `hypercache events`: the events that the coordinators retain and, with --follow, the new ones. */
-import { fieldsOf, listOf, type Reply } from '../connection/resp-client.js';
+import { fieldsOf, listOf, type Reply } from '#libs/tools/client';
 import { OUTAGE_LIMIT_MS, poll, type AdminContext } from './admin-context.js';
 import { EXIT_CODES } from './failures.js';
 

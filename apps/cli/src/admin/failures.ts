@@ -1,6 +1,6 @@
 /** The exit codes of the admin commands, and the failures that lead to them. */
 import { isTransientError } from '#libs/foundation/kernel';
-import { ConnectionError, ReplyError } from '../connection/resp-client.js';
+import { ConnectionError, ReplyError } from '#libs/tools/client';
 
 /** Exit code 2 is for invalid arguments, as in every subcommand. */
 export const EXIT_CODES = { ok: 0, problem: 1, unreachable: 3, denied: 4, timeout: 5, interrupted: 130 } as const;

@@ -1,6 +1,5 @@
 /** A connection to the first gateway that accepts one. After a failure, the next command connects again. */
-import type { ServerAccess } from '../connection/address.js';
-import { ConnectionError, RespClient, type Reply } from '../connection/resp-client.js';
+import { ConnectionError, type Reply, RespClient, type ServerAccess } from '#libs/tools/client';
 
 export interface Gateway {
   /** Sends the command once. Rejects with a ConnectionError or a ReplyError. */

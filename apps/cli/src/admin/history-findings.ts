@@ -1,7 +1,7 @@
 /** The findings of `doctor` about histories: what they have lost, and what threatens them. */
 import type { HistoryValues } from '#libs/commands';
 import { isoText, LOSS_CAUSES, type LossCause } from '#libs/data/history';
-import { fieldsOf, listOf } from '../connection/resp-client.js';
+import { fieldsOf, listOf } from '#libs/tools/client';
 import { unlessRefused } from './failures.js';
 import type { Finding } from './finding.js';
 import { durationText, plural, sizeText } from './format.js';

@@ -1,5 +1,5 @@
 /** What `doctor` makes of the statistics of histories. */
-import { ReplyError } from '../connection/resp-client.js';
+import { ReplyError } from '#libs/tools/client';
 import type { ClusterState } from './cluster-state.js';
 import { diagnose } from './diagnosis.js';
 import { historyFindings, withNodeReports } from './history-findings.js';

@@ -1,6 +1,6 @@
 /** The findings of `doctor` about imports that hold expiries back. Such an import has a marker key until it ends. */
-import { keyAt, type Place } from '../migration/messages.js';
-import { FIRST_MARKER, importClientName } from '../migration/replay/import-traces.js';
+import { keyAt, type Place } from '#libs/tools/client';
+import { FIRST_MARKER, importClientName } from '#libs/tools/import';
 import type { Finding } from './diagnosis.js';
 import { unlessRefused } from './failures.js';
 import type { Gateway } from './gateway-session.js';

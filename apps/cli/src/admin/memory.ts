@@ -1,5 +1,5 @@
 /** `hypercache memory`: a store's memory by key prefix. */
-import { fieldsOf, listOf, type Reply } from '../connection/resp-client.js';
+import { fieldsOf, listOf, type Reply } from '#libs/tools/client';
 import type { AdminContext } from './admin-context.js';
 import { AdminError, EXIT_CODES, unlessRefused } from './failures.js';
 import { type Column, percentText, plural, sizeText, tableLines } from './format.js';

@@ -1,5 +1,5 @@
 /** The findings of `doctor` about frequent transactions and scripts that cross partitions, and about changes of prefixes. */
-import { fieldsOf, listOf, type Reply } from '../connection/resp-client.js';
+import { fieldsOf, listOf, type Reply } from '#libs/tools/client';
 import { unlessRefused } from './failures.js';
 import type { Finding } from './finding.js';
 import { percentText, plural, sizeText } from './format.js';

@@ -1,5 +1,5 @@
 /** Runs one admin command against a gateway, and turns its failure into a message and an exit code. */
-import type { ServerAccess } from '../connection/address.js';
+import type { ServerAccess } from '#libs/tools/client';
 import { onStopSignal } from '../stop-signals.js';
 import { exitOnOutputError } from '../tools/output-errors.js';
 import type { AdminContext } from './admin-context.js';

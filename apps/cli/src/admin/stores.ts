@@ -1,5 +1,5 @@
 /** `hypercache stores`: the definition and the statistics of each store. */
-import { fieldsOf, listOf, type Reply } from '../connection/resp-client.js';
+import { fieldsOf, listOf, type Reply } from '#libs/tools/client';
 import type { AdminContext } from './admin-context.js';
 import { EXIT_CODES, unlessRefused } from './failures.js';
 import { percentText, sizeText, tableLines, type Column } from './format.js';

@@ -1,5 +1,5 @@
 /** The samples of `hypercache top`, and the rates between two of them. */
-import { fieldsOf, listOf, type Reply } from '../connection/resp-client.js';
+import { fieldsOf, listOf, type Reply } from '#libs/tools/client';
 import {
   busyWorkOf,
   readClusterState,

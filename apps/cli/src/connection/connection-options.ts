@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { createSecureContext, type ConnectionOptions } from 'node:tls';
 import type { Command } from 'commander';
+import type { ServerAccess } from '#libs/tools/client';
 import { UsageError } from '../usage-error.js';
-import type { ServerAccess } from './address.js';
 import { DEFAULT_HOST, parseGatewayList } from './gateway-list.js';
 import { DEFAULT_PORTS } from './server-url.js';
 

@@ -1,4 +1,4 @@
-import { addressText } from './address.js';
+import { addressText } from '#libs/tools/client';
 import { parseConnection, parseTls } from './connection-options.js';
 
 describe('the connection flags', () => {

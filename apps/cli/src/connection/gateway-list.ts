@@ -1,6 +1,6 @@
 /** Parses `--gateways` and `--port`. The list holds `host:port` entries and URLs. One login and one kind of transport apply to all. */
+import type { Address } from '#libs/tools/client';
 import { requireInteger, UsageError } from '../usage-error.js';
-import type { Address } from './address.js';
 import { DEFAULT_PORTS, parseServerUrl, type ServerUrl, withoutBrackets } from './server-url.js';
 
 export const DEFAULT_HOST = '127.0.0.1';

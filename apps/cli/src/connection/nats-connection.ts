@@ -2,9 +2,9 @@
 import { connectNats, type NatsBus, NatsConnectError, type NatsOptions } from '#libs/adapters/bus-nats';
 import { ConfigError, type HyperCacheConfig, loadConfig } from '#libs/server/config';
 import { natsOptions } from '#libs/server/service';
+import { ToolError } from '#libs/tools/client';
 import { runningClusterIn } from '../cluster/data-folder.js';
 import { defaultDataFolders, localLoginFor } from '../cluster/local-logins.js';
-import { ToolError } from '../tools/tool-error.js';
 import { UsageError } from '../usage-error.js';
 import type { NatsFlags } from './nats-flags.js';
 

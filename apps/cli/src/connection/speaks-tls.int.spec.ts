@@ -5,13 +5,12 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
+import { Connection, tcpServer } from '#libs/tools/client';
+import { openMemcachedSource } from '#libs/tools/keys';
 import { makeCertificate } from '../../../../test/support/certificates.js';
 import { fileNeeds } from '../../../../test/support/prerequisites.js';
 import { useLongerTimeout } from '../../../../test/timing/timers.js';
 import { GatewaySession } from '../admin/gateway-session.js';
-import { Connection } from '../migration/connection.js';
-import { openMemcachedSource } from '../migration/sources/memcached-source.js';
-import { tcpServer } from '../migration/tcp-server.js';
 import { GatewayClient } from '../tools/gateway/gateway-client.js';
 
 fileNeeds('openssl');

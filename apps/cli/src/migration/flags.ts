@@ -3,11 +3,11 @@ import { resolve } from 'node:path';
 import { parseDuration, parseTime } from '#libs/data/history';
 import { MAX_REPLICATION_FACTOR } from '#libs/foundation/kernel';
 import type { FieldExpiryFormat, ListpackFormat } from '#libs/protocol/rdb';
-import type { Address } from '../connection/address.js';
+import type { Encryption } from '#libs/tools/backup';
+import type { Address } from '#libs/tools/client';
 import type { ConnectionFlags } from '../connection/connection-options.js';
 import { DEFAULT_PORTS, parseServerUrl } from '../connection/server-url.js';
 import { type IntegerRange, parseInteger, UsageError } from '../usage-error.js';
-import type { Encryption } from './objects/object-store.js';
 
 export type JobFlags = ConnectionFlags & {
   readonly consistency: string;

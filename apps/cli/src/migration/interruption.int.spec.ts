@@ -2,16 +2,14 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { runBackup, runRestore } from '#libs/tools/backup';
+import { ToolError } from '#libs/tools/client';
+import { runExport, runExportFollow } from '#libs/tools/export';
+import { runImport } from '#libs/tools/import';
+import { openRedisSource } from '#libs/tools/keys';
 import { until } from '../../../../test/support/until.js';
-import { ToolError } from '../tools/tool-error.js';
-import { runBackup } from './backup/run-backup.js';
-import { runRestore } from './backup/run-restore.js';
-import { Rig } from './migration-rig.support.spec.js';
-import { runExport } from './run-export.js';
-import { runImport } from './run-import.js';
-import { openRedisSource } from './sources/server-source.js';
-import { optionsFor } from './way-back/export-rig.support.spec.js';
-import { runExportFollow } from './way-back/run-export-follow.js';
+import { Rig } from '../../../../test/migration/rig.js';
+import { optionsFor } from '../../../../test/migration/export-rig.js';
 
 /** Below the 60 s after which a silent server counts as lost without a signal. */
 const LIMIT_MS = 55_000;

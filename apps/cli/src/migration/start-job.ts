@@ -1,17 +1,30 @@
 /** Turns flags into a job, runs it until it ends or is interrupted, and returns the exit code. */
 import type { Writable } from 'node:stream';
-import { addressText } from '../connection/address.js';
+import { isBucketUrl, openObjects, runArchiver, runBackup, runRestore, type Schedule } from '#libs/tools/backup';
+import { addressText, isExpected, tcpServer, ToolError } from '#libs/tools/client';
+import { runExport, runExportFollow, runReleaseTarget } from '#libs/tools/export';
+import {
+  isAppendOnly,
+  runAofImport,
+  runFollow,
+  runImport,
+  runRestoreExpiries,
+  type ServerAt,
+  verifyCopy,
+} from '#libs/tools/import';
+import {
+  createStore,
+  type Job,
+  openMemcachedSource,
+  openRdbSource,
+  openRedisSource,
+  type Source,
+  STANDARD_STREAM,
+} from '#libs/tools/keys';
 import { parseConnection, parseTls } from '../connection/connection-options.js';
 import { onStopSignal } from '../stop-signals.js';
 import { togetherPrefixes } from '../together-prefixes.js';
-import { ToolError } from '../tools/tool-error.js';
 import { UsageError } from '../usage-error.js';
-import { isAppendOnly } from './aof/aof-files.js';
-import { runAofImport } from './aof/run-aof-import.js';
-import { runArchiver } from './archive/run-archiver.js';
-import type { Schedule } from './archive/schedule.js';
-import { runBackup } from './backup/run-backup.js';
-import { runRestore } from './backup/run-restore.js';
 import {
   type BackupFlags,
   durationFlag,
@@ -26,25 +39,8 @@ import {
   type SourceAddress,
   timeFlag,
 } from './flags.js';
-import { runFollow } from './follow/run-follow.js';
-import type { ServerAt } from './follow/topology.js';
-import { verifyCopy } from './follow/verify-copy.js';
-import type { Job } from './job.js';
-import { isExpected } from './messages.js';
-import { isBucketUrl, openObjects } from './objects/open-objects.js';
-import { runRestoreExpiries } from './replay/replay-target.js';
-import { runExport } from './run-export.js';
-import { runImport } from './run-import.js';
-import { openMemcachedSource } from './sources/memcached-source.js';
-import { openRdbSource } from './sources/rdb-source.js';
-import { openRedisSource } from './sources/server-source.js';
-import type { Source } from './sources/source.js';
-import { STANDARD_STREAM } from './standard-streams.js';
-import { createStore } from './target/create-store.js';
-import { tcpServer } from './tcp-server.js';
 import { TerminalReporter } from './terminal-reporter.js';
-import { type ExportFollowFlags, parseFollowFlags } from './way-back/follow-flags.js';
-import { runExportFollow, runReleaseTarget } from './way-back/run-export-follow.js';
+import { type ExportFollowFlags, parseFollowFlags } from './follow-flags.js';
 
 export function startImport(texts: readonly string[], flags: ImportFlags): Promise<number> {
   const addresses = texts.map((text) => parseSource(text, process.env));

@@ -1,9 +1,9 @@
 /** Shows progress as a bar on a terminal and as plain lines elsewhere, and prints messages with control characters escaped. */
 import type { Writable } from 'node:stream';
 import { Presets, SingleBar } from 'cli-progress';
+import { counted } from '#libs/tools/client';
+import type { Reporter } from '#libs/tools/keys';
 import { terminalText } from '../terminal-text.js';
-import { counted } from './messages.js';
-import type { Reporter } from './reporter.js';
 
 const LINE_INTERVAL_MS = 5_000;
 const TERMINAL_INTERVAL_MS = 200;

@@ -1,4 +1,4 @@
-import type { RespClient } from '../connection/resp-client.js';
+import type { RespClient } from '#libs/tools/client';
 import type { Connect } from './gateway-discovery.js';
 import type { SanityOptions } from './sanity-options.js';
 

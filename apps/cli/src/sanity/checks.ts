@@ -4,9 +4,9 @@
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fieldsOf, type RespClient } from '#libs/tools/client';
 import { isRetired, readPlacement, type Member } from '../admin/cluster-state.js';
 import { plural } from '../admin/format.js';
-import { fieldsOf, type RespClient } from '../connection/resp-client.js';
 import type { Check, CheckContext } from './check.js';
 import { discoverGateways } from './gateway-discovery.js';
 import { checkReplicationLag } from './replication-lag.js';

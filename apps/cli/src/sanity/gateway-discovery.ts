@@ -1,7 +1,6 @@
 /** Connects to the given gateways, and to the others that CLUSTER NODES lists. */
+import { type Address, fieldsOf, type Reply, type RespClient } from '#libs/tools/client';
 import { unlessRefused } from '../admin/failures.js';
-import type { Address } from '../connection/address.js';
-import { fieldsOf, type Reply, type RespClient } from '../connection/resp-client.js';
 
 export type Connect = (address: Address) => Promise<RespClient>;
 

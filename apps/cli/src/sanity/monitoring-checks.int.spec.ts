@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import type { RespClient } from '../connection/resp-client.js';
+import type { RespClient } from '#libs/tools/client';
 import { parseSanityOptions } from './sanity-options.js';
 import { checkScrapes } from './scraped-nodes.js';
 import { checkTraces } from './trace-arrival.js';

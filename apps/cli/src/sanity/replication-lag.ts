@@ -1,8 +1,8 @@
 /** The sanity check of replication: writes to every partition, and measures how long the replicas take to confirm. */
 import { randomBytes } from 'node:crypto';
+import { fieldsOf, listOf } from '#libs/tools/client';
 import { namesIn, readClusterState } from '../admin/cluster-state.js';
 import { plural } from '../admin/format.js';
-import { fieldsOf, listOf } from '../connection/resp-client.js';
 import type { CheckContext } from './check.js';
 
 /** Enough keys to reach every partition, with high probability. */

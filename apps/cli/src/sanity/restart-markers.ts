@@ -4,8 +4,8 @@
  */
 import { randomBytes } from 'node:crypto';
 import { readFile, rm, writeFile } from 'node:fs/promises';
+import type { RespClient } from '#libs/tools/client';
 import { readPlacement } from '../admin/cluster-state.js';
-import type { RespClient } from '../connection/resp-client.js';
 import type { Check } from './check.js';
 import type { SanityOptions } from './sanity-options.js';
 

@@ -1,5 +1,5 @@
+import { RespClient } from '#libs/tools/client';
 import { Output } from '../admin/output.js';
-import { RespClient } from '../connection/resp-client.js';
 import type { Check, CheckContext } from './check.js';
 import { CHECKS } from './checks.js';
 import { markerChecks } from './restart-markers.js';

@@ -1,5 +1,5 @@
 /** Validates the flags of `hypercache sanity` and applies their defaults. */
-import type { ServerAccess } from '../connection/address.js';
+import type { ServerAccess } from '#libs/tools/client';
 import { type ConnectionFlags, parseConnection } from '../connection/connection-options.js';
 import { parseInteger, UsageError, type IntegerRange } from '../usage-error.js';
 

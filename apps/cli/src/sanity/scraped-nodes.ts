@@ -1,8 +1,8 @@
 /** The sanity check of metrics: Prometheus has a current sample of every member. */
 import { portIdOf } from '#libs/control/cluster';
+import { fieldsOf, type RespClient } from '#libs/tools/client';
 import { isRetired, readPlacement } from '../admin/cluster-state.js';
 import { plural } from '../admin/format.js';
-import { fieldsOf, type RespClient } from '../connection/resp-client.js';
 import { listAt, missingAfter, MonitoringApi, valueAt } from './monitoring-api.js';
 
 /** Every role has this metric. Prometheus marks it as stale at the first scrape that fails. */

@@ -3,8 +3,8 @@
  * them in Jaeger. Spans are recognized by their names, because the names of the services can be configured.
  */
 import { randomBytes } from 'node:crypto';
+import { fieldsOf, listOf, type RespClient } from '#libs/tools/client';
 import { plural } from '../admin/format.js';
-import { fieldsOf, listOf, type RespClient } from '../connection/resp-client.js';
 import { listAt, missingAfter, MonitoringApi, valueAt } from './monitoring-api.js';
 
 interface ExpectedSpan {

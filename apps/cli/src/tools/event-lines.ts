@@ -20,7 +20,7 @@ import {
   STUB_RECORD_KIND,
 } from '#libs/data/events';
 import { ALL_DATABASES, hexText, latin1Bytes, TRACE_ID_BYTES } from '#libs/foundation/kernel';
-import { bytesText } from '../migration/bytes-text.js';
+import { bytesText } from '#libs/tools/client';
 import { type Line, nameOf, timeText } from './printer.js';
 
 export interface DecodeOptions {

@@ -1,7 +1,7 @@
 /** Prints the output of the tools: one line per item, as `type name=value ...` or as JSON. */
 import { once } from 'node:events';
 import type { Writable } from 'node:stream';
-import { hiddenText, safeJson } from '../migration/bytes-text.js';
+import { hiddenText, safeJson } from '#libs/tools/client';
 
 export interface Line {
   readonly type: string;

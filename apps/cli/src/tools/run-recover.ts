@@ -3,11 +3,11 @@ import type { NatsBusError } from '#libs/adapters/bus-nats';
 import { decodeRecoveryReply, encodeRecoveryRequest } from '#libs/control/cluster';
 import type { RequestOutcome } from '#libs/foundation/ports';
 import { isSubjectToken, ReplySubjects, subjectsOf } from '#libs/protocol/wire';
+import { ToolError } from '#libs/tools/client';
 import { connectToNats, loadNatsSettings } from '../connection/nats-connection.js';
 import type { NatsFlags } from '../connection/nats-flags.js';
 import { terminalText } from '../terminal-text.js';
 import { UsageError } from '../usage-error.js';
-import { ToolError } from './tool-error.js';
 
 export type RecoverFlags = NatsFlags & { readonly lost?: string; readonly yes?: boolean };
 

@@ -1,5 +1,6 @@
 /** The flags and help texts of `hypercache recover`, `profile`, `frames` and `inspect`. */
 import { Argument, type Command } from 'commander';
+import { ToolError } from '#libs/tools/client';
 import { type NatsFlags, withNatsFlags } from '../connection/nats-flags.js';
 import type { Invocation } from '../invocation.js';
 import { type IntegerRange, requireInteger, UsageError } from '../usage-error.js';
@@ -7,7 +8,6 @@ import type { GatewayClient, GatewayFlags } from './gateway/gateway-client.js';
 import { exitOnOutputError } from './output-errors.js';
 import { jsonText, Printer } from './printer.js';
 import type { RecoverFlags } from './run-recover.js';
-import { ToolError } from './tool-error.js';
 
 interface OutputFlags {
   readonly json?: boolean;

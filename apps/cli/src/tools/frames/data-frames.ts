@@ -23,7 +23,7 @@ import {
   REPLY_STATUS,
   type RequestContext,
 } from '#libs/protocol/wire';
-import { bytesText, hiddenText } from '../../migration/bytes-text.js';
+import { bytesText, hiddenText } from '#libs/tools/client';
 import { type DecodeOptions, eventLines } from '../event-lines.js';
 import { type Line, nameOf } from '../printer.js';
 

@@ -41,7 +41,7 @@ import {
   PartAssemblers,
   readFrameType,
 } from '#libs/protocol/wire';
-import { bytesText } from '../../migration/bytes-text.js';
+import { bytesText } from '#libs/tools/client';
 import type { DecodeOptions } from '../event-lines.js';
 import { type Line, nameOf } from '../printer.js';
 import { raftEntryLines, tableFields } from '../raft-lines.js';

@@ -1,10 +1,10 @@
 /** `hypercache frames`: connects to NATS with the settings of a service, and watches until a limit or a signal. */
 import type { NatsBusError } from '#libs/adapters/bus-nats';
+import { ToolError } from '#libs/tools/client';
 import { connectToNats, loadNatsSettings } from '../../connection/nats-connection.js';
 import type { NatsFlags } from '../../connection/nats-flags.js';
 import { onStopSignal } from '../../stop-signals.js';
 import type { Printer } from '../printer.js';
-import { ToolError } from '../tool-error.js';
 import { FrameWatch } from './frame-watch.js';
 
 export interface FramesOptions {

@@ -3,12 +3,11 @@ import { once } from 'node:events';
 import { type IncomingMessage, request as httpRequest } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { buffer } from 'node:stream/consumers';
+import { NEEDS_TLS, speaksTls, ToolError } from '#libs/tools/client';
 import { readFlagFile } from '../../connection/connection-options.js';
 import { passwordFromFile } from '../../connection/password-file.js';
-import { NEEDS_TLS, speaksTls } from '../../connection/speaks-tls.js';
 import { UsageError } from '../../usage-error.js';
 import { jsonText } from '../printer.js';
-import { ToolError } from '../tool-error.js';
 
 export type GatewayFlags = { readonly url: string } & {
   readonly [Name in 'user' | 'password' | 'token' | 'cacert' | 'cert' | 'key']?: string;

@@ -1,8 +1,8 @@
 /** `hypercache profile` and `hypercache inspect node`, which reach a node through a gateway. */
 import { type FileHandle, open, rm } from 'node:fs/promises';
+import { ToolError } from '#libs/tools/client';
 import { onStopSignal } from '../../stop-signals.js';
 import { jsonText } from '../printer.js';
-import { ToolError } from '../tool-error.js';
 import type { GatewayClient } from './gateway-client.js';
 
 export interface ProfileOptions {

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import { decodeSegment, encodeLoss } from '#libs/control/raft-log';
 import { crc32 } from '#libs/foundation/kernel';
+import { ToolError } from '#libs/tools/client';
 import { Printer } from '../printer.js';
-import { ToolError } from '../tool-error.js';
 import { inspectFiles, type InspectedPart } from './inspect-files.js';
 
 const SEGMENT = 'events/log/0000000000000001.log';

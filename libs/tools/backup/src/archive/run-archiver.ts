@@ -1,0 +1,150 @@
+/** `hypercache backup --follow`: adds points, applies the retention and reports to the cluster, until it is interrupted. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ARCHIVE_REPORT_MS } from '#libs/control/cluster';
+import { Connection, isExpected } from '#libs/tools/client';
+import { checkSeesAllKeys, type Job, placesOf } from '#libs/tools/keys';
+import { readManifest } from '../file/run-backup.js';
+import type { ObjectStore } from '../objects/object-store.js';
+import { Archiver } from './archiver.js';
+import { baseOf, timeText } from './point.js';
+import { restMs, type Schedule } from './schedule.js';
+
+/** After a move, a rebalance may be waiting for the next try. */
+const RETRY_MS = { first: 500, max: 30_000, maxAfterMove: 4_000 } as const;
+const FEED_POLL_MS = 250;
+const CLEAN_UP_MS = 3_600_000;
+
+export async function runArchiver(job: Job, objects: ObjectStore, schedule: Schedule): Promise<void> {
+  const archiver = new Archiver(job, objects, schedule);
+  const report = new Chore(job, 'The report for the metrics', () =>
+    connected(job, (connection) => archiver.report(connection)),
+  );
+  const cleanUp = new Chore(job, 'The cleanup', () => archiver.cleanUp());
+  // A wrong address or a missing right ends the command here. It reports first, so that an archiver that never works is noticed.
+  await connected(job, checkSource);
+  await report.run();
+  await objects.list('');
+  const timers = [
+    setInterval(() => void report.run(), ARCHIVE_REPORT_MS),
+    setInterval(() => void cleanUp.run(), Math.min(CLEAN_UP_MS, schedule.keepMs)),
+  ];
+  try {
+    await addPoints(job, archiver, schedule, { report, cleanUp });
+  } finally {
+    timers.forEach(clearInterval);
+    await Promise.all([report.running, cleanUp.running]);
+  }
+  const { restorableMs } = archiver;
+  job.reporter.result(
+    restorableMs === 0 ? 'Stopped.' : `Stopped. The archive has all writes up to ${timeText(restorableMs)}.`,
+  );
+}
+
+/** Runs the chores when the archive is first known to be up to date. */
+async function addPoints(
+  job: Job,
+  archiver: Archiver,
+  schedule: Schedule,
+  { report, cleanUp }: Record<'report' | 'cleanUp', Chore>,
+): Promise<void> {
+  const { signal, reporter } = job;
+  for (let failures = 0, wasCurrent = false; !signal.aborted;) {
+    const startMs = performance.now();
+    let waitMs: number;
+    let hasMoved = false;
+    try {
+      const point = await archiver.addPoint();
+      const tookMs = performance.now() - startMs;
+      // The first full backup says nothing about the cost of later points.
+      const isFirstFull = !wasCurrent && point !== undefined && baseOf(point) === point.number;
+      waitMs = isFirstFull ? Math.max(0, schedule.everyMs - tookMs) : restMs(tookMs, schedule);
+      if (!isFirstFull && waitMs > schedule.everyMs - tookMs) {
+        reporter.warn(
+          `The point took ${secondsText(tookMs)}, so this interval is lengthened to ${secondsText(tookMs + waitMs)}.`,
+        );
+      }
+      if (!wasCurrent && archiver.restorableMs > 0) [report, cleanUp].forEach((chore) => void chore.run());
+      [failures, wasCurrent] = [0, archiver.restorableMs > 0];
+    } catch (error) {
+      warnOf(job, 'The point', error);
+      hasMoved = error instanceof Error && error.message.includes('has moved or failed over');
+      waitMs = Math.min(
+        RETRY_MS.first * 2 ** failures++,
+        hasMoved ? RETRY_MS.maxAfterMove : RETRY_MS.max,
+        schedule.everyMs,
+      );
+    }
+    if (hasMoved || archiver.asksForPause) {
+      archiver.asksForPause = hasMoved;
+      report.refresh();
+    }
+    await restUntil(job, archiver, performance.now() + waitMs);
+  }
+}
+
+/** Follows the feeds meanwhile. That only saves the next point work, so it leaves a failure for that point to report. */
+async function restUntil(job: Job, archiver: Archiver, endMs: number): Promise<void> {
+  const { signal } = job;
+  const pause = (maxMs: number): Promise<void> =>
+    sleep(Math.max(0, Math.min(maxMs, endMs - performance.now())), undefined, { signal }).catch(() => undefined);
+  await connected({ ...job, retryMs: 0 }, async (connection) => {
+    while (!signal.aborted && performance.now() < endMs) {
+      const [hasRead] = await Promise.all([archiver.readAhead(connection), pause(FEED_POLL_MS)]);
+      if (!hasRead) return;
+    }
+  }).catch((error: unknown) => {
+    if (!isExpected(error)) throw error;
+  });
+  await pause(Infinity);
+}
+
+async function checkSource(connection: Connection): Promise<void> {
+  await connection.call(['HC.BACKUP', 'ARCHIVE']);
+  const { stores } = await readManifest(connection, []);
+  await checkSeesAllKeys(
+    connection,
+    stores.flatMap(({ name }) => placesOf(name)),
+  );
+}
+
+async function connected<Result>(job: Job, task: (connection: Connection) => Promise<Result>): Promise<Result> {
+  const connection = await Connection.open(job.server, job);
+  return task(connection).finally(() => connection.close());
+}
+
+/** A task beside the points. Its runs do not overlap, and an expected failure is only a warning. */
+class Chore {
+  running: Promise<unknown> | undefined;
+  private isOutdated = false;
+
+  constructor(
+    private readonly job: Job,
+    private readonly subject: string,
+    private readonly task: () => Promise<unknown>,
+  ) {}
+
+  run(): Promise<unknown> {
+    return (this.running ??= this.runUntilCurrent().finally(() => (this.running = undefined)));
+  }
+
+  /** Runs the task, or repeats it after the run that is in progress. */
+  refresh(): void {
+    this.isOutdated = true;
+    void this.run();
+  }
+
+  private async runUntilCurrent(): Promise<void> {
+    do {
+      this.isOutdated = false;
+      await this.task().catch((error: unknown) => warnOf(this.job, this.subject, error));
+    } while (this.isOutdated);
+  }
+}
+
+function warnOf({ signal, reporter }: Job, subject: string, error: unknown): void {
+  if (signal.aborted) return;
+  if (!isExpected(error)) throw error;
+  reporter.warn(`${subject} failed, and will be repeated: ${error.message}`);
+}
+
+const secondsText = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;

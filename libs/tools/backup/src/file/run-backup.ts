@@ -1,0 +1,138 @@
+/** `hypercache backup`: takes a cut, and writes the definitions and the keys of each store while the cluster keeps serving. */
+import { listOf, textOf } from '#libs/protocol/rdb';
+import { RespError } from '#libs/protocol/resp';
+import { Connection, counted, ToolError, withSentence } from '#libs/tools/client';
+import {
+  checkPlacements,
+  checkSeesAllKeys,
+  checkStoreNames,
+  CutLost,
+  isUnavailable,
+  type Job,
+  librariesOf,
+  listStores,
+  openStores,
+  type Output,
+  outputAt,
+  pauseText,
+  placesOf,
+  readKeys,
+  STANDARD_STREAM,
+  type StoreFields,
+  type StoresSource,
+} from '#libs/tools/keys';
+import { compressed } from '../objects/compression.js';
+import type { BucketOptions } from '../objects/object-store.js';
+import { isBucketUrl, openBucket } from '../objects/open-objects.js';
+import { awaitRebalance } from './await-rebalance.js';
+import { type BackupKeys, encodeBackup, type Manifest } from './backup-file.js';
+
+/** How often a backup is begun if it keeps losing its cut. */
+const MAX_ATTEMPTS = 4;
+
+/** With `storeNames`, the backup holds only those stores, and no users or function libraries. */
+export async function runBackup(
+  job: Job & BucketOptions,
+  path: string,
+  storeNames: readonly string[],
+  isKeyByKey = false,
+): Promise<void> {
+  const output = isBucketUrl(path) ? await bucketOutput(path, job) : outputAt(path, job.signal);
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await writeBackup(job, output, storeNames, isKeyByKey);
+    } catch (error) {
+      // Standard output cannot take back what it has been given.
+      const isRepeatable = error instanceof CutLost && path !== STANDARD_STREAM && attempt < MAX_ATTEMPTS;
+      if (!isRepeatable) throw withSentence(error, output.failureText);
+      job.reporter.warn(`The backup starts again: ${error.message}.`);
+    }
+  }
+}
+
+async function bucketOutput(url: string, job: Job & BucketOptions): Promise<Output> {
+  const { bucket, path } = await openBucket(url, job);
+  if (path === '' || path.endsWith('/'))
+    throw new ToolError(`${url} names no object; add a name, or --follow for an archive`);
+  return {
+    name: url,
+    failureText: 'No object was written.',
+    write: (chunks) => bucket.upload(path, compressed(chunks)),
+  };
+}
+
+async function writeBackup(
+  job: Job,
+  output: Output,
+  storeNames: readonly string[],
+  isKeyByKey: boolean,
+): Promise<void> {
+  let connection: Connection | undefined;
+  let source: StoresSource | undefined;
+  try {
+    connection = await Connection.open(job.server, job);
+    if (!isKeyByKey) await awaitRebalance(job, connection);
+    const { stores } = await readManifest(connection, storeNames);
+    const names = namesOf(stores);
+    await checkSeesAllKeys(connection, names.flatMap(placesOf));
+    const idleStores = namesOf(stores.filter((store) => store.idle_ttl_ms > 0));
+    source = await openStores(job, connection, { stores: names, idleStores, isKeyByKey });
+    // Read again, so that the backup has every store, user and function that existed at the cut.
+    const manifest = { ...(await readManifest(connection, storeNames)), isOneMoment: source.pauseMs !== undefined };
+    if (namesOf(manifest.stores).join() !== names.join()) {
+      throw connection.failure('a store was created or dropped while the backup began; repeat it');
+    }
+    let count = 0;
+    async function* batches(from: StoresSource, through: Connection): AsyncGenerator<BackupKeys> {
+      for await (const batch of readKeys(from, 'Backing up', job)) {
+        count += batch.keys.length;
+        yield batch;
+      }
+      await checkPlacements(through, stores);
+    }
+    const bytes = await output.write(encodeBackup(manifest, batches(source, connection)));
+    const contents = contentsText(count, manifest);
+    job.reporter.result(`Backed up ${contents} to ${output.name} (${counted(bytes, 'byte')}).${pauseText(source)}`);
+    if (storeNames.length === 0) await recordBackup(job, connection);
+  } finally {
+    await source?.close();
+    connection?.close();
+  }
+}
+
+/** The backup is complete, so a failure is only a warning. */
+async function recordBackup({ reporter }: Job, connection: Connection): Promise<void> {
+  const reply = await connection.reply(['HC.BACKUP', 'RECORD']).catch((error: Error) => error);
+  if (reply instanceof RespError ? isUnavailable(reply) : !(reply instanceof Error)) return;
+  reporter.warn(`The time of this backup was not recorded for the metric of its age: ${(reply as Error).message}`);
+}
+
+function namesOf(stores: readonly StoreFields[]): string[] {
+  return stores.map(({ name }) => name);
+}
+
+export function contentsText(keys: number, { stores, users, libraries }: Omit<Manifest, 'startedAt'>): string {
+  const parts = [counted(keys, 'key'), counted(stores.length, 'store'), counted(users.length, 'user')];
+  return `${parts.join(', ')} and ${counted(libraries.length, 'function library', 'function libraries')}`;
+}
+
+export async function readManifest(connection: Connection, storeNames: readonly string[]): Promise<Manifest> {
+  const startedAt = new Date().toISOString();
+  const stores = await listStores(connection);
+  checkStoreNames(storeNames, stores, connection.server.name);
+  if (storeNames.length > 0) {
+    return { startedAt, stores: stores.filter(({ name }) => storeNames.includes(name)), users: [], libraries: [] };
+  }
+  const users = listOf(await connection.call(['ACL', 'LIST'])).map(textOf);
+  await checkSeesAllStores(connection, users);
+  return { startedAt, stores, users, libraries: (await librariesOf(connection)).map(textOf) };
+}
+
+/** STORE LIST silently omits the stores that the user may not use. */
+async function checkSeesAllStores(connection: Connection, users: readonly string[]): Promise<void> {
+  const name = textOf(await connection.call(['ACL', 'WHOAMI']));
+  const line = users.find((each) => each.split(' ')[1] === name) ?? '';
+  const rules = line.split(' (')[0].split(' ');
+  if (rules.includes('store=*') || !rules.some((rule) => rule === 'resetstores' || rule.startsWith('store='))) return;
+  throw connection.failure(`the user ${name} may not use all stores; choose stores with --store`);
+}

@@ -1,0 +1,156 @@
+/** `hypercache restore`: checks the file and the target, then restores the stores, libraries, keys, indexes and users, in that order. */
+import { Connection, counted, ToolError, withSentence } from '#libs/tools/client';
+import {
+  checkStoreNames,
+  hyperCacheSource,
+  type Job,
+  KeyCopy,
+  librariesOf,
+  listStores,
+  loadLibraries,
+  placesOf,
+  type StoreFields,
+  totalKeys,
+  verifyKeys,
+} from '#libs/tools/keys';
+import { checkArchives } from '../archive/check-archive.js';
+import { openPoint, type PointChoice } from '../archive/open-point.js';
+import type { Manifest } from '../file/backup-file.js';
+import { openInput } from '../file/backup-input.js';
+import { type Backup, openBackup } from '../file/backup-source.js';
+import { checkDurableStores, warnOfFewReplicas, withReplicas } from './restore-replicas.js';
+import { checkRights } from './restore-rights.js';
+import { restoreIndexes, restoreStore, restoreUsers } from './restore-definitions.js';
+import { contentsText } from '../file/run-backup.js';
+
+export interface RestoreOptions extends PointChoice {
+  /** Restores only these stores, and no users or function libraries. Empty for everything. */
+  readonly stores: readonly string[];
+  /** Replication factors by store name, in place of those in the backup. */
+  readonly replicas: ReadonlyMap<string, number>;
+  /** Only checks the file. */
+  readonly check?: boolean;
+  readonly overwrite?: boolean;
+  readonly replaceUsers?: boolean;
+  readonly allowEviction?: boolean;
+  readonly verify?: boolean;
+}
+
+export async function runRestore(job: Job, path: string, options: RestoreOptions): Promise<void> {
+  let backup: Backup | undefined;
+  let target: Connection | undefined;
+  let isChanging = false;
+  try {
+    const includes = (store: string): boolean => options.stores.length === 0 || options.stores.includes(store);
+    const input = await openInput(path, job);
+    if ('records' in input) {
+      if ((options.toMs ?? options.clusterId) !== undefined) {
+        await input.close();
+        throw new ToolError(`${input.name} is a single backup; --to and --cluster-id need an archive`);
+      }
+      backup = await openBackup(input, includes, job);
+    } else if (options.check === true && options.toMs === undefined) return await checkArchives(job, input, options);
+    else backup = await openPoint(job, input, options, includes);
+    const plan = planOf(backup.manifest, options, job);
+    if (options.check === true) {
+      const moment = plan.isOneMoment === true ? 'are those of one moment' : 'were read one by one';
+      return job.reporter.result(
+        `${backup.name} is intact. It holds ${contentsText(totalKeys(backup), plan)} from ${plan.startedAt}. The keys ${moment}.`,
+      );
+    }
+    target = await Connection.open(job.server, job);
+    const existing = await listStores(target);
+    checkDefaultReplicas(existing, options);
+    await checkRights(target, existing, plan);
+    await checkDurableStores(target, plan.stores);
+    if (options.overwrite !== true) {
+      await checkEmpty(target, existing, plan);
+      checkKeepsHistories(target, existing, plan);
+    }
+    isChanging = true;
+    await restore(job, { backup, plan, target, existing }, options);
+  } catch (error) {
+    throw isChanging ? error : withSentence(error, 'Nothing was changed.');
+  } finally {
+    target?.close();
+    await backup?.close();
+  }
+}
+
+/** Returns the part of the backup to restore, with the chosen replication factors. */
+function planOf(manifest: Manifest, { stores: names, replicas }: RestoreOptions, { reporter }: Job): Manifest {
+  checkStoreNames([...names, ...replicas.keys()], manifest.stores, 'the backup');
+  const stores = manifest.stores.map((store) => withReplicas(store, replicas.get(store.name), reporter));
+  if (names.length === 0) return { ...manifest, stores };
+  return { ...manifest, stores: stores.filter(({ name }) => names.includes(name)), users: [], libraries: [] };
+}
+
+function checkDefaultReplicas(existing: readonly StoreFields[], { replicas }: RestoreOptions): void {
+  const actual = existing.find(({ name }) => name === 'default')?.replicas ?? 0;
+  if ((replicas.get('default') ?? actual) >= actual) return;
+  const advice = 'start a new cluster with another cluster.replication_factor';
+  throw new ToolError(`the store default has the replication factor ${actual}, which cannot be lowered; ${advice}`);
+}
+
+/** A backup of chosen stores has no users, and needs only those stores to be empty. */
+async function checkEmpty(target: Connection, existing: readonly StoreFields[], plan: Manifest): Promise<void> {
+  const isWhole = plan.users.length > 0;
+  const refuse = (problem: string): Error => target.failure(`${problem}; --overwrite replaces what the backup holds`);
+  for (const { name, indexes } of existing) {
+    if (!isWhole && !plan.stores.some((store) => store.name === name)) continue;
+    const keys = totalKeys(await hyperCacheSource(target, placesOf(name)));
+    if (keys > 0) throw refuse(`the target is not empty: the store ${name} has ${counted(keys, 'key')}`);
+    if (indexes !== undefined) throw refuse(`the target is not empty: the store ${name} has search indexes`);
+  }
+  if (plan.libraries.length > 0 && (await librariesOf(target)).length > 0) {
+    throw refuse('the target is not empty: it has function libraries');
+  }
+}
+
+/** A store without keys can still have a history. Dropping the store deletes it, and so does a shorter HISTORY. */
+function checkKeepsHistories(target: Connection, existing: readonly StoreFields[], plan: Manifest): void {
+  for (const { name, history_ms: historyMs } of existing) {
+    const wanted = plan.stores.find((store) => store.name === name);
+    if (wanted === undefined || historyMs <= (name === 'default' ? wanted.history_ms : 0)) continue;
+    throw target.failure(`the store ${name} keeps a history, which the restore would delete; --overwrite allows that`);
+  }
+}
+
+interface Restore {
+  readonly backup: Backup;
+  readonly plan: Manifest;
+  readonly target: Connection;
+  readonly existing: readonly StoreFields[];
+}
+
+async function restore(job: Job, { backup, plan, target, existing }: Restore, options: RestoreOptions): Promise<void> {
+  const { reporter } = job;
+  const allowsEviction = options.allowEviction === true;
+  const copy = new KeyCopy(target, plan.stores, job, { skipsUnsupported: false, allowsEviction });
+  try {
+    for (const store of plan.stores) {
+      job.signal.throwIfAborted();
+      const previous = existing.find(({ name }) => name === store.name);
+      await restoreStore(target, store, previous, reporter, options.replicas.has(store.name));
+      if (previous !== undefined && store.name !== 'default' && options.overwrite !== true) {
+        reporter.warn(`The empty store ${store.name} was dropped and recreated with the settings in the backup.`);
+      }
+    }
+    if (plan.libraries.length > 0) {
+      await target.call(['FUNCTION', 'FLUSH']);
+      await loadLibraries(target, backup.libraries);
+    }
+    reporter.begin('Restoring', totalKeys(backup));
+    await copy.copy(backup.batches());
+    if (options.verify === true) await verifyKeys(backup, target, plan.stores, job);
+    for (const store of plan.stores) await restoreIndexes(target, store);
+    await warnOfFewReplicas(target, plan.stores, reporter);
+    const users = await restoreUsers(target, plan.users, options.replaceUsers === true, reporter);
+    reporter.result(
+      `Restored ${contentsText(copy.written, { ...plan, users })} from ${plan.startedAt}.${copy.leftOut}`,
+    );
+  } catch (error) {
+    const restored = `Restored ${counted(copy.written, 'key')} before that.`;
+    throw withSentence(error, `${restored} Repeat the command with --overwrite to start again.`);
+  }
+}

@@ -1,0 +1,106 @@
+/** Produces the commands for the target: it holds their expiries, and leaves out what the target cannot store. */
+import type { WantedKey } from '#libs/commands';
+import { encodePayload, needsMatchingFormat, type RdbValue, type Words } from '#libs/protocol/rdb';
+import { keyAt, type Place } from '#libs/tools/client';
+import { KeySet } from '#libs/tools/import';
+import { type Collection, type ExpiryHold, isLarge, MAX_LISTED_KEYS, piecesOf, type Reporter } from '#libs/tools/keys';
+import type { ExportTarget } from './export-target.js';
+import { Refusal } from './failures.js';
+
+export interface CommandOptions {
+  readonly store: string;
+  readonly skipJson?: boolean;
+}
+
+export class TargetCommands {
+  private readonly named = new KeySet();
+  private hasWarnedOfFields = false;
+
+  constructor(
+    private readonly target: ExportTarget,
+    private readonly hold: ExpiryHold,
+    private readonly reporter: Reporter,
+    private readonly options: CommandOptions,
+  ) {}
+
+  placeOf(subject: WantedKey): Place {
+    const place = this.target.places.at(subject.database);
+    if (place === undefined)
+      throw new Refusal(
+        `cannot copy the ${this.nameOf(subject)}: a Redis Cluster or other sharded target has only database 0`,
+      );
+    return place;
+  }
+
+  nameOf({ key, database }: WantedKey): string {
+    return keyAt(key, { store: this.options.store, database });
+  }
+
+  isSkipped(value: RdbValue): boolean {
+    return value.type === 'module' && (!value.format.isRedisFormat || this.options.skipJson === true);
+  }
+
+  /** Replaces the key. */
+  ofValue(subject: WantedKey, value: RdbValue, expiresAtMs: number): Words[] {
+    const { key } = subject;
+    if (value.type === 'string') {
+      return [
+        expiresAtMs === 0
+          ? ['SET', key, value.bytes]
+          : ['SET', key, value.bytes, 'PXAT', String(this.hold.ofKey(expiresAtMs))],
+      ];
+    }
+    if (value.type === 'module' && this.isSkipped(value)) return this.ofSkipped(subject, value.format.typeName);
+    return this.ofChange(subject, [['UNLINK', key], ...this.build(subject, value)], expiresAtMs);
+  }
+
+  /** The expiry is set each time, because the commands can empty the key on their way. */
+  ofChange(subject: WantedKey, commands: readonly Words[], expiresAtMs: number): Words[] {
+    const result = commands.flatMap((words) => (words[0] === 'HPEXPIREAT' ? this.ofField(subject, words) : [words]));
+    // Fields expire even after the writers have stopped. Verification must not take that for a write.
+    const onlyRemovesFields = commands.every(([name]) => name === 'HDEL');
+    if (expiresAtMs !== 0 && !onlyRemovesFields) result.push(this.ofExpiry(subject, expiresAtMs));
+    return result;
+  }
+
+  ofExpiry({ key }: WantedKey, expiresAtMs: number): Words {
+    return expiresAtMs === 0 ? ['PERSIST', key] : ['PEXPIREAT', key, String(this.hold.ofKey(expiresAtMs))];
+  }
+
+  /** Names the key, and removes the value that it had before. */
+  ofSkipped(subject: WantedKey, typeName: string): Words[] {
+    const { named, reporter } = this;
+    const place = this.placeOf(subject);
+    if (named.size <= MAX_LISTED_KEYS && !named.has(place, subject.key)) {
+      named.add(place, subject.key);
+      if (named.size > MAX_LISTED_KEYS) reporter.warn('More keys are left out.');
+      else reporter.warn(`The ${this.nameOf(subject)} is left out, because it has the type ${typeName}.`);
+    }
+    return [['UNLINK', subject.key]];
+  }
+
+  private build(subject: WantedKey, value: Collection): Words[] {
+    const { key } = subject;
+    if (value.type === 'module') {
+      if (this.target.hasJson) return [['JSON.SET', key, '$', value.strings.at(0)]];
+      throw new Refusal(
+        `cannot copy the ${this.nameOf(subject)}: the target has no JSON commands; --skip-json leaves such keys out`,
+      );
+    }
+    if (value.type !== 'stream') return [...piecesOf(key, value)].flat();
+    const stream = { ...value, producers: undefined };
+    const needsPieces: boolean = needsMatchingFormat(stream) || isLarge(value);
+    return needsPieces ? [...piecesOf(key, stream)].flat() : [['RESTORE', key, '0', encodePayload(stream)]];
+  }
+
+  private ofField(subject: WantedKey, words: Words): Words[] {
+    if (this.target.hasFieldExpiries) return [words.with(2, String(this.hold.ofField(Number(words[2]))))];
+    if (!this.hasWarnedOfFields) {
+      this.reporter.warn(
+        `The target has no field expiry, so fields will not expire after the cutover, as in the ${this.nameOf(subject)}.`,
+      );
+    }
+    this.hasWarnedOfFields = true;
+    return [];
+  }
+}

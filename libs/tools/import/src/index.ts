@@ -1,0 +1,16 @@
+export { isAppendOnly } from './aof/aof-files.js';
+export { runAofImport } from './aof/run-aof-import.js';
+export { type ImportOptions, runImport } from './copy/run-import.js';
+export { Cutover } from './cutover/cutover.js';
+export { ExpiryMissed, mayHavePassed } from './cutover/expiry-keeper.js';
+export { KeySet } from './cutover/key-set.js';
+export { KeySpace, oneServer, type Side } from './cutover/key-space.js';
+export { cutoverDigest, recordCutover } from './follow/record-cutover.js';
+export { runFollow } from './follow/run-follow.js';
+export { type ServerAt, Topology } from './follow/topology.js';
+export { verifyCopy } from './follow/verify-copy.js';
+export { FIRST_MARKER, importClientName } from './replay/import-traces.js';
+export { LibraryMirror } from './replay/library-mirror.js';
+export { runRestoreExpiries, withConnection } from './replay/replay-target.js';
+export { keysOfCommand, slotOf } from './replay/share.js';
+export { callEach, countKeys, fieldReleases, releasePage } from './replay/target-keys.js';

@@ -1,0 +1,163 @@
+/** The start and the end of a replay, which `--follow` and append-only files share. */
+import { randomUUID } from 'node:crypto';
+import { loadDigests } from '#libs/adapters/digests-wasm';
+import { latin1Text } from '#libs/foundation/kernel';
+import type { Digests } from '#libs/foundation/ports';
+import { RespError } from '#libs/protocol/resp';
+import { Connection, counted, isExpected, ToolError, withSentence } from '#libs/tools/client';
+import { checkStoreNames, ExpiryHold, type Job, listStores, type StoreFields } from '#libs/tools/keys';
+import { MARKER_PREFIX, TakenOver } from './batch-writer.js';
+import { FIRST_MARKER, importClientName } from './import-traces.js';
+import { Scope } from './scope.js';
+import { countKeys, releaseExpiries, removeKeys } from './target-keys.js';
+
+export interface ReplayOptions {
+  readonly store: string;
+  /** Replays only this database. */
+  readonly database?: number | undefined;
+  readonly overwrite?: boolean;
+  readonly skipUnsupported?: boolean;
+  readonly skipFunctions?: boolean;
+  readonly allowEviction?: boolean;
+  /** Whether the target's keys are those of an earlier run that this one continues. */
+  readonly continues?: boolean;
+}
+
+export function isMarker(key: Uint8Array): boolean {
+  return key.length > MARKER_PREFIX.length && latin1Text(key, 0, MARKER_PREFIX.length) === MARKER_PREFIX;
+}
+
+/** What the replayers of one import share. There is one replayer for each primary of the source. */
+export class ReplayTarget {
+  readonly scope: Scope;
+  readonly hold = new ExpiryHold();
+  /** The markers that replayers have written. */
+  readonly markers = new Set<string>();
+  readonly libraryNames = new Set<string>();
+  /** The start of the temporary names of the keys that are set aside. */
+  readonly asidePrefix = `${MARKER_PREFIX}${randomUUID()}`;
+  /** Restores the held expiries in place of a scan. A replay sets it once it has succeeded. */
+  release: (() => Promise<void>) | undefined;
+
+  private constructor(
+    readonly options: ReplayOptions,
+    readonly digests: Digests,
+    readonly stores: readonly StoreFields[],
+    /** Whether a replayer must remove keys before its first snapshot. */
+    public mayHaveKeys: boolean,
+  ) {
+    this.scope = new Scope(options.store, options.database);
+  }
+
+  /** Checks the target, calls `replay`, and releases the expiries afterwards, also after a failure. */
+  static async run<Result>(
+    job: Job,
+    options: ReplayOptions,
+    replay: (target: ReplayTarget) => Promise<Result>,
+  ): Promise<Result> {
+    let target: ReplayTarget | undefined;
+    let result: Result;
+    try {
+      target = await ReplayTarget.open(job, options);
+      result = await replay(target);
+    } catch (error) {
+      if (error instanceof TakenOver) throw error;
+      if (target === undefined || target.markers.size === 0) throw withSentence(error, 'No keys were imported.');
+      const unfinished = await target.finish(job).catch((failure: unknown) => failure);
+      if (isExpected(unfinished)) job.reporter.warn(unfinished.message);
+      throw withSentence(error, 'The copy is incomplete; repeat the command with --overwrite to start again.');
+    }
+    await target.finish(job);
+    return result;
+  }
+
+  private static async open(job: Job, options: ReplayOptions): Promise<ReplayTarget> {
+    const scope = new Scope(options.store, options.database);
+    return withConnection(job, async (connection) => {
+      const stores = await listStores(connection);
+      checkStoreNames([scope.store], stores, job.server.name);
+      const store = stores.find(({ name }) => name === scope.store)!;
+      if (store.default_ttl_ms + store.idle_ttl_ms + store.max_ttl_ms + store.ttl_prefixes.length > 0) {
+        const advice = 'set its TTL, TTLPREFIX, IDLE and MAXTTL only after the import';
+        throw new ToolError(`the store ${store.name} would expire keys that later commands need; ${advice}`);
+      }
+      const keys = await countKeys(connection, scope.places);
+      if (keys > 0 && options.overwrite !== true && options.continues !== true) {
+        const where = scope.store === 'default' && scope.database !== undefined ? `database ${scope.database} of ` : '';
+        const problem = `${where}the store ${store.name} has ${counted(keys, 'key')}, and commands need an empty target`;
+        throw connection.failure(`${problem}; --overwrite deletes the keys`);
+      }
+      return new ReplayTarget(options, await loadDigests(), stores, keys > 0);
+    });
+  }
+
+  /** Whether the import itself needs the key, so that no flush of a share may remove it. */
+  uses(key: Uint8Array): boolean {
+    return (
+      this.isAside(key) || (isMarker(key) && [FIRST_MARKER, ...this.markers].includes(latin1Text(key, 0, key.length)))
+    );
+  }
+
+  isAside(key: Uint8Array): boolean {
+    return latin1Text(key, 0, Math.min(key.length, this.asidePrefix.length)) === this.asidePrefix;
+  }
+
+  /** Prepares for replayers with other shares. No batch of the previous ones can commit afterwards. */
+  async reset(job: Job): Promise<void> {
+    if (this.markers.size === 0) return;
+    this.mayHaveKeys = true;
+    await withConnection(job, (connection) => this.fence(connection));
+  }
+
+  /** Changes the markers, so that a batch that is still on its way cannot commit, and no later run resumes. */
+  private async fence(connection: Connection): Promise<void> {
+    await clearFirstMarker(connection, this.scope);
+    const others = [...this.markers].filter((marker) => marker !== FIRST_MARKER);
+    if (others.length > 0) await connection.call(['DEL', ...others], this.scope.markerPlace);
+  }
+
+  /** An interruption does not end this step, because keys would never expire without it. */
+  private async finish(job: Job): Promise<void> {
+    const { hold, scope } = this;
+    try {
+      const lasting = { ...job, signal: new AbortController().signal, clientName: importClientName(scope.markerPlace) };
+      await withConnection(lasting, async (connection) => {
+        await this.fence(connection);
+        if (this.release !== undefined) await this.release();
+        else if (hold.hasKeys || hold.hasFields)
+          await releaseExpiries(connection, scope.places, hold.hasFields, job.reporter);
+        await connection.call(['DEL', FIRST_MARKER], scope.markerPlace);
+      });
+    } catch (error) {
+      throw withSentence(error, 'Imported keys do not expire until you repeat the command with --restore-expiries.');
+    }
+  }
+}
+
+/** `hypercache import --restore-expiries`: does the last step of a replay that was killed or has lost its target. */
+export async function runRestoreExpiries(job: Job, options: ReplayOptions): Promise<void> {
+  const scope = new Scope(options.store, options.database);
+  await withConnection(job, async (connection) => {
+    checkStoreNames([scope.store], await listStores(connection), job.server.name);
+    // Without a position, no later run resumes a copy whose keys have begun to expire.
+    await clearFirstMarker(connection, scope);
+    await releaseExpiries(connection, scope.places, true, job.reporter);
+    await removeKeys(connection, [scope.markerPlace], isMarker);
+  });
+  job.reporter.result('Restored the expiries.');
+}
+
+/** The marker stays as a sign of held expiries, unless the store is too full to accept the write. */
+async function clearFirstMarker(connection: Connection, { markerPlace }: Scope): Promise<void> {
+  const reply = await connection.reply(['SET', FIRST_MARKER, '', 'XX'], markerPlace);
+  if (reply instanceof RespError) await connection.call(['DEL', FIRST_MARKER], markerPlace);
+}
+
+export async function withConnection<Result>(job: Job, use: (target: Connection) => Promise<Result>): Promise<Result> {
+  const connection = await Connection.open(job.server, job);
+  try {
+    return await use(connection);
+  } finally {
+    connection.close();
+  }
+}

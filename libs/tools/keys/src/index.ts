@@ -1,0 +1,46 @@
+export type { Job } from './job/job.js';
+export { type Output, outputAt } from './job/output-file.js';
+export { MAX_LISTED_KEYS, type Reporter } from './job/reporter.js';
+export { spoolStandardInput, STANDARD_STREAM } from './job/standard-streams.js';
+export {
+  changeableOptions,
+  checkStoreNames,
+  fixedOptions,
+  listStores,
+  placementOf,
+  placesOf,
+  prefixOptions,
+  type StoreFields,
+} from './job/store-definitions.js';
+export {
+  beginCut,
+  checkPlacements,
+  CutLost,
+  isUnavailable,
+  keepLease,
+  openStores,
+  pauseText,
+  readChunks,
+  type StoresSource,
+} from './sources/cut-source.js';
+export { openMemcachedSource } from './sources/memcached-source.js';
+export { commandsOffset, type OpenFile, openRdbSource, type RdbSource, rdbSourceOf } from './sources/rdb-source.js';
+export { checkSeesAllKeys, readKeys } from './sources/read-keys.js';
+export {
+  hasKeyspace,
+  HYPERCACHE_FETCH,
+  hyperCacheSource,
+  librariesIfAny,
+  librariesOf,
+  openRedisSource,
+  RELATIVE_EXPIRY_PRECISION_MS,
+} from './sources/server-source.js';
+export { type Batch, MAX_BATCH_BYTES, MAX_BATCH_KEYS, type Source, totalKeys } from './sources/source.js';
+export { positionOf, type StorePosition } from './sources/store-position.js';
+export { hasExpired, KeyCopy, loadLibraries } from './target/copy-keys.js';
+export { createStore } from './target/create-store.js';
+export { EvictionWatch, StoreEvicts } from './target/eviction-watch.js';
+export { ExpiryHold, held, isHeld, released, releasedKey } from './target/held-expiry.js';
+export { type Collection, elementCount, isLarge, piecesOf } from './target/pieces.js';
+export { hasLostKeys } from './target/sample-keys.js';
+export { differenceOf, MIN_PRECISION_MS, verifyKeys } from './target/verify-keys.js';

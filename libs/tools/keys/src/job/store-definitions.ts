@@ -1,0 +1,93 @@
+/** Store definitions as STORE LIST reports them, and the options of STORE CREATE that reproduce them. */
+import { DATABASE_COUNT } from '#libs/foundation/kernel';
+import { fieldsOf, listOf } from '#libs/protocol/rdb';
+import type { RespValue } from '#libs/protocol/resp';
+import { type Connection, type Place, ToolError } from '#libs/tools/client';
+
+/** Backups hold these fields under the same names. */
+export interface StoreFields {
+  readonly [field: string]: unknown;
+  readonly name: string;
+  readonly replicas: number;
+  readonly engine: string;
+  readonly default_ttl_ms: number;
+  readonly idle_ttl_ms: number;
+  readonly max_ttl_ms: number;
+  readonly history_ms: number;
+  /** Prefixes and their TTLs, alternating. */
+  readonly ttl_prefixes: readonly (string | number)[];
+  readonly together: readonly string[];
+  /** How often those prefixes have changed. Omitted if they never have. */
+  readonly together_changes?: number;
+  /** 1 for a durable store. Releases up to 0.3.0 have no such field, and do not know the option. */
+  readonly durable?: number;
+  /** Each search index as the JSON of a TableIndex. Omitted if there are none. */
+  readonly indexes?: readonly string[];
+}
+
+/** The options that take the value of one field. */
+const PLAIN_OPTIONS = {
+  TYPE: 'type',
+  POLICY: 'policy',
+  SCOPE: 'eviction_scope',
+  MAXMEMORY: 'memory_limit_bytes',
+  TTL: 'default_ttl_ms',
+  IDLE: 'idle_ttl_ms',
+  MAXTTL: 'max_ttl_ms',
+  CHANGES: 'changes',
+  MAXDISK: 'max_disk_bytes',
+  MAXHISTORY: 'max_history_bytes',
+  CONSISTENCY: 'consistency',
+  FAILOVER: 'failover',
+  CONFLICTS: 'conflicts',
+  'REPLICA-STALENESS-MS': 'replica_staleness_ms',
+  'NEAR-FILTER-STALENESS-MS': 'filter_near_staleness_ms',
+} as const;
+
+export async function listStores(connection: Connection): Promise<StoreFields[]> {
+  return listOf(await connection.call(['STORE', 'LIST'])).map(
+    (store) => Object.fromEntries([...fieldsOf(store)].map(([name, value]) => [name, plain(value)])) as StoreFields,
+  );
+}
+
+/** Throws if one of the names is not that of a store. */
+export function checkStoreNames(names: readonly string[], stores: readonly StoreFields[], owner: string): void {
+  const unknown = names.find((name) => !stores.some((store) => store.name === name));
+  if (unknown !== undefined) throw new ToolError(`${owner} has no store ${unknown}`);
+}
+
+/** A text that changes whenever keys of the store move to other partitions. No change feed reports such a move. */
+export function placementOf({ together, together_changes: changes }: StoreFields): string {
+  return JSON.stringify(changes === undefined ? [together] : [together, changes]);
+}
+
+export function placesOf(store: string): Place[] {
+  return Array.from({ length: store === 'default' ? DATABASE_COUNT : 1 }, (_, database) => ({ store, database }));
+}
+
+/** The options that STORE ALTER can change, other than the TTL prefixes. */
+export function changeableOptions(store: StoreFields): string[] {
+  return [
+    ...Object.entries(PLAIN_OPTIONS).flatMap(([option, field]) => [option, String(store[field])]),
+    // A short retention without its unit would get a warning.
+    ...['HISTORY', `${store.history_ms}ms`],
+    ...['TIMESTAMPS', store['timestamps'] === 1 ? 'yes' : 'no'],
+    ...['FILTER', store['filter_enabled'] === 1 ? String(store['filter_false_positive_rate']) : 'OFF'],
+    ...(store.durable === 1 ? ['DURABLE', 'yes'] : []),
+  ];
+}
+
+/** The options that are fixed when a store is created, that cannot be lowered, or whose change moves keys. */
+export function fixedOptions({ replicas, engine, together }: StoreFields): string[] {
+  return ['REPLICAS', String(replicas), 'ENGINE', engine, ...together.flatMap((prefix) => ['TOGETHER', prefix])];
+}
+
+/** Sets the store's TTL prefixes, or removes them. */
+export function prefixOptions({ ttl_prefixes: items }: StoreFields, isRemoval = false): string[] {
+  return items.flatMap((item, i) => (i % 2 === 0 ? ['TTLPREFIX', String(item)] : [isRemoval ? 'OFF' : String(item)]));
+}
+
+function plain(value: RespValue): unknown {
+  if (value instanceof Uint8Array) return Buffer.from(value).toString();
+  return Array.isArray(value) ? value.map(plain) : value;
+}

@@ -1,0 +1,99 @@
+// A coordinator, a storage node and a gateway in memory, and connections to them that can inject faults.
+import { Duplex } from 'node:stream';
+import { ALL_COMMANDS, CommandTable } from '#libs/commands';
+import { CoordinatorHost } from '#libs/hosts/coordinator-host';
+import { GATEWAY_DEFAULTS, GatewayHost } from '#libs/hosts/gateway-host';
+import { STORAGE_DEFAULTS, StorageHost } from '#libs/hosts/storage-host';
+import { encodeCommand } from '#libs/protocol/resp';
+import { MemoryDisk } from '#libs/testing/disk-memory';
+import { CollectingLogger, CollectingTelemetry, FakeSocket, ManualNetwork, SeededRng } from '#libs/testing/test-ports';
+import type { Server } from '#libs/tools/client';
+import type { Job } from '#libs/tools/keys';
+import { SHARED_SCRIPTS } from '../support/shared-scripts.js';
+
+const TABLE = new CommandTable(ALL_COMMANDS);
+
+export class Rig {
+  /** Everything that the jobs have printed. */
+  output = '';
+  /** Sees each batch after it was executed, as Latin-1 text. Returns its replies, or undefined to drop the connection. */
+  fault: (request: string, replies: string) => string | undefined = (_, replies) => replies;
+  readonly interruption = new AbortController();
+  readonly server: Server = { name: 'gateway:6379', connect: () => Promise.resolve(this.connect()) };
+  private readonly network = new ManualNetwork();
+  private readonly gateway: GatewayHost;
+
+  constructor(mode: 'cluster' | 'standalone' = 'cluster') {
+    const { network } = this;
+    const { time } = network;
+    const telemetry = new CollectingTelemetry(time);
+    const shared = { clock: time, timers: time, rng: new SeededRng(), logger: new CollectingLogger(), telemetry };
+    const ports = () => ({ ...shared, control: network.bus(), data: network.bus(), scripts: SHARED_SCRIPTS });
+    const coordinator = new CoordinatorHost({
+      ...shared,
+      bus: network.bus(),
+      disk: new MemoryDisk({ runLater: (callback) => time.endOfTurn(callback) }),
+      options: { cluster: 't', nodeId: 'c1', expectedStorageNodes: 1, partitionCount: 4 },
+    });
+    coordinator.bindToBus();
+    coordinator.start((error) => expect(error).toBeUndefined());
+    const advertise = { host: '127.0.0.1', respPort: 6379, httpPort: 0, adminPort: 0 };
+    const identity = { cluster: 't', softwareVersion: '0', advertise, zone: '' };
+    const storage = new StorageHost(ports(), { ...STORAGE_DEFAULTS, ...identity, nodeId: 's1', weight: 1 }, TABLE);
+    storage.recover(() => storage.start());
+    const options = { ...GATEWAY_DEFAULTS, ...identity, nodeId: 'g1', mode, users: new Map() };
+    this.gateway = new GatewayHost(ports(), options, TABLE);
+    this.gateway.start();
+    time.advance(2000);
+  }
+
+  get job(): Job {
+    const print = (text: string): void => void (this.output += `${text}\n`);
+    const ignore = (): void => undefined;
+    const reporter = { begin: print, advance: ignore, status: print, end: ignore, result: print, warn: print };
+    const { signal } = this.interruption;
+    return { server: this.server, reporter, retryMs: 5_000, consistency: 'quorum', signal, interruption: signal };
+  }
+
+  get nowMs(): number {
+    return this.network.time.wallMs();
+  }
+
+  advance(ms: number): void {
+    this.network.time.advance(ms);
+  }
+
+  /** Runs commands on a new connection, and returns the reply to the last one. */
+  call(...commands: (string | readonly (string | Uint8Array)[])[]): string {
+    const exchange = this.open();
+    return commands
+      .map((words) => exchange(encodeCommand(typeof words === 'string' ? words.split(' ') : words)))
+      .at(-1)!;
+  }
+
+  private open(stream?: Duplex): (request: Uint8Array) => string {
+    const socket = new FakeSocket();
+    const session = this.gateway.sockets.onConnect(socket);
+    stream?.on('close', () => this.gateway.sockets.onClose(session));
+    return (request) => {
+      this.gateway.sockets.onData(session, new Uint8Array(request));
+      this.network.settle();
+      while (!session.isClosed && !this.gateway.isIdle(session)) this.advance(5);
+      return socket.take();
+    };
+  }
+
+  private connect(): Duplex {
+    const socket: Duplex = new Duplex({
+      read: () => undefined,
+      write: (request: Buffer, _, done) => {
+        const replies = this.fault(request.toString('latin1'), exchange(request));
+        if (replies === undefined) socket.destroy();
+        else socket.push(replies, 'latin1');
+        done();
+      },
+    });
+    const exchange = this.open(socket);
+    return socket;
+  }
+}
