@@ -31,7 +31,7 @@ import { MISSED_HEARTBEATS } from './admin/leader-report.js';
 import { nodeMemoryOf } from './admin/node-memory.js';
 import { NodeStatsRequests } from './admin/node-stats-requests.js';
 import { RdbTransfers } from './admin/rdb-transfers.js';
-import { Restores } from './admin/restores.js';
+import { Restores } from './history/restores.js';
 import { takeCut } from './admin/cut-taker.js';
 import { Saves } from './admin/saves.js';
 import { type NodeStats, StorageReports } from './admin/storage-reports.js';

@@ -41,7 +41,7 @@ import { SnapshotBudget } from './snapshot/snapshot-budget.js';
 import { StorageStatistics } from './stats/statistics.js';
 import { ShardClock } from './stores/shard-clock.js';
 import { NodeChanges } from './subscribers/change-feed/node-changes.js';
-import { historyOf, type NodeHistory } from './subscribers/history/node-history.js';
+import { historyOf, type NodeHistory } from './history/index.js';
 import { Drain } from './topology/drain.js';
 import { HeartbeatReport } from './topology/heartbeat-report.js';
 import { PartitionRoles } from './topology/partition-roles.js';

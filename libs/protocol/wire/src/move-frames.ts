@@ -17,7 +17,7 @@ import { FRAME_HEADER_BYTES, FRAME_TYPES, writeFrameHeader } from './frame.js';
  * | kind | body |
  * |---|---|
  * | `records` | event records |
- * | `history` | a piece of history (`libs/hosts/storage-host/src/subscribers/history/history-transfer.ts`) |
+ * | `history` | a piece of history (`libs/hosts/storage-host/src/history/transfer/history-transfer.ts`) |
  * | `end` | the shards' sequences: count u16, then per store: id u16, sequence u64 |
  *
  * | MOVE_ACK payload field | type |

@@ -1,6 +1,6 @@
 import { parsed } from '../diagnostics.support.spec.js';
 import { formed } from '../whole-stack.support.spec.js';
-import { AuthoredCluster, fields as fieldsOf } from './undo.support.spec.js';
+import { AuthoredCluster, fields as fieldsOf } from '../history/undo.support.spec.js';
 
 it('says what a StoreAltered event has changed', () => {
   const cluster = formed({ nodes: 1, partitionCount: 4 });

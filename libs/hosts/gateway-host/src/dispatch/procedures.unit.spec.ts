@@ -1,5 +1,5 @@
 /** Every command that works in steps keeps its caller's context from the first step to the last. */
-import { AuthoredCluster } from '../admin/undo.support.spec.js';
+import { AuthoredCluster } from '../history/undo.support.spec.js';
 
 const KEYS = ['k:1', 'k:2', 'k:3', 'k:4'];
 const SUCCEEDS = /^(?!"-)/;

@@ -2,7 +2,7 @@
 import { recoveredState } from '#libs/control/cluster';
 import { waitFor } from '#libs/foundation/kernel';
 import { beginCut, contentOf } from '../admin/cuts-rig.support.spec.js';
-import { fields } from '../admin/undo.support.spec.js';
+import { fields } from '../history/undo.support.spec.js';
 import { RelocatingCluster } from './relocation.support.spec.js';
 
 const KEYS = [...Array.from({ length: 11 }, (_, i) => `q:${i}`), 'tagged{q:1}'];

@@ -1,5 +1,5 @@
 /** Three replicas and two gateways, with a way to stop a change of prefixes between its steps. */
-import { AuthoredCluster } from '../admin/undo.support.spec.js';
+import { AuthoredCluster } from '../history/undo.support.spec.js';
 
 export class RelocatingCluster extends AuthoredCluster {
   readonly operator = this.login();

@@ -1,5 +1,5 @@
 import { rotated } from '../../../../../test/support/rotation.js';
-import { fields } from '../admin/undo.support.spec.js';
+import { fields } from '../history/undo.support.spec.js';
 import { RelocatingCluster } from './relocation.support.spec.js';
 
 const KEYS = Array.from({ length: 20 }, (_, i) => `q:${i}`);

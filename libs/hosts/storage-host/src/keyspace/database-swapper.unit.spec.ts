@@ -1,6 +1,6 @@
 import { ChangeExtractor, ChangeReader, FEED_LEVELS, readableChange } from '#libs/data/change-feed';
 import { ByteWriter } from '#libs/foundation/kernel';
-import { HistoryRig, NIL, text } from '../subscribers/history/history-rig.support.spec.js';
+import { HistoryRig, NIL, text } from '../history/history-rig.support.spec.js';
 import { entries, tieredStore, TierRig } from '../tier/tier-rig.support.spec.js';
 
 const OK = '+OK\r\n';

@@ -1,6 +1,6 @@
 /** A write reuses its command's lookup, and overwrites an entry of the same size in place. */
 import { mock } from 'node:test';
-import { HistoryRig } from '../subscribers/history/history-rig.support.spec.js';
+import { HistoryRig } from '../history/history-rig.support.spec.js';
 
 const MANY = Array.from({ length: 600 }, (_, i) => `member-${1000 + i}`);
 

@@ -6,7 +6,7 @@ import { EntryView } from '#libs/data/engine';
 import { crc32, latin1Bytes } from '#libs/foundation/kernel';
 import { NODES, ReplicatedBench } from '../replication/replicated-bench.support.spec.js';
 import type { StorageBench } from '../storage-bench.support.spec.js';
-import { HistoryRig } from '../subscribers/history/history-rig.support.spec.js';
+import { HistoryRig } from '../history/history-rig.support.spec.js';
 
 const KEY = latin1Bytes('k');
 

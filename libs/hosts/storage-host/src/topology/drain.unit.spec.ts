@@ -7,7 +7,7 @@ import {
 } from '#libs/control/cluster';
 import { ReplicatedBench } from '../replication/replicated-bench.support.spec.js';
 import { StorageBench, SUBJECTS } from '../storage-bench.support.spec.js';
-import { JoinedCluster } from '../subscribers/history/joined-cluster.support.spec.js';
+import { JoinedCluster } from '../history/joined-cluster.support.spec.js';
 
 /** Node s1, which owns everything, and s2; the test is their coordinator. */
 function twoNodes(drainTimeoutMs = 30_000) {

@@ -2,7 +2,7 @@
 import { ChangeExtractor, ChangeReader, FEED_LEVELS, readableChange } from '#libs/data/change-feed';
 import { ByteWriter } from '#libs/foundation/kernel';
 import { StorageBench } from '../storage-bench.support.spec.js';
-import { HistoryRig } from '../subscribers/history/history-rig.support.spec.js';
+import { HistoryRig } from '../history/history-rig.support.spec.js';
 
 const MANY = Array.from({ length: 2_000 }, (_, i) => [`f${i}`, 'v']).flat();
 
