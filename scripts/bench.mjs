@@ -7,14 +7,22 @@ import { runBuilt } from './lib/run-built.mjs';
 
 const SUITE_FILE = /^([a-z0-9-]+)\.ts$/;
 
+/** A suite that injects faults is in chaos/bench, because chaos imports bench. */
+const FOLDERS = ['bench', 'chaos/bench'];
+
 function suites() {
-  const folder = inRoot('bench');
-  const files = existsSync(folder) ? readdirSync(folder) : [];
-  return files.filter((file) => SUITE_FILE.test(file)).map((file) => file.replace(/\.ts$/, ''));
+  const files = FOLDERS.flatMap((folder) => (existsSync(inRoot(folder)) ? readdirSync(inRoot(folder)) : []));
+  return files
+    .filter((file) => SUITE_FILE.test(file))
+    .map((file) => file.replace(/\.ts$/, ''))
+    .sort();
 }
 
+const pathOf = (suite) =>
+  FOLDERS.map((folder) => `${folder}/${suite}`).find((path) => existsSync(inRoot(`${path}.ts`)));
+
 function summaryOf(suite) {
-  const firstLine = readFileSync(inRoot('bench', `${suite}.ts`), 'utf8').split('\n', 1)[0];
+  const firstLine = readFileSync(inRoot(`${pathOf(suite)}.ts`), 'utf8').split('\n', 1)[0];
   return /^(\/\/|\/\*\*?) ?(.*?)( ?\*\/)?$/.exec(firstLine)?.[2] ?? '';
 }
 
@@ -27,4 +35,4 @@ if (suite === undefined || !known.includes(suite)) {
   process.exit(suite === '--help' || suite === '-h' ? 0 : 2);
 }
 await ensureReady({ build: true });
-await runBuilt(`bench/${suite}.js`, flags);
+await runBuilt(`${pathOf(suite)}.js`, flags);

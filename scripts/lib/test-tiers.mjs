@@ -68,7 +68,7 @@ export function laneOf(path) {
  * @param {string} path
  * @returns {boolean}
  */
-const isLong = (path) => /^bench\/(?!lib\/)/.test(path) || /\.long\.(\w+\.)+spec\.ts$/.test(path);
+const isLong = (path) => /^(chaos\/)?bench\/(?!lib\/)/.test(path) || /\.long\.(\w+\.)+spec\.ts$/.test(path);
 
 /**
  * Whether a spec needs much time, or a program that `npm test` does not install.

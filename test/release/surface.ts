@@ -1,6 +1,6 @@
 // Reads the public surface of a built checkout. Each item is one line of text, so a release is a subset of its successors.
 import { execFile } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { withRaw } from '../client-cases/target.js';
@@ -14,6 +14,7 @@ const ROLES = ['standalone', 'gateway', 'storage-node', 'coordinator'];
 /** These subcommands leave their flags and their help to the service. */
 const SERVICES = ['start', ...ROLES.slice(1)];
 const SCRIPTS = ['start', 'cluster', 'sanity', 'sim', 'chaos', 'config-check', 'check-history', 'docs', 'test'];
+const BENCH_FOLDERS = ['bench', 'chaos/bench'];
 const ADMIN_PATHS = ['/health', '/healthz', '/readyz', '/metrics'];
 const DOCUMENTATION_PATHS = ['/docs', '/docs-json'];
 const USAGE_EXIT_CODE = 2;
@@ -117,7 +118,12 @@ export async function readFlags(checkout: string): Promise<Surface> {
   const programs = [
     ...paths.map((path) => ({ line: path, path })),
     // The script would check the whole build for each suite, and then start this file.
-    ...suites.map((suite) => ({ line: `scripts/bench.mjs ${suite}`, path: `dist/bench/${suite}.js` })),
+    ...suites.map((suite) => ({
+      line: `scripts/bench.mjs ${suite}`,
+      path: BENCH_FOLDERS.map((folder) => `dist/${folder}/${suite}.js`).find((path) =>
+        existsSync(join(checkout, path)),
+      )!,
+    })),
   ];
   return Object.fromEntries(
     await mapConcurrently(programs, async ({ line, path }) => [line, flagsIn(await fullHelp(checkout, [path]))]),

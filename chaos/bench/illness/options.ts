@@ -1,7 +1,7 @@
 /** The flags of the illness suite. */
 import { parseArgs } from 'node:util';
-import { type Illness, ILLNESSES, type Symptom, SYMPTOMS } from '../../chaos/illness/illness.js';
-import { choicesFlag, integerFlag, UsageError } from '../lib/flags.js';
+import { type Illness, ILLNESSES, type Symptom, SYMPTOMS } from '../../illness/illness.js';
+import { choicesFlag, integerFlag, UsageError } from '../../../bench/lib/flags.js';
 
 const TARGETS = ['storage', 'leader', 'gateway', 'nats', 'newcomer'] as const;
 export type Target = (typeof TARGETS)[number];

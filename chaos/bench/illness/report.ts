@@ -1,8 +1,8 @@
 /** The results of the illness suite, their text and their targets. */
-import type { Illness } from '../../chaos/illness/illness.js';
-import { below, type Demand, none } from '../lib/demands.js';
-import type { LoadWindow } from '../lib/load/load-results.js';
-import { formatFixed } from '../lib/table.js';
+import type { Illness } from '../../illness/illness.js';
+import { below, type Demand, none } from '../../../bench/lib/demands.js';
+import type { LoadWindow } from '../../../bench/lib/load/load-results.js';
+import { formatFixed } from '../../../bench/lib/table.js';
 import type { Case, Control, Level } from './options.js';
 
 export interface Effects {

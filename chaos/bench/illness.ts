@@ -1,13 +1,13 @@
 // What clients see while one process of a cluster has a slow or hung disk, a slow processor or a bad link
-import { SYMPTOMS } from '../chaos/illness/illness.js';
-import { slowDiskObstacle } from '../chaos/illness/slow-disks.js';
+import { SYMPTOMS } from '../illness/illness.js';
+import { slowDiskObstacle } from '../illness/slow-disks.js';
 import { IllnessRun } from './illness/measure-illness.js';
 import { parseIllnessOptions, USAGE } from './illness/options.js';
 import { demandsOf, type Result, resultText } from './illness/report.js';
-import { demandsText } from './lib/demands.js';
-import { busyWarning, machineFacts, machineText } from './lib/machine.js';
-import { writeResult } from './lib/result-file.js';
-import { runSuite } from './lib/suite.js';
+import { demandsText } from '../../bench/lib/demands.js';
+import { busyWarning, machineFacts, machineText } from '../../bench/lib/machine.js';
+import { writeResult } from '../../bench/lib/result-file.js';
+import { runSuite } from '../../bench/lib/suite.js';
 
 await runSuite(USAGE, async (args, resources) => {
   const options = parseIllnessOptions(args);
