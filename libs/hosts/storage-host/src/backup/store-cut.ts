@@ -1,7 +1,7 @@
 /** One store's part of a cut. It observes the store's changes, and passes them to the shards that the cut covers. */
 import { EntryView } from '#libs/data/engine';
 import { ALL_DATABASES } from '#libs/foundation/kernel';
-import type { CutObserver } from '../stores/cut-observer.js';
+import type { CutObserver } from '../stores/change-observer.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import { CUT_BOUNDS } from './cut-bounds.js';
 import { CutFailure, type CutTime, EntryEncoder } from './entry-encoder.js';

@@ -6,7 +6,7 @@
  */
 import { EventReader, keyOfRecord } from '#libs/data/events';
 import { ByteWriter, latin1Text } from '#libs/foundation/kernel';
-import type { UndoJournal } from './undo-journal.js';
+import type { UndoJournal } from './rollback-journal.js';
 
 /** A keyspace notification that is sent only if its transaction commits. */
 export interface HeldNotification {

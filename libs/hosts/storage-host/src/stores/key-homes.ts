@@ -6,7 +6,7 @@
  */
 import { slotPrefixesOf, type StorePlacement, type TableStore } from '#libs/control/cluster';
 import { ALL_DATABASES, DATABASE_COUNT, slotOfKey, type SlotPrefixes } from '#libs/foundation/kernel';
-import type { CutObserver } from './cut-observer.js';
+import type { CutObserver } from './change-observer.js';
 
 /** Numbers of entries, by partition and database. */
 export class EntryCounts {

@@ -13,7 +13,7 @@ import { groupOf, GroupPositions } from '#libs/durability/replication';
 import { ALL_DATABASES, partitionShift, slotOfKey, type SlotPrefixes } from '#libs/foundation/kernel';
 import { CONSISTENCY, type Consistency } from '#libs/protocol/wire';
 import type { ChangeDescriber } from './change-describer.js';
-import type { CutObserver } from './cut-observer.js';
+import type { CutObserver } from './change-observer.js';
 import { FilteredEngine } from './filtered-engine.js';
 import { KeptReplies } from './kept-replies.js';
 import { KeyHomes } from './key-homes.js';
@@ -26,7 +26,7 @@ import { StoreStatistics } from '../stats/store-statistics.js';
 import { StoreTier } from '../tier/store-tier.js';
 import type { ValueDisk } from '../tier/value-disk.js';
 import { TtlRules } from './ttl-rules.js';
-import type { UndoJournal } from './undo-journal.js';
+import type { UndoJournal } from './rollback-journal.js';
 import { UnloggedReplies } from './unlogged-replies.js';
 import { UnwalkedPartitions } from './unwalked-partitions.js';
 

@@ -20,7 +20,7 @@ import type { PressuredWrite } from '../memory/pressured-write.js';
 import type { KeyChanges } from '../stores/draft-changes.js';
 import type { Draft } from '../stores/shard-transactions.js';
 import type { StoreShards } from '../stores/store-shards.js';
-import { UndoJournal } from '../stores/undo-journal.js';
+import { UndoJournal } from '../stores/rollback-journal.js';
 import { UnitRecords } from '../types/unit-records.js';
 import { type Interruption, withError, withStatus } from './interruption.js';
 

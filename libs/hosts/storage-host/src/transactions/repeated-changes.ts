@@ -7,7 +7,7 @@ import { assert, compareBytes } from '#libs/foundation/kernel';
 import { EventApplier } from '../keyspace/event-applier.js';
 import type { PressuredWrite } from '../memory/pressured-write.js';
 import type { StoreShards } from '../stores/store-shards.js';
-import type { KeyRecords, TurnRecords } from '../stores/undo-journal.js';
+import type { KeyRecords, TurnRecords } from '../stores/rollback-journal.js';
 
 /** One bit for each kind of record that depends on no other key than its own, or changes no entry. */
 const REPEATABLE_KINDS =

@@ -10,7 +10,7 @@ import { assert } from '#libs/foundation/kernel';
 import type { NodeStores } from '../node/node-stores.js';
 import type { ChangeMark, HeldNotification, UndoneChanges } from '../stores/draft-changes.js';
 import type { StoreShards } from '../stores/store-shards.js';
-import { UndoJournal } from '../stores/undo-journal.js';
+import { UndoJournal } from '../stores/rollback-journal.js';
 import { RepeatedChanges } from './repeated-changes.js';
 
 const JOURNAL_BYTES = 8 * 1024;

@@ -38,7 +38,7 @@ import type { NodeReplication } from '../../replication/node-replication.js';
 import type { StoragePorts } from '../../context/storage-ports.js';
 import type { StoreShards } from '../../stores/store-shards.js';
 import { BusPublisher } from './bus-publisher.js';
-import { ChangeArchive } from './change-archive.js';
+import { ChangeArchive } from './logged-changes.js';
 import { CommittedFeeds } from './committed-feeds.js';
 import { DecidedPartitions } from './decided-partitions.js';
 import { FeedPublishers } from './feed-publishers.js';

@@ -3,7 +3,7 @@ import { encodeEntryBody, VALUE_TYPE } from '#libs/data/engine';
 import type { EventLog, LogReaderVisitor } from '#libs/durability/event-log';
 import { EVENT_KINDS, EventBatch } from '#libs/data/events';
 import { utf8Bytes } from '#libs/foundation/kernel';
-import { type ArchiveAnswer, ChangeArchive } from './change-archive.js';
+import { type ArchiveAnswer, ChangeArchive } from './logged-changes.js';
 
 const STORE = 5;
 const PARTITIONS = 4;

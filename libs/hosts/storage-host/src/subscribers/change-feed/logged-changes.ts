@@ -14,7 +14,7 @@ import {
   LAST_SEQUENCE,
 } from '#libs/data/change-feed';
 import { type EventLog, EventLogError, type LogReaderVisitor } from '#libs/durability/event-log';
-import { ArchiveCursor, type ArchivePiece } from './archive-cursor.js';
+import { ArchiveCursor, type ArchivePiece } from './logged-cursor.js';
 import { OwnRecords } from './own-records.js';
 
 /** The most concurrent readers. Each holds a piece of the log in memory. */
