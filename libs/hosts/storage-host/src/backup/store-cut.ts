@@ -1,7 +1,7 @@
 /** One store's part of a cut. It observes the store's changes, and passes them to the shards that the cut covers. */
 import { EntryView } from '#libs/data/engine';
 import { ALL_DATABASES } from '#libs/foundation/kernel';
-import type { CutObserver } from '../stores/change-observer.js';
+import type { ChangeObserver } from '../stores/change-observer.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import { CUT_BOUNDS } from './cut-bounds.js';
 import { CutFailure, type CutTime, EntryEncoder } from './entry-encoder.js';
@@ -14,7 +14,7 @@ export interface StoreCutParts extends Pick<ShardCutParts, 'store' | 'charge' | 
   covers(partition: number): boolean;
 }
 
-export class StoreCut implements CutObserver {
+export class StoreCut implements ChangeObserver {
   readonly store: StoreShards;
   private readonly shared: ShardCutParts;
   /** Created on first use, which keeps the pause short. */
@@ -33,7 +33,7 @@ export class StoreCut implements CutObserver {
       this.positions[2 * partition] = store.logEpochIn(partition);
       this.positions[2 * partition + 1] = store.sequenceIn(partition);
     }
-    store.cuts = [...store.cuts, this];
+    store.observers = [...store.observers, this];
   }
 
   /** The positions of `Cuts.logs`. An unreplicated group can lose the end of its log unnoticed, so it reports no epochs. */
@@ -63,7 +63,7 @@ export class StoreCut implements CutObserver {
   }
 
   release(): void {
-    this.store.cuts = this.store.cuts.filter((cut) => cut !== this);
+    this.store.observers = this.store.observers.filter((observer) => observer !== this);
     for (const shard of this.shards.values()) shard.release();
   }
 

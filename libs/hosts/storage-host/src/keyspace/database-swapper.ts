@@ -60,7 +60,7 @@ export class DatabaseSwapper {
     if (this.bytesOf(refs.flat()) > MAX_SWAPPED_BYTES) return TOO_MANY_BYTES;
     const bodies = new ByteWriter();
     const moved = partitions.flatMap((partition, i) => this.encode(partition, refs[i], first + second, bodies));
-    if (store.cuts.length > 0) for (const each of moved) this.saveForCuts(each, bodies.buffer);
+    if (store.observers.length > 0) for (const each of moved) this.notifyObservers(each, bodies.buffer);
     // The entries need as much memory as before, but the space that they leave may be reclaimed only later.
     const { limitBytes } = store.engine;
     store.engine.setLimit(Infinity);
@@ -149,11 +149,11 @@ export class DatabaseSwapper {
     });
   }
 
-  private saveForCuts({ partition, oldDatabase, offset, length }: MovedEntry, bodies: Uint8Array): void {
+  private notifyObservers({ partition, oldDatabase, offset, length }: MovedEntry, bodies: Uint8Array): void {
     const { header } = this;
     parseEntryBody(bodies, offset, length, header);
     for (const database of [oldDatabase, header.database]) {
-      this.parts.scope.store.saveForCuts(partition, database, bodies, header.keyOffset, header.keyLength);
+      this.parts.scope.store.notifyObservers(partition, database, bodies, header.keyOffset, header.keyLength);
     }
   }
 

@@ -31,7 +31,7 @@ export class ExpiryWriter {
     keyOffset: number,
     keyLength: number,
   ): boolean {
-    store.saveForCuts(partition, database, key, keyOffset, keyLength);
+    store.notifyObservers(partition, database, key, keyOffset, keyLength);
     store.engine.times.setChangeTime(nowMs);
     if (this.apply(store, partition, ref, expiresAtMs, database, key, keyOffset, keyLength)) return true;
     // The stubs have no memory limit, so only a full partition refuses an entry on disk.

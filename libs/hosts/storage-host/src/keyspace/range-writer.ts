@@ -68,7 +68,7 @@ export class RangeWriter {
     const { start, bytes, previousLength } = change;
     if (start + bytes.length > previousLength) scope.beforeChange(partition, scope.database, keyIndex);
     else {
-      store.saveForCuts(partition, scope.database, entry.buffer, entry.keyOffset, entry.keyLength);
+      store.notifyObservers(partition, scope.database, entry.buffer, entry.keyOffset, entry.keyLength);
       store.journal?.saveRange(store, partition, ref, start, bytes.length);
     }
     const sequence = store.nextSequence(partition);

@@ -48,7 +48,7 @@ export class PressuredWrite {
   ): AwaitableMemory {
     this.body.reset();
     this.body.bytes(body, bodyOffset, bodyLength);
-    if (store.cuts.length > 0) this.saveForCuts(store, partition);
+    if (store.observers.length > 0) this.notifyObservers(store, partition);
     const awaited = mayWait ? this.awaited.make(store, bodyLength, nowMs) : 'made';
     const outcome = isPostponed(awaited)
       ? awaited
@@ -139,11 +139,11 @@ export class PressuredWrite {
   }
 
   /** Conflict resolution, repair and RESTORE-TO store entries only through {@link set}. */
-  private saveForCuts(store: StoreShards, partition: number): void {
+  private notifyObservers(store: StoreShards, partition: number): void {
     const { buffer, length } = this.body;
     const header = new EntryHeader();
     parseEntryBody(buffer, 0, length, header);
-    store.saveForCuts(partition, header.database, buffer, header.keyOffset, header.keyLength);
+    store.notifyObservers(partition, header.database, buffer, header.keyOffset, header.keyLength);
   }
 
   private apply(store: StoreShards, partition: number, nowMs: number): boolean {

@@ -6,7 +6,7 @@
  */
 import { EventReader, keyOfRecord } from '#libs/data/events';
 import { ByteWriter, latin1Text } from '#libs/foundation/kernel';
-import type { UndoJournal } from './rollback-journal.js';
+import type { RollbackJournal } from './rollback-journal.js';
 
 /** A keyspace notification that is sent only if its transaction commits. */
 export interface HeldNotification {
@@ -33,7 +33,7 @@ export interface KeyChanges {
   readonly key: string;
   readonly databases: Set<number>;
   /** Restores the key's entries as they were before the records in `ranges`. */
-  snapshot: UndoJournal | undefined;
+  snapshot: RollbackJournal | undefined;
   /** The start and end offsets of consecutive records. */
   ranges: number[];
   recordCount: number;

@@ -52,7 +52,7 @@ export class EntryRemover {
     keyOffset: number,
     keyLength: number,
   ): void {
-    store.saveForCuts(partition, database, key, keyOffset, keyLength, cause === 'evicted');
+    store.notifyObservers(partition, database, key, keyOffset, keyLength, cause === 'evicted');
     store.journal?.save(store, partition, database, key, keyOffset, keyLength);
     const old = store.isNoted ? this.notes.valueOf(store, ref) : undefined;
     const sequence = store.nextSequence(partition);
@@ -115,7 +115,7 @@ export class EntryRemover {
   removeFromDisk(store: StoreShards, tier: StoreTier, partition: number, ref: EntryRef, cause: RemovalCause): void {
     tier.keys.read(ref, this.entry);
     const { database, buffer, keyOffset, keyLength } = this.entry;
-    store.saveForCuts(partition, database, buffer, keyOffset, keyLength);
+    store.notifyObservers(partition, database, buffer, keyOffset, keyLength);
     if (this.isReadingLog) this.unrecorded++;
     else {
       const sequence = store.nextSequence(partition);

@@ -6,7 +6,7 @@
  */
 import { slotPrefixesOf, type StorePlacement, type TableStore } from '#libs/control/cluster';
 import { ALL_DATABASES, DATABASE_COUNT, slotOfKey, type SlotPrefixes } from '#libs/foundation/kernel';
-import type { CutObserver } from './change-observer.js';
+import type { ChangeObserver } from './change-observer.js';
 
 /** Numbers of entries, by partition and database. */
 export class EntryCounts {
@@ -30,7 +30,7 @@ export class EntryCounts {
 }
 
 /** Lasts from the node's first step of a relocation until a table ends it. */
-export interface Freeze extends CutObserver {
+export interface Freeze extends ChangeObserver {
   /** The partitions whose copy has begun. In the others, prepared transactions may still change moving keys. */
   readonly begun: Set<number>;
   readonly exported: EntryCounts;
@@ -45,7 +45,7 @@ export interface Sweep {
 }
 
 interface Shards {
-  cuts: readonly CutObserver[];
+  observers: readonly ChangeObserver[];
   readonly engine: { readonly partitionCount: number };
   decides(partition: number): boolean;
   partitionOfSlot(slot: number): number;
@@ -68,7 +68,7 @@ export class KeyHomes {
     const hasSwitched = placement.switches !== before.switches;
     if (!hasSwitched && (freeze === undefined || placement.pending?.id === before.pending?.id)) return;
     this.freeze = undefined;
-    store.cuts = store.cuts.filter((observer) => observer !== freeze);
+    store.observers = store.observers.filter((observer) => observer !== freeze);
     if (hasSwitched) this.strays = freeze?.exported ?? new EntryCounts();
     for (let partition = 0; partition < store.engine.partitionCount; partition++) {
       const isCounted = freeze !== undefined && !this.unswept.has(partition);
@@ -95,7 +95,7 @@ export class KeyHomes {
       },
       beforeClear: (partition) => void (freeze.isSpoiled ||= this.store.decides(partition)),
     };
-    this.store.cuts = [...this.store.cuts, freeze];
+    this.store.observers = [...this.store.observers, freeze];
     return (this.freeze = freeze);
   }
 

@@ -1,12 +1,12 @@
 /**
- * Saves entries before a transaction changes them, so that it can be undone within the same turn. Checkpoints, replicas
- * and other operations run only between turns, so they never see a change that is undone.
+ * Saves entries before a transaction changes them, so that it can be rolled back within the same turn. Checkpoints, replicas
+ * and other operations run only between turns, so they never see a change that is rolled back.
  *
  * A short entry is copied before each change, unless the previous change was to the same key. A large collection is frozen and a large value is pinned, once per
- * transaction, so the cost does not depend on their size. Undoing restores the images from the last to the first.
+ * transaction, so the cost does not depend on their size. A rollback restores the images from the last to the first.
  *
  * Freezing and then changing a collection copies a path of its tree, which costs more than most commands. A frozen view
- * is therefore *carried* from a committed transaction to the following ones of the turn. Undoing one of those restores
+ * is therefore *carried* from a committed transaction to the following ones of the turn. Rolling one of those back restores
  * the view, and repeats the key's records up to that transaction.
  */
 import {
@@ -79,7 +79,7 @@ class Image {
   modifiedAtMs = 0;
 }
 
-export class UndoJournal {
+export class RollbackJournal {
   /** False for a transaction that is never undone. The journal then saves nothing. */
   isRecording = true;
   private readonly saved: ByteWriter;

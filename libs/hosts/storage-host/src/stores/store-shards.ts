@@ -13,7 +13,7 @@ import { groupOf, GroupPositions } from '#libs/durability/replication';
 import { ALL_DATABASES, partitionShift, slotOfKey, type SlotPrefixes } from '#libs/foundation/kernel';
 import { CONSISTENCY, type Consistency } from '#libs/protocol/wire';
 import type { ChangeDescriber } from './change-describer.js';
-import type { CutObserver } from './change-observer.js';
+import type { ChangeObserver } from './change-observer.js';
 import { FilteredEngine } from './filtered-engine.js';
 import { KeptReplies } from './kept-replies.js';
 import { KeyHomes } from './key-homes.js';
@@ -26,7 +26,7 @@ import { StoreStatistics } from '../stats/store-statistics.js';
 import { StoreTier } from '../tier/store-tier.js';
 import type { ValueDisk } from '../tier/value-disk.js';
 import { TtlRules } from './ttl-rules.js';
-import type { UndoJournal } from './rollback-journal.js';
+import type { RollbackJournal } from './rollback-journal.js';
 import { UnloggedReplies } from './unlogged-replies.js';
 import { UnwalkedPartitions } from './unwalked-partitions.js';
 
@@ -49,13 +49,13 @@ export class StoreShards {
   /** Undefined until a change of the store's prefixes has begun. */
   homes: KeyHomes | undefined = undefined;
   /** The cuts of the backups in progress, and the freeze of a relocation. */
-  cuts: readonly CutObserver[] = [];
+  observers: readonly ChangeObserver[] = [];
   /** The partitions whose group this node follows without applying this store's records. */
   readonly leftOut = new Set<number>();
   /** In a store with a history, the time of the last flush that this process has applied to each partition. */
   readonly flushedAtMs = new Map<number, number>();
   /** Set while a transaction runs. Every change must first save its entry here. */
-  journal: UndoJournal | undefined = undefined;
+  journal: RollbackJournal | undefined = undefined;
   readonly statistics = new StoreStatistics();
   /** The store's share of the node's memory. NodeMemory maintains it and {@link marks}. */
   readonly share = new BudgetShare();
@@ -225,12 +225,12 @@ export class StoreShards {
     length: number,
     found?: EntryRef,
   ): void {
-    this.saveForCuts(partition, database, key, offset, length);
+    this.notifyObservers(partition, database, key, offset, length);
     this.journal?.save(this, partition, database, key, offset, length, found);
   }
 
   /** The part of {@link beforeChange} for a change that no transaction undoes, or that the journal saves in another way. */
-  saveForCuts(
+  notifyObservers(
     partition: number,
     database: number,
     key: Uint8Array,
@@ -238,14 +238,14 @@ export class StoreShards {
     length: number,
     isEvicted = false,
   ): void {
-    if (this.cuts.length === 0) return;
-    for (const cut of this.cuts)
-      cut.beforeChange(partition, database, key.subarray(offset, offset + length), isEvicted);
+    if (this.observers.length === 0) return;
+    for (const observer of this.observers)
+      observer.beforeChange(partition, database, key.subarray(offset, offset + length), isEvicted);
   }
 
   /** Removes the entries of one database, or of all (ALL_DATABASES), from a shard for a client. */
   flush(partition: number, database: number): void {
-    for (const cut of this.cuts) cut.beforeClear(partition, database);
+    for (const observer of this.observers) observer.beforeClear(partition, database);
     this.entries.clear(partition, database);
     this.homes?.strays.clear(partition, database);
     this.transactions.flush(partition, database);
@@ -267,7 +267,7 @@ export class StoreShards {
 
   /** Discards everything that this node has of a shard. */
   discard(partition: number): void {
-    for (const cut of this.cuts) cut.beforeClear(partition, ALL_DATABASES);
+    for (const observer of this.observers) observer.beforeClear(partition, ALL_DATABASES);
     this.entries.clear(partition);
     this.transactions.clear(partition);
     this.keptReplies.clear(partition);

@@ -20,7 +20,7 @@ import type { PressuredWrite } from '../memory/pressured-write.js';
 import type { KeyChanges } from '../stores/draft-changes.js';
 import type { Draft } from '../stores/shard-transactions.js';
 import type { StoreShards } from '../stores/store-shards.js';
-import { UndoJournal } from '../stores/rollback-journal.js';
+import { RollbackJournal } from '../stores/rollback-journal.js';
 import { UnitRecords } from '../types/unit-records.js';
 import { type Interruption, withError, withStatus } from './interruption.js';
 
@@ -139,7 +139,7 @@ export class DraftApplier {
     // Restoring a snapshot uses it up.
     if (snapshot !== undefined || changes.recordCount > SNAPSHOT_AFTER.records || bytes > SNAPSHOT_AFTER.bytes) {
       const key = latin1Bytes(changes.key);
-      changes.snapshot ??= new UndoJournal();
+      changes.snapshot ??= new RollbackJournal();
       for (const database of databases) changes.snapshot.save(store, partition, database, key, 0, key.length);
       changes.ranges = [];
       changes.recordCount = 0;

@@ -1,5 +1,5 @@
 /**
- * Applies the turn's records of one key again. The undo journal uses this to bring a collection that was frozen for an
+ * Applies the turn's records of one key again. The rollback journal uses this to bring a collection that was frozen for an
  * earlier transaction up to the state before the current one.
  */
 import { EVENT_KINDS, type EventBatch, EventReader, keyOfRecord, roleOfKind } from '#libs/data/events';

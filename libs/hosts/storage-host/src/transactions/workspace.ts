@@ -10,7 +10,7 @@ import { assert } from '#libs/foundation/kernel';
 import type { NodeStores } from '../node/node-stores.js';
 import type { ChangeMark, HeldNotification, UndoneChanges } from '../stores/draft-changes.js';
 import type { StoreShards } from '../stores/store-shards.js';
-import { UndoJournal } from '../stores/rollback-journal.js';
+import { RollbackJournal } from '../stores/rollback-journal.js';
 import { RepeatedChanges } from './repeated-changes.js';
 
 const JOURNAL_BYTES = 8 * 1024;
@@ -22,7 +22,7 @@ export interface WorkspaceParts {
 }
 
 export class Workspace {
-  private readonly journal: UndoJournal;
+  private readonly journal: RollbackJournal;
   private readonly series: RepeatedChanges;
   private readonly reader = new EventReader();
   private store: StoreShards | undefined;
@@ -39,7 +39,7 @@ export class Workspace {
 
   constructor(private readonly parts: WorkspaceParts) {
     this.series = new RepeatedChanges(parts.events, parts.stores.pressured);
-    this.journal = new UndoJournal(JOURNAL_BYTES, this.series);
+    this.journal = new RollbackJournal(JOURNAL_BYTES, this.series);
   }
 
   get isOpen(): boolean {

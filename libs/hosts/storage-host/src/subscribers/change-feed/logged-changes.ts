@@ -14,7 +14,7 @@ import {
   LAST_SEQUENCE,
 } from '#libs/data/change-feed';
 import { type EventLog, EventLogError, type LogReaderVisitor } from '#libs/durability/event-log';
-import { ArchiveCursor, type ArchivePiece } from './logged-cursor.js';
+import { LoggedCursor, type LoggedPiece } from './logged-cursor.js';
 import { OwnRecords } from './own-records.js';
 
 /** The most concurrent readers. Each holds a piece of the log in memory. */
@@ -22,7 +22,7 @@ export const MAX_CURSORS = 8;
 const IDLE_MS = 10_000;
 const FIRST_SEGMENT = 1;
 
-export interface ArchiveRead {
+export interface LoggedRead {
   readonly storeId: number;
   /** The store's replication factor. */
   readonly factor: number;
@@ -34,15 +34,15 @@ export interface ArchiveRead {
 }
 
 /** The changes found, and the id from which the log is complete. */
-export interface ArchiveAnswer extends ArchivePiece {
+export interface LoggedAnswer extends LoggedPiece {
   readonly first: ChangeId;
 }
 
 /** `undefined` means that the caller should ask again later. */
-export type ArchiveCallback = (answer: ArchiveAnswer | EventLogError | undefined) => void;
+export type LoggedCallback = (answer: LoggedAnswer | EventLogError | undefined) => void;
 
-export class ChangeArchive {
-  private cursors: ArchiveCursor[] = [];
+export class LoggedChanges {
+  private cursors: LoggedCursor[] = [];
   /** The number of cursors that are being read. They are not in `cursors` meanwhile. */
   private busy = 0;
   /** By factor, then by segment: see {@link startOf}. */
@@ -54,7 +54,7 @@ export class ChangeArchive {
     private readonly isForeign: IsForeign,
   ) {}
 
-  read(asked: ArchiveRead, nowMs: number, done: ArchiveCallback): void {
+  read(asked: LoggedRead, nowMs: number, done: LoggedCallback): void {
     const at = this.cursors.findIndex(
       (cursor) =>
         cursor.feed.storeId === asked.storeId && cursor.feed.level === asked.level && cursor.moveTo(asked.after),
@@ -71,7 +71,7 @@ export class ChangeArchive {
       levels[asked.storeId] = asked.level;
       const extractor = new ChangeExtractor(this.partitionCount, levels, this.isForeign);
       const own = new OwnRecords(asked.factor, this.isForeign);
-      this.resume(new ArchiveCursor(asked, asked.after, first, reader, extractor, own), asked, nowMs, done);
+      this.resume(new LoggedCursor(asked, asked.after, first, reader, extractor, own), asked, nowMs, done);
     });
   }
 
@@ -81,7 +81,7 @@ export class ChangeArchive {
     for (const starts of this.starts.values()) {
       for (const segment of starts.keys()) if (segment < firstSegment) starts.delete(segment);
     }
-    const isIdle = ({ lastUsedMs }: ArchiveCursor): boolean => nowMs - lastUsedMs > IDLE_MS;
+    const isIdle = ({ lastUsedMs }: LoggedCursor): boolean => nowMs - lastUsedMs > IDLE_MS;
     for (const cursor of this.cursors) if (isIdle(cursor)) cursor.close();
     this.cursors = this.cursors.filter((cursor) => !isIdle(cursor));
   }
@@ -91,7 +91,7 @@ export class ChangeArchive {
     this.cursors = [];
   }
 
-  private resume(cursor: ArchiveCursor, asked: ArchiveRead, nowMs: number, done: ArchiveCallback): void {
+  private resume(cursor: LoggedCursor, asked: LoggedRead, nowMs: number, done: LoggedCallback): void {
     this.busy++;
     cursor.lastUsedMs = nowMs;
     cursor.read(asked.limit, asked.maxBytes, (piece) => {
@@ -111,7 +111,7 @@ export class ChangeArchive {
    * complete. `laterStart` is the start of the segments after this one.
    */
   private locate(
-    asked: Pick<ArchiveRead, 'after' | 'factor'>,
+    asked: Pick<LoggedRead, 'after' | 'factor'>,
     segment: number,
     laterStart: ChangeId,
     done: (segment: number | EventLogError, first: ChangeId) => void,

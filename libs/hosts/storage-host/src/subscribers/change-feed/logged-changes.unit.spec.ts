@@ -3,7 +3,7 @@ import { encodeEntryBody, VALUE_TYPE } from '#libs/data/engine';
 import type { EventLog, LogReaderVisitor } from '#libs/durability/event-log';
 import { EVENT_KINDS, EventBatch } from '#libs/data/events';
 import { utf8Bytes } from '#libs/foundation/kernel';
-import { type ArchiveAnswer, ChangeArchive } from './logged-changes.js';
+import { type LoggedAnswer, LoggedChanges } from './logged-changes.js';
 
 const STORE = 5;
 const PARTITIONS = 4;
@@ -58,7 +58,7 @@ function logOf(segments: readonly (readonly Batch[])[], first = 1, gap = 0, gone
 
 /** Reads to the end. Returns the keys, and the id from which the log is complete. */
 function readAll(log: EventLog, afterMs: number): { readonly keys: string[]; readonly firstMs: number } {
-  const archive = new ChangeArchive(log, PARTITIONS, () => false);
+  const logged = new LoggedChanges(log, PARTITIONS, () => false);
   const limit = { ms: 1_000, sequence: LAST_SEQUENCE };
   const reader = new ChangeReader();
   const keys: string[] = [];
@@ -66,8 +66,8 @@ function readAll(log: EventLog, afterMs: number): { readonly keys: string[]; rea
   let firstMs = 0;
   for (let reads = 0; reads < 100 && compareIds(after, limit) < 0; reads++) {
     const asked = { storeId: STORE, factor: 1, level: FEED_LEVELS.keys, after, limit, maxBytes: 1_000 };
-    archive.read(asked, 0, (answer) => {
-      const { upTo, first, changes } = answer as ArchiveAnswer;
+    logged.read(asked, 0, (answer) => {
+      const { upTo, first, changes } = answer as LoggedAnswer;
       after = upTo;
       firstMs = Math.max(firstMs, first.ms);
       reader.open(changes);

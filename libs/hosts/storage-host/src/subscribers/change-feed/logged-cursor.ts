@@ -15,12 +15,12 @@ import type { OwnRecords } from './own-records.js';
 /** The most log pieces read for one answer, so that the requester does not wait long. */
 const MAX_PIECES = 4;
 
-export interface ArchivePiece {
+export interface LoggedPiece {
   readonly upTo: ChangeId;
   readonly changes: Uint8Array;
 }
 
-export class ArchiveCursor implements LogReaderVisitor {
+export class LoggedCursor implements LogReaderVisitor {
   /** All changes up to this id have been returned. */
   position: ChangeId;
   lastUsedMs = 0;
@@ -55,7 +55,7 @@ export class ArchiveCursor implements LogReaderVisitor {
   read(
     limit: ChangeId,
     maxBytes: number,
-    done: (piece: ArchivePiece | EventLogError) => void,
+    done: (piece: LoggedPiece | EventLogError) => void,
     pieces = MAX_PIECES,
   ): void {
     const isEnough = this.found.length - this.givenBytes >= maxBytes || compareIds(this.readTo, limit) >= 0;
@@ -98,7 +98,7 @@ export class ArchiveCursor implements LogReaderVisitor {
     this.isGapNoted = true;
   }
 
-  private give(limit: ChangeId, maxBytes: number): ArchivePiece {
+  private give(limit: ChangeId, maxBytes: number): LoggedPiece {
     const { reader, found, givenBytes } = this;
     const answer = new ByteWriter();
     this.answerAt = givenBytes;

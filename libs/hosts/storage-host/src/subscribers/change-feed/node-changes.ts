@@ -38,7 +38,7 @@ import type { NodeReplication } from '../../replication/node-replication.js';
 import type { StoragePorts } from '../../context/storage-ports.js';
 import type { StoreShards } from '../../stores/store-shards.js';
 import { BusPublisher } from './bus-publisher.js';
-import { ChangeArchive } from './logged-changes.js';
+import { LoggedChanges } from './logged-changes.js';
 import { CommittedFeeds } from './committed-feeds.js';
 import { DecidedPartitions } from './decided-partitions.js';
 import { FeedPublishers } from './feed-publishers.js';
@@ -82,7 +82,7 @@ export class NodeChanges implements LogFollower {
   private partitionCount = 0;
   private extractor: ChangeExtractor | undefined;
   private tail: ChangeTail | undefined;
-  private archive: ChangeArchive | undefined;
+  private logged: LoggedChanges | undefined;
   private readonly decided: DecidedPartitions;
   private readonly followed: FollowedStores;
   private readonly ownSpans = new ForeignSpans();
@@ -138,7 +138,7 @@ export class NodeChanges implements LogFollower {
       this.publishers?.subscribe(),
     ];
     const handle = ports.timers.every(TICK_MS, () => {
-      this.archive?.tick(ports.clock.monotonicMs());
+      this.logged?.tick(ports.clock.monotonicMs());
       this.committed?.tick();
       this.followed.tick(ports.clock.monotonicMs());
       this.committed?.setFollowed(this.followed.hasReplicated);
@@ -200,8 +200,8 @@ export class NodeChanges implements LogFollower {
   private stop(): void {
     this.publishers?.stop();
     this.committed?.stop();
-    this.archive?.close();
-    this.archive = undefined;
+    this.logged?.close();
+    this.logged = undefined;
     this.hasFeeds = false;
   }
 
@@ -298,23 +298,23 @@ export class NodeChanges implements LogFollower {
       const upTo = tail.read(after, storeId, bytes, into) ?? laterId(after, tail.closed(nowMs));
       return done({ ...nothing, upTo, first: this.wholeFrom, changes: into.written() });
     }
-    const archive = this.openArchive();
-    if (archive === undefined) return done({ ...nothing, first: laterId(tail.floor, this.wholeFrom) });
+    const logged = this.openLogged();
+    if (logged === undefined) return done({ ...nothing, first: laterId(tail.floor, this.wholeFrom) });
     const raise = raiseSince(store, firstMsAfter(after));
     const limit = raise === undefined ? tail.floor : earlierId(tail.floor, lastIdIn(raise.atMs));
     const range = { storeId, factor, level, after, limit, maxBytes: bytes };
-    archive.read(range, this.parts.ports.clock.monotonicMs(), (answer) => {
+    logged.read(range, this.parts.ports.clock.monotonicMs(), (answer) => {
       if (answer instanceof EventLogError) this.warn('changes could not be read from the log', answer);
       if (answer === undefined || answer instanceof EventLogError) return done(nothing);
       done({ ...nothing, ...answer, first: laterId(answer.first, this.wholeFrom) });
     });
   }
 
-  private openArchive(): ChangeArchive | undefined {
+  private openLogged(): LoggedChanges | undefined {
     const log = this.log?.events;
     if (log === undefined) return undefined;
-    this.archive ??= new ChangeArchive(log, this.partitionCount, (...at) => this.spans.isForeign(...at));
-    return this.archive;
+    this.logged ??= new LoggedChanges(log, this.partitionCount, (...at) => this.spans.isForeign(...at));
+    return this.logged;
   }
 
   private followStores(routing: RoutingTable): void {
