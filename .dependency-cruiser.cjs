@@ -9,6 +9,7 @@ const GROUPS = {
   ...Object.fromEntries(PURE_GROUPS.map((group, index) => [group, PURE_GROUPS.slice(0, index + 1)])),
   adapters: ['foundation'],
   server: [...PURE_GROUPS, 'adapters', 'server'],
+  tools: [...PURE_GROUPS, 'adapters', 'tools'],
   testing: [...PURE_GROUPS, 'testing'],
   cache: [],
 };
@@ -48,6 +49,7 @@ const HOST_FOLDERS = {
     'health',
     'sentinel',
     'admin',
+    'history',
     'transactions',
     'scripts',
     'pause',
@@ -75,7 +77,7 @@ const HOST_FOLDERS = {
     'repair',
     'replica-reads',
     'subscribers/change-feed',
-    'subscribers/history',
+    'history',
     'subscribers/notifications',
     'tracking',
     'blocking',
@@ -85,6 +87,16 @@ const HOST_FOLDERS = {
     'health',
     'topology',
   ],
+};
+
+const HISTORY = 'libs/hosts/storage-host/src/history';
+/** The same order for other folders, by their parent. */
+const OTHER_FOLDERS = {
+  [HISTORY]: ['storage', 'recording', 'reading', 'restoring', 'transfer', 'upkeep'],
+  'libs/tools': ['client', 'keys', 'import', 'export', 'backup'],
+  'libs/tools/keys/src': ['job', 'sources', 'target'],
+  'libs/tools/import/src': ['copy', 'replay', 'cutover', 'aof', 'follow'],
+  'libs/tools/backup/src': ['objects', 'file', 'archive', 'restore'],
 };
 
 const anyOf = (names) => `(?:${names.join('|')})`;
@@ -140,17 +152,17 @@ function groupRule([group, allowed]) {
   };
 }
 
-function hostFolderRules([host, folders]) {
-  const source = `^libs/hosts/${host}/src/`;
+function folderRules(name, parent, folders) {
+  const source = `^${parent}/`;
   const ordered = folders.map((folder, index) => ({
-    name: 'host-folder-order',
-    comment: `In ${host}, "${folder}" may import only the folders before it in HOST_FOLDERS.`,
+    name: `${name}-order`,
+    comment: `In ${parent}, "${folder}" may import only the folders before it in .dependency-cruiser.cjs.`,
     from: { path: `${source}${folder}/`, pathNot: SPECS },
     to: { path: source, pathNot: `${source}${anyOf(folders.slice(0, index + 1))}/` },
   }));
   const unlisted = {
-    name: 'host-folder-unlisted',
-    comment: 'Add the folder to HOST_FOLDERS in .dependency-cruiser.cjs.',
+    name: `${name}-unlisted`,
+    comment: `Add the folder to those of ${parent} in .dependency-cruiser.cjs.`,
     from: { path: `${source}.+/`, pathNot: [SPECS, `${source}${anyOf(folders)}/`] },
     to: {},
   };
@@ -159,7 +171,22 @@ function hostFolderRules([host, folders]) {
 
 const RULES = [
   ...Object.entries(GROUPS).map(groupRule),
-  ...Object.entries(HOST_FOLDERS).flatMap(hostFolderRules),
+  ...Object.entries(HOST_FOLDERS).flatMap(([host, folders]) =>
+    folderRules('host-folder', `libs/hosts/${host}/src`, folders),
+  ),
+  ...Object.entries(OTHER_FOLDERS).flatMap(([parent, folders]) => folderRules('folder', parent, folders)),
+  {
+    name: 'no-deep-import-into-history',
+    comment: 'index.ts is the only entrance to history. Other specs may use its test rigs.',
+    from: { pathNot: `^${HISTORY}/` },
+    to: { path: `^${HISTORY}/`, pathNot: [`^${HISTORY}/index\\.ts$`, SPECS] },
+  },
+  {
+    name: 'bench-imports-no-chaos',
+    comment: 'chaos imports bench. A suite that injects faults belongs in chaos/bench.',
+    from: { path: '^bench/' },
+    to: { path: '^chaos/' },
+  },
   {
     name: 'lib-without-group',
     comment: 'Move the lib into one of the groups in .dependency-cruiser.cjs.',

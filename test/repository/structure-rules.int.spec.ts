@@ -29,7 +29,14 @@ const PURE_GROUP_LIBS = [
   'commands',
   'hosts/storage-host',
 ];
-const OTHER_LIBS = ['foundation/ports', 'hosts/gateway-host', 'server/config', 'server/service', 'testing/simulator'];
+const OTHER_LIBS = [
+  'foundation/ports',
+  'hosts/gateway-host',
+  'server/config',
+  'server/service',
+  'testing/simulator',
+  'tools/client',
+];
 const STORAGE_HOST = 'libs/hosts/storage-host/src';
 
 /** Imports that a rule forbids, each as the rule, the importing file and the imported module. */
@@ -48,9 +55,16 @@ const FORBIDDEN = [
   ['hosts-are-independent', 'libs/hosts/storage-host/src/a.ts', '#libs/hosts/gateway-host'],
   ['host-folder-order', `${STORAGE_HOST}/replication/a.ts`, '../conflicts/inner.js'],
   ['host-folder-order', `${STORAGE_HOST}/replication/b.ts`, '../wiring.js'],
-  ['host-folder-order', `${STORAGE_HOST}/subscribers/change-feed/a.ts`, '../history/inner.js'],
+  ['host-folder-order', `${STORAGE_HOST}/subscribers/change-feed/a.ts`, '../../history/index.js'],
   ['host-folder-unlisted', `${STORAGE_HOST}/unknown/a.ts`, '../replication/inner.js'],
-  ['host-folder-unlisted', `${STORAGE_HOST}/subscribers/unknown/a.ts`, '../history/inner.js'],
+  ['host-folder-unlisted', `${STORAGE_HOST}/subscribers/unknown/a.ts`, '../../history/index.js'],
+  ['no-deep-import-into-history', `${STORAGE_HOST}/requests/a.ts`, '../history/upkeep/inner.js'],
+  ['folder-order', `${STORAGE_HOST}/history/storage/a.ts`, '../upkeep/inner.js'],
+  ['folder-order', 'libs/tools/client/src/index.ts', '#libs/tools/keys'],
+  ['folder-order', 'libs/tools/backup/src/file/a.ts', '../archive/inner.js'],
+  ['folder-unlisted', 'libs/tools/unknown/src/a.ts', '#libs/tools/keys'],
+  ['group-tools', 'libs/tools/keys/src/a.ts', '#libs/server/config'],
+  ['bench-imports-no-chaos', 'bench/a.ts', '../chaos/main.js'],
   ['hosts-are-independent', 'libs/server/config/src/index.ts', '#libs/hosts/storage-host'],
   ['apps-import-no-test-code', 'apps/gateway/src/a.ts', '#libs/testing/simulator'],
   ['apps-import-no-test-code', 'apps/gateway/src/b.ts', '../../../test/helper.js'],
@@ -85,7 +99,7 @@ function runTool(script: string, ...args: string[]): string {
 
 const DEPENDENCY_CRUISER = 'dependency-cruiser/bin/dependency-cruiser.mjs';
 const importErrors = (): string =>
-  runTool(DEPENDENCY_CRUISER, '--config', '.dependency-cruiser.cjs', 'apps', 'libs', 'test');
+  runTool(DEPENDENCY_CRUISER, '--config', '.dependency-cruiser.cjs', 'apps', 'libs', 'test', 'bench');
 const lintErrors = (): string => runTool('oxlint/bin/oxlint', '--format=unix', 'apps', 'libs', 'test');
 
 beforeEach(() => {
@@ -95,10 +109,12 @@ beforeEach(() => {
     write(`libs/${lib}/src/index.ts`, EMPTY);
   }
   write('libs/foundation/kernel/src/inner.ts', EMPTY);
-  for (const file of ['wiring', 'replication/inner', 'conflicts/inner', 'subscribers/history/inner']) {
+  for (const file of ['wiring', 'replication/inner', 'conflicts/inner', 'history/index', 'history/upkeep/inner']) {
     write(`${STORAGE_HOST}/${file}.ts`, EMPTY);
   }
-  write('apps/gateway/src/main.ts', EMPTY);
+  write('libs/tools/keys/src/index.ts', importing('#libs/tools/client'));
+  for (const file of ['apps/gateway/src/main', 'libs/tools/backup/src/archive/inner', 'chaos/main', 'bench/main'])
+    write(`${file}.ts`, EMPTY);
   write('test/helper.ts', EMPTY);
 });
 
@@ -113,7 +129,7 @@ describe('import rules', () => {
     write('libs/data/engine/src/engine.unit.spec.ts', importing('node:fs', '#libs/server/config'));
     write('libs/testing/simulator/src/index.ts', importing('#libs/hosts/storage-host', '#libs/foundation/ports'));
     write('apps/gateway/src/main.ts', importing('#libs/server/service'));
-    write(`${STORAGE_HOST}/wiring.ts`, importing('./conflicts/inner.js', './subscribers/history/inner.js'));
+    write(`${STORAGE_HOST}/wiring.ts`, importing('./conflicts/inner.js', './history/index.js'));
     write(`${STORAGE_HOST}/conflicts/inner.ts`, importing('../replication/inner.js'));
     write(`${STORAGE_HOST}/replication/inner.unit.spec.ts`, importing('../wiring.js'));
     expect(importErrors()).toContain('no dependency violations found');
@@ -132,6 +148,7 @@ describe('import rules', () => {
     expect(silent).toEqual([]);
     expect(errors).toContain(`error host-folder-order: ${STORAGE_HOST}/replication/c.ts`);
     expect(errors).toContain('error no-circular: libs/foundation/ports/src/');
+    expect(errors).toContain('error no-circular: libs/tools/');
   });
 });
 

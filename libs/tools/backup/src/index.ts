@@ -1,3 +1,4 @@
+/** Writes and restores backups and archives. See docs/internals/backup.md. */
 export { runArchiver } from './archive/run-archiver.js';
 export type { Schedule } from './archive/schedule.js';
 export { runBackup } from './file/run-backup.js';

@@ -1,3 +1,4 @@
+/** The tools' connections to Redis servers, and the errors and messages that all tools share. */
 export { type Address, addressText, type ServerAccess } from './address.js';
 export { Backoff } from './backoff.js';
 export { bytesText, hiddenText, safeJson } from './bytes-text.js';

@@ -1,3 +1,4 @@
+/** Copies a server or a file into HyperCache, and can keep following the server. See docs/internals/following.md. */
 export { isAppendOnly } from './aof/aof-files.js';
 export { runAofImport } from './aof/run-aof-import.js';
 export { type ImportOptions, runImport } from './copy/run-import.js';

@@ -1,3 +1,4 @@
+/** What the jobs share: reading keys from servers and files, and writing and verifying them in a target. */
 export type { Job } from './job/job.js';
 export { type Output, outputAt } from './job/output-file.js';
 export { MAX_LISTED_KEYS, type Reporter } from './job/reporter.js';
