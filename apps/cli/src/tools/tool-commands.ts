@@ -1,12 +1,12 @@
 /** The flags and help texts of `hypercache recover`, `profile`, `frames` and `inspect`. */
 import { Argument, type Command } from 'commander';
-import { ToolError } from '#libs/tools/client';
 import { type NatsFlags, withNatsFlags } from '../connection/nats-flags.js';
 import type { Invocation } from '../invocation.js';
+import { terminalJson } from '../terminal-text.js';
 import { type IntegerRange, requireInteger, UsageError } from '../usage-error.js';
 import type { GatewayClient, GatewayFlags } from './gateway/gateway-client.js';
 import { exitOnOutputError } from './output-errors.js';
-import { jsonText, Printer } from './printer.js';
+import type { Printer } from './printer.js';
 import type { RecoverFlags } from './run-recover.js';
 
 interface OutputFlags {
@@ -107,7 +107,8 @@ function addFramesCommand(command: Command, invocation: Invocation): void {
   withOutputFlags(command).action((subjects: string[], flags: FramesFlags) =>
     runTool('frames', invocation, async () => {
       const invalid = subjects.filter((subject) => !SUBJECT_PATTERN.test(subject));
-      if (invalid.length > 0) throw new UsageError(invalid.map((each) => `${jsonText(each)} is not a subject pattern`));
+      if (invalid.length > 0)
+        throw new UsageError(invalid.map((each) => `${terminalJson(each)} is not a subject pattern`));
       const options = {
         natsFlags: flags,
         baseFolder: invocation.baseFolder,
@@ -117,7 +118,7 @@ function addFramesCommand(command: Command, invocation: Invocation): void {
         seconds: requireInteger('--seconds', flags.seconds, WATCH_SECONDS),
       };
       const { runFrames } = await import('./frames/run-frames.js');
-      await runFrames(options, printerOf(flags));
+      await runFrames(options, await printerOf(flags));
     }),
   );
 }
@@ -129,7 +130,7 @@ function addInspectCommand(inspect: Command, invocation: Invocation): void {
     withOutputFlags(command, part === 'log' || part === 'checkpoint').action((path: string, flags: OutputFlags) =>
       runTool('inspect', invocation, async () => {
         const { inspectFiles } = await import('./inspect/inspect-files.js');
-        await inspectFiles({ part, path, showsValues: flags.values === true }, printerOf(flags));
+        await inspectFiles({ part, path, showsValues: flags.values === true }, await printerOf(flags));
       }),
     );
   }
@@ -162,8 +163,8 @@ async function gatewayOf(flags: GatewayFlags): Promise<GatewayClient> {
   return new (await import('./gateway/gateway-client.js')).GatewayClient(flags, process.env);
 }
 
-function printerOf({ json }: OutputFlags): Printer {
-  return new Printer(process.stdout, json === true);
+async function printerOf({ json }: OutputFlags): Promise<Printer> {
+  return new (await import('./printer.js')).Printer(process.stdout, json === true);
 }
 
 /** Prints expected failures, including those of system calls, as one line. */
@@ -172,8 +173,9 @@ async function runTool(name: string, invocation: Invocation, run: () => Promise<
   try {
     await run();
   } catch (error) {
-    if (!(error instanceof ToolError) && (error as NodeJS.ErrnoException).syscall === undefined) throw error;
-    console.error(`${name}: ${(error as Error).message}`);
+    const { isExpected } = await import('#libs/tools/client');
+    if (!isExpected(error)) throw error;
+    console.error(`${name}: ${error.message}`);
     invocation.setExitCode(1);
   }
 }
