@@ -107,7 +107,7 @@ export function heldBy(cluster: Cluster) {
     cuts: sum(hosts.map(({ cuts }) => cuts.count)),
     bytes: sum(hosts.map(({ cuts }) => cuts.savedBytes)),
     frozen: sum(stores.map(({ engine }) => engine.collections.frozenCount)),
-    observers: sum(stores.map(({ cuts }) => cuts.length)),
+    observers: sum(stores.map(({ observers }) => observers.length)),
   };
 }
 
