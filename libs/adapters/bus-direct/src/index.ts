@@ -2,14 +2,4 @@
 // messages over the bus that it wraps.
 
 export { DirectBus } from './direct-bus.js';
-export {
-  DIRECT_BOUNDS,
-  type DirectAddress,
-  type DirectBounds,
-  type DirectEvent,
-  type DirectMember,
-  type DirectOptions,
-  type DirectRoutes,
-  type DirectStatistics,
-  type OpenSocket,
-} from './direct-options.js';
+export { DIRECT_BOUNDS, type DirectBounds, type DirectEvent, type DirectRoutes } from './direct-options.js';

@@ -2,11 +2,10 @@
 
 export { connectNats } from './connect-nats.js';
 export { NatsBus } from './nats-bus.js';
-export { NatsConnectError, type NatsConnectErrorReason } from './nats-connect-error.js';
+export { NatsConnectError } from './nats-connect-error.js';
 export { NatsConnections } from './nats-connections.js';
 export { NatsStreams } from './nats-streams.js';
 export {
-  NATS_DEFAULTS,
   type NatsBusError,
   type NatsCredentials,
   type NatsErrorKind,

@@ -1,5 +1,5 @@
 // The disk port over the local file system.
 
-export { FilesDisk, type FileSystemCalls, type FilesDiskOptions } from './files-disk.js';
+export { FilesDisk, type FileSystemCalls } from './files-disk.js';
 export { syncFolder } from './folder-sync.js';
 export { FolderVolume } from './folder-volume.js';

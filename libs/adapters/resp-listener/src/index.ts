@@ -5,4 +5,4 @@ export type { ListenerTraffic, ListenerTuning, RespListenerOptions } from './lis
 export { ListenError } from './listen-error.js';
 export { RespListener } from './resp-listener.js';
 export { SharedReader, withSharedReads } from './shared-reads.js';
-export { SocketServer, type BindAddress, type ServerTls, type TlsCredentials } from './socket-server.js';
+export { SocketServer, type ServerTls, type TlsCredentials } from './socket-server.js';

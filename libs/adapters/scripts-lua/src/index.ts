@@ -1,3 +1,2 @@
 /** The Scripts port on Redis's Lua 5.1, compiled to WebAssembly. See docs/internals/scripts.md. */
-export { LUA_DEFAULTS, type LuaOptions } from './lua-options.js';
 export { LuaScripts } from './lua-scripts.js';

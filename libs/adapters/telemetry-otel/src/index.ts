@@ -3,6 +3,5 @@
 export { createTelemetry } from './create-telemetry.js';
 export { type ExportThreadData, serveExports } from './export-thread.js';
 export type { ManagedTelemetry, TelemetryOptions } from './managed-telemetry.js';
-export { NoTelemetry } from './no-telemetry.js';
 export { SampleLimiter } from './sample-limiter.js';
 export { formatTraceparent, parseTraceparent, type Traceparent } from '#libs/foundation/ports';

@@ -81,15 +81,7 @@ export {
 } from './messages/log-reports.js';
 export { CLUSTER_LIMITS } from './limits.js';
 export { shareDecodedMessages } from './codec/shared-decoding.js';
-export {
-  MEMBER_ROLES,
-  NODE_STATUSES,
-  REPORTED_STATES,
-  type Endpoints,
-  type MemberRole,
-  type NodeStatus,
-  type ReportedState,
-} from './table/member.js';
+export { NODE_STATUSES, type Endpoints, type MemberRole, type NodeStatus, type ReportedState } from './table/member.js';
 export { portIdOf, portOf, storageIdOf } from './table/port-members.js';
 export {
   decodeEpochReports,
@@ -114,14 +106,12 @@ export {
   type EpochReports,
   type EpochReportsReply,
   type EpochServed,
-  type IdLost,
   type Refused,
   type Leave,
   type MoveFinished,
   type MoveFinishedReply,
   type PromotionFailed,
   type PromotionFailure,
-  type TableRequest,
 } from './messages/requests.js';
 export {
   decodePingReply,
@@ -145,9 +135,7 @@ export {
   replicationShortage,
   smallestFactor,
   wantedOwners,
-  type ReplicationInput,
   type ReplicationReport,
-  type ReplicationShortage,
 } from './table/replication.js';
 export { canSpare } from './table/spared-owner.js';
 export {
@@ -214,7 +202,6 @@ export {
 } from './codec/changes-codec.js';
 export {
   NO_QUORUM_AFTER_MS,
-  REFUSAL_CODES,
   type ChangeOutcome,
   type ChangeReply,
   type ChangeRequest,
@@ -222,7 +209,6 @@ export {
   type IndexEdit,
   type Requester,
   type NodeChange,
-  type RefusalCode,
 } from './messages/cluster-change.js';
 export {
   alteredStore,
@@ -265,7 +251,6 @@ export { storeSettingName } from './stores/store-setting-name.js';
 export { STORE_LIMITS, STORE_NUMBERS, type StoreNumber } from './stores/store-numbers.js';
 export {
   EVICTION_SCOPES,
-  isPolicyName,
   isRandom,
   POLICY_CHOICES,
   POLICY_NAMES,
@@ -273,19 +258,11 @@ export {
   REDIS_POLICIES,
   redisPolicyName,
   type EvictionScope,
-  type PolicyChoice,
   type PolicyName,
 } from './stores/store-policies.js';
-export { laterStoreId, nextStoreId, numberedStores } from './stores/store-ids.js';
+export { laterStoreId, numberedStores } from './stores/store-ids.js';
 export type { ClusterCommand, Decision, Refusal } from './state-machine/cluster-command.js';
-export {
-  PRIMARY_CHANGE_REASONS,
-  type ClusterEvent,
-  type ClusterEventName,
-  type ClusterFormed,
-  type Move,
-  type PrimaryChangeReason,
-} from './state-machine/cluster-event.js';
+export { type ClusterEvent, type ClusterFormed, type Move } from './state-machine/cluster-event.js';
 export { decodeClusterState, encodeClusterState } from './codec/cluster-state-codec.js';
 export { EMPTY_CLUSTER_STATE, type ClusterState } from './state-machine/cluster-state.js';
 export { decide } from './state-machine/decide.js';
@@ -301,8 +278,6 @@ export {
   type EventsRequest,
 } from './codec/events-codec.js';
 export {
-  EVENT_FIELDS,
-  isEventNoticeName,
   noticeOf,
   type AnyEventNotice,
   type EventFields,
@@ -312,7 +287,6 @@ export {
 export { evolve, evolveAll } from './state-machine/evolve.js';
 export {
   decodeEventBatch,
-  encodeEventBatch,
   EVENT_BATCH_VERSION,
   eventBatchVersion,
   writeEventBatch,

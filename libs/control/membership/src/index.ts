@@ -1,6 +1,5 @@
 /** Failure detection for cluster members: phi accrual on heartbeats, SWIM-style indirect probes and flap damping. */
 export { MEMBERSHIP_BOUNDS } from './bounds.js';
-export { FLAP_LIMITS, type Flap } from './flap-damping.js';
 export { MemberMonitor, type MonitoredMember, type Verdict, type MonitorCounters } from './member-monitor.js';
 export {
   DEFAULT_DETECTOR_OPTIONS,
@@ -8,7 +7,6 @@ export {
   membershipFaults,
   type DetectorOptions,
   type MembershipOptions,
-  type MembershipTuning,
 } from './options.js';
-export { ProbeRound, type ProbeOutcome } from './probe-round.js';
+export { ProbeRound } from './probe-round.js';
 export type { RandomNumbers } from './probe-rounds.js';

@@ -5,10 +5,8 @@ export { RAFT_BOUNDS } from './bounds.js';
 export { COMPACTION, compactionIndex, isSnapshotDue, type CompactionPolicy } from './compaction.js';
 export {
   configurationOf,
-  CONFIGURATION_VERSION,
   decodeConfiguration,
   encodeConfiguration,
-  isJoint,
   isVoter,
   membersOf,
   NO_MEMBERS,
@@ -20,18 +18,10 @@ export {
 } from './configuration.js';
 export type { RaftCounters } from './counters.js';
 export { ENTRY_TYPES, totalEntryBytes, type Entry, type EntryType } from './entry.js';
-export {
-  LOG_START,
-  reaches,
-  type HardState,
-  type LogPosition,
-  type LogStorage,
-  type Snapshot,
-  type SnapshotMeta,
-} from './log-storage.js';
+export { LOG_START, reaches, type HardState, type LogPosition, type LogStorage, type Snapshot } from './log-storage.js';
 export type { MemberChange } from './member-changes.js';
 export { MemoryLogStorage, type StoredLog } from './memory-log-storage.js';
-export { addressFault, decodeMessage, type AddressFault, type ReceivedMessage } from './message-decoder.js';
+export { addressFault, decodeMessage, type AddressFault } from './message-decoder.js';
 export { encodeMessage } from './message-encoder.js';
 export { messageText } from './message-text.js';
 export type * from './messages.js';

@@ -23,15 +23,7 @@ export {
 } from './change-id.js';
 export { changeLine } from './change-line.js';
 export { readableChange, type ReadableChange } from './change-json.js';
-export {
-  CHANGE_CAUSES,
-  CHANGE_FLAGS,
-  ChangeFields,
-  ChangeReader,
-  changesAfter,
-  writeChange,
-  type ChangeCause,
-} from './change-record.js';
+export { CHANGE_FLAGS, ChangeFields, ChangeReader, changesAfter, writeChange } from './change-record.js';
 export { ChangeTail } from './change-tail.js';
 export {
   decodeChangesAnswer,

@@ -24,7 +24,7 @@ export { NodeBudget } from './memory/node-budget.js';
 export type { StoreEngineOptions } from './engine-options.js';
 export { ABSENT, type EntryRef } from './records/entry-ref.js';
 export { EntryView } from './records/entry-view.js';
-export { KeyHasher, PREFIX_BITS, prefixOf } from './index/key-hash.js';
+export { KeyHasher, prefixOf } from './index/key-hash.js';
 export { PREFETCH_KEYS, PrefetchBatch } from './index/prefetch-batch.js';
 export {
   beginEntryBody,
@@ -39,7 +39,7 @@ export {
   type ValueType,
   writeEntryHead,
 } from './records/record.js';
-export type { EvictionScope, VictimVisitor } from './eviction/eviction-policy.js';
+export type { EvictionScope } from './eviction/eviction-policy.js';
 export { DEFAULT_POLICY, POLICIES, POLICY_NAMES, type PolicyName, type PolicyOptions } from './eviction/registry.js';
 export { SCAN_END } from './index/shard-walk.js';
 export { type EntryObserver, StoreEngine } from './store-engine.js';

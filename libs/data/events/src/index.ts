@@ -25,8 +25,8 @@ export {
 } from './signature.js';
 export type { Author } from './signer.js';
 export { isAwaited, markAwaited } from './awaited-records.js';
-export { ChangeNote, readChangeNote, writeChangeNote } from './change-note.js';
-export { type ChangeOrigin, type Moment, readChangeOrigin, writeChangeOrigin } from './change-origin.js';
+export { readChangeNote, writeChangeNote } from './change-note.js';
+export { type ChangeOrigin, type Moment, writeChangeOrigin } from './change-origin.js';
 export { joinCommandRecords } from './command-records.js';
 export {
   ElementChange,
@@ -45,11 +45,9 @@ export {
 } from './event-decoder.js';
 export {
   EVENT_KINDS,
-  type EventRole,
   FIRST_UNIT,
   MINORITY_EPOCH,
   REMOVAL_CAUSES,
-  type RemovalCauseName,
   removalCauseOf,
   roleOfKind,
   STUB_RECORD_KIND,
@@ -63,7 +61,6 @@ export {
   isSigned,
   signatureOf,
   EventBatch,
-  type EventOrigin,
   EventReader,
   type EventRecord,
   type KeyedBody,

@@ -3,10 +3,8 @@
  * copies of them that gateways keep.
  */
 export { EngineKeys } from './engine-keys.js';
-export { encodeFilterCopy, FilterCopy, filterCopyBytes, type FilterTable } from './filter-copy.js';
-export { MAX_RATE, MIN_RATE } from './filter-sizing.js';
+export { encodeFilterCopy, FilterCopy, filterCopyBytes } from './filter-copy.js';
+export { MIN_RATE } from './filter-sizing.js';
 export type { FilterDecisions, FilterStats } from './filter-stats.js';
-export type { Charge } from './filter-tables.js';
 export { HashNotes } from './hash-notes.js';
-export type { KeyVisitor, ShardKeys } from './shard-keys.js';
-export { StoreFilter, type StoreFilterOptions } from './store-filter.js';
+export { StoreFilter } from './store-filter.js';

@@ -27,7 +27,6 @@ export {
   LATEST,
   MARK_KEY,
   rangeOf,
-  readCleared,
   readShard,
   readVersionKey,
   shardKey,
@@ -35,7 +34,6 @@ export {
   storeKey,
   versionKey,
   versionsUpTo,
-  type VersionPlace,
 } from './history-keys.js';
 export {
   clearedAfter,
@@ -46,7 +44,6 @@ export {
   versionRow,
   type Cleared,
   entryAt,
-  type HistoryCause,
   type HistoryRow,
   historyRows,
   NO_DATABASE,

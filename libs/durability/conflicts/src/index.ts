@@ -3,15 +3,8 @@ export { CONFLICT_BOUNDS, CONFLICT_TIMES } from './bounds.js';
 export { KeyChange, type KeyName } from './key-change.js';
 export { OurChanges, TheirChanges } from './key-changes.js';
 export { KeyMoves } from './key-moves.js';
-export { compareMoments, resolve, type SideOfKey, type Verdict } from './resolve.js';
-export {
-  CONFLICT_OUTCOMES,
-  type ConflictOutcome,
-  contentOf,
-  type EntryContent,
-  settle,
-  type Settlement,
-} from './settle.js';
+export { resolve, type SideOfKey, type Verdict } from './resolve.js';
+export { CONFLICT_OUTCOMES, contentOf, type EntryContent, settle } from './settle.js';
 export {
   BATCH_HEAD_BYTES,
   decodeSuffixAnswer,
@@ -23,5 +16,5 @@ export {
   type SuffixBatch,
   type SuffixOutcome,
 } from './suffix-messages.js';
-export { contains, lastCommon, type VersionVector } from './version-vector.js';
+export { contains, lastCommon } from './version-vector.js';
 export { RepeatedWrites, settleWrites } from './repeated-writes.js';

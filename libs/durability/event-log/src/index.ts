@@ -4,25 +4,17 @@
  */
 export { EVENT_LOG_BOUNDS } from './bounds.js';
 export type { ShardStart } from './format/checkpoint-format.js';
-export type { CheckpointInfo } from './checkpoints/checkpoint-manager.js';
-export type { CheckpointCallback, CheckpointWriter } from './checkpoints/checkpoint-writer.js';
-export { EventLog, type CloseCallback, type LogState, type OpenCallback } from './event-log.js';
-export { EventLogError, type EventLogErrorCode } from './event-log-error.js';
-export { GroupTails, type GroupTailsOptions } from './reading/group-tails.js';
+export type { CheckpointWriter } from './checkpoints/checkpoint-writer.js';
+export { EventLog, type LogState } from './event-log.js';
+export { EventLogError } from './event-log-error.js';
+export { GroupTails } from './reading/group-tails.js';
 export { REFUSED, type LogDiskObserver, type LogFailure, type LogListener, type Ticket } from './log-listener.js';
-export type { LogPosition, LogTime } from './log-position.js';
+export type { LogPosition } from './log-position.js';
 export type { LogReader, LogReaderVisitor } from './reading/log-reader.js';
-export type { LogStatistics } from './log-statistics.js';
 export type { EventLogOptions, SyncPolicy } from './options.js';
 export { RetryClock } from './files/retry-clock.js';
 export { ReplayFilter } from './recovery/replay-filter.js';
-export type {
-  CheckpointFault,
-  LogCut,
-  OnDamage,
-  RecoveryReport,
-  RecoveryVisitor,
-} from './recovery/recovery-visitor.js';
+export type { LogCut, OnDamage, RecoveryReport, RecoveryVisitor } from './recovery/recovery-visitor.js';
 
 // The file formats, for tools that read a log without opening it.
 export { BlockParser } from './format/block-parser.js';

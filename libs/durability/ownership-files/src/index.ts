@@ -1,3 +1,3 @@
 /** Stores a storage node's sealed epochs on disk, so that the ownership protocol's fencing survives a restart. */
-export { SealFile, SealFileError, type SealFileCallback, type SealFileErrorCode } from './seal-file.js';
+export { SealFile } from './seal-file.js';
 export { decodeSeals, encodeSeals } from './seal-format.js';

@@ -11,16 +11,14 @@ export {
   type RefusalReason,
 } from './acknowledgement.js';
 export { Backlog } from './backlog.js';
-export { REPLICATION_BOUNDS, REPLICATION_TIMES, type ReplicationBounds, type ReplicationTimes } from './bounds.js';
+export { REPLICATION_BOUNDS } from './bounds.js';
 export { CommitTracker } from './commit-tracker.js';
 export { GroupLists } from './group-lists.js';
 export { GroupPositions } from './group-positions.js';
 export { factorOf, groupOf, GROUPS_PER_PARTITION, NO_GROUP, partitionOf } from './group.js';
-export type { LinkStateName } from './link-groups.js';
 export {
   type CatchUpBudget,
   type LoggedStart,
-  NO_BUDGET,
   type PrimaryHost,
   type PrimaryOwnership,
   type TailOutcome,
@@ -30,11 +28,11 @@ export {
 } from './primary-side.js';
 export { endOfFitting } from './record-cut.js';
 export { RecordRuns } from './record-runs.js';
-export { type IntakeOptions, ReplicaIntake } from './replica-intake.js';
+export { ReplicaIntake } from './replica-intake.js';
 export type { ReplicaHost, ReplicaOwnership } from './replica-side.js';
-export { type LinkIncarnation, REPLICATE_KINDS, REPLICATION_VERSION } from './replicate-format.js';
+export { REPLICATE_KINDS } from './replicate-format.js';
 export { ReplicateReader } from './replicate-reader.js';
-export { type LinkOptions, ReplicationLink } from './replication-link.js';
+export { ReplicationLink } from './replication-link.js';
 export { WAIT_LEVELS, WaitList, type WaitListener } from './wait-list.js';
 export {
   addFigures,

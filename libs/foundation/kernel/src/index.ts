@@ -1,6 +1,6 @@
 // Primitives that all other libs build on: assertions, bounds, byte buffers, checksums, hash slots and the error table.
 
-export { assert, assertNever, AssertionError } from './assert.js';
+export { assert, assertNever } from './assert.js';
 export { BOUNDS } from './bounds.js';
 export { BufferPool } from './buffer-pool.js';
 export { ByteReader, DecodeError } from './byte-reader.js';
@@ -11,7 +11,6 @@ export {
   concatBytes,
   copyBytes,
   copyWords,
-  type CopyRange,
   equalBytes,
   equalsIgnoreCase,
   hexBytes,
@@ -23,8 +22,8 @@ export {
   utf8Bytes,
   utf8Text,
 } from './bytes.js';
-export { crc32, type RangeChecksum, useCrc32 } from './crc32.js';
-export { errorCodeOf, ERRORS, errorText, noReplicasText, type ErrorCode, type ErrorRow } from './errors.js';
+export { crc32, useCrc32 } from './crc32.js';
+export { errorCodeOf, ERRORS, errorText, noReplicasText, type ErrorCode } from './errors.js';
 export { allocateMessage, hasHeadroom } from './message-memory.js';
 export { crc16, partitionShift, SLOT_COUNT, slotOfKey } from './hash-slot.js';
 export { SlotPrefixes } from './slot-prefixes.js';
@@ -36,14 +35,12 @@ export { RateWindow } from './rate-window.js';
 export {
   INVALID_LIBRARY_NAME,
   isLibraryName,
-  type LibraryShebang,
   parseLibraryShebang,
   parseScriptShebang,
   SCRIPT_FLAGS,
   type ScriptFlag,
   type ScriptFunction,
   type ScriptLibrary,
-  type ScriptShebang,
 } from './script-metadata.js';
 export { sha1Hex } from './sha1.js';
 export { UnsupportedVersionError, versionFault } from './unsupported-version-error.js';

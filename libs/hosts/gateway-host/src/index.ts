@@ -1,14 +1,13 @@
 export type { ExecuteOptions } from './dispatch/internal-client.js';
 export { GatewayHost } from './gateway-host.js';
-export type { GatewayPorts } from './context/gateway-ports.js';
 export type { SentinelServer } from './sentinel/sentinel-server.js';
 export type { GatewaySession } from './sessions/gateway-session.js';
 export { GATEWAY_DEFAULTS, type GatewayOptions, type GatewayTuning } from './context/options.js';
-export { GatewayStatistics, LATENCY_BUCKETS_SECONDS } from './context/statistics.js';
+export { LATENCY_BUCKETS_SECONDS } from './context/statistics.js';
 export {
   TRANSACTION_BUCKETS_SECONDS,
   TRANSACTION_KINDS,
   TRANSACTION_OUTCOMES,
   TRANSACTION_SCOPES,
 } from './context/transaction-statistics.js';
-export { NO_CONFIG_FILE, type SettingsSource } from './context/settings-source.js';
+export { type SettingsSource } from './context/settings-source.js';

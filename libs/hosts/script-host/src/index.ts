@@ -25,7 +25,6 @@ export {
   KILLED,
   type SuspendedScript,
   type RunnerResult,
-  type RunnerResumption,
   type ScriptEnvironment,
   ScriptRunner,
   type ScriptRunnerParts,

@@ -9,16 +9,9 @@ export { type PersistenceOptions, STORAGE_DEFAULTS, type StorageOptions } from '
 export type { LogReport } from './persistence/node-log.js';
 export { LOG_FOLDER } from './persistence/node-persistence.js';
 export { decodeSavedTable, TABLE_FILE } from './persistence/saved-table.js';
-export { PRESSURE_LEVELS, type PressureLevels } from './context/pressure-levels.js';
-export type { Pressure } from './stores/pressure-marks.js';
+export { PRESSURE_LEVELS } from './context/pressure-levels.js';
 export type { RepairOptions } from './context/repair-options.js';
 export { StorageStatistics } from './stats/statistics.js';
 export { StorageHost } from './storage-host.js';
-export type { StoragePorts } from './context/storage-ports.js';
 export { StoreShards } from './stores/store-shards.js';
-export {
-  EVICTION_CAUSES,
-  SETTLED_OUTCOMES,
-  type EvictionCause,
-  type StoreStatistics,
-} from './stats/store-statistics.js';
+export { EVICTION_CAUSES, SETTLED_OUTCOMES, type StoreStatistics } from './stats/store-statistics.js';

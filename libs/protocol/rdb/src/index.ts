@@ -5,7 +5,7 @@
 
 export { ByteCursor } from './byte-cursor.js';
 export { ByteStrings } from './byte-strings.js';
-export { CommandStreamReader, scanWords, type StreamCommand, type StreamUnit, wordsOf } from './command-stream.js';
+export { CommandStreamReader, scanWords, type StreamCommand, wordsOf } from './command-stream.js';
 export { crc64 } from './crc64.js';
 export { fetchKeys, planFetch, scanKeys, type FetchedKey, type FetchOptions, type KeyGroup } from './fetch-keys.js';
 export { bulkOf, type Fetch, FetchError, fieldsOf, isTransient, listOf, textOf, type Words } from './fetch-replies.js';
@@ -22,8 +22,6 @@ export {
   withChecksum,
 } from './payload.js';
 export { RdbReader, type ReadOptions, TRANSFER_LIMITS } from './rdb-reader.js';
-export { RdbWriter } from './rdb-writer.js';
-export { readValue } from './read-value.js';
 export { PRODUCER_SETTINGS } from './producers.js';
 export { isPlaceholder, isReleased, withPlaceholder } from './released-entries.js';
 export { skipValue } from './skip-value.js';
@@ -31,7 +29,6 @@ export { compareIds } from './stream-id.js';
 export type {
   ConversionLimits,
   ModuleFormat,
-  RdbConsumer,
   RdbEntry,
   RdbGroup,
   RdbHash,
@@ -40,7 +37,6 @@ export type {
   RdbModuleValue,
   RdbStream,
   RdbValue,
-  UnsupportedKey,
 } from './value.js';
 export { needsMatchingFormat } from './write-stream.js';
 export { writeValue } from './write-value.js';

@@ -11,13 +11,7 @@ export { globMatch } from './glob-match.js';
 export { InlineSplitter } from './inline-splitter.js';
 export { parseDouble } from './parse-double.js';
 export { parseInt64, parseInteger } from './parse-integer.js';
-export { MAX_REPLY_DEPTH, replyLength } from './reply-length.js';
+export { replyLength } from './reply-length.js';
 export { ReplyReader } from './reply-reader.js';
 export { type ByteRanges, REPLIES, ReplyWriter, type RespVersion } from './reply-writer.js';
-export {
-  DEFAULT_SCANNER_LIMITS,
-  type FoundArguments,
-  RequestScanner,
-  type ScannerLimits,
-  type ScanProgress,
-} from './request-scanner.js';
+export { DEFAULT_SCANNER_LIMITS, type FoundArguments, RequestScanner } from './request-scanner.js';

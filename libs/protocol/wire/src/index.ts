@@ -1,14 +1,8 @@
 // The bus protocol between nodes: subjects, the frame envelope, frame formats and the transfer of large frames in
 // parts.
 
-export { FRAME_HEADER_BYTES, FRAME_TYPES, FRAME_VERSION, readFrameType, writeFrameHeader } from './frame.js';
-export {
-  COMPRESSED_HEADER_BYTES,
-  decodeCompressed,
-  encodeCompressed,
-  FRAME_CODECS,
-  type CompressedFrame,
-} from './compressed-frame.js';
+export { FRAME_HEADER_BYTES, FRAME_TYPES, readFrameType, writeFrameHeader } from './frame.js';
+export { decodeCompressed, encodeCompressed, FRAME_CODECS } from './compressed-frame.js';
 export { FrameSlab } from './frame-slab.js';
 export {
   appendOperation,
@@ -21,13 +15,11 @@ export {
   fieldsOfRecord,
   finishOperationsFrame,
   OPERATION_FLAGS,
-  OPERATION_HEADER_BYTES,
   noFields,
   OPERATIONS_HEADER_BYTES,
   OperationsReader,
   recordAround,
   redirectToPrimary,
-  PARTITION_ROUTE_BYTES,
   requestContextOffset,
   authorOfRecord,
   type Consistency,
@@ -40,15 +32,7 @@ export {
 export { beginMessage, endMessage, expectEnd, openMessage } from './message-frame.js';
 export { decodeMissed, encodeMissed, type MissedFrames } from './missed-frame.js';
 export { PartAssembler, PartAssemblers } from './part-assembler.js';
-export {
-  decodePartAck,
-  encodePartAck,
-  encodeProgress,
-  PART_WINDOW,
-  PartSender,
-  type PartAck,
-  type TransmitPart,
-} from './parts.js';
+export { decodePartAck, encodePartAck, encodeProgress, PartSender } from './parts.js';
 export { PublicationBatch } from './publication-batch.js';
 export { beginPublicationsFrame, finishPublicationsFrame, PublicationsReader } from './publications-frame.js';
 export {
@@ -58,7 +42,6 @@ export {
   finishRepliesFrame,
   nextRepliesNumber,
   numberReplies,
-  REPLIES_HEADER_BYTES,
   RepliesReader,
   REPLY_HEADER_BYTES,
   REPLY_STATUS,
@@ -67,14 +50,7 @@ export {
 export { countedReplyBytes, decodeReceipt, encodeReceipt } from './receipt-frame.js';
 export { MAX_RUN_ARGUMENTS, RUN_COMMAND_ID, ScannedCalls, type ScannedCommand, SharedCalls } from './scanned-calls.js';
 export { ReplySubjects } from './reply-subjects.js';
-export {
-  frameRouteOf,
-  isSubjectToken,
-  subjectPrefixOf,
-  subjectsOf,
-  type FrameRoute,
-  type Subjects,
-} from './subjects.js';
+export { frameRouteOf, isSubjectToken, subjectPrefixOf, subjectsOf, type Subjects } from './subjects.js';
 export { bytesOf, type Frame, ownBytes, SplitFrame } from './split-frame.js';
 export {
   beginMoveFrame,
@@ -93,17 +69,14 @@ export {
   encodeRequestContext,
   encodeTraceIds,
   type RequestContext,
-  requestContextBytes,
   requestNumberOf,
   rewriteParentSpan,
-  TRACE_BYTES,
 } from './request-context.js';
 export {
   decodeRequests,
   decodeTimings,
   encodeRequests,
   encodeTimings,
-  type OperationTimings,
   type ReplicatedRequest,
   type StepTiming,
 } from './tracing-frames.js';
@@ -117,7 +90,6 @@ export {
   encodeAttempt,
   encodeWaiters,
   type WaiterAddress,
-  type WaiterList,
 } from './blocking-frames.js';
 export {
   beginTransactionReply,

@@ -3,35 +3,16 @@
 
 import 'reflect-metadata';
 
-export { AdminModule } from './modules/admin.module.js';
 export { ApiModule } from './modules/api.module.js';
-export { inProcessBuses, natsBuses, type Buses, type BusNeeds, type ConnectBuses } from './bus/buses.js';
+export { inProcessBuses, natsBuses, type Buses } from './bus/buses.js';
 export { CoordinatorModule } from './modules/coordinator.module.js';
 export { GatewayModule } from './modules/gateway.module.js';
-export { HealthController } from './modules/health.controller.js';
 export { InjectedFaults } from './faults/injected-faults.js';
-export { StartError } from './listeners/ports.js';
 export type { ReadyReport } from './lifecycle/ready-report.js';
 export { makeRest } from './modules/make-rest.js';
 export { natsOptions } from './bus/nats-settings.js';
 export { runService, type RunOptions, type ServiceProcess } from './run-service.js';
-export {
-  CONFIG,
-  CONTROL_BUS,
-  DATA_BUS,
-  LOGGER,
-  METRICS_REGISTRY,
-  SERVICE_CONTEXT,
-  type ServiceContext,
-} from './service-context.js';
-export { ServiceHealth } from './lifecycle/service-health.js';
-export {
-  ServiceLifecycle,
-  START_PHASES,
-  STOP_PHASES,
-  type StartPhase,
-  type StopPhase,
-} from './lifecycle/service-lifecycle.js';
+export { CONFIG, LOGGER, type ServiceContext } from './service-context.js';
 export { SOFTWARE_VERSION } from './software-version.js';
 export { startService, type RunningService, type ServiceDefinition } from './start-service.js';
 export { StorageModule } from './modules/storage.module.js';
