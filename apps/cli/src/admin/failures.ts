@@ -1,5 +1,4 @@
 /** The exit codes of the admin commands, and the failures that lead to them. */
-import { isTransientError } from '#libs/foundation/kernel';
 import { ConnectionError, ReplyError } from '#libs/tools/client';
 
 /** Exit code 2 is for invalid arguments, as in every subcommand. */
@@ -18,6 +17,7 @@ export class AdminError extends Error {
 }
 
 const DENIED = /^(NOAUTH|WRONGPASS|NOPERM|DENIED|ERR AUTH)\b/;
+const TRANSIENT = /^(CLUSTERDOWN|TIMEOUT|TRYAGAIN|LOADING|BUSY)\b/;
 
 /** Classifies an expected failure. Rethrows any other error, which is a bug. */
 export function failureOf(error: unknown): AdminError {
@@ -30,7 +30,7 @@ export function failureOf(error: unknown): AdminError {
 
 /** Whether the same request may succeed later. */
 export function isTransient(error: unknown): boolean {
-  return error instanceof ConnectionError || (error instanceof ReplyError && isTransientError(error.reply));
+  return error instanceof ConnectionError || (error instanceof ReplyError && TRANSIENT.test(error.reply));
 }
 
 /** Resolves to undefined if the server's error reply matches `expected`. */
