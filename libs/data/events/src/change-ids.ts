@@ -57,8 +57,10 @@ export class SeenShare {
     return this.numerator === this.denominator;
   }
 
+  /** A change with a blank id is never complete. */
   addRecord(divisor: number): void {
-    const parts = BigInt(Math.max(divisor, 1));
+    if (divisor === 0) return void (this.numerator += 2n * this.denominator);
+    const parts = BigInt(divisor);
     const factor = parts / greatestCommonDivisor(this.denominator, parts);
     this.denominator *= factor;
     this.numerator = this.numerator * factor + this.denominator / parts;

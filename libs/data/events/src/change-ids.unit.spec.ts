@@ -8,6 +8,10 @@ function shareOf(divisors) {
 }
 
 describe('the seen share of a change', () => {
+  it('is never complete with a blank id', () => {
+    expect([[0], [0, 1], [2, 0, 2]].map((each) => shareOf(each).isComplete)).toEqual([false, false, false]);
+  });
+
   it('is complete with all records, and with no fewer or more', () => {
     const recordCounts = fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1, maxLength: 30 });
     fc.assert(
