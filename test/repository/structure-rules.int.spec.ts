@@ -112,7 +112,7 @@ beforeEach(() => {
   for (const file of ['wiring', 'replication/inner', 'conflicts/inner', 'history/index', 'history/upkeep/inner']) {
     write(`${STORAGE_HOST}/${file}.ts`, EMPTY);
   }
-  write('libs/tools/keys/src/index.ts', importing('#libs/tools/client'));
+  write('libs/tools/keys/src/index.ts', "export * from '#libs/tools/client';\n");
   for (const file of ['apps/gateway/src/main', 'libs/tools/backup/src/archive/inner', 'chaos/main', 'bench/main'])
     write(`${file}.ts`, EMPTY);
   write('test/helper.ts', EMPTY);

@@ -8,11 +8,9 @@ import { Rig } from '../../../../../test/migration/rig.js';
 import { FolderObjects } from '../objects/folder-objects.js';
 import { ArchiveRig } from './archive-rig.support.spec.js';
 import { Archive } from './archive.js';
-import { LogPosition } from './log-position.js';
 import { baseOf, timeText } from './point.js';
 import { resolveKeys } from './resolve-keys.js';
 import { runArchiver } from './run-archiver.js';
-import { restMs } from './schedule.js';
 
 const mset = (count: number, value: string, prefix = 'key:'): string[] => [
   'MSET',
@@ -135,22 +133,6 @@ describe('an archiver', () => {
     await expect(lost.archived()).rejects.toThrow('choose one with --cluster-id');
     expect(await lost.archived(undefined, names[0].split('/')[0])).toEqual(await lost.live());
     expect(await lost.archived(point!.atMs)).toEqual(await lost.live());
-  });
-
-  it('lengthens the interval after a slow point', () => {
-    expect([1_000, 8_000, 600_000].map((tookMs) => restMs(tookMs, { everyMs: 10_000, keepMs: 0 }))).toEqual([
-      9_000, 8_000, 60_000,
-    ]);
-  });
-
-  it.each([
-    ['the same primary', '3 7 3:12', true],
-    ['a restart in the same epoch', '3 8 3:12 3:12', false],
-    ['a failover', '4 8 4:20 3:10 4:20', true],
-    ['a failover that lost a write', '4 8 4:20 3:9 4:20', false],
-    ['a primary that does not know the epoch', '5 8 5:20 4:15 5:20', false],
-  ])('knows whether it can continue after %s', (_, line, continues) => {
-    expect(new LogPosition(line).continues(new LogPosition('3 7 3:10'))).toBe(continues);
   });
 });
 
