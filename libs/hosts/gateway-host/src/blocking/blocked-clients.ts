@@ -193,7 +193,8 @@ export class BlockedClients implements BlockedCommandHost {
     this.parts.turn.open();
   }
 
-  send(blocked: BlockedCommand, { target, mode, number }: OpenAttempt): boolean {
+  send(blocked: BlockedCommand, open: OpenAttempt): boolean {
+    const { target, mode, number } = open;
     const { ports, router, member } = this.parts;
     const { clock } = ports;
     const { waiter, slot, sinceMs, fields, isAnswered } = this.entries.get(blocked)!;
@@ -204,7 +205,7 @@ export class BlockedClients implements BlockedCommandHost {
       isAttempt: true,
       countsAsCall: (mode === 'first' || (mode === 'probe' && !target.isTried)) && target === blocked.asked.targets[0],
       onReply: (_position, buffer, offset, length) =>
-        blocked.onReply(buffer.subarray(offset, offset + length), clock.monotonicMs()),
+        blocked.onReply(open, buffer.subarray(offset, offset + length), clock.monotonicMs()),
     };
     const session = isAnswered ? undefined : blocked.asked.session;
     const outgoing = { bytes: target.bytes, attempt, fields, session, sink, nowMs: clock.monotonicMs() };
@@ -279,8 +280,9 @@ export class BlockedClients implements BlockedCommandHost {
     const { targets } = blocked.asked;
     this.byWaiter.delete(waiter);
     const { routing } = this.parts.router;
-    for (const { index, partitions, isChecked } of targets) {
-      const nodeId = isChecked ? routing?.nodes[routing.servingOf[partitions[0]]]?.nodeId : undefined;
+    for (const { index, partitions, isChecked, probe } of targets) {
+      const nodeId =
+        isChecked || probe !== 'none' ? routing?.nodes[routing.servingOf[partitions[0]]]?.nodeId : undefined;
       if (nodeId !== undefined) this.cancel(nodeId, { waiter, target: index });
     }
   }

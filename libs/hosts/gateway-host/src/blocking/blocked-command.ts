@@ -1,6 +1,6 @@
 /**
- * The state machine of one blocking command at its gateway. It has at most one attempt in flight, so it never takes elements
- * from two keys. An attempt whose outcome is unknown is repeated under the same number before any other is made.
+ * The state machine of one blocking command at its gateway. It has at most one attempt in flight that can take elements, so it never
+ * takes them from two keys. Probes take nothing, and overlap. An attempt whose outcome is unknown is repeated under the same number before any other is made.
  * A command whose keys are in several partitions takes its elements in a transaction instead; see `SpanningCommand`.
  */
 import { type ClientWait, isNilReply, type Request, type StorageCommand, wordsOf } from '#libs/commands';
@@ -25,6 +25,8 @@ export class Target {
   isHinted = false;
   /** True once a probe has found nothing to take, and has therefore resolved the arguments. */
   isPinned = false;
+  /** The probe that checks it together with the other targets, before its first attempt has ended. */
+  probe: 'none' | 'sent' | 'answered' = 'none';
   /** When the next attempt is due. 0 means at once. */
   dueAtMs = 0;
 
@@ -85,6 +87,7 @@ export class BlockedCommand implements ClientWait {
   private failure: Uint8Array | undefined;
   private untried: number;
   private isAnswered = false;
+  private isReleased = false;
 
   constructor(
     public asked: BlockedRequest,
@@ -162,17 +165,24 @@ export class BlockedCommand implements ClientWait {
       return;
     }
     const target = this.nextTarget();
+    if (target.probe === 'sent') return;
+    if (this.probesFrom(target)) return this.sendProbes(target);
     this.wakeAtMs = Math.min(target.dueAtMs, asked.deadlineMs);
     if (target.dueAtMs > nowMs) return;
     this.send({ target, mode: this.modeFor(target), number: this.host.nextNumber() });
   }
 
   /** The reply is valid during the call only. */
-  onReply(reply: Uint8Array, nowMs: number): void {
-    const attempt = this.inFlight!;
-    this.inFlight = undefined;
+  onReply(attempt: OpenAttempt, reply: Uint8Array, nowMs: number): void {
+    const { target } = attempt;
+    if (attempt === this.inFlight) this.inFlight = undefined;
+    else {
+      if (this.isReleased || this.asked.targets[target.index] !== target) return;
+      target.probe = 'answered';
+      if (this.asked.spanning === undefined) return this.onProbed(target, reply, nowMs);
+    }
     if (reply[0] === MINUS) this.onError(attempt, reply, nowMs);
-    else if (attempt.mode === 'undo') this.host.release(this);
+    else if (attempt.mode === 'undo') this.release();
     else if (reply[0] === PLUS) this.onRegistered(attempt.target, reply, nowMs);
     else this.onResult(attempt.target, reply, nowMs);
   }
@@ -216,8 +226,34 @@ export class BlockedCommand implements ClientWait {
   /** The first pass follows the client's order. Later, the target that is due first is next, and ties keep that order. */
   private nextTarget(): Target {
     const { targets } = this.asked;
-    if (!this.isWaiting) return targets[targets.length - this.untried];
+    if (!this.isWaiting) return targets.find(({ isTried }) => !isTried) as Target;
     return targets.reduce((first, each) => (each.dueAtMs < first.dueAtMs ? each : first));
+  }
+
+  /** A pop tries its first key alone, so that a busy queue costs one round trip. */
+  private probesFrom({ index, probe }: Target): boolean {
+    return probe === 'none' && this.untried > 1 && (index > 0 || this.asked.spanning !== undefined);
+  }
+
+  private sendProbes(first: Target): void {
+    for (const target of this.asked.targets.slice(first.index)) {
+      if (this.isReleased || target.probe !== 'none') return;
+      Object.assign(target, { probe: 'sent', dueAtMs: Infinity });
+      if (this.host.send(this, { target, mode: 'probe', number: this.host.nextNumber() })) continue;
+      Object.assign(target, { probe: 'none', dueAtMs: 0 });
+      this.wakeAtMs = 0;
+      return;
+    }
+  }
+
+  /** Only a key that is known to be empty needs no attempt of its own. */
+  private onProbed(target: Target, reply: Uint8Array, nowMs: number): void {
+    const line = latin1Text(reply, 1, reply.length - 3);
+    target.isChecked = line === BLOCKED_REPLY;
+    if (target.isChecked) return this.endAttempt(target, nowMs + BOUNDS.waiterRenewalMs);
+    if (reply[0] === PLUS || ['final', 'refused'].includes(errorKind(line))) return this.makeDue(target);
+    this.failure = reply.slice();
+    this.endAttempt(target, nowMs + BOUNDS.attemptDelayMs);
   }
 
   private send(attempt: OpenAttempt): void {
@@ -237,7 +273,7 @@ export class BlockedCommand implements ClientWait {
     const { attempt, sinceMs, retryAtMs } = unresolved;
     const hasExpired = nowMs >= sinceMs + this.host.recoveryMs;
     if (hasExpired || nowMs >= sinceMs + BOUNDS.maxUnknownPopWaitMs) this.answer(errorReply(errorText('TIMEOUT')));
-    if (hasExpired) return this.host.release(this, 'its partition was unavailable for too long');
+    if (hasExpired) return this.release('its partition was unavailable for too long');
     this.wakeAtMs = retryAtMs;
     if (nowMs < retryAtMs) return;
     const isOver = this.isAnswered || this.ending !== undefined || nowMs >= this.asked.deadlineMs;
@@ -312,6 +348,11 @@ export class BlockedCommand implements ClientWait {
 
   private finish(reply: Uint8Array, loss?: string): void {
     this.answer(reply);
+    this.release(loss);
+  }
+
+  private release(loss?: string): void {
+    this.isReleased = true;
     this.host.release(this, loss);
   }
 
