@@ -150,6 +150,14 @@ export const FEATURES = {
   ignoredReplicas: 7,
   /** The events of stores and users name the client that asked for them: version 5 of the coordinators' batches. */
   eventRequesters: 7,
+  /** A command that stores its result in another partition sends only that result: items with the field `result`. */
+  computedResults: 8,
+  /** Pipelined transactions share one two-phase commit: items with the field `change`. */
+  sharedCommits: 8,
+  /** A SCAN operation may name several partitions, which need not be consecutive. */
+  scanStretches: 8,
+  /** APPEND and SETRANGE record only the bytes that they write, and conflict resolution asks for the rest of the string. */
+  stringRanges: 8,
 } as const;
 export type Feature = keyof typeof FEATURES;
 

@@ -1,19 +1,28 @@
 /**
- * Runs one SCAN across storage nodes. A node scans only its own run of consecutive partitions, so the gateway follows
- * the cursor to the next node until it has COUNT keys. A small keyspace is therefore listed in one call.
+ * Runs one SCAN across storage nodes. The gateway follows the cursor from node to node until it has COUNT keys. Once a
+ * whole partition has had fewer, it asks all nodes together. A small keyspace is therefore listed in one call of two rounds.
  */
-import { scanTagOf } from '#libs/commands';
+import { parseScanCursor, scanTagOf } from '#libs/commands';
+import { isUsed } from '#libs/control/cluster';
 import { CURSOR_PREFIX_SPAN, latin1Bytes } from '#libs/foundation/kernel';
 import { encodeCommand, type RequestScanner } from '#libs/protocol/resp';
 import { errorWord } from '../context/error-word.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import { type Page, readPage, ScanPages } from '../routing/scan-pages.js';
+import { ScanStretch } from '../routing/scan-stretch.js';
 import { CommandSteps } from '../sessions/command-steps.js';
 import type { PartitionSet } from '../sessions/partition-set.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 
 /** The limit on further operations for one SCAN. */
 const MAX_HOPS = 512;
+/** While it has found nothing, each round examines this many times as many entries, up to the second number. */
+const GROWTH = 4;
+const MAX_GROWN_COUNT = 4_096;
+/** An empty page is returned once the nodes have examined this many times COUNT entries. */
+const MAX_EXAMINED_FACTOR = 256;
+/** A node's part of a stretch is this much larger than its share, because the node that stops first ends the round. */
+const STRETCH_MARGIN = 1.5;
 /** No further operation starts after this share of the request timeout. */
 const MAX_TIMEOUT_SHARE = 1 / 2;
 /** A cluster port cannot begin again, because keys may have moved to a node that its client has already scanned. */
@@ -26,6 +35,11 @@ export class ScanWalk implements ReplySink {
   /** False for a command whose cursor only selects a partition. Its reply may look like a page. */
   hasPages = true;
   private hops = 0;
+  /** Where the current round has begun, and the entries that it may examine, as a multiple of COUNT. */
+  private from: number;
+  private factor = 1;
+  private examinedFactor = 0;
+  private stretch: ScanStretch | undefined;
   private readonly pages: ScanPages;
   private readonly fields: OperationRouter['fields'];
   private readonly words: Uint8Array[];
@@ -46,6 +60,7 @@ export class ScanWalk implements ReplySink {
       this.words.push(scanner.buffer.slice(scanner.offsets[i], scanner.offsets[i] + scanner.lengths[i]));
     }
     this.pages = new ScanPages(this.words, router.routes.partitionCount);
+    this.from = parseScanCursor(this.words[1], router.routes.partitionCount)?.position ?? 0;
   }
 
   /** Starts the walk at a cursor whose own partition is not to be scanned. */
@@ -55,8 +70,9 @@ export class ScanWalk implements ReplySink {
     if (tag > 0 && cursor > 0 && givenTag !== tag) return this.reply(OLD_CURSOR, 0, OLD_CURSOR.length);
     this.pages.cursor = this.skipOthers(cursor);
     if (this.pages.cursor > 0) this.pages.tag = givenTag || tag;
-    if (this.pages.cursor === 0) this.finish();
-    else this.askNext();
+    this.from = this.pages.cursor;
+    if (this.from === 0) this.finish();
+    else this.send(0, [Math.floor(this.from / CURSOR_PREFIX_SPAN)], this.from);
   }
 
   /** Returns the first cursor from this one on whose partition is to be scanned, or 0 if there is none. */
@@ -68,10 +84,11 @@ export class ScanWalk implements ReplySink {
     return 0;
   }
 
-  onReply(_position: number, buffer: Uint8Array, offset: number, length: number): void {
+  onReply(part: number, buffer: Uint8Array, offset: number, length: number): void {
     const read = this.hasPages
       ? readPage(buffer, offset, offset + length, this.router.routes.partitionCount)
       : undefined;
+    if (this.stretch !== undefined) return this.onStretchPage(this.stretch.add(part, read));
     if (this.among !== undefined && read?.cursor === 0 && read.tag > 0)
       return this.reply(OLD_CURSOR, 0, OLD_CURSOR.length);
     const isSkipping = read !== undefined && read.cursor > 0 && this.among !== undefined;
@@ -80,7 +97,16 @@ export class ScanWalk implements ReplySink {
     if (!continues && !isSkipping && this.pages.isEmpty) return this.reply(buffer, offset, length);
     // After an error the client gets the keys so far, and its next call repeats the step that failed.
     if (page !== undefined) this.pages.add(page);
-    if (continues) this.askNext();
+    if (continues) this.askAfterPage();
+    else this.finish();
+  }
+
+  private onStretchPage(page: Page | undefined): void {
+    if (page === undefined) return;
+    const continues = this.continuesAfter(page);
+    this.stretch = undefined;
+    this.pages.add(page);
+    if (continues) this.askAfterPage();
     else this.finish();
   }
 
@@ -90,17 +116,65 @@ export class ScanWalk implements ReplySink {
   }
 
   private continuesAfter(page: Page): boolean {
-    if (this.hops >= MAX_HOPS) return false;
+    if (this.hops >= MAX_HOPS || this.examinedFactor >= MAX_EXAMINED_FACTOR) return false;
     const { clock, options } = this.router;
     if (clock.monotonicMs() - this.steps.startedMs >= options.requestTimeoutMs * MAX_TIMEOUT_SHARE) return false;
     return this.pages.wantsMoreAfter(page);
   }
 
-  private askNext(): void {
+  private askAfterPage(): void {
+    const { cursor, wantedKeys, isEmpty } = this.pages;
+    const isInside = cursor % CURSOR_PREFIX_SPAN !== 0;
+    if (isInside) {
+      this.examinedFactor += this.factor;
+      this.factor = Math.max(1, Math.min(GROWTH * this.factor, MAX_GROWN_COUNT / wantedKeys));
+    } else if (!isEmpty) this.factor = 1;
+    // A stretch that has failed at its first partition is repeated as one operation, which can wait for a failover.
+    this.askNext(!isInside && cursor > this.from && this.from % CURSOR_PREFIX_SPAN === 0);
+  }
+
+  private askNext(isSparse: boolean): void {
+    const { pages } = this;
+    const count = this.factor * (1 - pages.filled) * pages.wantedKeys;
+    const firstPartition = Math.floor(pages.cursor / CURSOR_PREFIX_SPAN);
+    this.from = pages.cursor;
+    this.stretch = isSparse ? this.stretchFrom(firstPartition) : undefined;
+    if (this.stretch === undefined) return this.send(0, [firstPartition], pages.cursor, count);
+    const { parts } = this.stretch;
+    const total = parts.reduce((sum, { length }) => sum + length, 0);
+    for (const [part, partitions] of parts.entries())
+      this.send(
+        part,
+        partitions,
+        partitions[0] * CURSOR_PREFIX_SPAN,
+        (STRETCH_MARGIN * count * partitions.length) / total,
+      );
+  }
+
+  /** Returns undefined if the round must be a single operation. */
+  private stretchFrom(firstPartition: number): ScanStretch | undefined {
+    const { router, among } = this;
+    const { routing } = router;
+    const { storeId } = this.fields;
+    if (routing === undefined || !isUsed('scanStretches', routing.table.featureLevel)) return undefined;
+    const tag = scanTagOf(routing.switchesOf(storeId));
+    const actionFor = (partition: number): 'scan' | 'skip' | 'wait' => {
+      if (among?.has(partition) === false) return 'skip';
+      return router.routes.isHeld(partition) || router.linkFor(partition) === undefined ? 'wait' : 'scan';
+    };
+    const stretch = new ScanStretch({ routing, storeId, tag, firstPartition, actionFor });
+    const { length } = stretch.parts;
+    return tag === this.pages.tag && length > 0 && router.hasCapacity(length) ? stretch : undefined;
+  }
+
+  /** Without `count`, the client's own options apply. */
+  private send(part: number, partitions: readonly number[], position: number, count = Infinity): void {
+    const { router, words, pages } = this;
+    const option = Number.isSafeInteger(Math.ceil(count)) ? ['COUNT', String(Math.ceil(count))] : [];
+    const command = encodeCommand([words[0], pages.cursorText(position), ...words.slice(2), ...option]);
     this.hops++;
-    const command = encodeCommand([this.words[0], latin1Bytes(this.pages.cursorText()), ...this.words.slice(2)]);
-    Object.assign(this.router.fields, this.fields, { buffer: command, offset: 0, length: command.length });
-    this.router.send(this, 0, Math.floor(this.pages.cursor / CURSOR_PREFIX_SPAN), this.router.clock.monotonicMs());
+    Object.assign(router.fields, this.fields, { buffer: command, offset: 0, length: command.length });
+    router.sendMulti(this, part, partitions, router.clock.monotonicMs());
   }
 
   private finish(): void {

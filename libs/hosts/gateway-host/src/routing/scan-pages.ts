@@ -37,14 +37,26 @@ export class ScanPages {
     return this.count === 0;
   }
 
+  /** The COUNT of the request. */
+  get wantedKeys(): number {
+    return optionsOf(this.words).count;
+  }
+
+  /** The share of those keys that the pages have. */
+  get filled(): number {
+    const { count, elementsPerKey } = optionsOf(this.words);
+    return this.count / elementsPerKey / count;
+  }
+
   /** Whether the reply needs another page after this one, which has not been added yet. */
   wantsMoreAfter({ cursor, count, keys }: Page): boolean {
     if (cursor <= 0) return false;
     if (this.count + count === 0) return true;
     // A cursor inside a partition means that the node has examined COUNT entries.
     if (cursor % CURSOR_PREFIX_SPAN !== 0) return false;
+    const { count: wanted, elementsPerKey } = optionsOf(this.words);
     const bytes = (this.keys?.length ?? 0) + keys.length;
-    return this.count + count < wantedElements(this.words) && bytes < MAX_COLLECTED_BYTES;
+    return this.count + count < wanted * elementsPerKey && bytes < MAX_COLLECTED_BYTES;
   }
 
   add({ cursor, tag, count, keys }: Page): void {
@@ -88,8 +100,8 @@ export function readPage(buffer: Uint8Array, offset: number, end: number, partit
   };
 }
 
-/** Returns the value of the last COUNT option, doubled by WITHTYPE. A storage node has already validated the options. */
-function wantedElements(words: readonly Uint8Array[]): number {
+/** The last COUNT applies. A storage node has already validated the options. */
+function optionsOf(words: readonly Uint8Array[]): { count: number; elementsPerKey: number } {
   const is = (i: number, option: string): boolean => equalsIgnoreCase(words[i], 0, words[i].length, option);
   let count = DEFAULT_SCAN_COUNT;
   let elementsPerKey = 1;
@@ -97,5 +109,5 @@ function wantedElements(words: readonly Uint8Array[]): number {
     if (is(i, 'withtype')) elementsPerKey = 2;
     else if (is(i, 'count')) count = parseInteger(words[i + 1], 0, words[i + 1].length) ?? Infinity;
   }
-  return count * elementsPerKey;
+  return { count, elementsPerKey };
 }

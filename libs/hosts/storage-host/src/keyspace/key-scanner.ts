@@ -33,32 +33,49 @@ export class KeyScanner {
     return this.firstVisible();
   }
 
-  /** Continues into the following partitions for as long as this node serves them. Returns the next cursor. */
+  /** Returns the next cursor. */
   scan(cursor: number, count: number, visit: (view: EntryView) => void): number {
     const { store, database, ownership, entry } = this.scope;
     let partition = Math.floor(cursor / CURSOR_PREFIX_SPAN);
     let prefix = cursor % CURSOR_PREFIX_SPAN;
     let seen = 0;
-    // A draft's changes to other partitions are not visible here.
-    const isDraft = store.journal !== undefined && this.scope.partitionCount === 1;
     const visitLive = (ref: EntryRef): void => {
       seen++;
       if (this.isVisible(partition, ref)) visit(entry);
     };
-    while (partition < ownership.partitionCount) {
+    for (const following of this.partitionsAfter(partition)) {
       const next = store.scan(partition, database, prefix, count - seen, visitLive);
       if (next >= 0) return partition * CURSOR_PREFIX_SPAN + next;
-      partition++;
+      partition = following;
       prefix = 0;
-      if (seen >= count || isDraft || !ownership.decides(partition, store.factor)) break;
+      if (seen >= count) break;
     }
     return partition >= ownership.partitionCount ? 0 : partition * CURSOR_PREFIX_SPAN;
   }
 
+  /**
+   * A scan continues in the operation's later partitions, which are in ascending order. If it has only one, the scan continues
+   * for as long as this node serves the next. The last result is not scanned.
+   */
+  private *partitionsAfter(first: number): Iterable<number> {
+    const { store, ownership, partitions, partitionCount } = this.scope;
+    if (partitionCount > 1) {
+      for (let i = 0; i < partitionCount; i++) if (partitions[i] > first) yield partitions[i];
+      return yield ownership.partitionCount;
+    }
+    // A draft's changes to other partitions are not visible here.
+    const isDraft = store.journal !== undefined;
+    for (let next = first + 1; next <= ownership.partitionCount; next++) {
+      yield next;
+      if (isDraft || next === ownership.partitionCount || !ownership.decides(next, store.factor)) return;
+    }
+  }
+
   forEach(visit: (view: EntryView) => void, slot?: number): void {
-    const { store, partitions, partitionCount, entry } = this.scope;
+    const { store, partitions, partitionCount, database, entry } = this.scope;
     for (let i = 0; i < partitionCount; i++) {
       const partition = partitions[i];
+      if (store.count(partition, database) === 0) continue;
       if (slot !== undefined && partition !== store.partitionOfSlot(slot)) continue;
       store.forEach(partition, (ref) => {
         if (!this.isVisible(partition, ref)) return;
@@ -87,10 +104,11 @@ export class KeyScanner {
   }
 
   private firstVisible(): EntryRef {
-    const { store, partitions, partitionCount } = this.scope;
+    const { store, partitions, partitionCount, database } = this.scope;
     let found: EntryRef = ABSENT;
     for (let i = 0; i < partitionCount && found === ABSENT; i++) {
       const partition = partitions[i];
+      if (store.count(partition, database) === 0) continue;
       store.forEach(partition, (ref) => {
         if (found === ABSENT && this.isVisible(partition, ref)) found = ref;
       });

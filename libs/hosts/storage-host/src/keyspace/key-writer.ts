@@ -100,7 +100,9 @@ export class KeyWriter {
     const database = extent === 'store' ? ALL_DATABASES : this.scope.database;
     for (let i = 0; i < partitionCount; i++) {
       const partition = partitions[i];
-      if (store.count(partition) === 0 && store.transactions.locks.size === 0) continue;
+      const count = extent === 'store' ? store.count(partition) : store.count(partition, database);
+      // A prepared transaction may have keys that the shard does not show yet.
+      if (count === 0 && store.transactions.locks.size === 0) continue;
       this.admission.hasChanged = true;
       store.noteFlush(partition, this.scope.nowMs);
       if (store.journal?.isRecording === true) this.removeAll(partition, database);

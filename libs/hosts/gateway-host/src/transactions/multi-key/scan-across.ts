@@ -4,8 +4,8 @@ import { CURSOR_PREFIX_SPAN } from '#libs/foundation/kernel';
 import { encodeCommand, parseInteger } from '#libs/protocol/resp';
 import { readPage, ScanPages } from '../../routing/scan-pages.js';
 
-/** Each round asks twice as many partitions as the last, up to this number, so that empty ones cost few round trips. */
-const MAX_PARALLEL_PAGES = 64;
+/** A round asks the partitions that should have the missing keys, but at most this many times as many as before. */
+const MAX_GROWTH = 16;
 
 /** Without `hasPages`, the command runs only on the partition of its cursor. */
 export function* scanAcross({ words, context }: SpanningRequest, partitionCount: number, hasPages: boolean): Steps {
@@ -31,7 +31,8 @@ export function* scanAcross({ words, context }: SpanningRequest, partitionCount:
       if (!continues || page.cursor !== (steps[nth].partition + 1) * CURSOR_PREFIX_SPAN) return pages.reply();
     }
     const next = pages.cursor / CURSOR_PREFIX_SPAN;
-    const length = Math.min(2 * steps.length, MAX_PARALLEL_PAGES, partitionCount - next);
+    const growth = Math.min(1 / pages.filled - 1, MAX_GROWTH);
+    const length = Math.min(Math.ceil(growth * Math.max(1, next - first)), partitionCount - next);
     if (length <= 0) return pages.reply();
     steps = Array.from({ length }, (_, nth) => stepAt(next + nth, pages.cursorText((next + nth) * CURSOR_PREFIX_SPAN)));
   }
