@@ -1,12 +1,12 @@
-import { copyBytes } from '#libs/foundation/kernel';
 import { KEY, VALUE } from '../table/argument-docs.js';
 import { ONE_KEY } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { fail } from '../context/replies.js';
-import { ABSENT, KEEP_TTL, NO_EXPIRY, STRING_TYPE } from '../context/storage-context.js';
+import { ABSENT, NO_EXPIRY, STRING_TYPE } from '../context/storage-context.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { storeValue } from './store-value.js';
+import { writeLastArgument } from './write-range.js';
 
 /** APPEND key value: the new length. The expiry is kept. */
 export const append = defineStorageCommand({
@@ -21,7 +21,7 @@ export const append = defineStorageCommand({
   group: 'string',
   since: '2.0.0',
   summary: 'Appends to the string value of a key; creates the key if it does not exist.',
-  complexity: 'O(N) where N is the length of the new value.',
+  complexity: 'O(N) where N is the length of the appended value.',
   arguments: [KEY, VALUE],
   execute,
 });
@@ -39,9 +39,6 @@ function execute(context: StorageContext): Outcome {
   const { valueLength } = view;
   const length = valueLength + addedLength;
   if (length > context.limits.maxValueBytes) return fail(context, 'STRING_TOO_LONG');
-  const joined = context.scratch(length);
-  copyBytes(view.buffer, view.valueOffset, joined, 0, valueLength);
-  copyBytes(request.buffer, request.offsets[2], joined, valueLength, addedLength);
-  if (keyspace.setString(1, joined, 0, length, KEEP_TTL)) reply.integer(length);
+  if (writeLastArgument(context, ref, valueLength)) reply.integer(length);
   return 'done';
 }

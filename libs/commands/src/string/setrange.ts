@@ -1,12 +1,12 @@
-import { copyBytes } from '#libs/foundation/kernel';
 import { KEY, VALUE } from '../table/argument-docs.js';
 import { ONE_KEY } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { fail, failWith } from '../context/replies.js';
-import { ABSENT, KEEP_TTL, NO_EXPIRY, STRING_TYPE } from '../context/storage-context.js';
+import { ABSENT, STRING_TYPE } from '../context/storage-context.js';
 import type { StorageContext } from '../context/storage-context.js';
+import { writeLastArgument } from './write-range.js';
 
 /**
  * SETRANGE key offset value: overwrites from the offset on, padding with zero bytes up to it. Returns the new length.
@@ -23,7 +23,7 @@ export const setrange = defineStorageCommand({
   group: 'string',
   since: '2.2.0',
   summary: 'Overwrites a part of the string value of a key; creates the key if it does not exist.',
-  complexity: 'O(N) where N is the length of the new value.',
+  complexity: 'O(N) where N is the number of bytes that are written.',
   arguments: [KEY, { name: 'offset', type: 'integer' }, VALUE],
   execute,
 });
@@ -44,11 +44,6 @@ function execute(context: StorageContext): Outcome {
   }
   const length = Math.max(oldLength, offset + addedLength);
   if (length > context.limits.maxValueBytes) return fail(context, 'STRING_TOO_LONG');
-  const changed = context.scratch(length);
-  if (view !== undefined) copyBytes(view.buffer, view.valueOffset, changed, 0, oldLength);
-  if (offset > oldLength) changed.fill(0, oldLength, offset);
-  copyBytes(request.buffer, request.offsets[3], changed, offset, addedLength);
-  const expiry = view === undefined ? NO_EXPIRY : KEEP_TTL;
-  if (keyspace.setString(1, changed, 0, length, expiry)) reply.integer(length);
+  if (writeLastArgument(context, ref, offset)) reply.integer(length);
   return 'done';
 }

@@ -1,10 +1,15 @@
-import { BOUNDS } from '#libs/foundation/kernel';
+import { isUsed } from '#libs/control/cluster';
+import { BOUNDS, copyBytes } from '#libs/foundation/kernel';
+import { argumentBytes } from '../arguments/request.js';
 import { fail, failWith } from '../context/replies.js';
-import { ABSENT, type EntryRef, NO_EXPIRY, type StorageContext } from '../context/storage-context.js';
-import type { StringValue } from './string-value.js';
+import { ABSENT, type EntryRef, KEEP_TTL, NO_EXPIRY, type StorageContext } from '../context/storage-context.js';
+import { type StringValue, stringValue } from './string-value.js';
 
 /** One command extends a string by at most this much, because allocating more blocks the node for too long. */
 const MAX_GROWTH_BYTES = BOUNDS.maxValueBytes;
+
+/** A string of at most this length is stored and logged whole. */
+const MAX_WHOLE_BYTES = 4 * 1024;
 
 /** Whether a bitmap command may extend `value` to `length` bytes. If not, writes the error reply. */
 export function admitsLength(context: StorageContext, value: StringValue, length: number): boolean {
@@ -16,9 +21,34 @@ export function admitsLength(context: StorageContext, value: StringValue, length
 
 /** Like `Keyspace.setRange` for the key in argument 1, but also creates a missing key. */
 export function writeRange(context: StorageContext, ref: EntryRef, start: number, bytes: Uint8Array): boolean {
-  if (ref !== ABSENT) return context.keyspace.setRange(1, ref, start, bytes);
-  const length = start + bytes.length;
-  const value = context.scratch(length).fill(0, 0, start);
-  value.set(bytes, start);
-  return context.keyspace.setString(1, value, 0, length, NO_EXPIRY);
+  const value = stringValue(context, ref) as StringValue;
+  if (value.valueLength > MAX_WHOLE_BYTES) return context.keyspace.setRange(1, ref, start, bytes);
+  const whole = padded(context, value, start, bytes.length);
+  whole.set(bytes, start);
+  return storeWhole(context, ref, whole, Math.max(value.valueLength, start + bytes.length));
+}
+
+/** Like {@link writeRange}, for the bytes of the request's last argument. */
+export function writeLastArgument(context: StorageContext, ref: EntryRef, start: number): boolean {
+  const { request } = context;
+  const index = request.count - 1;
+  const value = stringValue(context, ref) as StringValue;
+  if (value.valueLength > MAX_WHOLE_BYTES && isUsed('stringRanges', context.featureLevel))
+    return context.keyspace.setRange(1, ref, start, argumentBytes(request, index));
+  const length = request.lengths[index];
+  const whole = padded(context, value, start, length);
+  copyBytes(request.buffer, request.offsets[index], whole, start, length);
+  return storeWhole(context, ref, whole, Math.max(value.valueLength, start + length));
+}
+
+/** Copies the string to a buffer with space for a range, and fills any gap before that with zeros. */
+function padded(context: StorageContext, value: StringValue, start: number, length: number): Uint8Array {
+  const { buffer, valueOffset, valueLength } = value;
+  const whole = context.scratch(Math.max(valueLength, start + length));
+  copyBytes(buffer, valueOffset, whole, 0, valueLength);
+  return start > valueLength ? whole.fill(0, valueLength, start) : whole;
+}
+
+function storeWhole({ keyspace }: StorageContext, ref: EntryRef, whole: Uint8Array, length: number): boolean {
+  return keyspace.setString(1, whole, 0, length, ref === ABSENT ? NO_EXPIRY : KEEP_TTL);
 }

@@ -351,9 +351,10 @@ export class StoreEngine {
     start: number,
     range: Uint8Array,
     nowMs: number,
+    keptLength = Infinity,
   ): boolean {
     this.activePolicy.observeTime(nowMs);
-    return this.entries.overwriteRange(this.finder.shardOf(partition, ref), ref, version, start, range);
+    return this.entries.overwriteRange(this.finder.shardOf(partition, ref), ref, version, start, range, keptLength);
   }
 
   /**

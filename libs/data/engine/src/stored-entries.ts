@@ -34,9 +34,11 @@ import {
   markExpiry,
   outsideUnits,
   readAddress,
+  SPARE_FLAG,
   STUB_BYTES,
   storedLength,
   VERSION_BYTES,
+  writeAddress,
   writeHole,
   writeStub,
   writeVersion,
@@ -163,28 +165,54 @@ export class StoredEntries {
   }
 
   /**
-   * Overwrites a part of a long string in place, and pads it with zeros up to `start`. Returns false, with nothing
-   * changed, if others may be reading the string's block or the result needs another one.
+   * Cuts a long string to `keptLength`, pads it with zeros up to `start`, and writes the range there. A string that outgrows
+   * its block gets one with spare capacity. Returns false, with nothing changed, if the whole entry must be stored instead.
    */
-  overwriteRange(shard: number, ref: number, version: number, start: number, range: Uint8Array): boolean {
-    const { log, locator } = this;
+  overwriteRange(
+    shard: number,
+    ref: number,
+    version: number,
+    start: number,
+    range: Uint8Array,
+    keptLength: number,
+  ): boolean {
+    const { arena, log, locator } = this;
     const address = this.finder.addressOf(shard, ref);
     log.locate(shard, address);
-    if (!isOutside(log.bytes[log.at]) || locator.isShared(log.bytes, log.at)) return false;
-    const { keyLength, valueOffset, valueLength, bodyLength } = locator.parse(log.bytes, log.at);
-    const { buffer, bodyOffset } = locator;
-    const growth = Math.max(0, start + range.length - valueLength);
-    if (outsideUnits(bodyLength + growth) !== outsideUnits(bodyLength)) return false;
+    const { bytes, at } = log;
+    if (!isOutside(bytes[at])) return false;
+    const { keyLength, valueLength, bodyLength } = locator.parse(bytes, at);
+    const kept = Math.min(valueLength, keptLength);
+    const growth = Math.max(kept, start + range.length) - valueLength;
     if (varintLength(valueLength + growth) !== varintLength(valueLength)) return false;
+    const units = outsideUnits(bytes[at], bodyLength);
+    const fits = outsideUnits(bytes[at], bodyLength + growth) === units && !locator.isShared(bytes, at);
+    const flags = fits || growth <= 0 ? bytes[at] : bytes[at] | SPARE_FLAG;
+    const newUnits = outsideUnits(flags, bodyLength + growth);
+    const block = fits ? readAddress(bytes, at) : arena.allocate(newUnits, units * UNIT_BYTES);
+    if (block === 0) return false;
 
-    this.activePolicy.resizing(shard, address, log.bytes, log.at, -1);
+    this.activePolicy.resizing(shard, address, bytes, at, -1);
+    const headLength = bodyLength - valueLength;
+    locator.open(bytes, at);
+    if (!fits) {
+      const body = locator.buffer.subarray(locator.bodyOffset, locator.bodyOffset + headLength + kept);
+      arena.bytes[block >>> arena.unitShift].set(body, (block & arena.unitMask) * UNIT_BYTES);
+      this.freeOutside(bytes, at, bodyLength);
+      this.outsideBytes += newUnits * UNIT_BYTES;
+      bytes[at] |= flags & SPARE_FLAG;
+      writeAddress(bytes, at, block);
+      locator.open(bytes, at);
+    }
+    const { buffer, bodyOffset } = locator;
+    const valueOffset = bodyOffset + headLength;
     writeVarint(buffer, bodyOffset + 1 + varintLength(keyLength), valueLength + growth);
-    buffer.fill(0, valueOffset + valueLength, valueOffset + start);
+    buffer.fill(0, valueOffset + kept, valueOffset + start);
     buffer.set(range, valueOffset + start);
     writeVersion(buffer, bodyOffset + bodyLength + growth, version);
     this.payloadBytes += growth;
     log.locate(shard, address);
-    this.activePolicy.resizing(shard, address, log.bytes, log.at, 1);
+    this.activePolicy.resizing(shard, address, bytes, at, 1);
     log.locate(shard, address);
     this.hit(shard, address);
     return true;
@@ -221,7 +249,7 @@ export class StoredEntries {
         this.activePolicy.removing(shard, (page << PAGE_SHIFT) | (at - start), bytes, at);
         this.countRemoved(shard, locator.parse(bytes, at));
         this.trees.release(locator.buffer, locator.header);
-        if (isOutside(bytes[at])) this.freeOutside(readAddress(bytes, at), locator.header.bodyLength);
+        if (isOutside(bytes[at])) this.freeOutside(bytes, at, locator.header.bodyLength);
       }
     }
     this.index.drop(shard);
@@ -297,7 +325,7 @@ export class StoredEntries {
     parseEntryBody(locator.buffer, locator.bodyOffset, locator.buffer.length - locator.bodyOffset, old);
     const wasOutside = isOutside(bytes[at]);
     const isFree = header.bodyLength < BOUNDS.largeBytes || this.mayWriteOver(bytes, at);
-    if (isFree && this.fitsInPlace(wasOutside, old.bodyLength, header.bodyLength)) {
+    if (isFree && this.fitsInPlace(bytes[at], old.bodyLength, header.bodyLength)) {
       this.countOut(shard, old);
       this.activePolicy.resizing(shard, address, bytes, at, -1);
       log.locate(shard, address);
@@ -309,7 +337,7 @@ export class StoredEntries {
       return address;
     }
     if (this.budget.isExceeded && header.bodyLength > old.bodyLength) return -1;
-    const creditBytes = wasOutside ? outsideUnits(old.bodyLength) * UNIT_BYTES : 0;
+    const creditBytes = wasOutside ? outsideUnits(bytes[at], old.bodyLength) * UNIT_BYTES : 0;
     const bits = bytes[at] & POLICY_BITS;
     const queue = this.pages.queueOf(shard, address >>> PAGE_SHIFT);
     const moved = this.append(shard, queue, version, body, bodyOffset, header.bodyLength, creditBytes, bits);
@@ -329,10 +357,11 @@ export class StoredEntries {
     return !this.mayKeepBody && !this.locator.isShared(bytes, at);
   }
 
-  private fitsInPlace(wasOutside: boolean, oldLength: number, newLength: number): boolean {
+  private fitsInPlace(flags: number, oldLength: number, newLength: number): boolean {
+    const wasOutside = isOutside(flags);
     const isOutsideNow = newLength + VERSION_BYTES > this.maxLoggedBytes;
     if (wasOutside !== isOutsideNow) return false;
-    return wasOutside ? outsideUnits(oldLength) === outsideUnits(newLength) : newLength <= oldLength;
+    return wasOutside ? outsideUnits(flags, oldLength) === outsideUnits(flags, newLength) : newLength <= oldLength;
   }
 
   /** Overwrites the body that the locator has open, and turns any remainder into a hole. */
@@ -377,7 +406,7 @@ export class StoredEntries {
       this.activePolicy.inserted(shard, address, log.bytes, log.at);
       return address;
     }
-    const units = outsideUnits(bodyLength);
+    const units = outsideUnits(0, bodyLength);
     const kept = this.keepBody(body, bodyOffset, units, creditBytes);
     const block = kept === 0 ? arena.allocate(units, creditBytes) : kept;
     if (block === 0) return -1;
@@ -431,7 +460,7 @@ export class StoredEntries {
     const front = this.log.frontOf(shard, page);
     const outside = isOutside(bytes[at]);
     const length = outside ? STUB_BYTES : bodyLength + VERSION_BYTES;
-    if (outside) this.freeOutside(readAddress(bytes, at), bodyLength);
+    if (outside) this.freeOutside(bytes, at, bodyLength);
     if (front === 0) makeHole(bytes, at);
     else writeHole(bytes, at - front, front + length);
     this.log.release(shard, page, front + length);
@@ -444,10 +473,10 @@ export class StoredEntries {
     if (!activePolicy.isUnknown(shard, address >>> PAGE_SHIFT)) activePolicy.hit(shard, address, log.bytes, log.at);
   }
 
-  private freeOutside(block: number, bodyLength: number): void {
-    const units = outsideUnits(bodyLength);
+  private freeOutside(bytes: Uint8Array, stub: number, bodyLength: number): void {
+    const units = outsideUnits(bytes[stub], bodyLength);
     this.outsideBytes -= units * UNIT_BYTES;
-    this.arena.free(block, units);
+    this.arena.free(readAddress(bytes, stub), units);
   }
 
   /** Frees anything that a rejected entry left in an empty shard. */

@@ -6,6 +6,10 @@ export const CONFLICT_BOUNDS = {
   maxAtOnce: 8,
   /** The largest suffix (the records of a group that only the replica has). A longer one is discarded entirely. */
   maxSuffixBytes: 4 * MIB,
+  /** The most bytes of long strings that are read from the replica, because its suffix changes only parts of them. */
+  maxStringBytes: 4 * MIB,
+  /** A request for such a string counts as at least this many bytes. */
+  minStringBytes: 4 * 1024,
   /** The size of one read from the replica or from this node's log. A page always has space for one record. */
   pageBytes: 256 * 1024,
   /** The most keys that are settled in one turn. */

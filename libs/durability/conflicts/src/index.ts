@@ -1,5 +1,6 @@
 /** Conflict resolution: reconciles the writes that only a former primary has with those of the current primary. */
 export { CONFLICT_BOUNDS, CONFLICT_TIMES } from './bounds.js';
+export { FinalStrings } from './final-strings.js';
 export { KeyChange, type KeyName } from './key-change.js';
 export { OurChanges, TheirChanges } from './key-changes.js';
 export { KeyMoves } from './key-moves.js';

@@ -1,7 +1,8 @@
 /** The combined effect of a range of log records on one key. */
-import type { ChangeOrigin, Moment } from '#libs/data/events';
+import type { ChangeOrigin, Moment, RangeChange } from '#libs/data/events';
 import type { TicketedWrite } from './repeated-writes.js';
 import { compareMoments, type SideOfKey } from './resolve.js';
+import { StringParts } from './string-parts.js';
 
 /** Identifies a key across stores and databases. */
 export interface KeyName {
@@ -20,6 +21,8 @@ export class KeyChange implements SideOfKey {
   state: EntryState = 'removed';
   /** The entry body of the last entrySet. */
   body: Uint8Array | undefined;
+  /** The ranges that were written after that. */
+  parts: StringParts | undefined;
   /** The expiry, if it was changed after the value. */
   expiresAtMs: number | undefined;
   increment: bigint | undefined = 0n;
@@ -51,10 +54,19 @@ export class KeyChange implements SideOfKey {
     this.touch(at);
     this.state = 'set';
     this.body = body;
-    this.expiresAtMs = undefined;
+    this.parts = this.expiresAtMs = undefined;
   }
 
-  /** Records a change of a collection, or of a part of an unknown string. The data is not kept, because such a change is never adopted. */
+  /** Records a change of a part of a string with this expiry. Without `range`, the value is not kept. */
+  setRange(at: Moment, expiresAtMs: number, range: RangeChange | undefined): void {
+    this.touch(at);
+    this.state = 'set';
+    this.expiresAtMs = expiresAtMs;
+    this.increment = undefined;
+    if (range !== undefined) (this.parts ??= new StringParts(at.sequence)).add(range, at.sequence);
+  }
+
+  /** Records a change of a collection. The data is not kept, because such a change is never adopted. */
   changeCollection(at: Moment): void {
     this.remove(at);
     this.state = 'collection';
@@ -78,7 +90,7 @@ export class KeyChange implements SideOfKey {
   remove(at: Moment): void {
     this.touch(at);
     this.state = 'removed';
-    this.body = undefined;
+    this.body = this.parts = undefined;
     this.expiresAtMs = undefined;
     this.increment = undefined;
   }

@@ -1,7 +1,6 @@
 /** Summarizes a range of a group's log by key. Records arrive whole and in log order, with the hybrid times of their batches. */
-import { EntryHeader, parseEntryBody, VALUE_TYPE } from '#libs/data/engine';
+import { VALUE_TYPE } from '#libs/data/engine';
 import {
-  bodyWithRange,
   type EntryBodyReader,
   EVENT_KINDS,
   EventDecoder,
@@ -16,7 +15,6 @@ import {
   MINORITY_EPOCH,
   type Moment,
   type NoteBodyReader,
-  type RangeChange,
   readRangeChange,
   removalCauseOf,
   roleOfKind,
@@ -66,7 +64,7 @@ abstract class KeyChanges implements EventVisitor {
   /** Records that one database of a store, or all of them, was cleared. */
   protected abstract clear(record: EventRecord, database: number, at: Moment): void;
 
-  /** Adds one batch of records. Throws DecodeError. */
+  /** Adds one batch of records, which a side that keeps values refers to. Throws DecodeError. */
   add(records: Uint8Array, offset: number, length: number, wallMs: number, logical: number): void {
     const { reader, decoder } = this;
     this.wallMs = wallMs;
@@ -99,19 +97,11 @@ abstract class KeyChanges implements EventVisitor {
     this.number = parseInt64(buffer, entry.valueOffset, entry.valueLength);
   }
 
-  /** A side that needs values must have the string from an earlier entrySet. Otherwise the change is dropped, like a collection's. */
   onEntryRangeSet(record: EventRecord, body: EntryBodyReader): void {
     const entry = body.readEntry();
-    let value: Uint8Array = NO_BODY;
-    if (this.keepsValues) {
-      const earlier = this.byName.get(nameOf(record, entry));
-      if (earlier?.body === undefined) return this.onElementsChanged(record, body);
-      value = withRange(earlier.body, entry.expiresAtMs, readRangeChange(record.buffer, entry));
-    }
     const at = this.momentOf(record);
     this.noted = this.changeOf(record, entry, at, false);
-    this.noted?.set(at, value);
-    this.noted?.count(undefined, undefined);
+    this.noted?.setRange(at, entry.expiresAtMs, this.keepsValues ? readRangeChange(record.buffer, entry) : undefined);
   }
 
   onEntryRemoved(record: EventRecord, body: KeyedBodyReader): void {
@@ -336,18 +326,6 @@ export class OurChanges extends KeyChanges {
     this.byName.set(name, change);
     return change;
   }
-}
-
-/** Applies a range to an entry body. It changes the body in place if it can, so that many ranges cost little. */
-function withRange(body: Uint8Array, expiresAtMs: number, change: RangeChange): Uint8Array {
-  const header = new EntryHeader();
-  parseEntryBody(body, 0, body.length, header);
-  if (header.expiresAtMs === expiresAtMs && change.start + change.bytes.length <= header.valueLength) {
-    body.set(change.bytes, header.valueOffset + change.start);
-    return body;
-  }
-  header.expiresAtMs = expiresAtMs;
-  return bodyWithRange(body, header, change);
 }
 
 /** Returns the index of a record's key in `byName`. */

@@ -9,7 +9,7 @@ import { compareMoments, resolve, type SideOfKey } from './resolve.js';
 
 /**
  * How a key was settled. `adopted` means that only the other node changed it, so there was no conflict. `dropped` means that
- * its change involved a transaction, a collection, a part of a long string or an incomplete move, and is lost.
+ * its change involved a transaction, a collection, a long string that could not be completed or an incomplete move, and is lost.
  */
 export const CONFLICT_OUTCOMES = ['adopted', 'theirs', 'ours', 'merged', 'dropped'] as const;
 export type ConflictOutcome = (typeof CONFLICT_OUTCOMES)[number];
@@ -48,21 +48,31 @@ export function settle(
   // If the sum is not a valid 64-bit integer, the last writer wins.
   const winner = verdict === 'sum' ? resolve('last-writer-wins', ours, theirs) : verdict;
   if (winner === 'ours') return { outcome: 'ours', entry: current, origin };
-  return { outcome: ours === undefined ? 'adopted' : 'theirs', entry: contentOf(theirs, current), origin };
+  // Their ranges apply to this node's string only if that has not changed.
+  const entry = contentOf(theirs, ours === undefined || theirs.parts === undefined ? current : undefined);
+  if (entry === undefined && theirs.parts !== undefined) return { outcome: 'dropped', entry: current, origin };
+  return { outcome: ours === undefined ? 'adopted' : 'theirs', entry, origin };
 }
 
-/** Returns the entry that the change left on the other node. If only the expiry changed, the value is taken from `current`. */
-export function contentOf(
-  { state, body, expiresAtMs }: KeyChange,
-  current: EntryContent | undefined,
-): EntryContent | undefined {
+/**
+ * Returns the entry that the change left on the other node, or undefined if that is removed or unknown. If only the expiry or
+ * a part of the value changed, the rest is taken from `current`.
+ */
+export function contentOf(change: KeyChange, current: EntryContent | undefined): EntryContent | undefined {
+  const { state, body, parts } = change;
   if (state === 'removed') return undefined;
-  if (body === undefined) return current === undefined ? undefined : { ...current, expiresAtMs: expiresAtMs ?? 0 };
+  const earlier = body === undefined ? current : entryOf(body);
+  const expiresAtMs = change.expiresAtMs ?? earlier?.expiresAtMs ?? 0;
+  if (parts === undefined) return earlier && { ...earlier, expiresAtMs };
+  const value = parts.result(earlier?.type === VALUE_TYPE.STRING ? earlier.value : undefined);
+  return value && { type: VALUE_TYPE.STRING, value, expiresAtMs };
+}
+
+function entryOf(body: Uint8Array): EntryContent {
   const header = new EntryHeader();
   parseEntryBody(body, 0, body.length, header);
-  const { type, valueOffset, valueLength } = header;
-  const value = body.subarray(valueOffset, valueOffset + valueLength);
-  return { type, value, expiresAtMs: expiresAtMs ?? header.expiresAtMs };
+  const { type, valueOffset, valueLength, expiresAtMs } = header;
+  return { type, value: body.subarray(valueOffset, valueOffset + valueLength), expiresAtMs };
 }
 
 /**

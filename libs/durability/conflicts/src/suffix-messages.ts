@@ -12,6 +12,7 @@
  * | 27 | the most bytes of records to return, u32 |
  * | 31 | the primary's version vector: a count u8 and that many positions |
  * | then | format 2 only: {@link SuffixAsked.sinceMs}, u64 |
+ * | then | format 3 only: {@link SuffixAsked.string} as a store id u32, a database u8, a length u32 and the key |
  *
  * SUFFIX:
  *
@@ -27,11 +28,14 @@ import type { Position } from '#libs/durability/ownership';
 import { type ByteReader, type ByteWriter, DecodeError } from '#libs/foundation/kernel';
 import { beginMessage, endMessage, expectEnd, FRAME_HEADER_BYTES, FRAME_TYPES, openMessage } from '#libs/protocol/wire';
 import { CONFLICT_BOUNDS } from './bounds.js';
+import type { KeyName } from './key-change.js';
 import type { VersionVector } from './version-vector.js';
 
 const VERSION = 1;
 /** The format of requests that include a time. */
 const VERSION_WITH_TIME = 2;
+/** The format of requests for a string, from feature level 8. */
+const VERSION_WITH_KEY = 3;
 const WHAT = 'a message about a suffix';
 /** The bytes that a batch takes in addition to its records. */
 export const BATCH_HEAD_BYTES = 14;
@@ -54,6 +58,8 @@ export interface SuffixAsked {
    * The page starts at this time or, if it is 0, after `after`.
    */
   readonly sinceMs?: number;
+  /** If present, requests this key's string as it is at the position `after`. The answer has it in place of one batch's records. */
+  readonly string?: Omit<KeyName, 'partition'> | undefined;
 }
 
 /** Event records with the hybrid time at which they were logged. */
@@ -74,27 +80,38 @@ export interface SuffixAnswer {
   readonly batches: readonly SuffixBatch[];
 }
 
-export function encodeSuffixAsked({ group, after, maxBytes, vector, sinceMs }: SuffixAsked): Uint8Array {
-  const writer = beginMessage(sinceMs === undefined ? VERSION : VERSION_WITH_TIME);
+export function encodeSuffixAsked({ group, after, maxBytes, vector, sinceMs, string }: SuffixAsked): Uint8Array {
+  const writer = beginMessage(string ? VERSION_WITH_KEY : sinceMs === undefined ? VERSION : VERSION_WITH_TIME);
   writer.u32(group);
   writePosition(writer, after);
   writer.u32(maxBytes);
   writer.u8(vector.length);
   for (const end of vector) writePosition(writer, end);
-  if (sinceMs !== undefined) writer.u53(sinceMs);
+  if (string !== undefined) {
+    writer.u32(string.storeId);
+    writer.u8(string.database);
+    writer.u32(string.key.length);
+    writer.bytes(string.key);
+  } else if (sinceMs !== undefined) writer.u53(sinceMs);
   return endMessage(writer, FRAME_TYPES.SUFFIX_ASKED);
 }
 
 /** Throws DecodeError. */
 export function decodeSuffixAsked(frame: Uint8Array): SuffixAsked {
-  const reader = openMessage(frame, FRAME_TYPES.SUFFIX_ASKED, WHAT, VERSION_WITH_TIME);
+  const reader = openMessage(frame, FRAME_TYPES.SUFFIX_ASKED, WHAT, VERSION_WITH_KEY);
   const head = { group: reader.u32(), after: readPosition(reader), maxBytes: reader.u32() };
   const count = reader.u8();
   if (count > CONFLICT_BOUNDS.maxEpochs) throw new DecodeError('a question for a suffix names too many epochs');
   const vector = Array.from({ length: count }, () => readPosition(reader));
-  const sinceMs = frame[FRAME_HEADER_BYTES] === VERSION ? undefined : reader.u53();
+  const sinceMs = frame[FRAME_HEADER_BYTES] === VERSION_WITH_TIME ? reader.u53() : undefined;
+  const string = frame[FRAME_HEADER_BYTES] === VERSION_WITH_KEY ? readKey(reader) : undefined;
   expectEnd(reader, WHAT);
-  return { ...head, vector, ...(sinceMs !== undefined && { sinceMs }) };
+  return { ...head, vector, ...(sinceMs !== undefined && { sinceMs }), ...(string && { string }) };
+}
+
+function readKey(reader: ByteReader): SuffixAsked['string'] {
+  const [storeId, database, length] = [reader.u32(), reader.u8(), reader.u32()];
+  return { storeId, database, key: reader.buffer.subarray(reader.skip(length), reader.offset) };
 }
 
 export function encodeSuffixAnswer({ outcome, common, upTo, batches }: SuffixAnswer): Uint8Array {

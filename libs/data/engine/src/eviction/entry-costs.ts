@@ -1,6 +1,6 @@
 /** The costs of entries, for policies that divide the store by size. */
 import { UNIT_BYTES } from '../memory/arena.js';
-import { isOutside, STUB_BYTES, storedLength, VERSION_BYTES } from '../records/stored-record.js';
+import { isOutside, outsideUnits, STUB_BYTES, storedLength } from '../records/stored-record.js';
 import type { PolicySettings } from './eviction-policy.js';
 import type { PolicyContext } from './policy-context.js';
 
@@ -31,5 +31,5 @@ export class EntryCosts {
 export function recordBytes(context: PolicyContext, bytes: Uint8Array, at: number): number {
   if (!isOutside(bytes[at])) return storedLength(bytes, at);
   const { bodyLength } = context.locator.parse(bytes, at);
-  return Math.ceil((bodyLength + VERSION_BYTES) / UNIT_BYTES) * UNIT_BYTES + STUB_BYTES;
+  return outsideUnits(bytes[at], bodyLength) * UNIT_BYTES + STUB_BYTES;
 }

@@ -39,7 +39,8 @@ export class EntryLocator {
   /** See {@link Arena.share}. */
   share(bytes: Uint8Array, at: number): boolean {
     return (
-      isOutside(bytes[at]) && this.arena.share(readAddress(bytes, at), outsideUnits(this.parse(bytes, at).bodyLength))
+      isOutside(bytes[at]) &&
+      this.arena.share(readAddress(bytes, at), outsideUnits(bytes[at], this.parse(bytes, at).bodyLength))
     );
   }
 

@@ -202,7 +202,7 @@ export class SegmentEvacuation {
     const { arena, locator } = this;
     const address = readAddress(bytes, at);
     if (!arena.isLeaving(address)) return false;
-    writeAddress(bytes, at, arena.relocate(address, outsideUnits(locator.parse(bytes, at).bodyLength)));
+    writeAddress(bytes, at, arena.relocate(address, outsideUnits(bytes[at], locator.parse(bytes, at).bodyLength)));
     return true;
   }
 }

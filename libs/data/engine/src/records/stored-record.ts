@@ -29,6 +29,10 @@ const HOLE_BYTE = 0xff;
 /** flags, two lengths of one byte, version. */
 const MIN_HOLE_BYTES = 3 + VERSION_BYTES;
 const LOOP_COPY_BYTES = 24;
+/** In a stub's flags: the block has spare capacity, because its string has grown. */
+export const SPARE_FLAG = DATABASE_FLAG;
+/** Such a block has one of this power of two of sizes between two powers of two, so at most a ninth of it is unused. */
+const SPARE_STEP_BITS = 3;
 
 export function isOutside(flags: number): boolean {
   return (flags & TYPE_BITS) === OUTSIDE_TYPE;
@@ -121,9 +125,12 @@ export function expiryOffset(bytes: Uint8Array, offset: number): number {
   return (bytes[offset] & DATABASE_FLAG) === 0 ? at : at + 1;
 }
 
-/** Units of the block of a long entry. */
-export function outsideUnits(bodyLength: number): number {
-  return Math.ceil((bodyLength + VERSION_BYTES) / UNIT_BYTES);
+/** Units of the block of a long entry whose stub has these flags. */
+export function outsideUnits(flags: number, bodyLength: number): number {
+  const units = Math.ceil((bodyLength + VERSION_BYTES) / UNIT_BYTES);
+  if ((flags & SPARE_FLAG) === 0) return units;
+  const step = 1 << Math.max(0, 31 - Math.clz32(units) - SPARE_STEP_BITS);
+  return Math.ceil(units / step) * step;
 }
 
 /** A stub carries the expiry flag of its entry. */

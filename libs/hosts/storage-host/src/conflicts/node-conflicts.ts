@@ -74,7 +74,7 @@ export class NodeConflicts implements DivergenceResolver {
     const { records } = replication;
     const { data } = ports;
     const maxPayloadBytes = largestMessageBytes(data);
-    const sender = new SuffixSender({ positions: stores.positions, maxPayloadBytes, records });
+    const sender = new SuffixSender({ positions: stores.positions, maxPayloadBytes, records, stores: stores.byId });
     return data.subscribe(subjects.suffixOf(options.nodeId), ({ payload, replyTo }) => {
       if (replyTo === undefined) return;
       replication.handleMessage(() => sender.answer(payload, (frame) => data.publish(replyTo, frame)));

@@ -3,7 +3,7 @@
  * snapshot replaces its data. The replication links poll {@link mayReplace}, and continue with the group once it
  * returns true.
  */
-import { type AnyEventNotice, encodeEventNotice } from '#libs/control/cluster';
+import { type AnyEventNotice, encodeEventNotice, isUsed } from '#libs/control/cluster';
 import {
   CONFLICT_BOUNDS,
   CONFLICT_TIMES,
@@ -90,6 +90,7 @@ export class Reconciler {
     const begun = new Reconciliation(group, peer, last, this.nowMs, {
       positions,
       isSafe,
+      sendsStrings: isUsed('stringRanges', parts.stores.featureLevel),
       isLocked,
       isRelocated,
       readTail,
@@ -129,9 +130,9 @@ export class Reconciler {
 
   private ask(reconciliation: Reconciliation): void {
     const { ports, subjects, stores } = this.parts;
-    const { group, peer, after } = reconciliation;
+    const { group, peer } = reconciliation;
     const vector = stores.positions.vector(group);
-    const question = encodeSuffixAsked({ group, after, maxBytes: CONFLICT_BOUNDS.pageBytes, vector });
+    const question = encodeSuffixAsked({ group, vector, ...reconciliation.question });
     reconciliation.isAsked = true;
     ports.data.request(subjects.suffixOf(peer), question, CONFLICT_TIMES.pageMs, (outcome) => {
       reconciliation.isAsked = false;

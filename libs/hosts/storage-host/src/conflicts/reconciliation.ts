@@ -4,18 +4,20 @@
  *
  * | phase | waits for |
  * |---|---|
- * | `asking` | pages of the replica's suffix |
+ * | `asking` | pages of the replica's suffix, and then the long strings of which it changes parts |
  * | `comparing` | this node's log since the last common record, filtered by the keys of the suffix |
  * | `settling` | nothing: each turn settles some keys against all their changes so far |
  */
 import {
   CONFLICT_BOUNDS,
+  FinalStrings,
   type KeyChange,
   KeyMoves,
   type KeyName,
   OurChanges,
   RepeatedWrites,
   type SuffixAnswer,
+  type SuffixAsked,
   type SuffixBatch,
   TheirChanges,
 } from '#libs/durability/conflicts';
@@ -49,6 +51,8 @@ export interface ReconciliationParts {
   readonly positions: GroupPositions;
   /** Whether the group fails over only with a majority. */
   isSafe(): boolean;
+  /** Whether the replica answers requests for strings. */
+  readonly sendsStrings: boolean;
   readTail(read: TailRead, visit: TailVisitor, done: (outcome: TailOutcome) => void): void;
   /** Whether a transaction of this node has locked the key. */
   isLocked(name: KeyName): boolean;
@@ -68,11 +72,12 @@ export class Reconciliation {
   /** Records of operations that were never acknowledged, which are dropped. */
   unacknowledged = 0;
   /** The last record that was fetched, starting from the last common record. Unknown at first. */
-  after: Position = { epoch: 0, sequence: 0 };
+  private after: Position = { epoch: 0, sequence: 0 };
   isAsked = false;
   private batches: SuffixBatch[] = [];
   private bytes = 0;
   private common: Position | undefined;
+  private strings: FinalStrings | undefined;
   private ours: OurChanges | undefined;
   /** This node's last record that was compared. */
   private compared: Position = { epoch: 0, sequence: 0 };
@@ -96,9 +101,20 @@ export class Reconciliation {
     return (this.phase === 'comparing' && !this.isReading) || this.phase === 'settling';
   }
 
-  /** Processes a page of the suffix. Throws DecodeError. */
+  /** What to ask the replica next. */
+  get question(): Pick<SuffixAsked, 'after' | 'maxBytes' | 'string'> {
+    const { after, strings } = this;
+    return { after, maxBytes: strings?.leftBytes ?? CONFLICT_BOUNDS.pageBytes, string: strings?.next };
+  }
+
+  /** Processes the answer to {@link question}. Throws DecodeError. */
   onAnswer({ outcome, common, upTo, batches }: SuffixAnswer): void {
     if (this.phase !== 'asking') return;
+    if (this.strings !== undefined) {
+      this.strings.add(batches.at(0)?.records.slice());
+      if (this.strings.next === undefined) this.phase = 'comparing';
+      return;
+    }
     if (outcome === 'gone' || outcome === 'too-long') return this.giveUp(outcome);
     this.common ??= common;
     this.after = upTo;
@@ -142,7 +158,8 @@ export class Reconciliation {
     }
     this.compared = common;
     this.ours = new OurChanges(theirs.byName);
-    this.phase = 'comparing';
+    this.strings = this.parts.sendsStrings ? new FinalStrings(theirs.byName) : undefined;
+    if (this.strings?.next === undefined) this.phase = 'comparing';
   }
 
   private get isUpToDate(): boolean {
@@ -180,6 +197,7 @@ export class Reconciliation {
       if (parts.isLocked(change.name)) change.involvesTransaction = true;
       change.isRelocated = parts.isRelocated(change.name);
       change.isStranded = moves.isStranded(name);
+      this.strings?.complete(name, change);
       const outcome = parts.settle(ours?.byName.get(name), change);
       if (outcome !== undefined) counts[outcome]++;
       if (outcome === 'dropped') this.partialLosses.add(reasonOf(change));
@@ -226,7 +244,7 @@ export class Reconciliation {
     this.phase = 'over';
     this.batches = [];
     this.pending = undefined;
-    this.ours = undefined;
+    this.ours = this.strings = undefined;
   }
 }
 

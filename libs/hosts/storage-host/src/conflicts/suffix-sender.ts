@@ -14,11 +14,13 @@ import {
   type SuffixBatch,
   type SuffixOutcome,
 } from '#libs/durability/conflicts';
+import { ABSENT, EntryView, VALUE_TYPE } from '#libs/data/engine';
 import { EventReader, roleOfKind } from '#libs/data/events';
 import { DecodeError } from '#libs/foundation/kernel';
 import { comparePositions, type Position } from '#libs/durability/ownership';
-import type { GroupPositions, TailStart, TailVisitor } from '#libs/durability/replication';
+import { type GroupPositions, partitionOf, type TailStart, type TailVisitor } from '#libs/durability/replication';
 import type { GroupRecords } from '../replication/group-records.js';
+import type { StoreShards } from '../stores/store-shards.js';
 
 const NOWHERE: Position = { epoch: 0, sequence: 0 };
 const GONE: SuffixAnswer = { outcome: 'gone', common: NOWHERE, upTo: NOWHERE, batches: [] };
@@ -29,6 +31,7 @@ export interface SuffixSenderParts {
   readonly positions: GroupPositions;
   readonly maxPayloadBytes: number;
   readonly records: Pick<GroupRecords, 'find' | 'read'>;
+  readonly stores: ReadonlyMap<number, StoreShards>;
 }
 
 export class SuffixSender {
@@ -39,10 +42,29 @@ export class SuffixSender {
     const asked = decodeSuffixAsked(question);
     const { positions } = this.parts;
     if (asked.group >= positions.groupCount) throw new DecodeError(`group ${asked.group}, which there is not`);
+    if (asked.string !== undefined) return reply(encodeSuffixAnswer(this.stringAnswer(asked, asked.string)));
     if (asked.sinceMs !== undefined) return this.answerBefore(asked, asked.sinceMs, reply);
     const common = asked.after.epoch > 0 ? asked.after : lastCommon(positions.vector(asked.group), asked.vector);
     if (common === undefined) reply(encodeSuffixAnswer(GONE));
     else this.read(asked, common, reply);
+  }
+
+  private stringAnswer(
+    { group, after, maxBytes }: SuffixAsked,
+    name: NonNullable<SuffixAsked['string']>,
+  ): SuffixAnswer {
+    const { positions, stores, maxPayloadBytes } = this.parts;
+    const engine = stores.get(name.storeId)?.engine;
+    if (engine === undefined || !positions.isAt(group, after.epoch, after.sequence)) return GONE;
+    const ref = engine.find(partitionOf(group), name.database, name.key, 0, name.key.length);
+    if (ref === ABSENT) return GONE;
+    const entry = new EntryView();
+    engine.read(ref, entry);
+    const { type, buffer, valueOffset, valueLength } = entry;
+    const fits = valueLength <= Math.min(maxBytes, maxPayloadBytes - HEAD_BYTES - BATCH_HEAD_BYTES);
+    if (type !== VALUE_TYPE.STRING || !fits) return GONE;
+    const records = buffer.subarray(valueOffset, valueOffset + valueLength);
+    return { outcome: 'end', common: after, upTo: after, batches: [{ wallMs: 0, logical: 0, records }] };
   }
 
   /** Two logs that share a record also share all records before it. */

@@ -22,7 +22,8 @@ export class KeyExpiry {
     const expiry = store.ttlRules.atMost(expiresAtMs, createdAtMs || nowMs);
     const offset = request.offsets[keyIndex];
     const length = request.lengths[keyIndex];
-    this.scope.beforeChange(partition, database, keyIndex, ref);
+    if (store.journal?.saveExpiry(store, partition, ref) !== true)
+      this.scope.beforeChange(partition, database, keyIndex, ref);
     const isSet = this.writer.set(store, partition, ref, expiry, nowMs, database, request.buffer, offset, length);
     if (!isSet) return this.admission.refuseExpiry();
     this.admission.hasChanged = true;

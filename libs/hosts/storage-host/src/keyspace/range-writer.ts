@@ -1,6 +1,6 @@
 /**
- * Changes a part of a string. For a long string it records only that part and, if possible, changes the entry in place.
- * Otherwise it stores and records the whole value.
+ * Changes a part of a long string. It records only that part and, if possible, changes the entry in place. Where a reader of
+ * the log needs more, it stores and records the whole value.
  */
 import { type EntryRef, KEEP_TTL } from '#libs/commands';
 import { MAX_CHANGE_VALUE_BYTES } from '#libs/data/change-feed';
@@ -8,8 +8,6 @@ import { EntryView } from '#libs/data/engine';
 import { bodyWithRange, EVENT_KINDS, type RangeChange, writeRangeChange } from '#libs/data/events';
 import type { KeyWriter, KeyWriterParts } from './key-writer.js';
 
-/** A string of at most this length is recorded whole, which also lets conflict resolution keep its changes. */
-const MAX_WHOLE_BYTES = 4 * 1024;
 /** For a history, one change in `length / BYTES_PER_RANGE` records the whole string, and at least one in MAX_RANGES. */
 const BYTES_PER_RANGE = 128;
 const MAX_RANGES = 65_536;
@@ -31,7 +29,7 @@ export class RangeWriter {
     const partition = scope.partitionOf(keyIndex);
     scope.store.read(ref, entry);
     const change = { previousLength: entry.valueLength, start, bytes };
-    if (this.mayRecordRange(keyIndex) && this.recordAndApply(partition, keyIndex, ref, change)) return true;
+    if (this.mayRecordRange(keyIndex) && this.recordAndApply(partition, ref, change)) return true;
     // A refused attempt may have moved the entry.
     scope.store.read(this.parts.lookup.findLive(partition, keyIndex, scope.database), entry);
     const body = bodyWithRange(entry.buffer, entry, change);
@@ -45,8 +43,7 @@ export class RangeWriter {
     // A replica of a tiered store may have the string on disk.
     if (!events.recordsRanges || tier !== undefined) return false;
     if (definition.historyMs > 0 && (!events.recordsRangesForHistory || this.isBaseDue(keyIndex))) return false;
-    if (this.entry.valueLength <= (definition.changes === 'values' ? MAX_CHANGE_VALUE_BYTES : MAX_WHOLE_BYTES))
-      return false;
+    if (definition.changes === 'values' && this.entry.valueLength <= MAX_CHANGE_VALUE_BYTES) return false;
     // A range record keeps the expiry, but a lowered maximum TTL may have to shorten it.
     const partition = scope.partitionOf(keyIndex);
     const createdAtMs = expiry.creationTimeMs(partition, keyIndex);
@@ -61,16 +58,12 @@ export class RangeWriter {
   }
 
   /** Returns false, with nothing changed, if the string needs a new block and memory must be freed for it. */
-  private recordAndApply(partition: number, keyIndex: number, ref: EntryRef, change: RangeChange): boolean {
+  private recordAndApply(partition: number, ref: EntryRef, change: RangeChange): boolean {
     const { entry } = this;
     const { scope, events, remover, admission } = this.parts;
     const { store } = scope;
-    const { start, bytes, previousLength } = change;
-    if (start + bytes.length > previousLength) scope.beforeChange(partition, scope.database, keyIndex);
-    else {
-      store.notifyObservers(partition, scope.database, entry.buffer, entry.keyOffset, entry.keyLength);
-      store.journal?.saveRange(store, partition, ref, start, bytes.length);
-    }
+    store.notifyObservers(partition, scope.database, entry.buffer, entry.keyOffset, entry.keyLength);
+    store.journal?.saveRange(store, partition, ref, change.start, change.bytes.length);
     const sequence = store.nextSequence(partition);
     events.begin(EVENT_KINDS.entryRangeSet, 0, store.definition.id, partition, sequence);
     writeRangeChange(events.writer, entry.buffer, entry, change);
@@ -93,9 +86,10 @@ export class RangeWriter {
     const { entry } = this;
     const { store, nowMs } = this.parts.scope;
     const { start, bytes } = change;
-    if (store.entries.setRange(partition, ref, version, start, bytes, nowMs)) return true;
     const growth = Math.max(0, start + bytes.length - entry.valueLength);
-    if (!store.hasCapacityFor(growth) || entry.bodyLength + growth > store.marks.largestEntryBytes) return false;
+    if (growth > 0 && entry.bodyLength + growth > store.marks.largestEntryBytes) return false;
+    if (store.entries.setRange(partition, ref, version, start, bytes, nowMs)) return true;
+    if (!store.hasCapacityFor(growth)) return false;
     const body = bodyWithRange(entry.buffer, entry, change);
     return store.entries.set(partition, version, body, 0, body.length, nowMs);
   }

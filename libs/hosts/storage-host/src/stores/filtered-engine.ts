@@ -118,9 +118,10 @@ export class FilteredEngine {
     start: number,
     range: Uint8Array,
     nowMs: number,
+    keptLength?: number,
   ): boolean {
     this.storedAtMs[partition] = nowMs;
-    return this.engine.applyRange(partition, ref, version, start, range, nowMs);
+    return this.engine.applyRange(partition, ref, version, start, range, nowMs, keptLength);
   }
 
   /** As {@link StoreEngine.applyKept}. */

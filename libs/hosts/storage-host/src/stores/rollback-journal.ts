@@ -18,6 +18,7 @@ import {
   isCollectionRoot,
   parseEntryBody,
   type StoreEngine,
+  VALUE_TYPE,
 } from '#libs/data/engine';
 import { bodyWithRange } from '#libs/data/events';
 import { assert, BOUNDS, ByteWriter, equalBytes } from '#libs/foundation/kernel';
@@ -53,7 +54,7 @@ const KEPT_IMAGES = 256;
 
 /** The state of a key before a change. */
 class Image {
-  kind: 'absent' | 'entry' | 'range' | 'carried' = 'absent';
+  kind: 'absent' | 'entry' | 'range' | 'expiry' | 'carried' = 'absent';
   partition = 0;
   database = 0;
   /** The location in the journal's buffer of the body of an `entry`, and otherwise of the key. */
@@ -72,8 +73,10 @@ class Image {
   transaction = 0;
   /** A large body or a range of a string, which is not in the journal's buffer. */
   bytes: Uint8Array | undefined = undefined;
-  /** The index of the saved range in its string. */
+  /** The index of the saved range in its string, and the length of that string. */
   start = 0;
+  valueLength = 0;
+  expiresAtMs = 0;
   version = 0;
   createdAtMs = 0;
   modifiedAtMs = 0;
@@ -168,19 +171,31 @@ export class RollbackJournal {
     throw new RangeError('no memory to save a collection before a transaction changes it');
   }
 
-  /** Like {@link save}, for a change of `length` bytes from `start` on, within the current length of a string. */
+  /** Like {@link save}, for a change of `length` bytes from `start` on, which may extend the string. */
   saveRange({ engine }: JournaledStore, partition: number, ref: EntryRef, start: number, length: number): void {
     if (!this.isRecording) return;
     const { entry, saved } = this;
     engine.read(ref, entry);
-    const { database, buffer, keyOffset, keyLength, valueOffset } = entry;
-    const earlier = this.longImages.get(hashOf(engine, entry));
-    const isCurrent = earlier?.transaction === this.transaction;
-    if (isCurrent && this.restores(earlier, partition, database, buffer, keyOffset, keyLength)) return;
+    const { database, buffer, keyOffset, keyLength, valueOffset, valueLength } = entry;
+    if (this.hasWhole(engine, partition)) return;
     const image = this.addEntry(engine, ref, this.add('range', partition, database, keyLength));
     saved.bytes(buffer, keyOffset, keyLength);
-    image.start = start;
-    image.bytes = buffer.slice(valueOffset + start, valueOffset + start + length);
+    image.start = Math.min(start, valueLength);
+    image.valueLength = valueLength;
+    image.bytes = buffer.slice(valueOffset + image.start, valueOffset + Math.min(start + length, valueLength));
+  }
+
+  /** Like {@link save}, for a change of the expiry. Returns false, with nothing saved, unless the entry is a long string. */
+  saveExpiry({ engine }: JournaledStore, partition: number, ref: EntryRef): boolean {
+    const { entry } = this;
+    if (!this.isRecording || ref <= ABSENT) return false;
+    engine.read(ref, entry);
+    if (entry.type !== VALUE_TYPE.STRING || entry.bodyLength <= SHORT_ENTRY_BYTES) return false;
+    if (this.hasWhole(engine, partition)) return true;
+    this.addEntry(engine, ref, this.add('expiry', partition, entry.database, entry.keyLength)).expiresAtMs =
+      entry.expiresAtMs;
+    this.saved.bytes(entry.buffer, entry.keyOffset, entry.keyLength);
+    return true;
   }
 
   /** Restores every saved entry. The store's memory limit must be lifted. */
@@ -234,6 +249,14 @@ export class RollbackJournal {
     return true;
   }
 
+  /** Whether this transaction has saved the long entry in {@link entry}. Its later changes are then not saved, so no part may be. */
+  private hasWhole(engine: StoreEngine, partition: number): boolean {
+    const { database, buffer, keyOffset, keyLength } = this.entry;
+    const earlier = this.longImages.get(hashOf(engine, this.entry));
+    const isCurrent = earlier?.transaction === this.transaction;
+    return isCurrent && this.restores(earlier, partition, database, buffer, keyOffset, keyLength);
+  }
+
   /** Whether the image restores this key, so that it also undoes a later change. */
   private restores(
     image: Image,
@@ -244,7 +267,8 @@ export class RollbackJournal {
     length: number,
   ): boolean {
     const isAlike = image.keyLength === length && image.partition === partition && image.database === database;
-    return isAlike && image.kind !== 'range' && equalBytes(key, offset, this.saved.buffer, image.keyOffset, length);
+    const isWhole = image.kind !== 'range' && image.kind !== 'expiry';
+    return isAlike && isWhole && equalBytes(key, offset, this.saved.buffer, image.keyOffset, length);
   }
 
   private noteKey(image: Image, offset: number, length: number): void {
@@ -284,6 +308,7 @@ export class RollbackJournal {
     let key: Uint8Array;
     if (kind === 'carried') key = this.restoreCarried(store, image, nowMs);
     else if (kind === 'entry') key = this.restoreEntry(store, image, bytes, nowMs);
+    else if (kind === 'expiry') key = restoreExpiry(store, image, bytes);
     else key = this.restoreRange(store, image, bytes, nowMs);
     if (createdAtMs === 0 && modifiedAtMs === 0) return;
     const ref = engine.find(partition, database, key, 0, key.length);
@@ -315,15 +340,23 @@ export class RollbackJournal {
 
   private restoreRange({ engine, entries }: JournaledStore, image: Image, key: Uint8Array, nowMs: number): Uint8Array {
     const { entry } = this;
-    const { partition, database, version, start } = image;
+    const { partition, database, version, start, valueLength } = image;
     const bytes = image.bytes as Uint8Array;
     const ref = engine.find(partition, database, key, 0, key.length);
+    if (entries.setRange(partition, ref, version, start, bytes, nowMs, valueLength)) return key;
     engine.read(ref, entry);
-    if (entries.setRange(partition, ref, version, start, bytes, nowMs)) return key;
-    const body = bodyWithRange(entry.buffer, entry, { previousLength: entry.valueLength, start, bytes });
+    entry.valueLength = valueLength;
+    const body = bodyWithRange(entry.buffer, entry, { previousLength: valueLength, start, bytes });
     assert(entries.set(partition, version, body, 0, body.length, nowMs), 'a saved string fits in its partition');
     return key;
   }
+}
+
+function restoreExpiry({ engine }: JournaledStore, image: Image, key: Uint8Array): Uint8Array {
+  const { partition, database, version, expiresAtMs } = image;
+  const ref = engine.find(partition, database, key, 0, key.length);
+  assert(engine.applyExpiry(partition, ref, version, expiresAtMs), 'a saved string fits in its partition');
+  return key;
 }
 
 /** Returns 30 bits, which V8 stores without allocating. */

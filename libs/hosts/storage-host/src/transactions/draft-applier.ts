@@ -4,13 +4,22 @@
  *
  * Also copies entries between partitions, for commands whose keys are in several.
  */
-import { ABSENT, type EntryRef, EntryHeader, EntryView, isCollectionRoot, parseEntryBody } from '#libs/data/engine';
+import {
+  ABSENT,
+  type EntryRef,
+  EntryHeader,
+  EntryView,
+  isCollectionRoot,
+  parseEntryBody,
+  VALUE_TYPE,
+} from '#libs/data/engine';
 import {
   EVENT_KINDS,
   EventBatch,
   EventReader,
   type EventRecord,
   keyOfRecord,
+  readRangeChange,
   replaceFollowedStamp,
   roleOfKind,
 } from '#libs/data/events';
@@ -151,7 +160,7 @@ export class DraftApplier {
     const { events, added, applier } = this;
     const { kind, partition } = record;
     const { length, count } = events;
-    save(store, record);
+    if (!this.savePart(store, record)) save(store, record);
     events.repeat(record, store.definition.id, store.nextSequence(partition));
     added.open(events.writer.buffer, length, events.length - length);
     added.advance();
@@ -161,6 +170,25 @@ export class DraftApplier {
     events.truncate(length, count);
     store.returnSequence(partition);
     return false;
+  }
+
+  /** Saves only the range or the expiry that the record changes. Returns false unless its key has a long string. */
+  private savePart(store: StoreShards, record: EventRecord): boolean {
+    const { header, entry } = this;
+    const { kind, partition, buffer } = record;
+    const isRange = kind === EVENT_KINDS.entryRangeSet;
+    const key = isRange || kind === EVENT_KINDS.entryExpirySet ? keyOfRecord(record) : undefined;
+    const ref =
+      key === undefined ? ABSENT : store.engine.find(partition, key.database, buffer, key.keyOffset, key.keyLength);
+    if (ref === ABSENT) return false;
+    store.engine.read(ref, entry);
+    if (entry.type !== VALUE_TYPE.STRING) return false;
+    store.notifyObservers(partition, entry.database, entry.buffer, entry.keyOffset, entry.keyLength);
+    if (!isRange) return store.journal?.saveExpiry(store, partition, ref) === true;
+    parseEntryBody(buffer, record.bodyOffset, record.bodyLength, header);
+    const { start, bytes } = readRangeChange(buffer, header);
+    store.journal?.saveRange(store, partition, ref, start, bytes.length);
+    return true;
   }
 
   private followCurrentStamp(
