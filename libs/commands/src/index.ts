@@ -49,6 +49,7 @@ export {
   type Step,
   type Steps,
 } from './cross-partition/cross-partition-form.js';
+export { storeSentResult } from './collection/store-result.js';
 export { importingKeys } from './cross-partition/import-keys.js';
 export { hasOneRound, runShares } from './cross-partition/shares.js';
 export { dropReply } from './context/replies.js';

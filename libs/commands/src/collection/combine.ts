@@ -1,10 +1,13 @@
 /** Union, intersection and difference of sets and sorted sets. A set's members count as having the score 1. */
 import { errorText } from '#libs/foundation/kernel';
+import type { ReplyWriter } from '#libs/protocol/resp';
+import type { Request } from '../arguments/request.js';
 import { type Collection, type CollectionType, type Element, SET_TYPE } from '../context/collections.js';
 import { failWith } from '../context/replies.js';
-import { ABSENT, type Keyspace, type StorageContext } from '../context/storage-context.js';
+import { ABSENT, type StorageContext } from '../context/storage-context.js';
 import type { Outcome } from '../table/command.js';
-import { hashedWorkingSet, WORKING_SET_DIFFERENCE, WORKING_SET_ERROR, WorkingSet } from './working-set.js';
+import { type ComputedResult, storeResult } from './store-result.js';
+import { hashSeedOf, WORKING_SET_DIFFERENCE, WORKING_SET_ERROR, WorkingSet } from './working-set.js';
 
 const MAX_SOURCES = 32 * 1024;
 /** The bounds of one command's work: members that it reads or looks up, and their total length. */
@@ -20,42 +23,57 @@ export type Combination = 'union' | 'intersection' | 'difference';
 export type Aggregate = 'sum' | 'min' | 'max' | 'count';
 
 export interface Source {
-  readonly collection: Collection;
+  readonly collection: Pick<Collection, 'count' | 'at' | 'next' | 'find'>;
   hasScores: boolean;
   weight: number;
+}
+
+/** Where a command runs: on a storage node, or on a gateway that has read what it needs of the keys. */
+export interface CombineSite {
+  readonly request: Request;
+  readonly reply: ReplyWriter;
+  /** Returns undefined unless the key is absent, a set, or of the given type. */
+  open(keyIndex: number, type: CollectionType): Source | undefined;
+  store(result: ComputedResult): Outcome;
+  /** See {@link WorkingSet}. */
+  hashSeed(): number;
+}
+
+export function siteOf(context: StorageContext): CombineSite {
+  const { keyspace, request, reply, database } = context;
+  const open = (keyIndex: number, type: CollectionType): Source | undefined => {
+    const ref = keyspace.lookupInDatabase(keyIndex, database);
+    const isSet = ref !== ABSENT && keyspace.view(ref).type === SET_TYPE;
+    const collection = keyspace.readCollection(keyIndex, isSet ? SET_TYPE : type);
+    return collection && { collection, hasScores: !isSet, weight: 1 };
+  };
+  const hashSeed = (): number => hashSeedOf(keyspace);
+  return { request, reply, open, hashSeed, store: (result) => storeResult(context, result) };
 }
 
 /**
  * Opens the keys from argument `first` to before `end`. They must be sets, or may also be sorted sets if `type` is
  * ZSET_TYPE. Returns the text of an error otherwise.
  */
-export function openSources(
-  context: StorageContext,
-  first: number,
-  end: number,
-  type: CollectionType,
-): Source[] | string {
-  const { keyspace, database } = context;
+export function openSources(site: CombineSite, first: number, end: number, type: CollectionType): Source[] | string {
   if (end - first > MAX_SOURCES) return `ERR at most ${MAX_SOURCES} keys can be combined`;
   const sources: Source[] = [];
   for (let i = first; i < end; i++) {
-    const ref = keyspace.lookupInDatabase(i, database);
-    const isSet = ref !== ABSENT && keyspace.view(ref).type === SET_TYPE;
-    const collection = keyspace.readCollection(i, isSet ? SET_TYPE : type);
-    if (collection === undefined) return errorText('WRONG_TYPE');
-    sources.push({ collection, hasScores: !isSet, weight: 1 });
+    const source = site.open(i, type);
+    if (source === undefined) return errorText('WRONG_TYPE');
+    sources.push(source);
   }
   return sources;
 }
 
 /** Returns the members, or the text of an error. */
 export function combine(
-  keyspace: Keyspace,
+  site: CombineSite,
   combination: Combination,
   sources: Source[],
   aggregate: Aggregate = 'sum',
 ): WorkingSet | string {
-  const result = hashedWorkingSet(keyspace);
+  const result = new WorkingSet(site.hashSeed());
   const work = new Work();
   // COUNT adds up the weights of the sources that have the member.
   if (aggregate === 'count') for (const source of sources) source.hasScores = false;
@@ -69,29 +87,25 @@ export function combine(
 }
 
 /** Replies with the size of the intersection, up to `limit` unless that is 0. */
-export function replyIntersectionSize(context: StorageContext, sources: Source[], limit: number): Outcome {
+export function replyIntersectionSize(site: CombineSite, sources: Source[], limit: number): Outcome {
   const work = new Work();
   let count = 0;
   visitIntersection(sources, 'sum', work, () => ++count !== limit);
-  if (work.isOverLimit) return failWith(context, TOO_MUCH_WORK);
-  context.reply.integer(count);
+  if (work.isOverLimit) return failWith(site, TOO_MUCH_WORK);
+  site.reply.integer(count);
   return 'done';
 }
 
-/** Replaces a key with the members, and replies with their number. */
-export function storeMembers(
-  context: StorageContext,
-  keyIndex: number,
-  type: CollectionType,
-  members: WorkingSet,
-): Outcome {
-  const { keyspace, reply } = context;
-  const mutation = keyspace.replacement(keyIndex, type);
-  for (let i = 0; i < members.count; i++) {
-    mutation.putMember(members.buffer, members.offsetOf(i), members.lengthOf(i), members.scores[i]);
-  }
-  if (keyspace.mutate(mutation)) reply.integer(members.count);
-  return 'done';
+/** Replaces the key in argument 1 with the members, and replies with their number. */
+export function storeMembers(site: CombineSite, type: CollectionType, members: WorkingSet): Outcome {
+  return site.store({
+    keyIndex: 1,
+    type,
+    forEach(add) {
+      for (let i = 0; i < members.count; i++)
+        add(members.buffer, members.offsetOf(i), members.lengthOf(i), members.scores[i]);
+    },
+  });
 }
 
 /** A request can name one large key many times, so the size of the data does not bound the work. */

@@ -93,7 +93,7 @@ export class WorkingSet {
   }
 }
 
-/** Creates a working set for {@link WorkingSet.intern}. */
-export function hashedWorkingSet(keyspace: Keyspace): WorkingSet {
-  return new WorkingSet(keyspace.randomBelow(2 ** 30));
+/** Returns a seed for a working set that uses {@link WorkingSet.intern}. */
+export function hashSeedOf(keyspace: Keyspace): number {
+  return keyspace.randomBelow(2 ** 30);
 }

@@ -114,8 +114,8 @@ export interface Keyspace extends CollectionAccess {
    */
   setString(keyIndex: number, value: Uint8Array, offset: number, length: number, expiresAtMs: number): boolean;
   /**
-   * Overwrites a string that a lookup returned, from index `start` on. A shorter string is first padded with zeros, and
-   * the expiry is kept. Of a long string, only the changed bytes are logged. Returns false as `setString` does.
+   * Overwrites a long string that a lookup returned, from index `start` on. A shorter string is first padded with zeros, and
+   * the expiry is kept. Where possible, only the changed bytes are logged. Returns false as `setString` does.
    */
   setRange(keyIndex: number, ref: EntryRef, start: number, bytes: Uint8Array): boolean;
   /**
@@ -197,6 +197,8 @@ export interface StorageContext {
   readonly database: number;
   /** True if a script has called the command. */
   readonly isInScript?: boolean;
+  /** True if the command's destination is in another partition. See `storeResult`. */
+  readonly sendsResult?: boolean;
   readonly limits: { readonly maxValueBytes: number };
   readonly encodingThresholds: EncodingThresholds;
   /** The cluster's feature level. */

@@ -3,6 +3,7 @@
  * receives their RESP replies in the same order, and returns the command's reply. A step locks its keys until the
  * transaction ends. A form that returns an error must have changed nothing.
  */
+import { isUsed } from '#libs/control/cluster';
 import { encodePair } from '#libs/data/events';
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { encodeCommand } from '#libs/protocol/resp';
@@ -11,6 +12,8 @@ import type { Request } from '../arguments/request.js';
 import { type Words, wordsOf } from '../blocking/blocking-form.js';
 import { keyIndexes } from '../table/command-keys.js';
 import type { CommandRow } from '../table/command-row.js';
+
+const LINE_FEED = 0x0a;
 
 export interface Step {
   readonly partition: number;
@@ -65,7 +68,11 @@ export class SpanningRequest {
   }
 
   /** A command on the partition of the key in argument `keyIndex`. */
-  step(keyIndex: number, words: Words, options?: Pick<CommandItem, 'isSilent' | 'imports' | 'pair'>): Step {
+  step(
+    keyIndex: number,
+    words: Words,
+    options?: Partial<Pick<CommandItem, 'isResp3' | 'isSilent' | 'isInScript' | 'imports' | 'pair' | 'result'>>,
+  ): Step {
     const { database, isResp3 } = this.context;
     const item = { kind: 'command', database, isResp3, command: encodeCommand(words), ...options } as const;
     return { partition: this.partitionOf(this.words[keyIndex]), item };
@@ -76,6 +83,17 @@ export class SpanningRequest {
     const { database, namesMoves } = this.context;
     const [source, target] = this.words.slice(1, 3).map((key) => ({ database, key }));
     return this.step(keyIndex, words, namesMoves === true ? { pair: encodePair(source, target) } : {});
+  }
+
+  /** Whether a result can be stored in another partition than the one that has computed it. */
+  get sendsResults(): boolean {
+    return isUsed('computedResults', this.context.featureLevel);
+  }
+
+  /** The request on the partition of its destination, with the reply of the step that has computed the result. */
+  storingStep(keyIndex: number, computed: Uint8Array): Step {
+    const result = computed.subarray(computed.indexOf(LINE_FEED) + 1, -2);
+    return this.step(keyIndex, this.words, { imports: [], result });
   }
 
   /** A step that the client did not ask for, and which therefore sends no keyspace notifications. */

@@ -23,9 +23,33 @@ export function storingIn(keyIndex: number): CrossPartitionForm {
   return (request) => runWithImports(request, keyIndex);
 }
 
-/** The form of a read, and of a command that writes only the key of its destination option. */
+/** The default form of a read. */
 export function importingKeys(request: SpanningRequest): Steps {
-  return runWithImports(request, request.command.keys.destination?.indexIn(request.request) || request.keys[0]);
+  return runWithImports(request, request.keys[0]);
+}
+
+/**
+ * Returns the form of a command that stores a part of the key in argument `sourceIndex`, such as ZRANGESTORE. The command
+ * runs on the source's partition, and only its result is copied.
+ */
+export function storingPartOf(sourceIndex: number): CrossPartitionForm {
+  return (request) => {
+    const targetIndex = request.keys.find((index) => index !== sourceIndex) as number;
+    return request.sendsResults
+      ? computeAndStore(request, sourceIndex, targetIndex)
+      : runWithImports(request, targetIndex);
+  };
+}
+
+/** Computes the result on the partition of one key argument, and stores it in that of another. */
+export function* computeAndStore(
+  request: SpanningRequest,
+  sourceIndex: number,
+  targetIndex: number,
+  imports: readonly Uint8Array[] = [],
+): Steps {
+  const [computed] = yield [request.step(sourceIndex, request.words, { imports, result: 'wanted' })];
+  return isErrorReply(computed) ? computed : (yield [request.storingStep(targetIndex, computed)])[0];
 }
 
 /** Runs the request on the partition of the key in argument `homeIndex`. */

@@ -4,7 +4,7 @@ import { defineStorageCommand } from '../table/define-command.js';
 import { POSITION, RADIUS_ARGUMENTS, RADIUS_DESTINATIONS } from './geo-docs.js';
 import { radiusKeys } from './search-request.js';
 import { searchPositions } from './search.js';
-import { importingKeys } from '../cross-partition/import-keys.js';
+import { storingPartOf } from '../cross-partition/import-keys.js';
 
 /** GEORADIUS key longitude latitude radius unit [option ...]: the members, or the number stored. */
 export const georadius = defineStorageCommand({
@@ -12,7 +12,7 @@ export const georadius = defineStorageCommand({
   name: 'georadius',
   arity: -6,
   route: 'key',
-  crossPartition: importingKeys,
+  crossPartition: storingPartOf(1),
   flags: ['write', 'denyoom', 'movablekeys'],
   keys: radiusKeys(6),
   keyAccess: [

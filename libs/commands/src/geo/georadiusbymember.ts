@@ -5,7 +5,7 @@ import { defineStorageCommand } from '../table/define-command.js';
 import { RADIUS_ARGUMENTS, RADIUS_DESTINATIONS } from './geo-docs.js';
 import { radiusKeys } from './search-request.js';
 import { searchPositions } from './search.js';
-import { importingKeys } from '../cross-partition/import-keys.js';
+import { storingPartOf } from '../cross-partition/import-keys.js';
 
 /** GEORADIUSBYMEMBER key member radius unit [option ...]: the members, or the number stored. */
 export const georadiusbymember = defineStorageCommand({
@@ -13,7 +13,7 @@ export const georadiusbymember = defineStorageCommand({
   name: 'georadiusbymember',
   arity: -5,
   route: 'key',
-  crossPartition: importingKeys,
+  crossPartition: storingPartOf(1),
   flags: ['write', 'denyoom', 'movablekeys'],
   keys: radiusKeys(5),
   keyAccess: [

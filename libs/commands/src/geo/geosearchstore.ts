@@ -5,7 +5,7 @@ import { TWO_KEYS } from '../table/command-row.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { SEARCH_ARGUMENTS } from './geo-docs.js';
 import { searchPositions } from './search.js';
-import { storingIn } from '../cross-partition/import-keys.js';
+import { storingPartOf } from '../cross-partition/import-keys.js';
 
 /** GEOSEARCHSTORE destination source <center> <shape> [option ...]: the size of the result. */
 export const geosearchstore = defineStorageCommand({
@@ -13,7 +13,7 @@ export const geosearchstore = defineStorageCommand({
   name: 'geosearchstore',
   arity: -8,
   route: 'key',
-  crossPartition: storingIn(1),
+  crossPartition: storingPartOf(2),
   flags: ['write', 'denyoom'],
   keys: TWO_KEYS,
   keyAccess: [

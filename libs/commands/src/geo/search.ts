@@ -1,5 +1,6 @@
 /** Runs GEOSEARCH, GEOSEARCHSTORE and the GEORADIUS commands. */
 import type { ReplyWriter } from '#libs/protocol/resp';
+import { storeResult } from '../collection/store-result.js';
 import { WORKING_SET_ERROR, WorkingSet } from '../collection/working-set.js';
 import { type Collection, ZSET_TYPE } from '../context/collections.js';
 import { fail, failWith } from '../context/replies.js';
@@ -33,12 +34,14 @@ export function searchPositions(context: StorageContext, form: SearchForm): Outc
     for (const index of chosen) replyMatch(reply, search, matches, index);
     return 'done';
   }
-  const mutation = keyspace.replacement(search.storeIndex, ZSET_TYPE);
   const scores = search.storesDistance ? members.scores : hashes;
-  for (const index of chosen)
-    mutation.putMember(members.buffer, members.offsetOf(index), members.lengthOf(index), scores[index]);
-  if (keyspace.mutate(mutation)) reply.integer(chosen.length);
-  return 'done';
+  return storeResult(context, {
+    keyIndex: search.storeIndex,
+    type: ZSET_TYPE,
+    forEach(add) {
+      for (const index of chosen) add(members.buffer, members.offsetOf(index), members.lengthOf(index), scores[index]);
+    },
+  });
 }
 
 function findMatches(set: Collection, search: SearchRequest): Matches {

@@ -1,3 +1,4 @@
+import { combining } from '../collection/combine-across.js';
 import { COMBINE_DIFFERENCE } from '../collection/combine.js';
 import { KEYS } from '../table/argument-docs.js';
 import { ALL_KEYS } from '../table/command-row.js';
@@ -20,5 +21,5 @@ export const sdiff = defineStorageCommand({
   complexity: 'O(N K log M) for K keys, of which the first has N members and the largest M.',
   arguments: [KEYS],
   tips: ['nondeterministic_output_order'],
-  execute: (context) => replyCombinedSets(context, 'difference'),
+  ...combining('difference', replyCombinedSets),
 });

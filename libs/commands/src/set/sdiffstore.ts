@@ -1,9 +1,9 @@
 import { DESTINATION } from '../collection/collection-docs.js';
+import { combining } from '../collection/combine-across.js';
 import { COMBINE_DIFFERENCE } from '../collection/combine.js';
 import { ALL_KEYS } from '../table/command-row.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { storeCombinedSets } from './combine-sets.js';
-import { storingIn } from '../cross-partition/import-keys.js';
 
 /** SDIFFSTORE destination key [key ...]: the size of the result. */
 export const sdiffstore = defineStorageCommand({
@@ -11,7 +11,6 @@ export const sdiffstore = defineStorageCommand({
   name: 'sdiffstore',
   arity: -3,
   route: 'key',
-  crossPartition: storingIn(1),
   flags: ['write', 'denyoom'],
   keys: ALL_KEYS,
   keyAccess: [
@@ -25,5 +24,5 @@ export const sdiffstore = defineStorageCommand({
   summary: 'Stores the difference of sets in a key.',
   complexity: 'O(N K log M) for K keys, of which the first has N members and the largest M.',
   arguments: [DESTINATION, { name: 'key', type: 'key', keySpec: 1, multiple: true }],
-  execute: (context) => storeCombinedSets(context, 'difference'),
+  ...combining('difference', storeCombinedSets),
 });

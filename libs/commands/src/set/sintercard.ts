@@ -1,10 +1,10 @@
 import { argumentIs } from '../arguments/request.js';
 import { countArgument, NEGATIVE_LIMIT, NO_KEY_COUNT } from '../collection/collection-arguments.js';
 import { NUMKEYS } from '../collection/collection-docs.js';
-import { COMBINE_DIFFERENCE, openSources, replyIntersectionSize } from '../collection/combine.js';
+import { combining } from '../collection/combine-across.js';
+import { COMBINE_DIFFERENCE, type CombineSite, openSources, replyIntersectionSize } from '../collection/combine.js';
 import { SET_TYPE } from '../context/collections.js';
 import { fail, failWith } from '../context/replies.js';
-import type { StorageContext } from '../context/storage-context.js';
 import { KEYS } from '../table/argument-docs.js';
 import { countedKeys } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
@@ -25,22 +25,22 @@ export const sintercard = defineStorageCommand({
   summary: 'Returns the size of the intersection of sets.',
   complexity: 'O(N K log M) for K keys, of which the smallest has N members and the largest M.',
   arguments: [NUMKEYS, KEYS, { name: 'limit', type: 'integer', token: 'LIMIT', optional: true }],
-  execute,
+  ...combining('intersection', countIntersection),
 });
 
-function execute(context: StorageContext): Outcome {
-  const { request } = context;
+function countIntersection(site: CombineSite): Outcome {
+  const { request } = site;
   const keyCount = countArgument(request, 1, 1);
-  if (keyCount === undefined) return failWith(context, NO_KEY_COUNT);
+  if (keyCount === undefined) return failWith(site, NO_KEY_COUNT);
   const end = 2 + keyCount;
-  if (end > request.count) return failWith(context, "ERR Number of keys can't be greater than number of args");
+  if (end > request.count) return failWith(site, "ERR Number of keys can't be greater than number of args");
   let limit: number | undefined = 0;
   for (let i = end; i < request.count; i += 2) {
-    if (i + 1 === request.count || !argumentIs(request, i, 'limit')) return fail(context, 'SYNTAX');
+    if (i + 1 === request.count || !argumentIs(request, i, 'limit')) return fail(site, 'SYNTAX');
     limit = countArgument(request, i + 1);
-    if (limit === undefined) return failWith(context, NEGATIVE_LIMIT);
+    if (limit === undefined) return failWith(site, NEGATIVE_LIMIT);
   }
-  const sources = openSources(context, 2, end, SET_TYPE);
-  if (typeof sources === 'string') return failWith(context, sources);
-  return replyIntersectionSize(context, sources, limit);
+  const sources = openSources(site, 2, end, SET_TYPE);
+  if (typeof sources === 'string') return failWith(site, sources);
+  return replyIntersectionSize(site, sources, limit);
 }

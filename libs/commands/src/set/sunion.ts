@@ -1,3 +1,4 @@
+import { combining } from '../collection/combine-across.js';
 import { COMBINE_DIFFERENCE } from '../collection/combine.js';
 import { KEYS } from '../table/argument-docs.js';
 import { ALL_KEYS } from '../table/command-row.js';
@@ -20,5 +21,5 @@ export const sunion = defineStorageCommand({
   complexity: 'O(N) where N is the total size of the keys.',
   arguments: [KEYS],
   tips: ['nondeterministic_output_order'],
-  execute: (context) => replyCombinedSets(context, 'union'),
+  ...combining('union', replyCombinedSets),
 });

@@ -1,9 +1,9 @@
 import { DESTINATION } from '../collection/collection-docs.js';
+import { combining } from '../collection/combine-across.js';
 import { COMBINE_DIFFERENCE } from '../collection/combine.js';
 import { ALL_KEYS } from '../table/command-row.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { storeCombinedSets } from './combine-sets.js';
-import { storingIn } from '../cross-partition/import-keys.js';
 
 /** SUNIONSTORE destination key [key ...]: the size of the result. */
 export const sunionstore = defineStorageCommand({
@@ -11,7 +11,6 @@ export const sunionstore = defineStorageCommand({
   name: 'sunionstore',
   arity: -3,
   route: 'key',
-  crossPartition: storingIn(1),
   flags: ['write', 'denyoom'],
   keys: ALL_KEYS,
   keyAccess: [
@@ -25,5 +24,5 @@ export const sunionstore = defineStorageCommand({
   summary: 'Stores the union of sets in a key.',
   complexity: 'O(N) where N is the total size of the keys.',
   arguments: [DESTINATION, { name: 'key', type: 'key', keySpec: 1, multiple: true }],
-  execute: (context) => storeCombinedSets(context, 'union'),
+  ...combining('union', storeCombinedSets),
 });

@@ -2,18 +2,20 @@
 import { ReplyReader } from '#libs/protocol/resp';
 import type { Words } from '../blocking/blocking-form.js';
 import { errorReply, isErrorReply, type SpanningRequest, type Steps } from '../cross-partition/cross-partition-form.js';
-import { Imports } from '../cross-partition/import-keys.js';
+import { computeAndStore, Imports } from '../cross-partition/import-keys.js';
 import { KeyPattern } from './key-pattern.js';
 import { parseSort, sortReadsOtherKeys, type SortRequest } from './sort-request.js';
 
 export function* sortAcross(spanning: SpanningRequest, canStore: boolean): Steps {
   const options = parseSort(spanning.request, canStore);
   if (typeof options === 'string') return errorReply(options);
-  const homeIndex = options.store || 1;
+  const homeIndex = spanning.sendsResults ? 1 : options.store || 1;
   const imports = new Imports(spanning, homeIndex);
   let error = yield* imports.addNamed([spanning.words[1]]);
   if (sortReadsOtherKeys(spanning.request)) error ??= yield* importPatternKeys(spanning, options, imports);
-  return error ?? (yield [spanning.step(homeIndex, spanning.words, { imports: imports.entries })])[0];
+  if (error !== undefined) return error;
+  if (options.store > 0 && homeIndex === 1) return yield* computeAndStore(spanning, 1, options.store, imports.entries);
+  return (yield [spanning.step(homeIndex, spanning.words, { imports: imports.entries })])[0];
 }
 
 /** Returns an error reply if it fails. */
@@ -29,8 +31,9 @@ function* importPatternKeys(
       elements,
     );
   const hasWeights = options.by > 0 && options.isSorted;
-  // With LIMIT, only the chosen elements need their GET keys. STORE can choose others, because it sorts a set.
-  const isPage = options.store === 0 && options.count >= 0 && options.gets.length > 0;
+  // With LIMIT, only the chosen elements need their GET keys.
+  const hasLimit = options.count >= 0 || options.offset > 0;
+  const isPage = hasLimit && options.gets.length > 0 && (options.store === 0 || spanning.sendsResults);
   if (hasWeights || !isPage) {
     const [elements] = yield [spanning.silentStep(1, ['sort_ro', words[1], 'by', 'nosort'])];
     if (isErrorReply(elements)) return elements;
@@ -38,16 +41,18 @@ function* importPatternKeys(
     const error = yield* imports.add(keysOf(patterns, elements));
     if (error !== undefined || !isPage) return error;
   }
-  const [page] = yield [
-    spanning.step(1, pageRequest(words, options), { isSilent: true, imports: [...imports.entries] }),
-  ];
+  // A set is sorted for a script as it is for STORE.
+  const flags = { isSilent: true, isInScript: options.store > 0, imports: [...imports.entries] };
+  const [page] = yield [spanning.step(1, pageRequest(words, options), flags)];
   return isErrorReply(page) ? page : yield* imports.add(keysOf(options.gets, page));
 }
 
-/** The request without its GET patterns. */
-function pageRequest(words: readonly Uint8Array[], { gets }: SortRequest): Words {
-  const dropped = new Set(gets.flatMap((index) => [index - 1, index]));
-  return ['sort_ro', ...words.filter((_, index) => index > 0 && !dropped.has(index))];
+/** The request without its GET patterns and its destination. */
+function pageRequest(words: readonly Uint8Array[], options: SortRequest): Words {
+  const { by, offset, count, isSorted, isAlpha, isDescending } = options;
+  const order = [...(by > 0 ? ['by', isSorted ? words[by] : 'nosort'] : []), ...(isAlpha ? ['alpha'] : [])];
+  const limit = [offset, count].map((number) => String(Math.max(-1, Math.min(number, Number.MAX_SAFE_INTEGER))));
+  return ['sort_ro', words[1], ...order, isDescending ? 'desc' : 'asc', 'limit', ...limit];
 }
 
 function* patternKeys(patterns: readonly KeyPattern[], elements: Uint8Array): Iterable<Uint8Array> {

@@ -1,6 +1,7 @@
 /** Runs SORT and SORT_RO. */
 import { LIMIT_OPTION, ORDER } from '../collection/collection-docs.js';
 import { parseLooseDouble } from '../collection/loose-double.js';
+import { storeResult } from '../collection/store-result.js';
 import { WORKING_SET_DIFFERENCE, WORKING_SET_ERROR, WorkingSet } from '../collection/working-set.js';
 import { type Collection, type CollectionType, LIST_TYPE, SET_TYPE, ZSET_TYPE } from '../context/collections.js';
 import { fail, failWith } from '../context/replies.js';
@@ -14,6 +15,9 @@ import { parseSort, type SortRequest } from './sort-request.js';
 /** Every GET pattern is read for every element of the result. */
 const MAX_RESULT_VALUES = 4 * 1024 * 1024;
 const MAX_RESULT_BYTES = 256 * 1024 * 1024;
+
+type Page = Pick<SortRequest, 'offset' | 'count' | 'isDescending'>;
+const ALL_ELEMENTS: Page = { offset: 0, count: -1, isDescending: false };
 
 export const SORT_DIFFERENCES =
   'ALPHA compares bytes. In a cluster, the keys that patterns name are copied from other partitions, up to `transactions.max_bytes`. ' +
@@ -38,30 +42,29 @@ export function sortElements(context: StorageContext, canStore: boolean): Outcom
   // A set has no order of its own, so Redis sorts it before it stores it or gives it to a script.
   if (type === SET_TYPE && !options.isSorted && (options.store > 0 || context.isInScript === true))
     Object.assign(options, { isSorted: true, isAlpha: true, by: 0 });
-  const elements = copyElements(keyspace.readCollection(1, type)!, type);
+  const collection = keyspace.readCollection(1, type)!;
+  const elements = copyElements(collection, type, options.isSorted ? ALL_ELEMENTS : options);
   if (elements.isOverLimit) return failWith(context, WORKING_SET_ERROR);
-  const order = options.isSorted
-    ? sortedOrder(context, elements, options)
-    : naturalOrder(elements, options.isDescending && type !== SET_TYPE);
+  const order = options.isSorted ? sortedOrder(context, elements, options) : elements.order();
   if (typeof order === 'string') return failWith(context, order);
-  const { offset, count } = options;
+  const { offset, count } = options.isSorted ? options : ALL_ELEMENTS;
   const chosen = order.subarray(offset, count < 0 ? order.length : offset + count);
   const columns = readColumns(context, elements, chosen, options.gets);
   if (typeof columns === 'string') return failWith(context, columns);
   return options.store > 0 ? storeRows(context, options.store, columns) : replyRows(context, columns);
 }
 
-function copyElements(collection: Collection, type: CollectionType): WorkingSet {
+/** Copies a page of the elements in their own order, which a set cannot reverse. */
+function copyElements(collection: Collection, type: CollectionType, { offset, count, isDescending }: Page): WorkingSet {
   const elements = new WorkingSet();
-  for (let each = collection.at(0); each !== undefined && !elements.isOverLimit; each = collection.next()) {
+  const isReversed = isDescending && type !== SET_TYPE;
+  let each = offset < collection.count ? collection.at(isReversed ? collection.count - 1 - offset : offset) : undefined;
+  while (each !== undefined && elements.count !== count && !elements.isOverLimit) {
     if (type === LIST_TYPE) elements.add(each.valueBuffer, each.valueOffset, each.valueLength, 1);
     else elements.add(each.keyBuffer, each.keyOffset, each.keyLength, 1);
+    each = isReversed ? collection.previous() : collection.next();
   }
   return elements;
-}
-
-function naturalOrder(elements: WorkingSet, isReversed: boolean): Uint32Array {
-  return isReversed ? elements.order().toReversed() : elements.order();
 }
 
 /** Returns the elements' numbers in sorted order, or the text of an error. */
@@ -130,12 +133,15 @@ function replyRows({ reply }: StorageContext, columns: readonly WorkingSet[]): O
 }
 
 /** A missing value is stored as an empty string. */
-function storeRows({ keyspace, reply }: StorageContext, keyIndex: number, columns: readonly WorkingSet[]): Outcome {
+function storeRows(context: StorageContext, keyIndex: number, columns: readonly WorkingSet[]): Outcome {
   const rowCount = columns.at(0)?.count ?? 0;
-  const mutation = keyspace.replacement(keyIndex, LIST_TYPE);
-  for (let row = 0; row < rowCount; row++) {
-    for (const column of columns) mutation.append(column.buffer, column.offsetOf(row), column.lengthOf(row));
-  }
-  if (keyspace.mutate(mutation)) reply.integer(rowCount * columns.length);
-  return 'done';
+  return storeResult(context, {
+    keyIndex,
+    type: LIST_TYPE,
+    forEach(add) {
+      for (let row = 0; row < rowCount; row++) {
+        for (const column of columns) add(column.buffer, column.offsetOf(row), column.lengthOf(row));
+      }
+    },
+  });
 }

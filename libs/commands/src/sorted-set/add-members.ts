@@ -2,7 +2,7 @@
 import { parseDouble } from '#libs/protocol/resp';
 import type { Request } from '../arguments/request.js';
 import { findArgument } from '../collection/collection-arguments.js';
-import { hashedWorkingSet, WORKING_SET_ERROR } from '../collection/working-set.js';
+import { hashSeedOf, WORKING_SET_ERROR, WorkingSet } from '../collection/working-set.js';
 import { ZSET_TYPE } from '../context/collections.js';
 import { fail, failWith } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
@@ -37,7 +37,7 @@ export function addMembers(
   }
   const isConditional = (options & (nx | xx | gt | lt)) !== 0;
   // A member can appear twice, and its second condition must see the first score.
-  const pending = isConditional && first + step < count ? hashedWorkingSet(keyspace) : undefined;
+  const pending = isConditional && first + step < count ? new WorkingSet(hashSeedOf(keyspace)) : undefined;
   const mutation = keyspace.mutation(1, ZSET_TYPE);
   for (let i = first; i < count; i += step) {
     const parsed = scoreOf(request, i);

@@ -8,15 +8,16 @@ import {
   type Aggregate,
   type Combination,
   combine,
+  type CombineSite,
   replyIntersectionSize,
   openSources,
   type Source,
   storeMembers,
 } from '../collection/combine.js';
+import { combining } from '../collection/combine-across.js';
 import { beginPair, pairsHeader } from '../collection/element-replies.js';
 import { ZSET_TYPE } from '../context/collections.js';
 import { fail, failWith } from '../context/replies.js';
-import type { StorageContext } from '../context/storage-context.js';
 import type { Outcome } from '../table/command.js';
 
 /** How the command uses the result. */
@@ -36,21 +37,26 @@ interface Form {
 
 const AGGREGATES: readonly Aggregate[] = ['sum', 'min', 'max', 'count'];
 
-export function combineSortedSets(context: StorageContext, form: Form): Outcome {
-  const { keyspace, reply, request } = context;
+/** Returns the handler and the cross-partition form of the command's row. */
+export function combiningSortedSets(form: Form): ReturnType<typeof combining> {
+  return combining(form.combination, (site) => combineSortedSets(site, form));
+}
+
+function combineSortedSets(site: CombineSite, form: Form): Outcome {
+  const { reply, request } = site;
   const first = form.output === 'store' ? 3 : 2;
   const keyCount = integerArgument(request, first - 1);
-  if (keyCount === undefined) return fail(context, 'NOT_AN_INTEGER');
-  if (keyCount < 1) return failWith(context, `ERR at least 1 input key is needed for '${form.name}' command`);
-  if (first + keyCount > request.count) return fail(context, 'SYNTAX');
-  const sources = openSources(context, first, first + keyCount, ZSET_TYPE);
-  if (typeof sources === 'string') return failWith(context, sources);
+  if (keyCount === undefined) return fail(site, 'NOT_AN_INTEGER');
+  if (keyCount < 1) return failWith(site, `ERR at least 1 input key is needed for '${form.name}' command`);
+  if (first + keyCount > request.count) return fail(site, 'SYNTAX');
+  const sources = openSources(site, first, first + keyCount, ZSET_TYPE);
+  if (typeof sources === 'string') return failWith(site, sources);
   const options = parseOptions(request, first + keyCount, form, sources);
-  if (typeof options === 'string') return failWith(context, options);
-  if (form.output === 'count') return replyIntersectionSize(context, sources, options.limit);
-  const members = combine(keyspace, form.combination, sources, options.aggregate);
-  if (typeof members === 'string') return failWith(context, members);
-  if (form.output === 'store') return storeMembers(context, 1, ZSET_TYPE, members);
+  if (typeof options === 'string') return failWith(site, options);
+  if (form.output === 'count') return replyIntersectionSize(site, sources, options.limit);
+  const members = combine(site, form.combination, sources, options.aggregate);
+  if (typeof members === 'string') return failWith(site, members);
+  if (form.output === 'store') return storeMembers(site, ZSET_TYPE, members);
   if (options.withScores) pairsHeader(reply, members.count);
   else reply.arrayHeader(members.count);
   for (const index of members.orderByScore()) {

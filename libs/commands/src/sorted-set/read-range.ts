@@ -3,6 +3,7 @@ import { errorText } from '#libs/foundation/kernel';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { argumentIs, type Request } from '../arguments/request.js';
 import { beginPair, pairsHeader, replyKey } from '../collection/element-replies.js';
+import { storeResult } from '../collection/store-result.js';
 import { type Collection, ZSET_TYPE } from '../context/collections.js';
 import { fail, failWith } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
@@ -44,11 +45,17 @@ export function readRange(context: StorageContext, form: RangeForm): Outcome {
   return 'done';
 }
 
-function storeRange({ keyspace, reply }: StorageContext, set: Collection, first: number, count: number): Outcome {
-  const mutation = keyspace.replacement(1, ZSET_TYPE);
-  for (let i = 0; i < count; i++) mutation.putElement((i === 0 ? set.at(first) : set.next())!);
-  if (keyspace.mutate(mutation)) reply.integer(count);
-  return 'done';
+function storeRange(context: StorageContext, set: Collection, first: number, count: number): Outcome {
+  return storeResult(context, {
+    keyIndex: 1,
+    type: ZSET_TYPE,
+    forEach(add) {
+      for (let i = 0; i < count; i++) {
+        const { keyBuffer, keyOffset, keyLength, score } = (i === 0 ? set.at(first) : set.next())!;
+        add(keyBuffer, keyOffset, keyLength, score);
+      }
+    },
+  });
 }
 
 /** A reversed range by score or member names its upper bound first. */

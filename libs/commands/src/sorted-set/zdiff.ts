@@ -3,7 +3,7 @@ import { COMBINE_DIFFERENCE } from '../collection/combine.js';
 import { KEYS } from '../table/argument-docs.js';
 import { countedKeys } from '../table/command-row.js';
 import { defineStorageCommand } from '../table/define-command.js';
-import { combineSortedSets } from './combine-sorted-sets.js';
+import { combiningSortedSets } from './combine-sorted-sets.js';
 
 /** ZDIFF numkeys key [key ...] [WITHSCORES]: the members. */
 export const zdiff = defineStorageCommand({
@@ -20,5 +20,5 @@ export const zdiff = defineStorageCommand({
   summary: 'Returns the difference of sorted sets.',
   complexity: 'O(N K log M) for K keys, of which the first has N members and the largest M, plus ordering the result.',
   arguments: [NUMKEYS, KEYS, WITHSCORES],
-  execute: (context) => combineSortedSets(context, { name: 'zdiff', combination: 'difference', output: 'reply' }),
+  ...combiningSortedSets({ name: 'zdiff', combination: 'difference', output: 'reply' }),
 });

@@ -2,8 +2,7 @@ import { DESTINATION, NUMKEYS } from '../collection/collection-docs.js';
 import { COMBINE_DIFFERENCE } from '../collection/combine.js';
 import { countedKeys, ONE_KEY } from '../table/command-row.js';
 import { defineStorageCommand } from '../table/define-command.js';
-import { combineSortedSets } from './combine-sorted-sets.js';
-import { storingIn } from '../cross-partition/import-keys.js';
+import { combiningSortedSets } from './combine-sorted-sets.js';
 
 /** ZDIFFSTORE destination numkeys key [key ...]: the size. */
 export const zdiffstore = defineStorageCommand({
@@ -11,7 +10,6 @@ export const zdiffstore = defineStorageCommand({
   name: 'zdiffstore',
   arity: -4,
   route: 'key',
-  crossPartition: storingIn(1),
   flags: ['write', 'denyoom', 'movablekeys'],
   keys: countedKeys(2, ONE_KEY),
   keyAccess: [
@@ -25,5 +23,5 @@ export const zdiffstore = defineStorageCommand({
   summary: 'Stores the difference of sorted sets in a key.',
   complexity: 'O(N K log M) for K keys, of which the first has N members and the largest M, plus ordering the result.',
   arguments: [DESTINATION, NUMKEYS, { name: 'key', type: 'key', keySpec: 1, multiple: true }],
-  execute: (context) => combineSortedSets(context, { name: 'zdiffstore', combination: 'difference', output: 'store' }),
+  ...combiningSortedSets({ name: 'zdiffstore', combination: 'difference', output: 'store' }),
 });

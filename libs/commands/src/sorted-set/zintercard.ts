@@ -3,7 +3,7 @@ import { NUMKEYS } from '../collection/collection-docs.js';
 import { KEYS } from '../table/argument-docs.js';
 import { countedKeys } from '../table/command-row.js';
 import { defineStorageCommand } from '../table/define-command.js';
-import { combineSortedSets } from './combine-sorted-sets.js';
+import { combiningSortedSets } from './combine-sorted-sets.js';
 
 /** ZINTERCARD numkeys key [key ...] [LIMIT limit]: the size of the intersection, up to the limit. */
 export const zintercard = defineStorageCommand({
@@ -20,6 +20,5 @@ export const zintercard = defineStorageCommand({
   summary: 'Returns the size of the intersection of sorted sets.',
   complexity: 'O(N K log M) for K keys, of which the smallest has N members and the largest M.',
   arguments: [NUMKEYS, KEYS, { name: 'limit', type: 'integer', token: 'LIMIT', optional: true }],
-  execute: (context) =>
-    combineSortedSets(context, { name: 'zintercard', combination: 'intersection', output: 'count' }),
+  ...combiningSortedSets({ name: 'zintercard', combination: 'intersection', output: 'count' }),
 });

@@ -5,7 +5,7 @@ import { TWO_KEYS } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { type RangeForm, readRange } from './read-range.js';
-import { storingIn } from '../cross-partition/import-keys.js';
+import { storingPartOf } from '../cross-partition/import-keys.js';
 
 /** ZRANGESTORE destination source min max [BYSCORE|BYLEX] [REV] [LIMIT offset count]: the size of the result. */
 export const zrangestore = defineStorageCommand({
@@ -13,7 +13,7 @@ export const zrangestore = defineStorageCommand({
   name: 'zrangestore',
   arity: -5,
   route: 'key',
-  crossPartition: storingIn(1),
+  crossPartition: storingPartOf(2),
   flags: ['write', 'denyoom'],
   keys: TWO_KEYS,
   keyAccess: [

@@ -3,7 +3,7 @@ import { COMBINE_DIFFERENCE } from '../collection/combine.js';
 import { KEYS, oneOf, word } from '../table/argument-docs.js';
 import { countedKeys } from '../table/command-row.js';
 import { defineStorageCommand } from '../table/define-command.js';
-import { combineSortedSets } from './combine-sorted-sets.js';
+import { combiningSortedSets } from './combine-sorted-sets.js';
 
 /** ZUNION numkeys key [key ...] [WEIGHTS weight ...] [AGGREGATE SUM|MIN|MAX|COUNT] [WITHSCORES]: the members. */
 export const zunion = defineStorageCommand({
@@ -26,5 +26,5 @@ export const zunion = defineStorageCommand({
     oneOf('aggregate', [word('SUM'), word('MIN'), word('MAX'), word('COUNT')], { token: 'AGGREGATE', optional: true }),
     WITHSCORES,
   ],
-  execute: (context) => combineSortedSets(context, { name: 'zunion', combination: 'union', output: 'reply' }),
+  ...combiningSortedSets({ name: 'zunion', combination: 'union', output: 'reply' }),
 });

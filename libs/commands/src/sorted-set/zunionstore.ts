@@ -3,8 +3,7 @@ import { COMBINE_DIFFERENCE } from '../collection/combine.js';
 import { oneOf, word } from '../table/argument-docs.js';
 import { countedKeys, ONE_KEY } from '../table/command-row.js';
 import { defineStorageCommand } from '../table/define-command.js';
-import { combineSortedSets } from './combine-sorted-sets.js';
-import { storingIn } from '../cross-partition/import-keys.js';
+import { combiningSortedSets } from './combine-sorted-sets.js';
 
 /** ZUNIONSTORE destination numkeys key [key ...] [WEIGHTS weight ...] [AGGREGATE SUM|MIN|MAX|COUNT]: the size. */
 export const zunionstore = defineStorageCommand({
@@ -12,7 +11,6 @@ export const zunionstore = defineStorageCommand({
   name: 'zunionstore',
   arity: -4,
   route: 'key',
-  crossPartition: storingIn(1),
   flags: ['write', 'denyoom', 'movablekeys'],
   keys: countedKeys(2, ONE_KEY),
   keyAccess: [
@@ -32,5 +30,5 @@ export const zunionstore = defineStorageCommand({
     { name: 'weight', type: 'integer', token: 'WEIGHTS', optional: true, multiple: true },
     oneOf('aggregate', [word('SUM'), word('MIN'), word('MAX'), word('COUNT')], { token: 'AGGREGATE', optional: true }),
   ],
-  execute: (context) => combineSortedSets(context, { name: 'zunionstore', combination: 'union', output: 'store' }),
+  ...combiningSortedSets({ name: 'zunionstore', combination: 'union', output: 'store' }),
 });

@@ -3,7 +3,8 @@
  * change's records in this partition, times the number of its partitions. The reciprocals of all its records' divisors add up
  * to 1, so a reader knows whether it has seen the whole change without reading any other key.
  *
- * Records are written with a blank id, which is filled in when the transaction commits or is prepared.
+ * Records are written with a blank id, which is filled in when the transaction commits or is prepared. If several transactions
+ * share a commit, the first byte of a blank id is the number of the record's own.
  */
 import { ByteReader, latin1Text } from '#libs/foundation/kernel';
 import { EVENT_HEADER_BYTES, EventReader, isSigned } from './event-record.js';
@@ -12,7 +13,21 @@ import { CHANGE_ID_BYTES, SIGNATURE_BYTES, SIGNATURE_FLAGS, SIGNATURE_FLAGS_AT }
 export const BLANK_CHANGE_ID: Uint8Array = new Uint8Array(CHANGE_ID_BYTES);
 const NAME_BYTES = 8;
 const MAX_DIVISOR = 0xffff_ffff;
+const ONE_PARTITION = [1];
+const DIVISORS = new Float64Array(256);
 const READER = new EventReader();
+
+export function blankChangeId(change: number): Uint8Array {
+  return change === 0 ? BLANK_CHANGE_ID : new Uint8Array(CHANGE_ID_BYTES).fill(change, 0, 1);
+}
+
+/** Returns the numbers in the records' blank ids, apart from 0. */
+export function numberedChanges(records: Uint8Array): Set<number> {
+  const changes = new Set<number>();
+  READER.open(records);
+  for (let at = nextId(); at >= 0; at = nextId()) if (records[at] > 0) changes.add(records[at]);
+  return changes;
+}
 
 export function hasChangeIds(records: Uint8Array): boolean {
   READER.open(records);
@@ -22,11 +37,15 @@ export function hasChangeIds(records: Uint8Array): boolean {
 /** For a transaction of one turn. Its name is the position of its first record. */
 export function nameLocalChange(buffer: Uint8Array, offset: number, length: number): void {
   READER.open(buffer, offset, length);
-  if (nextId() >= 0) fill(buffer, offset, length, (READER.epoch << 16) | READER.partition, READER.sequence, 1);
+  if (nextId() >= 0)
+    fill(buffer, offset, length, (READER.epoch << 16) | READER.partition, READER.sequence, ONE_PARTITION);
 }
 
-/** For a draft. Its name is a hash of the transaction's id; two changes with one name both count as incomplete. */
-export function nameDraftChange(records: Uint8Array, id: string, partitions: number): void {
+/**
+ * For a draft. A name is a hash of the transaction's id plus the change's number, which is also its index in `partitions`.
+ * Two changes with one name both count as incomplete.
+ */
+export function nameDraftChange(records: Uint8Array, id: string, partitions: readonly number[]): void {
   let [high, low] = [0, 0];
   for (let i = 0; i < id.length; i++) {
     high = Math.imul(high ^ (low >>> 15) ^ id.charCodeAt(i), 0x9e37_79b1);
@@ -71,15 +90,29 @@ function greatestCommonDivisor(a: bigint, b: bigint): bigint {
   return b === 0n ? a : greatestCommonDivisor(b, a % b);
 }
 
-function fill(buffer: Uint8Array, offset: number, length: number, high: number, low: number, partitions: number): void {
-  let divisor = 0;
-  for (READER.open(buffer, offset, length); nextId() >= 0;) divisor += partitions;
+function fill(
+  buffer: Uint8Array,
+  offset: number,
+  length: number,
+  high: number,
+  low: number,
+  partitions: readonly number[],
+): void {
+  DIVISORS.fill(0, 0, partitions.length);
+  READER.open(buffer, offset, length);
+  for (let at = nextId(); at >= 0; at = nextId())
+    DIVISORS[changeAt(at, partitions)] += partitions[changeAt(at, partitions)];
   READER.open(buffer, offset, length);
   for (let at = nextId(); at >= 0; at = nextId()) {
-    READER.view.setUint32(at, low, true);
+    const change = changeAt(at, partitions);
+    READER.view.setUint32(at, low + change, true);
     READER.view.setUint32(at + 4, high, true);
-    READER.view.setUint32(at + NAME_BYTES, Math.min(divisor, MAX_DIVISOR), true);
+    READER.view.setUint32(at + NAME_BYTES, Math.min(DIVISORS[change], MAX_DIVISOR), true);
   }
+}
+
+function changeAt(at: number, partitions: readonly number[]): number {
+  return READER.buffer[at] < partitions.length ? READER.buffer[at] : 0;
 }
 
 /** Returns the offset of the next record's id, or -1. */

@@ -96,10 +96,12 @@ export { isUnwatched, UNWATCHED } from './unwatched-records.js';
 export { isStagingKey, STAGING_DATABASE, stagingKey } from './staging-key.js';
 export {
   BLANK_CHANGE_ID,
+  blankChangeId,
   changeNameAt,
   divisorAt,
   hasChangeIds,
   nameDraftChange,
   nameLocalChange,
+  numberedChanges,
   SeenShare,
 } from './change-ids.js';

@@ -289,8 +289,13 @@ function wireDataPath(base: Base): DataPath {
     },
     base.ports.sharedCalls,
   );
-  const planner = new CommandPlanner(router, commands, rng, mode === 'standalone', requestLimits(options), (request) =>
-    submitter.submitRequest(request),
+  const planner = new CommandPlanner(
+    router,
+    commands,
+    rng,
+    mode === 'standalone',
+    requestLimits(options),
+    () => submitter,
   );
   const waits = new ReplicaWaits(router, planner, clock, options, base.localTraces);
   const nearFilters = new NearFilters(commands, scanner, router, clock, logger);

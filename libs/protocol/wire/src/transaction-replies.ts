@@ -1,6 +1,7 @@
 /**
  * The reply to a transaction request is either a RESP error, or a status u8, flags u8, the length of the replies u32, the
  * replies, and the commands that scripts have left for the gateway to run after the commit (PUBLISH), as RESP arrays.
+ * In place of those commands, a `run` of a shared commit lists the changes u8 for which it has added records with change ids.
  *
  * | status | requests | meaning |
  * |---|---|---|

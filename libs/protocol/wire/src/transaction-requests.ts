@@ -16,7 +16,8 @@
  * | unwatch | items | Ends the registrations of the `watch` items. |
  *
  * Items are a count u32, then for each a kind u8, a database u8, flags u8 and its byte strings.
- * `prepare` and `commit` add the number of drafts with change ids u16, if there are any.
+ * `prepare` and `commit` add the number of drafts with change ids u16, if there are any. If the top bit of their kind is set,
+ * they add a count u16 and that number for each change.
  * `execute` and `commit` may end with a ticket; see ticket.ts.
  * See docs/internals/transactions.md.
  */
@@ -47,6 +48,13 @@ export interface CommandItem {
   readonly imports?: readonly Uint8Array[] | undefined;
   /** The encoded keys of a move of which the command is one half. Only in `run`, from feature level 7. */
   readonly pair?: Uint8Array | undefined;
+  /**
+   * For a command that replaces a key with a collection. With `wanted`, it replies with the encoded collection and changes
+   * nothing. Given that reply's bytes, it only stores them. Only in `run`, from feature level 8.
+   */
+  readonly result?: 'wanted' | Uint8Array | undefined;
+  /** In a commit that several transactions share: the number of the item's own, from 1 to 255. From feature level 8. */
+  readonly change?: number | undefined;
 }
 
 /** A call of a script or function, as the script host encodes it. Only in `execute`. */
@@ -98,8 +106,8 @@ export interface DraftStep {
   readonly id: string;
   /** The number of `run` requests that have succeeded on this partition. A draft with another count has been lost. */
   readonly step: number;
-  /** In `prepare` and `commit`: how many of the transaction's drafts have change ids. */
-  readonly signedParts?: number | undefined;
+  /** In `prepare` and `commit`: how many drafts have change ids, by {@link CommandItem.change}. The default change is 0. */
+  readonly signedParts?: readonly number[] | undefined;
 }
 
 export interface ExecuteRequest<Item = TransactionItem> {
@@ -163,12 +171,24 @@ const SCRIPT_CODE = ITEM_KINDS.indexOf('script');
 const ITEM_HEADER_BYTES = 7;
 const EXECUTE_FLAGS = { spansAll: 1, abortsOnError: 2 } as const;
 const RUN_FLAGS = { holdsNoLocks: 1, rewinds: 2 } as const;
-const ITEM_FLAGS = { resp3: 1, silent: 2, imports: 4, allowsOom: 8, repliesOom: 16, inScript: 32, pair: 64 } as const;
+const ITEM_FLAGS = {
+  resp3: 1,
+  silent: 2,
+  imports: 4,
+  allowsOom: 8,
+  repliesOom: 16,
+  inScript: 32,
+  pair: 64,
+  extended: 128,
+} as const;
+/** An extended item ends with its change u8, one of these codes u8, and the result if it is given. */
+const RESULT_CODES = { none: 0, wanted: 1, given: 2 } as const;
+const SHARED_COMMIT = 0x80;
 
 /** Appends the bytes of an operation, including {@link TRANSACTION_COMMAND}. */
 export function writeTransactionRequest(out: ByteWriter, request: TransactionRequest): void {
   out.bytes(TRANSACTION_COMMAND);
-  out.u8(REQUEST_KINDS.indexOf(request.kind));
+  out.u8(REQUEST_KINDS.indexOf(request.kind) | ('step' in request && isShared(request) ? SHARED_COMMIT : 0));
   if ('id' in request) writeText(out, request.id);
   switch (request.kind) {
     case 'execute':
@@ -394,7 +414,8 @@ function emptyItem(code: number): ReceivedItem {
 }
 
 function readRequest(reader: ByteReader): TransactionRequest<ReceivedItem> {
-  const kind: TransactionRequest['kind'] | undefined = REQUEST_KINDS[reader.u8()];
+  const code = reader.u8();
+  const kind: TransactionRequest['kind'] | undefined = REQUEST_KINDS[code & ~SHARED_COMMIT];
   switch (kind) {
     case 'execute': {
       const flags = reader.u8();
@@ -422,7 +443,7 @@ function readRequest(reader: ByteReader): TransactionRequest<ReceivedItem> {
         id: readText(reader),
         step: reader.u32(),
         home: reader.u16(),
-        signedParts: readSignedParts(reader),
+        signedParts: readSignedParts(reader, code),
       };
     case 'commit':
       return {
@@ -430,7 +451,7 @@ function readRequest(reader: ByteReader): TransactionRequest<ReceivedItem> {
         id: readText(reader),
         step: reader.u32(),
         participants: readPartitions(reader),
-        signedParts: readSignedParts(reader),
+        signedParts: readSignedParts(reader, code),
         ticket: readAnyTicket(reader),
       };
     case 'resolve':
@@ -448,12 +469,19 @@ function readRequest(reader: ByteReader): TransactionRequest<ReceivedItem> {
   }
 }
 
-function writeSignedParts(out: ByteWriter, { signedParts = 0 }: DraftStep): void {
-  if (signedParts > 0) out.u16(signedParts);
+function isShared({ signedParts = [] }: DraftStep): boolean {
+  return signedParts.length > 1;
 }
 
-function readSignedParts(reader: ByteReader): number | undefined {
-  return reader.remaining % TICKET_BYTES === 2 ? reader.u16() : undefined;
+function writeSignedParts(out: ByteWriter, step: DraftStep): void {
+  const { signedParts = [] } = step;
+  if (isShared(step)) out.u16(signedParts.length);
+  for (const count of signedParts) out.u16(count);
+}
+
+function readSignedParts(reader: ByteReader, code: number): number[] | undefined {
+  if ((code & SHARED_COMMIT) !== 0) return Array.from({ length: reader.u16() }, () => reader.u16());
+  return reader.remaining % TICKET_BYTES === 2 ? [reader.u16()] : undefined;
 }
 
 function writeAnyTicket(out: ByteWriter, ticket: Ticket | undefined): void {
@@ -481,7 +509,24 @@ function writeItem(out: ByteWriter, item: TransactionItem): void {
   out.bytes(bytes, 0, bytes.length);
   if (item.kind === 'command' && item.imports !== undefined) writeStrings(out, item.imports);
   if (item.kind === 'command' && item.pair !== undefined) writeString(out, item.pair);
+  if (item.kind === 'command' && isExtended(item)) writeExtension(out, item);
   if (item.kind === 'watch') writeText(out, item.token);
+}
+
+function isExtended({ change, result }: CommandItem): boolean {
+  return change !== undefined || result !== undefined;
+}
+
+function writeExtension(out: ByteWriter, { change = 0, result }: CommandItem): void {
+  out.u8(change);
+  out.u8(RESULT_CODES[typeof result === 'object' ? 'given' : (result ?? 'none')]);
+  if (typeof result === 'object') writeString(out, result);
+}
+
+function readResult(reader: ByteReader): CommandItem['result'] {
+  const code = reader.u8();
+  if (code === RESULT_CODES.given) return readString(reader);
+  return code === RESULT_CODES.wanted ? 'wanted' : undefined;
 }
 
 function writeItemHeader(out: ByteWriter, code: number, database: number, flags: number, length: number): void {
@@ -499,6 +544,7 @@ function flagsOf(item: TransactionItem): number {
     (item.allowsOom === true ? ITEM_FLAGS.allowsOom : 0) | (item.repliesOom === true ? ITEM_FLAGS.repliesOom : 0);
   const inScript = item.isInScript === true ? ITEM_FLAGS.inScript : 0;
   return (
+    (isExtended(item) ? ITEM_FLAGS.extended : 0) |
     (item.pair ? ITEM_FLAGS.pair : 0) |
     resp3 |
     oom |
@@ -528,6 +574,8 @@ function readItem(reader: ByteReader): ReceivedItem {
     case 'command': {
       const imports = (flags & ITEM_FLAGS.imports) === 0 ? undefined : readStrings(reader);
       const pair = (flags & ITEM_FLAGS.pair) === 0 ? undefined : readString(reader);
+      const change = (flags & ITEM_FLAGS.extended) === 0 ? undefined : reader.u8() || undefined;
+      const result = (flags & ITEM_FLAGS.extended) === 0 ? undefined : readResult(reader);
       const isSilent = (flags & ITEM_FLAGS.silent) !== 0;
       const allowsOom = (flags & ITEM_FLAGS.allowsOom) !== 0;
       const repliesOom = (flags & ITEM_FLAGS.repliesOom) !== 0;
@@ -545,6 +593,8 @@ function readItem(reader: ByteReader): ReceivedItem {
         isInScript,
         imports,
         pair,
+        change,
+        result,
       };
     }
     case 'script':

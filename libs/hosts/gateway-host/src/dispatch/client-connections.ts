@@ -197,7 +197,7 @@ export class ClientConnections implements ClientRegistry {
     if (chunk.length >= MIN_REGISTERED_BYTES)
       registerInput(chunk, registeredView(chunk) ?? new DataView(chunk.buffer, chunk.byteOffset, chunk.length));
     const result = feed(session.input, scanner, chunk, this.onCommand);
-    this.runner.pipelined.settle();
+    this.runner.endInput();
     if (result === 'error') this.breakOff(session);
     this.current = undefined;
   }
@@ -435,6 +435,7 @@ export class ClientConnections implements ClientRegistry {
     this.parts.logger.log('ERROR', 'RESP_SERVER', 'a connection was closed by a defect', { error, details });
     this.current = undefined;
     this.close(session);
+    this.runner.endInput();
   }
 
   /** The client gets the replies to the commands that have been accepted, so it knows which of them were executed. */

@@ -60,7 +60,7 @@ export class CommandPlanner {
     /** In a standalone server, operations over several partitions are atomic. */
     private readonly isStandalone: boolean,
     limits: { readonly maxBulkBytes: number; readonly maxArguments: number },
-    private readonly submit: Submitter['submitRequest'],
+    private readonly submitter: () => Pick<Submitter, 'submitRequest' | 'shared'>,
   ) {
     this.rejectedScanner = new RequestScanner(limits);
   }
@@ -86,6 +86,8 @@ export class CommandPlanner {
     reader.openRecord(rejected.record, 0);
     const command = this.table.byId(rejected.commandId);
     assert(command !== undefined && command.route !== 'gateway', 'a rejected operation has a storage command');
+    // The walk continues with single partitions.
+    if (command.route === 'cursor') return this.answer(rejected, 'TRY_AGAIN');
     fieldsOfRecord(reader, this.router.fields);
     this.router.deferred.join(rejected.flow);
     if (command.route === 'all') return this.replanAll(rejected, command, reader);
@@ -107,7 +109,7 @@ export class CommandPlanner {
     if (command.route === 'key' && !this.isStandalone) {
       // Without transactions, the node still serves patterns whose keys are in the partition.
       const mayReadOthers = readsOtherKeys && isUsed('transactions', routing.table.featureLevel);
-      if (distinct.count > 1 || mayReadOthers) return this.transact(request);
+      if (distinct.count > 1 || mayReadOthers || this.submitter().shared.isGathering) return this.transact(request);
     }
     for (let i = 0; request.writer !== undefined && i < distinct.count; i++) request.writer.noteWrite(distinct.list[i]);
     if (this.isStandalone && readsOtherKeys) distinct.collect([...routing.servingOf.keys()], routing.partitionCount);
@@ -140,7 +142,7 @@ export class CommandPlanner {
 
   private transact({ session, command, scanner, sink, position, startedMs }: PlannedRequest): void {
     const { flags, trace } = this.router.fields;
-    this.submit({ session, command, request: scanner, sink, position, startedMs, flags, trace });
+    this.submitter().submitRequest({ session, command, request: scanner, sink, position, startedMs, flags, trace });
   }
 
   /**

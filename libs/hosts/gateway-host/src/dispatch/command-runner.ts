@@ -99,7 +99,7 @@ export class CommandRunner {
 
   constructor(private readonly parts: CommandRunnerParts) {
     const { table } = parts;
-    this.order = new PipelineOrder(table, parts.scanner, parts.router);
+    this.order = new PipelineOrder(table, parts.scanner, parts.router, parts.submitter.shared);
     this.extender = new RunExtender(parts);
     this.pipelined = new PipelinedTransactions(parts);
     this.writes = new Uint8Array(table.maxId + 1);
@@ -115,6 +115,12 @@ export class CommandRunner {
     this.extender.close();
     this.pipelined.settle();
     this.parts.tracer.beginInput(session);
+    this.parts.submitter.shared.beginInput(session);
+  }
+
+  endInput(): void {
+    this.pipelined.settle();
+    this.parts.submitter.shared.endInput();
   }
 
   /**

@@ -8,6 +8,7 @@ import {
   type Command,
   type CommandOrder,
   type CommandTable,
+  exec,
   isQueued,
   isScriptCall,
   KeyIndexes,
@@ -34,13 +35,15 @@ export class PipelineOrder {
     private readonly table: CommandTable,
     private readonly scanner: RequestScanner,
     private readonly router: Pick<OperationRouter, 'routing'>,
+    private readonly shared: { readonly isGathering: boolean },
   ) {}
 
   /** Returns false if the scanner's command must wait. It is then scanned again once the earlier commands have ended. */
   admit(session: GatewaySession, command: Command | undefined): boolean {
     const { pacing, flow } = session;
     if (flow.reads.hasAny && flow.inFlight === 0) flow.reads.clear();
-    const isPlain = command?.order === BY_KEYS && pacing.series === undefined && !flow.isOrdered;
+    const isPlain =
+      command?.order === BY_KEYS && pacing.series === undefined && !flow.isOrdered && !this.shared.isGathering;
     if (isPlain && !this.followsRead(session, command, this.scanner)) return true;
     if (session.isSettled) pacing.series = undefined;
     if (session.isSettled || this.mayOverlap(session, command, this.scanner, 0)) return true;
@@ -56,6 +59,7 @@ export class PipelineOrder {
   }
 
   private mayOverlap(session: GatewaySession, command: Command | undefined, request: Request, depth: number): boolean {
+    if (this.shared.isGathering) return command !== undefined && becomesTransaction(session, command, request);
     // A script's messages must not pass an earlier PUBLISH.
     if (session.hasCommandInTurn && command !== undefined && isScriptCall(command)) return false;
     if (command !== undefined && this.followsRead(session, command, request)) {
@@ -122,4 +126,11 @@ export function orderOf({ order }: Command, request: Request): CommandOrder {
 
 function isOnlyQueued({ transaction }: GatewaySession, command: Command, request: Request): boolean {
   return transaction !== undefined && isQueued(command, request);
+}
+
+/** Whether the command does nothing but take part in a transaction, which may share the commit that is being gathered. */
+function becomesTransaction(session: GatewaySession, command: Command, request: Request): boolean {
+  if (session.transaction !== undefined) return command === exec || isQueued(command, request);
+  if (command.route !== 'key') return command === multi;
+  return !command.keys.isSingleKey && command.order === BY_KEYS && command.blocking === undefined;
 }

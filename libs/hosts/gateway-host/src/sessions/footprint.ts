@@ -14,7 +14,9 @@ export class Footprint {
   /** True if the transaction may use keys that it has not declared. */
   isOpen = false;
   mayWrite = false;
-  /** True if one of its commands is ordered against more than its keys, or uses a second database. */
+  /** True if one of its commands is ordered against more than its keys. */
+  hasOwnOrder = false;
+  /** The same, or if one uses a second database. */
   needsConnection = false;
   private first = NO_PARTITION;
 
@@ -38,7 +40,8 @@ export class Footprint {
     this.mayWrite ||= isScript ? !command.flags.includes('readonly') : command.flags.includes('write');
     if (isScript || holdsFor(command.readsOtherKeys, request)) this.isOpen = true;
     if (command.route === 'all' || command.route === 'cursor') this.spans = true;
-    if (!isScript && (command.order !== BY_KEYS || command.crossesDatabases === true)) this.needsConnection = true;
+    if (!isScript && command.order !== BY_KEYS) this.hasOwnOrder = this.needsConnection = true;
+    if (command.crossesDatabases === true) this.needsConnection = true;
     const { buffer, offsets, lengths } = request;
     const count = KEYS.find(command, request);
     for (let i = 0; i < count; i++) {

@@ -151,7 +151,11 @@ export class GatewaySession extends ClientState implements ClientSession, RunSin
 
   /** The same for the commands before the latest, which has its place in the order of replies. */
   get hasEndedEarlierCommands(): boolean {
-    return this.awaitedReplies <= this.pacing.passableCommands + 1;
+    return this.hasEndedAllBut(1);
+  }
+
+  hasEndedAllBut(count: number): boolean {
+    return this.awaitedReplies <= this.pacing.passableCommands + count;
   }
 
   /** Executes no more of the client's commands until those that have started have ended. Nothing needs to release it. */

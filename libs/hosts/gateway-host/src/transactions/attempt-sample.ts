@@ -3,22 +3,37 @@ import type { TableStore } from '#libs/control/cluster';
 import type { CrossingSamples } from '../diagnostics/advice/crossing-samples.js';
 import type { DraftCall } from './drafts.js';
 import type { Program } from './program.js';
+import type { CrossPartitionRequest } from './transaction-request.js';
 
 const MAX_KEYS_PER_PARTITION = 16;
 
 export class AttemptSample {
   private readonly byPartition = new Map<number, Uint8Array[]>();
 
-  constructor(
+  private constructor(
     private readonly program: Program,
     private readonly weight: number,
+    /** In a shared commit, the transaction whose keys are collected. */
+    private readonly change: number | undefined,
   ) {}
+
+  /** Returns a sample for each of the request's transactions and scripts that is drawn. Single commands never are. */
+  static draw(request: CrossPartitionRequest, program: Program, samples: CrossingSamples): AttemptSample[] {
+    return (request.members ?? [request]).flatMap(({ kind }, nth) => {
+      const weight = kind === 'command' ? 0 : samples.draw();
+      return weight === 0 ? [] : [new AttemptSample(program, weight, request.members && nth + 1)];
+    });
+  }
 
   add({ partition, request }: DraftCall): void {
     const keys = this.byPartition.get(partition) ?? [];
     const free = MAX_KEYS_PER_PARTITION - keys.length;
     if (request.kind !== 'run' || free === 0) return;
-    const named = this.program.keysOf(request.items.slice(0, free), partition).slice(0, free);
+    const { change } = this;
+    const items = request.items.filter(
+      (item) => change === undefined || (item.kind === 'command' && item.change === change),
+    );
+    const named = this.program.keysOf(items.slice(0, free), partition).slice(0, free);
     // A view would keep the command's values in memory.
     for (const { key } of named) keys.push(new Uint8Array(key));
     if (keys.length > 0) this.byPartition.set(partition, keys);

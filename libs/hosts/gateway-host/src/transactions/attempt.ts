@@ -85,7 +85,7 @@ export class Attempt {
   private readonly runFields: TransactionFields;
   private readonly scripts: ScriptReplay;
   private readonly rewinds = new Rewinds();
-  private readonly sample: AttemptSample | undefined;
+  private readonly samples: readonly AttemptSample[];
   private heldBytes = 0;
   private suspendedBytes = 0;
   private workingSinceMs: number;
@@ -100,7 +100,14 @@ export class Attempt {
     const { maxBytes } = options.transactions;
     this.workingSinceMs = clock.monotonicMs();
     const discard = (partition: number): void => resolver.discard({ storeId, id }, partition);
-    this.drafts = new Drafts({ sender, clock, id, startedAtMs, discard, onCall: (call) => this.sample?.add(call) });
+    this.drafts = new Drafts({
+      sender,
+      clock,
+      id,
+      startedAtMs,
+      discard,
+      onCall: (call) => this.samples.forEach((sample) => sample.add(call)),
+    });
     this.placement = {
       partitionOf: (buffer, offset, length) => routing.partitionOf(storeId, buffer, offset, length),
       partitionCount: routing.partitionCount,
@@ -124,8 +131,7 @@ export class Attempt {
       onKilled,
     });
     this.program = new Program(commands, this.placement, this.scripts, this.drafts, this.rewinds);
-    const weight = request.kind === 'command' ? 0 : parts.samples.draw();
-    this.sample = weight === 0 ? undefined : new AttemptSample(this.program, weight);
+    this.samples = AttemptSample.draw(request, this.program, parts.samples);
     this.runFields = { storeId, levelFlags: AT_ONE, trace, tracker, author };
   }
 
@@ -151,6 +157,7 @@ export class Attempt {
       drafts,
       rewinds,
       fields: this.runFields,
+      members: request.members,
       watches: this.watches(),
       hold,
       awaitLua,
@@ -277,7 +284,7 @@ export class Attempt {
     if (result.outcome === 'unknown') {
       return onReply({ status: 'error', hasChanges, replies: result.error, afterCommit: NO_BYTES, written });
     }
-    this.sample?.report(this.parts.samples, this.store);
+    for (const sample of this.samples) sample.report(this.parts.samples, this.store);
     const { replies, afterCommit, onlyPartition } = this.program;
     onReply({
       status: 'done',

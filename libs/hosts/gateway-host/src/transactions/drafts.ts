@@ -4,7 +4,7 @@
  * has no request in flight, so that its locks are not held while other partitions still wait.
  */
 import type { Clock } from '#libs/foundation/ports';
-import type { TransactionItem, TransactionReply, TransactionRequest } from '#libs/protocol/wire';
+import type { DraftStep, TransactionItem, TransactionReply, TransactionRequest } from '#libs/protocol/wire';
 import { isTransient, outcomeOf } from './outcomes.js';
 import type { OnTransactionReply, TransactionFields, TransactionSender } from './transaction-sender.js';
 
@@ -17,7 +17,7 @@ export type DraftRequest =
       readonly keptCommands?: number | undefined;
     }
   | { readonly kind: 'release' }
-  | { readonly kind: 'prepare'; readonly home: number; readonly signedParts: number | undefined };
+  | { readonly kind: 'prepare'; readonly home: number; readonly signedParts: DraftStep['signedParts'] };
 
 export interface DraftCall {
   readonly partition: number;
@@ -45,6 +45,8 @@ export class Draft {
   step = 0;
   hasChanges = false;
   hasChangeIds = false;
+  /** In a shared commit, the changes that have records with ids in this draft. */
+  readonly signedChanges = new Set<number>();
   isBusy = false;
   /** True once the draft has been released or discarded. */
   isEnded = false;
@@ -172,6 +174,7 @@ export class Drafts {
       this.itemCount += request.items.length;
       draft.hasChanges = reply.hasChanges;
       draft.hasChangeIds = reply.hasChangeIds === true;
+      for (const change of reply.afterCommit) draft.signedChanges.add(change);
       this.hasChanges ||= reply.hasChanges;
     }
     return this.failure === undefined ? onDone?.(reply) : undefined;

@@ -6,6 +6,7 @@ import type { TransactionItem, TransactionReply, WatchItem } from '#libs/protoco
 import type { DraftCall, Drafts } from './drafts.js';
 import type { Rewinds } from './rewinds.js';
 import { AWAIT_LUA } from './script-replay.js';
+import type { CrossPartitionRequest } from './transaction-request.js';
 import { errorReply, type TransactionFields } from './transaction-sender.js';
 
 /** Further replies to one guessed group are dropped. */
@@ -15,6 +16,7 @@ export interface ExecutionParts {
   readonly drafts: Drafts;
   readonly rewinds: Rewinds;
   readonly fields: TransactionFields;
+  readonly members: CrossPartitionRequest['members'];
   /** The watch items that have not been checked, by partition. The execution removes them. */
   readonly watches: Map<number, WatchItem[]>;
   /** Counts bytes that are kept until the attempt ends. */
@@ -30,6 +32,7 @@ interface Batch {
   readonly partition: number;
   readonly items: TransactionItem[];
   readonly positions: number[];
+  readonly author: TransactionFields['author'];
 }
 
 export class Execution {
@@ -79,14 +82,15 @@ export class Execution {
     return failure === undefined;
   }
 
-  /** An item with imports must be the last of its `run`. */
+  /** An item with imports must be the last of its `run`, and all items of a `run` have one author. */
   private batchesOf(steps: readonly Step[]): Batch[] {
     const batches: Batch[] = [];
     const open = new Map<number, Batch>();
     steps.forEach(({ partition, item }, position) => {
       let batch = open.get(partition);
-      if (batch === undefined) {
-        batch = this.beginBatch(partition);
+      const author = this.authorOf(item);
+      if (batch === undefined || batch.author !== author) {
+        batch = this.beginBatch(partition, author);
         batches.push(batch);
         open.set(partition, batch);
       }
@@ -97,11 +101,16 @@ export class Execution {
     return batches;
   }
 
-  private beginBatch(partition: number): Batch {
+  private authorOf(item: Step['item']): TransactionFields['author'] {
+    const { members, fields } = this.parts;
+    return item.kind === 'command' && item.change !== undefined ? members?.[item.change - 1].author : fields.author;
+  }
+
+  private beginBatch(partition: number, author = this.parts.fields.author): Batch {
     const { watches } = this.parts;
     const items = watches.get(partition) ?? [];
     watches.delete(partition);
-    return { partition, items, positions: [] };
+    return { partition, items, positions: [], author };
   }
 
   /** Adds the partitions that have only watched keys. */
@@ -114,12 +123,12 @@ export class Execution {
     const holdsNoLocks = drafts.byPartition.size === 0 && batches.length === 1;
     const rewound = new Set<number>();
     const calls = batches.map((batch): DraftCall => {
-      const { partition, items } = batch;
+      const { partition, items, author } = batch;
       const keptCommands = rewound.has(partition) ? undefined : rewinds.pending.get(partition);
       if (keptCommands !== undefined) rewound.add(partition);
       return {
         partition,
-        fields,
+        fields: author === fields.author ? fields : { ...fields, author },
         request: { kind: 'run', holdsNoLocks, items, keptCommands },
         isGuessed,
         onDone: (reply) => this.onReplies(batch, reply.replies, replies, isGuessed),

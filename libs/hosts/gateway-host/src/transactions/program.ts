@@ -1,5 +1,5 @@
 /** Turns the commands and scripts of a transaction into groups of steps, with as few round trips as their order allows. */
-import { type CommandTable, keyIndexes, type Step, type Steps, type StorageCommand } from '#libs/commands';
+import { type CommandTable, holdsFor, keyIndexes, type Step, type Steps, type StorageCommand } from '#libs/commands';
 import { assert, ByteWriter, latin1Text } from '#libs/foundation/kernel';
 import { allowsOom, declaredKeys } from '#libs/hosts/script-host';
 import { encodeCommand, replyLength, RequestScanner } from '#libs/protocol/resp';
@@ -8,6 +8,7 @@ import { CallSender } from './call-sender.js';
 import { type AcrossContext, partitionOfCommand, runAcross } from './multi-key/run-across.js';
 import type { Rewinds } from './rewinds.js';
 import type { ScriptReplay } from './script-replay.js';
+import { Wave } from './wave.js';
 
 /** The keys of one EXISTS that takes locks. */
 const MAX_KEYS_PER_LOCK_STEP = 1_024;
@@ -24,8 +25,8 @@ export class Program {
   /** One RESP reply per command and script. */
   readonly replies = new ByteWriter();
   readonly afterCommit = new ByteWriter();
-  /** The commands that have not run yet. None of them spans partitions. */
-  private batch: Step[] = [];
+  /** The commands that have not run yet. */
+  private wave = new Wave();
   private readonly calledPartitions = new Set<number>();
 
   constructor(
@@ -89,11 +90,7 @@ export class Program {
     const scanner = new RequestScanner();
     const named = (item: TransactionItem): Uint8Array[] => {
       if (item.kind !== 'command') return item.kind === 'script' ? [] : [item.key];
-      const command = this.scan(item, scanner);
-      const { buffer, offsets, lengths, count } = scanner;
-      const indexes = new Int32Array(count);
-      const found = indexes.subarray(0, keyIndexes(command, scanner, indexes));
-      return Array.from(found, (index) => buffer.subarray(offsets[index], offsets[index] + lengths[index]));
+      return keyArguments(this.scan(item, scanner), scanner);
     };
     return items
       .flatMap((item) => named(item).map((key) => ({ database: item.database, key })))
@@ -102,10 +99,19 @@ export class Program {
 
   private *runCommand(item: CommandItem, scanner: RequestScanner): Steps<void> {
     const command = this.scan(item, scanner);
-    const partition = partitionOfCommand(command, scanner, this.contextOf(item));
-    if (partition !== undefined) return void this.batch.push({ partition, item });
-    if (this.batch.length > 0) yield* this.flush();
-    this.replies.bytes(yield* runAcross(command, scanner, this.contextOf(item)));
+    const context = this.contextOf(item);
+    const partition = partitionOfCommand(command, scanner, context);
+    if (partition !== undefined) {
+      if (this.wave.hasForms && this.wave.uses(keyArguments(command, scanner))) yield* this.flush();
+      return this.wave.addStep({ partition, item });
+    }
+    const keys = keyArguments(command, scanner);
+    const usesAnyKey = keys.length === 0 || holdsFor(command.readsOtherKeys, scanner);
+    if (usesAnyKey || this.wave.isFull || this.wave.uses(keys)) yield* this.flush();
+    // The form keeps its request while the next commands are scanned.
+    const request = new RequestScanner();
+    this.wave.addForm(runAcross(this.scan(item, request), request, context), keys, item.change);
+    if (usesAnyKey) yield* this.flush();
   }
 
   /** The declared keys are locked first, so that the script rarely has to wait or to start again. */
@@ -125,12 +131,11 @@ export class Program {
     return undefined;
   }
 
-  /** Runs the batch, together with steps whose replies are not needed. */
+  /** Runs the wave, together with steps whose replies are not needed. */
   private *flush(locks: readonly Step[] = []): Steps<void> {
-    const { batch } = this;
-    this.batch = [];
-    const replies = yield [...batch, ...locks];
-    for (let i = 0; i < batch.length; i++) this.replies.bytes(replies[i]);
+    const { wave } = this;
+    this.wave = new Wave();
+    for (const reply of yield* wave.run(locks)) this.replies.bytes(reply);
   }
 
   private scan({ command: bytes }: CommandItem, scanner: RequestScanner): StorageCommand {
@@ -142,4 +147,11 @@ export class Program {
   private contextOf({ database, isResp3 }: CommandItem): AcrossContext {
     return { ...this.placement, database, isResp3 };
   }
+}
+
+function keyArguments(command: StorageCommand, request: RequestScanner): Uint8Array[] {
+  const { buffer, offsets, lengths, count } = request;
+  const indexes = new Int32Array(count);
+  const found = indexes.subarray(0, keyIndexes(command, request, indexes));
+  return Array.from(found, (index) => buffer.subarray(offsets[index], offsets[index] + lengths[index]));
 }

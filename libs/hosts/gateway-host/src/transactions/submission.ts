@@ -1,5 +1,5 @@
 import type { CommandRow } from '#libs/commands';
-import type { ExecuteWriter, TransactionItem } from '#libs/protocol/wire';
+import { consistencyFlags, consistencyOf, type ExecuteWriter, type TransactionItem } from '#libs/protocol/wire';
 import type { TransactionKind, TransactionOutcome } from '../context/transaction-statistics.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { Footprint } from '../sessions/footprint.js';
@@ -18,6 +18,10 @@ export interface TransactionOrigin {
   readonly trace: Uint8Array | undefined;
   /** The call has been counted already, as for a blocked command, which may run several transactions. */
   readonly isCounted?: boolean;
+}
+
+export function levelFlagsOf({ flags }: TransactionOrigin): number {
+  return consistencyFlags(consistencyOf(flags));
 }
 
 export interface Submission {

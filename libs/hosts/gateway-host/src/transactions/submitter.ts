@@ -6,7 +6,7 @@
  * | standalone, or commands or a confined script in one partition | one `execute` | no | no |
  * | other scripts whose declared keys are in one partition | one `execute`, then as below if that reports `spans` | no | all but scripts for the same node |
  * | scripts without declared keys, or with data in KEYS | one `execute` in a guessed partition, then one in that of the first key, then as below | no | all but scripts for the same partition |
- * | keys in several partitions, or `abortsOnError` in a cluster | two-phase commit | yes | yes |
+ * | keys in several partitions, or `abortsOnError` in a cluster | two-phase commit | yes | all but transactions that share the commit |
  *
  * An `execute` that could overtake or be overtaken, because it is large or a partition is held, also waits and holds.
  */
@@ -15,10 +15,8 @@ import { isUsed } from '#libs/control/cluster';
 import { BOUNDS, errorText, latin1Bytes } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
 import { readCallReport, readDenial, requestCallReports, requestWords, withSources } from '#libs/hosts/script-host';
-import { encodeCommand, RequestScanner } from '#libs/protocol/resp';
+import { encodeCommand, replyLength, RequestScanner } from '#libs/protocol/resp';
 import {
-  consistencyFlags,
-  consistencyOf,
   ExecuteWriter,
   type Introduction,
   isDoneWithRepliesOnly,
@@ -48,7 +46,8 @@ import { errorCodeOfReply, isTransient, outcomeOf } from './outcomes.js';
 import type { ScriptCalls } from './script-calls.js';
 import { ScriptPipelines } from './script-pipelines.js';
 import { type ScriptRoute, ScriptRoutes } from './script-routes.js';
-import type { Submission, TransactionOrigin } from './submission.js';
+import { SharedCommits } from './shared-commits.js';
+import { levelFlagsOf, type Submission, type TransactionOrigin } from './submission.js';
 import { decodeTransactionReply, errorReply } from './transaction-sender.js';
 
 const MINUS = 0x2d;
@@ -166,10 +165,16 @@ export class Submitter {
   private readonly pipelines = new ScriptPipelines();
   private readonly routes = new ScriptRoutes();
 
+  readonly shared = new SharedCommits<Job>({
+    mayStart: (session, count) => this.mayStart(session, count),
+    commit: (jobs, onEnd) => this.runAcross(jobs, onEnd),
+    startAlone: (job) => this.startAlone(job),
+  });
+
   constructor(private readonly parts: SubmitterParts) {}
 
   get waitingCount(): number {
-    return this.waiting.size;
+    return this.waiting.size + this.shared.waitingCount;
   }
 
   /** The reason why no transaction can run now, if there is one. */
@@ -209,6 +214,7 @@ export class Submitter {
     const { isStandalone } = this;
     job.isAcross = (footprint.spans || submission.abortsOnError) && !isStandalone;
     if (!isStandalone) this.routeScript(job);
+    if (this.shared.take(job)) return;
     if (
       job.isAcross ||
       submission.isAlone ||
@@ -277,9 +283,10 @@ export class Submitter {
 
   /** Starts the jobs whose clients' earlier commands have been answered. */
   step(): void {
+    this.shared.step();
     if (this.waiting.size === 0) return;
     for (const job of this.waiting) {
-      if (!this.mayStart(job)) continue;
+      if (!this.mayStart(job.submission.origin.session, 1)) continue;
       this.waiting.delete(job);
       this.start(job);
     }
@@ -363,40 +370,45 @@ export class Submitter {
 
   private startAlone(job: Job): void {
     this.hold(job);
-    if (this.mayStart(job)) this.start(job);
+    if (this.mayStart(job.submission.origin.session, 1)) this.start(job);
     else this.waiting.add(job);
   }
 
   /** The transaction of a client that has disconnected still runs, after its earlier operations. */
-  private mayStart({ submission }: Job): boolean {
-    const { session } = submission.origin;
+  private mayStart(session: GatewaySession, count: number): boolean {
     if (this.parts.router.isSaturated || session.flow.isDeferring) return false;
-    return session.isClosed ? session.flow.inFlight === 0 : session.hasEndedEarlierCommands;
+    return session.isClosed ? session.flow.inFlight === 0 : session.hasEndedAllBut(count);
   }
 
   private start(job: Job): void {
     if (isEmpty(job.submission)) return this.finish(job, NOTHING_DONE);
-    if (job.isAcross) return this.runAcross(job);
+    if (job.isAcross) return this.runAcross([job]);
     if (job.ticket?.isRepeated === true && job.ticket.isExpired(this.parts.clock.monotonicMs()))
       return this.finish(job, errorReply(UNKNOWN_OUTCOME));
     this.fillExecute(job);
     this.sendExecute(job);
   }
 
-  private runAcross(job: Job): void {
+  /** See `SharedCommitsParts.commit`. */
+  private runAcross(jobs: readonly Job[], onEnd?: (hasEnded: boolean) => void): void {
     const { crossPartition, near, router } = this.parts;
-    const { kind, origin, items, footprint, abortsOnError } = job.submission;
-    const { session, trace } = origin;
+    const [{ submission, tracker, author, route }] = jobs;
+    const { kind, origin, footprint, abortsOnError } = submission;
     const { storeId } = footprint;
-    const levelFlags = levelFlagsOf(origin);
-    const { tracker, author } = job;
+    const members =
+      jobs.length > 1 ? jobs.map((job) => ({ kind: job.submission.kind, author: job.author })) : undefined;
+    const items = members === undefined ? submission.items : jobs.flatMap(numberedItems);
+    const trace = jobs.find((job) => job.submission.origin.trace !== undefined)?.submission.origin.trace;
     const awaitsParticipants = router.reads.isActive || near.covers(storeId) || tracker !== undefined;
-    const request = { kind, storeId, levelFlags, trace, tracker, author, items, awaitsParticipants, abortsOnError };
-    crossPartition.run(request, (reply) => {
-      for (const partition of reply.written) session.noteWrite(partition);
+    const fields = { storeId, levelFlags: levelFlagsOf(origin), trace, tracker, author };
+    for (const job of jobs) job.isAcross = true;
+    crossPartition.run({ ...fields, kind, items, members, awaitsParticipants, abortsOnError }, (reply) => {
+      if (members !== undefined && reply.status !== 'done' && reply.written.length === 0) return onEnd?.(false);
+      for (const partition of reply.written) origin.session.noteWrite(partition);
       near.noteAny(storeId, reply.written);
-      if (reply.status === 'done') job.route?.noteRun(footprint, reply.onlyPartition);
-      this.finish(job, reply);
+      if (reply.status === 'done') route?.noteRun(footprint, reply.onlyPartition);
+      repliesOf(jobs, reply).forEach((own, nth) => this.finish(jobs[nth], own));
+      onEnd?.(true);
     });
   }
 
@@ -607,8 +619,21 @@ function isEmpty(submission: Submission): boolean {
   return submission.encoded === undefined && submission.items.length === 0;
 }
 
-function levelFlagsOf({ flags }: TransactionOrigin): number {
-  return consistencyFlags(consistencyOf(flags));
+/** Numbers the items of a job that shares a commit. */
+function numberedItems({ submission }: Job, nth: number): TransactionItem[] {
+  return submission.items.map((item) => ({ ...item, change: nth + 1 }));
+}
+
+/** Divides the replies of a shared commit. An error applies to every job. */
+function repliesOf(jobs: readonly Job[], reply: TransactionReply): TransactionReply[] {
+  if (jobs.length === 1 || reply.status !== 'done') return jobs.map(() => reply);
+  const { replies } = reply;
+  let end = 0;
+  return jobs.map(({ submission }) => {
+    const start = end;
+    for (let left = submission.items.length; left > 0; left--) end += replyLength(replies, end, replies.length);
+    return { ...reply, replies: replies.subarray(start, end) };
+  });
 }
 
 /** Copies a request that has been scanned. */

@@ -20,6 +20,8 @@ import { errorReply } from './transaction-sender.js';
 /** The random delay before an attempt doubles up to these bounds. After a conflict, most of the wait is at the node. */
 const MAX_DELAY_MS = { conflict: 8, failure: 200 } as const;
 const FIRST_DELAY_MS = { conflict: 1, failure: 10 } as const;
+/** The members of a shared commit then run singly, with fewer locks each. */
+const MAX_SHARED_ATTEMPTS = 3;
 const U32_RANGE = 2 ** 32;
 
 export interface TransactionParts extends AttemptParts {
@@ -144,6 +146,8 @@ export class Transaction {
     this.attempt = undefined;
     if (!isTransient(failure)) return this.reply(asDefinite(failure));
     const cause = failure.status === 'conflict' ? 'conflict' : 'failure';
+    if (this.request.members !== undefined && (cause === 'failure' || this.attempts >= MAX_SHARED_ATTEMPTS))
+      return this.reply(timedOut(failure));
     // The transaction may be the work that took the node down.
     if (cause === 'failure' && router.busyLossAtMs > this.startedMs) return this.reply(timedOut(failure));
     if (cause === 'failure' && !isOverload(failure))
@@ -180,7 +184,10 @@ export class Transaction {
     const { statistics, clock } = this.parts;
     this.attempt = undefined;
     const outcome = reply.status === 'error' && reply.written.length === 0 ? 'aborted' : outcomeOf(reply);
-    statistics.observe(this.request.kind, 'cross_partition', outcome, clock.monotonicMs() - this.startedMs);
+    const { members } = this.request;
+    // The members of an aborted commit are counted when they run again.
+    for (const { kind } of members === undefined ? [this.request] : outcome === 'aborted' ? [] : members)
+      statistics.observe(kind, 'cross_partition', outcome, clock.monotonicMs() - this.startedMs);
     this.onReply(reply);
   }
 }

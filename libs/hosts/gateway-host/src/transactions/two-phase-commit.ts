@@ -38,14 +38,14 @@ export class TwoPhaseCommit {
   private readonly home: Draft | undefined;
   private readonly participants: readonly number[];
   private readonly written: readonly number[];
-  private readonly signedParts: number | undefined;
+  private readonly signedParts: readonly number[] | undefined;
 
   constructor(private readonly parts: CommitParts) {
     const changed = [...parts.drafts.byPartition.values()].filter(({ hasChanges }) => hasChanges);
     this.written = changed.map(({ partition }) => partition).toSorted((a, b) => a - b);
     this.home = parts.drafts.byPartition.get(this.written[0]);
     this.participants = this.written.slice(1);
-    this.signedParts = changed.filter(({ hasChangeIds }) => hasChangeIds).length || undefined;
+    this.signedParts = countSignedParts(changed);
   }
 
   start(): void {
@@ -139,4 +139,14 @@ export class TwoPhaseCommit {
     });
     if (!awaitsParticipants) onResult(result);
   }
+}
+
+/** For each change, counts the drafts that have its records with ids. Returns undefined if there are none. */
+function countSignedParts(drafts: readonly Draft[]): number[] | undefined {
+  const counts: number[] = [];
+  for (const { hasChangeIds, signedChanges } of drafts) {
+    if (!hasChangeIds) continue;
+    for (const change of signedChanges.size > 0 ? signedChanges : [0]) counts[change] = (counts[change] ?? 0) + 1;
+  }
+  return counts.length === 0 ? undefined : Array.from(counts, (count: number | undefined) => count ?? 0);
 }

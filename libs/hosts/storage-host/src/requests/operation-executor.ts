@@ -14,6 +14,7 @@ import {
   type StorageCommand,
   type StorageContext,
   type StoreReport,
+  storeSentResult,
 } from '#libs/commands';
 import type { MemberStats } from '#libs/control/cluster';
 import { BLANK_CHANGE_ID, type EventBatch, joinCommandRecords } from '#libs/data/events';
@@ -31,6 +32,7 @@ import {
   OPERATION_FLAGS,
   REPLY_HEADER_BYTES,
   REPLY_STATUS,
+  type ReceivedCommand,
   type ReceivedItem,
   type ScannedCalls,
   type Tracker,
@@ -125,6 +127,7 @@ export class OperationExecutor implements StorageContext {
   readonly resetStatistics = (): void => this.nodeStores.resetStatistics();
   private readonly attempts: AttemptRunner;
   isInScript = false;
+  sendsResult = false;
   /** Set while an operation with a ticket for each key runs. */
   onKeyEnd: StorageContext['endKey'] | undefined = undefined;
   private readonly tracking: KeyTracking;
@@ -506,7 +509,7 @@ export class OperationExecutor implements StorageContext {
         budget.fence(call, this.clock.monotonicMs());
       return this.interrupt(interruption);
     } finally {
-      this.isInScript = false;
+      this.isInScript = this.sendsResult = false;
       signer.changeId = signer.pair = undefined;
       if (runsCommands) pacer.onEnd(this.clock.monotonicMs());
       this.transactionEnd = runsCommands ? call.recordOffset + call.recordLength : NO_OFFSET;
@@ -523,13 +526,16 @@ export class OperationExecutor implements StorageContext {
   }
 
   /** Runs one command of the current operation's transaction, to which the keyspace has been bound. */
-  runInTransaction(command: StorageCommand, isSilent: boolean, isInScript: boolean): Outcome {
+  runInTransaction(command: StorageCommand, item: ReceivedCommand | undefined): Outcome {
     const { request, database, nowMs } = this.keyspace.scope;
     this.request = request;
     this.database = database;
     this.nowMs = nowMs;
-    this.isInScript = isInScript;
-    return this.runCommand(this.running as Call, command, isSilent);
+    this.isInScript = item === undefined || item.isInScript === true;
+    const result = item?.result;
+    this.sendsResult = result === 'wanted';
+    const row = typeof result === 'object' ? storing(command, result) : command;
+    return this.runCommand(this.running as Call, row, item?.isSilent === true);
   }
 
   onExported(storeId: number, key: Uint8Array): void {
@@ -615,6 +621,11 @@ export class OperationExecutor implements StorageContext {
 function runsAgain({ flowId, flags }: Call, status: TransactionStatus): boolean {
   if (status === 'spans') return (flags & OPERATION_FLAGS.ordered) !== 0;
   return status === 'unknown-script' && flowId !== 0;
+}
+
+/** The command with a handler that only stores its result. Its notifications and signature keep the command's name. */
+function storing(command: StorageCommand, result: Uint8Array): StorageCommand {
+  return { ...command, execute: (context) => storeSentResult(context, result) };
 }
 
 function isTooWeak(call: Call, store: StoreShards): boolean {

@@ -51,7 +51,8 @@ const CANNOT_WAIT = 'ERR this command cannot run in a transaction that flushes o
 
 /** Calls a command's handler, once the keyspace is bound to its request. */
 export interface CommandHandlers {
-  runInTransaction(command: StorageCommand, isSilent: boolean, isInScript: boolean): Outcome;
+  /** A script's call has no item. */
+  runInTransaction(command: StorageCommand, item: ReceivedCommand | undefined): Outcome;
   /** Called for a key that is read for a command in another partition. */
   onExported(storeId: number, key: Uint8Array): void;
 }
@@ -166,7 +167,9 @@ export class ItemRunner implements ScriptEnvironment {
 
   /** Whether the items have a command that a full store refuses. */
   needsMemory(items: readonly ReceivedItem[]): boolean {
-    return items.some((item) => item.kind === 'command' && this.open(item).flags.includes('denyoom'));
+    return items.some(
+      (item) => item.kind === 'command' && item.result !== 'wanted' && this.open(item).flags.includes('denyoom'),
+    );
   }
 
   /** Whether a full store refuses the whole request. */
@@ -330,7 +333,7 @@ export class ItemRunner implements ScriptEnvironment {
   }
 
   private refusesItem(run: ItemExecution, item: ReceivedCommand): boolean {
-    if (!run.isOutOfMemory || !this.open(item).flags.includes('denyoom')) return false;
+    if (!run.isOutOfMemory || item.result === 'wanted' || !this.open(item).flags.includes('denyoom')) return false;
     return item.allowsOom !== true || this.isOverHardLimit(run);
   }
 
@@ -352,12 +355,8 @@ export class ItemRunner implements ScriptEnvironment {
     keyspace.scope.hasImports = hasImports;
     keyspace.scope.isInDraft = this.run.step !== undefined;
     keyspace.scope.spareBytes = workspace.isReversible ? options.maxBytes - workspace.recordBytes : Infinity;
-    if (this.run.step !== undefined) workspace.setPair(item?.pair);
-    const outcome = handlers.runInTransaction(
-      command,
-      item?.isSilent === true,
-      item === undefined || item.isInScript === true,
-    );
+    if (this.run.step !== undefined) workspace.signAs(item?.pair, item?.change);
+    const outcome = handlers.runInTransaction(command, item);
     keyspace.scope.hasImports = false;
     if (keyspace.scope.isTooLarge) return withError('TRANSACTION_TOO_LARGE');
     if (outcome === 'done' && !keyspace.awaitsMemory) return undefined;

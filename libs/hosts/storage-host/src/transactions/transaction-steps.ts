@@ -3,7 +3,7 @@
  * registrations of WATCH, which both of them check.
  */
 import { ABSENT, requestOfWords } from '#libs/commands';
-import { hasChangeIds, withoutKeys } from '#libs/data/events';
+import { hasChangeIds, numberedChanges, withoutKeys } from '#libs/data/events';
 import type { Clock } from '#libs/foundation/ports';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import {
@@ -214,16 +214,19 @@ export class TransactionSteps {
         this.applyDraft(store, earlier, step) ??
         this.parts.items.runAll(run, step.items, () => marks.push(workspace.mark));
       if (interruption !== undefined) return interruption;
-      const changes = workspace.takeChanges();
+      const taken = workspace.takeChanges();
+      const changes = hasImports(step) ? withoutImportedKeys(run, taken) : taken;
       const draft = earlier ?? this.beginDraft(run, step);
-      if (hasImports(step)) draft.changes.append(withoutImportedKeys(run, changes), []);
+      if (hasImports(step)) draft.changes.append(changes, []);
       else if (marks.length > 0) draft.changes.append(changes, marks);
       draft.steps++;
       draft.usedAtMs = clock.monotonicMs();
       for (const watch of copyWatches(step.items)) draft.watches.push(watch);
       store.transactions.extend(draft, admission.locked);
       const { records } = draft.changes;
-      endTransactionReply(reply, at, records.length > 0, store.definition.historyMs > 0 && hasChangeIds(records));
+      const hasIds = store.definition.historyMs > 0 && hasChangeIds(records);
+      endTransactionReply(reply, at, records.length > 0, hasIds);
+      if (hasIds) for (const change of numberedChanges(changes.records)) reply.u8(change);
       return undefined;
     } finally {
       this.close();
@@ -295,7 +298,8 @@ export class TransactionSteps {
 function estimatedBytes(item: ReceivedItem): number {
   if (item.kind === 'script') return SCRIPT_BYTES;
   if (item.kind !== 'command') return 0;
-  return item.imports?.reduce((bytes, { length }) => bytes + length, item.length) ?? item.length;
+  const ownBytes = item.length + (typeof item.result === 'object' ? item.result.length : 0);
+  return item.imports?.reduce((bytes, { length }) => bytes + length, ownBytes) ?? ownBytes;
 }
 
 function isScript({ kind }: ReceivedItem): boolean {

@@ -5,7 +5,7 @@
  * Meanwhile nothing is evicted and the store's limit is lifted. A transaction therefore never loses a key halfway, and its
  * records are adjacent in the batch. The caller frees memory first and bounds the size of the changes.
  */
-import { type EventBatch, EventReader, joinRecords, nameLocalChange } from '#libs/data/events';
+import { blankChangeId, type EventBatch, EventReader, joinRecords, nameLocalChange } from '#libs/data/events';
 import { assert } from '#libs/foundation/kernel';
 import type { NodeStores } from '../node/node-stores.js';
 import type { ChangeMark, HeldNotification, UndoneChanges } from '../stores/draft-changes.js';
@@ -105,9 +105,11 @@ export class Workspace {
     this.draftBytes = draftBytes;
   }
 
-  /** Signs the following changes with an encoded pair of keys. */
-  setPair(pair: Uint8Array | undefined): void {
-    this.parts.events.signer.pair = pair;
+  /** Signs the following records with an encoded pair of keys, and with the number of their change in a shared commit. */
+  signAs(pair: Uint8Array | undefined, change = 0): void {
+    const { signer } = this.parts.events;
+    signer.pair = pair;
+    if (signer.changeId !== undefined) signer.changeId = blankChangeId(change);
   }
 
   /** Makes the records from this offset on survive an undo. */

@@ -158,8 +158,10 @@ export class KeyspaceEvents {
     const space = this.notifier.spaceOf(store.definition.id, database);
     // A command that stores its result in its first key does not read that key.
     const first = command.keyAccess.length > 1 && !command.keyAccess[0].includes('access') ? 1 : 0;
+    const destination = command.keys.destination?.indexIn(request);
     for (let i = first; i < count; i++) {
       const key = this.keys[i];
+      if (key === destination) continue;
       const isPresent = count > 1 && keyspace.lookupInDatabase(key, database) !== ABSENT;
       // The first key may have been read and then created, like the destination of PFMERGE.
       if (isPresent && !(i === 0 && this.notifier.absentKeys.has(latin1Text(buffer, offsets[key], lengths[key]))))
