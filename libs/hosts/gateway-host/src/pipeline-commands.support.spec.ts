@@ -1,8 +1,12 @@
 /**
- * The generators of the property test of pipelines. A template is the arguments of a command, and may continue with
+ * The generators of the tests of pipeline order and of costs. A template is the arguments of a command, and may continue with
  * further commands after a `;`. `@` is a key of the family's type, `$k` any key, `$c` any command of
  * the family, and `$t` the time before the pipeline. A `_` stands for a space.
  */
+import { createHash } from 'node:crypto';
+
+export const rowsOf = (templates) =>
+  Object.entries(templates).flatMap(([names, forms]) => names.split(' ').map((name) => ({ name, forms })));
 
 export const PLACEHOLDERS = {
   $v: ['a', 'b', '7', 'hello world'],
@@ -26,6 +30,14 @@ export const SCRIPTS = {
   $library:
     "#!lua name=lib\nredis.register_function('add', function(keys, args) redis.pcall('type', keys[1]) return redis.pcall('append', args[1], 'f') end)\nredis.register_function{function_name='kind', callback=function(keys) return redis.call('type', keys[1]) end, flags={'no-writes'}}",
 };
+
+/** The scripts, and their digests under the same names with `Sha`. */
+export const SCRIPT_WORDS = Object.fromEntries(
+  Object.entries(SCRIPTS).flatMap(([name, source]) => [
+    [name, source],
+    [`${name}Sha`, createHash('sha1').update(source).digest('hex')],
+  ]),
+);
 
 /** By family: how its keys are created, and the templates by command names. */
 export const FAMILIES = {

@@ -1,9 +1,18 @@
 // A pipeline has the replies and the effects of the same commands sent one by one to a twin server.
-import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { ALL_COMMANDS } from '#libs/commands';
 import { explorationSize } from '../../../../test/support/long-run.js';
-import { EXEMPT, FAMILIES, GENERIC, OTHERS, PLACEHOLDERS, SCRIPTS, VARYING } from './pipeline-commands.support.spec.js';
+import {
+  EXEMPT,
+  FAMILIES,
+  GENERIC,
+  OTHERS,
+  PLACEHOLDERS,
+  rowsOf,
+  SCRIPT_WORDS,
+  SCRIPTS,
+  VARYING,
+} from './pipeline-commands.support.spec.js';
 import { pipelineRig, STORES } from './pipeline-rig.support.spec.js';
 
 const RUNS = explorationSize({ short: 4, long: 200 });
@@ -12,8 +21,6 @@ const DUMP = Buffer.from(pipelineRig('standalone', 'plain').run('set k 5', 'dump
 const FIGURES = { tiered: 'disk_hits', full: 'evicted_pressure', history: 'history_bytes' };
 const UNORDERED = /^(keys|[hs]?scan|cluster.getkeysinslot|ft._list|ft.tagvals|hgetall|hkeys|hvals|smembers)$/;
 
-const rowsOf = (templates) =>
-  Object.entries(templates).flatMap(([names, forms]) => names.split(' ').map((name) => ({ name, forms })));
 const helps = ALL_COMMANDS.filter(({ name }) => name.endsWith('|help')).map(({ name }) => ({ name, forms: [''] }));
 const varying = Object.values(VARYING).flatMap(rowsOf);
 const others = [...rowsOf(OTHERS), ...varying, ...helps];
@@ -21,14 +28,7 @@ const exactRowsOf = (family: string) => rowsOf(FAMILIES[family].templates).filte
 const keysOf = (family: string) => ['a', 'b', '7'].map((name) => `${family}:${name}`);
 const ALL_KEYS = Object.keys(FAMILIES).flatMap(keysOf);
 
-const CONSTANTS = {
-  ...SCRIPTS,
-  ...Object.fromEntries(
-    Object.entries(SCRIPTS).map(([name, source]) => [`${name}Sha`, createHash('sha1').update(source).digest('hex')]),
-  ),
-  $dump: DUMP,
-  $slot: '0',
-};
+const CONSTANTS = { ...SCRIPT_WORDS, $dump: DUMP, $slot: '0' };
 
 /** Returns the commands of one template of one of the rows. `pick` chooses from a list. */
 function expand(rows, family: string, pick): { name: string; words: unknown[] }[] {

@@ -17,7 +17,12 @@ export const STORES = {
 };
 
 /** The store `default` is of the given kind, and has three replicas in a cluster. */
-export function pipelineRig(mode: 'standalone' | 'cluster', store: keyof typeof STORES, isDelayed = false) {
+export function pipelineRig(
+  mode: 'standalone' | 'cluster',
+  store: keyof typeof STORES,
+  isDelayed = false,
+  options = {},
+) {
   const isStandalone = mode === 'standalone';
   const delays = isDelayed && !isStandalone ? [...DELAYS_MS] : [];
   const connect = (bus) => {
@@ -39,6 +44,7 @@ export function pipelineRig(mode: 'standalone' | 'cluster', store: keyof typeof 
     connect,
     sharesCalls: isStandalone,
     expectedNodes: count,
+    ...options,
   });
   for (const id of isStandalone ? ['s1'] : ['s1', 's2', 's3']) cluster.addStorage(id);
   cluster.addGateway('g1', { mode });
@@ -58,7 +64,7 @@ export function pipelineRig(mode: 'standalone' | 'cluster', store: keyof typeof 
       post(...commands);
       return finish();
     };
-    return { post, finish, run };
+    return { session, post, finish, run };
   };
   const client = connectClient();
   if (store === 'history') client.run('store alter default history 1h');
