@@ -260,7 +260,7 @@ export interface Undone extends Restored {
 }
 
 export interface KeptGroup {
-  readonly reason: 'conflict' | 'outside' | 'skipped' | 'too-large';
+  readonly reason: 'conflict' | 'outside' | 'skipped' | 'too-large' | 'no-memory';
   readonly keys: readonly string[];
 }
 

@@ -11,6 +11,7 @@ const REASONS: Readonly<Record<KeptGroup['reason'], string>> = {
   outside: 'a part is outside the pattern, the period or your rights',
   skipped: 'the history lacks a value',
   'too-large': 'it is too large for one transaction',
+  'no-memory': 'it does not fit within the memory limit',
 };
 
 export function UndoDetails({ outcome }: { readonly outcome: Undone }): ReactNode {

@@ -51,6 +51,8 @@ export interface KeyLinks {
   readonly changeIds: Uint8Array;
   /** The size of the value to be restored. */
   readonly bytes: number;
+  /** The memory that the key takes more after its undo. It is negative if the key shrinks. */
+  readonly growthBytes: number;
   /** Unlike the effect, this is also set if other changes have happened to give the key its target state. */
   readonly isContested: boolean;
   readonly isOverfull: boolean;
@@ -65,6 +67,8 @@ export interface ShardFacts {
   readonly ungroupedMs: number;
   /** The keys that the node has evicted from the store since its start, in all partitions. */
   readonly evictions: number;
+  /** By how much the store can grow on the node. Infinity if it evicts. */
+  readonly roomBytes: number;
 }
 
 /**

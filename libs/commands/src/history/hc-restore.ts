@@ -152,6 +152,7 @@ function execute(context: StorageContext): Outcome {
   for (const key of named) writeNamed(reply, key);
   if (facts === undefined) return 'done';
   const numbers = [facts.moment.ms, facts.moment.sequence, facts.databases, facts.ungroupedMs, facts.evictions];
+  if (facts.roomBytes < Infinity) numbers.push(facts.roomBytes);
   reply.arrayHeader(numbers.length);
   for (const fact of numbers) reply.integer(fact);
   return 'done';
@@ -167,7 +168,8 @@ function writeNamed(reply: ReplyWriter, { effect, key, partners, links }: NamedK
     reply.bulk(partner.key);
   }
   if (links === undefined) return;
-  reply.arrayHeader(4);
+  reply.arrayHeader(5);
   reply.bulk(links.changeIds);
-  for (const number of [links.bytes, links.isContested, links.isOverfull]) reply.integer(Number(number));
+  for (const number of [links.bytes, links.isContested, links.isOverfull, links.growthBytes])
+    reply.integer(Number(number));
 }

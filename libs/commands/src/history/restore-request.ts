@@ -47,7 +47,7 @@ export interface UndoGaps {
 }
 
 /** `outside`: a part of a change does not match the pattern, is not in the period, or is in a database that the user may not select. */
-export type KeptReason = 'conflict' | 'skipped' | 'outside' | 'too-large';
+export type KeptReason = 'conflict' | 'skipped' | 'outside' | 'too-large' | 'no-memory';
 
 export interface GroupsOutcome {
   /** The transactions and scripts of which only a part is undone. */

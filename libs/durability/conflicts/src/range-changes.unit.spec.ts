@@ -27,13 +27,14 @@ function add(side: OurChanges | TheirChanges, writes: readonly Write[], wallMs: 
 
 it.each<[string, Write[], Write[], string, string]>([
   ['applies their ranges to their value', ['abcd', [1, 'X'], [5, 'Y']], [], 'adopted', 'aXcd\0Y'],
-  ['drops their range if their value is unknown', [[1, 'X']], [], 'dropped', 'ours'],
+  ['applies their range to our value if we have not changed it', [[1, 'X']], [], 'adopted', 'oXrs'],
+  ['drops their later range if we have, and their value is unknown', [[1, 'X']], ['ours'], 'dropped', 'ours'],
   ['counts our later range as the last write', ['abcd'], [[1, 'X']], 'ours', 'ours'],
 ])('conflict resolution %s', (_, theirWrites, ourWrites, outcome, value) => {
   const theirs = new TheirChanges();
   add(theirs, theirWrites, 1_000);
   const ours = new OurChanges(theirs.byName);
-  add(ours, ourWrites, 2_000);
+  add(ours, ourWrites, outcome === 'ours' ? 2_000 : 500);
   const [[name, change]] = theirs.byName;
   const settled = settle('last-writer-wins', ours.byName.get(name), change, CURRENT);
   expect([settled.outcome, latin1Text(settled.entry!.value, 0, settled.entry!.value.length)]).toEqual([outcome, value]);

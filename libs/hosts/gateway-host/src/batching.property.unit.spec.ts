@@ -146,9 +146,9 @@ function run(steps, { isCluster, feature }, isBatched) {
     socket.take().replace(/v{100,}|w{100,}|[^ -~]{100,}/g, (all) => `<${all.length}>`),
   );
   const codes = errorReplies.all();
-  const transactions = ['multi', 'script'].map((kind) =>
-    gateway.statistics.transactions.count(kind, 'local', 'committed'),
-  );
+  // A transaction of one partition counts as `cross_partition` if it shares the commit of such a one.
+  const committed = (kind, scope) => gateway.statistics.transactions.count(kind, scope, 'committed');
+  const transactions = ['multi', 'script'].map((kind) => committed(kind, 'local') + committed(kind, 'cross_partition'));
   const counts = clients.map(({ session }) => session.totalCommands);
   return {
     localCalls,

@@ -27,10 +27,10 @@ const EXEMPT = {
   'It copies the value to the partition of its new name.': 'rename renamenx',
   'It walks the shards that its database shares with others.': 'keys randomkey flushdb',
   'It visits every partition, a bounded number at a time.':
-    'memory|prefixes history-forget history-scan restore-to undo',
+    'memory|prefixes store|advice history-forget history-scan restore-to undo',
 };
-/** These run another command, or are steps that only the gateway and the tools send. */
-const NOT_MEASURED = /^(watch$|hc\.|migrate$|bf.loadchunk$)/;
+/** These run another command, have channels for keys, or are steps that only the gateway and the tools send. */
+const NOT_MEASURED = /^(watch$|s(un)?subscribe$|hc\.|migrate$|bf.loadchunk$)/;
 
 /** These replace the shared templates, whose results would be large, or which have none. */
 const SMALL_FORMS = {

@@ -258,7 +258,10 @@ describe('UNLINK-MATCH', () => {
 
   it('serves other clients between its steps, and continues through a failover', () => {
     const { cluster, ask, app, resume } = interrupted();
-    expect(ask('set b 1')).toBe('OK');
+    // The held frames block this gateway's links to all nodes.
+    cluster.addGateway('g2');
+    cluster.advance(100);
+    expect(cluster.client('g2').call('set b 1')).toBe('+OK\r\n');
     cluster.cutOff('s2', true);
     resume();
     expect([parsed(app.finish()), ask('keys *')]).toEqual([4000, ['b']]);

@@ -1,3 +1,4 @@
+import { storeFromPreset } from '#libs/control/cluster';
 import { STORAGE_DEFAULTS } from '#libs/hosts/storage-host';
 import { Cluster, formed, manyKeys } from './whole-stack.support.spec.js';
 
@@ -58,6 +59,27 @@ describe('a whole cluster', () => {
         .match(/key:\d+/g)
         ?.every((name) => name.startsWith('key:7')),
     ).toBe(true);
+  });
+
+  it('finds every key of a sparse database with SCAN while a node joins and another fails', () => {
+    const stores = [storeFromPreset('general', { name: 'default', replicas: 3 })];
+    const cluster = formed({ partitionCount: 32, stores });
+    const client = cluster.client();
+    const keys = manyKeys(40);
+    client.call(...keys.map((key) => ['set', key, '1']));
+    const found = new Set<string>();
+    let cursor = '0';
+    for (let calls = 0; calls === 0 || cursor !== '0'; calls++) {
+      if (calls === 1) cluster.addStorage('s4');
+      if (calls === 4) cluster.cutOff('s2', true);
+      let reply = client.call(`scan ${cursor} count 4`);
+      for (let ms = 0; reply === '' && ms < 30_000; ms += 100) reply = (cluster.advance(100), client.socket.take());
+      expect([reply[0], calls < 200]).toEqual([expect.stringMatching(/[*-]/), true]);
+      if (reply[0] === '*') cursor = reply.split('\r\n')[2];
+      for (const name of reply.match(/key:\d+/g) ?? []) found.add(name);
+      cluster.advance(300);
+    }
+    expect([...found].toSorted()).toEqual(keys.toSorted());
   });
 
   it('keeps a pipeline on one key in order, and counts correctly', () => {

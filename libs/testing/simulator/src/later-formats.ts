@@ -1,8 +1,9 @@
 /**
- * Detects message contents that an earlier release cannot read: one of the first feature level, or of level 5 or 6.
+ * Detects message contents that an earlier release cannot read: one of the first feature level, or of level 5, 6 or 7.
  */
+import { hcTx } from '#libs/commands';
 import { decodeClusterTable, FIRST_FEATURE_LEVEL } from '#libs/control/cluster';
-import { EventReader } from '#libs/data/events';
+import { EVENT_KINDS, EventReader } from '#libs/data/events';
 import { latin1Text } from '#libs/foundation/kernel';
 import { decodeMessage, ENTRY_TYPES } from '#libs/control/raft';
 import { REPLICATE_KINDS, ReplicateReader } from '#libs/durability/replication';
@@ -11,9 +12,12 @@ import {
   FRAME_TYPES,
   MOVE_HEADER_BYTES,
   MOVE_KINDS,
+  OperationsReader,
   readFrameType,
   readMoveHeader,
+  readTransactionRequest,
   subjectsOf,
+  TRANSACTION_COMMAND,
 } from '#libs/protocol/wire';
 import { CLUSTER_NAME } from './cluster-settings.js';
 import type { Passage } from './sim-network.js';
@@ -35,6 +39,8 @@ export const LEVEL_7_FIELDS = [
   'retentionGrace',
   'isHistoryAmbiguous',
 ] as const;
+
+export const LEVEL_8_FORMATS = ['a shared commit', 'a computed result', 'a stretch of a scan', 'a range'] as const;
 
 const events = new EventReader();
 
@@ -76,6 +82,33 @@ export function level7FormatsIn({ subject, payload }: Passage): readonly string[
   if (subject !== TABLES) return [];
   const { stores } = decodeClusterTable(payload);
   return LEVEL_7_FIELDS.filter((field) => stores.some((store) => field in store));
+}
+
+/** Returns what release 0.6.0 does not send. It knows the ranges of bitmaps, so the caller must not write any. */
+export function* level8FormatsIn({ payload }: Passage, partitionCount: number): Iterable<string> {
+  if (latin1Text(payload, 0, Math.min(payload.length, MAGIC.length)) !== MAGIC) return;
+  if (readFrameType(payload) === FRAME_TYPES.OPERATIONS) yield* level8OperationsIn(payload);
+  if (readFrameType(payload) !== FRAME_TYPES.REPLICATE || payload[KIND_AT] !== REPLICATE_KINDS.records) return;
+  const reader = new ReplicateReader(partitionCount);
+  for (reader.open(payload); reader.nextBatch();)
+    for (events.open(payload, reader.recordsOffset, reader.recordsLength); events.advance();)
+      if (events.kind === EVENT_KINDS.entryRangeSet) yield 'a range';
+}
+
+function* level8OperationsIn(payload: Uint8Array): Iterable<string> {
+  const reader = new OperationsReader();
+  for (reader.open(payload); reader.advance();) {
+    const { commandId, commandOffset, commandLength, routeCount } = reader;
+    if (routeCount > 0 && latin1Text(payload, commandOffset, commandLength).includes('SCAN'))
+      yield 'a stretch of a scan';
+    if (commandId !== hcTx.id) continue;
+    const skipped = TRANSACTION_COMMAND.length;
+    const request = readTransactionRequest(payload, commandOffset + skipped, commandLength - skipped);
+    for (const item of request.kind === 'run' ? request.items : []) {
+      if (item.kind === 'command' && item.change !== undefined) yield 'a shared commit';
+      if (item.kind === 'command' && item.result !== undefined) yield 'a computed result';
+    }
+  }
 }
 
 function laterLevelIn(payload: Uint8Array): string | undefined {

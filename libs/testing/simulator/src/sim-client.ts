@@ -61,6 +61,7 @@ export class SimClient {
   private connection: ClientConnection | undefined;
   private received = new Uint8Array(0);
   private readonly unanswered: Unanswered[] = [];
+  private gathered: ClientCommand[] | undefined;
   private unansweredReads = 0;
   /** When a write that may have waited last had all earlier replies. */
   private restart: Start | undefined;
@@ -106,7 +107,16 @@ export class SimClient {
         onResult,
       });
     }
-    this.connection?.send(concatBytes(commands.map(encode)));
+    if (this.gathered === undefined) this.connection?.send(concatBytes(commands.map(encode)));
+    else this.gathered.push(...commands);
+  }
+
+  /** Sends all pipelines of `run` in one chunk. */
+  together(run: () => void): void {
+    const gathered: ClientCommand[] = (this.gathered = []);
+    run();
+    this.gathered = undefined;
+    this.connection?.send(concatBytes(gathered.map(encode)));
   }
 
   close(): void {

@@ -1,13 +1,20 @@
 /**
  * Scenarios with two releases in one cluster. One coordinator and one storage node run the first release, and then
- * releases 0.4.0 and 0.5.0, until they are upgraded.
+ * releases 0.4.0, 0.5.0 and 0.6.0, until they are upgraded.
  */
 import { FEATURE_LEVEL, FIRST_FEATURE_LEVEL } from '#libs/control/cluster';
 import { crc16, latin1Bytes } from '#libs/foundation/kernel';
 import { RespError } from '#libs/protocol/resp';
 import { flush, get, select, set } from './client-command.js';
 import { coordinatorName, storageName } from './cluster-settings.js';
-import { laterFormatIn, LEVEL_7_FIELDS, level6FormatIn, level7FormatsIn } from './later-formats.js';
+import {
+  laterFormatIn,
+  LEVEL_7_FIELDS,
+  LEVEL_8_FORMATS,
+  level6FormatIn,
+  level7FormatsIn,
+  level8FormatsIn,
+} from './later-formats.js';
 import type { SimClient } from './sim-client.js';
 import type { Scenario, Stage } from './stage.js';
 
@@ -70,7 +77,11 @@ export const UPGRADE_SCENARIOS: readonly Scenario[] = [
       stage.demand(errorOf(stage, client, RELOCATE).includes('feature level'), 'TOGETHER was not refused');
       flushIndex(stage, 'before');
       for (const field of LEVEL_7_FIELDS) stage.demand(!received.has(field), `a node of level 6 got ${field}`);
+      upgrade(stage, earlier, 7);
+      useLevel8(stage);
+      for (const format of LEVEL_8_FORMATS) stage.demand(!received.has(format), `a node of level 7 got ${format}`);
       upgrade(stage, earlier, FEATURE_LEVEL);
+      useLevel8(stage);
       useAll(stage, client, 'last');
       const forgetError = shortenAndForget(stage, client);
       stage.demand(forgetError === '', `HISTORY-FORGET: ${forgetError}`);
@@ -83,7 +94,7 @@ export const UPGRADE_SCENARIOS: readonly Scenario[] = [
       stage.demand(relocationError === '', `TOGETHER: ${relocationError}`);
       cluster.queue.runFor(1_000);
       stage.demand(
-        [...LATER, ...LEVEL_6_FORMATS, ...LEVEL_7_FIELDS].every((format) => received.has(format)),
+        [...LATER, ...LEVEL_6_FORMATS, ...LEVEL_7_FIELDS, ...LEVEL_8_FORMATS].every((format) => received.has(format)),
         `after its update it got only ${[...received].join(', ')}`,
       );
     },
@@ -126,6 +137,25 @@ function shortenAndForget(stage: Stage, client: SimClient): string {
   return error;
 }
 
+/** Sends a pipeline whose commands have cheaper forms from level 8. */
+function useLevel8(stage: Stage): void {
+  const client = stage.client();
+  const lines = [
+    `SET long ${'x'.repeat(5_000)}`,
+    'APPEND long x',
+    'ZADD ranks 1 a 2 b',
+    ...KEYS.slice(0, 5).map((key) => `ZRANGESTORE page:${key} ranks 0 0`),
+    'SELECT 9',
+    'SCAN 0',
+  ];
+  const replies: unknown[] = [];
+  const commands = lines.map((line) => ({ words: line.split(' '), steps: [], keepsReply: true, isBlocking: true }));
+  client.send(commands, ({ reply }) => replies.push(reply));
+  until(stage, 'the pipeline is answered', () => replies.length === lines.length);
+  const error = replies.find((reply) => reply instanceof RespError);
+  stage.demand(error === undefined, `the pipeline failed: ${error?.message}`);
+}
+
 /** Returns '' if the command succeeds. */
 function errorOf(stage: Stage, client: SimClient, line: string): string {
   const { reply } = stage.ask(client, { words: line.split(' '), steps: [], keepsReply: true });
@@ -136,8 +166,10 @@ function errorOf(stage: Stage, client: SimClient, line: string): string {
 function watchFormats({ cluster }: Stage, machines: readonly string[]): ReadonlySet<string> {
   const found = new Set<string>();
   cluster.network.onArrival = (passage) => {
-    const later = machines.includes(passage.to) ? laterFormatIn(passage, cluster.settings.partitionCount) : undefined;
-    for (const format of [later, level6FormatIn(passage), ...level7FormatsIn(passage)])
+    const { partitionCount } = cluster.settings;
+    const later = machines.includes(passage.to) ? laterFormatIn(passage, partitionCount) : undefined;
+    const ofLevel8 = level8FormatsIn(passage, partitionCount);
+    for (const format of [later, level6FormatIn(passage), ...level7FormatsIn(passage), ...ofLevel8])
       if (format !== undefined) found.add(format);
   };
   return found;

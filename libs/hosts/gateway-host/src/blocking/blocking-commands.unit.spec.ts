@@ -78,6 +78,15 @@ describe('blocking pops', () => {
     expect(writer.call(pop, pop)).toBe(resp(['q', '2']) + resp(['a', '1']));
   });
 
+  it('probes many keys without taking, and pops from the first that has an element', () => {
+    const keys = Array.from({ length: 20 }, (_, i) => `q${i}`);
+    writer.call('RPUSH q7 x y', 'RPUSH q15 z', 'SET q19 text');
+    expect(shared.client().call(['BLPOP', ...keys, '0'])).toBe(resp(['q7', 'x']));
+    expect(writer.call('LLEN q7', 'LLEN q15', 'DEL q7 q15')).toBe(':1\r\n:1\r\n:2\r\n');
+    expect(shared.client().call(['BLPOP', ...keys, '0'])).toMatch(/^-WRONGTYPE/);
+    shared.cluster.advance(100);
+  });
+
   it('takes from one key when several get elements, and passes the other hint on', () => {
     const [both, second] = [shared.blocked('g1', 'BLPOP a q q 0'), shared.blocked('g2', 'BLPOP q 0')];
     writer.call('RPUSH a 1', 'RPUSH q 2');

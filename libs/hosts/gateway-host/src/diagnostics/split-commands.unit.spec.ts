@@ -4,19 +4,19 @@ import { parsed, twoGateways } from '../diagnostics.support.spec.js';
 
 const sum = (numbers: Float64Array) => numbers.reduce((total, each) => total + each, 0);
 
-/** Runs `SCAN 0` on an empty cluster. `delayOf` gives the time that each step takes. */
+/** Runs a SCAN that matches no key. `delayOf` gives the time that each step takes. */
 function scanned(delayOf: (step: number) => number, partitionCount = 16) {
   const cluster = formed({ nodes: 2, partitionCount });
   const client = cluster.client();
   const host = cluster.gateways.get('g1')!;
-  client.call('config resetstat');
+  client.call(['mset', ...manyKeys(8_000).flatMap((key) => [key, 'v'])], 'config resetstat');
   const nodes: string[] = [];
   cluster.network.rule = ({ subject, payload }) => {
     if (!subject.startsWith('hc.t.v1.op.') || !Buffer.from(payload).includes('scan')) return 'deliver';
     nodes.push(subject.slice('hc.t.v1.op.'.length));
     return 'keep';
   };
-  let reply = client.call('scan 0');
+  let reply = client.call('scan 0 match none*');
   let totalMs = 0;
   for (let step = 0; reply === ''; step++) {
     const { rule } = cluster.network;
@@ -36,7 +36,7 @@ describe('a SCAN of many steps', () => {
     const { host, nodes, totalMs, ask } = scanned(() => 40);
     expect(nodes.length).toBeGreaterThan(3);
     expect(ask('slowlog get').map((entry: unknown[]) => [entry[2], entry[3], entry[5]])).toEqual([
-      [totalMs * 1000, ['scan', '0'], 'gateway=g1 store=default'],
+      [totalMs * 1000, ['scan', '0', 'match', 'none*'], 'gateway=g1 store=default'],
     ]);
     expect(ask('latency latest')).toEqual([['command', expect.any(Number), totalMs, totalMs]]);
     expect(ask('latency histogram scan')[1].slice(0, 2)).toEqual(['calls', 1]);

@@ -253,10 +253,10 @@ describe('SCAN', () => {
     expect(client.call('scan 0 count 10')).toBe(array(bulk('0'), array(bulk('found'))));
     expect(s1.received.map(({ words, partition }) => [words.join(' '), partition])).toEqual([
       ['scan 0 count 10', 0],
-      [`scan ${2 * SPAN + 5} count 10`, 2],
+      [`scan ${2 * SPAN + 5} count 10 COUNT 40`, 2],
     ]);
     expect(s2.received.map(({ words, partition }) => [words.join(' '), partition])).toEqual([
-      [`scan ${SPAN} count 10`, 1],
+      [`scan ${SPAN} count 10 COUNT 10`, 1],
     ]);
   });
 

@@ -7,6 +7,7 @@ import { RespError } from '#libs/protocol/resp';
 import { failedItemOf } from '#libs/protocol/wire';
 import { patternOfKey, type RestoreSteps } from './restore-steps.js';
 import { type KeyGroup, type Member, reasonOf } from './undo-groups.js';
+import type { UndoRoom } from './undo-room.js';
 
 const PARALLEL = 64;
 /** What a key counts for in its transaction, besides its name and value. */
@@ -28,6 +29,7 @@ export interface GroupUndoerParts {
   readonly isDryRun: boolean;
   /** The limits of one transaction. */
   readonly limits: { readonly maxBytes: number; readonly maxQueuedCommands: number };
+  readonly room: UndoRoom;
   optionsFor(partition: number): readonly string[];
 }
 
@@ -36,7 +38,7 @@ export class GroupUndoer {
 
   /** Gives a reason to each group that stays as it is. */
   *run(groups: readonly KeyGroup[]): Task {
-    const { whole, isDryRun, limits } = this.parts;
+    const { whole, isDryRun, limits, room } = this.parts;
     const maxBytes = whole === undefined ? Infinity : Math.min(limits.maxBytes, MAX_GROUP_BYTES);
     const [small, large]: KeyGroup[][] = [[], []];
     for (const group of groups) {
@@ -44,6 +46,7 @@ export class GroupUndoer {
       const size = members.reduce((sum, { key, bytes }) => sum + KEY_OVERHEAD_BYTES + key.length + bytes, 0);
       const commandCount = whole === undefined ? 0 : this.commandsFor(members, whole).length;
       if (size > maxBytes || commandCount > limits.maxQueuedCommands) group.reason = 'too-large';
+      if (whole !== undefined && group.reason === undefined && !room.take(members)) group.reason = 'no-memory';
       if (isDryRun || group.reason !== undefined || members.every(({ effect }) => effect === 'left')) continue;
       const isLarge = whole !== undefined && (members.length > SMALL_GROUP_KEYS || size > maxBytes / PARALLEL);
       (isLarge ? large : small).push(group);
@@ -71,6 +74,7 @@ export class GroupUndoer {
       const error = yield* this.commit(members, name);
       if (error === undefined) return undefined;
       if (error.includes('transactions.max_')) return 'too-large';
+      if (error.startsWith('OOM')) return 'no-memory';
       if (error !== STAGED_KEY_CHANGED) throw new RespError(error);
       if (monotonicMs() > endMs) return 'too-large';
     }

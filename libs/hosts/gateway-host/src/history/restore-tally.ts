@@ -24,6 +24,7 @@ export function readPieceResult([next, ...rest]: readonly RespValue[]): PieceRes
       databases: facts[2],
       ungroupedMs: facts[3],
       evictions: facts[4],
+      roomBytes: facts.at(5) ?? Infinity,
     },
     next: next instanceof Uint8Array ? latin1Text(next, 0, next.length) : undefined,
     counts: rest.slice(0, COUNTED.length).map(Number),
@@ -44,8 +45,8 @@ function readNamedKey(value: RespValue): NamedKey {
 }
 
 function readLinks(value: RespValue): KeyLinks {
-  const [changeIds, bytes, isContested, isOverfull] = value as [Uint8Array, ...number[]];
-  return { changeIds, bytes, isContested: isContested === 1, isOverfull: isOverfull === 1 };
+  const [changeIds, bytes, isContested, isOverfull, growthBytes = 0] = value as [Uint8Array, ...number[]];
+  return { changeIds, bytes, growthBytes, isContested: isContested === 1, isOverfull: isOverfull === 1 };
 }
 
 export class RestoreTally {

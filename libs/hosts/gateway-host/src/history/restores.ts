@@ -24,6 +24,7 @@ import { type PartitionWork, RestoreSteps, TRIMMED } from './restore-steps.js';
 import { type PieceResult, RestoreTally } from './restore-tally.js';
 import { GapFinder } from './undo-gaps.js';
 import { UndoGroups } from './undo-groups.js';
+import { UndoRoom } from './undo-room.js';
 
 /** The number of partitions that are restored concurrently. A piece spends most of its time waiting for the disk. */
 const PARALLEL = 16;
@@ -45,6 +46,7 @@ class RestoreJob {
   private readonly tally: RestoreTally;
   private readonly steps: RestoreSteps;
   private readonly groups: UndoGroups;
+  private readonly room: UndoRoom;
   /** Whether this is an undo, and the nodes report change ids. */
   private readonly isDetailed: boolean;
   /** Set for UNDO WHOLE: the name under which it stages keys. */
@@ -63,6 +65,7 @@ class RestoreJob {
     this.isDetailed = request.undo !== undefined && isUsed('wholeUndos', level);
     this.whole = request.undo?.isWhole === true ? `${parts.rng.nextU32()}-${parts.rng.nextU32()}` : undefined;
     this.groups = new UndoGroups(this.whole !== undefined);
+    this.room = new UndoRoom(parts.routing, procedure.store.replicas);
     this.tally = new RestoreTally(request.isDryRun && isUsed('authors', level));
     this.steps = new RestoreSteps(procedure, parts.routing);
   }
@@ -94,12 +97,12 @@ class RestoreJob {
   }
 
   private *undoGroups(): Task<GroupsOutcome | undefined> {
-    const { steps, tally, whole, optionsFor } = this;
+    const { steps, tally, whole, room, optionsFor } = this;
     yield* this.examineOtherDatabases();
     const groups = this.groups.groupsWith(this.procedure.caller.database);
     const limits = this.parts.options.transactions;
     const { isDryRun } = this.request;
-    yield* new GroupUndoer({ steps, atMs: this.times.atMs, whole, isDryRun, limits, optionsFor }).run(groups);
+    yield* new GroupUndoer({ steps, atMs: this.times.atMs, whole, isDryRun, limits, room, optionsFor }).run(groups);
     for (const { members, reason } of groups) tally.addGroup(members, reason);
     if (!this.isDetailed) return undefined;
     return {
@@ -150,6 +153,7 @@ class RestoreJob {
   private take({ partition, database }: PartitionWork, { counts, named, facts }: PieceResult): void {
     const { groups, tally } = this;
     const others = named.filter((each) => !(groups.isMember(each) && groups.addMember(each, partition, database)));
+    if (facts !== undefined) this.room.note(partition, facts.roomBytes);
     if (database !== this.procedure.caller.database) return;
     tally.addCounts(counts);
     this.ungroupedMs = Math.max(this.ungroupedMs, facts?.ungroupedMs ?? 0);

@@ -17,6 +17,7 @@ export interface Member extends DatabaseKey {
   readonly effect: KeyEffect;
   readonly partners: readonly DatabaseKey[];
   readonly bytes: number;
+  readonly growthBytes: number;
   readonly idBytes: number;
   /** Without WHOLE, the changes that it is a part of. */
   readonly changes: Change[];
@@ -64,6 +65,7 @@ export class UndoGroups {
       partition,
       database,
       bytes: links?.bytes ?? 0,
+      growthBytes: links?.growthBytes ?? 0,
       idBytes: links?.changeIds.length ?? 0,
       changes: [],
       reason: reasonOf(named, this.isWhole),

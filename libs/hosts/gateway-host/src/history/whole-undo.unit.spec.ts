@@ -187,3 +187,59 @@ it('does not restore a partition again, over later writes, after its primary has
   for (const reply of held) reply();
   expect([fields(client.reply()).deleted, other.run(['mget', ...keys])]).toEqual([8, keys.map(() => 'later')]);
 });
+
+it.each([
+  { name: 'on three replicas', options: {}, replicas: 3 },
+  { name: 'standalone', options: { nodes: 1, isStandalone: true }, replicas: 1 },
+])('keeps the groups that would take a store without eviction above its limit, $name', ({ options, replicas }) => {
+  const limitBytes = 4 * 2 ** 20;
+  const store = { policy: 'noeviction', memoryLimitBytes: limitBytes, replicas };
+  const cluster = new AuthoredCluster({ partitionCount: 4, ...options, store });
+  const client = cluster.login();
+  const keysOf = (prefix) => Array.from({ length: 100 }, (_, i) => `${prefix}${i}`);
+  const fill = (prefix) => keysOf(prefix).map((key) => client.run(['set', key, 'x'.repeat(12_000)]));
+  const usedBytes = () =>
+    Math.max(...[...cluster.storage.values()].map(({ host }) => host.stores.get(0)!.engine.usedBytes));
+  for (const prefix of 'ab') fill(prefix);
+  const from = cluster.mark();
+  for (const prefix of 'ab') client.all('multi', ['del', ...keysOf(prefix)], 'exec');
+  expect(new Set([...'cd'].flatMap(fill))).toEqual(new Set(['OK']));
+  const undo = (more = '') => client.undo(`from ${from} match [ab]* whole ${more}`.trim());
+
+  for (const result of [undo('dryrun'), undo()]) {
+    expect(result).toMatchObject({ groups_undone: 1, groups_kept: 1, set: 100 });
+    expect(result.kept_groups.map(fields)).toMatchObject([{ reason: 'no-memory' }]);
+  }
+  expect(client.run('dbsize')).toBe(300);
+  expect(usedBytes()).toBeLessThanOrEqual(limitBytes);
+
+  client.run(['del', ...keysOf('c')]);
+  expect(undo()).toMatchObject({ groups_kept: 0, set: 100 });
+});
+
+it('undoes a group with work in proportion to its keys', () => {
+  const cluster = new AuthoredCluster({ partitionCount: 4 });
+  const client = cluster.login();
+  const [small, large] = [100, 1_600].map((count) => {
+    const from = cluster.mark();
+    client.run(['eval', `for i = 1, ${count} do redis.call('set', '${count}:' .. i, 'x') end return 1`, '0']);
+    let bytes = 0;
+    cluster.network.rule = ({ payload }) => ((bytes += payload.length), 'deliver');
+    expect(client.undo(`from ${from} match * whole`)).toMatchObject({ deleted: count, groups_undone: 1 });
+    return bytes / count;
+  });
+  expect(large).toBeLessThan(1.25 * small);
+});
+
+it('undoes one of the transactions that have shared a commit', () => {
+  const cluster = new AuthoredCluster({ partitionCount: 4 });
+  const client = cluster.login();
+  const from = cluster.mark();
+  const pairs = ['ab', 'cd', 'ef'];
+  cluster.client().call(...pairs.flatMap(([first, second]) => ['multi', `incr ${first}`, `incr ${second}`, 'exec']));
+  cluster.mark();
+  client.run('incr c');
+  const result = client.undo(`from ${from} until ${client.latest('a').at_ms} match [a-d] whole`);
+  expect(result).toMatchObject({ groups_undone: 1, groups_kept: 1 });
+  expect(client.run('mget a b c d e f')).toEqual([null, null, '2', '1', '1', '1']);
+});

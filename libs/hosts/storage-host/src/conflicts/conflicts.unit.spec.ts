@@ -125,6 +125,36 @@ describe('a primary that was cut off while it accepted writes at ONE', () => {
     expect({ adopted: total('adopted'), ours: total('ours') }).toEqual({ adopted: 2, ours: 1 });
   });
 
+  it('contributes its changes of parts of long strings, also if the new primary has changed them earlier', () => {
+    const split = new SplitBench();
+    const long = 'x'.repeat(10_000);
+    const keys = ['alone', 'both', 'deleted', 'late'];
+    split.run(
+      's1',
+      keys.map((key) => ['set', key, long]),
+    );
+    // The first primary's clock is ahead, so its writes are the later ones.
+    const { time } = split.rig.bench;
+    const wallMs = time.wallMs.bind(time);
+    const runAhead = (ms, write) => {
+      time.wallMs = () => wallMs() + ms;
+      write();
+      time.wallMs = wallMs;
+    };
+    const writes = [...keys.map((key) => ['append', key, '1']), ['setrange', 'alone', '0', 'y']];
+    runAhead(2_000, () => split.writeAlone('s1', writes));
+    split.rig.lead('s2');
+    split.run('s2', [
+      ['append', 'both', '2'],
+      ['del', 'deleted'],
+    ]);
+    split.rig.wait(2_000);
+    split.run('s2', [['append', 'late', '2']]);
+    split.comeBack('s1');
+    const values = split.valuesEverywhere(...keys).map((all) => all.map((value) => value.replace(/x+/, 'x')));
+    expect([values, split.lossReasons]).toEqual([everywhere('yx1', 'x1', 'x1', 'x2'), []]);
+  });
+
   it('leaves a kept reply only for a write that is adopted whole', () => {
     const split = new SplitBench();
     const writes = [

@@ -1,6 +1,4 @@
-/**
- * SETBIT and BITFIELD on long strings: the recorded events, and the resulting entries on replicas and after a restart.
- */
+/** Changes of a part of a long string: the recorded events, and the resulting entries on replicas and after a restart. */
 import fc from 'fast-check';
 import { EntryView } from '#libs/data/engine';
 import { crc32, latin1Bytes } from '#libs/foundation/kernel';
@@ -42,6 +40,8 @@ const command = fc.oneof(
       .tuple(offset, offset)
       .map(([a, b]) => ['bitfield', 'k', 'incrby', 'i64', a, '-3', 'set', 'u5', b, '9']),
   },
+  { weight: 4, arbitrary: fc.nat(3_000).map((length) => ['append', 'k', 'a'.repeat(length)]) },
+  { weight: 2, arbitrary: fc.nat(30_000).map((at) => ['setrange', 'k', String(at), 'range']) },
   fc.constantFrom(
     ['del', 'k'],
     ['set', 'k', 'short'],
@@ -68,6 +68,35 @@ describe('a change to a part of a long string', () => {
     rig.bench.featureLevel = featureLevel;
     rig.kill();
     expect(recordedBytes(rig, 20_000, 5)).toBeGreaterThan(20_000);
+  });
+
+  it.each([
+    [8, true],
+    [7, false],
+  ])('of APPEND and SETRANGE at feature level %i is small: %s', (featureLevel, isSmall) => {
+    const rig = new HistoryRig({}, 1);
+    rig.bench.featureLevel = featureLevel;
+    rig.kill();
+    rig.one('set', 'k', 'x'.repeat(20_000));
+    const sizes: number[] = [];
+    rig.bench.hosts.get('s1')!.onEvents = ({ length }) => void sizes.push(length);
+    expect([rig.one('append', 'k', 'y'), rig.one('setrange', 'k', '5', 'z')]).toEqual([':20001\r\n', ':20001\r\n']);
+    expect(sizes.filter((size) => size > 20_000)).toHaveLength(isSmall ? 0 : 2);
+  });
+
+  it('moves a growing string a few times only', () => {
+    const rig = new HistoryRig({ historyMs: 0 }, 1);
+    const { engine } = rig.bench.hosts.get('s1')!.stores.get(0)!;
+    const view = new EntryView();
+    let moves = 0;
+    rig.one('set', 'k', 'x'.repeat(100_000));
+    for (let i = 0; i < 1_000; i++) {
+      const { buffer, valueOffset } = view;
+      rig.one('append', 'k', 'y'.repeat(100));
+      engine.read(engine.find(0, 0, KEY, 0, KEY.length), view);
+      if (view.buffer !== buffer || view.valueOffset !== valueOffset) moves++;
+    }
+    expect([view.valueLength, moves < 20]).toEqual([200_000, true]);
   });
 
   it('leaves a value alone that is being read without a copy', () => {

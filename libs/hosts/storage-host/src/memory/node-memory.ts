@@ -5,7 +5,7 @@ import type { EntryRemover } from '../stores/entry-remover.js';
 import { Evictor } from './evictor.js';
 import { checkLevels, type PressureLevels } from '../context/pressure-levels.js';
 import { canOthersEvict, largestNow, mayOvercommit, planEviction } from './eviction-plan.js';
-import type { StoreShards } from '../stores/store-shards.js';
+import { REPACKING_SHARE, type StoreShards } from '../stores/store-shards.js';
 import type { EvictionCause } from '../stats/store-statistics.js';
 
 /**
@@ -150,6 +150,15 @@ export class NodeMemory {
     }
     this.budget.balance();
     for (const store of this.stores) this.limit(store, store.share.limitBytes);
+  }
+
+  /** Returns by how much a store that does not evict can still grow, or Infinity for any other store. */
+  roomOf(store: StoreShards): number {
+    if (!store.keepsAllInMemory) return Infinity;
+    let nodeBytes = this.budget.limitBytes;
+    for (const other of this.stores) if (other !== store && other.keepsAllInMemory) nodeBytes -= other.engine.usedBytes;
+    const mostBytes = Math.min(this.budget.mostOf(store.share), nodeBytes) * (1 - REPACKING_SHARE);
+    return Math.max(0, Math.floor(mostBytes - store.heldBytes));
   }
 
   /** Call this after a frame that used `store`. If it is under pressure, all stores run a bounded eviction step. */

@@ -31,7 +31,7 @@ import { UnloggedReplies } from './unlogged-replies.js';
 import { UnwalkedPartitions } from './unwalked-partitions.js';
 
 /** The share that a store without eviction leaves free, because entries may be packed less densely after a restart. */
-const REPACKING_SHARE = 1 / 128;
+export const REPACKING_SHARE = 1 / 128;
 /** The further share that it leaves free for its search indexes, which grow after a write has been accepted. */
 const INDEXING_SHARE = 1 / 32;
 

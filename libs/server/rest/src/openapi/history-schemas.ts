@@ -127,7 +127,7 @@ export const HISTORY_SCHEMAS = {
     ['until', 'user', 'addr', 'name', 'dry_run', 'whole', 'force'],
   ),
   KeptGroup: object('Keys that were changed together, and stay as they are.', {
-    reason: choice(['conflict', 'outside', 'skipped', 'too-large'], 'Why the group is not undone.'),
+    reason: choice(['conflict', 'outside', 'skipped', 'too-large', 'no-memory'], 'Why the group is not undone.'),
     keys: list({ type: 'string' }, 'Its keys that match the pattern.'),
   }),
   Undone: object(

@@ -5,10 +5,10 @@ import { FORMS, type OnOutcome, type Reply, type TransactionClient, type Words }
 import type { TransactionWorkload, WorkloadParts } from './workload.js';
 
 /** The prefixes of the keys that are in use at one time. Those with a hash tag share a partition. */
-const PREFIXES = ['{log}list', '{log}text', 'list', 'text', 'large'];
+const PREFIXES = ['{log}list', '{log}text', 'list', 'text', 'large', 'large-text'];
 /** A key is replaced after this many appends, which keeps the reads short. */
 const APPENDS_PER_KEY = 40;
-/** A list of elements of this size outgrows the packed encoding after half of its appends. */
+/** After half of its appends of this size, a list outgrows the packed encoding, and a string is changed in parts. */
 const LARGE_ELEMENT_BYTES = 250;
 const MAX_OPERATIONS = 4;
 const PLAIN_SHARE = 0.25;
@@ -81,11 +81,11 @@ function isText(key: string): boolean {
 }
 
 function appendOf(key: string, element: string): Words {
-  if (isText(key)) return ['APPEND', key, `${element} `];
-  return ['RPUSH', key, key.startsWith('large') ? element.padEnd(LARGE_ELEMENT_BYTES) : element];
+  const padded = key.startsWith('large') ? element.padEnd(LARGE_ELEMENT_BYTES) : element;
+  return isText(key) ? ['APPEND', key, `${padded} `] : ['RPUSH', key, padded];
 }
 
 function elementsOf(value: Reply): string[] {
   if (value === null) return [];
-  return typeof value === 'string' ? value.trimEnd().split(' ') : (value as string[]).map((each) => each.trimEnd());
+  return typeof value === 'string' ? value.trimEnd().split(/ +/) : (value as string[]).map((each) => each.trimEnd());
 }

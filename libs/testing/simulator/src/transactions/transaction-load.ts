@@ -18,6 +18,9 @@ import type { TransactionWorkload } from './workload.js';
 
 const CLIENTS = 6;
 const MAX_PENDING = 2;
+/** A burst of requests arrives in one chunk, so that they can share a commit. */
+const BURST = 4;
+const BURST_SHARE = 0.1;
 /** The share of requests during which the client disconnects. */
 const LEAVING_SHARE = 0.02;
 const END_LIMIT_MS = 10_000;
@@ -125,7 +128,10 @@ export class TransactionLoad implements ExtraLoad {
     const resume = (): void => {
       if (!connection.isOpen || !this.isOn) return;
       if (client.pending < MAX_PENDING && !client.isWatching) {
-        rng.pick(this.weighted).send(client, rng);
+        const count = rng.chance(BURST_SHARE) ? BURST : 1;
+        connection.together(() => {
+          for (let i = 0; i < count && !client.isWatching; i++) rng.pick(this.weighted).send(client, rng);
+        });
         if (rng.chance(LEAVING_SHARE)) cluster.queue.after(rng.between(0, 10), () => connection.close());
       }
       cluster.queue.after(rng.chance(0.25) ? rng.between(0, 1) : rng.between(5, 80), resume);

@@ -32,6 +32,7 @@ const READ_OTHER_DATABASE = ['select 1', ...KEYS.flatMap((key) => [`dump ${key}`
 const WRAPPERS = {
   alone: (commands: Words[]) => commands.flatMap((each) => (/^b[lrz]/.test(each[0]) ? WRAPPERS.multi([each]) : [each])),
   multi: (commands: Words[]): Words[] => [['multi'], ...commands, ['exec']],
+  transactions: (commands: Words[]) => commands.flatMap((each) => WRAPPERS.multi([each])),
   script: (commands: Words[]) => commands.map((each) => ['eval', 'return redis.pcall(unpack(ARGV))', '0', ...each]),
 };
 
@@ -82,7 +83,7 @@ describe('commands with several keys', () => {
 
     it.each(Object.keys(ARGUMENTS) as Kind[])('for the kind %s', (kind) => {
       const commands = fc.array(requests(kind), { minLength: 1, maxLength: 6, size: 'max' });
-      const wrapper = fc.constantFrom('alone', 'multi', 'script');
+      const wrapper = fc.constantFrom(...Object.keys(WRAPPERS));
       const property = fc.property(
         values(kind),
         commands,
@@ -96,6 +97,33 @@ describe('commands with several keys', () => {
         },
       );
       fc.assert(property, { numRuns: explorationSize({ short: 20, long: 400 }) });
+    });
+
+    // The sizes decide whether a source is read whole, looked up or copied.
+    it.each([
+      [3, 5_000, 70],
+      [1_100, 1_200, 9_000],
+    ])('for intersections and differences of %i, %i and %i members', (...sizes) => {
+      const writes = sizes.flatMap((size, nth): Words[] => {
+        const members = Array.from({ length: size }, (_, i) => `m${i * (nth + 1)}`);
+        return [
+          ['sadd', `s${nth}`, ...members],
+          ['zadd', `z${nth}`, ...members.flatMap((member, i) => [String(i / 7), member])],
+        ];
+      });
+      const commands = ['0 1 2', '2 1 0', '1 0 2'].flatMap((order) => {
+        const [sets, sorted] = ['s', 'z'].map((prefix) => order.replaceAll(/\d/g, `${prefix}$&`));
+        return [
+          `sintercard 3 ${sets}`,
+          `sdiffstore out ${sets}`,
+          'sort out alpha',
+          `zinter 3 ${sorted} weights 0.1 0.2 0.3 withscores`,
+          `zinterstore out 2 z${order[0]} s${order[2]} aggregate min`,
+          'zrange out 0 -1 withscores',
+          `zdiff 3 ${sorted} withscores`,
+        ].map((line) => line.split(' '));
+      });
+      expect(inCluster(writes, commands, 2)).toEqual(alone(writes, commands, 2));
     });
   });
 });

@@ -19,7 +19,7 @@ const end = one('LEFT', 'RIGHT', 'LEFT', 'RIGHT', 'UP');
 const extreme = one('MIN', 'MAX', 'MIN', 'MAX', 'MID');
 const count = one('', '', 'COUNT 2', 'COUNT 1000', 'COUNT 0');
 const timeout = one('0', '0', '1', '-1');
-const aggregate = one('', 'AGGREGATE MAX', 'WEIGHTS 2 3');
+const aggregate = one('', 'AGGREGATE MAX', 'WEIGHTS 2 3', 'WEIGHTS 0.1 0.2 0.3', 'WEIGHTS 0 -inf');
 const scores = one('', 'WITHSCORES');
 const store = fc.oneof(words(one('STORE', 'STOREDIST'), key), one(''));
 const streams = (...ids: string[]) =>

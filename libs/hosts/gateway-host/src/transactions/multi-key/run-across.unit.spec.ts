@@ -27,7 +27,7 @@ beforeEach(() => client.call('FLUSHALL'));
 describe('the limit on copied values', () => {
   const members = manyKeys(1000);
 
-  it.each(['SUNIONSTORE b a', 'RENAME a b', 'SINTER b a', 'SORT a BY w* STORE {a}2'])(
+  it.each(['SUNIONSTORE b a', 'RENAME a b', 'SUNION b a', 'SORT a BY w* STORE {a}2'])(
     'fails %s, which changes nothing',
     (command) => {
       client.call(['SADD', 'a', ...members], 'SADD b 1');
@@ -35,6 +35,11 @@ describe('the limit on copied values', () => {
       expect(client.call('SCARD a', 'SMEMBERS b', 'DBSIZE')).toBe(`:1000\r\n${resp(['1'])}:2\r\n`);
     },
   );
+
+  it('does not apply to the large side of an intersection or a difference', () => {
+    client.call(['SADD', 'a', ...members], 'SADD b key:1 x');
+    expect(limited.call('SINTER a b', 'SINTER b a', 'SDIFF b a')).toBe(resp(['key:1']).repeat(2) + resp(['x']));
+  });
 
   it('does not apply to moves, pops and the page of a SORT', () => {
     client.call(['SADD', 'a', ...members], ['SADD', 'b', ...members], ['RPUSH', 'c', ...members], 'SET w_key:1 x');

@@ -15,6 +15,7 @@ import { errorText, hexText, latin1Bytes, latin1Text } from '#libs/foundation/ke
 import type { Clock, Rng, Timers } from '#libs/foundation/ports';
 import { globMatch } from '#libs/protocol/resp';
 import type { NodeState } from '../../context/node-state.js';
+import { ENTRY_OVERHEAD_BYTES } from '../../keyspace/write-admission.js';
 import type { NodeStores } from '../../node/node-stores.js';
 import type { StoreShards } from '../../stores/store-shards.js';
 import type { RestoreSite } from './collection-restore.js';
@@ -34,6 +35,8 @@ const MAX_OPEN_PIECES = 256;
 const KEPT_MS = 10_000;
 /** The memory for staged values: that of the largest group, and as much again. */
 const MAX_STAGED_BYTES = 256 * 1024 * 1024;
+/** The size of a collection is estimated from this many of its elements. */
+const MEASURED_ELEMENTS = 1_024;
 const NO_IDS = new Uint8Array(0);
 const LOST = 'ERR a collection was evicted or flushed while it was being restored';
 
@@ -146,7 +149,7 @@ export class Restoration {
     const reported = reportedEffect(decision, effect);
     if (!decision.isGrouped && reported !== 'conflict') tally.counts[reported]++;
     if (isNamed(decision, reported, step)) {
-      const links = decision.reportsLinks ? linksOf(piece, current) : undefined;
+      const links = decision.reportsLinks ? linksOf(target, piece, effect) : undefined;
       tally.named.push({ effect: reported, key: current.key, partners: decision.partners, links });
     }
     tally.ungroupedMs = Math.max(tally.ungroupedMs, current.plan?.ungroupedMs ?? 0);
@@ -179,7 +182,7 @@ export class Restoration {
   ): ShardFacts {
     const moment = { ms: Math.max(this.parts.latestMs(), nowMs), sequence: store.sequenceIn(partition) };
     const evictions = Object.values(store.statistics.evicted).reduce((sum, count) => sum + count);
-    return { moment, databases, ungroupedMs, evictions };
+    return { moment, databases, ungroupedMs, evictions, roomBytes: this.parts.stores.memory.roomOf(store) };
   }
 
   private stage(
@@ -303,15 +306,24 @@ function leadsToWrites({ mode }: RestoreStep): boolean {
   return mode === 'apply' || mode === 'stage';
 }
 
-function linksOf(piece: OpenPiece, { plan }: PieceEntry): KeyLinks | undefined {
+function linksOf(target: RestorationTarget, piece: OpenPiece, effect: Effect): KeyLinks | undefined {
+  const { key, plan } = piece.current as PieceEntry;
+  const pastBytes = effect === 'set' ? ENTRY_OVERHEAD_BYTES + key.length + piece.valueBytes : 0;
   return (
     plan && {
       changeIds: plan.changeIds ?? NO_IDS,
       bytes: piece.valueBytes,
+      growthBytes: effect === 'set' || effect === 'deleted' ? pastBytes - presentBytes(target, key) : 0,
       isContested: plan.isContested,
       isOverfull: plan.isOverfull,
     }
   );
+}
+
+function presentBytes({ store: { engine }, partition, database }: RestorationTarget, key: Uint8Array): number {
+  const ref = engine.find(partition, database, key, 0, key.length);
+  if (ref === ABSENT) return 0;
+  return Math.ceil(engine.bytesOf(ref, { elements: MEASURED_ELEMENTS, exactBelowBytes: 0, estimatedTrees: 0 }));
 }
 
 function isMarkedAfter({ definition: { forgetMarkers } }: StoreShards, key: Uint8Array, ms: number): boolean {
