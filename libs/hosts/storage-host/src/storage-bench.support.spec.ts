@@ -145,7 +145,7 @@ export class StorageBench {
       control,
       data,
       streams: this.jetStream.through(data),
-      clock: time,
+      clock: { wallMs: () => time.wallMs() + (this.aheadMs.get(nodeId) ?? 0), monotonicMs: () => time.monotonicMs() },
       timers,
       rng,
       processUsage,
@@ -210,6 +210,8 @@ export class StorageBench {
 
   /** The nodes that tables mark as down. */
   readonly down = new Set<string>();
+  /** By how much a node's clock is ahead. */
+  readonly aheadMs = new Map<string, number>();
 
   makeTable(incarnationOf = (nodeId: string) => this.hosts.get(nodeId)?.incarnation ?? 1): ClusterTable {
     const ids = [...this.hosts.keys()];

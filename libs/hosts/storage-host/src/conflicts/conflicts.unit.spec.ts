@@ -134,15 +134,10 @@ describe('a primary that was cut off while it accepted writes at ONE', () => {
       keys.map((key) => ['set', key, long]),
     );
     // The first primary's clock is ahead, so its writes are the later ones.
-    const { time } = split.rig.bench;
-    const wallMs = time.wallMs.bind(time);
-    const runAhead = (ms, write) => {
-      time.wallMs = () => wallMs() + ms;
-      write();
-      time.wallMs = wallMs;
-    };
+    split.rig.bench.aheadMs.set('s1', 2_000);
     const writes = [...keys.map((key) => ['append', key, '1']), ['setrange', 'alone', '0', 'y']];
-    runAhead(2_000, () => split.writeAlone('s1', writes));
+    split.writeAlone('s1', writes);
+    split.rig.bench.aheadMs.clear();
     split.rig.lead('s2');
     split.run('s2', [
       ['append', 'both', '2'],
