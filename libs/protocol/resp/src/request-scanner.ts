@@ -93,7 +93,7 @@ export class RequestScanner implements ScanProgress {
   resumeSearched = 0;
 
   private readonly limits: ScannerLimits;
-  private readonly inline = new InlineSplitter();
+  private inline: InlineSplitter | undefined = undefined;
   private isAuthenticated = true;
   private bulkLimit: number;
   private searchedPosition = -1;
@@ -263,16 +263,17 @@ export class RequestScanner implements ScanProgress {
     if (line === FAILED) return this.fail('too big inline request');
     if (line === INCOMPLETE) return this.incompleteOrFailed();
     const lineEnd = line > offset && buffer[line - 1] === CR ? line - 1 : line;
-    const count = this.inline.split(buffer, offset, lineEnd);
+    const inline = (this.inline ??= new InlineSplitter());
+    const count = inline.split(buffer, offset, lineEnd);
     if (count < 0) return this.fail('unbalanced quotes in request');
     if (count > this.limits.maxArguments) return this.fail('invalid multibulk length');
     this.count = count;
     if (count > 0) {
       if (count > this.offsets.length) this.ensureCapacity(count, 0, lineEnd * MIN_ARGUMENT_BYTES);
-      this.inline.encode(count, this.offsets, this.lengths);
-      this.buffer = this.inline.multibulk.buffer;
+      inline.encode(count, this.offsets, this.lengths);
+      this.buffer = inline.multibulk.buffer;
       this.commandOffset = 0;
-      this.commandLength = this.inline.multibulk.length;
+      this.commandLength = inline.multibulk.length;
     }
     return line + 1 - offset;
   }

@@ -33,6 +33,7 @@ export class AttemptSample {
     const items = request.items.filter(
       (item) => change === undefined || (item.kind === 'command' && item.change === change),
     );
+    if (items.length === 0) return;
     const named = this.program.keysOf(items.slice(0, free), partition).slice(0, free);
     // A view would keep the command's values in memory.
     for (const { key } of named) keys.push(new Uint8Array(key));

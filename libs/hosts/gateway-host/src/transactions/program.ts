@@ -27,6 +27,7 @@ export class Program {
   readonly afterCommit = new ByteWriter();
   /** The commands that have not run yet. */
   private wave = new Wave();
+  private keyScanner: RequestScanner | undefined;
   private readonly calledPartitions = new Set<number>();
 
   constructor(
@@ -87,7 +88,7 @@ export class Program {
 
   /** Returns the keys that the items of a `run` name in its partition. */
   keysOf(items: readonly TransactionItem[], partition: number): DatabaseKey[] {
-    const scanner = new RequestScanner();
+    const scanner = (this.keyScanner ??= new RequestScanner());
     const named = (item: TransactionItem): Uint8Array[] => {
       if (item.kind !== 'command') return item.kind === 'script' ? [] : [item.key];
       return keyArguments(this.scan(item, scanner), scanner);
