@@ -105,6 +105,8 @@ export interface Store {
   readonly history_ms: number;
   readonly max_history_bytes: number;
   readonly filter: { readonly enabled: boolean };
+  readonly gathered?: readonly string[];
+  readonly history_ended?: readonly { readonly prefix: string; readonly at_ms: number }[];
   readonly [setting: string]: unknown;
 }
 
@@ -307,4 +309,5 @@ export interface StoreAdvice {
   readonly keys: number;
   readonly bytes: number;
   readonly command: string;
+  readonly not_automatic: string;
 }

@@ -89,6 +89,11 @@ function HistoryState({ store, statistics }: Omit<StoreRowProps, 'isSelected'>):
   return (
     <>
       <Notices texts={problems} />
+      {store.history_ended?.map(({ prefix, at_ms: atMs }) => (
+        <p key={prefix} className="muted">
+          {`${prefix === '' ? 'All keys' : `The keys under ${prefix}`} were moved at ${formatTime(atMs)}, and have no earlier history.`}
+        </p>
+      ))}
       <p className={isIntact ? (sinceMs === 0 ? 'notice' : 'good') : 'muted'}>
         {sinceMs === 0
           ? `Keys cannot be restored yet: ${formatPercent(progress)} of the partitions have a history.`

@@ -14,17 +14,29 @@ export function PlacementAdvice(): ReactNode {
   return (
     <Card title="Keys to keep together" aside={hint}>
       <Table columns={['Store', 'Prefixes', 'Size', 'Transactions helped', 'Command']} empty="">
-        {advice.map(({ store, prefixes, keys, bytes, transactions, crossing_transactions: crossing, command }) => (
-          <tr key={store}>
-            <td>{store}</td>
-            <td>{prefixes.includes('') ? 'The whole store, served by one node' : prefixes.join(', ')}</td>
-            <td className="nowrap">{`${formatBytes(bytes)} in ${counted(keys, 'key')}`}</td>
-            <td className="nowrap">{`${formatCount(transactions)} of ${formatCount(crossing)}`}</td>
-            <td className="wide">
-              <code>{command}</code>
-            </td>
-          </tr>
-        ))}
+        {advice.map(
+          ({
+            store,
+            prefixes,
+            keys,
+            bytes,
+            transactions,
+            crossing_transactions: crossing,
+            command,
+            not_automatic: reason,
+          }) => (
+            <tr key={store}>
+              <td>{store}</td>
+              <td>{prefixes.includes('') ? 'The whole store, served by one node' : prefixes.join(', ')}</td>
+              <td className="nowrap">{`${formatBytes(bytes)} in ${counted(keys, 'key')}`}</td>
+              <td className="nowrap">{`${formatCount(transactions)} of ${formatCount(crossing)}`}</td>
+              <td className="wide">
+                <code>{command}</code>
+                <div className="muted">Not done automatically: {reason}.</div>
+              </td>
+            </tr>
+          ),
+        )}
       </Table>
     </Card>
   );

@@ -226,3 +226,4 @@ export type { UndoGaps } from './history/restore-request.js';
 export type { PartitionRelocation, RelocationPlan, RelocationReply, RelocationRequest } from './context/relocations.js';
 export { usesAllKeys } from './store/hc-relocate.js';
 export { READS_ALL_KEYS } from './table/request-uses.js';
+export { RESTORE_CLIENT_NAME } from './context/relocations.js';

@@ -9,7 +9,7 @@ import { plural } from './format.js';
 import { withNodeReports } from './history-findings.js';
 import { readImportFindings } from './import-findings.js';
 import type { Output } from './output.js';
-import { readPlacementFindings, relocationFindings } from './placement-findings.js';
+import { readLargePrefixFindings, readPlacementFindings, relocationFindings } from './placement-findings.js';
 import { mayStallRequests } from './sickness-findings.js';
 import { readStores } from './stores.js';
 
@@ -23,7 +23,11 @@ export async function runDoctor({ gateway, output, interrupt }: AdminContext): P
     const isAnyMoving = stores.some((store) => 'relocation_ms' in store);
     // Reading a key would wait for a node that is busy or unavailable, and for a change of prefixes.
     if (!isAnyBusy && !isAnyMoving && healthOf(findings) !== 'critical')
-      findings.push(...(await readPlacementFindings(gateway)), ...(await readImportFindings(gateway)));
+      findings.push(
+        ...(await readPlacementFindings(gateway)),
+        ...(await readLargePrefixFindings(gateway, stores)),
+        ...(await readImportFindings(gateway)),
+      );
     findings = bySeverity([
       ...findings,
       ...(await readArchiveFindings(gateway)),

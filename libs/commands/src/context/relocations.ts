@@ -1,12 +1,14 @@
 /** Changing a store's prefixes. See docs/internals/relocation.md. */
-import type { TableStore } from '#libs/control/cluster';
+import type { PrefixLists, TableStore } from '#libs/control/cluster';
 
 export interface RelocationRequest {
-  readonly store: TableStore;
-  readonly together: readonly string[];
+  /** Returns the wanted prefixes, given the present ones. */
+  readonly edit: (store: TableStore) => PrefixLists;
   readonly isDryRun: boolean;
   /** The operator's consent to a long pause, and to the end of the moved keys' history. */
   readonly isForced: boolean;
+  /** True if the cluster gathers queues by itself. The limits are then tighter. */
+  readonly isAutomatic?: boolean;
 }
 
 export interface RelocationPlan {
@@ -22,10 +24,13 @@ export type RelocationReply = readonly (number | Uint8Array)[] | string;
 
 /** The steps in the operation's partition. */
 export interface PartitionRelocation {
-  /** Returns the next cursor or -1, the memory that the node has for copies, the keys seen, the moving ones, and pairs of a new home and a size. */
+  /** Returns the next cursor or -1, the memory that the node has for copies, the keys that the copy would scan, the moving ones, and pairs of a new home and a size. */
   survey(together: readonly string[], cursor: number): RelocationReply;
   /** Returns 1 after the last piece, the node's latest time, the keys begun, and pairs of a new home and its records. */
   export(id: number, piece: number): RelocationReply;
   /** Returns the keys begun, and the node's latest time. */
   import(id: number, records: Uint8Array): RelocationReply;
 }
+
+/** The name of the connection of `hypercache restore`. No queue is gathered while a gateway has such a client. */
+export const RESTORE_CLIENT_NAME = 'hypercache-restore';

@@ -69,6 +69,8 @@ export interface PlacementAdvice {
   readonly keys: number;
   readonly bytes: number;
   readonly command: string;
+  /** Why the cluster has not gathered the prefixes by itself. */
+  readonly notAutomatic: string;
 }
 
 export interface NodeMemory {

@@ -35,5 +35,6 @@ function adviceFields(advice: PlacementAdvice): readonly Field[] {
     ['keys', advice.keys],
     ['bytes', advice.bytes],
     ['command', advice.command],
+    ['not_automatic', advice.notAutomatic],
   ];
 }

@@ -1,8 +1,18 @@
-import { alteredStore, isSamePlacement, sharedFailoverWarning } from '#libs/control/cluster';
+import {
+  alteredStore,
+  hasLists,
+  type PrefixLists,
+  sharedFailoverWarning,
+  type TableStore,
+  togetherFaults,
+  withOwnPrefixes,
+  withoutPrefixes,
+} from '#libs/control/cluster';
+import { utf8Text } from '#libs/foundation/kernel';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
-import { argumentIs, argumentText, type Request } from '../arguments/request.js';
+import { argumentBytes, argumentIs, argumentText, type Request } from '../arguments/request.js';
 import { writeFields } from '../history/history-row.js';
 import { word } from '../table/argument-docs.js';
 import { changeCluster, okWithWarning } from './change-reply.js';
@@ -29,7 +39,9 @@ export const storeAlter = defineGatewayCommand({
   arguments: [
     { name: 'name', type: 'string' },
     ...STORE_OPTION_DOCS,
-    ...['NOTOGETHER', 'DRYRUN', 'FORCE'].map((name) => word(name, { optional: true })),
+    word('NOTOGETHER', { optional: true }),
+    { name: 'removed-prefix', type: 'string', optional: true, multiple: true },
+    ...['DRYRUN', 'FORCE'].map((name) => word(name, { optional: true })),
   ],
   run,
 });
@@ -39,11 +51,11 @@ function run(context: GatewayContext<'relocations'>): void {
   const { buffer, offsets, lengths } = request;
   const switches = switchesOf(request);
   const count = request.count - switches.length;
-  const isEmptyList = count === 4 && argumentIs(request, 3, 'notogether');
-  if (request.count === 4 && !isEmptyList)
+  const isRemoval = argumentIs(request, 3, 'notogether');
+  if (request.count === 4 && !isRemoval)
     return void failWith(context, "ERR wrong number of arguments for 'store|alter' command");
-  const changes: ReturnType<typeof storeOptions> = isEmptyList
-    ? { together: [] }
+  const changes: ReturnType<typeof storeOptions> = isRemoval
+    ? removedPrefixes(request, count)
     : storeOptions({ buffer, offsets, lengths, count }, 3);
   if (typeof changes === 'string') return void failWith(context, `ERR STORE ALTER: ${changes}`);
   const name = argumentText(request, 2);
@@ -57,12 +69,13 @@ function run(context: GatewayContext<'relocations'>): void {
       context,
       'ERR STORE ALTER: DRYRUN and FORCE apply to TOGETHER or NOTOGETHER, without any other option',
     );
-  if (store !== undefined && isOnlyPrefixes && (isDryRun || !isSamePlacement(store.together, together))) {
+  const edit = (from: TableStore): PrefixLists =>
+    (isRemoval && count > 4 ? withoutPrefixes : withOwnPrefixes)(from, together ?? []);
+  if (store !== undefined && isOnlyPrefixes && (isDryRun || !hasLists(store, edit(store)))) {
     if (hasMisplacedSwitch(request, count)) return void failWith(context, MISPLACED_SWITCH);
     return context.proceed(store, function* (procedure) {
       const { keys, bytes, pauseMs, endsHistory, needsForce } = yield* context.services.relocations.run(procedure, {
-        store,
-        together,
+        edit,
         isDryRun,
         isForced,
       });
@@ -79,9 +92,18 @@ function run(context: GatewayContext<'relocations'>): void {
       };
     });
   }
+  if (store !== undefined && isRemoval && count > 4) return context.reply.ok();
   const madeDurable = changes.durable === true ? store : undefined;
   const warning = madeDurable && sharedFailoverWarning(alteredStore(madeDurable, changes), stores);
   changeCluster(context, [{ type: 'AlterStore', name, changes }], okWithWarning(warning));
+}
+
+/** Returns the prefixes after NOTOGETHER. */
+function removedPrefixes(request: Request, count: number): ReturnType<typeof storeOptions> {
+  const together = Array.from({ length: count - 4 }, (_, i) => utf8Text(argumentBytes(request, 4 + i)));
+  const option = together.find((prefix) => STORE_OPTION_DOCS.some(({ token }) => token === prefix.toUpperCase()));
+  if (option !== undefined) return `NOTOGETHER takes prefixes, and no other option such as ${option}`;
+  return togetherFaults(together).at(0) ?? { together };
 }
 
 /** Returns the DRYRUN and FORCE at the end. The word after TOGETHER is always a prefix. */

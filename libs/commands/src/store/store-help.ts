@@ -52,7 +52,7 @@ export const storeHelp = defineHelpCommand({ id: 917, container: 'store', group:
   '      Keys with the same prefix share a partition, which holds about 8 GiB of short entries.',
   'ALTER <name> <option> <value> [<option> <value> ...]',
   '    Change a store while it is in use. Takes the same options.',
-  'ALTER <name> TOGETHER <prefix> [<prefix> ...]|NOTOGETHER [DRYRUN] [FORCE]',
+  'ALTER <name> TOGETHER <prefix> [<prefix> ...]|NOTOGETHER [<prefix> ...] [DRYRUN] [FORCE]',
   '    Replace the prefixes, and move the keys while their clients wait. DRYRUN returns the expected pause.',
   '    FORCE accepts a long pause, and the end of the history of those keys.',
   'DROP <name>',

@@ -1,4 +1,4 @@
-import { retentionWarning } from '#libs/control/cluster';
+import { gatheringOf, gatheringReason, retentionWarning, type TableStore } from '#libs/control/cluster';
 import { RespError } from '#libs/protocol/resp';
 import { READS_STATISTICS } from '../table/command-order.js';
 import { defineGatewayCommand } from '../table/define-command.js';
@@ -54,9 +54,32 @@ function run(context: GatewayContext<'relocations'>): void {
               ['statistics_error', value.message],
             ]
           : allStatistics(summariesOf(value).get(store.name) ?? new StoreSummary());
-      replyFields(reply, [...definition, ...statistics, ...warnings, ...relocation, ...placementFields(store)]);
+      replyFields(reply, [
+        ...definition,
+        ...statistics,
+        ...warnings,
+        ...relocation,
+        ...placementFields(store),
+        ...gatheringFields(store),
+      ]);
     };
   });
+}
+
+/** Each field is omitted while it is empty. */
+function gatheringFields(store: TableStore): readonly Field[] {
+  const { prefixes, declined } = gatheringOf(store);
+  const moved = store.historyMs > 0 ? (store.placement?.moved ?? []) : [];
+  const fields: readonly (Field | false)[] = [
+    prefixes.length > 0 && ['gathered', new Set(prefixes.map(({ prefix }) => prefix))],
+    prefixes.length > 0 && [
+      'gathered_reason',
+      prefixes.map((each) => `${each.prefix} ${gatheringReason(each)}`).join('; '),
+    ],
+    declined.length > 0 && ['never_gathered', new Set(declined)],
+    moved.length > 0 && ['history_ended_ms', moved.map(({ prefix, atMs }) => [prefix, atMs] as const)],
+  ];
+  return fields.filter((field) => field !== false);
 }
 
 function allStatistics(summary: StoreSummary): readonly Field[] {

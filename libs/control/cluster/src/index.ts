@@ -318,3 +318,16 @@ export { ARCHIVE_PATH, ARCHIVE_REPORT_MS, archiveReportOf, archiveReportText } f
 export { parseTogether, TOGETHER_VALUES, togetherCommand } from './stores/together-text.js';
 export { changedPrefixes, ownershipDigest, relocationObstacle } from './stores/relocations.js';
 export type { Relocation, StorePlacement } from './table/cluster-table.js';
+export {
+  gatheringOf,
+  gatheringReason,
+  hasLists,
+  MAX_GATHERED_PREFIXES,
+  ownPrefixes,
+  type PrefixLists,
+  withGathered,
+  withOwnPrefixes,
+  withoutPrefixes,
+} from './stores/gathered-prefixes.js';
+export type { GatheredPrefix } from './table/cluster-table.js';
+export { CHANGED_MEANWHILE } from './state-machine/decide-relocation.js';

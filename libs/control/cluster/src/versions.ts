@@ -158,6 +158,8 @@ export const FEATURES = {
   scanStretches: 8,
   /** APPEND and SETRANGE record only the bytes that they write, and conflict resolution asks for the rest of the string. */
   stringRanges: 8,
+  /** Prefixes are gathered automatically. A relocation names its size, and its strays stay until all nodes know its end. */
+  gatheredQueues: 8,
 } as const;
 export type Feature = keyof typeof FEATURES;
 

@@ -354,6 +354,7 @@ export class GatewayHost {
     waits.step(nowMs, isStopping);
     this.parts.clientPause.sweep(nowMs);
     this.parts.relocations.sweep(nowMs);
+    if (!isStopping) this.parts.gatherer.tick(nowMs);
     this.parts.blocked.sweep(nowMs);
     this.parts.crossPartition.sweep(nowMs);
     this.parts.tracking.sweep(nowMs);
@@ -411,7 +412,8 @@ export class GatewayHost {
       nested.run(this);
       this.parts.clientPause.join();
     }
-    for (const part of [view, router, nearFilters, connections, this.parts.relocations]) part.onTable(routing);
+    for (const part of [view, router, nearFilters, connections, this.parts.relocations, this.parts.gatherer])
+      part.onTable(routing);
     const { blocked, context, ports } = this.parts;
     blocked.onTable(routing, ({ session, command, request }) =>
       context.refusalOf(session, command, request, ports.clock.wallMs()),

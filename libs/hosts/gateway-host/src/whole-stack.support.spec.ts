@@ -185,6 +185,8 @@ export class Cluster {
       advertise: { host: '127.0.0.1', respPort: 6379, httpPort: 0, adminPort: 0 },
       zone: '',
       users: new Map<string, string>(),
+      // Otherwise a spec of transactions across partitions would soon have none.
+      gathersQueues: false,
     };
     const gatewayAnswers = options.mode === 'standalone' ? this.gatewayAnswers : undefined;
     const gateway = new GatewayHost(

@@ -2,7 +2,14 @@
  * Constructs the components of a gateway in dependency order. A component reads only from components that were
  * constructed before it. Calls in the other direction are events.
  */
-import { clientLine, type CommandTable, type GatewayServices, hcTx } from '#libs/commands';
+import {
+  clientLine,
+  type CommandTable,
+  type GatewayServices,
+  hcTx,
+  type CommandRow,
+  RESTORE_CLIENT_NAME,
+} from '#libs/commands';
 import {
   type Requester,
   DEFAULT_STORE_ID,
@@ -69,6 +76,7 @@ import { HeldCommands } from './pause/held-commands.js';
 import { PauseGate } from './pause/pause-gate.js';
 import { hasWritesInFlight } from './pause/writes-in-flight.js';
 import { PubSub } from './pubsub/pubsub.js';
+import { QueueGatherer } from './relocation/queue-gatherer.js';
 import { RelocationGate } from './relocation/relocation-gate.js';
 import { Relocations } from './relocation/relocations.js';
 import { OperationRouter } from './routing/operation-router.js';
@@ -170,6 +178,7 @@ interface LongRunning {
   readonly feeds: GatewayFeeds;
   readonly restores: Restores;
   readonly relocations: Relocations;
+  readonly gatherer: QueueGatherer;
   readonly procedures: Procedures;
   readonly keyMigrations: KeyMigrations;
   readonly cursors: SearchCursors;
@@ -552,7 +561,16 @@ function wireLongRunning(
   const [restores, keyMigrations] = [new Restores({ ...parts, options, rng }), new KeyMigrations(ports)];
   const gate = (connections.relocation = new RelocationGate({ ...base, router, connections }));
   const relocations = new Relocations({ ...base, gate, queries: diagnostics.queries, change });
-  return { feeds: new GatewayFeeds(parts), relocations, restores, procedures, keyMigrations, cursors };
+  const gatherer = new QueueGatherer({
+    ...base,
+    advisor: diagnostics.advisor,
+    queries: diagnostics.queries,
+    relocations,
+    procedureIn: (store) => procedures.own(store, base.commands.byName('store|alter') as CommandRow),
+    isRestoring: () =>
+      restores.count > 0 || [...connections.sessions()].some(({ name }) => name === RESTORE_CLIENT_NAME),
+  });
+  return { feeds: new GatewayFeeds(parts), relocations, gatherer, restores, procedures, keyMigrations, cursors };
 }
 
 function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: LongRunning): Runners {

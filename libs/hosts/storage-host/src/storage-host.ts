@@ -179,11 +179,12 @@ export class StorageHost {
   start(): void {
     const { ports, options, subjects, state, intake, moveEndpoint, changes, pipeline } = this.parts;
     const { data, timers } = ports;
+    const relocations = this.parts.relocationRequests;
     const clusterId = (): string | undefined => this.routing?.table.clusterId;
-    const syncs = new SyncRequests({ bus: data, log: this.persistence?.log, stores: this.nodeStores.byId, clusterId });
+    const syncs = new SyncRequests({ bus: data, log: this.persistence?.log, relocations, clusterId });
     this.subscriptions.push(
       ports.control.subscribe(subjects.savedState(options.nodeId), (message) =>
-        intake.guard(() => answerSavedState(this.parts, message)),
+        intake.guard(() => answerSavedState(this.parts, message, relocations.copiedAtMs)),
       ),
       ports.control.subscribe(subjects.prepareTable(options.nodeId), (message) =>
         intake.guard(() => prepareTable(this.parts, this.replication, message)),
@@ -320,6 +321,8 @@ export class StorageHost {
     this.parts.roles.dropSome();
     drain.check(this.routing);
     this.parts.cuts.tick(nowMs);
+    this.parts.relocationRequests.tick();
+    intake.relocations.tick(ports.clock.wallMs());
     intake.tick(nowMs, this.member.extensions.extensionMs(nowMs));
     this.parts.subscribers.sweep(nowMs, this.member.extensions);
     if (this.replicated !== undefined) this.tickReplication(this.replicated);

@@ -13,6 +13,7 @@ import {
   eventPublisher,
 } from '#libs/hosts/cluster-member';
 import { type Subjects, subjectsOf } from '#libs/protocol/wire';
+import { RelocationRequests } from './relocation/relocation-requests.js';
 import { NodeCuts } from './backup/node-cuts.js';
 import { NodeConflicts } from './conflicts/node-conflicts.js';
 import { DiskWaits } from './context/disk-waits.js';
@@ -106,6 +107,7 @@ interface OutputParts {
 interface InputParts {
   readonly intake: OperationIntake;
   readonly cuts: NodeCuts;
+  readonly relocationRequests: RelocationRequests;
   readonly indexes: NodeIndexes;
   readonly subscribers: AnnouncedSubscribers;
   readonly traces: OperationTraces;
@@ -295,9 +297,10 @@ function wireInputs(
   const subscribers = new AnnouncedSubscribers({ data: ports.data, clock: ports.clock, routing: () => state.routing });
   const cuts = new NodeCuts(parts);
   const indexes = new NodeIndexes(parts);
+  const latestMs = (): number => Math.ceil(Math.max(parts.hybridClock.wallMs, shardTimeMs()));
   const intake = new OperationIntake({
     cuts,
-    latestMs: () => Math.ceil(Math.max(parts.hybridClock.wallMs, shardTimeMs())),
+    latestMs,
     indexes,
     subscribers,
     traces,
@@ -334,6 +337,16 @@ function wireInputs(
   return {
     intake,
     cuts,
+    relocationRequests: new RelocationRequests({
+      bus: ports.data,
+      clock: ports.clock,
+      subjects,
+      nodeId: options.nodeId,
+      stores: stores.byId,
+      cuts,
+      routing: () => state.routing,
+      latestMs,
+    }),
     indexes,
     subscribers,
     traces,

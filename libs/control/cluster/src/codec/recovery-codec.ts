@@ -10,7 +10,7 @@ import { CLUSTER_LIMITS } from '../limits.js';
 import type { RecoveryReply, RecoveryRequest, SavedState } from '../messages/recovery.js';
 import { FORMAT_VERSION } from '../versions.js';
 import { decodeClusterTable, encodeClusterTable } from './cluster-table-codec.js';
-import { checkFormatVersion, decodeMessage, toReason, toToken } from './decode.js';
+import { checkFormatVersion, decodeMessage, toNumber, toReason, toToken } from './decode.js';
 
 const BOUNDS = { maxBytes: CLUSTER_LIMITS.maxStateBytes, maxOccurrences: { 2: CLUSTER_LIMITS.maxNodes } };
 
@@ -46,24 +46,30 @@ export function decodeSavedStateRequest(bytes: Uint8Array): { readonly fence: nu
   return { fence };
 }
 
-export function encodeSavedState({ table, sealedEpoch, fence, problem }: SavedState): Uint8Array {
+export function encodeSavedState({ table, sealedEpoch, fence, problem, copiedAtMs = 0 }: SavedState): Uint8Array {
   const message = create(SavedStateSchema, {
     formatVersion: FORMAT_VERSION,
     table: table === undefined ? new Uint8Array(0) : encodeClusterTable(table),
     sealedEpoch,
     fence,
     problem: problem.slice(0, CLUSTER_LIMITS.maxReasonLength),
+    copiedAtMs: BigInt(copiedAtMs),
   });
   return toBinary(SavedStateSchema, message);
 }
 
 export function decodeSavedState(bytes: Uint8Array): SavedState {
-  const { formatVersion, table, sealedEpoch, fence, problem } = decodeMessage(SavedStateSchema, bytes, BOUNDS);
+  const { formatVersion, table, sealedEpoch, fence, problem, copiedAtMs } = decodeMessage(
+    SavedStateSchema,
+    bytes,
+    BOUNDS,
+  );
   checkFormatVersion('SavedState', formatVersion);
   return {
     table: table.length === 0 ? undefined : decodeClusterTable(table),
     sealedEpoch,
     fence,
     problem: toReason(problem, 'problem'),
+    ...(copiedAtMs > 0n && { copiedAtMs: toNumber(copiedAtMs, 'time of a copy') }),
   };
 }

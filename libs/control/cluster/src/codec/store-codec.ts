@@ -1,13 +1,14 @@
 /** Stores of the cluster table as protobuf messages; the rest of the table is in cluster-table-codec.ts. */
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { ALL_DATABASES, DATABASE_COUNT, latin1Bytes, latin1Text, utf8Bytes } from '#libs/foundation/kernel';
-import type { Relocation, StorePlacement, TableStore } from '../table/cluster-table.js';
+import type { Gathering, Relocation, StorePlacement, TableStore } from '../table/cluster-table.js';
 import { check, toChoice, toNumber } from './decode.js';
 import type {
   ClusterTable as DecodedTable,
   ClusterTableSchema,
   ForgetMarker as MarkerMessage,
   ForgetMarkerSchema,
+  GatheringSchema,
   Relocation as RelocationMessage,
   RelocationSchema,
   StorePlacement as PlacementMessage,
@@ -143,17 +144,34 @@ function toGrace({ retentionGrace: grace }: StoreMessage): Pick<TableStore, 'ret
   return { retentionGrace: { historyMs, untilMs: toNumber(grace.untilMs, 'end of a grace') } };
 }
 
-export function fromRelocation({
-  id,
-  gatewayId,
-  together,
-  ownership,
-}: Relocation): MessageInitShape<typeof RelocationSchema> {
-  return { id, gatewayId, together: [...together], ownership: BigInt(ownership) };
+export function fromRelocation(relocation: Relocation): MessageInitShape<typeof RelocationSchema> {
+  const { id, gatewayId, together, ownership, gathering, bytes = 0, isAutomatic = false } = relocation;
+  const sizes = { ownership: BigInt(ownership), bytes: BigInt(bytes) };
+  return { id, gatewayId, together: [...together], gathering: fromGathering(gathering), isAutomatic, ...sizes };
 }
 
-export function toRelocation({ id, gatewayId, together, ownership }: RelocationMessage): Relocation {
-  return { id, gatewayId, together: toTogether(together), ownership: toNumber(ownership, 'digest of the owners') };
+export function toRelocation(message: RelocationMessage): Relocation {
+  const { id, gatewayId, together, ownership, bytes, isAutomatic } = message;
+  return {
+    id,
+    gatewayId,
+    together: toTogether(together),
+    ownership: toNumber(ownership, 'digest of the owners'),
+    ...toGathering(message),
+    ...(bytes > 0n && { bytes: toNumber(bytes, 'size of a relocation') }),
+    ...(isAutomatic && { isAutomatic }),
+  };
+}
+
+function fromGathering(gathering: Gathering | undefined): MessageInitShape<typeof GatheringSchema> | undefined {
+  return gathering && { ...gathering, prefixes: [...gathering.prefixes], declined: [...gathering.declined] };
+}
+
+function toGathering({ gathering }: RelocationMessage | PlacementMessage): Pick<Relocation, 'gathering'> {
+  if (gathering === undefined) return {};
+  toTogether(gathering.prefixes.map(({ prefix }) => prefix));
+  const prefixes = gathering.prefixes.map(({ prefix, transactions }) => ({ prefix, transactions }));
+  return { gathering: { revision: gathering.revision, prefixes, declined: toTogether(gathering.declined) } };
 }
 
 export function fromPlacement(placement: StorePlacement): MessageInitShape<typeof StorePlacementSchema> {
@@ -163,6 +181,7 @@ export function fromPlacement(placement: StorePlacement): MessageInitShape<typeo
     atMs: BigInt(placement.atMs),
     moved: placement.moved.map(({ prefix, atMs }) => ({ prefix, atMs: BigInt(atMs) })),
     pending: placement.pending && fromRelocation(placement.pending),
+    gathering: fromGathering(placement.gathering),
   };
 }
 
@@ -174,6 +193,7 @@ export function toPlacement(placement: PlacementMessage): StorePlacement {
     atMs: toNumber(placement.atMs, 'time of a switch'),
     moved: placement.moved.map(({ prefix, atMs }) => ({ prefix, atMs: toNumber(atMs, 'time of a switch') })),
     ...(placement.pending && { pending: toRelocation(placement.pending) }),
+    ...toGathering(placement),
   };
 }
 

@@ -157,7 +157,8 @@ export type ChangeOutcome =
   | { readonly ok: true; readonly tableVersion: number }
   | { readonly ok: false; readonly code: RefusalCode | 'timeout'; readonly reason: string };
 
-export const RELOCATE_ACTIONS = ['begin', 'switch', 'abort'] as const;
+/** `mark` moves no key. It changes only which prefixes are automatic. */
+export const RELOCATE_ACTIONS = ['begin', 'switch', 'abort', 'mark'] as const;
 
 export interface Relocate {
   readonly type: 'Relocate';

@@ -23,6 +23,8 @@ export interface SavedState {
   readonly fence: number;
   /** Why the node could not read its seals or save the fence. Empty if it could. */
   readonly problem: string;
+  /** Set if the node has confirmed the copy of the table's pending relocation: its latest time at that moment. */
+  readonly copiedAtMs?: number | undefined;
 }
 
 export const COORDINATOR_DATA_LOST = 'the coordinators have lost their data, so no failover is possible';

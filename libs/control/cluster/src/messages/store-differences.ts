@@ -1,6 +1,7 @@
 /** Describes what a StoreAltered event has changed, for its notice. */
 import { latin1Bytes, utf8Text } from '#libs/foundation/kernel';
 import { requestedFactor } from '../stores/factor-raises.js';
+import { gatheringOf, gatheringReason } from '../stores/gathered-prefixes.js';
 import type { TableIndex } from '../stores/store-indexes.js';
 import type { TableStore } from '../table/cluster-table.js';
 
@@ -50,6 +51,8 @@ function settingsOf(store: TableStore): Map<string, string> {
   const { forgetMarkers: _markers, retentionGrace: _grace, isHistoryAmbiguous: _isAmbiguous, ...plain } = rest;
   const settings = [
     ...Object.entries({ ...plain, replicas: requestedFactor(store), isRelocating: placement?.pending !== undefined }),
+    ['gathered', gatheringOf(store).prefixes.map((each) => `${each.prefix} (${gatheringReason(each)})`)] as const,
+    ['declined', gatheringOf(store).declined] as const,
     ...Object.entries(filter).map(([name, value]) => [`filter_${name}`, value] as const),
   ];
   return new Map(settings.map(([name, value]) => [name.replaceAll(/[A-Z]/g, '_$&').toLowerCase(), textOf(value)]));

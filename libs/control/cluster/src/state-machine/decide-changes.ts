@@ -29,6 +29,7 @@ import { storeFaults } from '../stores/store-faults.js';
 import { isSamePlacement } from '../stores/store-placement.js';
 import { tierObstacle } from '../stores/tiered-stores.js';
 import { FEATURES, isUsed } from '../versions.js';
+import { ownPrefixes } from '../stores/gathered-prefixes.js';
 import { decideRelocation } from './decide-relocation.js';
 import { decideIndexChange } from './decide-index-changes.js';
 
@@ -150,11 +151,15 @@ function createStore(
 function alterStore(
   table: ClusterTable,
   requestId: string,
-  { name, changes }: { readonly name: string; readonly changes: StoreChanges },
+  { name, changes: asked }: { readonly name: string; readonly changes: StoreChanges },
   wallMs: number,
 ): readonly ClusterEvent[] | Refusal | undefined {
   const current = find(table, name);
   if (current === undefined) return unknownStore(table, name);
+  // The operator's list leaves out the gathered prefixes.
+  const isOwnList = asked.together !== undefined && isSamePlacement(asked.together, ownPrefixes(current));
+  const changes =
+    isOwnList && asked.together.length < current.together.length ? { ...asked, together: current.together } : asked;
   const requested = { ...current, replicas: requestedFactor(current) };
   const isGuarded = isUsed('guardedRetentions', table.featureLevel);
   const altered = alteredStore(isGuarded ? withRetention(requested, changes, wallMs) : requested, changes);

@@ -2,15 +2,16 @@
 import { CLUSTER_LIMITS, libraryCapacityBytes } from '../limits.js';
 import type { Relocate } from '../messages/cluster-change.js';
 import { markersBytes } from '../stores/forget-markers.js';
-import { changedPrefixes, ownershipDigest, relocationObstacle, withMoved } from '../stores/relocations.js';
-import type { ClusterTable, StorePlacement, TableStore } from '../table/cluster-table.js';
+import { gatheringOf } from '../stores/gathered-prefixes.js';
+import { FIRST_PLACEMENT, ownershipDigest, relocationObstacle, switchedStore } from '../stores/relocations.js';
+import type { ClusterTable, TableStore } from '../table/cluster-table.js';
 import { librariesBytes } from '../scripts/library.js';
 import { indexesBytes } from '../stores/store-indexes.js';
 import type { ClusterEvent } from './cluster-event.js';
 import { refusedAs as refused } from './decide-parts.js';
 import type { Refusal } from './cluster-command.js';
 
-const FIRST_PLACEMENT: StorePlacement = { switches: 0, tableVersion: 0, atMs: 0, moved: [] };
+export const CHANGED_MEANWHILE = 'they were changed by someone else meanwhile';
 
 export function decideRelocation(
   table: ClusterTable,
@@ -25,16 +26,21 @@ export function decideRelocation(
   const isPending = pending?.id === relocation.id;
   if (action === 'abort') return isPending ? altered({ ...store, placement: settled }) : undefined;
   if (action === 'switch' && !isPending) return refused('conflict', 'another gateway has aborted the change');
-  if (action === 'begin' && table.stores.some(({ placement }) => placement?.pending !== undefined))
+  if (action !== 'switch' && table.stores.some(({ placement }) => placement?.pending !== undefined))
     return refused('conflict', 'another change of prefixes is in progress');
+  const { gathering } = relocation;
+  // A gateway whose table is still of level 7 names no revision.
+  if (action !== 'switch' && (gathering?.revision ?? 1) !== gatheringOf(store).revision + 1)
+    return refused('conflict', CHANGED_MEANWHILE);
+  if (action === 'mark') {
+    const marked = { ...store, placement: { ...settled, ...(gathering && { gathering }) } };
+    return refusedSize(table, marked) ?? altered(marked);
+  }
   const obstacle = relocationObstacle(table);
   if (obstacle !== undefined) return refused('conflict', obstacle);
-  const { together, ownership } = pending ?? relocation;
-  if (ownership !== ownershipDigest(table))
+  if ((pending ?? relocation).ownership !== ownershipDigest(table))
     return refused('conflict', 'a partition has changed its primary or its owners');
-  const moved = withMoved(settled.moved, changedPrefixes(store.together, together), atMs);
-  const placement = { switches: settled.switches + 1, tableVersion: table.tableVersion + 1, atMs, moved };
-  const switched = { ...store, together, placement };
+  const switched = switchedStore(store, pending ?? relocation, table.tableVersion + 1, atMs);
   const next = isPending ? switched : { ...store, placement: { ...settled, pending: relocation } };
   return refusedSize(table, switched) ?? refusedSize(table, next) ?? altered(next);
 }

@@ -1,4 +1,5 @@
 import { type ClusterTable, NO_MOVE, type TableStore } from '../table/cluster-table.js';
+import { switchedStore } from '../stores/relocations.js';
 import { type ClusterState, EMPTY_CLUSTER_STATE } from './cluster-state.js';
 import { withoutNode } from './evolve-partitions.js';
 
@@ -11,16 +12,18 @@ export interface RecoveryTerms {
   readonly lost: readonly string[];
   /** The gateways that run as another process than the table names. They join again. */
   readonly restarted: readonly string[];
+  /** If set, the pending relocation is completed with this time. */
+  readonly switchAtMs?: number | undefined;
 }
 
-/** Rebuilds the coordinators' state from a table. Moves, a relocation and a switch of replication factors are abandoned. */
+/** Rebuilds the coordinators' state from a table. Moves and a switch of replication factors are abandoned. */
 export function recoveredState({ switchEpoch: _, ...saved }: ClusterTable, terms: RecoveryTerms): ClusterState {
   const { fence, epoch, lost, restarted } = terms;
   const resumed: ClusterTable = {
     ...saved,
     tableVersion: fence,
     fence,
-    stores: saved.stores.map(withoutRelocation),
+    stores: saved.stores.map((store) => withoutRelocation(store, terms)),
     nodes: saved.nodes.map((node) => (lost.includes(node.nodeId) ? { ...node, status: 'down' } : node)),
     partitions: saved.partitions.map((partition) => ({ ...partition, ...NO_MOVE, epoch })),
   };
@@ -39,8 +42,9 @@ export function recoveredState({ switchEpoch: _, ...saved }: ClusterTable, terms
   };
 }
 
-function withoutRelocation(store: TableStore): TableStore {
+function withoutRelocation(store: TableStore, { fence, switchAtMs }: RecoveryTerms): TableStore {
   if (store.placement === undefined) return store;
-  const { pending: _, ...placement } = store.placement;
+  const { pending, ...placement } = store.placement;
+  if (pending !== undefined && switchAtMs !== undefined) return switchedStore(store, pending, fence, switchAtMs);
   return { ...store, placement };
 }

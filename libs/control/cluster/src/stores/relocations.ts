@@ -1,10 +1,20 @@
 /** The rules for changing a store's TOGETHER prefixes. See docs/internals/relocation.md. */
 import { utf8Bytes } from '#libs/foundation/kernel';
 import { CLUSTER_LIMITS } from '../limits.js';
-import { type ClusterTable, isReachable, type MovedPrefix, NO_NODE, type TableStore } from '../table/cluster-table.js';
+import {
+  type ClusterTable,
+  isReachable,
+  type MovedPrefix,
+  NO_NODE,
+  type Relocation,
+  type StorePlacement,
+  type TableStore,
+} from '../table/cluster-table.js';
 import { FEATURES, isUsed } from '../versions.js';
+import { namesOf } from './gathered-prefixes.js';
 
 export const MAX_MOVED_PREFIXES = 2 * CLUSTER_LIMITS.maxTogetherPrefixes + 1;
+export const FIRST_PLACEMENT: StorePlacement = { switches: 0, tableVersion: 0, atMs: 0, moved: [] };
 /** Upper bounds for the encoded fields, apart from the texts of prefixes. */
 const PLACEMENT_BYTES = 128;
 const PREFIX_BYTES = 16;
@@ -47,6 +57,23 @@ export function changedPrefixes(before: readonly string[], after: readonly strin
   return all.filter((prefix) => all.indexOf(prefix) === all.lastIndexOf(prefix));
 }
 
+/** Returns the store after the switch, which is in the table of this version. */
+export function switchedStore(
+  store: TableStore,
+  relocation: Relocation,
+  tableVersion: number,
+  atMs: number,
+): TableStore {
+  const { switches, moved: earlier } = store.placement ?? FIRST_PLACEMENT;
+  const { together, gathering } = relocation;
+  const moved = withMoved(earlier, changedPrefixes(store.together, together), atMs);
+  return {
+    ...store,
+    together,
+    placement: { switches: switches + 1, tableVersion, atMs, moved, ...(gathering && { gathering }) },
+  };
+}
+
 /** If there are too many, the oldest are replaced by the empty prefix, which stands for all keys. */
 export function withMoved(moved: readonly MovedPrefix[], prefixes: readonly string[], atMs: number): MovedPrefix[] {
   const earlier = moved.filter(({ prefix }) => !prefixes.some((each) => prefix.startsWith(each)));
@@ -58,6 +85,13 @@ export function withMoved(moved: readonly MovedPrefix[], prefixes: readonly stri
 /** Returns an upper bound for the size of a store's placement in the cluster table. */
 export function placementBytes({ placement }: Pick<TableStore, 'placement'>): number {
   if (placement === undefined) return 0;
-  const prefixes = [...placement.moved.map(({ prefix }) => prefix), ...(placement.pending?.together ?? [])];
+  const { moved, pending } = placement;
+  const prefixes = [
+    ...moved.map(({ prefix }) => prefix),
+    ...(pending?.together ?? []),
+    ...[placement.gathering, pending?.gathering].flatMap((each) =>
+      each ? [...namesOf(each.prefixes), ...each.declined] : [],
+    ),
+  ];
   return prefixes.reduce((sum, prefix) => sum + PREFIX_BYTES + utf8Bytes(prefix).length, PLACEMENT_BYTES);
 }

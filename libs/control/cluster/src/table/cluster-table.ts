@@ -113,6 +113,22 @@ export interface StorePlacement {
   /** The prefixes whose keys may have moved, each with the time of its last switch. */
   readonly moved: readonly MovedPrefix[];
   readonly pending?: Relocation;
+  readonly gathering?: Gathering;
+}
+
+/** Which of a store's prefixes the cluster has added by itself. */
+export interface Gathering {
+  /** Grows by one with each change of the prefixes, so that none overwrites another. */
+  readonly revision: number;
+  readonly prefixes: readonly GatheredPrefix[];
+  /** The prefixes that an operator has removed by name, oldest first. */
+  readonly declined: readonly string[];
+}
+
+export interface GatheredPrefix {
+  readonly prefix: string;
+  /** The recent transactions that had crossed partitions to use a queue under it. */
+  readonly transactions: number;
 }
 
 export interface MovedPrefix {
@@ -128,6 +144,10 @@ export interface Relocation {
   readonly together: readonly string[];
   /** A digest of the epochs and the storage processes with which it began. */
   readonly ownership: number;
+  readonly gathering?: Gathering;
+  /** The estimated size of the copies on one node. */
+  readonly bytes?: number;
+  readonly isAutomatic?: true;
 }
 
 export interface FactorRaise {

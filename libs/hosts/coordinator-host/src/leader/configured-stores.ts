@@ -9,6 +9,8 @@ import {
   sharedFailoverWarning,
   storeFromPreset,
   storeSettingName,
+  ownPrefixes,
+  type TableStore,
   togetherCommand,
   type ClusterTable,
   type StoreChanges,
@@ -85,8 +87,9 @@ export function addDurableStores(options: CoordinatorOptions, stateManager: Stat
   addConfiguredStores({ ...options, stores: options.stores.filter(({ durable }) => durable) }, stateManager, log);
 }
 
-function warnOfPlacement({ name, together }: StoreDefinition, configured: StoreDefinition, log: LimitedLog): void {
-  if (isSamePlacement(together, configured.together)) return;
+function warnOfPlacement(store: TableStore, configured: StoreDefinition, log: LimitedLog): void {
+  const [name, together] = [store.name, ownPrefixes(store)];
+  if ([together, store.together].some((list) => isSamePlacement(list, configured.together))) return;
   const [kept, setting] = [together, configured.together].map((prefixes) => JSON.stringify(prefixes));
   const message = `store "${name}" has together ${kept} and keeps it; to move its keys for the setting ${setting}, run ${togetherCommand(name, configured.together)}`;
   log.log('WARN', 'COORDINATOR', message);

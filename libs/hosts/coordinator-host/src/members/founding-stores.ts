@@ -48,8 +48,8 @@ export function foundingStores(
     }
     if (kept?.keptPlacement === undefined || !isUsed('relocations', featureLevel)) return { ...store, together };
     // The placement makes the primaries remove strays. Table versions begin again, and a pending relocation is abandoned.
-    const { switches, atMs, moved } = kept.keptPlacement;
-    return { ...store, together, placement: { switches, atMs, moved, tableVersion: 0 } };
+    const { pending: _, ...placement } = kept.keptPlacement;
+    return { ...store, together, placement: { ...placement, tableVersion: 0 } };
   });
 }
 

@@ -7,7 +7,9 @@ import {
   recoveredState,
   type SavedState,
   sharesOf,
+  slotPrefixesOf,
 } from '#libs/control/cluster';
+import { SLOT_COUNT, slotOfKey, utf8Bytes } from '#libs/foundation/kernel';
 
 /**
  * The old coordinators may have issued tables that only lost nodes or gateways have received. Versions and epochs skip
@@ -55,13 +57,36 @@ export function planRecovery(facts: RecoveryFacts): RecoveryPlan | string {
       gateways.some(({ nodeId, incarnation }) => nodeId === node.nodeId && incarnation !== node.incarnation),
     )
     .map(({ nodeId }) => nodeId);
-  const state = recoveredState(table, { fence, epoch, lost, restarted });
+  const state = recoveredState(table, { fence, epoch, lost, restarted, switchAtMs: switchTime(table, facts) });
   return {
     clusterId: table.clusterId,
     fence,
     state,
     text: [...summary(table, epoch, facts), ...warnings(table, facts)].join('\n'),
   };
+}
+
+/**
+ * A lost node may have received the switch of a pending relocation. If all others have confirmed the copy, the new homes
+ * have every key, so the switch is completed, unless it would gather keys in a partition that has no owner left.
+ */
+function switchTime({ nodes, partitions, stores }: ClusterTable, { states, lost }: RecoveryFacts): number | undefined {
+  const store = stores.find(({ placement }) => placement?.pending !== undefined);
+  if (store === undefined || lost.length === 0) return undefined;
+  const primaries = new Set(partitions.map(({ primary }) => nodes[primary]?.nodeId));
+  const times = [...states].flatMap(([nodeId, { copiedAtMs }]) => (primaries.has(nodeId) ? [copiedAtMs ?? NaN] : []));
+  const together = store.placement?.pending?.together ?? [];
+  const prefixes = slotPrefixesOf({ name: store.name, together });
+  const isHomeLost = (prefix: string): boolean => {
+    const key = utf8Bytes(prefix);
+    const { owners } =
+      partitions[Math.floor((slotOfKey(key, 0, key.length, prefixes) * partitions.length) / SLOT_COUNT)];
+    return owners.slice(0, store.replicas).every((owner) => lost.includes(nodes[owner].nodeId));
+  };
+  const atMs = Math.max(...times) + 1;
+  return atMs > 0 && !together.some((prefix) => !store.together.includes(prefix) && isHomeLost(prefix))
+    ? atMs
+    : undefined;
 }
 
 function whyUnusable(tables: readonly ClusterTable[], { clusterId, states }: RecoveryFacts): string | undefined {
@@ -111,10 +136,9 @@ function summary(table: ClusterTable, epoch: number, { states, lost }: RecoveryF
   ];
 }
 
-function* warnings(
-  { nodes, partitions, stores, tableVersion }: ClusterTable,
-  { lost, gateways }: RecoveryFacts,
-): Iterable<string> {
+function* warnings(table: ClusterTable, facts: RecoveryFacts): Iterable<string> {
+  const { nodes, partitions, stores, tableVersion } = table;
+  const { lost, gateways } = facts;
   const lacksMajority = (owners: readonly number[]): boolean =>
     2 * owners.filter((owner) => lost.includes(nodes[owner].nodeId)).length >= Math.max(1, owners.length);
   for (const factor of new Set(stores.map(({ replicas }) => replicas))) {
@@ -124,8 +148,9 @@ function* warnings(
       yield `Warning: in ${count} partitions, lost nodes hold half or more of the replicas of ${names.join(', ')}.`;
   }
   const relocating = stores.find(({ placement }) => placement?.pending !== undefined);
-  if (relocating !== undefined && lost.length > 0)
-    yield `Warning: the change of the prefixes of ${relocating.name} is abandoned. If a lost node had completed it, keys that it moved are lost.`;
+  if (switchTime(table, facts) !== undefined) yield `The change of the prefixes of ${relocating?.name} is completed.`;
+  else if (relocating !== undefined && lost.length > 0)
+    yield `Warning: the change of the prefixes of ${relocating.name} is abandoned. If a lost node had completed it, later writes to the moved keys are lost.`;
   const seen = Math.max(...gateways.map((gateway) => gateway.tableVersion));
   if (seen > tableVersion)
     yield `Warning: a gateway has table ${seen}. The changes after table ${tableVersion} are not recovered.`;

@@ -91,6 +91,8 @@ export interface GatewayOptions {
   readonly slowLogMicros: number;
   /** The maximum number of entries in the slow log. */
   readonly slowLogLength: number;
+  /** Whether the prefixes of queues are gathered automatically. By default, they are in a cluster that formed at level 8. */
+  readonly gathersQueues?: boolean | undefined;
   /** A delay of this length is recorded as a latency event. 0 disables the events. */
   readonly latencyEventMs: number;
   /** Whether the span of a request shows its first key. */
@@ -147,6 +149,7 @@ export type GatewayTuning = Pick<
   | 'maxTrackedPrefixes'
   | 'slowLogMicros'
   | 'slowLogLength'
+  | 'gathersQueues'
   | 'tracesKeys'
   | 'slowTracesPerSecond'
   | 'latencyEventMs'

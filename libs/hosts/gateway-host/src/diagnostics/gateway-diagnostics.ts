@@ -39,8 +39,8 @@ export class GatewayDiagnostics implements Diagnostics {
     this.events = new LatencyEvents(parts.options, parts.clock, this.queries);
     this.slow = new SlowRequests({ ...parts, log: this.log, events: this.events });
     this.latencies = new CommandLatencies(parts.commands, parts.statistics.histograms, this.queries);
-    this.hot = new HotKeys(parts, this.queries);
     this.advisor = new PlacementAdvisor(parts, this.queries);
+    this.hot = new HotKeys({ ...parts, samples: this.advisor.samples }, this.queries);
     this.monitors = new Monitors(parts, this.queries);
   }
 
@@ -59,7 +59,7 @@ export class GatewayDiagnostics implements Diagnostics {
    */
   countCall(session: GatewaySession, command: CommandRow, request?: Request): void {
     this.requests[command.id]++;
-    if (request !== undefined && this.wantsRequest()) this.show(session, command, request);
+    if (request !== undefined && this.wantsRequest()) this.show(session, command, request, false);
   }
 
   /** For a request that is costly to obtain. If this returns true, {@link show} must follow. */
@@ -67,9 +67,9 @@ export class GatewayDiagnostics implements Diagnostics {
     return --this.hot.countdown <= 0 || this.monitors.isActive;
   }
 
-  show(session: GatewaySession, command: CommandRow, request: Request): void {
+  show(session: GatewaySession, command: CommandRow, request: Request, isQueued = true): void {
     if (this.monitors.isActive) this.monitors.show(session, command, request);
-    if (this.hot.countdown <= 0) this.hot.sample(session, command, request);
+    if (this.hot.countdown <= 0) this.hot.sample(session, command, request, isQueued);
   }
 
   /** Decides whether a script is a sample for HOTKEYS. Returns the weight of its commands, or 0 if it is not. */

@@ -18,6 +18,7 @@ import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
 import type { CallReport } from '#libs/hosts/script-host';
 import type { GatewaySession } from '../sessions/gateway-session.js';
+import type { CrossingSamples } from './advice/crossing-samples.js';
 import type { GatewayQueries, Query } from './gateway-queries.js';
 import { HeavyHitters } from './heavy-hitters.js';
 import { numberAt, type Row, textAt } from './rows.js';
@@ -33,11 +34,14 @@ const MAX_KEY_BYTES = 512;
 const MAX_SAMPLED_KEYS = 16;
 /** An item is the store id, the database and the partition, as one character each, followed by the key. */
 const KEY_AT = 3;
+/** The commands with which a queue's consumers take their work. */
+const POP = /^(?:b?[lrz]m?pop|b?lmove|xread|xack)/;
 
 export interface HotKeysParts {
   readonly clock: Clock;
   routing(): RoutingTable | undefined;
   stores(): readonly TableStore[];
+  readonly samples: Pick<CrossingSamples, 'addPlain'>;
 }
 
 export class HotKeys {
@@ -72,13 +76,21 @@ export class HotKeys {
     };
   }
 
-  sample(session: GatewaySession, command: CommandRow, request: Request): void {
+  sample(session: GatewaySession, command: CommandRow, request: Request, isQueued: boolean): void {
     // The steps of another command are no requests. They must not make the distance grow either.
     if (session.isStep) return this.restartCountdown();
     // HC.RESTORE declares its cursor as a key.
     const hasNoKeys = command.route === 'gateway' || command.route === 'cursor';
     const count = hasNoKeys || session.isObserver ? 0 : this.findKeys(command, request);
     this.addKeys(session, count, this.distance, (nth) => argumentBytes(request, this.keys[nth]));
+    if (count > 0 && !isQueued && command.group !== 'scripting' && command.name !== 'watch')
+      this.parts.samples.addPlain(
+        session.storeId,
+        argumentBytes(request, this.keys[0]),
+        count,
+        POP.test(command.name),
+        this.distance,
+      );
     this.commands += this.distance;
     this.countSample();
     this.restartCountdown();

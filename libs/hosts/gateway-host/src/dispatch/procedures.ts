@@ -24,7 +24,7 @@ import {
 } from '#libs/control/cluster';
 import { latin1Bytes, startTask, type Task, utf8Text, waitFor } from '#libs/foundation/kernel';
 import type { ClientSocket, Clock, Logger, Timers } from '#libs/foundation/ports';
-import { REPLIES, RespError } from '#libs/protocol/resp';
+import { REPLIES, RequestScanner, RespError } from '#libs/protocol/resp';
 import { CONSISTENCY, consistencyOf } from '#libs/protocol/wire';
 import { type ClientIdentity, identityOf, identityOfSteps } from '../sessions/client-identity.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
@@ -87,6 +87,24 @@ export class Procedures {
       for (let partition = 0; partition < written; partition++) call.session.noteWrite(partition);
       finish(result instanceof RespError ? (reply) => reply.error(result.message) : result);
     });
+  }
+
+  /** Returns a procedure that the gateway runs for itself. Its changes name no requester. */
+  own(store: TableStore, command: CommandRow): Procedure {
+    const { ports, connections, change } = this.parts;
+    const unused = { unreadable: '', maxReplyBytes: 0, write: (): void => undefined, close: (): void => undefined };
+    const session = connections.create(new PeerConversation(ports.timers, unused).socket());
+    session.isObserver = true;
+    const call = {
+      session,
+      command,
+      scope: store,
+      request: new RequestScanner(),
+      refusal: () => undefined,
+      writableKeys: () => [],
+    };
+    const caller = this.callerOf(call, () => undefined);
+    return new Procedure({ ...caller, change: (...changes) => waitFor((done) => change(changes, done)) });
   }
 
   /** Commands in the selected store finish like any request in flight. The others end at their next step. */

@@ -35,10 +35,18 @@ export interface RestoresParts extends NodeClientParts {
 }
 
 export class Restores {
+  /** The restores and undos that are running, apart from dry runs. */
+  count = 0;
+
   constructor(private readonly parts: RestoresParts) {}
 
-  run(procedure: Procedure, request: RestoreRequest): Task<RestoreOutcome> {
-    return new RestoreJob(this.parts, procedure, request).run();
+  *run(procedure: Procedure, request: RestoreRequest): Task<RestoreOutcome> {
+    this.count += Number(!request.isDryRun);
+    try {
+      return yield* new RestoreJob(this.parts, procedure, request).run();
+    } finally {
+      this.count -= Number(!request.isDryRun);
+    }
   }
 }
 

@@ -116,6 +116,10 @@ export class RelocationGate {
     if (this.isActive && nowMs >= (this.current?.endsAtMs ?? 0)) this.release();
   }
 
+  abandon(id: number): void {
+    if (id === this.current?.id) this.release();
+  }
+
   /** Holds nothing more for the current relocation. */
   release(): void {
     this.isActive = false;

@@ -86,15 +86,16 @@ export class Program {
     return steps;
   }
 
-  /** Returns the keys that the items of a `run` name in its partition. */
-  keysOf(items: readonly TransactionItem[], partition: number): DatabaseKey[] {
+  /** Returns the keys that the items of a `run` name in its partition, each with the group of its command. */
+  keysOf(items: readonly TransactionItem[], partition: number): (DatabaseKey & { readonly group?: string })[] {
     const scanner = (this.keyScanner ??= new RequestScanner());
-    const named = (item: TransactionItem): Uint8Array[] => {
-      if (item.kind !== 'command') return item.kind === 'script' ? [] : [item.key];
-      return keyArguments(this.scan(item, scanner), scanner);
-    };
     return items
-      .flatMap((item) => named(item).map((key) => ({ database: item.database, key })))
+      .flatMap((item) => {
+        const { database } = item;
+        if (item.kind !== 'command') return item.kind === 'script' ? [] : [{ database, key: item.key }];
+        const command = this.scan(item, scanner);
+        return keyArguments(command, scanner).map((key) => ({ database, key, group: command.group }));
+      })
       .filter(({ key }) => this.placement.partitionOf(key, 0, key.length) === partition);
   }
 

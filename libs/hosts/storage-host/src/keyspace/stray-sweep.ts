@@ -10,6 +10,7 @@ const STEP_ENTRIES = 1_024;
 export function sweepStrays(store: StoreShards, events: EventBatch): boolean {
   const { homes } = store;
   if (homes === undefined || homes.unswept.size === 0 || homes.placement.pending !== undefined) return false;
+  if (homes.awaitsPeers) return false;
   const [[partition, sweep]] = homes.unswept;
   const entry = new EntryView();
   const found: DatabaseKey[] = [];

@@ -340,10 +340,15 @@ export class NodeMemory {
     return found;
   }
 
-  private limit({ share, engine, marks }: StoreShards, limitBytes: number): void {
+  private limit({ share, engine, marks, copyRoomBytes }: StoreShards, limitBytes: number): void {
     share.limitBytes = limitBytes;
     engine.setLimit(limitBytes);
-    marks.set(share.targetBytes, limitBytes, this.levels);
+    // The store's own limit includes the room for copies. Where the node's limit decides, they use its reserve.
+    marks.set(
+      share.targetBytes + (share.targetBytes === share.ownLimitBytes ? 0 : copyRoomBytes),
+      limitBytes,
+      this.levels,
+    );
     marks.largestEntryBytes = this.largestEntry(this.budget.mostOf(share));
   }
 

@@ -2,11 +2,10 @@
  * Serves the requests of WAITAOF to sync the log. A request holds the cluster id. The reply is one byte: 1 if everything
  * that was logged before the request is on disk, and otherwise 0. Requests that arrive during a sync share the next one.
  *
- * A relocation adds a space and its id. The reply is then 0 unless this node's part in it is sound, and 1 without a log.
+ * The requests of a relocation have further words; see relocation-requests.ts.
  */
 import { latin1Text } from '#libs/foundation/kernel';
 import type { Bus, BusMessage } from '#libs/foundation/ports';
-import type { StoreShards } from '../stores/store-shards.js';
 import type { NodeLog } from './node-log.js';
 
 /** Further requests get the reply 0, and their gateways repeat them. */
@@ -16,7 +15,7 @@ export interface SyncRequestsParts {
   readonly bus: Bus;
   /** Undefined without persistence. */
   readonly log: NodeLog | undefined;
-  readonly stores: ReadonlyMap<number, StoreShards>;
+  readonly relocations: { answer(number: number, word: string | undefined): boolean | 'sync' };
   clusterId(): string | undefined;
 }
 
@@ -28,14 +27,12 @@ export class SyncRequests {
   constructor(private readonly parts: SyncRequestsParts) {}
 
   onRequest({ payload, replyTo }: BusMessage): void {
-    const [clusterId, relocationId] = latin1Text(payload, 0, payload.length).split(' ');
+    const [clusterId, number, word] = latin1Text(payload, 0, payload.length).split(' ');
     // Another cluster can have the same name and node ids.
     if (replyTo === undefined || clusterId !== this.parts.clusterId()) return;
-    if (relocationId !== undefined) {
-      const isSound = [...this.parts.stores.values()].some(
-        ({ homes }) => homes?.placement.pending?.id === Number(relocationId) && homes.freeze?.isSpoiled !== true,
-      );
-      if (!isSound || this.parts.log === undefined) return this.reply([replyTo], isSound);
+    if (number !== undefined) {
+      const answer = this.parts.relocations.answer(Number(number), word);
+      if (answer !== 'sync' || this.parts.log === undefined) return this.reply([replyTo], answer !== false);
     }
     if (this.waiting.length >= MAX_WAITING_REQUESTS) return this.reply([replyTo], false);
     this.waiting.push(replyTo);

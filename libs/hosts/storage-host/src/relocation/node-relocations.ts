@@ -1,8 +1,8 @@
 /** A primary's steps in a change of prefixes. See docs/internals/relocation.md. */
 import type { PartitionRelocation, RelocationReply } from '#libs/commands';
-import { CLUSTER_LIMITS, isTogetherPrefix, slotPrefixesOf } from '#libs/control/cluster';
+import { CLUSTER_LIMITS, isTogetherPrefix } from '#libs/control/cluster';
 import { EntryHeader, EntryView, parseEntryBody } from '#libs/data/engine';
-import { EVENT_KINDS, EventBatch, EventReader, FIRST_UNIT, keyOfRecord } from '#libs/data/events';
+import { type DatabaseKey, EVENT_KINDS, EventBatch, EventReader, FIRST_UNIT, keyOfRecord } from '#libs/data/events';
 import {
   ALL_DATABASES,
   concatBytes,
@@ -11,7 +11,6 @@ import {
   errorText,
   latin1Bytes,
   latin1Text,
-  slotOfKey,
 } from '#libs/foundation/kernel';
 import type { OperationScope } from '../keyspace/operation-scope.js';
 import type { NodeStores } from '../node/node-stores.js';
@@ -19,12 +18,12 @@ import type { Freeze, KeyHomes } from '../stores/key-homes.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import { DraftApplier } from '../transactions/draft-applier.js';
 import type { Workspace } from '../transactions/workspace.js';
+import { MovingKeys } from './moving-keys.js';
 import { PartitionExport, SCANNED_ENTRIES } from './partition-export.js';
 
 const ENDED = 'ERR a partition has changed its primary, or the change was aborted';
-/** A full store that evicts may give up this much of its entries for the copies. */
-const EVICTED_SHARE = 1 / 8;
-const MEMORY_PER_RECORD_BYTE = 2;
+/** The list of moving keys is kept for this long after its last use. */
+const LIST_LIFETIME_MS = 30_000;
 /** The size of a collection with more elements is estimated. */
 const MEASURED_ELEMENTS = 1_024;
 const COPIED_KINDS: readonly number[] = [
@@ -54,6 +53,7 @@ interface Copy {
 
 export class NodeRelocations {
   private readonly copies = new WeakMap<Freeze, Copy>();
+  private readonly lists = new Map<StoreShards, MovingKeys>();
 
   constructor(private readonly parts: NodeRelocationsParts) {}
 
@@ -66,7 +66,25 @@ export class NodeRelocations {
     };
   }
 
-  private survey({ store, partition }: Site, together: readonly string[], cursor: number): RelocationReply {
+  /** Call this periodically. */
+  tick(wallMs: number): void {
+    for (const [store, list] of this.lists) {
+      if (Math.abs(wallMs - list.usedAtMs) < LIST_LIFETIME_MS) continue;
+      list.end();
+      this.lists.delete(store);
+    }
+  }
+
+  private listFor(store: StoreShards, together: readonly string[]): MovingKeys {
+    const known = this.lists.get(store);
+    if (known?.isFor(together) === true) return known;
+    known?.end();
+    const list = new MovingKeys(store, together);
+    this.lists.set(store, list);
+    return list;
+  }
+
+  private survey({ store, partition, nowMs }: Site, together: readonly string[], cursor: number): RelocationReply {
     if (
       cursor >= CURSOR_PREFIX_SPAN ||
       together.length > CLUSTER_LIMITS.maxTogetherPrefixes ||
@@ -75,31 +93,31 @@ export class NodeRelocations {
       return errorText('SYNTAX');
     if (store.homes?.mayHaveStrays(partition) === true)
       return 'TRYAGAIN the copies of an earlier change of prefixes are still being removed';
-    const prefixes = slotPrefixesOf({ name: store.definition.name, together });
+    const list = this.listFor(store, together);
+    list.usedAtMs = nowMs;
+    if (cursor === 0) list.begin(partition);
     const [entry, sizes] = [new EntryView(), new Map<number, number>()];
     let [scannedKeys, keys] = [0, 0];
     const next = store.scan(partition, ALL_DATABASES, cursor, SCANNED_ENTRIES, (ref) => {
       store.read(ref, entry);
       scannedKeys++;
-      const home = store.partitionOfSlot(slotOfKey(entry.buffer, entry.keyOffset, entry.keyLength, prefixes));
+      const { database, buffer, keyOffset, keyLength } = entry;
+      const home = list.homeOf(buffer, keyOffset, keyLength);
       if (home === partition) return;
+      list.beforeChange(partition, database, buffer.subarray(keyOffset, keyOffset + keyLength));
       const budget = { elements: MEASURED_ELEMENTS, exactBelowBytes: 0, estimatedTrees: 0 };
       const bytes = ref < 0 ? entry.keyLength + entry.valueLength : Math.ceil(store.engine.bytesOf(ref, budget));
       sizes.set(home, (sizes.get(home) ?? 0) + bytes);
       keys++;
     });
-    return [next, this.roomBytes(store), scannedKeys, keys, ...[...sizes].flat()];
+    const isListed = list.noteScanned(partition, cursor, next);
+    return [next, this.roomBytes(store), isListed ? 0 : scannedKeys, keys, ...[...sizes].flat()];
   }
 
-  /** A disk tier has its own limits, which only the copy can find. */
-  private roomBytes({ tier, definition, heldBytes }: StoreShards): number {
-    if (tier !== undefined) return Number.MAX_SAFE_INTEGER;
-    const { memory } = this.parts.stores;
-    const freeBytes = Math.min(
-      (definition.memoryLimitBytes || Infinity) - heldBytes,
-      memory.limitBytes - memory.usedBytes,
-    );
-    return Math.floor(Math.max(freeBytes, definition.policy === 'noeviction' ? 0 : heldBytes * EVICTED_SHARE));
+  /** Copies evict nothing, and count only against the node's limit. A disk tier has its own limits, which only the copy can find. */
+  private roomBytes({ tier }: StoreShards): number {
+    const { limitBytes, usedBytes } = this.parts.stores.memory;
+    return tier === undefined ? Math.max(0, Math.floor(limitBytes - usedBytes)) : Number.MAX_SAFE_INTEGER;
   }
 
   private export(site: Site, id: number, index: number): RelocationReply {
@@ -107,7 +125,7 @@ export class NodeRelocations {
     const copy = this.freeze(site, id);
     if (copy === undefined) return ENDED;
     if (hasMovingLock(site, copy.homes)) return 'TRYAGAIN the outcome of a transaction is not known yet';
-    const reader = copy.exports.get(partition) ?? new PartitionExport(store, partition, copy.batch);
+    const reader = copy.exports.get(partition) ?? new PartitionExport(store, partition, copy.batch, this.listed(site));
     copy.exports.set(partition, reader);
     copy.freeze.begun.add(partition);
     if (index !== reader.pieces) return 'ERR a piece of the copy was lost';
@@ -117,15 +135,23 @@ export class NodeRelocations {
     return [Number(reader.isDone), this.parts.latestMs(), piece.keys, ...records];
   }
 
+  private listed({ store, partition }: Site): DatabaseKey[] | undefined {
+    const [list, pending] = [this.lists.get(store), store.homes?.placement.pending];
+    return pending !== undefined && list?.isFor(pending.together) === true ? list.of(partition) : undefined;
+  }
+
   /** Throws DecodeError. */
   private import(site: Site, id: number, records: Uint8Array): RelocationReply {
     const { store, nowMs } = site;
     const { stores, workspace } = this.parts;
     const copy = this.freeze(site, id);
     if (copy === undefined) return ENDED;
-    const bytes = MEMORY_PER_RECORD_BYTE * records.length;
+    // A tiered store makes room by moving values to its disk.
     const fits =
-      store.hasCapacityFor(bytes) || stores.pressured.freeMemoryForAll(store, bytes, 0, nowMs, false) === 'made';
+      store.tier === undefined
+        ? records.length <= this.roomBytes(store)
+        : store.hasCapacityFor(2 * records.length) ||
+          stores.pressured.freeMemoryForAll(store, 2 * records.length, 0, nowMs, false) === 'made';
     if (!fits || store.tier?.refusesGrowth === true) return errorText('OUT_OF_MEMORY');
     const keys = adopt(site, copy, records);
     workspace.begin(store, nowMs, false);

@@ -19,19 +19,23 @@ export interface ExportedPiece {
 
 export class PartitionExport {
   pieces = 0;
-  private cursor = 0;
+  private cursor: number;
   /** Found, and not completely read yet. The last is next. */
-  private readonly keys: DatabaseKey[] = [];
+  private readonly keys: DatabaseKey[];
   private readonly entry = new EntryView();
   private readonly collection: CollectionEntry;
   /** Set in the middle of a large collection. */
   private units: UnitRecords | undefined;
 
+  /** With `listed`, the partition is not scanned. */
   constructor(
     private readonly store: StoreShards,
     private readonly partition: number,
     private readonly batch: EventBatch,
+    listed: readonly DatabaseKey[] | undefined,
   ) {
+    this.keys = listed?.filter(({ database, key }) => store.find(partition, database, key) !== ABSENT) ?? [];
+    this.cursor = listed === undefined ? 0 : SCAN_END;
     this.collection = store.engine.collectionEntry();
   }
 

@@ -78,6 +78,7 @@ export class OperationIntake {
   readonly links: GatewayLinks;
   readonly hints: WaiterHints;
   readonly tracking: KeyTracking;
+  readonly relocations: NodeRelocations;
   readonly transactions: NodeTransactions;
   readonly missed = new MissedNotices();
   private readonly table = new TableView();
@@ -141,7 +142,17 @@ export class OperationIntake {
       waiting,
     });
     this.transactions = transactions;
-    const executor = createExecutor(parts, { reply, keyspace, attempts, tracking, transactions }, () => this.links);
+    const { workspace } = transactions;
+    const relocations = (this.relocations = new NodeRelocations({
+      stores: parts.nodeStores,
+      workspace,
+      latestMs: parts.latestMs,
+    }));
+    const executor = createExecutor(
+      parts,
+      { reply, keyspace, attempts, tracking, transactions, relocations },
+      () => this.links,
+    );
     this.links = new GatewayLinks(
       ports.data,
       ports.rng,
@@ -310,7 +321,8 @@ function createExecutor(
     attempts,
     tracking,
     transactions,
-  }: Pick<OperationExecutorParts, 'reply' | 'keyspace' | 'attempts' | 'tracking' | 'transactions'>,
+    relocations,
+  }: Pick<OperationExecutorParts, 'reply' | 'keyspace' | 'attempts' | 'tracking' | 'transactions' | 'relocations'>,
   links: () => GatewayLinks,
 ): OperationExecutor {
   const { ports, options, commands, nodeStores, statistics, durability, shardClock } = parts;
@@ -328,11 +340,7 @@ function createExecutor(
     events: parts.events,
     traces: parts.traces,
     cuts: parts.cuts,
-    relocations: new NodeRelocations({
-      stores: nodeStores,
-      workspace: transactions.workspace,
-      latestMs: parts.latestMs,
-    }),
+    relocations,
     indexes: parts.indexes,
     clock,
     digests: ports.digests,

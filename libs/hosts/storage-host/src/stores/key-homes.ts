@@ -36,6 +36,8 @@ export interface Freeze extends ChangeObserver {
   readonly exported: EntryCounts;
   /** Set if a moving key has changed all the same, as by conflict resolution. The copy is then void. */
   isSpoiled: boolean;
+  /** Set once the gateway has asked this node to confirm the complete copy: the node's latest time then. */
+  copiedAtMs?: number;
 }
 
 export interface Sweep {
@@ -57,13 +59,25 @@ export class KeyHomes {
   strays = new EntryCounts();
   readonly unswept = new Map<number, Sweep>();
   placement: StorePlacement = { switches: 0, tableVersion: 0, atMs: 0, moved: [] };
+  /** True from a table that ends a relocation until all storage nodes have that table. No stray is removed meanwhile. */
+  awaitsPeers = false;
+  /** A relocation that its gateway has given up. It counts as aborted, although the table may still have it. */
+  private abandonedId: number | undefined = undefined;
   private nextPrefixes: SlotPrefixes | undefined = undefined;
 
   constructor(private readonly store: Shards) {}
 
-  follow({ name, placement = this.placement }: TableStore): void {
+  abandon(definition: TableStore): void {
+    this.abandonedId = this.placement.pending?.id ?? this.abandonedId;
+    this.follow(definition);
+  }
+
+  follow({ name, placement: listed = this.placement }: TableStore): void {
     const { store, freeze, placement: before } = this;
+    const { pending, ...settled } = listed;
+    const placement: StorePlacement = pending?.id === this.abandonedId ? settled : listed;
     this.placement = placement;
+    this.awaitsPeers ||= before.pending !== undefined && pending?.id !== before.pending.id;
     this.nextPrefixes = placement.pending && slotPrefixesOf({ name, together: placement.pending.together });
     const hasSwitched = placement.switches !== before.switches;
     if (!hasSwitched && (freeze === undefined || placement.pending?.id === before.pending?.id)) return;

@@ -48,6 +48,8 @@ export class StoreShards {
   readonly copies = new ShardCopies();
   /** Undefined until a change of the store's prefixes has begun. */
   homes: KeyHomes | undefined = undefined;
+  /** The memory beyond its limit that the store may use for the copies of a relocation. */
+  copyRoomBytes = 0;
   /** The cuts of the backups in progress, and the freeze of a relocation. */
   observers: readonly ChangeObserver[] = [];
   /** The partitions whose group this node follows without applying this store's records. */
@@ -126,9 +128,16 @@ export class StoreShards {
     this.followPlacement();
   }
 
+  setCopyRoom(bytes: number): void {
+    const { memoryLimitBytes } = this.definition;
+    this.copyRoomBytes = bytes;
+    this.share.ownLimitBytes = memoryLimitBytes && memoryLimitBytes + bytes;
+  }
+
   private followPlacement(): void {
     if (this.definition.placement === undefined) this.homes = undefined;
     else (this.homes ??= new KeyHomes(this)).follow(this.definition);
+    this.setCopyRoom(Math.max(this.copyRoomBytes, this.homes?.placement.pending?.bytes ?? 0));
   }
 
   slotOf(buffer: Uint8Array, offset: number, length: number): number {
@@ -159,7 +168,7 @@ export class StoreShards {
     this.consistency = CONSISTENCY[definition.consistency];
     this.ttlRules = new TtlRules(definition);
     this.idleTtlMs = idleTtlOf(definition);
-    this.share.ownLimitBytes = definition.memoryLimitBytes;
+    this.setCopyRoom(this.copyRoomBytes);
     this.entries.configure(definition.filter);
     const isSame =
       policy === definition.policy &&

@@ -14,7 +14,11 @@ interface SavedStateParts {
 }
 
 /** Throws DecodeError. */
-export function answerSavedState({ ports, member, persistence }: SavedStateParts, message: BusMessage): void {
+export function answerSavedState(
+  { ports, member, persistence }: SavedStateParts,
+  message: BusMessage,
+  copiedAtMs: number | undefined,
+): void {
   const { fence } = decodeSavedStateRequest(message.payload);
   const { replyTo } = message;
   if (replyTo === undefined) return;
@@ -25,7 +29,10 @@ export function answerSavedState({ ports, member, persistence }: SavedStateParts
     openSeals(disk, (table?.partitions.length ?? 0) * GROUPS_PER_PARTITION, (sealError, { stored }) => {
       const sealedEpoch = stored.reduce((highest, epoch) => Math.max(highest, epoch), 0);
       const problem = (fenceError ?? sealError)?.message ?? '';
-      ports.control.publish(replyTo, encodeSavedState({ table, sealedEpoch, fence: member.fence, problem }));
+      ports.control.publish(
+        replyTo,
+        encodeSavedState({ table, sealedEpoch, fence: member.fence, problem, copiedAtMs }),
+      );
     });
   };
   member.fence = Math.max(member.fence, fence);

@@ -203,6 +203,14 @@ export class ClusterConfig {
   })
   together: readonly string[] | undefined;
 
+  @BooleanSetting({
+    doc: 'Whether gateways add `TOGETHER` prefixes for job queues by themselves. It needs feature level 8.',
+    defaultText: 'on in a cluster that formed at level 8 or later',
+    omittable: true,
+    runtime: true,
+  })
+  gatherQueues: boolean | undefined;
+
   @MillisecondsSetting({
     doc:
       'When most storage nodes are down, the silence after which they count as lost. The remaining nodes then take ' +

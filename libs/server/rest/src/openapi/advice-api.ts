@@ -11,6 +11,7 @@ const ADVICE = {
   keys: 110,
   bytes: 48_000,
   command: 'STORE ALTER default TOGETHER bull: TOGETHER shop:',
+  not_automatic: 'its history has versions older than five minutes',
 };
 
 export function describeAdvice(): void {

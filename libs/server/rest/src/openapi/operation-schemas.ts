@@ -71,6 +71,7 @@ export const OPERATION_SCHEMAS = {
     keys: count('The estimated number of keys with these prefixes.'),
     bytes: count('The estimated size of one replica of those keys.'),
     command: text('The command that adds the prefixes.'),
+    not_automatic: text('Why the cluster has not added them by itself.'),
   }),
   Advice: object('The key prefixes to keep together.', {
     advice: list(schemaRef('StoreAdvice'), 'At most one per store.'),

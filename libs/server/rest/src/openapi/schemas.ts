@@ -96,7 +96,18 @@ const STORE_FIELDS = {
   filter: schemaRef('StoreFilter'),
 };
 
-const RAISE_FIELDS = {
+const STATE_FIELDS = {
+  gathered: list(
+    { type: 'string' },
+    'The prefixes of `together` that the cluster has added for queues. Present only if there are any.',
+  ),
+  history_ended: list(
+    object('Keys that have moved.', {
+      prefix: text('Their prefix.'),
+      at_ms: count('The time before which they have no history.'),
+    }),
+    'Present only if the store has a history, and its prefixes have changed.',
+  ),
   replicas_in_effect: count('The previous value of `replicas`. Present only until a raise is in effect.'),
   raise_status: text('The progress of that raise, or what it waits for.'),
 };
@@ -342,7 +353,7 @@ export const SCHEMAS = {
     'A store.',
     {
       ...STORE_FIELDS,
-      ...RAISE_FIELDS,
+      ...STATE_FIELDS,
       warning: {
         type: 'string',
         description: 'After a request that makes the store durable: the stores that now fail over with it.',
@@ -355,14 +366,14 @@ export const SCHEMAS = {
         needs_force: { type: 'boolean', description: 'Whether the change needs `force`.' },
       }),
     },
-    [...Object.keys(RAISE_FIELDS), 'warning', 'plan'],
+    [...Object.keys(STATE_FIELDS), 'warning', 'plan'],
   ),
   Stores: object('The stores.', { stores: list(schemaRef('Store'), 'All stores.') }),
   StoreDetail: object(
     'A store with its statistics.',
     {
       ...STORE_FIELDS,
-      ...RAISE_FIELDS,
+      ...STATE_FIELDS,
       statistics: {
         ...object(
           'Null if the storage nodes are unreachable.',
@@ -380,7 +391,7 @@ export const SCHEMAS = {
       },
       statistics_error: text('Why there are no statistics.'),
     },
-    ['statistics_error', ...Object.keys(RAISE_FIELDS)],
+    ['statistics_error', ...Object.keys(STATE_FIELDS)],
   ),
   Node: object(
     'A member of the cluster.',

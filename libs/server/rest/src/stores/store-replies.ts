@@ -1,5 +1,5 @@
 /** The REST form of stores. */
-import { requestedFactor, type TableStore } from '#libs/control/cluster';
+import { gatheringOf, requestedFactor, type TableStore } from '#libs/control/cluster';
 import {
   type ClusterView,
   type Field,
@@ -43,6 +43,9 @@ export interface StoreReply {
   readonly conflicts: string;
   readonly replica_staleness_ms: number;
   readonly together: readonly string[];
+  /** Both are present only if they are not empty. */
+  readonly gathered?: readonly string[];
+  readonly history_ended?: readonly { readonly prefix: string; readonly at_ms: number }[];
   readonly durable: boolean;
   /** Only in the reply to a request that makes the store durable. */
   readonly warning?: string;
@@ -59,6 +62,8 @@ export interface FilterDetailReply extends FilterReply {
 }
 
 export function storeReply(store: TableStore, cluster: Pick<ClusterView, 'raiseStatus'>): StoreReply {
+  const gathered = gatheringOf(store).prefixes.map(({ prefix }) => prefix);
+  const moved = store.historyMs > 0 ? (store.placement?.moved ?? []) : [];
   return {
     name: store.name,
     type: store.type,
@@ -82,6 +87,8 @@ export function storeReply(store: TableStore, cluster: Pick<ClusterView, 'raiseS
     conflicts: store.conflicts,
     replica_staleness_ms: store.replicaStalenessMs,
     together: store.together,
+    ...(gathered.length > 0 && { gathered }),
+    ...(moved.length > 0 && { history_ended: moved.map(({ prefix, atMs }) => ({ prefix, at_ms: atMs })) }),
     durable: store.durable,
     filter: filterReply(store),
   };

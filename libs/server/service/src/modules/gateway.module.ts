@@ -129,6 +129,7 @@ export function gatewayTuning({ cluster, limits, diagnostics, tracing }: HyperCa
     linkCreditBytes: limits.linkCreditBytes,
     maxClients: limits.maxClients,
     clientScope: cluster.clientScope,
+    gathersQueues: cluster.gatherQueues,
     maxTrackedPrefixes: limits.trackingMaxPrefixes,
     slowNodeMs: diagnostics.slowNodeMs,
     slowLogMicros: diagnostics.slowlogLogSlowerThan,

@@ -1,4 +1,5 @@
 /** `hypercache restore`: checks the file and the target, then restores the stores, libraries, keys, indexes and users, in that order. */
+import { RESTORE_CLIENT_NAME } from '#libs/commands';
 import { Connection, counted, ToolError, withSentence } from '#libs/tools/client';
 import {
   checkStoreNames,
@@ -58,7 +59,7 @@ export async function runRestore(job: Job, path: string, options: RestoreOptions
         `${backup.name} is intact. It holds ${contentsText(totalKeys(backup), plan)} from ${plan.startedAt}. The keys ${moment}.`,
       );
     }
-    target = await Connection.open(job.server, job);
+    target = await Connection.open(job.server, { ...job, clientName: RESTORE_CLIENT_NAME });
     const existing = await listStores(target);
     checkDefaultReplicas(existing, options);
     await checkRights(target, existing, plan);

@@ -1,38 +1,89 @@
-/** Samples the committed transactions and scripts that cross partitions, and counts them by their keys' common prefix. */
+/**
+ * Samples the committed transactions and scripts that cross partitions, and counts them by their keys' common prefix. It
+ * also counts the plain commands that HOTKEYS has sampled.
+ */
 import type { TableStore } from '#libs/control/cluster';
-import { latin1Text, utf8Bytes } from '#libs/foundation/kernel';
 import type { GatewayQueries, Query } from '../gateway-queries.js';
 import { numberAt, type Row, textAt } from '../rows.js';
-import { type Crossings, sharedPrefix } from './prefix-choice.js';
+import { headOf, parentOf, tagOrKey, withoutIds } from './key-names.js';
+import { bytesText, type Crossings, type PlainCommands, sharedPrefix, type Traffic } from './prefix-choice.js';
 
 /** The distance between samples grows by one after this many attempts in a window. */
 const ATTEMPTS_PER_STEP = 512;
-/** In a window with more prefixes than this, a new one is counted under its first word. Twice as many are the limit. */
+/** In a window with more prefixes than this, a new one is counted under a shorter one. Twice as many are the limit. */
 const MAX_EXACT_PREFIXES = 256;
 const FIRST_WORD = /^.[A-Za-z\x80-\xff]*[^A-Za-z0-9\x80-\xff]?/s;
 /** Its multiples are spread evenly, so a client's repeating pattern cannot hide a transaction. */
 const GOLDEN_RATIO = 0.618033988749895;
+/** A request counts for at most this many commands, so that a few large ones do not outweigh many small ones. */
+const MAX_COMMANDS = 8;
+/** A queue's key is the same one from this many samples on. The counts begin again once there are too many keys. */
+const SAME_QUEUE_SAMPLES = 4;
+const MAX_QUEUE_KEYS = 1_024;
 
-type Window = Map<string, Crossings & { readonly placement: string }>;
+/** The command groups of the types that can hold a queue. */
+export const QUEUE_GROUPS: ReadonlySet<string | undefined> = new Set(['list', 'sorted-set', 'stream']);
+
+export interface CrossingSample {
+  readonly keys: readonly Uint8Array[];
+  /** Those that it used as a list, sorted set or stream. */
+  readonly queueKeys: readonly Uint8Array[];
+  readonly commands: number;
+}
 
 /** Identifies a store with its current prefixes. Samples and advice apply only to the placement that they came from. */
 export function placementOf({ id, name, together }: TableStore): string {
-  const bytes = utf8Bytes(JSON.stringify([id, name, ...together.toSorted()]));
-  return latin1Text(bytes, 0, bytes.length);
+  return bytesText(JSON.stringify([id, name, ...together.toSorted()]));
 }
 
-export class CrossingSamples {
-  private attempts = 0;
-  private current: Window = new Map();
-  private previous: Window = new Map();
-  private readonly query: Query;
-
-  constructor(queries: GatewayQueries) {
-    this.query = queries.define('crossings', () => this.rows(), { waitsWhileBusy: false });
-  }
+/** Sums by scope and prefix, in the current window and the one before. */
+class PrefixSums {
+  private current = new Map<string, [scope: string, prefix: string, ...sums: number[]]>();
+  private previous: PrefixSums['current'] = new Map();
 
   get isEmpty(): boolean {
     return this.current.size + this.previous.size === 0;
+  }
+
+  add(scope: string, exact: string, amounts: readonly number[]): void {
+    const { current } = this;
+    let prefix = exact;
+    while (current.size >= MAX_EXACT_PREFIXES && prefix !== '' && !current.has(scope + prefix))
+      prefix = parentOf(prefix);
+    prefix ||= FIRST_WORD.exec(exact)?.[0] ?? '';
+    const known = current.get(scope + prefix);
+    if (known === undefined && current.size >= 2 * MAX_EXACT_PREFIXES) return;
+    current.set(scope + prefix, [scope, prefix, ...amounts.map((amount, i) => amount + Number(known?.[2 + i] ?? 0))]);
+  }
+
+  rotate(): void {
+    [this.previous, this.current] = [this.current, new Map()];
+  }
+
+  /** The highest second sums come first, because a reply is cut to one bus message. */
+  rows(): Row[] {
+    return [...this.previous.values(), ...this.current.values()].sort((a, b) => b[3] - a[3]);
+  }
+}
+
+export class CrossingSamples {
+  /** The samples so far that used the same queue as earlier ones. */
+  queueSamples = 0;
+  private attempts = 0;
+  private readonly crossings = new PrefixSums();
+  private readonly plain = new PrefixSums();
+  private readonly queueKeys = new Map<string, number>();
+  private readonly queries: Readonly<Record<'crossings' | 'plain', Query>>;
+
+  constructor(queries: GatewayQueries) {
+    this.queries = {
+      crossings: queries.define('crossings', () => this.crossings.rows().map(withFlag), { waitsWhileBusy: false }),
+      plain: queries.define('plain-commands', () => this.plain.rows(), { waitsWhileBusy: false }),
+    };
+  }
+
+  get isEmpty(): boolean {
+    return this.crossings.isEmpty;
   }
 
   /** Returns the number of attempts that the next one represents, or 0 if it is not a sample. */
@@ -41,42 +92,64 @@ export class CrossingSamples {
     return ((this.attempts * GOLDEN_RATIO) % 1) * distance < 1 ? distance : 0;
   }
 
-  add(store: TableStore, keys: readonly Uint8Array[], weight: number): void {
-    const { current } = this;
-    const placement = placementOf(store);
-    const shared = sharedPrefix(keys);
-    const isExact = current.size < MAX_EXACT_PREFIXES || current.has(placement + shared.prefix);
-    const prefix = isExact ? shared.prefix : (FIRST_WORD.exec(shared.prefix)?.[0] ?? '');
-    const known = current.get(placement + prefix);
-    if (known === undefined && current.size >= 2 * MAX_EXACT_PREFIXES) return;
-    const hasTags = shared.hasTags || known?.hasTags === true;
-    current.set(placement + prefix, { placement, prefix, hasTags, count: weight + (known?.count ?? 0) });
+  add(store: TableStore, { keys, queueKeys, commands }: CrossingSample, weight: number): void {
+    const { prefix, hasTags } = sharedPrefix(keys);
+    // A key with an id belongs to one user, as in a rate limiter or a feed.
+    const names = new Set(queueKeys.map(headOf).filter((name) => withoutIds(name) === name));
+    if (this.queueKeys.size >= MAX_QUEUE_KEYS) this.queueKeys.clear();
+    let isSame = false;
+    for (const name of names) {
+      const samples = (this.queueKeys.get(`${store.id} ${name}`) ?? 0) + 1;
+      this.queueKeys.set(`${store.id} ${name}`, samples);
+      isSame ||= samples >= SAME_QUEUE_SAMPLES;
+    }
+    this.queueSamples += Number(isSame);
+    const amounts = [hasTags, 1, Math.min(commands, MAX_COMMANDS), names.size > 0, isSame];
+    this.crossings.add(
+      placementOf(store),
+      prefix,
+      amounts.map((amount) => weight * Number(amount)),
+    );
+  }
+
+  addPlain(storeId: number, key: Uint8Array, keyCount: number, isPop: boolean, weight: number): void {
+    const name = headOf(tagOrKey(key));
+    const commands = weight * Math.min(keyCount, MAX_COMMANDS);
+    this.plain.add(`${storeId} `, withoutIds(parentOf(name) || name), isPop ? [commands, 0] : [0, commands]);
   }
 
   /** Begins a window, and forgets the one before the last. */
   rotate(): void {
-    this.previous = this.current;
-    this.current = new Map();
+    this.crossings.rotate();
+    this.plain.rotate();
     this.attempts = 0;
   }
 
-  /** Returns the counts of all gateways, by placement. */
-  collect(done: (crossings: ReadonlyMap<string, readonly Crossings[]>) => void): void {
-    this.query([], (rows) => {
-      const byPlacement = new Map<string, Crossings[]>();
-      for (const row of rows) {
-        const group = byPlacement.get(textAt(row, 0)) ?? [];
-        byPlacement.set(textAt(row, 0), group);
-        group.push({ prefix: textAt(row, 1), hasTags: numberAt(row, 2) === 1, count: numberAt(row, 3) });
-      }
-      done(byPlacement);
-    });
+  /** Calls back with a function that gives the counts of all gateways for a store. */
+  collect(done: (trafficOf: (store: TableStore) => Traffic) => void): void {
+    const within = (rows: readonly Row[], scope: string): Row[] => rows.filter((row) => textAt(row, 0) === scope);
+    this.queries.crossings([], (crossings) =>
+      this.queries.plain([], (plain) =>
+        done((store) => ({
+          crossings: within(crossings, placementOf(store)).map(crossingsOf),
+          plain: within(plain, `${store.id} `).map(plainOf),
+        })),
+      ),
+    );
   }
+}
 
-  /** The highest counts come first, because a reply is cut to one bus message. */
-  private rows(): Row[] {
-    return [...this.previous.values(), ...this.current.values()]
-      .sort((a, b) => b.count - a.count)
-      .map(({ placement, prefix, hasTags, count }) => [placement, prefix, Number(hasTags), count]);
-  }
+function withFlag(row: Row): Row {
+  return row.with(2, Math.sign(numberAt(row, 2)));
+}
+
+/** A gateway of release 0.6.0 reports prefixes with ids, and only the first two numbers. */
+function crossingsOf(row: Row): Crossings {
+  const [tags, count, commands, withQueue, withSameQueue] = [2, 3, 4, 5, 6].map((at) => numberAt(row, at));
+  const prefix = withoutIds(textAt(row, 1));
+  return { prefix, hasTags: tags === 1, count, commands: commands || count, withQueue, withSameQueue };
+}
+
+function plainOf(row: Row): PlainCommands {
+  return { prefix: textAt(row, 1), pops: numberAt(row, 2), others: numberAt(row, 3) };
 }

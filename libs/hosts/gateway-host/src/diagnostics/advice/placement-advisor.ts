@@ -1,14 +1,23 @@
 /** Turns the samples of all gateways into advice on TOGETHER prefixes, for STORE ADVICE, the log and a metric. */
 import type { NodeMemory, PlacementAdvice } from '#libs/commands';
-import { CLUSTER_LIMITS, isTogetherPrefix, type TableStore, togetherCommand } from '#libs/control/cluster';
-import { latin1Bytes, latin1Text, startTask, type Task, utf8Bytes, utf8Text, waitFor } from '#libs/foundation/kernel';
+import { CLUSTER_LIMITS, ownPrefixes, type TableStore, togetherCommand } from '#libs/control/cluster';
+import { startTask, type Task, utf8Bytes, waitFor } from '#libs/foundation/kernel';
 import type { Clock, Logger } from '#libs/foundation/ports';
 import { fieldsOf, type Words } from '#libs/protocol/rdb';
 import { RespError, type RespValue } from '#libs/protocol/resp';
 import type { Turn } from '../../context/turn.js';
 import type { GatewayQueries } from '../gateway-queries.js';
 import { CrossingSamples, placementOf } from './crossing-samples.js';
-import { candidatesOf, type Crossings, fitsOneNode, type KeysSize, totalOf } from './prefix-choice.js';
+import {
+  candidatesOf,
+  fitsOneNode,
+  isMostlyPlain,
+  type KeysSize,
+  totalOf,
+  type Traffic,
+  trafficUnder,
+  validPrefix,
+} from './prefix-choice.js';
 
 const WINDOW_MS = 60_000;
 /** A measurement passes over all keys of the store, so its result is reused for this long. */
@@ -30,6 +39,8 @@ export class PlacementAdvisor {
   readonly samples: CrossingSamples;
   /** Set once the component that provides it has been constructed. */
   fetchNodes: (done: (nodes: readonly NodeMemory[]) => void) => void = (done) => done([]);
+  /** Set in the same way. Says why the cluster has not gathered these prefixes by itself. */
+  explain!: (store: TableStore, traffic: Traffic, prefixes: readonly string[]) => Task<string>;
   /** The result of the last review, by placement. */
   private advice = new Map<string, PlacementAdvice>();
   private readonly sizes = new Map<string, KeysSize & { readonly atMs: number }>();
@@ -68,10 +79,10 @@ export class PlacementAdvisor {
   }
 
   private *reviewStores(): Task {
-    const sampled = yield* waitFor<ReadonlyMap<string, readonly Crossings[]>>((done) => this.samples.collect(done));
+    const trafficOf = yield* waitFor<(store: TableStore) => Traffic>((done) => this.samples.collect(done));
     const found = new Map<string, PlacementAdvice>();
     for (const store of this.parts.stores()) {
-      const advice = yield* this.adviceFor(store, sampled.get(placementOf(store)) ?? []);
+      const advice = yield* this.adviceFor(store, trafficOf(store));
       if (advice !== undefined) found.set(placementOf(store), advice);
     }
     const logged = new Set(this.current().map(({ command }) => command));
@@ -83,8 +94,9 @@ export class PlacementAdvisor {
   }
 
   /** A store gets one command for all its prefixes, because a second command would replace the list of the first. */
-  private *adviceFor(store: TableStore, crossings: readonly Crossings[]): Task<PlacementAdvice | undefined> {
-    const candidates = candidatesOf(crossings);
+  private *adviceFor(store: TableStore, traffic: Traffic): Task<PlacementAdvice | undefined> {
+    const { crossings } = traffic;
+    const candidates = candidatesOf(crossings).filter(({ prefix }) => !isMostlyPlain(trafficUnder(traffic, prefix)));
     if (candidates.length === 0) return undefined;
     const nodes = yield* waitFor(this.fetchNodes);
     const prefixes: string[] = [];
@@ -112,11 +124,12 @@ export class PlacementAdvisor {
       crossingTransactions: totalOf(crossings),
       keys: size.keys,
       bytes: size.bytes + size.diskBytes,
-      command: togetherCommand(store.name, [...store.together, ...prefixes.toSorted()]),
+      command: togetherCommand(store.name, [...ownPrefixes(store), ...prefixes.toSorted()]),
+      notAutomatic: yield* this.explain(store, traffic, prefixes),
     };
   }
 
-  private freePrefixes(store: TableStore): number {
+  freePrefixes(store: TableStore): number {
     const { maxTogetherPrefixes, maxTogetherPrefixesInAll } = CLUSTER_LIMITS;
     const inAll = this.parts.stores().reduce((count, { together }) => count + together.length, 0);
     return Math.min(maxTogetherPrefixes - store.together.length, maxTogetherPrefixesInAll - inAll);
@@ -134,13 +147,6 @@ export class PlacementAdvisor {
     this.sizes.set(id, { keys, bytes, diskBytes, atMs: this.parts.clock.monotonicMs() });
     return this.sizes.get(id);
   }
-}
-
-/** Decodes a prefix. Returns undefined if a store cannot have it. */
-function validPrefix(latin1: string): string | undefined {
-  const prefix = utf8Text(latin1Bytes(latin1));
-  const bytes = utf8Bytes(prefix);
-  return isTogetherPrefix(prefix) && latin1Text(bytes, 0, bytes.length) === latin1 ? prefix : undefined;
 }
 
 function sum(a: KeysSize, b: KeysSize): KeysSize {

@@ -1,7 +1,8 @@
 /** Decides which TOGETHER prefixes would make transactions local. All text here has one character per byte. */
 import type { NodeMemory } from '#libs/commands';
-import { CLUSTER_LIMITS, type StoreDefinition } from '#libs/control/cluster';
-import { latin1Text } from '#libs/foundation/kernel';
+import { CLUSTER_LIMITS, isTogetherPrefix, type StoreDefinition } from '#libs/control/cluster';
+import { latin1Bytes, latin1Text, utf8Bytes, utf8Text } from '#libs/foundation/kernel';
+import { headOf, tagOrKey, withoutIds } from './key-names.js';
 
 /** Fewer transactions than this in the sampled one to two minutes are rare. */
 export const MIN_TRANSACTIONS = 300;
@@ -13,8 +14,6 @@ const MAX_LIMIT_SHARE = 0.5;
 const MAX_FILL_SHARE = 0.85;
 const NEGLIGIBLE_SHARE = 0.01;
 const PARTITION_BYTES = 8 * 1024 ** 3;
-const OPEN_BRACE = 0x7b;
-const CLOSE_BRACE = 0x7d;
 const LETTER = /[A-Za-z\x80-\xff]/;
 const SEPARATOR = /[^A-Za-z0-9\x80-\xff]/;
 
@@ -24,7 +23,27 @@ export interface Crossings {
   /** Whether a hash tag placed any of the keys. A prefix applies to the tag of such a key. */
   readonly hasTags: boolean;
   readonly count: number;
+  /** Their commands, up to a few for each. */
+  readonly commands: number;
+  /** Those that used a list, sorted set or stream, and those that used one that others had used before. */
+  readonly withQueue: number;
+  readonly withSameQueue: number;
 }
+
+/** Commands outside transactions and scripts, on keys that begin with one prefix. */
+export interface PlainCommands {
+  readonly prefix: string;
+  readonly pops: number;
+  readonly others: number;
+}
+
+/** The recent requests of all gateways to one store. */
+export interface Traffic {
+  readonly crossings: readonly Crossings[];
+  readonly plain: readonly PlainCommands[];
+}
+
+export type Candidate = Pick<Crossings, 'prefix' | 'hasTags' | 'count'>;
 
 export interface KeysSize {
   readonly keys: number;
@@ -32,22 +51,16 @@ export interface KeysSize {
   readonly diskBytes: number;
 }
 
-/** Returns the longest common prefix that ends with a separator, or with a whole word of one of the keys. */
-export function sharedPrefix(keys: readonly Uint8Array[]): Omit<Crossings, 'count'> {
+/** Returns the longest common prefix that has no id, and ends with a separator or with a whole word of one of the keys. */
+export function sharedPrefix(keys: readonly Uint8Array[]): Pick<Crossings, 'prefix' | 'hasTags'> {
   const maxBytes = CLUSTER_LIMITS.maxTogetherPrefixBytes;
   const placing = keys.map(tagOrKey);
-  const texts = placing.map((bytes) => latin1Text(bytes, 0, Math.min(bytes.length, maxBytes + 1)));
+  const texts = placing.map(headOf);
   const [first] = texts;
   let end = 0;
   for (let at = 0; at < Math.min(first.length, maxBytes) && texts.every((text) => text[at] === first[at]); at++)
     if (texts.some((text) => isBoundary(text, at + 1))) end = at + 1;
-  return { prefix: first.slice(0, end), hasTags: placing.some((bytes, i) => bytes !== keys[i]) };
-}
-
-function tagOrKey(key: Uint8Array): Uint8Array {
-  const open = key.indexOf(OPEN_BRACE);
-  const close = open < 0 ? -1 : key.indexOf(CLOSE_BRACE, open);
-  return close > open + 1 ? key.subarray(open + 1, close) : key;
+  return { prefix: withoutIds(first.slice(0, end)), hasTags: placing.some((bytes, i) => bytes !== keys[i]) };
 }
 
 function isBoundary(text: string, end: number): boolean {
@@ -55,14 +68,39 @@ function isBoundary(text: string, end: number): boolean {
 }
 
 export function totalOf(crossings: readonly Crossings[]): number {
-  return crossings.reduce((sum, { count }) => sum + count, 0);
+  return sumOf(crossings, 'count');
+}
+
+export function sumOf<Field extends string>(rows: readonly Readonly<Record<Field, number>>[], field: Field): number {
+  return rows.reduce((sum, row) => sum + row[field], 0);
+}
+
+export function trafficUnder({ crossings, plain }: Traffic, prefix: string): Traffic {
+  const isUnder = (each: { readonly prefix: string }): boolean => each.prefix.startsWith(prefix);
+  return { crossings: crossings.filter(isUnder), plain: plain.filter(isUnder) };
+}
+
+/** Gathering such keys would put most of their requests on one node, for the sake of a few. */
+export function isMostlyPlain({ crossings, plain }: Traffic): boolean {
+  return sumOf(plain, 'others') > sumOf(crossings, 'commands') + sumOf(plain, 'pops');
+}
+
+/** Decodes a prefix. Returns undefined if a store cannot have it. */
+export function validPrefix(latin1: string): string | undefined {
+  const prefix = utf8Text(latin1Bytes(latin1));
+  return isTogetherPrefix(prefix) && bytesText(prefix) === latin1 ? prefix : undefined;
+}
+
+export function bytesText(text: string): string {
+  const bytes = utf8Bytes(text);
+  return latin1Text(bytes, 0, bytes.length);
 }
 
 /**
  * Returns the prefixes to consider, each with all transactions that it covers, the most first. The empty prefix is among
  * them only if no other one can cover most of the transactions.
  */
-export function candidatesOf(crossings: readonly Crossings[]): Crossings[] {
+export function candidatesOf(crossings: readonly Crossings[], minCount = MIN_TRANSACTIONS): Candidate[] {
   const covered = new Map<string, Crossings[]>();
   for (const each of crossings) {
     for (let end = 1; end <= each.prefix.length; end++) {
@@ -74,11 +112,11 @@ export function candidatesOf(crossings: readonly Crossings[]): Crossings[] {
     }
   }
   const unrelated = totalOf(crossings.filter(({ prefix }) => prefix === ''));
-  if (unrelated >= MIN_TRANSACTIONS && 2 * unrelated > totalOf(crossings)) covered.set('', [...crossings]);
+  if (unrelated >= minCount && 2 * unrelated > totalOf(crossings)) covered.set('', [...crossings]);
   const frequent = [...covered]
     .map(([prefix, group]) => ({ prefix, count: totalOf(group), hasTags: group.some(({ hasTags }) => hasTags) }))
-    .filter(({ count }) => count >= MIN_TRANSACTIONS);
-  const narrows = (long: Crossings, short: Crossings): boolean =>
+    .filter(({ count }) => count >= minCount);
+  const narrows = (long: Candidate, short: Candidate): boolean =>
     long !== short && long.count >= NARROWING_SHARE * short.count && long.prefix.startsWith(short.prefix);
   return frequent.filter((short) => !frequent.some((long) => narrows(long, short))).sort((a, b) => b.count - a.count);
 }

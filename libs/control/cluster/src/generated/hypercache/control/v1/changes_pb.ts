@@ -803,7 +803,7 @@ export type Relocate = Message<"hypercache.control.v1.Relocate"> & {
   storeId: number;
 
   /**
-   * "begin", "switch" or "abort".
+   * "begin", "switch", "abort" or, from feature level 8, "mark".
    *
    * @generated from field: string action = 2;
    */

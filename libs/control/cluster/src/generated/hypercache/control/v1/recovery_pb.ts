@@ -10,7 +10,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hypercache/control/v1/recovery.proto.
  */
 export const file_hypercache_control_v1_recovery: GenFile = /*@__PURE__*/
-  fileDesc("CiRoeXBlcmNhY2hlL2NvbnRyb2wvdjEvcmVjb3ZlcnkucHJvdG8SFWh5cGVyY2FjaGUuY29udHJvbC52MSJNCg9SZWNvdmVyeVJlcXVlc3QSFgoOZm9ybWF0X3ZlcnNpb24YASABKA0SDAoEbG9zdBgCIAMoCRIUCgxpc19jb25maXJtZWQYAyABKAgiQQoNUmVjb3ZlcnlSZXBseRIWCg5mb3JtYXRfdmVyc2lvbhgBIAEoDRIKCgJvaxgCIAEoCBIMCgR0ZXh0GAMgASgJIjoKEVNhdmVkU3RhdGVSZXF1ZXN0EhYKDmZvcm1hdF92ZXJzaW9uGAEgASgNEg0KBWZlbmNlGAIgASgNImkKClNhdmVkU3RhdGUSFgoOZm9ybWF0X3ZlcnNpb24YASABKA0SDQoFdGFibGUYAiABKAwSFAoMc2VhbGVkX2Vwb2NoGAMgASgNEg0KBWZlbmNlGAQgASgNEg8KB3Byb2JsZW0YBSABKAliBnByb3RvMw");
+  fileDesc("CiRoeXBlcmNhY2hlL2NvbnRyb2wvdjEvcmVjb3ZlcnkucHJvdG8SFWh5cGVyY2FjaGUuY29udHJvbC52MSJNCg9SZWNvdmVyeVJlcXVlc3QSFgoOZm9ybWF0X3ZlcnNpb24YASABKA0SDAoEbG9zdBgCIAMoCRIUCgxpc19jb25maXJtZWQYAyABKAgiQQoNUmVjb3ZlcnlSZXBseRIWCg5mb3JtYXRfdmVyc2lvbhgBIAEoDRIKCgJvaxgCIAEoCBIMCgR0ZXh0GAMgASgJIjoKEVNhdmVkU3RhdGVSZXF1ZXN0EhYKDmZvcm1hdF92ZXJzaW9uGAEgASgNEg0KBWZlbmNlGAIgASgNIn8KClNhdmVkU3RhdGUSFgoOZm9ybWF0X3ZlcnNpb24YASABKA0SDQoFdGFibGUYAiABKAwSFAoMc2VhbGVkX2Vwb2NoGAMgASgNEg0KBWZlbmNlGAQgASgNEg8KB3Byb2JsZW0YBSABKAkSFAoMY29waWVkX2F0X21zGAYgASgEYgZwcm90bzM");
 
 /**
  * An operator asks the first coordinator to rebuild the cluster state from the storage nodes.
@@ -134,6 +134,13 @@ export type SavedState = Message<"hypercache.control.v1.SavedState"> & {
    * @generated from field: string problem = 5;
    */
   problem: string;
+
+  /**
+   * Not 0 if the node has confirmed the copy of the table's pending relocation: its latest time at that moment.
+   *
+   * @generated from field: uint64 copied_at_ms = 6;
+   */
+  copiedAtMs: bigint;
 };
 
 /**

@@ -1,0 +1,233 @@
+/** Gathers the prefixes of job queues without an operator. It collects the facts, and `decideGathering` decides. */
+import { type NodeMemory, type Procedure, settled } from '#libs/commands';
+import {
+  DEFAULT_STORE_NAME,
+  type GatheredPrefix,
+  gatheringOf,
+  gatheringReason,
+  isUsed,
+  MAX_GATHERED_PREFIXES,
+  ownPrefixes,
+  relocationObstacle,
+  type RoutingTable,
+  type TableStore,
+  withGathered,
+} from '#libs/control/cluster';
+import { DATABASE_COUNT, startTask, type Task, waitFor } from '#libs/foundation/kernel';
+import type { Clock, Logger } from '#libs/foundation/ports';
+import { fieldsOf, listOf, textOf } from '#libs/protocol/rdb';
+import { RespError } from '#libs/protocol/resp';
+import type { GatewayOptions } from '../context/options.js';
+import { placementOf } from '../diagnostics/advice/crossing-samples.js';
+import type { PlacementAdvisor } from '../diagnostics/advice/placement-advisor.js';
+import { bytesText, type Traffic, validPrefix } from '../diagnostics/advice/prefix-choice.js';
+import {
+  decideGathering,
+  type GatheringDecision,
+  type Measurement,
+  overlaps,
+  REFUSALS,
+} from '../diagnostics/advice/queue-choice.js';
+import type { GatewayQueries, Query } from '../diagnostics/gateway-queries.js';
+import { patternOfKey } from '../history/restore-steps.js';
+import { PAUSE_COST, type Relocations } from './relocations.js';
+
+/** A review follows once queues were used in this many different seconds, so a single burst starts none. */
+const ACTIVE_SECONDS = 3;
+/** The wait after a switch. That after an aborted automatic change doubles each time, up to the second number. */
+const REST_MS = 10_000;
+const MAX_REST_MS = 3_600_000;
+/** A measurement passes over all keys of the store, so its result is reused for this long. A failed one is repeated sooner. */
+const MEASUREMENT_MS = { result: 300_000, error: 30_000 } as const;
+const OLD_VERSIONS = '-5m';
+const SHORT_MEMORY_SHARE = 0.85;
+
+export interface QueueGathererParts {
+  readonly ports: { readonly clock: Clock; readonly logger: Logger };
+  readonly options: GatewayOptions;
+  readonly advisor: PlacementAdvisor;
+  readonly queries: GatewayQueries;
+  readonly relocations: Relocations;
+  /** Returns a procedure of the gateway's own in a store. */
+  procedureIn(store: TableStore): Procedure;
+  /** Whether a restore or an undo is running through this gateway. */
+  isRestoring(): boolean;
+  routing(): RoutingTable | undefined;
+}
+
+export class QueueGatherer {
+  private readonly askRestoring: Query;
+  /** By placement and prefix. */
+  private readonly measurements = new Map<string, { readonly value: Measurement; readonly untilMs: number }>();
+  private isReviewing = false;
+  private secondAtMs = 0;
+  private seenSamples = 0;
+  private activeSeconds = 0;
+  private restsUntilMs = 0;
+  private aborts = 0;
+  private before: RoutingTable | undefined;
+
+  constructor(private readonly parts: QueueGathererParts) {
+    this.askRestoring = parts.queries.define('restoring', () => (parts.isRestoring() ? [[1]] : []), {});
+    parts.advisor.explain = (store, traffic, prefixes) => this.explain(store, traffic, prefixes);
+  }
+
+  /** Every gateway sees the end of each change, so all of them wait. */
+  onTable(routing: RoutingTable): void {
+    const { before = routing } = this;
+    this.before = routing;
+    for (const { id, placement } of before.table.stores) {
+      const pending = routing.table.stores.find((store) => store.id === id)?.placement?.pending;
+      const hasSwitched = routing.switchesOf(id) > before.switchesOf(id);
+      if (!hasSwitched && (placement?.pending?.isAutomatic !== true || placement.pending.id === pending?.id)) continue;
+      this.aborts = hasSwitched ? 0 : this.aborts + 1;
+      this.restsUntilMs = this.parts.ports.clock.monotonicMs() + Math.min(REST_MS * 2 ** this.aborts, MAX_REST_MS);
+    }
+  }
+
+  tick(nowMs: number): void {
+    const { queueSamples } = this.parts.advisor.samples;
+    if (queueSamples === this.seenSamples || nowMs - this.secondAtMs < 1_000) return;
+    [this.secondAtMs, this.seenSamples] = [nowMs, queueSamples];
+    if (++this.activeSeconds < ACTIVE_SECONDS || this.isReviewing || nowMs < this.restsUntilMs || !this.isOn) return;
+    this.activeSeconds = 0;
+    this.isReviewing = true;
+    startTask(settled(this.review()), () => (this.isReviewing = false));
+  }
+
+  private get isOn(): boolean {
+    const { featureLevel = 0, foundingLevel = 0 } = this.parts.routing()?.table ?? {};
+    const { gathersQueues = isUsed('gatheredQueues', foundingLevel) } = this.parts.options;
+    return gathersQueues && isUsed('gatheredQueues', featureLevel);
+  }
+
+  private *review(): Task {
+    const trafficOf = yield* waitFor<(store: TableStore) => Traffic>((done) =>
+      this.parts.advisor.samples.collect(done),
+    );
+    for (const store of this.parts.routing()?.table.stores ?? []) {
+      const traffic = trafficOf(store);
+      if (!traffic.crossings.some(({ withSameQueue }) => withSameQueue > 0)) continue;
+      const { chosen } = yield* this.decide(store, traffic);
+      const added = [...chosen].map(([prefix, transactions]) => ({
+        prefix: validPrefix(prefix) as string,
+        transactions,
+      }));
+      if (added.length > 0) yield* this.gather(store, added);
+    }
+  }
+
+  private *gather(store: TableStore, added: readonly GatheredPrefix[]): Task {
+    const { ports, relocations, procedureIn } = this.parts;
+    // The coordinators refuse these lists if the store's have changed since the decision.
+    const lists = withGathered(store, added);
+    const request = { edit: () => lists, isDryRun: false, isForced: store.historyMs > 0, isAutomatic: true };
+    const result = yield* settled(relocations.run(procedureIn(store), request));
+    for (const each of added) {
+      const { prefix } = each;
+      this.measurements.delete(placementOf(store) + bytesText(prefix));
+      const details = { store: store.name, prefix, reason: gatheringReason(each) };
+      if (!(result instanceof RespError))
+        ports.logger.log('INFO', 'GATEWAY', 'the keys of a queue were gathered in one partition', { details });
+    }
+    this.restsUntilMs = Math.max(this.restsUntilMs, ports.clock.monotonicMs() + REST_MS);
+  }
+
+  private *explain(store: TableStore, traffic: Traffic, prefixes: readonly string[]): Task<string> {
+    const { chosen, refused } = yield* this.decide(store, traffic);
+    const reasons = prefixes.map(bytesText).map((prefix) => {
+      if ([...chosen.keys()].some((each) => prefix.startsWith(each))) return 'it is about to be gathered';
+      return refused.get(prefix) ?? [...refused].find(([each]) => overlaps(each, prefix))?.[1] ?? REFUSALS.noQueue;
+    });
+    return new Set(reasons).size === 1 ? reasons[0] : prefixes.map((prefix, i) => `${prefix} ${reasons[i]}`).join('; ');
+  }
+
+  /** Asks the nodes only if a prefix qualifies apart from their state. */
+  private *decide(store: TableStore, traffic: Traffic): Task<GatheringDecision> {
+    const { ports, advisor, relocations } = this.parts;
+    const routing = this.parts.routing() as RoutingTable;
+    const { prefixes, declined } = gatheringOf(store);
+    const storageNodes = routing.nodes.filter(({ role, status }) => role === 'storage-node' && status !== 'left');
+    const suspect = storageNodes.find(({ status }) => status === 'suspect');
+    const facts = {
+      traffic,
+      obstacles: {
+        off: !this.isOn,
+        clusterPorts: storageNodes.some(({ endpoints }) => endpoints.respPort > 0),
+        resting: ports.clock.monotonicMs() < this.restsUntilMs,
+      },
+      ownerFault: suspect ? `the storage node ${suspect.nodeId} is suspected` : relocationObstacle(routing.table),
+      own: ownPrefixes(store).map(bytesText),
+      gathered: prefixes.map(({ prefix }) => bytesText(prefix)),
+      declined: declined.map(bytesText),
+      freePrefixes: Math.min(advisor.freePrefixes(store), MAX_GATHERED_PREFIXES - prefixes.length),
+      fixedPauseMs: PAUSE_COST.fixedMs,
+      measurements: new Map<string, Measurement>(),
+    };
+    for (let decision = decideGathering(facts); ; decision = decideGathering(facts)) {
+      const { toMeasure } = decision;
+      if (toMeasure === undefined) return decision;
+      if ('pressure' in facts.obstacles) {
+        facts.measurements.set(toMeasure, yield* this.measurementOf(store, toMeasure));
+        continue;
+      }
+      Object.assign(facts.obstacles, {
+        pressure: (yield* waitFor(advisor.fetchNodes)).some((node) => isShort(node, store)),
+        restore: yield* waitFor<boolean>((done) =>
+          this.askRestoring([], (rows, silent) => done(rows.length + silent.length > 0)),
+        ),
+        backup: yield* relocations.hasCuts(routing),
+      });
+    }
+  }
+
+  private *measurementOf(store: TableStore, prefix: string): Task<Measurement> {
+    const { measurements } = this;
+    const { clock } = this.parts.ports;
+    for (const [id, { untilMs }] of measurements) if (clock.monotonicMs() >= untilMs) measurements.delete(id);
+    const known = measurements.get(placementOf(store) + prefix);
+    if (known !== undefined) return known.value;
+    const result = yield* settled(this.measure(store, prefix));
+    const value = result instanceof RespError ? result.message.replace(/^[A-Z]+ (?:.*not changed: )?/, '') : result;
+    const untilMs = clock.monotonicMs() + MEASUREMENT_MS[result instanceof RespError ? 'error' : 'result'];
+    measurements.set(placementOf(store) + prefix, { value, untilMs });
+    return value;
+  }
+
+  private *measure(store: TableStore, prefix: string): Task<Measurement> {
+    const procedure = this.parts.procedureIn(store);
+    if (store.historyMs > 0 && (yield* hasOldVersions(procedure, prefix))) return { copyMs: 0, hasOldVersions: true };
+    const edit = (): ReturnType<typeof withGathered> =>
+      withGathered(store, [{ prefix: validPrefix(prefix) as string, transactions: 0 }]);
+    const { pauseMs } = yield* this.parts.relocations.run(procedure, { edit, isDryRun: true, isForced: false });
+    return { copyMs: pauseMs - PAUSE_COST.fixedMs, hasOldVersions: false };
+  }
+}
+
+function isShort(node: NodeMemory, { name }: TableStore): boolean {
+  return [node, ...node.stores.filter((store) => store.name === name)].some(
+    ({ usedBytes, limitBytes }) => limitBytes > 0 && usedBytes >= SHORT_MEMORY_SHARE * limitBytes,
+  );
+}
+
+/** Whether a key under the prefix existed five minutes ago, or had been changed by then. */
+function* hasOldVersions(procedure: Procedure, prefix: string): Task<boolean> {
+  const match = ['MATCH', `${patternOfKey(prefix)}*`];
+  for (let database = 0; database < (procedure.store.name === DEFAULT_STORE_NAME ? DATABASE_COUNT : 1); database++) {
+    const rules = { repeats: 'never', database } as const;
+    const preview = yield* settled(procedure.run(['RESTORE-TO', OLD_VERSIONS, ...match, 'DRYRUN'], rules));
+    if (preview instanceof RespError && preview.code !== 'TRIMMED') throw preview;
+    if (!(preview instanceof RespError) && ['set', 'left'].some((name) => Number(fieldsOf(preview).get(name)) > 0))
+      return true;
+    let cursor = '0';
+    do {
+      const [next, changes] = listOf(
+        yield* procedure.run(['HISTORY-SCAN', cursor, ...match, 'UNTIL', OLD_VERSIONS], rules),
+      );
+      // A flush has no key.
+      if (listOf(changes).some((change) => fieldsOf(change).get('key') !== null)) return true;
+      cursor = textOf(next);
+    } while (cursor !== '0');
+  }
+  return false;
+}
