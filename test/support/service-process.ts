@@ -225,6 +225,8 @@ export class ServiceProcess {
     const { respPort = workerPort(), httpPort = workerPort(), adminPort = workerPort() } = this.readyPorts ?? {};
     return {
       HC_NODE_ID: this.id,
+      // Otherwise a spec of transactions across partitions would soon have none.
+      HC_CLUSTER_GATHER_QUEUES: 'no',
       HC_DATA_DIR: this.dataFolder,
       HC_READY_FILE: this.readyFile,
       HC_RESP_PORT: String(respPort),

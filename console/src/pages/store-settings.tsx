@@ -53,7 +53,7 @@ const EDITABLE: readonly Setting[] = [
 
 /** Lists every field of the reply, so a new setting appears without a change here. */
 export function SettingList({ store }: { readonly store: Store }): ReactNode {
-  const { filter, ...plain } = store;
+  const { filter, history_ended: _, ...plain } = store;
   const { enabled, ...details } = filter;
   return (
     <dl className="settings">

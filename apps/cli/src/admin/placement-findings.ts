@@ -26,7 +26,7 @@ export function relocationFindings(stores: readonly Store[]): Finding[] {
     }));
 }
 
-/** Names each prefix whose keys unbalance the nodes or near a limit, while their copies would still fit. */
+/** Names each prefix whose keys unbalance the nodes or near a limit, while their copies would still fit. It changes the selected store. */
 export async function readLargePrefixFindings(gateway: Gateway, stores: readonly Store[]): Promise<Finding[]> {
   const findings: Finding[] = [];
   for (const store of stores) {
@@ -45,11 +45,9 @@ export async function readLargePrefixFindings(gateway: Gateway, stores: readonly
 async function readPrefixBytes(gateway: Gateway, store: string, prefix: string): Promise<number> {
   const read = async (): Promise<Reply> => {
     await gateway.run('SELECT', store);
-    return gateway
-      .run('MEMORY', 'PREFIXES', 'PREFIX', prefix, 'COUNT', '1')
-      .finally(() => gateway.run('SELECT', 'default'));
+    return gateway.run('MEMORY', 'PREFIXES', 'PREFIX', prefix, 'COUNT', '1');
   };
-  return Number(fieldsOf(await unlessRefused(read(), /^(NOPERM|ERR)/))['bytes'] ?? 0);
+  return Number(fieldsOf((await unlessRefused(read(), /^(NOPERM|ERR)/)) ?? [])['bytes'] ?? 0);
 }
 
 /** The sizes are those of one replica. */

@@ -13,6 +13,7 @@ import { SimRng } from './sim-rng.js';
 export interface ClusterSettings {
   /** The size that each disk reports, which determines its reserve. Without it, disks cannot be filled. */
   readonly volumeBytes?: number | undefined;
+  readonly gathersQueues?: boolean | undefined;
   readonly coordinators: number;
   /** Coordinators that are not started with the others. Each lists the others and itself as coordinators. */
   readonly spareCoordinators: number;
@@ -281,6 +282,7 @@ export function gatewaySettings(settings: ClusterSettings, nodeId: string): Gate
     requestTimeoutMs: requestTimeoutOf(settings),
     maxInFlightOperations: 4_096,
     transactions: { ...GATEWAY_DEFAULTS.transactions, ...settings.locks },
+    gathersQueues: settings.gathersQueues === true,
     users: new Map(),
   };
 }

@@ -119,6 +119,8 @@ export class QueueGatherer {
 
   private *gather(store: TableStore, added: readonly GatheredPrefix[]): Task {
     const { ports, relocations, procedureIn } = this.parts;
+    // Another gateway's change may have ended during the measurements.
+    if (ports.clock.monotonicMs() < this.restsUntilMs) return;
     // The coordinators refuse these lists if the store's have changed since the decision.
     const lists = withGathered(store, added);
     const request = { edit: () => lists, isDryRun: false, isForced: store.historyMs > 0, isAutomatic: true };
@@ -199,7 +201,12 @@ export class QueueGatherer {
     if (store.historyMs > 0 && (yield* hasOldVersions(procedure, prefix))) return { copyMs: 0, hasOldVersions: true };
     const edit = (): ReturnType<typeof withGathered> =>
       withGathered(store, [{ prefix: validPrefix(prefix) as string, transactions: 0 }]);
-    const { pauseMs } = yield* this.parts.relocations.run(procedure, { edit, isDryRun: true, isForced: false });
+    const { pauseMs } = yield* this.parts.relocations.run(procedure, {
+      edit,
+      isDryRun: true,
+      isForced: false,
+      isAutomatic: true,
+    });
     return { copyMs: pauseMs - PAUSE_COST.fixedMs, hasOldVersions: false };
   }
 }

@@ -140,7 +140,7 @@ export class Relocations {
     const refusal = procedure.caller.refusal([{ kind: 'entries', name: procedure.store.name }, READS_ALL_KEYS]);
     if (refusal !== undefined) throw new RespError(refusal);
     for (let attempt = 1; ; attempt++) {
-      const routing = yield* this.joined(procedure);
+      const routing = yield* this.joined(procedure, request.isAutomatic !== true);
       const switches = routing.switchesOf(procedure.store.id);
       const result = yield* settled(this.attempt(procedure, routing, request));
       if (!(result instanceof RespError)) return result;
@@ -236,13 +236,13 @@ export class Relocations {
   }
 
   /** A gateway serves clients before the table lists it as reachable. A relocation of its own would count as abandoned until then. */
-  private *joined(procedure: Procedure): Task<RoutingTable> {
+  private *joined(procedure: Procedure, isPatient: boolean): Task<RoutingTable> {
     const { caller } = procedure;
     for (const endMs = caller.monotonicMs() + JOINING.maxMs; ; procedure.check()) {
       const routing = this.parts.routing();
       const isOver = caller.monotonicMs() >= endMs;
       const hasJoined = routing?.reachable[routing.nodeIndexOf(this.parts.options.nodeId)] === 1;
-      if (hasJoined && (isOver || this.pending?.relocation.isAutomatic !== true)) return routing;
+      if (hasJoined && (isOver || !isPatient || this.pending?.relocation.isAutomatic !== true)) return routing;
       if (isOver) throw new RespError(`${UNCHANGED} the gateway has not joined the cluster yet`);
       yield* caller.pause(JOINING.pollMs);
     }

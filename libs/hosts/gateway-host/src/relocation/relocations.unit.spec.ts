@@ -1,3 +1,5 @@
+import { mock } from 'node:test';
+import { waitFor } from '#libs/foundation/kernel';
 import { rotated } from '../../../../../test/support/rotation.js';
 import { fields } from '../history/undo.support.spec.js';
 import { RelocatingCluster } from './relocation.support.spec.js';
@@ -189,12 +191,102 @@ describe('a change of prefixes under faults', () => {
     expect(cluster.operator.run(['mget', ...KEYS])).toEqual(replies.map((reply) => (reply === 2 ? '3' : '2')));
   });
 
-  it('needs consent to end a history, and memory for the copies', () => {
+  /** Runs `action` when the keys are copied, and the owners have yet to confirm that. */
+  function duringCopy(cluster, action) {
+    cluster.network.rule = ({ subject }) => (subject.includes('.sync:') ? 'keep' : 'deliver');
+    cluster.operator.post('store alter default together q:');
+    cluster.advance(100);
+    action();
+    cluster.network.release();
+    cluster.network.rule = () => 'deliver';
+    return cluster.operator.reply();
+  }
+
+  it('releases the keys and removes the copies if the only coordinator is lost during the copy', () => {
+    const { cluster, client } = filled();
+    const reply = duringCopy(cluster, () => cluster.cutOff('c1', true));
+    expect(reply).toMatch(/not changed: the coordinators do not answer/);
+    expect(client.all(['del', ...KEYS.slice(10)], 'dbsize')).toEqual([10, 11]);
+    cluster.advance(1_000);
+    expect(cluster.entryCounts).toEqual([11, 11, 11]);
+    cluster.cutOff('c1', false);
+    cluster.advance(15_000);
+    expect([cluster.alter('together q:'), client.run('dbsize')]).toEqual(['OK', 11]);
+  });
+
+  it('keeps the keys frozen, and says that the outcome is unknown, once it has asked for the switch', () => {
+    const { cluster, client } = filled();
+    expect(cluster.alterAround('together q:', () => cluster.cutOff('c1', true))).toMatch(/outcome is unknown/);
+    expect(client.call(['exists', ...KEYS])).toBe('');
+    cluster.cutOff('c1', false);
+    expect(client.reply()).toBe(20);
+  });
+
+  it('names the time limit if the copy is slow', () => {
+    const { cluster } = filled();
+    const { relocations } = cluster.gateways.get('g1')['parts'];
+    relocations['confirm'] = () => waitFor(() => undefined);
+    expect(cluster.alter('together q:')).toMatch(/not changed: the pause has exceeded its limit of 10000 ms/);
+  });
+
+  it('copies the keys that were written between the survey and the pause, without a scan', () => {
+    const { cluster, client } = filled();
+    const { changes } = cluster.gateways.get('g1')['parts'];
+    let begin;
+    changes.request = (...call) => ((begin = call), delete changes.request);
+    cluster.operator.post('store alter default together q:');
+    cluster.advance(100);
+    client.all('del q:0', 'rename other q:renamed', 'multi', 'rpush q:a x', 'sadd q:b x', 'exec', 'copy q:1 q:1 db 2');
+    const scans = [...cluster.storage.values()].map(({ host }) => mock.method(host.stores.get(0), 'scan').mock);
+    const { request } = changes;
+    let scanned;
+    changes.request = (...call) => {
+      if (call[0][0].action === 'switch') scanned = scans.reduce((sum, each) => sum + each.callCount(), 0);
+      request.apply(changes, call);
+    };
+    changes.request(...begin);
+    expect([cluster.operator.reply(), scanned]).toEqual(['OK', 0]);
+    cluster.advance(1_500);
+    expect(client.all('exists q:0 q:renamed q:a q:b', 'dbsize', 'select 2', 'get q:1')).toEqual([3, 22, 'OK', '1']);
+  });
+
+  it('evicts nothing for the copies in a full store', () => {
+    const { cluster, client } = filled({ memoryLimitBytes: 4 * 2 ** 20 });
+    const set = (prefix, count) => Array.from({ length: count }, (_, i) => ['set', `${prefix}${i}`, 'x'.repeat(4_000)]);
+    cluster.client().call(...set('other:', 1_000));
+    cluster.advance(1_000);
+    cluster.client().call(...set('q:', 100));
+    cluster.advance(2_000);
+    const size = client.run('dbsize');
+    expect([size < 1_000, cluster.alter('together q:')]).toEqual([true, 'OK']);
+    cluster.advance(8_000);
+    expect(client.run('dbsize')).toBeGreaterThanOrEqual(size - 5);
+    expect([...cluster.storage.values()].map(({ host }) => host.stores.get(0).copyRoomBytes)).toEqual([0, 0, 0]);
+  });
+
+  it('removes no old copy before all nodes have the switch, so that a recovery can choose either placement', () => {
+    const { cluster } = filled();
+    const reply = cluster.alterAround('together q:', () =>
+      cluster.storage.get('s2').buses[0].setStatus('disconnected'),
+    );
+    const counts = cluster.entryCounts;
+    cluster.advance(1_000);
+    expect([reply, cluster.entryCounts]).toEqual(['OK', counts]);
+    expect(cluster.storage.get('s2').host['parts'].relocationRequests.copiedAtMs).toBeGreaterThan(0);
+    cluster.storage.get('s2').buses[0].setStatus('connected');
+    cluster.advance(3_000);
+    expect(cluster.entryCounts).toEqual([21, 21, 21]);
+  });
+
+  it('needs consent to end a history, and memory on the nodes for the copies', () => {
     const { cluster, client } = filled({ historyMs: 60_000, policy: 'noeviction', memoryLimitBytes: 8 * 2 ** 20 });
     expect(cluster.alter('together q:')).toMatch(/history would end; add FORCE/);
     expect(cluster.alter('together q: force')).toBe('OK');
     for (const key of KEYS) client.run(`setrange ${key} 280000 x`);
-    expect(cluster.alter('notogether force')).toMatch(/do not fit/);
+    expect(cluster.alter('notogether force')).toBe('OK');
+    cluster.advance(1_500);
+    for (const { host } of cluster.storage.values()) host.nodeStores.memory['budget'].setLimit(8 * 2 ** 20);
+    expect(cluster.alter('together q: force')).toMatch(/do not fit/);
   });
 });
 

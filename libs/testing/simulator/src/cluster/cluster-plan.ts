@@ -74,7 +74,8 @@ export type ClusterStep = { readonly atMs: number } & (
   /** An operator changes the prefixes of the store `default`. Each fault runs its `atMs` after the relocation has reached `phase`. */
   | {
       readonly kind: 'relocate';
-      readonly together: readonly string[];
+      /** Omitted if the step only aims its faults at the next automatic change. */
+      readonly together?: readonly string[];
       readonly phase: RelocationPhase;
       readonly faults: readonly ClusterStep[];
     }
@@ -125,6 +126,8 @@ export interface ClusterPlan {
   /** Whether that store has `failover: available` instead of `safe`. */
   readonly isAvailable?: boolean;
   readonly locks?: LockTimes;
+  /** Whether clients use a queue, whose prefix the gateways gather by themselves. */
+  readonly gathersQueues?: boolean;
   /** When the logs are synced. Storage nodes lose power only with `always`. */
   readonly sync: 'always' | 'everysec';
   readonly tuning: StorageTuning;

@@ -432,6 +432,7 @@ function settingsOf(plan: ClusterPlan): ClusterSettings {
     hasChanges: true,
     tuning,
     locks,
+    gathersQueues: plan.gathersQueues,
     ...drawPauseLimit(plan.seed),
     ...(isKept && { consistency: isAtOne === true ? 'ONE' : 'QUORUM', storageSync: sync }),
     ...(isAtOne === true && { isSafe: isAvailable !== true }),

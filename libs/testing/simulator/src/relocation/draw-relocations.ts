@@ -30,6 +30,25 @@ export function withRelocationsBySeed(plan: ClusterPlan): ClusterPlan {
   return isEligible && new SimRng(seed).fork('relocating').chance(RELOCATING_RUNS) ? withRelocations(plan) : plan;
 }
 
+/** In some of the runs without other changes of prefixes, the gateways make one by themselves. */
+export function withGatheringBySeed(plan: ClusterPlan): ClusterPlan {
+  const { seed, isKept, isAtOne, steps } = plan;
+  const isEligible = seed >= FIRST_SEED && isKept && isAtOne !== true && !steps.some(({ kind }) => kind === 'relocate');
+  return isEligible && new SimRng(seed).fork('gathering').chance(RELOCATING_RUNS) ? withGathering(plan) : plan;
+}
+
+export function withGathering(plan: ClusterPlan): ClusterPlan {
+  const { steps } = withRelocations(plan);
+  const aims = steps.flatMap((step) =>
+    step.kind === 'relocate' ? [{ atMs: 0, kind: step.kind, phase: step.phase, faults: step.faults }] : [],
+  );
+  return {
+    ...plan,
+    gathersQueues: true,
+    steps: [...aims.slice(0, 1), ...steps.filter(({ kind }) => kind !== 'relocate')],
+  };
+}
+
 /** No node is forgotten, which would excuse the loss of keys that have one replica. */
 export function withRelocations(plan: ClusterPlan): ClusterPlan {
   const rng = new SimRng(plan.seed).fork('relocations');

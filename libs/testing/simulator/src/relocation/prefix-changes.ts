@@ -49,6 +49,7 @@ export class PrefixChanges {
   }
 
   relocate(step: Relocate): void {
+    if (step.together === undefined) return void (this.aimed = step);
     this.wanted.push(step);
     if (!this.isAsking) this.ask();
   }
@@ -60,7 +61,8 @@ export class PrefixChanges {
   }
 
   onTurn({ storageNode }: SimMachine): void {
-    const placement = this.requests === 0 ? undefined : placementOf(this.cluster);
+    const placement =
+      this.requests === 0 && this.cluster.settings.gathersQueues !== true ? undefined : placementOf(this.cluster);
     if (placement === undefined) return;
     if (placement.switches > this.switches) this.onPhase('switched');
     this.switches = placement.switches;
@@ -71,7 +73,8 @@ export class PrefixChanges {
   }
 
   onArrival({ subject, to }: Passage): void {
-    if (this.aimed !== undefined && subject === SUBJECTS.syncLog(to)) this.onPhase('copied');
+    const isPending = this.aimed !== undefined && placementOf(this.cluster)?.pending !== undefined;
+    if (isPending && subject === SUBJECTS.syncLog(to)) this.onPhase('copied');
   }
 
   private onPhase(phase: RelocationPhase): void {
@@ -92,7 +95,7 @@ export class PrefixChanges {
     const client = cluster.connect(gatewayName(this.requests++ % cluster.settings.gateways));
     if (client === undefined) return next();
     const begunBefore = this.begun.size;
-    replyConnectionOf(client).send([alterWords(step.together)], (reply) => {
+    replyConnectionOf(client).send([alterWords(step.together ?? [])], (reply) => {
       if (reply instanceof RespError) cluster.log.add('operator', 'INFO', 'GATEWAY', reply.message, {});
       if (reply === 'OK' || (this.begun.size > begunBefore && !this.isHealed)) this.wanted.shift();
       client.close();

@@ -1,5 +1,6 @@
 /** The steps from which scenarios about one relocation are built. It gathers all keys, with the empty prefix. */
 import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
+import { latin1Text } from '#libs/foundation/kernel';
 import { subjectsOf } from '#libs/protocol/wire';
 import { get, set } from '../client-command.js';
 import { CLUSTER_NAME } from '../cluster-settings.js';
@@ -36,8 +37,10 @@ export class RelocationStage {
   /** Runs until gw1 requests the switch. That request is delayed, and no abort reaches the coordinator. */
   delaySwitch(delayMs: number): void {
     let requests = 0;
-    this.cluster.network.interfere = ({ subject }) =>
-      subject === SUBJECTS.change ? { delayMs, drop: ++requests > 1 } : undefined;
+    this.cluster.network.interfere = ({ subject, payload }) =>
+      subject === SUBJECTS.change && (requests > 0 || latin1Text(payload, 0, payload.length).includes('switch'))
+        ? { delayMs, drop: ++requests > 1 }
+        : undefined;
     this.until(() => requests > 0, 'the switch is not requested');
   }
 

@@ -5,7 +5,9 @@ import { FORMS, type OnOutcome, type Reply, type TransactionClient, type Words }
 import type { TransactionWorkload, WorkloadParts } from './workload.js';
 
 /** The prefixes of the keys that are in use at one time. Those with a hash tag share a partition. */
-const PREFIXES = ['{log}list', '{log}text', 'list', 'text', 'large', 'large-text'];
+const PREFIXES = ['{log}list:', '{log}text:', 'list:', 'text:', 'large:', 'large-text:'];
+/** Keys that look like those of a job queue. */
+export const QUEUE_PREFIXES = ['jobs:wait', 'jobs:active', 'jobs:done', 'jobs:text'];
 /** A key is replaced after this many appends, which keeps the reads short. */
 const APPENDS_PER_KEY = 40;
 /** After half of its appends of this size, a list outgrows the packed encoding, and a string is changed in parts. */
@@ -22,11 +24,16 @@ interface Planned {
 
 export class Appends implements TransactionWorkload {
   readonly keys: string[] = [];
-  private readonly appendCounts = PREFIXES.map(() => 0);
+  private readonly appendCounts: number[];
   private readonly history: ListTransaction[] = [];
   private elements = 0;
 
-  constructor(private readonly parts: WorkloadParts) {}
+  constructor(
+    private readonly parts: WorkloadParts,
+    private readonly prefixes = PREFIXES,
+  ) {
+    this.appendCounts = prefixes.map(() => 0);
+  }
 
   send(client: TransactionClient, rng: SimRng): void {
     // At ONE, conflict resolution may let the plain write of a former primary overwrite a part of a later transaction.
@@ -52,8 +59,8 @@ export class Appends implements TransactionWorkload {
   }
 
   private plan(rng: SimRng): Planned {
-    const index = rng.below(PREFIXES.length);
-    const key = `${PREFIXES[index]}:${Math.floor(this.appendCounts[index] / APPENDS_PER_KEY)}`;
+    const index = rng.below(this.prefixes.length);
+    const key = `${this.prefixes[index]}${Math.floor(this.appendCounts[index] / APPENDS_PER_KEY)}`;
     if (!this.keys.includes(key)) this.keys.push(key);
     if (rng.chance(READ_SHARE)) return { key, append: undefined };
     this.appendCounts[index]++;

@@ -7,7 +7,7 @@ import type { OperationOutcome } from '../history.js';
 import { must } from '../raft/safety-checks.js';
 import type { SimCluster } from '../sim-cluster.js';
 import type { SimRng } from '../sim-rng.js';
-import { Appends } from './appends.js';
+import { Appends, QUEUE_PREFIXES } from './appends.js';
 import { findLeftover } from './leftovers.js';
 import { MinorityTakeovers } from './minority-takeovers.js';
 import { MOVED_TYPES, Moves } from './moves.js';
@@ -18,6 +18,7 @@ import type { TransactionWorkload } from './workload.js';
 
 const CLIENTS = 6;
 const MAX_PENDING = 2;
+const QUEUE_WEIGHT = 10;
 /** A burst of requests arrives in one chunk, so that they can share a commit. */
 const BURST = 4;
 const BURST_SHARE = 0.1;
@@ -46,8 +47,13 @@ export class TransactionLoad implements ExtraLoad {
     this.takeovers = new MinorityTakeovers(cluster);
     const parts = { isStrict, rng, tears: this.takeovers, nowMs: () => cluster.queue.nowMs, report: this.report };
     const frequent = [new Transfers(parts), new Appends(parts)];
-    this.workloads = [...frequent, ...MOVED_TYPES.map((type) => new Moves(parts, type))];
-    this.weighted = [...frequent, ...this.workloads];
+    const queues = cluster.settings.gathersQueues === true ? [new Appends(parts, QUEUE_PREFIXES)] : [];
+    this.workloads = [...frequent, ...MOVED_TYPES.map((type) => new Moves(parts, type)), ...queues];
+    this.weighted = [
+      ...frequent,
+      ...this.workloads,
+      ...queues.flatMap((queue) => Array<Appends>(QUEUE_WEIGHT).fill(queue)),
+    ];
   }
 
   get counts(): Readonly<Record<string, number>> {

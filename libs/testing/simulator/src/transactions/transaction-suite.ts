@@ -5,7 +5,7 @@ import { simulateCluster } from '../cluster/cluster-run.js';
 import { CLUSTER_SUITE } from '../cluster/cluster-suite.js';
 import { drawClusterPlan } from '../cluster/draw-cluster-plan.js';
 import { isRaisingSeed, withRaises } from '../cluster/draw-raises.js';
-import { withRelocationsBySeed } from '../relocation/draw-relocations.js';
+import { withGatheringBySeed, withRelocationsBySeed } from '../relocation/draw-relocations.js';
 import { RELOCATION_COUNTS } from '../relocation/prefix-changes.js';
 import type { RunSize, RunSuite } from '../runs/run-suite.js';
 import { SimRng } from '../sim-rng.js';
@@ -38,7 +38,7 @@ export const TRANSACTION_SUITE: RunSuite<ClusterPlan> = {
   ...CLUSTER_SUITE,
   name: 'transactions',
   description: 'whole clusters whose clients run transactions and scripts across partitions',
-  version: 5,
+  version: 6,
   defaultSeconds: CLUSTER_SUITE.leastSeconds,
   mutants: TRANSACTION_MUTANTS,
   counts: {
@@ -51,7 +51,7 @@ export const TRANSACTION_SUITE: RunSuite<ClusterPlan> = {
     moves: 'moves',
     ...RELOCATION_COUNTS,
   },
-  draw: (seed, size) => withRelocationsBySeed(drawTransactionPlan(seed, size)),
+  draw: (seed, size) => withGatheringBySeed(withRelocationsBySeed(drawTransactionPlan(seed, size))),
   execute: (plan, mutant, logLine) => {
     const mutation = TRANSACTION_MUTANTS.find(({ name }) => name === mutant);
     return simulateCluster(plan, {

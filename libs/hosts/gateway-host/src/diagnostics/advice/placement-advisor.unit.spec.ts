@@ -1,5 +1,6 @@
 import { mock } from 'node:test';
 import { togetherCommand } from '#libs/control/cluster';
+import { waitFor } from '#libs/foundation/kernel';
 import { parsed } from '../../diagnostics.support.spec.js';
 import { deployment } from '../../scripts/script-rig.support.spec.js';
 import { CrossingSamples } from './crossing-samples.js';
@@ -51,6 +52,7 @@ describe('STORE ADVICE', () => {
       keys: 6,
       bytes: expect.any(Number),
       command: 'STORE ALTER s TOGETHER bull: TOGETHER queue TOGETHER shop:mail: TOGETHER zc:',
+      not_automatic: 'cluster.gather_queues is off',
     };
     for (const client of [one, two]) expect(ask(client)).toEqual([Object.entries(advice).flat()]);
     one.call('ACL SETUSER narrow on >pw ~zc:* +@all');
@@ -79,7 +81,9 @@ describe('the advisor', () => {
       { define: (_, rows) => (_none, done) => done(rows()) } as never,
     );
     advisor.fetchNodes = (done) => done(nodes());
-    const add = (keys: string, count = MIN_TRANSACTIONS) => advisor.samples.add(store as never, bytesOf(keys), count);
+    advisor.explain = () => waitFor((done) => done(''));
+    const add = (keys: string, count = MIN_TRANSACTIONS) =>
+      advisor.samples.add(store as never, { keys: bytesOf(keys), queueKeys: [], commands: 2 }, count);
     const review = () => {
       advisor.review(() => undefined);
       return advisor.current().flatMap(({ prefixes }) => prefixes);
@@ -112,6 +116,19 @@ describe('the advisor', () => {
     expect(review()).toEqual(['a:q:']);
   });
 
+  it('advises nothing where plain commands dominate', () => {
+    const { advisor, add, review } = rig();
+    add('cache:a cache:b', 340);
+    advisor.samples.addPlain(0, Buffer.from('cache:page:17'), 1, false, 5_000);
+    expect(review()).toEqual([]);
+  });
+
+  it('keeps the token of a busy login out of its advice and its log', () => {
+    const { lines, add, review } = rig();
+    add('sess:kq3Zx9LmTT0w:data sess:kq3Zx9LmTT0w:lock');
+    expect([review(), lines]).toEqual([['sess:'], [expect.not.stringContaining('kq3')]]);
+  });
+
   it('estimates a load with many different prefixes', () => {
     const { advisor, add, review } = rig();
     for (let i = 0; i < 20_000; i++) {
@@ -128,6 +145,24 @@ describe('the choice of prefixes', () => {
     ['user:101 user:102', 'user:'],
     ['stat:failed schedule', ''],
     ['a:{job:1} job:2', 'job:'],
+    ...['queue', 'unacked', 'shop:q17:', 'app-v2:sendMail:', '@upstash/ratelimit:', 'k8s:', ':'].map((name) => [
+      `${name} ${name}_x`,
+      name,
+    ]),
+    ...[
+      ['user:', 'alice:'],
+      ['user', '42:'],
+      ['cart:', '1017:'],
+      ['rl:', '10.0.0.7:'],
+      ['rl:', '2001:db8::1:'],
+      ['mail:', 'ann@example.org:'],
+      ['app:', 'x9Kq-3ZpLm_aB7cd:'],
+      ['app:', 'qwhdkslamcnvbxzqpoiuyt:'],
+      ['app:', 'aBcDeFgHiJkL:'],
+      ['job:', 'cafe1234-ab12-4cde-9f00-0123456789ab:'],
+      ['celery-task-meta-', 'deadbeef-ab12-4cde-9f00-0123456789ab.'],
+      ['', '9f86d081884c7d659a2f:'],
+    ].map(([name, id]) => [`${name}${id}a ${name}${id}b`, name]),
   ])('finds what %s share', (keys, prefix) => expect(sharedPrefix(bytesOf(keys)).prefix).toBe(prefix));
 
   it.each([
