@@ -69,7 +69,7 @@ export {
   readKeyedBody,
   readRaisedEpoch,
 } from './event-record.js';
-export { isInTransaction, isJoinedToNext, isLastChange, joinRecords } from './joined-records.js';
+export { endTransactionIn, isInTransaction, isJoinedToNext, isLastChange, joinRecords } from './joined-records.js';
 export {
   DROPPED_WRITE,
   isDroppedWrite,

@@ -68,8 +68,16 @@ function beginChain(index: number, partition: number, group: number): void {
   chain.previousAt = chain.lastChangeAt = NONE;
 }
 
-function flagLastChange(buffer: Uint8Array, { lastChangeAt }: Chain): void {
+function flagLastChange(buffer: Uint8Array, { lastChangeAt }: Pick<Chain, 'lastChangeAt'>): void {
   if (lastChangeAt !== NONE) setFlag(buffer, lastChangeAt, RECORD_FLAGS.lastChange);
+}
+
+/** Makes the feed end a transaction at the last change among these records of one partition, although later ones may be joined to them. */
+export function endTransactionIn(buffer: Uint8Array, from: number, to: number): void {
+  let lastChangeAt = NONE;
+  for (READER.open(buffer, from, to - from); READER.advance();)
+    if (isChange(READER)) lastChangeAt = READER.recordOffset;
+  flagLastChange(buffer, { lastChangeAt });
 }
 
 /** Whether the next record of the same group must stay with this one. */

@@ -82,6 +82,39 @@ describe('a pipeline across partitions', () => {
     expect([replies, commitsOf(rig)]).toEqual(['+OK\r\n+OK\r\n:3000\r\n', 2]);
   });
 
+  it('takes a store without eviction no further than its transactions would one by one', () => {
+    const limitBytes = 8 * 2 ** 20;
+    const rig = coordinatorRig({ store: { policy: 'noeviction', memoryLimitBytes: limitBytes } });
+    const [a, b] = rig.keys;
+    const client = rig.cluster.client();
+    client.post(...times(60, (i) => multi(`SETRANGE {${a}}${i} 200000 x`, `SETRANGE {${b}}${i} 200000 x`)));
+    rig.until(() => client.session.awaitedReplies === 0);
+    expect(client.socket.take()).toMatch(/\*2.*-OOM/s);
+    for (const { host } of rig.cluster.storage.values())
+      expect(host.stores.get(0)!.engine.usedBytes).toBeLessThan(1.1 * limitBytes);
+  });
+
+  it('ends each of its transactions in the change feed', () => {
+    const rig = coordinatorRig({ store: { changes: 'keys' } });
+    const [a, b] = rig.keys;
+    const client = rig.cluster.client();
+    client.call(
+      ...increments(rig.keys),
+      ...multi(`INCR ${a}`, `INCR ${b}`, `INCR ${b}`),
+      `RENAME ${a} {${b}}2`,
+      ...increments(rig.keys),
+    );
+    client.post('XREAD BLOCK 1000 STREAMS __changes__:default 0');
+    rig.cluster.advance(500);
+    const changes = [...client.socket.take().matchAll(/\nkey\r\n\S+\r\n(\S+).*?\ntransaction\r\n\S+\r\n(\w+)/gs)];
+    const marksOf = (key) => changes.filter(([, name]) => name.includes(key)).map(([, , mark]) => mark);
+    expect([commitsOf(rig), marksOf(a), marksOf(b)]).toEqual([
+      1,
+      ['ends', 'ends', 'ends', 'ends'],
+      ['ends', 'continues', 'ends', 'ends', 'ends'],
+    ]);
+  });
+
   it('commits one by one below feature level 8', () => {
     const rig = coordinatorRig({ featureLevel: 7 });
     expect(rig.cluster.client().call(...times(3, () => increments(rig.keys)))).toBe(times(3, replyOf).join(''));

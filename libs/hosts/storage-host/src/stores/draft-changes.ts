@@ -4,7 +4,7 @@
  * A step needs only the keys that it uses in their changed state. For a key that many steps change, a snapshot replaces
  * the earlier records, so the cost of a step does not grow with the draft.
  */
-import { EventReader, keyOfRecord } from '#libs/data/events';
+import { endTransactionIn, EventReader, keyOfRecord } from '#libs/data/events';
 import { ByteWriter, latin1Text } from '#libs/foundation/kernel';
 import type { RollbackJournal } from './rollback-journal.js';
 
@@ -48,6 +48,9 @@ export class DraftChanges {
   /** The changes before the last step's first command, and after each of its commands. */
   private marks: readonly ChangeMark[] = [];
 
+  /** In a shared commit: where the records of each command end, with the number of its transaction. */
+  private readonly parts: { readonly change: number; readonly end: number }[] = [];
+
   get records(): Uint8Array {
     return this.writer.written();
   }
@@ -62,6 +65,23 @@ export class DraftChanges {
     this.marks = marks.length === 0 ? [] : [start, ...ends];
     this.writer.bytes(records);
     for (const notification of notifications) this.notifications.push(notification);
+  }
+
+  /** States that the records from the previous part's end up to `end` belong to this transaction of a shared commit. */
+  addPart(change: number, end: number): void {
+    if (end > (this.parts.at(-1)?.end ?? 0)) this.parts.push({ change, end });
+  }
+
+  /** Marks the end of each transaction of a shared commit for the feed. Transactions whose records alternate end together. */
+  endParts(): void {
+    const lastEnds = new Map(this.parts.map(({ change, end }) => [change, end]));
+    let [from, to] = [0, 0];
+    for (const { change, end } of this.parts) {
+      to = Math.max(to, lastEnds.get(change) as number);
+      if (end < to) continue;
+      endTransactionIn(this.writer.buffer, from, to);
+      from = to;
+    }
   }
 
   /** Keeps only the first commands of the last step. Returns false if that is not possible. */

@@ -40,6 +40,8 @@ export interface Draft {
   readonly watches: WatchItem[];
   /** The length of the records that {@link ShardTransactions.bytes} includes. */
   countedBytes: number;
+  /** For a shared commit: the memory that its changes will take. */
+  grownBytes: number;
 }
 
 export type LockHolder = Draft | PreparedTransaction;
@@ -49,6 +51,8 @@ export class ShardTransactions {
   readonly locks = new Map<string, LockHolder>();
   /** The memory of drafts and prepared transactions. */
   bytes = 0;
+  /** The sum of {@link Draft.grownBytes}. */
+  grownBytes = 0;
   private readonly holders = new Map<string, LockHolder>();
   private readonly decisions = new Map<string, DecidedTransaction>();
   /** The locked keys for which operations wait, and those of them that have been unlocked. */
@@ -110,14 +114,16 @@ export class ShardTransactions {
   hold(holder: LockHolder): void {
     const name = nameOf(holder);
     const earlier = this.holders.get(name);
-    if (earlier?.stage === 'draft') earlier.changes.release();
+    if (earlier?.stage === 'draft') this.endDraft(earlier);
     this.bytes += bytesOf(holder) - bytesOf(earlier);
     this.holders.set(name, holder);
     for (const key of holder.keys) this.locks.set(key, holder);
   }
 
   /** Locks further keys for a draft that is held, and counts its current changes. */
-  extend(draft: Draft, keys: Iterable<string>): void {
+  extend(draft: Draft, keys: Iterable<string>, grownBytes = 0): void {
+    draft.grownBytes += grownBytes;
+    this.grownBytes += grownBytes;
     const { length } = draft.changes.records;
     this.bytes += length - draft.countedBytes;
     draft.countedBytes = length;
@@ -129,6 +135,11 @@ export class ShardTransactions {
     }
   }
 
+  private endDraft(draft: Draft): void {
+    draft.changes.release();
+    this.grownBytes -= draft.grownBytes;
+  }
+
   /** Removes a draft or prepared transaction, and unlocks its keys. */
   release(transaction: Pick<LockHolder, 'partition' | 'id'>): void {
     const name = nameOf(transaction);
@@ -136,7 +147,7 @@ export class ShardTransactions {
     if (holder === undefined) return;
     this.holders.delete(name);
     this.bytes -= bytesOf(holder);
-    if (holder.stage === 'draft') holder.changes.release();
+    if (holder.stage === 'draft') this.endDraft(holder);
     for (const key of holder.keys) {
       // A former primary can receive a prepared transaction for a key before it discards its own draft.
       if (this.locks.get(key) !== holder) continue;

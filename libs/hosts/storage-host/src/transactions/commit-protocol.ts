@@ -56,6 +56,7 @@ export class CommitProtocol {
     const { partition, id, keys } = draft;
     const { records, notifications } = draft.changes;
     this.parts.steps.endWatches(call.store, draft.watches);
+    draft.changes.endParts();
     if (step.signedParts) nameDraftChange(records, id, step.signedParts);
     this.notifications.set(keys, notifications);
     this.log(call.store, { stage: 'prepared', partition, id, home, keys, records });
@@ -74,6 +75,7 @@ export class CommitProtocol {
     const refusal = draft === undefined ? withStatus('lost') : this.checkLog();
     if (draft === undefined || refusal !== undefined) return refusal;
     store.transactions.release(draft);
+    draft.changes.endParts();
     if (step.signedParts) nameDraftChange(draft.changes.records, draft.id, step.signedParts);
     workspace.begin(store, nowMs, true);
     try {

@@ -18,6 +18,8 @@ import {
   EventBatch,
   EventReader,
   type EventRecord,
+  endTransactionIn,
+  isLastChange,
   keyOfRecord,
   readRangeChange,
   replaceFollowedStamp,
@@ -164,6 +166,7 @@ export class DraftApplier {
     events.repeat(record, store.definition.id, store.nextSequence(partition));
     added.open(events.writer.buffer, length, events.length - length);
     added.advance();
+    if (isLastChange(record)) endTransactionIn(events.writer.buffer, length, events.length);
     if (kind === EVENT_KINDS.elementsChanged) this.followCurrentStamp(store, added);
     applier.hasMetMismatch = false;
     if (applier.apply(store, added, nowMs) && !applier.hasMetMismatch) return true;

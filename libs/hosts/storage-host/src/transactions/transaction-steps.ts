@@ -32,6 +32,10 @@ import type { Workspace } from './workspace.js';
 
 /** The drafts and prepared transactions of one store may hold this many times `maxBytes`. */
 const HELD_FACTOR = 4;
+/** The shared commits in progress may take this share of a store. */
+const SHARED_COMMIT_SHARE = 1 / 4;
+/** Even a small change can allocate this much, because pages and indexes grow in blocks. */
+const ALLOCATION_BYTES = 32 * 1024;
 /** The memory that is freed for a script, whose changes are not known in advance. */
 const SCRIPT_BYTES = 1024;
 
@@ -210,19 +214,28 @@ export class TransactionSteps {
     const marks: ChangeMark[] = [];
     workspace.begin(store, nowMs, true);
     try {
-      const interruption =
-        this.applyDraft(store, earlier, step) ??
-        this.parts.items.runAll(run, step.items, () => marks.push(workspace.mark));
+      const lost = this.applyDraft(store, earlier, step);
+      const { usedBytes } = store.engine;
+      const interruption = lost ?? this.parts.items.runAll(run, step.items, () => marks.push(workspace.mark));
       if (interruption !== undefined) return interruption;
+      const numbers = step.items.map((item) => (item.kind === 'command' ? item.change : undefined));
+      const allocated = store.engine.usedBytes - usedBytes;
       const taken = workspace.takeChanges();
       const changes = hasImports(step) ? withoutImportedKeys(run, taken) : taken;
+      const grownBytes = numbers.some(Boolean) ? Math.max(changes.records.length, allocated - ALLOCATION_BYTES) : 0;
+      if (grownBytes > 0 && !this.fitsSharedCommit(store, grownBytes)) return withError('OUT_OF_MEMORY');
       const draft = earlier ?? this.beginDraft(run, step);
+      const { length: before } = draft.changes.records;
       if (hasImports(step)) draft.changes.append(changes, []);
       else if (marks.length > 0) draft.changes.append(changes, marks);
+      // Only the last item can have imports, whose records are left out.
+      for (const [i, change] of numbers.entries())
+        if (change !== undefined)
+          draft.changes.addPart(change, before + Math.min(marks[i].recordBytes, changes.records.length));
       draft.steps++;
       draft.usedAtMs = clock.monotonicMs();
       for (const watch of copyWatches(step.items)) draft.watches.push(watch);
-      store.transactions.extend(draft, admission.locked);
+      store.transactions.extend(draft, admission.locked, grownBytes);
       const { records } = draft.changes;
       const hasIds = store.definition.historyMs > 0 && hasChangeIds(records);
       endTransactionReply(reply, at, records.length > 0, hasIds);
@@ -231,6 +244,15 @@ export class TransactionSteps {
     } finally {
       this.close();
     }
+  }
+
+  /**
+   * One transaction may exceed the store's limit, but those of a shared commit must not do so together. They run singly
+   * instead. The other primaries are assumed to have as much of it, which this node gets as a replica.
+   */
+  private fitsSharedCommit(store: StoreShards, bytes: number): boolean {
+    const roomBytes = Math.min(this.parts.stores.memory.roomOf(store), store.share.targetBytes * SHARED_COMMIT_SHARE);
+    return (store.transactions.grownBytes + bytes) * store.factor <= roomBytes;
   }
 
   private applyDraft(
@@ -264,6 +286,7 @@ export class TransactionSteps {
       changes: new DraftChanges(),
       watches: [],
       countedBytes: 0,
+      grownBytes: 0,
     };
     store.transactions.hold(draft);
     return draft;
