@@ -18,6 +18,11 @@ const MAX_TURN_SHARE = 1 / 8;
  * for rounding.
  */
 const MAX_ROUNDS = 12;
+/** A shard is large from this multiple of the mean size. */
+const LARGE_FACTOR = 3;
+/** In a large shard, the cost of a record grows by its size with every so many consecutive used records, up to a multiple. */
+const USED_RUN_RECORDS = 8;
+const MAX_SLOWDOWN = 16;
 
 export class ShardTurns {
   /** The number of the shard whose turn it is. */
@@ -26,6 +31,10 @@ export class ShardTurns {
   /** The number of shards in the current round, and their total size. */
   private shards = 0;
   private liveBytes = 0;
+  /** The size from which a shard is large, by the last round. */
+  private largeBytes = Infinity;
+  /** The consecutive used records that hands have passed in large shards. */
+  private usedRun = 0;
   /** The bytes that each shard's hand may still pass. Negative after a record that exceeded the credit. */
   private credits: Float64Array;
   /** The number of records stored so far, and at the start of the current and the previous lap of the hands. */
@@ -65,6 +74,16 @@ export class ShardTurns {
   /** Records that the current shard's hand has passed this many bytes of log. */
   spend(bytes: number): void {
     this.credits[this.number] -= bytes;
+  }
+
+  /**
+   * Like {@link spend}, for a record that may have been spared because it was used. In an ordinary shard, new
+   * entries keep the hand away from the old, used ones. A large shard may have only used ones, so its hand slows down.
+   */
+  spendOn(bytes: number, isUsed: boolean): void {
+    if (this.context.state.words[this.number * SHARD_WORDS + LOG_LIVE] < this.largeBytes) return this.spend(bytes);
+    this.usedRun = isUsed ? this.usedRun + 1 : 0;
+    this.spend(bytes * Math.min(1 + this.usedRun / USED_RUN_RECORDS, MAX_SLOWDOWN));
   }
 
   /** Records that a client has stored a record. */
@@ -108,6 +127,7 @@ export class ShardTurns {
   private beginRound(): void {
     this.number = 0;
     this.share = Math.min((TURN_BYTES * this.shards) / Math.max(this.liveBytes, 1), MAX_TURN_SHARE);
+    this.largeBytes = this.shards === 0 ? Infinity : (LARGE_FACTOR * this.liveBytes) / this.shards;
     this.progress += this.share;
     if (this.progress >= 1) {
       this.progress = 0;

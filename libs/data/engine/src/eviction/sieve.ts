@@ -95,10 +95,11 @@ export class SievePolicy extends QuietPolicy {
     const { log } = this.context;
     log.locate(shard, address);
     const { bytes, at } = log;
-    this.turns.spend(storedLength(bytes, at));
     const mayGo = !this.onlyExpiring || (bytes[at] & EXPIRY_FLAG) !== 0;
-    if (mayGo && (!sparesUsed || (bytes[at] & VISITED) === 0)) return false;
-    if (mayGo) bytes[at] &= ~VISITED;
+    const isUsed = mayGo && sparesUsed && (bytes[at] & VISITED) !== 0;
+    this.turns.spendOn(storedLength(bytes, at), isUsed);
+    if (mayGo && !isUsed) return false;
+    if (isUsed) bytes[at] &= ~VISITED;
     this.hands.pass(shard, address);
     return true;
   }

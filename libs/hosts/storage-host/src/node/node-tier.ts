@@ -36,7 +36,7 @@ export class NodeTier {
     const { tier } = store;
     if (tier === undefined) return;
     this.disk.begin();
-    const ownPart = new OwnPart(tier.keys, store.entries.storedAtMs, true);
+    const ownPart = new OwnPart(tier.keys, store.entries.storedAtMs, store.heldPartitions, true);
     // The log has the evictions that were decided, and replay must not lose further entries.
     tier.mayEvict = (fill) =>
       !this.remover.isReadingLog &&

@@ -2,16 +2,25 @@
  * Decides how much of a full store this node evicts if other nodes are the primaries of the rest. Each shrinks only its
  * own part to its share of the store's allowance. If each evicted for all, the store would be empty before they
  * received each other's evictions.
+ *
+ * A share follows the number of partitions, unless some are much larger than the rest. The primaries then keep their
+ * ordinary partitions equally large (ordinary-partitions.ts), and the policy decides how much a large partition keeps.
  */
 import type { StoreEngine } from '#libs/data/engine';
+import { OrdinaryPartitions } from './ordinary-partitions.js';
 
 /** Nodes hold parts of different sizes, so each keeps at least this much of its share. */
 const KEPT_SHARE = 0.9;
 /**
  * Below this count, entries are evicted one at a time, oldest first, because all primaries together would evict too
- * many.
+ * many. Fewer entries also say too little about the ordinary partitions.
  */
 const FEW_ENTRIES = 64;
+/**
+ * If this node holds only some partitions, the other primaries may not be full, and then evict nothing. So it returns
+ * to its plain share once the goal is less than this share of its usage, which by default is above the limit.
+ */
+const PARTIAL_GOAL_SHARE = 0.9;
 /** Times within one such step are ordered by partition number, because nodes record them slightly differently. */
 const AGE_STEP_MS = 128;
 /** For records of other primaries, the excess is recomputed once per this many calls. */
@@ -33,13 +42,21 @@ export class OwnPart {
   private ownEntries = 0;
   private held = 0;
   private led = 0;
+  /** The counted entries by partition. */
+  private readonly counts: Float64Array;
+  private readonly ordinary: OrdinaryPartitions;
 
   constructor(
     private readonly engine: HeldEntries,
     /** By partition, when its last long entry was stored. */
     private readonly storedAtMs: Float64Array,
+    /** By partition, 1 if this node holds a replica. */
+    private readonly heldPartitions: Uint8Array,
     public hasOtherPrimaries: boolean,
-  ) {}
+  ) {
+    this.counts = new Float64Array(engine.partitionCount);
+    this.ordinary = new OrdinaryPartitions(heldPartitions, engine.collector);
+  }
 
   /** Estimates the memory of the entries that this node leads, assuming that all entries have the same size. */
   get usedBytes(): number {
@@ -70,8 +87,27 @@ export class OwnPart {
     const { entries, ownEntries, held, led } = this;
     const { usedBytes } = this.engine;
     if (entries < FEW_ENTRIES) return usedBytes > goalBytes && this.hasOldest() ? 1 : 0;
-    const share = (goalBytes / Math.max(usedBytes, 1)) * (led / Math.max(held, 1));
-    return Math.max(0, Math.ceil(ownEntries - entries * share * KEPT_SHARE));
+    const kept = (goalBytes / Math.max(usedBytes, 1)) * KEPT_SHARE;
+    const aboveShare = ownEntries - entries * (led / held) * kept;
+    const isUneven = this.ordinary.measure(this.counts) && this.ordinary.entries >= FEW_ENTRIES;
+    const mayWait = goalBytes >= usedBytes * PARTIAL_GOAL_SHARE || !this.heldPartitions.includes(0);
+    return Math.max(0, Math.ceil(isUneven && mayWait ? this.unevenExcess(aboveShare, kept) : aboveShare));
+  }
+
+  /**
+   * A primary above its share evicts only until its ordinary partitions fall behind the others'. A primary below its
+   * share evicts too while they are ahead. The tolerance favors the primaries with the fewest entries.
+   *
+   * Invariant: some primary has an excess, because `ahead` adds up to 0 over all primaries.
+   */
+  private unevenExcess(aboveShare: number, kept: number): number {
+    const { ownEntries, entries, ordinary } = this;
+    const ownShare = ordinary.evenEntries / ordinary.entries;
+    const ahead = ordinary.ownEntries - ordinary.evenEntries + ordinary.tolerance * (ownEntries / entries - ownShare);
+    const aboveKept = ahead + ordinary.evenEntries * (1 - kept);
+    // The policy also takes victims from the large partitions.
+    const victims = (aboveKept * ownEntries) / Math.max(ordinary.ownEntries, 1);
+    return Math.min(ownEntries, Math.max(ahead, Math.min(aboveShare, victims)));
   }
 
   /** A cheap, cached check of {@link excess}, for a record of another primary. */
@@ -94,6 +130,7 @@ export class OwnPart {
     this.entries = this.ownEntries = this.held = this.led = 0;
     for (let partition = 0; partition < engine.partitionCount; partition++) {
       const count = this.count(partition, onlyExpiring);
+      this.counts[partition] = count;
       if (count === 0) continue;
       this.entries += count;
       this.held++;

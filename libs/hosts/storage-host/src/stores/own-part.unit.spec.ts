@@ -18,13 +18,14 @@ function excesses(counts: readonly number[], usedBytes: number): readonly number
       expiringCount: () => 0,
       collector: { isOwn: (partition: number) => partition % PRIMARIES === primary },
     };
-    return new OwnPart(engine, new Float64Array(PARTITIONS), true).excess(LIMIT);
+    return new OwnPart(engine, new Float64Array(PARTITIONS), new Uint8Array(PARTITIONS).fill(1), true).excess(LIMIT);
   });
 }
 
 describe('the parts of several primaries in a store above its limit', () => {
   it('always leave one of them something to evict, however few partitions have entries', () => {
-    const counts = fc.array(fc.oneof(fc.constant(0), fc.nat(200)), { minLength: 1, maxLength: PARTITIONS });
+    const count = fc.oneof(fc.constant(0), { weight: 8, arbitrary: fc.nat(200) }, fc.nat(100_000));
+    const counts = fc.array(count, { minLength: 1, maxLength: PARTITIONS, size: 'max' });
     fc.assert(
       fc.property(counts, fc.integer({ min: LIMIT + 1, max: 4 * LIMIT }), (entries, usedBytes) => {
         const total = entries.reduce((sum, count) => sum + count, 0);
@@ -34,6 +35,15 @@ describe('the parts of several primaries in a store above its limit', () => {
         expect(parts.reduce((sum, part) => sum + part, 0)).toBeLessThanOrEqual(total);
       }),
     );
+  });
+
+  it('follow the ordinary partitions if one partition is large', () => {
+    const evicting = (ownCount: number): boolean[] => {
+      const counts = Array.from({ length: PARTITIONS }, (_, i) => (i % PRIMARIES === 0 ? ownCount : 100));
+      return excesses(counts.with(0, 3_000), LIMIT + 1).map((excess) => excess > 0);
+    };
+    expect(evicting(100)).toEqual([true, false, false]);
+    expect(evicting(30)).toEqual([false, true, true]);
   });
 
   it('are evicted one at a time if there are few entries, so that some stay', () => {

@@ -62,6 +62,8 @@ export class StoreShards {
   readonly marks = new PressureMarks();
   readonly growth = new OwnGrowth();
   readonly ownPart: OwnPart;
+  /** By partition, 1 if this node holds a replica of the store. */
+  readonly heldPartitions: Uint8Array;
   /** Whether change notes follow events. Change feeds and conflict merging need them. */
   isNoted: boolean;
   /** Set while a client reads the store's replay feed. */
@@ -113,7 +115,8 @@ export class StoreShards {
     this.factor = definition.replicas;
     this.prefixes = slotPrefixesOf(definition);
     this.partitionShift = partitionShift(partitionCount);
-    this.ownPart = new OwnPart(this.engine, this.entries.storedAtMs, this.sharesEviction);
+    this.heldPartitions = new Uint8Array(partitionCount);
+    this.ownPart = new OwnPart(this.engine, this.entries.storedAtMs, this.heldPartitions, this.sharesEviction);
     this.consistency = CONSISTENCY[definition.consistency];
     this.isDurable = definition.durable;
     this.entries.configure(definition.filter);

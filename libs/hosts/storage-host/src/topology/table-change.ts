@@ -117,6 +117,7 @@ function applyRole(routing: RoutingTable, self: number, partition: number, { own
     store.engine.setCapped(partition, isCapped);
     store.tier?.keys.setCapped(partition, isCapped);
     const hasReplica = ownership.places[partition] < store.factor;
+    store.heldPartitions[partition] = hasReplica && ownership.isOwner(partition) ? 1 : 0;
     store.setRole(partition, ownership.decides(partition, store.factor), isPrimary && hasReplica);
   }
 }
