@@ -83,6 +83,7 @@ import { ClientTransactions } from './transactions/client-transactions.js';
 import { wireCoordinator } from './transactions/coordinator-wiring.js';
 import type { CrossPartition } from './transactions/cross-partition.js';
 import type { Recovery } from './transactions/recovery.js';
+import { ScriptLinks } from './transactions/script-links.js';
 import { Submitter } from './transactions/submitter.js';
 import { GatewayTracking } from './tracking/gateway-tracking.js';
 
@@ -143,6 +144,7 @@ interface DataPath {
   readonly connections: ClientConnections;
   readonly blocked: BlockedClients;
   readonly submitter: Submitter;
+  readonly scriptLinks: ScriptLinks;
   readonly transactions: ClientTransactions;
   readonly recovery: Recovery;
   readonly crossPartition: CrossPartition;
@@ -192,6 +194,7 @@ export function wireGateway(inputs: GatewayInputs): GatewayParts {
   const runners = wireRunners(base, dataPath, admin, longRunning);
   dataPath.connections.runner = runners.runner;
   dataPath.connections.pause = admin.pauseGate;
+  dataPath.scriptLinks.missesHeartbeats = (nodeId) => admin.view.isSilent(nodeId);
   const { commands: table, answers } = base;
   answers.answer = new ServerReports({ table, cluster: admin.view, info: admin.info, pubsub: dataPath.pubsub }).answer;
   return { ...base, ...dataPath, ...admin, ...longRunning, ...runners };
@@ -336,6 +339,7 @@ function wireDataPath(base: Base): DataPath {
     member,
     samples: diagnostics.advisor.samples,
   });
+  const scriptLinks = new ScriptLinks(router);
   const submitter: Submitter = new Submitter({
     onScriptDenial: (session, denial) => {
       const nowMs = Math.floor(clock.wallMs());
@@ -349,10 +353,12 @@ function wireDataPath(base: Base): DataPath {
     statistics,
     clock,
     crossPartition,
+    scriptLinks,
   });
   const transactions: ClientTransactions = new ClientTransactions(router, submitter, budget, base.localTraces);
   return {
     submitter,
+    scriptLinks,
     transactions,
     recovery,
     crossPartition,

@@ -85,6 +85,8 @@ export class NodeLink {
    * that table.
    */
   neededTable = 0;
+  /** The version of the table under which the node last replied. */
+  confirmedTable = 0;
   readonly frames = new SentFrames<InFlightFrame>();
   readonly replySubjects: ReplySubjects;
   readonly introductions = new LinkIntroductions();

@@ -21,8 +21,7 @@ function cache(policy = 'sieve') {
     }
     return replies.split('\r\n').slice(0, -1);
   };
-  const write = (keys: string[]) =>
-    expect(send(keys.map((key) => ['set', key, VALUE]))).toEqual(keys.map(() => '+OK'));
+  const write = (keys: string[]) => expect(send(keys.map((key) => ['set', key, VALUE]))).toEqual(keys.map(() => '+OK'));
   let written = 0;
   /** Reads a set of half the store's size in rounds, between keys that are never read. Returns the last hit rate. */
   return ({ hot, cold = 'cold:', coldShare = 0.2, rounds = 6 }): number => {

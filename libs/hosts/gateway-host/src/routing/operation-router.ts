@@ -490,6 +490,7 @@ export class OperationRouter {
     this.statistics.framesIn++;
     replies.open(frame);
     if (replies.incarnation !== link.incarnation) return;
+    link.confirmedTable = replies.tableVersion;
     if (replies.tableVersion > (this.routing?.tableVersion ?? 0)) this.events.onNewerTable();
     const nowMs = this.clock.monotonicMs();
     if (!link.acceptReplies(replies.number)) this.lost.onLostReplies(link, nowMs);

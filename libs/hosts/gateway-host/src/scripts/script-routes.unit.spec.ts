@@ -82,6 +82,46 @@ describe.each(['execute', 're:execute'])('a wrong guess keeps its order and runs
   });
 });
 
+describe('a script without keys avoids the node of its last run', () => {
+  /** The script has last run at the primary of `last`. That node also has partition 0, where a transaction begins. */
+  function guessing() {
+    const rig = coordinatorRig({ store: { replicas: 1 } });
+    const client = rig.cluster.client();
+    const [last, healthy] = rig.keys;
+    client.call(count(last), count(last));
+    const stop = () => {
+      const subject = new RegExp(`\\.(op|node)\\.${rig.primaryOf(last)}\\b`);
+      rig.cluster.network.rule = (message) => (subject.test(message.subject) ? 'drop' : 'deliver');
+    };
+    return { rig, client, last, healthy, stop };
+  }
+
+  it('if that node has not replied for a while', () => {
+    const { rig, client, last, healthy, stop } = guessing();
+    stop();
+    rig.cluster.client().call(`GET ${last}`);
+    rig.cluster.advance(300);
+    expect(client.call(count(healthy))).toBe(integers(1));
+    expect(client.call('MULTI', count(healthy), 'EXEC')).toContain(integers(2));
+  });
+
+  it('if its heartbeats are overdue, and no coordinator records that', () => {
+    const { rig, client, last, healthy, stop } = guessing();
+    stop();
+    for (const nodeId of ['c1', rig.primaryOf(last)]) rig.cutOff(nodeId);
+    rig.cluster.advance(2_500);
+    expect(client.call(count(healthy))).toBe(integers(1));
+  });
+
+  it('if it is suspected', () => {
+    const { rig, client, last, healthy, stop } = guessing();
+    stop();
+    rig.cutOff(rig.primaryOf(last));
+    rig.until(() => rig.gateways[0].routing!.nodes.some(({ status }) => status === 'suspect'));
+    expect(client.call(count(healthy))).toBe(integers(1));
+  });
+});
+
 it('runs calls in order whose guessed partition refuses them', () => {
   const { rig, client, keys } = start();
   const [, a, b] = keys;

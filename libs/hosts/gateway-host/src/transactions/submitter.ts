@@ -32,7 +32,6 @@ import { errorWord } from '../context/error-word.js';
 import type { GatewayStatistics } from '../context/statistics.js';
 import type { TransactionKind, TransactionOutcome } from '../context/transaction-statistics.js';
 import type { GatewayDiagnostics } from '../diagnostics/gateway-diagnostics.js';
-import type { NodeLink } from '../in-flight/node-link.js';
 import { UNKNOWN_OUTCOME } from '../in-flight/reply-tickets.js';
 import type { NearFilters } from '../near-filter/near-filters.js';
 import type { PubSub } from '../pubsub/pubsub.js';
@@ -44,6 +43,7 @@ import type { CrossPartition } from './cross-partition.js';
 import { Footprint, KEY_TOO_LONG } from '../sessions/footprint.js';
 import { errorCodeOfReply, isTransient, outcomeOf } from './outcomes.js';
 import type { ScriptCalls } from './script-calls.js';
+import type { ScriptLinks } from './script-links.js';
 import { ScriptPipelines } from './script-pipelines.js';
 import { type ScriptRoute, ScriptRoutes } from './script-routes.js';
 import { SharedCommits } from './shared-commits.js';
@@ -64,6 +64,7 @@ export interface SubmitterParts {
   readonly statistics: GatewayStatistics;
   readonly clock: Clock;
   readonly crossPartition: CrossPartition;
+  readonly scriptLinks: ScriptLinks;
   /** ACL rules refused a command inside a script. */
   onScriptDenial(session: GatewaySession, denial: Denial): void;
 }
@@ -214,6 +215,7 @@ export class Submitter {
     const { isStandalone } = this;
     job.isAcross = (footprint.spans || submission.abortsOnError) && !isStandalone;
     if (!isStandalone) this.routeScript(job);
+    if (!isStandalone && isGuessed(job)) job.isAcross ||= !this.parts.scriptLinks.acceptsGuess(job.partition);
     if (this.shared.take(job)) return;
     if (
       job.isAcross ||
@@ -247,21 +249,15 @@ export class Submitter {
     if (job.route === undefined || !isUsed('scriptRoutes', footprint.routing.table.featureLevel)) return;
     const choice = job.route.choose(footprint, item.isConfined === true);
     if (choice === 'declared') return;
-    // A script must not wait for a partition that it may not need.
-    job.isAcross = choice === 'across' || this.openLink(choice) === undefined;
+    job.isAcross = choice === 'across';
     if (choice === 'across') return;
     job.partition = choice;
     job.foundBy = 'guess';
   }
 
-  /** Returns undefined if the partition's operations cannot be sent now. */
-  private openLink(partition: number): NodeLink | undefined {
-    const { router } = this.parts;
-    return router.routes.isHeld(partition) ? undefined : router.linkFor(partition);
-  }
-
   private mayFollowScripts({ submission, partition }: Job): boolean {
-    return this.pipelines.accepts(submission.origin.session, this.openLink(partition), partition);
+    const link = this.parts.scriptLinks.pipelineLink(submission.footprint.storeId, partition);
+    return this.pipelines.accepts(submission.origin.session, link, partition);
   }
 
   /** Keeps the client's later commands behind a transaction that may need more partitions than it has declared. */
@@ -274,7 +270,7 @@ export class Submitter {
       job.isOverlapped = true;
       return;
     }
-    const link = this.openLink(job.partition);
+    const link = this.parts.scriptLinks.pipelineLink(job.submission.footprint.storeId, job.partition);
     if (link === undefined || !mayLead(job)) return this.hold(job);
     router.fields.flags |= OPERATION_FLAGS.ordered;
     job.isPipelined = true;
@@ -586,6 +582,11 @@ function trackerOf({ kind, origin: { session, command }, footprint }: Submission
 function scriptOf(submission: Submission): ScriptItem | undefined {
   const item = submission.kind === 'script' ? submission.items[0] : undefined;
   return item?.kind === 'script' ? item : undefined;
+}
+
+/** Whether the job may not need its partition at all. */
+function isGuessed({ foundBy, submission: { footprint } }: Job): boolean {
+  return foundBy === 'guess' || (footprint.isOpen && !footprint.hasKeys);
 }
 
 /** Whether later scripts may follow the job before it has its reply. It must be a call that leaves its source out. */
