@@ -82,7 +82,12 @@ await runSuite(USAGE, async (args, resources) => {
   const { save, ...options } = parseOptions(args);
   const startedAt = new Date();
   const machine = await machineFacts(['nats-server']);
-  const cluster = await ClusterServices.start(CLUSTER, resources, ['--replication-factor', '3']);
+  const cluster = await ClusterServices.start(CLUSTER, resources, [
+    '--replication-factor',
+    '3',
+    '--cluster-gather-queues',
+    'no',
+  ]);
   const { respPort, httpPort } = cluster.of('gateway-1');
   await new ClusterView(httpPort).whenReplicated(FORMATION_LIMIT_MS);
   const site = { port: respPort, resources };

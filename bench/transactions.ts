@@ -58,7 +58,12 @@ await runSuite(USAGE, async (args, resources) => {
   const peerProgram = values.peer ?? findProgram('redis-server');
   const peerVersion = await outputOf(peerProgram, ['--version']);
   const rates = await compareWithPeer(peerProgram, options, resources);
-  const cluster = await ClusterServices.start(CLUSTER, resources, ['--replication-factor', '3']);
+  const cluster = await ClusterServices.start(CLUSTER, resources, [
+    '--replication-factor',
+    '3',
+    '--cluster-gather-queues',
+    'no',
+  ]);
   const { respPort } = cluster.of('gateway-1');
   const latencies = await measureLatencies(respPort, options.samples);
   await redisCli(respPort, 'config', 'set', 'maxmemory-policy', 'noeviction');

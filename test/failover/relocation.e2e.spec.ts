@@ -2,9 +2,11 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withRaw } from '../client-cases/target.js';
+import { PROGRAM_PREREQUISITES, PYTHON } from '../programs/program-cases.js';
+import { Program } from '../programs/program.js';
 import { ensureBuilt, type HyperCacheCluster, startCluster } from '../support/hypercache.js';
 import { downAfter, LONG_DEADLINES, NO_SLOW_NODES, PATIENCE_MS } from '../support/patience.js';
-import { fileNeeds } from '../support/prerequisites.js';
+import { describeWith, fileNeeds } from '../support/prerequisites.js';
 import { runProgram } from '../support/programs.js';
 import { fillOtherQueues, QUEUE_PREFIX, QueueLoad } from '../support/queue-load.js';
 import { type Printable, printable } from '../support/raw-connection.js';
@@ -120,6 +122,11 @@ async function killDuring(prefixes: string[], victims: readonly ServiceProcess[]
   return ended;
 }
 
+async function addBallast(): Promise<void> {
+  const elements = ` ${'x'.repeat(BALLAST.elementBytes)}`.repeat(BALLAST.elements);
+  expect(await run(`RPUSH ${BALLAST.key}${elements}`)).toBe(BALLAST.elements);
+}
+
 beforeAll(async () => {
   const elections = { HC_RAFT_ELECTION_TIMEOUT_MIN_MS: '1500', HC_RAFT_ELECTION_TIMEOUT_MAX_MS: '2500' };
   const shape = { HC_PARTITIONS: '8', HC_CLUSTER_REPLICATION_FACTOR: '3' };
@@ -128,8 +135,7 @@ beforeAll(async () => {
   [driver, other] = cluster.gateways;
   expect(await run('STORE ALTER default DURABLE yes')).toBe('OK');
   await whenSettled();
-  const elements = ` ${'x'.repeat(BALLAST.elementBytes)}`.repeat(BALLAST.elements);
-  expect(await run(`RPUSH ${BALLAST.key}${elements}`)).toBe(BALLAST.elements);
+  await addBallast();
   load = new QueueLoad({ producer: driver.ports.respPort, worker: other.ports.respPort });
 }, TIMEOUT_MS);
 
@@ -207,4 +213,78 @@ inTurn('everything', timed)('a restart of everything halfway loses no acknowledg
   await load.worker.resume();
   await expectIntact(GATHERED);
   await relocate(SPREAD);
+});
+
+/** Only the driver gathers, so it leads the change. A setting that is changed at run time would apply to both gateways. */
+async function gatherAtDriver(value: 'yes' | 'no'): Promise<void> {
+  await driver.kill();
+  driver.configure({ HC_CLUSTER_GATHER_QUEUES: value });
+  await driver.start(2 * PATIENCE_MS);
+}
+
+const gathered = async (): Promise<string[]> => ((await get('stores/default')).gathered ?? []).toSorted();
+
+/** The victim is killed during the automatic change, or just after it if that was too quick. */
+async function gatherWithKill(victimOf: () => Promise<ServiceProcess>): Promise<void> {
+  await startWith(SPREAD);
+  expect(await run(`DEL ${BALLAST.key}`)).toBe(1);
+  await gatherAtDriver('yes');
+  let info: Printable[] = [];
+  for (const endMs = Date.now() + PATIENCE_MS; !info.includes('relocation_ms') && !info.includes('gathered');) {
+    expect(Date.now()).toBeLessThan(endMs);
+    info = (await run('STORE INFO default', other)) as Printable[];
+  }
+  const victim = await victimOf();
+  await victim.kill();
+  await victim.start(2 * PATIENCE_MS);
+  await until('the queue is gathered', async () => String(await gathered()) === QUEUE_PREFIX, 2 * PATIENCE_MS);
+  await load.check();
+}
+
+/** Leaves the cluster as the other tests expect it. */
+async function endGathering(): Promise<void> {
+  await gatherAtDriver('no');
+  await whenSettled();
+  // Naming a gathered prefix makes it the operator's, so that it can be gathered again later.
+  for (const prefixes of [await gathered(), SPREAD]) expect(await alter(prefixes, 'FORCE')).toBe('OK');
+  await run(`DEL ${BALLAST.key}`);
+  await addBallast();
+}
+
+describe('without a command', () => {
+  afterEach(endGathering, TIMEOUT_MS);
+
+  inTurn('target', timed)('BullMQ is gathered, although a storage node is killed', () => gatherWithKill(queuePrimary));
+
+  inTurn('gateway', timed)('BullMQ is gathered, although the leading gateway is killed', () =>
+    gatherWithKill(async () => driver),
+  );
+
+  describeWith(PROGRAM_PREREQUISITES, 'programs in other languages', () => {
+    inTurn('source and leader', timed)('RQ, Sidekiq and Celery are gathered, and django-redis is not', async () => {
+      const url = `redis://127.0.0.1:${driver.ports.respPort}`;
+      const started: Program[] = [];
+      const start = (...command: string[]) => started[started.push(new Program(command, { REDIS_URL: url })) - 1];
+      const repeat = async (prefix: string, ...command: string[]) => {
+        while (!(await gathered()).some((each) => prefix.startsWith(each))) await start(...command).result();
+      };
+      await startWith(GATHERED);
+      await gatherAtDriver('yes');
+      try {
+        start('rq', 'worker', '--with-scheduler', '--url', url);
+        start('sidekiq', '--require', './sidekiq_app.rb');
+        start(PYTHON, '-m', 'celery', '--app', 'celery_app', 'worker');
+        const sendTasks = 'from celery_app import add; [add.delay(i, i).get() for i in range(50)]; print(0)';
+        await Promise.all([
+          start(PYTHON, 'django_app.py', url, url).result(),
+          repeat('rq:', PYTHON, 'rq_app.py'),
+          repeat('queue', 'ruby', 'sidekiq_app.rb'),
+          repeat('unacked', PYTHON, '-c', sendTasks),
+        ]);
+      } finally {
+        await Promise.all(started.map((program) => program.stop()));
+      }
+      expect(await gathered()).toEqual(['queue', 'rq:', 'unacked']);
+    });
+  });
 });

@@ -6,7 +6,7 @@ import { takeTurns } from '../support/rotation.js';
 import { Program } from './program.js';
 
 /** Debian's modules are not visible to another Python on the PATH. */
-const PYTHON = '/usr/bin/python3';
+export const PYTHON = '/usr/bin/python3';
 const WORKER_GATEWAYS = [-1, 0];
 const LIMIT_MS = 180_000;
 const SESSION = { clients: 6, requestsPerClient: 25, attempts: 200 };

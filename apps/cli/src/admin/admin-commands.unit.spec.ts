@@ -130,6 +130,48 @@ describe('doctor', () => {
     expect(json().findings).toMatchObject(findings);
   });
 
+  it.each([
+    ['a small prefix', { together: ['bull:'] }, 100, []],
+    [
+      'a prefix that nears the limit',
+      { together: ['bull:', 'x:'] },
+      350,
+      Array(2).fill(['warning', /35.* % of what/, /default TOGETHER \w+: DRYRUN/]),
+    ],
+    ['a gathered one', { together: ['q:'], gathered: ['q:'] }, 350, [['warning', /"q:"/, /NOTOGETHER q: DRYRUN/]]],
+    ['a store that is all together on all nodes', { together: [''] }, 0, []],
+    [
+      'such a store after a node has joined',
+      { together: [''], nodes: 4 },
+      0,
+      [['warning', /only 3 of the 4/, /NOTOGETHER DRYRUN/]],
+    ],
+  ])('judges %s', async (_, fields, bytes, expected) => {
+    const { replies, context, json } = rig({ isJson: true });
+    const store = {
+      name: 'default',
+      health: 'ok',
+      nodes: 3,
+      replicas: 3,
+      used_bytes: 1_200,
+      limit_bytes: 3_000,
+      ...fields,
+    };
+    Object.assign(replies, {
+      'STORE INFO': () => flat(store),
+      'SELECT default': () => 'OK',
+      'MEMORY PREFIXES': () => flat({ bytes }),
+    });
+    await runDoctor(context);
+    expect(json().findings).toMatchObject(
+      expected.map(([severity, problem, action]) => ({
+        severity,
+        problem: expect.stringMatching(problem),
+        action: expect.stringMatching(action),
+      })),
+    );
+  });
+
   it('tells an unfinished import from a running one, in the databases that the user may read', async () => {
     const { replies, context, json } = rig({ isJson: true });
     replies['SELECT 0'] = () => refusal('NOPERM no access');
