@@ -136,7 +136,7 @@ describe('doctor', () => {
       'a prefix that nears the limit',
       { together: ['bull:', 'x:'] },
       350,
-      Array(2).fill(['warning', /35.* % of what/, /default TOGETHER \w+: DRYRUN/]),
+      Array(2).fill(['warning', /35.0% of what/, /default TOGETHER \w+: DRYRUN/]),
     ],
     ['a gathered one', { together: ['q:'], gathered: ['q:'] }, 350, [['warning', /"q:"/, /NOTOGETHER q: DRYRUN/]]],
     ['a store that is all together on all nodes', { together: [''] }, 0, []],

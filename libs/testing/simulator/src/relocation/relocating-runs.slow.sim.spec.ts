@@ -26,3 +26,13 @@ it.each(rotated('suites with changes of prefixes', RUNS, { turns: 2 }))(
   },
   TIMEOUT_MS,
 );
+
+it(
+  `gateways gather a queue by themselves: npm run sim -- --suite transactions --seconds ${SECONDS} --seed 57`,
+  () => {
+    const plan = TRANSACTION_SUITE.draw(57, { seconds: SECONDS, copies: 0 });
+    const { problem, relocations } = TRANSACTION_SUITE.execute(plan, '');
+    expect([plan.gathersQueues, problem, relocations]).toEqual([true, undefined, 1]);
+  },
+  TIMEOUT_MS,
+);
