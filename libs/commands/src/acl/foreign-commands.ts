@@ -12,7 +12,7 @@ const COMMANDS = `
   cluster|reset cluster|saveconfig cluster|set-config-epoch cluster|setslot cluster|slot-stats cluster|syncslots
   commandlog commandlog|get commandlog|help commandlog|len commandlog|reset debug failover hotkeys|get hotkeys|help
   hotkeys|reset hotkeys|start hotkeys|stop module|load module|loadex module|unload pfdebug pfselftest psync
-  replicaof slaveof trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr
+  trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr
   vsim`;
 const CATEGORIES = '@array @cms @cuckoo @tdigest @timeseries @topk';
 const NAMES = new Set(`${COMMANDS} ${CATEGORIES}`.trim().split(/\s+/));

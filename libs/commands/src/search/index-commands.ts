@@ -2,6 +2,7 @@
 import { findIndex, INDEX_EXISTS } from '#libs/control/cluster';
 import { HALF_FORMATS, parseSchema, SearchError, unknownArgument, unsupported } from '#libs/data/search';
 import type { Task } from '#libs/foundation/kernel';
+import type { WriteReply } from '../context/procedure.js';
 import { word } from '../table/argument-docs.js';
 import type { ArgumentDoc } from '../table/command-row.js';
 import { definitionOf, type IndexDefinition } from './definitions.js';
@@ -10,7 +11,7 @@ import { writeExact } from './node-replies.js';
 import { defineSearchCommand, INDEX, keysOf, type SearchCall } from './search-call.js';
 import { checkPaths } from './sources.js';
 
-/** Ends FT.DROPINDEX DD if clients add documents as fast as it deletes them. */
+/** Ends the deletion of an index's documents if clients add them just as fast. */
 const MAX_DELETE_ROUNDS = 100_000;
 const ALIAS: ArgumentDoc = { name: 'alias', type: 'string' };
 const FIELDS: ArgumentDoc = { name: 'field', type: 'string', multiple: true };
@@ -61,14 +62,18 @@ export const INDEX_COMMANDS = [
     summary: 'Removes an index. With DD, it first deletes the indexed keys.',
     complexity: 'O(1), or with DD O(N) where N is the number of documents.',
     arguments: [INDEX, word('DD', { optional: true })],
-    *run(call, [name, ...options]) {
-      const index = call.index(name);
-      // redis-py sends an empty argument to keep the documents.
-      const option = options.join(' ').toUpperCase();
-      if (option !== '' && option !== 'DD') throw unknownArgument(option);
-      if (option === 'DD') yield* deleteDocuments(call, index);
-      return yield* call.change({ action: 'drop', name: index.name, words: [] });
-    },
+    run: (call, [name, ...options]) => drop(call, call.index(name), hasOption(options, 'DD')),
+  }),
+  defineSearchCommand({
+    id: 1614,
+    name: 'ft.drop',
+    arity: -2,
+    access: 'write',
+    isDangerous: true,
+    summary: 'Deletes the indexed keys and removes the index. With KEEPDOCS, it keeps the keys.',
+    complexity: 'O(N) where N is the number of documents, or with KEEPDOCS O(1).',
+    arguments: [INDEX, word('KEEPDOCS', { optional: true })],
+    run: (call, [name, ...options]) => drop(call, call.index(name), !hasOption(options, 'KEEPDOCS')),
   }),
   defineSearchCommand({
     id: 1604,
@@ -129,6 +134,18 @@ function checkDefinition(call: SearchCall, definition: readonly string[]): void 
   for (const { vector } of schema.fields.values())
     if (vector !== undefined && vector.type in HALF_FORMATS) call.needs('halfVectors', vector.type);
   call.authorize(schema, 'R');
+}
+
+/** Refuses any other option. redis-py sends an empty argument in place of an option that it leaves out. */
+function hasOption(options: readonly string[], name: string): boolean {
+  const option = options.join(' ').toUpperCase();
+  if (option !== '' && option !== name) throw unknownArgument(option);
+  return option === name;
+}
+
+function* drop(call: SearchCall, index: IndexDefinition, deletesDocuments: boolean): Task<WriteReply> {
+  if (deletesDocuments) yield* deleteDocuments(call, index);
+  return yield* call.change({ action: 'drop', name: index.name, words: [] });
 }
 
 function* deleteDocuments(call: SearchCall, index: IndexDefinition): Task {

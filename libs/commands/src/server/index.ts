@@ -22,6 +22,7 @@ import { lastsave } from './lastsave.js';
 import { lolwut } from './lolwut.js';
 import { moduleContainer, moduleHelp, moduleList } from './module.js';
 import { replconf } from './replconf.js';
+import { replicaof, slaveof } from './replicaof.js';
 import { role } from './role.js';
 import { save } from './save.js';
 import { shutdown } from './shutdown.js';
@@ -56,6 +57,8 @@ export const SERVER_COMMANDS: readonly Command[] = [
   bgrewriteaof,
   lastsave,
   replconf,
+  replicaof,
+  slaveof,
   role,
   sync,
   shutdown,

@@ -9,6 +9,11 @@ beforeEach(() => {
   bench = new GatewayBench();
 });
 
+it.each(['REPLICAOF', 'SLAVEOF'])('%s accepts only NO ONE', (name) => {
+  expect(bench.run(`${name} No One`)).toBe('+OK\r\n');
+  expect(bench.run(`${name} 127.0.0.1 6379`)).toMatch(/^-ERR HyperCache cannot be a replica/);
+});
+
 describe('COMMAND', () => {
   it('counts and lists the top-level commands', () => {
     const { length } = bench.table.topLevel();

@@ -68,6 +68,11 @@ it.each([
   ['*', 'SORTBY n WITHOUTCOUNT', 'cab'],
   ['*', 'SORTBY s DESC', 'bac'],
   ['*', 'SORTBY n LIMIT 0 2', 'ca'],
+  ['@n>=-$n', 'PARAMS 2 n -2 DIALECT 2', 'b'],
+  ['@n==-$n', 'PARAMS 2 n +inf DIALECT 2', 'c'],
+  ['@n:[(-$n -$m]', 'PARAMS 4 n -1 m -inf DIALECT 2', 'b'],
+  ['@n:[+$n +$m]', 'PARAMS 4 n -1 m +1 DIALECT 2', 'a'],
+  ['@g:[13.36 -$lat 5 km]', 'PARAMS 2 lat -38.11 DIALECT 2', 'a'],
   ['$w @n:[-$n ($n]', 'PARAMS 4 w RED n 2.5 DIALECT 2', 'a'],
 ])('%s with "%s" returns "%s" in order', (query, options, keys) =>
   expect(bench.keys(query, options).join('')).toBe(keys),

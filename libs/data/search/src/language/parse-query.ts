@@ -317,15 +317,21 @@ class QueryParser {
 
   /** Replaces a parameter, which may follow the signs of a bound. */
   private substituted(word: string): string {
-    const [, signs, name] = /^(\(?[-+]?)\$(.*)$/.exec(word) ?? [];
+    const [, parenthesis, sign, name] = /^(\(?)([-+]?)\$(.*)$/.exec(word) ?? [];
     if (name === undefined) return word;
     if (this.options.dialect === 1) throw this.cursor.error('parameters and vectors need DIALECT 2');
     const value = this.options.parameters.get(name);
     if (value === undefined) throw new SearchError(`No such parameter ${quoted(name)}`);
     this.substitutedBytes += value.length;
     if (this.substitutedBytes > SEARCH_BOUNDS.maxRequestBytes) throw this.cursor.error('the parameters are too long');
-    return signs + value;
+    return parenthesis + withSign(sign, value);
   }
+}
+
+/** Merges a sign before a parameter with that of its value. */
+function withSign(sign: string, value: string): string {
+  if (sign === '' || !/^[-+]/.test(value)) return sign + value;
+  return (sign === value[0] ? '+' : '-') + value.slice(1);
 }
 
 /** As in Redis, the attributes have an effect only on an intersection. */

@@ -236,6 +236,10 @@ describe('the Redis port', () => {
     const offset = /master_repl_offset:(\d+)/.exec(one('info replication'))[1];
     expect(parsed(one('role'))).toEqual(['master', Number(offset), [['h', '7002', offset]]]);
     expect(parsed(two('role'))).toEqual(['slave', 'h', 7001, 'connected', Number(offset)]);
+    expect([one('replicaof no one'), two('replicaof no one')]).toEqual([
+      '+OK\r\n',
+      expect.stringMatching(/^-ERR .* replica/),
+    ]);
     expect(one('info replication')).toContain('connected_slaves:1\r\nslave0:ip=h,port=7002,state=online');
     expect(two('info')).toMatch(/redis_mode:standalone[^]*role:slave\r\nmaster_host:h[^]*cluster_enabled:0/);
     expect(fields(parsed(two('hello')))).toMatchObject({ mode: 'standalone', role: 'replica' });

@@ -269,6 +269,15 @@ describe('a cursor', () => {
   });
 });
 
+it.each([
+  ['FT.DROP i', ['e:1']],
+  ["FT.DROP i ''", ['e:1']],
+  ['FT.DROP i keepdocs', ['d:1', 'e:1']],
+])('%s removes the index and leaves %j', (command, left) => {
+  expect(run('HSET d:1 t x', 'HSET e:1 t x', command)).toBe('OK');
+  expect([run('FT._LIST'), (run('KEYS *') as string[]).toSorted()]).toEqual([[], left]);
+});
+
 describe('inside MULTI', () => {
   it('runs queries after the writes that precede them', () => {
     const commands = ['FT.CREATE e SCHEMA t TAG', 'HSET d:1 t x', 'HSET d:2 t y', keys('@t:{x}', 'e'), keys('(')];
@@ -291,6 +300,7 @@ describe('inside MULTI', () => {
     ['FT.AGGREGATE i *', "EVAL 'return 1' 0"],
     ['FT.DROPINDEX i DD', 'HSET d:2 t x'],
     ['FT.DROPINDEX i dd', 'EXISTS d:1'],
+    ['FT.DROP i', 'EXISTS d:1'],
   ])('refuses to let %s be overtaken by %s', (first, second) => {
     expect(run('HSET d:1 t x', 'MULTI', first, 'FT.INFO i', second)).toMatch(/^-ERR .* after the commit/);
     expect(run('EXEC')).toMatch(/^-EXECABORT/);
@@ -330,6 +340,7 @@ it('names what it refuses', () => {
   for (const [commands, error] of [
     ['FT.CREATE i SCHEMA t TAG', '-Index already exists'],
     ['FT.DROPINDEX x', '-Unknown Index name'],
+    ['FT.DROP i DD', 'Unknown argument `DD`'],
     ['FT.DROPINDEX i KEEP', 'Unknown argument `KEEP`'],
     ['FT.ALIASDEL i', 'Alias does not exist'],
     ['FT.ALTER i SCHEMA ADD t TAG', 'Duplicate field'],
@@ -356,7 +367,7 @@ it('lets a user use only the indexes whose keys it may read', () => {
   expect(run('FT._LIST')).toEqual(['i']);
   expect((run('STORE LIST') as unknown[])[0]).not.toContain('indexes');
   const refused = `FT.SEARCH all *,FT.SEARCH wide *,FT.AGGREGATE all *,FT.TAGVALS all t,FT.INFO all,FT.DROPINDEX all,FT.DROPINDEX i DD,
-    FT.ALTER all SCHEMA ADD x TAG,FT.ALIASUPDATE wide i,FT.ALIASDEL wide,FT.CREATE x PREFIX 2 d: d SCHEMA t TAG,HC.SEARCH all f * keys`;
+    FT.DROP i,FT.DROP all KEEPDOCS,FT.ALTER all SCHEMA ADD x TAG,FT.ALIASUPDATE wide i,FT.ALIASDEL wide,FT.CREATE x PREFIX 2 d: d SCHEMA t TAG,HC.SEARCH all f * keys`;
   for (const command of refused.split(/,\s*/)) expect(run(command)).toMatch(/^-NOPERM/);
   expect(run('AUTH v p', 'FT.SEARCH all *')).toMatch(/^-NOPERM/);
 });
