@@ -1,5 +1,5 @@
-import { BOUNDS, errorText } from '#libs/foundation/kernel';
-import { fixedPrefixBytes } from '#libs/protocol/resp';
+import { BOUNDS } from '#libs/foundation/kernel';
+import { wildcardRefusal } from '#libs/protocol/resp';
 import { argumentBytes } from '../arguments/request.js';
 import type { Request } from '../arguments/request.js';
 
@@ -14,8 +14,6 @@ export function patternArgument(request: Request, index: number): Uint8Array | u
 /** Returns the error for a pattern that is too expensive to match against every key, or undefined. */
 export function patternError(request: Request, index: number): string | undefined {
   const length = request.lengths[index];
-  if (length > BOUNDS.maxKeyBytes) return errorText('SYNTAX');
-  if (length <= BOUNDS.maxWildcardBytes) return undefined;
-  if (length - fixedPrefixBytes(argumentBytes(request, index)) <= BOUNDS.maxWildcardBytes) return undefined;
-  return `ERR pattern exceeds ${BOUNDS.maxWildcardBytes} bytes from its first * or [`;
+  if (length > BOUNDS.maxKeyBytes) return `ERR pattern exceeds ${BOUNDS.maxKeyBytes} bytes`;
+  return length > BOUNDS.maxWildcardBytes ? wildcardRefusal(argumentBytes(request, index)) : undefined;
 }

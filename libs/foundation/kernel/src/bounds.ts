@@ -128,16 +128,14 @@ export const BOUNDS = {
    * unusable until the next fetch.
    */
   maxNearFilterNotes: 4 * KIB,
-  /** Maximum channel name length. A keyspace notification channel contains the key, so this exceeds the key limit. */
+  /** Maximum length of a channel name or pattern. A keyspace notification channel contains the key, so this exceeds the key limit. */
   maxChannelBytes: 65 * KIB,
-  /** Maximum length of a key pattern from its first `*` or `[`. Matching time grows with this part. */
+  /** Maximum length of a pattern from its first `*` or `[`. Matching time grows with this part. */
   maxWildcardBytes: KIB,
-  /** Maximum pattern length. Every message is matched against each pattern. */
-  maxChannelPatternBytes: KIB,
   /** Maximum distinct patterns that the clients of one gateway subscribe to. */
-  maxChannelPatterns: 4 * KIB,
+  maxChannelPatterns: 256 * KIB,
   /** Maximum channel and pattern subscriptions per client. */
-  maxClientSubscriptions: 64 * KIB,
+  maxClientSubscriptions: 512 * KIB,
   /** Maximum total size of the channel and pattern names subscribed to at a gateway, counted once per client. */
   maxSubscriptionBytes: 256 * MIB,
   /** The approximate memory of a subscription, excluding its name. */

@@ -1,5 +1,5 @@
-import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
-import { globMatch } from '#libs/protocol/resp';
+import { latin1Text } from '#libs/foundation/kernel';
+import { GlobSet } from '#libs/protocol/resp';
 import { SUBSCRIPTION_KINDS, type SubscriberCount } from '#libs/protocol/wire';
 
 type Kind = SubscriberCount['kind'];
@@ -11,7 +11,7 @@ export class SubscriberCounts {
     patterns: new Map(),
     shardChannels: new Map(),
   };
-  private readonly globs = new Map<string, Uint8Array>();
+  private readonly globs = new GlobSet();
 
   of(kind: Kind): ReadonlyMap<string, number> {
     return this.byKind[kind];
@@ -25,7 +25,7 @@ export class SubscriberCounts {
     else counts.delete(name);
     if (kind !== 'patterns') return;
     if (count <= 0) this.globs.delete(name);
-    else if (!this.globs.has(name)) this.globs.set(name, latin1Bytes(name));
+    else this.globs.add(name);
   }
 
   subtract(other: SubscriberCounts): void {
@@ -36,10 +36,9 @@ export class SubscriberCounts {
   receivers(kind: Exclude<Kind, 'patterns'>, buffer: Uint8Array, offset: number, length: number): number {
     const named = this.byKind[kind];
     let receivers = named.size === 0 ? 0 : (named.get(latin1Text(buffer, offset, length)) ?? 0);
-    if (kind === 'shardChannels' || this.globs.size === 0) return receivers;
-    for (const [pattern, glob] of this.globs) {
-      if (globMatch(glob, buffer, offset, length)) receivers += this.byKind.patterns.get(pattern) ?? 0;
-    }
+    if (kind === 'shardChannels') return receivers;
+    const patterns = this.globs.matching(buffer, offset, length);
+    for (let i = 0; i < patterns.length; i++) receivers += this.byKind.patterns.get(patterns[i]) ?? 0;
     return receivers;
   }
 }

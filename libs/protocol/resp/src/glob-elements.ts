@@ -1,4 +1,6 @@
 /** The elements of a glob pattern. An element is a literal, `?` or a class, and matches exactly one byte. */
+import { BOUNDS } from '#libs/foundation/kernel';
+
 export const STAR = 0x2a;
 const QUESTION = 0x3f;
 const OPEN = 0x5b;
@@ -37,10 +39,26 @@ export function elementEnd(pattern: Uint8Array, at: number): number {
 }
 
 /** Returns the length of the pattern's prefix before its first star or class. Matching never backtracks into it. */
-export function fixedPrefixBytes(pattern: Uint8Array): number {
+function fixedPrefixBytes(pattern: Uint8Array): number {
   let at = 0;
   while (at < pattern.length && pattern[at] !== STAR && pattern[at] !== OPEN) at = elementEnd(pattern, at);
   return at;
+}
+
+/** Returns the error for a pattern that is too expensive to match. */
+export function wildcardRefusal(pattern: Uint8Array): string | undefined {
+  if (pattern.length - fixedPrefixBytes(pattern) <= BOUNDS.maxWildcardBytes) return undefined;
+  return `ERR pattern exceeds ${BOUNDS.maxWildcardBytes} bytes from its first * or [`;
+}
+
+/** Returns the bytes between the pattern's stars, question marks and classes, without their escapes. No run is empty. */
+export function literalRuns(pattern: Uint8Array): number[][] {
+  const runs: number[][] = [[]];
+  for (let at = 0; at < pattern.length; at = elementEnd(pattern, at)) {
+    if (pattern[at] === STAR || pattern[at] === QUESTION || pattern[at] === OPEN) runs.push([]);
+    else runs[runs.length - 1].push(pattern[elementEnd(pattern, at) - 1]);
+  }
+  return runs.filter(({ length }) => length > 0);
 }
 
 function matchClass(pattern: Uint8Array, from: number, byte: number): number {

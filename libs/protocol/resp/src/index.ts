@@ -6,8 +6,9 @@ export { decodeReply, RespError, RespPush, RespVerbatim, type RespValue } from '
 export { encodeCommand } from './encode-command.js';
 export { formatDouble } from '#libs/foundation/kernel';
 export { formatScore } from './format-score.js';
-export { fixedPrefixBytes } from './glob-elements.js';
+export { wildcardRefusal } from './glob-elements.js';
 export { globMatch } from './glob-match.js';
+export { GlobSet } from './glob-set.js';
 export { InlineSplitter } from './inline-splitter.js';
 export { parseDouble } from './parse-double.js';
 export { parseInt64, parseInteger } from './parse-integer.js';

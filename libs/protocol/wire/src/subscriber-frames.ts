@@ -78,8 +78,7 @@ export function decodeSubscribers(frame: Uint8Array): SubscriberAnnouncement {
     const count = reader.u32();
     const length = reader.u32();
     if (kind === undefined) throw new DecodeError('unknown kind of subscription');
-    const maxBytes = kind === 'patterns' ? BOUNDS.maxChannelPatternBytes : BOUNDS.maxChannelBytes;
-    if (length > maxBytes) throw new DecodeError('a subscribed name is too long');
+    if (length > BOUNDS.maxChannelBytes) throw new DecodeError('a subscribed name is too long');
     counts.push({ kind, count, name: flatLatin1Text(frame, reader.skip(length), length) });
   }
   return announcement;

@@ -34,6 +34,28 @@ describe('in the cluster scope', () => {
     expect(published('news')).toEqual(everywhere(2));
   });
 
+  it('a client watches thousands of single keys by their patterns', () => {
+    const { cluster, client, published } = scopeRig();
+    const far = client('g2');
+    const keys = [...Array.from({ length: 10_000 }, (_, i) => `k${i}`), 'k'.repeat(5_000)];
+    far.call(['psubscribe', ...keys.map((key) => `watch@?:${key}`)]);
+    cluster.advance(100);
+    far.socket.take();
+    for (const key of [keys[77], keys[10_000]]) {
+      expect(published(`watch@0:${key}`)).toEqual(everywhere(1));
+      expect(far.socket.take().split(`watch@?:${key}\r\n`)).toHaveLength(5);
+    }
+    far.call('punsubscribe watch@?:k77');
+    expect(published('watch@0:k77')).toEqual(everywhere(0));
+  });
+
+  it('patterns keep the limits of earlier releases until all nodes are upgraded', () => {
+    const { one } = scopeRig({}, { featureLevel: 7 });
+    const many = Array.from({ length: 4_097 }, (_, i) => `p${i}`);
+    for (const patterns of [many, ['p'.repeat(1_025)]])
+      expect(one.call(['psubscribe', ...patterns])).toMatch(/^-ERR .* until all nodes are upgraded/);
+  });
+
   it('a script across partitions gets the same count in each of its runs', () => {
     const { cluster, client, one } = scopeRig();
     const script =

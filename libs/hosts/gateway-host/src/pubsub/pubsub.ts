@@ -3,7 +3,7 @@
  * the bus in one batch per turn. Messages are not stored.
  */
 import type { SubscriptionKind } from '#libs/commands';
-import { BOUNDS, ByteWriter, DecodeError, errorText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { BOUNDS, ByteWriter, DecodeError, errorText, latin1Text } from '#libs/foundation/kernel';
 import { AnnouncedSubscribers, drawIncarnation, type DeadlineExtensions } from '#libs/hosts/cluster-member';
 import {
   type BusMessage,
@@ -14,7 +14,7 @@ import {
   type Telemetry,
   type Timers,
 } from '#libs/foundation/ports';
-import { globMatch } from '#libs/protocol/resp';
+import { GlobSet } from '#libs/protocol/resp';
 import {
   beginPublicationsFrame,
   decodePartAck,
@@ -39,6 +39,7 @@ import { PublicationAssemblies } from './publication-assemblies.js';
 import { FRAME_OVERHEAD_BYTES, PublicationSender } from './publication-sender.js';
 import { SubscriberAnnouncer, type SubscriberAnnouncerParts } from './subscriber-announcer.js';
 import { SubscriberView } from './subscriber-view.js';
+import { subscriptionRefusal } from './subscription-limits.js';
 import { SessionSubscriptions } from '../sessions/session-subscriptions.js';
 
 export interface PubSubParts extends SubscriberAnnouncerParts {
@@ -67,7 +68,7 @@ export class PubSub {
   readonly view: SubscriberView;
   /** The number of messages written to clients. */
   delivered = 0;
-  private readonly globs = new Map<string, Uint8Array>();
+  private readonly globs = new GlobSet();
   private readonly moved = new MovedChannels(this.listeners.shardChannels, (session, channel) =>
     this.unsubscribe(session, 'shardChannels', channel),
   );
@@ -129,23 +130,9 @@ export class PubSub {
   }
 
   refusal(session: GatewaySession, kind: SubscriptionKind, names: readonly string[]): string | undefined {
-    const maxBytes = kind === 'patterns' ? BOUNDS.maxChannelPatternBytes : BOUNDS.maxChannelBytes;
-    const noun = kind === 'patterns' ? 'pattern' : 'channel';
-    let bytes = 0;
-    let unknown = 0;
-    for (const name of names) {
-      if (name.length > maxBytes) return `ERR ${noun} exceeds ${maxBytes} bytes`;
-      bytes += name.length + BOUNDS.subscriptionOverheadBytes;
-      if (this.listeners[kind].listenersOf(name) === undefined) unknown++;
-    }
-    if ((session.subscriptions?.count ?? 0) + names.length > BOUNDS.maxClientSubscriptions) {
-      return `ERR a client may listen to ${BOUNDS.maxClientSubscriptions} channels and patterns`;
-    }
-    if (kind === 'patterns' && this.listeners.patterns.size + unknown > BOUNDS.maxChannelPatterns) {
-      return `ERR clients of a gateway may listen to ${BOUNDS.maxChannelPatterns} different patterns`;
-    }
-    const isFull = this.subscriptionBytes + bytes > BOUNDS.maxSubscriptionBytes;
-    return isFull ? 'ERR the subscriptions of all clients take too much memory' : undefined;
+    const { listeners, subscriptionBytes } = this;
+    const featureLevel = this.parts.routing()?.table.featureLevel ?? 0;
+    return subscriptionRefusal({ listeners, subscriptionBytes, featureLevel }, session, kind, names);
   }
 
   subscribe(session: GatewaySession, kind: SubscriptionKind, name: string): void {
@@ -156,7 +143,7 @@ export class PubSub {
     const isFirst = this.listeners[kind].add(name, session);
     this.announcer.onChange(kind, name);
     if (!isFirst) return;
-    if (kind === 'patterns') this.globs.set(name, latin1Bytes(name));
+    if (kind === 'patterns') this.globs.add(name);
     for (const subject of subjectsFor(kind, name, this.parts.subjects)) this.interest.add(subject);
   }
 
@@ -202,8 +189,7 @@ export class PubSub {
     const remote = this.view.remote.receivers(kind, channel, 0, channel.length);
     let local = listeners[kind].countOf(latin1Text(channel, 0, channel.length));
     if (kind === 'shardChannels') return local + remote;
-    for (const [pattern, glob] of this.globs)
-      if (globMatch(glob, channel)) local += listeners.patterns.countOf(pattern);
+    for (const pattern of this.globs.matching(channel, 0, channel.length)) local += listeners.patterns.countOf(pattern);
     return local + remote;
   }
 
@@ -320,8 +306,7 @@ export class PubSub {
       if (named !== undefined) receivers += this.push(named, publication);
     }
     if (kind === 'shardChannels') return receivers;
-    for (const [pattern, glob] of globs) {
-      if (!globMatch(glob, buffer, channelOffset, channelLength)) continue;
+    for (const pattern of globs.matching(buffer, channelOffset, channelLength)) {
       writer.begin(publication, 'pmessage', pattern);
       receivers += this.push(listeners.patterns.listenersOf(pattern) ?? [], publication);
     }

@@ -145,15 +145,18 @@ describe('channels', () => {
   it('refuse names and messages that are too long, and too many subscriptions', () => {
     const client = formed({ nodes: 1 }).client();
     client.call('hello 3');
-    const [long, longPattern] = ['c'.repeat(BOUNDS.maxChannelBytes + 1), 'c'.repeat(BOUNDS.maxChannelPatternBytes + 1)];
+    const [long, longPattern] = ['c'.repeat(BOUNDS.maxChannelBytes + 1), '*'.repeat(BOUNDS.maxWildcardBytes + 1)];
     expect(client.call(['subscribe', 'ok', long])).toBe('-ERR channel exceeds 66560 bytes\r\n');
-    expect(client.call(['psubscribe', longPattern])).toBe('-ERR pattern exceeds 1024 bytes\r\n');
+    expect(client.call(['psubscribe', longPattern])).toBe('-ERR pattern exceeds 1024 bytes from its first * or [\r\n');
+    expect(client.call(['psubscribe', long])).toBe('-ERR pattern exceeds 66560 bytes\r\n');
     expect(client.call(['publish', long, 'x'])).toBe('-ERR channel exceeds 66560 bytes\r\n');
     expect(client.call(['publish', 'c', 'x'.repeat(1_000_000)])).toBe(':0\r\n');
     const patterns = Array.from({ length: BOUNDS.maxChannelPatterns + 1 }, (_, i) => `p${i}`);
-    expect(client.call(['psubscribe', ...patterns])).toMatch(/^-ERR clients of a gateway may listen to 4096 different/);
+    expect(client.call(['psubscribe', ...patterns])).toMatch(
+      /^-ERR clients of a gateway may listen to 262144 different/,
+    );
     const names = Array.from({ length: BOUNDS.maxClientSubscriptions + 1 }, (_, i) => `c${i}`);
-    expect(client.call(['subscribe', ...names])).toMatch(/^-ERR a client may listen to 65536/);
+    expect(client.call(['subscribe', ...names])).toMatch(/^-ERR a client may listen to 524288/);
     expect(client.call('client info')).toContain('sub=0 psub=0');
   });
 

@@ -1,0 +1,44 @@
+import fc from 'fast-check';
+import { latin1Bytes } from '#libs/foundation/kernel';
+import { globMatch } from './glob-match.js';
+import { GlobSet } from './glob-set.js';
+
+const textOf = (...pieces: string[]) =>
+  fc.array(fc.constantFrom(...pieces), { maxLength: 5 }).map((all) => all.join(''));
+const LITERALS = ['a', 'b', '\xff', 'abababababababab', '-', ']'];
+
+it('finds what trying every pattern finds, in the order of addition', () => {
+  const change = fc.tuple(textOf(...LITERALS, '*', '*', '?', '[', '[ab]', '^', '\\'), fc.option(fc.nat(), { freq: 2 }));
+  fc.assert(
+    fc.property(
+      fc.array(change, { maxLength: 60, size: 'max' }),
+      fc.array(textOf(...LITERALS, '*', '\\')),
+      (changes, texts) => {
+        const [set, model] = [new GlobSet(), new Set<string>()];
+        for (const [pattern, removed] of changes) {
+          for (const each of [set, model]) each.add(pattern);
+          const old = removed === null ? 'unknown' : ([...model][removed % (2 * model.size)] ?? 'unknown');
+          for (const each of [set, model]) each.delete(old);
+        }
+        for (const text of texts) {
+          const expected = [...model].filter((pattern) => globMatch(latin1Bytes(pattern), latin1Bytes(text)));
+          expect(set.matching(latin1Bytes(`a${text}b`), 1, text.length)).toEqual(expected);
+        }
+      },
+    ),
+    { numRuns: 300 },
+  );
+});
+
+it.each(['__keyspace@0__:user:#', '__keyspace@*__:user:#', '*:#', '__key*:user:#*', '?_keyspace@[0-9]__:*:#'])(
+  'reads a text only a few times with 10,000 patterns like %s',
+  (shape) => {
+    const set = new GlobSet();
+    for (let i = 10_000; i < 20_000; i++) set.add(shape.replace('#', String(i)));
+    const text = latin1Bytes('__keyspace@0__:user:12345');
+    let reads = 0;
+    const counted = new Proxy(text, { get: (bytes, index) => (reads++, bytes[index]) });
+    expect(set.matching(counted, 0, text.length)).toEqual([shape.replace('#', '12345')]);
+    expect(reads).toBeLessThan(1_000);
+  },
+);
