@@ -126,6 +126,8 @@ limits: # Limits on clients, requests and buffers
   max_in_flight_operations: 65536 # Maximum operations in flight per gateway, over all clients.
   pause_client_output_bytes: 4mb # Queued reply bytes per client at which the gateway stops executing its commands.
   max_client_output_bytes: 256mb # Reply bytes at which a client is disconnected: in one reply, or owed to a client that has stopped reading. A single value always fits.
+  normal_output_limit: '' # Queued output at which a client is disconnected: at once, or after the seconds. A hard limit of 0 means max_client_output_bytes.
+  pubsub_output_limit: '' # The same for subscribers and monitors. If empty, the hard limit is 32mb.
   link_credit_bytes: 16mb # Unacknowledged bytes per storage node at which the gateway stops sending to it.
   max_held_bytes: 64mb # Maximum bytes of operations that a gateway holds while their partitions change owners.
 

@@ -28,6 +28,21 @@ export function dropInCases(target: AskTarget): void {
       expect(await ask('EVAL', "return redis.call('SET', KEYS[1], 1)", '1', payload)).toContain('key exceeds');
     });
 
+    test('prepare their server with a setup script', async (ask) => {
+      const limit = 'client-output-buffer-limit';
+      const ignored = 'stop-writes-on-bgsave-error';
+      expect(await ask('REPLICAOF NO ONE')).toBe('OK');
+      expect(await ask(`CONFIG SET ${ignored} no masterauth secret ${limit}`, 'pubsub 256mb 128mb 60')).toBe('OK');
+      expect(await ask(`CONFIG GET ${ignored} masterauth ${limit}`)).toEqual([
+        limit,
+        'normal 0 0 0 slave 0 0 0 pubsub 268435456 134217728 60',
+        ignored,
+        'no',
+      ]);
+      expect(await ask('CONFIG SET min-replicas-to-write 1')).toContain('cannot be ignored safely');
+      expect(await ask(`CONFIG SET ${ignored} default ${limit} default`)).toBe('OK');
+    });
+
     test('leave MONITOR without seeing their own command', async (ask) => {
       for (const [line, reply] of [
         ['MONITOR', 'OK'],

@@ -27,6 +27,8 @@ export interface RuntimeSettings {
   readonly promisedDatabases?: number | undefined;
   /** Returns all values, ordered by name. */
   all(): ReadonlyMap<string, string>;
+  /** Whether CONFIG SET knows the name. That includes Redis directives that have no value here. */
+  has(name: string): boolean;
   /** Validates new values as a whole, without applying them. */
   plan(settings: ReadonlyMap<string, string>): SettingsPlan;
   /** Runs CONFIG REWRITE. Returns the reason if it fails. */

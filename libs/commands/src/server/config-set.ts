@@ -37,7 +37,6 @@ function run(context: GatewayContext): void {
   const { reply, request, settings } = context;
   if (request.count % 2 !== 0) return void fail(context, 'SYNTAX');
   const wanted = new Map<string, string>();
-  const known = settings.all();
   let password: ClusterChange | undefined;
   for (let i = 2; i < request.count; i += 2) {
     const name = argumentText(request, i).toLowerCase();
@@ -49,7 +48,7 @@ function run(context: GatewayContext): void {
       password = change;
       continue;
     }
-    if (!known.has(name)) {
+    if (!settings.has(name)) {
       return void failWith(
         context,
         `ERR Unknown option or number of arguments for CONFIG SET - '${quotedText(request, i)}'`,

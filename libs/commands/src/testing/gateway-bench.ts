@@ -312,6 +312,7 @@ export class GatewayBench {
       },
       settings: {
         all: () => settings,
+        has: (name) => settings.has(name),
         plan: (wanted) => {
           const [bad] = [...wanted].find(([, value]) => value === 'bad') ?? [];
           if (bad !== undefined) return { ok: false, name: bad, reason: 'argument must be good' };

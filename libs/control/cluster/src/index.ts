@@ -16,6 +16,7 @@ export {
   settledPartition,
   type ClusterTable,
   CUTOVER_PATH_PREFIX,
+  DIRECTIVE_PATH_PREFIX,
   LAST_BACKUP_PATH,
   type TableSetting,
   type FactorRaise,

@@ -156,6 +156,8 @@ export const FEATURES = {
   sharedCommits: 8,
   /** A gateway announces more than 4,096 patterns, and patterns of more than 1 KiB. */
   manyPatterns: 8,
+  /** The settings in the table include the values of ignored Redis directives. */
+  keptDirectives: 8,
   /** A SCAN operation may name several partitions, which need not be consecutive. */
   scanStretches: 8,
   /** APPEND and SETRANGE record only the bytes that they write, and conflict resolution asks for the rest of the string. */

@@ -145,7 +145,7 @@ export const BOUNDS = {
    * them. One message always fits.
    */
   maxLargePublicationBytes: 128 * MIB,
-  /** Bytes queued for a Pub/Sub client before its connection is closed (the Redis default). */
+  /** Default bytes queued for a Pub/Sub client before its connection is closed (`limits.pubsub_output_limit`). */
   maxSubscriberOutputBytes: 32 * MIB,
   /** Maximum bytes of outgoing messages buffered while NATS reconnects. */
   maxReconnectBufferBytes: 8 * MIB,

@@ -5,6 +5,14 @@ export { BOUNDS } from './bounds.js';
 export { BufferPool } from './buffer-pool.js';
 export { ByteReader, DecodeError } from './byte-reader.js';
 export { parseByteSize } from './byte-size.js';
+export {
+  CLIENT_CLASSES,
+  OUTPUT_LIMIT_PATHS,
+  type OutputLimit,
+  outputLimitText,
+  parseClassLimits,
+  parseOutputLimit,
+} from './output-limit.js';
 export { ByteWriter } from './byte-writer.js';
 export {
   compareBytes,

@@ -64,7 +64,7 @@ export type {
   Scripts,
   ScriptWords,
 } from './scripts.js';
-export type { SettingChange, SettingFault, SettingView } from './settings.js';
+export type { DirectiveVerdict, SettingChange, SettingFault, SettingView } from './settings.js';
 export type { StreamFault, StreamLimits, StreamOutcome, Streams, StreamTail } from './streams.js';
 export {
   SPANS,

@@ -24,3 +24,8 @@ export interface SettingFault {
   /** The problem, as a sentence that begins in lower case. */
   readonly reason: string;
 }
+
+/** What CONFIG SET does with a Redis directive that is no setting. It accepts a secret too, but does not keep it. */
+export type DirectiveVerdict =
+  | { readonly kind: 'ignored' | 'secret' }
+  | { readonly kind: 'refused'; readonly reason: string };

@@ -408,10 +408,15 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
     nearFilters.resetCounters();
     diagnostics.resetStatistics();
   };
-  const defaultStore = (): TableStore | undefined => routing()?.table.stores.find(({ id }) => id === DEFAULT_STORE_ID);
   const reports = new StorageReports(clock, routing, (nodeId) => member.extensions.isBusy(nodeId, clock.monotonicMs()));
   const source = ports.settings ?? NO_SETTINGS;
-  const settings = new GatewaySettings(options, source, onResetStatistics, defaultStore, () => reports.logging());
+  const settings = new GatewaySettings(
+    options,
+    source,
+    onResetStatistics,
+    () => routing()?.table,
+    () => reports.logging(),
+  );
   const inFlight = (): number => router.operations.count;
   const scripts = new GatewayScripts({
     commands: base.commands,

@@ -11,7 +11,7 @@ import { ConfigError } from './schema/config-error.js';
 import { readEnvironment, type Environment } from './sources/environment-source.js';
 import { formatOf } from './sources/file-format.js';
 import { readFileText } from './sources/file-text.js';
-import type { HyperCacheConfig, Role } from './sections/hypercache-config.js';
+import type { ConfigOrigin, HyperCacheConfig, Role } from './sections/hypercache-config.js';
 import { SourceBuilder, type Layer, type LayerValue, type Source } from './sources/layer.js';
 import { usesTls } from './sections/nats-config.js';
 import { memoryWarnings, processMemoryWarnings } from './machine/machine-memory.js';
@@ -67,7 +67,7 @@ export function loadEmbeddedConfig(settings: Readonly<Record<string, unknown>>):
 }
 
 function configOf(
-  source: Source & { storeDirectives?: readonly string[]; promisedDatabases?: number | undefined },
+  source: Source & Pick<ConfigOrigin, 'storeDirectives' | 'promisedDatabases' | 'ignoredDirectives'>,
   role: Role,
   file?: string,
 ): HyperCacheConfig {
@@ -79,6 +79,7 @@ function configOf(
   config.origin = {
     ...config.origin,
     storeDirectives,
+    ignoredDirectives: source.ignoredDirectives,
     promisedDatabases: source.promisedDatabases,
     warnings: [
       ...warnings,

@@ -143,6 +143,8 @@ export interface FactorRaise {
 export const LAST_BACKUP_PATH = 'backup.last_completed_ms';
 /** With a store's id, the entry that holds the cutover of the store's last import. It configures nothing either. */
 export const CUTOVER_PATH_PREFIX = 'backup.cutover.';
+/** With the name of a Redis directive that has no effect, the entry that holds its value for CONFIG GET. */
+export const DIRECTIVE_PATH_PREFIX = 'redis.';
 
 /** A setting that was changed at run time. It overrides the nodes' configured value. */
 export interface TableSetting {

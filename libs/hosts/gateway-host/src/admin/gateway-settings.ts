@@ -1,7 +1,9 @@
 import {
   alteredStore,
+  DEFAULT_STORE_ID,
   DEFAULT_STORE_NAME,
   type ClusterChange,
+  type ClusterTable,
   type StoreChanges,
   type StoreDefinition,
   inWordsOf,
@@ -10,17 +12,28 @@ import {
   storeFromPreset,
 } from '#libs/control/cluster';
 import { inOptionWords, type RuntimeSettings, type SettingsPlan } from '#libs/commands';
-import { DATABASE_COUNT, RESET_SETTING } from '#libs/foundation/kernel';
+import { DATABASE_COUNT, parseByteSize, RESET_SETTING } from '#libs/foundation/kernel';
 import type { SettingChange } from '#libs/foundation/ports';
 import { type GatewayOptions, shownMode } from '../context/options.js';
+import { directiveChanges, keptDirectives } from './ignored-directives.js';
+import { OUTPUT_LIMIT, outputLimitParts, outputLimitValue } from './output-limit-setting.js';
 import { PERSISTENCE_SETTINGS } from './persistence-settings.js';
 import type { LoggingNodes } from './storage-reports.js';
-import { DEFAULT_STORE_SETTINGS, REDIS_ALIASES, SettingRefusal } from './redis-settings.js';
+import { DEFAULT_STORE_SETTINGS, REDIS_ALIASES, SettingRefusal, type StoreRow } from './redis-settings.js';
 import type { SettingsSource } from '../context/settings-source.js';
 
 /** The default store that is reported until the first cluster table arrives. */
 const UNKNOWN_STORE = storeFromPreset('general', { name: DEFAULT_STORE_NAME });
 const IMMUTABLE = "can't set immutable config";
+
+/** The changes of one CONFIG SET. */
+interface Draft {
+  /** By path, each with the name that the client used. */
+  readonly settings: Map<string, SettingChange & { readonly name: string }>;
+  store: StoreChanges;
+  /** The directives that have no effect. */
+  readonly ignored: Map<string, string>;
+}
 
 /**
  * The settings for CONFIG GET and CONFIG SET. Every setting is available by its path. Redis parameter names map to
@@ -34,7 +47,7 @@ export class GatewaySettings implements RuntimeSettings {
     private readonly source: SettingsSource,
     private readonly onReset: () => void,
     /** Returns undefined until the first cluster table arrives. */
-    private readonly defaultStore: () => StoreDefinition | undefined,
+    private readonly table: () => Pick<ClusterTable, 'stores' | 'settings' | 'featureLevel'> | undefined,
     private readonly reportedLogging: () => LoggingNodes = () => 'unknown',
   ) {
     this.fixed = new Map([
@@ -46,7 +59,6 @@ export class GatewaySettings implements RuntimeSettings {
       // A gateway that is announced as a replica accepts writes. Some clients check this before they send one.
       ['replica-read-only', 'no'],
       ['slave-read-only', 'no'],
-      ['save', ''],
     ]);
   }
 
@@ -57,7 +69,9 @@ export class GatewaySettings implements RuntimeSettings {
   all(): ReadonlyMap<string, string> {
     const views = new Map(this.source.views().map(({ path, value }) => [path, value]));
     const store = this.defaultStore() ?? UNKNOWN_STORE;
-    const rows: (readonly [string, string])[] = [...this.fixed, ...views];
+    const ignored = [...this.source.ignoredDirectives(), ...keptDirectives(this.table())];
+    const rows: (readonly [string, string])[] = [['save', ''], ...ignored, ...this.fixed, ...views];
+    rows.push([OUTPUT_LIMIT, outputLimitValue(new Map(rows))]);
     for (const [name, { path, toRedis }] of REDIS_ALIASES) {
       const value = views.get(path);
       if (value !== undefined) rows.push([name, toRedis(value)]);
@@ -66,38 +80,29 @@ export class GatewaySettings implements RuntimeSettings {
     const logging = reported === 'unknown' ? this.configuredLogging() : reported;
     if (logging !== 'unknown') rows.push(['appendonly', logging === 'all' ? 'yes' : 'no']);
     for (const [name, row] of DEFAULT_STORE_SETTINGS) rows.push([name, row.read(store)]);
-    return new Map(rows.toSorted(([a], [b]) => (a < b ? -1 : 1)));
+    return new Map([...new Map(rows)].toSorted(([a], [b]) => (a < b ? -1 : 1)));
+  }
+
+  has(name: string): boolean {
+    return this.all().has(name) || this.source.directiveVerdict(name, '') !== undefined;
   }
 
   plan(wanted: ReadonlyMap<string, string>): SettingsPlan {
-    const settings = new Map<string, SettingChange & { readonly name: string }>();
-    const stores: StoreChanges[] = [];
+    const draft: Draft = { settings: new Map(), store: {}, ignored: new Map() };
     for (const [name, value] of wanted) {
-      const refusal = PERSISTENCE_SETTINGS.get(name)?.(value, this.confirmedLogging());
+      const refusal = this.add(draft, name, value);
       if (refusal !== undefined) return { ok: false, name, reason: refusal.reason };
-      if (PERSISTENCE_SETTINGS.has(name)) continue;
-      const row = DEFAULT_STORE_SETTINGS.get(name);
-      if (row !== undefined && isReset(value)) return { ok: false, name, reason: row.resetRefusal };
-      const ofStore = row?.parse(value);
-      if (ofStore instanceof SettingRefusal) return { ok: false, name, reason: ofStore.reason };
-      if (ofStore !== undefined) {
-        stores.push(ofStore);
-        continue;
-      }
-      if (this.fixed.has(name)) return { ok: false, name, reason: IMMUTABLE };
-      const change = changeOf(name, value);
-      if (change instanceof SettingRefusal) return { ok: false, name, reason: change.reason };
-      if (settings.has(change.path)) return { ok: false, name, reason: 'duplicate parameter' };
-      settings.set(change.path, { ...change, name });
     }
-    const [fault] = this.source.faultsOf([...settings.values()]);
+    const settings = [...draft.settings.values()];
+    const [fault] = this.source.faultsOf(settings);
     if (fault !== undefined) {
-      return { ok: false, name: settings.get(fault.path)?.name ?? fault.path, reason: fault.reason };
+      return { ok: false, name: draft.settings.get(fault.path)?.name ?? fault.path, reason: fault.reason };
     }
-    const storeChanges: StoreChanges = Object.assign({}, ...stores);
-    const storeFault = this.faultOfStore(storeChanges);
+    const storeFault = this.faultOfStore(draft.store);
     if (storeFault !== undefined) return { ok: false, name: undefined, reason: storeFault };
-    return { ok: true, changes: [...[...settings.values()].map(clusterChange), ...storeChange(storeChanges)] };
+    const ignored = directiveChanges(this.table(), draft.ignored);
+    if (ignored instanceof SettingRefusal) return { ok: false, name: undefined, reason: ignored.reason };
+    return { ok: true, changes: [...[...settings, ...ignored].map(clusterChange), ...storeChange(draft.store)] };
   }
 
   rewrite(): string | undefined {
@@ -109,6 +114,40 @@ export class GatewaySettings implements RuntimeSettings {
 
   resetStatistics(): void {
     this.onReset();
+  }
+
+  private add(draft: Draft, name: string, value: string): SettingRefusal | undefined {
+    const checkPersistence = PERSISTENCE_SETTINGS.get(name);
+    if (checkPersistence !== undefined) {
+      if (name === 'save') draft.ignored.set(name, value);
+      return checkPersistence(value, this.confirmedLogging());
+    }
+    const row = DEFAULT_STORE_SETTINGS.get(name);
+    if (row !== undefined) return addToStore(draft, row, value);
+    if (name === OUTPUT_LIMIT) return addOutputLimits(draft, value);
+    if (this.fixed.has(name)) return this.checkFixed(name, value);
+    if (this.isSetting(name)) return addSetting(draft, name, changeOf(name, value));
+    const verdict = this.source.directiveVerdict(name, value);
+    if (verdict?.kind === 'refused' && !isReset(value)) return new SettingRefusal(verdict.reason);
+    if (verdict?.kind !== 'secret') draft.ignored.set(name, value);
+    return undefined;
+  }
+
+  /** Accepts only the value that is in effect. */
+  private checkFixed(name: string, value: string): SettingRefusal | undefined {
+    const isSize = name === 'proto-max-bulk-len';
+    if ((isSize ? String(parseByteSize(value)) : value.toLowerCase()) === this.fixed.get(name)) return undefined;
+    if (isSize) return new SettingRefusal(`${IMMUTABLE}: set limits.max_value_bytes on all nodes and restart them`);
+    const verdict = name.endsWith('-read-only') ? this.source.directiveVerdict(name, value) : undefined;
+    return new SettingRefusal(verdict?.kind === 'refused' ? verdict.reason : IMMUTABLE);
+  }
+
+  private isSetting(name: string): boolean {
+    return REDIS_ALIASES.has(name) || this.source.views().some(({ path }) => path === name);
+  }
+
+  private defaultStore(): StoreDefinition | undefined {
+    return this.table()?.stores.find(({ id }) => id === DEFAULT_STORE_ID);
   }
 
   /** In a cluster, this process's configuration need not be that of the storage nodes, so only their reports count. */
@@ -145,6 +184,35 @@ function inRedisWords(fault: string): string {
 
 function isReset(value: string): boolean {
   return value.toLowerCase() === RESET_SETTING;
+}
+
+function addSetting(
+  { settings }: Draft,
+  name: string,
+  change: SettingChange | SettingRefusal,
+): SettingRefusal | undefined {
+  if (change instanceof SettingRefusal) return change;
+  if (settings.has(change.path)) return new SettingRefusal('duplicate parameter');
+  settings.set(change.path, { ...change, name });
+  return undefined;
+}
+
+function addToStore(draft: Draft, row: StoreRow, value: string): SettingRefusal | undefined {
+  const changes = isReset(value) ? new SettingRefusal(row.resetRefusal) : row.parse(value);
+  if (changes instanceof SettingRefusal) return changes;
+  draft.store = { ...draft.store, ...changes };
+  return undefined;
+}
+
+function addOutputLimits(draft: Draft, value: string): SettingRefusal | undefined {
+  const parts = outputLimitParts(value, isReset(value));
+  if (parts instanceof SettingRefusal) return parts;
+  for (const [name, limit] of parts) {
+    if (name === OUTPUT_LIMIT) draft.ignored.set(name, limit);
+    const refusal = name === OUTPUT_LIMIT ? undefined : addSetting(draft, OUTPUT_LIMIT, changeOf(name, limit));
+    if (refusal !== undefined) return refusal;
+  }
+  return undefined;
 }
 
 function changeOf(name: string, value: string): SettingChange | SettingRefusal {

@@ -1,4 +1,10 @@
-import { alteredStore, REDIS_POLICIES, storeFromPreset, type StoreDefinition } from '#libs/control/cluster';
+import {
+  alteredStore,
+  DEFAULT_STORE_ID,
+  REDIS_POLICIES,
+  storeFromPreset,
+  type StoreDefinition,
+} from '#libs/control/cluster';
 import { GatewaySettings } from './gateway-settings.js';
 import { GATEWAY_DEFAULTS, type GatewayOptions } from '../context/options.js';
 import type { SettingsSource } from '../context/settings-source.js';
@@ -24,19 +30,32 @@ const VALUES = new Map([
   ['persistence.appendfsync', 'everysec'],
 ]);
 
+const VERDICTS = {
+  hz: { kind: 'ignored' },
+  'stop-writes-on-bgsave-error': { kind: 'ignored' },
+  'shutdown-on-sigint': { kind: 'ignored' },
+  masterauth: { kind: 'secret' },
+  'min-replicas-to-write': { kind: 'refused', reason: 'unsafe' },
+};
+
 const SOURCE: SettingsSource = {
   views: () => [...VALUES].map(([path, value]) => ({ path, value, defaultValue: '', runtime: true, origin: '' })),
   faultsOf: (changes) =>
     changes.filter(({ value }) => value === 'bad').map(({ path }) => ({ path, reason: 'is not good' })),
   rewrite: () => undefined,
+  directiveVerdict: (name) => VERDICTS[name],
+  ignoredDirectives: () => new Map([['hz', '10']]),
 };
 
-function settings(store: StoreDefinition = storeFromPreset('general', { name: 'default' })): GatewaySettings {
+function settings(
+  store: StoreDefinition = storeFromPreset('general', { name: 'default' }),
+  table = {},
+): GatewaySettings {
   return new GatewaySettings(
     OPTIONS,
     SOURCE,
     () => undefined,
-    () => store,
+    () => ({ stores: [{ ...store, id: DEFAULT_STORE_ID }], settings: [], featureLevel: 8, ...table }),
   );
 }
 
@@ -49,7 +68,9 @@ describe('reading settings', () => {
       appendfsync: 'everysec',
       appendonly: 'no',
       bind: '10.0.0.1',
+      'client-output-buffer-limit': 'normal 0 0 0 slave 0 0 0 pubsub 33554432 0 0',
       'cluster-enabled': 'yes',
+      hz: '10',
       databases: '16',
       ...Object.fromEntries(VALUES),
       loglevel: 'debug',
@@ -66,6 +87,44 @@ describe('reading settings', () => {
       timeout: '2',
     });
     expect([...all.keys()]).toEqual([...all.keys()].toSorted());
+  });
+});
+
+describe('directives of a redis.conf', () => {
+  function changed(wanted: Record<string, string>, featureLevel = 8) {
+    const planned = settings(undefined, { featureLevel }).plan(new Map(Object.entries(wanted)));
+    if (!planned.ok) throw new Error(planned.reason);
+    return planned.changes;
+  }
+
+  it('are accepted and read back if they are ignored, except for secrets', () => {
+    const wanted = { hz: '50', 'stop-writes-on-bgsave-error': 'no', 'shutdown-on-sigint': 'default' };
+    expect([...Object.keys(wanted), 'masterauth', 'nosuch'].filter((name) => !settings().has(name))).toEqual([
+      'nosuch',
+    ]);
+    const changes = changed({ ...wanted, masterauth: 's3cret' });
+    expect(JSON.stringify(changes)).not.toContain('s3cret');
+    expect(Object.fromEntries(settings(undefined, { settings: changes }).all())).toMatchObject(wanted);
+    expect(changed({ hz: 'default' })).toEqual([{ type: 'ResetSetting', path: 'redis.hz' }]);
+  });
+
+  it('are not kept while an earlier release runs', () => expect(changed({ hz: '50' }, 7)).toEqual([]));
+
+  it('leave half of the table to settings', () => {
+    const full = settings(undefined, {
+      settings: Array.from({ length: 64 }, (_, i) => ({ path: `redis.x${i}`, value: '' })),
+    });
+    expect(full.plan(new Map([['hz', '5']]))).toMatchObject({ reason: expect.stringContaining('at most 64') });
+  });
+
+  it('may repeat a value that is fixed', () =>
+    expect(changed({ databases: '16', 'proto-max-bulk-len': '64mb', 'slave-read-only': 'NO' })).toEqual([]));
+
+  it('change only the given classes of client-output-buffer-limit', () => {
+    expect(changed({ 'client-output-buffer-limit': 'PubSub 1mb 1kb 5 replica 2 1 0' })).toEqual([
+      { type: 'ChangeSetting', path: 'limits.pubsub_output_limit', value: '1048576 1024 5' },
+      { type: 'ChangeSetting', path: 'redis.client.output.buffer.limit', value: '2 1 0' },
+    ]);
   });
 });
 
@@ -119,12 +178,24 @@ describe('planning a change of settings', () => {
 
   it.each([
     [{ port: '1' }, 'port', "can't set immutable config"],
+    [{ 'proto-max-bulk-len': '512mb' }, 'proto-max-bulk-len', /set limits.max_value_bytes/],
+    [{ hz: '5', 'min-replicas-to-write': '1' }, 'min-replicas-to-write', 'unsafe'],
+    [{ hz: '5'.repeat(257) }, undefined, 'hz has at most 256 bytes'],
+    ...['', 'pubsub 1mb 0', 'master 0 0 0', 'normal 0 0 0 pubsub -1 0 0'].map((limit) => [
+      { 'client-output-buffer-limit': limit },
+      'client-output-buffer-limit',
+      /^use groups of a class/,
+    ]),
     [{ timeout: '1.5' }, 'timeout', "argument couldn't be parsed into an integer"],
     [{ maxmemory: 'default' }, 'maxmemory', /^it belongs to the store "default", .*; use 0 for no limit/],
     [{ 'maxmemory-policy': 'Default' }, 'maxmemory-policy', /^it belongs to the store "default", .*; name the policy/],
     [{ maxmemory: 'lots' }, 'maxmemory', 'argument must be a memory value'],
     [{ 'maxmemory-policy': 'mru' }, 'maxmemory-policy', /^argument\(s\) must be one of the following: allkeys-lru, /],
-    [{ loglevel: 'loud' }, 'loglevel', 'argument(s) must be one of the following: debug, verbose, notice, warning'],
+    [
+      { loglevel: 'loud' },
+      'loglevel',
+      'argument(s) must be one of the following: debug, verbose, notice, warning, nothing',
+    ],
     [{ maxclients: '5', 'limits.max_clients': '6' }, 'limits.max_clients', 'duplicate parameter'],
     [{ maxclients: '5', 'logging.level': 'bad' }, 'logging.level', 'is not good'],
     [{ maxmemory: '5' }, undefined, /^maxmemory 5: use 0/],

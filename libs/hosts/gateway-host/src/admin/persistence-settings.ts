@@ -30,10 +30,9 @@ function checkAppendonly(value: string, logging: LoggingNodes): SettingRefusal |
   return logging === wanted ? undefined : new SettingRefusal(APPENDONLY_REFUSALS[logging]);
 }
 
-/** As in Redis, an empty value means no snapshot schedule and leaves the log as it is. */
+/** As in Redis, an empty value means no snapshot schedule and leaves the log as it is. A log makes a schedule needless. */
 function checkSave(value: string, logging: LoggingNodes): SettingRefusal | undefined {
   if (value.trim() === '') return undefined;
   if (!SAVE_POINTS.test(value.trim())) return new SettingRefusal('Invalid save parameters');
-  const instead = logging === 'all' ? 'every change is already logged, and SAVE writes a checkpoint' : RESTART;
-  return new SettingRefusal(`snapshot schedules are not supported: ${instead}`);
+  return logging === 'all' ? undefined : new SettingRefusal(`snapshot schedules are not supported: ${RESTART}`);
 }

@@ -58,6 +58,7 @@ const LOG_LEVELS: readonly (readonly [redis: string, ours: string])[] = [
   ['notice', 'INFO'],
   ['warning', 'WARN'],
   ['warning', 'ERROR'],
+  ['nothing', 'ERROR'],
 ];
 
 function oneOf(names: Iterable<string>): SettingRefusal {
@@ -80,26 +81,29 @@ function encodingAliases(name: string): (readonly [string, AliasRow])[] {
   const row: AliasRow = {
     path: `encodings.${name.replaceAll('-', '_')}`,
     toRedis: same,
-    fromRedis: (value) => (/^-\d$/.test(value) ? value : whole(value)),
+    fromRedis: (value) =>
+      /^-\d$/.test(value) ? value : whole(name.endsWith('-value') ? String(parseByteSize(value)) : value),
   };
   const names = name.startsWith('set-') ? [name] : [name, name.replace('listpack', 'ziplist')];
   return names.map((each) => [each, row]);
 }
+
+const SLOWLOG_THRESHOLD: AliasRow = {
+  path: 'diagnostics.slowlog_log_slower_than',
+  toRedis: same,
+  fromRedis: (value) => (value === '-1' ? value : whole(value)),
+};
+const SLOWLOG_LENGTH: AliasRow = { path: 'diagnostics.slowlog_max_len', toRedis: same, fromRedis: whole };
 
 export const REDIS_ALIASES: ReadonlyMap<string, AliasRow> = new Map<string, AliasRow>([
   ['maxclients', { path: 'limits.max_clients', toRedis: same, fromRedis: whole }],
   ['availability-zone', { path: 'cluster.zone', toRedis: same, fromRedis: same }],
   ['tracking-table-max-keys', { path: 'limits.tracking_table_max_keys', toRedis: same, fromRedis: whole }],
   ['request-timeout-ms', { path: 'limits.request_timeout_ms', toRedis: same, fromRedis: whole }],
-  [
-    'slowlog-log-slower-than',
-    {
-      path: 'diagnostics.slowlog_log_slower_than',
-      toRedis: same,
-      fromRedis: (value) => (value === '-1' ? value : whole(value)),
-    },
-  ],
-  ['slowlog-max-len', { path: 'diagnostics.slowlog_max_len', toRedis: same, fromRedis: whole }],
+  ['slowlog-log-slower-than', SLOWLOG_THRESHOLD],
+  ['commandlog-execution-slower-than', SLOWLOG_THRESHOLD],
+  ['slowlog-max-len', SLOWLOG_LENGTH],
+  ['commandlog-slow-execution-max-len', SLOWLOG_LENGTH],
   ['latency-monitor-threshold', { path: 'diagnostics.latency_monitor_threshold', toRedis: same, fromRedis: whole }],
   ['busy-reply-threshold', { path: 'scripts.busy_reply_threshold', toRedis: same, fromRedis: whole }],
   ['lua-time-limit', { path: 'scripts.busy_reply_threshold', toRedis: same, fromRedis: whole }],

@@ -76,7 +76,11 @@ describe('CONFIG SET save and appendonly', () => {
       /^-ERR .*'appendonly'.*cannot be turned o(?:n|ff) at run time/,
     );
     expect(call('config set appendonly maybe')).toMatch(/must be 'yes' or 'no'/);
-    expect(call(['config', 'set', 'save', '60 1'])).toMatch(/^-ERR .*snapshot schedules are not supported/);
+    expect(call(['config', 'set', 'save', '60 1'])).toMatch(
+      isKept ? /^\+OK/ : /^-ERR .*snapshot schedules are not supported/,
+    );
+    expect(call('config get save').includes('60 1')).toBe(isKept);
+    call(['config', 'set', 'save', '']);
     expect(call('config set save 60')).toMatch(/Invalid save parameters/);
     expect(call('config get appendonly save')).toMatch(
       new RegExp(`appendonly\r\n\\$\\d\r\n${current}\r\n\\$4\r\nsave\r\n\\$0`),

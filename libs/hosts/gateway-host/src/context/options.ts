@@ -1,5 +1,5 @@
 import { DEFAULT_REPLICATION_FACTOR, type ClusterUser, type UserRules } from '#libs/control/cluster';
-import { BOUNDS } from '#libs/foundation/kernel';
+import { BOUNDS, type OutputLimit } from '#libs/foundation/kernel';
 
 export interface SentinelOptions {
   readonly masterNames: readonly string[];
@@ -71,6 +71,9 @@ export interface GatewayOptions {
   readonly pauseClientOutputBytes: number;
   /** The gateway disconnects a client that has more reply bytes queued than this. */
   readonly maxClientOutputBytes: number;
+  /** The classes of `client-output-buffer-limit`, if they are set. */
+  readonly normalOutputLimit?: OutputLimit | undefined;
+  readonly pubsubOutputLimit?: OutputLimit | undefined;
   /** The gateway stops reading from clients above this many unacknowledged bytes per storage node, on average. */
   readonly linkCreditBytes: number;
   /** The maximum length of one command argument. */
@@ -141,6 +144,8 @@ export type GatewayTuning = Pick<
   | 'maxHeldBytes'
   | 'pauseClientOutputBytes'
   | 'maxClientOutputBytes'
+  | 'normalOutputLimit'
+  | 'pubsubOutputLimit'
   | 'linkCreditBytes'
   | 'maxClients'
   | 'clientScope'

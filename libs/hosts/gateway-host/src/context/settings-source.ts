@@ -1,9 +1,13 @@
-import type { SettingChange, SettingFault, SettingView } from '#libs/foundation/ports';
+import type { DirectiveVerdict, SettingChange, SettingFault, SettingView } from '#libs/foundation/ports';
 
 /** The gateway's view of the configuration. The service that starts the gateway implements it. */
 export interface SettingsSource {
   /** Returns every setting with its current value. */
   views(): readonly SettingView[];
+  /** Decides about a Redis directive that the gateway has no setting for. Returns undefined for an unknown name. */
+  directiveVerdict(name: string, value: string): DirectiveVerdict | undefined;
+  /** Returns the ignored directives that the process was started with, as far as CONFIG GET may show them. */
+  ignoredDirectives(): ReadonlyMap<string, string>;
   /** Validates changes that are to be applied together. Returns an empty list if they are valid. */
   faultsOf(changes: readonly SettingChange[]): readonly SettingFault[];
   /**
@@ -19,6 +23,8 @@ export const NO_CONFIG_FILE = 'The server is running without a config file';
 /** The source for a gateway without a configuration, as in tests and the simulator. */
 export const NO_SETTINGS: SettingsSource = {
   views: () => [],
+  directiveVerdict: () => undefined,
+  ignoredDirectives: () => new Map(),
   faultsOf: (changes) => changes.map(({ path }) => ({ path, reason: 'no such setting' })),
   rewrite: () => NO_CONFIG_FILE,
 };

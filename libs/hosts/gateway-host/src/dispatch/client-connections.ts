@@ -16,6 +16,7 @@ import type { CommandRunner } from './command-runner.js';
 import { GatewaySession, type SessionEvents } from '../sessions/gateway-session.js';
 import type { GatewayOptions } from '../context/options.js';
 import type { OutputBudget } from '../sessions/output-budget.js';
+import { OutputLimits } from '../sessions/output-limits.js';
 import type { GatewayStatistics } from '../context/statistics.js';
 import type { Turn } from '../context/turn.js';
 import { UserDirectory } from '../sessions/user-directory.js';
@@ -82,8 +83,10 @@ export class ClientConnections implements ClientRegistry {
     replyCapacity: (session) => this.replyCapacity(session),
     onReplyTooLarge: (session) => this.closeOverLimit(session),
   };
+  private readonly limits: OutputLimits;
 
   constructor(private readonly parts: ClientConnectionsParts) {
+    this.limits = new OutputLimits(parts.options);
     this.lastId = parts.options.clientIdBase ?? 0;
     this.partial = new PartialOutputs(parts.clock, parts.timers, (session) => this.markDirty(session));
     this.users = new UserDirectory(parts.options, parts.commands);
@@ -291,6 +294,7 @@ export class ClientConnections implements ClientRegistry {
   sweep(nowMs: number): void {
     const { budget } = this.parts;
     for (const session of budget.sweep(nowMs)) if (budget.needsMemory) this.closeSlow(session);
+    for (const session of this.limits.sweep(nowMs)) this.closeSlow(session);
     this.resumeStalled();
   }
 
@@ -323,6 +327,7 @@ export class ClientConnections implements ClientRegistry {
       if (session.isAbandoned) session.output.clear();
       else if (!this.partial.delays(session, dirty.length)) this.parts.statistics.bytesOut += session.flush();
       if (this.exceedsLimit(session)) this.closeSlow(session);
+      else this.limits.onOutput(session);
       this.parts.budget.update(session);
       if (session.pacing.isStalled) this.updateReading(session);
       if (session.pacing.awaitsReplies && !session.isClosed) this.stalled.add(session);
@@ -330,16 +335,9 @@ export class ClientConnections implements ClientRegistry {
   }
 
   private exceedsLimit(session: GatewaySession): boolean {
-    if (!session.pacing.isOverdue) return session.queuedReplyBytes > this.maxOutputBytes(session);
-    return session.heldBytes > this.maxOutputBytes(session) || this.parts.budget.isBoundToOverflow(session);
-  }
-
-  /** Subscribers and monitors cannot be slowed by stalling their commands, so their limit is lower. */
-  private maxOutputBytes({ subscriptions, isMonitor }: GatewaySession): number {
-    const { maxClientOutputBytes } = this.parts.options;
-    return subscriptions === undefined && !isMonitor
-      ? maxClientOutputBytes
-      : Math.min(maxClientOutputBytes, BOUNDS.maxSubscriberOutputBytes);
+    const maxBytes = this.limits.hardBytes(session);
+    if (!session.pacing.isOverdue) return session.queuedReplyBytes > maxBytes;
+    return session.heldBytes > maxBytes || this.parts.budget.isBoundToOverflow(session, maxBytes);
   }
 
   /** The function is bound once, so that no chunk allocates a closure. */

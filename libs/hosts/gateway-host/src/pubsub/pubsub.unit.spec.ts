@@ -170,6 +170,40 @@ describe('channels', () => {
     expect(publisher.call('publish c x')).toBe(':0\r\n');
   });
 
+  it.each([
+    ['pubsubOutputLimit', 0, 200, 257],
+    ['pubsubOutputLimit', 1_024, 1_000, 1_025],
+    ['pubsubOutputLimit', 2, 1, 3],
+    ['normalOutputLimit', 2, 1, 3],
+  ])('follow a %s of %i MiB', (option, hardMib, keptMib, closedMib) => {
+    const cluster = formed({ nodes: 1 });
+    const slow = cluster.client();
+    if (option === 'pubsubOutputLimit') slow.call('subscribe c');
+    cluster.gateways.get('g1')?.tune({ [option]: { hardBytes: hardMib * 2 ** 20, softBytes: 0, softSeconds: 0 } });
+    const isClosedAt = (mib: number) => {
+      slow.socket.queuedBytes = mib * 2 ** 20;
+      cluster.client().call('publish c x');
+      slow.call('ping');
+      return slow.socket.isDestroyed;
+    };
+    expect([isClosedAt(keptMib), isClosedAt(closedMib)]).toEqual([false, true]);
+  });
+
+  it('close a listener that stays above the soft limit, and keep one that catches up', () => {
+    const cluster = formed({ nodes: 1 });
+    cluster.gateways.get('g1')?.tune({ pubsubOutputLimit: { hardBytes: 0, softBytes: 1_000, softSeconds: 2 } });
+    const listeners = [cluster.client(), cluster.client()];
+    for (const { call } of listeners) call('subscribe c');
+    for (const caughtUp of [[1], [1], []]) {
+      for (const { socket } of listeners) socket.queuedBytes = 2_000;
+      cluster.client().call('publish c x');
+      cluster.advance(1_200);
+      for (const index of caughtUp) listeners[index].socket.queuedBytes = 0;
+      cluster.advance(200);
+    }
+    expect(listeners.map(({ socket }) => socket.isDestroyed)).toEqual([true, false]);
+  });
+
   it('reject malformed messages from the bus', () => {
     const cluster = formed({ nodes: 1 });
     const client = cluster.client();

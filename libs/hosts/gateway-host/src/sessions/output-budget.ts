@@ -120,14 +120,14 @@ export class OutputBudget {
    * Whether an overdue client will reach its output limit if its remaining replies are like its latest ones. It is then
    * disconnected without building them, which would take the whole limit in memory for each such client.
    */
-  isBoundToOverflow(session: GatewaySession): boolean {
+  isBoundToOverflow(session: GatewaySession, maxBytes: number): boolean {
     const start = this.backlogs.get(session)?.sampleStart;
     const { queuedReplyBytes, queuedRequestBytes, totalCommands, awaitedReplies } = session;
     if (start === undefined || queuedReplyBytes - start.bytes < SAMPLE_BYTES) return false;
     const replyBytes = (queuedReplyBytes - start.bytes) / Math.max(1, totalCommands - awaitedReplies - start.commands);
     const commandBytes = (session.receivedBytes - queuedRequestBytes) / totalCommands;
     const remaining = awaitedReplies + queuedRequestBytes / commandBytes;
-    return queuedReplyBytes + remaining * replyBytes > this.options.maxClientOutputBytes;
+    return queuedReplyBytes + remaining * replyBytes > maxBytes;
   }
 
   private track(session: GatewaySession): Backlog {

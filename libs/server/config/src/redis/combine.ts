@@ -1,11 +1,12 @@
 /** Merges the file, the environment and the flags, and applies the Redis directives that depend on each other. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { DATABASE_COUNT } from '#libs/foundation/kernel';
+import { DATABASE_COUNT, OUTPUT_LIMIT_PATHS, parseClassLimits } from '#libs/foundation/kernel';
 import { applyDefaultStore } from './default-store.js';
 import { Merge, type Sources } from './merge.js';
 import { isIgnored } from './names.js';
 import { checkProtectedMode } from './protected-mode.js';
+import { directiveVerdict } from './run-time-directives.js';
 import { applySocket } from './socket.js';
 import { applyTls } from './tls.js';
 import { applyUsers } from './users.js';
@@ -20,9 +21,34 @@ export function combineSources(sources: Sources): Merge {
   applySocket(merge);
   noteDatabases(merge);
   warnOfRedisData(merge);
-  const ignored = new Set(merge.directives.map(({ name }) => name).filter(isIgnored));
-  if (ignored.size > 0) merge.warnings.push(`these Redis directives are ignored: ${[...ignored].join(', ')}`);
+  applyOutputLimits(merge);
+  noteIgnored(merge);
   return merge;
+}
+
+function noteIgnored(merge: Merge): void {
+  const ignored = new Map(
+    merge.directives.filter(({ name }) => isIgnored(name)).map(({ name, words }) => [name, words.join(' ')]),
+  );
+  if (ignored.size > 0) merge.warnings.push(`these Redis directives are ignored: ${[...ignored.keys()].join(', ')}`);
+  for (const [name, value] of ignored)
+    if (directiveVerdict(name, value)?.kind === 'ignored') merge.ignoredDirectives.set(name, value);
+}
+
+/** Earlier releases ignored this directive, so an invalid one is only a warning. */
+function applyOutputLimits(merge: Merge): void {
+  for (const directive of merge.directives.filter(({ name }) => name === 'client-output-buffer-limit')) {
+    const limits = parseClassLimits(directive.words.join(' '));
+    if (limits === undefined) {
+      merge.warnings.push(
+        `${directive.name}: is ignored; use a class, a hard limit, a soft limit and seconds (${directive.origin})`,
+      );
+    }
+    for (const [name, limit] of limits ?? []) {
+      if (name === 'slave') merge.ignoredDirectives.set(directive.name, limit);
+      else merge.set(OUTPUT_LIMIT_PATHS[name], limit, directive);
+    }
+  }
 }
 
 /** The log replaces both Redis's snapshots and its append-only file, so it is off only if Redis would write neither. */

@@ -7,6 +7,9 @@ import { type Directive, withNamedFiles } from './conf-lines.js';
 import { ALIASES, COMBINED, DIRECTIVE_NAMES, isIgnored, MULTI_WORD, REFUSED } from './names.js';
 import { withNearestValue } from './nearest-values.js';
 
+/** socket.ts and combine.ts check these. */
+const CHECKED_LATER: readonly string[] = ['unixsocket', 'unixsocketperm', 'client-output-buffer-limit'];
+
 export interface RedisSource extends Source {
   /** The valid directives, in order. */
   readonly directives: readonly Directive[];
@@ -43,8 +46,7 @@ function problemOf({ name, words }: Directive): string | undefined {
     const isOff = /^(?:no one)?$/i.test(words.join(' '));
     return isOff ? undefined : `${name}: is not supported and cannot be ignored safely; ${refusal}`;
   }
-  // socket.ts checks the two directives of the Unix socket.
-  if (isIgnored(name) || name === 'unixsocket' || name === 'unixsocketperm') return undefined;
+  if (isIgnored(name) || CHECKED_LATER.includes(name)) return undefined;
   if (settingOf(name) === undefined && !COMBINED.includes(name)) {
     return `unknown directive${suggestionText(name, [...DIRECTIVE_NAMES, ...SETTINGS_BY_PATH.keys()])}`;
   }

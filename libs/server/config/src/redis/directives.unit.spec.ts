@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ConfigFolder, type GivenConfig } from '../../../../../test/support/config-folder.js';
 import { configuredLogins, defaultStoreChanges, loadConfig, RuntimeConfig } from '../index.js';
+import { directiveVerdict } from './run-time-directives.js';
 
 const folder = new ConfigFolder();
 const conf = (text: string, more: GivenConfig = {}): GivenConfig => ({ name: 'redis.conf', text, ...more });
@@ -164,6 +165,37 @@ describe('Redis directives', () => {
       origin: { warnings: [] },
     });
   });
+
+  it('set the output limit of each class, and start with an invalid one', () => {
+    const limit = 'client-output-buffer-limit';
+    const lines = ['normal 1kb 0 0', 'pubsub 1 1 1', 'replica 2kb 0 0 pubsub 3kb 1kb 60', 'pubsub 1mb', ''];
+    const { limits, origin } = folder.load(conf(lines.map((line) => `${limit} ${line}`).join('\n')));
+    expect(limits).toMatchObject({ normalOutputLimit: '1024 0 0', pubsubOutputLimit: '3072 1024 60' });
+    expect(origin.ignoredDirectives).toEqual(new Map([[limit, '2048 0 0']]));
+    expect(origin.warnings).toEqual([4, 5].map((line) => expect.stringMatching(`is ignored.*:${line}`)));
+  });
+
+  it('that are ignored can be read back, unless they are secret or promise a protection', () => {
+    const text =
+      'hz 5\nhz 50\nmasterauth a\ntls-client-key-file-pass b\nmin-replicas-to-write 1\nmin-slaves-to-write 0';
+    const config = new RuntimeConfig(folder.load(conf(text)));
+    expect(Object.fromEntries(config.ignoredDirectives())).toEqual({ hz: '50', 'min-slaves-to-write': '0' });
+    config.follow([{ path: 'redis.hz', value: '20' }]);
+    expect([config.overrides, config.rejected]).toEqual([[], []]);
+  });
+
+  it.each([
+    ['lazyfree-lazy-expire', 'yes', 'ignored'],
+    ['primaryauth', 'x', 'secret'],
+    ['min-replicas-to-write', '0', 'ignored'],
+    ['min-replicas-to-write', '1', 'refused'],
+    ['protected-mode', 'No', 'ignored'],
+    ['protected-mode', 'yes', 'refused'],
+    ['tls-replication', 'yes', 'refused'],
+    ['replicaof', 'primary 6379', 'refused'],
+    ['dir', '/tmp', 'refused'],
+    ['nosuch', '1', undefined],
+  ])('at run time, %s %s is %s', (name, value, kind) => expect(directiveVerdict(name, value)?.kind).toBe(kind));
 
   it('get the nearest value that is supported, with a warning', () => {
     const given = conf('maxmemory-policy volatile-lrm\nnotify-keyspace-events KEAoc\nproto-max-bulk-len 1gb');

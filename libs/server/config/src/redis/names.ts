@@ -104,6 +104,7 @@ export const COMBINED: readonly string[] = [
   'save',
   'maxmemory',
   'maxmemory-policy',
+  'client-output-buffer-limit',
   'protected-mode',
   'user',
   'include',
@@ -135,7 +136,7 @@ const IGNORED_PREFIXES: readonly string[] =
   array- cluster-slot- commandlog- rdma- slowlog-entry- stream-idmp- tls-client-`.split(/\s+/);
 const IGNORED: ReadonlySet<string> = new Set(
   `acl-pubsub-default acllog-max-len activedefrag activerehashing always-show-logo appenddirname appendfilename
-  bgsave-cpulist bgsave_cpulist bind-source-addr bio-cpulist bio_cpulist client-output-buffer-limit
+  bgsave-cpulist bgsave_cpulist bind-source-addr bio-cpulist bio_cpulist
   client-query-buffer-limit daemonize databases dbfilename disable-thp dynamic-hz enable-debug-command
   enable-module-command enable-protected-configs hide-user-data-from-log hll-sparse-max-bytes hz ignore-warnings
   jemalloc-bg-thread locale-collate logfile masterauth masteruser maxmemory-clients

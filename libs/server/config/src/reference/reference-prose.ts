@@ -45,6 +45,7 @@ A redis.conf is recognized by its content and follows Redis's quoting rules. Eac
 | user, aclfile | Add to \`security.users\`. The login of \`default\` overrides \`requirepass\` if it is off or has hashes. If there are other users, \`default\` needs a password; only a line of its own, in a file without plain passwords, keeps it open. \`ACL SETUSER\` does not change the files |
 | include | Reads the named files at that place. A relative path starts at the preceding \`dir\` |
 | proto-max-bulk-len | Sets \`limits.max_value_bytes\`, up to 512mb |
+| client-output-buffer-limit | Sets \`limits.normal_output_limit\` and \`limits.pubsub_output_limit\` |
 | availability-zone | Sets \`cluster.zone\` |
 | slowlog-log-slower-than, slowlog-max-len, their commandlog names, latency-monitor-threshold, tracking-table-max-keys, and the listpack, ziplist and intset limits | Set the matching settings |
 | rename-command, loadmodule, replicaof, slaveof; with TLS, tls-ciphers, tls-ciphersuites, tls-ca-cert-dir and tls-auth-clients-user | Refused unless they are empty or off, because ignoring them would be unsafe |
@@ -52,4 +53,7 @@ A redis.conf is recognized by its content and follows Redis's quoting rules. Eac
 
 An unknown directive is an error. The \`lrm\` policies become \`lru\`, and the keyspace event classes that Redis 8 added are left out,
 each with a warning.
+
+\`CONFIG SET\` accepts the ignored directives too, and \`CONFIG GET\` returns up to 64 of them, except secrets. It refuses those that promise a
+protection, such as \`min-replicas-to-write\`, unless they are off. Ports, paths, TLS and \`proto-max-bulk-len\` are set only at start.
 `;

@@ -7,14 +7,16 @@ import {
   ARCHIVE_PATH,
   CLUSTER_LIMITS,
   CUTOVER_PATH_PREFIX,
+  DIRECTIVE_PATH_PREFIX,
   LAST_BACKUP_PATH,
   type TableSetting,
 } from '#libs/control/cluster';
-import type { SettingChange, SettingFault, SettingView } from '#libs/foundation/ports';
+import type { DirectiveVerdict, SettingChange, SettingFault, SettingView } from '#libs/foundation/ports';
 import { ConfigError, notAllowed, withoutCredentials } from '../schema/config-error.js';
 import type { HyperCacheConfig } from '../sections/hypercache-config.js';
 import { DEFAULT_CONFIG_FILE } from '../load-config.js';
 import { overriddenConfig } from './overridden-config.js';
+import { directiveVerdict } from '../redis/run-time-directives.js';
 import { SETTINGS, SETTINGS_BY_PATH, type SettingRow } from '../schema/schema.js';
 import { SettingsCopy, SettingsFile } from './settings-file.js';
 import { settingText } from '../schema/setting-text.js';
@@ -54,6 +56,14 @@ export class RuntimeConfig {
     return SETTINGS.map((row) => viewOf(row, this.config));
   }
 
+  directiveVerdict(name: string, value: string): DirectiveVerdict | undefined {
+    return directiveVerdict(name, value);
+  }
+
+  ignoredDirectives(): ReadonlyMap<string, string> {
+    return this.base.origin.ignoredDirectives ?? new Map();
+  }
+
   /** Validates changes that are to be applied together. Returns an empty list if they are valid. */
   faultsOf(changes: readonly SettingChange[]): readonly SettingFault[] {
     const single = changes.flatMap((change) => faultOf(change) ?? this.faultOfReset(change) ?? []);
@@ -87,9 +97,7 @@ export class RuntimeConfig {
 
   /** Applies the changed settings from the cluster table. */
   follow(settings: readonly TableSetting[]): void {
-    const overrides = settings.filter(
-      ({ path }) => path !== LAST_BACKUP_PATH && path !== ARCHIVE_PATH && !path.startsWith(CUTOVER_PATH_PREFIX),
-    );
+    const overrides = settings.filter(({ path }) => configuresSomething(path));
     if (sameSettings(overrides, this.overrides)) return;
     this.overrides = overrides;
     this.config = this.buildWithValidOverrides(overrides);
@@ -144,6 +152,11 @@ export class RuntimeConfig {
     const advice = `for the default of the release, set ${path} to ${before.defaultValue || '""'}`;
     return { path, reason: `is ${before.value} without the change too (${before.origin}): ${advice}` };
   }
+}
+
+function configuresSomething(path: string): boolean {
+  if (path === LAST_BACKUP_PATH || path === ARCHIVE_PATH) return false;
+  return !path.startsWith(CUTOVER_PATH_PREFIX) && !path.startsWith(DIRECTIVE_PATH_PREFIX);
 }
 
 function viewOf({ path, properties, setting, defaultValue }: SettingRow, config: HyperCacheConfig): SettingView {

@@ -1,6 +1,7 @@
 /** The kinds of settings, as decorators for the section classes. */
 import { Type } from 'class-transformer';
 import { parseTogether, TOGETHER_VALUES } from '#libs/control/cluster';
+import { outputLimitText, parseOutputLimit } from '#libs/foundation/kernel';
 import { isSubjectToken } from '#libs/protocol/wire';
 import { ValidateBy, ValidateNested } from '#libs/server/validation';
 import { addSection, addSetting, settingDecorator, type SectionClass, type SettingNotes } from './setting.js';
@@ -55,6 +56,17 @@ export function NumberSetting(notes: SettingNotes & Range): PropertyDecorator {
   const { min, max } = notes;
   const parse = (raw: unknown): number | undefined => within(parseNumber(raw), min, max);
   return settingDecorator({ allowed: `a number from ${min} to ${max}`, parse }, notes);
+}
+
+/** The limit of one class in Redis's `client-output-buffer-limit`, or an empty text. */
+export function OutputLimitSetting(notes: SettingNotes): PropertyDecorator {
+  const parse = (raw: unknown): string | undefined => {
+    if (raw === '') return raw;
+    const limit = typeof raw === 'string' ? parseOutputLimit(raw) : undefined;
+    return limit && outputLimitText(limit);
+  };
+  const allowed = 'a hard limit, a soft limit and seconds, such as "32mb 8mb 60"';
+  return settingDecorator({ allowed, isText: true, parse }, notes);
 }
 
 export function BooleanSetting(notes: SettingNotes): PropertyDecorator {

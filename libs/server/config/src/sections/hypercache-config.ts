@@ -119,6 +119,8 @@ export interface ConfigOrigin {
   readonly values: Layer;
   /** The Redis directives that set the limit or the policy of the store `default`. */
   readonly storeDirectives?: readonly string[];
+  /** The values of the Redis directives that have no effect, for CONFIG GET. None is a secret or promises a protection. */
+  readonly ignoredDirectives?: ReadonlyMap<string, string> | undefined;
   /** The number of databases that a Redis directive asks for, if it is more than there are. */
   readonly promisedDatabases?: number | undefined;
   /** Whether the server uses no data folder, and keeps even its stores' definitions, users and settings only in memory. */

@@ -1,9 +1,10 @@
-import { BOUNDS } from '#libs/foundation/kernel';
-import { BytesSetting, IntegerSetting, MillisecondsSetting } from '../schema/setting-types.js';
+import { BOUNDS, parseOutputLimit } from '#libs/foundation/kernel';
+import { BytesSetting, IntegerSetting, MillisecondsSetting, OutputLimitSetting } from '../schema/setting-types.js';
 
 const KIB = 1_024;
 const MIB = 1_024 * KIB;
 const GIB = 1_024 * MIB;
+const MAX_OUTPUT_BYTES = 4 * GIB;
 
 /** The limits that operators can change. The fixed ones are defined in libs/foundation/kernel/src/bounds.ts. */
 export class LimitsConfig {
@@ -114,10 +115,22 @@ export class LimitsConfig {
   @BytesSetting({
     doc: 'Reply bytes at which a client is disconnected: in one reply, or owed to a client that has stopped reading. A single value always fits.',
     min: 64 * KIB,
-    max: 4 * GIB,
+    max: MAX_OUTPUT_BYTES,
     runtime: true,
   })
   maxClientOutputBytes: number = BOUNDS.maxClientOutputBytes;
+
+  @OutputLimitSetting({
+    doc: 'Queued output at which a client is disconnected: at once, or after the seconds. A hard limit of 0 means `max_client_output_bytes`.',
+    runtime: true,
+  })
+  normalOutputLimit = '';
+
+  @OutputLimitSetting({
+    doc: 'The same for subscribers and monitors. If empty, the hard limit is 32mb.',
+    runtime: true,
+  })
+  pubsubOutputLimit = '';
 
   @BytesSetting({
     doc: 'Unacknowledged bytes per storage node at which the gateway stops sending to it.',
@@ -141,5 +154,6 @@ export class LimitsConfig {
  * gateway stops executing the client's commands.
  */
 export function clientOutputBytes(limits: LimitsConfig): number {
-  return Math.max(limits.maxClientOutputBytes, limits.pauseClientOutputBytes + limits.maxValueBytes + KIB);
+  const raised = Math.min(parseOutputLimit(limits.normalOutputLimit)?.hardBytes ?? 0, MAX_OUTPUT_BYTES);
+  return Math.max(limits.maxClientOutputBytes, raised, limits.pauseClientOutputBytes + limits.maxValueBytes + KIB);
 }

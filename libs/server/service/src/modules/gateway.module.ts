@@ -8,7 +8,7 @@ import {
   type HyperCacheConfig,
   needsTokenOrCertificate,
 } from '#libs/server/config';
-import { BOUNDS } from '#libs/foundation/kernel';
+import { BOUNDS, parseOutputLimit } from '#libs/foundation/kernel';
 import { GATEWAY_DEFAULTS, GatewayHost, type GatewayOptions, type GatewayTuning } from '#libs/hosts/gateway-host';
 import { addArchiveMetrics, addBackupAgeMetric } from '../metrics/backup-metrics.js';
 import { addGatewayMetrics } from '../metrics/gateway-metrics.js';
@@ -126,6 +126,8 @@ export function gatewayTuning({ cluster, limits, diagnostics, tracing }: HyperCa
     maxHeldBytes: limits.maxHeldBytes,
     pauseClientOutputBytes: limits.pauseClientOutputBytes,
     maxClientOutputBytes: clientOutputBytes(limits),
+    normalOutputLimit: parseOutputLimit(limits.normalOutputLimit),
+    pubsubOutputLimit: parseOutputLimit(limits.pubsubOutputLimit),
     linkCreditBytes: limits.linkCreditBytes,
     maxClients: limits.maxClients,
     clientScope: cluster.clientScope,
