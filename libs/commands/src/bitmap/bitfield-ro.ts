@@ -19,7 +19,7 @@ export const bitfieldRo = defineStorageCommand({
   group: 'bitmap',
   since: '6.0.0',
   summary: 'Reads integer fields in a string.',
-  differences: 'One command has at most 16,384 operations.',
+  differences: 'One command has at most 262,144 operations.',
   complexity: 'O(N) where N is the number of operations.',
   arguments: [KEY, { ...GET_FIELD, optional: true, multiple: true, repeatsToken: true }],
   execute,

@@ -7,7 +7,7 @@ import { type ArgumentDoc, ONE_KEY } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { stringValue } from '../string/string-value.js';
-import { admitsLength, writeRange } from '../string/write-range.js';
+import { writeRange } from '../string/write-range.js';
 import { OFFSET } from './bit-arguments.js';
 import { endByte, FieldEditor } from './field-editor.js';
 import { type FieldOperation, isWrite, parseOperations } from './field-operations.js';
@@ -37,7 +37,7 @@ export const bitfield = defineStorageCommand({
   group: 'bitmap',
   since: '3.2.0',
   summary: 'Reads, sets and increments integer fields in a string.',
-  differences: 'One command has at most 16,384 operations and extends a string by at most 64 MiB.',
+  differences: 'One command has at most 262,144 operations.',
   complexity: 'O(N) where N is the distance between the written fields, or the length of the string if it is copied.',
   arguments: [KEY, oneOf('operation', [GET_FIELD, WRITE_FIELD], { optional: true, multiple: true })],
   execute,
@@ -70,7 +70,7 @@ export function runOperations(context: StorageContext, operations: readonly Fiel
   if (value === undefined) return fail(context, 'WRONG_TYPE');
   const end = writes.reduce((highest, field) => Math.max(highest, endByte(field)), 0);
   const start = writes.reduce((lowest, field) => Math.min(lowest, field.offset >>> 3), end);
-  if (!admitsLength(context, value, end)) return 'done';
+  if (end > context.limits.maxValueBytes) return fail(context, 'STRING_TOO_LONG');
   const editor = new FieldEditor(value, start, end);
   const results = operations.map((operation) => editor.run(operation));
   // As in Redis, even a write that fails with OVERFLOW FAIL extends the string.

@@ -61,15 +61,17 @@ describe('bitmap commands', () => {
     expect(bench.run('SETBIT k 4294967295 1')).toBe(TOO_LONG);
     expect(bench.run('BITFIELD k SET u8 0 1 SET u8 4294967295 1')).toBe(TOO_LONG);
     expect(bench.run(`BITFIELD k SET u8 0 1 SET u8 #${MIB - 1} 1`)).toMatch(/^-[^\r]+\r\n$/);
+    expect(bench.events).toEqual([]);
     bench.maxValueBytes = 512 * MIB;
-    expect(bench.run('SETBIT k 4294967295 1')).toMatch(/^-ERR one command may extend a string by at most/);
+    // Only the size of the bench's store is in the way.
+    expect(bench.run('SETBIT k 4294967295 1')).toMatch(/^-OOM the entry is too large for its store/);
     expect(bench.events).toEqual([]);
   });
 
   it('bound the work of one command', () => {
     bench.run('SETBIT k 400000 1');
-    expect(bench.run(`BITOP OR out${' k'.repeat(6_000)}`)).toMatch(/^-ERR BITOP sources exceed/);
-    const words = `BITFIELD k${' GET u8 0'.repeat(16_385)}`.split(' ').map((word) => latin1Bytes(word));
+    expect(bench.run(`BITOP OR out${' k'.repeat(22_000)}`)).toMatch(/^-ERR BITOP sources exceed/);
+    const words = `BITFIELD k${' GET u8 0'.repeat(262_145)}`.split(' ').map((word) => latin1Bytes(word));
     expect(parseOperations(requestOfWords(words))).toMatch(/^ERR BITFIELD accepts at most/);
   });
 

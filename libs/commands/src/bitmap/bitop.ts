@@ -9,9 +9,8 @@ import { defineStorageCommand } from '../table/define-command.js';
 import { bytesOf, stringValue } from '../string/string-value.js';
 import { storingIn } from '../cross-partition/import-keys.js';
 
-/** These limits keep one command well within the node's lease. */
-const MAX_SOURCE_BYTES = 256 * 1024 * 1024;
-const MAX_RESULT_BYTES = 32 * 1024 * 1024;
+/** Keeps one command far below `cluster.max_busy_ms`. */
+const MAX_SOURCE_BYTES = 1024 * 1024 * 1024;
 
 const OPERATIONS = ['and', 'or', 'xor', 'not', 'diff', 'diff1', 'andor', 'one'] as const;
 type Operation = (typeof OPERATIONS)[number];
@@ -54,7 +53,7 @@ export const bitop = defineStorageCommand({
   group: 'bitmap',
   since: '2.6.0',
   summary: 'Stores the bitwise AND, OR, XOR, NOT, DIFF, DIFF1, ANDOR or ONE of strings and returns its length.',
-  differences: 'The sources may have at most 32 MiB each and 256 MiB in total.',
+  differences: 'The sources may have at most 1 GiB in total.',
   complexity: 'O(N) where N is the total length of the sources.',
   arguments: [
     { name: 'operation', type: 'string' },
@@ -82,12 +81,8 @@ function execute(context: StorageContext): Outcome {
     length = Math.max(length, source.valueLength);
     sourceBytes += source.valueLength;
   }
-  if (length > MAX_RESULT_BYTES || sourceBytes > MAX_SOURCE_BYTES) {
-    return failWith(
-      context,
-      `ERR BITOP sources exceed ${MAX_RESULT_BYTES} bytes each or ${MAX_SOURCE_BYTES} bytes in total`,
-    );
-  }
+  if (sourceBytes > MAX_SOURCE_BYTES)
+    return failWith(context, `ERR BITOP sources exceed ${MAX_SOURCE_BYTES} bytes in total`);
   if (length === 0) keyspace.delete(DESTINATION);
   else if (!keyspace.setString(DESTINATION, compute(context, operation, length), 0, length, NO_EXPIRY)) return 'done';
   reply.integer(length);

@@ -4,8 +4,8 @@ import { parseInt64, parseInteger } from '#libs/protocol/resp';
 import { argumentIs, type Request } from '../arguments/request.js';
 import { BIT_OFFSET_ERROR, bitOffsetArgument } from './bit-arguments.js';
 
-/** Keeps one command well within the node's lease. */
-const MAX_OPERATIONS = 16_384;
+/** Bounds the objects that one command holds. */
+const MAX_OPERATIONS = 262_144;
 const TYPE_ERROR = 'ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.';
 const ACTIONS = ['get', 'set', 'incrby'] as const;
 const OVERFLOWS = ['wrap', 'sat', 'fail'] as const;

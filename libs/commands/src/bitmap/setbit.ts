@@ -6,7 +6,7 @@ import { ONE_KEY } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { byteAt, stringValue } from '../string/string-value.js';
-import { admitsLength, writeRange } from '../string/write-range.js';
+import { writeRange } from '../string/write-range.js';
 import { BIT_OFFSET_ERROR, bitOffsetArgument, OFFSET } from './bit-arguments.js';
 import { bitAt } from './bit-scan.js';
 
@@ -23,7 +23,6 @@ export const setbit = defineStorageCommand({
   group: 'bitmap',
   since: '2.2.0',
   summary: 'Sets or clears one bit of a string and returns its previous value.',
-  differences: 'One command extends a string by at most 64 MiB.',
   complexity: 'O(1) within a long string. O(N) if the string is copied, as when it grows.',
   arguments: [KEY, OFFSET, { name: 'value', type: 'integer' }],
   execute,
@@ -43,8 +42,9 @@ function execute(context: StorageContext): Outcome {
   const index = offset >>> 3;
   const previous = bitAt(value, offset);
   if (previous !== bit || index >= value.valueLength) {
+    if (index >= context.limits.maxValueBytes) return fail(context, 'STRING_TOO_LONG');
     changedByte[0] = byteAt(value, index) ^ ((previous ^ bit) << (7 - (offset & 7)));
-    if (!admitsLength(context, value, index + 1) || !writeRange(context, ref, index, changedByte)) return 'done';
+    if (!writeRange(context, ref, index, changedByte)) return 'done';
   }
   reply.integer(previous);
   return 'done';

@@ -24,6 +24,7 @@ describe.each([20, 1000])('a collection of %i members', (size) => {
     expect(repeated).toHaveLength(20 * size);
     expect(new Set(repeated)).toEqual(new Set(members));
     expect(members).toContain(run(command));
+    expect(bench.run(`${command} -1048577`)).toMatch(/^-ERR value is out of range, must be at least -1048576/);
     expect(bench.run(`${command} -9223372036854775807`)).toBe('-ERR value is out of range\r\n');
   });
 

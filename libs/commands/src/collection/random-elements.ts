@@ -13,7 +13,11 @@ export const REPEATED_ELEMENTS_DIFFERENCE = `A count below -${MAX_REPEATED_ELEME
 export function sampleCountArgument(request: Request): number | string {
   const count = integerArgument(request, 2);
   if (count === undefined) return errorText('NOT_AN_INTEGER');
-  return count < -MAX_REPEATED_ELEMENTS ? 'ERR value is out of range' : count;
+  // Redis refuses such a count too, with this text.
+  if (count < -(2 ** 62)) return 'ERR value is out of range';
+  return count < -MAX_REPEATED_ELEMENTS
+    ? `ERR value is out of range, must be at least -${MAX_REPEATED_ELEMENTS}`
+    : count;
 }
 
 /** The number of elements that {@link visitSample} visits. */

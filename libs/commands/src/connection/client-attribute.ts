@@ -4,17 +4,13 @@ const FIRST_PRINTABLE = 0x21;
 const LAST_PRINTABLE = 0x7e;
 const MAX_ATTRIBUTE_BYTES = 1024;
 
-/**
- * Whether an argument is valid in a line of CLIENT LIST: at most 1 KiB of printable ASCII without spaces. It may be
- * empty.
- */
-export function isClientAttribute(request: Request, index: number): boolean {
+/** Returns the error for an argument that cannot be in a line of CLIENT LIST. `subject` begins the message. */
+export function attributeError(request: Request, index: number, subject = 'Client names'): string | undefined {
   const { buffer, offsets, lengths } = request;
-  if (lengths[index] > MAX_ATTRIBUTE_BYTES) return false;
+  if (lengths[index] > MAX_ATTRIBUTE_BYTES) return `ERR ${subject} cannot exceed ${MAX_ATTRIBUTE_BYTES} bytes.`;
   for (let i = offsets[index]; i < offsets[index] + lengths[index]; i++) {
-    if (buffer[i] < FIRST_PRINTABLE || buffer[i] > LAST_PRINTABLE) return false;
+    if (buffer[i] < FIRST_PRINTABLE || buffer[i] > LAST_PRINTABLE)
+      return `ERR ${subject} cannot contain spaces, newlines or special characters.`;
   }
-  return true;
+  return undefined;
 }
-
-export const INVALID_CLIENT_NAME = 'ERR Client names cannot contain spaces, newlines or special characters.';

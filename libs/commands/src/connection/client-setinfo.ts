@@ -3,7 +3,7 @@ import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
 import { argumentIs, argumentText, quotedText } from '../arguments/request.js';
-import { isClientAttribute } from './client-attribute.js';
+import { attributeError } from './client-attribute.js';
 
 /** CLIENT SETINFO LIB-NAME name | LIB-VER version: records the client library's name or version. */
 export const clientSetinfo = defineGatewayCommand({
@@ -30,10 +30,8 @@ function run(context: GatewayContext): void {
   if (!isName && !argumentIs(request, 2, 'lib-ver')) {
     return void failWith(context, `ERR Unrecognized option '${quotedText(request, 2)}'`);
   }
-  if (!isClientAttribute(request, 3)) {
-    const attribute = isName ? 'lib-name' : 'lib-ver';
-    return void failWith(context, `ERR ${attribute} cannot contain spaces, newlines or special characters.`);
-  }
+  const error = attributeError(request, 3, isName ? 'lib-name' : 'lib-ver');
+  if (error !== undefined) return void failWith(context, error);
   if (isName) session.libraryName = argumentText(request, 3);
   else session.libraryVersion = argumentText(request, 3);
   reply.ok();

@@ -2,7 +2,7 @@ import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
 import { argumentText } from '../arguments/request.js';
-import { INVALID_CLIENT_NAME, isClientAttribute } from './client-attribute.js';
+import { attributeError } from './client-attribute.js';
 
 /** CLIENT SETNAME name: an empty name removes the current one. */
 export const clientSetname = defineGatewayCommand({
@@ -19,7 +19,8 @@ export const clientSetname = defineGatewayCommand({
 });
 
 function run(context: GatewayContext): void {
-  if (!isClientAttribute(context.request, 2)) return void failWith(context, INVALID_CLIENT_NAME);
+  const error = attributeError(context.request, 2);
+  if (error !== undefined) return void failWith(context, error);
   context.session.name = argumentText(context.request, 2);
   context.reply.ok();
 }

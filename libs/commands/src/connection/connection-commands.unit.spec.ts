@@ -89,7 +89,7 @@ describe('CLIENT', () => {
     expect(bench.run('CLIENT GETNAME')).toBe('$-1\r\n');
     expect(bench.run('CLIENT SETNAME me')).toBe('+OK\r\n');
     expect(bench.run('CLIENT GETNAME')).toBe('$2\r\nme\r\n');
-    expect(bench.run(`CLIENT SETNAME ${'x'.repeat(2000)}`)).toMatch(/^-ERR Client names/);
+    expect(bench.run(`CLIENT SETNAME ${'x'.repeat(2000)}`)).toMatch(/^-ERR Client names cannot exceed 1024 bytes/);
     expect(bench.run('CLIENT SETNAME ""')).toBe('+OK\r\n');
     expect(bench.run('CLIENT GETNAME')).toBe('$-1\r\n');
     expect(bench.run('CLIENT SETINFO LIB-NAME ioredis')).toBe('+OK\r\n');

@@ -6,7 +6,7 @@ import { fail, failWith } from '../context/replies.js';
 import { argumentIs, argumentText, quotedText } from '../arguments/request.js';
 import { writeModules } from '../server/module.js';
 import { authenticate } from './authenticate.js';
-import { INVALID_CLIENT_NAME, isClientAttribute } from './client-attribute.js';
+import { attributeError } from './client-attribute.js';
 
 /** HELLO [protover [AUTH username password] [SETNAME clientname]]: agrees on RESP2 or RESP3. */
 export const hello = defineGatewayCommand({
@@ -68,7 +68,8 @@ function run(context: GatewayContext): void {
   }
   if (!session.authenticated) return void failWith(context, NOT_AUTHENTICATED);
   if (options.name !== 0) {
-    if (!isClientAttribute(request, options.name)) return void failWith(context, INVALID_CLIENT_NAME);
+    const error = attributeError(request, options.name);
+    if (error !== undefined) return void failWith(context, error);
     session.name = argumentText(request, options.name);
   }
   session.protocol = version;

@@ -114,7 +114,7 @@ export interface Keyspace extends CollectionAccess {
    */
   setString(keyIndex: number, value: Uint8Array, offset: number, length: number, expiresAtMs: number): boolean;
   /**
-   * Overwrites a long string that a lookup returned, from index `start` on. A shorter string is first padded with zeros, and
+   * Overwrites a string that a lookup returned, or creates an absent one, from index `start` on. A shorter string is first padded with zeros, and
    * the expiry is kept. Where possible, only the changed bytes are logged. Returns false as `setString` does.
    */
   setRange(keyIndex: number, ref: EntryRef, start: number, bytes: Uint8Array): boolean;

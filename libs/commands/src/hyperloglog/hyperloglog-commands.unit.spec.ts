@@ -56,7 +56,7 @@ describe('HyperLogLog commands', () => {
     for (const line of ['PFADD list x', 'PFCOUNT list', 'PFMERGE k list'])
       expect(bench.run(line)).toMatch(/^-WRONGTYPE Operation/);
     bench.runWords(['PFADD', 'k', ...numbers(3_000)]);
-    expect(bench.run(`PFCOUNT${' k'.repeat(1_400)}`)).toMatch(/^-ERR the HyperLogLogs exceed/);
+    expect(bench.run(`PFCOUNT${' k'.repeat(11_000)}`)).toMatch(/^-ERR the HyperLogLogs exceed/);
     bench.maxValueBytes = 100;
     expect(bench.run('PFMERGE other k')).toMatch(/^-ERR string exceeds/);
   });

@@ -19,7 +19,7 @@ export const pfcount = defineStorageCommand({
   group: 'hyperloglog',
   since: '2.8.9',
   summary: 'Estimates the number of distinct elements in the union of HyperLogLogs.',
-  differences: 'It never writes the count into the value’s header, and the values may have at most 16 MiB in total.',
+  differences: 'It never writes the count into the value’s header, and the values may have at most 128 MiB in total.',
   complexity: 'O(N) where N is the number of keys.',
   arguments: [KEYS],
   execute,

@@ -23,7 +23,7 @@ export const pfmerge = defineStorageCommand({
   group: 'hyperloglog',
   since: '2.8.9',
   summary: 'Merges HyperLogLogs into the destination.',
-  differences: 'The values may have at most 16 MiB in total.',
+  differences: 'The values may have at most 128 MiB in total.',
   complexity: 'O(N) where N is the number of keys.',
   arguments: [
     { name: 'destkey', type: 'key' },

@@ -4,8 +4,8 @@ import { ABSENT, type EntryRef, KEEP_TTL, NO_EXPIRY, type StorageContext } from 
 import { bytesOf, stringValue } from '../string/string-value.js';
 import { DENSE_BYTES, encode, isDense, isHyperLogLog, mergeInto, REGISTER_COUNT } from './format.js';
 
-/** The most that one command merges: about 1,360 dense values. It keeps the command well within the node's lease. */
-const MAX_MERGED_BYTES = 16 * 1024 * 1024;
+/** The most that one command merges: about 10,900 dense values, or more than a year of hours. */
+const MAX_MERGED_BYTES = 128 * 1024 * 1024;
 
 /** Returns a key's HyperLogLog, which is empty for a missing key. For any other value, writes the error reply. */
 export function readHyperLogLog(context: StorageContext, ref: EntryRef): Uint8Array | undefined {

@@ -1,4 +1,4 @@
-import { BOUNDS, latin1Bytes } from '#libs/foundation/kernel';
+import { latin1Bytes } from '#libs/foundation/kernel';
 import { globMatch } from '#libs/protocol/resp';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { patternArgument, patternError } from '../generic/pattern-argument.js';
@@ -18,9 +18,6 @@ export function writeActiveNames(context: GatewayContext, kind: SubscriptionKind
   }
   let names = [...channels.names(kind)];
   if (request.count === 3) {
-    if (request.lengths[2] > BOUNDS.maxKeyBytes) {
-      return void failWith(context, `ERR pattern exceeds ${BOUNDS.maxKeyBytes} bytes`);
-    }
     const error = patternError(request, 2);
     if (error !== undefined) return void failWith(context, error);
     const pattern = patternArgument(request, 2);

@@ -104,6 +104,6 @@ function textOf(
   length: number,
   maxBytes: number = SEARCH_BOUNDS.maxResultBytes,
 ): string {
-  if (length > maxBytes) throw new SearchError('ERR a value is too large for search');
+  if (length > maxBytes) throw new SearchError(`ERR a value is too large for search: it may have ${maxBytes} bytes`);
   return flatLatin1Text(buffer, offset, length);
 }

@@ -64,7 +64,8 @@ function execute(context: StorageContext): Outcome {
   if ((a.length + 1) * (b.length + 1) > MAX_CELLS) {
     return failWith(context, 'ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len');
   }
-  if (Math.max(a.length, b.length) > MAX_STRING_BYTES) return failWith(context, 'ERR String too long for LCS');
+  if (Math.max(a.length, b.length) > MAX_STRING_BYTES)
+    return failWith(context, `ERR String too long for LCS: each may have ${MAX_STRING_BYTES} bytes`);
   const matches = commonSubsequence(a, b);
   const length = matches.reduce((sum, match) => sum + match.length, 0);
   if (options.wantsPositions) writePositions(reply, matches, length, options);

@@ -1,28 +1,17 @@
 import { isUsed } from '#libs/control/cluster';
 import { BOUNDS, copyBytes } from '#libs/foundation/kernel';
 import { argumentBytes } from '../arguments/request.js';
-import { fail, failWith } from '../context/replies.js';
 import { ABSENT, type EntryRef, KEEP_TTL, NO_EXPIRY, type StorageContext } from '../context/storage-context.js';
 import { type StringValue, stringValue } from './string-value.js';
-
-/** One command extends a string by at most this much, because allocating more blocks the node for too long. */
-const MAX_GROWTH_BYTES = BOUNDS.maxValueBytes;
 
 /** A string of at most this length is stored and logged whole. */
 const MAX_WHOLE_BYTES = 4 * 1024;
 
-/** Whether a bitmap command may extend `value` to `length` bytes. If not, writes the error reply. */
-export function admitsLength(context: StorageContext, value: StringValue, length: number): boolean {
-  if (length > context.limits.maxValueBytes) fail(context, 'STRING_TOO_LONG');
-  else if (length - value.valueLength <= MAX_GROWTH_BYTES) return true;
-  else failWith(context, `ERR one command may extend a string by at most ${MAX_GROWTH_BYTES} bytes`);
-  return false;
-}
-
-/** Like `Keyspace.setRange` for the key in argument 1, but also creates a missing key. */
+/** Like `Keyspace.setRange`, for the key in argument 1. */
 export function writeRange(context: StorageContext, ref: EntryRef, start: number, bytes: Uint8Array): boolean {
   const value = stringValue(context, ref) as StringValue;
-  if (value.valueLength > MAX_WHOLE_BYTES) return context.keyspace.setRange(1, ref, start, bytes);
+  if (value.valueLength > MAX_WHOLE_BYTES || isFarOut(context, start))
+    return context.keyspace.setRange(1, ref, start, bytes);
   const whole = padded(context, value, start, bytes.length);
   whole.set(bytes, start);
   return storeWhole(context, ref, whole, Math.max(value.valueLength, start + bytes.length));
@@ -33,12 +22,17 @@ export function writeLastArgument(context: StorageContext, ref: EntryRef, start:
   const { request } = context;
   const index = request.count - 1;
   const value = stringValue(context, ref) as StringValue;
-  if (value.valueLength > MAX_WHOLE_BYTES && isUsed('stringRanges', context.featureLevel))
+  if ((value.valueLength > MAX_WHOLE_BYTES && isUsed('stringRanges', context.featureLevel)) || isFarOut(context, start))
     return context.keyspace.setRange(1, ref, start, argumentBytes(request, index));
   const length = request.lengths[index];
   const whole = padded(context, value, start, length);
   copyBytes(request.buffer, request.offsets[index], whole, start, length);
   return storeWhole(context, ref, whole, Math.max(value.valueLength, start + length));
+}
+
+/** Whether a short or absent string would get so many zeros that they must not be logged. */
+function isFarOut({ featureLevel }: StorageContext, start: number): boolean {
+  return start >= BOUNDS.largeBytes && isUsed('stringRanges', featureLevel);
 }
 
 /** Copies the string to a buffer with space for a range, and fills any gap before that with zeros. */

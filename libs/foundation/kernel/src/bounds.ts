@@ -26,7 +26,7 @@ export const BOUNDS = {
   maxWaitingValues: 4,
   /** Default minimum transfer rate for large values (`limits.transfer_bytes_per_second`). */
   transferBytesPerSecond: 8 * MIB,
-  /** Maximum arguments per command (Redis limits the multibulk count to 1,048,576). */
+  /** Maximum arguments per command (as in Redis before version 7). */
   maxArguments: 1024 * KIB,
   /** Maximum length of an inline command and of each `*N` and `$N` line (Redis: 64 KiB). */
   maxInlineBytes: 64 * KIB,

@@ -4,7 +4,7 @@
  */
 import { isReachable, type RoutingTable } from '#libs/control/cluster';
 import { BOUNDS, DecodeError } from '#libs/foundation/kernel';
-import type { Bus, BusMessage, Clock } from '#libs/foundation/ports';
+import { asLongWork, type Bus, type BusMessage, type Clock, type LongWork, NO_LONG_WORK } from '#libs/foundation/ports';
 import { decodeSubscribers, encodeSubscribersAck, type SubscriberAnnouncement } from '#libs/protocol/wire';
 import type { DeadlineExtensions } from './deadline-extensions.js';
 import { SubscriberCounts } from './subscriber-counts.js';
@@ -26,6 +26,8 @@ interface Announcer {
 export interface AnnouncedSubscribersParts {
   readonly data: Bus;
   readonly clock: Clock;
+  /** Removing a gateway's counts takes long if it has hundreds of thousands. */
+  readonly work?: LongWork;
   routing(): RoutingTable | undefined;
 }
 
@@ -93,7 +95,8 @@ export class AnnouncedSubscribers {
 
   private remove(gatewayId: string): void {
     const announcer = this.announcers.get(gatewayId);
-    if (announcer?.latest.isShared === true) this.shared.subtract(announcer.counts);
+    const { work = NO_LONG_WORK } = this.parts;
+    if (announcer?.latest.isShared === true) asLongWork(work, 'expiry', () => this.shared.subtract(announcer.counts));
     this.announcers.delete(gatewayId);
   }
 }

@@ -235,6 +235,7 @@ function wireDataPath(base: Base): DataPath {
     localTraces: base.localTraces,
     nodeId: options.nodeId,
     incarnation: member.incarnation,
+    work: member.work,
     routing: base.routing,
     hasClusterScope: base.hasClusterScope,
     port: base.port,

@@ -104,7 +104,7 @@ const NO_WRITES = 'ERR Write commands are not allowed from read-only scripts.';
 const NO_FEEDS = 'ERR A change feed cannot be used from a script';
 const ONE_STORE = 'ERR A script cannot select another store';
 const NO_RUNTIME = 'ERR This node has no Lua runtime';
-const TOO_LARGE = 'ERR The command called from script has too many or too large arguments';
+const TOO_LARGE = `ERR The command called from script has too many or too large arguments: at most ${DEFAULT_SCANNER_LIMITS.maxArguments}, of ${DEFAULT_SCANNER_LIMITS.maxBulkBytes} bytes each`;
 
 const DENIALS: Readonly<Record<Denial['reason'], string | undefined>> = {
   command: "can't run this command or subcommand",

@@ -292,7 +292,12 @@ function wireInputs(
   const { ports, options, subjects, state, stores, shardTimeMs, persistence, durability, pipeline } = parts;
   const endTurn = (): void => pipeline.endTurn();
   const traces = new OperationTraces({ ports, nodeId: options.nodeId, commands, stores, durability, state });
-  const subscribers = new AnnouncedSubscribers({ data: ports.data, clock: ports.clock, routing: () => state.routing });
+  const subscribers = new AnnouncedSubscribers({
+    data: ports.data,
+    clock: ports.clock,
+    work: state.work,
+    routing: () => state.routing,
+  });
   const cuts = new NodeCuts(parts);
   const indexes = new NodeIndexes(parts);
   const intake = new OperationIntake({

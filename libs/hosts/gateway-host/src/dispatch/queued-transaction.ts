@@ -41,7 +41,8 @@ import type { RequestTracer } from './request-tracer.js';
 import type { TurnTasks } from './turn-tasks.js';
 
 const MINUS = 0x2d;
-const REPLY_TOO_LARGE = 'ERR the transaction was executed, but its reply exceeds the output limit';
+const REPLY_TOO_LARGE =
+  'ERR the transaction was executed, but its reply exceeds the output limit (limits.max_client_output_bytes)';
 const TOO_MUCH_CODE = execAbortText('its script calls and their source exceed transactions.max_bytes');
 const RULES_CHANGED =
   'NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. ' +

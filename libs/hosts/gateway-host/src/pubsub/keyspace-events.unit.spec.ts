@@ -27,6 +27,17 @@ describe('keyspace events of a cluster', () => {
     expect(listener.socket.take()).toBe('');
   });
 
+  it('report a SETBIT that creates a long string once', () => {
+    const cluster = formed();
+    notify(cluster, 'EAn');
+    const client = cluster.client();
+    client.call('psubscribe __key*');
+    cluster.client().call('setbit k 40000000 1', 'setbit k 0 1');
+    expect(messages(client.socket.take())).toEqual(
+      ['new', 'setbit', 'setbit'].map((name) => `__keyevent@0__:${name} k`),
+    );
+  });
+
   it('report keys that expire without being accessed', () => {
     const cluster = formed();
     notify(cluster, 'Ex');

@@ -6,7 +6,9 @@ import type { SubscriptionKind } from '#libs/commands';
 import { BOUNDS, ByteWriter, DecodeError, errorText, latin1Text } from '#libs/foundation/kernel';
 import { AnnouncedSubscribers, drawIncarnation, type DeadlineExtensions } from '#libs/hosts/cluster-member';
 import {
+  asLongWork,
   type BusMessage,
+  type LongWork,
   parseTraceparent,
   type Rng,
   SPANS,
@@ -45,6 +47,8 @@ import { SessionSubscriptions } from '../sessions/session-subscriptions.js';
 export interface PubSubParts extends SubscriberAnnouncerParts {
   readonly timers: Timers;
   readonly rng: Rng;
+  /** Removing all subscriptions of a client can take long. */
+  readonly work: LongWork;
   readonly telemetry: Telemetry;
   readonly localTraces: LocalTraces;
   /** In standalone mode there are no other gateways to publish to. */
@@ -162,8 +166,10 @@ export class PubSub {
   /** Removes all subscriptions of a client that has disconnected or sent RESET. */
   unsubscribeAll(session: GatewaySession): void {
     const { subscriptions } = session;
-    if (subscriptions !== undefined)
+    if (subscriptions === undefined) return;
+    asLongWork(this.parts.work, 'expiry', () => {
       for (const [kind, name] of subscriptions.all()) this.unsubscribe(session, kind, name);
+    });
   }
 
   /** Calls back once the bus has confirmed all subscriptions and the other members count them, immediately if so. */

@@ -54,6 +54,17 @@ describe('the history of a large value', () => {
     expect(rig.one('getat', 'k', `${atMs}`)).toBe(value);
   });
 
+  it('has a bitmap that one command has created with megabytes of zeros', () => {
+    const rig = new HistoryRig({}, 1);
+    const beforeMs = mark(rig);
+    rig.one('setbit', 'k', '40000000', '1');
+    const createdMs = mark(rig);
+    rig.one('del', 'k');
+    expect(rig.restore(createdMs)).toEqual([1, 0, 0, 0]);
+    expect([rig.one('strlen', 'k'), rig.one('bitpos', 'k', '1')]).toEqual([':5000001\r\n', ':40000000\r\n']);
+    expect(rig.restore(beforeMs)).toEqual([0, 1, 0, 0]);
+  });
+
   it('stays bounded under steady changes, and is removed with its key', () => {
     const rig = new HistoryRig({ historyMs: 1_000 }, 1);
     rig.one('hset', 'h', ...fields(1_000));

@@ -102,7 +102,7 @@ export class NodeHistory implements EntryHistories {
   ) {
     const { ports, stores, hybridClock, state, shardTimeMs } = parts;
     const { timers, logger } = ports;
-    const disk = new HistoryDisk(ordered, timers, logger);
+    const disk = new HistoryDisk(ordered, timers, logger, state.work);
     const historyIndex = new HistoryIndex(disk);
     this.disk = disk;
     this.historyIndex = historyIndex;
@@ -112,6 +112,7 @@ export class NodeHistory implements EntryHistories {
       historyIndex,
       stores,
       logger,
+      work: state.work,
       onStep: () => this.paceWriters(),
     });
     const { recorder } = this;

@@ -139,3 +139,68 @@ describe('a change to a part of a long string', () => {
     fc.assert(property, { numRuns: 15 });
   });
 });
+
+describe('a write far beyond the end of a short or absent string', () => {
+  const FAR = 5 * 2 ** 20;
+  const writes = [
+    ['setbit', 'k', String(8 * FAR), '1'],
+    ['bitfield', 'k', 'set', 'u8', `#${FAR}`, '1'],
+    ['setrange', 'k', String(FAR), 'x'],
+  ];
+
+  it.each(
+    writes.flatMap((write) => [
+      [write[0], write, []],
+      [write[0], write, [['set', 'k', 'short', 'ex', '999']]],
+    ]),
+  )('%s records no zeros, and gives the same entry on every replica (%#)', (_, write, before) => {
+    const rig = new ReplicatedBench({}, {}, 1);
+    let bytes = 0;
+    rig.bench.hosts.get('s1')!.onEvents = (batch) => void (bytes += batch.length);
+    rig.bench.gateway('s1').call(...before, write);
+    rig.wait(50);
+    expect(bytes).toBeLessThan(1_000);
+    expect(entryOn(rig.bench, 's1')).toEqual(expect.arrayContaining([FAR + 1]));
+    for (const node of NODES) expect(entryOn(rig.bench, node)).toEqual(entryOn(rig.bench, 's1'));
+  });
+
+  it.each([{ historyMs: 0 }, {}, { historyMs: 0, changes: 'values' }] as const)(
+    'survives a crash in the store %j',
+    (store) => {
+      const rig = new HistoryRig(store, 1);
+      let bytes = 0;
+      rig.bench.hosts.get('s1')!.onEvents = (batch) => void (bytes += batch.length);
+      expect([rig.one(...writes[0]), bytes < 1_000]).toEqual([':0\r\n', true]);
+      rig.bench.time.advance(1_000);
+      rig.kill();
+      expect([rig.one('strlen', 'k'), rig.one('bitpos', 'k', '1')]).toEqual([`:${FAR + 1}\r\n`, `:${8 * FAR}\r\n`]);
+    },
+  );
+
+  /** A store of 16 MiB with `count` values of 100 kB. */
+  function filled(policy: string, count: number): HistoryRig {
+    const rig = new HistoryRig({ historyMs: 0, memoryLimitBytes: 16 * 2 ** 20, policy }, 1);
+    for (let i = 0; i < count; i++) rig.one('set', `other${i}`, 'x'.repeat(100_000));
+    return rig;
+  }
+
+  it('changes nothing if the memory is lacking', () => {
+    const rig = filled('noeviction', 120);
+    expect([rig.one(...writes[0]), rig.one('exists', 'k')]).toEqual([expect.stringMatching(/^-OOM/), ':0\r\n']);
+    rig.one('set', 'k', 'short');
+    expect([rig.one(...writes[0]), rig.one('strlen', 'k')]).toEqual([expect.stringMatching(/^-OOM/), ':5\r\n']);
+    expect(rig.one('setrange', 'k', String(4 * FAR), 'x')).toMatch(/^-OOM the entry is too large/);
+  });
+
+  it('evicts other keys for the growth, and still records only the ranges', () => {
+    const rig = filled('lru', 170);
+    let bytes = 0;
+    rig.bench.hosts.get('s1')!.onEvents = (batch) => void (bytes += batch.length);
+    for (const end of [FAR, 1.5 * FAR, 2 * FAR]) {
+      rig.run([['setrange', 'k', String(end), 'x']]);
+      rig.bench.time.advance(100);
+    }
+    expect([rig.one('strlen', 'k'), rig.one('bitcount', 'k')]).toEqual([`:${2 * FAR + 1}\r\n`, ':12\r\n']);
+    expect(bytes).toBeLessThan(20_000);
+  });
+});

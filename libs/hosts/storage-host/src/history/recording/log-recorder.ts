@@ -12,7 +12,7 @@ import {
   type NewVersion,
 } from '#libs/data/history';
 import { ByteReader, DecodeError } from '#libs/foundation/kernel';
-import type { Logger } from '#libs/foundation/ports';
+import { asLongWork, type Logger, type LongWork } from '#libs/foundation/ports';
 import type { NodeStores } from '../../node/node-stores.js';
 import type { NodeLog } from '../../persistence/node-log.js';
 import type { HistoryIndex } from '../storage/history-index.js';
@@ -35,6 +35,8 @@ export interface LogRecorderParts {
   readonly historyIndex: HistoryIndex;
   readonly stores: NodeStores;
   readonly logger: Logger;
+  /** One record can be a value of hundreds of megabytes. */
+  readonly work: LongWork;
   /** Called before each piece is read. */
   onStep(): void;
 }
@@ -102,7 +104,7 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
       this.isCaughtUp = isAtEnd || hasReached(reader, end);
       if (error !== undefined) return this.fail(error);
       if (!this.isCaughtUp) this.piecesBehind++;
-      if (!isAtEnd) return this.write(reader);
+      if (!isAtEnd) return asLongWork(this.parts.work, 'records', () => this.write(reader));
       this.isBusy = false;
       this.wake(asked);
     });
@@ -163,7 +165,7 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
   }
 
   onLogRecords(buffer: Uint8Array, offset: number, length: number, wallMs: number): void {
-    this.extractor.extract(buffer, offset, length, wallMs);
+    asLongWork(this.parts.work, 'records', () => this.extractor.extract(buffer, offset, length, wallMs));
   }
 
   /** Changes that the log has lost are still applied in memory, so every history must start again. */

@@ -1,8 +1,11 @@
 import { garbageKey, keyAfter, rangeOf } from '#libs/data/history';
 import {
+  asLongWork,
   type DiskCallback,
   DiskError,
   type Logger,
+  type LongWork,
+  NO_LONG_WORK,
   type OrderedEntry,
   type OrderedRange,
   type OrderedReadOptions,
@@ -55,6 +58,8 @@ export class HistoryDisk {
     private readonly stores: OrderedStores,
     private readonly timers: Timers,
     private readonly logger: Logger,
+    /** What follows a read or a write is declared, because it may copy or rebuild a large value. */
+    private readonly longWork: LongWork = NO_LONG_WORK,
   ) {}
 
   /** The ticket of the step that is running, or 0. */
@@ -163,7 +168,9 @@ export class HistoryDisk {
   private *call<T>(start: (store: OrderedStore, done: DiskCallback<T>) => void, empty: T): Task<T> {
     const { store } = this;
     if (store === undefined) return empty;
-    const result = yield* waitFor<DiskError | T>((done) => start(store, (error, value) => done(error ?? value)));
+    const result = yield* waitFor<DiskError | T>((done) =>
+      start(store, (error, value) => asLongWork(this.longWork, 'records', () => done(error ?? value))),
+    );
     if (result instanceof DiskError) throw result;
     return result;
   }
@@ -182,7 +189,8 @@ export class HistoryDisk {
     if (this.isWorking || steps.length === 0) return;
     this.isWorking = true;
     if (clearTicket > 0) return this.remove(clearTicket);
-    if (store !== undefined) return steps[0].run(store, (error) => this.complete(error, 1));
+    if (store !== undefined)
+      return steps[0].run(store, (error) => asLongWork(this.longWork, 'records', () => this.complete(error, 1)));
     const onOpened: DiskCallback<OrderedStore> = (error, opened) => {
       this.store = opened;
       this.complete(error, 0);

@@ -56,6 +56,7 @@ export class EventNotifier implements EventVisitor<void, Pass> {
   private readonly decoder = new EventDecoder<void, Pass>(this);
   private command: StorageCommand | undefined;
   private request: Request | undefined;
+  private hasReportedWrite = false;
 
   constructor(
     private readonly writer: KeyEventWriter,
@@ -66,6 +67,7 @@ export class EventNotifier implements EventVisitor<void, Pass> {
   notify(events: EventBatch, from: number, command?: StorageCommand, request?: Request): void {
     this.command = command;
     this.request = request;
+    this.hasReportedWrite = false;
     this.read(events, from, 'removals');
     if (command !== undefined && command.notifications !== 'none') this.read(events, from, 'writes');
   }
@@ -115,8 +117,9 @@ export class EventNotifier implements EventVisitor<void, Pass> {
     }
   }
 
+  /** A command that creates a long string records an empty one before the range. */
   onEntryRangeSet(record: EventRecord, body: EntryBodyReader, pass: Pass): void {
-    this.onEntrySet(record, body, pass);
+    if (!this.hasReportedWrite) this.onEntrySet(record, body, pass);
   }
 
   onEntrySet(record: EventRecord, body: EntryBodyReader, pass: Pass): void {
@@ -205,6 +208,7 @@ export class EventNotifier implements EventVisitor<void, Pass> {
   private publishWrite(record: EventRecord, entry: EntryHeader): void {
     const { command, request, absentKeys } = this;
     assert(command !== undefined && request !== undefined, 'writes are reported only for a command');
+    this.hasReportedWrite = true;
     const isGeneric = command.group === 'generic' || command.categories.includes('keyspace');
     // As in Redis, the target of RENAME, COPY or RESTORE is new even if it replaces a key.
     const isNew =
