@@ -100,8 +100,8 @@ describe('the whole keyspace', () => {
 
   it('refuses patterns that no key could need', () => {
     const long = '*'.repeat(65 * 1024);
-    expect(bench.run(`KEYS ${long}`)).toBe('-ERR syntax error\r\n');
-    expect(bench.run(`SCAN 0 MATCH ${long}`)).toBe('-ERR syntax error\r\n');
+    expect(bench.run(`KEYS ${long}`)).toBe('-ERR pattern exceeds 65536 bytes\r\n');
+    expect(bench.run(`SCAN 0 MATCH ${long}`)).toBe('-ERR pattern exceeds 65536 bytes\r\n');
   });
 
   it('limits the length of a pattern from its first wildcard', () => {
