@@ -26,7 +26,7 @@ export const BOUNDS = {
   maxWaitingValues: 4,
   /** Default minimum transfer rate for large values (`limits.transfer_bytes_per_second`). */
   transferBytesPerSecond: 8 * MIB,
-  /** Maximum arguments per command (Redis limits the multibulk count to 1,048,576). */
+  /** Maximum arguments per command (as in Redis before version 7). */
   maxArguments: 1024 * KIB,
   /** Maximum length of an inline command and of each `*N` and `$N` line (Redis: 64 KiB). */
   maxInlineBytes: 64 * KIB,
@@ -128,16 +128,14 @@ export const BOUNDS = {
    * unusable until the next fetch.
    */
   maxNearFilterNotes: 4 * KIB,
-  /** Maximum channel name length. A keyspace notification channel contains the key, so this exceeds the key limit. */
+  /** Maximum length of a channel name or pattern. A keyspace notification channel contains the key, so this exceeds the key limit. */
   maxChannelBytes: 65 * KIB,
-  /** Maximum length of a key pattern from its first `*` or `[`. Matching time grows with this part. */
+  /** Maximum length of a pattern from its first `*` or `[`. Matching time grows with this part. */
   maxWildcardBytes: KIB,
-  /** Maximum pattern length. Every message is matched against each pattern. */
-  maxChannelPatternBytes: KIB,
   /** Maximum distinct patterns that the clients of one gateway subscribe to. */
-  maxChannelPatterns: 4 * KIB,
+  maxChannelPatterns: 256 * KIB,
   /** Maximum channel and pattern subscriptions per client. */
-  maxClientSubscriptions: 64 * KIB,
+  maxClientSubscriptions: 512 * KIB,
   /** Maximum total size of the channel and pattern names subscribed to at a gateway, counted once per client. */
   maxSubscriptionBytes: 256 * MIB,
   /** The approximate memory of a subscription, excluding its name. */
@@ -147,7 +145,7 @@ export const BOUNDS = {
    * them. One message always fits.
    */
   maxLargePublicationBytes: 128 * MIB,
-  /** Bytes queued for a Pub/Sub client before its connection is closed (the Redis default). */
+  /** Default bytes queued for a Pub/Sub client before its connection is closed (`limits.pubsub_output_limit`). */
   maxSubscriberOutputBytes: 32 * MIB,
   /** Maximum bytes of outgoing messages buffered while NATS reconnects. */
   maxReconnectBufferBytes: 8 * MIB,

@@ -145,15 +145,18 @@ describe('channels', () => {
   it('refuse names and messages that are too long, and too many subscriptions', () => {
     const client = formed({ nodes: 1 }).client();
     client.call('hello 3');
-    const [long, longPattern] = ['c'.repeat(BOUNDS.maxChannelBytes + 1), 'c'.repeat(BOUNDS.maxChannelPatternBytes + 1)];
+    const [long, longPattern] = ['c'.repeat(BOUNDS.maxChannelBytes + 1), '*'.repeat(BOUNDS.maxWildcardBytes + 1)];
     expect(client.call(['subscribe', 'ok', long])).toBe('-ERR channel exceeds 66560 bytes\r\n');
-    expect(client.call(['psubscribe', longPattern])).toBe('-ERR pattern exceeds 1024 bytes\r\n');
+    expect(client.call(['psubscribe', longPattern])).toBe('-ERR pattern exceeds 1024 bytes from its first * or [\r\n');
+    expect(client.call(['psubscribe', long])).toBe('-ERR pattern exceeds 66560 bytes\r\n');
     expect(client.call(['publish', long, 'x'])).toBe('-ERR channel exceeds 66560 bytes\r\n');
     expect(client.call(['publish', 'c', 'x'.repeat(1_000_000)])).toBe(':0\r\n');
     const patterns = Array.from({ length: BOUNDS.maxChannelPatterns + 1 }, (_, i) => `p${i}`);
-    expect(client.call(['psubscribe', ...patterns])).toMatch(/^-ERR clients of a gateway may listen to 4096 different/);
+    expect(client.call(['psubscribe', ...patterns])).toMatch(
+      /^-ERR clients of a gateway may listen to 262144 different/,
+    );
     const names = Array.from({ length: BOUNDS.maxClientSubscriptions + 1 }, (_, i) => `c${i}`);
-    expect(client.call(['subscribe', ...names])).toMatch(/^-ERR a client may listen to 65536/);
+    expect(client.call(['subscribe', ...names])).toMatch(/^-ERR a client may listen to 524288/);
     expect(client.call('client info')).toContain('sub=0 psub=0');
   });
 
@@ -165,6 +168,40 @@ describe('channels', () => {
     expect(publisher.call('publish c x')).toBe(':1\r\n');
     expect(slow.socket.isDestroyed).toBe(true);
     expect(publisher.call('publish c x')).toBe(':0\r\n');
+  });
+
+  it.each([
+    ['pubsubOutputLimit', 0, 200, 257],
+    ['pubsubOutputLimit', 1_024, 1_000, 1_025],
+    ['pubsubOutputLimit', 2, 1, 3],
+    ['normalOutputLimit', 2, 1, 3],
+  ])('follow a %s of %i MiB', (option, hardMib, keptMib, closedMib) => {
+    const cluster = formed({ nodes: 1 });
+    const slow = cluster.client();
+    if (option === 'pubsubOutputLimit') slow.call('subscribe c');
+    cluster.gateways.get('g1')?.tune({ [option]: { hardBytes: hardMib * 2 ** 20, softBytes: 0, softSeconds: 0 } });
+    const isClosedAt = (mib: number) => {
+      slow.socket.queuedBytes = mib * 2 ** 20;
+      cluster.client().call('publish c x');
+      slow.call('ping');
+      return slow.socket.isDestroyed;
+    };
+    expect([isClosedAt(keptMib), isClosedAt(closedMib)]).toEqual([false, true]);
+  });
+
+  it('close a listener that stays above the soft limit, and keep one that catches up', () => {
+    const cluster = formed({ nodes: 1 });
+    cluster.gateways.get('g1')?.tune({ pubsubOutputLimit: { hardBytes: 0, softBytes: 1_000, softSeconds: 2 } });
+    const listeners = [cluster.client(), cluster.client()];
+    for (const { call } of listeners) call('subscribe c');
+    for (const caughtUp of [[1], [1], []]) {
+      for (const { socket } of listeners) socket.queuedBytes = 2_000;
+      cluster.client().call('publish c x');
+      cluster.advance(1_200);
+      for (const index of caughtUp) listeners[index].socket.queuedBytes = 0;
+      cluster.advance(200);
+    }
+    expect(listeners.map(({ socket }) => socket.isDestroyed)).toEqual([true, false]);
   });
 
   it('reject malformed messages from the bus', () => {
