@@ -54,7 +54,7 @@ export function trackingCases(target: AskTarget): void {
         }
       }));
 
-    it('redirects to a RESP2 subscriber, which must be at the same gateway', () =>
+    it('redirects to a RESP2 subscriber, also from another gateway', () =>
       withRaw(target().respPorts[0], (subscriber) =>
         withRaw(target().respPorts[0], async (reader) => {
           const id = String(await subscriber.run('CLIENT', 'ID'));
@@ -63,8 +63,12 @@ export function trackingCases(target: AskTarget): void {
           await reader.run('GET', 'k');
           await write('SET', 'k', 'v');
           expect(await subscriber.next()).toEqual(['message', '__redis__:invalidate', ['k']]);
-          const fromLastGateway = await write('CLIENT', 'TRACKING', 'ON', 'REDIRECT', id);
-          expect(fromLastGateway).toMatch(target().mode === 'cluster' ? /does not exist at this gateway/ : /^OK$/);
+          await withRaw(target().respPorts.at(-1)!, async (other) => {
+            expect(await other.run('CLIENT', 'TRACKING', 'ON', 'REDIRECT', id)).toBe('OK');
+            await other.run('GET', 'k2');
+            await write('SET', 'k2', 'v');
+            expect(await subscriber.next()).toEqual(['message', '__redis__:invalidate', ['k2']]);
+          });
         }),
       ));
   });

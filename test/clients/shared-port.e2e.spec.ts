@@ -73,7 +73,7 @@ describe('two gateways on one port', () => {
     expect(await state.text()).toMatch(new RegExp(`${Number(limit) * 2 ** 20}|${limit}mb|${Number(limit) / 1024}gb`));
   });
 
-  it('shares scripts, SCAN cursors and client ids, except for REDIRECT', async () => {
+  it('shares scripts, SCAN cursors and client ids', async () => {
     const [[first], [second]] = (await connectionsByGateway()).values();
     const sha = String(await first.run('SCRIPT', 'LOAD', 'return 7'));
     expect(await second.run('EVALSHA', sha, '0')).toBe(7);
@@ -85,7 +85,7 @@ describe('two gateways on one port', () => {
     }
     expect(keys.size).toBe(21);
     const id = String(await first.run('CLIENT', 'ID'));
-    expect(await second.run('CLIENT', 'TRACKING', 'ON', 'REDIRECT', id)).toMatch(/does not exist/);
+    expect(await second.run('CLIENT', 'TRACKING', 'ON', 'REDIRECT', id)).toBe('OK');
     expect(await second.run('CLIENT', 'KILL', 'ID', id)).toBe(1);
   });
 

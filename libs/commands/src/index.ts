@@ -127,7 +127,7 @@ export type {
   SyncedLogs,
 } from './context/gateway-services.js';
 export type { KeyMigration, MigrationOutcome } from './context/key-migration.js';
-export type { ClientTracking, TrackingOptions } from './context/client-tracking.js';
+export type { ClientLocation, ClientSearch, ClientTracking, TrackingOptions } from './context/client-tracking.js';
 export type * from './diagnostics/diagnostics.js';
 export { LARGE_VALUE_BYTES } from './context/storage-context.js';
 export { LATENCY_EVENTS, MAX_HOT_KEYS } from './diagnostics/diagnostics.js';

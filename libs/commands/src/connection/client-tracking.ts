@@ -1,16 +1,20 @@
 /** CLIENT TRACKING ON | OFF [REDIRECT id] [PREFIX prefix …] [BCAST] [OPTIN] [OPTOUT] [NOLOOP] */
-import { BOUNDS, errorText } from '#libs/foundation/kernel';
+import { isUsed } from '#libs/control/cluster';
+import { BOUNDS, errorText, waitFor } from '#libs/foundation/kernel';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { onOffArgument } from '../arguments/on-off-argument.js';
 import { argumentIs, argumentText } from '../arguments/request.js';
-import type { TrackingMode, TrackingOptions } from '../context/client-tracking.js';
+import type { ClientSearch, TrackingMode, TrackingOptions } from '../context/client-tracking.js';
 import { confirm } from '../context/confirm.js';
 import type { GatewayContext } from '../context/gateway-context.js';
+import { OK } from '../context/procedure.js';
 import { oneOf, word } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
+import { unansweredText } from './client-filter.js';
 
 const SWITCHES = ['bcast', 'optin', 'optout', 'noloop'] as const;
 const DISABLE_FIRST = 'before disabling tracking for this client, and then re-enabling it with a different mode.';
+const UNKNOWN_CLIENT = 'ERR The client ID you want redirect to does not exist';
 const NO_OVERLAP = 'Prefixes for a single client must not overlap.';
 
 interface Arguments {
@@ -28,7 +32,7 @@ export const clientTracking = defineGatewayCommand({
   since: '6.0.0',
   summary: 'Enables or disables invalidation messages for a client-side cache.',
   complexity: 'O(1) without prefixes.',
-  differences: `REDIRECT finds only the connections of this gateway. A prefix has at most ${BOUNDS.maxTrackedPrefixBytes} bytes.`,
+  differences: `REDIRECT finds the connections of all gateways, and refuses an id that several have. A prefix has at most ${BOUNDS.maxTrackedPrefixBytes} bytes.`,
   arguments: [
     oneOf('status', [word('ON'), word('OFF')]),
     { name: 'client-id', type: 'integer', token: 'REDIRECT', optional: true },
@@ -38,7 +42,9 @@ export const clientTracking = defineGatewayCommand({
   run,
 });
 
-function run(context: GatewayContext<'tracking'>): void {
+type Context = GatewayContext<'tracking' | 'redirects'>;
+
+function run(context: Context): void {
   const { request, reply, session } = context;
   const { tracking } = context.services;
   const given = parseArguments(context);
@@ -58,15 +64,35 @@ function run(context: GatewayContext<'tracking'>): void {
   const added = mode === 'bcast' && given.prefixes.length === 0 ? [''] : given.prefixes;
   const prefixes = [...new Set([...known, ...added])].toSorted();
   if (!context.hasConnection) return reply.error('ERR CLIENT TRACKING needs a RESP connection');
-  const redirect = redirectId === 0 ? undefined : [...context.clients()].find(({ id }) => id === redirectId);
-  const error = tracking.enable(session, { mode, isNoLoop: switches.has('noloop'), redirectId, prefixes }, redirect);
+  const options = { mode, isNoLoop: switches.has('noloop'), redirectId, prefixes };
+  if (redirectId !== 0 && context.services.redirects.reachesOthers) return enableAfterSearch(context, options);
+  const error = tracking.enable(session, options);
   if (error !== undefined) reply.error(error);
   else if (tracking.awaitsConfirmation(session)) confirm(context, (done) => tracking.whenConfirmed(session, done));
   else reply.ok();
 }
 
+function enableAfterSearch(context: Context, options: TrackingOptions): void {
+  const { session } = context;
+  const { tracking, redirects } = context.services;
+  context.proceed('server', function* ({ caller }) {
+    const search = yield* redirects.find(options.redirectId);
+    const error = caller.cancellation() ?? searchRefusal(search) ?? tracking.enable(session, options, search.found[0]);
+    if (error !== undefined) return (reply) => reply.error(error);
+    yield* waitFor<void>((done) => tracking.whenConfirmed(session, done));
+    return OK;
+  });
+}
+
+function searchRefusal({ found, unanswered }: ClientSearch): string | undefined {
+  if (found.length === 0) return unanswered.length > 0 ? unansweredText({ count: 0, unanswered }) : UNKNOWN_CLIENT;
+  return found.length > 1
+    ? 'ERR The client ID you want redirect to exists at several gateways: reconnect that client'
+    : undefined;
+}
+
 /** Returns the options after ON or OFF, or an error text. */
-function parseArguments(context: GatewayContext): Arguments | string {
+function parseArguments(context: Context): Arguments | string {
   const { request } = context;
   const given: Arguments = { switches: new Set(), prefixes: [], redirectId: 0 };
   for (let i = 3; i < request.count; i++) {
@@ -81,7 +107,8 @@ function parseArguments(context: GatewayContext): Arguments | string {
       if (given.redirectId !== 0) return 'ERR A client can only redirect to a single other client';
       const id = integerArgument(request, ++i);
       if (id === undefined) return errorText('NOT_AN_INTEGER');
-      if (![...context.clients()].some((client) => client.id === id)) return unknownClientText(context);
+      const mayBeRemote = id > 0 && context.services.redirects.reachesOthers;
+      if (!mayBeRemote && ![...context.clients()].some((client) => client.id === id)) return unknownClientText(context);
       given.redirectId = id;
     } else return errorText('SYNTAX');
   }
@@ -93,10 +120,9 @@ function prefixLimitRefusal(length: number, earlierCount: number): string | unde
   return earlierCount < BOUNDS.maxTrackedPrefixes ? undefined : `ERR more than ${BOUNDS.maxTrackedPrefixes} prefixes`;
 }
 
-function unknownClientText({ cluster }: GatewayContext): string {
-  const text = 'ERR The client ID you want redirect to does not exist';
-  const isCluster = cluster.mode === 'cluster';
-  return isCluster ? `${text} at this gateway: connect both clients to the same gateway, or use RESP3` : text;
+function unknownClientText({ cluster }: Context): string {
+  if (cluster.mode !== 'cluster' || isUsed('remoteRedirects', cluster.featureLevel)) return UNKNOWN_CLIENT;
+  return `${UNKNOWN_CLIENT} at this gateway: connect both clients to the same gateway, or use RESP3`;
 }
 
 function modeRefusal({ switches, prefixes }: Arguments, current: TrackingOptions | undefined): string | undefined {

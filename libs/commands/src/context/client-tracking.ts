@@ -17,6 +17,18 @@ export interface TrackingOptions {
   readonly prefixes: readonly string[];
 }
 
+/** The gateway process that has a client. */
+export interface ClientLocation {
+  readonly gatewayId: string;
+  readonly incarnation: number;
+}
+
+/** The gateways that have a client with some id, and those that did not reply. */
+export interface ClientSearch {
+  readonly found: readonly ClientLocation[];
+  readonly unanswered: readonly string[];
+}
+
 /** The state of a connection that has enabled tracking. */
 export interface ClientTracking {
   readonly options: TrackingOptions;

@@ -13,7 +13,7 @@ import type { TakenCut } from './cuts.js';
 import type { PauseControl } from './pause-control.js';
 import type { KeyMigration, MigrationOutcome } from './key-migration.js';
 import type { RemoteClients } from './remote-clients.js';
-import type { TrackingOptions } from './client-tracking.js';
+import type { ClientLocation, ClientSearch, TrackingOptions } from './client-tracking.js';
 import type { Task } from '#libs/foundation/kernel';
 import type { RelocationPlan, RelocationRequest } from './relocations.js';
 import type { Procedure, ProcedureCaller } from './procedure.js';
@@ -57,8 +57,8 @@ export interface TransactionControl {
 
 /** Enables and disables CLIENT TRACKING. */
 export interface TrackingControl {
-  /** Returns the error if the options are refused. */
-  enable(session: ClientSession, options: TrackingOptions, redirect: ClientSession | undefined): string | undefined;
+  /** Returns the error if the options are refused. Without a location, the target of REDIRECT is at this gateway. */
+  enable(session: ClientSession, options: TrackingOptions, location?: ClientLocation): string | undefined;
   disable(session: ClientSession): void;
   awaitsConfirmation(session: ClientSession): boolean;
   /** Calls back once the primaries report changes for the client's options. */
@@ -92,6 +92,8 @@ export interface GatewayServices {
   remoteClients(): RemoteClients | undefined;
   readonly clientPause: PauseControl;
   readonly tracking: TrackingControl;
+  /** Finds the target of REDIRECT at all gateways, whatever the scope is, if it may be at another one. */
+  readonly redirects: { readonly reachesOthers: boolean; find(id: number): Task<ClientSearch> };
   readonly transactions: TransactionControl;
   readonly scripts: ScriptRegistry;
   readonly feeds: {

@@ -232,6 +232,7 @@ export class GatewayBench {
       nearFilter: () => this.nearFigures,
       remoteClients: () => undefined,
       clientPause: { pause: (_mode, _durationMs, done) => done(undefined), unpause: (done) => done(undefined) },
+      redirects: { reachesOthers: false, find: () => waitFor((done) => done({ found: [], unanswered: [] })) },
       tracking: {
         enable: (_, options) => set({ tracking: { options, isRedirectBroken: false, hasCachingFlag: false } }),
         disable: () => set({ tracking: undefined }),

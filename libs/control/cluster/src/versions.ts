@@ -158,6 +158,10 @@ export const FEATURES = {
   scanStretches: 8,
   /** APPEND and SETRANGE record only the bytes that they write, and conflict resolution asks for the rest of the string. */
   stringRanges: 8,
+  /** The primary of a commit publishes its messages: `messages` in transaction requests, and receipts in their replies. */
+  relayedMessages: 8,
+  /** CLIENT TRACKING REDIRECT to a client of another gateway: the queries `client-find` and `client-invalidate`. */
+  remoteRedirects: 8,
 } as const;
 export type Feature = keyof typeof FEATURES;
 

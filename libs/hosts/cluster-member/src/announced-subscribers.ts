@@ -42,6 +42,16 @@ export class AnnouncedSubscribers {
     return announcer?.latest.isShared === false ? announcer.counts : this.shared;
   }
 
+  /** The gateways that have announced their counts. */
+  get gatewayIds(): Iterable<string> {
+    return this.announcers.keys();
+  }
+
+  /** Returns the subscribers of one gateway, or undefined if it has announced none. */
+  at(gatewayId: string): SubscriberCounts | undefined {
+    return this.announcers.get(gatewayId)?.counts;
+  }
+
   /** Handles a SUBSCRIBERS request. Throws DecodeError. */
   onMessage({ payload, replyTo }: BusMessage): void {
     const announcement = decodeSubscribers(payload);

@@ -199,6 +199,9 @@ export class GatewayHost {
       data.subscribe(subjects.subscriberCounts(options.nodeId), (message) =>
         guard(() => this.pubsub.announced.onMessage(message)),
       ),
+      data.subscribe(subjects.relayedMessages(options.nodeId), (message) =>
+        guard(() => this.pubsub.onRelayed(message)),
+      ),
       control.subscribe(subjects.heartbeat, (message) => this.onHeartbeat(message)),
       ...this.parts.diagnostics.subscribe(),
     );
@@ -357,6 +360,7 @@ export class GatewayHost {
     this.parts.blocked.sweep(nowMs);
     this.parts.crossPartition.sweep(nowMs);
     this.parts.tracking.sweep(nowMs);
+    this.parts.redirects.sweep(nowMs);
     this.pubsub.sweep(nowMs, member.extensions);
     this.parts.cursors.sweep(nowMs);
     connections.sweep(nowMs);
@@ -394,6 +398,7 @@ export class GatewayHost {
     this.parts.diagnostics.monitors.flush();
     this.parts.tracking.release();
     connections.flush();
+    this.parts.redirects.flush();
     connections.endTurn();
     if (this.onIdle === undefined) return;
     const inFlight = router.operations.count + router.deferred.count + changes.count + questions.count + waits.count;

@@ -85,6 +85,7 @@ import type { CrossPartition } from './transactions/cross-partition.js';
 import type { Recovery } from './transactions/recovery.js';
 import { Submitter } from './transactions/submitter.js';
 import { GatewayTracking } from './tracking/gateway-tracking.js';
+import { Redirects } from './tracking/redirects.js';
 
 const INITIAL_REPLY_BYTES = 4096;
 
@@ -120,7 +121,6 @@ interface Base extends GatewayInputs {
   readonly reply: ReplyWriter;
   readonly nested: NestedCommands;
   readonly localTraces: LocalTraces;
-  readonly tracking: GatewayTracking;
   /** Only in a storage node. */
   readonly port: ClusterPort | undefined;
   routing(): RoutingTable | undefined;
@@ -135,6 +135,8 @@ interface Base extends GatewayInputs {
 interface DataPath {
   readonly diagnostics: GatewayDiagnostics;
   readonly pubsub: PubSub;
+  readonly tracking: GatewayTracking;
+  readonly redirects: Redirects;
   readonly router: OperationRouter;
   readonly retries: RetryTimer;
   readonly planner: CommandPlanner;
@@ -215,7 +217,6 @@ function wireBase(inputs: GatewayInputs): Base {
     scanner: new RequestScanner(requestLimits(options)),
     reply: new ReplyWriter(INITIAL_REPLY_BYTES),
     localTraces,
-    tracking: new GatewayTracking({ ports, options, subjects, turn, member }),
     port:
       options.storageNodeId === undefined ? undefined : new ClusterPort(options.storageNodeId, () => member.routing),
     nested: new NestedCommands(localTraces, () => turn.open()),
@@ -229,7 +230,7 @@ function wireBase(inputs: GatewayInputs): Base {
 function wireDataPath(base: Base): DataPath {
   const { ports, options, commands, subjects, statistics, turn, member, scanner, stores, guard } = base;
   const { data, clock, timers, rng, logger } = ports;
-  const { mode, maxValueBytes } = options;
+  const { mode } = options;
   const pubsub = new PubSub({
     telemetry: ports.telemetry,
     localTraces: base.localTraces,
@@ -245,8 +246,7 @@ function wireDataPath(base: Base): DataPath {
     subjects,
     turn,
     guard,
-    mode,
-    maxValueBytes,
+    options,
     allowsParts: (): boolean => isUsed('largePublications', router.routing?.table.featureLevel ?? 0),
     isAwaitingOwnCluster: () => member.isAwaitingOwnCluster,
   });
@@ -257,6 +257,16 @@ function wireDataPath(base: Base): DataPath {
     logger,
     observe: (store, words, onValue) => base.nested.add(store, words, onValue, { isObserver: true }),
   });
+  const redirects: Redirects = new Redirects({
+    nodeId: options.nodeId,
+    incarnation: member.incarnation,
+    queries: diagnostics.queries,
+    clock,
+    turn,
+    routing: base.routing,
+    sessionOf: (id) => connections.sessionOf(id),
+  });
+  const tracking = new GatewayTracking({ ports, options, subjects, turn, member, redirects });
   const budget = new OutputBudget(options);
   const retries = new RetryTimer(timers, options.retryMs, (): boolean => router.retry());
   const reads = new Uint8Array(commands.maxId + 1);
@@ -319,7 +329,7 @@ function wireDataPath(base: Base): DataPath {
     onListenerGone: (session) => {
       pubsub.unsubscribeAll(session);
       diagnostics.monitors.remove(session);
-      base.tracking.disable(session);
+      tracking.disable(session);
     },
   });
   const blocked = new BlockedClients({
@@ -358,6 +368,8 @@ function wireDataPath(base: Base): DataPath {
     crossPartition,
     diagnostics,
     pubsub,
+    tracking,
+    redirects,
     router,
     retries,
     planner,
@@ -449,7 +461,7 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
     isNatsOpen: () => ports.isNatsOpen?.() === true,
     process: ports.processUsage,
     listeners: pubsub.listeners,
-    tracking: base.tracking,
+    tracking: dataPath.tracking,
   });
   const { extensions } = member;
   const isSilent = (nodeId: string): boolean => view.isSilent(nodeId);
@@ -610,7 +622,7 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
 
 function wireServices(
   base: Base,
-  { connections, waits, diagnostics, nearFilters, transactions }: DataPath,
+  { connections, waits, diagnostics, nearFilters, transactions, tracking, redirects }: DataPath,
   { questions, info, nodeStats, reports, scripts, clientPause }: Admin,
   { feeds, restores, relocations, keyMigrations }: LongRunning,
 ): GatewayServices {
@@ -638,7 +650,8 @@ function wireServices(
     diagnostics,
     remoteClients: () => (base.port === undefined && base.hasClusterScope() && queries.hasOthers ? clients : undefined),
     clientPause,
-    tracking: base.tracking,
+    tracking,
+    redirects,
     transactions,
     scripts,
     feeds,

@@ -4,6 +4,7 @@ export { encodeRequest, replyBytes, wholeReply } from './call-bytes.js';
 export { type CallReport, readCallReport } from './call-reports.js';
 export { readDenial } from './denials.js';
 export { GatewayAnswers } from './gateway-answers.js';
+export { channelKindOf, splitMessages } from './messages.js';
 export { ExecutionDeadline, type ExecutionLimits, runLimits } from './execution-limits.js';
 export {
   allowsOom,

@@ -199,6 +199,9 @@ export class StorageHost {
       data.subscribe(subjects.subscriberCounts(options.nodeId), (message) =>
         intake.guard(() => this.parts.subscribers.onMessage(message)),
       ),
+      data.subscribe(subjects.messageReceipts(options.nodeId), (message) =>
+        intake.guard(() => intake.transactions.relay.onAwaited(message)),
+      ),
       data.subscribe(subjects.moves(options.nodeId), (message) => {
         asLongWork(state.work, 'move', () => intake.guard(() => moveEndpoint.onMessage(message)));
         pipeline.endTurn();

@@ -28,6 +28,7 @@ import type { NodeReplication } from './replication/node-replication.js';
 import type { StorageStatistics } from './stats/statistics.js';
 import type { NodeChanges } from './subscribers/change-feed/node-changes.js';
 import type { KeyTracking } from './tracking/key-tracking.js';
+import type { MessageRelay } from './transactions/message-relay.js';
 import type { WatchedKeys } from './transactions/watched-keys.js';
 
 type TurnReplication = Pick<NodeReplication, 'ship' | 'turns' | 'endTurn'>;
@@ -49,6 +50,7 @@ export class TurnPipeline {
   private replication: TurnReplication | undefined;
   private waiters: Pick<WaiterHints, 'onTurn' | 'endTurn'> | undefined;
   private tracking: Pick<KeyTracking, 'endTurn'> | undefined;
+  private relay: Pick<MessageRelay, 'endTurn'> | undefined;
   private readonly watches: Pick<WatchedKeys, 'endTurn'>[] = [];
   private isRunning = false;
   private isDue = false;
@@ -68,6 +70,11 @@ export class TurnPipeline {
   /** Adds the invalidations for client-side caches. They wait for no stage, and read the batch just before its reset. */
   attachTracking(tracking: Pick<KeyTracking, 'endTurn'>): void {
     this.tracking = tracking;
+  }
+
+  /** Adds the Pub/Sub messages of transactions, which wait for the commit as keyspace notifications do. */
+  attachRelay(relay: Pick<MessageRelay, 'endTurn'>): void {
+    this.relay = relay;
   }
 
   /** Adds WATCH or UNDO, which must see every change before the batch is reset. */
@@ -137,7 +144,7 @@ export class TurnPipeline {
   }
 
   /**
-   * Queues the turn's keyspace notifications until the batch is committed.
+   * Queues the turn's keyspace notifications and Pub/Sub messages until the batch is committed.
    *
    * This stage must follow `record`, because `whenDurable` waits only for what the WAL has already received. It must
    * follow `ship`, which determines the sequence numbers that the quorum has to reach. Otherwise a client could be
@@ -145,7 +152,9 @@ export class TurnPipeline {
    */
   private committed(): void {
     const { stores, durability } = this.parts;
-    stores.keyspaceEvents?.endTurn(this.replication?.turns ?? durability);
+    const commits = this.replication?.turns ?? durability;
+    stores.keyspaceEvents?.endTurn(commits);
+    this.relay?.endTurn(commits);
   }
 
   /**

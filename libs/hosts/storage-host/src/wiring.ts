@@ -50,6 +50,7 @@ import { SwitchReadiness } from './topology/switch-readiness.js';
 import { TableIntake } from './topology/table-intake.js';
 import { MoveTraces } from './tracing/move-traces.js';
 import { OperationTraces } from './tracing/operation-traces.js';
+import { MessageRelay } from './transactions/message-relay.js';
 import { TurnPipeline } from './turn-pipeline.js';
 import { NodeIndexes } from './search/node-indexes.js';
 
@@ -293,6 +294,15 @@ function wireInputs(
   const endTurn = (): void => pipeline.endTurn();
   const traces = new OperationTraces({ ports, nodeId: options.nodeId, commands, stores, durability, state });
   const subscribers = new AnnouncedSubscribers({ data: ports.data, clock: ports.clock, routing: () => state.routing });
+  const { data, clock } = ports;
+  const relay = new MessageRelay({
+    nodeId: options.nodeId,
+    data,
+    clock,
+    subjects,
+    subscribers,
+    routing: () => state.routing,
+  });
   const cuts = new NodeCuts(parts);
   const indexes = new NodeIndexes(parts);
   const intake = new OperationIntake({
@@ -300,6 +310,7 @@ function wireInputs(
     latestMs: () => Math.ceil(Math.max(parts.hybridClock.wallMs, shardTimeMs())),
     indexes,
     subscribers,
+    relay,
     traces,
     ports,
     options,
@@ -314,6 +325,7 @@ function wireInputs(
     endTurn,
   });
   pipeline.attachWaiters(intake.hints);
+  pipeline.attachRelay(relay);
   pipeline.attachTracking(intake.tracking);
   pipeline.attachWatches(intake.transactions.watches);
   const fields = new FieldExpiryWalk(intake.keyspace, stores);

@@ -92,6 +92,13 @@ export {
   type WaiterAddress,
 } from './blocking-frames.js';
 export {
+  type AwaitedMessages,
+  decodeAwaitedMessages,
+  encodeAwaitedMessages,
+  type MessageReceipt,
+} from './message-receipts.js';
+export {
+  addReceipt,
   beginTransactionReply,
   endTransactionReply,
   isDoneWithRepliesOnly,
@@ -108,6 +115,7 @@ export {
   type DraftStep,
   type ExecuteRequest,
   type ExportItem,
+  type CommitRequest,
   ExecuteReader,
   ExecuteWriter,
   readTransactionRequest,

@@ -77,6 +77,13 @@ export interface Subjects {
   subscriberCounts(nodeId: string): string;
   /** Request: a gateway asks a storage node to sync its log. The subject matches `tool.*` for the same reason. */
   syncLog(nodeId: string): string;
+  /**
+   * Request to a gateway: PUBLISH and SPUBLISH commands of transactions, which it acknowledges (data connection). The subject
+   * has the form of a ping, so that the NATS permissions of release 0.6.0 allow it and its replies.
+   */
+  relayedMessages(gatewayId: string): string;
+  /** Request: a gateway waits for the messages that a storage node relays. The subject matches `tool.*` for the same reason. */
+  messageReceipts(nodeId: string): string;
   /** Keyspace notifications, as messages on the Redis keyspace channels. */
   readonly keyspaceEvents: string;
   /** Records from one primary to one replica, and the replica's responses (data connection). */
@@ -175,6 +182,8 @@ export function subjectsOf(cluster: string): Subjects {
     shardPublications: (group) => `${prefix}.ps.shard.${group}`,
     subscriberCounts: (nodeId) => `${prefix}.tool.subscribers:${nodeId}`,
     syncLog: (nodeId) => `${prefix}.tool.sync:${nodeId}`,
+    relayedMessages: (gatewayId) => `${prefix}.node.~messages:${gatewayId}.ping`,
+    messageReceipts: (nodeId) => `${prefix}.tool.relayed:${nodeId}`,
     keyspaceEvents: `${prefix}.ps.keys`,
     replicate: (replicaId, primaryId) => `${prefix}.rep.${replicaId}.${primaryId}`,
     replicated: (primaryId, replicaId) => `${prefix}.rea.${primaryId}.${replicaId}`,

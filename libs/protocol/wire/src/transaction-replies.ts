@@ -2,6 +2,7 @@
  * The reply to a transaction request is either a RESP error, or a status u8, flags u8, the length of the replies u32, the
  * replies, and the commands that scripts have left for the gateway to run after the commit (PUBLISH), as RESP arrays.
  * In place of those commands, a `run` of a shared commit lists the changes u8 for which it has added records with change ids.
+ * From feature level 8, a flag marks a receipt directly after the replies: a number u64, a length u8 and a node id.
  *
  * | status | requests | meaning |
  * |---|---|---|
@@ -15,7 +16,9 @@
  *
  * A request that gets `watch-failed`, `spans`, `unknown-script`, `conflict` or `lost` has changed nothing.
  */
-import { type ByteWriter, DecodeError } from '#libs/foundation/kernel';
+import { ByteReader, type ByteWriter, DecodeError } from '#libs/foundation/kernel';
+import type { MessageReceipt } from './message-receipts.js';
+import { readText, writeText } from './transaction-requests.js';
 
 /** The position of a name is its code. All codes are below the first byte of a RESP error. */
 const STATUSES = [
@@ -33,6 +36,7 @@ export type TransactionStatus = (typeof STATUSES)[number];
 const MINUS = 0x2d;
 const HAS_CHANGES = 1;
 const HAS_CHANGE_IDS = 2;
+const HAS_RECEIPT = 4;
 export const TRANSACTION_REPLY_HEADER_BYTES = 6;
 const HEADER_BYTES = TRANSACTION_REPLY_HEADER_BYTES;
 const PARTITION_BYTES = 2;
@@ -49,6 +53,8 @@ export interface TransactionReply {
   /** Consecutive RESP replies. For `error`, the RESP error. */
   readonly replies: Uint8Array;
   readonly afterCommit: Uint8Array;
+  /** For `execute` and `commit`: the messages that the node relays. For `prepare`: earlier messages that are still in flight. */
+  readonly receipt?: MessageReceipt | undefined;
 }
 
 /** Begins a reply and returns its offset. Write the RESP replies, then call {@link endTransactionReply}. */
@@ -65,6 +71,13 @@ export function beginTransactionReply(out: ByteWriter): number {
 export function endTransactionReply(out: ByteWriter, at: number, hasChanges: boolean, hasChangeIds = false): void {
   out.buffer[at + 1] = (hasChanges ? HAS_CHANGES : 0) | (hasChangeIds ? HAS_CHANGE_IDS : 0);
   out.view.setUint32(at + 2, out.length - at - HEADER_BYTES, true);
+}
+
+/** Adds a receipt to the reply at `at`, which must just have been completed. */
+export function addReceipt(out: ByteWriter, at: number, { number, nodeId }: MessageReceipt): void {
+  out.buffer[at + 1] |= HAS_RECEIPT;
+  out.u53(number);
+  writeText(out, nodeId);
 }
 
 /** Writes a reply that consists of a status. */
@@ -100,12 +113,15 @@ export function readTransactionReply(buffer: Uint8Array, offset: number, length:
     const firstPartition = buffer[offset + HEADER_BYTES] | (buffer[offset + HEADER_BYTES + 1] << 8);
     return { status, hasChanges: false, firstPartition, replies: NO_BYTES, afterCommit: NO_BYTES };
   }
+  const rest = new ByteReader(buffer, repliesEnd, end - repliesEnd);
+  const receipt = (buffer[offset + 1] & HAS_RECEIPT) === 0 ? undefined : { number: rest.u53(), nodeId: readText(rest) };
   return {
     status,
+    receipt,
     hasChanges: (buffer[offset + 1] & HAS_CHANGES) !== 0,
     hasChangeIds: (buffer[offset + 1] & HAS_CHANGE_IDS) !== 0 || undefined,
     replies: buffer.subarray(offset + HEADER_BYTES, repliesEnd),
-    afterCommit: repliesEnd === end ? NO_BYTES : buffer.subarray(repliesEnd, end),
+    afterCommit: rest.remaining === 0 ? NO_BYTES : buffer.subarray(end - rest.remaining, end),
   };
 }
 

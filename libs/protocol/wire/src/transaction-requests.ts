@@ -18,6 +18,8 @@
  * Items are a count u32, then for each a kind u8, a database u8, flags u8 and its byte strings.
  * `prepare` and `commit` add the number of drafts with change ids u16, if there are any. If the top bit of their kind is set,
  * they add a count u16 and that number for each change.
+ * From feature level 8, a byte string of PUBLISH and SPUBLISH commands may follow the items of `execute`, marked by a flag, or the
+ * participants of `commit`, marked by bit 6 of the kind.
  * `execute` and `commit` may end with a ticket; see ticket.ts.
  * See docs/internals/transactions.md.
  */
@@ -117,6 +119,8 @@ export interface ExecuteRequest<Item = TransactionItem> {
   readonly spansAll: boolean;
   /** An item that replies with an error undoes the transaction. Only a standalone gateway sets this. */
   readonly abortsOnError?: true | undefined;
+  /** PUBLISH and SPUBLISH commands, which the node relays after those of the scripts. From feature level 8. */
+  readonly messages?: Uint8Array | undefined;
   readonly items: readonly Item[];
 }
 
@@ -134,16 +138,20 @@ export interface RunRequest<Item = TransactionItem> extends DraftStep {
   readonly items: readonly Item[];
 }
 
+export interface CommitRequest extends DraftStep {
+  readonly kind: 'commit';
+  readonly participants: readonly number[];
+  /** PUBLISH and SPUBLISH commands, which the node relays. From feature level 8. */
+  readonly messages?: Uint8Array | undefined;
+  readonly ticket?: Ticket | undefined;
+}
+
 export type TransactionRequest<Item = TransactionItem> =
   | ExecuteRequest<Item>
   | RunRequest<Item>
   | (DraftStep & { readonly kind: 'release' })
   | (DraftStep & { readonly kind: 'prepare'; readonly home: number })
-  | (DraftStep & {
-      readonly kind: 'commit';
-      readonly participants: readonly number[];
-      readonly ticket?: Ticket | undefined;
-    })
+  | CommitRequest
   | { readonly kind: 'resolve'; readonly id: string; readonly isCommitted: boolean }
   | { readonly kind: 'outcome'; readonly id: string }
   | { readonly kind: 'forget'; readonly id: string }
@@ -169,7 +177,7 @@ const COMMAND_CODE = ITEM_KINDS.indexOf('command');
 const SCRIPT_CODE = ITEM_KINDS.indexOf('script');
 /** The kind, database and flags of an item, and the length of its first byte string. */
 const ITEM_HEADER_BYTES = 7;
-const EXECUTE_FLAGS = { spansAll: 1, abortsOnError: 2 } as const;
+const EXECUTE_FLAGS = { spansAll: 1, abortsOnError: 2, publishes: 4 } as const;
 const RUN_FLAGS = { holdsNoLocks: 1, rewinds: 2 } as const;
 const ITEM_FLAGS = {
   resp3: 1,
@@ -184,16 +192,21 @@ const ITEM_FLAGS = {
 /** An extended item ends with its change u8, one of these codes u8, and the result if it is given. */
 const RESULT_CODES = { none: 0, wanted: 1, given: 2 } as const;
 const SHARED_COMMIT = 0x80;
+const PUBLISHING_COMMIT = 0x40;
 
 /** Appends the bytes of an operation, including {@link TRANSACTION_COMMAND}. */
 export function writeTransactionRequest(out: ByteWriter, request: TransactionRequest): void {
   out.bytes(TRANSACTION_COMMAND);
-  out.u8(REQUEST_KINDS.indexOf(request.kind) | ('step' in request && isShared(request) ? SHARED_COMMIT : 0));
+  const publishing = request.kind === 'commit' && request.messages !== undefined ? PUBLISHING_COMMIT : 0;
+  out.u8(
+    REQUEST_KINDS.indexOf(request.kind) | publishing | ('step' in request && isShared(request) ? SHARED_COMMIT : 0),
+  );
   if ('id' in request) writeText(out, request.id);
   switch (request.kind) {
     case 'execute':
-      out.u8(executeFlags(request.spansAll, request.abortsOnError === true));
+      out.u8(executeFlags(request.spansAll, request.abortsOnError === true, request.messages));
       writeItems(out, request.items);
+      if (request.messages !== undefined) writeString(out, request.messages);
       return writeAnyTicket(out, request.ticket);
     case 'run':
       out.u53(request.startedAtMs);
@@ -213,6 +226,7 @@ export function writeTransactionRequest(out: ByteWriter, request: TransactionReq
     case 'commit':
       out.u32(request.step);
       writePartitions(out, request.participants);
+      if (request.messages !== undefined) writeString(out, request.messages);
       writeSignedParts(out, request);
       return writeAnyTicket(out, request.ticket);
     case 'resolve':
@@ -230,8 +244,12 @@ export function writeTransactionRequest(out: ByteWriter, request: TransactionReq
   }
 }
 
-function executeFlags(spansAll: boolean, abortsOnError: boolean): number {
-  return (spansAll ? EXECUTE_FLAGS.spansAll : 0) | (abortsOnError ? EXECUTE_FLAGS.abortsOnError : 0);
+function executeFlags(spansAll: boolean, abortsOnError: boolean, messages: Uint8Array | undefined): number {
+  return (
+    (spansAll ? EXECUTE_FLAGS.spansAll : 0) |
+    (abortsOnError ? EXECUTE_FLAGS.abortsOnError : 0) |
+    (messages === undefined ? 0 : EXECUTE_FLAGS.publishes)
+  );
 }
 
 /** The offsets in an `execute` request of the flags, the count of items and the first item. */
@@ -275,11 +293,12 @@ export class ExecuteWriter {
   }
 
   /** Completes the request in {@link out}. It may be called again, with another ticket. */
-  finish(spansAll: boolean, ticket: Ticket | undefined, abortsOnError = false): ByteWriter {
+  finish(spansAll: boolean, ticket: Ticket | undefined, abortsOnError = false, messages?: Uint8Array): ByteWriter {
     const { out } = this;
     out.length = this.itemsEnd;
-    out.view.setUint8(FLAGS_AT, executeFlags(spansAll, abortsOnError));
+    out.view.setUint8(FLAGS_AT, executeFlags(spansAll, abortsOnError, messages));
     out.view.setUint32(ITEM_COUNT_AT, this.count, true);
+    if (messages !== undefined) writeString(out, messages);
     writeAnyTicket(out, ticket);
     return out;
   }
@@ -322,6 +341,7 @@ export class ExecuteReader {
     spansAll: false,
     abortsOnError: undefined,
     items: [],
+    messages: undefined,
     ticket: undefined,
   };
   /** By index of the item. */
@@ -415,13 +435,15 @@ function emptyItem(code: number): ReceivedItem {
 
 function readRequest(reader: ByteReader): TransactionRequest<ReceivedItem> {
   const code = reader.u8();
-  const kind: TransactionRequest['kind'] | undefined = REQUEST_KINDS[code & ~SHARED_COMMIT];
+  const kind: TransactionRequest['kind'] | undefined = REQUEST_KINDS[code & ~(SHARED_COMMIT | PUBLISHING_COMMIT)];
   switch (kind) {
     case 'execute': {
       const flags = reader.u8();
       const spansAll = (flags & EXECUTE_FLAGS.spansAll) !== 0;
       const abortsOnError = (flags & EXECUTE_FLAGS.abortsOnError) === 0 ? undefined : true;
-      return { kind, spansAll, abortsOnError, items: readItems(reader), ticket: readAnyTicket(reader) };
+      const items = readItems(reader);
+      const messages = (flags & EXECUTE_FLAGS.publishes) === 0 ? undefined : readString(reader);
+      return { kind, spansAll, abortsOnError, items, messages, ticket: readAnyTicket(reader) };
     }
     case 'run': {
       const head = { id: readText(reader), startedAtMs: reader.u53(), step: reader.u32() };
@@ -451,6 +473,7 @@ function readRequest(reader: ByteReader): TransactionRequest<ReceivedItem> {
         id: readText(reader),
         step: reader.u32(),
         participants: readPartitions(reader),
+        messages: (code & PUBLISHING_COMMIT) === 0 ? undefined : readString(reader),
         signedParts: readSignedParts(reader, code),
         ticket: readAnyTicket(reader),
       };

@@ -183,7 +183,7 @@ export const GATEWAY_DEFAULTS = {
   scripts: { maxCachedScripts: 10_000, maxCachedBytes: 64 * 1_024 ** 2 },
   transactions: {
     maxQueuedCommands: 100_000,
-    maxBytes: 64 * 1_024 ** 2,
+    maxBytes: 65 * 1_024 ** 2,
     maxWatchedKeys: 100_000,
     maxRunMs: 0,
     lockWaitMs: 5_000,

@@ -130,6 +130,10 @@ export class ClientConnections implements ClientRegistry {
     return this.open.values();
   }
 
+  sessionOf(id: number): GatewaySession | undefined {
+    return this.open.get(id);
+  }
+
   connect(socket: ClientSocket): GatewaySession {
     const { statistics } = this.parts;
     const session = this.create(socket);

@@ -27,6 +27,8 @@ export interface LocalCall {
   readonly command: Command;
   readonly request: RequestScanner;
   readonly isQueued: boolean;
+  /** The command is a PUBLISH or SPUBLISH whose message went with the commit. */
+  readonly isRelayed?: boolean;
   readonly trace?: LocalTrace | undefined;
   readonly logged?: LoggedRequest | undefined;
 }
@@ -45,6 +47,7 @@ export class LocalCommands {
     const timed = slow.isTimed(command) ? slow.capture(command, session, request, clock.monotonicMs()) : undefined;
     context.bind(session, request);
     context.channels.isQueued = call.isQueued;
+    context.channels.isRelayed = call.isRelayed === true;
     if ('run' in command) command.run(context);
     else reply.error(wrongArityText(command));
     const deferred = context.takeDeferred();

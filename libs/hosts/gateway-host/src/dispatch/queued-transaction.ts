@@ -1,7 +1,7 @@
 /**
  * One EXEC. The storage commands and script calls become the items of one submission. If that commits, the gateway
- * commands run in order, and all replies are joined in the order of the queue. A queue of storage commands only is already
- * encoded, and needs no plan.
+ * commands run in order, and all replies are joined in the order of the queue. In a cluster, messages go with the commit.
+ * A queue of storage commands only is already encoded, and needs no plan.
  */
 import {
   applyQueued,
@@ -16,7 +16,7 @@ import {
   withoutHiddenKeys,
   wrongArityText,
 } from '#libs/commands';
-import { assert, latin1Bytes } from '#libs/foundation/kernel';
+import { assert, concatBytes, latin1Bytes } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
 import { ReplyWriter, type RequestScanner, replyLength } from '#libs/protocol/resp';
 import { type ExecuteWriter, failedItemText, type TransactionItem } from '#libs/protocol/wire';
@@ -87,6 +87,7 @@ export class QueuedTransaction implements Submission {
   readonly kind = 'multi';
   footprint!: Footprint;
   encoded: ExecuteWriter | undefined = undefined;
+  messages: Uint8Array | undefined = undefined;
   readonly abortsOnError: boolean;
   private readonly session: GatewaySession;
   private readonly permissions: GatewaySession['permissions'];
@@ -107,6 +108,8 @@ export class QueuedTransaction implements Submission {
   /** The script items and their sources, which can be far larger than the queued commands. */
   private scriptBytes = 0;
   private omittedSources: Set<Uint8Array> | undefined;
+  /** The indexes of the commands in {@link messages}. */
+  private relayed: Set<number> | undefined = undefined;
   private confirmsSubscriptions = false;
   /** The replies of the items, which have been copied up to the first offset, and counted up to the second. */
   private itemReplies: Uint8Array = NO_BYTES;
@@ -272,7 +275,23 @@ export class QueuedTransaction implements Submission {
     }
     for (const source of this.sources as Source[]) if (typeof source === 'object') items.push(source);
     this.knownItems = items;
+    if (this.isAlone && items.length > 0) this.collectMessages();
     this.parts.submitter.submit(this);
+  }
+
+  /** A message that follows a change of the client's subscriptions must wait for it, and so stays at the gateway. */
+  private collectMessages(): void {
+    const { queue } = this;
+    const relayed = new Set<number>();
+    for (const [index, source] of (this.sources as Source[]).entries()) {
+      const { group, allowedWhileSubscribed } = queue.commands[index];
+      if (source !== undefined || group !== 'pubsub') continue;
+      if (allowedWhileSubscribed === true) break;
+      if (this.parts.submitter.relays(queue.scanAt(index))) relayed.add(index);
+    }
+    if (relayed.size === 0) return;
+    this.relayed = relayed;
+    this.messages = concatBytes(Array.from(relayed, (index) => queue.bytesAt(index)));
   }
 
   /** Only a commit ends the watches at the primaries. */
@@ -378,7 +397,8 @@ export class QueuedTransaction implements Submission {
     // Nothing would undo a subscription or tracking for a connection that is already closed.
     if (session.isClosed && (command.group === 'connection' || command.allowedWhileSubscribed === true)) return true;
     const request = this.queue.scanAt(index);
-    const awaitReply = local.run({ session, command, request, isQueued: true, trace });
+    const isRelayed = this.relayed?.has(index) === true;
+    const awaitReply = local.run({ session, command, request, isQueued: true, isRelayed, trace });
     if (awaitReply === undefined) this.add(reply.buffer, 0, reply.length);
     if (diagnostics.wantsRequest()) diagnostics.show(session, command, request);
     if (context.channels.isConfirming) this.awaitListening();

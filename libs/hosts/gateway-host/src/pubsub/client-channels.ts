@@ -1,8 +1,8 @@
-import type { Channels, ClusterView, Request, SubscriptionKind } from '#libs/commands';
+import { argumentBytes, type Channels, type ClusterView, type Request, type SubscriptionKind } from '#libs/commands';
 import { BOUNDS, latin1Bytes } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import type { GatewaySession } from '../sessions/gateway-session.js';
-import type { Publication } from './message-writer.js';
+import { type Publication, publicationOf } from './message-writer.js';
 import type { PubSub } from './pubsub.js';
 
 /** The pub/sub interface for the client whose command is running. One object is reused for all clients. */
@@ -11,6 +11,8 @@ export class ClientChannels implements Channels {
   isConfirming = false;
   /** The command runs as part of EXEC, after the client's earlier commands, and has no reply of its own. */
   isQueued = false;
+  /** The command's message has been published with its transaction's commit, so only the reply is left. */
+  isRelayed = false;
   private session!: GatewaySession;
   private request!: Request;
 
@@ -23,7 +25,7 @@ export class ClientChannels implements Channels {
   bind(session: GatewaySession, request: Request): void {
     this.session = session;
     this.request = request;
-    this.isConfirming = this.isQueued = false;
+    this.isConfirming = this.isQueued = this.isRelayed = false;
   }
 
   refusal(kind: SubscriptionKind, names: readonly string[]): string | undefined {
@@ -42,12 +44,11 @@ export class ClientChannels implements Channels {
 
   publish(kind: 'channels' | 'shardChannels'): void {
     const { pubsub, reply, session, request } = this;
-    const { buffer, offsets, lengths } = request;
-    const [, channelLength, messageLength] = lengths;
-    if (channelLength > BOUNDS.maxChannelBytes)
+    if (this.isRelayed) return reply.integer(pubsub.receivers(kind, argumentBytes(request, 1)));
+    const publication = publicationOf(request);
+    if (publication.channelLength > BOUNDS.maxChannelBytes)
       return reply.error(`ERR channel exceeds ${BOUNDS.maxChannelBytes} bytes`);
-    const [, channelOffset, messageOffset] = offsets;
-    const publication = { buffer, channelOffset, channelLength, messageOffset, messageLength };
+    pubsub.order.notePublisher(session);
     const hasOwnReply = session.replyMode === 'on' && !this.isQueued;
     if (session.unanswered > 0 && hasOwnReply) return this.publishInTurn(kind, copyOf(publication));
     const refusal = pubsub.publishRefusal(publication);

@@ -1,3 +1,4 @@
+import type { Request } from '#libs/commands';
 import { ReplyWriter, type RespVersion } from '#libs/protocol/resp';
 
 /** The location of a published message and its channel in a buffer. */
@@ -7,6 +8,17 @@ export interface Publication {
   readonly channelLength: number;
   readonly messageOffset: number;
   readonly messageLength: number;
+}
+
+/** Returns the channel and the message of a PUBLISH or SPUBLISH command. */
+export function publicationOf({ buffer, offsets, lengths }: Request): Publication {
+  return {
+    buffer,
+    channelOffset: offsets[1],
+    channelLength: lengths[1],
+    messageOffset: offsets[2],
+    messageLength: lengths[2],
+  };
 }
 
 const NO_PUBLICATION: Publication = {

@@ -14,7 +14,8 @@ import {
   type Telemetry,
   type Timers,
 } from '#libs/foundation/ports';
-import { globMatch } from '#libs/protocol/resp';
+import { channelKindOf } from '#libs/hosts/script-host';
+import { globMatch, RequestScanner } from '#libs/protocol/resp';
 import {
   beginPublicationsFrame,
   decodePartAck,
@@ -33,7 +34,8 @@ import { BusInterest } from './bus-interest.js';
 import { shardGroupOf, subjectsFor } from './channel-subjects.js';
 import { isNotificationFor, mayReceive } from './key-notifications.js';
 import { createListeners } from './listener-index.js';
-import { MessageWriter, type Publication } from './message-writer.js';
+import { MessageOrder } from './message-order.js';
+import { MessageWriter, type Publication, publicationOf } from './message-writer.js';
 import { MovedChannels } from './moved-channels.js';
 import { PublicationAssemblies } from './publication-assemblies.js';
 import { FRAME_OVERHEAD_BYTES, PublicationSender } from './publication-sender.js';
@@ -41,14 +43,14 @@ import { SubscriberAnnouncer, type SubscriberAnnouncerParts } from './subscriber
 import { SubscriberView } from './subscriber-view.js';
 import { SessionSubscriptions } from '../sessions/session-subscriptions.js';
 
+const NO_BYTES = new Uint8Array(0);
+
 export interface PubSubParts extends SubscriberAnnouncerParts {
   readonly timers: Timers;
   readonly rng: Rng;
   readonly telemetry: Telemetry;
   readonly localTraces: LocalTraces;
-  /** In standalone mode there are no other gateways to publish to. */
-  readonly mode: GatewayOptions['mode'];
-  readonly maxValueBytes: number;
+  readonly options: Pick<GatewayOptions, 'nodeId' | 'mode' | 'maxValueBytes' | 'requestTimeoutMs'>;
   /** A cluster port reports only its own subscribers, and only the keyspace events of its partitions. */
   readonly port?: ClusterPort | undefined;
   /** Returns whether all gateways can reassemble a message from parts. */
@@ -65,6 +67,7 @@ export class PubSub {
   /** The counts of the other gateways. */
   readonly announced: AnnouncedSubscribers;
   readonly view: SubscriberView;
+  readonly order: MessageOrder;
   /** The number of messages written to clients. */
   delivered = 0;
   private readonly globs = new Map<string, Uint8Array>();
@@ -77,6 +80,7 @@ export class PubSub {
   private readonly senderIds = new Set<number>();
   private readonly assemblies: PublicationAssemblies;
   private readonly reader = new PublicationsReader();
+  private readonly scanner = new RequestScanner();
   private readonly writer = new MessageWriter();
   private readonly maxFrameBytes: number;
   private subscriptionBytes = 0;
@@ -85,6 +89,7 @@ export class PubSub {
   constructor(private readonly parts: PubSubParts) {
     const { data, timers, guard } = parts;
     this.announcer = new SubscriberAnnouncer(parts, this.listeners);
+    this.order = new MessageOrder({ ...parts, whenSent: (done) => this.whenAllSent(done) });
     this.announced = new AnnouncedSubscribers(parts);
     this.view = new SubscriberView(
       this.listeners,
@@ -92,7 +97,7 @@ export class PubSub {
       () => parts.port === undefined && parts.hasClusterScope(),
     );
     this.maxFrameBytes = Math.min(data.maxPayloadBytes, BOUNDS.maxFrameBytes);
-    const maxAssembledBytes = parts.maxValueBytes + BOUNDS.maxChannelBytes + FRAME_OVERHEAD_BYTES;
+    const maxAssembledBytes = parts.options.maxValueBytes + BOUNDS.maxChannelBytes + FRAME_OVERHEAD_BYTES;
     this.assemblies = new PublicationAssemblies(timers, maxAssembledBytes);
     const sendProbe = (subject: string): boolean => data.publish(subject, emptyFrame(this.self));
     this.interest = new BusInterest(data, timers, sendProbe, (message) => guard(() => this.receive(message)));
@@ -212,9 +217,23 @@ export class PubSub {
     this.senderOf(kind, publication).whenSent(done);
   }
 
-  /** Sends the messages that were published during this turn, and the changed subscriber counts. */
+  /** Delivers the messages that a storage node relays, and acknowledges them. Throws DecodeError. */
+  onRelayed({ payload, replyTo }: BusMessage): void {
+    const { scanner, parts } = this;
+    if (replyTo === undefined || parts.isAwaitingOwnCluster()) return;
+    for (let at = 0, taken = 0; at < payload.length; at += taken) {
+      taken = scanner.scan(payload, at, payload.length);
+      const kind = taken > 0 ? channelKindOf(scanner) : undefined;
+      if (kind === undefined) throw new DecodeError('a relayed command is not a message');
+      this.deliver(kind, publicationOf(scanner));
+    }
+    parts.data.publish(replyTo, NO_BYTES);
+  }
+
+  /** Sends the messages that were published during this turn, the receipts, and the changed subscriber counts. */
   flush(): void {
     for (const sender of this.senders.values()) sender.flush();
+    this.order.flush();
     this.announcer.flush();
   }
 
@@ -230,8 +249,21 @@ export class PubSub {
     this.announced.sweep(nowMs, extensions);
   }
 
+  /** In standalone mode there are no other gateways to publish to. */
   private get isShared(): boolean {
-    return this.parts.mode !== 'standalone' && !this.parts.isAwaitingOwnCluster();
+    return this.parts.options.mode !== 'standalone' && !this.parts.isAwaitingOwnCluster();
+  }
+
+  private whenAllSent(done: () => void): void {
+    let left = this.senders.size + 1;
+    const onSent = (): void => {
+      if (--left === 0) done();
+    };
+    for (const sender of this.senders.values()) {
+      sender.flush();
+      sender.whenSent(onSent);
+    }
+    onSent();
   }
 
   private senderOf(kind: 'channels' | 'shardChannels', publication: Publication): PublicationSender {

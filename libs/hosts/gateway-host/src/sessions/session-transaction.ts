@@ -29,6 +29,8 @@ export class SessionTransaction implements ClientTransaction {
   /** The first {@link count} elements are in use. */
   commands: Command[] = [];
   commandBytes = 0;
+  /** The part of {@link commandBytes} that belongs to PUBLISH and SPUBLISH. */
+  private messageBytes = 0;
   /** The consistency level at which MULTI ran. */
   levelFlags = 0;
   /** True once a command has been refused. EXEC then fails, so the queue stays empty. */
@@ -46,7 +48,7 @@ export class SessionTransaction implements ClientTransaction {
   /** Starts an empty queue. */
   begin({ storeId, levelFlags, permissions }: QueueOwner, routing: RoutingTable | undefined): void {
     this.request.clear();
-    this.commandBytes = 0;
+    this.commandBytes = this.messageBytes = 0;
     this.levelFlags = levelFlags;
     this.isAborted = this.changesTracking = false;
     this.searches.clear();
@@ -63,12 +65,18 @@ export class SessionTransaction implements ClientTransaction {
     this.ranges[2 * count] = at;
     this.ranges[2 * count + 1] = commandLength;
     this.commandBytes += commandLength;
+    if (isMessage(command)) this.messageBytes += commandLength;
     const isReady =
       command.route !== 'gateway' &&
       owner.permissions === this.permissions &&
       arityMatches(command, scanned.count) &&
       footprint?.addRequest(command, scanned) === true;
     if (!isReady) this.footprint = undefined;
+  }
+
+  /** Returns the queued bytes that share a limit with the command. Messages are not logged, so they count apart from the rest. */
+  bytesLike(command: Command): number {
+    return isMessage(command) ? this.messageBytes : this.commandBytes - this.messageBytes;
   }
 
   /** Returns the queue's footprint if {@link request} can be sent as it is: the table and the client's rights are unchanged. */
@@ -91,7 +99,7 @@ export class SessionTransaction implements ClientTransaction {
     if (this.count > 0) this.request = new ExecuteWriter(0);
     this.commands = [];
     this.ranges = [];
-    this.commandBytes = 0;
+    this.commandBytes = this.messageBytes = 0;
     this.isAborted = true;
   }
 
@@ -130,6 +138,10 @@ export class SessionTransaction implements ClientTransaction {
   get isReusable(): boolean {
     return this.request.out.buffer.length === FIRST_QUEUE_BYTES;
   }
+}
+
+function isMessage({ name }: Command): boolean {
+  return name === 'publish' || name === 'spublish';
 }
 
 export class SessionWatches {

@@ -4,10 +4,9 @@
  * See docs/internals/tracking.md.
  */
 import type { ClusterMember } from '#libs/hosts/cluster-member';
-import type { TrackingOptions } from '#libs/commands';
+import type { ClientLocation, TrackingOptions } from '#libs/commands';
 import { FEATURES, isUsed, type RoutingTable } from '#libs/control/cluster';
 import { errorText } from '#libs/foundation/kernel';
-import { ReplyWriter } from '#libs/protocol/resp';
 import { decodeInvalidations, type Invalidation, type Subjects } from '#libs/protocol/wire';
 import type { GatewayPorts } from '../context/gateway-ports.js';
 import type { GatewayOptions } from '../context/options.js';
@@ -15,6 +14,7 @@ import type { Turn } from '../context/turn.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import { SessionTracking } from '../sessions/session-tracking.js';
 import { Broadcasts } from './broadcasts.js';
+import type { Redirects } from './redirects.js';
 import { Subscription } from './subscription.js';
 import { TrackingClient } from './tracking-client.js';
 
@@ -29,6 +29,7 @@ export interface GatewayTrackingParts {
   readonly subjects: Subjects;
   readonly turn: Turn;
   readonly member: Pick<ClusterMember, 'requestTable' | 'extensions'>;
+  readonly redirects: Redirects;
 }
 
 /** A CLIENT TRACKING ON that not all primaries have confirmed. */
@@ -46,7 +47,6 @@ export class GatewayTracking {
   /** The clients with messages that wait for a reply. */
   private readonly holding = new Set<TrackingClient>();
   private readonly broadcasts = new Broadcasts((id) => this.routing?.table.stores.find((each) => each.id === id)?.name);
-  private readonly writer = new ReplyWriter();
   /** Undefined while no client tracks. */
   private subscription: Subscription | undefined;
   private routing: RoutingTable | undefined;
@@ -64,7 +64,7 @@ export class GatewayTracking {
   }
 
   /** Enables tracking or changes its options. Returns an error text if it cannot. */
-  enable(session: GatewaySession, options: TrackingOptions, redirect: GatewaySession | undefined): string | undefined {
+  enable(session: GatewaySession, options: TrackingOptions, location?: ClientLocation): string | undefined {
     const { routing, broadcasts } = this;
     const { maxTrackedPrefixes } = this.parts.options;
     if (routing === undefined) return errorText('CLUSTER_DOWN');
@@ -76,7 +76,9 @@ export class GatewayTracking {
     const client = this.clientOf(session) ?? this.add(session, options, subscription);
     client.state.options = options;
     client.state.isRedirectBroken = false;
-    client.redirect = redirect;
+    client.redirect?.close();
+    client.redirect =
+      options.redirectId === 0 ? undefined : this.parts.redirects.open(client, options.redirectId, location);
     if (broadcasts.add(client)) subscription.setPrefixes(broadcasts.prefixes);
     if (subscription.isConfirmed(subscription.version)) client.isEstablished = true;
     else {
@@ -106,6 +108,7 @@ export class GatewayTracking {
     if (client === undefined) return;
     const { reply } = this.unconfirmed.get(client) ?? {};
     session.tracking = undefined;
+    client.redirect?.close();
     this.clients.delete(client.state.client);
     this.unconfirmed.delete(client);
     this.holding.delete(client);
@@ -202,7 +205,7 @@ export class GatewayTracking {
     do this.lastNumber = (this.lastNumber + 1) >>> 0;
     while (this.lastNumber === 0 || this.clients.has(this.lastNumber));
     session.tracking = new SessionTracking(options, id, this.lastNumber, session);
-    const client = new TrackingClient(session, session.tracking, this.writer, (each) => this.holding.add(each));
+    const client = new TrackingClient(session, session.tracking, (each) => this.holding.add(each));
     this.clients.set(this.lastNumber, client);
     return client;
   }

@@ -1,18 +1,20 @@
 /** Sends one connection's invalidation messages, each after the replies that it concerns. */
 import type { Permissions } from '#libs/commands';
-import { latin1Bytes } from '#libs/foundation/kernel';
-import type { ReplyWriter } from '#libs/protocol/resp';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { SessionTracking } from '../sessions/session-tracking.js';
+import { type Keys, pushBrokenRedirect, pushInvalidation } from './invalidation-message.js';
 
-const CHANNEL = '__redis__:invalidate';
 /** Beyond this, one message for all keys replaces the messages that wait for a reply. */
 const MAX_HELD_BYTES = 1024 * 1024;
 /** An estimate of the memory of a held key, apart from its text. */
 const HELD_KEY_BYTES = 64;
 
-/** The keys of one message. Undefined stands for all keys. */
-type Keys = readonly string[] | undefined;
+/** The client that REDIRECT names, at any gateway. */
+export interface RedirectTarget {
+  /** Returns false if the client is known to be gone. */
+  send(keys: Keys): boolean;
+  close(): void;
+}
 
 interface HeldMessage {
   /** The position of the reply that the message must follow. */
@@ -21,8 +23,7 @@ interface HeldMessage {
 }
 
 export class TrackingClient {
-  /** The target of REDIRECT. */
-  redirect: GatewaySession | undefined;
+  redirect: RedirectTarget | undefined;
   /** False until the client has received the reply that tracking is on. */
   isEstablished = false;
   /** The rules by which the client's broadcasts have been filtered so far. */
@@ -34,8 +35,6 @@ export class TrackingClient {
   constructor(
     readonly session: GatewaySession,
     readonly state: SessionTracking,
-    /** Shared by all clients. */
-    private readonly writer: ReplyWriter,
     private readonly onHeld: (client: TrackingClient) => void,
   ) {
     this.permissions = session.permissions;
@@ -88,39 +87,20 @@ export class TrackingClient {
     return this.held.length > 0;
   }
 
+  reportBrokenRedirect(): void {
+    this.state.isRedirectBroken = true;
+    pushBrokenRedirect(this.session, this.state.options.redirectId);
+  }
+
   private hold(after: number, keys: Keys): void {
     this.held.push({ after, keys });
     this.heldBytes += bytesOf(keys);
     this.onHeld(this);
   }
 
-  /** As in Redis, a RESP2 client gets messages only through REDIRECT, and only while it has a subscription. */
   private send(keys: Keys): void {
-    const { session, redirect, writer } = this;
-    const target = redirect ?? session;
-    if (redirect?.isClosed === true) return this.reportBrokenRedirect(redirect.id);
-    if (target.protocol === 2 && redirect?.subscriptions === undefined) return;
-    writer.reset();
-    writer.version = target.protocol;
-    writer.pushHeader(target.protocol === 3 ? 2 : 3);
-    if (target.protocol === 2) writer.bulkText('message');
-    writer.bulkText(target.protocol === 3 ? 'invalidate' : CHANNEL);
-    if (keys === undefined) writer.nullBulk();
-    else writer.arrayHeader(keys.length);
-    for (const key of keys ?? []) writer.bulk(latin1Bytes(key));
-    target.push(writer.buffer, writer.length);
-  }
-
-  private reportBrokenRedirect(id: number): void {
-    const { session, writer } = this;
-    this.state.isRedirectBroken = true;
-    if (session.protocol === 2) return;
-    writer.reset();
-    writer.version = 3;
-    writer.pushHeader(2);
-    writer.bulkText('tracking-redir-broken');
-    writer.integer(id);
-    session.push(writer.buffer, writer.length);
+    if (this.redirect === undefined) pushInvalidation(this.session, keys, false);
+    else if (!this.redirect.send(keys)) this.reportBrokenRedirect();
   }
 }
 

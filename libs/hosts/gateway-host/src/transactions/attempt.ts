@@ -1,14 +1,15 @@
 /** One attempt of a transaction across partitions. It has its own id, drafts and script runs, and commits at most once. */
 import type { CommandTable } from '#libs/commands';
 import { isUsed, type RoutingTable, type TableStore } from '#libs/control/cluster';
-import { errorText } from '#libs/foundation/kernel';
+import { concatBytes, errorText } from '#libs/foundation/kernel';
 import type { Clock, Rng, ScriptKind } from '#libs/foundation/ports';
-import { KILLED, kindOf, type ExecutionLimits, type ScriptRunner } from '#libs/hosts/script-host';
+import { KILLED, kindOf, type ExecutionLimits, type ScriptRunner, splitMessages } from '#libs/hosts/script-host';
 import { CONSISTENCY, consistencyOf, type TransactionReply, type WatchItem } from '#libs/protocol/wire';
 import { errorWord } from '../context/error-word.js';
 import type { LuaBudget } from '../context/lua-budget.js';
 import type { GatewayOptions } from '../context/options.js';
 import type { CrossingSamples } from '../diagnostics/advice/crossing-samples.js';
+import type { MessageOrder } from '../pubsub/message-order.js';
 import { AttemptSample } from './attempt-sample.js';
 import { Drafts } from './drafts.js';
 import { Execution } from './execution.js';
@@ -42,6 +43,7 @@ export interface AttemptParts {
   readonly options: GatewayOptions;
   readonly sender: TransactionSender;
   readonly resolver: Resolver;
+  readonly order: MessageOrder;
   readonly scriptRunner: Pick<ScriptRunner, 'run'> | undefined;
   readonly lua: LuaBudget;
   readonly clock: Clock;
@@ -86,6 +88,8 @@ export class Attempt {
   private readonly scripts: ScriptReplay;
   private readonly rewinds = new Rewinds();
   private readonly samples: readonly AttemptSample[];
+  /** The commands for after the commit that stay at the gateway. */
+  private afterCommit: Uint8Array = NO_BYTES;
   private heldBytes = 0;
   private suspendedBytes = 0;
   private workingSinceMs: number;
@@ -247,6 +251,8 @@ export class Attempt {
     new TwoPhaseCommit({
       sender: this.parts.sender,
       resolver: this.parts.resolver,
+      order: this.parts.order,
+      messages: this.takeMessages(),
       drafts,
       phases,
       id,
@@ -256,6 +262,19 @@ export class Attempt {
       beginPhase,
       onResult: (result) => this.onResult(result),
     }).start();
+  }
+
+  /** Returns the messages for the home to relay, and keeps the other commands. An attempt without a draft has no home. */
+  private takeMessages(): Uint8Array | undefined {
+    const { order } = this.parts;
+    const { messages: queued } = this.plan.request;
+    const ofScripts = this.program.afterCommit.written();
+    this.afterCommit = queued === undefined ? ofScripts : concatBytes([ofScripts, queued]);
+    if (this.afterCommit.length === 0 || !order.isRelaying || this.drafts.byPartition.size === 0) return undefined;
+    const { messages, others } = splitMessages(this.afterCommit, order.maxRelayedBytes);
+    if (messages.length === 0) return undefined;
+    this.afterCommit = concatBytes(others);
+    return concatBytes(messages);
   }
 
   private get store(): TableStore | undefined {
@@ -285,12 +304,12 @@ export class Attempt {
       return onReply({ status: 'error', hasChanges, replies: result.error, afterCommit: NO_BYTES, written });
     }
     for (const sample of this.samples) sample.report(this.parts.samples, this.store);
-    const { replies, afterCommit, onlyPartition } = this.program;
+    const { replies, onlyPartition } = this.program;
     onReply({
       status: 'done',
       hasChanges,
       replies: replies.written(),
-      afterCommit: afterCommit.written(),
+      afterCommit: this.afterCommit,
       written,
       onlyPartition,
     });

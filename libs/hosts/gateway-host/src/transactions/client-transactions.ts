@@ -73,7 +73,7 @@ export class ClientTransactions {
     const { commandLength } = request;
     const { maxQueuedCommands, maxBytes } = this.router.options.transactions;
     if (transaction.count >= maxQueuedCommands) return TOO_MANY_COMMANDS;
-    if (transaction.commandBytes + commandLength > maxBytes) return errorText('TRANSACTION_TOO_LARGE');
+    if (transaction.bytesLike(command) + commandLength > maxBytes) return errorText('TRANSACTION_TOO_LARGE');
     if (!this.hasCapacity(session, commandLength + ENTRY_BYTES)) return GATEWAY_FULL;
     transaction.add(session, command, request);
     transaction.changesTracking ||= command.route === 'gateway' && TRACKING_COMMANDS.has(command.name);

@@ -38,6 +38,7 @@ export function wireCoordinator(inputs: CoordinatorInputs): { crossPartition: Cr
     clock,
     timers,
     turn,
+    order: inputs.pubsub.order,
   };
   const resolver = new Resolver(shared);
   const scriptRunner =

@@ -4,7 +4,13 @@
  * has no request in flight, so that its locks are not held while other partitions still wait.
  */
 import type { Clock } from '#libs/foundation/ports';
-import type { DraftStep, TransactionItem, TransactionReply, TransactionRequest } from '#libs/protocol/wire';
+import type {
+  DraftStep,
+  MessageReceipt,
+  TransactionItem,
+  TransactionReply,
+  TransactionRequest,
+} from '#libs/protocol/wire';
 import { isTransient, outcomeOf } from './outcomes.js';
 import type { OnTransactionReply, TransactionFields, TransactionSender } from './transaction-sender.js';
 
@@ -64,6 +70,8 @@ export class Drafts {
   readonly byPartition = new Map<number, Draft>();
   /** The calls that met the lock of an older transaction. */
   readonly conflicts: DraftCall[] = [];
+  /** The messages of earlier transactions that were still in flight when a draft was prepared. */
+  readonly receipts: MessageReceipt[] = [];
   /** The reason why the attempt has failed. A final reason replaces a transient one. */
   failure: TransactionReply | undefined;
   /** True once any draft has changes. */
@@ -167,6 +175,7 @@ export class Drafts {
 
   private onDone(draft: Draft, { request, onDone }: DraftCall, reply: TransactionReply): TransactionReply | undefined {
     if (request.kind === 'release') draft.isEnded = true;
+    if (reply.receipt !== undefined) this.receipts.push(reply.receipt);
     if (request.kind === 'run') {
       draft.step++;
       this.hasLocks = true;

@@ -31,6 +31,8 @@ export interface Submission {
   /** If this is set, it holds the items, and {@link items} is costly. */
   readonly encoded: ExecuteWriter | undefined;
   readonly items: readonly TransactionItem[];
+  /** The queued PUBLISH and SPUBLISH commands that go with the commit. */
+  readonly messages: Uint8Array | undefined;
   /** Starts only once the client's earlier commands have been answered. */
   readonly isAlone: boolean;
   /** An item that replies with an error undoes the transaction. */

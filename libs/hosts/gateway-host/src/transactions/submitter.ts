@@ -8,18 +8,27 @@
  * | scripts without declared keys, or with data in KEYS | one `execute` in a guessed partition, then one in that of the first key, then as below | no | all but scripts for the same partition |
  * | keys in several partitions, or `abortsOnError` in a cluster | two-phase commit | yes | all but transactions that share the commit |
  *
- * An `execute` that could overtake or be overtaken, because it is large or a partition is held, also waits and holds.
+ * An `execute` that could overtake or be overtaken, because it is large or a partition is held, also waits and holds. So does
+ * one whose messages could overtake a PUBLISH of its client.
  */
-import { argumentBytes, argumentIs, type Denial, hcTx, type Request } from '#libs/commands';
+import { argumentBytes, type Denial, hcTx, type Request } from '#libs/commands';
 import { isUsed } from '#libs/control/cluster';
 import { BOUNDS, errorText, latin1Bytes } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
-import { readCallReport, readDenial, requestCallReports, requestWords, withSources } from '#libs/hosts/script-host';
+import {
+  channelKindOf,
+  readCallReport,
+  readDenial,
+  requestCallReports,
+  requestWords,
+  withSources,
+} from '#libs/hosts/script-host';
 import { encodeCommand, replyLength, RequestScanner } from '#libs/protocol/resp';
 import {
   ExecuteWriter,
   type Introduction,
   isDoneWithRepliesOnly,
+  type MessageReceipt,
   OPERATION_FLAGS,
   TRANSACTION_REPLY_HEADER_BYTES,
   type ScriptItem,
@@ -35,6 +44,7 @@ import type { GatewayDiagnostics } from '../diagnostics/gateway-diagnostics.js';
 import type { NodeLink } from '../in-flight/node-link.js';
 import { UNKNOWN_OUTCOME } from '../in-flight/reply-tickets.js';
 import type { NearFilters } from '../near-filter/near-filters.js';
+import { publicationOf } from '../pubsub/message-writer.js';
 import type { PubSub } from '../pubsub/pubsub.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import { CommandSteps } from '../sessions/command-steps.js';
@@ -80,6 +90,7 @@ type ScriptOwner = Pick<ScriptCalls, 'release'>;
 /** A script call, or a command whose keys are in several partitions. */
 class SingleItem implements Submission {
   readonly encoded = undefined;
+  readonly messages = undefined;
   readonly isAlone = false;
   readonly abortsOnError = false;
 
@@ -174,7 +185,7 @@ export class Submitter {
   constructor(private readonly parts: SubmitterParts) {}
 
   get waitingCount(): number {
-    return this.waiting.size + this.shared.waitingCount;
+    return this.waiting.size + this.shared.waitingCount + this.parts.pubsub.order.count;
   }
 
   /** The reason why no transaction can run now, if there is one. */
@@ -182,6 +193,12 @@ export class Submitter {
     const { routing } = this.parts.router;
     if (routing === undefined) return errorText('CLUSTER_DOWN');
     return isUsed('transactions', routing.table.featureLevel) ? undefined : NEEDS_UPGRADE;
+  }
+
+  /** Whether a queued command is a message that can go with the commit of its transaction. */
+  relays(request: RequestScanner): boolean {
+    const { order } = this.parts.pubsub;
+    return order.isRelaying && request.commandLength <= order.maxRelayedBytes && channelKindOf(request) !== undefined;
   }
 
   /** Whether a transaction can run now, and one `execute` is certain to be enough for it. */
@@ -219,7 +236,7 @@ export class Submitter {
       job.isAcross ||
       submission.isAlone ||
       footprint.needsConnection ||
-      (isStandalone && router.routes.heldCount > 0)
+      (isStandalone ? router.routes.heldCount > 0 : this.followsPublish(submission))
     )
       return this.startAlone(job);
     if (isEmpty(submission)) return this.finish(job, NOTHING_DONE);
@@ -236,6 +253,10 @@ export class Submitter {
     job.isFinal = submission.encoded !== undefined && !footprint.isOpen;
     this.sendExecute(job);
     if (job.isFinal) submission.release();
+  }
+
+  private followsPublish(submission: Submission): boolean {
+    return mayPublish(submission) && this.parts.pubsub.order.hasPublished(submission.origin.session);
   }
 
   /** Sends a script where its earlier calls have run, if its declared keys do not show the partition. */
@@ -331,7 +352,7 @@ export class Submitter {
     if (this.needsTicket(job)) job.ticket ??= repeats.takeTicket(owner, job.partition, origin.startedMs);
     const spansAll = this.isStandalone && (footprint.spans || footprint.isOpen);
     const writer = submission.encoded ?? this.encode(job);
-    const { buffer, length } = writer.finish(spansAll, job.ticket, submission.abortsOnError);
+    const { buffer, length } = writer.finish(spansAll, job.ticket, submission.abortsOnError, submission.messages);
     fields.commandId = hcTx.id;
     fields.flags = levelFlagsOf(origin);
     fields.database = 0;
@@ -381,6 +402,12 @@ export class Submitter {
   }
 
   private start(job: Job): void {
+    const { submission } = job;
+    if (!mayPublish(submission)) return this.run(job);
+    this.parts.pubsub.order.whenDelivered(submission.origin.session, () => this.run(job));
+  }
+
+  private run(job: Job): void {
     if (isEmpty(job.submission)) return this.finish(job, NOTHING_DONE);
     if (job.isAcross) return this.runAcross([job]);
     if (job.ticket?.isRepeated === true && job.ticket.isExpired(this.parts.clock.monotonicMs()))
@@ -393,7 +420,7 @@ export class Submitter {
   private runAcross(jobs: readonly Job[], onEnd?: (hasEnded: boolean) => void): void {
     const { crossPartition, near, router } = this.parts;
     const [{ submission, tracker, author, route }] = jobs;
-    const { kind, origin, footprint, abortsOnError } = submission;
+    const { kind, origin, footprint, abortsOnError, messages } = submission;
     const { storeId } = footprint;
     const members =
       jobs.length > 1 ? jobs.map((job) => ({ kind: job.submission.kind, author: job.author })) : undefined;
@@ -402,7 +429,7 @@ export class Submitter {
     const awaitsParticipants = router.reads.isActive || near.covers(storeId) || tracker !== undefined;
     const fields = { storeId, levelFlags: levelFlagsOf(origin), trace, tracker, author };
     for (const job of jobs) job.isAcross = true;
-    crossPartition.run({ ...fields, kind, items, members, awaitsParticipants, abortsOnError }, (reply) => {
+    crossPartition.run({ ...fields, kind, items, messages, members, awaitsParticipants, abortsOnError }, (reply) => {
       if (members !== undefined && reply.status !== 'done' && reply.written.length === 0) return onEnd?.(false);
       for (const partition of reply.written) origin.session.noteWrite(partition);
       near.noteAny(storeId, reply.written);
@@ -498,8 +525,18 @@ export class Submitter {
   }
 
   private finish(job: Job, reply: TransactionReply): void {
+    if (reply.receipt !== undefined) return this.finishWhenRelayed(job, reply, reply.receipt);
     if (reply.afterCommit.length > 0) this.publish(reply.afterCommit, job);
     this.end(job, outcomeOf(reply), reply.replies, 0, reply.replies.length, this.parts.clock.monotonicMs());
+  }
+
+  /** The reply waits, so that no later message of the client can overtake those of the job. */
+  private finishWhenRelayed(job: Job, reply: TransactionReply, receipt: MessageReceipt): void {
+    const { session } = job.submission.origin;
+    const [replies, afterCommit] = [new Uint8Array(reply.replies), new Uint8Array(reply.afterCommit)];
+    const rest = { ...reply, replies, afterCommit, receipt: undefined };
+    this.pipelines.noteEnded(session, job.commandNumber);
+    this.parts.pubsub.order.confirmFor(session, receipt, () => this.finish(job, rest));
   }
 
   private end(
@@ -524,7 +561,7 @@ export class Submitter {
     if (job.isPipelined) this.pipelines.remove(submission.origin.session);
   }
 
-  /** Runs the PUBLISH and SPUBLISH commands of scripts, whose ACL rules were checked when they were called, and passes on their reports. */
+  /** Publishes the messages that no node has relayed, whose ACL rules have been checked, and passes on the reports of scripts. */
   private publish(commands: Uint8Array, { submission, sampleWeight }: Job): void {
     const { pubsub, diagnostics } = this.parts;
     const { session } = submission.origin;
@@ -540,11 +577,11 @@ export class Submitter {
         this.parts.onScriptDenial(session, denial);
         continue;
       }
-      const [, channelOffset, messageOffset] = scanner.offsets;
-      const [, channelLength, messageLength] = scanner.lengths;
-      const publication = { buffer: commands, channelOffset, channelLength, messageOffset, messageLength };
-      if (channelLength > BOUNDS.maxChannelBytes || pubsub.publishRefusal(publication) !== undefined) continue;
-      pubsub.publish(argumentIs(scanner, 0, 'spublish') ? 'shardChannels' : 'channels', publication);
+      const kind = channelKindOf(scanner);
+      const publication = publicationOf(scanner);
+      if (kind === undefined || pubsub.publishRefusal(publication) !== undefined) continue;
+      pubsub.order.notePublisher(session);
+      pubsub.publish(kind, publication);
     }
   }
 
@@ -586,6 +623,13 @@ function trackerOf({ kind, origin: { session, command }, footprint }: Submission
 function scriptOf(submission: Submission): ScriptItem | undefined {
   const item = submission.kind === 'script' ? submission.items[0] : undefined;
   return item?.kind === 'script' ? item : undefined;
+}
+
+function mayPublish(submission: Submission): boolean {
+  const { footprint, messages } = submission;
+  return (
+    messages !== undefined || (footprint.isOpen && footprint.mayWrite && scriptOf(submission)?.isConfined !== true)
+  );
 }
 
 /** Whether later scripts may follow the job before it has its reply. It must be a call that leaves its source out. */

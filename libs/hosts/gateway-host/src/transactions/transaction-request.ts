@@ -6,6 +6,8 @@ export interface CrossPartitionRequest extends Omit<TransactionFields, 'flow'> {
   readonly kind: TransactionKind;
   /** Watch items, then commands and scripts, with keys in any partition. Their bytes must not change until the reply. */
   readonly items: readonly TransactionItem[];
+  /** See `Submission.messages`. */
+  readonly messages?: Uint8Array | undefined;
   /** Delays the reply until all participants have applied their changes, for a client that reads from replicas or its own cache. */
   readonly awaitsParticipants?: boolean;
   /** An item that replies with an error undoes the transaction. */

@@ -2,8 +2,12 @@
  * The second phase of an attempt. Partitions without changes confirm their locks, the participants log their changes,
  * and then the home commits its own changes together with the decision. Once `commit` may have taken effect, only the
  * home's answer can abort a participant. See docs/internals/transactions.md.
+ *
+ * The home relays the messages. They keep their order with those of other nodes because every partition stays locked, even one
+ * without changes, from before the delivery of its earlier messages until after the delivery of these.
  */
 import { CONSISTENCY, consistencyFlags, type TransactionReply } from '#libs/protocol/wire';
+import type { MessageOrder } from '../pubsub/message-order.js';
 import type { Draft, DraftCall, Drafts } from './drafts.js';
 import { outcomeOf } from './outcomes.js';
 import type { Phase, Phases } from './phases.js';
@@ -21,6 +25,9 @@ export type CommitResult =
 export interface CommitParts {
   readonly sender: TransactionSender;
   readonly resolver: Resolver;
+  readonly order: Pick<MessageOrder, 'confirm' | 'follow'>;
+  /** PUBLISH and SPUBLISH commands. */
+  readonly messages: Uint8Array | undefined;
   readonly drafts: Drafts;
   readonly phases: Phases;
   readonly id: string;
@@ -34,27 +41,29 @@ export interface CommitParts {
 }
 
 export class TwoPhaseCommit {
-  /** Undefined if no partition has changes. */
+  /** Undefined if no partition has changes, and there are no messages. */
   private readonly home: Draft | undefined;
   private readonly participants: readonly number[];
   private readonly written: readonly number[];
   private readonly signedParts: readonly number[] | undefined;
 
   constructor(private readonly parts: CommitParts) {
-    const changed = [...parts.drafts.byPartition.values()].filter(({ hasChanges }) => hasChanges);
-    this.written = changed.map(({ partition }) => partition).toSorted((a, b) => a - b);
-    this.home = parts.drafts.byPartition.get(this.written[0]);
-    this.participants = this.written.slice(1);
+    const drafts = [...parts.drafts.byPartition.values()].toSorted((a, b) => a.partition - b.partition);
+    const changed = drafts.filter(({ hasChanges }) => hasChanges);
+    const held = parts.messages === undefined ? changed : drafts;
+    this.written = changed.map(({ partition }) => partition);
+    this.home = changed.at(0) ?? held.at(0);
+    this.participants = held.filter((draft) => draft !== this.home).map(({ partition }) => partition);
     this.signedParts = countSignedParts(changed);
   }
 
   start(): void {
-    const { drafts, beginPhase } = this.parts;
+    const { drafts, order, messages, beginPhase } = this.parts;
     const others = [...drafts.byPartition.values()].filter((draft) => draft !== this.home);
     if (others.length > 0) beginPhase('prepare');
     drafts.send(
       others.map((draft) => this.voteOf(draft)),
-      () => this.onVotes(),
+      () => order.follow(messages !== undefined && this.mayCommit() ? drafts.receipts : [], () => this.onVotes()),
     );
   }
 
@@ -80,25 +89,33 @@ export class TwoPhaseCommit {
 
   private voteOf({ partition, hasChanges }: Draft): DraftCall {
     const { home, signedParts } = this;
-    if (!hasChanges || home === undefined)
+    if ((!hasChanges && this.parts.messages === undefined) || home === undefined)
       return { partition, fields: this.parts.fields, request: { kind: 'release' } };
     return { partition, fields: this.durableFields, request: { kind: 'prepare', home: home.partition, signedParts } };
   }
 
   private onVotes(): void {
-    const { sender, id, beginPhase, onResult } = this.parts;
+    const { sender, id, messages, beginPhase, onResult } = this.parts;
     const { home, participants, written } = this;
     if (!this.mayCommit()) return onResult({ outcome: 'aborted' });
     if (home === undefined) return onResult({ outcome: 'committed', written });
     beginPhase('commit');
-    const request = { kind: 'commit', id, step: home.step, participants, signedParts: this.signedParts } as const;
+    const request = {
+      kind: 'commit',
+      id,
+      step: home.step,
+      participants,
+      messages,
+      signedParts: this.signedParts,
+    } as const;
     sender.send(this.durableFields, home.partition, request, (reply) => this.onCommitReply(home.partition, reply));
   }
 
   private onCommitReply(home: number, reply: TransactionReply): void {
-    const { drafts, onResult } = this.parts;
+    const { drafts, order, onResult } = this.parts;
     const { written } = this;
-    if (reply.status === 'done') return this.finish(home, 'committed', { outcome: 'committed', written });
+    const finish = (): void => this.finish(home, 'committed', { outcome: 'committed', written });
+    if (reply.status === 'done') return reply.receipt === undefined ? finish() : order.confirm(reply.receipt, finish);
     if (!this.isRefused(reply)) return this.settleDoubt(home, new Uint8Array(reply.replies));
     drafts.fail(reply);
     onResult({ outcome: 'aborted' });

@@ -132,5 +132,5 @@ export const STORAGE_DEFAULTS = {
   lostAfterMs: 15_000,
   changes: { publish: false, stream: undefined },
   repair: { isEnabled: true, intervalMs: 3_600_000, bytesPerSecond: 8 * 1024 * 1024 },
-  transactions: { maxBytes: 64 * 1024 * 1024, maxWatchedKeys: 100_000, maxRunMs: 0, lockTimeoutMs: 1_000 },
+  transactions: { maxBytes: 65 * 1024 * 1024, maxWatchedKeys: 100_000, maxRunMs: 0, lockTimeoutMs: 1_000 },
 } as const satisfies Partial<StorageOptions>;

@@ -496,6 +496,8 @@ export class OperationExecutor implements StorageContext {
     site.nowMs = this.nowMs;
     site.startedMs = startedMs;
     site.gatewayId = budget.gatewayId;
+    site.flowId = call.flowId;
+    site.timeoutMs = call.deadlineMs;
     const tracker = call.tracker();
     const { signer } = this.events;
     if (runsCommands && signer.author !== undefined && signer.knowsIds) signer.changeId = BLANK_CHANGE_ID;

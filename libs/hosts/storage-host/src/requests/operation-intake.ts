@@ -27,6 +27,7 @@ import type { StorageStatistics } from '../stats/statistics.js';
 import type { ShardClock } from '../stores/shard-clock.js';
 import type { OperationTraces } from '../tracing/operation-traces.js';
 import { KeyTracking } from '../tracking/key-tracking.js';
+import type { MessageRelay } from '../transactions/message-relay.js';
 import { NodeTransactions } from '../transactions/node-transactions.js';
 import { FrameCalls } from './frame-calls.js';
 import { reassembleFrame } from './frame-reassembly.js';
@@ -59,6 +60,7 @@ export interface OperationIntakeParts {
   readonly indexes: NodeIndexes;
   readonly subjects: Subjects;
   readonly subscribers: AnnouncedSubscribers;
+  readonly relay: MessageRelay;
   /** Asks the coordinator for a newer cluster table. */
   requestTable(): void;
   /** Called when the turn's events are complete. */

@@ -8,13 +8,20 @@
 import { type EventBatch, nameDraftChange, type TransactionRecord, writeTransactionRecord } from '#libs/data/events';
 import type { Logger } from '#libs/foundation/ports';
 import type { ReplyWriter } from '#libs/protocol/resp';
-import { type DraftStep, type Ticket, writeTransactionStatus } from '#libs/protocol/wire';
+import {
+  addReceipt,
+  type CommitRequest,
+  type DraftStep,
+  type MessageReceipt,
+  writeTransactionStatus,
+} from '#libs/protocol/wire';
 import type { NodeStores } from '../node/node-stores.js';
 import type { Durability } from '../persistence/durability.js';
 import type { Draft, HeldNotification } from '../stores/shard-transactions.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { DraftApplier } from './draft-applier.js';
 import { type Interruption, withError, withStatus } from './interruption.js';
+import type { MessageRelay } from './message-relay.js';
 import type { TransactionExecution } from './transaction-execution.js';
 import type { TransactionSteps } from './transaction-steps.js';
 import type { TicketedReplies } from './ticketed-replies.js';
@@ -30,6 +37,7 @@ export interface CommitProtocolParts {
   readonly steps: TransactionSteps;
   readonly reply: ReplyWriter;
   readonly replies: TicketedReplies;
+  readonly relay: MessageRelay;
 }
 
 /** Each method returns undefined if the reply is `done`. */
@@ -59,26 +67,26 @@ export class CommitProtocol {
     if (step.signedParts) nameDraftChange(records, id, step.signedParts);
     this.notifications.set(keys, notifications);
     this.log(call.store, { stage: 'prepared', partition, id, home, keys, records });
+    this.writeDone(this.parts.relay.pendingIn(call));
     return undefined;
   }
 
-  commit(
-    call: TransactionExecution,
-    step: DraftStep,
-    participants: readonly number[],
-    ticket?: Ticket,
-  ): Interruption | undefined {
-    const { workspace, drafts, steps } = this.parts;
+  commit(call: TransactionExecution, step: CommitRequest): Interruption | undefined {
+    const { workspace, drafts, steps, relay, reply, replies } = this.parts;
+    const { participants, messages, ticket } = step;
     const { store, partition, nowMs } = call;
     const draft = this.draftOf(call, step);
     const refusal = draft === undefined ? withStatus('lost') : this.checkLog();
     if (draft === undefined || refusal !== undefined) return refusal;
+    if (messages !== undefined && relay.isFull) return withError('NODE_BUSY');
     store.transactions.release(draft);
     if (step.signedParts) nameDraftChange(draft.changes.records, draft.id, step.signedParts);
     workspace.begin(store, nowMs, true);
     try {
       if (!drafts.apply(store, draft.changes.records, nowMs)) return drafts.failure;
-      if (ticket !== undefined && workspace.recordBytes > 0) this.keepReply(call, ticket);
+      const hasChanges = workspace.recordBytes > 0;
+      const at = this.writeDone(messages && relay.add(call, relay.split(messages).messages, hasChanges));
+      if (ticket !== undefined && hasChanges) replies.keep(call, ticket, at, reply.zeroCopyBytes);
       if (participants.length > 0) this.log(store, { stage: 'decided', partition, id: draft.id, participants });
       workspace.keep(draft.changes.notifications);
     } finally {
@@ -127,11 +135,13 @@ export class CommitProtocol {
     return refusal;
   }
 
-  private keepReply(call: TransactionExecution, ticket: Ticket): void {
-    const { reply, replies } = this.parts;
+  /** Returns the offset of the reply. */
+  private writeDone(receipt: MessageReceipt | undefined): number {
+    const { reply } = this.parts;
     const at = reply.length;
     writeTransactionStatus(reply, 'done');
-    replies.keep(call, ticket, at, reply.zeroCopyBytes);
+    if (receipt !== undefined) addReceipt(reply, at, receipt);
+    return at;
   }
 
   private draftOf(call: TransactionExecution, { id, step }: DraftStep): Draft | undefined {

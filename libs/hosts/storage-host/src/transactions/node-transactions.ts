@@ -17,6 +17,7 @@ import { CommitProtocol } from './commit-protocol.js';
 import { DraftApplier } from './draft-applier.js';
 import { type Interruption, withError } from './interruption.js';
 import { ItemRunner } from './item-runner.js';
+import type { MessageRelay } from './message-relay.js';
 import { CallAdmission, type CallAdmissionParts } from './call-admission.js';
 import { TransactionSteps } from './transaction-steps.js';
 import type { TransactionExecution } from './transaction-execution.js';
@@ -39,6 +40,7 @@ export interface NodeTransactionsParts {
   readonly durability: Durability;
   readonly waiting: CallAdmissionParts['waiting'];
   readonly subscribers: AnnouncedSubscribers;
+  readonly relay: MessageRelay;
   featureLevel(): number;
 }
 
@@ -47,6 +49,7 @@ export class NodeTransactions {
   readonly admission: CallAdmission;
   readonly workspace: Workspace;
   readonly replies: TicketedReplies;
+  readonly relay: MessageRelay;
   private readonly steps: TransactionSteps;
   private readonly protocol: CommitProtocol;
   private readonly abandoned: AbandonedTransactions;
@@ -56,6 +59,7 @@ export class NodeTransactions {
     const { clock, logger } = ports;
     const workspace = new Workspace(parts);
     this.workspace = workspace;
+    this.relay = parts.relay;
     const drafts = new DraftApplier(events, stores.pressured);
     this.replies = new TicketedReplies(parts);
     const shared = { ...parts, clock, logger, workspace, drafts, replies: this.replies };
@@ -110,6 +114,7 @@ export class NodeTransactions {
   tick(nowMs: number, extensionMs: number): void {
     for (const { transactions } of this.parts.stores.byId.values()) transactions.wakeAll();
     this.watches.expire(nowMs);
+    this.relay.tick(nowMs, extensionMs);
     this.abandoned.tick(this.parts.keyspace.scope.ownership, nowMs, extensionMs);
   }
 
@@ -125,7 +130,7 @@ export class NodeTransactions {
       case 'prepare':
         return protocol.prepare(call, request, request.home);
       case 'commit':
-        return protocol.commit(call, request, request.participants, request.ticket);
+        return protocol.commit(call, request);
       case 'resolve':
         return protocol.resolve(call, request.id, request.isCommitted);
       case 'outcome':

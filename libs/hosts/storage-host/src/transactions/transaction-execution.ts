@@ -12,6 +12,10 @@ export class TransactionExecution implements ItemExecution {
   nowMs = 0;
   startedMs = 0;
   gatewayId = '';
+  /** Identifies the client at its gateway. 0 if the request belongs to no flow. */
+  flowId = 0;
+  /** How long the gateway waits for the reply. */
+  timeoutMs = 0;
   /** These four are set before the request's items run. */
   spansAll = false;
   abortsOnError = false;

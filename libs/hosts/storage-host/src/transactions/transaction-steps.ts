@@ -7,11 +7,11 @@ import { hasChangeIds, numberedChanges, withoutKeys } from '#libs/data/events';
 import type { Clock } from '#libs/foundation/ports';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import {
+  addReceipt,
   beginTransactionReply,
   endTransactionReply,
   type ExecuteRequest,
   type RunRequest,
-  type Ticket,
   type ReceivedItem,
   type WatchItem,
 } from '#libs/protocol/wire';
@@ -24,6 +24,7 @@ import type { StoreShards } from '../stores/store-shards.js';
 import type { DraftApplier } from './draft-applier.js';
 import { type Interruption, withError, withStatus } from './interruption.js';
 import type { ItemExecution, ItemRunner } from './item-runner.js';
+import type { MessageRelay } from './message-relay.js';
 import type { CallAdmission, TransactionSite } from './call-admission.js';
 import type { TicketedReplies } from './ticketed-replies.js';
 import type { TransactionExecution } from './transaction-execution.js';
@@ -47,23 +48,22 @@ export interface TransactionStepsParts {
   readonly items: ItemRunner;
   readonly watches: WatchedKeys;
   readonly replies: TicketedReplies;
+  readonly relay: MessageRelay;
 }
 
 export class TransactionSteps {
   constructor(private readonly parts: TransactionStepsParts) {}
 
   /** Like the other requests, it either writes the reply or returns why it has changed nothing. */
-  execute(
-    call: TransactionExecution,
-    { spansAll, abortsOnError, items, ticket }: ExecuteRequest<ReceivedItem>,
-  ): Interruption | undefined {
+  execute(call: TransactionExecution, request: ExecuteRequest<ReceivedItem>): Interruption | undefined {
+    const { spansAll, abortsOnError, items } = request;
     call.abortsOnError = abortsOnError === true;
     const run = this.prepareRun(call, items, spansAll, undefined);
     const interruption =
       this.parts.items.preload(run, items) ??
       this.checkWatches(run, items) ??
       this.checkMemory(run, items) ??
-      this.executeItems(run, items, ticket);
+      this.executeItems(call, request);
     if (interruption === undefined) this.endWatches(call.store, items);
     if (interruption?.kind !== 'wait') return interruption;
     // Later operations on any of the transaction's keys must not overtake it.
@@ -173,9 +173,8 @@ export class TransactionSteps {
   }
 
   private executeItems(
-    run: ItemExecution,
-    items: readonly ReceivedItem[],
-    ticket: Ticket | undefined,
+    run: TransactionExecution,
+    { items, messages, ticket }: ExecuteRequest<ReceivedItem>,
   ): Interruption | undefined {
     const { workspace, reply, items: runner } = this.parts;
     const isBulk = run.spansAll && !run.abortsOnError && runner.isBulkChange(items);
@@ -188,7 +187,8 @@ export class TransactionSteps {
       const interruption = runner.runAll(run, items);
       if (interruption !== undefined) return interruption;
       endTransactionReply(reply, at, workspace.recordBytes > 0);
-      if (runner.afterCommitBytes > 0) reply.bytes(runner.commandsAfterCommit.buffer, 0, runner.afterCommitBytes);
+      if ((runner.afterCommitBytes > 0 || messages !== undefined) && !this.passOn(run, at, messages))
+        return withError('NODE_BUSY');
       if (ticket !== undefined && workspace.recordBytes > 0) this.parts.replies.keep(run, ticket, at, zeroCopyBytes);
       else if (ticket !== undefined) this.parts.replies.keepUnlogged(run, ticket, at, zeroCopyBytes);
       workspace.keep();
@@ -196,6 +196,24 @@ export class TransactionSteps {
     } finally {
       this.close();
     }
+  }
+
+  /**
+   * Gives the messages to the relay, and appends the other commands for after the commit to the reply at `at`. Returns false
+   * if the relay is full. A standalone gateway publishes by itself.
+   */
+  private passOn(run: TransactionExecution, at: number, queued: Uint8Array | undefined): boolean {
+    const { relay, reply, workspace, items: runner } = this.parts;
+    const commands = runner.commandsAfterCommit.written();
+    const isRelayed = !run.spansAll && relay.isEnabled;
+    const { messages, others } = isRelayed ? relay.split(commands) : { messages: [], others: [commands] };
+    if (queued !== undefined) for (const message of relay.split(queued).messages) messages.push(message);
+    if (messages.length > 0) {
+      if (relay.isFull) return false;
+      addReceipt(reply, at, relay.add(run, messages, workspace.recordBytes > 0));
+    }
+    for (const command of others) reply.bytes(command);
+    return true;
   }
 
   /** Applies the draft to the step's keys, runs the items on top of it, and undoes both. The new records join the draft. */

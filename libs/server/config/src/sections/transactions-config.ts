@@ -8,11 +8,11 @@ export class TransactionsConfig {
   maxQueuedCommands = 100_000;
 
   @BytesSetting({
-    doc: 'Size limit of one transaction. It applies to the queued commands, to the logged changes, and to the values that are copied between partitions.',
+    doc: 'Size limit of one transaction. It applies separately to the queued commands, the published messages, the logged changes, and the values that are copied between partitions.',
     min: 1_024,
     max: 128 * MIB,
   })
-  maxBytes = 64 * MIB;
+  maxBytes = 65 * MIB;
 
   @IntegerSetting({
     doc: 'Keys that one client may watch, and that one storage node tracks for `WATCH`. Beyond it, the node drops its oldest key, and `EXEC` fails for the clients that watch it.',

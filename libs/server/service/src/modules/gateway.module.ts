@@ -100,8 +100,8 @@ export function gatewayOptions(context: ServiceContext): GatewayOptions {
 }
 
 /**
- * Gives each gateway a random range of client ids. The id of another gateway's client, as in CLIENT TRACKING REDIRECT
- * behind a load balancer, is then unknown instead of naming an unrelated client.
+ * Gives each gateway a random range of client ids. An id then names one client in the whole cluster, as
+ * CLIENT KILL and CLIENT TRACKING REDIRECT need behind a load balancer.
  */
 function drawClientIdBase(): number {
   return randomInt(1, 900_000) * 10 ** 10;

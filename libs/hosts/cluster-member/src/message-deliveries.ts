@@ -1,0 +1,52 @@
+/**
+ * Sends the Pub/Sub messages of transactions to gateways, and waits for their acknowledgements. NATS orders messages only
+ * per sender, so an acknowledgement is the only proof that a later message from another sender cannot overtake them.
+ */
+import { isReachable, type RoutingTable } from '#libs/control/cluster';
+import { BOUNDS } from '#libs/foundation/kernel';
+import type { Bus } from '#libs/foundation/ports';
+import type { Subjects } from '#libs/protocol/wire';
+
+/** A gateway that does not acknowledge within this time is not awaited again until it does. */
+export const DELIVERY_TIMEOUT_MS = 500;
+
+export class MessageDeliveries {
+  private readonly lagging = new Set<string>();
+
+  constructor(
+    private readonly bus: Bus,
+    private readonly subjects: Subjects,
+  ) {}
+
+  /** The size limit of one delivery, and therefore of a PUBLISH or SPUBLISH command that can be relayed. */
+  get maxBytes(): number {
+    return Math.min(this.bus.maxPayloadBytes, BOUNDS.maxFrameBytes);
+  }
+
+  /**
+   * Calls back once the gateways have received the commands and all earlier messages of this sender, immediately if no
+   * gateway is awaited. Nothing is sent again.
+   */
+  send(gatewayIds: readonly string[], commands: Uint8Array, done: () => void): void {
+    const { bus, subjects, lagging } = this;
+    let left = 1;
+    for (const gatewayId of gatewayIds) {
+      const isAwaited = !lagging.has(gatewayId);
+      if (isAwaited) left++;
+      bus.request(subjects.relayedMessages(gatewayId), commands, DELIVERY_TIMEOUT_MS, (outcome) => {
+        if (!outcome.ok && outcome.reason === 'timeout') lagging.add(gatewayId);
+        else lagging.delete(gatewayId);
+        if (isAwaited && --left === 0) done();
+      });
+    }
+    if (--left === 0) done();
+  }
+
+  /** Returns the ids of the reachable gateways, and forgets the others. */
+  gatewaysIn(routing: RoutingTable | undefined): string[] {
+    const gateways = (routing?.nodes ?? []).filter(({ role, status }) => role === 'gateway' && isReachable(status));
+    const gatewayIds = gateways.map(({ nodeId }) => nodeId);
+    for (const gatewayId of this.lagging) if (!gatewayIds.includes(gatewayId)) this.lagging.delete(gatewayId);
+    return gatewayIds;
+  }
+}

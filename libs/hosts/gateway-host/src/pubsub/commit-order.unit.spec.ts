@@ -1,0 +1,252 @@
+// The messages of scripts and transactions, with publishers and subscribers at two gateways.
+import { SeededRng } from '#libs/testing/test-ports';
+import { coordinatorRig, execReply, multi } from '../transactions/coordinator-rig.support.spec.js';
+import { formed } from '../whole-stack.support.spec.js';
+
+/** Writes its other keys, and publishes the next number of the last one. */
+const numbered = (keys: string[], command = 'PUBLISH') => [
+  'EVAL',
+  `local n; for _, key in ipairs(KEYS) do n = redis.call('INCR', key) end; redis.call('${command}', 'c', n); return n`,
+  String(keys.length),
+  ...keys,
+];
+const say = (key: string, text: string, write = "redis.call('INCR', KEYS[1]);") => [
+  'EVAL',
+  `${write} return redis.call('PUBLISH', 'c', ARGV[1])`,
+  '1',
+  key,
+  text,
+];
+const upTo = (count: number, prefix = ''): string[] => Array.from({ length: count }, (_, i) => `${prefix}${i + 1}`);
+const isRelayed = ({ subject }): boolean => subject.includes('.~messages:');
+
+function start(options = {}) {
+  const rig = coordinatorRig(options);
+  const { cluster } = rig;
+  const listen = (gatewayId: string, command = 'SUBSCRIBE') => {
+    const client = cluster.client(gatewayId);
+    client.post(`${command} c`);
+    cluster.advance(100);
+    let text = '';
+    return (): string[] =>
+      [...(text += client.socket.take()).matchAll(/message\r\n\$1\r\nc\r\n\$\d+\r\n(.*)\r\n/g)].map(
+        (match) => match[1],
+      );
+  };
+  const hold = (isHeld): void => void (cluster.network.rule = (message) => (isHeld(message) ? 'keep' : 'deliver'));
+  return { ...rig, listen, hold, one: cluster.client('g1'), two: cluster.client('g2') };
+}
+
+/** Delays what each member sends at random. As with the direct carrier, operations and replies have an order of their own. */
+function jitter() {
+  const rng = new SeededRng();
+  const lanes: (() => void)[][] = [];
+  let isOn = false;
+  const connect = (bus) => {
+    const own: (() => void)[][] = [[], []];
+    lanes.push(...own);
+    for (const name of ['publish', 'request']) {
+      const send = bus[name].bind(bus);
+      bus[name] = (subject, payload, ...rest) => {
+        if (!isOn) return send(subject, payload, ...rest);
+        const copy = new Uint8Array(payload);
+        return own[/\.v1\.(op|re|rep|rea)\./.test(subject) ? 0 : 1].push(() => send(subject, copy, ...rest)) > 0;
+      };
+    }
+    return bus;
+  };
+  const step = (): void => {
+    isOn = true;
+    for (const [nth, lane] of lanes.entries())
+      if (rng.nextU32() % (nth % 2 === 0 ? 2 : 12) === 0) for (const send of lane.splice(0)) send();
+  };
+  return { connect, step };
+}
+
+describe('messages of scripts and transactions', () => {
+  it.each([
+    ['PUBLISH', 'SUBSCRIBE', undefined, ['1', '2']],
+    ['SPUBLISH', 'SSUBSCRIBE', undefined, ['1', '2']],
+    ['PUBLISH', 'SUBSCRIBE', 7, ['2', '1']],
+  ])(
+    'of %s reach %s at feature level %s as %j if the first reply is late',
+    (command, subscribe, featureLevel, order) => {
+      const { cluster, keys, listen, hold, one, two } = start({ featureLevel });
+      const heard = [listen('g1', subscribe), listen('g2', subscribe)];
+      hold(({ subject }) => subject.includes('.re.g1.'));
+      expect([one.call(numbered([keys[0]], command)), two.call(numbered([keys[0]], command))]).toEqual(['', ':2\r\n']);
+      cluster.network.release();
+      expect([one.socket.take(), heard[0](), heard[1]()]).toEqual([':1\r\n', order, order]);
+      expect(execReply(one.call(...multi(`INCR ${keys[0]}`, `INCR ${keys[1]}`, `${command} c 3`)))).toBe(
+        '*3\r\n:3\r\n:1\r\n:2\r\n',
+      );
+      expect([heard[1]().slice(2), cluster.network.published.some(isRelayed)]).toEqual([['3'], featureLevel !== 7]);
+    },
+  );
+
+  it.each(['one', 'quorum'])(
+    'keep the order of their commits and of their client under random delays, at %s',
+    (consistency) => {
+      const { connect, step } = jitter();
+      const { cluster, keys, listen, one, two } = start({ connect, store: { consistency } });
+      const [a, b, c] = keys;
+      const heard = [listen('g1'), listen('g2')];
+      const own = cluster.client('g2');
+      // The counter's partition is the only one, the home or a participant.
+      const forms = [[b], [a, b], [c, b], [b], [b]];
+      for (let i = 0; i < 40; i++) {
+        one.post(numbered(forms[i % forms.length]));
+        two.post(numbered(forms[(i + 2) % forms.length]));
+      }
+      const rng = new SeededRng();
+      for (const text of upTo(80, 'own')) {
+        const key = `own:${rng.nextU32() % 8}`;
+        const ways = [
+          [say(key, text)],
+          [say(key, text, '')],
+          [`PUBLISH c ${text}`],
+          multi(`INCR ${key}`, `PUBLISH c ${text}`),
+          multi(`GET ${key}`, 'GET own:a', 'GET own:b', `PUBLISH c ${text}`),
+        ];
+        own.post(...ways[rng.nextU32() % ways.length]);
+      }
+      for (let ms = 0; ms < 20_000 && (ms % 50 > 0 || heard.some((each) => each().length < 160)); ms++) {
+        step();
+        cluster.advance(1);
+      }
+      for (const each of heard) {
+        expect(each().filter((text) => !text.startsWith('own'))).toEqual(upTo(80));
+        expect(each().filter((text) => text.startsWith('own'))).toEqual(upTo(80, 'own'));
+      }
+    },
+  );
+
+  it('of a reader precede those of a later writer, across partitions', () => {
+    const { cluster, keys, primaryOf, listen, hold, one, two } = start();
+    const heard = listen('g2');
+    let isFirst = true;
+    hold((message) => isRelayed(message) && message.subject.includes('g2') && isFirst && !(isFirst = false));
+    one.call(...multi(`INCR ${keys[0]}`, `GET ${keys[1]}`, 'PUBLISH c first'));
+    two.call(...multi(`INCR ${keys[1]}`, 'PUBLISH c second'));
+    expect([heard(), primaryOf(keys[0]) === primaryOf(keys[1])]).toEqual([[], false]);
+    cluster.network.release();
+    expect(heard()).toEqual(['first', 'second']);
+  });
+
+  it('are not published if the transaction aborts, and follow a subscription in the same one', () => {
+    const { cluster, keys, listen, one, two } = start();
+    const heard = listen('g2');
+    for (const written of [[keys[0]], keys]) {
+      one.call(`WATCH ${keys[0]}`);
+      two.call(`INCR ${keys[0]}`);
+      expect(execReply(one.call(...multi(...written.map((key) => `INCR ${key}`), 'PUBLISH c no')))).toBe('*-1\r\n');
+    }
+    one.call('CLIENT CAPA ABORT-ON-ERROR');
+    expect(one.call(...multi(say(keys[1], 'no'), 'PUBLISH c no', `LPUSH ${keys[0]} x`))).toContain('-EXECABORT');
+    cluster.advance(4_000);
+    expect(heard()).toEqual([]);
+    two.call('HELLO 3');
+    expect(two.call(...multi(`INCR ${keys[0]}`, 'SUBSCRIBE d', 'PUBLISH d own'))).toContain('$3\r\nown\r\n');
+  });
+
+  it.each([
+    ['execute', 1],
+    ['re:execute', 1],
+    ['commit', 2],
+    ['re:commit', 2],
+  ])('are not repeated if the primary fails at %s', (kind, keyCount) => {
+    const { cluster, keys, primaryOf, interceptOnce, cutOff, listen, one, two } = start({
+      store: { consistency: 'quorum' },
+    });
+    const heard = listen('g2');
+    const script = numbered(keys.slice(0, keyCount));
+    two.call(script);
+    const isHit = interceptOnce(kind, 'drop', () => cutOff(primaryOf(keys[0])));
+    one.post(script, script, 'PUBLISH c plain');
+    cluster.advance(8_000);
+    expect([isHit(), one.socket.take(), two.call(script)]).toEqual([true, ':2\r\n:3\r\n:1\r\n', ':4\r\n']);
+    const all = ['1', '2', '3', 'plain', '4'];
+    expect(heard()).toEqual(all.filter((text) => heard().includes(text) || !['2', '3'].includes(text)));
+  });
+
+  it('are published once by a script without writes that is repeated at a new primary', () => {
+    const { cluster, keys, primaryOf, interceptOnce, cutOff, listen, one } = start();
+    const heard = listen('g2');
+    const primary = primaryOf(keys[0]);
+    const script = say(keys[0], 'once', '');
+    one.call(script);
+    interceptOnce('re:execute', 'drop');
+    one.call(script);
+    cutOff(primary);
+    cluster.advance(8_000);
+    expect([one.socket.take(), heard()]).toEqual([':1\r\n', ['once', 'once']]);
+  });
+
+  it('arrive at ONE although no replica acknowledges, and at QUORUM once one does', () => {
+    const { cluster, keys, listen, hold, one } = start({ store: { consistency: 'one' } });
+    const heard = listen('g2');
+    hold(({ subject }) => subject.includes('.rep.'));
+    expect([one.call(say(keys[0], 'one')), heard()]).toEqual([':1\r\n', ['one']]);
+    one.post(['CONSISTENCY', 'QUORUM', ...say(keys[0], 'quorum')]);
+    cluster.advance(3_000);
+    expect([one.socket.take(), heard()]).toEqual(['', ['one']]);
+    cluster.network.release();
+    cluster.advance(2_000);
+    expect([one.socket.take(), heard()]).toEqual([':1\r\n', ['one', 'quorum']]);
+  });
+
+  it('are dropped if they delay later ones, and their gateway never confirms them', () => {
+    const { cluster, keys, listen, interceptOnce, one, two } = start();
+    const heard = listen('g2');
+    interceptOnce('re:execute', 'drop', () => cluster.cutOff('g1', true));
+    one.call(say(keys[0], 'unconfirmed', ''));
+    two.post(say(keys[0], 'later'));
+    cluster.advance(2_900);
+    expect([two.socket.take(), heard()]).toEqual([':1\r\n', ['later']]);
+  });
+
+  it('continue in order while a gateway fails and restarts', () => {
+    const { cluster, keys, listen, hold, one, two } = start();
+    const heard = listen('g2');
+    listen('g1');
+    const script = numbered([keys[0]]);
+    hold(({ subject }) => subject.includes('.re.g1.'));
+    one.call(script);
+    cluster.cutOff('g1', true);
+    cluster.network.rule = () => 'deliver';
+    two.post(script);
+    cluster.advance(600);
+    // The failed gateway delays one reply at most.
+    expect([two.socket.take(), two.call(script)]).toEqual([':2\r\n', ':3\r\n']);
+    cluster.advance(5_000);
+    cluster.addGateway('g1');
+    cluster.advance(2_000);
+    const heardAgain = listen('g1');
+    expect([cluster.client('g1').call(script), two.call(script)]).toEqual([':4\r\n', ':5\r\n']);
+    expect([heard(), heardAgain()]).toEqual([upTo(5), ['4', '5']]);
+  });
+
+  it('may exceed one bus message, together or singly', () => {
+    const { keys, listen, one } = start({ maxPayloadBytes: 128 * 1024 });
+    const heard = listen('g2');
+    const burst = "for i = 1, 3000 do redis.call('PUBLISH', 'c', string.rep('x', 200) .. i) end";
+    one.call(
+      ['EVAL', `${burst} redis.call('PUBLISH', 'c', string.rep('y', 200000))`, '1', keys[0]],
+      say(keys[0], 'last'),
+    );
+    expect(heard().slice(0, 3_000)).toEqual(upTo(3_000, 'x'.repeat(200)));
+    expect(heard().slice(3_000).toSorted()).toEqual(['last', 'y'.repeat(200_000)]);
+  });
+});
+
+it('counts the messages of a transaction apart from its other commands', () => {
+  const cluster = formed({ nodes: 1, partitionCount: 4 });
+  const gateway = cluster.gateways.get('g1')!;
+  const { options } = gateway['parts'];
+  Object.assign(options, { transactions: { ...options.transactions, maxBytes: 1_024 } });
+  const client = cluster.client();
+  const value = 'v'.repeat(900);
+  expect(execReply(client.call(...multi(`SET k ${value}`, `PUBLISH k ${value}`)))).toBe('*2\r\n+OK\r\n:0\r\n');
+  for (const command of ['SET', 'SPUBLISH'])
+    expect(client.call(...multi(`${command} k ${value}`, `${command} k ${value}`))).toContain('transactions.max_bytes');
+});

@@ -1,0 +1,26 @@
+/** Finds the Pub/Sub messages among the commands that a transaction leaves for after its commit. */
+import { argumentIs, type Request } from '#libs/commands';
+import { BOUNDS } from '#libs/foundation/kernel';
+import { RequestScanner } from '#libs/protocol/resp';
+
+/** Returns undefined unless the command is a valid PUBLISH or SPUBLISH. */
+export function channelKindOf(command: Request): 'channels' | 'shardChannels' | undefined {
+  if (command.count !== 3 || command.lengths[1] > BOUNDS.maxChannelBytes) return undefined;
+  if (argumentIs(command, 0, 'publish')) return 'channels';
+  return argumentIs(command, 0, 'spublish') ? 'shardChannels' : undefined;
+}
+
+/** Divides consecutive commands into the messages of at most `maxBytes`, and the rest. The results are views. */
+export function splitMessages(
+  commands: Uint8Array,
+  maxBytes: number,
+): { readonly messages: Uint8Array[]; readonly others: Uint8Array[] } {
+  const messages: Uint8Array[] = [];
+  const others: Uint8Array[] = [];
+  const scanner = new RequestScanner();
+  for (let at = 0, taken = 0; (taken = scanner.scan(commands, at, commands.length)) > 0; at += taken) {
+    const isMessage = taken <= maxBytes && channelKindOf(scanner) !== undefined;
+    (isMessage ? messages : others).push(commands.subarray(at, at + taken));
+  }
+  return { messages, others };
+}
