@@ -24,6 +24,16 @@ export function sizeCases(target: AskTarget): void {
       }),
     );
 
+    it('the largest value can be stored and published in one transaction', () =>
+      withRaw(port(), async (raw) => {
+        const value = new Uint8Array(64 * MIB).fill(0x72);
+        expect(await raw.run('MULTI')).toBe('OK');
+        expect(await raw.run('SETEX', 'result', '600', value)).toBe('QUEUED');
+        expect(await raw.run('PUBLISH', 'result', value)).toBe('QUEUED');
+        expect(await raw.run('EXEC')).toEqual(['OK', 0]);
+        expect([await raw.run('STRLEN', 'result'), await raw.run('DEL', 'result')]).toEqual([value.length, 1]);
+      }));
+
     it('a value beyond the limit is refused', () =>
       withRaw(port(), async (raw) => {
         raw.write('*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$70000000\r\n');

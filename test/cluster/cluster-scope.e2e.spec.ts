@@ -145,6 +145,35 @@ describe('a new cluster with two gateways', () => {
       expect(await raw.run('WAITAOF', '1', '0', '10000')).toEqual([1, 0]);
     }));
 
+  it.each([
+    ['in one partition', ['{n}count']],
+    ['across partitions', ['history', 'meta', 'count']],
+  ])('delivers the messages that scripts number %s in order', async (_, keys) => {
+    const script = `local n; for _, key in ipairs(KEYS) do n = redis.call('INCR', key) end; return redis.call('PUBLISH', 'n', n)`;
+    const publishAt = (gateway: number) =>
+      withRaw(portOf(gateway), async (raw) => {
+        for (let i = 0; i < 75; i++) expect(await raw.run('EVAL', script, String(keys.length), ...keys)).toBe(1);
+      });
+    await untilCounted('n', 0);
+    await withRaw(portOf(1), async (raw) => {
+      await raw.run('SUBSCRIBE', 'n');
+      await Promise.all([publishAt(0), publishAt(1)]);
+      for (let n = 1; n <= 150; n++) expect(await raw.next()).toEqual(['message', 'n', String(n)]);
+    });
+  });
+
+  it('redirects invalidations to the other gateway', () =>
+    withRaw(portOf(1), (target) =>
+      withRaw(portOf(0), async (reader) => {
+        const id = String(await target.run('CLIENT', 'ID'));
+        await target.run('SUBSCRIBE', '__redis__:invalidate');
+        expect(await reader.run('CLIENT', 'TRACKING', 'ON', 'REDIRECT', id)).toBe('OK');
+        await reader.run('GET', 'cached');
+        await run('SET', 'cached', 'v');
+        expect(await target.next()).toEqual(['message', '__redis__:invalidate', ['cached']]);
+      }),
+    ));
+
   it('has needed no other NATS permission', () => {
     expect(rejections(cluster)).toEqual([]);
     expect(cluster.nats.log()).not.toContain('Violation');

@@ -40,7 +40,15 @@ export const LEVEL_7_FIELDS = [
   'isHistoryAmbiguous',
 ] as const;
 
-export const LEVEL_8_FORMATS = ['a shared commit', 'a computed result', 'a stretch of a scan', 'a range'] as const;
+export const LEVEL_8_FORMATS = [
+  'a shared commit',
+  'a computed result',
+  'a stretch of a scan',
+  'a range',
+  'messages of a transaction',
+  'relayed messages',
+  'a search for a client',
+] as const;
 
 const events = new EventReader();
 
@@ -85,7 +93,10 @@ export function level7FormatsIn({ subject, payload }: Passage): readonly string[
 }
 
 /** Returns what release 0.6.0 does not send. It knows the ranges of bitmaps, so the caller must not write any. */
-export function* level8FormatsIn({ payload }: Passage, partitionCount: number): Iterable<string> {
+export function* level8FormatsIn({ subject, payload }: Passage, partitionCount: number): Iterable<string> {
+  if (subject.includes('.~messages:')) yield 'relayed messages';
+  if (subject.includes('.diag.') && latin1Text(payload, 0, payload.length).includes('client-find'))
+    yield 'a search for a client';
   if (latin1Text(payload, 0, Math.min(payload.length, MAGIC.length)) !== MAGIC) return;
   if (readFrameType(payload) === FRAME_TYPES.OPERATIONS) yield* level8OperationsIn(payload);
   if (readFrameType(payload) !== FRAME_TYPES.REPLICATE || payload[KIND_AT] !== REPLICATE_KINDS.records) return;
@@ -104,6 +115,7 @@ function* level8OperationsIn(payload: Uint8Array): Iterable<string> {
     if (commandId !== hcTx.id) continue;
     const skipped = TRANSACTION_COMMAND.length;
     const request = readTransactionRequest(payload, commandOffset + skipped, commandLength - skipped);
+    if ('messages' in request && request.messages !== undefined) yield 'messages of a transaction';
     for (const item of request.kind === 'run' ? request.items : []) {
       if (item.kind === 'command' && item.change !== undefined) yield 'a shared commit';
       if (item.kind === 'command' && item.result !== undefined) yield 'a computed result';

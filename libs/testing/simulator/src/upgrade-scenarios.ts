@@ -137,7 +137,7 @@ function shortenAndForget(stage: Stage, client: SimClient): string {
   return error;
 }
 
-/** Sends a pipeline whose commands have cheaper forms from level 8. */
+/** Sends a pipeline whose commands have other forms from level 8. */
 function useLevel8(stage: Stage): void {
   const client = stage.client();
   const lines = [
@@ -145,6 +145,10 @@ function useLevel8(stage: Stage): void {
     'APPEND long x',
     'ZADD ranks 1 a 2 b',
     ...KEYS.slice(0, 5).map((key) => `ZRANGESTORE page:${key} ranks 0 0`),
+    'MULTI',
+    'INCR published',
+    'PUBLISH news hello',
+    'EXEC',
     'SELECT 9',
     'SCAN 0',
   ];
@@ -154,6 +158,8 @@ function useLevel8(stage: Stage): void {
   until(stage, 'the pipeline is answered', () => replies.length === lines.length);
   const error = replies.find((reply) => reply instanceof RespError);
   stage.demand(error === undefined, `the pipeline failed: ${error?.message}`);
+  const refusal = errorOf(stage, client, 'CLIENT TRACKING ON REDIRECT 999999999');
+  stage.demand(refusal.includes('does not exist'), `REDIRECT: ${refusal}`);
 }
 
 /** Returns '' if the command succeeds. */
