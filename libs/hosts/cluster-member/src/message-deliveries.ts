@@ -5,7 +5,7 @@
 import { isReachable, type RoutingTable } from '#libs/control/cluster';
 import { BOUNDS } from '#libs/foundation/kernel';
 import type { Bus } from '#libs/foundation/ports';
-import type { Subjects } from '#libs/protocol/wire';
+import { DELIVERY_HEADER_BYTES, type Subjects } from '#libs/protocol/wire';
 
 /** A gateway that does not acknowledge within this time is not awaited again until it does. */
 export const DELIVERY_TIMEOUT_MS = 500;
@@ -18,22 +18,22 @@ export class MessageDeliveries {
     private readonly subjects: Subjects,
   ) {}
 
-  /** The size limit of one delivery, and therefore of a PUBLISH or SPUBLISH command that can be relayed. */
+  /** The size limit of the commands in one delivery, and therefore of a message that can be relayed. */
   get maxBytes(): number {
-    return Math.min(this.bus.maxPayloadBytes, BOUNDS.maxFrameBytes);
+    return Math.min(this.bus.maxPayloadBytes, BOUNDS.maxFrameBytes) - DELIVERY_HEADER_BYTES;
   }
 
   /**
-   * Calls back once the gateways have received the commands and all earlier messages of this sender, immediately if no
+   * Calls back once the gateways have received the delivery and all earlier messages of this sender, immediately if no
    * gateway is awaited. Nothing is sent again.
    */
-  send(gatewayIds: readonly string[], commands: Uint8Array, done: () => void): void {
+  send(gatewayIds: readonly string[], delivery: Uint8Array, done: () => void): void {
     const { bus, subjects, lagging } = this;
     let left = 1;
     for (const gatewayId of gatewayIds) {
       const isAwaited = !lagging.has(gatewayId);
       if (isAwaited) left++;
-      bus.request(subjects.relayedMessages(gatewayId), commands, DELIVERY_TIMEOUT_MS, (outcome) => {
+      bus.request(subjects.relayedMessages(gatewayId), delivery, DELIVERY_TIMEOUT_MS, (outcome) => {
         if (!outcome.ok && outcome.reason === 'timeout') lagging.add(gatewayId);
         else lagging.delete(gatewayId);
         if (isAwaited && --left === 0) done();

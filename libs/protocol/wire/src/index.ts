@@ -94,9 +94,12 @@ export {
 export {
   type AwaitedMessages,
   decodeAwaitedMessages,
+  decodeDelivery,
+  DELIVERY_HEADER_BYTES,
   encodeAwaitedMessages,
+  encodeDelivery,
   type MessageReceipt,
-} from './message-receipts.js';
+} from './relayed-messages.js';
 export {
   addReceipt,
   beginTransactionReply,

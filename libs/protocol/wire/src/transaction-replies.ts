@@ -17,7 +17,7 @@
  * A request that gets `watch-failed`, `spans`, `unknown-script`, `conflict` or `lost` has changed nothing.
  */
 import { ByteReader, type ByteWriter, DecodeError } from '#libs/foundation/kernel';
-import type { MessageReceipt } from './message-receipts.js';
+import type { MessageReceipt } from './relayed-messages.js';
 import { readText, writeText } from './transaction-requests.js';
 
 /** The position of a name is its code. All codes are below the first byte of a RESP error. */

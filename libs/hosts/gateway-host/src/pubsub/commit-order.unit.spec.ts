@@ -205,6 +205,19 @@ describe('messages of scripts and transactions', () => {
     expect([two.socket.take(), heard()]).toEqual([':1\r\n', ['later']]);
   });
 
+  it('of a failed primary do not arrive behind those of its successor', () => {
+    const { cluster, keys, primaryOf, cutOff, listen, hold, one, two } = start();
+    const heard = listen('g2');
+    hold(isRelayed);
+    one.call(numbered([keys[0]]));
+    cutOff(primaryOf(keys[0]));
+    hold(() => false);
+    cluster.advance(5_000);
+    expect(two.call(numbered([keys[0]]))).toBe(':2\r\n');
+    cluster.network.release();
+    expect([one.socket.take(), heard()]).toEqual([':1\r\n', ['2']]);
+  });
+
   it('continue in order while a gateway fails and restarts', () => {
     const { cluster, keys, listen, hold, one, two } = start();
     const heard = listen('g2');

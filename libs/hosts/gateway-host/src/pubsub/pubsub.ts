@@ -18,6 +18,7 @@ import { channelKindOf } from '#libs/hosts/script-host';
 import { globMatch, RequestScanner } from '#libs/protocol/resp';
 import {
   beginPublicationsFrame,
+  decodeDelivery,
   decodePartAck,
   encodePartAck,
   finishPublicationsFrame,
@@ -219,15 +220,9 @@ export class PubSub {
 
   /** Delivers the messages that a storage node relays, and acknowledges them. Throws DecodeError. */
   onRelayed({ payload, replyTo }: BusMessage): void {
-    const { scanner, parts } = this;
-    if (replyTo === undefined || parts.isAwaitingOwnCluster()) return;
-    for (let at = 0, taken = 0; at < payload.length; at += taken) {
-      taken = scanner.scan(payload, at, payload.length);
-      const kind = taken > 0 ? channelKindOf(scanner) : undefined;
-      if (kind === undefined) throw new DecodeError('a relayed command is not a message');
-      this.deliver(kind, publicationOf(scanner));
-    }
-    parts.data.publish(replyTo, NO_BYTES);
+    if (replyTo === undefined || this.parts.isAwaitingOwnCluster()) return;
+    if (payload.length > 0) this.deliverRelayed(payload);
+    this.parts.data.publish(replyTo, NO_BYTES);
   }
 
   /** Sends the messages that were published during this turn, the receipts, and the changed subscriber counts. */
@@ -252,6 +247,25 @@ export class PubSub {
   /** In standalone mode there are no other gateways to publish to. */
   private get isShared(): boolean {
     return this.parts.options.mode !== 'standalone' && !this.parts.isAwaitingOwnCluster();
+  }
+
+  /** A node that returns after a failover would send its messages behind those of its successor, so they are dropped. */
+  private deliverRelayed(delivery: Uint8Array): void {
+    const { scanner } = this;
+    const { nodeId, tableVersion, commands } = decodeDelivery(delivery);
+    const routing = this.parts.routing();
+    if (
+      routing !== undefined &&
+      tableVersion <= routing.tableVersion &&
+      routing.reachable[routing.nodeIndexOf(nodeId)] !== 1
+    )
+      return;
+    for (let at = 0, taken = 0; at < commands.length; at += taken) {
+      taken = scanner.scan(commands, at, commands.length);
+      const kind = taken > 0 ? channelKindOf(scanner) : undefined;
+      if (kind === undefined) throw new DecodeError('a relayed command is not a message');
+      this.deliver(kind, publicationOf(scanner));
+    }
   }
 
   private whenAllSent(done: () => void): void {

@@ -404,7 +404,10 @@ export class Submitter {
   private start(job: Job): void {
     const { submission } = job;
     if (!mayPublish(submission)) return this.run(job);
-    this.parts.pubsub.order.whenDelivered(submission.origin.session, () => this.run(job));
+    this.parts.pubsub.order.whenDelivered(submission.origin.session, () => {
+      if (this.parts.router.isSaturated && job.endTask === undefined) this.waiting.add(job);
+      else this.run(job);
+    });
   }
 
   private run(job: Job): void {

@@ -6,12 +6,12 @@
  * - They leave after the earlier messages of the same shard and of the same client.
  */
 import { isUsed, type RoutingTable } from '#libs/control/cluster';
-import { BOUNDS, concatBytes } from '#libs/foundation/kernel';
+import { BOUNDS } from '#libs/foundation/kernel';
 import type { Bus, BusMessage, Clock } from '#libs/foundation/ports';
 import { type AnnouncedSubscribers, DELIVERY_TIMEOUT_MS, MessageDeliveries } from '#libs/hosts/cluster-member';
 import { channelKindOf, splitMessages } from '#libs/hosts/script-host';
 import { RequestScanner } from '#libs/protocol/resp';
-import { decodeAwaitedMessages, type MessageReceipt, type Subjects } from '#libs/protocol/wire';
+import { decodeAwaitedMessages, encodeDelivery, type MessageReceipt, type Subjects } from '#libs/protocol/wire';
 import type { Durability } from '../persistence/durability.js';
 import type { TransactionExecution } from './transaction-execution.js';
 
@@ -181,9 +181,10 @@ export class MessageRelay {
   private send(): void {
     while (!this.isSending && this.outgoing.length > 0) {
       const { messages, finished } = this.takeDelivery();
+      const sender = { nodeId: this.parts.nodeId, tableVersion: this.parts.routing()?.tableVersion ?? 0 };
       let isInFlight = false;
       this.isSending = true;
-      this.deliveries.send(this.receiversOf(messages), concatBytes(messages), () => {
+      this.deliveries.send(this.receiversOf(messages), encodeDelivery(sender, messages), () => {
         this.isSending = false;
         for (const entry of finished) this.end(entry);
         if (isInFlight) this.send();
