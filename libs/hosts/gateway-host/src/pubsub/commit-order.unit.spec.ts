@@ -1,7 +1,7 @@
 // The messages of scripts and transactions, with publishers and subscribers at two gateways.
 import { SeededRng } from '#libs/testing/test-ports';
 import { coordinatorRig, execReply, multi } from '../transactions/coordinator-rig.support.spec.js';
-import { formed } from '../whole-stack.support.spec.js';
+import { formed, manyKeys } from '../whole-stack.support.spec.js';
 
 /** Writes its other keys, and publishes the next number of the last one. */
 const numbered = (keys: string[], command = 'PUBLISH') => [
@@ -129,6 +129,31 @@ describe('messages of scripts and transactions', () => {
     one.call(...multi(`INCR ${keys[0]}`, `GET ${keys[1]}`, 'PUBLISH c first'));
     two.call(...multi(`INCR ${keys[1]}`, 'PUBLISH c second'));
     expect([heard(), primaryOf(keys[0]) === primaryOf(keys[1])]).toEqual([[], false]);
+    cluster.network.release();
+    expect(heard()).toEqual(['first', 'second']);
+  });
+
+  it('of a home follow those that a participant still has in flight', () => {
+    const { cluster, keys, listen, hold, one, two } = start();
+    const heard = listen('g2');
+    hold((message) => isRelayed(message) && Buffer.from(message.payload).includes('first'));
+    one.call(say(keys[1], 'first'));
+    two.call(...multi(`INCR ${keys[0]}`, `INCR ${keys[1]}`, 'PUBLISH c second'));
+    cluster.network.release();
+    expect(heard()).toEqual(['first', 'second']);
+  });
+
+  it('of one pipeline keep their order across the partitions of a node', () => {
+    const { cluster, partitionOf, primaryOf, listen, hold, one } = start();
+    const pairs = manyKeys(20).flatMap((a) => manyKeys(20).map((b) => [a, b]));
+    const [a, b] = pairs.find(([x, y]) => primaryOf(x) === primaryOf(y) && partitionOf(x) !== partitionOf(y))!;
+    // The first script changes nothing, so its message waits for the gateway's confirmation.
+    const pipeline = [say(a, 'first', "redis.call('GET', KEYS[1]);"), say(b, 'second')];
+    one.call(...pipeline);
+    const heard = listen('g2');
+    hold(({ subject }) => subject.includes('.tool.relayed:'));
+    one.call(...pipeline);
+    expect(cluster.client('g2').call(`GET ${b}`)).toBe('$1\r\n2\r\n');
     cluster.network.release();
     expect(heard()).toEqual(['first', 'second']);
   });
