@@ -164,6 +164,10 @@ export const FEATURES = {
   stringRanges: 8,
   /** Prefixes are gathered automatically. A relocation names its size, and its strays stay until all nodes know its end. */
   gatheredQueues: 8,
+  /** The primary of a commit publishes its messages: `messages` in transaction requests, and receipts in their replies. */
+  relayedMessages: 8,
+  /** CLIENT TRACKING REDIRECT to a client of another gateway: the queries `client-find` and `client-invalidate`. */
+  remoteRedirects: 8,
 } as const;
 export type Feature = keyof typeof FEATURES;
 

@@ -51,6 +51,7 @@ import { SwitchReadiness } from './topology/switch-readiness.js';
 import { TableIntake } from './topology/table-intake.js';
 import { MoveTraces } from './tracing/move-traces.js';
 import { OperationTraces } from './tracing/operation-traces.js';
+import { MessageRelay } from './transactions/message-relay.js';
 import { TurnPipeline } from './turn-pipeline.js';
 import { NodeIndexes } from './search/node-indexes.js';
 
@@ -300,6 +301,15 @@ function wireInputs(
     work: state.work,
     routing: () => state.routing,
   });
+  const { data, clock } = ports;
+  const relay = new MessageRelay({
+    nodeId: options.nodeId,
+    data,
+    clock,
+    subjects,
+    subscribers,
+    routing: () => state.routing,
+  });
   const cuts = new NodeCuts(parts);
   const indexes = new NodeIndexes(parts);
   const latestMs = (): number => Math.ceil(Math.max(parts.hybridClock.wallMs, shardTimeMs()));
@@ -308,6 +318,7 @@ function wireInputs(
     latestMs,
     indexes,
     subscribers,
+    relay,
     traces,
     ports,
     options,
@@ -322,6 +333,7 @@ function wireInputs(
     endTurn,
   });
   pipeline.attachWaiters(intake.hints);
+  pipeline.attachRelay(relay);
   pipeline.attachTracking(intake.tracking);
   pipeline.attachWatches(intake.transactions.watches);
   const fields = new FieldExpiryWalk(intake.keyspace, stores);

@@ -92,6 +92,16 @@ export {
   type WaiterAddress,
 } from './blocking-frames.js';
 export {
+  type AwaitedMessages,
+  decodeAwaitedMessages,
+  decodeDelivery,
+  DELIVERY_HEADER_BYTES,
+  encodeAwaitedMessages,
+  encodeDelivery,
+  type MessageReceipt,
+} from './relayed-messages.js';
+export {
+  addReceipt,
   beginTransactionReply,
   endTransactionReply,
   isDoneWithRepliesOnly,
@@ -108,6 +118,7 @@ export {
   type DraftStep,
   type ExecuteRequest,
   type ExportItem,
+  type CommitRequest,
   ExecuteReader,
   ExecuteWriter,
   readTransactionRequest,
