@@ -228,6 +228,7 @@ const gathered = async (): Promise<string[]> => ((await get('stores/default')).g
 async function gatherWithKill(victimOf: () => Promise<ServiceProcess>): Promise<void> {
   await startWith(SPREAD);
   expect(await run(`DEL ${BALLAST.key}`)).toBe(1);
+  load.isQueueOnly = true;
   await gatherAtDriver('yes');
   let info: Printable[] = [];
   for (const endMs = Date.now() + PATIENCE_MS; !info.includes('relocation_ms') && !info.includes('gathered');) {
@@ -238,6 +239,7 @@ async function gatherWithKill(victimOf: () => Promise<ServiceProcess>): Promise<
   await victim.kill();
   await victim.start(2 * PATIENCE_MS);
   await until('the queue is gathered', async () => String(await gathered()) === QUEUE_PREFIX, 2 * PATIENCE_MS);
+  load.isQueueOnly = false;
   await load.check();
 }
 

@@ -27,6 +27,8 @@ export async function fillOtherQueues(port: number, size: { queues: number; jobs
 export class QueueLoad {
   readonly errors: string[] = [];
   readonly worker: Worker;
+  /** While this is set, there are only jobs. */
+  isQueueOnly = false;
   private readonly queue: Queue;
   private readonly loops: Promise<void>[];
   private readonly runs: number[] = [];
@@ -85,6 +87,7 @@ export class QueueLoad {
     for (; !this.isOver; await sleep(PAUSE_MS.write))
       await withRaw(port, async (raw) => {
         for (; !this.isOver; await sleep(PAUSE_MS.write)) {
+          if (this.isQueueOnly) continue;
           const number = this.sent++;
           const reply = await raw.run('RPUSH', LISTS[number % LISTS.length], String(number));
           if (typeof reply === 'number') this.acknowledged.push(String(number));

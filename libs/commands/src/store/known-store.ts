@@ -1,4 +1,4 @@
-import type { TableStore } from '#libs/control/cluster';
+import { type TableStore, withoutKeyNames } from '#libs/control/cluster';
 import { errorText } from '#libs/foundation/kernel';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { fail } from '../context/replies.js';
@@ -37,4 +37,8 @@ export function failUnknownStore(context: GatewayContext, name: string): void {
   const more = all.length > MAX_LISTED ? ', ...' : '';
   const shown = JSON.stringify(name.slice(0, 64));
   context.reply.error(`${errorText('UNKNOWN_STORE')}: there is no store ${shown}; stores: ${names.join(', ')}${more}`);
+}
+
+export function shownStore(context: GatewayContext, store: TableStore): TableStore {
+  return context.visibleKeys()?.showsAllKeys(store.name) === false ? withoutKeyNames(store) : store;
 }

@@ -101,7 +101,8 @@ function run(context: GatewayContext<'relocations'>): void {
 /** Returns the prefixes after NOTOGETHER. */
 function removedPrefixes(request: Request, count: number): ReturnType<typeof storeOptions> {
   const together = Array.from({ length: count - 4 }, (_, i) => utf8Text(argumentBytes(request, 4 + i)));
-  const option = together.find((prefix) => STORE_OPTION_DOCS.some(({ token }) => token === prefix.toUpperCase()));
+  const names = ['NOTOGETHER', ...STORE_OPTION_DOCS.map(({ token }) => token)];
+  const option = together.find((prefix) => names.includes(prefix.toUpperCase()));
   if (option !== undefined) return `NOTOGETHER takes prefixes, and no other option such as ${option}`;
   return togetherFaults(together).at(0) ?? { together };
 }

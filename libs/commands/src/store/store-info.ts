@@ -4,7 +4,7 @@ import { READS_STATISTICS } from '../table/command-order.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { definitionFields, type Field, placementFields, raiseFields, replyFields } from './definition-reply.js';
-import { knownStore } from './known-store.js';
+import { knownStore, shownStore } from './known-store.js';
 import { statisticsFields, trailingStatistics } from './statistics-reply.js';
 import { StoreSummary, summariesOf } from './store-summary.js';
 import { namedStore } from '../table/request-uses.js';
@@ -27,8 +27,9 @@ export const storeInfo = defineGatewayCommand({
 });
 
 function run(context: GatewayContext<'relocations'>): void {
-  const store = knownStore(context, 2);
-  if (store === undefined) return;
+  const known = knownStore(context, 2);
+  if (known === undefined) return;
+  const store = shownStore(context, known);
   const definition: readonly Field[] = [
     ['id', store.id],
     ...definitionFields(store),

@@ -2,7 +2,7 @@ import type { TableStore } from '#libs/control/cluster';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { definitionFields, type Field, placementFields, replyFields } from './definition-reply.js';
-import { knowsStores } from './known-store.js';
+import { knowsStores, shownStore } from './known-store.js';
 
 /** STORE LIST: every store's definition. */
 export const storeList = defineGatewayCommand({
@@ -17,7 +17,7 @@ export const storeList = defineGatewayCommand({
   run: (context: GatewayContext) => {
     if (!knowsStores(context)) return;
     const { reply } = context;
-    const stores = context.stores();
+    const stores = context.stores().map((store) => shownStore(context, store));
     reply.arrayHeader(stores.length);
     for (const store of stores)
       replyFields(reply, [...definitionFields(store), ...indexFields(context, store), ...placementFields(store)]);

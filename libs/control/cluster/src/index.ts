@@ -327,6 +327,7 @@ export {
   ownPrefixes,
   type PrefixLists,
   withGathered,
+  withoutKeyNames,
   withOwnPrefixes,
   withoutPrefixes,
 } from './stores/gathered-prefixes.js';

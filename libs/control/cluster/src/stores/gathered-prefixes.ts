@@ -26,6 +26,14 @@ export function ownPrefixes(store: Placed): readonly string[] {
   return store.together.filter((prefix) => !gathered.includes(prefix));
 }
 
+/** Returns the store for a user who may not read all its keys. The cluster has taken its prefixes from their names. */
+export function withoutKeyNames(store: TableStore): TableStore {
+  if (store.placement?.gathering === undefined) return store;
+  const [{ switches, tableVersion, atMs, moved, pending }, together] = [store.placement, ownPrefixes(store)];
+  const known = moved.filter(({ prefix }) => together.includes(prefix));
+  return { ...store, together, placement: { switches, tableVersion, atMs, moved: known, ...(pending && { pending }) } };
+}
+
 /** Replaces the operator's list. A gathered prefix stays, unless the list covers it. */
 export function withOwnPrefixes(store: Placed, own: readonly string[]): PrefixLists {
   const { prefixes, declined } = gatheringOf(store);
@@ -33,11 +41,11 @@ export function withOwnPrefixes(store: Placed, own: readonly string[]): PrefixLi
   return listsOf(store, own, uncovered(prefixes, own), stillDeclined);
 }
 
-/** Removes prefixes of either kind, and keeps them from being gathered. */
+/** Removes prefixes of either kind and the gathered ones that they cover, and keeps them from being gathered. */
 export function withoutPrefixes(store: Placed, names: readonly string[]): PrefixLists {
   const { prefixes, declined } = gatheringOf(store);
   const isKept = (prefix: string): boolean => !names.includes(prefix);
-  const gathered = prefixes.filter(({ prefix }) => isKept(prefix));
+  const gathered = uncovered(prefixes, names);
   const allDeclined = [...declined.filter(isKept), ...new Set(names)].slice(-CLUSTER_LIMITS.maxTogetherPrefixes);
   return listsOf(store, ownPrefixes(store).filter(isKept), gathered, allDeclined);
 }

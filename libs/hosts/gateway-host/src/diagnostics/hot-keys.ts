@@ -41,7 +41,7 @@ export interface HotKeysParts {
   readonly clock: Clock;
   routing(): RoutingTable | undefined;
   stores(): readonly TableStore[];
-  readonly samples: Pick<CrossingSamples, 'addPlain'>;
+  readonly samples: Pick<CrossingSamples, 'addCommand'>;
 }
 
 export class HotKeys {
@@ -83,14 +83,10 @@ export class HotKeys {
     const hasNoKeys = command.route === 'gateway' || command.route === 'cursor';
     const count = hasNoKeys || session.isObserver ? 0 : this.findKeys(command, request);
     this.addKeys(session, count, this.distance, (nth) => argumentBytes(request, this.keys[nth]));
-    if (count > 0 && !isQueued && command.group !== 'scripting' && command.name !== 'watch')
-      this.parts.samples.addPlain(
-        session.storeId,
-        argumentBytes(request, this.keys[0]),
-        count,
-        POP.test(command.name),
-        this.distance,
-      );
+    if (count > 0 && command.group !== 'scripting' && command.name !== 'watch') {
+      const kind = isQueued ? 'grouped' : POP.test(command.name) ? 'pops' : 'others';
+      this.parts.samples.addCommand(session.storeId, argumentBytes(request, this.keys[0]), count, kind, this.distance);
+    }
     this.commands += this.distance;
     this.countSample();
     this.restartCountdown();
@@ -106,6 +102,7 @@ export class HotKeys {
 
   sampleFromScript(storeId: number, { database, keys }: CallReport, weight: number): void {
     this.addKeys({ storeId, database }, keys.length, weight, (nth) => keys[nth]);
+    if (keys.length > 0) this.parts.samples.addCommand(storeId, keys[0], 1, 'grouped', weight);
     this.commands += weight;
     // The commands of scripts that were drawn before the distance grew must not make it grow again.
     if (weight === this.distance) this.countSample();

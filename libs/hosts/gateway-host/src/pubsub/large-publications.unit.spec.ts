@@ -36,14 +36,16 @@ describe('a message larger than a bus message', () => {
   it('may repeat the largest value that its transaction stores', () => {
     const { cluster, publisher, there } = twoGateways();
     there.call('subscribe c');
-    // The message is taken before the subscriber's output limit applies.
-    const lengths: number[] = [];
-    there.session.push = (_buffer, length) => void lengths.push(length);
+    cluster.gateways
+      .get('g2')
+      .tune({ pubsubOutputLimit: { hardBytes: 2 * BOUNDS.maxValueBytes, softBytes: 0, softSeconds: 0 } });
     const value = 'r'.repeat(BOUNDS.maxValueBytes);
     publisher.post('multi', ['setex', 'c', '600', value], ['publish', 'c', value], 'exec', 'strlen c');
     cluster.advance(100);
     expect(publisher.socket.take()).toBe(`+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n+OK\r\n:1\r\n:${value.length}\r\n`);
-    expect(lengths).toEqual([`*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$${value.length}\r\n\r\n`.length + value.length]);
+    expect(there.socket.take()).toHaveLength(
+      `*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$${value.length}\r\n\r\n`.length + value.length,
+    );
   });
 
   it('is answered when nobody listens', () => {

@@ -198,7 +198,10 @@ export class QueueGatherer {
 
   private *measure(store: TableStore, prefix: string): Task<Measurement> {
     const procedure = this.parts.procedureIn(store);
-    if (store.historyMs > 0 && (yield* hasOldVersions(procedure, prefix))) return { copyMs: 0, hasOldVersions: true };
+    // A prefix also places the keys whose hash tag begins with it.
+    for (const start of store.historyMs > 0 ? ['', '*{'] : [])
+      if (yield* hasOldVersions(procedure, `${start}${patternOfKey(prefix)}*`))
+        return { copyMs: 0, hasOldVersions: true };
     const edit = (): ReturnType<typeof withGathered> =>
       withGathered(store, [{ prefix: validPrefix(prefix) as string, transactions: 0 }]);
     const { pauseMs } = yield* this.parts.relocations.run(procedure, {
@@ -217,9 +220,9 @@ function isShort(node: NodeMemory, { name }: TableStore): boolean {
   );
 }
 
-/** Whether a key under the prefix existed five minutes ago, or had been changed by then. */
-function* hasOldVersions(procedure: Procedure, prefix: string): Task<boolean> {
-  const match = ['MATCH', `${patternOfKey(prefix)}*`];
+/** Whether a matching key existed five minutes ago, or had been changed by then. */
+function* hasOldVersions(procedure: Procedure, pattern: string): Task<boolean> {
+  const match = ['MATCH', pattern];
   for (let database = 0; database < (procedure.store.name === DEFAULT_STORE_NAME ? DATABASE_COUNT : 1); database++) {
     const rules = { repeats: 'never', database } as const;
     const preview = yield* settled(procedure.run(['RESTORE-TO', OLD_VERSIONS, ...match, 'DRYRUN'], rules));

@@ -29,6 +29,8 @@ it('gathers a queue and then its siblings, apart from the prefixes of the operat
   expect(info()).toMatchObject({ together: ['own:', 'shop:mail:'], gathered: ['shop:mail:'], together_changes: 2 });
   expect(info().gathered_reason).toMatch(/^shop:mail: \d+ transactions/);
   expect(cluster.operator.run('llen shop:mail:wait')).toBe(96);
+  const limited = cluster.login('limited', { rules: '~own:* +@all' });
+  expect(String(limited.all('store info default', 'store list'))).not.toContain('shop');
 
   expect([cluster.alter('together own:'), cluster.alter('together own: ttl 900'), info().together_changes]).toEqual([
     'OK',
@@ -58,12 +60,12 @@ it('leaves a gathered prefix to the operator who names it, and lets no change ov
 
 it('gathers a new queue in a store with a history, and says why it leaves an old one alone', () => {
   const { cluster, info, work, advice } = rig({ store: { historyMs: 3_600_000 } });
-  cluster.operator.run('set old:meta 1');
+  cluster.operator.run('mset old:meta 1 x{tagged:1} 1');
   const { time } = cluster.network;
   const wallMs = time.wallMs.bind(time);
   time.wallMs = () => wallMs() + 301_000;
   cluster.advance(1_000);
-  work(5, [...enqueue('old:'), ...enqueue('new:')]);
+  work(5, ['old:', 'tagged:', 'new:'].flatMap(enqueue));
   expect(info()).toMatchObject({ together: ['new:'], history_ended_ms: [expect.any(Number), 'new:'] });
   cluster.advance(10_000);
   work(2, Array(7).fill(enqueue('old:')).flat());
@@ -101,6 +103,22 @@ it('aborts after one second, and then waits longer before each further try', () 
   }
   expect([tries.size, info().together]).toEqual([2, []]);
   expect(Math.max(...ages)).toBeLessThanOrEqual(1_100);
+});
+
+it('gathers Celery, but no sliding window, indexed cache or session', () => {
+  const { info, work } = rig();
+  const pairs = [
+    ['zadd unacked_index 1 t', 'hset unacked t x'],
+    ['zrem unacked_index t', 'hdel unacked t'],
+    ['zremrangebyscore limit:window 0 1', 'zadd limit:window 2 x', 'incr limit:count', 'incr limit:total'],
+    ['set cache:page x', 'zadd cache:index 1 page', 'set cache:body x'],
+    ['rpush sess:Zk2x9QpL:log x', 'set sess:Zk2x9QpL:data x', 'set sess:Zk2x9QpL:lock x'],
+  ];
+  work(
+    4,
+    pairs.flatMap((commands) => ['multi', ...commands, 'exec']),
+  );
+  expect(info().together).toEqual(['unacked']);
 });
 
 it('is off in a cluster that formed at an earlier level', () => {

@@ -55,6 +55,7 @@ const COPY_ROOM_FACTOR = 2;
 const UNCHANGED = 'ERR the prefixes were not changed:';
 const UNKNOWN =
   'no coordinator has confirmed the change, so its outcome is unknown; STORE INFO shows which prefixes are in effect';
+const NO_COORDINATOR = 'the coordinators do not answer';
 const ABORTED = 'a member of the cluster has failed or changed';
 
 type Relocate = Extract<ClusterChange, { type: 'Relocate' }>;
@@ -119,7 +120,11 @@ export class Relocations {
   sweep(nowMs: number): void {
     for (const [id, { endMs, limitMs, end }] of this.copying) {
       if (nowMs >= endMs)
-        end(new RespError(`the pause has exceeded its limit of ${limitMs} ms; add FORCE to accept that`));
+        end(
+          new RespError(
+            `the pause has exceeded its limit of ${limitMs} ms${limitMs === MAX_PAUSE_MS ? '; add FORCE to accept that' : ''}`,
+          ),
+        );
       else if (id !== this.pending?.relocation.id) end(new RespError(ABORTED));
     }
     if (this.pending === undefined) return;
@@ -216,7 +221,7 @@ export class Relocations {
           this.copying.set(id, { endMs, limitMs, end });
           startTask(settled(this.copy(procedure, routing, relocation, isForced || store.historyMs > 0)), end);
         })
-      : new RespError(begun.reason);
+      : new RespError(begun.code === 'timeout' ? NO_COORDINATOR : begun.reason);
     this.copying.delete(id);
     if (copied instanceof RespError) {
       if (begun.ok || begun.code === 'timeout') this.abandon(id);
@@ -310,7 +315,7 @@ export class Relocations {
     if (relocation.isAutomatic && (yield* this.hasCuts(routing))) throw new RespError(REFUSALS.backup);
     // A request for the switch cannot be taken back. One that changes nothing first shows that a coordinator would answer it.
     const probe = yield* caller.change(changeOf(store, 'abort', { ...relocation, id: ~id >>> 0 }));
-    if (!probe.ok) throw new RespError('the coordinators do not answer');
+    if (!probe.ok) throw new RespError(NO_COORDINATOR);
     procedure.check();
     return steps.latestMs + 1;
   }

@@ -264,6 +264,19 @@ describe('a change of prefixes under faults', () => {
     expect([...cluster.storage.values()].map(({ host }) => host.stores.get(0).copyRoomBytes)).toEqual([0, 0, 0]);
   });
 
+  it('lets no client fill the room for copies in a store without eviction', () => {
+    const { cluster, client } = filled({ memoryLimitBytes: 4 * 2 ** 20, policy: 'noeviction' });
+    const set = (prefix, count) =>
+      cluster.client().call(...Array.from({ length: count }, (_, i) => ['set', `${prefix}${i}`, 'x'.repeat(4_000)]));
+    set('q:', 400);
+    for (const prefix of 'abc') set(prefix, 400);
+    const size = client.run('dbsize');
+    expect(cluster.alter('together q:')).toBe('OK');
+    cluster.advance(1_000);
+    set('later:', 400);
+    expect(client.run('dbsize')).toBeLessThan(size + 50);
+  });
+
   it('removes no old copy before all nodes have the switch, so that a recovery can choose either placement', () => {
     const { cluster } = filled();
     const reply = cluster.alterAround('together q:', () =>

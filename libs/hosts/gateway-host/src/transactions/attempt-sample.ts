@@ -1,6 +1,6 @@
 /** Collects the keys that a sampled attempt sends to storage nodes, so it includes those that a script does not declare. */
 import type { TableStore } from '#libs/control/cluster';
-import { type CrossingSamples, QUEUE_GROUPS } from '../diagnostics/advice/crossing-samples.js';
+import type { CrossingSample, CrossingSamples } from '../diagnostics/advice/crossing-samples.js';
 import type { DraftCall } from './drafts.js';
 import type { Program } from './program.js';
 import type { CrossPartitionRequest } from './transaction-request.js';
@@ -8,8 +8,7 @@ import type { CrossPartitionRequest } from './transaction-request.js';
 const MAX_KEYS_PER_PARTITION = 16;
 
 export class AttemptSample {
-  private readonly byPartition = new Map<number, Uint8Array[]>();
-  private readonly queueKeys: Uint8Array[] = [];
+  private readonly byPartition = new Map<number, CrossingSample['uses'][number][]>();
   private commands = 0;
 
   private constructor(
@@ -38,18 +37,15 @@ export class AttemptSample {
     if (items.length === 0) return;
     const named = this.program.keysOf(items.slice(0, free), partition).slice(0, free);
     // A view would keep the command's values in memory.
-    for (const { key, group } of named) {
-      keys.push(new Uint8Array(key));
-      if (QUEUE_GROUPS.has(group)) this.queueKeys.push(keys[keys.length - 1]);
-    }
+    for (const { key, command } of named) keys.push({ key: new Uint8Array(key), command });
     this.commands += items.filter((item) => item.kind === 'command' && item.isSilent !== true).length;
     if (keys.length > 0) this.byPartition.set(partition, keys);
   }
 
   /** No prefix would help an attempt whose keys are already in one partition. */
   report(samples: CrossingSamples, store: TableStore | undefined): void {
-    const { queueKeys, commands } = this;
+    const { commands } = this;
     if (store !== undefined && this.byPartition.size > 1)
-      samples.add(store, { keys: [...this.byPartition.values()].flat(), queueKeys, commands }, this.weight);
+      samples.add(store, { uses: [...this.byPartition.values()].flat(), commands }, this.weight);
   }
 }

@@ -86,15 +86,18 @@ export class Program {
     return steps;
   }
 
-  /** Returns the keys that the items of a `run` name in its partition, each with the group of its command. */
-  keysOf(items: readonly TransactionItem[], partition: number): (DatabaseKey & { readonly group?: string })[] {
+  /** Returns the keys that the items of a `run` name in its partition, each with its command. */
+  keysOf(
+    items: readonly TransactionItem[],
+    partition: number,
+  ): (DatabaseKey & { readonly command?: StorageCommand })[] {
     const scanner = (this.keyScanner ??= new RequestScanner());
     return items
       .flatMap((item) => {
         const { database } = item;
         if (item.kind !== 'command') return item.kind === 'script' ? [] : [{ database, key: item.key }];
         const command = this.scan(item, scanner);
-        return keyArguments(command, scanner).map((key) => ({ database, key, group: command.group }));
+        return keyArguments(command, scanner).map((key) => ({ database, key, command }));
       })
       .filter(({ key }) => this.placement.partitionOf(key, 0, key.length) === partition);
   }

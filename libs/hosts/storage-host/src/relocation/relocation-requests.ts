@@ -13,6 +13,7 @@ import { isReachable, isUsed, type RoutingTable } from '#libs/control/cluster';
 import { latin1Bytes } from '#libs/foundation/kernel';
 import type { Bus, Clock } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
+import type { KeyHomes } from '../stores/key-homes.js';
 import type { StoreShards } from '../stores/store-shards.js';
 
 const PEER_TIMEOUT_MS = 1_000;
@@ -34,6 +35,8 @@ export interface RelocationRequestsParts {
 export class RelocationRequests {
   private isAsking = false;
   private lastBusyMs = 0;
+  /** As of the last tick. */
+  private readonly usages = new WeakMap<StoreShards, { readonly heldBytes: number; readonly mostBytes: number }>();
 
   constructor(private readonly parts: RelocationRequestsParts) {}
 
@@ -62,11 +65,24 @@ export class RelocationRequests {
       const { homes } = store;
       if (homes === undefined) continue;
       if (homes.awaitsPeers && !this.isAsking) this.askPeers(store);
+      if (store.keepsAllInMemory) this.followCopies(store, homes);
       if (store.copyRoomBytes === 0) continue;
       const nowMs = this.parts.clock.monotonicMs();
       if (homes.placement.pending !== undefined || homes.unswept.size > 0) this.lastBusyMs = nowMs;
       else if (nowMs - this.lastBusyMs >= ROOM_GRACE_MS) store.setCopyRoom(0);
     }
+  }
+
+  /** What clients write into spare room would stay in a store without eviction, so its room grows and shrinks with the copies. */
+  private followCopies(store: StoreShards, { placement: { pending } }: KeyHomes): void {
+    const before = this.usages.get(store);
+    if (pending === undefined && before === undefined) return;
+    const { heldBytes, copyRoomBytes } = store;
+    const mostBytes = pending?.bytes ?? 0;
+    const bound = Math.max(copyRoomBytes, before?.mostBytes ?? 0);
+    store.setCopyRoom(Math.max(0, Math.min(bound, copyRoomBytes + heldBytes - (before?.heldBytes ?? heldBytes))));
+    if (pending === undefined && store.copyRoomBytes === 0) this.usages.delete(store);
+    else this.usages.set(store, { heldBytes, mostBytes });
   }
 
   /** If the coordinators and this node were lost, the others would choose a placement without knowing which copies are gone. */

@@ -140,7 +140,8 @@ export class StoreShards {
   private followPlacement(): void {
     if (this.definition.placement === undefined) this.homes = undefined;
     else (this.homes ??= new KeyHomes(this)).follow(this.definition);
-    this.setCopyRoom(Math.max(this.copyRoomBytes, this.homes?.placement.pending?.bytes ?? 0));
+    if (!this.keepsAllInMemory)
+      this.setCopyRoom(Math.max(this.copyRoomBytes, this.homes?.placement.pending?.bytes ?? 0));
   }
 
   slotOf(buffer: Uint8Array, offset: number, length: number): number {

@@ -5,6 +5,7 @@ import {
   sharedFailoverWarning,
   storeFromPreset,
   type TableStore,
+  withoutKeyNames,
 } from '#libs/control/cluster';
 import { StoreSummary, summariesOf } from '#libs/commands';
 import { authorize, callerOf } from '../access/authorize.js';
@@ -50,7 +51,7 @@ export class StoresController {
 
   @Get()
   list(@Req() request: RestRequest): { readonly stores: readonly StoreReply[] } {
-    return { stores: this.visibleStores(request).map((store) => this.reply(store)) };
+    return { stores: this.visibleStores(request).map((store) => this.reply(store, request)) };
   }
 
   @Post()
@@ -74,7 +75,7 @@ export class StoresController {
     const body = validated(StoreUpdateBody, await this.bodies.readJson(request, REST_BOUNDS.maxStoreBodyBytes));
     if (changesPrefixes(this.commands, name, body)) {
       const plan = await changePrefixes(this.commands, name, body, request);
-      return { ...this.reply(this.commands.store(name)), ...(plan && { plan }) };
+      return { ...this.reply(this.commands.store(name), request), ...(plan && { plan }) };
     }
     await this.commands.change([{ type: 'AlterStore', name, changes: changesOf(body) }], contextOf(request).origin);
     return this.changeReply(name, body, request);
@@ -115,13 +116,13 @@ export class StoresController {
   @Get(':store')
   async detail(@Param('store') name: string, @Req() request: RestRequest): Promise<StoreDetailReply> {
     const store = this.commands.store(name);
-    return { ...this.reply(store), ...(await orError(this.statistics(name, contextOf(request).origin))) };
+    return { ...this.reply(store, request), ...(await orError(this.statistics(name, contextOf(request).origin))) };
   }
 
   private changeReply(name: string, { durable }: StoreChangesBody, request: RestRequest): StoreReply {
     const store = this.commands.store(name);
     const warning = durable === true ? sharedFailoverWarning(store, this.visibleStores(request)) : undefined;
-    return { ...this.reply(store), ...(warning !== undefined && { warning }) };
+    return { ...this.reply(store, request), ...(warning !== undefined && { warning }) };
   }
 
   private visibleStores(request: RestRequest): readonly TableStore[] {
@@ -129,8 +130,9 @@ export class StoresController {
     return this.options.gateway.stores().filter(({ name }) => caller.allowsStore(name));
   }
 
-  private reply(store: TableStore): StoreReply {
-    return storeReply(store, this.options.gateway.view);
+  private reply(store: TableStore, request: RestRequest): StoreReply {
+    const isHidden = callerOf(request).visibleKeys()?.showsAllKeys(store.name) === false;
+    return storeReply(isHidden ? withoutKeyNames(store) : store, this.options.gateway.view);
   }
 
   /** Returns a store's statistics from all storage nodes. */

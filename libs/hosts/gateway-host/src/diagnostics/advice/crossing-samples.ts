@@ -1,7 +1,8 @@
 /**
  * Samples the committed transactions and scripts that cross partitions, and counts them by their keys' common prefix. It
- * also counts the plain commands that HOTKEYS has sampled.
+ * also counts the commands that HOTKEYS has sampled.
  */
+import type { CommandRow } from '#libs/commands';
 import type { TableStore } from '#libs/control/cluster';
 import type { GatewayQueries, Query } from '../gateway-queries.js';
 import { numberAt, type Row, textAt } from '../rows.js';
@@ -20,14 +21,15 @@ const MAX_COMMANDS = 8;
 /** A queue's key is the same one from this many samples on. The counts begin again once there are too many keys. */
 const SAME_QUEUE_SAMPLES = 4;
 const MAX_QUEUE_KEYS = 1_024;
-
-/** The command groups of the types that can hold a queue. */
-export const QUEUE_GROUPS: ReadonlySet<string | undefined> = new Set(['list', 'sorted-set', 'stream']);
+const KINDS = ['pops', 'others', 'grouped'] as const;
+/** A queue's consumers take members from a sorted set. An index or a sliding window only grows, and is trimmed by range. */
+const TAKES_MEMBER = /^(?:zrem$|b?zm?pop)/;
 
 export interface CrossingSample {
-  readonly keys: readonly Uint8Array[];
-  /** Those that it used as a list, sorted set or stream. */
-  readonly queueKeys: readonly Uint8Array[];
+  readonly uses: readonly {
+    readonly key: Uint8Array;
+    readonly command?: Pick<CommandRow, 'name' | 'group'> | undefined;
+  }[];
   readonly commands: number;
 }
 
@@ -92,10 +94,14 @@ export class CrossingSamples {
     return ((this.attempts * GOLDEN_RATIO) % 1) * distance < 1 ? distance : 0;
   }
 
-  add(store: TableStore, { keys, queueKeys, commands }: CrossingSample, weight: number): void {
-    const { prefix, hasTags } = sharedPrefix(keys);
+  add(store: TableStore, { uses, commands }: CrossingSample, weight: number): void {
+    const { prefix, hasTags } = sharedPrefix(uses.map(({ key }) => key));
+    const queueUses = uses.filter(({ key, command }) => {
+      if (command?.group !== 'sorted-set') return command?.group === 'list' || command?.group === 'stream';
+      return TAKES_MEMBER.test(command.name) || this.queueKeys.has(`${store.id} ${headOf(key)}`);
+    });
     // A key with an id belongs to one user, as in a rate limiter or a feed.
-    const names = new Set(queueKeys.map(headOf).filter((name) => withoutIds(name) === name));
+    const names = new Set(queueUses.map(({ key }) => headOf(key)).filter((name) => withoutIds(name) === name));
     if (this.queueKeys.size >= MAX_QUEUE_KEYS) this.queueKeys.clear();
     let isSame = false;
     for (const name of names) {
@@ -112,10 +118,14 @@ export class CrossingSamples {
     );
   }
 
-  addPlain(storeId: number, key: Uint8Array, keyCount: number, isPop: boolean, weight: number): void {
+  addCommand(storeId: number, key: Uint8Array, keyCount: number, kind: (typeof KINDS)[number], weight: number): void {
     const name = headOf(tagOrKey(key));
     const commands = weight * Math.min(keyCount, MAX_COMMANDS);
-    this.plain.add(`${storeId} `, withoutIds(parentOf(name) || name), isPop ? [commands, 0] : [0, commands]);
+    this.plain.add(
+      `${storeId} `,
+      withoutIds(parentOf(name) || name),
+      KINDS.map((each) => (each === kind ? commands : 0)),
+    );
   }
 
   /** Begins a window, and forgets the one before the last. */
@@ -151,5 +161,5 @@ function crossingsOf(row: Row): Crossings {
 }
 
 function plainOf(row: Row): PlainCommands {
-  return { prefix: textAt(row, 1), pops: numberAt(row, 2), others: numberAt(row, 3) };
+  return { prefix: textAt(row, 1), pops: numberAt(row, 2), others: numberAt(row, 3), grouped: numberAt(row, 4) };
 }

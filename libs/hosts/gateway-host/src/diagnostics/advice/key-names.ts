@@ -14,7 +14,8 @@ const HEXADECIMAL = /^[\da-f]{6,}$/i;
 /** A name may have one short number, as in `v2`, `k8s` or `queue-17`. */
 const MAX_DIGITS = 3;
 /** Whatever follows these names is an id, even if it looks like a word. */
-const BEFORE_ID = /^(?:sess|sessions?|sid|users?|uid|accounts?|logins?|tokens?|auth|ip|phpredis_session)$/i;
+const BEFORE_ID =
+  /^(?:sess|sessions?|sid|users?|uid|accounts?|customers?|profiles?|carts?|logins?|tokens?|auth|ip|phpredis_session)$/i;
 
 /** Returns the part of a key that places it. */
 export function tagOrKey(key: Uint8Array): Uint8Array {

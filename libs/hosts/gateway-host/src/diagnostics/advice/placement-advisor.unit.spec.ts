@@ -83,7 +83,7 @@ describe('the advisor', () => {
     advisor.fetchNodes = (done) => done(nodes());
     advisor.explain = () => waitFor((done) => done(''));
     const add = (keys: string, count = MIN_TRANSACTIONS) =>
-      advisor.samples.add(store as never, { keys: bytesOf(keys), queueKeys: [], commands: 2 }, count);
+      advisor.samples.add(store as never, { uses: bytesOf(keys).map((key) => ({ key })), commands: 2 }, count);
     const review = () => {
       advisor.review(() => undefined);
       return advisor.current().flatMap(({ prefixes }) => prefixes);
@@ -119,7 +119,7 @@ describe('the advisor', () => {
   it('advises nothing where plain commands dominate', () => {
     const { advisor, add, review } = rig();
     add('cache:a cache:b', 340);
-    advisor.samples.addPlain(0, Buffer.from('cache:page:17'), 1, false, 5_000);
+    advisor.samples.addCommand(0, Buffer.from('cache:page:17'), 1, 'others', 5_000);
     expect(review()).toEqual([]);
   });
 

@@ -13,6 +13,8 @@ const MAX_LIMIT_SHARE = 0.5;
 /** A node may be this full after it has received the keys, unless they add only the negligible share. */
 const MAX_FILL_SHARE = 0.85;
 const NEGLIGIBLE_SHARE = 0.01;
+/** A transaction across partitions may have this many times the commands that it counts for. */
+const UNCOUNTED_FACTOR = 4;
 const PARTITION_BYTES = 8 * 1024 ** 3;
 const LETTER = /[A-Za-z\x80-\xff]/;
 const SEPARATOR = /[^A-Za-z0-9\x80-\xff]/;
@@ -30,11 +32,14 @@ export interface Crossings {
   readonly withSameQueue: number;
 }
 
-/** Commands outside transactions and scripts, on keys that begin with one prefix. */
+/** The commands on keys that begin with one prefix. */
 export interface PlainCommands {
   readonly prefix: string;
+  /** Those outside transactions and scripts. */
   readonly pops: number;
   readonly others: number;
+  /** Those inside, whether they cross partitions or not. */
+  readonly grouped: number;
 }
 
 /** The recent requests of all gateways to one store. */
@@ -82,7 +87,9 @@ export function trafficUnder({ crossings, plain }: Traffic, prefix: string): Tra
 
 /** Gathering such keys would put most of their requests on one node, for the sake of a few. */
 export function isMostlyPlain({ crossings, plain }: Traffic): boolean {
-  return sumOf(plain, 'others') > sumOf(crossings, 'commands') + sumOf(plain, 'pops');
+  const commands = sumOf(crossings, 'commands');
+  const local = Math.max(0, sumOf(plain, 'grouped') - UNCOUNTED_FACTOR * commands);
+  return sumOf(plain, 'others') + local > commands + sumOf(plain, 'pops');
 }
 
 /** Decodes a prefix. Returns undefined if a store cannot have it. */

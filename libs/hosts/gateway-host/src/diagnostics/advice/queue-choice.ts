@@ -15,6 +15,8 @@ export const MIN_QUEUE_TRANSACTIONS = 40;
 const MIN_QUEUE_SHARE = 0.25;
 /** A prefix of several queues may have this share of requests that belong to none of them. */
 const MAX_OTHER_SHARE = 0.01;
+/** A queue that is just starting may send this many commands before its first transaction has committed. */
+const STARTING_COMMANDS = 32;
 export const MAX_AUTOMATIC_PAUSE_MS = 500;
 /** Each measurement passes over all keys of the store. */
 const MAX_MEASUREMENTS = 8;
@@ -131,7 +133,9 @@ function whyNoQueue(prefix: string, { traffic: all, own, gathered, declined }: G
   // The transactions of a queue that is gathered already are no samples, so its plain commands must not count either.
   if (isMostlyPlain({ crossings, plain: plain.filter(isBeside(gathered)) })) return REFUSALS.plain;
   const isOther = isBeside([...queues, ...gathered]);
-  const others = sumOf(plain.filter(isOther), 'others') + sumOf(crossings.filter(isOther), 'commands');
+  const others =
+    plain.filter(isOther).reduce((sum, each) => sum + Math.max(0, each.others + each.grouped - STARTING_COMMANDS), 0) +
+    sumOf(crossings.filter(isOther), 'commands');
   // A shorter prefix would also move the keys that an operator has placed.
   const hasOthers =
     others > MAX_OTHER_SHARE * sumOf(crossings, 'commands') || own.some((each) => overlaps(each, prefix));

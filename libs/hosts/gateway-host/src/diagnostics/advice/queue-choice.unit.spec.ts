@@ -5,7 +5,7 @@ const crossing = (prefix, count, queueShare, commands = 4) => {
   return { prefix, hasTags: false, count, commands: commands * count, withQueue, withSameQueue: withQueue };
 };
 const queue = (prefix, count = 100) => crossing(prefix, count, 1);
-const plain = (prefix, others, pops = 0) => ({ prefix, others, pops });
+const plain = (prefix, others, pops = 0, grouped = 0) => ({ prefix, others, pops, grouped });
 const SHOP = [queue('shop:mail:')];
 const SIBLINGS = [queue('app:mail:'), queue('app:video:')];
 
@@ -51,6 +51,16 @@ it.each([
     'queues that are too large together',
     { crossings: [...SHOP, queue('queue')], costs: { queue: { copyMs: 295 } } },
     ['shop:mail:'],
+  ],
+  [
+    'siblings beside transactions in one partition',
+    { crossings: SIBLINGS, plain: [plain('app:rl:', 0, 0, 900)] },
+    ['app:mail:', 'app:video:'],
+  ],
+  [
+    'siblings of which more are starting',
+    { crossings: SIBLINGS, plain: [...'abc'].map((name) => plain(`app:${name}:`, 5)) },
+    ['app:'],
   ],
   ['a rare queue', { crossings: [queue('shop:mail:', 39)] }, undefined],
   ['a cache with tag sets', { crossings: [crossing('zc:', 900, 0)] }, REFUSALS.noQueue],
