@@ -204,6 +204,7 @@ services:
       - -fc
       - >-
         [ -n "$$ARCHIVE" ] || exec sleep infinity;
+        [ ! -s /etc/archive-ca.pem ] || export NODE_EXTRA_CA_CERTS=/etc/archive-ca.pem;
         exec node dist/apps/cli/src/main.js backup --follow "$$ARCHIVE" --gateways gateway:6379,gateway-2:6379 $$FLAGS
     environment:
       ARCHIVE: ${HC_ARCHIVE:-}
@@ -214,6 +215,10 @@ services:
       AWS_SESSION_TOKEN: ${AWS_SESSION_TOKEN:-}
       AWS_REGION: ${AWS_REGION:-}
       AWS_ENDPOINT_URL: ${AWS_ENDPOINT_URL:-}
+      AWS_S3_FORCE_PATH_STYLE: ${AWS_S3_FORCE_PATH_STYLE:-}
+    volumes:
+      # The certificate of a private CA, if HC_ARCHIVE_CA names its file.
+      - ${HC_ARCHIVE_CA:-/dev/null}:/etc/archive-ca.pem:ro
     # The image's check needs an admin port. The alert HyperCacheArchiveBehind watches the archiver instead.
     healthcheck: { test: ['CMD', 'true'] }
     depends_on:

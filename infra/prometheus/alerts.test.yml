@@ -622,6 +622,45 @@ tests:
               runbook_url: docs/operations/runbooks.md#hypercachearchivebehind
       - { alertname: HyperCacheArchiveBehind, eval_time: 25m, exp_alerts: [] }
 
+  # One destination is current, and the other has never been written.
+  - interval: 1m
+    input_series:
+      - { series: 'hypercache_backup_age_seconds{node="g1"}', values: '100000+60x20' }
+      - { series: 'hypercache_archive_restorable_timestamp_seconds{node="g1",destination="/a"}', values: '1+60x20' }
+      - { series: 'hypercache_archive_restorable_timestamp_seconds{node="g1",destination="s3://b"}', values: '0x20' }
+      - { series: 'hypercache_archive_interval_seconds{node="g1",destination="/a"}', values: '60x20' }
+      - { series: 'hypercache_archive_interval_seconds{node="g1",destination="s3://b"}', values: '60x20' }
+      - { series: 'hypercache_archive_cleanup_failures{node="g1",destination="/a"}', values: '2x9 3x10' }
+      - { series: 'hypercache_archive_held_losses{node="g1",destination="/a"}', values: '0x9 1x10' }
+    alert_rule_test:
+      - { alertname: HyperCacheBackupTooOld, eval_time: 15m, exp_alerts: [] }
+      - alertname: HyperCacheArchiveBehind
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: warning, destination: 's3://b' }
+            exp_annotations:
+              summary: The archive lacks recent writes
+              description: The archiver is dead, failing or too slow. A loss of the site would lose all writes since its last point.
+              runbook_url: docs/operations/runbooks.md#hypercachearchivebehind
+      - { alertname: HyperCacheArchiveCleanupFailing, eval_time: 5m, exp_alerts: [] }
+      - alertname: HyperCacheArchiveCleanupFailing
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: warning, destination: /a }
+            exp_annotations:
+              summary: The archive /a cannot remove its old points
+              description: The archive keeps growing, and keeps deleted values beyond its retention.
+              runbook_url: docs/operations/runbooks.md#hypercachearchivecleanupfailing
+      - { alertname: HyperCacheArchiveHoldsLoss, eval_time: 5m, exp_alerts: [] }
+      - alertname: HyperCacheArchiveHoldsLoss
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: warning, destination: /a }
+            exp_annotations:
+              summary: The archive /a has recorded a loss of data
+              description: Some partitions have lost most of their keys. The archive holds the last point before that until it is released.
+              runbook_url: docs/operations/runbooks.md#hypercachearchiveholdsloss
+
   - interval: 1m
     input_series:
       - { series: 'hypercache_history_shortened{node="s1",store="a",cause="damaged"}', values: '0x9 1x10 0x80' }

@@ -376,7 +376,9 @@ groups:
   - name: hypercache-backups
     rules:
       - alert: HyperCacheBackupTooOld
-        expr: min(hypercache_backup_age_seconds) > 26 * 3600
+        expr: >-
+          min(hypercache_backup_age_seconds) > 26 * 3600
+          unless time() - max(hypercache_archive_restorable_timestamp_seconds > 0) < 26 * 3600
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -386,14 +388,28 @@ groups:
       # The gateways keep the last report, so this also fires when the archiver is dead.
       - alert: HyperCacheArchiveBehind
         expr: >-
-          time() - max(hypercache_archive_restorable_timestamp_seconds)
-          > 2 * max(hypercache_archive_interval_seconds) + 180
+          time() - max by (destination) (hypercache_archive_restorable_timestamp_seconds)
+          > 2 * max by (destination) (hypercache_archive_interval_seconds) + 180
         for: 2m
         labels: { severity: warning }
         annotations:
           summary: The archive lacks recent writes
           description: The archiver is dead, failing or too slow. A loss of the site would lose all writes since its last point.
           runbook_url: docs/operations/runbooks.md#hypercachearchivebehind
+      - alert: HyperCacheArchiveCleanupFailing
+        expr: max by (destination) (hypercache_archive_cleanup_failures) > 2
+        labels: { severity: warning }
+        annotations:
+          summary: The archive {{ $labels.destination }} cannot remove its old points
+          description: The archive keeps growing, and keeps deleted values beyond its retention.
+          runbook_url: docs/operations/runbooks.md#hypercachearchivecleanupfailing
+      - alert: HyperCacheArchiveHoldsLoss
+        expr: max by (destination) (hypercache_archive_held_losses) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: The archive {{ $labels.destination }} has recorded a loss of data
+          description: Some partitions have lost most of their keys. The archive holds the last point before that until it is released.
+          runbook_url: docs/operations/runbooks.md#hypercachearchiveholdsloss
 
   - name: hypercache-history
     rules:

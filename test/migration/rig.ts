@@ -22,8 +22,14 @@ export class Rig {
   readonly server: Server = { name: 'gateway:6379', connect: () => Promise.resolve(this.connect()) };
   private readonly network = new ManualNetwork();
   private readonly gateway: GatewayHost;
+  private readonly startStorage: (disk: MemoryDisk | undefined) => () => void;
+  private stopStorage: () => void;
+  private readonly disk: MemoryDisk | undefined;
 
-  constructor(mode: 'cluster' | 'standalone' = 'cluster') {
+  constructor(
+    mode: 'cluster' | 'standalone' = 'cluster',
+    { isKept = false, featureLevel }: { isKept?: boolean; featureLevel?: number } = {},
+  ) {
     const { network } = this;
     const { time } = network;
     const telemetry = new CollectingTelemetry(time);
@@ -33,14 +39,31 @@ export class Rig {
       ...shared,
       bus: network.bus(),
       disk: new MemoryDisk({ runLater: (callback) => time.endOfTurn(callback) }),
-      options: { cluster: 't', nodeId: 'c1', expectedStorageNodes: 1, partitionCount: 4 },
+      options: {
+        cluster: 't',
+        nodeId: 'c1',
+        expectedStorageNodes: 1,
+        partitionCount: 4,
+        ...(featureLevel && { featureLevel }),
+      },
     });
     coordinator.bindToBus();
     coordinator.start((error) => expect(error).toBeUndefined());
     const advertise = { host: '127.0.0.1', respPort: 6379, httpPort: 0, adminPort: 0 };
     const identity = { cluster: 't', softwareVersion: '0', advertise, zone: '' };
-    const storage = new StorageHost(ports(), { ...STORAGE_DEFAULTS, ...identity, nodeId: 's1', weight: 1 }, TABLE);
-    storage.recover(() => storage.start());
+    this.startStorage = (disk) => {
+      const own = ports();
+      const persistence = { sync: 'always', segmentBytes: 2 ** 20, checkpointBytes: 2 ** 26 } as const;
+      const settings = { ...STORAGE_DEFAULTS, ...identity, nodeId: 's1', weight: 1, ...(disk && { persistence }) };
+      const storage = new StorageHost({ ...own, ...(disk && { disk }) }, settings, TABLE);
+      storage.recover(() => storage.start());
+      return () => {
+        for (const bus of [own.control, own.data]) bus.setStatus('disconnected');
+        storage.stop(() => undefined);
+      };
+    };
+    if (isKept) this.disk = new MemoryDisk({ runLater: (callback) => time.endOfTurn(callback) });
+    this.stopStorage = this.startStorage(this.disk);
     const options = { ...GATEWAY_DEFAULTS, ...identity, nodeId: 'g1', mode, users: new Map() };
     this.gateway = new GatewayHost(ports(), options, TABLE);
     this.gateway.start();
@@ -61,6 +84,14 @@ export class Rig {
 
   advance(ms: number): void {
     this.network.time.advance(ms);
+  }
+
+  /** Restarts the storage node. It has its data again only with `isKept`. */
+  restart(): void {
+    this.stopStorage();
+    this.advance(100);
+    this.stopStorage = this.startStorage(this.disk);
+    this.advance(6_000);
   }
 
   /** Runs commands on a new connection, and returns the reply to the last one. */

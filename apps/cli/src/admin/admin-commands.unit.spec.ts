@@ -119,6 +119,27 @@ describe('doctor', () => {
     expect(json().findings.map(({ code }) => code)).toEqual(codes);
   });
 
+  it('judges each destination of an archive', async () => {
+    const { replies, context, json } = rig({ isJson: true });
+    const good = { restorable_ms: 880_000, interval_ms: 60_000, reported_at_ms: 940_000, now_ms: 1_000_000 };
+    const faults = {
+      a: { cleanup_failures: 2 },
+      b: { restorable_ms: 0 },
+      c: { reported_at_ms: 1 },
+      d: { cleanup_failures: 3 },
+      e: { held_losses: 1 },
+    };
+    const destinations = Object.entries(faults).map(([destination, fault]) => flat({ destination, ...good, ...fault }));
+    replies['HC.BACKUP ARCHIVE'] = () => [...flat(good), 'destinations', destinations];
+    expect(await runDoctor(context)).toBe(1);
+    expect(json().findings).toMatchObject([
+      { code: 'archive-behind', problem: expect.stringContaining('archive b ') },
+      { code: 'archiver-dead', action: expect.stringContaining('OFF "c"') },
+      { code: 'archive-cleanup-failing' },
+      { code: 'archive-holds-loss' },
+    ]);
+  });
+
   it.each([
     [300, []],
     [20_000, [{ code: 'keys-held', action: expect.stringContaining('g2') }]],
@@ -170,9 +191,9 @@ describe('doctor', () => {
     [['disk-space-low'], 1, set('s2', { disk_free_bytes: 1e9, disk_capacity_bytes: 1e10, disk_full: 0 })],
     [['disk-full'], 1, set('c1', { disk_free_bytes: 0, disk_capacity_bytes: 1e10, disk_full: 1 })],
     [
-      ['log-unwritable', 'checkpoint-failed', 'clock-skew'],
+      ['log-unwritable', 'checkpoint-failed', 'rdb-file-stale', 'clock-skew'],
       1,
-      set('s2', { log_unwritable: 1, checkpoint_failed: 1, clock_error_ms: -900 }),
+      set('s2', { log_unwritable: 1, checkpoint_failed: 1, has_rdb_file: 1, clock_error_ms: -900 }),
     ],
     [
       ['node-slow', 'replica-lagging', 'members-absent'],

@@ -27,6 +27,7 @@ const FIGURES = [
 const CONDITIONS = [
   'persistent',
   'checkpoint_failed',
+  'has_rdb_file',
   'log_unwritable',
   'disk_full',
   'sync_overdue',

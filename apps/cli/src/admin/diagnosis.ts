@@ -214,6 +214,11 @@ function* storageNode(member: Member, { info }: ClusterState): Iterable<Finding>
     const action = 'Read the error in its log and check the free disk space. Then run BGSAVE.';
     yield warning('checkpoint-failed', 'could not write its last checkpoint', action, RUNBOOKS.checkpoints);
   }
+  if (member.has_rdb_file === true) {
+    const problem = 'has an RDB file in its data folder, which SAVE and BGSAVE do not keep current';
+    const action = 'Back up with redis-cli --rdb or hypercache backup, and move that file out of the folder.';
+    yield warning('rdb-file-stale', problem, action, RUNBOOKS.rdbFile);
+  }
   if (namesIn(info['lagging_replicas']).includes(node)) {
     const action = 'Wait if it has just started. Otherwise check its CPU, disk and memory.';
     yield warning('replica-lagging', 'lags behind its primaries', action, RUNBOOKS.replicationLag);

@@ -1,6 +1,6 @@
 /** The flags of the migration commands, and the parsers of their values. The parsers throw a `UsageError`. */
 import { resolve } from 'node:path';
-import { parseDuration, parseTime } from '#libs/data/history';
+import { lacksZone, parseDuration, parseTime } from '#libs/data/history';
 import { MAX_REPLICATION_FACTOR } from '#libs/foundation/kernel';
 import type { FieldExpiryFormat, ListpackFormat } from '#libs/protocol/rdb';
 import type { Encryption } from '#libs/tools/backup';
@@ -8,6 +8,8 @@ import type { Address } from '#libs/tools/client';
 import type { ConnectionFlags } from '../connection/connection-options.js';
 import { DEFAULT_PORTS, parseServerUrl } from '../connection/server-url.js';
 import { type IntegerRange, parseInteger, UsageError } from '../usage-error.js';
+
+const YEAR_MS = 365 * 24 * 3_600_000;
 
 export type JobFlags = ConnectionFlags & {
   readonly consistency: string;
@@ -24,7 +26,9 @@ export type ImportFlags = JobFlags &
   } & { readonly stateFile: string; readonly together?: readonly string[] };
 
 export type BackupFlags = JobFlags &
-  Switches<'keyByKey' | 'follow'> & { readonly [Name in 'every' | 'keep' | 'sseKmsKeyId']?: string } & {
+  Switches<'keyByKey' | 'follow' | 'release'> & {
+    readonly [Name in 'name' | 'every' | 'keep' | 'sseKmsKeyId']?: string;
+  } & {
     readonly sse?: Encryption['method'];
   };
 
@@ -36,7 +40,7 @@ export type ExportFlags = JobFlags &
   };
 
 export type RestoreFlags = JobFlags &
-  Switches<'check' | 'overwrite' | 'replaceUsers' | 'verify' | 'allowEviction'> & {
+  Switches<'check' | 'overwrite' | 'replaceUsers' | 'verify' | 'allowEviction' | 'single' | 'keepSettings'> & {
     readonly [Name in 'replicas' | 'to' | 'clusterId']?: string;
   };
 
@@ -78,10 +82,21 @@ export function durationFlag(flag: string, text: string, [min, max]: readonly [s
   throw new UsageError([`${flag} ${text}: use a duration with its unit (s, m, h or d), from ${min} to ${max}`]);
 }
 
-export function timeFlag(flag: string, text: string): number {
-  const ms = parseTime(text, Date.now());
-  if (ms !== undefined && !Number.isNaN(new Date(ms).getTime())) return ms;
-  throw new UsageError([`${flag} ${text}: use a time such as 2027-01-31T09:30:00Z, now-10m or Unix milliseconds`]);
+/** A future time selects the latest point, so one that was probably meant otherwise is refused. */
+export function timeFlag(flag: string, text: string, nowMs = Date.now()): { ms: number; warning?: string } {
+  const refuse = (problem: string): Error => new UsageError([`${flag} ${text}: ${problem}`]);
+  const ms = parseTime(text, nowMs);
+  if (ms === undefined || Number.isNaN(new Date(ms).getTime()))
+    throw refuse('use a time such as 2027-01-31T09:30:00Z, now-10m or Unix milliseconds');
+  const time = new Date(ms).toISOString();
+  if (lacksZone(text)) {
+    if (ms > nowMs)
+      throw refuse(`without a zone, this is ${time}, which is in the future; add your zone, such as +01:00`);
+    return { ms, warning: `${flag} ${text} has no zone, so it is read as UTC: ${time}.` };
+  }
+  if (/^\d+$/.test(text) && ms > nowMs + YEAR_MS)
+    throw refuse(`as Unix milliseconds, this is ${time}; use a time such as 2027-01-31T09:30:00Z`);
+  return ms > nowMs ? { ms, warning: `${flag} ${text} is in the future, so the latest point is used.` } : { ms };
 }
 
 export function parseEncryption({ sse, sseKmsKeyId }: BackupFlags): Encryption | undefined {

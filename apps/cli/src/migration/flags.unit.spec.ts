@@ -1,5 +1,6 @@
 import { parseFollowFlags } from './follow-flags.js';
 import { startBackup, startRestore } from './start-job.js';
+import { timeFlag } from './flags.js';
 
 it.each([
   ['redis://host', {}, 'needs --follow'],
@@ -23,3 +24,24 @@ it.each([
 ])('backup and restore refuse %j', (flags, text) =>
   expect(() => ('to' in flags ? startRestore : startBackup)('folder', flags)).toThrow(text),
 );
+
+describe('--to', () => {
+  const read = (text: string) => timeFlag('--to', text, Date.parse('2027-01-03T13:00:00Z'));
+
+  it.each(['2027-01-03 13:52:18', '2027-01-03T13:52', '2027-01-04', '20270103135218'])('refuses %s', (text) => {
+    expect(() => read(text)).toThrow(/in the future|as Unix milliseconds/);
+  });
+
+  it.each([
+    ['2027-01-03 12:52:18.5', 'read as UTC: 2027-01-03T12:52:18.500Z'],
+    ['2027-01-03', 'read as UTC: 2027-01-03T00:00:00.000Z'],
+    ['2027-01-03T13:52:18Z', 'is in the future'],
+    ['2027-01-03T13:52-01', 'is in the future'],
+    ['1800000000000', 'is in the future'],
+  ])('warns of %s', (text, warning) => expect(read(text).warning).toContain(warning));
+
+  it.each(['2027-01-03T13:52:18+01:00', '2027-01-03 UTC', '20270103T1200Z', 'now', 'now-10m', '1798000000000'])(
+    'accepts %s',
+    (text) => expect(read(text).warning).toBeUndefined(),
+  );
+});

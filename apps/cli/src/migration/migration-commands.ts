@@ -41,14 +41,16 @@ variables give the credentials, the region and the endpoint.
 
 With --follow, the command keeps an archive in a folder or under s3://bucket/path
 until it is stopped: a full backup, and then the changed keys at each interval.
-After a crash, the same command continues the archive.`;
+After a crash, the same command continues the archive. If the cluster loses its
+data, the archive holds the last point before that until --release.`;
 
 const RESTORE = `Loads a backup into a standalone server or a cluster of any size. It checks the
 whole file first, and refuses a target that is not empty. The file - is standard
 input, which is first copied to the temporary folder.
 
 The source can also be s3://bucket/name, or the archive of backup --follow. An
-archive is restored to its latest point, or to the latest one up to --to.`;
+archive is restored to its latest point, or to the latest one up to --to. After
+the cluster has lost data, --to is required. A time without a zone is UTC.`;
 
 const STREAM_FORMAT = '8.8 for Redis 8.8, Valkey 9.1 and later; 7.0 (the default) for earlier servers';
 const FIELD_EXPIRIES = 'keep the expiries of hash fields, in the format of Redis 7.4 or of Valkey 9';
@@ -117,6 +119,8 @@ export function addMigrationCommands(program: Command, { setExitCode }: Invocati
     .option('--follow', 'keep an archive of all stores, until interrupted')
     .option('--every <duration>', 'with --follow, the time between points (1m)')
     .option('--keep <duration>', 'with --follow, how far back a restore can go (7d)')
+    .option('--name <name>', 'with --follow, the destination in metrics (its address)')
+    .option('--release', 'only release the points that an archive holds after a loss')
     .addOption(new Option('--sse <method>', 'server-side encryption in the bucket').choices(['AES256', 'aws:kms']))
     .option('--sse-kms-key-id <id>', 'key for --sse aws:kms')
     .action(async (path: string, flags: BackupFlags) => setExitCode(await (await jobs()).startBackup(path, flags)));
@@ -128,6 +132,8 @@ export function addMigrationCommands(program: Command, { setExitCode }: Invocati
     .option('--store <name,...>', 'restore only these stores, without users and functions')
     .option('--replicas <store=n,...>', 'replication factors in place of those in the backup')
     .option('--overwrite', "delete the target's keys in the restored stores, and its functions")
+    .option('--keep-settings', "keep the settings of the target's stores, such as MAXMEMORY")
+    .option('--single', 'take the single backup, if an archive has the same address')
     .option('--replace-users', 'also replace users that exist, such as "default"')
     .option('--verify', 'afterwards, compare every key with the backup')
     .option('--allow-eviction', ALLOW_EVICTION)

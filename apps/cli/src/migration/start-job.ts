@@ -1,6 +1,14 @@
 /** Turns flags into a job, runs it until it ends or is interrupted, and returns the exit code. */
 import type { Writable } from 'node:stream';
-import { isBucketUrl, openObjects, runArchiver, runBackup, runRestore, type Schedule } from '#libs/tools/backup';
+import {
+  isBucketUrl,
+  openObjects,
+  releaseLosses,
+  runArchiver,
+  runBackup,
+  runRestore,
+  type Schedule,
+} from '#libs/tools/backup';
 import { addressText, isExpected, tcpServer, ToolError } from '#libs/tools/client';
 import { runExport, runExportFollow, runReleaseTarget } from '#libs/tools/export';
 import {
@@ -111,15 +119,19 @@ export function startExport(path: string, flags: ExportFollowFlags): Promise<num
 }
 
 export function startBackup(path: string, flags: BackupFlags): Promise<number> {
+  if (flags.release === true) {
+    refuseFlags(flags, ['follow', 'every', 'keep', 'name', 'store', 'keyByKey'], 'with --release');
+    return start('backup', flags, async (job) => releaseLosses(job, await openObjects(path, job)));
+  }
   if (!isBucketUrl(path)) refuseFlags(flags, ['sse', 'sseKmsKeyId'], 'without s3://');
   const encryption = parseEncryption(flags);
   if (flags.follow === true) {
     const schedule = parseSchedule(path, flags);
     return start('backup', flags, async (job) =>
-      runArchiver(job, await openObjects(path, { ...job, encryption }), schedule),
+      runArchiver(job, await openObjects(path, { ...job, encryption }), schedule, flags.name),
     );
   }
-  refuseFlags(flags, ['every', 'keep'], 'without --follow');
+  refuseFlags(flags, ['every', 'keep', 'name'], 'without --follow');
   const stores = flags.store?.split(',') ?? [];
   return start(
     'backup',
@@ -132,6 +144,7 @@ export function startBackup(path: string, flags: BackupFlags): Promise<number> {
 function parseSchedule(path: string, flags: BackupFlags): Schedule {
   refuseFlags(flags, ['store', 'keyByKey'], 'with --follow');
   if (flags.consistency === 'one') throw new UsageError(['--consistency one: cannot be used with --follow']);
+  if (flags.name === '') throw new UsageError(['--name: must not be empty']);
   if (path === STANDARD_STREAM || path === '') throw new UsageError(['--follow: name a folder or s3://bucket/path']);
   return {
     everyMs: durationFlag('--every', flags.every ?? '1m', ['1s', '1d']),
@@ -145,9 +158,17 @@ function resultsOf(path: string): Writable {
 }
 
 export function startRestore(path: string, flags: RestoreFlags): Promise<number> {
-  const toMs = flags.to === undefined ? undefined : timeFlag('--to', flags.to);
-  const options = { ...flags, toMs, stores: flags.store?.split(',') ?? [], replicas: parseReplicas(flags.replicas) };
-  return start('restore', flags, (job) => runRestore(job, path, options));
+  const to = flags.to === undefined ? undefined : timeFlag('--to', flags.to);
+  const options = {
+    ...flags,
+    toMs: to?.ms,
+    stores: flags.store?.split(',') ?? [],
+    replicas: parseReplicas(flags.replicas),
+  };
+  return start('restore', flags, (job) => {
+    if (to?.warning !== undefined) job.reporter.warn(to.warning);
+    return runRestore(job, path, options);
+  });
 }
 
 async function start(

@@ -309,6 +309,14 @@ export const METRICS = {
     name: 'hypercache_archive_interval_seconds',
     help: 'Configured time between the points of the archive. Absent without an archive.',
   },
+  archiveCleanupFailures: {
+    name: 'hypercache_archive_cleanup_failures',
+    help: 'Consecutive failures to remove old points from the archive. Absent without an archive.',
+  },
+  archiveHeldLosses: {
+    name: 'hypercache_archive_held_losses',
+    help: 'Losses of data for which the archive holds an earlier point. Absent without an archive.',
+  },
   backupCuts: {
     name: 'hypercache_backup_cuts',
     help: 'Backups and exports for which this storage node keeps a cut.',

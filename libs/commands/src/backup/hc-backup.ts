@@ -75,8 +75,8 @@ export const hcBackupHelp = defineHelpCommand({ ...COMMON, id: 1187, container: 
   "    Return or set the record of an import's cutover.",
   'LOGS <store> <id>',
   '    Return the log position of each partition at a cut.',
-  'ARCHIVE [<restorable-ms> <interval-ms> [PAUSE] | OFF]',
-  '    Return, set or remove the report of hypercache backup --follow.',
+  'ARCHIVE [<restorable-ms> <interval-ms> [PAUSE] [TO <destination> <failures> <losses>] | OFF [<destination>]]',
+  '    Return, set or remove the reports of hypercache backup --follow.',
 ]);
 
 function storesOfCut(request: Request): Use[] {

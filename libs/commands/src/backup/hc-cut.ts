@@ -1,3 +1,4 @@
+import { isUsed } from '#libs/control/cluster';
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { argumentIs, argumentText } from '../arguments/request.js';
@@ -41,7 +42,10 @@ function execute(context: StorageContext): Outcome {
   return 'done';
 }
 
-function run({ request, cuts }: StorageContext, step: (typeof STEPS)[number]): readonly string[] | string | undefined {
+function run(
+  { request, cuts, featureLevel }: StorageContext,
+  step: (typeof STEPS)[number],
+): readonly string[] | string | undefined {
   const id = argumentText(request, 2);
   const indexes = Array.from({ length: request.count - 3 }, (_, i) => i + 3);
   switch (step) {
@@ -59,7 +63,11 @@ function run({ request, cuts }: StorageContext, step: (typeof STEPS)[number]): r
       return keys === undefined ? 'ERR syntax error' : cuts.fix(id, integerArgument(request, 3) ?? -1, keys);
     }
     case 'logs':
-      return cuts.logs(id, request.count === 4 ? (integerArgument(request, 3) ?? -1) : -1);
+      return cuts.logs(
+        id,
+        request.count === 4 ? (integerArgument(request, 3) ?? -1) : -1,
+        isUsed('cutDetails', featureLevel),
+      );
     case 'renew':
       return void cuts.renew(id);
     case 'end':

@@ -56,6 +56,7 @@ function heartbeatFields({ node, heartbeat, unservedPartitions, replicaLagMs }: 
     ['primary_keys', details.served.reduce((sum, { keys }) => sum + keys, 0)],
     ['persistent', Number(details.isLogging)],
     ['checkpoint_failed', Number(details.lastSaveFailed)],
+    ...(details.hasRdbFile === true ? [['has_rdb_file', 1] as const] : []),
   ];
   return [
     ...common,

@@ -20,8 +20,11 @@ export interface Cuts {
    * Returns where a store's logs were when the cut was taken: `<partition> <epoch> <run> <position> [<position> ...]`. The run
    * identifies this process. A position is `<epoch>:<sequence>`: first that of the cut, then the known ends of the log's epochs.
    * The reply is TRYAGAIN until all transactions of the cut have been applied.
+   *
+   * Details follow as `<name>=<number>`: the `keys` at the cut, whether the log is `inherited` from another process, and if the
+   * partition has been flushed, `flush_age_ms` for a flush before the cut and `flushed_later` for one after it.
    */
-  logs(id: string, storeId: number): readonly string[] | string;
+  logs(id: string, storeId: number, hasDetails: boolean): readonly string[] | string;
   renew(id: string): void;
   /** Ends the cut at any stage, and frees its memory. */
   end(id: string): void;

@@ -4,7 +4,7 @@
  * before they serve their history.
  */
 import { FEATURES, isUsed } from '#libs/control/cluster';
-import { CURSOR_PREFIX_SPAN, type Task } from '#libs/foundation/kernel';
+import { CURSOR_PREFIX_SPAN, latin1Text, type Task, utf8Bytes } from '#libs/foundation/kernel';
 import type { Words } from '#libs/protocol/rdb';
 import { RespError, type RespValue } from '#libs/protocol/resp';
 import type { Request } from '../arguments/request.js';
@@ -19,6 +19,8 @@ import type { Use } from '../table/request-uses.js';
 import { ChangeOptions } from './change-options.js';
 
 const MAX_NAMES_BYTES = 1024 * 1024;
+/** Beyond this size of their names, keys that have moved may be counted in both partitions. */
+const MAX_MOVED_NAMES_BYTES = 32 * 1024 * 1024;
 const MAX_PARALLEL = 16;
 /** Erasing rewrites a shard, and first waits for its transfers. */
 const MAX_ERASE_STALL_MS = 60_000;
@@ -80,6 +82,9 @@ class Erasure {
   private readonly names: Uint8Array[] = [];
   private namesBytes = 0;
   private keys = 0;
+  /** A key whose TOGETHER prefix has changed has versions in several partitions. */
+  private readonly movedNames = new Set<string>();
+  private movedNamesBytes = 0;
 
   constructor(
     private readonly procedure: Procedure,
@@ -110,7 +115,8 @@ class Erasure {
   private *count(ask: Ask): Task {
     const { pattern, isDryRun, shows } = this.query;
     for (let from: string | Uint8Array | null = '-'; from !== null;) {
-      const [next, ...keys] = (yield* ask(from, pattern)) as [Uint8Array | null, ...Uint8Array[]];
+      const [next, ...found] = (yield* ask(from, pattern)) as [Uint8Array | null, ...Uint8Array[]];
+      const keys = this.withoutCounted(found);
       this.keys += keys.length;
       for (const key of isDryRun ? keys.filter(shows) : []) {
         this.namesBytes += key.length;
@@ -118,6 +124,22 @@ class Erasure {
       }
       from = next;
     }
+  }
+
+  private withoutCounted(keys: readonly Uint8Array[]): readonly Uint8Array[] {
+    const textOf = (bytes: Uint8Array): string => latin1Text(bytes, 0, bytes.length);
+    const prefixes = this.procedure.store.placement?.moved.map(({ prefix }) => textOf(utf8Bytes(prefix))) ?? [];
+    if (prefixes.length === 0) return keys;
+    return keys.filter((key) => {
+      const name = textOf(key);
+      if (this.movedNames.has(name)) return false;
+      // A prefix also matches a hash tag.
+      if (this.movedNamesBytes < MAX_MOVED_NAMES_BYTES && prefixes.some((prefix) => name.includes(prefix))) {
+        this.movedNames.add(name);
+        this.movedNamesBytes += name.length;
+      }
+      return true;
+    });
   }
 
   /** Returns whether the marker was added. Versions are dated by the storage nodes, so the marker must be too. */

@@ -57,9 +57,9 @@ export function filterFields({ filter }: StoreDefinition): readonly Field[] {
   ];
 }
 
-/** Writes the fields as a map in RESP3, and as alternating names and values in RESP2. */
-export function replyFields(reply: ReplyWriter, fields: readonly Field[]): void {
-  reply.mapHeader(fields.length);
+/** Writes the fields as a map in RESP3, and as alternating names and values in RESP2. The caller writes `moreFields` further ones. */
+export function replyFields(reply: ReplyWriter, fields: readonly Field[], moreFields = 0): void {
+  reply.mapHeader(fields.length + moreFields);
   for (const [name, value] of fields) {
     reply.bulkText(name);
     replyValue(reply, value);

@@ -314,7 +314,17 @@ export { decodeDiskReport, encodeDiskReport } from './codec/disk-report-codec.js
 export { type DiskStats, diskStatsOf } from './messages/disk-report.js';
 export { retentionAt, retentionWarning } from './stores/history-retention.js';
 export { findIndex, INDEX_EXISTS, indexesBytes, type TableIndex, UNKNOWN_INDEX } from './stores/store-indexes.js';
-export { ARCHIVE_PATH, ARCHIVE_REPORT_MS, archiveReportOf, archiveReportText } from './table/archive-report.js';
+export {
+  ARCHIVE_PATH,
+  ARCHIVE_REPORT_MS,
+  archivePathOf,
+  type ArchiveReport,
+  archiveReportsOf,
+  archiveReportText,
+  isArchivePath,
+  MAX_CLEAN_UP_FAILURES,
+  MAX_DESTINATION_LENGTH,
+} from './table/archive-report.js';
 export { parseTogether, TOGETHER_VALUES, togetherCommand } from './stores/together-text.js';
 export { changedPrefixes, ownershipDigest, relocationObstacle } from './stores/relocations.js';
 export type { Relocation, StorePlacement } from './table/cluster-table.js';

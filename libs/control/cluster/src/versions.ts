@@ -158,6 +158,10 @@ export const FEATURES = {
   scanStretches: 8,
   /** APPEND and SETRANGE record only the bytes that they write, and conflict resolution asks for the rest of the string. */
   stringRanges: 8,
+  /** The log positions of a cut come with key counts, recent flushes and the origin of each log. */
+  cutDetails: 8,
+  /** The table has a report for each destination of an archive. */
+  archiveDestinations: 8,
 } as const;
 export type Feature = keyof typeof FEATURES;
 

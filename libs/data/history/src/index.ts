@@ -74,7 +74,7 @@ export {
 } from './change-filter.js';
 export { nameOfKey, UndoPlan, type UndoScope } from './undo-plan.js';
 export { BEGINNING, endOfMs, isAfter, type Moment } from './moment.js';
-export { isAmbiguousRetention, isoText, parseDuration, parseTime, secondsHint } from './times.js';
+export { isAmbiguousRetention, isoText, lacksZone, parseDuration, parseTime, secondsHint } from './times.js';
 export { KeySelection } from './key-selection.js';
 export { nextPart, PastValue, type StableCollection } from './past-value.js';
 export { isContinuation, stampBefore } from './version-link.js';

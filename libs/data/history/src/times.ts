@@ -53,6 +53,11 @@ export function parseTime(text: string, nowMs: number): number | undefined {
   return ago === undefined ? undefined : Math.max(0, nowMs - ago);
 }
 
+/** Whether a valid time is a date without a zone, which {@link parseTime} reads as UTC. */
+export function lacksZone(text: string): boolean {
+  return ISO.test(text) && !new RegExp(String.raw`(:\d\d${FRACTION}${ZONE}| UTC)$`, 'i').test(text);
+}
+
 /** Returns the end of an error about a time that is too early: a hint if it has the ten digits of Unix seconds, or nothing. */
 export function secondsHint(ms: number): string {
   return ms >= 1e9 && ms < 1e10 ? `; ${ms} looks like Unix seconds, but times are milliseconds: use ${ms}000` : '';

@@ -22,6 +22,8 @@ export class GroupPositions {
    * The number of the group's latest snapshot transfer, running or finished. Earlier transfers must add no more data.
    */
   readonly snapshots: Uint32Array;
+  /** 1 if the group has records that this process has recovered or received. Otherwise its log began in this process. */
+  readonly inherited: Uint8Array;
   /** How many times this node has dropped the group. */
   readonly timesForgotten: Uint32Array;
   /**
@@ -37,6 +39,7 @@ export class GroupPositions {
     this.sequences = new Float64Array(this.groupCount);
     this.incomplete = new Uint8Array(this.groupCount);
     this.snapshots = new Uint32Array(this.groupCount);
+    this.inherited = new Uint8Array(this.groupCount);
     this.timesForgotten = new Uint32Array(this.groupCount);
     this.floorEpochs = new Uint32Array(this.groupCount);
     this.floorSequences = new Float64Array(this.groupCount);
@@ -45,6 +48,7 @@ export class GroupPositions {
   set(group: number, epoch: number, sequence: number): void {
     this.epochs[group] = epoch;
     this.sequences[group] = sequence;
+    this.inherited[group] = sequence > 0 ? 1 : 0;
   }
 
   /** Call this before setting the position of the group's first record of a new epoch. */
@@ -113,8 +117,7 @@ export class GroupPositions {
   forgetGroup(group: number): void {
     this.snapshots[group]++;
     this.timesForgotten[group]++;
-    this.epochs[group] = 0;
-    this.sequences[group] = 0;
+    this.set(group, 0, 0);
     this.incomplete[group] = 0;
     this.ends.forget(group);
   }

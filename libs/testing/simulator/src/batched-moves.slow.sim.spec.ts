@@ -117,7 +117,14 @@ class RebalancingCluster {
 
   reportArchive(asksForPause: boolean): void {
     const reportedAtMs = Math.floor(this.cluster.queue.nowMs);
-    const value = archiveReportText({ restorableMs: 1, intervalMs: 1, sinceMs: 1, reportedAtMs, asksForPause });
+    const value = archiveReportText({
+      destination: '',
+      restorableMs: 1,
+      intervalMs: 1,
+      sinceMs: 1,
+      reportedAtMs,
+      asksForPause,
+    });
     this.cluster
       .machine('gw1')
       .gateway!.change([{ type: 'ChangeSetting', path: ARCHIVE_PATH, value }], () => undefined);

@@ -1,4 +1,5 @@
 /** Writes and restores backups and archives. See docs/internals/backup.md. */
+export { releaseLosses } from './archive/loss.js';
 export { runArchiver } from './archive/run-archiver.js';
 export type { Schedule } from './archive/schedule.js';
 export { runBackup } from './file/run-backup.js';

@@ -19,11 +19,13 @@ export {
   CutLost,
   isUnavailable,
   keepLease,
+  MAX_FLUSH_REPEATS,
   openStores,
   pauseText,
   readChunks,
   type StoresSource,
 } from './sources/cut-source.js';
+export { LogPosition, logPositionsOf, maySplitFlush } from './sources/log-position.js';
 export { openMemcachedSource } from './sources/memcached-source.js';
 export { commandsOffset, type OpenFile, openRdbSource, type RdbSource, rdbSourceOf } from './sources/rdb-source.js';
 export { checkSeesAllKeys, readKeys } from './sources/read-keys.js';

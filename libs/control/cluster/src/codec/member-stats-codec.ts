@@ -77,6 +77,7 @@ function fromDetails(details: StorageDetails): MessageInitShape<typeof StorageDe
     isSaving: details.isSaving,
     lastSaveFailed: details.lastSaveFailed,
     orderedFault: details.orderedFault ?? '',
+    hasRdbFile: details.hasRdbFile === true,
   };
 }
 
@@ -106,6 +107,7 @@ function toDetails(message: DetailsMessage): StorageDetails {
     isSaving: message.isSaving,
     lastSaveFailed: message.lastSaveFailed,
     ...(message.orderedFault !== '' && { orderedFault: message.orderedFault }),
+    ...(message.hasRdbFile && { hasRdbFile: true }),
   };
 }
 

@@ -199,6 +199,8 @@ export interface PersistenceStats {
   /** Whether a checkpoint is requested or being written. */
   readonly isSaving: boolean;
   readonly lastSaveFailed: boolean;
+  /** Whether the data folder has an RDB file, which no save updates. */
+  readonly hasRdbFile?: boolean;
 }
 
 /** Further statistics of a storage node, for INFO. */

@@ -4,7 +4,14 @@ import { ArchivePause } from './archive-pause.js';
 const report = (reportedAtMs: number, asksForPause = true) => [
   {
     path: ARCHIVE_PATH,
-    value: archiveReportText({ restorableMs: 1, intervalMs: 1, sinceMs: 1, reportedAtMs, asksForPause }),
+    value: archiveReportText({
+      destination: '',
+      restorableMs: 1,
+      intervalMs: 1,
+      sinceMs: 1,
+      reportedAtMs,
+      asksForPause,
+    }),
   },
 ];
 const range = (from: number, to: number) => Array.from({ length: to - from }, (_, i) => from + i);

@@ -47,6 +47,31 @@ describe('HISTORY-FORGET', () => {
     expect(past('u:1')).toBe('secret');
   });
 
+  it('erases the values of keys that have expired but are not yet removed', () => {
+    const { cluster, admin, forget } = leak({ nodes: 1, store: { replicas: 1 }, storage: { expirySweepEntries: 0 } });
+    const keys = manyKeys(50);
+    for (const key of keys) admin.run(`set ${key} secret px 1000`);
+    admin.run('set key:live same ex 1000');
+    const leakedAt = cluster.mark();
+    cluster.advance(1_000);
+    expect(admin.run('dbsize')).toBe(54);
+    expect(forget('key:* dryrun')).toMatchObject({ forgotten: 50 });
+    expect(forget('key:*')).toMatchObject({ forgotten: 50 });
+    for (const key of keys) expect(admin.run(`getat ${key} ${leakedAt}`)).toMatch(ERASED);
+    expect(admin.run(`getat key:live ${leakedAt}`)).toBe('same');
+  });
+
+  it('counts a key once although it has moved to another partition', () => {
+    const { cluster, admin, forget } = leak();
+    const keys = manyKeys(20);
+    admin.run(['mset', ...keys.flatMap((key) => [key, 'secret'])]);
+    expect(admin.run('store alter default together key: force')).toBe('OK');
+    cluster.advance(3_000);
+    admin.run(['del', ...keys]);
+    expect(forget('key:* dryrun').forgotten_keys.toSorted()).toEqual(keys.toSorted());
+    expect(forget('key:*')).toMatchObject({ forgotten: 20 });
+  });
+
   it('completes during a failover, and holds on a node that was away', () => {
     const { cluster, admin, forget } = leak();
     const keys = manyKeys(40);

@@ -21,6 +21,9 @@ export class StoreCut implements ChangeObserver {
   private readonly shards = new Map<number, ShardCut>();
   /** The epoch and the sequence of each partition's last record at the cut, alternating. */
   private readonly positions: Float64Array;
+  private readonly keyCounts: Float64Array;
+  private readonly flushSeenAtMs: ReadonlyMap<number, number>;
+  private readonly flushedLater = new Set<number>();
   private flushedEntries = 0;
 
   constructor(private readonly parts: StoreCutParts) {
@@ -29,9 +32,12 @@ export class StoreCut implements ChangeObserver {
     this.store = store;
     this.shared = { ...parts, encoder: new EntryEncoder(store, time), settled };
     this.positions = new Float64Array(2 * store.engine.partitionCount);
+    this.keyCounts = new Float64Array(store.engine.partitionCount);
+    this.flushSeenAtMs = new Map(store.flushSeenAtMs);
     for (let partition = 0; partition < store.engine.partitionCount; partition++) {
       this.positions[2 * partition] = store.logEpochIn(partition);
       this.positions[2 * partition + 1] = store.sequenceIn(partition);
+      if (parts.covers(partition)) this.keyCounts[partition] = store.keyCount(partition);
     }
     store.observers = [...store.observers, this];
   }
@@ -42,6 +48,17 @@ export class StoreCut implements ChangeObserver {
     const atCut = { epoch: positions[2 * partition], sequence: positions[2 * partition + 1] };
     const ends = store.factor > 1 ? store.epochEndsIn(partition) : [];
     return [atCut, ...ends].map(({ epoch, sequence }) => `${epoch}:${sequence}`).join(' ');
+  }
+
+  /** The details of `Cuts.logs`. */
+  detailText(partition: number): string {
+    const flushMs = this.flushSeenAtMs.get(partition);
+    return [
+      `keys=${this.keyCounts[partition]}`,
+      `inherited=${Number(this.store.hasInheritedLog(partition))}`,
+      ...(flushMs === undefined ? [] : [`flush_age_ms=${Math.max(0, Math.round(this.parts.time.nowMs - flushMs))}`]),
+      ...(this.flushedLater.has(partition) ? ['flushed_later=1'] : []),
+    ].join(' ');
   }
 
   isAwaiting(partition: number): boolean {
@@ -59,6 +76,7 @@ export class StoreCut implements ChangeObserver {
   }
 
   beforeClear(partition: number, database: number): void {
+    this.flushedLater.add(partition);
     if (this.parts.covers(partition)) this.parts.guard(() => this.saveAll(partition, database));
   }
 

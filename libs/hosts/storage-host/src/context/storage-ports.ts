@@ -40,6 +40,8 @@ export interface StoragePorts {
   readonly ordered?: OrderedStores;
   /** Why a node with a data folder has no ordered stores. */
   readonly orderedFault?: string;
+  /** Returns the name of an RDB file in the data folder, as last seen. */
+  readonly rdbFile?: (() => string | undefined) | undefined;
   /** Declares work to the busy reporter. Without it, a long turn counts as a frozen process. */
   readonly longWork?: LongWork;
   /** Extends deadlines while members are busy. Without it, the host uses the default bound. */

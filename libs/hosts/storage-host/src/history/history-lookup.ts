@@ -9,6 +9,7 @@ import type {
   RestoredPiece,
   RestoreStep,
 } from '#libs/commands';
+import { ABSENT } from '#libs/data/engine';
 import { isoText, type HistoricalEntry, LOSS_CAUSES, secondsHint } from '#libs/data/history';
 import { ERRORS, errorText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { globMatch } from '#libs/protocol/resp';
@@ -18,7 +19,7 @@ import { keyName, lockName } from '../stores/key-name.js';
 import type { AskedOperation } from '../node/asked-operation.js';
 import type { NodeStores } from '../node/node-stores.js';
 import type { ChangeScan } from './reading/change-scan.js';
-import type { ForgettableKeys } from './reading/forgettable-keys.js';
+import type { ForgettableKeys, FoundKeys } from './reading/forgettable-keys.js';
 import type { HistoryStatus } from './upkeep/history-status.js';
 import type { HistoryIndex } from './storage/history-index.js';
 import type { StoreHistory } from './storage/store-history.js';
@@ -48,7 +49,7 @@ export interface HistoryLookupParts {
   readonly scan: ChangeScan;
   readonly forgettable: ForgettableKeys;
   readonly status: HistoryStatus;
-  readonly stores: Pick<NodeStores, 'events'>;
+  readonly stores: Pick<NodeStores, 'events' | 'remover'>;
   readonly timers: Timers;
   /** Returns the latest time of any event so far. */
   latestMs(): number;
@@ -116,9 +117,23 @@ export class HistoryLookup implements EntryHistory {
 
   forgettable(step: ForgettableStep): HistoryAnswer<ForgettablePage> {
     const { partition, database } = this.asked;
-    const read = (store: StoreHistory): Task<ForgettablePage> =>
+    const read = (store: StoreHistory): Task<FoundKeys> =>
       this.parts.forgettable.step({ store, partition, database }, step, this.latestMs);
-    return this.ask({ read, ignoresMarkers: () => true, awaitsTransactions: step.from === undefined });
+    const found = this.ask({ read, ignoresMarkers: () => true, awaitsTransactions: step.from === undefined });
+    if (found === 'later' || !found.ok) return found;
+    const { keys, current, next } = found.value;
+    for (const key of keys) this.removeIfExpired(key);
+    return { ok: true, value: { keys: [...keys, ...current.filter((key) => this.removeIfExpired(key))], next } };
+  }
+
+  /** A marker spares an entry's last value until its removal is in the history. Returns whether the entry is gone. */
+  private removeIfExpired(key: Uint8Array): boolean {
+    const { store, partition, database, nowMs } = this.asked;
+    const ref = store.find(partition, database, key);
+    if (ref === ABSENT) return true;
+    if (ref < 0 || !store.isExpired(partition, ref, nowMs)) return false;
+    this.parts.stores.remover.removeExpired(store, partition, ref);
+    return store.find(partition, database, key) === ABSENT;
   }
 
   forgottenUntil(): HistoryAnswer<number> {

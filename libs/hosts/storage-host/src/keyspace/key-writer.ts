@@ -101,6 +101,7 @@ export class KeyWriter {
     for (let i = 0; i < partitionCount; i++) {
       const partition = partitions[i];
       const count = extent === 'store' ? store.count(partition) : store.count(partition, database);
+      store.flushSeenAtMs.set(partition, this.scope.nowMs);
       // A prepared transaction may have keys that the shard does not show yet.
       if (count === 0 && store.transactions.locks.size === 0) continue;
       this.admission.hasChanged = true;

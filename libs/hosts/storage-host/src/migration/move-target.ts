@@ -138,7 +138,7 @@ export class MoveTarget {
   private complete(move: IncomingMove, header: MoveHeader, frame: Uint8Array): boolean {
     for (const [storeId, sequence] of readMoveEnd(frame)) {
       const store = this.parts.stores.byId.get(storeId);
-      if (store !== undefined) this.parts.stores.positions.sequences[store.groupIn(header.partition)] = sequence;
+      store?.continueFrom(header.partition, sequence);
     }
     move.complete = true;
     return true;

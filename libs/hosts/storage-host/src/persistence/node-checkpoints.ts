@@ -21,6 +21,8 @@ const NO_MEMORY_AT_START =
   'entries that found no room in memory are only in the log, which grows: raise memory.node_limit, and restart this node';
 const LOST_BY_CHECKPOINT =
   'the log had failed, and a checkpoint made it whole: entries that had found no room in memory at the start are lost here';
+const STALE_RDB_FILE =
+  'the RDB file in the data folder is not kept current: a save writes only checkpoints. Back up with redis-cli --rdb or hypercache backup';
 
 interface NodeCheckpointsParts {
   readonly stores: NodeStores;
@@ -28,6 +30,7 @@ interface NodeCheckpointsParts {
   readonly wallClock: Clock;
   readonly logger: Logger;
   readonly nodeId: string;
+  readonly rdbFile?: (() => string | undefined) | undefined;
 }
 
 export class NodeCheckpoints implements Checkpoints {
@@ -78,6 +81,7 @@ export class NodeCheckpoints implements Checkpoints {
   request(): CheckpointAnswer {
     const { log } = this;
     if (log === undefined) return 'off';
+    this.warnOfRdbFile();
     if (log.state === 'refusing') return 'refused';
     if (this.isWanted || this.walk !== undefined) return 'in progress';
     if (this.leftOut?.isAny === true) return 'lacks entries';
@@ -93,6 +97,7 @@ export class NodeCheckpoints implements Checkpoints {
     if (log.state === 'refusing') return 'refused';
     if (number !== undefined) return 'pending';
     if (this.leftOut?.isAny === true) return 'lacks entries';
+    this.warnOfRdbFile();
     // A checkpoint that is being written may lack the caller's writes, so wait for the next one.
     this.isWanted = true;
     awaited.set(token, this.lastBegun + 1);
@@ -112,6 +117,7 @@ export class NodeCheckpoints implements Checkpoints {
       lastSaveMs: this.lastSaveMs,
       isSaving: this.isWanted || this.walk !== undefined,
       lastSaveFailed: this.lastEnded > this.lastSaved,
+      ...(this.parts.rdbFile?.() !== undefined && { hasRdbFile: true }),
     };
   }
 
@@ -127,6 +133,12 @@ export class NodeCheckpoints implements Checkpoints {
     this.walk?.stop();
     this.pause?.cancel();
     this.log = undefined;
+  }
+
+  /** A backup script for Redis would copy that file after the save. */
+  private warnOfRdbFile(): void {
+    const file = this.parts.rdbFile?.();
+    if (file !== undefined) this.logLine('WARN', STALE_RDB_FILE, { details: { file } });
   }
 
   private isDue(log: EventLog): boolean {

@@ -39,6 +39,7 @@ export interface LogFollower {
 
 export interface NodeLogParts {
   readonly diskSpace?: DiskSpace | undefined;
+  readonly rdbFile?: (() => string | undefined) | undefined;
   readonly diskWaits: DiskWaits;
   readonly configuredPolicy: SyncPolicy;
   readonly stores: NodeStores;

@@ -29,6 +29,7 @@ export interface NodePersistenceParts {
     readonly control: Bus;
     readonly disk: Disk;
     readonly diskSpace?: DiskSpace | undefined;
+    readonly rdbFile?: (() => string | undefined) | undefined;
     readonly clock: Clock;
     readonly timers: Timers;
     readonly rng: Rng;
@@ -88,6 +89,7 @@ export class NodePersistence {
     this.tables = new TableSaver({ savedTable: this.savedTable, clock: wallClock, logger, nodeId });
     this.log = new NodeLog({
       diskSpace: ports.diskSpace,
+      rdbFile: ports.rdbFile,
       diskWaits: parts.diskWaits,
       configuredPolicy: parts.settings.sync,
       stores,

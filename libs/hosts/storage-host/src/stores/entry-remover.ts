@@ -69,6 +69,12 @@ export class EntryRemover {
     return store.engine.collectExpired(nowMs, maxEntries, this.expire);
   }
 
+  /** Like {@link collectExpired}, for one entry that has expired. */
+  removeExpired(store: StoreShards, partition: number, ref: EntryRef): void {
+    this.store = store;
+    this.expire(partition, ref);
+  }
+
   /** Like {@link collectExpired}, for a tiered store's entries on disk. */
   collectExpiredOnDisk(store: StoreShards, maxEntries: number, nowMs: number): number {
     this.store = store;

@@ -54,6 +54,8 @@ export class StoreShards {
   readonly leftOut = new Set<number>();
   /** In a store with a history, the time of the last flush that this process has applied to each partition. */
   readonly flushedAtMs = new Map<number, number>();
+  /** When a flush last reached each partition, even an empty one. A cut uses it to detect a flush in progress. */
+  readonly flushSeenAtMs = new Map<number, number>();
   /** Set while a transaction runs. Every change must first save its entry here. */
   journal: RollbackJournal | undefined = undefined;
   readonly statistics = new StoreStatistics();
@@ -254,6 +256,7 @@ export class StoreShards {
   }
 
   noteFlush(partition: number, timeMs: number): void {
+    this.flushSeenAtMs.set(partition, timeMs);
     if (this.definition.historyMs > 0) this.flushedAtMs.set(partition, timeMs);
   }
 
@@ -425,6 +428,17 @@ export class StoreShards {
   /** Returns the epoch of the record that {@link sequenceIn} counts. */
   logEpochIn(partition: number): number {
     return this.positions.epochs[this.groupIn(partition)];
+  }
+
+  /** Whether the partition's log has records from before this process led it. */
+  hasInheritedLog(partition: number): boolean {
+    return this.positions.inherited[this.groupIn(partition)] === 1;
+  }
+
+  /** Adopts the sequence of a partition that has moved here. */
+  continueFrom(partition: number, sequence: number): void {
+    const group = this.groupIn(partition);
+    this.positions.set(group, this.positions.epochs[group], sequence);
   }
 
   nextSequence(partition: number): number {

@@ -4,9 +4,9 @@
  */
 import { basename, join } from 'node:path';
 import {
-  ARCHIVE_PATH,
   CLUSTER_LIMITS,
   CUTOVER_PATH_PREFIX,
+  isArchivePath,
   LAST_BACKUP_PATH,
   type TableSetting,
 } from '#libs/control/cluster';
@@ -88,7 +88,7 @@ export class RuntimeConfig {
   /** Applies the changed settings from the cluster table. */
   follow(settings: readonly TableSetting[]): void {
     const overrides = settings.filter(
-      ({ path }) => path !== LAST_BACKUP_PATH && path !== ARCHIVE_PATH && !path.startsWith(CUTOVER_PATH_PREFIX),
+      ({ path }) => path !== LAST_BACKUP_PATH && !isArchivePath(path) && !path.startsWith(CUTOVER_PATH_PREFIX),
     );
     if (sameSettings(overrides, this.overrides)) return;
     this.overrides = overrides;

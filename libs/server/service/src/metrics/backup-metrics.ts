@@ -1,5 +1,5 @@
 import { METRICS } from '#libs/adapters/metrics-prom';
-import { archiveReportOf, LAST_BACKUP_PATH } from '#libs/control/cluster';
+import { archiveReportsOf, LAST_BACKUP_PATH } from '#libs/control/cluster';
 import type { GatewayHost } from '#libs/hosts/gateway-host';
 import type { StorageHost } from '#libs/hosts/storage-host';
 import type { ServiceContext } from '../service-context.js';
@@ -18,20 +18,23 @@ export function addBackupAgeMetric({ metrics, clock }: ServiceContext, host: Gat
   });
 }
 
-/** The gateways publish the archiver's last report, so the metrics outlast the archiver. */
+/** The gateways publish each archiver's last report, so the metrics outlast the archiver. */
 export function addArchiveMetrics({ metrics }: ServiceContext, host: GatewayHost): void {
-  for (const [metric, field] of [
-    [METRICS.archiveRestorable, 'restorableMs'],
-    [METRICS.archiveInterval, 'intervalMs'],
+  for (const [metric, field, unit] of [
+    [METRICS.archiveRestorable, 'restorableMs', 1_000],
+    [METRICS.archiveInterval, 'intervalMs', 1_000],
+    [METRICS.archiveCleanupFailures, 'cleanUpFailures', 1],
+    [METRICS.archiveHeldLosses, 'heldLosses', 1],
   ] as const) {
     metrics.gauge({
       ...metric,
-      labelNames: [],
+      labelNames: ['destination'],
       mayBeAbsent: true,
-      read: () => {
-        const report = archiveReportOf(host.routing?.table.settings);
-        return report === undefined ? [] : [{ labels: {}, value: report[field] / 1_000 }];
-      },
+      read: () =>
+        archiveReportsOf(host.routing?.table.settings).map((report) => ({
+          labels: { destination: report.destination },
+          value: report[field] / unit,
+        })),
     });
   }
 }

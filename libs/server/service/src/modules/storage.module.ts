@@ -12,6 +12,7 @@ import {
 } from '#libs/hosts/storage-host';
 import { readBootId } from '../data-folder/boot-id.js';
 import { isInSharedVolume, watchIdleFolders } from '../data-folder/idle-folders.js';
+import { RdbFileWatch } from '../data-folder/rdb-file.js';
 import { watchBufferGarbage } from '../memory/buffer-garbage.js';
 import { capabilitiesOf } from '../bus/compression.js';
 import { endWithoutId } from '../lifecycle/end-without-id.js';
@@ -38,8 +39,9 @@ export class StorageModule {}
 function makeStorage(context: ServiceContext): StorageHost {
   const { config, endpoints, lifecycle, health } = context;
   const commands = new CommandTable(ALL_COMMANDS);
+  const rdbFile = new RdbFileWatch(config.persistence.dataDir);
   const host = new StorageHost(
-    context,
+    { ...context, rdbFile: () => rdbFile.name },
     {
       ...STORAGE_DEFAULTS,
       transactions: config.transactions,
@@ -92,6 +94,10 @@ function makeStorage(context: ServiceContext): StorageHost {
   const isRebalancing = (): boolean => host.routing?.movingTo.some((node) => node !== NO_NODE) === true;
   const endWatch = watchBufferGarbage(context, usedBytes, isRebalancing);
   lifecycle.onStop('stop-storage', 'garbage', async () => endWatch());
+  if (config.persistence.enabled) {
+    lifecycle.onStart('recover', 'RDB file', () => rdbFile.start(context.timers));
+    lifecycle.onStop('stop-storage', 'RDB file', async () => rdbFile.stop());
+  }
   if (isInSharedVolume(config.persistence.dataDir)) {
     const watch = watchIdleFolders(context, () => host.routing?.table);
     lifecycle.onStop('stop-storage', 'idle folders', async () => watch.cancel());

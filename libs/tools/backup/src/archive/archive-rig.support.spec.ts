@@ -24,14 +24,20 @@ async function linesOf(source: Source): Promise<string[]> {
   return lines.toSorted();
 }
 
+export const mset = (count: number, value: string, prefix = 'key:'): string[] => [
+  'MSET',
+  ...Array.from({ length: count }, (_, i) => [prefix + i, value]).flat(),
+];
+
 export class ArchiveRig extends Rig {
   archiver: Archiver;
 
   constructor(
     readonly objects = new MemoryObjects(),
-    private readonly schedule: Schedule = { everyMs: 60_000, keepMs: 3_600_000 },
+    public schedule: Schedule = { everyMs: 60_000, keepMs: 3_600_000 },
+    options = {},
   ) {
-    super();
+    super('cluster', options);
     this.archiver = this.newArchiver();
   }
 
@@ -57,6 +63,12 @@ export class ArchiveRig extends Rig {
 
   async archived(toMs?: number, clusterId?: string): Promise<string[]> {
     return linesOf(await openPoint(this.job, this.objects, { toMs, clusterId }, () => true));
+  }
+
+  async report(archiver = this.archiver): Promise<string> {
+    const connection = await Connection.open(this.server, this.job);
+    await archiver.report(connection).finally(() => connection.close());
+    return this.call('HC.BACKUP ARCHIVE');
   }
 
   check(): Promise<void> {

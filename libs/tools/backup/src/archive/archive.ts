@@ -1,18 +1,32 @@
 /**
  * The objects of one cluster in an archive: `<cluster id>/points/<number>.point` and `<cluster id>/pieces/<number>-<point id>-<index>.gz`.
+ * A loss after a point has the record `<cluster id>/losses/<number>.loss`, and until its release an empty `<number>.hold`.
  *
  * Invariant: no object is ever replaced, and a point is written after its pieces. Of two writers, only one can create the next
  * point, and their pieces have different names.
  */
-import { ToolError } from '#libs/tools/client';
-import type { ObjectStore } from '../objects/object-store.js';
-import { baseOf, decodePoint, encodePoint, type Piece, type Point, sha256Of, type StoreChanges } from './point.js';
+import { isExpected, ToolError } from '#libs/tools/client';
+import { type ObjectStore, Refusal } from '../objects/object-store.js';
+import {
+  baseOf,
+  decodeRecord,
+  encodeRecord,
+  type Loss,
+  type Piece,
+  type Point,
+  sha256Of,
+  type StoreChanges,
+} from './point.js';
 import { AHEAD, readAhead } from './read-ahead.js';
 
 /** As HC.BACKUP ARCHIVE reports it: the cluster's own id, and the time at which it was first archived. */
 const CLUSTER_ID = /^[0-9a-f]{32}-\d+$/;
 const NUMBER_DIGITS = 12;
-const NAMES = { points: /^\d{12}\.point$/, pieces: /^\d{12}-[0-9a-f]{16}-\d+\.gz$/ } as const;
+const NAMES = {
+  points: /^\d{12}\.point$/,
+  pieces: /^\d{12}-[0-9a-f]{16}-\d+\.gz$/,
+  losses: /^\d{12}\.(loss|hold)$/,
+} as const;
 type Folder = keyof typeof NAMES;
 
 /** An object of the point with this number is missing or damaged. */
@@ -22,6 +36,17 @@ export class Damage extends ToolError {
     message: string,
   ) {
     super(message);
+  }
+}
+
+/** An object could not be written, for example because the disk or the quota is full. */
+export class WriteFailure extends ToolError {
+  /** Whether the write cannot take effect later. */
+  readonly isFinal: boolean;
+
+  constructor(cause: NodeJS.ErrnoException) {
+    super(cause.message);
+    this.isFinal = cause instanceof Refusal || cause.syscall !== undefined;
   }
 }
 
@@ -41,6 +66,8 @@ export interface Link {
 export const numberOf = (name: string): number => Number(name.slice(0, NUMBER_DIGITS));
 const padded = (number: number): string => String(number).padStart(NUMBER_DIGITS, '0');
 export const pointName = (number: number): string => `${padded(number)}.point`;
+export const lossName = (number: number): string => `${padded(number)}.loss`;
+const holdName = (number: number): string => `${padded(number)}.hold`;
 export const pieceName = ({ number, id }: Pick<Point, 'number' | 'id'>, index: number): string =>
   `${padded(number)}-${id}-${index}.gz`;
 
@@ -71,12 +98,31 @@ export class Archive {
     return (await this.list('points')).map(numberOf);
   }
 
-  async point(number: number): Promise<Point> {
-    const name = pointName(number);
-    const point = await decodePoint(await this.read('points', name));
-    if (typeof point === 'string') throw this.damage('points', name, point);
-    if (point.number !== number) throw this.damage('points', name, 'holds another point');
-    return point;
+  point(number: number): Promise<Point> {
+    return this.record('points', pointName(number));
+  }
+
+  loss(number: number): Promise<Loss> {
+    return this.record('losses', lossName(number));
+  }
+
+  /** Returns the numbers of the points that a loss has followed. The retention may have left a gap after each. */
+  async losses(): Promise<number[]> {
+    return (await this.list('losses')).filter((name) => name.endsWith('.loss')).map(numberOf);
+  }
+
+  /** Returns those of {@link losses} that have not been released. */
+  async holds(): Promise<number[]> {
+    return (await this.list('losses')).filter((name) => name.endsWith('.hold')).map(numberOf);
+  }
+
+  async addLoss(loss: Loss): Promise<void> {
+    await this.create('losses', lossName(loss.number), await encodeRecord(loss));
+    await this.create('losses', holdName(loss.number), new Uint8Array(0));
+  }
+
+  release(number: number): Promise<void> {
+    return this.remove('losses', [holdName(number)]);
   }
 
   /** Returns the points that a restore of `last` needs, newest first. */
@@ -121,12 +167,12 @@ export class Archive {
 
   /** The name is unique, so it is taken only if a request was repeated. */
   async addPiece(name: string, bytes: Uint8Array): Promise<void> {
-    await this.objects.create(this.pathOf('pieces', name), bytes);
+    await this.create('pieces', name, bytes);
   }
 
   /** Returns false if a point with that number exists. */
   async addPoint(point: Point): Promise<boolean> {
-    return this.objects.create(this.pathOf('points', pointName(point.number)), await encodePoint(point));
+    return this.create('points', pointName(point.number), await encodeRecord(point));
   }
 
   async remove(folder: Folder, names: readonly string[]): Promise<void> {
@@ -148,6 +194,19 @@ export class Archive {
       numberOf(name),
       `${this.objects.name.replace(/\/$/, '')}/${this.pathOf(folder, name)} ${problem}`,
     );
+  }
+
+  private create(folder: Folder, name: string, bytes: Uint8Array): Promise<boolean> {
+    return this.objects.create(this.pathOf(folder, name), bytes).catch((error: unknown) => {
+      throw isExpected(error) ? new WriteFailure(error) : error;
+    });
+  }
+
+  private async record<Record extends Point | Loss>(folder: Folder, name: string): Promise<Record> {
+    const record = await decodeRecord<Record>(await this.read(folder, name));
+    if (typeof record === 'string') throw this.damage(folder, name, record);
+    if (record.number !== numberOf(name)) throw this.damage(folder, name, 'holds another point');
+    return record;
   }
 
   private async read(folder: Folder, name: string): Promise<Buffer> {

@@ -6,16 +6,11 @@ import { until } from '../../../../../test/support/until.js';
 import { runRestore } from '../restore/run-restore.js';
 import { Rig } from '../../../../../test/migration/rig.js';
 import { FolderObjects } from '../objects/folder-objects.js';
-import { ArchiveRig } from './archive-rig.support.spec.js';
+import { ArchiveRig, mset } from './archive-rig.support.spec.js';
 import { Archive } from './archive.js';
 import { baseOf, timeText } from './point.js';
 import { resolveKeys } from './resolve-keys.js';
 import { runArchiver } from './run-archiver.js';
-
-const mset = (count: number, value: string, prefix = 'key:'): string[] => [
-  'MSET',
-  ...Array.from({ length: count }, (_, i) => [prefix + i, value]).flat(),
-];
 
 describe('an archiver', () => {
   it('sends only what has changed, also after a restart, and names large keys', async () => {
@@ -235,7 +230,15 @@ describe('the commands', () => {
     for (const keys of [Buffer.of(0), Buffer.of(16, 0, 0, 0, 0), Buffer.of(0, 2, 0, 0, 0, 1)]) {
       expect(rig.call(['HC.CUTKEYS', '0', 'id', '0', keys])).toBe('-ERR syntax error\r\n');
     }
-    for (const words of ['1', 'x 1', '1 0', '1 1 x', '1 1 PAUSE x'])
+    const named = [
+      '1 1 TO a',
+      '1 1 TO a x 0',
+      '1 1 TO a 0 -2',
+      `1 1 TO ${'a'.repeat(161)} 0 0`,
+      '1 1 TO \n 0 0',
+      'OFF a',
+    ];
+    for (const words of ['1', 'x 1', '1 0', '1 1 x', '1 1 PAUSE x', ...named])
       expect(rig.call(`HC.BACKUP ARCHIVE ${words}`)).toMatch(/^-ERR/);
   });
 });

@@ -1,21 +1,19 @@
 /** Adds points to an archive. Its state is only a cache of the archive's last point, which it reads again when in doubt. */
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { fieldsOf, textOf } from '#libs/protocol/rdb';
 import { Connection, counted, ToolError } from '#libs/tools/client';
-import type { Job } from '#libs/tools/keys';
+import { type Job, MAX_FLUSH_REPEATS } from '#libs/tools/keys';
 import { awaitRebalance } from '../file/await-rebalance.js';
 import type { ObjectStore } from '../objects/object-store.js';
-import { Archive, asDamage, Damage } from './archive.js';
-import { cleanUp, requireChain } from './clean-up.js';
+import { Archive, asDamage, Damage, WriteFailure } from './archive.js';
+import { cleanUp, lastCompleteBefore, requireChain } from './clean-up.js';
 import { FeedTail } from './feed-tail.js';
+import { findLoss } from './loss.js';
 import { PieceWriter } from './piece-writer.js';
-import { baseOf, bytesOf, type FullBackup, type Point, timeText } from './point.js';
+import { baseOf, bytesOf, type FullBackup, lossText, type Point, timeText } from './point.js';
+import { Reports } from './reports.js';
 import { isFullDue, isRenewing, RENEWAL_SHARE, type Schedule } from './schedule.js';
 import { SplitFlush, type TakenPoint, takePoint } from './take-point.js';
-
-/** How often one point is repeated because of a flush. A client that flushes all the time must not stop the archive. */
-const MAX_FLUSH_REPEATS = 2;
 
 /** The end of one cluster's archive. */
 interface Head {
@@ -32,7 +30,12 @@ export class Archiver {
   restorableMs = 0;
   /** Whether the last point was lost to a new epoch. The report then asks a rebalance to wait for the next. */
   asksForPause = false;
+  /** How many cleanups in a row have failed. */
+  cleanUpFailures = 0;
+  /** The number of losses that have not been released. Undefined until the archive has been read. */
+  holds: number | undefined;
   private head: Head | undefined;
+  private readonly reports: Reports;
   /** What the last failed cleanup has found. A listing of the objects may not show it. */
   private damage: Damage | undefined;
   private tails: readonly FeedTail[] = [];
@@ -43,18 +46,24 @@ export class Archiver {
     private readonly job: Job,
     private readonly objects: ObjectStore,
     private readonly schedule: Schedule,
-  ) {}
+    name = objects.address,
+  ) {
+    this.reports = new Reports(name);
+  }
 
   /** Takes a cut, and returns its point unless nothing has changed. */
   async addPoint(): Promise<Point | undefined> {
     const connection = await Connection.open(this.job.server, this.job);
     try {
       const clusterId =
-        (await clusterIdOf(connection)) ?? (await this.report(connection).then(() => clusterIdOf(connection)));
+        (await this.reports.clusterId(connection)) ??
+        (await this.report(connection).then(() => this.reports.clusterId(connection)));
       if (clusterId === undefined) throw connection.failure('the first report has not arrived yet');
       if (this.head?.archive.clusterId !== clusterId) {
         this.restorableMs = 0;
-        this.head = await this.readHead(new Archive(this.objects, clusterId));
+        const archive = new Archive(this.objects, clusterId);
+        this.holds = (await archive.holds()).length;
+        this.head = await this.readHead(archive);
       }
       return await this.addAfter(this.head, connection);
     } finally {
@@ -71,24 +80,45 @@ export class Archiver {
 
   /** Gives the cluster the values for its metrics. */
   async report(connection: Connection): Promise<void> {
-    const isOwn = (await clusterIdOf(connection)) === this.head?.archive.clusterId;
-    await connection.call([
-      'HC.BACKUP',
-      'ARCHIVE',
-      String(isOwn ? this.restorableMs : 0),
-      String(this.schedule.everyMs),
-      ...(this.asksForPause ? ['PAUSE'] : []),
-    ]);
+    const { head, asksForPause, cleanUpFailures } = this;
+    // An operator may have released a loss. If the archive cannot be listed, the points report that.
+    if (head !== undefined && this.holds !== 0)
+      this.holds = (await head.archive.holds().catch(() => undefined))?.length ?? this.holds;
+    const isOwn = (await this.reports.clusterId(connection)) === this.head?.archive.clusterId;
+    await this.reports.send(connection, {
+      restorableMs: isOwn ? this.restorableMs : 0,
+      intervalMs: this.schedule.everyMs,
+      asksForPause,
+      cleanUpFailures,
+      heldLosses: this.holds,
+    });
   }
 
-  /** Applies the retention. It may run beside {@link addPoint}. After damage, the next point is a full backup. */
-  async cleanUp(): Promise<void> {
+  /**
+   * Applies the retention, and returns the number of removed objects unless it has found damage. It needs no successful write, and may run beside
+   * {@link addPoint}. After damage, the next point is a full backup.
+   */
+  async cleanUp(): Promise<number | undefined> {
     const { head } = this;
-    if (head?.point === undefined) return;
+    if (head === undefined) return undefined;
+    try {
+      const removed = await this.removeDue(head);
+      this.cleanUpFailures = 0;
+      return removed;
+    } catch (error) {
+      this.cleanUpFailures++;
+      throw error;
+    }
+  }
+
+  private async removeDue(head: Head): Promise<number | undefined> {
+    const newest = head.point ?? (await lastCompleteBefore(head.archive, this.damage?.number ?? Infinity));
     // Both clocks must agree that a point is old.
-    const cutoffMs = Math.min(this.restorableMs, Date.now()) - this.schedule.keepMs;
-    const damage = await cleanUp(head.archive, head.point, cutoffMs).catch(asDamage);
-    if (damage instanceof Damage) [this.head, this.damage] = [undefined, damage];
+    const cutoffMs = Math.min(Math.max(this.restorableMs, head.atMs), Date.now()) - this.schedule.keepMs;
+    const removed = newest === undefined ? 0 : await cleanUp(head.archive, newest, cutoffMs).catch(asDamage);
+    if (!(removed instanceof Damage)) return removed;
+    [this.head, this.damage] = [undefined, removed];
+    return undefined;
   }
 
   private tailsAfter(point: Point | undefined): readonly FeedTail[] {
@@ -125,13 +155,13 @@ export class Archiver {
     this.tails = [];
     const allowsSplitFlush = this.flushRepeats >= MAX_FLUSH_REPEATS;
     const task = { job, connection, writer, number, tails, renewal, allowsSplitFlush };
-    const { coveredMs, ...taken } = await takePoint(task).catch(async (error: unknown) => {
+    const { coveredMs, brokenLogs, ...taken } = await takePoint(task).catch(async (error: unknown) => {
       if (error instanceof SplitFlush) this.flushRepeats++;
       await writer.discard();
       throw error;
     });
     this.flushRepeats = 0;
-    if ((await clusterIdOf(connection)) !== archive.clusterId) {
+    if ((await this.reports.clusterId(connection)) !== archive.clusterId) {
       await writer.discard();
       throw connection.failure('the cluster has been replaced');
     }
@@ -153,12 +183,36 @@ export class Archiver {
       id,
       parentId: previous?.id ?? '',
       atMs: Math.max(taken.atMs, head.atMs + 1),
+      keepMs: schedule.keepMs,
       full,
     };
+    await this.recordLoss(head, point, brokenLogs).catch(async (error: unknown) => {
+      await writer.discard();
+      throw error;
+    });
     await this.commit(head, point, writer);
     this.advance(head, point, coveredMs);
     job.reporter.result(pointText(point, writer));
     return point;
+  }
+
+  /** The record precedes the point, so that no restore takes that point unawares. */
+  private async recordLoss(
+    { archive, point: previous }: Head,
+    point: Point,
+    brokenLogs: TakenPoint['brokenLogs'],
+  ): Promise<void> {
+    if (previous === undefined) return;
+    const loss = await findLoss(archive, previous, point, brokenLogs).catch((error: unknown) => {
+      [this.head, this.damage] = [undefined, asDamage(error)];
+      throw error;
+    });
+    if (loss === undefined) return;
+    await archive.addLoss(loss);
+    this.holds = (await archive.holds()).length;
+    this.job.reporter.warn(
+      `Data was lost: ${lossText(loss)}. It is held until "hypercache backup ${this.objects.name} --release".`,
+    );
   }
 
   /** A head that the cleanup has dropped meanwhile stays dropped. */
@@ -177,7 +231,13 @@ export class Archiver {
     };
     // The number is free again if another writer's retention has passed it. The previous point is then gone too.
     const follows = previous === undefined || (await isStored(previous));
-    if (!follows || !((await archive.addPoint(point)) || (await isStored(point)))) {
+    const add = (): Promise<boolean> =>
+      archive.addPoint(point).catch(async (error: unknown) => {
+        // Otherwise each attempt would leave its pieces on a disk that is already full.
+        if (error instanceof WriteFailure && error.isFinal && !(await isStored(point))) await writer.discard();
+        throw error;
+      });
+    if (!follows || !((await add()) || (await isStored(point)))) {
       this.head = undefined;
       await writer.discard();
       throw new ToolError('the last point of the archive has changed; another archiver may be running');
@@ -189,13 +249,7 @@ export class Archiver {
   }
 }
 
-/** Undefined before the cluster's first report. */
-async function clusterIdOf(connection: Connection): Promise<string | undefined> {
-  const report = await connection.call(['HC.BACKUP', 'ARCHIVE']);
-  return report === null ? undefined : textOf(fieldsOf(report).get('id'));
-}
-
-type Contents = Omit<TakenPoint, 'coveredMs'>;
+type Contents = Omit<TakenPoint, 'coveredMs' | 'brokenLogs'>;
 
 function isUnchanged(previous: Point, { definitions, stores }: Contents): boolean {
   const addsNothing = stores.every(

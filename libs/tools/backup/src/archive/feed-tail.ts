@@ -6,9 +6,8 @@ import { type ChangeId, ChangeReader, compareIds, idText, parseId } from '#libs/
 import { bulkOf, listOf, textOf } from '#libs/protocol/rdb';
 import { RespError } from '#libs/protocol/resp';
 import { Backoff, type Connection } from '#libs/tools/client';
-import type { Job } from '#libs/tools/keys';
+import { type Job, LogPosition } from '#libs/tools/keys';
 import { ChangedKeys } from './changed-keys.js';
-import { LogPosition } from './log-position.js';
 import type { StorePoint } from './point.js';
 
 /** A feed that has lost this much time against the clock while it was read would only fall further behind. */
@@ -31,7 +30,7 @@ export class FeedTail {
     this.after = point.after;
   }
 
-  /** A flush reaches each node separately. The feed does not link its parts, so two flushes around the cut also count. */
+  /** Whether there is a flush on each side of the cut. Unlike the details of the positions, this works at feature level 7. */
   get maySplitFlush(): boolean {
     return [...this.flushed.after].some((database) => this.flushed.before.has(database));
   }

@@ -3,12 +3,10 @@
  * each is read from the cut. A flush must be exact, because it hides all earlier points.
  */
 import { compareIds } from '#libs/data/change-feed';
-import { listOf, textOf } from '#libs/protocol/rdb';
 import { type Connection, counted } from '#libs/tools/client';
-import { type Job, positionOf } from '#libs/tools/keys';
+import { type Job, type LogPosition, logPositionsOf, positionOf } from '#libs/tools/keys';
 import { ChangedKeys } from './changed-keys.js';
 import type { FeedTail } from './feed-tail.js';
-import { LogPosition } from './log-position.js';
 
 /** A store at a cut that has been taken. */
 export interface StoreAtCut {
@@ -20,11 +18,7 @@ export interface StoreAtCut {
 
 /** Returns the position of each partition, once the cut's transactions have been applied. Throws if the cut is lost. */
 export async function readPositions({ connection, cutId, store }: StoreAtCut): Promise<LogPosition[]> {
-  const positions: LogPosition[] = [];
-  for (const line of listOf(await connection.call(['HC.BACKUP', 'LOGS', store, cutId])).map(textOf)) {
-    positions[Number.parseInt(line, 10)] = new LogPosition(line.slice(line.indexOf(' ') + 1));
-  }
-  return positions;
+  return logPositionsOf(await connection.call(['HC.BACKUP', 'LOGS', store, cutId]));
 }
 
 export async function findChanges(

@@ -8,7 +8,7 @@ import type { Backup } from '../file/backup-source.js';
 import type { ObjectStore } from '../objects/object-store.js';
 import { Archive, asDamage, Damage, numberOf } from './archive.js';
 import type { Entry } from './piece-entries.js';
-import { baseOf, type Point, timeText } from './point.js';
+import { baseOf, lossText, type Point, timeText } from './point.js';
 import { resolveKeys } from './resolve-keys.js';
 
 export interface PointChoice {
@@ -51,13 +51,13 @@ export async function openPoint(
   try {
     const point = await archive.latestUpTo(numbers, toMs);
     const isLast = point?.number === numbers.at(-1);
-    // The search skips unreadable points. If the next one is among them, it may be the one that was asked for.
-    if (!isLast && point?.atMs !== toMs) await archive.point(point === undefined ? numbers[0] : point.number + 1);
-    if (point === undefined || (toMs !== Infinity && !isLast && baseOf(point) < numbers[0])) {
+    const isCovered = isLast || (await covers(cluster, point, toMs));
+    if (point === undefined || !isCovered) {
       throw new ToolError(
         `${objects.name} has no point up to ${timeText(toMs)}${secondsHint(toMs)}; --check lists the times that it covers`,
       );
     }
+    await checkLosses(job, archive, point, { isLatest: toMs === Infinity, includes });
     const backup = await verified(job, archive, point, includes);
     job.reporter.warn(`Using point ${point.number} of the cluster ${archive.clusterId}, from ${timeText(point.atMs)}.`);
     if (isLast && (await archive.list('pieces')).some((name) => numberOf(name) > point.number)) {
@@ -68,6 +68,55 @@ export async function openPoint(
     const damage = asDamage(error);
     throw new ToolError(`${damage.message}. ${lastGoodText(await lastGoodBefore(job, cluster, damage, includes))}`);
   }
+}
+
+/** Whether the retention has kept the time, given its latest readable point, which is not the last one. Throws `Damage`. */
+async function covers({ archive, numbers }: ClusterPoints, point: Point | undefined, toMs: number): Promise<boolean> {
+  const gaps = await gapsIn({ archive, numbers });
+  if (point !== undefined && point.atMs !== toMs && toMs !== Infinity && gaps.has(point.number))
+    return toMs < (await archive.loss(point.number)).foundAtMs;
+  // The search skips unreadable points. If the next one is among them, it may be the one that was asked for.
+  if (point?.atMs !== toMs)
+    await archive.point(point === undefined ? numbers[0] : (gaps.get(point.number) ?? point.number + 1));
+  return point !== undefined && baseOf(point) >= firstKeptUpTo(point.number, numbers, gaps);
+}
+
+/** Returns the gaps that the retention has left after held points: by the point before each gap, the one after it. */
+export async function gapsIn({ archive, numbers }: ClusterPoints): Promise<Map<number, number>> {
+  const gaps = new Map<number, number>();
+  for (const number of await archive.losses()) {
+    const next = numbers.find((each) => each > number);
+    if (next !== undefined && next > number + 1) gaps.set(number, next);
+  }
+  return gaps;
+}
+
+/** Returns the point from which the retention has kept all up to `number`. */
+export function firstKeptUpTo(number: number, numbers: readonly number[], gaps: ReadonlyMap<number, number>): number {
+  return Math.max(numbers[0], ...[...gaps.values()].filter((next) => next <= number));
+}
+
+/** The latest point may be the empty state after a loss, so it needs `--to` while that loss is within the retention. */
+async function checkLosses(
+  { reporter }: Job,
+  archive: Archive,
+  point: Point,
+  { isLatest, includes }: { readonly isLatest: boolean; readonly includes: Includes },
+): Promise<void> {
+  const recent: string[] = [];
+  for (const number of (await archive.holds()).filter((each) => each < point.number)) {
+    const loss = await archive.loss(number).catch(asDamage);
+    const isDamaged = loss instanceof Damage;
+    if (!isDamaged && !loss.stores.some(({ name }) => includes(name))) continue;
+    const text = isDamaged ? `keys were lost after point ${number}, and ${loss.message}` : lossText(loss);
+    const isRecent = isDamaged || point.atMs - loss.foundAtMs <= (point.keepMs ?? Infinity);
+    if (isLatest && isRecent) recent.push(text);
+    else reporter.warn(`Point ${point.number} follows a loss: ${text}.`);
+  }
+  if (recent.length > 0)
+    throw new ToolError(
+      `the latest point follows a loss: ${recent.join('; ')}; --to ${timeText(point.atMs)} restores the latest point`,
+    );
 }
 
 /** Never guesses between clusters: the newer one may be a replacement with a few keys, or with half a restore. */

@@ -16,6 +16,8 @@ export interface Entry {
   /** The encoded database and key, which identify the entry in its store. */
   readonly name: Uint8Array;
   readonly bytes: number;
+  /** 0 without an expiry. */
+  readonly expiresAtMs: number;
   /** Undefined for a deletion. */
   readonly decode: (() => RdbKey) | undefined;
 }
@@ -41,13 +43,13 @@ export function* entriesOf({ buffer, byteOffset, length }: Uint8Array): Generato
     const { database, key } = readSelectedKey(input);
     const name = piece.subarray(start, length - input.remaining);
     const form = input.u8();
-    const decode = form === FORMS.deleted ? undefined : readState(input, key, form);
-    yield { partition, database, name, bytes: length - input.remaining - start, decode };
+    const expiresAtMs = form === FORMS.deleted ? 0 : input.u53();
+    const decode = form === FORMS.deleted ? undefined : readState(input, key, form, expiresAtMs);
+    yield { partition, database, name, bytes: length - input.remaining - start, expiresAtMs, decode };
   }
 }
 
-function readState(input: ByteReader, key: Uint8Array, form: number): () => RdbKey {
-  const expiresAtMs = input.u53();
+function readState(input: ByteReader, key: Uint8Array, form: number, expiresAtMs: number): () => RdbKey {
   const length = input.u32();
   const start = input.skip(length);
   return () => {

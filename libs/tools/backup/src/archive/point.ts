@@ -4,6 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { ChangeId } from '#libs/data/change-feed';
+import { counted } from '#libs/tools/client';
 import type { Manifest } from '../file/backup-file.js';
 import { compress, decompress } from '../objects/compression.js';
 
@@ -37,6 +38,8 @@ export interface StorePoint extends StoreChanges {
   /** For each partition: its log position, and the number of the last point that has read it whole. */
   readonly positions: readonly string[];
   readonly wholeAt: readonly number[];
+  /** The store's keys at the cut. Points below feature level 8 have no count. */
+  readonly keys?: number | undefined;
 }
 
 /** The latest full backup. Its partitions can be spread over several points. */
@@ -57,9 +60,31 @@ export interface Point {
   readonly parentId: string;
   /** The cluster's time just after the cut. It increases with the number. */
   readonly atMs: number;
+  /** The archiver's retention. Release 0.6.0 does not record it. */
+  readonly keepMs?: number;
   readonly full: FullBackup;
   readonly definitions: Pick<Manifest, 'stores' | 'users' | 'libraries'>;
   readonly stores: readonly StorePoint[];
+}
+
+/** The record of a loss. It is stored like a point. */
+export interface Loss {
+  /** The last point before the loss: its number, its time and the first point of its chain. */
+  readonly number: number;
+  readonly atMs: number;
+  readonly base: number;
+  /** The time of the cut that showed the loss. */
+  readonly foundAtMs: number;
+  /** The partitions that have lost most of their keys, and how many keys they had. */
+  readonly stores: readonly { readonly name: string; readonly partitions: number; readonly keys: number }[];
+}
+
+export function lossText({ number, atMs, stores }: Loss): string {
+  const places = stores.map(
+    ({ name, partitions, keys }) =>
+      `${counted(partitions, 'partition')} of the store ${name} with ${counted(keys, 'key')}`,
+  );
+  return `most keys were lost after point ${number}, in ${places.join(' and ')}; --to ${timeText(atMs)} restores that point`;
 }
 
 /** The number of the first point that a restore of this one needs. The points from there on are its chain. */
@@ -78,15 +103,15 @@ export function bytesOf(point: Pick<Point, 'stores'>): number {
 export const timeText = (ms: number): string => new Date(ms).toISOString();
 export const sha256Of = (bytes: Uint8Array): Buffer => createHash('sha256').update(bytes).digest();
 
-export async function encodePoint(point: Point): Promise<Buffer> {
-  const body = await compress(Buffer.from(JSON.stringify(point)));
+export async function encodeRecord(record: Point | Loss): Promise<Buffer> {
+  const body = await compress(Buffer.from(JSON.stringify(record)));
   return Buffer.concat([HEADER, sha256Of(body), body]);
 }
 
 /** Returns the problem, as a predicate, if the bytes cannot be read. */
-export async function decodePoint(bytes: Buffer): Promise<Point | string> {
+export async function decodeRecord<Record extends Point | Loss>(bytes: Buffer): Promise<Record | string> {
   if (!bytes.subarray(0, HEADER.length).equals(HEADER)) return 'is damaged, or has the format of a later release';
   const body = bytes.subarray(HEADER.length + CHECKSUM_BYTES);
   if (!sha256Of(body).equals(bytes.subarray(HEADER.length, HEADER.length + CHECKSUM_BYTES))) return 'is damaged';
-  return JSON.parse((await decompress(body)).toString()) as Point;
+  return JSON.parse((await decompress(body)).toString()) as Record;
 }

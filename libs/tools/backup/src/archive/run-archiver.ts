@@ -1,10 +1,11 @@
 /** `hypercache backup --follow`: adds points, applies the retention and reports to the cluster, until it is interrupted. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ARCHIVE_REPORT_MS } from '#libs/control/cluster';
-import { Connection, isExpected } from '#libs/tools/client';
+import { ARCHIVE_REPORT_MS, MAX_CLEAN_UP_FAILURES } from '#libs/control/cluster';
+import { Connection, counted, isExpected } from '#libs/tools/client';
 import { checkSeesAllKeys, type Job, placesOf } from '#libs/tools/keys';
 import { readManifest } from '../file/run-backup.js';
 import type { ObjectStore } from '../objects/object-store.js';
+import { WriteFailure } from './archive.js';
 import { Archiver } from './archiver.js';
 import { baseOf, timeText } from './point.js';
 import { restMs, type Schedule } from './schedule.js';
@@ -13,13 +14,20 @@ import { restMs, type Schedule } from './schedule.js';
 const RETRY_MS = { first: 500, max: 30_000, maxAfterMove: 4_000 } as const;
 const FEED_POLL_MS = 250;
 const CLEAN_UP_MS = 3_600_000;
+/** The first failures of a cleanup are repeated sooner, so that one that keeps failing is reported soon. */
+const CLEAN_UP_RETRY_MS = 60_000;
+const NOTHING_DUE =
+  'Nothing is due for removal. The archive keeps its newest chain, the period of --keep before its newest point, and what it holds after a loss.';
 
-export async function runArchiver(job: Job, objects: ObjectStore, schedule: Schedule): Promise<void> {
-  const archiver = new Archiver(job, objects, schedule);
+/** `name` identifies the destination in the cluster's metrics. */
+export async function runArchiver(job: Job, objects: ObjectStore, schedule: Schedule, name?: string): Promise<void> {
+  const archiver = new Archiver(job, objects, schedule, name);
   const report = new Chore(job, 'The report for the metrics', () =>
     connected(job, (connection) => archiver.report(connection)),
   );
   const cleanUp = new Chore(job, 'The cleanup', () => archiver.cleanUp());
+  const isCleanUpRepeated = (): boolean =>
+    archiver.cleanUpFailures > 0 && archiver.cleanUpFailures <= MAX_CLEAN_UP_FAILURES;
   // A wrong address or a missing right ends the command here. It reports first, so that an archiver that never works is noticed.
   await connected(job, checkSource);
   await report.run();
@@ -27,6 +35,7 @@ export async function runArchiver(job: Job, objects: ObjectStore, schedule: Sche
   const timers = [
     setInterval(() => void report.run(), ARCHIVE_REPORT_MS),
     setInterval(() => void cleanUp.run(), Math.min(CLEAN_UP_MS, schedule.keepMs)),
+    setInterval(() => isCleanUpRepeated() && void cleanUp.run(), CLEAN_UP_RETRY_MS),
   ];
   try {
     await addPoints(job, archiver, schedule, { report, cleanUp });
@@ -45,10 +54,12 @@ async function addPoints(
   job: Job,
   archiver: Archiver,
   schedule: Schedule,
-  { report, cleanUp }: Record<'report' | 'cleanUp', Chore>,
+  { report, cleanUp }: { readonly report: Chore<void>; readonly cleanUp: Chore<number | undefined> },
 ): Promise<void> {
   const { signal, reporter } = job;
+  let hasMadeRoom = false;
   for (let failures = 0, wasCurrent = false; !signal.aborted;) {
+    const { holds } = archiver;
     const startMs = performance.now();
     let waitMs: number;
     let hasMoved = false;
@@ -64,9 +75,11 @@ async function addPoints(
         );
       }
       if (!wasCurrent && archiver.restorableMs > 0) [report, cleanUp].forEach((chore) => void chore.run());
-      [failures, wasCurrent] = [0, archiver.restorableMs > 0];
+      [failures, wasCurrent, hasMadeRoom] = [0, archiver.restorableMs > 0, false];
     } catch (error) {
       warnOf(job, 'The point', error);
+      if (error instanceof WriteFailure && !hasMadeRoom && archiver.cleanUpFailures === 0)
+        hasMadeRoom = await makeRoom(job, cleanUp);
       hasMoved = error instanceof Error && error.message.includes('has moved or failed over');
       waitMs = Math.min(
         RETRY_MS.first * 2 ** failures++,
@@ -74,12 +87,20 @@ async function addPoints(
         schedule.everyMs,
       );
     }
-    if (hasMoved || archiver.asksForPause) {
+    if (hasMoved || archiver.asksForPause || (archiver.holds ?? 0) !== (holds ?? 0)) {
       archiver.asksForPause = hasMoved;
       report.refresh();
     }
     await restUntil(job, archiver, performance.now() + waitMs);
   }
+}
+
+/** Runs the cleanup after a failed write, because the disk or the quota may be full. Returns false if it should be repeated. */
+async function makeRoom({ reporter }: Job, cleanUp: Chore<number | undefined>): Promise<boolean> {
+  const removed = await cleanUp.run();
+  if (removed === 0) reporter.warn(NOTHING_DUE);
+  else if (removed !== undefined) reporter.warn(`Removed ${counted(removed, 'object')} that --keep no longer needs.`);
+  return removed !== undefined;
 }
 
 /** Follows the feeds meanwhile. That only saves the next point work, so it leaves a failure for that point to report. */
@@ -113,17 +134,18 @@ async function connected<Result>(job: Job, task: (connection: Connection) => Pro
 }
 
 /** A task beside the points. Its runs do not overlap, and an expected failure is only a warning. */
-class Chore {
-  running: Promise<unknown> | undefined;
+class Chore<Result> {
+  running: Promise<Result | undefined> | undefined;
   private isOutdated = false;
 
   constructor(
     private readonly job: Job,
     private readonly subject: string,
-    private readonly task: () => Promise<unknown>,
+    private readonly task: () => Promise<Result>,
   ) {}
 
-  run(): Promise<unknown> {
+  /** Returns undefined after a failure. */
+  run(): Promise<Result | undefined> {
     return (this.running ??= this.runUntilCurrent().finally(() => (this.running = undefined)));
   }
 
@@ -133,11 +155,13 @@ class Chore {
     void this.run();
   }
 
-  private async runUntilCurrent(): Promise<void> {
+  private async runUntilCurrent(): Promise<Result | undefined> {
+    let result: Result | undefined;
     do {
       this.isOutdated = false;
-      await this.task().catch((error: unknown) => warnOf(this.job, this.subject, error));
+      result = await this.task().catch((error: unknown) => void warnOf(this.job, this.subject, error));
     } while (this.isOutdated);
+    return result;
   }
 }
 

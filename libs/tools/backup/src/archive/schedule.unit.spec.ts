@@ -1,4 +1,4 @@
-import { LogPosition } from './log-position.js';
+import { LogPosition } from '#libs/tools/keys';
 import { restMs } from './schedule.js';
 
 describe('an archiver', () => {

@@ -9,6 +9,8 @@ import {
   type Job,
   keepLease,
   listStores,
+  type LogPosition,
+  maySplitFlush,
   placementOf,
   positionOf,
   readChunks,
@@ -43,6 +45,8 @@ export interface PointTask {
 export interface TakenPoint extends Pick<Point, 'atMs' | 'definitions' | 'stores'> {
   /** The cluster's time just before the cut. */
   readonly coveredMs: number;
+  /** By store, the partitions whose logs lack records of the previous point. */
+  readonly brokenLogs: ReadonlyMap<string, readonly number[]>;
 }
 
 export async function takePoint(task: PointTask): Promise<TakenPoint> {
@@ -58,12 +62,21 @@ export async function takePoint(task: PointTask): Promise<TakenPoint> {
     const end = await positionOf(connection, 'default');
     const renewal = { leftMs: task.renewal.forMs };
     const points: StorePoint[] = [];
+    const brokenLogs = new Map<string, number[]>();
+    const atCut: StoreTask[] = [];
+    // All positions come first, because a flush long after the cut is harmless.
     for (const [i, fields] of stores.entries()) {
-      points.push(await readStore({ ...task, cutId: cut.id, store: fields.name, fields }, starts[i], renewal));
+      const at = { ...task, cutId: cut.id, store: fields.name, fields, start: starts[i] };
+      atCut.push({ ...at, positions: await readPositions(at) });
+    }
+    for (const store of atCut) {
+      brokenLogs.set(store.store, brokenLogsOf(store));
+      points.push(await readStore(store, renewal));
     }
     await checkPlacements(connection, stores);
     return {
       coveredMs: starts[0].closed.ms,
+      brokenLogs,
       atMs: end.latest.ms + 1,
       definitions: { stores, users, libraries },
       stores: points,
@@ -91,7 +104,19 @@ async function openCut(
   }
 }
 
-type StoreTask = PointTask & StoreAtCut & { readonly fields: StoreFields };
+interface StoreTask extends PointTask, StoreAtCut {
+  readonly fields: StoreFields;
+  readonly start: StorePosition;
+  readonly positions: readonly LogPosition[];
+}
+
+/** A log outlasts a change of the store's settings, so only the store's id and placement must be those of the previous point. */
+function brokenLogsOf({ tails, start, positions }: StoreTask): number[] {
+  const before = tails.find(({ point }) =>
+    point.identity.startsWith(`${start.identity} ${start.partitionCount} `),
+  )?.before;
+  return [...(before?.keys() ?? [])].filter((partition) => positions[partition].hasLostRecordsOf(before![partition]));
+}
 
 /** Covers what changes a store's partitions, logs or effective expiries without a change in its feed. */
 function identityOf(fields: StoreFields, { identity, partitionCount }: StorePosition): string {
@@ -105,14 +130,17 @@ function identityOf(fields: StoreFields, { identity, partitionCount }: StorePosi
   ].join(' ');
 }
 
-async function readStore(task: StoreTask, start: StorePosition, renewal: { leftMs: number }): Promise<StorePoint> {
-  const { writer, store: name } = task;
+async function readStore(task: StoreTask, renewal: { leftMs: number }): Promise<StorePoint> {
+  const { writer, store: name, start, positions } = task;
   const identity = identityOf(task.fields, start);
   const tail = task.tails.find(({ point }) => point.name === name && point.identity === identity);
-  const positions = await readPositions(task);
   const changes = await findChanges(task, positions, tail);
-  if (tail?.maySplitFlush === true && !task.allowsSplitFlush)
-    throw new SplitFlush(`the store ${name} was flushed during the cut`);
+  if (maySplitFlush(positions) || tail?.maySplitFlush === true) {
+    if (!task.allowsSplitFlush) throw new SplitFlush(`the store ${name} was flushed during the cut`);
+    task.job.reporter.warn(
+      `The store ${name} was flushed during each cut, so point ${task.number} can hold a part of a flush.`,
+    );
+  }
   const wholeAt = positions.map((_, partition) => tail?.point.wholeAt[partition] ?? task.number);
   const unread = new Set(positions.keys());
   const changedKeys = changes.count;
@@ -140,6 +168,7 @@ async function readStore(task: StoreTask, start: StorePosition, renewal: { leftM
     after: start.closed,
     positions: positions.map(({ text }) => text),
     wholeAt,
+    keys: positions[0].keys === undefined ? undefined : positions.reduce((sum, { keys = 0 }) => sum + keys, 0),
     flushes: changes.flushes,
     changedKeys,
     pieces,

@@ -1,5 +1,5 @@
 /** `hypercache backup`: takes a cut, and writes the definitions and the keys of each store while the cluster keeps serving. */
-import { listOf, textOf } from '#libs/protocol/rdb';
+import { fieldsOf, listOf, textOf } from '#libs/protocol/rdb';
 import { RespError } from '#libs/protocol/resp';
 import { Connection, counted, ToolError, withSentence } from '#libs/tools/client';
 import {
@@ -22,8 +22,9 @@ import {
   type StoresSource,
 } from '#libs/tools/keys';
 import { compressed } from '../objects/compression.js';
-import type { BucketOptions } from '../objects/object-store.js';
+import { type BucketOptions, UnconfirmedUpload } from '../objects/object-store.js';
 import { isBucketUrl, openBucket } from '../objects/open-objects.js';
+import { partBytesFor } from '../objects/upload-parts.js';
 import { awaitRebalance } from './await-rebalance.js';
 import { type BackupKeys, encodeBackup, type Manifest } from './backup-file.js';
 
@@ -37,11 +38,12 @@ export async function runBackup(
   storeNames: readonly string[],
   isKeyByKey = false,
 ): Promise<void> {
-  const output = isBucketUrl(path) ? await bucketOutput(path, job) : outputAt(path, job.signal);
+  const output = isBucketUrl(path) ? await bucketOutput(path, job, storeNames) : outputAt(path, job.signal);
   for (let attempt = 1; ; attempt++) {
     try {
       return await writeBackup(job, output, storeNames, isKeyByKey);
     } catch (error) {
+      if (error instanceof UnconfirmedUpload) throw withSentence(error, 'The object may have been written.');
       // Standard output cannot take back what it has been given.
       const isRepeatable = error instanceof CutLost && path !== STANDARD_STREAM && attempt < MAX_ATTEMPTS;
       if (!isRepeatable) throw withSentence(error, output.failureText);
@@ -50,15 +52,34 @@ export async function runBackup(
   }
 }
 
-async function bucketOutput(url: string, job: Job & BucketOptions): Promise<Output> {
+async function bucketOutput(url: string, job: Job & BucketOptions, storeNames: readonly string[]): Promise<Output> {
   const { bucket, path } = await openBucket(url, job);
   if (path === '' || path.endsWith('/'))
     throw new ToolError(`${url} names no object; add a name, or --follow for an archive`);
   return {
     name: url,
     failureText: 'No object was written.',
-    write: (chunks) => bucket.upload(path, compressed(chunks)),
+    async write(chunks) {
+      const partBytes = partBytesFor(await estimateBytes(job, storeNames));
+      return bucket.upload(path, compressed(chunks), partBytes);
+    },
   };
+}
+
+/** Returns the size of the stores in memory and on disk, or undefined if the user may not ask. */
+async function estimateBytes(job: Job, storeNames: readonly string[]): Promise<number | undefined> {
+  const connection = await Connection.open(job.server, job);
+  try {
+    let bytes = 0;
+    for (const name of storeNames.length > 0 ? storeNames : namesOf(await listStores(connection))) {
+      const reply = await connection.reply(['HSTATS', name]);
+      if (reply instanceof RespError) return undefined;
+      for (const field of ['used_bytes', 'disk_bytes']) bytes += Number(fieldsOf(reply).get(field) ?? 0);
+    }
+    return bytes;
+  } finally {
+    connection.close();
+  }
 }
 
 async function writeBackup(

@@ -2,12 +2,12 @@
  * A bucket of S3 or a compatible service. Only this file imports the AWS SDK, which takes its credentials, region and endpoint
  * from the usual variables and files. Each request has a bounded body in memory, so any of them can be repeated.
  */
-import { createHash } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import { addAbortSignal, type Readable } from 'node:stream';
 import { type CompletedPart, type GetObjectCommandInput, type PutObjectCommandInput, S3 } from '@aws-sdk/client-s3';
 import { Backoff, ToolError } from '#libs/tools/client';
-import type { BucketOptions, ObjectStore } from './object-store.js';
-import { partsOf } from './upload-parts.js';
+import { type BucketOptions, type ObjectStore, Refusal, UnconfirmedUpload } from './object-store.js';
+import { partBytesFor, partsOf } from './upload-parts.js';
 
 const CONNECT_TIMEOUT_MS = 10_000;
 const SILENCE_TIMEOUT_MS = 60_000;
@@ -15,6 +15,8 @@ const SILENCE_TIMEOUT_MS = 60_000;
 const ABORT_TIMEOUT_MS = 10_000;
 /** An upload that began this long ago is taken for that of a killed command. */
 const ABANDONED_AFTER_MS = 24 * 3_600_000;
+/** The metadata that identifies the upload from which an object came. */
+const UPLOAD_TOKEN = 'upload';
 const RANGE_BYTES = 4 * 1024 * 1024;
 /** 409 is the reply to a conditional write while another one is in progress. */
 const TRANSIENT_STATUSES = new Set([408, 409, 429, 500, 502, 503, 504]);
@@ -26,6 +28,8 @@ const TRANSIENT_NAMES = new Set([
   'SlowDown',
   'BadDigest',
 ]);
+/** A listing would fail in the same way. */
+const LOGIN_FAILURES = new Set(['SignatureDoesNotMatch', 'InvalidAccessKeyId', 'RequestTimeTooSkewed']);
 const NETWORK_CODE = /^E(CONN\w+|PIPE|TIMEDOUT|\w+UNREACH|AI_AGAIN|NOTFOUND|RR_STREAM_PREMATURE_CLOSE)$/;
 
 export interface FoundObject {
@@ -39,6 +43,8 @@ type Abortable = { readonly abortSignal: AbortSignal };
 
 export class Bucket {
   private readonly client = newClient(process.env);
+  /** False once the service has answered a conditional write with 501. */
+  private takesConditions = true;
 
   constructor(
     private readonly name: string,
@@ -47,8 +53,11 @@ export class Bucket {
 
   under(path: string): ObjectStore {
     const keyOf = (name: string): string => [path.replace(/\/+$/, ''), name].filter(Boolean).join('/');
+    const url = `s3://${this.name}/${keyOf('')}`;
+    const endpoint = endpointOf(process.env);
     return {
-      name: `s3://${this.name}/${keyOf('')}`,
+      name: url,
+      address: URL.canParse(endpoint) ? `${url}@${new URL(endpoint).host}` : url,
       list: (folder) => this.list(keyOf(folder) && `${keyOf(folder)}/`),
       read: (name) => this.read(keyOf(name)),
       create: (name, bytes) => this.create(keyOf(name), bytes),
@@ -77,17 +86,18 @@ export class Bucket {
   }
 
   /** Replaces the object once all chunks have arrived, and returns its size. A failure aborts the upload. */
-  async upload(key: string, chunks: AsyncIterable<Uint8Array>): Promise<number> {
+  async upload(key: string, chunks: AsyncIterable<Uint8Array>, partBytes = partBytesFor(0)): Promise<number> {
     const { client } = this;
+    const token = randomUUID();
     await this.abortAbandoned(key);
     const { UploadId } = await this.request('write', key, (how) =>
-      client.createMultipartUpload(this.newObject(key), how),
+      client.createMultipartUpload({ ...this.newObject(key), Metadata: { [UPLOAD_TOKEN]: token } }, how),
     );
     const upload = { ...this.at(key), UploadId };
     const parts: CompletedPart[] = [];
     let bytes = 0;
     try {
-      for await (const body of partsOf(chunks)) {
+      for await (const body of partsOf(chunks, partBytes)) {
         const part = { ...upload, ...checked(body), PartNumber: parts.length + 1 };
         const { ETag } = await this.request('write', key, (how) => client.uploadPart(part, how));
         parts.push({ ETag, PartNumber: part.PartNumber });
@@ -95,12 +105,22 @@ export class Bucket {
       }
       await this.request('write', key, (how) =>
         client.completeMultipartUpload({ ...upload, MultipartUpload: { Parts: parts } }, how),
-      );
+      ).catch((error: Error) => this.confirmUpload(key, token, error));
       return bytes;
     } catch (error) {
       await this.abort(key, UploadId);
       throw error;
     }
+  }
+
+  /** If the reply to the last step was lost, the repeated request fails with NoSuchUpload although the object exists. */
+  private async confirmUpload(key: string, token: string, error: Error): Promise<void> {
+    if (error instanceof Refusal) throw error;
+    const head = await this.request('read', key, (how) => this.client.headObject(this.at(key), how)).catch(
+      () => undefined,
+    );
+    // The service may still be assembling the parts.
+    if (head?.Metadata?.[UPLOAD_TOKEN] !== token) throw new UnconfirmedUpload(error.message);
   }
 
   private async abortAbandoned(key: string): Promise<void> {
@@ -133,20 +153,43 @@ export class Bucket {
   }
 
   private read(key: string): Promise<Buffer | undefined> {
-    return this.request('read', key, (how) => this.bodyOf(this.at(key), how).catch(onStatus([404], undefined)));
+    return this.request('read', key, (how) => this.bodyOf(this.at(key), how).catch(this.ifMissing(key, how)));
   }
 
   private create(key: string, bytes: Uint8Array): Promise<boolean> {
-    const object = { ...this.newObject(key), ...checked(bytes), IfNoneMatch: '*' };
-    return this.request('write', key, (how) =>
-      this.client.putObject(object, how).then(() => true, onStatus([412], false)),
-    );
+    const object = { ...this.newObject(key), ...checked(bytes) };
+    return this.request('write', key, async (how) => {
+      if (this.takesConditions) {
+        const isCreated = await this.client
+          .putObject({ ...object, IfNoneMatch: '*' }, how)
+          .then(() => true, onStatus([412], false))
+          .catch(onStatus([501], undefined));
+        if (isCreated !== undefined) return isCreated;
+      }
+      await this.client.putObject(object, how);
+      this.takesConditions = false;
+      return true;
+    });
   }
 
   private async remove(key: string): Promise<void> {
     await this.request('delete', key, (how) =>
-      this.client.deleteObject(this.at(key), how).catch(onStatus([404], undefined)),
+      this.client.deleteObject(this.at(key), how).catch(this.ifMissing(key, how)),
     );
+  }
+
+  /** Ignores the failure if the key is missing. Some services answer 403 for such a key, so a listing decides. */
+  private ifMissing(key: string, how: Abortable): (error: Failure) => Promise<undefined> {
+    return async (error) => {
+      const status = error.$metadata?.httpStatusCode;
+      if (status === 404) return undefined;
+      if (status !== 403 || LOGIN_FAILURES.has(error.name)) throw error;
+      const page = await this.client
+        .listObjectsV2({ Bucket: this.name, Prefix: key, MaxKeys: 1 }, how)
+        .catch(onStatus([403], undefined));
+      if (page === undefined || page.Contents?.at(0)?.Key === key) throw error;
+      return undefined;
+    };
   }
 
   /** The client's timeouts end with the response's header. */
@@ -179,7 +222,8 @@ export class Bucket {
   /** Only the name and the message of a failure are kept, because its other fields can hold the signed request. */
   private async request<Result>(verb: string, key: string, send: (how: Abortable) => Promise<Result>): Promise<Result> {
     const { signal } = this.options;
-    for (const backoff = new Backoff(this.options); ;) {
+    const backoff = new Backoff(this.options);
+    for (let isFirst = true; ; isFirst = false) {
       try {
         return await send({ abortSignal: signal });
       } catch (error) {
@@ -190,16 +234,23 @@ export class Bucket {
           TRANSIENT_NAMES.has(name) ||
           NETWORK_CODE.test(code);
         if (isTransient && (await backoff.wait())) continue;
-        throw new ToolError(`cannot ${verb} s3://${this.name}/${key}: ${code || name}: ${message}`);
+        const isRefused = isFirst && !isTransient && ($metadata?.httpStatusCode ?? 0) >= 400;
+        throw new (isRefused ? Refusal : ToolError)(
+          `cannot ${verb} s3://${this.name}/${key}: ${code || name}: ${message}`,
+        );
       }
     }
   }
 }
 
+function endpointOf(env: NodeJS.ProcessEnv): string {
+  return env['AWS_ENDPOINT_URL_S3'] || env['AWS_ENDPOINT_URL'] || '';
+}
+
 function newClient(env: NodeJS.ProcessEnv): S3 {
   // The SDK is bundled, so its notice about future versions and Node 20 does not concern the user.
   env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
-  const hasEndpoint = Boolean(env['AWS_ENDPOINT_URL_S3'] || env['AWS_ENDPOINT_URL']);
+  const hasEndpoint = endpointOf(env) !== '';
   // Without any of these, the SDK reads the region from the profile.
   const region = env['AWS_REGION'] || env['AWS_DEFAULT_REGION'] || (hasEndpoint ? 'us-east-1' : undefined);
   return new S3({

@@ -8,7 +8,11 @@ import type { ObjectStore } from './object-store.js';
 const PARTIAL = /^(.+)\.[0-9a-f]{8}\.partial$/;
 
 export class FolderObjects implements ObjectStore {
-  constructor(readonly name: string) {}
+  readonly address: string;
+
+  constructor(readonly name: string) {
+    this.address = resolve(name);
+  }
 
   list(folder: string): Promise<string[]> {
     return readdir(join(this.name, folder)).catch(fallback('ENOENT', []));

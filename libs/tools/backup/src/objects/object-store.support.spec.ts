@@ -3,6 +3,7 @@ import type { ObjectStore } from './object-store.js';
 
 export class MemoryObjects implements ObjectStore {
   readonly name = 'memory';
+  address = 'memory';
   readonly all = new Map<string, Buffer>();
 
   async list(folder: string): Promise<string[]> {

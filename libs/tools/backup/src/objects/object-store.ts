@@ -1,7 +1,17 @@
+import { ToolError } from '#libs/tools/client';
+
+/** The service has refused the only attempt of a request, so the request has had no effect. */
+export class Refusal extends ToolError {}
+
+/** An upload has failed at its last step, and may have been completed. */
+export class UnconfirmedUpload extends ToolError {}
+
 /** Immutable objects in a folder, or under a path of a bucket. Slashes separate the folders in a name. */
 export interface ObjectStore {
   /** The folder or the address, for messages. */
   readonly name: string;
+  /** Distinguishes this place from the cluster's other archives. */
+  readonly address: string;
   /** Returns the names of the objects and folders directly in a folder, in any order. The top folder is ''. */
   list(folder: string): Promise<string[]>;
   /** Returns undefined if the object does not exist. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { FolderObjects } from './folder-objects.js';
 import { expectObjectStore, MemoryObjects } from './object-store.support.spec.js';
 import { openObjects } from './open-objects.js';
-import { partBytes } from './upload-parts.js';
+import { partBytesFor, partsOf } from './upload-parts.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'hc-objects-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -30,8 +30,14 @@ it.each(['s3://key:secret@bucket/a', 's3://bucket/a?key=secret', 's3:/bucket', '
     ),
 );
 
-it("reaches 5 TiB within S3's limits on parts", () => {
-  const sizes = Array.from({ length: 10_000 }, (_, i) => partBytes(i + 1));
-  expect(sizes.filter((bytes) => bytes < 5 * 2 ** 20 || bytes > 5 * 2 ** 30)).toEqual([]);
-  expect(sizes.reduce((a, b) => a + b)).toBeGreaterThan(5 * 2 ** 40);
+it.each([0, 9_000 * 2 ** 20, 2 ** 40, 5 * 2 ** 40])("holds %i bytes within S3's limits on parts", (bytes) => {
+  expect(partBytesFor(bytes)).toBeGreaterThanOrEqual(Math.max(5 * 2 ** 20, (2 * bytes) / 10_000));
+  expect(partBytesFor(bytes)).toBeLessThanOrEqual(5 * 2 ** 30);
+});
+
+it('gives all parts one size, and refuses more than 10,000', async () => {
+  const sizesOf = async (bytes: number) =>
+    (await Array.fromAsync(partsOf([Buffer.alloc(bytes)], 2))).map(({ length }) => length);
+  expect(await sizesOf(19_999)).toEqual([...Array(9_999).fill(2), 1]);
+  await expect(sizesOf(20_001)).rejects.toThrow('exceeds 10000 parts');
 });

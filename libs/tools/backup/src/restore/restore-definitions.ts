@@ -50,6 +50,7 @@ export async function restoreStore(
     ? { ...wanted, ...Object.fromEntries(DURABLE_FIELDS.map((field) => [field, existing[field]])) }
     : wanted;
   const options = [...changeableOptions(settings), ...prefixOptions(wanted)];
+  if (existing !== undefined) warnOfChanges(existing, settings, reporter);
   if (name !== 'default' || existing === undefined) {
     if (existing !== undefined) await change(target, ['STORE', 'DROP', name], false);
     return change(target, ['STORE', 'CREATE', name, ...options, ...fixedOptions(wanted)], true).catch(
@@ -75,6 +76,26 @@ export async function restoreStore(
     fixedOptions({ ...store, together: [] }).join(' '),
   );
   if (kept !== backedUp) reporter.warn(`The store default keeps "${kept}". In the backup, it has "${backedUp}".`);
+}
+
+function warnOfChanges(existing: StoreFields, wanted: StoreFields, reporter: Reporter): void {
+  const [before, after] = [existing, wanted].map(settingsOf);
+  const changes = [...new Set([...after.keys(), ...before.keys()])]
+    .filter((option) => before.get(option) !== after.get(option))
+    .map((option) => `${option} from ${before.get(option) ?? 'none'} to ${after.get(option) ?? 'none'}`);
+  if (changes.length === 0) return;
+  reporter.warn(
+    `The store ${wanted.name} gets the settings of the backup: ${changes.join(', ')}. --keep-settings keeps those of the target.`,
+  );
+}
+
+/** The fixed options of the store `default` have their own warnings. */
+function settingsOf(store: StoreFields): Map<string, string> {
+  const { name, replicas, engine, together, ttl_prefixes: ttlPrefixes } = store;
+  const words = [...changeableOptions(store), 'TTLPREFIX', JSON.stringify(ttlPrefixes)];
+  if (name !== 'default')
+    words.push('REPLICAS', String(replicas), 'ENGINE', engine, 'TOGETHER', JSON.stringify(together));
+  return new Map(words.flatMap((word, i) => (i % 2 === 0 ? [[word, words[i + 1]]] : [])));
 }
 
 /** Returns the reason if the target refuses, as it does below feature level 7 or if the change would end a history. */

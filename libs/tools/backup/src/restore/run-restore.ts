@@ -30,7 +30,11 @@ export interface RestoreOptions extends PointChoice {
   readonly replicas: ReadonlyMap<string, number>;
   /** Only checks the file. */
   readonly check?: boolean;
+  /** The path names a single backup, even if an archive has the same address. */
+  readonly single?: boolean;
   readonly overwrite?: boolean;
+  /** Stores that exist in the target keep their settings. */
+  readonly keepSettings?: boolean;
   readonly replaceUsers?: boolean;
   readonly allowEviction?: boolean;
   readonly verify?: boolean;
@@ -42,7 +46,7 @@ export async function runRestore(job: Job, path: string, options: RestoreOptions
   let isChanging = false;
   try {
     const includes = (store: string): boolean => options.stores.length === 0 || options.stores.includes(store);
-    const input = await openInput(path, job);
+    const input = await openInput(path, job, options.single);
     if ('records' in input) {
       if ((options.toMs ?? options.clusterId) !== undefined) {
         await input.close();
@@ -51,7 +55,7 @@ export async function runRestore(job: Job, path: string, options: RestoreOptions
       backup = await openBackup(input, includes, job);
     } else if (options.check === true && options.toMs === undefined) return await checkArchives(job, input, options);
     else backup = await openPoint(job, input, options, includes);
-    const plan = planOf(backup.manifest, options, job);
+    let plan = planOf(backup.manifest, options, job);
     if (options.check === true) {
       const moment = plan.isOneMoment === true ? 'are those of one moment' : 'were read one by one';
       return job.reporter.result(
@@ -60,6 +64,7 @@ export async function runRestore(job: Job, path: string, options: RestoreOptions
     }
     target = await Connection.open(job.server, job);
     const existing = await listStores(target);
+    if (options.keepSettings === true) plan = withSettingsOf(existing, plan, options, job);
     checkDefaultReplicas(existing, options);
     await checkRights(target, existing, plan);
     await checkDurableStores(target, plan.stores);
@@ -83,6 +88,22 @@ function planOf(manifest: Manifest, { stores: names, replicas }: RestoreOptions,
   const stores = manifest.stores.map((store) => withReplicas(store, replicas.get(store.name), reporter));
   if (names.length === 0) return { ...manifest, stores };
   return { ...manifest, stores: stores.filter(({ name }) => names.includes(name)), users: [], libraries: [] };
+}
+
+/** Takes only the search indexes from the backup's definition of a store that exists. */
+function withSettingsOf(
+  existing: readonly StoreFields[],
+  plan: Manifest,
+  { replicas }: RestoreOptions,
+  { reporter }: Job,
+): Manifest {
+  const stores = plan.stores.map((store) => {
+    const found = existing.find(({ name }) => name === store.name);
+    if (found === undefined) return store;
+    const { indexes: _, ...settings } = withReplicas(found, replicas.get(store.name), reporter);
+    return { ...settings, ...(store.indexes && { indexes: store.indexes }) } as StoreFields;
+  });
+  return { ...plan, stores };
 }
 
 function checkDefaultReplicas(existing: readonly StoreFields[], { replicas }: RestoreOptions): void {

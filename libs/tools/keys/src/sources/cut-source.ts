@@ -6,6 +6,7 @@ import { RespError } from '#libs/protocol/resp';
 import { Connection, ToolError } from '#libs/tools/client';
 import type { Job } from '../job/job.js';
 import { listStores, placementOf, placesOf, type StoreFields } from '../job/store-definitions.js';
+import { logPositionsOf, maySplitFlush } from './log-position.js';
 import { hyperCacheSource } from './server-source.js';
 import { type Batch, MAX_BATCH_KEYS, type Source } from './source.js';
 
@@ -13,6 +14,9 @@ import { type Batch, MAX_BATCH_KEYS, type Source } from './source.js';
 const RENEW_MS = 5_000;
 /** The wait after a round in which no partition had a chunk ready. */
 const POLL_MS = 2;
+/** How often a cut is repeated because of a flush. A client that flushes all the time must not prevent backups. */
+export const MAX_FLUSH_REPEATS = 2;
+const FLUSH_WAIT_MS = 250;
 
 export interface StoreSelection {
   readonly stores: readonly string[];
@@ -46,7 +50,7 @@ export async function openStores(job: Job, connection: Connection, selection: St
   if (isKeyByKey) return { ...live, pauseMs: undefined };
   // Renewals have their own connection, because reading stops while the output is slow.
   const control = await Connection.open(job.server, { retryMs: 0, interruption: job.interruption });
-  const cut = await beginCut(connection, stores).catch((error: unknown) => {
+  const cut = await beginCutBetweenFlushes(job, connection, stores).catch((error: unknown) => {
     control.close();
     throw error;
   });
@@ -96,6 +100,40 @@ export async function beginCut(connection: Connection, stores: readonly string[]
   }
   await connection.reply(['HC.BACKUP', 'END', textOf(id)]);
   return denied;
+}
+
+async function beginCutBetweenFlushes(
+  job: Job,
+  connection: Connection,
+  stores: readonly string[],
+): Promise<Cut | string> {
+  for (let repeats = 0; ; repeats++) {
+    const cut = await beginCut(connection, stores);
+    if (typeof cut === 'string') return cut;
+    const store = await storeWithSplitFlush(connection, cut, stores);
+    if (store === undefined) return cut;
+    if (repeats === MAX_FLUSH_REPEATS) {
+      job.reporter.warn(
+        `The store ${store} was flushed during each of ${repeats + 1} cuts, so the file can hold a part of a flush.`,
+      );
+      return cut;
+    }
+    await connection.reply(['HC.BACKUP', 'END', cut.id]);
+    await sleep(FLUSH_WAIT_MS * (repeats + 1));
+  }
+}
+
+async function storeWithSplitFlush(
+  connection: Connection,
+  cut: Cut,
+  stores: readonly string[],
+): Promise<string | undefined> {
+  for (const store of stores) {
+    const reply = await connection.reply(['HC.BACKUP', 'LOGS', store, cut.id]);
+    // An earlier release lacks the command, and the reads report a lost cut.
+    if (!(reply instanceof RespError) && maySplitFlush(logPositionsOf(reply))) return store;
+  }
+  return undefined;
 }
 
 /** Returns the function that ends the cut. Failures are ignored: a read reports a lost cut, and the lease ends a forgotten one. */

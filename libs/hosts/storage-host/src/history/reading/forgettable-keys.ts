@@ -24,17 +24,23 @@ const READ = { maxEntries: 128, maxBytes: 128 * 1024 };
 const SEEK = { ...READ, maxEntries: 4 };
 const MAX_READS_PER_STEP = 16;
 
+export interface FoundKeys extends ForgettablePage {
+  /** The other matching keys that exist according to the history. They may have expired. */
+  readonly current: readonly Uint8Array[];
+}
+
 export class ForgettableKeys {
   constructor(
     private readonly layers: VersionLayers,
     private readonly chains: VersionChains,
   ) {}
 
-  *step(place: EntryPlace, { pattern, from }: ForgettableStep, atMs: number): Task<ForgettablePage> {
+  *step(place: EntryPlace, { pattern, from }: ForgettableStep, atMs: number): Task<FoundKeys> {
     const { store, partition, database } = place;
     const range = databaseRange(store.storeId, partition, database);
     const keys: Uint8Array[] = [];
-    if (from !== undefined && !isWithin(range, from)) return { keys, next: undefined };
+    const current: Uint8Array[] = [];
+    if (from !== undefined && !isWithin(range, from)) return { keys, current, next: undefined };
     const selection = new KeySelection(range, pattern);
     let next = from ?? selection.range.from;
     for (let reads = 0, limits = SEEK; reads < MAX_READS_PER_STEP; reads++) {
@@ -49,12 +55,13 @@ export class ForgettableKeys {
         const versions =
           group === last ? yield* this.newest(prefix, atMs) : group.versions.filter(({ ms }) => ms <= atMs);
         if (hasSuperseded(place, versions, atMs)) keys.push(key);
+        else if (versions.some(({ cause }) => isLive(cause))) current.push(key);
       }
-      if (last === undefined) return { keys, next: undefined };
+      if (last === undefined) return { keys, current, next: undefined };
       next = selection.after(last);
       limits = selection.compare(last.key) === 0 ? READ : SEEK;
     }
-    return { keys, next };
+    return { keys, current, next };
   }
 
   /** Whether a marker may erase anything in a shard. */

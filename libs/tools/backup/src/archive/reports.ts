@@ -1,0 +1,54 @@
+/** An archiver's side of HC.BACKUP ARCHIVE. Below feature level 8, all destinations share one report. */
+import { type ArchiveReport, MAX_DESTINATION_LENGTH } from '#libs/control/cluster';
+import { fieldsOf, listOf, textOf } from '#libs/protocol/rdb';
+import { RespError } from '#libs/protocol/resp';
+import type { Connection } from '#libs/tools/client';
+import { sha256Of } from './point.js';
+
+const DIGEST_LENGTH = 8;
+const NO_DESTINATIONS = /^ERR (syntax error|.* needs feature level)/;
+
+type Report = Pick<ArchiveReport, 'restorableMs' | 'intervalMs' | 'asksForPause' | 'cleanUpFailures'> & {
+  /** Undefined keeps the reported number. */
+  readonly heldLosses: number | undefined;
+};
+
+export class Reports {
+  private readonly destination: string;
+
+  constructor(name: string) {
+    const text = encodeURI(name);
+    const digest = sha256Of(Buffer.from(text)).toString('hex').slice(0, DIGEST_LENGTH);
+    this.destination =
+      text.length <= MAX_DESTINATION_LENGTH
+        ? text
+        : `${text.slice(0, MAX_DESTINATION_LENGTH - DIGEST_LENGTH)}${digest}`;
+  }
+
+  /** The name of the cluster's folder. Undefined before the cluster's first report. */
+  async clusterId(connection: Connection): Promise<string | undefined> {
+    const reply = await connection.call(['HC.BACKUP', 'ARCHIVE']);
+    if (reply === null) return undefined;
+    const all = fieldsOf(reply);
+    const own = listOf(all.get('destinations') ?? [])
+      .map(fieldsOf)
+      .find((fields) => textOf(fields.get('destination')) === this.destination);
+    return textOf((own ?? all).get('id'));
+  }
+
+  async send(connection: Connection, report: Report): Promise<void> {
+    const { restorableMs, intervalMs, asksForPause, cleanUpFailures, heldLosses } = report;
+    const words = [
+      'HC.BACKUP',
+      'ARCHIVE',
+      String(restorableMs),
+      String(intervalMs),
+      ...(asksForPause ? ['PAUSE'] : []),
+    ];
+    const details = ['TO', this.destination, String(cleanUpFailures), String(heldLosses ?? -1)];
+    const reply = await connection.reply([...words, ...details]);
+    if (!(reply instanceof RespError)) return;
+    if (!NO_DESTINATIONS.test(reply.message)) throw connection.failure(`HC.BACKUP ARCHIVE: ${reply.message}`);
+    await connection.call(words);
+  }
+}
