@@ -18,6 +18,9 @@ export class Rig {
   output = '';
   /** Sees each batch after it was executed, as Latin-1 text. Returns its replies, or undefined to drop the connection. */
   fault: (request: string, replies: string) => string | undefined = (_, replies) => replies;
+  /** The RDB file that the storage node sees in its data folder. */
+  rdbFile = (): string | undefined => undefined;
+  readonly logger = new CollectingLogger();
   readonly interruption = new AbortController();
   readonly server: Server = { name: 'gateway:6379', connect: () => Promise.resolve(this.connect()) };
   private readonly network = new ManualNetwork();
@@ -33,7 +36,7 @@ export class Rig {
     const { network } = this;
     const { time } = network;
     const telemetry = new CollectingTelemetry(time);
-    const shared = { clock: time, timers: time, rng: new SeededRng(), logger: new CollectingLogger(), telemetry };
+    const shared = { clock: time, timers: time, rng: new SeededRng(), logger: this.logger, telemetry };
     const ports = () => ({ ...shared, control: network.bus(), data: network.bus(), scripts: SHARED_SCRIPTS });
     const coordinator = new CoordinatorHost({
       ...shared,
@@ -55,7 +58,11 @@ export class Rig {
       const own = ports();
       const persistence = { sync: 'always', segmentBytes: 2 ** 20, checkpointBytes: 2 ** 26 } as const;
       const settings = { ...STORAGE_DEFAULTS, ...identity, nodeId: 's1', weight: 1, ...(disk && { persistence }) };
-      const storage = new StorageHost({ ...own, ...(disk && { disk }) }, settings, TABLE);
+      const storage = new StorageHost(
+        { ...own, rdbFile: () => this.rdbFile(), ...(disk && { disk }) },
+        settings,
+        TABLE,
+      );
       storage.recover(() => storage.start());
       return () => {
         for (const bus of [own.control, own.data]) bus.setStatus('disconnected');

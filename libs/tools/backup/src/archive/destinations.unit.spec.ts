@@ -16,9 +16,10 @@ class SmallDisk extends MemoryObjects {
 
 describe('an archiver on a full disk', () => {
   async function follow(rig: ArchiveRig, keepMs: number, text: string): Promise<void> {
-    const running = runArchiver(rig.job, rig.objects, { everyMs: 20, keepMs });
+    const stop = new AbortController();
+    const running = runArchiver({ ...rig.job, signal: stop.signal }, rig.objects, { everyMs: 20, keepMs });
     await until(text, () => rig.output.includes(text)).finally(() => {
-      rig.interruption.abort(new ToolError('interrupted'));
+      stop.abort(new ToolError('interrupted'));
       return running;
     });
   }
