@@ -22,10 +22,13 @@ const NOTHING_DUE =
 /** `name` identifies the destination in the cluster's metrics. */
 export async function runArchiver(job: Job, objects: ObjectStore, schedule: Schedule, name?: string): Promise<void> {
   const archiver = new Archiver(job, objects, schedule, name);
-  const report = new Chore(job, 'The report for the metrics', () =>
-    connected(job, (connection) => archiver.report(connection)),
-  );
   const cleanUp = new Chore(job, 'The cleanup', () => archiver.cleanUp());
+  const report = new Chore(job, 'The report for the metrics', async () => {
+    const { holds = 0 } = archiver;
+    await connected(job, (connection) => archiver.report(connection));
+    // A full disk may be waiting for the space of a released chain.
+    if ((archiver.holds ?? 0) < holds) cleanUp.refresh();
+  });
   const isCleanUpRepeated = (): boolean =>
     archiver.cleanUpFailures > 0 && archiver.cleanUpFailures <= MAX_CLEAN_UP_FAILURES;
   // A wrong address or a missing right ends the command here. It reports first, so that an archiver that never works is noticed.
@@ -41,7 +44,8 @@ export async function runArchiver(job: Job, objects: ObjectStore, schedule: Sche
     await addPoints(job, archiver, schedule, { report, cleanUp });
   } finally {
     timers.forEach(clearInterval);
-    await Promise.all([report.running, cleanUp.running]);
+    await report.running;
+    await cleanUp.running;
   }
   const { restorableMs } = archiver;
   job.reporter.result(

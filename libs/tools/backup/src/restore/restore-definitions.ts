@@ -85,7 +85,7 @@ function warnOfChanges(existing: StoreFields, wanted: StoreFields, reporter: Rep
     .map((option) => `${option} from ${before.get(option) ?? 'none'} to ${after.get(option) ?? 'none'}`);
   if (changes.length === 0) return;
   reporter.warn(
-    `The store ${wanted.name} gets the settings of the backup: ${changes.join(', ')}. --keep-settings keeps those of the target.`,
+    `The store ${wanted.name} gets the settings of the backup: ${changes.join(', ')}. --keep-settings prevents that.`,
   );
 }
 
