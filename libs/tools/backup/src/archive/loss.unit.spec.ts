@@ -1,5 +1,6 @@
 import { ArchiveRig, mset } from './archive-rig.support.spec.js';
 import { releaseLosses } from './loss.js';
+import { openPoint } from './open-point.js';
 import { timeText } from './point.js';
 
 const KEEP_MS = 10_000;
@@ -53,6 +54,17 @@ describe('a loss', () => {
     await expect(rig.archived()).rejects.toThrow('follows a loss');
     await releaseLosses(rig.job, rig.objects);
     expect(await rig.archived()).toHaveLength(500);
+  });
+
+  it('is found in a replicated store, and does not stop the restore of another', async () => {
+    const rig = newRig();
+    expect(rig.call('STORE CREATE replicated REPLICAS 3')).toBe('+OK\r\n');
+    rig.advance(2_000);
+    await rig.point('SELECT replicated', mset(100, 'a'));
+    rig.restart();
+    await rig.point('SELECT replicated', mset(500, 'b', 'new:'));
+    await expect(rig.archived()).rejects.toThrow('4 partitions of the store replicated with 100 keys');
+    expect((await openPoint(rig.job, rig.objects, {}, (store) => store === 'default')).name).toBe('Point 2');
   });
 
   it('is found at feature level 7', async () => {

@@ -1,55 +1,39 @@
 /** What the argument of `restore` names: a single backup in a file, on standard input or in a bucket, or an archive. */
 import { type FileHandle, open, stat } from 'node:fs/promises';
-import { StreamReader, ToolError } from '#libs/tools/client';
+import { StreamReader } from '#libs/tools/client';
 import { type Job, spoolStandardInput, STANDARD_STREAM } from '#libs/tools/keys';
-import { Archive } from '../archive/archive.js';
 import { decompressed, isCompressed } from '../objects/compression.js';
-import { type ObjectStore, Refusal } from '../objects/object-store.js';
+import type { ObjectStore } from '../objects/object-store.js';
 import { isBucketUrl, openBucket, openObjects } from '../objects/open-objects.js';
 import { type BackupRecord, decodeBackup } from './backup-file.js';
 
 export interface BackupInput {
   readonly name: string;
+  /** In a bucket, other objects can have the backup's name as their folder. */
+  readonly folder?: ObjectStore;
   /** Reads the backup from its start. */
   records(): AsyncIterable<BackupRecord>;
   close(): Promise<void> | void;
 }
 
-/** With `isSingle`, an archive is neither looked for nor accepted. */
-export async function openInput(path: string, job: Job, isSingle = false): Promise<BackupInput | ObjectStore> {
+export async function openInput(path: string, job: Job): Promise<BackupInput | ObjectStore> {
   if (path === STANDARD_STREAM) return fileInput('standard input', await spoolStandardInput(job.signal));
-  if (isBucketUrl(path)) return bucketInput(path, job, isSingle);
+  if (isBucketUrl(path)) return bucketInput(path, job);
   // `open` reports a missing file.
   const isFolder = (await stat(path).catch(() => undefined))?.isDirectory() === true;
-  if (isFolder && isSingle) throw new ToolError(`${path} is a folder, not a single backup`);
   return isFolder ? openObjects(path, job) : fileInput(path, await open(path));
 }
 
-async function bucketInput(url: string, job: Job, isSingle: boolean): Promise<BackupInput | ObjectStore> {
+async function bucketInput(url: string, job: Job): Promise<BackupInput | ObjectStore> {
   const { bucket, path } = await openBucket(url, job);
   const object = await bucket.find(path);
-  if (object === undefined && isSingle) throw new ToolError(`${url} is not a single backup`);
   if (object === undefined) return bucket.under(path);
-  if (!isSingle && (await holdsArchive(bucket.under(path)))) {
-    throw new ToolError(
-      `${url} is both a single backup and an archive; use ${url}/ for the archive, or add --single for the backup`,
-    );
-  }
   return {
     name: url,
+    folder: bucket.under(path),
     records: () => recordsOf(url, new StreamReader(bucket.download(object)), object.bytes),
     close: () => undefined,
   };
-}
-
-/** A user who may read only the one object is not refused a restore. */
-async function holdsArchive(objects: ObjectStore): Promise<boolean> {
-  try {
-    return (await Archive.allIn(objects)).length > 0;
-  } catch (error) {
-    if (error instanceof Refusal) return false;
-    throw error;
-  }
 }
 
 async function fileInput(name: string, file: FileHandle): Promise<BackupInput> {

@@ -13,11 +13,13 @@ import {
   totalKeys,
   verifyKeys,
 } from '#libs/tools/keys';
+import { Archive } from '../archive/archive.js';
 import { checkArchives } from '../archive/check-archive.js';
 import { openPoint, type PointChoice } from '../archive/open-point.js';
 import type { Manifest } from '../file/backup-file.js';
-import { openInput } from '../file/backup-input.js';
+import { type BackupInput, openInput } from '../file/backup-input.js';
 import { type Backup, openBackup } from '../file/backup-source.js';
+import { type ObjectStore, Refusal } from '../objects/object-store.js';
 import { checkDurableStores, warnOfFewReplicas, withReplicas } from './restore-replicas.js';
 import { checkRights } from './restore-rights.js';
 import { restoreIndexes, restoreStore, restoreUsers } from './restore-definitions.js';
@@ -46,7 +48,8 @@ export async function runRestore(job: Job, path: string, options: RestoreOptions
   let isChanging = false;
   try {
     const includes = (store: string): boolean => options.stores.length === 0 || options.stores.includes(store);
-    const input = await openInput(path, job, options.single);
+    const input = await openInput(path, job);
+    await checkKind(input, options);
     if ('records' in input) {
       if ((options.toMs ?? options.clusterId) !== undefined) {
         await input.close();
@@ -80,6 +83,25 @@ export async function runRestore(job: Job, path: string, options: RestoreOptions
     target?.close();
     await backup?.close();
   }
+}
+
+/** Never guesses between a single backup and an archive of the same address. */
+async function checkKind(input: BackupInput | ObjectStore, { single = false }: RestoreOptions): Promise<void> {
+  const { name } = input;
+  if (!('records' in input)) {
+    if (single) throw new ToolError(`${name} is not a single backup`);
+    return;
+  }
+  if (single || input.folder === undefined) return;
+  const archives = await Archive.allIn(input.folder).catch((error: unknown) => {
+    // The user may have the right to read only the one object.
+    if (error instanceof Refusal) return [];
+    throw error;
+  });
+  if (archives.length === 0) return;
+  throw new ToolError(
+    `${name} is both a single backup and an archive; use ${name}/ for the archive, or add --single for the backup`,
+  );
 }
 
 /** Returns the part of the backup to restore, with the chosen replication factors. */
