@@ -168,6 +168,10 @@ export const FEATURES = {
   relayedMessages: 8,
   /** CLIENT TRACKING REDIRECT to a client of another gateway: the queries `client-find` and `client-invalidate`. */
   remoteRedirects: 8,
+  /** The log positions of a cut come with key counts, recent flushes and the origin of each log. */
+  cutDetails: 8,
+  /** The table has a report for each destination of an archive. */
+  archiveDestinations: 8,
 } as const;
 export type Feature = keyof typeof FEATURES;
 

@@ -4,10 +4,10 @@
  */
 import { basename, join } from 'node:path';
 import {
-  ARCHIVE_PATH,
   CLUSTER_LIMITS,
   CUTOVER_PATH_PREFIX,
   DIRECTIVE_PATH_PREFIX,
+  isArchivePath,
   LAST_BACKUP_PATH,
   type TableSetting,
 } from '#libs/control/cluster';
@@ -155,7 +155,7 @@ export class RuntimeConfig {
 }
 
 function configuresSomething(path: string): boolean {
-  if (path === LAST_BACKUP_PATH || path === ARCHIVE_PATH) return false;
+  if (path === LAST_BACKUP_PATH || isArchivePath(path)) return false;
   return !path.startsWith(CUTOVER_PATH_PREFIX) && !path.startsWith(DIRECTIVE_PATH_PREFIX);
 }
 

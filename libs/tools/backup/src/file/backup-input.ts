@@ -9,6 +9,8 @@ import { type BackupRecord, decodeBackup } from './backup-file.js';
 
 export interface BackupInput {
   readonly name: string;
+  /** In a bucket, other objects can have the backup's name as their folder. */
+  readonly folder?: ObjectStore;
   /** Reads the backup from its start. */
   records(): AsyncIterable<BackupRecord>;
   close(): Promise<void> | void;
@@ -28,6 +30,7 @@ async function bucketInput(url: string, job: Job): Promise<BackupInput | ObjectS
   if (object === undefined) return bucket.under(path);
   return {
     name: url,
+    folder: bucket.under(path),
     records: () => recordsOf(url, new StreamReader(bucket.download(object)), object.bytes),
     close: () => undefined,
   };

@@ -14,11 +14,13 @@ import {
   totalKeys,
   verifyKeys,
 } from '#libs/tools/keys';
+import { Archive } from '../archive/archive.js';
 import { checkArchives } from '../archive/check-archive.js';
 import { openPoint, type PointChoice } from '../archive/open-point.js';
 import type { Manifest } from '../file/backup-file.js';
-import { openInput } from '../file/backup-input.js';
+import { type BackupInput, openInput } from '../file/backup-input.js';
 import { type Backup, openBackup } from '../file/backup-source.js';
+import { type ObjectStore, Refusal } from '../objects/object-store.js';
 import { checkDurableStores, warnOfFewReplicas, withReplicas } from './restore-replicas.js';
 import { checkRights } from './restore-rights.js';
 import { restoreIndexes, restoreStore, restoreUsers } from './restore-definitions.js';
@@ -31,7 +33,11 @@ export interface RestoreOptions extends PointChoice {
   readonly replicas: ReadonlyMap<string, number>;
   /** Only checks the file. */
   readonly check?: boolean;
+  /** The path names a single backup, even if an archive has the same address. */
+  readonly single?: boolean;
   readonly overwrite?: boolean;
+  /** Stores that exist in the target keep their settings. */
+  readonly keepSettings?: boolean;
   readonly replaceUsers?: boolean;
   readonly allowEviction?: boolean;
   readonly verify?: boolean;
@@ -44,6 +50,7 @@ export async function runRestore(job: Job, path: string, options: RestoreOptions
   try {
     const includes = (store: string): boolean => options.stores.length === 0 || options.stores.includes(store);
     const input = await openInput(path, job);
+    await checkKind(input, options);
     if ('records' in input) {
       if ((options.toMs ?? options.clusterId) !== undefined) {
         await input.close();
@@ -52,7 +59,7 @@ export async function runRestore(job: Job, path: string, options: RestoreOptions
       backup = await openBackup(input, includes, job);
     } else if (options.check === true && options.toMs === undefined) return await checkArchives(job, input, options);
     else backup = await openPoint(job, input, options, includes);
-    const plan = planOf(backup.manifest, options, job);
+    let plan = planOf(backup.manifest, options, job);
     if (options.check === true) {
       const moment = plan.isOneMoment === true ? 'are those of one moment' : 'were read one by one';
       return job.reporter.result(
@@ -61,6 +68,7 @@ export async function runRestore(job: Job, path: string, options: RestoreOptions
     }
     target = await Connection.open(job.server, { ...job, clientName: RESTORE_CLIENT_NAME });
     const existing = await listStores(target);
+    if (options.keepSettings === true) plan = withSettingsOf(existing, plan, options, job);
     checkDefaultReplicas(existing, options);
     await checkRights(target, existing, plan);
     await checkDurableStores(target, plan.stores);
@@ -78,12 +86,47 @@ export async function runRestore(job: Job, path: string, options: RestoreOptions
   }
 }
 
+/** Never guesses between a single backup and an archive of the same address. */
+async function checkKind(input: BackupInput | ObjectStore, { single = false }: RestoreOptions): Promise<void> {
+  const { name } = input;
+  if (!('records' in input)) {
+    if (single) throw new ToolError(`${name} is not a single backup`);
+    return;
+  }
+  if (single || input.folder === undefined) return;
+  const archives = await Archive.allIn(input.folder).catch((error: unknown) => {
+    // The user may have the right to read only the one object.
+    if (error instanceof Refusal) return [];
+    throw error;
+  });
+  if (archives.length === 0) return;
+  throw new ToolError(
+    `${name} is both a single backup and an archive; use ${name}/ for the archive, or add --single for the backup`,
+  );
+}
+
 /** Returns the part of the backup to restore, with the chosen replication factors. */
 function planOf(manifest: Manifest, { stores: names, replicas }: RestoreOptions, { reporter }: Job): Manifest {
   checkStoreNames([...names, ...replicas.keys()], manifest.stores, 'the backup');
   const stores = manifest.stores.map((store) => withReplicas(store, replicas.get(store.name), reporter));
   if (names.length === 0) return { ...manifest, stores };
   return { ...manifest, stores: stores.filter(({ name }) => names.includes(name)), users: [], libraries: [] };
+}
+
+/** Takes only the search indexes from the backup's definition of a store that exists. */
+function withSettingsOf(
+  existing: readonly StoreFields[],
+  plan: Manifest,
+  { replicas }: RestoreOptions,
+  { reporter }: Job,
+): Manifest {
+  const stores = plan.stores.map((store) => {
+    const found = existing.find(({ name }) => name === store.name);
+    if (found === undefined) return store;
+    const { indexes: _, ...settings } = withReplicas(found, replicas.get(store.name), reporter);
+    return { ...settings, ...(store.indexes && { indexes: store.indexes }) } as StoreFields;
+  });
+  return { ...plan, stores };
 }
 
 function checkDefaultReplicas(existing: readonly StoreFields[], { replicas }: RestoreOptions): void {
