@@ -42,9 +42,10 @@ export class MessageDeliveries {
     if (--left === 0) done();
   }
 
-  /** Returns the ids of the reachable gateways, and forgets the others. */
+  /** Returns the ids of the gateways, and forgets those that have left. One that is down may only be stalled, so it is not awaited. */
   gatewaysIn(routing: RoutingTable | undefined): string[] {
-    const gateways = (routing?.nodes ?? []).filter(({ role, status }) => role === 'gateway' && isReachable(status));
+    const gateways = (routing?.nodes ?? []).filter(({ role, status }) => role === 'gateway' && status !== 'left');
+    for (const { nodeId, status } of gateways) if (!isReachable(status)) this.lagging.add(nodeId);
     const gatewayIds = gateways.map(({ nodeId }) => nodeId);
     for (const gatewayId of this.lagging) if (!gatewayIds.includes(gatewayId)) this.lagging.delete(gatewayId);
     return gatewayIds;

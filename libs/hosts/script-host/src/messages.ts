@@ -10,7 +10,7 @@ export function channelKindOf(command: Request): 'channels' | 'shardChannels' | 
   return argumentIs(command, 0, 'spublish') ? 'shardChannels' : undefined;
 }
 
-/** Divides consecutive commands into the messages of at most `maxBytes`, and the rest. The results are views. */
+/** Divides consecutive commands into the messages before the first one above `maxBytes`, and the rest. The results are views. */
 export function splitMessages(
   commands: Uint8Array,
   maxBytes: number,
@@ -18,9 +18,11 @@ export function splitMessages(
   const messages: Uint8Array[] = [];
   const others: Uint8Array[] = [];
   const scanner = new RequestScanner();
+  let fits = true;
   for (let at = 0, taken = 0; (taken = scanner.scan(commands, at, commands.length)) > 0; at += taken) {
-    const isMessage = taken <= maxBytes && channelKindOf(scanner) !== undefined;
-    (isMessage ? messages : others).push(commands.subarray(at, at + taken));
+    const isMessage = channelKindOf(scanner) !== undefined;
+    fits &&= !isMessage || taken <= maxBytes;
+    (isMessage && fits ? messages : others).push(commands.subarray(at, at + taken));
   }
   return { messages, others };
 }

@@ -280,7 +280,7 @@ export class QueuedTransaction implements Submission {
     this.parts.submitter.submit(this);
   }
 
-  /** A message that follows a change of the client's subscriptions must wait for it, and so stays at the gateway. */
+  /** A message that follows a large one or a change of the client's subscriptions must wait for it, and so stays at the gateway. */
   private collectMessages(): void {
     const { queue } = this;
     const relayed = new Set<number>();
@@ -289,6 +289,7 @@ export class QueuedTransaction implements Submission {
       if (source !== undefined || group !== 'pubsub') continue;
       if (allowedWhileSubscribed === true) break;
       if (this.parts.submitter.relays(queue.scanAt(index))) relayed.add(index);
+      else if (queue.commands[index].name.endsWith('publish')) break;
     }
     if (relayed.size === 0) return;
     this.relayed = relayed;

@@ -288,3 +288,54 @@ it('counts the messages of a transaction apart from its other commands', () => {
   for (const command of ['SET', 'SPUBLISH'])
     expect(client.call(...multi(`${command} k ${value}`, `${command} k ${value}`))).toContain('transactions.max_bytes');
 });
+
+describe('around a stall', () => {
+  it('a gateway that is marked as down still gets the messages', () => {
+    const { cluster, listen, one, keys } = start();
+    const received = listen('g2');
+    cluster.controlBusOf('g2').setStatus('disconnected');
+    cluster.network.rule = ({ subject, replyTo }) =>
+      subject.includes('g2.ping') && !isRelayed({ subject }) && replyTo ? 'drop' : 'deliver';
+    for (let i = 0; i < 30; i++) {
+      one.post(numbered([keys[0]]));
+      cluster.advance(250);
+    }
+    const { routing } = cluster.gateways.get('g1');
+    expect([routing.reachable[routing.nodeIndexOf('g2')], received()]).toEqual([0, upTo(30)]);
+  });
+
+  it('a node that has returned does not publish behind its successor', () => {
+    const { cluster, listen, hold, one, two, keys, primaryOf, until } = start();
+    const received = listen('g2');
+    const nodeId = primaryOf(keys[0]);
+    hold(isRelayed);
+    one.call(numbered([keys[0]]));
+    cluster.network.rule = () => 'deliver';
+    cluster.cutOff(nodeId, true);
+    until(() => primaryOf(keys[0]) !== nodeId && received().length === 0);
+    cluster.advance(3_000);
+    two.post(numbered([keys[0]]));
+    cluster.cutOff(nodeId, false);
+    cluster.advance(2_000);
+    cluster.network.release();
+    cluster.advance(100);
+    expect(received()).toEqual(['2']);
+  });
+});
+
+it('a small message does not overtake a large one of its transaction', () => {
+  const { cluster, listen, one, keys } = start();
+  const received = listen('g2');
+  const large = 'x'.repeat(1_100_000);
+  one.post(...multi(`INCR ${keys[0]}`, ['PUBLISH', 'c', large], 'PUBLISH c small'));
+  one.post([
+    'EVAL',
+    "redis.call('INCR', KEYS[1]) for i = 1, 2 do redis.call('PUBLISH', 'c', ARGV[i]) end",
+    '1',
+    keys[0],
+    large,
+    'small',
+  ]);
+  cluster.advance(500);
+  expect(received().map((text) => text.slice(0, 5))).toEqual(['xxxxx', 'small', 'xxxxx', 'small']);
+});

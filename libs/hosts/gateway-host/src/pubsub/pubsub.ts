@@ -16,6 +16,7 @@ import {
   type Telemetry,
   type Timers,
 } from '#libs/foundation/ports';
+import { isReachable } from '#libs/control/cluster';
 import { channelKindOf } from '#libs/hosts/script-host';
 import { GlobSet, RequestScanner } from '#libs/protocol/resp';
 import {
@@ -76,6 +77,8 @@ export class PubSub {
   readonly order: MessageOrder;
   /** The number of messages written to clients. */
   delivered = 0;
+  /** By node, the version of the last table in which it was down. What it has sent under that table or an earlier one is stale. */
+  private readonly downUntil = new Map<string, number>();
   private readonly globs = new GlobSet();
   private readonly moved = new MovedChannels(this.listeners.shardChannels, (session, channel) =>
     this.unsubscribe(session, 'shardChannels', channel),
@@ -225,6 +228,10 @@ export class PubSub {
   }
 
   onTable(): void {
+    const { tableVersion = 0, nodes = [] } = this.parts.routing() ?? {};
+    const { downUntil } = this;
+    for (const nodeId of downUntil.keys()) if (!nodes.some((node) => node.nodeId === nodeId)) downUntil.delete(nodeId);
+    for (const { nodeId, status } of nodes) if (!isReachable(status)) downUntil.set(nodeId, tableVersion);
     const map = this.parts.port?.map;
     if (map !== undefined) this.moved.onMap(map, this.parts.clock.monotonicMs());
   }
@@ -245,13 +252,7 @@ export class PubSub {
   private deliverRelayed(delivery: Uint8Array): void {
     const { scanner } = this;
     const { nodeId, tableVersion, commands } = decodeDelivery(delivery);
-    const routing = this.parts.routing();
-    if (
-      routing !== undefined &&
-      tableVersion <= routing.tableVersion &&
-      routing.reachable[routing.nodeIndexOf(nodeId)] !== 1
-    )
-      return;
+    if (tableVersion <= (this.downUntil.get(nodeId) ?? -1)) return;
     for (let at = 0, taken = 0; at < commands.length; at += taken) {
       taken = scanner.scan(commands, at, commands.length);
       const kind = taken > 0 ? channelKindOf(scanner) : undefined;

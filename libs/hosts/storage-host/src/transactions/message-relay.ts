@@ -4,6 +4,7 @@
  * - Messages leave only once their transaction cannot be executed again: its records are committed, or its gateway has
  *   confirmed that it has the reply. Otherwise they are dropped once they delay other transactions.
  * - They leave after the earlier messages of the same shard and of the same client.
+ * - They are dropped once their partition has another primary, whose messages they would follow.
  */
 import { isUsed, type RoutingTable } from '#libs/control/cluster';
 import { BOUNDS } from '#libs/foundation/kernel';
@@ -28,6 +29,7 @@ const NO_BYTES = new Uint8Array(0);
 /** The messages of one transaction. */
 interface Entry {
   readonly number: number;
+  readonly partition: number;
   /** The names of its shard and its client. The entries with a common name leave in order. */
   readonly queues: readonly string[];
   readonly bytes: number;
@@ -66,6 +68,7 @@ export class MessageRelay {
   private lastNumber: number;
   /** One delivery is in flight at a time, so a burst cannot overflow the bus. */
   private isSending = false;
+  private checkedRouting: RoutingTable | undefined;
 
   constructor(private readonly parts: MessageRelayParts) {
     this.deliveries = new MessageDeliveries(parts.data, parts.subjects);
@@ -90,6 +93,7 @@ export class MessageRelay {
   add(call: TransactionExecution, messages: readonly Uint8Array[], hasRecords: boolean): MessageReceipt {
     const entry: Entry = {
       number: ++this.lastNumber,
+      partition: call.partition,
       queues: call.flowId === 0 ? [shardOf(call)] : [shardOf(call), `client ${call.gatewayId} ${call.flowId}`],
       bytes: messages.reduce((bytes, { length }) => bytes + length + ENTRY_BYTES, ENTRY_BYTES),
       deadlineMs: this.parts.clock.monotonicMs() + call.timeoutMs,
@@ -178,7 +182,20 @@ export class MessageRelay {
     }
   }
 
+  private dropSuperseded(): void {
+    const routing = this.parts.routing();
+    if (routing === undefined || routing === this.checkedRouting) return;
+    this.checkedRouting = routing;
+    const self = routing.nodeIndexOf(this.parts.nodeId);
+    for (const entry of this.entries.values()) {
+      if (routing.primaryOf[entry.partition] === self || routing.servingOf[entry.partition] === self) continue;
+      entry.messages = [];
+      this.release(entry);
+    }
+  }
+
   private send(): void {
+    this.dropSuperseded();
     while (!this.isSending && this.outgoing.length > 0) {
       const { messages, finished } = this.takeDelivery();
       const sender = { nodeId: this.parts.nodeId, tableVersion: this.parts.routing()?.tableVersion ?? 0 };
