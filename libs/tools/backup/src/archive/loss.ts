@@ -35,11 +35,15 @@ export async function findLoss(
     if (partitions.size === 0 || before === undefined) continue;
     chain ??= await archive.chain(previous);
     const samples = await samplesOf(resolveKeys(archive, chain, only(partitions, before)), point.atMs);
-    const missing = new Map([...samples].map(([partition, { names }]) => [partition, new Set(names)]));
-    for await (const entries of resolveKeys(archive, [point], only(partitions, store))) {
-      for (const entry of entries) missing.get(entry.partition)?.delete(nameOf(entry));
+    const missing = new Set([...samples.values()].flatMap(({ names }) => names));
+    // With another identity, the point has the whole store, and its keys may have moved to other partitions.
+    const searched = store.identity === before.identity ? only(partitions, store) : store;
+    for await (const entries of resolveKeys(archive, [point], searched)) {
+      for (const entry of entries) missing.delete(nameOf(entry));
     }
-    const lost = [...samples].filter(([partition, { names }]) => missing.get(partition)!.size > names.length / 2);
+    const lost = [...samples].filter(
+      ([, { names }]) => names.filter((name) => missing.has(name)).length > names.length / 2,
+    );
     const keys = lost.reduce((sum, [, sample]) => sum + sample.keys, 0);
     if (lost.length > 0) stores.push({ name: store.name, partitions: lost.length, keys });
   }

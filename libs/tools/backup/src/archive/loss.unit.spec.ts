@@ -56,6 +56,17 @@ describe('a loss', () => {
     expect(await rig.archived()).toHaveLength(500);
   });
 
+  it('is found although the prefixes have changed since the previous point', async () => {
+    const rig = newRig();
+    await rig.point(mset(100, 'a'));
+    rig.restart();
+    rig.call('STORE ALTER default TOGETHER q:');
+    rig.advance(2_000);
+    expect(rig.call('STORE INFO default')).toContain('together_changes');
+    await rig.point();
+    await expect(rig.archived()).rejects.toThrow('follows a loss');
+  });
+
   it('is found in a replicated store, and does not stop the restore of another', async () => {
     const rig = newRig();
     expect(rig.call('STORE CREATE replicated REPLICAS 3')).toBe('+OK\r\n');

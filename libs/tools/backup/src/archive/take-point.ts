@@ -110,11 +110,11 @@ interface StoreTask extends PointTask, StoreAtCut {
   readonly positions: readonly LogPosition[];
 }
 
-/** A log outlasts a change of the store's settings, so only the store's id and placement must be those of the previous point. */
+/** A log outlasts a change of the store's settings and prefixes, so only the store's id must be that of the previous point. */
 function brokenLogsOf({ tails, start, positions }: StoreTask): number[] {
-  const before = tails.find(({ point }) =>
-    point.identity.startsWith(`${start.identity} ${start.partitionCount} `),
-  )?.before;
+  const withoutSwitches = (identity: string): string => identity.replace(/^([^ #]*)#\d+/, '$1');
+  const wanted = withoutSwitches(`${start.identity} ${start.partitionCount} `);
+  const before = tails.find(({ point }) => withoutSwitches(point.identity).startsWith(wanted))?.before;
   return [...(before?.keys() ?? [])].filter((partition) => positions[partition].hasLostRecordsOf(before![partition]));
 }
 

@@ -177,7 +177,9 @@ async function restore(job: Job, { backup, plan, target, existing }: Restore, op
       const previous = existing.find(({ name }) => name === store.name);
       await restoreStore(target, store, previous, reporter, options.replicas.has(store.name));
       if (previous !== undefined && store.name !== 'default' && options.overwrite !== true) {
-        reporter.warn(`The empty store ${store.name} was dropped and recreated with the settings in the backup.`);
+        reporter.warn(
+          `The empty store ${store.name} was dropped and recreated with ${options.keepSettings === true ? 'its own settings' : 'the settings in the backup'}.`,
+        );
       }
     }
     if (plan.libraries.length > 0) {
