@@ -263,34 +263,29 @@ describe('without a command', () => {
   );
 
   describeWith(PROGRAM_PREREQUISITES, 'programs in other languages', () => {
-    inTurn('source and leader', timed)(
-      'RQ, the enqueuing of Sidekiq and Celery are gathered, and django-redis is not',
-      async () => {
-        const url = `redis://127.0.0.1:${driver.ports.respPort}`;
-        const started: Program[] = [];
-        const start = (...command: string[]) => started[started.push(new Program(command, { REDIS_URL: url })) - 1];
-        const repeat = async (prefix: string, ...command: string[]) => {
-          while (!(await gathered()).some((each) => prefix.startsWith(each))) await start(...command).result();
-        };
-        await startWith(GATHERED);
-        await gatherAtDriver('yes');
-        try {
-          start('rq', 'worker', '--with-scheduler', '--url', url);
-          start(PYTHON, '-m', 'celery', '--app', 'celery_app', 'worker');
-          const sendTasks = 'from celery_app import add; [add.delay(i, i).get() for i in range(50)]; print(0)';
-          // Sidekiq enqueues with this transaction, except in versions that send a plain pipeline, as Debian's does.
-          const enqueue = `import redis; r = redis.from_url('${url}'); [r.pipeline().sadd('queues', 'a').lpush('queue:default', i).execute() for i in range(50)]; print(0)`;
-          await Promise.all([
-            start(PYTHON, 'django_app.py', url, url).result(),
-            repeat('rq:', PYTHON, 'rq_app.py'),
-            repeat('queue', PYTHON, '-c', enqueue),
-            repeat('unacked', PYTHON, '-c', sendTasks),
-          ]);
-        } finally {
-          await Promise.all(started.map((program) => program.stop()));
-        }
-        expect(await gathered()).toEqual(['queue', 'rq:', 'unacked']);
-      },
-    );
+    inTurn('source and leader', timed)('RQ, Sidekiq and Celery are gathered, and django-redis is not', async () => {
+      const start = (...words: string[]) =>
+        new Program([PYTHON, ...words], { REDIS_URL: `redis://127.0.0.1:${driver.ports.respPort}` });
+      await startWith(GATHERED);
+      await gatherAtDriver('yes');
+      const programs = [
+        start('-m', 'celery', '--app', 'celery_app', 'worker', '--pool', 'solo'),
+        start('queues_app.py'),
+      ];
+      try {
+        await until(
+          'three prefixes are gathered',
+          async () => {
+            for (const { isRunning, output } of programs) expect(isRunning || output).toBe(true);
+            await sleep(500);
+            return (await gathered()).length >= 3;
+          },
+          2 * PATIENCE_MS,
+        );
+      } finally {
+        await Promise.all(programs.map((program) => program.stop()));
+      }
+      expect(await gathered()).toEqual(['queue', 'rq:', 'unacked']);
+    });
   });
 });
