@@ -1,13 +1,10 @@
-import { rotated } from '../../../../../test/support/rotation.js';
 import { fields } from '../history/undo.support.spec.js';
 import { RelocatingCluster } from './relocation.support.spec.js';
 
 const KEYS = Array.from({ length: 24 }, (_, i) => `q:${i}`);
 const each = (client, command) => KEYS.map((key, i) => client.run(command(key, i)));
 
-const ENDINGS = rotated('endings of a change of prefixes', ['switch', 'abort'], { turns: 2 });
-
-describe.each(ENDINGS)('a change of prefixes that ends in its %s', (ending) => {
+describe.each(['switch', 'abort'])('a change of prefixes that ends in its %s', (ending) => {
   let cluster, client;
   const login = (gateway = 'g2') => cluster.login('default', { gateway });
   const shards = () => Array.from(cluster.storage.values(), ({ host }) => host.nodeStores.byId.get(0));
@@ -81,6 +78,23 @@ describe.each(ENDINGS)('a change of prefixes that ends in its %s', (ending) => {
       expect(replies.map(Array.isArray)).toEqual(KEYS.map(() => ending === 'abort'));
       const [tag] = client.run(`hc.set q:1 2 iftag ${tagOf('q:1')}`);
       expect(client.run(`hc.del q:1 iftag ${tag}`)).toBe(1);
+    });
+
+    it('takes no stray for a key that a command finds absent in another partition', () => {
+      const others = KEYS.map((_, i) => `other:${i}`);
+      const sendAll = (command) => others.map((other) => client.run(command(other)));
+      each(client, (key) => `sadd ${key} old`);
+      relocateAndCheck(() => {
+        for (const key of ['q:1', 'q:2', 'q:3']) {
+          client.run(['del', ...KEYS]);
+          sendAll((other) => `sadd ${other} new`);
+          expect(sendAll((other) => `sunionstore ${other} ${other} ${key}`)).toEqual(others.map(() => 1));
+          const renamed = others.map((other) =>
+            client.all(`renamenx ${other} ${key}`, `exists ${other}`, `del ${key}`),
+          );
+          expect(renamed).toEqual(others.map(() => [1, 0, 1]));
+        }
+      });
     });
 
     function finishScan(next, [cursor, keys] = next('0')) {

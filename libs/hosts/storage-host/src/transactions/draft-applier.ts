@@ -14,6 +14,7 @@ import {
   VALUE_TYPE,
 } from '#libs/data/engine';
 import {
+  type DatabaseKey,
   EVENT_KINDS,
   EventBatch,
   EventReader,
@@ -129,6 +130,15 @@ export class DraftApplier {
       if (!this.applier.apply(store, draft, nowMs)) return false;
     }
     return true;
+  }
+
+  /** Removes an entry in the way in which {@link import} stores one. */
+  hide(store: StoreShards, partition: number, { database, key }: DatabaseKey, nowMs: number): void {
+    if (store.find(partition, database, key) === ABSENT) return;
+    const { exported } = this;
+    exported.reset();
+    exported.entryRemoved(store.definition.id, partition, 0, 'deleted', database, key, 0, key.length);
+    this.import(store, partition, exported.writer.buffer.subarray(0, exported.length), nowMs);
   }
 
   private applyToKey(

@@ -16,7 +16,7 @@ import {
   type StorageCommand,
 } from '#libs/commands';
 import { isUsed } from '#libs/control/cluster';
-import { assertNever, ByteWriter, DecodeError, errorText, latin1Text } from '#libs/foundation/kernel';
+import { assertNever, ByteWriter, DATABASE_COUNT, DecodeError, errorText, latin1Text } from '#libs/foundation/kernel';
 import type { Clock, ScriptReply } from '#libs/foundation/ports';
 import {
   allowsOom,
@@ -46,6 +46,7 @@ import type { Workspace } from './workspace.js';
 /** The journal may hold this many times `maxBytes`, because deleting an entry logs less than it saves. */
 const JOURNAL_FACTOR = 4;
 const MINUS = 0x2d;
+const ALL_DATABASE_NUMBERS = Array.from({ length: DATABASE_COUNT }, (_, database) => database);
 /** The replies of a transaction that cannot be undone replace an interruption with this error. */
 const CANNOT_WAIT = 'ERR this command cannot run in a transaction that flushes or swaps databases';
 
@@ -427,12 +428,31 @@ export class ItemRunner implements ScriptEnvironment {
     return run.store.heldBytes > options.maxBytes ? withError('TRANSACTION_TOO_LARGE') : undefined;
   }
 
-  private import({ imports }: ReceivedCommand): Interruption | undefined {
+  private import(item: ReceivedCommand): Interruption | undefined {
+    const { imports } = item;
     if (imports === undefined) return undefined;
     const { store, partition, nowMs, step } = this.run;
     if (step === undefined) throw new DecodeError('only a draft can import keys');
+    const interruption = this.hideStrays(item);
+    if (interruption !== undefined) return interruption;
     const isStored = imports.every((records) => this.parts.drafts.import(store, partition, records, nowMs));
     return isStored ? undefined : withError('PARTITION_FULL');
+  }
+
+  /** A key of another partition is absent unless it is imported, so the command must not find its stray. */
+  private hideStrays(item: ReceivedCommand): Interruption | undefined {
+    const { store, partition, nowMs } = this.run;
+    const { homes } = store;
+    if (homes?.mayHaveStrays(partition) !== true) return undefined;
+    const { scanner, drafts } = this.parts;
+    const command = this.open(item);
+    // The keys that it does not name are not known here.
+    if (holdsFor(command.readsOtherKeys, scanner) && homes.unswept.has(partition)) return withError('KEY_MOVING');
+    const databases = command.crossesDatabases === true ? ALL_DATABASE_NUMBERS : [item.database];
+    for (const key of this.keyArguments(command, scanner))
+      if (homes.isAway(partition, key))
+        for (const database of databases) drafts.hide(store, partition, { database, key }, nowMs);
+    return undefined;
   }
 
   private export({ database, key }: ExportItem): Interruption | undefined {
