@@ -3,22 +3,25 @@
  * subscriptions after a reconnect, but permanently drops one that the server has rejected, for example because
  * permissions were too narrow for a minute.
  */
-import { errors, type Msg, type NatsConnection, type Subscription } from '@nats-io/transport-node';
+import { errors, type NatsConnection, type Subscription } from '@nats-io/transport-node';
 import type { BusSubscription, SubscribeOptions } from '#libs/foundation/ports';
-import { takeOverSockets } from './client-internals.js';
+import type { ReceivedMessage } from './nats-message.js';
 import { OverlapFilter } from './overlap-filter.js';
+import { type Receiver, takeOverSockets } from './take-over-sockets.js';
 
 interface SubscriptionParts {
+  /** Called with the library's id on a connection. The function that it returns is called when the id ends. */
+  onOpened(connection: NatsConnection, id: number): () => void;
   readonly subject: string;
   readonly queue: string | undefined;
-  onMessage(connection: NatsConnection, received: Msg): void;
+  onMessage(connection: NatsConnection, received: ReceivedMessage): void;
   onEnd(): void;
 }
 
 export class LastingSubscriptions {
   private readonly wanted = new Set<LastingSubscription>();
-  /** Those of the wanted subscriptions that keep nothing of a message. */
-  private readonly transient = new Set<LastingSubscription>();
+  /** By the library's id on the current connection. */
+  private receivers = new Map<number, Receiver>();
   private lastId = 0;
   /** The connection that is being replaced, until it is drained. */
   private previous: NatsConnection | undefined;
@@ -30,29 +33,39 @@ export class LastingSubscriptions {
   constructor(
     private connection: NatsConnection,
     private readonly refusedWaitMs: number,
+    private readonly isTurnPending: () => boolean,
   ) {
-    takeOverSockets(connection, (id) => this.isTransient(id));
+    this.takeOver(connection);
   }
 
-  add(subject: string, options: SubscribeOptions | undefined, onMessage: (received: Msg) => void): BusSubscription {
+  add(
+    subject: string,
+    options: SubscribeOptions | undefined,
+    onMessage: (received: ReceivedMessage) => void,
+  ): BusSubscription {
     const id = ++this.lastId;
+    const receive = (received: ReceivedMessage): void => {
+      this.nextFilter?.onEarlier(id, received);
+      onMessage(received);
+    };
     const subscription: LastingSubscription = new LastingSubscription({
       subject,
       queue: options?.queue,
-      onEnd: () => {
-        this.wanted.delete(subscription);
-        this.transient.delete(subscription);
+      onOpened: (connection, libraryId) => {
+        const receivers = connection === this.connection ? this.receivers : undefined;
+        receivers?.set(libraryId, { isTransient: options?.isTransient === true, receive });
+        return () => receivers?.delete(libraryId);
       },
+      onEnd: () => this.wanted.delete(subscription),
       onMessage: (connection, received) => {
+        if (this.filter === undefined) return receive(received);
         this.nextFilter?.onEarlier(id, received);
-        if (this.filter === undefined) onMessage(received);
-        else this.merge(id, connection, received, { subscription, onMessage });
+        this.merge(id, connection, received, { subscription, onMessage });
       },
     });
     if (this.previous !== undefined && isOpen(this.previous)) subscription.openOn(this.previous);
     subscription.openOn(this.connection);
     this.wanted.add(subscription);
-    if (options?.isTransient === true) this.transient.add(subscription);
     return subscription;
   }
 
@@ -63,7 +76,8 @@ export class LastingSubscriptions {
 
   /** Repeats all subscriptions on `next`. The current connection keeps delivering until {@link endOverlap}. */
   beginOverlap(next: NatsConnection): void {
-    takeOverSockets(next, (id) => this.isTransient(id));
+    this.takeOver(next);
+    this.receivers = new Map();
     this.previous = this.connection;
     this.connection = next;
     this.filter = this.nextFilter ?? new OverlapFilter();
@@ -102,18 +116,20 @@ export class LastingSubscriptions {
     this.wanted.clear();
   }
 
-  /** `id` is the client library's. While two connections overlap, the filter may keep any message. */
-  private isTransient(id: number): boolean {
-    if (this.filter !== undefined) return false;
-    for (const subscription of this.transient) if (subscription.id === id) return true;
-    return false;
+  /** While two connections overlap, the library delivers copies, because the filter may keep any message. */
+  private takeOver(connection: NatsConnection): void {
+    takeOverSockets(connection, {
+      receiverOf: (id) =>
+        this.filter === undefined && connection === this.connection ? this.receivers.get(id) : undefined,
+      isTurnPending: this.isTurnPending,
+    });
   }
 
   private merge(
     id: number,
     connection: NatsConnection,
-    received: Msg,
-    receiver: { readonly subscription: LastingSubscription; onMessage(received: Msg): void },
+    received: ReceivedMessage,
+    receiver: { readonly subscription: LastingSubscription; onMessage(received: ReceivedMessage): void },
   ): void {
     const deliver = (): void => {
       if (!receiver.subscription.isEnded) receiver.onMessage(received);
@@ -127,17 +143,13 @@ class LastingSubscription implements BusSubscription {
   isEnded = false;
   private current: Subscription | undefined;
   private previous: Subscription | undefined;
+  private forgetId: (() => void) | undefined;
   private renewal: ReturnType<typeof setTimeout> | undefined;
 
   constructor(private readonly parts: SubscriptionParts) {}
 
   get subject(): string {
     return this.parts.subject;
-  }
-
-  /** The id on the current connection. */
-  get id(): number | undefined {
-    return this.current?.getID();
   }
 
   openOn(connection: NatsConnection): void {
@@ -151,6 +163,8 @@ class LastingSubscription implements BusSubscription {
         if (error === null) onMessage(connection, received);
       },
     });
+    this.forgetId?.();
+    this.forgetId = this.parts.onOpened(connection, this.current.getID());
   }
 
   forgetPrevious(): void {
@@ -160,6 +174,7 @@ class LastingSubscription implements BusSubscription {
   unsubscribe(): void {
     this.isEnded = true;
     this.parts.onEnd();
+    this.forgetId?.();
     this.stopRenewal();
     this.previous?.unsubscribe();
     this.current?.unsubscribe();

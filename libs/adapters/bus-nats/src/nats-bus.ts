@@ -4,7 +4,7 @@
  * pending until its deadline, because the reply may still arrive. The failure reason `disconnected` therefore always
  * means that the request was not sent.
  */
-import { errors, nuid, type Msg, type NatsConnection, type NodeConnectionOptions } from '@nats-io/transport-node';
+import { errors, nuid, type NatsConnection, type NodeConnectionOptions } from '@nats-io/transport-node';
 import type {
   Bus,
   BusErrorReason,
@@ -19,7 +19,7 @@ import type {
 } from '#libs/foundation/ports';
 import { FRAGMENT_HEADER, FragmentJoiner } from './fragments.js';
 import { LastingSubscriptions } from './lasting-subscriptions.js';
-import { NatsMessage } from './nats-message.js';
+import { NatsMessage, type ReceivedMessage } from './nats-message.js';
 import { NATS_DEFAULTS, type NatsErrorKind, type NatsOptions } from './nats-options.js';
 import { Outbox } from './outbox.js';
 import { PendingRequests } from './pending-requests.js';
@@ -29,7 +29,6 @@ import { SlowServerWatch } from './slow-server.js';
 import { watchStatus } from './watch-status.js';
 
 const PATTERN = /^(?:[^\s.>]+\.)*(?:[^\s.>]+|>)$/;
-const WILDCARD = /(?:^|\.)(?:\*|>)(?:\.|$)/;
 const NO_BYTES = new Uint8Array(0);
 const MAX_KEPT_BYTES = 4_096;
 /** The request kind of the subject on which a bus sends markers to itself while it moves to another server. */
@@ -71,7 +70,7 @@ export class NatsBus implements Bus {
       refusalWhileDisconnected: () => this.refusalWhileDisconnected(),
       report: (kind, error, subject) => this.report(kind, error, subject),
     });
-    this.subscriptions = new LastingSubscriptions(connection, refusedWaitMs);
+    this.subscriptions = new LastingSubscriptions(connection, refusedWaitMs, options.isTurnPending ?? (() => true));
     this.permissions = new PermissionWatch(options.neededSubjects, refusedWaitMs, (subject) => {
       this.outbox.send(subject, NO_BYTES, undefined, { [PROBE_HEADER]: '1' });
     });
@@ -153,10 +152,9 @@ export class NatsBus implements Bus {
   subscribe(subject: string, handler: (message: BusMessage) => void, options?: SubscribeOptions): BusSubscription {
     if (!PATTERN.test(subject)) throw new Error(`invalid subject to subscribe to: '${subject}'`);
     if (this.closing !== undefined || this.currentStatus === 'closed') throw new Error('the bus is closed');
-    const exactSubject = WILDCARD.test(subject) ? undefined : subject;
     const joiner = new FragmentJoiner(this.maxSplitBytes);
     return this.subscriptions.add(subject, options, (received) => {
-      const message = this.admit(received, exactSubject, joiner);
+      const message = this.admit(received, joiner);
       if (message === undefined) return;
       try {
         handler(message);
@@ -226,10 +224,10 @@ export class NatsBus implements Bus {
   }
 
   /** Returns the message for the handler. Returns undefined for a probe, a leading fragment or a rejected message. */
-  private admit(received: Msg, exactSubject: string | undefined, joiner: FragmentJoiner): BusMessage | undefined {
-    const message = new NatsMessage(received, exactSubject);
+  private admit(received: ReceivedMessage, joiner: FragmentJoiner): BusMessage | undefined {
+    const message = new NatsMessage(received);
     const { headers, replyTo } = message;
-    if (message.payload.length <= MAX_KEPT_BYTES) this.keptMessage = message;
+    if (this.keptMessage === undefined && message.payload.length <= MAX_KEPT_BYTES) this.keptMessage = message;
     this.traffic.messagesIn++;
     this.traffic.bytesIn += message.payload.length;
     if (replyTo !== undefined && this.options.isReplyAllowed?.(message.subject, replyTo) === false) {

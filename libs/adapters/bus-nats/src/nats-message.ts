@@ -3,34 +3,25 @@ import type { BusHeaders, BusMessage } from '#libs/foundation/ports';
 
 const NO_RESPONDERS = 503;
 
+export type ReceivedMessage = Pick<Msg, 'subject' | 'reply' | 'data' | 'headers'>;
+
 /**
- * A received message. The subject and reply subject are decoded on demand, so a host that dispatches by subscription
- * pays for neither. The message of a transient subscription is a view of the connection's read buffer, and is valid
- * only during the handler call. Other messages stay valid.
+ * A received message. That of a transient subscription is a view of the connection's read buffer, and is valid only during
+ * the handler call. Other messages stay valid.
  */
 export class NatsMessage implements BusMessage {
+  readonly subject: string;
+  readonly replyTo: string | undefined;
   readonly payload: Uint8Array;
   readonly headers: BusHeaders | undefined;
   readonly noResponders: boolean;
 
-  /** `exactSubject` is the subscription's subject if that has no wildcard. */
-  constructor(
-    private readonly received: Msg,
-    private readonly exactSubject: string | undefined,
-  ) {
-    this.payload = plainBytes(received.data);
-    const headers = received.headers;
+  constructor({ subject, reply, data, headers }: ReceivedMessage) {
+    this.subject = subject;
+    this.replyTo = reply === '' ? undefined : reply;
+    this.payload = plainBytes(data);
     this.noResponders = headers !== undefined && headers.code === NO_RESPONDERS && this.payload.length === 0;
     this.headers = headers === undefined || this.noResponders ? undefined : recordOf(headers);
-  }
-
-  get subject(): string {
-    return this.exactSubject ?? this.received.subject;
-  }
-
-  get replyTo(): string | undefined {
-    const reply = this.received.reply;
-    return reply === undefined || reply === '' ? undefined : reply;
   }
 }
 

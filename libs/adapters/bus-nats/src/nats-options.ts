@@ -125,6 +125,11 @@ export interface NatsOptions {
   readonly reconnectGraceMs?: number;
   /** If present, the bus watches for a slow server, notes it here, and moves to a faster one. */
   readonly slowServers?: SlowServerReport;
+  /**
+   * Whether the process has scheduled work for the end of this turn of the event loop. Answers to frames wait for that work.
+   * Without this option, they always wait for the end of the turn.
+   */
+  readonly isTurnPending?: () => boolean;
   readonly onServerEvent?: (event: NatsServerEvent) => void;
   readonly onError?: (error: NatsBusError) => void;
 }

@@ -5,8 +5,8 @@
  * Messages have no ids, so copies are matched by content. A message that is identical to one that arrived just before the
  * new subscription took effect can be mistaken for its copy and dropped. No message is delivered twice.
  */
-import type { Msg } from '@nats-io/transport-node';
 import { crc32 } from '#libs/foundation/kernel';
+import type { ReceivedMessage } from './nats-message.js';
 
 /** Maximum bytes that wait for the old connection. Above this, they are delivered although order may be lost. */
 const MAX_WAITING_BYTES = 64 * 1024 * 1024;
@@ -31,7 +31,7 @@ export class OverlapFilter {
   private isReleased = false;
 
   /** Records a message that is delivered before the new connection subscribes. */
-  onEarlier(subscriptionId: number, message: Msg): void {
+  onEarlier(subscriptionId: number, message: ReceivedMessage): void {
     if (this.earlier.size < MAX_EARLIER_MESSAGES) this.earlier.add(fingerprintOf(subscriptionId, message));
   }
 
@@ -40,7 +40,7 @@ export class OverlapFilter {
     this.earlier.clear();
   }
 
-  onOld(subscriptionId: number, message: Msg, deliver: () => void): void {
+  onOld(subscriptionId: number, message: ReceivedMessage, deliver: () => void): void {
     const fingerprint = fingerprintOf(subscriptionId, message);
     const isCopy = this.count(fingerprint, 1) <= 0;
     const waiting = isCopy ? this.waitingByFingerprint.get(fingerprint)?.shift() : undefined;
@@ -51,7 +51,7 @@ export class OverlapFilter {
     if (!isCopy || waiting !== undefined) deliver();
   }
 
-  onNew(subscriptionId: number, message: Msg, deliver: () => void): void {
+  onNew(subscriptionId: number, message: ReceivedMessage, deliver: () => void): void {
     const fingerprint = fingerprintOf(subscriptionId, message);
     if (this.count(fingerprint, -1) >= 0) return;
     if (this.isReleased) return deliver();
@@ -82,6 +82,6 @@ export class OverlapFilter {
   }
 }
 
-function fingerprintOf(subscriptionId: number, { subject, reply, data, headers }: Msg): string {
+function fingerprintOf(subscriptionId: number, { subject, reply, data, headers }: ReceivedMessage): string {
   return `${subscriptionId} ${subject} ${reply ?? ''} ${data.length} ${crc32(data)} ${headers?.toString() ?? ''}`;
 }

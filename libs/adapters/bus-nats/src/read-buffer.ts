@@ -1,6 +1,6 @@
 /**
- * Collects what a NATS server sends in one reused buffer, and passes on only whole protocol lines and messages. The
- * client library's parser then never copies a message to join its pieces.
+ * Collects what a NATS server sends in one reused buffer, and passes on one whole protocol line or message at a time. No
+ * message is copied to join its pieces.
  *
  * A read that ends inside a message is followed by reads of exactly the missing bytes. The message is therefore
  * contiguous without being moved, and the next read starts at the beginning of the buffer again.
@@ -20,6 +20,9 @@ const LOWER_CASE = 0x20;
 const LETTER_H = 0x68;
 const LETTER_M = 0x6d;
 
+/** Takes a protocol line, which ends at `lineEnd`, and the data that belongs to it. The bytes are valid only during the call. */
+export type UnitHandler = (bytes: Uint8Array, start: number, lineEnd: number, end: number) => void;
+
 export class ReadBuffer {
   /** Small until a long message arrives, because many connections carry none. */
   private reused = new Uint8Array(2 * READ_BYTES);
@@ -29,12 +32,13 @@ export class ReadBuffer {
   private end = 0;
   /** Where the incomplete message ends, or 0 if there is none. */
   private messageEnd = 0;
+  private front = this.bytes.subarray(0, READ_BYTES);
 
-  /** The argument of `parse` is valid only during the call. */
-  constructor(private readonly parse: (bytes: Uint8Array) => void) {}
+  constructor(private readonly onUnit: UnitHandler) {}
 
-  /** Returns the memory for the next read. It is never empty. */
+  /** Returns the memory for the next read. It is never empty, and is the same view after each read of whole messages. */
   space(): Uint8Array {
+    if (this.end === 0) return this.front;
     return this.bytes.subarray(this.end, this.messageEnd > 0 ? this.messageEnd : this.end + READ_BYTES);
   }
 
@@ -42,11 +46,9 @@ export class ReadBuffer {
   onRead(length: number): void {
     this.end += length;
     if (this.end < this.messageEnd) return;
-    const { bytes, start } = this;
-    this.skipWhole();
-    if (this.start > start) this.parse(bytes.subarray(start, this.start));
+    this.passOnWhole();
     if (this.messageEnd === 0) this.moveToFront(this.end - this.start + READ_BYTES);
-    else if (this.messageEnd > bytes.length) this.moveToFront(this.messageEnd - this.start);
+    else if (this.messageEnd > this.bytes.length) this.moveToFront(this.messageEnd - this.start);
   }
 
   /** Takes bytes that were read into other memory. */
@@ -60,15 +62,16 @@ export class ReadBuffer {
     }
   }
 
-  /** Advances `start` past all whole lines and messages. */
-  private skipWhole(): void {
+  private passOnWhole(): void {
     const { bytes, end } = this;
     this.messageEnd = 0;
     for (let at = this.start; at < end;) {
       if (bytes[at++] !== LINE_FEED) continue;
-      at += bytesAfterLine(bytes, this.start, at);
+      const { start } = this;
+      const lineEnd = at;
+      at += bytesAfterLine(bytes, start, lineEnd);
       if (at > end) this.messageEnd = at;
-      else this.start = at;
+      else this.onUnit(bytes, start, lineEnd, (this.start = at));
     }
   }
 
@@ -78,6 +81,7 @@ export class ReadBuffer {
     if (capacity > MAX_MESSAGE_BYTES + READ_BYTES) throw new Error('the NATS server sent an oversized message');
     if (capacity > this.reused.length && capacity <= REUSED_BYTES) this.reused = new Uint8Array(REUSED_BYTES);
     this.bytes = capacity > REUSED_BYTES ? new Uint8Array(capacity) : this.reused;
+    if (this.bytes !== bytes) this.front = this.bytes.subarray(0, READ_BYTES);
     if (end > start) this.bytes.set(bytes.subarray(start, end));
     if (this.messageEnd > 0) this.messageEnd -= start;
     this.start = 0;

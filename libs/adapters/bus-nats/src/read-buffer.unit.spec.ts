@@ -6,8 +6,8 @@ const message = (length: number, name = 'MSG'): string =>
 function collect() {
   const parsed: string[] = [];
   const memory = new Set<ArrayBufferLike>();
-  const buffer = new ReadBuffer((bytes) => {
-    parsed.push(Buffer.from(bytes).toString('latin1'));
+  const buffer = new ReadBuffer((bytes, start, _lineEnd, end) => {
+    parsed.push(Buffer.from(bytes.subarray(start, end)).toString('latin1'));
     memory.add(bytes.buffer);
   });
   const feed = (text: string, chunkBytes: number): void => {

@@ -5,10 +5,10 @@
  * option `handle`, which Node does not document. If they are missing, and for TLS, the socket's stream is used, which
  * costs one more copy in each direction.
  */
-import { writevSync } from 'node:fs';
+import { writeSync, writevSync } from 'node:fs';
 import { Socket, type SocketConstructorOpts } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import { ReadBuffer } from './read-buffer.js';
+import { ReadBuffer, type UnitHandler } from './read-buffer.js';
 
 /** The size of the pooled buffers in which bytes wait for the stream. */
 const CHUNK_BYTES = 256 * 1024;
@@ -29,20 +29,29 @@ export class ServerSocket {
 
   /**
    * No message may be partly read from `connected`. Its listeners are removed if it is replaced, and otherwise only
-   * those for data. The argument of `parse` is valid only during the call.
+   * those for data. `afterRead` follows the units of each read.
    */
-  constructor(connected: Socket, parse: (bytes: Uint8Array) => void) {
-    const input = new ReadBuffer(parse);
+  constructor(
+    connected: Socket,
+    onUnit: UnitHandler,
+    private readonly afterRead: () => void,
+  ) {
+    const input = new ReadBuffer(onUnit);
     const donor = connected as unknown as WithHandle;
     const handle = connected instanceof TLSSocket || connected.writableLength > 0 ? undefined : donor._handle;
     if (typeof handle?.useUserBuffer !== 'function') {
       connected.removeAllListeners('data');
-      this.socket = connected.on('data', (chunk: Buffer) => this.read(() => input.onChunk(chunk)));
+      this.socket = connected.on('data', (chunk: Buffer) => this.read(input, chunk));
       return;
     }
     connected.removeAllListeners();
     donor._handle = null;
-    const onread = { buffer: () => input.space(), callback: (length: number) => this.read(() => input.onRead(length)) };
+    let given: Uint8Array | undefined;
+    const onread = {
+      // Node keeps its buffer unless it gets another.
+      buffer: () => (input.space() === given ? undefined : (given = input.space())),
+      callback: (length: number) => this.read(input, length),
+    };
     this.socket = new Socket({ handle, onread } as unknown as SocketConstructorOpts);
     this.descriptor = handle.fd ?? -1;
   }
@@ -56,19 +65,22 @@ export class ServerSocket {
   }
 
   /** After a protocol error, the client library reconnects. */
-  private read(action: () => void): boolean {
+  private read(input: ReadBuffer, received: number | Buffer): boolean {
     try {
-      action();
+      if (typeof received === 'number') input.onRead(received);
+      else input.onChunk(received);
     } catch (error) {
       this.socket.destroy(error as Error);
     }
+    this.afterRead();
     return true;
   }
 
   /** Returns 0 after any error. The stream then waits until the socket is writable, or reports the failure. */
   private writeNow(pieces: readonly Uint8Array[]): number {
     try {
-      return writevSync(this.descriptor, pieces);
+      if (pieces.length > 1) return writevSync(this.descriptor, pieces);
+      return writeSync(this.descriptor, pieces[0], 0, pieces[0].length);
     } catch {
       return 0;
     }

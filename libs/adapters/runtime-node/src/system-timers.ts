@@ -38,6 +38,10 @@ export class SystemTimers implements Timers {
     if (this.pending.push(callback) === 1) this.keptImmediate = setImmediate(this.runTurn);
   }
 
+  get isTurnPending(): boolean {
+    return this.pending.length > 0;
+  }
+
   private readonly runTurn = (): void => {
     const callbacks = this.pending;
     this.pending = this.running;

@@ -19,4 +19,6 @@ export interface Timers {
   every(intervalMs: number, callback: (wasIdle?: boolean) => void, idleIntervalMs?: number): TimerHandle;
   /** Runs the callback after all ready input of this event-loop turn has been handled. Batches are sent then. */
   endOfTurn(callback: () => void): void;
+  /** Whether a callback of {@link endOfTurn} is waiting. Only the timers of a real event loop report this. */
+  readonly isTurnPending?: boolean;
 }
