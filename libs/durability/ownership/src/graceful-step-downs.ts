@@ -37,6 +37,10 @@ export class GracefulStepDowns {
     private readonly parts: GracefulStepDownsParts,
   ) {}
 
+  get isEmpty(): boolean {
+    return this.stepDowns.size === 0;
+  }
+
   has(partition: number): boolean {
     return this.stepDowns.has(partition);
   }

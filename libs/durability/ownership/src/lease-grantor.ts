@@ -62,6 +62,15 @@ export class LeaseGrantor {
     return this.known.length;
   }
 
+  /** Whether no candidate waits for a seal. */
+  get isSteady(): boolean {
+    return this.requesters.size === 0;
+  }
+
+  get hasUnsaved(): boolean {
+    return this.dirty.size > 0;
+  }
+
   /** Returns the lowest epoch whose records this owner accepts. */
   knownEpoch(partition: number): number {
     return this.known[partition];

@@ -11,6 +11,7 @@ const { maxOwners, maxRounds } = OWNERSHIP_BOUNDS;
 const GRAIN_MS = 5;
 
 interface Led {
+  readonly partition: number;
   readonly epoch: number;
   readonly owners: readonly string[];
 }
@@ -39,7 +40,7 @@ export class LeaseHolder {
 
   /** Starts leading a partition, without any lease yet. */
   lead(partition: number, epoch: number, owners: readonly string[]): void {
-    this.led.set(partition, { epoch, owners });
+    this.led.set(partition, { partition, epoch, owners });
     this.sentAtMs.fill(-Infinity, partition * maxOwners, (partition + 1) * maxOwners);
     this.validUntilMs[partition] = -Infinity;
   }
@@ -69,8 +70,8 @@ export class LeaseHolder {
   }
 
   /** Returns all partitions that this node leads, for a round of renewals. */
-  partitions(): IterableIterator<[number, Led]> {
-    return this.led.entries();
+  partitions(): IterableIterator<Led> {
+    return this.led.values();
   }
 
   /** Returns the latest send time that a majority of the owners has acknowledged. */

@@ -69,14 +69,14 @@ class PartitionReader {
       throw new DecodeError(`${count} records, 1 to ${OWNERSHIP_BOUNDS.maxFrameRecords} are allowed`);
     }
     const records: T[] = [];
-    const seen = new Set<number>();
+    const seen = new Uint8Array(this.partitionCount);
     for (let i = 0; i < count; i++) {
       const partition = this.reader.u16();
       if (partition >= this.partitionCount) {
         throw new DecodeError(`partition ${partition}, there are ${this.partitionCount}`);
       }
-      if (seen.has(partition)) throw new DecodeError(`partition ${partition} occurs twice`);
-      seen.add(partition);
+      if (seen[partition] === 1) throw new DecodeError(`partition ${partition} occurs twice`);
+      seen[partition] = 1;
       records.push(read(this.reader, partition));
     }
     return records;

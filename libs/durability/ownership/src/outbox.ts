@@ -10,7 +10,8 @@ export interface OutgoingFrame {
 type Batch<T> = Map<string, Map<number, T>>;
 interface Renewals<T> {
   readonly round: number;
-  readonly records: Map<number, T>;
+  /** A round names each partition once. */
+  readonly records: T[];
 }
 
 const NOTHING: readonly OutgoingFrame[] = [];
@@ -29,37 +30,37 @@ export class Outbox {
 
   private readonly batches = [this.released, this.fetches, this.seals, this.sealed, this.renewals, this.granted];
 
+  isEmpty = true;
+
   constructor(private readonly self: string) {}
 
-  private get isEmpty(): boolean {
-    return this.batches.every(({ size }) => size === 0);
-  }
-
   release(to: string, record: Release): void {
-    put(this.released, to, record);
+    this.put(this.released, to, record);
   }
 
   fetch(from: string, record: FetchRequest): void {
-    put(this.fetches, from, record);
+    this.put(this.fetches, from, record);
   }
 
   seal(to: string, record: SealRequest): void {
-    put(this.seals, to, record);
+    this.put(this.seals, to, record);
   }
 
   answerSeal(to: string, record: SealAnswer): void {
-    put(this.sealed, to, record);
+    this.put(this.sealed, to, record);
   }
 
   renew(to: string, round: number, record: RenewRequest): void {
     let batch = this.renewals.get(to);
-    if (batch === undefined || batch.round !== round) this.renewals.set(to, (batch = { round, records: new Map() }));
-    batch.records.set(record.partition, record);
+    if (batch === undefined || batch.round !== round) this.renewals.set(to, (batch = { round, records: [] }));
+    batch.records.push(record);
+    this.isEmpty = false;
   }
 
-  answerRenewals(to: string, round: number, records: readonly RenewAnswer[]): void {
+  answerRenewals(to: string, round: number, records: RenewAnswer[]): void {
     if (records.length === 0) return;
-    const batch = { round, records: new Map(records.map((record) => [record.partition, record])) };
+    this.isEmpty = false;
+    const batch = { round, records };
     const waiting = this.granted.get(to);
     if (waiting === undefined) this.granted.set(to, [batch]);
     else waiting.push(batch);
@@ -93,17 +94,19 @@ export class Outbox {
       }
     }
     for (const batch of this.batches) batch.clear();
+    this.isEmpty = true;
     return out;
+  }
+
+  private put<T extends { readonly partition: number }>(batch: Batch<T>, to: string, record: T): void {
+    const records = batch.get(to);
+    if (records === undefined) batch.set(to, new Map([[record.partition, record]]));
+    else records.set(record.partition, record);
+    this.isEmpty = false;
   }
 }
 
-function put<T extends { readonly partition: number }>(batch: Batch<T>, to: string, record: T): void {
-  const records = batch.get(to);
-  if (records === undefined) batch.set(to, new Map([[record.partition, record]]));
-  else records.set(record.partition, record);
-}
-
-function* parts<T>(records: ReadonlyMap<number, T>): Generator<T[]> {
+function* parts<T>(records: ReadonlyMap<number, T> | readonly T[]): Generator<T[]> {
   const all = [...records.values()];
   for (let at = 0; at < all.length; at += OWNERSHIP_BOUNDS.maxFrameRecords) {
     yield all.slice(at, at + OWNERSHIP_BOUNDS.maxFrameRecords);

@@ -4,7 +4,7 @@
  * queue effects, which {@link takeEffects} returns. The host must provide:
  *
  * - times from one monotonic clock, each read after the accompanying input has arrived;
- * - a {@link tick} at least every 50 ms;
+ * - a {@link tick} at least every 50 ms, or every 250 ms while {@link OwnershipNode.isSteady};
  * - a disk that keeps every acknowledged write. A node that lost its disk must rejoin under a new id.
  */
 import { absentOf, checkAssignment, type PartitionAssignment } from './assignment.js';
@@ -55,6 +55,8 @@ export class OwnershipNode {
   private readonly outbox: Outbox;
   private readonly assigned: Uint32Array;
   private readonly promotions = new Map<number, Promotion>();
+  /** Those of the promotions that do not serve yet. */
+  private readonly unfinished = new Set<Promotion>();
   private readonly stepDowns: GracefulStepDowns;
   private effects: OwnershipEffect[] = [];
   private renewAtMs: number;
@@ -251,9 +253,19 @@ export class OwnershipNode {
     }
   }
 
+  /** Whether no promotion, step-down or seal is in progress. Only lease renewals then depend on {@link tick}. */
+  get isSteady(): boolean {
+    return this.unfinished.size === 0 && this.stepDowns.isEmpty && this.grantor.isSteady;
+  }
+
+  /** Whether {@link takeEffects} would return any. */
+  get hasEffects(): boolean {
+    return this.effects.length > 0 || !this.outbox.isEmpty || this.grantor.hasUnsaved;
+  }
+
   tick(nowMs: number): void {
     this.finishStepDowns(nowMs);
-    for (const promotion of this.promotions.values()) promotion.tick(nowMs, this.extensionFor);
+    for (const promotion of this.unfinished) promotion.tick(nowMs, this.extensionFor);
     this.answerSeals(nowMs);
     if (nowMs < this.renewAtMs) return;
     this.renewAtMs = nowMs + this.times.renewMs;
@@ -289,6 +301,7 @@ export class OwnershipNode {
     const { self, times, rules, actions } = this;
     const promotion = new Promotion(assignment, self, nowMs, times, rules, actions);
     this.promotions.set(assignment.partition, promotion);
+    if (promotion.state !== 'serving') this.unfinished.add(promotion);
   }
 
   private promotionActions(): PromotionActions {
@@ -308,8 +321,14 @@ export class OwnershipNode {
         this.holder.lead(partition, epoch, owners);
         this.log.appendEpochStarted(partition, epoch, forgotten, promotion.isMinority);
       },
-      serve: ({ assignment: { partition, epoch } }) => this.effects.push({ kind: 'serve', partition, epoch }),
-      giveUp: (reason, { assignment: { partition, epoch, owners } }, hasServed) => {
+      serve: (promotion) => {
+        const { partition, epoch } = promotion.assignment;
+        this.unfinished.delete(promotion);
+        this.effects.push({ kind: 'serve', partition, epoch });
+      },
+      giveUp: (reason, promotion, hasServed) => {
+        const { partition, epoch, owners } = promotion.assignment;
+        this.unfinished.delete(promotion);
         this.promotions.delete(partition);
         this.holder.resign(partition);
         if (hasServed) this.release(partition, epoch, owners);
@@ -354,6 +373,7 @@ export class OwnershipNode {
   }
 
   private answerSeals(nowMs: number): void {
+    if (this.grantor.isSteady) return;
     for (const { partition, epoch, to } of this.grantor.takeDue(nowMs)) {
       if (!this.log.isHeld(partition)) continue;
       const last = this.log.lastPosition(partition);
@@ -403,9 +423,10 @@ export class OwnershipNode {
 
   private renew(nowMs: number): void {
     const round = this.holder.beginRound(nowMs);
-    for (const [partition, { epoch, owners }] of this.holder.partitions()) {
+    for (const led of this.holder.partitions()) {
+      const { partition, epoch, owners } = led;
       for (const owner of owners) {
-        if (owner !== this.self) this.outbox.renew(owner, round, { partition, epoch });
+        if (owner !== this.self) this.outbox.renew(owner, round, led);
         else if (this.grantor.grant(partition, epoch, nowMs) === 'granted') {
           this.holder.onPromise(partition, epoch, owner, nowMs, nowMs);
         }

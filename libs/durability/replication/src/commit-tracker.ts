@@ -144,6 +144,10 @@ export class CommitTracker {
     return count;
   }
 
+  get isAnyTouched(): boolean {
+    return this.touched.length > 0;
+  }
+
   /** Returns the groups in which a member has advanced, or that were configured, since the last call. */
   takeTouched(): readonly number[] {
     const { touched } = this;

@@ -105,6 +105,11 @@ export class ReplicationLink {
     return this.isOpen && (this.groups.resuming.size > 0 || this.catchUp.canResume);
   }
 
+  /** Whether the replica follows the live records of all its groups. A turn without events then has nothing to do. */
+  get isSteady(): boolean {
+    return this.groups.lacking === 0 && !this.stream.isOverrun;
+  }
+
   /** The number of unacknowledged frames. */
   get lagFrames(): number {
     return this.stream.window.count;

@@ -16,8 +16,8 @@ export type ScriptKind = 'script' | 'function';
 export interface LongWork {
   /** Starts the reports for this incarnation of the process. Call it once all members understand them. */
   enableReports(incarnation: number): void;
-  /** Shows that the event loop is running. Call it at least every 50 ms. */
-  onTick(): void;
+  /** Shows that the event loop is running. Call it at least every 50 ms, unless the last call said `isQuiet`. */
+  onTick(isQuiet?: boolean): void;
   /** Declares work until the matching {@link end}. Calls may nest; the outermost kind is reported. */
   begin(kind: WorkKind): void;
   end(): void;

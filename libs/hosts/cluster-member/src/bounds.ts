@@ -8,6 +8,8 @@ export const CLUSTER_MEMBER_BOUNDS = {
 export const BUSY_TIMES = {
   /** Hosts show at least this often that their event loop is running. */
   tickMs: 50,
+  /** The same for a quiet host. A heartbeat interval is a multiple of it, and a lease outlasts two. */
+  quietTickMs: 250,
   /** The reporter looks at the main thread five times per heartbeat interval, within these bounds. */
   minReportIntervalMs: 20,
   maxReportIntervalMs: 100,

@@ -197,10 +197,10 @@ export class ClusterMember {
     this.bus.publish(this.subjects.leave, encodeLeave({ cluster, nodeId, incarnation: this.incarnation }));
   }
 
-  /** Records that the event loop is running. The host must call this at least every 50 ms. */
-  onTick(nowMs: number): void {
-    this.work.onTick();
-    this.extensions.onTick(nowMs);
+  /** Records that the event loop is running. The host must call this as often as {@link BUSY_TIMES} says. */
+  onTick(nowMs: number, isQuiet: boolean): void {
+    this.work.onTick(isQuiet);
+    this.extensions.onTick(nowMs, isQuiet);
   }
 
   /** Reports long work that others wait for, although it does not block this thread. Call this while the work lasts. */

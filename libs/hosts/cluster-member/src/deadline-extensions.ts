@@ -52,11 +52,11 @@ export class DeadlineExtensions {
     private readonly isStandalone = false,
   ) {}
 
-  /** Call this at least every 50 ms. */
-  onTick(nowMs: number): void {
+  /** Call this as often as {@link BUSY_TIMES} says. `isQuiet` applies to the time until the next call. */
+  onTick(nowMs: number, isQuiet = false): void {
     const gapMs = nowMs - this.tickedAtMs;
     if (gapMs > STALL_MS) this.ownUntilMs = Math.max(this.ownUntilMs, this.graceEndMs(nowMs, gapMs));
-    this.tickedAtMs = nowMs;
+    this.tickedAtMs = isQuiet ? nowMs + BUSY_TIMES.quietTickMs - BUSY_TIMES.tickMs : nowMs;
   }
 
   /** The caller must have checked that the cluster table lists the report's process. */

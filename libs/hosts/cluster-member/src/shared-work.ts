@@ -30,6 +30,7 @@ export const SHARED_WORK_BYTES = Object.keys(CELLS).length * Uint32Array.BYTES_P
 export class SharedWork implements LongWork {
   private readonly cells: Uint32Array;
   private depth = 0;
+  private isQuiet = false;
   private scripts = 0;
   private diskWaits = 0;
 
@@ -43,12 +44,16 @@ export class SharedWork implements LongWork {
     this.cells[CELLS.incarnationLow] = incarnation % U32_RANGE;
   }
 
-  onTick(): void {
+  onTick(isQuiet = false): void {
+    this.isQuiet = isQuiet;
     this.cells[CELLS.ticks]++;
   }
 
   begin(kind: WorkKind): void {
-    if (this.depth++ === 0) this.cells[CELLS.work] = WORK_CODES[kind];
+    if (this.depth++ > 0) return;
+    // The last tick of a quiet host may be long ago, and says nothing about the length of this work.
+    if (this.isQuiet) this.cells[CELLS.ticks]++;
+    this.cells[CELLS.work] = WORK_CODES[kind];
   }
 
   end(): void {

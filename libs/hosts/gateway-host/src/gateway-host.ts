@@ -9,8 +9,8 @@ import {
   type TableStore,
 } from '#libs/control/cluster';
 import { assert, errorText } from '#libs/foundation/kernel';
-import type { BusMessage, BusSubscription, ClientSocketHandler, TimerHandle } from '#libs/foundation/ports';
-import type { ClusterMemberHost } from '#libs/hosts/cluster-member';
+import type { BusMessage, BusSubscription, ClientSocketHandler } from '#libs/foundation/ports';
+import { type ClusterMemberHost, QuietTimers } from '#libs/hosts/cluster-member';
 import type { ClusterQuestions } from './admin/cluster-questions.js';
 import type { GatewayClusterView } from './admin/gateway-cluster-view.js';
 import type { GatewayInfo } from './admin/gateway-info.js';
@@ -77,7 +77,7 @@ export class GatewayHost {
   private readonly parts: GatewayParts;
   private readonly lifecycle = { isStopping: false };
   private readonly subscriptions: BusSubscription[] = [];
-  private sweepTimer: TimerHandle | undefined;
+  private readonly timers: QuietTimers;
   /** Set while {@link stop} waits for the requests in flight. */
   private onIdle: (() => void) | undefined;
 
@@ -95,6 +95,7 @@ export class GatewayHost {
       },
     });
     this.parts = parts;
+    this.timers = new QuietTimers(ports, () => this.hasWork);
     this.statistics = parts.statistics;
     this.view = parts.view;
     this.settings = parts.settings;
@@ -180,7 +181,7 @@ export class GatewayHost {
   /** Subscribes to the bus and joins the cluster. */
   start(): void {
     const { ports, options, subjects, router, member, blocked, guard } = this.parts;
-    const { data, control, timers, clock } = ports;
+    const { data, control, clock } = ports;
     this.subscriptions.push(
       data.subscribe(
         subjects.allReplies(options.nodeId),
@@ -210,11 +211,11 @@ export class GatewayHost {
       if (status === 'connected') router.lost.onReconnect(clock.monotonicMs());
       else router.onDisconnect();
     });
-    this.sweepTimer = timers.every(
-      SWEEP_MS,
-      (wasIdle) => this.sweep(clock.monotonicMs(), wasIdle === true ? IDLE_SWEEP_MS : SWEEP_MS),
-      IDLE_SWEEP_MS,
-    );
+    this.timers.start({
+      intervalMs: SWEEP_MS,
+      idleIntervalMs: IDLE_SWEEP_MS,
+      run: (nowMs, intervalMs) => this.sweep(nowMs, intervalMs),
+    });
     member.start();
   }
 
@@ -232,7 +233,7 @@ export class GatewayHost {
     this.onIdle = () => {
       this.onIdle = undefined;
       retries.cancel();
-      this.sweepTimer?.cancel();
+      this.timers.stop();
       for (const subscription of this.subscriptions) subscription.unsubscribe();
       member.stop();
       onStopped();
@@ -345,14 +346,14 @@ export class GatewayHost {
   private sweep(nowMs: number, intervalMs: number): void {
     const { router, nearFilters, waits, connections, member } = this.parts;
     const { isStopping } = this.lifecycle;
-    member.onTick(nowMs);
+    member.onTick(nowMs, this.timers.isQuiet);
     member.extensions.onBacklogProgress(router.overdueReplyAtMs);
     const extensionMs = member.extensions.extensionMs(nowMs, 'gateway');
     for (const [nodeId, link] of router.links.byNode) link.isNodeBusy = member.extensions.isBusy(nodeId, nowMs);
     router.sweep(nowMs, extensionMs);
     this.info.tick(nowMs);
     this.parts.diagnostics.tick(nowMs, intervalMs);
-    if (!isStopping) this.view.sweep(nowMs);
+    if (!isStopping) this.view.sweep(nowMs, intervalMs);
     if (!isStopping) nearFilters.step(nowMs);
     waits.step(nowMs, isStopping);
     this.parts.clientPause.sweep(nowMs);
@@ -389,7 +390,8 @@ export class GatewayHost {
    * turn's frames. Paused connections resume last, because flushing their replies can lift the backpressure.
    */
   private endTurn(): void {
-    const { nested, router, pubsub, connections, changes, questions, waits, blocked } = this.parts;
+    const { nested, router, pubsub, connections, blocked } = this.parts;
+    this.timers.wake();
     this.statistics.localTimes.endTurn(this.parts.ports.clock, this.parts.turn.nowMs);
     this.parts.tasks.run();
     nested.run(this);
@@ -401,15 +403,25 @@ export class GatewayHost {
     connections.flush();
     this.parts.redirects.flush();
     connections.endTurn();
-    if (this.onIdle === undefined) return;
+    if (this.onIdle !== undefined && this.requestsInFlight === 0) this.onIdle();
+  }
+
+  private get hasWork(): boolean {
+    const { pauseGate, connections } = this.parts;
+    return this.requestsInFlight > 0 || pauseGate.isActive || connections.relocation.isActive;
+  }
+
+  private get requestsInFlight(): number {
+    const { router, changes, questions, waits, blocked } = this.parts;
     const inFlight = router.operations.count + router.deferred.count + changes.count + questions.count + waits.count;
     const transactions = this.parts.submitter.waitingCount + this.parts.tasks.count + this.parts.crossPartition.count;
     const queries = this.parts.diagnostics.queries.count + this.parts.scripts.confirmations.count;
-    if (inFlight + blocked.count + this.parts.procedures.count + transactions + queries === 0) this.onIdle();
+    return inFlight + blocked.count + this.parts.procedures.count + transactions + queries;
   }
 
   private onTable(routing: RoutingTable): void {
     const { nested, view, router, nearFilters, connections, changes } = this.parts;
+    this.timers.wake();
     this.onNewTable(routing.table);
     // Logins can be verified only against a table. Commands queued before the first table run now, while the router has
     // no routes, so that an unverified client cannot reach a storage node.

@@ -4,8 +4,15 @@ import type { EventBatch } from '#libs/data/events';
 import type { SyncPolicy } from '#libs/durability/event-log';
 import { OWNERSHIP_BOUNDS } from '#libs/durability/ownership';
 import { errorText } from '#libs/foundation/kernel';
-import { asLongWork, type Bus, type BusStatus, type BusSubscription, type TimerHandle } from '#libs/foundation/ports';
-import { type ClusterMember, type ClusterMemberHost, Prober } from '#libs/hosts/cluster-member';
+import {
+  asLongWork,
+  type Bus,
+  type BusMessage,
+  type BusStatus,
+  type BusSubscription,
+  type TimerHandle,
+} from '#libs/foundation/ports';
+import { type ClusterMember, type ClusterMemberHost, Prober, QuietTimers } from '#libs/hosts/cluster-member';
 import type { NodeConflicts } from './conflicts/node-conflicts.js';
 import type { StorageOptions } from './context/options.js';
 import type { PartitionOwnership } from './context/partition-ownership.js';
@@ -25,6 +32,9 @@ import { prepareTable } from './topology/table-preparation.js';
 import { type ReplicationParts, type StorageParts, wireReplication, wireStorageNode } from './wiring.js';
 
 const TICK_MS = 50;
+const FEED_TICK_MS = 100;
+/** A node is not quiet if an entry expires within this time. */
+const EXPIRY_LOOKAHEAD_MS = 500;
 
 /**
  * A storage node. It executes the operations of the partitions that the cluster table assigns to it, and replies with
@@ -57,6 +67,10 @@ export class StorageHost {
   private replicated: ReplicationParts | undefined;
   private readonly subscriptions: BusSubscription[] = [];
   private readonly handles: TimerHandle[] = [];
+  private readonly timers: QuietTimers;
+  /** Whether the last sweep did something that further sweeps continue. */
+  private isSweeping = false;
+  private sweptEvents = 0;
 
   constructor(ports: StoragePorts, options: StorageOptions, commands: CommandTable) {
     const parts = wireStorageNode(ports, options, commands, {
@@ -69,6 +83,7 @@ export class StorageHost {
       onIdLost: (to) => this.onIdLost(to),
     });
     this.parts = parts;
+    this.timers = new QuietTimers(ports, () => this.hasWork);
     this.statistics = parts.statistics;
     this.incarnation = parts.state.incarnation;
     this.nodeStores = parts.stores;
@@ -178,7 +193,7 @@ export class StorageHost {
   /** Subscribes to the node's subjects, starts its timers and joins the cluster. */
   start(): void {
     const { ports, options, subjects, state, intake, moveEndpoint, changes, pipeline } = this.parts;
-    const { data, timers } = ports;
+    const { data } = ports;
     const relocations = this.parts.relocationRequests;
     const clusterId = (): string | undefined => this.routing?.table.clusterId;
     const syncs = new SyncRequests({ bus: data, log: this.persistence?.log, relocations, clusterId });
@@ -190,7 +205,7 @@ export class StorageHost {
         intake.guard(() => prepareTable(this.parts, this.replication, message)),
       ),
       data.subscribe(subjects.syncLog(options.nodeId), (message) => syncs.onRequest(message)),
-      data.subscribe(subjects.operations(options.nodeId), (message) => intake.onOperations(message), {
+      data.subscribe(subjects.operations(options.nodeId), (message) => this.onOperations(message), {
         isTransient: true,
       }),
       data.subscribe(subjects.cancellations(options.nodeId), ({ payload }) => intake.onCancellations(payload)),
@@ -208,11 +223,11 @@ export class StorageHost {
         pipeline.endTurn();
       }),
     );
-    this.handles.push(
-      changes.start(),
-      { cancel: data.onStatus((status) => this.onBusStatus(status)) },
-      timers.every(options.expirySweepMs, () => asLongWork(state.work, 'expiry', () => this.sweep())),
-      timers.every(TICK_MS, () => this.tick()),
+    this.handles.push(changes.start(), { cancel: data.onStatus((status) => this.onBusStatus(status)) });
+    this.timers.start(
+      { intervalMs: TICK_MS, run: (nowMs, intervalMs) => this.tick(nowMs, intervalMs) },
+      { intervalMs: options.expirySweepMs, run: () => asLongWork(state.work, 'expiry', () => this.sweep()) },
+      { intervalMs: FEED_TICK_MS, run: (nowMs) => changes.tick(nowMs) },
     );
     if (ports.sharedCalls !== undefined)
       ports.sharedCalls.node = { nodeId: options.nodeId, incarnation: this.member.incarnation };
@@ -234,6 +249,7 @@ export class StorageHost {
     const { state, memorySlices, expirySlices, moveSource, history } = this.parts;
     state.isStopping = true;
     this.member.stop();
+    this.timers.stop();
     for (const handle of this.handles) handle.cancel();
     memorySlices.stop();
     expirySlices.stop();
@@ -250,6 +266,22 @@ export class StorageHost {
     if (!this.parts.state.isStopping) this.parts.intake.wake(name);
   }
 
+  private onOperations(message: BusMessage): void {
+    this.timers.wake();
+    this.parts.intake.onOperations(message);
+  }
+
+  /** Whether work is in progress that only the ticks advance. That of a history or a tier is not tracked. */
+  private get hasWork(): boolean {
+    const { state, stores, persistence, durability, shardTimeMs } = this.parts;
+    if (!state.isMember || this.isSweeping || state.ownership.released.size > 0) return true;
+    if (durability.refusal !== undefined || persistence?.log.checkpoints.isRunning === true) return true;
+    const soonMs = shardTimeMs() + EXPIRY_LOOKAHEAD_MS;
+    for (const { definition, tier, engine } of stores.byId.values())
+      if (definition.historyMs > 0 || tier !== undefined || engine.collector.isDue(soonMs)) return true;
+    return this.replication?.hasWork === true;
+  }
+
   private onBusStatus(status: BusStatus): void {
     const { missed, links } = this.parts.intake;
     if (status === 'connected') missed.onReconnect(links.all());
@@ -258,6 +290,7 @@ export class StorageHost {
   private applyTable(routing: RoutingTable): void {
     const { state, events, moveSource, roles, changes, history, intake, pipeline, drain } = this.parts;
     if (state.isStopping) return;
+    this.timers.wake();
     state.routing = routing;
     this.onNewTable(routing.table);
     roles.resize(routing.partitionCount);
@@ -313,11 +346,10 @@ export class StorageHost {
     return replicated;
   }
 
-  private tick(): void {
+  private tick(nowMs: number, intervalMs: number): void {
     const { ports, history, moveSource, drain, intake } = this.parts;
-    const nowMs = ports.clock.monotonicMs();
-    this.member.onTick(nowMs);
-    this.parts.vitals.tick(nowMs, TICK_MS);
+    this.member.onTick(nowMs, this.timers.isQuiet);
+    this.parts.vitals.tick(nowMs, intervalMs);
     this.persistence?.tick(nowMs);
     history?.tick(nowMs);
     moveSource.tick(nowMs);
@@ -330,13 +362,13 @@ export class StorageHost {
     this.parts.subscribers.sweep(nowMs, this.member.extensions);
     if (this.replicated !== undefined) this.tickReplication(this.replicated);
     this.parts.readiness.tick();
-    this.tickHealth(nowMs);
+    this.tickHealth(nowMs, intervalMs);
   }
 
-  private tickHealth(nowMs: number): void {
+  private tickHealth(nowMs: number, intervalMs: number): void {
     const { ports, state, delays, nodeEvents } = this.parts;
     const replicas = this.replicas();
-    delays.tick(nowMs, TICK_MS, replicas);
+    delays.tick(nowMs, intervalMs, replicas);
     if (state.isMember && ports.control.status === 'connected') nodeEvents.tick(nowMs, replicas);
   }
 
@@ -352,9 +384,11 @@ export class StorageHost {
   private sweep(): void {
     const { expirySlices, memorySlices, pipeline } = this.parts;
     expirySlices.run();
-    this.nodeStores.sweep();
+    const hasWorked = this.nodeStores.sweep();
     this.parts.indexes.sweep();
     memorySlices.run();
     pipeline.endTurn();
+    this.isSweeping = hasWorked || this.statistics.events !== this.sweptEvents;
+    this.sweptEvents = this.statistics.events;
   }
 }

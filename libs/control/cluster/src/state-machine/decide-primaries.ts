@@ -102,6 +102,7 @@ export function failovers(
   table: ClusterTable,
   { isGone = (node) => !isReachable(table.nodes[node].status), withoutLost = false, unfitNodes }: FailoverTerms = {},
 ): PrimaryChanged[] {
+  if (!table.nodes.some((_, node) => isGone(node))) return [];
   if (table.partitions.every(({ primary, owners }) => owners.length < 2 || !isGone(primary))) return [];
   const choice = new Choice(table, unfitNodes);
   const events: PrimaryChanged[] = [];

@@ -178,8 +178,8 @@ export class GatewayClusterView implements ClusterView {
     return this.clusterHealth.view(this.clock.monotonicMs());
   }
 
-  sweep(nowMs: number): void {
-    this.clusterHealth.sweep(nowMs);
+  sweep(nowMs: number, intervalMs: number): void {
+    this.clusterHealth.sweep(nowMs, intervalMs);
     this.sentinels.update();
   }
 

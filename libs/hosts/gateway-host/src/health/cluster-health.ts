@@ -18,8 +18,8 @@ import type { HealthAnnouncer } from './health-announcer.js';
 import { NodeSymptoms, type Symptoms } from './node-symptoms.js';
 
 const INTERVAL_MS = 1_000;
-/** A longer time between sweeps means that this gateway was stalled itself, so replies may be waiting to be read. */
-const MAX_SWEEP_GAP_MS = 100;
+/** A sweep that is later means that this gateway was stalled itself, so replies may be waiting to be read. */
+const MAX_LATE_MS = 75;
 /** Longer than a failover, so that a crashed node is reported as down rather than slow. */
 const SLOW_SECONDS = 5;
 /** Longer than an election. It starts to count once the heartbeats are overdue. */
@@ -119,9 +119,9 @@ export class ClusterHealth {
     this.parts.onSickNodes(new Set(avoided.map(({ nodeId }) => nodeId)));
   }
 
-  sweep(nowMs: number): void {
+  sweep(nowMs: number, intervalMs: number): void {
     const { routing } = this;
-    const wasStalled = nowMs - this.sweptAtMs > MAX_SWEEP_GAP_MS;
+    const wasStalled = nowMs - this.sweptAtMs > intervalMs + MAX_LATE_MS;
     this.sweptAtMs = nowMs;
     if (routing === undefined || wasStalled) return;
     this.symptoms.sample(this.parts.links.byNode, nowMs);

@@ -254,24 +254,27 @@ export class NodeStores {
       : [];
   }
 
-  /** Runs one bounded step of each periodic maintenance task. */
-  sweep(): void {
-    for (const { engine } of this.byId.values()) engine.reclaim(this.options.reclaimPages);
+  /** Runs one bounded step of each periodic maintenance task. Returns whether it cleaned pages or built filters. */
+  sweep(): boolean {
+    let steps = 0;
+    for (const { engine } of this.byId.values()) steps += engine.reclaim(this.options.reclaimPages);
     this.tier?.sweep(this.byId);
-    this.buildFilters();
+    steps += this.buildFilters();
     this.memory.sweep();
     for (const store of this.byId.values()) this.reportPressure(store);
     this.reportLackingReplicas();
+    return steps > 0;
   }
 
-  /** Advances the filter builds within one shared budget. The stores take turns at going first. */
-  private buildFilters(): void {
+  /** Advances the filter builds within one shared budget. The stores take turns at going first. Returns the keys read. */
+  private buildFilters(): number {
     const filtered = [...this.byId.values()].filter(({ entries }) => entries.filter !== undefined);
     this.filterTurn++;
     let left = this.options.filterSweepKeys;
     for (let i = 0; i < filtered.length && left > 0; i++) {
       left -= filtered[(this.filterTurn + i) % filtered.length].entries.buildFilter(left);
     }
+    return this.options.filterSweepKeys - left;
   }
 
   /** Logs once when eviction falls behind the writes, and once when it has caught up. */

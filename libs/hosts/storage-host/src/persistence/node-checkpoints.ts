@@ -68,6 +68,10 @@ export class NodeCheckpoints implements Checkpoints {
     this.savedAtMs = this.parts.wallClock.wallMs();
   }
 
+  get isRunning(): boolean {
+    return this.isWanted || this.walk !== undefined;
+  }
+
   /** A warning for operators, if any. */
   get notice(): string | undefined {
     const { unreadable } = this;
@@ -83,7 +87,7 @@ export class NodeCheckpoints implements Checkpoints {
     if (log === undefined) return 'off';
     this.warnOfRdbFile();
     if (log.state === 'refusing') return 'refused';
-    if (this.isWanted || this.walk !== undefined) return 'in progress';
+    if (this.isRunning) return 'in progress';
     if (this.leftOut?.isAny === true) return 'lacks entries';
     this.isWanted = true;
     return 'begun';
@@ -115,7 +119,7 @@ export class NodeCheckpoints implements Checkpoints {
       unsavedChanges: events - this.savedEvents,
       saves: log?.statistics.checkpoints ?? 0,
       lastSaveMs: this.lastSaveMs,
-      isSaving: this.isWanted || this.walk !== undefined,
+      isSaving: this.isRunning,
       lastSaveFailed: this.lastEnded > this.lastSaved,
       ...(this.parts.rdbFile?.() !== undefined && { hasRdbFile: true }),
     };

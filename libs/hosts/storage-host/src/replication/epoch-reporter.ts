@@ -49,6 +49,10 @@ export class EpochReporter {
 
   constructor(private readonly parts: EpochReporterParts) {}
 
+  get hasPending(): boolean {
+    return this.pending.size > 0;
+  }
+
   /** Call this with each table, before reporting anything about it. */
   follow(routing: RoutingTable): void {
     this.routing = routing;

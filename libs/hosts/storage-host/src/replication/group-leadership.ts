@@ -239,9 +239,14 @@ export class GroupLeadership implements ShardLog {
     this.tracker.acknowledge(group, this.numbers.of(nodeId), sequence);
   }
 
+  /** Whether {@link advance} has anything to do. */
+  get isDue(): boolean {
+    return this.tracker.isAnyTouched || this.node.hasEffects || !this.node.isSteady;
+  }
+
   /** Carries out pending effects. Returns the groups in which the commit position or a member has advanced. */
   advance(): readonly number[] {
-    this.node.finishStepDowns(this.parts.nowMs());
+    if (!this.node.isSteady) this.node.finishStepDowns(this.parts.nowMs());
     for (let effects = this.node.takeEffects(); effects.length > 0; effects = this.node.takeEffects()) {
       for (const effect of effects) this.carryOut(effect);
     }

@@ -4,6 +4,7 @@
  * extra messages.
  */
 import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
+import type { DeadlineExtensions } from '#libs/hosts/cluster-member';
 import type { NodeStores } from '../node/node-stores.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { NodeLinks } from './node-links.js';
@@ -41,9 +42,13 @@ export class GrowthRounds {
     this.bounded = stores.filter(({ growth }) => growth.others > 0);
   }
 
+  get isInRound(): boolean {
+    return this.awaited.size > 0;
+  }
+
   /** Call this once the turn's records are in frames, or when acknowledgements may have arrived. */
-  endTurn(nowMs: number, extensionMs: number): void {
-    if (this.bounded.length === 0 || this.isAwaited(nowMs - extensionMs)) return;
+  endTurn(nowMs: number, extensions: DeadlineExtensions): void {
+    if (this.bounded.length === 0 || this.isAwaited(nowMs - extensions.extensionMs(nowMs))) return;
     let isAsked = false;
     for (const { growth } of this.bounded) {
       growth.confirm();

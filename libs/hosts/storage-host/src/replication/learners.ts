@@ -38,6 +38,10 @@ export class Learners {
 
   constructor(private readonly parts: LearnersParts) {}
 
+  get isEmpty(): boolean {
+    return this.learners.size === 0;
+  }
+
   /** Returns the partition's learner, if any. */
   of(partition: number): string | undefined {
     return this.learners.get(partition)?.nodeId;
@@ -79,6 +83,7 @@ export class Learners {
 
   /** Reports caught-up learners to the coordinators until a table confirms it. Call this at the end of each turn. */
   report(nowMs: number): void {
+    if (this.isEmpty) return;
     for (const learner of this.learners.values()) {
       const link = this.parts.links.links.get(learner.nodeId)?.link;
       if (nowMs - learner.reportedAtMs < REPEAT_MS || link === undefined) continue;

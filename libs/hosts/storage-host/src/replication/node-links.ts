@@ -32,6 +32,8 @@ export interface NodeLinksParts {
 export class NodeLinks {
   readonly links = new Map<string, ReplicaLink>();
   readonly intakes = new Map<string, PrimaryIntake>();
+  /** The last token of each subject. A new string would have to be hashed for every lookup. */
+  private readonly peers = new Map<string, string>();
 
   constructor(private readonly parts: NodeLinksParts) {}
 
@@ -40,21 +42,26 @@ export class NodeLinks {
     return this.links.size === 0 && this.intakes.size === 0;
   }
 
-  /** `run` wraps the handler of each message. */
-  subscribe(run: (action: () => void) => void): readonly BusSubscription[] {
+  /** Whether no link has work in a turn without events. */
+  get isSteady(): boolean {
+    for (const { link } of this.links.values()) if (!link.isSteady) return false;
+    return true;
+  }
+
+  /** `run` wraps the handler of each message. `isAnswer` is true for the messages of replicas. */
+  subscribe(run: (action: () => void, isAnswer: boolean) => void): readonly BusSubscription[] {
     const { bus, subjects, nodeId } = this.parts;
-    const to = (subject: string, receive: (peer: string, payload: Uint8Array) => void): BusSubscription =>
+    const to = (pattern: string, isAnswer: boolean): BusSubscription =>
       bus.subscribe(
-        subject,
-        ({ subject: from, payload, noResponders }: BusMessage) => {
-          if (!noResponders) run(() => receive(from.slice(from.lastIndexOf('.') + 1), payload));
+        pattern,
+        ({ subject, payload, noResponders }: BusMessage) => {
+          if (noResponders) return;
+          const peer = this.peerOf(subject);
+          run(() => (isAnswer ? this.onAnswer(peer, payload) : this.onRecords(peer, payload)), isAnswer);
         },
         { isTransient: true },
       );
-    return [
-      to(subjects.replicate(nodeId, '*'), (peer, payload) => this.onRecords(peer, payload)),
-      to(subjects.replicated(nodeId, '*'), (peer, payload) => this.onAnswer(peer, payload)),
-    ];
+    return [to(subjects.replicate(nodeId, '*'), false), to(subjects.replicated(nodeId, '*'), true)];
   }
 
   /** Returns the link to a replica, and creates it if necessary. */
@@ -112,6 +119,7 @@ export class NodeLinks {
     const { budget } = this.parts.link;
     let lastSpender: ReplicaLink | undefined;
     for (const each of this.links.values()) {
+      if (events.length === 0 && each.link.isSteady) continue;
       const wasOpen = budget.isOpen;
       each.follow(events);
       each.link.endTurn(runs, nowMs);
@@ -127,6 +135,14 @@ export class NodeLinks {
       link.tick(nowMs);
     }
     for (const { requests } of this.intakes.values()) requests.tick(nowMs);
+  }
+
+  private peerOf(subject: string): string {
+    let peer = this.peers.get(subject);
+    if (peer !== undefined) return peer;
+    if (this.peers.size >= 2 * MAX_PEERS) this.peers.clear();
+    this.peers.set(subject, (peer = subject.slice(subject.lastIndexOf('.') + 1)));
+    return peer;
   }
 
   private onRecords(peer: string, payload: Uint8Array): void {

@@ -130,6 +130,7 @@ export class NodeReplication {
   private sealErrorLoggedAtMs = -Infinity;
   private minorityLoggedAtMs = -Infinity;
   private readonly onDurable = (): void => this.scheduleTurn();
+  private readonly onOwnDurable = (): void => this.takeAcknowledgements();
 
   constructor(private readonly parts: NodeReplicationParts) {
     const { ports, options, subjects, state, stores, durability, hybridClock } = parts;
@@ -193,9 +194,17 @@ export class NodeReplication {
   subscribe(): readonly BusSubscription[] {
     const { ports, subjects, state } = this.parts;
     const ownership = ports.control.subscribe(subjects.ownership(state.nodeId), ({ payload, noResponders }) => {
-      if (!noResponders) this.handleMessage(() => this.leadership.node.receive(payload, this.nowMs));
+      if (noResponders) return;
+      this.parts.guard(() => this.leadership.node.receive(payload, this.nowMs));
+      this.takeAcknowledgements();
     });
-    const links = this.links.subscribe((action) => asLongWork(state.work, 'records', () => this.handleMessage(action)));
+    const links = this.links.subscribe((action, isAnswer) =>
+      asLongWork(state.work, 'records', () => {
+        if (!isAnswer) return this.handleMessage(action);
+        this.parts.guard(action);
+        this.takeAcknowledgements();
+      }),
+    );
     const disks = ports.control.subscribe(subjects.fullDisks, ({ payload }) =>
       this.parts.guard(() => this.fullOwners.onReport(payload, this.nowMs)),
     );
@@ -210,6 +219,25 @@ export class NodeReplication {
     this.parts.guard(handler);
     this.advance();
     this.scheduleTurn();
+  }
+
+  /** Commits what has been acknowledged, and answers lease renewals. In a steady state, that leaves nothing for a turn. */
+  private takeAcknowledgements(): void {
+    const { leadership } = this;
+    const { generation } = leadership;
+    this.advance();
+    const hasChanged = this.parts.stores.events.length > 0 || leadership.generation !== generation;
+    if (hasChanged || this.growth.isInRound || !this.isSteady) this.scheduleTurn();
+  }
+
+  /** Whether all replicas follow the live records, and no role is changing. */
+  private get isSteady(): boolean {
+    return this.links.isSteady && this.learners.isEmpty && this.leadership.node.isSteady;
+  }
+
+  /** Whether anything but lease renewals depends on {@link tick}. */
+  get hasWork(): boolean {
+    return !this.isSteady || this.reporter.hasPending;
   }
 
   /** Applies a table that lists this process. Role changes are reported through {@link NodeReplicationParts.onRole}. */
@@ -292,14 +320,14 @@ export class NodeReplication {
   endTurn(): void {
     if (this.isAlone) return;
     const { nowMs } = this;
-    this.growth.endTurn(nowMs, this.parts.state.extensions.extensionMs(nowMs));
+    this.growth.endTurn(nowMs, this.parts.state.extensions);
     // Primaries could fill a small reserve before the next tick.
     if (this.parts.durability.refusal !== undefined) this.fullOwners.report(nowMs);
-    this.own.endTurn(this.onDurable);
-    for (const intake of this.links.intakes.values()) intake.endTurn(this.nowMs, this.onDurable);
+    this.own.endTurn(this.onOwnDurable);
+    for (const intake of this.links.intakes.values()) intake.endTurn(nowMs, this.onDurable);
     const hasConflicts = this.resolver?.endTurn() === true;
-    this.advance();
-    this.learners.report(this.nowMs);
+    this.advance(nowMs);
+    this.learners.report(nowMs);
     if (hasConflicts) return this.scheduleTurn();
     for (const { link } of this.links.links.values()) {
       if (link.wantsTurn) return this.scheduleTurn();
@@ -311,7 +339,7 @@ export class NodeReplication {
     this.fullOwners.tick(nowMs);
     this.leadership.tick();
     this.links.tick(nowMs, this.extensionMs);
-    this.own.tick(this.onDurable);
+    this.own.tick(this.onOwnDurable);
     for (const intake of this.links.intakes.values()) intake.tick(this.onDurable);
     this.resolver?.tick(this.routing);
     this.reporter.tick(nowMs);
@@ -366,16 +394,24 @@ export class NodeReplication {
   }
 
   /** Applies pending leadership changes, releases committed replies and completes log transfers to candidates. */
-  private advance(): void {
-    const { leadership, replies, transfers, nowMs } = this;
+  private advance(nowMs = this.nowMs): void {
+    const { leadership, replies, transfers } = this;
     const { heldReplies } = this.tracing;
     heldReplies.releasedAtMs = nowMs;
-    for (let round = 0; round < 2; round++) {
+    for (let round = 0; round < 2 && leadership.isDue; round++) {
       for (const group of leadership.advance()) {
         replies.release(group);
         this.parts.onCommitted(group);
       }
     }
+    if (!transfers.isEmpty) this.advanceTransfers();
+    replies.settle(nowMs, this.parts.state.extensions.extensionMs(nowMs));
+    heldReplies.acknowledger = '';
+    this.turns.settle();
+  }
+
+  private advanceTransfers(): void {
+    const { leadership, transfers } = this;
     for (const { partition: group, epoch, attempt } of transfers.takeMet()) {
       this.log.whenDurable(() => {
         leadership.node.onTail(group, epoch, attempt, true, this.nowMs);
@@ -384,9 +420,6 @@ export class NodeReplication {
     }
     const ended = transfers.takeEnded((group) => leadership.node.sealedEpoch(group));
     for (const { partition: group, to } of ended) this.links.links.get(to)?.link.remove(group);
-    replies.settle(nowMs, this.parts.state.extensions.extensionMs(nowMs));
-    heldReplies.acknowledger = '';
-    this.turns.settle();
   }
 
   /** If this node serves the partition, starts the transfer to its learner and reports the epoch to the coordinators. */

@@ -27,6 +27,11 @@ export class TailTransfers {
 
   constructor(private readonly positions: GroupPositions) {}
 
+  /** Whether this node neither waits for a tail nor sends one. */
+  get isEmpty(): boolean {
+    return this.wanted.size + this.outgoing.size + this.ended.length === 0;
+  }
+
   want(request: TailRequest): void {
     this.wanted.set(request.partition, request);
     this.requests.set(request.partition, request);

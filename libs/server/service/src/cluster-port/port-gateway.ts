@@ -151,7 +151,8 @@ export class PortGateway {
 function reportedByStorageNode(work: LongWork): LongWork {
   return {
     enableReports: () => undefined,
-    onTick: () => work.onTick(),
+    // The storage node's ticks show that the thread is running.
+    onTick: () => undefined,
     begin: (kind) => work.begin(kind),
     end: () => work.end(),
     beginDiskWait: () => work.beginDiskWait(),

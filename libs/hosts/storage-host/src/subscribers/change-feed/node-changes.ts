@@ -46,7 +46,6 @@ import { type Arrival, ForeignSpans } from '../../persistence/foreign-spans.js';
 import { FollowedStores } from './followed-stores.js';
 import type { ChangeSink } from './group-outlet.js';
 
-const TICK_MS = 100;
 const NO_BYTES = new Uint8Array(0);
 
 export interface NodeChangesParts {
@@ -137,18 +136,19 @@ export class NodeChanges implements LogFollower {
       ports.data.subscribe(subjects.changesOf(options.nodeId), (message) => this.onAsked(message)),
       this.publishers?.subscribe(),
     ];
-    const handle = ports.timers.every(TICK_MS, () => {
-      this.logged?.tick(ports.clock.monotonicMs());
-      this.committed?.tick();
-      this.followed.tick(ports.clock.monotonicMs());
-      this.committed?.setFollowed(this.followed.hasReplicated);
-    });
     const cancel = (): void => {
       for (const subscription of subscriptions) subscription?.unsubscribe();
-      handle.cancel();
       this.stop();
     };
     return { cancel };
+  }
+
+  /** Call this several times a second. */
+  tick(nowMs: number): void {
+    this.logged?.tick(nowMs);
+    this.committed?.tick();
+    this.followed.tick(nowMs);
+    this.committed?.setFollowed(this.followed.hasReplicated);
   }
 
   /** Handles the end of a turn if the node has no log. */
