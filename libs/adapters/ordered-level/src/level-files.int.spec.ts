@@ -119,6 +119,18 @@ describe('a store that salvages', () => {
     expect(repairs).toBe(1);
   });
 
+  it.each([
+    ['its index is damaged', (path: string, bytes: number) => flipBit(path, bytes - 60), 0],
+    ['its footer is cut off', (path: string, bytes: number) => truncateSync(path, bytes - 10), 0],
+    ['its last quarter is cut off', (path: string, bytes: number) => truncateSync(path, (3 * bytes) >> 2), 40],
+  ])('keeps the intact blocks of a table if %s', async (_, damage, mostLost) => {
+    await stores.close();
+    for (const path of tables().slice(0, 2)) damage(path, readFileSync(path).length);
+    await open();
+    expect(await lostRows()).toBeLessThanOrEqual(2 * mostLost);
+    expect(repairs).toBe(1);
+  });
+
   it('repairs once for the reads that meet an invalid key, and repeats them', async () => {
     alterKey(8, 4);
     const [first, second] = await Promise.all([readAll(), readAll()]);

@@ -19,6 +19,17 @@ export function checksumOf(bytes: Uint8Array): number {
     crc = CRC[768 + (crc & 255)] ^ CRC[512 + ((crc >>> 8) & 255)] ^ CRC[256 + ((crc >>> 16) & 255)] ^ CRC[crc >>> 24];
   }
   for (; at < bytes.length; at++) crc = CRC[(crc ^ bytes[at]) & 255] ^ (crc >>> 8);
+  return masked(crc);
+}
+
+/** Returns the length of the first prefix above `minLength` that is followed by its own checksum, or 0 if there is none. */
+export function checkedLength(bytes: Buffer, minLength: number): number {
+  for (let at = 0, crc = -1; at + 4 <= bytes.length; crc = CRC[(crc ^ bytes[at++]) & 255] ^ (crc >>> 8))
+    if (at > minLength && masked(crc) === bytes.readUInt32LE(at)) return at;
+  return 0;
+}
+
+function masked(crc: number): number {
   return (((~crc >>> 15) | (~crc << 17)) + CRC_MASK) >>> 0;
 }
 

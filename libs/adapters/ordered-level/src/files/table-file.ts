@@ -4,7 +4,7 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { DecodeError } from '#libs/foundation/kernel';
-import { checksumOf, Cursor, decompress, fixed, unlessInvalid, varints } from './coding.js';
+import { checkedLength, checksumOf, Cursor, decompress, fixed, unlessInvalid, varints } from './coding.js';
 
 const FOOTER_BYTES = 48;
 const MAGIC = Buffer.from('57fb808b247547db', 'hex');
@@ -44,9 +44,8 @@ export async function isIntactTable(file: Buffer, depth: CheckDepth): Promise<bo
   return filters.every(isIntact) && !intact.includes(false);
 }
 
-/** A table whose index is lost has none. */
 export async function intactBlocks(file: Buffer): Promise<readonly Block[]> {
-  return (await paced(listed(file, 'data') ?? [], blockOf)).filter((block) => block !== undefined);
+  return (await paced(listed(file, 'data') ?? leadingBlocks(file), blockOf)).filter((block) => block !== undefined);
 }
 
 /** The table has no filter until it is next compacted. */
@@ -63,7 +62,7 @@ export function encodeTable(blocks: readonly Block[]): Buffer {
   return Buffer.concat([...parts, handles, MAGIC]);
 }
 
-async function paced<T>(blocks: readonly Buffer[], visit: (stored: Buffer) => T): Promise<T[]> {
+async function paced<T>(blocks: Iterable<Buffer>, visit: (stored: Buffer) => T): Promise<T[]> {
   const results: T[] = [];
   let bytes = 0;
   for (const stored of blocks) {
@@ -83,6 +82,16 @@ function listed(file: Buffer, kind: 'filters' | 'data'): readonly Buffer[] | und
     const lists = { filters: locate(footer), data: locate(footer) };
     return entriesOf(lists[kind]).map(({ value }) => locate(new Cursor(value)));
   });
+}
+
+/** Without the index, only its checksum shows where a block ends. The search ends at damage, or after the last data block. */
+function* leadingBlocks(file: Buffer): Generator<Buffer> {
+  for (let rest = file; ;) {
+    const stored = rest.subarray(0, checkedLength(rest, TRAILER_BYTES) + 4);
+    if (blockOf(stored) === undefined) return;
+    yield stored;
+    rest = rest.subarray(stored.length);
+  }
 }
 
 function isIntact(stored: Buffer): boolean {
