@@ -19,6 +19,7 @@ const CLI = join(DIST, 'apps', 'cli', 'src', 'main.js');
 /** Bundled on its own, so that its thread loads only the code that it uses. */
 const BUSY_REPORTER = join(DIST, 'apps', 'busy-reporter', 'src', 'main.js');
 const TRACE_EXPORTER = join(DIST, 'apps', 'trace-exporter', 'src', 'main.js');
+const LEVEL_PROCESS = join(DIST, 'apps', 'level-process', 'src', 'main.js');
 const FOLDER_ORDER = join(DIST, 'apps', 'folder-order', 'src', 'main.js');
 
 /**
@@ -90,7 +91,9 @@ export async function bundle(programs) {
   const bundler = loadBundler();
   if (bundler === undefined || entryPoints.length === 0) return;
   rmSync(join(DIST, SHARED), { recursive: true, force: true });
-  const apart = [CLI, BUSY_REPORTER, TRACE_EXPORTER, FOLDER_ORDER].filter((program) => entryPoints.includes(program));
+  const apart = [CLI, BUSY_REPORTER, TRACE_EXPORTER, LEVEL_PROCESS, FOLDER_ORDER].filter((program) =>
+    entryPoints.includes(program),
+  );
   const groups = [entryPoints.filter((program) => !apart.includes(program)), ...apart.map((program) => [program])];
   const prefixes = { [CLI]: 'cli-', [TRACE_EXPORTER]: 'exporter-' };
   const inputs = await Promise.all(groups.map((group) => bundleGroup(bundler, group, prefixes[group[0]] ?? '')));

@@ -88,6 +88,7 @@ describe('the package', () => {
       'dist/apps/cli/src/main.js',
       'dist/apps/coordinator/src/main.js',
       'dist/apps/gateway/src/main.js',
+      'dist/apps/level-process/src/main.js',
       'dist/apps/standalone/src/main.js',
       'dist/apps/storage-node/src/main.js',
       'dist/apps/trace-exporter/src/main.js',

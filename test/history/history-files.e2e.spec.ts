@@ -2,14 +2,17 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { LevelFolder, tableName } from '../../libs/adapters/ordered-level/src/files/level-folder.js';
 import { bytesIn, filesIn, filesWith, flipBit } from '../support/file-damage.js';
 import { ensureBuilt, temporaryFolder } from '../support/hypercache.js';
 import { LONG_DEADLINES } from '../support/patience.js';
 import { pipeline } from '../support/pipelines.js';
+import { runProgram } from '../support/programs.js';
 import { fieldsOf, type Word } from '../support/raw-connection.js';
 import { rotated } from '../support/rotation.js';
 import { ServiceProcess } from '../support/service-process.js';
 import { describeWithVolumes, SmallVolume } from '../support/small-volume.js';
+import { ROOT } from '../support/source-tree.js';
 import { eventually, until } from '../support/until.js';
 
 const MIB = 1024 * 1024;
@@ -104,6 +107,30 @@ it.each(rotated('damaged history files', DAMAGES, { turns: 3 }))(
     ).toEqual([null, 'OK', 'new']);
   },
 );
+
+it('keeps serving when a compaction meets a damaged key, and reports the damage', async () => {
+  await start('1h');
+  await fill(1_000);
+  await service.terminate().then(() => service.start());
+  await untilBegun();
+  const [table] = filesIn(folder, /\.ldb$/);
+  await fill(15_000);
+  // The table's first key then sorts after its later ones.
+  const { tables } = (await new LevelFolder(folder).manifest())!;
+  const { smallest } = tables.find(({ number }) => table.endsWith(tableName(number)))!;
+  flipBit(table, readFileSync(table).indexOf(smallest[0], 3), 7);
+  for (let i = 0; i < 12 && !service.stdout.includes('files of the history were damaged'); i++) await fill(15_000);
+  const [value] = await fill(1_000);
+  await eventually('the history is read', async () =>
+    expect(await run('GETAT', KEYS[0], '-0s')).toBe(value.toString('latin1')),
+  );
+  await eventually('doctor reports the damage', async () => {
+    const doctor = [join(ROOT, 'dist/apps/cli/src/main.js'), 'doctor', '--json'];
+    const address = `127.0.0.1:${service.ports.respPort}`;
+    const { stdout } = await runProgram([process.execPath, ...doctor, '--gateways', address], root);
+    expect(stdout).toContain('history-files-repaired');
+  });
+});
 
 it('removes expired versions from the files, beside a longer history, and an ended history across a restart', async () => {
   await start('2s');

@@ -8,6 +8,7 @@ const embeddedSettings = process.env[EMBEDDED_SETTINGS_VARIABLE];
 
 await runService({
   ...STANDALONE,
+  levelProcess: new URL('../../level-process/src/main.js', import.meta.url),
   traceExporter: new URL('../../trace-exporter/src/main.js', import.meta.url),
   ...(embeddedSettings === undefined ? { greeting } : attachToParent(embeddedSettings)),
 });

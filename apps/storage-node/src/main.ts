@@ -5,6 +5,7 @@ await runService({
   role: 'storage-node',
   connectBuses: natsBuses,
   busyReporter: new URL('../../busy-reporter/src/main.js', import.meta.url),
+  levelProcess: new URL('../../level-process/src/main.js', import.meta.url),
   traceExporter: new URL('../../trace-exporter/src/main.js', import.meta.url),
   modules: [StorageNodeAppModule],
   hasBusControllers: false,

@@ -71,7 +71,7 @@ export function withoutHistorySymptoms(findings: readonly Finding[]): Finding[] 
   return findings.filter(({ code, node }) => code !== 'node-slow' || !causes.some((cause) => cause.node === node));
 }
 
-/** All stores of a node share one disk and one event log, so a node has at most one of these findings. */
+/** All stores of a node share one disk and one event log, so each of these findings is made once per node. */
 function* disks(stores: readonly Store[]): Iterable<Finding> {
   const reports = stores.flatMap(reportsOf);
   for (const node of new Set(reports.map((report) => report.node))) {
@@ -93,6 +93,16 @@ function* disks(stores: readonly Store[]): Iterable<Finding> {
         code: 'history-lagging',
         problem: `The history on ${node ?? UNNAMED_NODE} is ${sizeText(lagBytes)} behind the event log, so its reads and the writes wait.`,
         action: 'Wait if the node has just started. Otherwise give it a faster disk, or write less.',
+      };
+    }
+    if (most('history_file_repairs') > 0) {
+      yield {
+        ...common,
+        severity: 'notice',
+        code: 'history-files-repaired',
+        problem: `Files of the history on ${node ?? UNNAMED_NODE} were damaged. Their intact parts were kept.`,
+        action: "Check the node's disk, and replace it if this recurs. A restart of the node clears this notice.",
+        runbook: RUNBOOKS.historyDamaged,
       };
     }
   }

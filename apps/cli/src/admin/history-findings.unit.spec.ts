@@ -32,6 +32,7 @@ it.each([
 it.each([
   ['history-damaged', 'warning', { history_damaged_shards: 2, history_repairs: 1 }],
   ['history-repaired', 'notice', { history_repairs: 3 }],
+  ['history-files-repaired', 'notice', { history_file_repairs: 1 }],
   ['history-disk-failing', 'warning', { history_failing_nodes: 1, history_lag_bytes: 100 * MIB }],
   ['history-lagging', 'warning', { history_lag_bytes: 100 * MIB }],
   ['history-suspended', 'warning', { history_suspended_nodes: 1, history_needed_bytes: 2000 * MIB }],

@@ -9,6 +9,8 @@ import {
   type OrderedStores,
 } from '#libs/foundation/ports';
 import { LevelFolder } from './files/level-folder.js';
+import { IsolatedStore } from './isolation/isolated-store.js';
+import { type Isolation, StoreProcess } from './isolation/store-process.js';
 import { isCorruption, levelErrorOf } from './level-errors.js';
 import { LevelOrderedStore } from './level-ordered-store.js';
 import type { Level } from './load-level.js';
@@ -40,27 +42,39 @@ const SAVING_MAPPED_MEMORY = {
 };
 const BALLAST_FOLDER = 'ballast.tmp';
 
+export interface LevelOpenOptions extends OrderedOpenOptions {
+  /** Damage may have ended the last process that used the store, so its files are checked in depth first. */
+  readonly hasCrashed?: boolean;
+}
+
 /** Ordered stores as LevelDB databases (LSM trees with Bloom filters), each in its own folder under one root. */
 export class LevelOrderedStores implements OrderedStores {
   private readonly root: string;
-  private readonly opened = new Map<string, LevelOrderedStore>();
+  private readonly opened = new Map<string, LevelOrderedStore | IsolatedStore>();
+  private readonly processes = new Map<string, StoreProcess>();
 
   constructor(
     private readonly Level: Level,
     rootFolder: string,
     /** Called when a store that saves memory is opened. */
     private readonly onSavingMemory?: () => void,
+    /** Without it, isolated stores are opened in this process. */
+    private readonly isolation?: Isolation,
   ) {
     this.root = resolve(rootFolder);
   }
 
-  open(name: string, done: DiskCallback<OrderedStore>, options: OrderedOpenOptions = {}): void {
+  open(name: string, done: DiskCallback<OrderedStore>, options: LevelOpenOptions = {}): void {
+    const { Level, isolation } = this;
+    if (options.isIsolated === true && isolation !== undefined)
+      return this.attempt(name, done, () => this.openIsolated(name, options, isolation));
     this.attempt(name, done, async (folder) => {
-      const { Level } = this;
       if (options.savesMemory === true) this.onSavingMemory?.();
-      const isUnmapped = await preventMapping(Level, `${this.root}/${BALLAST_FOLDER}`);
+      // Each process needs a ballast of its own.
+      const ballast = `${options.isIsolated === true ? `${folder}-` : `${this.root}/`}${BALLAST_FOLDER}`;
+      const isUnmapped = await preventMapping(Level, ballast);
       const salvage = options.salvages === true ? new Salvage(new LevelFolder(folder), options.onSalvaged) : undefined;
-      const isChecked = await salvage?.checkFirst();
+      const isChecked = await salvage?.checkFirst(options.hasCrashed);
       await salvage?.repair();
       const level = new Level<Uint8Array, Uint8Array>(folder, {
         keyEncoding: 'view',
@@ -84,7 +98,10 @@ export class LevelOrderedStores implements OrderedStores {
   }
 
   remove(name: string, done: DiskCallback): void {
-    this.attempt(name, done, (folder) => this.destroy(folder));
+    this.attempt(name, done, async (folder) => {
+      await this.processes.get(name)?.end();
+      await this.destroy(folder);
+    });
   }
 
   /** Closes all stores that are still open. */
@@ -94,6 +111,16 @@ export class LevelOrderedStores implements OrderedStores {
     );
     this.opened.clear();
     await Promise.all(closed);
+    await Promise.all(Array.from(this.processes.values(), (process) => process.end()));
+  }
+
+  private async openIsolated(name: string, options: OrderedOpenOptions, isolation: Isolation): Promise<OrderedStore> {
+    const process = this.processes.get(name) ?? new StoreProcess(isolation, this.root, name);
+    this.processes.set(name, process);
+    await process.whenOpen(options);
+    const store = new IsolatedStore(name, process);
+    this.opened.set(name, store);
+    return store;
   }
 
   /** LevelDB's own removal needs space for a lock file, and leaves the files that it does not know. */

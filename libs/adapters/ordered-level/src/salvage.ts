@@ -26,14 +26,19 @@ export class Salvage {
   ) {}
 
   /** Call this before the first opening. If it returns false, call {@link checkInBackground} afterwards. */
-  async checkFirst(): Promise<boolean> {
+  async checkFirst(hasCrashed = false): Promise<boolean> {
     const { folder } = this;
     await folder.remove(LOST);
-    if ((await folder.bytes()) > MAX_CHECKED_FIRST_BYTES && (await folder.read(UNCHECKED)) === undefined) {
+    if (
+      !hasCrashed &&
+      (await folder.bytes()) > MAX_CHECKED_FIRST_BYTES &&
+      (await folder.read(UNCHECKED)) === undefined
+    ) {
       await folder.replace(UNCHECKED, '');
       return false;
     }
-    if (!(await this.findsDamage('checksums'))) await folder.remove(UNCHECKED);
+    const isDamaged = (await this.findsDamage('checksums')) || (hasCrashed && (await this.findsDamage('keys')));
+    if (!isDamaged) await folder.remove(UNCHECKED);
     return true;
   }
 

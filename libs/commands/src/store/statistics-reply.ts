@@ -73,6 +73,7 @@ export function trailingStatistics({ values }: StoreSummary): readonly Field[] {
     ['history_failing_nodes', values.history_failing_nodes],
     ['history_suspended_nodes', values.history_suspended_nodes],
     ['history_disk_bytes', values.history_disk_bytes],
+    ['history_file_repairs', values.history_file_repairs],
   ];
 }
 

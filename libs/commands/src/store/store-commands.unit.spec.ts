@@ -293,6 +293,7 @@ describe('statistics', () => {
       history_needed_bytes: 60,
       history_failing_nodes: 1,
       history_disk_bytes: 100,
+      history_file_repairs: 2,
     };
     const own = [
       { history_cut_ms: 5_000, history_lost_ms: 900, history_loss_code: 7 },
@@ -315,6 +316,7 @@ describe('statistics', () => {
       ['history_failing_nodes', 3],
       ['history_suspended_nodes', 1],
       ['history_disk_bytes', 300],
+      ['history_file_repairs', 6],
     ]);
   });
 

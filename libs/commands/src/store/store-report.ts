@@ -73,6 +73,8 @@ export const STORE_VALUES = {
   history_suspended_nodes: 'sum',
   /** The size of the history's files, which all stores of a node share. */
   history_disk_bytes: 'sum',
+  /** How often this process has found those files damaged, and kept their intact parts. */
+  history_file_repairs: 'sum',
 } as const satisfies Record<string, 'sum' | 'max'>;
 
 export type StoreValueName = keyof typeof STORE_VALUES;

@@ -69,6 +69,8 @@ export interface OrderedOpenOptions {
   readonly savesMemory?: boolean;
   /** Makes a damaged store continue with what is readable. Keys may then be missing, and earlier values may return. */
   readonly salvages?: boolean;
+  /** Keeps damaged files from ending this process. `getNow` and `getCached` may then always return undefined. */
+  readonly isIsolated?: boolean;
   /** Called after each repair of the files, at the opening or later. */
   readonly onSalvaged?: () => void;
 }

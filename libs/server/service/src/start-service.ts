@@ -63,6 +63,8 @@ export interface ServiceDefinition {
   readonly busyReporter?: URL;
   /** The program of the thread that exports spans. Without it, the main thread exports them. */
   readonly traceExporter?: URL;
+  /** The program of the process that holds the histories' database. Without it, this process holds the database. */
+  readonly levelProcess?: URL;
   /** The host modules. Each registers its components with health, lifecycle and metrics. */
   readonly modules: readonly Type<unknown>[];
   /** Whether there are controllers with bus patterns. */
@@ -109,7 +111,7 @@ export async function startService(
     rest: endpoints.httpPort === 0 ? undefined : await ListenerTls.load('rest', config.tls, logger),
   };
   const isStorage = definition.role === 'standalone' || definition.role === 'storage-node';
-  const orderedPorts = isStorage ? orderedPortsOf(config, definition.role, logger) : {};
+  const orderedPorts = isStorage ? orderedPortsOf(config, definition, logger) : {};
   const digests = isStorage ? await loadDigests() : undefined;
   const settings = new RuntimeConfig(config);
   const timers = new CoalescedTimers();

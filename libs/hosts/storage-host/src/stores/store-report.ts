@@ -17,6 +17,7 @@ export const NO_HISTORY: HistoryValues = {
   history_damaged_shards: 0,
   history_awaited_shards: 0,
   history_repairs: 0,
+  history_file_repairs: 0,
   history_lag_bytes: 0,
   history_needed_bytes: 0,
   history_failing_nodes: 0,

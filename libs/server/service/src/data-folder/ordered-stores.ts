@@ -18,14 +18,19 @@ export interface OrderedPorts {
 /** Writes nothing. Throws StartError if the data folder or the configured stores need the library that cannot load. */
 export function orderedPortsOf(
   { cluster, persistence, stores }: HyperCacheConfig,
-  role: Role,
+  { role, levelProcess }: { readonly role: Role; readonly levelProcess?: URL },
   logger: Logger,
 ): OrderedPorts {
   const { enabled, dataDir } = persistence;
   if (!enabled) return {};
+  const onCrash = (name: string, reason: string): void =>
+    logger.log('ERROR', 'STORAGE_ENGINE', `the LevelDB process of the ${name} has ended, and is restarted: ${reason}`);
+  // The channel to the process uses Node's own serialization.
+  const isNode = !('bun' in process.versions || 'deno' in process.versions);
+  const isolation = isNode ? levelProcess && { program: levelProcess, onCrash } : undefined;
   let orderedFault: string;
   try {
-    return { ordered: new LevelOrderedStores(loadLevel(), dataDir, collectGarbageEarly) };
+    return { ordered: new LevelOrderedStores(loadLevel(), dataDir, collectGarbageEarly, isolation) };
   } catch (error) {
     orderedFault = (error as Error).message;
   }

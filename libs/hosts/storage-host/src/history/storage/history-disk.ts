@@ -39,6 +39,8 @@ export class HistoryDisk {
   lastTicket = 0;
   /** Counts the reads and steps that have succeeded. */
   completions = 0;
+  /** Counts the repairs of damaged files. */
+  salvages = 0;
   /** Returns the writes that every batch of {@link discard} ends with. */
   closingWrites: () => readonly OrderedWrite[] = () => [];
   /** Called when damaged files have been repaired, so that rows may be missing. */
@@ -197,9 +199,10 @@ export class HistoryDisk {
     };
     const onSalvaged = (): void => {
       this.logger.log('WARN', 'STORAGE_ENGINE', 'files of the history were damaged; their intact parts are kept');
+      this.salvages++;
       this.onSalvaged();
     };
-    this.stores.open(NAME, onOpened, { salvages: true, onSalvaged });
+    this.stores.open(NAME, onOpened, { salvages: true, isIsolated: true, onSalvaged });
   }
 
   private remove(ticket: number): void {

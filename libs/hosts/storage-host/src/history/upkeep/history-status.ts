@@ -95,6 +95,7 @@ export class HistoryStatus {
       history_bytes: history?.bytes ?? 0,
       history_cut_ms: history !== undefined && pruner.isCutShort(history, definition) ? history.floorMs : 0,
       history_repairs: history?.repairs ?? 0,
+      history_file_repairs: this.parts.disk.salvages,
       history_lag_bytes: recorder.lagBytes,
       history_needed_bytes: neededBytesOf(store),
       history_disk_bytes: this.parts.reclaimer.diskBytes,
