@@ -12,11 +12,15 @@ export function delayFindings(members: readonly Member[]): Finding[] {
 
 function* slowNatsServers(members: readonly Member[]): Iterable<Finding> {
   for (const server of new Set(members.flatMap((member) => member.slow_nats_server ?? []))) {
-    const ids = members.filter((member) => member.slow_nats_server === server).map(({ id }) => id);
+    const affected = members.filter((member) => member.slow_nats_server === server);
+    const ids = affected.map(({ id }) => id);
+    const readiness = affected.some(({ role }) => role === 'gateway')
+      ? ' A gateway with a slow link fails its readiness check while enough others are well.'
+      : '';
     yield {
       severity: 'warning',
       code: 'nats-slow',
-      problem: `NATS at ${server} has replied slowly to ${ids.join(', ')} within the last minute.`,
+      problem: `NATS at ${server} has replied slowly to ${ids.join(', ')} within the last minute.${readiness}`,
       action:
         ids.length === 1
           ? `Check the network of ${ids[0]}, then the CPU and network of that server.`

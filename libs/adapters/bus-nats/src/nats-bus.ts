@@ -25,6 +25,7 @@ import { Outbox } from './outbox.js';
 import { PendingRequests } from './pending-requests.js';
 import { PermissionWatch, PROBE_HEADER } from './permission-watch.js';
 import { ServerMove, within } from './server-move.js';
+import { SlowLinkWatch } from './slow-link.js';
 import { SlowServerWatch } from './slow-server.js';
 import { watchStatus } from './watch-status.js';
 
@@ -44,6 +45,10 @@ export class NatsBus implements Bus {
   private readonly permissions: PermissionWatch;
   private readonly move: ServerMove;
   private readonly slowWatch: SlowServerWatch;
+  private readonly linkWatch = new SlowLinkWatch(
+    () => this.connection,
+    (server) => this.onSlow(server, undefined),
+  );
   /** Reply subjects are `<inbox><request kind>.<token>`. */
   private readonly inbox: string;
   private inboxOpen = false;
@@ -87,6 +92,7 @@ export class NatsBus implements Bus {
       client,
       connection: () => this.connection,
       onSlow: (server, faster) => this.onSlow(server, faster),
+      ...(options.measuresLink === true && { onLatePing: () => this.linkWatch.suspect() }),
     });
     if (options.slowServers !== undefined) this.slowWatch.run().catch((error: unknown) => this.report('server', error));
     this.watch(connection);
@@ -115,6 +121,10 @@ export class NatsBus implements Bus {
 
   get slowServer(): string | undefined {
     return this.options.slowServers?.server;
+  }
+
+  get linkDelayMs(): number {
+    return this.linkWatch.delayMs;
   }
 
   get isDrained(): boolean {

@@ -18,7 +18,7 @@ export class NatsConnections {
   static async open(options: NatsOptions): Promise<NatsConnections> {
     const name = options.name ?? NATS_DEFAULTS.name;
     const slowServers = new SlowServerReport();
-    const control = await connectNats({ ...options, slowServers, name: `${name}-control` });
+    const control = await connectNats({ ...options, slowServers, measuresLink: true, name: `${name}-control` });
     try {
       return new NatsConnections(control, await connectNats({ ...options, slowServers, name: `${name}-data` }));
     } catch (error) {

@@ -125,6 +125,8 @@ export interface NatsOptions {
   readonly reconnectGraceMs?: number;
   /** If present, the bus watches for a slow server, notes it here, and moves to a faster one. */
   readonly slowServers?: SlowServerReport;
+  /** With `slowServers`, the bus also measures its `linkDelayMs`. Only a connection without backlogs can do that. */
+  readonly measuresLink?: boolean;
   readonly onServerEvent?: (event: NatsServerEvent) => void;
   readonly onError?: (error: NatsBusError) => void;
 }

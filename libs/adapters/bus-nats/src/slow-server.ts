@@ -7,7 +7,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { connect, type NatsConnection, type NodeConnectionOptions } from '@nats-io/transport-node';
 import { within } from './server-move.js';
 
-const SLOW_PING_MS = 100;
+export const SLOW_PING_MS = 100;
 /** A server is suspected when this many of the recent pings were slow. A single pause delays only one. */
 const SLOW_PINGS = 3;
 const RECENT_PINGS = 6;
@@ -27,6 +27,8 @@ export interface SlowServerParts {
   connection(): NatsConnection;
   /** `faster` is undefined if no other server is clearly faster. */
   onSlow(server: string, faster: string | undefined): void;
+  /** Called after each slow ping, even if this process was busy meanwhile. */
+  onLatePing?(): void;
 }
 
 export class SlowServerWatch {
@@ -38,8 +40,10 @@ export class SlowServerWatch {
   async run(): Promise<void> {
     let recent: boolean[] = [];
     while (await this.pause(Math.random() * MAX_PAUSE_MS[recent.includes(true) ? 'suspected' : 'healthy'])) {
+      const sentAtMs = performance.now();
       // A ping fails while the connection is down.
       const delayMs = await pingMs(this.parts.connection()).catch(() => 0);
+      if (performance.now() - sentAtMs >= SLOW_PING_MS) this.parts.onLatePing?.();
       recent = [...recent, delayMs >= SLOW_PING_MS].slice(-RECENT_PINGS);
       if (recent.filter(Boolean).length < SLOW_PINGS) continue;
       recent = [];

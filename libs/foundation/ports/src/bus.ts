@@ -86,6 +86,8 @@ export interface Bus {
   onStatus(listener: (status: BusStatus) => void): () => void;
   /** The address of a server that has recently replied slowly to this process, on any of its buses. */
   readonly slowServer?: string | undefined;
+  /** On a control bus whose link has been slow or lossy for several seconds, the longest ping of the last second. Otherwise 0. */
+  readonly linkDelayMs?: number | undefined;
   /** Cumulative message and byte counts, for metrics. */
   readonly traffic: BusTraffic;
 }

@@ -166,7 +166,7 @@ export class GatewayHost {
     return [...this.ownFaults(), ...(hasAllPrimaries ? [] : ['some partitions have no reachable primary'])];
   }
 
-  /** Returns the reasons why the gateway cannot serve even the partitions that have a primary. */
+  /** Returns the reasons why the gateway should not serve even the partitions that have a primary. */
   ownFaults(): readonly string[] {
     const { ports, member } = this.parts;
     const reasons: string[] = [];
@@ -174,7 +174,15 @@ export class GatewayHost {
     if (ports.data.status !== 'connected') reasons.push(`bus ${ports.data.status}`);
     const { whyUnknown } = member;
     if (whyUnknown !== undefined) reasons.push(whyUnknown);
+    const { fault } = this.view.slowLink;
+    if (fault !== undefined) reasons.push(fault);
     return reasons;
+  }
+
+  /** Returns what limits the gateway without making it unready. */
+  notices(): readonly string[] {
+    const { notice } = this.view.slowLink;
+    return notice === undefined ? [] : [notice];
   }
 
   /** Subscribes to the bus and joins the cluster. */

@@ -417,6 +417,8 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
     commands,
     announcer: new HealthAnnouncer(options.nodeId, ports.logger, eventPublisher(control, clock, subjects)),
     isConnected,
+    control,
+    logger: ports.logger,
   };
   const view = new GatewayClusterView(
     options,

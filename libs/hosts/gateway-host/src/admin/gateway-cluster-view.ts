@@ -43,6 +43,7 @@ import { type GatewayOptions, shownMode } from '../context/options.js';
 import { redisIdOf } from '../context/redis-id.js';
 import { isSameAddress, type SentinelGroup } from '../sentinel/sentinel-group.js';
 import { ClusterHealth, type ClusterHealthParts } from '../health/cluster-health.js';
+import type { SlowLink } from '../health/slow-link.js';
 import type { ReplicaGaps } from '../routing/replica-gaps.js';
 import { UnservedPartitions } from './unserved-partitions.js';
 
@@ -176,6 +177,10 @@ export class GatewayClusterView implements ClusterView {
 
   health(): HealthView {
     return this.clusterHealth.view(this.clock.monotonicMs());
+  }
+
+  get slowLink(): Readonly<Pick<SlowLink, 'fault' | 'notice'>> {
+    return this.clusterHealth.link;
   }
 
   sweep(nowMs: number): void {

@@ -1,6 +1,6 @@
 /**
  * The health of the cluster as one gateway sees it. Requests are sampled on each sweep, and the conditions are updated
- * once a second. Health does not affect readiness.
+ * once a second. Only a slow link of this gateway affects its readiness.
  */
 import type { BusyNode, ClusterView, CommandTable, HealthView } from '#libs/commands';
 import {
@@ -16,6 +16,7 @@ import type { NodeLinks } from '../in-flight/node-links.js';
 import { Alarm } from './alarm.js';
 import type { HealthAnnouncer } from './health-announcer.js';
 import { NodeSymptoms, type Symptoms } from './node-symptoms.js';
+import { SlowLink, type SlowLinkParts } from './slow-link.js';
 
 const INTERVAL_MS = 1_000;
 /** A longer time between sweeps means that this gateway was stalled itself, so replies may be waiting to be read. */
@@ -69,8 +70,7 @@ class MemberAlarms {
   }
 }
 
-export interface ClusterHealthParts {
-  readonly options: { readonly slowNodeMs: number };
+export interface ClusterHealthParts extends SlowLinkParts {
   readonly links: NodeLinks;
   readonly extensions: DeadlineExtensions;
   readonly commands: CommandTable;
@@ -83,6 +83,7 @@ export interface ClusterHealthParts {
 }
 
 export class ClusterHealth {
+  readonly link: SlowLink;
   private current = HEALTHY;
   private routing: RoutingTable | undefined;
   private readonly symptoms: NodeSymptoms;
@@ -94,6 +95,7 @@ export class ClusterHealth {
 
   constructor(private readonly parts: ClusterHealthParts) {
     this.symptoms = new NodeSymptoms(parts.options);
+    this.link = new SlowLink(parts);
   }
 
   /** The conditions of the last interval, with the members that are busy now. */
@@ -113,6 +115,7 @@ export class ClusterHealth {
 
   onHeartbeat(heartbeat: Heartbeat): void {
     this.symptoms.onHeartbeat(heartbeat);
+    this.link.onHeartbeat(heartbeat);
     if (heartbeat.raft === undefined || heartbeat.nodeId !== this.parts.members.leader()?.nodeId) return;
     this.sickNodes = heartbeat.raft.sickNodes ?? [];
     const avoided = this.sickNodes.filter((node) => !isOverworked(node) && node.obstacle !== 'disabled');
@@ -128,6 +131,7 @@ export class ClusterHealth {
     if (nowMs < this.dueAtMs) return;
     this.dueAtMs = nowMs + INTERVAL_MS;
     this.observe(routing);
+    this.link.observe(routing);
     this.report(routing);
   }
 

@@ -34,6 +34,10 @@ export class LoggingBus implements Bus {
     return this.bus.slowServer;
   }
 
+  get linkDelayMs(): number | undefined {
+    return this.bus.linkDelayMs;
+  }
+
   get maxSplitBytes(): number | undefined {
     return this.bus.maxSplitBytes;
   }

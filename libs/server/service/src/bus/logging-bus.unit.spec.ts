@@ -32,8 +32,9 @@ describe('LoggingBus', () => {
   });
 
   it('passes on the address of a slow server', () => {
-    const bus = Object.assign(new ManualNetwork().bus(), { slowServer: 'n1:4222' });
+    const bus = Object.assign(new ManualNetwork().bus(), { slowServer: 'n1:4222', linkDelayMs: 200 });
     expect(new LoggingBus(bus, new CollectingLogger()).slowServer).toBe('n1:4222');
+    expect(new LoggingBus(bus, new CollectingLogger()).linkDelayMs).toBe(200);
   });
 
   it('logs the subject, frame type and size of each message at TRACE', () => {

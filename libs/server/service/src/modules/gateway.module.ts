@@ -57,6 +57,7 @@ function makeGateway(context: ServiceContext): GatewayHost {
   }
   health.addCheck((scope) => (scope === 'cluster' ? host.unreadyReasons() : host.ownFaults())[0]);
   health.addCheck((scope) => (scope === 'all-keys' ? host.view.whyNotAllKeys() : undefined));
+  health.addNotice(() => host.notices());
   addGatewayMetrics(metrics, host, commands);
   context.tools.addHost({ role: 'gateway', table: () => host.routing?.table, state: () => gatewayState(host) });
   addBackupAgeMetric(context, host);
