@@ -9,8 +9,8 @@ const ROUND_MS = 1_000;
 const PING_PAUSE_MS = 50;
 /** A delay is counted in timers of this length. A long turn of this process is then only one step, and is not blamed on the link. */
 const STEP_MS = 10;
-/** The link is slow if this many of the recent rounds had a slow ping. It has recovered once none of them had one. */
-const SLOW_ROUNDS = 5;
+/** How many of the recent rounds must have had a slow ping for the link to become slow, and to stay so. */
+const SLOW_ROUNDS = { become: 5, stay: 3 };
 const RECENT_ROUNDS = 10;
 /** A suspicion ends after this many rounds if none of them had a slow ping. */
 const MIN_ROUNDS = 3;
@@ -43,7 +43,7 @@ export class SlowLinkWatch {
       const longestMs = await longestPingMs(connection);
       if (connection !== this.connection() || connection.isClosed()) return;
       recent = [...recent, longestMs >= SLOW_PING_MS].slice(-RECENT_ROUNDS);
-      isSlow ||= recent.filter(Boolean).length >= SLOW_ROUNDS;
+      isSlow = recent.filter(Boolean).length >= (isSlow ? SLOW_ROUNDS.stay : SLOW_ROUNDS.become);
       this.delayMs = isSlow ? longestMs : 0;
       if (this.delayMs >= SLOW_PING_MS) this.onSlow(connection.getServer());
     }

@@ -47,6 +47,17 @@ it.each([
   expect(seen.pings).toBe(pings);
 });
 
+it('does not take rare pauses for a relapse', async () => {
+  let delayOf = (_ping: number) => 200;
+  const { watch, seen, run } = watching((ping) => delayOf(ping));
+  await run(8_000);
+  delayOf = (ping) => (ping % 140 === 0 ? 200 : 0);
+  await run(12_000);
+  const { reports } = seen;
+  await run(20_000);
+  expect([watch.delayMs, seen.reports]).toEqual([0, reports]);
+});
+
 it.each([
   ['a single pause', (ping: number) => (ping === 0 ? 2_000 : 0), 10],
   ['long turns of this process', () => 1, 500],
