@@ -2,7 +2,6 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { LevelFolder, tableName } from '../../libs/adapters/ordered-level/src/files/level-folder.js';
 import { bytesIn, filesIn, filesWith, flipBit } from '../support/file-damage.js';
 import { ensureBuilt, temporaryFolder } from '../support/hypercache.js';
 import { LONG_DEADLINES } from '../support/patience.js';
@@ -115,10 +114,8 @@ it('keeps serving when a compaction meets a damaged key, and reports the damage'
   await untilBegun();
   const [table] = filesIn(folder, /\.ldb$/);
   await fill(15_000);
-  // The table's first key then sorts after its later ones.
-  const { tables } = (await new LevelFolder(folder).manifest())!;
-  const { smallest } = tables.find(({ number }) => table.endsWith(tableName(number)))!;
-  flipBit(table, readFileSync(table).indexOf(smallest[0], 3), 7);
+  // The first row begins with the lengths of its key's shared part, of the rest and of its value. That key then sorts last.
+  flipBit(table, readFileSync(table).indexOf(Uint8Array.of(0, 11)) + 3, 7);
   for (let i = 0; i < 12 && !service.stdout.includes('files of the history were damaged'); i++) await fill(15_000);
   const [value] = await fill(1_000);
   await eventually('the history is read', async () =>
