@@ -130,6 +130,8 @@ export interface NatsOptions {
    * Without this option, they always wait for the end of the turn.
    */
   readonly isTurnPending?: () => boolean;
+  /** With `slowServers`, the bus also measures its `linkDelayMs`. Only a connection without backlogs can do that. */
+  readonly measuresLink?: boolean;
   readonly onServerEvent?: (event: NatsServerEvent) => void;
   readonly onError?: (error: NatsBusError) => void;
 }
