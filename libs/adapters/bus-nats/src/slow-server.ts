@@ -11,8 +11,11 @@ export const SLOW_PING_MS = 100;
 /** A server is suspected when this many of the recent pings were slow. A single pause delays only one. */
 const SLOW_PINGS = 3;
 const RECENT_PINGS = 6;
-/** The pause between pings is random, so that they cannot keep missing periodic stalls. It is shorter after a slow ping. */
-const MAX_PAUSE_MS = { healthy: 1_000, suspected: 400 };
+/**
+ * The pause between pings is random, so that they cannot keep missing periodic stalls. It is shorter after a slow
+ * ping, and longer if the connection has carried nothing since the last one.
+ */
+const MAX_PAUSE_MS = { unused: 4_000, healthy: 1_000, suspected: 400 };
 const COMPARISON_MS = 1_000;
 const COMPARISON_PAUSE_MS = 20;
 const MAX_COMPARED_OTHERS = 4;
@@ -32,19 +35,25 @@ export interface SlowServerParts {
 }
 
 export class SlowServerWatch {
-  private readonly stopped = new AbortController();
+  private isStopped = false;
+  private endPause: (() => void) | undefined;
 
   constructor(private readonly parts: SlowServerParts) {}
 
   /** Resolves after {@link stop}. Rejects only on an unexpected error. */
   async run(): Promise<void> {
     let recent: boolean[] = [];
-    while (await this.pause(Math.random() * MAX_PAUSE_MS[recent.includes(true) ? 'suspected' : 'healthy'])) {
+    let state: keyof typeof MAX_PAUSE_MS = 'healthy';
+    let messages = 0;
+    while (await this.pause(Math.random() * MAX_PAUSE_MS[state])) {
       const sentAtMs = performance.now();
       // A ping fails while the connection is down.
       const delayMs = await pingMs(this.parts.connection()).catch(() => 0);
       if (performance.now() - sentAtMs >= SLOW_PING_MS) this.parts.onLatePing?.();
       recent = [...recent, delayMs >= SLOW_PING_MS].slice(-RECENT_PINGS);
+      const { inMsgs, outMsgs } = this.parts.connection().stats();
+      state = recent.includes(true) ? 'suspected' : inMsgs + outMsgs === messages ? 'unused' : 'healthy';
+      messages = inMsgs + outMsgs;
       if (recent.filter(Boolean).length < SLOW_PINGS) continue;
       recent = [];
       await this.compare();
@@ -53,12 +62,13 @@ export class SlowServerWatch {
   }
 
   stop(): void {
-    this.stopped.abort();
+    this.isStopped = true;
+    this.endPause?.();
   }
 
   private async compare(): Promise<void> {
     const { client, connection, onSlow } = this.parts;
-    if (this.stopped.signal.aborted || connection().isClosed()) return;
+    if (this.isStopped || connection().isClosed()) return;
     const own = connection().getServer();
     // The client library has shuffled its list, so the clients of a slow server spread over the others.
     const others = connection()
@@ -76,7 +86,7 @@ export class SlowServerWatch {
       }).catch(() => undefined);
     const probes = await Promise.all([own, ...others].map(open));
     const [ownMs, ...othersMs] = await Promise.all(probes.map(timeLostMs));
-    if (this.stopped.signal.aborted || connection().getServer() !== own || ownMs < MIN_LOST_MS) return;
+    if (this.isStopped || connection().getServer() !== own || ownMs < MIN_LOST_MS) return;
     onSlow(
       own,
       others.find((_, i) => othersMs[i] * MIN_ADVANTAGE <= ownMs),
@@ -85,7 +95,11 @@ export class SlowServerWatch {
 
   /** Returns false if the watch was stopped. */
   private pause(ms: number): Promise<boolean> {
-    return wait(ms, true, { signal: this.stopped.signal, ref: false }).catch(() => false);
+    return new Promise((resolve) => {
+      this.endPause = () => resolve(!this.isStopped);
+      if (this.isStopped) resolve(false);
+      else setTimeout(this.endPause, ms).unref();
+    });
   }
 }
 

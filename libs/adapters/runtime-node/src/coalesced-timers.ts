@@ -45,10 +45,11 @@ export class CoalescedTimers extends SystemTimers {
     this.adjustBeat();
     for (const task of this.tasks) {
       const intervalMs = wasIdle ? this.intervalOf(task) : task.intervalMs;
-      if (task.ranAtMs + intervalMs > nowMs + this.beatMs / 2) continue;
-      task.ranAtMs = nowMs;
-      task.callback(wasIdle);
+      if (task.ranAtMs + intervalMs <= nowMs + this.beatMs / 2) run(task, nowMs, wasIdle);
     }
+    // The beat may just have become longer. A task that needs every beat, such as a heartbeat, would then be late.
+    for (const task of this.tasks)
+      if (this.intervalOf(task) <= this.beatMs && task.ranAtMs < nowMs) run(task, nowMs, wasIdle);
   }
 
   private adjustBeat(): void {
@@ -63,6 +64,11 @@ export class CoalescedTimers extends SystemTimers {
   private intervalOf(task: Task): number {
     return this.isIdle ? task.idleIntervalMs : task.intervalMs;
   }
+}
+
+function run(task: Task, nowMs: number, wasIdle: boolean): void {
+  task.ranAtMs = nowMs;
+  task.callback(wasIdle);
 }
 
 function commonDivisor(a: number, b: number): number {

@@ -40,3 +40,19 @@ it('uses the idle intervals only while the event loop has little work', () => {
   expect(runs).toEqual({ sweep: [25, 50, 250, 350, 375, 400], tick: [50, 150, 250, 350] });
   expect(every.calls.map((call) => call.arguments[0])).toEqual([25, 100, 25]);
 });
+
+it('does not delay a task when another one lengthens the beat', () => {
+  let nowMs = 0;
+  mock.method(performance, 'now', () => nowMs);
+  const every = mock.method(SystemTimers.prototype, 'every', () => ({ cancel: () => undefined })).mock;
+  const timers = new CoalescedTimers();
+  const heartbeats = [];
+  timers.every(500, () => heartbeats.push(nowMs));
+  const tick = timers.every(50, () => nowMs === 450 && tick.cancel());
+  while (nowMs < 1_000) {
+    const [beatMs, beat] = every.calls.at(-1).arguments;
+    nowMs += beatMs;
+    beat();
+  }
+  expect(heartbeats).toEqual([450, 950, 1_450]);
+});

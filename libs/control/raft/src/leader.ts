@@ -45,6 +45,10 @@ export class Leader {
     return this.replicator.isActive(id);
   }
 
+  get ticksUntilHeartbeat(): number {
+    return this.core.settings.heartbeatTicks - this.heartbeatTicks;
+  }
+
   tick(): void {
     const { core, replicator } = this;
     const { electionTicks, heartbeatTicks } = core.settings;

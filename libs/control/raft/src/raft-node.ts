@@ -370,6 +370,13 @@ export class RaftNode {
     this.leadership = undefined;
   }
 
+  /** The ticks until the next heartbeat or election timeout, up to one heartbeat interval. The host may deliver them together. */
+  get ticksUntilDue(): number {
+    const { settings, electionTimeout, electionElapsed } = this.core;
+    const ticks = this.leadership?.ticksUntilHeartbeat ?? electionTimeout - electionElapsed;
+    return Math.max(1, Math.min(ticks, settings.heartbeatTicks));
+  }
+
   /** Always false if no quorum exists without this node, because no other node could take over. */
   private get hasDiskHung(): boolean {
     const { settings, configuration, id } = this.core;

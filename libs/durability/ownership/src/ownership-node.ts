@@ -4,7 +4,7 @@
  * queue effects, which {@link takeEffects} returns. The host must provide:
  *
  * - times from one monotonic clock, each read after the accompanying input has arrived;
- * - a {@link tick} at least every 50 ms, or every 250 ms while {@link OwnershipNode.isSteady};
+ * - a {@link tick} at least every 50 ms, or every 500 ms while {@link OwnershipNode.isSteady};
  * - a disk that keeps every acknowledged write. A node that lost its disk must rejoin under a new id.
  */
 import { absentOf, checkAssignment, type PartitionAssignment } from './assignment.js';

@@ -5,7 +5,7 @@
  */
 import { decodeKillRequest, encodeBusyReport, encodeKillRequest } from '#libs/control/cluster';
 import { DecodeError } from '#libs/foundation/kernel';
-import type { Bus, BusMessage, Clock, ScriptKind, Timers } from '#libs/foundation/ports';
+import type { Bus, BusMessage, Clock, ScriptKind, TimerHandle, Timers } from '#libs/foundation/ports';
 import { type Subjects, subjectsOf } from '#libs/protocol/wire';
 import { BUSY_TIMES } from './bounds.js';
 import type { SharedWork } from './shared-work.js';
@@ -30,6 +30,8 @@ export interface BusyReporterPorts {
 export class BusyReporter {
   private readonly subjects: Subjects;
   private readonly intervalMs: number;
+  private timer: TimerHandle | undefined;
+  private isResting = false;
   private ticks = -1;
   /** When the main thread's event loop was last seen running. */
   private runningAtMs = 0;
@@ -53,7 +55,6 @@ export class BusyReporter {
   /** The reporter runs until its thread ends. */
   start(): void {
     this.ports.bus.subscribe(this.subjects.killScript, (message) => this.onKillRequest(message));
-    this.ports.timers.every(this.intervalMs, () => this.check());
     this.check();
   }
 
@@ -62,6 +63,7 @@ export class BusyReporter {
     this.diskWaitMs = diskToken !== 0 && diskToken === this.diskToken ? this.diskWaitMs + this.intervalMs : 0;
     this.diskToken = diskToken;
     const work = this.diskWaitMs > 0 ? 'disk' : this.shared.work;
+    this.pace(this.shared.isQuiet && work === undefined && diskToken === 0);
     const nowMs = this.ports.clock.monotonicMs();
     if (ticks !== this.ticks) this.runningAtMs = nowMs;
     this.ticks = ticks;
@@ -72,6 +74,14 @@ export class BusyReporter {
     const { nodeId } = this.options;
     const report = { nodeId, incarnation, busyMs, work, commandId: work === 'command' ? commandId : 0 };
     this.ports.bus.publish(this.subjects.busy, encodeBusyReport({ ...report, diskWaitMs: this.diskWaitMs }));
+  }
+
+  private pace(isResting: boolean): void {
+    if (this.timer !== undefined && isResting === this.isResting) return;
+    this.isResting = isResting;
+    this.timer?.cancel();
+    const intervalMs = isResting ? this.intervalMs * BUSY_TIMES.quietReportFactor : this.intervalMs;
+    this.timer = this.ports.timers.every(intervalMs, () => this.check());
   }
 
   /** Stops only a script that has been reported, so that the short scripts of other clients are not affected. */

@@ -57,6 +57,18 @@ describe('the busy reporter', () => {
     expect(early.run(1_000)).toEqual([]);
   });
 
+  it('reports long work of a quiet host within half a second, and none of its short work', () => {
+    const { work, run } = start();
+    work.onTick(true);
+    work.begin('records');
+    const shortWork = () => [work.end(), work.begin('records')];
+    expect(run(2_000, shortWork)).toEqual([]);
+    work.end();
+    run(400);
+    work.begin('command');
+    expect(run(500).at(0)).toMatchObject({ work: 'command' });
+  });
+
   it('stops only a reported script of the requested kind, and not the next one', () => {
     const { work, run, kill, sendKill } = start();
     work.begin('command');

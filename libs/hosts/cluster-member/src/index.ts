@@ -9,4 +9,4 @@ export { Prober } from './prober.js';
 export { SHARED_WORK_BYTES, SharedWork } from './shared-work.js';
 export { AnnouncedSubscribers } from './announced-subscribers.js';
 export { SubscriberCounts } from './subscriber-counts.js';
-export { type PeriodicTask, QuietTimers } from './quiet-timers.js';
+export { QuietTimers } from './quiet-timers.js';

@@ -16,6 +16,7 @@ const CELLS = {
   incarnationHigh: 5,
   incarnationLow: 6,
   disk: 7,
+  isQuiet: 8,
 } as const;
 const U32_RANGE = 2 ** 32;
 const MAX_DISK_TOKEN = 2 ** 29;
@@ -30,7 +31,6 @@ export const SHARED_WORK_BYTES = Object.keys(CELLS).length * Uint32Array.BYTES_P
 export class SharedWork implements LongWork {
   private readonly cells: Uint32Array;
   private depth = 0;
-  private isQuiet = false;
   private scripts = 0;
   private diskWaits = 0;
 
@@ -45,14 +45,14 @@ export class SharedWork implements LongWork {
   }
 
   onTick(isQuiet = false): void {
-    this.isQuiet = isQuiet;
+    this.cells[CELLS.isQuiet] = isQuiet ? 1 : 0;
     this.cells[CELLS.ticks]++;
   }
 
   begin(kind: WorkKind): void {
     if (this.depth++ > 0) return;
     // The last tick of a quiet host may be long ago, and says nothing about the length of this work.
-    if (this.isQuiet) this.cells[CELLS.ticks]++;
+    if (this.cells[CELLS.isQuiet] !== 0) this.cells[CELLS.ticks]++;
     this.cells[CELLS.work] = WORK_CODES[kind];
   }
 
@@ -93,6 +93,10 @@ export class SharedWork implements LongWork {
   get incarnation(): number {
     const { cells } = this;
     return Atomics.load(cells, CELLS.incarnationHigh) * U32_RANGE + Atomics.load(cells, CELLS.incarnationLow);
+  }
+
+  get isQuiet(): boolean {
+    return Atomics.load(this.cells, CELLS.isQuiet) !== 0;
   }
 
   /** A number that changes while the event loop runs. */

@@ -34,7 +34,7 @@ import { type ReplicationParts, type StorageParts, wireReplication, wireStorageN
 const TICK_MS = 50;
 const FEED_TICK_MS = 100;
 /** A node is not quiet if an entry expires within this time. */
-const EXPIRY_LOOKAHEAD_MS = 500;
+const EXPIRY_LOOKAHEAD_MS = 1_000;
 
 /**
  * A storage node. It executes the operations of the partitions that the cluster table assigns to it, and replies with

@@ -250,7 +250,7 @@ export class RaftMember {
   private armTimer(): void {
     const { tickMs, aloneMs } = this.parts.timing;
     this.isUnhurried = this.isAlone;
-    this.timer = this.ports.timers.after(this.isUnhurried ? aloneMs : tickMs, () => {
+    this.timer = this.ports.timers.after(this.isUnhurried ? aloneMs : tickMs * this.node.ticksUntilDue, () => {
       if (this.isOver) return;
       this.catchUp();
       this.work();

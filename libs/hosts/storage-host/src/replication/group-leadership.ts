@@ -216,11 +216,14 @@ export class GroupLeadership implements ShardLog {
 
   /** Whether this node serves all groups of the partition that are assigned to it. */
   isServing(partition: number): boolean {
-    const { nodeId, stores } = this.parts;
-    return stores.groupsIn(partition).every((group) => {
-      const assignment = this.assignments.get(group);
-      return this.node.isServing(group) || (assignment !== undefined && assignment.candidate !== nodeId);
-    });
+    return !this.parts.stores.groupsIn(partition).some((group) => this.isUnserved(group));
+  }
+
+  /** Whether this node does not serve the group, although no other node is assigned to it. */
+  isUnserved(group: number): boolean {
+    if (this.node.isServing(group)) return false;
+    const assignment = this.assignments.get(group);
+    return assignment === undefined || assignment.candidate === this.parts.nodeId;
   }
 
   /** Whether this node leads the group, and no other node can have taken over yet. */

@@ -1,5 +1,6 @@
 /** A storage node's reports about its replicas: which owners lag, for coordinators, and how far, for operators. */
 import { NO_NODE, type LaggingPartition, type ReplicationStatus, type RoutingTable } from '#libs/control/cluster';
+import { groupOf } from '#libs/durability/replication';
 import type { NodeStores } from '../node/node-stores.js';
 import type { GroupLeadership } from './group-leadership.js';
 import { isToLead } from './group-roles.js';
@@ -60,27 +61,30 @@ export class ReplicaLags {
   of(routing: RoutingTable | undefined): ReplicationStatus {
     const lagging: LaggingPartition[] = [];
     if (routing === undefined) return { laggingCount: 0, lagging };
+    const factors = [...this.stores.factorsInUse()];
     for (const partition of ledPartitions(routing, this.nodeId)) {
-      const owners = this.laggingOwners(routing, partition);
+      const owners = this.laggingOwners(routing, partition, factors);
       if (owners !== 0) lagging.push({ partition, epoch: routing.epochOf[partition], owners });
     }
     return { laggingCount: lagging.length, lagging };
   }
 
   /** Returns a bit mask of the lagging owners, by their index in the owner list. */
-  private laggingOwners(routing: RoutingTable, partition: number): number {
-    const groups = this.stores.groupsIn(partition);
-    return routing.ownersOf(partition).reduce((bits, owner, place) => {
-      const { nodeId } = routing.nodes[owner];
-      const isHealthy = nodeId === this.nodeId ? this.leadership.isServing(partition) : this.isInSync(nodeId, groups);
-      return isHealthy ? bits : bits | (1 << place);
-    }, 0);
+  private laggingOwners(routing: RoutingTable, partition: number, factors: readonly number[]): number {
+    const { owners } = routing.table.partitions[partition];
+    let bits = 0;
+    for (let place = 0; place < owners.length; place++) {
+      const { nodeId } = routing.nodes[owners[place]];
+      for (const factor of factors) if (!this.isHealthy(nodeId, groupOf(partition, factor))) bits |= 1 << place;
+    }
+    return bits;
   }
 
-  private isInSync(nodeId: string, groups: readonly number[]): boolean {
+  private isHealthy(nodeId: string, group: number): boolean {
+    if (nodeId === this.nodeId) return !this.leadership.isUnserved(group);
     const link = this.links.links.get(nodeId)?.link;
-    const hasCaughtUp = (group: number): boolean =>
-      link !== undefined && !link.isUnconfirmed && link.hasCaughtUp(group);
-    return groups.every((group) => !this.leadership.sendsTo(group, nodeId) || hasCaughtUp(group));
+    return (
+      (link !== undefined && !link.isUnconfirmed && link.hasCaughtUp(group)) || !this.leadership.sendsTo(group, nodeId)
+    );
   }
 }

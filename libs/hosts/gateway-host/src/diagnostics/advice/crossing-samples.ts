@@ -74,6 +74,7 @@ export class CrossingSamples {
   private attempts = 0;
   private readonly crossings = new PrefixSums();
   private readonly plain = new PrefixSums();
+  private readonly prefixes = new Map<string, string>();
   private readonly queueKeys = new Map<string, number>();
   private readonly queries: Readonly<Record<'crossings' | 'plain', Query>>;
 
@@ -123,9 +124,18 @@ export class CrossingSamples {
     const commands = weight * Math.min(keyCount, MAX_COMMANDS);
     this.plain.add(
       `${storeId} `,
-      withoutIds(parentOf(name) || name),
+      this.prefixOf(parentOf(name) || name),
       KINDS.map((each) => (each === kind ? commands : 0)),
     );
+  }
+
+  /** Most samples have one of a few parents, and finding the ids in one takes longer than the command. */
+  private prefixOf(parent: string): string {
+    let prefix = this.prefixes.get(parent);
+    if (prefix !== undefined) return prefix;
+    if (this.prefixes.size >= MAX_EXACT_PREFIXES) this.prefixes.clear();
+    this.prefixes.set(parent, (prefix = withoutIds(parent)));
+    return prefix;
   }
 
   /** Begins a window, and forgets the one before the last. */
