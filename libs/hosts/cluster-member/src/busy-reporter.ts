@@ -59,11 +59,13 @@ export class BusyReporter {
   }
 
   private check(): void {
-    const { ticks, incarnation, commandId, scriptToken, diskToken } = this.shared;
+    const { incarnation, commandId, scriptToken, diskToken } = this.shared;
     this.diskWaitMs = diskToken !== 0 && diskToken === this.diskToken ? this.diskWaitMs + this.intervalMs : 0;
     this.diskToken = diskToken;
     const work = this.diskWaitMs > 0 ? 'disk' : this.shared.work;
     this.pace(this.shared.isQuiet && work === undefined && diskToken === 0);
+    // This is read after the work, because a quiet host counts the beginning of work as a tick.
+    const { ticks } = this.shared;
     const nowMs = this.ports.clock.monotonicMs();
     if (ticks !== this.ticks) this.runningAtMs = nowMs;
     this.ticks = ticks;

@@ -23,7 +23,7 @@ export class NodeStores {
   readonly byId = new Map<number, StoreShards>();
   /** The groups that this node leads and that accept no writes, because the disks of too many owners are full. */
   readonly fullGroups = new Set<number>();
-  /** The store and partition that clients used most recently. */
+  /** The store and partition that clients used most recently, until repair has compared them. */
   usedStore: StoreShards | undefined;
   usedPartition = 0;
   /** The stores that the current frame uses. {@link StoreShards.frameOperations} counts their operations. */

@@ -163,6 +163,7 @@ export class NodeRepair {
     const group = store.groupIn(partition);
     const others = [...this.parts.replication.leadership.othersOf(group)];
     if (others.length === 0 || !this.isSettled(group, others)) return;
+    this.parts.stores.usedStore = undefined;
     this.run({ storeId: store.definition.id, shards: [{ store, partition }], figures: noFigures(), done: 0 });
   }
 
