@@ -32,6 +32,13 @@ const PROMPT_COMPILER_CLEANUP_FLAG = '--no-maglev-destroy-on-background';
 const QUIET_WORKERS_FLAG = '--no-memory-reducer';
 
 /**
+ * New buffers cause a scavenge once they total four times this size, which is 128 MiB by default, whatever the size of the young
+ * generation. Reading the log or sending a history allocates little else, so that much garbage would pile up in glibc's heap,
+ * which shrinks only at its end. The flag does not resize a heap that already exists. Node 26 no longer has it.
+ */
+const EARLY_BUFFER_SCAVENGE_FLAG = '--scavenger-max-new-space-capacity-mb=4';
+
+/**
  * Installs the native copy and checksum, and tunes V8. Call once at startup, before serving.
  *
  * By default, V8 runs a full collection for every few tens of megabytes of discarded socket buffers. Counting them
@@ -45,5 +52,6 @@ export function tuneRuntime({ setsFlags = true } = {}): void {
   if (!setsFlags) return;
   setV8Flags(INLINING_FLAGS);
   setV8Flags([PROMPT_COMPILER_CLEANUP_FLAG, QUIET_WORKERS_FLAG], SINCE_NODE);
+  if (process.versions.node.startsWith('24.')) setV8Flags([EARLY_BUFFER_SCAVENGE_FLAG]);
   setV8Flags(['--external-memory-accounted-in-global-limit'], SINCE_NODE);
 }
