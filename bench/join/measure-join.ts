@@ -3,11 +3,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterServices } from '../lib/cluster-services.js';
 import { ClusterView, type ClusterNotice } from '../lib/cluster-view.js';
 import { LoadProcess } from '../lib/load/load-process.js';
+import { residentBytes } from '../lib/process-usage.js';
 import type { Resources } from '../lib/resources.js';
 import { median } from '../lib/statistics.js';
 import { progress } from '../lib/suite.js';
 import type { JoinMeasurement, MovingPhase, Restart } from './measurement.js';
-import { type JoinOptions, VALUE_BYTES } from './options.js';
+import type { JoinOptions } from './options.js';
 
 const OWNERS = ['storage-1', 'storage-2', 'storage-3'];
 const NEWCOMER = 'storage-4';
@@ -19,15 +20,17 @@ const STEPS = new Set(['PartitionMoved', 'PrimaryChanged', 'EpochServed']);
 /** The pause of the last step follows its event. */
 const LAST_PAUSE_MS = 250;
 const EVEN_LIMIT_MS = 1_200_000;
+/** With large values, the node misses more than the backlog holds, so its peers read their logs. */
+const DOWN_MS = 4_000;
 
 export async function measureJoin(options: JoinOptions, resources: Resources): Promise<JoinMeasurement> {
-  const { keys, seconds, coordinators, loadPercent, connections, moves, copies } = options;
+  const { keys, valueBytes, seconds, coordinators, loadPercent, connections, moves, copies } = options;
   const size = { coordinators, storage: OWNERS.length, gateways: 1 };
   const flags = ['--replication-factor', String(copies)];
   if (moves !== undefined) flags.push('--rebalance-max-concurrent-moves', String(moves));
   const cluster = await ClusterServices.start(size, resources, flags);
   const { respPort: port, httpPort } = cluster.of('gateway-1');
-  const settings = { port, keys, valueBytes: VALUE_BYTES, connections, writeShare: WRITE_SHARE };
+  const settings = { port, keys, valueBytes, connections, writeShare: WRITE_SHARE };
   const load = await LoadProcess.start(settings, resources);
   progress(`${keys} keys are written`);
   await load.call('fill');
@@ -44,10 +47,11 @@ export async function measureJoin(options: JoinOptions, resources: Resources): P
   const quiet = await load.call('window', quietMs, Date.now());
   const phases = await movingPhases(cluster, view, load);
   const restart = copies > 1 ? await rollingRestart(cluster, view, load) : undefined;
+  const resident = options.rounds > 0 ? await residentByRound(cluster, view, options) : [];
   await load.call('end');
   progress('every key is read');
   await load.call('readAll');
-  return { peak, rate, quiet, phases, restart, failures: await load.call('failures') };
+  return { peak, rate, quiet, phases, restart, resident, failures: await load.call('failures') };
 }
 
 async function movingPhases(cluster: ClusterServices, view: ClusterView, load: LoadProcess): Promise<MovingPhase[]> {
@@ -80,6 +84,28 @@ async function rollingRestart(cluster: ClusterServices, view: ClusterView, load:
   const toMs = Date.now();
   await sleep(SETTLE_MS);
   return { tookMs: toMs - fromMs, latencies: await load.call('window', fromMs, toMs) };
+}
+
+async function residentByRound(cluster: ClusterServices, view: ClusterView, options: JoinOptions): Promise<number[][]> {
+  const read = (): number[] => OWNERS.map((id) => residentBytes(cluster.of(id).process.pid) ?? 0);
+  const resident = [read()];
+  for (let round = 1; round <= options.rounds; round++) {
+    progress(`round ${round}`);
+    const id = `${NEWCOMER}-${round}`;
+    await cluster.add('storage-node', id);
+    await view.whenEven([...OWNERS, id], [], EVEN_LIMIT_MS);
+    await view.drain(id);
+    await view.whenEven(OWNERS, [id], EVEN_LIMIT_MS);
+    await cluster.of(id).process.stop();
+    if (options.copies > 1) {
+      await cluster.of(OWNERS[2]).process.stop();
+      await sleep(DOWN_MS);
+      await cluster.add('storage-node', OWNERS[2]);
+      await view.whenReplicated(EVEN_LIMIT_MS);
+    }
+    resident.push(read());
+  }
+  return resident;
 }
 
 async function phaseOf(

@@ -25,5 +25,7 @@ export interface JoinMeasurement {
   readonly quiet: LoadWindow;
   readonly phases: readonly MovingPhase[];
   readonly restart?: Restart | undefined;
+  /** The resident bytes of the original nodes before the further rounds, and after each. Empty without rounds. */
+  readonly resident: readonly (readonly number[])[];
   readonly failures: LoadFailures & { readonly unknownWrites: number };
 }

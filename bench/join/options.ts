@@ -4,6 +4,7 @@ import { integerFlag } from '../lib/flags.js';
 
 export interface JoinOptions {
   readonly keys: number;
+  readonly valueBytes: number;
   /** The duration of the quiet period that the others are compared with. */
   readonly seconds: number;
   readonly coordinators: number;
@@ -15,25 +16,29 @@ export interface JoinOptions {
   readonly moves: number | undefined;
   /** The number of replicas of each entry. */
   readonly copies: number;
+  /** The number of further rounds, after each of which the resident memory is read. */
+  readonly rounds: number;
   readonly check: boolean;
   readonly save: boolean;
 }
 
-export const VALUE_BYTES = 100;
-const PRESET = { keys: 1_000_000, seconds: 10, coordinators: 1, load: 30, connections: 50, copies: 1 };
+const PRESET = { keys: 1_000_000, valueBytes: 100, seconds: 10, coordinators: 1, load: 30, connections: 50, copies: 1 };
 
 export const USAGE = `usage: npm run bench -- join [flags]
 
 Three storage nodes and a gateway under reads and writes (80/20) on a fixed schedule; a fourth node joins, and is drained
 again. With replicas, a rolling restart follows. Every value that is read is checked against the last acknowledged write.
 
-  --keys <n>           with values of ${VALUE_BYTES} bytes (${PRESET.keys})
+  --keys <n>           the number of keys (${PRESET.keys})
+  --value-bytes <n>    the size of each value (${PRESET.valueBytes})
   --seconds <n>        of steady load before the node joins (${PRESET.seconds})
   --load <percent>     of the highest throughput (${PRESET.load})
   --connections <n>    pipelined connections that share the load (${PRESET.connections})
   --moves <n>          rebalance.max_concurrent_moves (the services' default)
   --copies <n>         replication factor, 1 to 3 (${PRESET.copies})
   --coordinators <n>   1, 3 or 5 (${PRESET.coordinators})
+  --rounds <n>         further joins and drains, each with a restart of storage-3 if there are replicas; prints the
+                       resident memory after each (0)
   --check              exit code 1 if a target is missed
   --save               write bench/results/join-<day>-<commit>.json`;
 
@@ -43,6 +48,8 @@ export function parseJoinOptions(args: string[]): JoinOptions {
   const flag = { type: 'boolean' } as const;
   const counts = {
     keys: text,
+    'value-bytes': text,
+    rounds: text,
     seconds: text,
     load: text,
     connections: text,
@@ -54,6 +61,8 @@ export function parseJoinOptions(args: string[]): JoinOptions {
   const { values } = parseArgs({ args, options });
   return {
     keys: integerFlag('keys', values.keys, PRESET.keys, { min: 10_000, max: 20_000_000 }),
+    valueBytes: integerFlag('value-bytes', values['value-bytes'], PRESET.valueBytes, { min: 100, max: 100_000 }),
+    rounds: integerFlag('rounds', values.rounds, 0, { min: 0, max: 100 }),
     seconds: integerFlag('seconds', values.seconds, PRESET.seconds, { min: 1, max: 600 }),
     loadPercent: integerFlag('load', values.load, PRESET.load, { min: 1, max: 90 }),
     coordinators: integerFlag('coordinators', values.coordinators, PRESET.coordinators, { min: 1, max: 5 }),

@@ -1,7 +1,7 @@
 /** The tables and targets of the join suite. */
 import { below, none, type Demand } from '../lib/demands.js';
 import type { LoadWindow } from '../lib/load/load-results.js';
-import { formatCount, formatFixed, formatRatio, formatTable, left, right } from '../lib/table.js';
+import { formatCount, formatFixed, formatMebibytes, formatRatio, formatTable, left, right } from '../lib/table.js';
 import type { JoinMeasurement } from './measurement.js';
 import type { JoinOptions } from './options.js';
 
@@ -10,7 +10,7 @@ const ONE_REPLICA = { seconds: 10, slowdown: 3 };
 const LIGHT = { loadPercent: 5, seconds: 10, p99Ms: 50 };
 const LOADED = { seconds: 30, slowdown: 5 };
 
-export function reportJoin({ peak, rate, quiet, phases, restart, failures }: JoinMeasurement): string {
+export function reportJoin({ peak, rate, quiet, phases, restart, resident, failures }: JoinMeasurement): string {
   const restarts =
     restart === undefined ? [] : [{ ...restart, name: `restart (${formatFixed(restart.tookMs / 1_000, 0)} s)` }];
   const rows = [{ name: 'quiet', latencies: quiet }, ...phases, ...restarts].map(({ name, latencies }) => [
@@ -33,6 +33,11 @@ export function reportJoin({ peak, rate, quiet, phases, restart, failures }: Joi
     formatTable([left('latencies'), ...titles], rows),
     formatTable([left('moves'), ...moveTitles], moves),
   ];
+  if (resident.length > 0) {
+    const nodes = resident[0].map((_, node) => right(`storage-${node + 1}`));
+    const rounds = resident.map((bytes, round) => [String(round), ...bytes.map(formatMebibytes)]);
+    lines.push(formatTable([left('resident after round'), ...nodes], rounds));
+  }
   const kinds = Object.entries(failures.failed).map(([kind, count]) => `${kind} ${formatCount(count)}`);
   if (kinds.length > 0) lines.push(`failed: ${kinds.join(', ')}; writes of unknown outcome: ${failures.unknownWrites}`);
   if (failures.examples.length > 0) lines.push(failures.examples.join('\n'));
