@@ -105,3 +105,13 @@ it('distinguishes a full disk from other errors', () => {
   expect(levelErrorOf(full, 'tier').code).toBe('no-space');
   expect(levelErrorOf(new Error('Corruption: bad block'), 'tier').code).toBe('io');
 });
+
+it('reports the opening of any store, so that the service collects the garbage of a history early', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'hc-level-'));
+  let calls = 0;
+  const stores = new LevelOrderedStores(loadLevel(), folder, () => calls++);
+  const error = await new Promise((resolve) => stores.open('history', resolve));
+  await stores.close();
+  await rm(folder, { recursive: true });
+  expect([error, calls]).toEqual([undefined, 1]);
+});

@@ -48,8 +48,8 @@ export class LevelOrderedStores implements OrderedStores {
   constructor(
     private readonly Level: Level,
     rootFolder: string,
-    /** Called when a store that saves memory is opened. */
-    private readonly onSavingMemory?: () => void,
+    /** Called when a store is opened. */
+    private readonly onOpen?: () => void,
   ) {
     this.root = resolve(rootFolder);
   }
@@ -57,7 +57,7 @@ export class LevelOrderedStores implements OrderedStores {
   open(name: string, done: DiskCallback<OrderedStore>, options: OrderedOpenOptions = {}): void {
     this.attempt(name, done, async (folder) => {
       const { Level } = this;
-      if (options.savesMemory === true) this.onSavingMemory?.();
+      this.onOpen?.();
       const isUnmapped = await preventMapping(Level, `${this.root}/${BALLAST_FOLDER}`);
       const salvage = options.salvages === true ? new Salvage(new LevelFolder(folder), options.onSalvaged) : undefined;
       const isChecked = await salvage?.checkFirst();

@@ -17,7 +17,8 @@ export function collectGarbage(thoroughly = false): void {
 
 /**
  * Keeps the heap close to its live size. Objects that wait for a disk read survive a young collection, so V8 would
- * allocate all later ones in the old generation, and keep their buffers until the heap has grown severalfold.
+ * allocate all later ones in the old generation, and keep their buffers until the heap has grown severalfold. The same holds
+ * for the pages and recent versions of a history.
  */
 export function collectGarbageEarly(): void {
   setV8Flags(['--no-allocation-site-pretenuring', '--heap-growing-percent=30']);
