@@ -6,8 +6,6 @@ const VERB_BYTES = 'MSG '.length;
 const CRLF_BYTES = 2;
 const KEPT_SUBJECTS = 256;
 
-const decoder = new TextDecoder();
-
 export class MessageLine {
   subject = '';
   subscriptionId = 0;
@@ -15,6 +13,9 @@ export class MessageLine {
   reply = '';
   /** Recent subjects, by a hash of their bytes. Decoding one again, and hashing it as a key, costs more than a short command. */
   private readonly subjects: string[] = Array.from({ length: KEPT_SUBJECTS }, () => '');
+  /** The read buffer, and a view of it that decodes text. */
+  private bytes: Uint8Array | undefined;
+  private view: Buffer = Buffer.alloc(0);
 
   /** Returns false for any other line, and for a spelling that NATS servers do not use. */
   read(bytes: Uint8Array, start: number, lineEnd: number): boolean {
@@ -30,12 +31,12 @@ export class MessageLine {
     if (id === 0 || bytes[at] !== SPACE) return false;
     while (at < lastSpace && bytes[at] === SPACE) at++;
     this.subscriptionId = id;
-    this.subject = this.text(bytes, subjectAt, subjectEnd);
-    this.reply = at < lastSpace ? this.text(bytes, at, lastSpace) : '';
+    this.subject = this.subjectAt(bytes, subjectAt, subjectEnd);
+    this.reply = at < lastSpace ? this.decode(bytes, at, lastSpace) : '';
     return true;
   }
 
-  private text(bytes: Uint8Array, start: number, end: number): string {
+  private subjectAt(bytes: Uint8Array, start: number, end: number): string {
     let hash = 0;
     for (let at = start; at < end; at++) hash = (Math.imul(hash, 31) + bytes[at]) | 0;
     const slot = hash & (KEPT_SUBJECTS - 1);
@@ -43,9 +44,15 @@ export class MessageLine {
     let at = start;
     if (kept.length === end - start) while (at < end && kept.charCodeAt(at - start) === bytes[at]) at++;
     if (at === end) return kept;
-    const text = decoder.decode(bytes.subarray(start, end));
+    const text = this.decode(bytes, start, end);
     // With characters of several bytes, a text could equal the single bytes of another subject.
     if (text.length === end - start) this.subjects[slot] = text;
     return text;
+  }
+
+  private decode(bytes: Uint8Array, start: number, end: number): string {
+    if (bytes !== this.bytes)
+      [this.bytes, this.view] = [bytes, Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)];
+    return this.view.toString('utf8', start, end);
   }
 }

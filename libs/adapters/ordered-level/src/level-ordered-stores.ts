@@ -56,8 +56,8 @@ export class LevelOrderedStores implements OrderedStores {
   constructor(
     private readonly Level: Level,
     rootFolder: string,
-    /** Called when a store that saves memory is opened. */
-    private readonly onSavingMemory?: () => void,
+    /** Called when a store is opened. */
+    private readonly onOpen?: () => void,
     /** Without it, isolated stores are opened in this process. */
     private readonly isolation?: Isolation,
   ) {
@@ -66,10 +66,10 @@ export class LevelOrderedStores implements OrderedStores {
 
   open(name: string, done: DiskCallback<OrderedStore>, options: LevelOpenOptions = {}): void {
     const { Level, isolation } = this;
+    this.onOpen?.();
     if (options.isIsolated === true && isolation !== undefined)
       return this.attempt(name, done, () => this.openIsolated(name, options, isolation));
     this.attempt(name, done, async (folder) => {
-      if (options.savesMemory === true) this.onSavingMemory?.();
       // Each process needs a ballast of its own.
       const ballast = `${options.isIsolated === true ? `${folder}-` : `${this.root}/`}${BALLAST_FOLDER}`;
       const isUnmapped = await preventMapping(Level, ballast);
