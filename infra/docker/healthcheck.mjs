@@ -1,5 +1,5 @@
-// Docker's health check: whether this container's service can do its work. READY_CHECK selects another check of /readyz.
-// It runs every few seconds in each container. `fetch`, or an `import` of node:http, would load a much larger HTTP client.
+// The same check as healthcheck.sh, for probes that name this file. Starting Node makes it far more expensive.
+// `fetch`, or an `import` of node:http, would load a much larger HTTP client.
 const { get } = process.getBuiltinModule('node:http');
 const { HC_ADMIN_PORT = 6380, READY_CHECK } = process.env;
 const url = `http://127.0.0.1:${HC_ADMIN_PORT}/readyz${READY_CHECK ? `?check=${READY_CHECK}` : ''}`;

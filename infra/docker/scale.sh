@@ -53,7 +53,7 @@ present=$(count $(containers_of storage-node))
 if [ "$wanted" -gt "$present" ]; then
   record_storage_nodes "$wanted"
   start_storage_nodes "$wanted"
-  for container in $(containers_of storage-node); do wait_until "$container" node healthcheck.mjs; done
+  for container in $(containers_of storage-node); do wait_ready "$container"; done
   echo "$wanted storage nodes are running. Partitions move to the new ones in the background."
   exit
 fi
@@ -61,7 +61,7 @@ fi
 # Only a running node can transfer its partitions.
 start_storage_nodes "$present"
 containers=$(containers_of storage-node)
-for container in $containers; do wait_until "$container" node healthcheck.mjs; done
+for container in $containers; do wait_ready "$container"; done
 # Like Compose, remove the containers with the highest numbers.
 staying=$(echo "$containers" | head -n "$wanted")
 surplus=$(echo "$containers" | tail -n "+$((wanted + 1))")

@@ -70,7 +70,7 @@ async function settled(count: number): Promise<void> {
 async function caughtUp(container: string): Promise<void> {
   const check = container.includes('nats')
     ? ['wget', '-q', '-O', '/dev/null', 'http://127.0.0.1:8222/healthz']
-    : ['env', 'READY_CHECK=caught-up', 'node', 'healthcheck.mjs'];
+    : ['env', 'READY_CHECK=caught-up', 'bash', 'healthcheck.sh'];
   await eventually(`${container} has caught up`, () => project.run('docker', 'exec', container, ...check), WAIT_MS);
 }
 

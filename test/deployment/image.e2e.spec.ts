@@ -69,10 +69,9 @@ describe('the container image', () => {
         expect(await value.text()).toBe('hello');
         const page = await fetch(`http://127.0.0.1:${httpPort}/console`);
         expect(await page.text()).toContain('<title>HyperCache</title>');
-        await promisify(execFile)(process.execPath, ['healthcheck.mjs'], {
-          cwd: image.folder,
-          env: { HC_ADMIN_PORT: String(adminPort) },
-        });
+        const probe = { cwd: image.folder, env: { PATH: process.env['PATH'], HC_ADMIN_PORT: String(adminPort) } };
+        await promisify(execFile)('bash', ['healthcheck.sh'], probe);
+        await promisify(execFile)(process.execPath, ['healthcheck.mjs'], probe);
         server.kill('SIGTERM');
         expect(await exited).toEqual([0, null]);
       } finally {
