@@ -32,13 +32,14 @@ COPY package.json ./
 COPY --from=dependencies /app/node_modules node_modules
 COPY --from=build /app/dist dist
 COPY configs configs
-COPY infra/docker/healthcheck.sh infra/docker/healthcheck.mjs infra/docker/own-folder.sh infra/docker/scale-down.mjs ./
+COPY infra/docker/healthcheck.sh infra/docker/healthcheck.mjs infra/docker/watch-health.sh ./
+COPY infra/docker/own-folder.sh infra/docker/scale-down.mjs ./
 USER node
 VOLUME /data
 EXPOSE 6380
 STOPSIGNAL SIGTERM
-# The retries outlast a process that is busy for `cluster.max_busy_ms`.
-HEALTHCHECK --interval=5s --timeout=3s --start-period=30s --retries=8 CMD ["bash", "healthcheck.sh"]
+# The retries outlast a process that is busy for `cluster.max_busy_ms`. The timeout outlasts a run of watch-health.sh.
+HEALTHCHECK --interval=5s --timeout=100s --start-period=30s --retries=8 CMD ["sh", "watch-health.sh", "bash", "healthcheck.sh"]
 
 FROM runtime AS coordinator
 CMD ["node", "--initial-old-space-size=96", "dist/apps/coordinator/src/main.js"]

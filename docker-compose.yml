@@ -116,11 +116,13 @@ services:
     restart: unless-stopped
     logging: *logging
     volumes:
+      - ./infra/docker/watch-health.sh:/watch-health.sh:ro
       - ./infra/nats/nats.conf:/etc/nats/hypercache.conf:ro
     healthcheck:
-      test: ['CMD', 'wget', '-q', '-O', '/dev/null', 'http://127.0.0.1:8222/healthz']
+      test:
+        ['CMD', 'sh', '/watch-health.sh', 'wget', '-q', '-T', '2', '-O', '/dev/null', 'http://127.0.0.1:8222/healthz']
       interval: 2s
-      timeout: 2s
+      timeout: 100s
       retries: 15
 
   coordinator-1:
@@ -220,7 +222,7 @@ services:
       # The certificate of a private CA, if HC_ARCHIVE_CA names its file.
       - ${HC_ARCHIVE_CA:-/dev/null}:/etc/archive-ca.pem:ro
     # The image's check needs an admin port. The alert HyperCacheArchiveBehind watches the archiver instead.
-    healthcheck: { test: ['CMD', 'true'] }
+    healthcheck: { test: ['CMD', 'sh', 'watch-health.sh', 'true'] }
     depends_on:
       gateway: { condition: service_started }
 

@@ -22,11 +22,12 @@ x-nats: &nats
     driver: json-file
     options: { max-size: 20m, max-file: '5' }
   volumes:
+    - ./infra/docker/watch-health.sh:/watch-health.sh:ro
     - ./infra/nats/nats.conf:/etc/nats/hypercache.conf:ro
   healthcheck:
-    test: ['CMD', 'wget', '-q', '-O', '/dev/null', 'http://127.0.0.1:8222/healthz']
+    test: ['CMD', 'sh', '/watch-health.sh', 'wget', '-q', '-T', '2', '-O', '/dev/null', 'http://127.0.0.1:8222/healthz']
     interval: 2s
-    timeout: 2s
+    timeout: 100s
     retries: 15
 
 services:

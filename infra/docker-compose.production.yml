@@ -58,11 +58,12 @@ x-nats: &nats
   stop_signal: SIGUSR2
   stop_grace_period: 45s
   volumes:
+    - ./infra/docker/watch-health.sh:/watch-health.sh:ro
     - ./infra/nats:/etc/nats/cluster:ro
   healthcheck:
-    test: ['CMD', 'wget', '-q', '-O', '/dev/null', 'http://127.0.0.1:8222/healthz']
+    test: ['CMD', 'sh', '/watch-health.sh', 'wget', '-q', '-T', '2', '-O', '/dev/null', 'http://127.0.0.1:8222/healthz']
     interval: 2s
-    timeout: 2s
+    timeout: 100s
     retries: 15
 
 services:
