@@ -1,5 +1,5 @@
 import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
+import vm from 'node:vm';
 import { setV8Flags } from './v8-flags.js';
 
 type Collect = (options: { readonly type: 'major'; readonly flavor: 'regular' | 'last-resort' }) => void;
@@ -16,6 +16,29 @@ export function collectGarbage(thoroughly = false): void {
 }
 
 /**
+ * Runs a full garbage collection that marks the heap in short steps and on other threads, so the process keeps serving.
+ * Only a memory measurement makes V8 start one. In a runtime without that, this stops the process like {@link collectGarbage}.
+ */
+export async function collectGarbageInSteps(): Promise<void> {
+  try {
+    await withoutWarnings(() => vm.measureMemory({ execution: 'eager' }));
+  } catch {
+    collectGarbage();
+  }
+}
+
+/** Node warns on the first call of an experimental function. The line would be of no use to an operator, and is not JSON. */
+function withoutWarnings<Result>(call: () => Result): Result {
+  const { emitWarning } = process;
+  process.emitWarning = () => undefined;
+  try {
+    return call();
+  } finally {
+    process.emitWarning = emitWarning;
+  }
+}
+
+/**
  * Keeps the heap close to its live size. Objects that wait for a disk read survive a young collection, so V8 would
  * allocate all later ones in the old generation, and keep their buffers until the heap has grown severalfold.
  */
@@ -29,5 +52,5 @@ export function collectGarbageEarly(): void {
  */
 function makeCollect(): Collect | undefined {
   if (process.versions['bun'] === undefined) setFlagsFromString('--expose-gc');
-  return runInNewContext('globalThis.gc') as Collect | undefined;
+  return vm.runInNewContext('globalThis.gc') as Collect | undefined;
 }

@@ -1,7 +1,7 @@
 // The clock, timer, random number, process usage, dialer and compression ports over Node.js, and runtime tuning at startup.
 
 export { deprioritizeBackgroundThreads } from './background-threads.js';
-export { collectGarbage, collectGarbageEarly } from './collect-garbage.js';
+export { collectGarbage, collectGarbageEarly, collectGarbageInSteps } from './collect-garbage.js';
 export { useNativeChecksum } from './native-checksum.js';
 export { useNativeCopy } from './native-copy.js';
 export { SystemClock } from './system-clock.js';

@@ -5,20 +5,20 @@
  * unaccounted for.
  */
 import { performance } from 'node:perf_hooks';
-import { collectGarbage } from '#libs/adapters/runtime-node';
+import { collectGarbage, collectGarbageInSteps } from '#libs/adapters/runtime-node';
 import { asLongWork, type LongWork, NO_LONG_WORK, type Timers } from '#libs/foundation/ports';
 
 const CHECK_INTERVAL_MS = 1_000;
 /** A collection is worthwhile once buffers exceed those left by the last one by this much. */
 const WORTH_BYTES = 16 * 1024 * 1024;
 /**
- * A process that is busy at most this share of the time counts as idle, so a collection delays no client. A busy one is
+ * A process that is busy at most this share of the time counts as idle, so it has time for a collection. A busy one is
  * left to V8 at first.
  */
 const IDLE_SHARE = 0.1;
 const BUSY_CHECKS = 5;
 /**
- * A collection stops the process for 0.1 s or more, and V8 then compiles parts of the request path again. For this many checks
+ * A collection takes 0.1 s of CPU time or more, and V8 then compiles parts of the request path again. For this many checks
  * after one, the next is worthwhile only for much more memory, or once the process has been idle for several checks in a row.
  */
 const REST_CHECKS = 60;
@@ -40,7 +40,10 @@ export interface BufferRuntime {
   busyShare(): number;
   /** Whether partitions are moving. That makes garbage all the time, and leaves few idle processors for a collection. */
   isRebalancing?(): boolean;
+  /** Stops the process until the garbage is collected. */
   collect(): void;
+  /** Collects while the process keeps serving, and then calls `done`. */
+  collectInSteps(done: () => void): void;
 }
 
 export class BufferGarbage {
@@ -50,6 +53,7 @@ export class BufferGarbage {
   private checks = 0;
   private idleChecks = 0;
   private checksSinceCollection = REST_CHECKS;
+  private isCollecting = false;
 
   /** The buffers of a service that has just started are in use. Finding that out would stop it for about 0.1 s. */
   constructor(private readonly runtime: BufferRuntime) {
@@ -57,6 +61,7 @@ export class BufferGarbage {
   }
 
   check(): void {
+    if (this.isCollecting) return;
     const { runtime } = this;
     const bytes = runtime.looseBytes();
     const isIdle = runtime.busyShare() <= IDLE_SHARE;
@@ -64,7 +69,13 @@ export class BufferGarbage {
     this.idleChecks = isIdle ? this.idleChecks + 1 : 0;
     const isResting = this.checksSinceCollection++ < REST_CHECKS && this.idleChecks < RESTING_IDLE_CHECKS;
     this.checks = bytes - this.keptBytes > (isResting ? RESTING_WORTH_BYTES : WORTH_BYTES) ? this.checks + 1 : 0;
-    if (this.checks >= (isIdle ? 1 : BUSY_CHECKS) && (isIdle || runtime.isRebalancing?.() !== true)) this.collect();
+    if (this.checks < (isIdle ? 1 : BUSY_CHECKS) || (!isIdle && runtime.isRebalancing?.() === true)) return;
+    // Even a process that counts as idle may serve hundreds of requests per second.
+    this.isCollecting = true;
+    runtime.collectInSteps(() => {
+      this.isCollecting = false;
+      this.onCollected();
+    });
   }
 
   checkSurge(): void {
@@ -72,11 +83,12 @@ export class BufferGarbage {
     const bytes = runtime.looseBytes();
     this.keptBytes = Math.min(this.keptBytes, bytes);
     const stepBytes = Math.max(SURGE_STEP_BYTES, this.keptBytes * SURGE_STEP_SHARE);
-    if (bytes >= SURGE_BYTES && bytes - this.keptBytes >= stepBytes) this.collect();
+    if (bytes < SURGE_BYTES || bytes - this.keptBytes < stepBytes) return;
+    runtime.collect();
+    this.onCollected();
   }
 
-  private collect(): void {
-    this.runtime.collect();
+  private onCollected(): void {
     this.keptBytes = this.runtime.looseBytes();
     this.checks = this.checksSinceCollection = 0;
   }
@@ -100,6 +112,7 @@ export function watchBufferGarbage(
     isRebalancing,
     // On saturated cores, a collection can take as long as the failure detector waits.
     collect: () => asLongWork(longWork, 'garbage', collectGarbage),
+    collectInSteps: (done) => void collectGarbageInSteps().then(done),
   });
   const handles = [
     timers.every(CHECK_INTERVAL_MS, () => garbage.check()),

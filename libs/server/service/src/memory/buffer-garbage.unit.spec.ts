@@ -28,6 +28,11 @@ class FakeRuntime {
     this.collections++;
     this.garbageBytes = 0;
   }
+
+  collectInSteps(done: () => void): void {
+    this.collect();
+    done();
+  }
 }
 
 describe('garbage that holds buffers', () => {
@@ -65,6 +70,22 @@ describe('garbage that holds buffers', () => {
     expect(after(1)).toBe(1);
     expect(runtime.garbageBytes).toBe(0);
     expect(after(100)).toBe(1);
+  });
+
+  it.each([0.05, 0.9])('is collected in steps at a load of %d, unless a surge comes first', (busy) => {
+    const runtime = new FakeRuntime();
+    const garbage = new BufferGarbage(runtime);
+    const started = [];
+    Object.assign(runtime, { busy, garbageBytes: 20 * MIB, collectInSteps: (done) => started.push(done) });
+    for (let i = 0; i < 100; i++) garbage.check();
+    expect([started.length, runtime.collections]).toEqual([1, 0]);
+    runtime.garbageBytes = 100 * MIB;
+    garbage.checkSurge();
+    expect(runtime.collections).toBe(1);
+    started[0]();
+    runtime.garbageBytes = 20 * MIB;
+    for (let i = 0; i < 100; i++) garbage.check();
+    expect(started).toHaveLength(2);
   });
 
   it('is collected in a busy process if V8 has not done so for several checks', () => {
