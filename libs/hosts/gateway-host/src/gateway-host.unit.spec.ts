@@ -446,6 +446,24 @@ describe('the cluster as it is reported to clients', () => {
     }
   });
 
+  it('does not count a short promotion as failed slots while reports lag behind the tables', () => {
+    const bench = new GatewayBench();
+    const { view } = bench.gateway;
+    const sendHeartbeats = (tableVersion: number, lagging: object[]): void => {
+      const standing = { tableVersion, replication: { laggingCount: lagging.length, lagging } };
+      for (const nodeId of ['s1', 's2'])
+        bench.network.bus().publish(SUBJECTS.heartbeat, heartbeatOf(nodeId, {}, 'storage-node', standing));
+      bench.network.settle();
+    };
+    sendHeartbeats(view.tableVersion, [{ partition: 0, epoch: 1, owners: 1 }]);
+    for (let round = 0; round < 6; round++) {
+      bench.publishTable();
+      bench.network.time.advance(500);
+      sendHeartbeats(view.tableVersion - 1, []);
+    }
+    expect(view.coverage()).toMatchObject({ state: 'ok', slots: SLOT_COUNT });
+  });
+
   it('does not claim all keys if a report of unserved partitions arrives before its table', () => {
     const bench = new GatewayBench();
     const { view } = bench.gateway;

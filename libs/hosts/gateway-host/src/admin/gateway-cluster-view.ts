@@ -123,11 +123,10 @@ export class GatewayClusterView implements ClusterView {
   coverage(): CoverageView {
     const { routing, reports, unserved } = this;
     if (routing === undefined) return { state: 'fail', partitions: 0, slots: 0, refusedStores: [] };
-    const nowMs = this.clock.monotonicMs();
     const isLed = this.leaderReport.current !== undefined;
     const isGone = routing.nodes.map((node) => !isLed && (reports.isSilent(node.nodeId) || reports.isRestarted(node)));
     const isLost = (partition: number, node: number): boolean =>
-      isGone[node] || unserved.isLong(partition, nowMs) || this.gaps.errorOf(partition) !== undefined;
+      isGone[node] || unserved.isLong(partition) || this.gaps.errorOf(partition) !== undefined;
     const { served: partitions, refusedStores } = coverageOf(routing, isLost);
     const slots = (partitions * SLOT_COUNT) / routing.partitionCount;
     const outage = this.gaps.outage();

@@ -6,8 +6,8 @@
 import type { Heartbeat, RoutingTable } from '#libs/control/cluster';
 
 export class UnservedPartitions {
-  /** By partition, when a primary first reported it as unserved. The primary may have changed since. */
-  private readonly sinceMs = new Map<number, number>();
+  /** By partition, when a primary first and last reported it as unserved. The primary may have changed in between. */
+  private readonly reported = new Map<number, { readonly firstMs: number; readonly lastMs: number }>();
 
   constructor(private readonly graceMs: number) {}
 
@@ -25,17 +25,18 @@ export class UnservedPartitions {
       if (place >= 0 && ((owners >>> place) & 1) === 1) unserved.add(partition);
     }
     for (const partition of routing.partitionsOf(index)) {
-      if (!unserved.has(partition)) this.sinceMs.delete(partition);
-      else if (!this.sinceMs.has(partition)) this.sinceMs.set(partition, nowMs);
+      if (!unserved.has(partition)) this.reported.delete(partition);
+      else this.reported.set(partition, { firstMs: this.reported.get(partition)?.firstMs ?? nowMs, lastMs: nowMs });
     }
   }
 
   get isAny(): boolean {
-    return this.sinceMs.size > 0;
+    return this.reported.size > 0;
   }
 
-  isLong(partition: number, nowMs: number): boolean {
-    const sinceMs = this.sinceMs.get(partition);
-    return sinceMs !== undefined && nowMs - sinceMs > this.graceMs;
+  /** Only the time between reports counts. While tables change quickly, the reports that a partition is served may be ignored. */
+  isLong(partition: number): boolean {
+    const reported = this.reported.get(partition);
+    return reported !== undefined && reported.lastMs - reported.firstMs > this.graceMs;
   }
 }
