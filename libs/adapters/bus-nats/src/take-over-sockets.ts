@@ -75,7 +75,9 @@ export function takeOverSockets(connection: NatsConnection, users: SocketUsers):
     receiver.receive({ subject, reply, data });
   };
   const onRead = (): void => {
-    if (isCorked) void RESOLVED.then(afterFrames);
+    if (!isCorked) return;
+    if (output.size() > 0 || users.isTurnPending()) void RESOLVED.then(afterFrames);
+    else uncork();
   };
 
   internals.flushPending();
