@@ -334,7 +334,8 @@ const SYNCED_FILES = ['seals.bin', 'stores.table'];
 
 /**
  * Returns the files that storage nodes write while they prepare for a table, and between its publication and the start of
- * service in all of its new epochs.
+ * service in all of its new epochs. A save of the table pauses a partition only at one of its present or outgoing owners, and
+ * only until that node has applied the table.
  */
 function joinAndWatchWrites(run: RebalancingCluster): Record<'preparing' | 'paused', Set<string>> {
   const writes = { preparing: new Set<string>(), paused: new Set<string>() };
@@ -344,8 +345,18 @@ function joinAndWatchWrites(run: RebalancingCluster): Record<'preparing' | 'paus
   for (const nodeId of NODES) {
     run.cluster.machine(nodeId).storage.faults = (operation, path) => {
       if (operation !== 'writeFileAtomic' || !SYNCED_FILES.includes(path)) return undefined;
-      if (run.preparations.some(isPaused)) writes.paused.add(path);
-      else if (run.batch?.isPublished === false) writes.preparing.add(path);
+      const pauses = run.preparations.filter(isPaused);
+      const isInvolved = pauses.some(({ table, changed }) =>
+        changed.some((at) =>
+          [...table.partitions[at].owners, ...table.partitions[at].outgoing].some(
+            (node) => table.nodes[node].nodeId === nodeId,
+          ),
+        ),
+      );
+      const applied = run.host(nodeId)?.routing?.tableVersion ?? 0;
+      if (pauses.some(({ table }) => path === 'seals.bin' || (applied < table.tableVersion && isInvolved)))
+        writes.paused.add(path);
+      else if (pauses.length === 0 && run.batch?.isPublished === false) writes.preparing.add(path);
       return undefined;
     };
   }
@@ -375,9 +386,8 @@ describe('a batch of moves', () => {
     },
   );
 
-  it('takes few tables, and pauses clients for no write of a table or of seals', () => {
-    // With most seeds, some node happens to save another table while a partition is paused.
-    const run = new RebalancingCluster('join', 22);
+  it.each([1, 2, 3])('takes few tables, and pauses clients for no write of a table or of seals (seed %i)', (seed) => {
+    const run = new RebalancingCluster('join', seed);
     const writes = joinAndWatchWrites(run);
     expect(run.moves.size).toBe(12);
     expect(run.publishedVersions.size).toBeLessThanOrEqual(run.moves.size / 2);
