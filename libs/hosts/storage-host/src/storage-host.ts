@@ -276,6 +276,8 @@ export class StorageHost {
     const { state, stores, persistence, durability, shardTimeMs } = this.parts;
     if (!state.isMember || this.isSweeping || state.ownership.released.size > 0) return true;
     if (durability.refusal !== undefined || persistence?.log.checkpoints.isRunning === true) return true;
+    // The time since a refusal is counted in sweeps.
+    if (stores.memory.lacksReplicas) return true;
     const soonMs = shardTimeMs() + EXPIRY_LOOKAHEAD_MS;
     for (const { definition, tier, engine } of stores.byId.values())
       if (definition.historyMs > 0 || tier !== undefined || engine.collector.isDue(soonMs)) return true;
