@@ -174,6 +174,17 @@ describe('a new cluster with two gateways', () => {
       }),
     ));
 
+  it('removes the former copies after a change of prefixes', async () => {
+    const keys = Array.from({ length: 50 }, (_, index) => `jobs:mail:${index}`);
+    expect(await run('MSET', ...keys.flatMap((key) => [key, key]))).toBe('OK');
+    expect(await run('STORE', 'ALTER', 'default', 'TOGETHER', 'jobs:')).toBe('OK');
+    // A further change is refused until the copies of the previous one are gone.
+    await eventually('the next change is accepted', async () =>
+      expect(await run('STORE', 'ALTER', 'default', 'NOTOGETHER')).toBe('OK'),
+    );
+    expect(await run('MGET', ...keys)).toEqual(keys);
+  }, 60_000);
+
   it('has needed no other NATS permission', () => {
     expect(rejections(cluster)).toEqual([]);
     expect(cluster.nats.log()).not.toContain('Violation');

@@ -205,6 +205,7 @@ export class StorageHost {
         intake.guard(() => prepareTable(this.parts, this.replication, message)),
       ),
       data.subscribe(subjects.syncLog(options.nodeId), (message) => syncs.onRequest(message)),
+      data.subscribe(subjects.peerSyncLog(options.nodeId), (message) => syncs.onRequest(message)),
       data.subscribe(subjects.operations(options.nodeId), (message) => this.onOperations(message), {
         isTransient: true,
       }),

@@ -77,6 +77,8 @@ export interface Subjects {
   subscriberCounts(nodeId: string): string;
   /** Request: a gateway asks a storage node to sync its log. The subject matches `tool.*` for the same reason. */
   syncLog(nodeId: string): string;
+  /** The same request from another storage node, which may not publish to `tool.*`. The subject has the form of a ping. */
+  peerSyncLog(nodeId: string): string;
   /**
    * Request to a gateway: PUBLISH and SPUBLISH commands of transactions, which it acknowledges (data connection). The subject
    * has the form of a ping, so that the NATS permissions of release 0.6.0 allow it and its replies.
@@ -182,6 +184,7 @@ export function subjectsOf(cluster: string): Subjects {
     shardPublications: (group) => `${prefix}.ps.shard.${group}`,
     subscriberCounts: (nodeId) => `${prefix}.tool.subscribers:${nodeId}`,
     syncLog: (nodeId) => `${prefix}.tool.sync:${nodeId}`,
+    peerSyncLog: (nodeId) => `${prefix}.node.~sync:${nodeId}.ping`,
     relayedMessages: (gatewayId) => `${prefix}.node.~messages:${gatewayId}.ping`,
     messageReceipts: (nodeId) => `${prefix}.tool.relayed:${nodeId}`,
     keyspaceEvents: `${prefix}.ps.keys`,

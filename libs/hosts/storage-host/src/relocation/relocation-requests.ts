@@ -98,7 +98,7 @@ export class RelocationRequests {
     const replies: boolean[] = [];
     this.isAsking = true;
     for (const { nodeId } of peers)
-      bus.request(subjects.syncLog(nodeId), request, PEER_TIMEOUT_MS, (outcome) => {
+      bus.request(subjects.peerSyncLog(nodeId), request, PEER_TIMEOUT_MS, (outcome) => {
         if (replies.push(outcome.ok && outcome.message.payload[0] === 1) < peers.length) return;
         this.isAsking = false;
         if (!replies.includes(false) && routing()?.table === table) homes.awaitsPeers = false;
