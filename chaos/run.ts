@@ -9,7 +9,7 @@ import type { Resources } from '../bench/lib/resources.js';
 import { progress } from '../bench/lib/suite.js';
 import { checkCarrier } from './cluster/carrier-check.js';
 import { ChaosCluster } from './cluster/chaos-cluster.js';
-import { whenSettled } from './cluster/settled.js';
+import { whenHistoryBegun, whenSettled } from './cluster/settled.js';
 import { whenWhole } from './cluster/whole.js';
 import { verify } from './verify/verify.js';
 import { reportText } from './verify/report.js';
@@ -66,6 +66,7 @@ export async function runChaos(options: ChaosOptions, isPrivileged: boolean, res
   if (faults.includes('raise')) await createWideStore(cluster);
   if (cluster.isProduction) {
     await whenSettled(cluster);
+    await whenHistoryBegun(cluster);
     cluster.archiver.start();
     await cluster.archiver.pointAfter(0);
   }

@@ -215,6 +215,11 @@ describe('a history with three replicas', () => {
     expect(cluster.client().call(...keys.map((key) => ['getat', key, '-0s']))).toBe('$-1\r\n'.repeat(keys.length));
   });
 
+  it('begins within two seconds in a new cluster with 256 partitions', () => {
+    const cluster = formed({ isKept: true, stores, partitionCount: 256 });
+    expect(fieldsOf(cluster.client().call('store info default')).history_progress).toBe('1.0000');
+  });
+
   it('keeps its start through a failover to an owner that began later', () => {
     const cluster = formed({ isKept: true, stores: [{ ...stores[0], historyMs: 0 }] });
     const client = cluster.client();

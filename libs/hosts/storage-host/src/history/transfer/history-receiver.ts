@@ -166,7 +166,8 @@ export class HistoryReceiver {
     startTask(fetch.from(peers), (outcome) => {
       if (standing.fetch === fetch) this.end(standing);
       if (outcome === 'none' || outcome === 'later') this.giveUp(writer, isOwnerMissing || outcome === 'later');
-      if (outcome === 'copied') this.fetchNext();
+      const beginsAnew = outcome === 'none' && !isComparison && !this.lacksHistory(store, partition);
+      if (outcome === 'copied' || beginsAnew) this.fetchNext();
       else if (outcome !== 'obsolete' && isComparison) this.compareNext();
     });
   }
