@@ -4,7 +4,7 @@
  * permissions were too narrow for a minute.
  */
 import { errors, type NatsConnection, type Subscription } from '@nats-io/transport-node';
-import type { BusSubscription, SubscribeOptions } from '#libs/foundation/ports';
+import type { BusSubscription, SubscribeOptions, Turns } from '#libs/foundation/ports';
 import type { ReceivedMessage } from './nats-message.js';
 import { OverlapFilter } from './overlap-filter.js';
 import { type Receiver, takeOverSockets } from './take-over-sockets.js';
@@ -33,7 +33,7 @@ export class LastingSubscriptions {
   constructor(
     private connection: NatsConnection,
     private readonly refusedWaitMs: number,
-    private readonly isTurnPending: () => boolean,
+    private readonly turns: Turns | undefined,
   ) {
     this.takeOver(connection);
   }
@@ -121,7 +121,7 @@ export class LastingSubscriptions {
     takeOverSockets(connection, {
       receiverOf: (id) =>
         this.filter === undefined && connection === this.connection ? this.receivers.get(id) : undefined,
-      isTurnPending: this.isTurnPending,
+      turns: this.turns,
     });
   }
 

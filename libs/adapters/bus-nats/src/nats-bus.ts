@@ -75,7 +75,7 @@ export class NatsBus implements Bus {
       refusalWhileDisconnected: () => this.refusalWhileDisconnected(),
       report: (kind, error, subject) => this.report(kind, error, subject),
     });
-    this.subscriptions = new LastingSubscriptions(connection, refusedWaitMs, options.isTurnPending ?? (() => true));
+    this.subscriptions = new LastingSubscriptions(connection, refusedWaitMs, options.turns);
     this.permissions = new PermissionWatch(options.neededSubjects, refusedWaitMs, (subject) => {
       this.outbox.send(subject, NO_BYTES, undefined, { [PROBE_HEADER]: '1' });
     });

@@ -1,4 +1,5 @@
 import { BOUNDS } from '#libs/foundation/kernel';
+import type { Turns } from '#libs/foundation/ports';
 import type { SlowServerReport } from './slow-server-report.js';
 
 /** The credentials of a process. Files are read again on every reconnect, so rotated credentials take effect. */
@@ -125,11 +126,8 @@ export interface NatsOptions {
   readonly reconnectGraceMs?: number;
   /** If present, the bus watches for a slow server, notes it here, and moves to a faster one. */
   readonly slowServers?: SlowServerReport;
-  /**
-   * Whether the process has scheduled work for the end of this turn of the event loop. Answers to frames wait for that work.
-   * Without this option, they always wait for the end of the turn.
-   */
-  readonly isTurnPending?: () => boolean;
+  /** Answers to frames wait for the work that the frames have caused. Without this option, they wait for an immediate. */
+  readonly turns?: Turns | undefined;
   /** With `slowServers`, the bus also measures its `linkDelayMs`. Only a connection without backlogs can do that. */
   readonly measuresLink?: boolean;
   readonly onServerEvent?: (event: NatsServerEvent) => void;

@@ -1,6 +1,7 @@
 /** Moves a connection's bytes without the client library's allocations. */
 import type { Socket } from 'node:net';
 import type { NatsConnection } from '@nats-io/transport-node';
+import type { Turns } from '#libs/foundation/ports';
 import { type ClientInternals, clientInternals } from './client-internals.js';
 import { MessageLine } from './message-line.js';
 import type { ReceivedMessage } from './nats-message.js';
@@ -11,8 +12,9 @@ import { ServerSocket } from './server-socket.js';
 const MAX_CORKED_BYTES = 128 * 1024;
 /** Outside a turn of frames, this much is written without waiting for the current callback to return. */
 const FLUSH_BYTES = 32 * 1024;
+/** More input is seldom ready after a shorter read of frames, so its turn ends at once. */
+const SHORT_READ_BYTES = 8 * 1024;
 const CRLF_BYTES = 2;
-const RESOLVED = Promise.resolve();
 
 export interface Receiver {
   /** Whether it keeps nothing of a message. Such messages are frames. */
@@ -23,8 +25,7 @@ export interface Receiver {
 export interface SocketUsers {
   /** Returns undefined if the library is to deliver the message. `id` is the library's. */
   receiverOf(id: number): Receiver | undefined;
-  /** Whether the process has scheduled work for the end of this turn of the event loop. */
-  isTurnPending(): boolean;
+  readonly turns: Turns | undefined;
 }
 
 /**
@@ -36,6 +37,7 @@ export interface SocketUsers {
  */
 export function takeOverSockets(connection: NatsConnection, users: SocketUsers): void {
   const internals = clientInternals(connection);
+  const { turns } = users;
   const line = new MessageLine();
   const output = new SendBuffer();
   let current: ServerSocket | undefined;
@@ -55,12 +57,6 @@ export function takeOverSockets(connection: NatsConnection, users: SocketUsers):
     turnBytes = 0;
     flush();
   };
-  // As a microtask, this follows those of the handlers, such as the log's confirmations.
-  const afterFrames = (): void => {
-    if (!users.isTurnPending()) return uncork();
-    flush();
-    setImmediate(uncork);
-  };
 
   const onUnit = (bytes: Uint8Array, start: number, lineEnd: number, end: number): void => {
     const receiver = line.read(bytes, start, lineEnd) ? users.receiverOf(line.subscriptionId) : undefined;
@@ -69,6 +65,7 @@ export function takeOverSockets(connection: NatsConnection, users: SocketUsers):
     const { subject, reply } = line;
     const data = bytes.subarray(lineEnd, end - CRLF_BYTES);
     if (!receiver.isTransient) return receiver.receive({ subject, reply, data: Buffer.from(data) });
+    turns?.beginRead();
     isCorked = true;
     turnBytes += end - start;
     if (turnBytes >= MAX_CORKED_BYTES) flush();
@@ -76,15 +73,25 @@ export function takeOverSockets(connection: NatsConnection, users: SocketUsers):
   };
   const onRead = (): void => {
     if (!isCorked) return;
-    if (output.size() > 0 || users.isTurnPending()) void RESOLVED.then(afterFrames);
-    else uncork();
+    try {
+      turns?.endRead(turnBytes < SHORT_READ_BYTES);
+    } finally {
+      if (turns?.isPending === false) uncork();
+      else {
+        flush();
+        setImmediate(uncork);
+      }
+    }
   };
 
   internals.flushPending();
   internals.outbound = output;
   internals.flushPending = flush;
   internals.sendCommand = (command, ...payload) => {
-    if (!isCorked && output.size() === 0) void RESOLVED.then(flush);
+    if (!isCorked && output.size() === 0) {
+      if (turns === undefined) queueMicrotask(flush);
+      else turns.soon(flush);
+    }
     if (typeof command === 'string') output.addLine(command);
     else output.fill(command);
     for (const piece of payload) output.fill(piece);

@@ -7,6 +7,7 @@ import {
   type DiskError,
   type DiskFile,
   type DiskOpenOptions,
+  type Turns,
 } from '#libs/foundation/ports';
 import { failLater, diskErrorOf, fail, tooManyWaiting } from './disk-errors.js';
 import type { FileSystemCalls } from './file-system-calls.js';
@@ -22,6 +23,8 @@ export interface FilesDiskOptions {
   /** Maximum queued operations per file, or per path for whole-file operations. Further ones fail with `io`. */
   readonly maxQueuedOperations?: number;
   readonly calls?: FileSystemCalls;
+  /** Runs the callbacks of inline appends. By default, they are microtasks. */
+  readonly turns?: Pick<Turns, 'soon'>;
 }
 
 const DEFAULT_MAX_QUEUED_OPERATIONS = 65_536;
@@ -41,6 +44,7 @@ export class FilesDisk implements Disk {
   private readonly calls: FileSystemCalls;
   private readonly failures: SyncFailures;
   private readonly maxQueuedOperations: number;
+  private readonly turns: Pick<Turns, 'soon'>;
   private readonly durableFolders = new Set<string>();
   private readonly pathQueues = new Map<string, OperationQueue>();
 
@@ -48,6 +52,7 @@ export class FilesDisk implements Disk {
   constructor(rootFolder: string, options: FilesDiskOptions = {}) {
     this.root = resolve(rootFolder);
     this.calls = options.calls ?? fs;
+    this.turns = options.turns ?? { soon: (callback) => queueMicrotask(callback) };
     this.failures = new SyncFailures(this.calls);
     this.maxQueuedOperations = options.maxQueuedOperations ?? DEFAULT_MAX_QUEUED_OPERATIONS;
   }
@@ -168,12 +173,12 @@ export class FilesDisk implements Disk {
   }
 
   private openExisting(path: string, flags: number, appendsInline: boolean, done: DiskCallback<DiskFile>): void {
-    const { calls, failures, maxQueuedOperations } = this;
+    const { calls, failures, maxQueuedOperations, turns } = this;
     const absolutePath = this.absolute(path);
+    const options = { absolutePath, maxQueuedOperations, appendsInline, turns };
     calls.open(absolutePath, flags, 0o644, (error, fd) => {
       if (error) fail(done, diskErrorOf(error, path));
-      else
-        done(undefined, new FilesFile(path, fd, calls, failures, { absolutePath, maxQueuedOperations, appendsInline }));
+      else done(undefined, new FilesFile(path, fd, calls, failures, options));
     });
   }
 

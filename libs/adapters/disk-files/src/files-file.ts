@@ -1,4 +1,4 @@
-import { DiskError, type DiskCallback, type DiskFile } from '#libs/foundation/ports';
+import { DiskError, type DiskCallback, type DiskFile, type Turns } from '#libs/foundation/ports';
 import { failLater, diskErrorOf, fail, tooManyWaiting } from './disk-errors.js';
 import type { FileSystemCalls } from './file-system-calls.js';
 import { InlineWriter } from './inline-writer.js';
@@ -16,6 +16,7 @@ export interface FilesFileOptions {
   readonly absolutePath: string;
   readonly maxQueuedOperations: number;
   readonly appendsInline: boolean;
+  readonly turns: Pick<Turns, 'soon'>;
 }
 
 /**
@@ -36,12 +37,12 @@ export class FilesFile implements DiskFile {
     private readonly fd: number,
     private readonly calls: FileSystemCalls,
     private readonly failures: SyncFailures,
-    { absolutePath, maxQueuedOperations, appendsInline }: FilesFileOptions,
+    { absolutePath, maxQueuedOperations, appendsInline, turns }: FilesFileOptions,
   ) {
     this.absolutePath = absolutePath;
     this.queue = new OperationQueue(maxQueuedOperations);
     this.syncs = new OperationQueue(maxQueuedOperations, () => this.onSyncsDone?.());
-    this.inline = appendsInline ? new InlineWriter(fd, path, calls) : undefined;
+    this.inline = appendsInline ? new InlineWriter(fd, path, calls, turns) : undefined;
   }
 
   /** No append runs inline during a sync, because the file system may block it until the sync ends. */

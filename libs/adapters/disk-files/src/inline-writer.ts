@@ -1,14 +1,11 @@
 import { emptyList } from '#libs/foundation/kernel';
-import { DiskError, type DiskCallback } from '#libs/foundation/ports';
+import { DiskError, type DiskCallback, type Turns } from '#libs/foundation/ports';
 import { diskErrorOf } from './disk-errors.js';
 import type { FileSystemCalls } from './file-system-calls.js';
 
-/** Schedules microtasks without the async resource that `queueMicrotask` creates for each. */
-const RESOLVED = Promise.resolve();
-
 /**
  * Appends with a synchronous write(2). Writing a few KiB to the page cache takes a few microseconds, while a round trip
- * through the thread pool takes about fifty. The callbacks of one turn run together in a microtask. The file
+ * through the thread pool takes about fifty. The callbacks of one turn run together after it. The file
  * ensures that no other operation is in progress that could block such a write.
  */
 export class InlineWriter {
@@ -21,10 +18,11 @@ export class InlineWriter {
     private readonly fd: number,
     private readonly path: string,
     private readonly calls: FileSystemCalls,
+    private readonly turns: Pick<Turns, 'soon'>,
   ) {}
 
   write(bytes: Uint8Array, done: DiskCallback): void {
-    if (this.answers.length === 0) void RESOLVED.then(this.answerAll);
+    if (this.answers.length === 0) this.turns.soon(this.answerAll);
     this.errors.push(this.writeWhole(bytes));
     this.answers.push(done);
   }

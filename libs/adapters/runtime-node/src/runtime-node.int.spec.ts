@@ -48,6 +48,46 @@ describe('SystemTimers', () => {
     expect(turns).toHaveLength(0);
   });
 
+  it('ends the turn with a short read, after the jobs of the read', () => {
+    const scheduled = mock.method(globalThis, 'setImmediate');
+    const { turns } = new SystemTimers();
+    const order: string[] = [];
+    turns.beginRead();
+    turns.endOfTurn(() => {
+      turns.soon(() => order.push('job of the turn'));
+      order.push('turn');
+    });
+    turns.soon(() => order.push('job of the read'));
+    turns.endRead(true);
+    expect([order, scheduled.mock.callCount()]).toEqual([['job of the read', 'turn', 'job of the turn'], 0]);
+  });
+
+  it.each(['a long read', 'earlier input', 'a turn'])('leaves the work of %s to the next immediate', async (cause) => {
+    const { turns } = new SystemTimers();
+    let runs = 0;
+    if (cause === 'earlier input') turns.endOfTurn(() => undefined);
+    turns.beginRead();
+    turns.endOfTurn(() => (cause === 'a turn' ? turns.endOfTurn(() => runs++) : runs++));
+    turns.endRead(cause !== 'a long read');
+    expect([runs, turns.isPending]).toEqual([0, true]);
+    await new Promise((resolve) => setImmediate(resolve));
+    expect([runs, turns.isPending]).toEqual([1, false]);
+  });
+
+  it('runs the other jobs and the turn of a read when one job throws', async () => {
+    const { turns } = new SystemTimers();
+    const order: string[] = [];
+    turns.beginRead();
+    turns.soon(() => {
+      throw new Error('a defect');
+    });
+    turns.soon(() => order.push('job'));
+    turns.endOfTurn(() => order.push('turn'));
+    expect(() => turns.endRead(true)).toThrow('a defect');
+    await new Promise((resolve) => setImmediate(resolve));
+    expect(order).toEqual(['job', 'turn']);
+  });
+
   it('supports a delay that exceeds the limit of setTimeout', () => {
     mock.timers.enable({ apis: ['setTimeout'] });
     try {

@@ -1,5 +1,6 @@
-import { assert, emptyList } from '#libs/foundation/kernel';
+import { assert } from '#libs/foundation/kernel';
 import type { TimerHandle, Timers } from '#libs/foundation/ports';
+import { LoopTurns } from './loop-turns.js';
 
 /** The longest delay of setTimeout, which treats anything longer as 1 ms. */
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
@@ -14,10 +15,7 @@ const MAX_TIMEOUT_MS = 2 ** 31 - 1;
  * Intervals do not catch up: if the loop was blocked for several periods, the callback runs once.
  */
 export class SystemTimers implements Timers {
-  private pending: (() => void)[] = [];
-  private running: (() => void)[] = [];
-  /** A full garbage collection that finds no Immediate discards all the code that V8 has compiled to schedule a turn. */
-  protected keptImmediate: NodeJS.Immediate | undefined;
+  readonly turns = new LoopTurns();
 
   after(delayMs: number, callback: () => void): TimerHandle {
     return new TimeoutHandle(delayMs, callback);
@@ -30,34 +28,9 @@ export class SystemTimers implements Timers {
     return { cancel: () => clearInterval(interval) };
   }
 
-  /**
-   * Uses one setImmediate for all calls of a turn, because the check phase runs after all ready sockets have been read.
-   * A callback that another callback schedules runs at the end of the next turn, so input is never starved.
-   */
   endOfTurn(callback: () => void): void {
-    if (this.pending.push(callback) === 1) this.keptImmediate = setImmediate(this.runTurn);
+    this.turns.endOfTurn(callback);
   }
-
-  get isTurnPending(): boolean {
-    return this.pending.length > 0;
-  }
-
-  private readonly runTurn = (): void => {
-    const callbacks = this.pending;
-    this.pending = this.running;
-    this.running = callbacks;
-    let done = 0;
-    try {
-      while (done < callbacks.length) callbacks[done++]();
-    } finally {
-      // A callback that throws must not prevent the other callbacks of its turn.
-      if (done < callbacks.length) {
-        if (this.pending.length === 0) setImmediate(this.runTurn);
-        this.pending.unshift(...callbacks.slice(done));
-      }
-      emptyList(callbacks);
-    }
-  };
 }
 
 /** One setTimeout, or a chain of them for a long delay. */

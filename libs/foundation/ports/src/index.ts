@@ -76,7 +76,7 @@ export {
   type TraceContext,
   type Traceparent,
 } from './telemetry.js';
-export type { Clock, TimerHandle, Timers } from './time.js';
+export type { Clock, TimerHandle, Timers, Turns } from './time.js';
 export { formatTraceparent, parseTraceparent } from './traceparent.js';
 export type { Digests } from './digests.js';
 export type { Stemmers } from './stemmers.js';

@@ -19,6 +19,18 @@ export interface Timers {
   every(intervalMs: number, callback: (wasIdle?: boolean) => void, idleIntervalMs?: number): TimerHandle;
   /** Runs the callback after all ready input of this event-loop turn has been handled. Batches are sent then. */
   endOfTurn(callback: () => void): void;
-  /** Whether a callback of {@link endOfTurn} is waiting. Only the timers of a real event loop report this. */
-  readonly isTurnPending?: boolean;
+  /** Only the timers of a real event loop have this. */
+  readonly turns?: Turns;
+}
+
+/** Lets an adapter run the work that its input causes without a further callback of the event loop. */
+export interface Turns {
+  /** Whether a callback of {@link Timers.endOfTurn} is waiting. */
+  readonly isPending: boolean;
+  /** Runs the callback once the current read or turn is done. Outside those, it is a microtask. */
+  soon(callback: () => void): void;
+  /** Call this before input is handled. {@link endRead} must follow in the same callback of the event loop. */
+  beginRead(): void;
+  /** With `mayEndTurn`, the turn ends now instead of after all ready input, unless earlier input waits for its end. */
+  endRead(mayEndTurn: boolean): void;
 }

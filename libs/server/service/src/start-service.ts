@@ -150,7 +150,7 @@ export async function startService(
     ...(buses.streams !== undefined && { streams: buses.streams }),
     disk: config.origin.isDiskless
       ? new VolatileDisk({ runLater: (operation) => timers.endOfTurn(operation) })
-      : new ReservedDisk(new FilesDisk(config.persistence.dataDir), reserve),
+      : new ReservedDisk(new FilesDisk(config.persistence.dataDir, { turns: timers.turns }), reserve),
     diskSpace: reserve,
     ...orderedPorts,
     digests,

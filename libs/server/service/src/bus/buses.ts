@@ -55,7 +55,7 @@ export const natsBuses: ConnectBuses = async (needs) => {
     ...protocolOptions(cluster.name, role),
     name: nodeId,
     signal,
-    isTurnPending: () => needs.timers.isTurnPending !== false,
+    turns: needs.timers.turns,
     onError: (error) => log.onError(error),
     onServerEvent: (event) => log.onServerEvent(event),
   });
