@@ -13,8 +13,11 @@ export interface ClientInternals {
   readonly connected: boolean;
   /** Encoded and not yet handed to the socket. */
   outbound: { size(): number; fill(bytes: Uint8Array): void; reset(): void };
-  /** The number of received messages. */
+  /** The numbers of received and published messages. */
   inMsgs: number;
+  outMsgs: number;
+  /** True once a drain has ended the subscriptions. */
+  readonly noMorePublishing: boolean;
   /** With `isStale`, too many pings are unanswered, and `cancel` also disconnects. */
   readonly heartbeats: { interval: number; start(): void; cancel(isStale?: boolean): void };
   /** `resolves` has the addresses of an entry that is a host name. */
@@ -31,6 +34,8 @@ export interface ClientInternals {
   flushPending(): void;
   /** Appends a protocol line and its payload to `outbound`. */
   sendCommand(line: string | Uint8Array, ...payload: Uint8Array[]): void;
+  /** The adapter adds this. It appends a message without headers to `outbound`, or returns false if the library must. */
+  sendMessage?(subject: string, reply: string, payload: Uint8Array): boolean;
 }
 
 interface ServerAddress {
@@ -59,6 +64,8 @@ export function clientInternals(connection: NatsConnection): ClientInternals {
     typeof internals.parser?.parse !== 'function' ||
     typeof internals.flushPending !== 'function' ||
     typeof internals.sendCommand !== 'function' ||
+    typeof internals.noMorePublishing !== 'boolean' ||
+    typeof internals.outMsgs !== 'number' ||
     typeof internals.inMsgs !== 'number'
   ) {
     throw new Error('this version of @nats-io/transport-node is not supported: its internals have changed');

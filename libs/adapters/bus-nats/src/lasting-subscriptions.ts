@@ -53,7 +53,8 @@ export class LastingSubscriptions {
       queue: options?.queue,
       onOpened: (connection, libraryId) => {
         const receivers = connection === this.connection ? this.receivers : undefined;
-        receivers?.set(libraryId, { isTransient: options?.isTransient === true, receive });
+        const { isTransient = false, ignoresReplyToken = false } = options ?? {};
+        receivers?.set(libraryId, { isTransient, ignoresReplyToken, receive });
         return () => receivers?.delete(libraryId);
       },
       onEnd: () => this.wanted.delete(subscription),

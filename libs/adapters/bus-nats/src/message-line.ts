@@ -1,5 +1,6 @@
 /** Reads the line `MSG <subject> <sid> [reply] <length>` that precedes a message without headers. */
 const SPACE = 0x20;
+const DOT = 0x2e;
 const ZERO = 0x30;
 const LETTER_M = 0x4d;
 const VERB_BYTES = 'MSG '.length;
@@ -9,12 +10,13 @@ const KEPT_SUBJECTS = 256;
 export class MessageLine {
   subject = '';
   subscriptionId = 0;
-  /** Empty if the message has none. */
-  reply = '';
   /** Recent subjects, by a hash of their bytes. Decoding one again, and hashing it as a key, costs more than a short command. */
   private readonly subjects: string[] = Array.from({ length: KEPT_SUBJECTS }, () => '');
+  private readonly replies: string[] = Array.from({ length: KEPT_SUBJECTS }, () => '');
+  private replyAt = 0;
+  private replyEnd = 0;
   /** The read buffer, and a view of it that decodes text. */
-  private bytes: Uint8Array | undefined;
+  private bytes: Uint8Array = new Uint8Array(0);
   private view: Buffer = Buffer.alloc(0);
 
   /** Returns false for any other line, and for a spelling that NATS servers do not use. */
@@ -31,28 +33,38 @@ export class MessageLine {
     if (id === 0 || bytes[at] !== SPACE) return false;
     while (at < lastSpace && bytes[at] === SPACE) at++;
     this.subscriptionId = id;
-    this.subject = this.subjectAt(bytes, subjectAt, subjectEnd);
-    this.reply = at < lastSpace ? this.decode(bytes, at, lastSpace) : '';
+    if (bytes !== this.bytes)
+      [this.bytes, this.view] = [bytes, Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)];
+    this.subject = this.textAt(this.subjects, subjectAt, subjectEnd, subjectEnd);
+    this.replyAt = at;
+    this.replyEnd = lastSpace;
     return true;
   }
 
-  private subjectAt(bytes: Uint8Array, start: number, end: number): string {
-    let hash = 0;
-    for (let at = start; at < end; at++) hash = (Math.imul(hash, 31) + bytes[at]) | 0;
-    const slot = hash & (KEPT_SUBJECTS - 1);
-    const kept = this.subjects[slot];
-    let at = start;
-    if (kept.length === end - start) while (at < end && kept.charCodeAt(at - start) === bytes[at]) at++;
-    if (at === end) return kept;
-    const text = this.decode(bytes, start, end);
-    // With characters of several bytes, a text could equal the single bytes of another subject.
-    if (text.length === end - start) this.subjects[slot] = text;
-    return text;
+  /** Returns the line's reply subject, or an empty string. With `ignoresLastToken`, that token may be an earlier line's. */
+  reply(ignoresLastToken: boolean): string {
+    const { bytes, replyAt, replyEnd } = this;
+    if (replyAt >= replyEnd) return '';
+    let comparedEnd = replyEnd;
+    if (ignoresLastToken) while (comparedEnd > replyAt && bytes[comparedEnd - 1] !== DOT) comparedEnd--;
+    return this.textAt(this.replies, replyAt, comparedEnd > replyAt ? comparedEnd : replyEnd, replyEnd);
   }
 
-  private decode(bytes: Uint8Array, start: number, end: number): string {
-    if (bytes !== this.bytes)
-      [this.bytes, this.view] = [bytes, Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)];
-    return this.view.toString('utf8', start, end);
+  /** Returns the bytes up to `end` as text, or a kept text that differs from them only in the token after `comparedEnd`. */
+  private textAt(texts: string[], start: number, comparedEnd: number, end: number): string {
+    const { bytes } = this;
+    let hash = 0;
+    for (let at = start; at < comparedEnd; at++) hash = (Math.imul(hash, 31) + bytes[at]) | 0;
+    const slot = hash & (KEPT_SUBJECTS - 1);
+    const kept = texts[slot];
+    const length = comparedEnd - start;
+    let same = 0;
+    if (kept.length >= length) while (same < length && kept.charCodeAt(same) === bytes[start + same]) same++;
+    if (comparedEnd < end && same === length) while (same < kept.length && kept.charCodeAt(same) !== DOT) same++;
+    if (same === kept.length && same >= length && (comparedEnd === end || same > length)) return kept;
+    const text = this.view.toString('utf8', start, end);
+    // With characters of several bytes, a text could equal the single bytes of another subject.
+    if (text.length === end - start) texts[slot] = text;
+    return text;
   }
 }

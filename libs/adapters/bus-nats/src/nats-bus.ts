@@ -32,6 +32,7 @@ import { watchStatus } from './watch-status.js';
 const PATTERN = /^(?:[^\s.>]+\.)*(?:[^\s.>]+|>)$/;
 const NO_BYTES = new Uint8Array(0);
 const MAX_KEPT_BYTES = 4_096;
+const MAX_ALLOWED_REPLIES = 1_024;
 /** The request kind of the subject on which a bus sends markers to itself while it moves to another server. */
 const MARKER_KIND = 'move';
 
@@ -50,6 +51,8 @@ export class NatsBus implements Bus {
   );
   /** Reply subjects are `<inbox><request kind>.<token>`. */
   private readonly inbox: string;
+  /** By subject, the last reply subject that was allowed. The frames of a link all have the same. */
+  private readonly allowedReplies = new Map<string, string>();
   private inboxOpen = false;
   private readonly listeners = new Set<(status: BusStatus) => void>();
   private currentStatus: BusStatus = 'connected';
@@ -240,13 +243,22 @@ export class NatsBus implements Bus {
     if (this.keptMessage === undefined && message.payload.length <= MAX_KEPT_BYTES) this.keptMessage = message;
     this.traffic.messagesIn++;
     this.traffic.bytesIn += message.payload.length;
-    if (replyTo !== undefined && this.options.isReplyAllowed?.(message.subject, replyTo) === false) {
+    if (replyTo !== undefined && !this.isReplyAllowed(message.subject, replyTo)) {
       this.report('reply-subject', new Error(`dropped a message with the reply subject ${replyTo}`), message.subject);
       return undefined;
     }
     if (headers === undefined) return message;
     if (FRAGMENT_HEADER in headers) return joiner.accept(message, headers[FRAGMENT_HEADER]);
     return PROBE_HEADER in headers ? undefined : message;
+  }
+
+  private isReplyAllowed(subject: string, replyTo: string): boolean {
+    const { allowedReplies } = this;
+    if (allowedReplies.get(subject) === replyTo) return true;
+    if (this.options.isReplyAllowed?.(subject, replyTo) === false) return false;
+    if (allowedReplies.size >= MAX_ALLOWED_REPLIES) allowedReplies.clear();
+    allowedReplies.set(subject, replyTo);
+    return true;
   }
 
   /** Subscribes to replies at the first request. */

@@ -2,12 +2,7 @@
  * The sending half of a bus. It enforces the size and buffer limits, splits oversized messages, and holds messages
  * while the bus changes to another server.
  */
-import {
-  errors,
-  nuid,
-  type NatsConnection,
-  type PublishOptions as ClientPublishOptions,
-} from '@nats-io/transport-node';
+import { errors, nuid, type NatsConnection } from '@nats-io/transport-node';
 import { BOUNDS } from '#libs/foundation/kernel';
 import type { BusErrorReason, BusHeaders, BusTraffic } from '#libs/foundation/ports';
 import { clientInternals, pendingBytes, type ClientInternals } from './client-internals.js';
@@ -43,8 +38,6 @@ export class Outbox {
   private heldBytes = 0;
   /** At most this many of the pending bytes are flow-controlled. They do not count towards `maxPendingBytes`. */
   private flowControlledBytes = 0;
-  /** One object for all publishes: the client library reads it before it returns and does not retain it. */
-  private readonly publishOptions: ClientPublishOptions = { reply: '' };
 
   constructor(
     public connection: NatsConnection,
@@ -166,12 +159,11 @@ export class Outbox {
     replyTo: string | undefined,
     headers: BusHeaders | undefined,
   ): void {
-    if (headers === undefined) {
-      this.publishOptions.reply = replyTo ?? '';
-      this.connection.publish(subject, payload, this.publishOptions);
-    } else {
-      this.connection.publish(subject, payload, { reply: replyTo ?? '', headers: encodeHeaders(headers) });
-    }
+    const { internals, connection } = this;
+    const reply = replyTo ?? '';
+    if (headers !== undefined) connection.publish(subject, payload, { reply, headers: encodeHeaders(headers) });
+    else if (connection.isClosed() || internals.sendMessage?.(subject, reply, payload) !== true)
+      connection.publish(subject, payload, { reply });
   }
 
   /** Only the last fragment has the reply subject, so that the sender gets at most one "no responders" notice. */

@@ -19,6 +19,7 @@ const CRLF_BYTES = 2;
 export interface Receiver {
   /** Whether it keeps nothing of a message. Such messages are frames. */
   readonly isTransient: boolean;
+  readonly ignoresReplyToken: boolean;
   receive(message: ReceivedMessage): void;
 }
 
@@ -62,7 +63,8 @@ export function takeOverSockets(connection: NatsConnection, users: SocketUsers):
     const receiver = line.read(bytes, start, lineEnd) ? users.receiverOf(line.subscriptionId) : undefined;
     if (receiver === undefined) return internals.parser.parse(Buffer.from(bytes.subarray(start, end)));
     internals.inMsgs++;
-    const { subject, reply } = line;
+    const { subject } = line;
+    const reply = line.reply(receiver.ignoresReplyToken);
     const data = bytes.subarray(lineEnd, end - CRLF_BYTES);
     if (!receiver.isTransient) return receiver.receive({ subject, reply, data: Buffer.from(data) });
     turns?.beginRead();
@@ -87,15 +89,24 @@ export function takeOverSockets(connection: NatsConnection, users: SocketUsers):
   internals.flushPending();
   internals.outbound = output;
   internals.flushPending = flush;
+  const beginCommand = (): void => {
+    if (isCorked || output.size() > 0) return;
+    if (turns === undefined) queueMicrotask(flush);
+    else turns.soon(flush);
+  };
   internals.sendCommand = (command, ...payload) => {
-    if (!isCorked && output.size() === 0) {
-      if (turns === undefined) queueMicrotask(flush);
-      else turns.soon(flush);
-    }
+    beginCommand();
     if (typeof command === 'string') output.addLine(command);
     else output.fill(command);
     for (const piece of payload) output.fill(piece);
     if (output.size() >= FLUSH_BYTES) flush();
+  };
+  internals.sendMessage = (subject, reply, payload) => {
+    beginCommand();
+    if (internals.noMorePublishing || !output.addMessage(subject, reply, payload)) return false;
+    internals.outMsgs++;
+    if (output.size() >= FLUSH_BYTES) flush();
+    return true;
   };
   const replaceSocket = (transport: ClientInternals['transport']): ServerSocket => {
     const replacement = new ServerSocket(transport.socket as Socket, onUnit, onRead);

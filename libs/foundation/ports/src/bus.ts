@@ -31,6 +31,8 @@ export interface SubscribeOptions {
   readonly queue?: string;
   /** True if the handler keeps neither the message nor a view of its payload. An adapter can then avoid a copy. */
   readonly isTransient?: boolean;
+  /** True if the handler ignores the last token of `replyTo`. An adapter can then repeat that of an earlier message. */
+  readonly ignoresReplyToken?: boolean;
 }
 
 export interface BusSubscription {

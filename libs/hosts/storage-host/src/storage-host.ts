@@ -208,6 +208,7 @@ export class StorageHost {
       data.subscribe(subjects.peerSyncLog(options.nodeId), (message) => syncs.onRequest(message)),
       data.subscribe(subjects.operations(options.nodeId), (message) => this.onOperations(message), {
         isTransient: true,
+        ignoresReplyToken: true,
       }),
       data.subscribe(subjects.cancellations(options.nodeId), ({ payload }) => intake.onCancellations(payload)),
       data.subscribe(subjects.tracking(options.nodeId), ({ payload }) =>
