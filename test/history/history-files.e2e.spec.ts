@@ -1,11 +1,12 @@
 // The real files of a history: damage to them is never served, and what has been removed leaves them.
 import { randomBytes } from 'node:crypto';
-import { readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { bytesIn, filesIn, filesWith, flipBit } from '../support/file-damage.js';
 import { ensureBuilt, temporaryFolder } from '../support/hypercache.js';
 import { LONG_DEADLINES } from '../support/patience.js';
 import { pipeline } from '../support/pipelines.js';
+import { describeIfPermitted } from '../support/prerequisites.js';
 import { runProgram } from '../support/programs.js';
 import { fieldsOf, type Word } from '../support/raw-connection.js';
 import { rotated } from '../support/rotation.js';
@@ -63,6 +64,24 @@ beforeEach(() => {
 afterEach(async () => {
   await service.kill();
   rmSync(root, { recursive: true, force: true });
+});
+
+describeIfPermitted({ name: '/proc', isPresent: existsSync('/proc/self/task') }, 'a server that stops', () => {
+  it('leaves no hung child process that would keep its history locked', async () => {
+    service.configure({ HC_SHUTDOWN_TIMEOUT_MS: '1000' });
+    await start('1h');
+    const child = Number(readFileSync(`/proc/${service.pid}/task/${service.pid}/children`, 'latin1'));
+    const isStopped = () => existsSync(`/proc/${child}`) && /\) T /.test(readFileSync(`/proc/${child}/stat`, 'latin1'));
+    process.kill(child, 'SIGSTOP');
+    try {
+      await until('the child has stopped', isStopped);
+      expect(await run('SET', 'key', 'value')).toBe('OK');
+      await service.terminate();
+      await until('the child has ended', () => !isStopped());
+    } finally {
+      if (isStopped()) process.kill(child, 'SIGKILL');
+    }
+  });
 });
 
 const DAMAGES = [

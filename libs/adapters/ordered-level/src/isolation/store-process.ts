@@ -82,6 +82,10 @@ export class StoreProcess {
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     });
+    // A child that hangs would not notice the end of this process, and would keep the database locked.
+    const kill = (): void => void child.kill('SIGKILL');
+    process.once('exit', kill);
+    child.once('close', () => process.off('exit', kill));
     let output = '';
     const onEnded = (reason: string, mayBeDamage: boolean): void => {
       if (child === this.child) this.onEnded(`${reason} ${output}`.trim(), mayBeDamage);

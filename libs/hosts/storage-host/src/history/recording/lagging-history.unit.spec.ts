@@ -100,3 +100,16 @@ it('does not hold writers for a disk that fails', () => {
   disk.isFull = true;
   expect(Array.from({ length: 30 }, () => run(['set', 'a', VALUE]))).toEqual(Array(30).fill(OK));
 });
+
+it('reports a disk whose reads hang although nothing is written, and recovers with it', () => {
+  const { bench, disk, run } = slowNode();
+  const host = bench.hosts.get('s1')!;
+  disk.delayMs = 20_000;
+  runTask(host.nodeStores.entryHistory!['disk'].get(Uint8Array.of(1)), () => undefined);
+  disk.delayMs = 0;
+  bench.time.advance(16_000);
+  expect(host.notices()).toEqual(['the history of entries cannot be read: its disk hangs']);
+  expect(run(['history', 'a'])).toBe('-IOERR the disk of the history fails\r\n');
+  bench.time.advance(5_000);
+  expect(host.notices()).toEqual([]);
+});

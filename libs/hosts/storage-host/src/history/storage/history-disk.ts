@@ -50,6 +50,8 @@ export class HistoryDisk {
   private store: OrderedStore | undefined;
   private readonly steps: { readonly run: Step; readonly done: (() => void)[] }[] = [];
   private isWorking = false;
+  private readsBegun = 0;
+  private readsEnded = 0;
   /** If this is not 0, the files are to be removed, which makes the steps up to this ticket unnecessary. */
   private clearTicket = 0;
   private isClosed = false;
@@ -67,6 +69,11 @@ export class HistoryDisk {
   /** The ticket of the step that is running, or 0. */
   get runningTicket(): number {
     return this.steps.length === 0 ? 0 : this.lastTicket - this.steps.length + 1;
+  }
+
+  /** While reads are in progress, a number that changes whenever one ends. Otherwise 0. */
+  get readTicket(): number {
+    return this.readsBegun > this.readsEnded ? this.readsEnded + 1 : 0;
   }
 
   /** Call this before reading what an earlier process has written. */
@@ -162,9 +169,14 @@ export class HistoryDisk {
   }
 
   private *read<T>(start: (store: OrderedStore, done: DiskCallback<T>) => void, empty: T): Task<T> {
-    const result = yield* this.call(start, empty);
-    this.completions++;
-    return result;
+    this.readsBegun++;
+    try {
+      const result = yield* this.call(start, empty);
+      this.completions++;
+      return result;
+    } finally {
+      this.readsEnded++;
+    }
   }
 
   private *call<T>(start: (store: OrderedStore, done: DiskCallback<T>) => void, empty: T): Task<T> {

@@ -14,9 +14,9 @@ import type { HistoryReclaimer } from './history-reclaimer.js';
 import type { LogRecorder } from '../recording/log-recorder.js';
 import { neededBytesOf } from './needed-bytes.js';
 
-/** After one write has taken the first time, writers no longer wait for the history. After the second, its disk counts as hung. */
+/** After one write has taken the first time, writers no longer wait for the history. After a write or a read has taken the second, its disk counts as hung. */
 const SLOW_WRITE_MS = 2_000;
-const HUNG_WRITE_MS = 15_000;
+const HUNG_MS = 15_000;
 
 export interface HistoryStatusParts {
   readonly disk: HistoryDisk;
@@ -36,17 +36,21 @@ export class HistoryStatus {
   /** The disk's running step, and how long it has been running. */
   private ticket = 0;
   private writeMs = 0;
+  /** The same for its reads. */
+  private readTicket = 0;
+  private readMs = 0;
   private tickAtMs = 0;
 
   constructor(private readonly parts: HistoryStatusParts) {}
 
   /** Call this several times a second. A long turn of this process is not the disk's fault, so it counts only in part. */
   tick(): void {
-    const { runningTicket } = this.parts.disk;
+    const { runningTicket, readTicket } = this.parts.disk;
     const nowMs = this.parts.clock.monotonicMs();
-    const isSame = runningTicket > 0 && runningTicket === this.ticket;
-    this.writeMs = isSame ? this.writeMs + Math.min(nowMs - this.tickAtMs, SLOW_WRITE_MS / 2) : 0;
-    [this.ticket, this.tickAtMs] = [runningTicket, nowMs];
+    const passedMs = Math.min(nowMs - this.tickAtMs, SLOW_WRITE_MS / 2);
+    this.writeMs = runningTicket > 0 && runningTicket === this.ticket ? this.writeMs + passedMs : 0;
+    this.readMs = readTicket > 0 && readTicket === this.readTicket ? this.readMs + passedMs : 0;
+    [this.ticket, this.readTicket, this.tickAtMs] = [runningTicket, readTicket, nowMs];
   }
 
   get isFailing(): boolean {
@@ -123,7 +127,8 @@ export class HistoryStatus {
     const { fault } = this.parts.disk;
     if (fault !== undefined) return `the history of entries cannot be written: ${fault.message}`;
     if (this.loadFault !== undefined) return `the history of entries cannot be read: ${this.loadFault.message}`;
-    return this.writeMs >= HUNG_WRITE_MS ? 'the history of entries cannot be written: its disk hangs' : undefined;
+    if (this.writeMs >= HUNG_MS) return 'the history of entries cannot be written: its disk hangs';
+    return this.readMs >= HUNG_MS ? 'the history of entries cannot be read: its disk hangs' : undefined;
   }
 }
 
