@@ -27,6 +27,8 @@ const RESTING_IDLE_CHECKS = 5;
 
 /** Replies that wait for slow clients become garbage by hundreds of megabytes per second, so they are checked often. */
 const SURGE_INTERVAL_MS = 50;
+/** Only work makes garbage, so those checks wait until the event loop has been active for this long. */
+const SURGE_ACTIVE_MS = 25;
 /** Above this many loose bytes, the heap is collected after each further step, however busy the process is. */
 const SURGE_BYTES = 160 * 1024 * 1024;
 const SURGE_STEP_BYTES = 48 * 1024 * 1024;
@@ -114,9 +116,16 @@ export function watchBufferGarbage(
     collect: () => asLongWork(longWork, 'garbage', collectGarbage),
     collectInSteps: (done) => void collectGarbageInSteps().then(done),
   });
+  let checkedActiveMs = before.active;
+  const checkSurge = (): void => {
+    const { active } = performance.eventLoopUtilization();
+    if (active - checkedActiveMs < SURGE_ACTIVE_MS) return;
+    checkedActiveMs = active;
+    garbage.checkSurge();
+  };
   const handles = [
     timers.every(CHECK_INTERVAL_MS, () => garbage.check()),
-    timers.every(SURGE_INTERVAL_MS, () => garbage.checkSurge(), CHECK_INTERVAL_MS),
+    timers.every(SURGE_INTERVAL_MS, checkSurge, CHECK_INTERVAL_MS),
   ];
   return () => handles.forEach((handle) => handle.cancel());
 }
