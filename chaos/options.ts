@@ -44,6 +44,8 @@ export interface ChaosOptions {
 
 const PRESET = { minutes: 5, storage: 3, coordinators: 3, gateways: 2, keys: 64, clients: 16, transfers: 4, copies: 1 };
 const PRODUCTION_PRESET = { ...PRESET, minutes: 60, keys: 1_000, copies: 3, rate: 300, faultEverySeconds: 120 };
+/** Restarting every process in turn takes about this much longer than other faults. */
+const ROLL_SECONDS = 150;
 const PRODUCTION_FLAGS = ['rate', 'fault-every', 'save'] as const;
 const SETUP_FLAGS = ['storage', 'coordinators', 'gateways', 'copies', 'carrier', 'tiered'] as const;
 const MAX_SEED = 0xffff_ffff;
@@ -170,9 +172,10 @@ function productionOf(
   const { rate } = PRODUCTION_PRESET;
   const steps = choicesFlag('faults', values.faults?.replace(/\billnesses\b/, ILLNESS_STEPS.join()), STEP_NAMES);
   // One period is spare, for faults that take longer.
+  const seconds = minutes * 60 - (steps.includes('roll') ? ROLL_SECONDS : 0);
   const faultEverySeconds = Math.min(
     PRODUCTION_PRESET.faultEverySeconds,
-    Math.ceil((minutes * 60) / (steps.length + 1)),
+    Math.max(1, Math.ceil(seconds / (steps.length + 1))),
   );
   return {
     rate: integerFlag('rate', values.rate, rate, { min: 20, max: 20_000 }),

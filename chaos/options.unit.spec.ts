@@ -60,6 +60,11 @@ describe('the flags of chaos', () => {
     expect(production).toMatchObject({ steps: ILLNESS_STEPS, faultEverySeconds: 28 });
   });
 
+  it('leave time for the restart of all processes in a production run of 15 minutes', () => {
+    const { steps, faultEverySeconds } = parseChaosOptions(['--production', '--minutes', '15']).production!;
+    expect(steps.length * faultEverySeconds + 135).toBeLessThan(15 * 60);
+  });
+
   it('lose only the disk faults if disks cannot be slowed', () => {
     const options = withoutSlowDisks(parseChaosOptions(['--production']));
     const skipped = STEP_NAMES.filter((step) => options.production?.steps.includes(step) !== true);
