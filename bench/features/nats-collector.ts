@@ -8,7 +8,7 @@ import type { Figures } from './round.js';
 
 const SIZE = { coordinators: 1, storage: 3, gateways: 1 };
 const LOAD = { test: 'set', requests: 300_000, clients: 50, pipeline: 16, valueBytes: 100, keys: 100_000 };
-const GO_DEFAULTS = { GOGC: '100', GOMEMLIMIT: 'off', GODEBUG: '' };
+const GO_DEFAULTS = { GOGC: '100', GOMEMLIMIT: 'off', GODEBUG: '', GOMAXPROCS: '' };
 
 export async function measureNatsCollector(isTuned: boolean, resources: Resources): Promise<Figures> {
   // nats-server inherits these variables, which override those that the benchmarks give it.

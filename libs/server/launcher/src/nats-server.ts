@@ -1,5 +1,6 @@
 /** Finds and configures the nats-server of a local cluster. JetStream is enabled for change feeds (`changes.jetstream`). */
 import { accessSync, constants, readdirSync, readFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { writePrivateFile } from './nats-logins.js';
 
@@ -9,9 +10,15 @@ export const NATS_HOST = '127.0.0.1';
 /**
  * nats-server has a very small live heap, so Go would collect garbage after every 4 MB of messages, which takes half of the
  * server's user time. The memory limit keeps JetStream's heap from growing ninefold. With `madvdontneed=0`, Linux reclaims freed
- * pages only when it needs them, which saves a fifth of the server's time for long values.
+ * pages only when it needs them, which saves a fifth of the server's time for long values. On two cores, which the services
+ * share, a second Go thread only spins and takes over work from the first.
  */
-export const NATS_ENVIRONMENT = { GOGC: '800', GOMEMLIMIT: '1GiB', GODEBUG: 'madvdontneed=0' } as const;
+export const NATS_ENVIRONMENT: Readonly<Record<string, string>> = {
+  GOGC: '800',
+  GOMEMLIMIT: '1GiB',
+  GODEBUG: 'madvdontneed=0',
+  ...(availableParallelism() <= 2 && { GOMAXPROCS: '1' }),
+};
 
 /** A busy service does not read for up to `cluster.max_busy_ms`, which NATS's defaults do not allow for. */
 const NATS_CONFIGURATION = 'write_deadline: "45s"\nmax_pending: 256MB\n';
