@@ -2,6 +2,7 @@ import { mock } from 'node:test';
 import { OwnershipNode } from '#libs/durability/ownership';
 import { ReplicationLink } from '#libs/durability/replication';
 import { consistencyFlags, CONSISTENCY } from '#libs/protocol/wire';
+import { PrimaryIntake } from './replication/primary-intake.js';
 import { ReplicatedBench } from './replication/replicated-bench.support.spec.js';
 import { TurnPipeline } from './turn-pipeline.js';
 
@@ -17,6 +18,7 @@ function start() {
   const spies = Object.entries({
     turns: mock.method(TurnPipeline.prototype, 'endTurn'),
     links: mock.method(ReplicationLink.prototype, 'endTurn'),
+    intakes: mock.method(PrimaryIntake.prototype, 'endTurn'),
     ticks: mock.method(OwnershipNode.prototype, 'tick'),
   });
   const count = (action) => {
@@ -29,8 +31,8 @@ function start() {
 
 it('takes one turn for a read, and one at each owner for a write', () => {
   const { gateway, count } = start();
-  expect(count(() => gateway.call(['get', 'a']))).toEqual({ turns: 1, links: 0, ticks: 0 });
-  expect(count(() => gateway.call(['set', 'a', '2']))).toEqual({ turns: 3, links: 2, ticks: 0 });
+  expect(count(() => gateway.call(['get', 'a']))).toEqual({ turns: 1, links: 0, intakes: 0, ticks: 0 });
+  expect(count(() => gateway.call(['set', 'a', '2']))).toMatchObject({ turns: 3, links: 2, ticks: 0 });
 });
 
 it('ticks twice a second while it is quiet, keeps its leases, and speeds up with the next request', () => {

@@ -51,6 +51,10 @@ export class CommittedReplies implements WaitListener {
     this.waits = new WaitList(groupCount, tracker, this);
   }
 
+  get isEmpty(): boolean {
+    return this.pool.isUnused && this.outgoing.size === 0;
+  }
+
   /** Whether this node was certainly the group's primary at that time. */
   isLeased(group: number, executedAtMs: number): boolean {
     return this.validUntilMs[group] > executedAtMs;

@@ -122,6 +122,12 @@ export class NodeReplication {
   private readonly replicaLags: ReplicaLags;
   private resolver: DivergenceResolver | undefined;
   private isTurnDue = false;
+  /** Whether replication was steady at the last tick, and no table has arrived since. */
+  private wasSteady = false;
+  /** Whether replication itself has asked for the next turn. */
+  private isFlushing = false;
+  /** Whether the current turn has nothing for replication, as after reads. All else that needs a turn schedules one. */
+  private isResting = false;
   /** Whether a store that has or is to get a replication factor above one has a change feed. */
   private hasReplicatedFeed = false;
   private hasReplayFeed = false;
@@ -246,6 +252,7 @@ export class NodeReplication {
     const { nodeId } = state;
     const before = this.routing;
     this.routing = routing;
+    this.wasSteady = false;
     this.reporter.follow(routing);
     this.growth.follow(routing);
     this.fullOwners.follow(routing);
@@ -301,11 +308,16 @@ export class NodeReplication {
   ship(events: EventBatch): void {
     if (this.isAlone) {
       this.hasMissedTurns ||= events.length > 0;
+      this.isResting = false;
       return;
     }
-    const { runs, nowMs } = this;
-    const { wallMs, logical } = this.parts.hybridClock;
+    const { runs } = this;
     runs.begin(events.writer.buffer);
+    this.isResting = events.length === 0 && this.wasSteady && !this.isFlushing && this.replies.isEmpty;
+    this.isFlushing = false;
+    if (this.isResting) return;
+    const { nowMs } = this;
+    const { wallMs, logical } = this.parts.hybridClock;
     runs.addBatch(0, events.length, wallMs, logical);
     if (this.hasMissedTurns) this.records.begin(this.parts.stores.positions, wallMs, runs);
     this.hasMissedTurns = false;
@@ -318,7 +330,7 @@ export class NodeReplication {
 
   /** Acknowledges and commits what it can. The WAL must have received all events so far. May append new events. */
   endTurn(): void {
-    if (this.isAlone) return;
+    if (this.isResting || this.isAlone) return;
     const { nowMs } = this;
     this.growth.endTurn(nowMs, this.parts.state.extensions);
     // Primaries could fill a small reserve before the next tick.
@@ -344,11 +356,13 @@ export class NodeReplication {
     this.resolver?.tick(this.routing);
     this.reporter.tick(nowMs);
     this.futureHolders.tick(nowMs);
+    this.wasSteady = this.isSteady;
   }
 
   /** Processes all pending state changes and ends the turn. */
   flush(): void {
     this.advance();
+    this.isFlushing = true;
     this.parts.endTurn();
   }
 

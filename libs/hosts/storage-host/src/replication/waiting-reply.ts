@@ -82,6 +82,10 @@ export class WaitingReplyPool {
   private readonly all: WaitingReply[] = [];
   private readonly free: WaitingReply[] = [];
 
+  get isUnused(): boolean {
+    return this.free.length === this.all.length;
+  }
+
   /** Returns a reply for an operation of the gateway's current process. The caller sets the remaining fields. */
   take(link: GatewayLink, operationId: number): WaitingReply {
     const reply = this.free.pop() ?? this.make(link);
