@@ -11,6 +11,8 @@ import { reserveSizesOf } from './reserve-sizes.js';
 import type { WritePriority } from './write-priority.js';
 
 const MEASURE_INTERVAL_MS = 250;
+/** An idle process measures along with its heartbeat, so that it need not wake for this. */
+const IDLE_MEASURE_INTERVAL_MS = 500;
 /** The ballast does not grow for this many intervals after a release, so that the write finds its space. */
 const REGROWTH_PAUSE_INTERVALS = 4;
 /** The share of the reserve that may be granted between two measurements. Other processes may write as much meanwhile. */
@@ -35,7 +37,7 @@ export class DiskReserve implements DiskSpace {
   /** Creates the ballast and watches the volume. The caller must hold the folder's lock. */
   start(timers: Pick<Timers, 'every'>): TimerHandle {
     this.tick();
-    return timers.every(MEASURE_INTERVAL_MS, () => this.tick());
+    return timers.every(MEASURE_INTERVAL_MS, () => this.tick(), IDLE_MEASURE_INTERVAL_MS);
   }
 
   /** Returns whether a write may go ahead, and releases the ballast that it needs. */

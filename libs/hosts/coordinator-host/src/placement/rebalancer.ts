@@ -56,6 +56,8 @@ export class Rebalancer {
   private acceptsNext = false;
   /** The inputs of the last call that found nothing to do. There is nothing to do until one of them changes. */
   private settled: Pick<ClusterState, 'table' | 'draining'> | undefined;
+  /** The last table in which no primary role had to be handed back. */
+  private withoutReturns: ClusterTable | undefined;
 
   constructor(
     private readonly replicaLags: OwnerLags,
@@ -76,8 +78,12 @@ export class Rebalancer {
 
   /** Returns steps that hand the primary role back to an owner with more stores, regardless of the plan. */
   returns(table: ClusterTable, changes: number): readonly Step[] {
+    if (table === this.withoutReturns) return [];
     const leaders = smallestFactor(table);
-    if (table.partitions.every(({ owners, primary }) => owners.indexOf(primary) < leaders)) return [];
+    if (table.partitions.every(({ owners, primary }) => owners.indexOf(primary) < leaders)) {
+      this.withoutReturns = table;
+      return [];
+    }
     return new StepFinder(table, wantedOwners(table), NO_DEPARTURES, this.replicaLags).returns().slice(0, changes);
   }
 
