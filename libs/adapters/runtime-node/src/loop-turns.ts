@@ -1,6 +1,6 @@
 /**
- * The work that follows a callback of the event loop. Each immediate and each microtask takes Node's native code a few
- * microseconds when the caches are cold, so a read or a turn runs what it has caused before it returns.
+ * The work that follows a callback of the event loop. Each immediate and each microtask passes through Node's native code,
+ * which is slow when the caches are cold, so a read or a turn runs what it has caused before it returns.
  */
 import { emptyList } from '#libs/foundation/kernel';
 import type { Turns } from '#libs/foundation/ports';
