@@ -1,3 +1,5 @@
+import { performance } from 'node:perf_hooks';
+import { mock } from 'node:test';
 import { NO_LONG_WORK } from '#libs/foundation/ports';
 import { ManualTime } from '#libs/testing/test-ports';
 import { BufferGarbage, watchBufferGarbage } from './buffer-garbage.js';
@@ -145,6 +147,8 @@ describe('garbage that holds buffers', () => {
 
 describe('watchBufferGarbage', () => {
   it('declares a collection as long work, so that the process is not declared down', () => {
+    let active = 0;
+    const utilization = mock.method(performance, 'eventLoopUtilization', () => ({ active }));
     const timers = new ManualTime();
     const calls = [];
     const longWork = { ...NO_LONG_WORK, begin: (kind) => calls.push(kind), end: () => calls.push('end') };
@@ -152,7 +156,11 @@ describe('watchBufferGarbage', () => {
     const endWatch = watchBufferGarbage({ timers, longWork }, () => usedBytes);
     usedBytes -= 4096 * MIB;
     timers.advance(50);
+    expect(calls).toEqual([]);
+    active = 25;
+    timers.advance(50);
     endWatch();
+    utilization.mock.restore();
     expect(calls).toEqual(['garbage', 'end']);
   });
 });
