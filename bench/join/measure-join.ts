@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterServices } from '../lib/cluster-services.js';
 import { ClusterView, type ClusterNotice } from '../lib/cluster-view.js';
 import { LoadProcess } from '../lib/load/load-process.js';
-import { residentBytes } from '../lib/process-usage.js';
+import { residentBytesWithChildren } from '../lib/process-usage.js';
 import type { Resources } from '../lib/resources.js';
 import { median } from '../lib/statistics.js';
 import { progress } from '../lib/suite.js';
@@ -28,6 +28,7 @@ export async function measureJoin(options: JoinOptions, resources: Resources): P
   const size = { coordinators, storage: OWNERS.length, gateways: 1 };
   const flags = ['--replication-factor', String(copies)];
   if (moves !== undefined) flags.push('--rebalance-max-concurrent-moves', String(moves));
+  if (options.history) flags.push('--history', '24h');
   const cluster = await ClusterServices.start(size, resources, flags);
   const { respPort: port, httpPort } = cluster.of('gateway-1');
   const settings = { port, keys, valueBytes, connections, writeShare: WRITE_SHARE };
@@ -87,7 +88,7 @@ async function rollingRestart(cluster: ClusterServices, view: ClusterView, load:
 }
 
 async function residentByRound(cluster: ClusterServices, view: ClusterView, options: JoinOptions): Promise<number[][]> {
-  const read = (): number[] => OWNERS.map((id) => residentBytes(cluster.of(id).process.pid) ?? 0);
+  const read = (): number[] => OWNERS.map((id) => residentBytesWithChildren(cluster.of(id).process.pid));
   const resident = [read()];
   for (let round = 1; round <= options.rounds; round++) {
     progress(`round ${round}`);

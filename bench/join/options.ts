@@ -18,6 +18,8 @@ export interface JoinOptions {
   readonly copies: number;
   /** The number of further rounds, after each of which the resident memory is read. */
   readonly rounds: number;
+  /** Whether the store keeps a history. */
+  readonly history: boolean;
   readonly check: boolean;
   readonly save: boolean;
 }
@@ -38,7 +40,8 @@ again. With replicas, a rolling restart follows. Every value that is read is che
   --copies <n>         replication factor, 1 to 3 (${PRESET.copies})
   --coordinators <n>   1, 3 or 5 (${PRESET.coordinators})
   --rounds <n>         further joins and drains, each with a restart of storage-3 if there are replicas; prints the
-                       resident memory after each (0)
+                       resident memory after each, with that of child processes (0)
+  --history            keep a history of 24 hours
   --check              exit code 1 if a target is missed
   --save               write bench/results/join-<day>-<commit>.json`;
 
@@ -57,7 +60,7 @@ export function parseJoinOptions(args: string[]): JoinOptions {
     copies: text,
     coordinators: text,
   };
-  const options = { ...counts, check: flag, save: flag };
+  const options = { ...counts, history: flag, check: flag, save: flag };
   const { values } = parseArgs({ args, options });
   return {
     keys: integerFlag('keys', values.keys, PRESET.keys, { min: 10_000, max: 20_000_000 }),
@@ -69,6 +72,7 @@ export function parseJoinOptions(args: string[]): JoinOptions {
     connections: integerFlag('connections', values.connections, PRESET.connections, { min: 1, max: 1_000 }),
     moves: values.moves === undefined ? undefined : integerFlag('moves', values.moves, 0, { min: 1, max: 64 }),
     copies: integerFlag('copies', values.copies, PRESET.copies, { min: 1, max: 3 }),
+    history: values.history ?? false,
     check: values.check ?? false,
     save: values.save ?? false,
   };

@@ -59,6 +59,12 @@ export const cpuTimes = (pid: number | 'self'): CpuTimes | undefined => readOpti
 export const residentBytes = (pid: number): number | undefined =>
   readOptional(`/proc/${pid}/status`, parseResidentBytes);
 
+/** Counts the processes that the main thread has started, too. Pages that they share count in each. */
+export function residentBytesWithChildren(pid: number): number {
+  const children = readOptional(`/proc/${pid}/task/${pid}/children`, (text) => text.match(/\d+/g)) ?? [];
+  return [pid, ...children.map(Number)].reduce((sum, each) => sum + (residentBytes(each) ?? 0), 0);
+}
+
 export const peakResidentBytes = (pid: number): number | undefined =>
   readOptional(`/proc/${pid}/status`, (text) => Number(/^VmHWM:\s*(\d+) kB$/m.exec(text)?.[1] ?? 0) * 1024);
 
