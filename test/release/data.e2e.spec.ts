@@ -2,11 +2,9 @@
 // It also restores their backups and archives.
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { FEATURES } from '#libs/control/cluster';
 import { withRaw } from '../client-cases/target.js';
 import { ensureBuilt } from '../support/hypercache.js';
 import { fileNeeds } from '../support/prerequisites.js';
-import { rotated } from '../support/rotation.js';
 import type { ServiceProcess } from '../support/service-process.js';
 import { ROOT } from '../support/source-tree.js';
 import { eventually } from '../support/until.js';
@@ -33,30 +31,10 @@ const LIMIT_MS = 300_000;
 const RECOVERY_LIMIT_MS = 60_000;
 const NEW_KEY = 'written-after-upgrade';
 
-const NEWEST = RELEASES.at(-1)!.version;
-
-const CLUSTER_FILES = ['cluster.tar.gz', 'cluster-level-1.tar.gz', 'cluster-raised.tar.gz'];
-const RECOVERABLE = RELEASES.filter(({ featureLevel }) => featureLevel >= FEATURES.coordinatorRecovery);
-
-interface Case {
-  readonly check: 'open' | 'recover' | 'backup' | 'archive';
-  readonly fixture: string;
-}
-
-const casesOf = (check: Case['check'], fixtures: string[]): Case[] => fixtures.map((fixture) => ({ check, fixture }));
-const readsNewest = ({ check, fixture }: Case): boolean => check !== 'recover' && fixture.startsWith(`${NEWEST}/`);
-
-const ALL_CASES = [
-  ...['standalone.tar.gz', ...CLUSTER_FILES].flatMap((file) => casesOf('open', fixturesNamed(file))),
-  ...casesOf('recover', fixturesNamed('cluster.tar.gz', RECOVERABLE)),
-  ...casesOf('backup', fixturesNamed(BACKUP_ARCHIVE)),
-  ...casesOf('archive', fixturesNamed(ARCHIVE_FIXTURE)),
-];
-/** A turn reads every fixture of the newest release, and adds one recovery or one fixture of an older release. */
-const CASES = rotated('cases of released data', ALL_CASES, { turns: Infinity, always: readsNewest });
-
-const fixturesFor = (check: Case['check']): string[] =>
-  CASES.filter((each) => each.check === check).map(({ fixture }) => fixture);
+const FOLDER_FILES = ['standalone.tar.gz', 'cluster.tar.gz', 'cluster-level-1.tar.gz', 'cluster-raised.tar.gz'];
+/** From this level on, a storage node saves the whole cluster table. */
+const FIRST_RECOVERABLE_LEVEL = 5;
+const RECOVERABLE = RELEASES.filter(({ featureLevel }) => featureLevel >= FIRST_RECOVERABLE_LEVEL);
 
 /** The expected replies after a new key is written to each database. Change feeds are left out, because they grow. */
 function withNewKey(expected: Expected): Expected {
@@ -84,7 +62,7 @@ function expectNoOpenTransactions(node: ServiceProcess): Promise<void> {
 describe('released data', () => {
   beforeAll(ensureBuilt, LIMIT_MS);
 
-  it.each(fixturesFor('open'))(
+  it.each(FOLDER_FILES.flatMap((file) => fixturesNamed(file)))(
     '%s opens, accepts writes and survives a restart',
     async (archive) => {
       const { folder, expected } = unpack(join(FIXTURES, archive));
@@ -136,7 +114,7 @@ describe('released data', () => {
     LIMIT_MS,
   );
 
-  for (const archive of fixturesFor('recover')) {
+  for (const archive of fixturesNamed('cluster.tar.gz', RECOVERABLE)) {
     it(
       `recovers a lost coordinator from the storage nodes of ${archive}`,
       async () => {
@@ -159,7 +137,7 @@ describe('released data', () => {
     );
   }
 
-  it.each(fixturesFor('backup'))(
+  it.each(fixturesNamed(BACKUP_ARCHIVE))(
     '%s is restored completely',
     async (archive) => {
       const { folder, expected } = unpack(join(FIXTURES, archive));
@@ -175,7 +153,7 @@ describe('released data', () => {
     LIMIT_MS,
   );
 
-  it.each(fixturesFor('archive'))(
+  it.each(fixturesNamed(ARCHIVE_FIXTURE))(
     '%s is restored to each of its points',
     async (archive) => {
       const { folder, expected } = unpack(join(FIXTURES, archive));
