@@ -1,5 +1,5 @@
 /** An authenticated connection to one peer. It sends and receives messages, and checks that each one is allowed. */
-import { DecodeError } from '#libs/foundation/kernel';
+import { DecodeError, NO_BYTES } from '#libs/foundation/kernel';
 import type { BusMessage, BusTraffic, PublishOptions } from '#libs/foundation/ports';
 import {
   type Channel,
@@ -16,8 +16,6 @@ import {
 import type { DirectBounds } from './direct-options.js';
 import { RECORD_KINDS, RecordReader, type RecordSink, RecordWriter } from './records.js';
 import type { PeerSocket } from './sockets.js';
-
-const NO_BYTES = new Uint8Array(0);
 
 export interface ConnectionParts {
   readonly bounds: DirectBounds;

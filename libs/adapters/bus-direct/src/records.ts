@@ -3,7 +3,7 @@
  * number u32. See docs/reference/wire.md.
  */
 import type { Socket } from 'node:net';
-import { DecodeError } from '#libs/foundation/kernel';
+import { DecodeError, NO_BYTES } from '#libs/foundation/kernel';
 
 export const RECORD_KINDS = { message: 1, channel: 2, noResponders: 3, ping: 4, goodbye: 5 } as const;
 export const HEADER_BYTES = 10;
@@ -11,7 +11,6 @@ export const HEADER_BYTES = 10;
 const FIRST_BUFFER_BYTES = 16 * 1024;
 /** The write buffer doubles up to this size. A larger record gets a buffer of its own size. */
 const MAX_BUFFER_BYTES = 1024 * 1024;
-const NO_BYTES = new Uint8Array(0);
 
 /** Collects the records of a turn and writes them with one system call when the current callback has returned. */
 export class RecordWriter {

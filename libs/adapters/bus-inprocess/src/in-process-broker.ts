@@ -1,4 +1,4 @@
-import { BOUNDS } from '#libs/foundation/kernel';
+import { BOUNDS, NO_BYTES } from '#libs/foundation/kernel';
 import type { BusHeaders, BusMessage, Timers } from '#libs/foundation/ports';
 import { MessageQueue, QueuedMessage } from './message-queue.js';
 import { isSubject } from './subject.js';
@@ -31,7 +31,6 @@ export const IN_PROCESS_DEFAULTS = {
 /** Each 2 KiB of payload counts as one more message of a run, because large values arrive in many parts. */
 const RUN_BYTES_SHIFT = 11;
 
-const NO_PAYLOAD = new Uint8Array(0);
 /** Schedules microtasks without the async resource that `queueMicrotask` creates for each. */
 const RESOLVED = Promise.resolve();
 
@@ -179,7 +178,7 @@ export class InProcessBroker {
   /** The message's slot in the queue has just been freed, so the notice needs no bound check. */
   private noResponders(message: QueuedMessage): void {
     if (message.replyTo === undefined) return;
-    this.enqueue(new QueuedMessage(message.replyTo, NO_PAYLOAD, undefined, undefined, true, undefined));
+    this.enqueue(new QueuedMessage(message.replyTo, NO_BYTES, undefined, undefined, true, undefined));
   }
 }
 

@@ -1,9 +1,8 @@
 import fc from 'fast-check';
+import { NO_BYTES } from '#libs/foundation/kernel';
 import type { BusMessage, RequestOutcome, TimerHandle, Timers } from '#libs/foundation/ports';
 import { busContract } from '#libs/testing/ports-contract';
 import { InProcessBroker, InProcessBus, matchesTokens, type InProcessOptions } from './index.js';
-
-const EMPTY = new Uint8Array(0);
 
 /** Timers that advance only when a test says so. */
 class ManualTimers implements Timers {
@@ -102,12 +101,12 @@ describe('in-process bus', () => {
     const bus = new InProcessBus(createBroker({ maxQueuedMessages: 3 }).broker);
     let received = 0;
     bus.subscribe('x', () => received++);
-    const accepted = Array.from({ length: 5 }, () => bus.publish('x', EMPTY));
+    const accepted = Array.from({ length: 5 }, () => bus.publish('x', NO_BYTES));
     expect(accepted).toEqual([true, true, true, false, false]);
     expect(bus.traffic.dropped).toBe(2);
     await nextTurn();
     expect(received).toBe(3);
-    expect(bus.publish('x', EMPTY)).toBe(true);
+    expect(bus.publish('x', NO_BYTES)).toBe(true);
   });
 
   it('bounds the queued bytes', async () => {
@@ -124,7 +123,7 @@ describe('in-process bus', () => {
     const bus = new InProcessBus(broker);
     bus.subscribe('x', () => undefined);
     const outcomes: RequestOutcome[] = [];
-    const ask = (): void => bus.request('x', EMPTY, 1_000, (outcome) => outcomes.push(outcome));
+    const ask = (): void => bus.request('x', NO_BYTES, 1_000, (outcome) => outcomes.push(outcome));
     ask();
     ask();
     await nextTurn();
@@ -147,10 +146,10 @@ describe('in-process bus', () => {
   it('leaves no timer and no reply subject behind', async () => {
     const { broker, timers } = createBroker();
     const bus = new InProcessBus(broker);
-    bus.subscribe('x', (message) => bus.publish(message.replyTo ?? '', EMPTY));
+    bus.subscribe('x', (message) => bus.publish(message.replyTo ?? '', NO_BYTES));
     const outcomes: RequestOutcome[] = [];
-    bus.request('x', EMPTY, 1_000, (outcome) => outcomes.push(outcome));
-    bus.request('not valid', EMPTY, 1_000, (outcome) => outcomes.push(outcome));
+    bus.request('x', NO_BYTES, 1_000, (outcome) => outcomes.push(outcome));
+    bus.request('not valid', NO_BYTES, 1_000, (outcome) => outcomes.push(outcome));
     await nextTurn();
     expect(outcomes.map((outcome) => outcome.ok).sort()).toEqual([false, true]);
     expect(timers.pending).toBe(0);
@@ -162,9 +161,9 @@ describe('in-process bus', () => {
     let count = 0;
     bus.subscribe('forever', () => {
       count++;
-      bus.publish('forever', EMPTY);
+      bus.publish('forever', NO_BYTES);
     });
-    bus.publish('forever', EMPTY);
+    bus.publish('forever', NO_BYTES);
     await nextTurn();
     expect(count).toBe(10);
     timers.endTurn();
@@ -181,8 +180,8 @@ describe('in-process bus', () => {
     };
     bus.subscribe('x', fail);
     bus.onStatus(fail);
-    bus.publish('x', EMPTY);
-    bus.request('nobody', EMPTY, 1_000, fail);
+    bus.publish('x', NO_BYTES);
+    bus.request('nobody', NO_BYTES, 1_000, fail);
     await nextTurn();
     bus.close();
     bus.close();
@@ -199,7 +198,7 @@ describe('in-process bus', () => {
     const staying = new InProcessBus(broker);
     const received: BusMessage[] = [];
     staying.subscribe('last.words', (message) => received.push(message));
-    leaving.publish('last.words', EMPTY);
+    leaving.publish('last.words', NO_BYTES);
     leaving.close();
     await nextTurn();
     expect(received).toHaveLength(1);
@@ -210,9 +209,9 @@ describe('in-process bus', () => {
     const bus = new InProcessBus(broker);
     const seen: string[] = [];
     const first = bus.subscribe('x', () => seen.push('first'));
-    bus.publish('x', EMPTY);
+    bus.publish('x', NO_BYTES);
     await nextTurn();
-    bus.publish('x', EMPTY);
+    bus.publish('x', NO_BYTES);
     first.unsubscribe();
     bus.subscribe('x', () => seen.push('second'));
     await nextTurn();
@@ -225,7 +224,7 @@ describe('in-process bus', () => {
     bus.subscribe('x', () => member.unsubscribe());
     const member = bus.subscribe('x', () => seen.push('removed'), { queue: 'group' });
     const other = bus.subscribe('x', () => seen.push('other'), { queue: 'group' });
-    bus.publish('x', EMPTY);
+    bus.publish('x', NO_BYTES);
     await nextTurn();
     expect(seen).toEqual(['other']);
     other.unsubscribe();
@@ -235,7 +234,7 @@ describe('in-process bus', () => {
     const bus = new InProcessBus(createBroker().broker);
     const counts = [0, 0, 0];
     counts.forEach((_, i) => bus.subscribe('x', () => counts[i]++, { queue: 'group' }));
-    for (let i = 0; i < 30; i++) bus.publish('x', EMPTY);
+    for (let i = 0; i < 30; i++) bus.publish('x', NO_BYTES);
     await nextTurn();
     expect(counts).toEqual([10, 10, 10]);
   });

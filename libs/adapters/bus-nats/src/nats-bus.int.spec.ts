@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { mock } from 'node:test';
 import { nkeys } from '@nats-io/transport-node';
+import { NO_BYTES } from '#libs/foundation/kernel';
 import type { BusMessage, BusStatus, BusSubscription, RequestOutcome } from '#libs/foundation/ports';
 import { busContract } from '#libs/testing/ports-contract';
 import { startNatsServer, type NatsServer } from '../../../../test/support/nats-server.js';
@@ -15,7 +16,6 @@ import { MANUAL_MS, manualTimers } from '../../../../test/timing/timers.js';
 
 fileNeeds('nats-server', 'openssl');
 
-const EMPTY = new Uint8Array(0);
 const MAX_WAIT_MS = 15_000;
 const QUICK: Partial<NatsOptions> = { reconnectWaitMs: 20, reconnectJitterMs: 10, attemptTimeoutMs: 4_000 };
 
@@ -111,13 +111,13 @@ describe('nats bus: a server outage', () => {
     bus.subscribe('silent', () => undefined);
     await bus.flush();
     const outcomes: RequestOutcome[] = [];
-    bus.request('silent', EMPTY, 300, (outcome) => outcomes.push(outcome));
+    bus.request('silent', NO_BYTES, 300, (outcome) => outcomes.push(outcome));
 
     await server.stop();
     await until(() => bus.status === 'disconnected', 'the loss');
-    expect(bus.publish('survivor.lost', EMPTY)).toBe(false);
+    expect(bus.publish('survivor.lost', NO_BYTES)).toBe(false);
     expect(bus.traffic.dropped).toBe(1);
-    bus.request('survivor.lost', EMPTY, 1_000, (outcome) => outcomes.push(outcome));
+    bus.request('survivor.lost', NO_BYTES, 1_000, (outcome) => outcomes.push(outcome));
     expect(outcomes).toHaveLength(0);
     bus.subscribe('made.while.away', (message) => received.push(message));
     const ended = bus.subscribe('survivor.*', () => received.push(received[0]));
@@ -127,13 +127,13 @@ describe('nats bus: a server outage', () => {
 
     await server.restart();
     await until(() => bus.status === 'connected', 'the reconnect');
-    expect(bus.publish('survivor.back', EMPTY)).toBe(true);
-    expect(bus.publish('made.while.away', EMPTY)).toBe(true);
+    expect(bus.publish('survivor.back', NO_BYTES)).toBe(true);
+    expect(bus.publish('made.while.away', NO_BYTES)).toBe(true);
     await bus.flush();
     expect(received.map((message) => message.subject)).toEqual(['survivor.back', 'made.while.away']);
     const again: RequestOutcome[] = [];
-    bus.subscribe('service', (message) => bus.publish(message.replyTo ?? '', EMPTY));
-    bus.request('service', EMPTY, 5_000, (outcome) => again.push(outcome));
+    bus.subscribe('service', (message) => bus.publish(message.replyTo ?? '', NO_BYTES));
+    bus.request('service', NO_BYTES, 5_000, (outcome) => again.push(outcome));
     await until(() => again.length === 1, 'the answer');
     expect(again[0].ok).toBe(true);
     expect(changes).toEqual(['disconnected', 'connected']);
@@ -143,7 +143,7 @@ describe('nats bus: a server outage', () => {
     const server = await start('max_payload: 100000');
     const { bus } = await open(server);
     expect(bus.maxPayloadBytes).toBe(100_000);
-    expect(bus.publish('x', EMPTY, { headers: { name: 'v'.repeat(100_001) } })).toBe(false);
+    expect(bus.publish('x', NO_BYTES, { headers: { name: 'v'.repeat(100_001) } })).toBe(false);
     expect(bus.publish('x', new Uint8Array(100_000))).toBe(true);
     expect(bus.publish('x', new Uint8Array(100_001))).toBe(false);
     await bus.flush();
@@ -259,7 +259,7 @@ describe('nats bus: a server outage', () => {
     await server.stop();
     await until(() => bus.status === 'closed', 'the end');
     expect(changes).toEqual(['disconnected', 'closed']);
-    expect(bus.publish('x', EMPTY)).toBe(false);
+    expect(bus.publish('x', NO_BYTES)).toBe(false);
   });
 });
 
@@ -432,14 +432,14 @@ describe('nats bus: credentials', () => {
       inboxPrefix: 'yes.inbox',
     });
     bus.subscribe('no.sub', () => undefined);
-    bus.publish('no.pub', EMPTY);
+    bus.publish('no.pub', NO_BYTES);
     await until(() => errors.length >= 2, 'the reports');
     expect(errors.map((error) => error.kind)).toEqual(['permission', 'permission']);
     expect(bus.errorCount).toBe(2);
     expect(bus.status).toBe('connected');
     const outcomes: RequestOutcome[] = [];
-    bus.subscribe('yes.service', (message) => bus.publish(message.replyTo ?? '', EMPTY));
-    bus.request('yes.service', EMPTY, 5_000, (outcome) => outcomes.push(outcome));
+    bus.subscribe('yes.service', (message) => bus.publish(message.replyTo ?? '', NO_BYTES));
+    bus.request('yes.service', NO_BYTES, 5_000, (outcome) => outcomes.push(outcome));
     await until(() => outcomes.length === 1, 'the answer');
     expect(outcomes[0].ok).toBe(true);
   });
@@ -462,9 +462,9 @@ describe('nats bus: credentials', () => {
     listen('refused.alone');
     listen('refused.shared', 'group');
     const ended = listen('refused.ended');
-    bus.subscribe('service', (message) => bus.publish(message.replyTo ?? '', EMPTY));
+    bus.subscribe('service', (message) => bus.publish(message.replyTo ?? '', NO_BYTES));
     const outcomes: RequestOutcome[] = [];
-    const ask = (): void => bus.request('service', EMPTY, 1_000, (outcome) => outcomes.push(outcome));
+    const ask = (): void => bus.request('service', NO_BYTES, 1_000, (outcome) => outcomes.push(outcome));
     ask();
     await until(() => outcomes.length === 1, 'the first answer');
 
@@ -476,7 +476,7 @@ describe('nats bus: credentials', () => {
     deny('"nothing"');
     process.kill(server.pid, 'SIGHUP');
     await until(() => {
-      for (const name of ['alone', 'shared', 'ended']) bus.publish(`refused.${name}`, EMPTY);
+      for (const name of ['alone', 'shared', 'ended']) bus.publish(`refused.${name}`, NO_BYTES);
       return received.includes('refused.alone') && received.includes('refused.shared');
     }, 'the messages');
     expect(received).not.toContain('refused.ended');
@@ -511,7 +511,7 @@ describe('nats bus: permissions and sizes', () => {
     cleanups.push(async () => clock.restore());
     const received: BusMessage[] = [];
     bus.subscribe('own.denied', (message) => received.push(message));
-    bus.publish('foreign.denied', EMPTY);
+    bus.publish('foreign.denied', NO_BYTES);
     await until(() => errors.length >= 6, 'the repeated probes');
     expect(errors.slice(0, 2).map(({ subject }) => subject)).toEqual(['own.denied', 'foreign.denied']);
     expect(bus.fault).toBe('NATS denies permission to publish to own.denied');
@@ -526,7 +526,7 @@ describe('nats bus: permissions and sizes', () => {
     const { bus, errors } = await open(shared, { isReplyAllowed: (_subject, replyTo) => replyTo === 'good' });
     const received: BusMessage[] = [];
     bus.subscribe('asked', (message) => received.push(message));
-    for (const replyTo of ['bad', 'good']) bus.publish('asked', EMPTY, { replyTo });
+    for (const replyTo of ['bad', 'good']) bus.publish('asked', NO_BYTES, { replyTo });
     await bus.flush();
     expect(received.map(({ replyTo }) => replyTo)).toEqual(['good']);
     expect(errors).toMatchObject([{ kind: 'reply-subject', subject: 'asked' }]);
@@ -588,9 +588,9 @@ describe('nats bus: errors and closing', () => {
       throw new Error('boom');
     };
     bus.subscribe('throwing', fail);
-    bus.publish('throwing', EMPTY);
-    bus.request('nobody', EMPTY, 5_000, fail);
-    expect(bus.publish('x', EMPTY, { headers: { name: 'line\r\nbreak' } })).toBe(false);
+    bus.publish('throwing', NO_BYTES);
+    bus.request('nobody', NO_BYTES, 5_000, fail);
+    expect(bus.publish('x', NO_BYTES, { headers: { name: 'line\r\nbreak' } })).toBe(false);
     await until(() => errors.length === 3, 'the reports');
     expect(errors.map(({ kind, subject }) => `${kind} ${subject}`).sort()).toEqual([
       'handler nobody',
@@ -606,8 +606,8 @@ describe('nats bus: errors and closing', () => {
     const { bus } = await open(shared, { maxPendingRequests: 1 });
     bus.subscribe('silent', () => undefined);
     const outcomes: RequestOutcome[] = [];
-    bus.request('silent', EMPTY, 100, (outcome) => outcomes.push(outcome));
-    bus.request('silent', EMPTY, 100, (outcome) => outcomes.push(outcome));
+    bus.request('silent', NO_BYTES, 100, (outcome) => outcomes.push(outcome));
+    bus.request('silent', NO_BYTES, 100, (outcome) => outcomes.push(outcome));
     await until(() => outcomes.length === 2, 'the outcomes');
     expect(outcomes.map((outcome) => !outcome.ok && outcome.reason)).toEqual(['disconnected', 'timeout']);
   });
@@ -649,7 +649,7 @@ describe('nats connections', () => {
     const received: BusMessage[] = [];
     connections.data.subscribe('x', (message) => received.push(message));
     await connections.data.flush();
-    connections.control.publish('x', EMPTY);
+    connections.control.publish('x', NO_BYTES);
     await until(() => received.length === 1, 'the message');
     await connections.close();
     expect([connections.control.status, connections.data.status]).toEqual(['closed', 'closed']);

@@ -5,6 +5,7 @@
  * means that the request was not sent.
  */
 import { errors, nuid, type NatsConnection, type NodeConnectionOptions } from '@nats-io/transport-node';
+import { NO_BYTES } from '#libs/foundation/kernel';
 import type {
   Bus,
   BusErrorReason,
@@ -30,7 +31,6 @@ import { SlowServerWatch } from './slow-server.js';
 import { watchStatus } from './watch-status.js';
 
 const PATTERN = /^(?:[^\s.>]+\.)*(?:[^\s.>]+|>)$/;
-const NO_BYTES = new Uint8Array(0);
 const MAX_KEPT_BYTES = 4_096;
 const MAX_ALLOWED_REPLIES = 1_024;
 /** The request kind of the subject on which a bus sends markers to itself while it moves to another server. */

@@ -1,10 +1,10 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
+import { NO_BYTES } from '#libs/foundation/kernel';
 import type { ClientSocket } from '#libs/foundation/ports';
 import { descriptorOf, writeNow } from './descriptor-writes.js';
 import type { ListenerTraffic } from './listener-options.js';
 
-const NO_BYTES = Buffer.alloc(0);
 /** How long a client may take to read the remaining output after `end`. */
 const END_FLUSH_MS = 60_000;
 /** How long a client may take to close its side once everything was sent. */

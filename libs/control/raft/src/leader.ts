@@ -2,6 +2,7 @@
  * The leader's work in one term: it accepts proposals, commits, changes members, transfers leadership and checks its
  * quorum.
  */
+import { NO_BYTES } from '#libs/foundation/kernel';
 import { RAFT_BOUNDS } from './bounds.js';
 import { CONFIGURATION_VERSION, encodeConfiguration, isJoint, isVoter, NO_ID, type NodeId } from './configuration.js';
 import type { Core } from './core.js';
@@ -11,8 +12,6 @@ import type { AppendReply, HeartbeatReply, SnapshotReply } from './messages.js';
 import type { Accepted, Acknowledgement, Proposal, Refusal, RefusalReason } from './proposal.js';
 import { Reads, type ReadState } from './reads.js';
 import { Replicator } from './replicator.js';
-
-const NO_BYTES = new Uint8Array(0);
 
 export class Leader {
   readonly reads: Reads;

@@ -18,7 +18,13 @@
  * | 48 | lengths of the key, the value and the previous value, u32 each |
  * | 60 | key, value, previous value, and the trace id (16 bytes) if there is one |
  */
-import { type ByteWriter, DecodeError, TRACE_ID_BYTES, UnsupportedVersionError } from '#libs/foundation/kernel';
+import {
+  type ByteWriter,
+  DecodeError,
+  NO_BYTES,
+  TRACE_ID_BYTES,
+  UnsupportedVersionError,
+} from '#libs/foundation/kernel';
 import { type ChangeId, compareIds } from './change-id.js';
 
 /** The causes of a change to an entry. */
@@ -71,7 +77,7 @@ export class ChangeFields {
   idMs = 0;
   idSequence = 0;
   expiresAtMs = 0;
-  buffer: Uint8Array = EMPTY;
+  buffer: Uint8Array = NO_BYTES;
   keyOffset = 0;
   keyLength = 0;
   valueOffset = 0;
@@ -118,10 +124,10 @@ export function writeChange(writer: ByteWriter, fields: ChangeFields): void {
 
 /** Iterates over the changes in a buffer, checking every length and allocating nothing per change. */
 export class ChangeReader implements ChangeId {
-  buffer: Uint8Array = EMPTY;
+  buffer: Uint8Array = NO_BYTES;
   offset = 0;
   length = 0;
-  private view: DataView = new DataView(EMPTY.buffer);
+  private view: DataView = new DataView(NO_BYTES.buffer);
   private next = 0;
   private end = 0;
 
@@ -261,7 +267,7 @@ export function changesAfter(changes: Uint8Array, after: ChangeId): Uint8Array {
   const reader = new ChangeReader();
   reader.open(changes);
   while (reader.advance()) if (compareIds(reader, after) > 0) return changes.subarray(reader.offset);
-  return EMPTY;
+  return NO_BYTES;
 }
 
 export function readU53(view: DataView, at: number): number {
@@ -269,5 +275,3 @@ export function readU53(view: DataView, at: number): number {
   if (high > 0x1fffff) throw new DecodeError('a number of a change exceeds 53 bits');
   return high * HIGH + view.getUint32(at, true);
 }
-
-const EMPTY = new Uint8Array(0);

@@ -5,6 +5,7 @@ import {
   DATABASE_COUNT,
   DecodeError,
   hasHeadroom,
+  NO_BYTES,
   SLOT_COUNT,
   UnsupportedVersionError,
   viewFor,
@@ -338,7 +339,7 @@ export class EventBatch {
  * the reader to an EventDecoder.
  */
 export class EventReader {
-  buffer: Uint8Array = EMPTY;
+  buffer: Uint8Array = NO_BYTES;
   format = 0;
   kind = 0;
   detail = 0;
@@ -353,7 +354,7 @@ export class EventReader {
   bodyOffset = 0;
   bodyLength = 0;
 
-  view: DataView = new DataView(EMPTY.buffer);
+  view: DataView = new DataView(NO_BYTES.buffer);
   private next = 0;
   private end = 0;
 
@@ -470,5 +471,3 @@ export function readU53(buffer: Uint8Array, at: number): number {
   if (value > Number.MAX_SAFE_INTEGER) throw new DecodeError('time exceeds 53 bits');
   return value;
 }
-
-const EMPTY = new Uint8Array(0);

@@ -19,7 +19,7 @@ import {
   SIGNATURE_FLAGS_AT,
   signatureLength,
 } from '#libs/data/events';
-import { ByteWriter } from '#libs/foundation/kernel';
+import { ByteWriter, NO_BYTES } from '#libs/foundation/kernel';
 import { AUTHORS_DATABASE } from './history-keys.js';
 import { type Cleared, NO_DATABASE } from './key-history.js';
 import { copySignature, type NewVersion, type VersionCause } from './key-version.js';
@@ -61,7 +61,6 @@ export class HistoryExtractor {
 
 type KeyLocation = Pick<KeyedBody, 'database' | 'keyOffset' | 'keyLength'>;
 
-const NO_BYTES: Uint8Array = new Uint8Array(0);
 /** A transaction logs its changes a while after they were signed, so a definition is kept this much longer than its period. */
 const DEFINITION_SLACK_MS = 60_000;
 

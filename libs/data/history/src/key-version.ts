@@ -8,7 +8,14 @@
  */
 import { encodeEntryBody, EntryHeader, parseEntryBody, type ValueType } from '#libs/data/engine';
 import { SIGNATURE_FLAGS, SIGNATURE_FLAGS_AT, signatureLength } from '#libs/data/events';
-import { ByteReader, ByteWriter, copyBytes, DecodeError, UnsupportedVersionError } from '#libs/foundation/kernel';
+import {
+  ByteReader,
+  ByteWriter,
+  copyBytes,
+  DecodeError,
+  NO_BYTES,
+  UnsupportedVersionError,
+} from '#libs/foundation/kernel';
 import { isPartKey, readVersionMoment, u32At, type VersionAddress, versionMs } from './history-keys.js';
 import type { Moment } from './moment.js';
 import { type LinkKind, readLink, type VersionLink } from './version-link.js';
@@ -37,7 +44,6 @@ export type VersionCause = keyof typeof VERSION_CAUSES;
 const FORMAT = 1;
 const SIGNED_FORMAT = 2;
 const HEAD_BYTES = 6;
-const NO_BYTES = new Uint8Array(0);
 const CAUSES = new Map<number, VersionCause>(
   Object.entries(VERSION_CAUSES).map(([name, code]) => [code, name as VersionCause]),
 );

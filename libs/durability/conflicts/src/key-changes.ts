@@ -19,12 +19,10 @@ import {
   removalCauseOf,
   roleOfKind,
 } from '#libs/data/events';
-import { ALL_DATABASES, latin1Text } from '#libs/foundation/kernel';
+import { ALL_DATABASES, latin1Text, NO_BYTES } from '#libs/foundation/kernel';
 import { parseInt64 } from '#libs/protocol/resp';
 import { KeyChange, type KeyName } from './key-change.js';
 import type { RepeatedWrites } from './repeated-writes.js';
-
-const NO_BODY = new Uint8Array(0);
 
 type KeyLocation = Pick<KeyedBody, 'database' | 'keyOffset' | 'keyLength'>;
 
@@ -92,7 +90,7 @@ abstract class KeyChanges implements EventVisitor {
     if (entry.type !== VALUE_TYPE.STRING) return this.onElementsChanged(record, body);
     const at = this.momentOf(record);
     this.noted = this.changeOf(record, entry, at, false);
-    this.noted?.set(at, this.keepsValues ? buffer.slice(bodyOffset, bodyOffset + bodyLength) : NO_BODY);
+    this.noted?.set(at, this.keepsValues ? buffer.slice(bodyOffset, bodyOffset + bodyLength) : NO_BYTES);
     this.isCounting = true;
     this.number = parseInt64(buffer, entry.valueOffset, entry.valueLength);
   }

@@ -1,11 +1,10 @@
 import { BOUNDS } from './bounds.js';
-import { copyWords } from './bytes.js';
+import { copyWords, NO_BYTES } from './bytes.js';
 import { registerView } from './view-copy.js';
 
 const MIN_CAPACITY_BYTES = 256;
 /** A buffer of this size is assumed to be used for long enough to register its view. */
 const MIN_REGISTERED_BYTES = 4096;
-const NO_BYTES: Uint8Array = new Uint8Array(0);
 /** A larger buffer is released at the next reset, so that one large message does not hold its memory forever. */
 const MAX_KEPT_BYTES = BOUNDS.largeBytes;
 /** Spare capacity, so that data after a large piece, such as the next event, does not cause it to be copied again. */

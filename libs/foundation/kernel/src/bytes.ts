@@ -4,6 +4,8 @@
  */
 import { copyByViews } from './view-copy.js';
 
+export const NO_BYTES: Uint8Array = new Uint8Array(0);
+
 /** Up to this many bytes a plain loop beats any call. */
 const LOOP_COPY_BYTES = 24;
 /** The same for a loop that writes four bytes a step. */

@@ -1,6 +1,7 @@
 // Primitives that all other libs build on: assertions, bounds, byte buffers, checksums, hash slots and the error table.
 
 export { assert, assertNever } from './assert.js';
+export { backoffMs } from './backoff.js';
 export { BOUNDS } from './bounds.js';
 export { BufferPool } from './buffer-pool.js';
 export { ByteReader, DecodeError } from './byte-reader.js';
@@ -26,6 +27,7 @@ export {
   flatLatin1Text,
   latin1Bytes,
   latin1Text,
+  NO_BYTES,
   useCopy,
   utf8Bytes,
   utf8Text,

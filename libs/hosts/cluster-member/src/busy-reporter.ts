@@ -4,14 +4,13 @@
  * acknowledges, so safety does not depend on it.
  */
 import { decodeKillRequest, encodeBusyReport, encodeKillRequest } from '#libs/control/cluster';
-import { DecodeError } from '#libs/foundation/kernel';
+import { DecodeError, NO_BYTES } from '#libs/foundation/kernel';
 import type { Bus, BusMessage, Clock, ScriptKind, TimerHandle, Timers } from '#libs/foundation/ports';
 import { type Subjects, subjectsOf } from '#libs/protocol/wire';
 import { BUSY_TIMES } from './bounds.js';
 import type { SharedWork } from './shared-work.js';
 
 const REPORTS_PER_HEARTBEAT = 5;
-const EMPTY = new Uint8Array(0);
 
 export interface BusyReporterOptions {
   readonly cluster: string;
@@ -97,7 +96,7 @@ export class BusyReporter {
       throw error;
     }
     shared.kill(reportedScript);
-    this.ports.bus.publish(replyTo, EMPTY);
+    this.ports.bus.publish(replyTo, NO_BYTES);
   }
 }
 

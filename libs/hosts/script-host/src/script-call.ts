@@ -22,6 +22,7 @@ import {
   equalViews,
   flatLatin1Text,
   latin1Text,
+  NO_BYTES,
   registerView,
   SCRIPT_FLAGS,
   type ScriptFlag,
@@ -56,7 +57,6 @@ const SHA_CHARS = 40;
 const HEADER_BYTES = AT.sha + SHA_CHARS;
 const NO_WRITES = flagBits(['no-writes']);
 const ALLOW_OOM = flagBits(['allow-oom']);
-const NO_BYTES = new Uint8Array(0);
 
 /** Short calls share a buffer, because allocating one for each costs more than encoding it. */
 const SLAB_BYTES = 64 * 1024;

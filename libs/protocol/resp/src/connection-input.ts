@@ -1,5 +1,4 @@
-import { allocateMessage, BOUNDS, BufferPool, copyBytes } from '#libs/foundation/kernel';
-import { NO_BYTES } from './protocol-bytes.js';
+import { allocateMessage, BOUNDS, BufferPool, copyBytes, NO_BYTES } from '#libs/foundation/kernel';
 import type { RequestScanner, ScanProgress } from './request-scanner.js';
 
 /** A buffer of this size is kept while empty, so that pipelines that span chunks do not allocate each time. */

@@ -1,10 +1,8 @@
-import { BufferPool, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { BufferPool, latin1Bytes, latin1Text, NO_BYTES } from '#libs/foundation/kernel';
 import fc from 'fast-check';
 import { ConnectionInput, feed } from './connection-input.js';
 import { encodeCommand } from './encode-command.js';
 import { RequestScanner } from './request-scanner.js';
-
-const NOTHING = new Uint8Array(0);
 
 function argumentsOf(scanner: RequestScanner): string[] {
   return Array.from({ length: scanner.count }, (_, i) =>
@@ -133,7 +131,7 @@ describe('feed', () => {
           bytes.length,
         ];
         for (let i = 1; i < places.length; i++) feed(input, scanner, bytes.slice(places[i - 1], places[i]), onCommand);
-        for (let i = 0; i < 20; i++) feed(input, scanner, NOTHING, onCommand);
+        for (let i = 0; i < 20; i++) feed(input, scanner, NO_BYTES, onCommand);
         expect(found).toEqual(commands);
       }),
     );

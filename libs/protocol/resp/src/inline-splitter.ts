@@ -1,5 +1,5 @@
-import { ByteWriter } from '#libs/foundation/kernel';
-import { CR, DOLLAR, LF, NO_BYTES, STAR } from './protocol-bytes.js';
+import { ByteWriter, NO_BYTES } from '#libs/foundation/kernel';
+import { CR, DOLLAR, LF, STAR } from './protocol-bytes.js';
 
 const TAB = 0x09;
 const BELL = 0x07;

@@ -18,5 +18,3 @@ export const GREATER = 0x3e;
 export const UNDERSCORE = 0x5f;
 export const PIPE = 0x7c;
 export const TILDE = 0x7e;
-
-export const NO_BYTES: Uint8Array = new Uint8Array(0);

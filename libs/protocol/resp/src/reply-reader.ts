@@ -1,5 +1,6 @@
+import { NO_BYTES } from '#libs/foundation/kernel';
 import { parseInteger } from './parse-integer.js';
-import { BANG, COLON, MINUS, NO_BYTES, PIPE, UNDERSCORE } from './protocol-bytes.js';
+import { BANG, COLON, MINUS, PIPE, UNDERSCORE } from './protocol-bytes.js';
 import { childrenOf, findCr, headerLength, isAggregateType, isBlobType, replyLength } from './reply-length.js';
 
 /**

@@ -1,7 +1,7 @@
-import { assert, BOUNDS, hasHeadroom, latin1Bytes } from '#libs/foundation/kernel';
+import { assert, BOUNDS, hasHeadroom, latin1Bytes, NO_BYTES } from '#libs/foundation/kernel';
 import { InlineSplitter } from './inline-splitter.js';
 import { parseInt64 } from './parse-integer.js';
-import { CR, DOLLAR, LF, NO_BYTES, NUL, STAR, ZERO } from './protocol-bytes.js';
+import { CR, DOLLAR, LF, NUL, STAR, ZERO } from './protocol-bytes.js';
 
 export interface ScannerLimits {
   /** The maximum length of an argument. */

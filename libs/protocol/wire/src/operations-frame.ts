@@ -5,6 +5,7 @@ import {
   copyBytes,
   DecodeError,
   hasHeadroom,
+  NO_BYTES,
   viewFor,
 } from '#libs/foundation/kernel';
 import { FRAME_HEADER_BYTES, FRAME_TYPES, writeFrameHeader } from './frame.js';
@@ -144,7 +145,7 @@ export function finishOperationsFrame(
 
 /** Walks the records of a received frame without allocating; every field is checked against the frame's end. */
 export class OperationsReader {
-  buffer: Uint8Array = EMPTY;
+  buffer: Uint8Array = NO_BYTES;
   incarnation = 0;
   sequence = 0;
   tableVersion = 0;
@@ -177,7 +178,7 @@ export class OperationsReader {
   commandOffset = 0;
   commandLength = 0;
 
-  view: DataView = new DataView(EMPTY.buffer);
+  view: DataView = new DataView(NO_BYTES.buffer);
   private next = 0;
   private recordsEnd = 0;
 
@@ -357,8 +358,6 @@ export class OperationsReader {
   }
 }
 
-const EMPTY = new Uint8Array(0);
-
 /** Computed without a branch, because every operation needs it. */
 function trackerBytes(flags: number): number {
   return ((flags >> 8) & 1) * TRACKER_BYTES;
@@ -426,7 +425,7 @@ export function noFields<Flow extends OperationFlow>(): OperationFields<Flow> {
     tracker: undefined,
     ticket: undefined,
     tickets: undefined,
-    buffer: EMPTY,
+    buffer: NO_BYTES,
     offset: 0,
     length: 0,
   };

@@ -1,8 +1,6 @@
-import { allocateMessage, crc32, DecodeError } from '#libs/foundation/kernel';
+import { allocateMessage, crc32, DecodeError, NO_BYTES } from '#libs/foundation/kernel';
 import { FRAME_HEADER_BYTES } from './frame.js';
 import { PART_HEADER_BYTES } from './parts.js';
-
-const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 /**
  * Reassembles one message at a time from its parts. Memory is committed only as bytes arrive (message-memory.ts). A

@@ -1,4 +1,4 @@
-import { type ByteWriter, DecodeError } from '#libs/foundation/kernel';
+import { type ByteWriter, DecodeError, NO_BYTES } from '#libs/foundation/kernel';
 import { FRAME_HEADER_BYTES, FRAME_TYPES, writeFrameHeader } from './frame.js';
 
 /**
@@ -29,13 +29,13 @@ export function finishPublicationsFrame(writer: ByteWriter): Uint8Array {
 
 /** Walks the messages of a received frame without allocating. */
 export class PublicationsReader {
-  buffer: Uint8Array = EMPTY;
+  buffer: Uint8Array = NO_BYTES;
   incarnation = 0;
   channelOffset = 0;
   channelLength = 0;
   messageOffset = 0;
   messageLength = 0;
-  private view: DataView = new DataView(EMPTY.buffer);
+  private view: DataView = new DataView(NO_BYTES.buffer);
   private next = 0;
 
   open(frame: Uint8Array): void {
@@ -61,5 +61,3 @@ export class PublicationsReader {
     return true;
   }
 }
-
-const EMPTY = new Uint8Array(0);

@@ -1,4 +1,4 @@
-import { ByteWriter, DecodeError, viewFor } from '#libs/foundation/kernel';
+import { ByteWriter, DecodeError, NO_BYTES, viewFor } from '#libs/foundation/kernel';
 import { FRAME_HEADER_BYTES, FRAME_TYPES, writeFrameHeader } from './frame.js';
 
 /**
@@ -101,7 +101,7 @@ export function numberReplies(frame: Uint8Array, previous: number): number {
 
 /** Walks the records of a received frame without allocating. */
 export class RepliesReader {
-  buffer: Uint8Array = EMPTY;
+  buffer: Uint8Array = NO_BYTES;
   incarnation = 0;
   tableVersion = 0;
   number = 0;
@@ -112,7 +112,7 @@ export class RepliesReader {
   replyOffset = 0;
   replyLength = 0;
 
-  view: DataView = new DataView(EMPTY.buffer);
+  view: DataView = new DataView(NO_BYTES.buffer);
   private next = 0;
 
   open(frame: Uint8Array): void {
@@ -144,5 +144,3 @@ export class RepliesReader {
     return true;
   }
 }
-
-const EMPTY = new Uint8Array(0);

@@ -16,7 +16,7 @@
  *
  * A request that gets `watch-failed`, `spans`, `unknown-script`, `conflict` or `lost` has changed nothing.
  */
-import { ByteReader, type ByteWriter, DecodeError } from '#libs/foundation/kernel';
+import { ByteReader, type ByteWriter, DecodeError, NO_BYTES } from '#libs/foundation/kernel';
 import type { MessageReceipt } from './relayed-messages.js';
 import { readText, writeText } from './transaction-requests.js';
 
@@ -40,7 +40,6 @@ const HAS_RECEIPT = 4;
 export const TRANSACTION_REPLY_HEADER_BYTES = 6;
 const HEADER_BYTES = TRANSACTION_REPLY_HEADER_BYTES;
 const PARTITION_BYTES = 2;
-const NO_BYTES = new Uint8Array(0);
 
 export interface TransactionReply {
   readonly status: TransactionStatus | 'error';

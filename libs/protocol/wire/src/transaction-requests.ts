@@ -23,7 +23,15 @@
  * `execute` and `commit` may end with a ticket; see ticket.ts.
  * See docs/internals/transactions.md.
  */
-import { assertNever, ByteReader, ByteWriter, DecodeError, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import {
+  assertNever,
+  ByteReader,
+  ByteWriter,
+  DecodeError,
+  latin1Bytes,
+  latin1Text,
+  NO_BYTES,
+} from '#libs/foundation/kernel';
 import { readTicket, type Ticket, TICKET_BYTES, writeTicket } from './ticket.js';
 
 /** The RESP command that precedes every request. */
@@ -329,7 +337,6 @@ type Reused<T> = { -readonly [Field in keyof T]: T[Field] };
 
 /** A longer `execute` is not read into reused objects. */
 const MAX_REUSED_ITEMS = 32;
-const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 /**
  * Reads the usual `execute` without allocating: one of a few scripts and commands without options. A result is valid until

@@ -3,6 +3,7 @@
  * there to each subscription. Both hops keep the order of their connection, as TCP does, unless a fault breaks it. The
  * broker behaves like nats-server for "no responders", queue groups, and messages in flight on a broken connection.
  */
+import { NO_BYTES } from '#libs/foundation/kernel';
 import type { BusHeaders, BusMessage } from '#libs/foundation/ports';
 import type { EventQueue } from './event-queue.js';
 import type { SimRng } from './sim-rng.js';
@@ -84,7 +85,6 @@ interface Route {
   readonly groups: ReadonlyMap<string, readonly Interest[]>;
 }
 
-const NO_PAYLOAD = new Uint8Array(0);
 /** The limit of cached routes. Subjects of single frames are used only once. */
 const MAX_ROUTES = 4_096;
 /** The broker detects a dead process within this time. */
@@ -227,7 +227,7 @@ export class SimNetwork {
     if (replyTo === undefined || (this.quality.dropRate > 0 && this.rng.chance(this.quality.dropRate))) return;
     const notice: BusMessage = {
       subject: replyTo,
-      payload: NO_PAYLOAD,
+      payload: NO_BYTES,
       replyTo: undefined,
       headers: undefined,
       noResponders: true,

@@ -1,6 +1,6 @@
 // Converts the RESP reply of a command to a Lua value, by the rules of Redis.
 
-import { latin1Text } from '#libs/foundation/kernel';
+import { latin1Text, NO_BYTES } from '#libs/foundation/kernel';
 import type { ScriptReply } from '#libs/foundation/ports';
 import { STEP_COSTS } from '../step-costs.js';
 import type { LuaStack } from '../wasm/lua-stack.js';
@@ -31,7 +31,6 @@ const TYPES = {
   set: 0x7e,
   attributes: 0x7c,
 } as const;
-const NO_BYTES = new Uint8Array(0);
 
 export class ReplyToLua {
   private reply: Uint8Array = NO_BYTES;

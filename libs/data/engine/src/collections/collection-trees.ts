@@ -11,7 +11,7 @@
  * owner and after a failover (the seed belongs to the cluster), as for keys. That costs 4 bytes per element, and keeps
  * separators short, whatever the fields have in common.
  */
-import { assert } from '#libs/foundation/kernel';
+import { assert, NO_BYTES } from '#libs/foundation/kernel';
 import { KeyHasher } from '../index/key-hash.js';
 import { VALUE_TYPE } from '../records/record.js';
 import { COLLECTION_BOUNDS } from './collection-bounds.js';
@@ -24,8 +24,6 @@ import type { TreeMemory } from './tree-memory.js';
 import { ABOVE_ALL_KEYS, TreePath } from './tree-path.js';
 import { TreeRemover } from './tree-remover.js';
 import { TreeWriter } from './tree-writer.js';
-
-const NO_BYTES = new Uint8Array(0);
 
 export class CollectionTrees {
   readonly root = new RootRecord();

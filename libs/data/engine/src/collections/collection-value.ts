@@ -7,7 +7,7 @@
  * The head of an extended type (record.ts) names its layout, a stream. A packed value is self-contained. A large collection's value holds addresses in this process's arena, so it never
  * leaves the process and every decoder rejects it. Large collections are transferred as units (collection-units.ts).
  */
-import { DecodeError, registeredView, UnsupportedVersionError } from '#libs/foundation/kernel';
+import { DecodeError, NO_BYTES, registeredView, UnsupportedVersionError } from '#libs/foundation/kernel';
 import { layoutOf, readVarint, VALUE_TYPE, type ValueType } from '../records/record.js';
 
 const FORMAT_VERSION = 1;
@@ -21,7 +21,6 @@ export const HINT_AT = 20;
 /** The offsets of the tree addresses in a large collection's value. */
 export const TREES_AT = [5, 9] as const;
 
-const NO_BYTES = new Uint8Array(0);
 const NO_VIEW = new DataView(NO_BYTES.buffer);
 
 export function headByte(form: number, type: number): number {

@@ -13,7 +13,7 @@
  *
  * In place of a value, setBits has the positions of the bits, each a little-endian u16. It needs feature level 4.
  */
-import { assert, ByteWriter, copyWords, DecodeError } from '#libs/foundation/kernel';
+import { assert, ByteWriter, copyWords, DecodeError, NO_BYTES } from '#libs/foundation/kernel';
 import { readVarint, varintLength, writeVarint } from '../records/record.js';
 import { ElementView } from './element-view.js';
 import { writeNumber } from './packed-writer.js';
@@ -26,7 +26,6 @@ export const MAX_BIT_ARRAY_BYTES = 8192;
 const PUT_WITH_SCORE = 2;
 /** A code, a score and two lengths. */
 const MAX_HEAD_BYTES = 19;
-const NO_BYTES = new Uint8Array(0);
 /** A buffer of this size is registered for fast copies. */
 const INITIAL_BYTES = 4096;
 /** A writer that has grown beyond this releases its buffer when it is cleared. */

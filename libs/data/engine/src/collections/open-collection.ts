@@ -1,5 +1,5 @@
 /** A collection that an operation has open for reading. It implements the commands' `Collection`. */
-import { assert } from '#libs/foundation/kernel';
+import { assert, NO_BYTES } from '#libs/foundation/kernel';
 import { layoutOf, VALUE_TYPE } from '../records/record.js';
 import type { CollectionCursor } from './collection-cursor.js';
 import type { CollectionValue } from './collection-slot.js';
@@ -10,8 +10,6 @@ import type { OrderedMap } from './ordered-map.js';
 import type { PackedStrings } from './packed-reader.js';
 import type { SortedSet } from './sorted-set.js';
 import { ElementView } from './element-view.js';
-
-const NO_BYTES = new Uint8Array(0);
 
 /** The part of `Collections` that reading needs. */
 interface CollectionTypes {

@@ -17,14 +17,13 @@
  * The reader checks every length against the end and throws DecodeError on an overrun. {@link checkPacked} checks the
  * rest.
  */
-import { DecodeError, equalBytes } from '#libs/foundation/kernel';
+import { DecodeError, equalBytes, NO_BYTES } from '#libs/foundation/kernel';
 import { readVarint, VALUE_TYPE, varintLength } from '../records/record.js';
 import { COLLECTION_BOUNDS } from './collection-bounds.js';
 import { hasPairs, typeOfHead } from './collection-value.js';
 import type { ElementView } from './element-view.js';
 import { EXPIRY_BYTES, readFieldExpiry, readScore, SCORE_BYTES } from './score-bytes.js';
 
-const NO_BYTES = new Uint8Array(0);
 /** A packed list's element has at most 4096 bytes, so its backward length takes at most two bytes. */
 const MAX_LENGTH_SHIFT = 7;
 

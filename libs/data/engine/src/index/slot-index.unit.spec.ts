@@ -1,5 +1,5 @@
 /** Shards whose index grows faster than their log. */
-import { ByteWriter, utf8Bytes } from '#libs/foundation/kernel';
+import { ByteWriter, NO_BYTES, utf8Bytes } from '#libs/foundation/kernel';
 import { ABSENT } from '../records/entry-ref.js';
 import { encodeEntryBody } from '../records/record.js';
 import { SCAN_END } from './shard-walk.js';
@@ -7,7 +7,6 @@ import { StoreEngine } from '../store-engine.js';
 
 const MIB = 1024 * 1024;
 const KILOBYTE = new Uint8Array(1_000);
-const NOTHING = new Uint8Array(0);
 
 const writer = new ByteWriter();
 
@@ -36,10 +35,10 @@ function scanned(engine: StoreEngine): number {
 describe('the index of a shard', () => {
   it('finds entries stored after a clear has left a single index page and a long log', () => {
     const engine = new StoreEngine({ partitionCount: 1, hashSeed: 42, limitBytes: 256 * MIB });
-    set(engine, 'stays', NOTHING, 1);
+    set(engine, 'stays', NO_BYTES, 1);
     for (let i = 0; i < 60_000; i++) set(engine, `long${i}`, KILOBYTE);
     engine.applyClear(0, 0);
-    for (let i = 0; i < 60_000; i++) set(engine, `new${i}`, NOTHING);
+    for (let i = 0; i < 60_000; i++) set(engine, `new${i}`, NO_BYTES);
     expect(missing(engine, 'new', 60_000)).toBe(0);
     expect(scanned(engine)).toBe(60_000);
     for (let i = 0; i < 60_000; i++) set(engine, `long${i}`, KILOBYTE);

@@ -15,7 +15,7 @@
  * remaining blocks, and it is released with its last block. Its free blocks are in no list (`prev` is UNLISTED), but
  * are still merged.
  */
-import { assert, registerView } from '#libs/foundation/kernel';
+import { assert, NO_BYTES, registerView } from '#libs/foundation/kernel';
 import { FreedMemory } from './freed-memory.js';
 import type { MemoryBudget } from './memory-budget.js';
 import { isMarked, mark, nextMarked, tryAllocate, unmark } from './segment-memory.js';
@@ -39,7 +39,6 @@ const REST_SHARE = 1 / 200;
 /** A free block is useful if it could hold more than this share of the blocks in use, counting from the smallest. */
 const USEFUL_SHARE = 1 / 100;
 const UNLISTED = 0xffffffff;
-const NO_BYTES = new Uint8Array(0);
 const NO_WORDS = new Uint32Array(0);
 const NO_VIEW: DataView = new DataView(NO_WORDS.buffer);
 

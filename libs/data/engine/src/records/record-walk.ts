@@ -2,6 +2,7 @@
  * Walks a partition's records page by page, without the index, and can pass over short ones by reading only their lengths.
  * That is many times faster than a scan. The store must not change meanwhile.
  */
+import { NO_BYTES } from '#libs/foundation/kernel';
 import { isLargeHead, ROOT_BYTES } from '../collections/collection-value.js';
 import type { EntryLocator } from '../index/entry-locator.js';
 import { type Arena, UNIT_BYTES } from '../memory/arena.js';
@@ -14,7 +15,6 @@ import { expiryOffset, isHole, isOutside, storedLength, VERSION_BYTES } from './
 const CACHE_LINE_BYTES = 64;
 /** The pages of a shard whose records are on average longer than this are not worth loading whole. */
 const MAX_PREFETCHED_RECORD_BYTES = 4 * CACHE_LINE_BYTES;
-const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 interface RecordWalkParts {
   readonly arena: Arena;

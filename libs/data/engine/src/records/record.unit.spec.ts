@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { BOUNDS, ByteWriter, DecodeError, MAX_EXPIRES_AT_MS } from '#libs/foundation/kernel';
+import { BOUNDS, ByteWriter, DecodeError, MAX_EXPIRES_AT_MS, NO_BYTES } from '#libs/foundation/kernel';
 import {
   EntryHeader,
   encodeEntryBody,
@@ -10,8 +10,6 @@ import {
   varintLength,
   writeVarint,
 } from './record.js';
-
-const EMPTY = new Uint8Array(0);
 
 function parse(bytes: readonly number[] | Uint8Array): EntryHeader {
   const header = new EntryHeader();
@@ -118,10 +116,10 @@ describe('EntrySet body', () => {
   it('refuses to write what it could not read back', () => {
     const writer = new ByteWriter();
     const tooLong = new Uint8Array(BOUNDS.maxKeyBytes + 1);
-    expect(() => encodeEntryBody(writer, 16, 0, 0, EMPTY, 0, 0, EMPTY, 0, 0)).toThrow('database');
-    expect(() => encodeEntryBody(writer, 0, 0, 2 ** 48, EMPTY, 0, 0, EMPTY, 0, 0)).toThrow('expiry');
-    expect(() => encodeEntryBody(writer, 0, 0, 0, tooLong, 0, tooLong.length, EMPTY, 0, 0)).toThrow('key');
-    expect(() => encodeEntryBody(writer, 0, 0, 0, EMPTY, 0, 0, EMPTY, 0, 2 ** 30)).toThrow('value');
+    expect(() => encodeEntryBody(writer, 16, 0, 0, NO_BYTES, 0, 0, NO_BYTES, 0, 0)).toThrow('database');
+    expect(() => encodeEntryBody(writer, 0, 0, 2 ** 48, NO_BYTES, 0, 0, NO_BYTES, 0, 0)).toThrow('expiry');
+    expect(() => encodeEntryBody(writer, 0, 0, 0, tooLong, 0, tooLong.length, NO_BYTES, 0, 0)).toThrow('key');
+    expect(() => encodeEntryBody(writer, 0, 0, 0, NO_BYTES, 0, 0, NO_BYTES, 0, 2 ** 30)).toThrow('value');
     expect(writer.length).toBe(0);
   });
 

@@ -3,6 +3,7 @@
  * block that spans pieces is first assembled in a buffer, whose size comes from the verified header and fits within the
  * file. Parsing stops at the first fault.
  */
+import { NO_BYTES } from '#libs/foundation/kernel';
 import { isBlockBody, isBlockHeader } from './block.js';
 
 export interface BlockFormat {
@@ -22,14 +23,12 @@ export interface BlockFault {
   readonly problem: string;
 }
 
-const EMPTY = new Uint8Array(0);
-
 export class BlockParser {
   fault: BlockFault | undefined;
   /** The file offset of the next block. */
   offset: number;
   /** The start of a block whose remainder has not arrived yet. */
-  private carried: Uint8Array = EMPTY;
+  private carried: Uint8Array = NO_BYTES;
   private carriedBytes = 0;
 
   /** Reads the blocks between the file offsets `offset` and `end`. */

@@ -8,13 +8,12 @@
  * The folder is cleaned up before the first segment is created. On a full disk, cleanup is retried only after a long
  * delay, because it may briefly use up the little space that other files need more.
  */
+import { NO_BYTES } from '#libs/foundation/kernel';
 import type { Disk, DiskError, DiskFile } from '#libs/foundation/ports';
 import { EVENT_LOG_BOUNDS } from '../bounds.js';
 import type { FileNames } from '../format/file-names.js';
 import type { ResumableSteps } from '../files/resumable-steps.js';
 import { RetryClock } from '../files/retry-clock.js';
-
-const EMPTY = new Uint8Array(0);
 
 export class SegmentSupply {
   private wanted: number | undefined;
@@ -79,7 +78,7 @@ export class SegmentSupply {
 
   private makeFile(number: number): void {
     const path = this.names.segment(number);
-    this.disk.writeFileAtomic(path, EMPTY, (error) => {
+    this.disk.writeFileAtomic(path, NO_BYTES, (error) => {
       if (error !== undefined) return this.failed(error);
       this.disk.open(path, { create: false, appends: this.appends }, (openError, file) => {
         if (openError !== undefined) this.failed(openError);

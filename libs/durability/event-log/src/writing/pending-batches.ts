@@ -6,7 +6,7 @@
  * A large batch is not copied: it gets its own load, and its records are written from their own memory. Their checksum
  * is computed in slices, because 512 MiB take half a second.
  */
-import { assert, BOUNDS, ByteWriter, crc32 } from '#libs/foundation/kernel';
+import { assert, BOUNDS, ByteWriter, crc32, NO_BYTES } from '#libs/foundation/kernel';
 import { sealBlock, sealHeader } from '../format/block.js';
 import { EVENT_LOG_BOUNDS } from '../bounds.js';
 import type { OpenSegment } from '../segments/open-segment.js';
@@ -17,8 +17,6 @@ import {
   writeDurable,
   writeSegmentHead,
 } from '../format/segment-format.js';
-
-const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 /** Batches that are written together. */
 class Load {

@@ -11,11 +11,11 @@ import {
   isPlannedChange,
   isUsed,
 } from '#libs/control/cluster';
+import { NO_BYTES } from '#libs/foundation/kernel';
 import type { Bus, Clock, TimerHandle, Timers } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
 import { isSettled, onlyReleasesOwners, sealingNodes } from './planned-change.js';
 
-const NO_BYTES = new Uint8Array(0);
 /** The longest time that a table is held back while the next one is being committed. */
 const LONGEST_HOLD_MS = 20;
 /** The same for a table that only releases outgoing owners. The promotions of a batch usually end within it, and share one table. */

@@ -6,7 +6,7 @@ import {
   type RoutingTable,
   type TableStore,
 } from '#libs/control/cluster';
-import { BufferPool, BOUNDS, registeredView, registerInput } from '#libs/foundation/kernel';
+import { BufferPool, BOUNDS, NO_BYTES, registeredView, registerInput } from '#libs/foundation/kernel';
 import type { ClientSocket, Clock, Logger, Timers } from '#libs/foundation/ports';
 import { feed, type RequestScanner } from '#libs/protocol/resp';
 import type { ClientRegistry } from './command-context.js';
@@ -23,7 +23,6 @@ import { UserDirectory } from '../sessions/user-directory.js';
 import { hasNoUser } from './internal-client.js';
 import { PartialOutputs } from './partial-outputs.js';
 
-const NOTHING = new Uint8Array(0);
 /** For a shorter chunk, creating a view costs more than it saves in copies. */
 const MIN_REGISTERED_BYTES = 256;
 /** The input of a stalled client goes to separate blocks once its parser holds this much. */
@@ -243,7 +242,7 @@ export class ClientConnections implements ClientRegistry {
 
   /** Input that was read ahead runs in portions, so that it does not take all slots of the gateway in one turn. */
   private executeBuffered(session: GatewaySession): void {
-    let chunk: Uint8Array | undefined = NOTHING;
+    let chunk: Uint8Array | undefined = NO_BYTES;
     while (chunk !== undefined && this.acceptsInput(session)) {
       this.execute(session, chunk);
       if (session.unread.bytes > 0 && session.awaitedReplies >= READ_AHEAD_OPERATIONS) session.pacing.stall();

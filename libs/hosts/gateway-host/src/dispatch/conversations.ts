@@ -1,11 +1,9 @@
 /** The connections of commands that work in steps: to this gateway, or to another server. */
 import type { Conversation } from '#libs/commands';
-import { concatBytes, DecodeError, type Task, waitFor } from '#libs/foundation/kernel';
+import { concatBytes, DecodeError, NO_BYTES, type Task, waitFor } from '#libs/foundation/kernel';
 import type { ClientSocket, Timers } from '#libs/foundation/ports';
 import type { Words } from '#libs/protocol/rdb';
 import { decodeReply, encodeCommand, replyLength, RespError, type RespValue } from '#libs/protocol/resp';
-
-const NOTHING: Uint8Array = new Uint8Array(0);
 
 export interface Peer {
   /** The error if the replies are malformed, unexpected or too long. */
@@ -18,7 +16,7 @@ export interface Peer {
 /** It writes and resumes at the end of a turn, because the gateway may be in the middle of a command or a reply. */
 export class PeerConversation implements Conversation {
   private awaited: { readonly count: number; readonly replies: RespValue[]; resume(): void } | undefined;
-  private unread = NOTHING;
+  private unread = NO_BYTES;
   private failure: RespError | undefined;
 
   constructor(
@@ -61,7 +59,7 @@ export class PeerConversation implements Conversation {
         if (length === 0) return;
         if (length < 0) return this.fail();
         awaited.replies.push(decodeReply(this.unread, 0, length));
-        this.unread = length === this.unread.length ? NOTHING : this.unread.subarray(length);
+        this.unread = length === this.unread.length ? NO_BYTES : this.unread.subarray(length);
       }
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;

@@ -16,6 +16,7 @@ import {
   type Request,
   WHOLE_CONNECTION,
 } from '#libs/commands';
+import { NO_BYTES } from '#libs/foundation/kernel';
 import type { RequestScanner } from '#libs/protocol/resp';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
@@ -24,7 +25,6 @@ import type { GatewaySession } from '../sessions/gateway-session.js';
 export const MAX_SERIES_COMMANDS = 64;
 /** Each of the three wrappers may be given once. A request with more is refused. */
 const MAX_WRAPPERS = 3;
-const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 export class PipelineOrder {
   /** The wrapped command's part of the scanner's request. */

@@ -16,7 +16,7 @@ import {
   withoutHiddenKeys,
   wrongArityText,
 } from '#libs/commands';
-import { assert, concatBytes, latin1Bytes } from '#libs/foundation/kernel';
+import { assert, concatBytes, latin1Bytes, NO_BYTES } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
 import { ReplyWriter, type RequestScanner, replyLength } from '#libs/protocol/resp';
 import { type ExecuteWriter, failedItemText, type TransactionItem } from '#libs/protocol/wire';
@@ -58,7 +58,6 @@ const EXEC_REQUEST = requestOfWords([latin1Bytes('EXEC')]);
 
 /** Joins the replies of a transaction that needs only one step for that. */
 const JOINED = new ReplyWriter(4_096);
-const NO_BYTES = new Uint8Array(0);
 
 export interface QueuedTransactionParts {
   readonly router: Pick<OperationRouter, 'routing' | 'options'>;

@@ -4,6 +4,7 @@
  * See docs/internals/transactions.md.
  */
 import { isReachable, isUsed, type RoutingTable } from '#libs/control/cluster';
+import { NO_BYTES } from '#libs/foundation/kernel';
 import type { Bus } from '#libs/foundation/ports';
 import { DELIVERY_TIMEOUT_MS, MessageDeliveries } from '#libs/hosts/cluster-member';
 import { type AwaitedMessages, encodeAwaitedMessages, type MessageReceipt, type Subjects } from '#libs/protocol/wire';
@@ -12,7 +13,6 @@ import type { GatewaySession } from '../sessions/gateway-session.js';
 
 /** So many receipts fit the smallest bus message. */
 const MAX_RECEIPTS_PER_REQUEST = 8_192;
-const NO_BYTES = new Uint8Array(0);
 
 export interface MessageOrderParts {
   readonly data: Bus;

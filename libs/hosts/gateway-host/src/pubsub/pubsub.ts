@@ -3,7 +3,7 @@
  * the bus in one batch per turn. Messages are not stored.
  */
 import type { SubscriptionKind } from '#libs/commands';
-import { BOUNDS, ByteWriter, DecodeError, errorText, latin1Text } from '#libs/foundation/kernel';
+import { BOUNDS, ByteWriter, DecodeError, errorText, latin1Text, NO_BYTES } from '#libs/foundation/kernel';
 import { AnnouncedSubscribers, drawIncarnation, type DeadlineExtensions } from '#libs/hosts/cluster-member';
 import {
   asLongWork,
@@ -47,8 +47,6 @@ import { SubscriberAnnouncer, type SubscriberAnnouncerParts } from './subscriber
 import { SubscriberView } from './subscriber-view.js';
 import { subscriptionRefusal } from './subscription-limits.js';
 import { SessionSubscriptions } from '../sessions/session-subscriptions.js';
-
-const NO_BYTES = new Uint8Array(0);
 
 export interface PubSubParts extends SubscriberAnnouncerParts {
   readonly timers: Timers;

@@ -10,6 +10,7 @@ import {
   errorText,
   latin1Bytes,
   latin1Text,
+  NO_BYTES,
   viewFor,
 } from '#libs/foundation/kernel';
 import { REPLIES, ReplyReader, ReplyWriter, type RespVersion } from '#libs/protocol/resp';
@@ -22,7 +23,6 @@ const INTERNAL_ERROR = latin1Bytes('-ERR a storage node answered something unexp
 const OVER_LIMIT = latin1Bytes(`-${errorText('REPLY_OVER_LIMIT')}\r\n`);
 const MINUS = 0x2d;
 const PLUS = 0x2b;
-const NO_BYTES = new Uint8Array(0);
 const NO_ELEMENTS: readonly number[] = [];
 
 // A merge ends before its result is passed on, so all gathers can share these.

@@ -2,7 +2,7 @@
  * The replies of one client that wait for an earlier reply, by position. In a cluster most replies of a pipeline do, so
  * they are copied into one buffer and allocate nothing.
  */
-import { BOUNDS, BufferPool, copyBytes, copyWords, viewFor } from '#libs/foundation/kernel';
+import { BOUNDS, BufferPool, copyBytes, copyWords, NO_BYTES, viewFor } from '#libs/foundation/kernel';
 
 /** A command that must not execute until all earlier commands of its client have been answered. */
 export interface LateCommand {
@@ -24,7 +24,6 @@ const MAX_FIRST_BYTES = 32 * 1024;
 const KEPT_POSITIONS = 64;
 /** Replies are moved together only up to this length, because the output treats a long range as one long reply. */
 const MAX_JOINED_BYTES = 256;
-const NO_BYTES = new Uint8Array(0);
 const NO_VIEW: DataView = new DataView(NO_BYTES.buffer);
 const NO_RANGES = new Int32Array(0);
 

@@ -1,7 +1,7 @@
 /** One attempt of a transaction across partitions. It has its own id, drafts and script runs, and commits at most once. */
 import type { CommandTable } from '#libs/commands';
 import { isUsed, type RoutingTable, type TableStore } from '#libs/control/cluster';
-import { concatBytes, errorText } from '#libs/foundation/kernel';
+import { concatBytes, errorText, NO_BYTES } from '#libs/foundation/kernel';
 import type { Clock, Rng, ScriptKind } from '#libs/foundation/ports';
 import { KILLED, kindOf, type ExecutionLimits, type ScriptRunner, splitMessages } from '#libs/hosts/script-host';
 import { CONSISTENCY, consistencyOf, type TransactionReply, type WatchItem } from '#libs/protocol/wire';
@@ -35,7 +35,6 @@ const WORK_GAP_SHARE = 1 / 4;
 /** A script can be killed once it has had this much time in Lua, or has run this many commands. */
 const KILLABLE_LUA_MS = 150;
 const KILLABLE_COMMANDS = 32;
-const NO_BYTES = new Uint8Array(0);
 
 /** The components and state that all attempts of a gateway share. */
 export interface AttemptParts {

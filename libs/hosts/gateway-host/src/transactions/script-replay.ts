@@ -4,7 +4,7 @@
  * ahead on guessed replies, and the calls that this reveals are sent as one batch. See docs/internals/transactions.md.
  */
 import { errorReply, type Step, type Steps } from '#libs/commands';
-import { errorText } from '#libs/foundation/kernel';
+import { errorText, NO_BYTES } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
 import {
   replyBytes,
@@ -22,7 +22,6 @@ import { type Call, ReplyGuesser } from './reply-guesser.js';
 /** Yielded instead of steps while the gateway has no time for Lua. */
 export const AWAIT_LUA: readonly Step[] = [];
 
-const NO_BYTES = new Uint8Array(0);
 const NO_RUNTIME = 'ERR this gateway has no script runtime';
 const DIVERGED = 'ERR the script made different calls when it was repeated; nothing was changed';
 

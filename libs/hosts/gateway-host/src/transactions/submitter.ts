@@ -13,7 +13,7 @@
  */
 import { argumentBytes, type Denial, hcTx, type Request } from '#libs/commands';
 import { isUsed } from '#libs/control/cluster';
-import { BOUNDS, errorText, latin1Bytes } from '#libs/foundation/kernel';
+import { BOUNDS, errorText, latin1Bytes, NO_BYTES } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
 import {
   channelKindOf,
@@ -61,7 +61,6 @@ import { levelFlagsOf, type Submission, type TransactionOrigin } from './submiss
 import { decodeTransactionReply, errorReply } from './transaction-sender.js';
 
 const MINUS = 0x2d;
-const NO_BYTES = new Uint8Array(0);
 const WRITER_BYTES = 4_096;
 const NOTHING_DONE: TransactionReply = { status: 'done', hasChanges: false, replies: NO_BYTES, afterCommit: NO_BYTES };
 export const NEEDS_UPGRADE = 'ERR transactions and scripts need feature level 3; upgrade all members of the cluster';

@@ -1,6 +1,6 @@
 /** Sends transaction requests as ordinary operations, so that routing, fencing and deadlines apply to them. */
 import { hcTx } from '#libs/commands';
-import { ByteWriter, DecodeError, errorText, latin1Bytes } from '#libs/foundation/kernel';
+import { ByteWriter, DecodeError, errorText, latin1Bytes, NO_BYTES } from '#libs/foundation/kernel';
 import {
   type Introduction,
   readTransactionReply,
@@ -15,8 +15,6 @@ import type { OperationRouter } from '../routing/operation-router.js';
 import type { ClientFlow } from '../sessions/client-flow.js';
 import type { HeldTicket, ReplySink } from '../sessions/reply-sink.js';
 import { outcomeOf } from './outcomes.js';
-
-const NO_BYTES = new Uint8Array(0);
 
 /** The fields of the operations that carry a transaction's requests. */
 export interface TransactionFields {

@@ -1,9 +1,8 @@
 /** The operations that a command applies to one collection, and their results. */
 import { type Element, KEEP_TTL, type Mutation } from '#libs/commands';
 import { type CollectionType, isExtendedType, OperationWriter, VALUE_TYPE } from '#libs/data/engine';
-import { assert, type ByteWriter, MAX_EXPIRES_AT_MS } from '#libs/foundation/kernel';
+import { assert, type ByteWriter, MAX_EXPIRES_AT_MS, NO_BYTES } from '#libs/foundation/kernel';
 
-const NO_BYTES = new Uint8Array(0);
 const EXPIRY_CELL_BYTES = 12;
 
 export const KEEP_HINT = -1;

@@ -5,6 +5,7 @@
  */
 import { NO_NODE } from '#libs/control/cluster';
 import { groupOf } from '#libs/durability/replication';
+import { NO_BYTES } from '#libs/foundation/kernel';
 import type { BusSubscription } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
 import type { NodeState } from '../context/node-state.js';
@@ -17,7 +18,6 @@ import { ReplicaFreshness } from './replica-freshness.js';
 
 /** The number of polls per shortest staleness bound. A poll times out after that bound. */
 const QUESTIONS_PER_BOUND = 4;
-const NOTHING = new Uint8Array(0);
 
 export interface ReplicaReadsParts {
   readonly ports: StoragePorts;
@@ -85,7 +85,7 @@ export class ReplicaReads {
 
   private ask(primary: string, nowMs: number, deadlineMs: number): void {
     const { ports, subjects, stores } = this.parts;
-    ports.data.request(subjects.positionsOf(primary), NOTHING, deadlineMs, (outcome) => {
+    ports.data.request(subjects.positionsOf(primary), NO_BYTES, deadlineMs, (outcome) => {
       if (!outcome.ok) return;
       this.guard(() => {
         readLedPositions(outcome.message.payload, stores.positions.partitionCount, (group, last) =>

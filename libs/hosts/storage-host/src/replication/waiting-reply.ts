@@ -1,11 +1,10 @@
 /** Replies that wait for other owners. Every write at QUORUM needs one, so they are pooled. */
-import { copyBytes } from '#libs/foundation/kernel';
+import { copyBytes, NO_BYTES } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import type { GatewayLink } from '../gateways/gateway-link.js';
 import type { OperationTrace } from '../tracing/operation-trace.js';
 import { ObservedGroups } from './observed-groups.js';
 
-const NO_BYTES: Uint8Array = new Uint8Array(0);
 /** Enough for the reply to a write. A longer record gets its own memory. */
 const SHORT_RECORD_BYTES = 64;
 /** A pool that grew beyond this while replicas were down is dropped once no reply waits. */

@@ -4,6 +4,7 @@
  */
 import type { CommandTable } from '#libs/commands';
 import { NO_NODE } from '#libs/control/cluster';
+import { NO_BYTES } from '#libs/foundation/kernel';
 import { type SpanAttributes, SPANS, type TraceContext } from '#libs/foundation/ports';
 import { decodeRequestContext, type OperationsReader, REPLY_HEADER_BYTES, whyNotExecuted } from '#libs/protocol/wire';
 import type { NodeState } from '../context/node-state.js';
@@ -25,7 +26,6 @@ export const MAX_TRACE_MS = 15_000;
 const MIN_LOG_WAIT_MS = 1;
 
 const MINUS = 0x2d;
-const NO_BYTES = new Uint8Array(0);
 
 export interface OperationTracesParts {
   readonly ports: Pick<StoragePorts, 'clock' | 'telemetry'>;

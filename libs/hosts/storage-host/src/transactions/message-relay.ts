@@ -7,7 +7,7 @@
  * - They are dropped once their partition has another primary, whose messages they would follow.
  */
 import { isUsed, type RoutingTable } from '#libs/control/cluster';
-import { BOUNDS } from '#libs/foundation/kernel';
+import { BOUNDS, NO_BYTES } from '#libs/foundation/kernel';
 import type { Bus, BusMessage, Clock } from '#libs/foundation/ports';
 import { type AnnouncedSubscribers, DELIVERY_TIMEOUT_MS, MessageDeliveries } from '#libs/hosts/cluster-member';
 import { channelKindOf, splitMessages } from '#libs/hosts/script-host';
@@ -24,7 +24,6 @@ const MAX_OVERDUE_MS = 60_000;
 const ENTRY_BYTES = 256;
 /** Numbers begin at the start time times this, so that a receipt from before a restart names nothing. */
 const NUMBERS_PER_MS = 1_024;
-const NO_BYTES = new Uint8Array(0);
 
 /** The messages of one transaction. */
 interface Entry {

@@ -12,6 +12,7 @@ import {
   readVersionKey,
   versionRow,
 } from '#libs/data/history';
+import { NO_BYTES } from '#libs/foundation/kernel';
 import type { OrderedEntry } from '#libs/foundation/ports';
 import { globMatch } from '#libs/protocol/resp';
 import type { HistoryAuthors } from './history-authors.js';
@@ -25,7 +26,6 @@ import type { MovedKeys } from '../storage/moved-keys.js';
 const FIRST_ENTRIES = 8;
 const READ = { maxEntries: 512, maxBytes: 128 * 1024 };
 const MAX_READS_PER_STEP = 12;
-const NO_BYTES = new Uint8Array(0);
 
 export class ChangeScan {
   constructor(

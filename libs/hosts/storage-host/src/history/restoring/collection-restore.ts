@@ -24,7 +24,7 @@ import {
   writeElementChangeHead,
 } from '#libs/data/events';
 import type { StableCollection } from '#libs/data/history';
-import { ByteWriter, equalBytes } from '#libs/foundation/kernel';
+import { ByteWriter, equalBytes, NO_BYTES } from '#libs/foundation/kernel';
 import type { Rng } from '#libs/foundation/ports';
 import { EventApplier } from '../../keyspace/event-applier.js';
 import type { NodeStores } from '../../node/node-stores.js';
@@ -37,7 +37,6 @@ const STEP = { elements: 4096, bytes: 128 * 1024 };
 const STAGING_MS = 60_000;
 const MAX_STAGING_MS = 24 * 3_600_000;
 const STAGING_TRIES_PER_PARTITION = 64;
-const NO_BYTES = new Uint8Array(0);
 
 export interface RestoredKey {
   readonly database: number;

@@ -26,7 +26,7 @@ import {
 import { isUsed, raiseSince, type RoutingTable, type TableStore } from '#libs/control/cluster';
 import { EventLogError } from '#libs/durability/event-log';
 import type { EventBatch } from '#libs/data/events';
-import { ByteWriter, DecodeError } from '#libs/foundation/kernel';
+import { ByteWriter, DecodeError, NO_BYTES } from '#libs/foundation/kernel';
 import type { BusMessage, TimerHandle } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
 import type { NodeState } from '../../context/node-state.js';
@@ -45,8 +45,6 @@ import { FeedPublishers } from './feed-publishers.js';
 import { type Arrival, ForeignSpans } from '../../persistence/foreign-spans.js';
 import { FollowedStores } from './followed-stores.js';
 import type { ChangeSink } from './group-outlet.js';
-
-const NO_BYTES = new Uint8Array(0);
 
 export interface NodeChangesParts {
   readonly ports: StoragePorts;

@@ -12,7 +12,7 @@ import {
   FIRST_ID,
 } from '#libs/data/change-feed';
 import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
-import { DecodeError } from '#libs/foundation/kernel';
+import { DecodeError, NO_BYTES } from '#libs/foundation/kernel';
 import type { Bus, BusSubscription, RequestOutcome, Timers } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
 
@@ -22,7 +22,6 @@ const AGAIN_MS = 25;
  * The most unanswered requests to a node that is up. Such a node does not publish at all, or runs an earlier release.
  */
 const MAX_UNANSWERED = 400;
-const NO_BYTES = new Uint8Array(0);
 
 export interface PublishedPositionsParts {
   readonly data: Bus;
