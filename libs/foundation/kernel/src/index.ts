@@ -40,6 +40,7 @@ export { SlotPrefixes } from './slot-prefixes.js';
 export { FormerIncarnations } from './former-incarnations.js';
 export { emptyList } from './empty-list.js';
 export { formatDouble } from './format-double.js';
+export { LatencyHistogram } from './latency-histogram.js';
 export { RecentMap } from './recent-map.js';
 export { RateWindow } from './rate-window.js';
 export {

@@ -1,5 +1,5 @@
 import type { Clock } from '#libs/foundation/ports';
-import type { LatencyHistograms } from './latency-histograms.js';
+import type { CommandHistograms } from './command-histograms.js';
 
 /**
  * The time of the commands that the gateway runs itself. The clock is read once per turn, so each command counts the
@@ -15,7 +15,7 @@ export class LocalTimes {
 
   constructor(
     commandIds: number,
-    private readonly histograms: LatencyHistograms,
+    private readonly histograms: CommandHistograms,
   ) {
     this.sumSeconds = new Float64Array(commandIds);
     this.calls = new Uint32Array(commandIds);

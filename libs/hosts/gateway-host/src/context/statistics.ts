@@ -1,5 +1,5 @@
 import { ErrorCounts } from './error-counts.js';
-import { LatencyHistograms } from './latency-histograms.js';
+import { CommandHistograms } from './command-histograms.js';
 import { LocalTimes } from './local-times.js';
 import { TransactionStatistics } from './transaction-statistics.js';
 
@@ -24,7 +24,7 @@ export class GatewayStatistics {
   readonly transactions = new TransactionStatistics();
   readonly localTimes: LocalTimes;
   /** Finer histograms of all commands, for percentiles. */
-  readonly histograms: LatencyHistograms;
+  readonly histograms: CommandHistograms;
   /** The total duration of the commands that storage nodes executed, each counted once. */
   readonly callSumSeconds: Float64Array;
   /**
@@ -61,7 +61,7 @@ export class GatewayStatistics {
     this.requests = new Float64Array(commandIds);
     this.errors = new Float64Array(commandIds);
     this.rejected = new Float64Array(commandIds);
-    this.histograms = new LatencyHistograms(commandIds);
+    this.histograms = new CommandHistograms(commandIds);
     this.localTimes = new LocalTimes(commandIds, this.histograms);
     this.callSumSeconds = new Float64Array(commandIds);
     this.latencyCounts = new Float64Array(commandIds * BUCKETS);

@@ -1,18 +1,18 @@
 /** Sums the latency histograms of all gateways, for LATENCY HISTOGRAM and INFO latencystats. */
 import type { CommandDirectory, CommandLatency } from '#libs/commands';
-import type { LatencyHistograms } from '../context/latency-histograms.js';
+import type { CommandHistograms } from '../context/command-histograms.js';
 import type { GatewayQueries, Query } from './gateway-queries.js';
 import { pairsFrom, type Row, textAt } from './rows.js';
 
 export class CommandLatencies {
   private readonly queries: Readonly<Record<'all' | 'reset', Query>>;
 
-  constructor(commands: CommandDirectory, histograms: LatencyHistograms, queries: GatewayQueries) {
+  constructor(commands: CommandDirectory, histograms: CommandHistograms, queries: GatewayQueries) {
     // A row holds the command's name, then the limit and the count of each bucket.
     const rows = (): Row[] =>
       commands
         .all()
-        .map(({ id, name }) => [name, ...histograms.bucketsOf(id).flat()])
+        .map(({ id, name }) => [name, ...(histograms.byId[id]?.buckets().flat() ?? [])])
         .filter(({ length }) => length > 1);
     this.queries = {
       all: queries.define('histograms', rows),

@@ -1,4 +1,3 @@
-import { LatencyHistograms } from '../context/latency-histograms.js';
 import { twoGateways } from '../diagnostics.support.spec.js';
 
 function delayed() {
@@ -70,15 +69,5 @@ describe('LATENCY', () => {
     expect(one.ask('info')).not.toContain('Latencystats');
     one.call('config resetstat');
     expect(two.ask('latency histogram get')).toEqual([]);
-  });
-
-  it('has buckets whose limit is above the value by at most an eighth', () => {
-    const histograms = new LatencyHistograms(1);
-    for (let micros = 0.5; micros < 2 ** 30; micros = Math.floor(micros * 1.07) + 1.5) {
-      histograms.reset();
-      histograms.add(0, micros / 1000, 1);
-      const [[limit]] = histograms.bucketsOf(0);
-      expect(limit > micros && limit <= micros * 1.125 + 1).toBe(true);
-    }
   });
 });

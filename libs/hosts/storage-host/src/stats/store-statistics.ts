@@ -1,5 +1,5 @@
 import { CONFLICT_OUTCOMES } from '#libs/durability/conflicts';
-import { LatencyHistogram } from './latency-histogram.js';
+import { LatencyHistogram } from '#libs/foundation/kernel';
 
 /**
  * Why an entry was evicted. `pressure`: the store was filling up. `limit`: the store's own limit was lowered. `node`:
@@ -26,7 +26,7 @@ export class StoreStatistics {
   /** Writes refused for lack of memory. */
   refusals = 0;
   /** Time per operation, averaged over each frame. */
-  readonly latency = new LatencyHistogram();
+  readonly latency = new LatencyHistogram('coarse');
 
   reset(): void {
     this.hits = 0;

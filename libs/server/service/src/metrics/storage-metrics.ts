@@ -98,7 +98,7 @@ function addStoreCounters(registry: MetricsRegistry, host: StorageHost): void {
     labelNames: ['store', 'quantile'],
     read: () =>
       QUANTILES.flatMap((quantile) =>
-        perStore(host, ({ statistics }) => statistics.latency.quantileMs(quantile) / 1000, {
+        perStore(host, ({ statistics }) => statistics.latency.quantileMicros(quantile) / 1e6, {
           quantile: String(quantile),
         }),
       ),
