@@ -180,6 +180,8 @@ export type Feature = keyof typeof FEATURES;
  * all members support. Coordinators agree on it, and it never decreases.
  */
 export const FEATURE_LEVEL = Math.max(...Object.values(FEATURES));
+/** The level of the previous release, and the lowest at which a cluster runs. */
+export const OLDEST_FEATURE_LEVEL = 8;
 /** The lowest level, and that of clusters formed by releases that did not negotiate one. */
 export const FIRST_FEATURE_LEVEL = 1;
 
