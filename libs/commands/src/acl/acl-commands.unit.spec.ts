@@ -1,4 +1,4 @@
-import { editedUser, passwordHash } from '#libs/control/cluster';
+import { ALL_RIGHTS, editedUser, NO_RIGHTS, passwordHash } from '#libs/control/cluster';
 import { utf8Bytes } from '#libs/foundation/kernel';
 import { decoded } from '../testing/decoded.js';
 import { GatewayBench } from '../testing/gateway-bench.js';
@@ -24,8 +24,8 @@ describe('ACL SETUSER', () => {
 
   it('creates a user without any rights until they are granted', () => {
     const bob = { name: 'bob', isEnabled: false, isOpen: false, passwordHashes: [] as string[] };
-    expect(madeBy('bob')).toEqual({ type: 'ChangeUser', user: bob });
-    const user = { ...bob, isEnabled: true, passwordHashes: [hashOf('pässword'), hashOf('b')] };
+    expect(madeBy('bob')).toEqual({ type: 'ChangeUser', user: { ...bob, rules: NO_RIGHTS } });
+    const user = { ...bob, isEnabled: true, passwordHashes: [hashOf('pässword'), hashOf('b')], rules: ALL_RIGHTS };
     expect(
       madeBy('bob', 'ON', `>${Buffer.from('pässword').toString('latin1')}`, `#${hashOf('b')}`, '~*', '&*', '+@all'),
     ).toEqual({
@@ -50,7 +50,6 @@ describe('ACL SETUSER', () => {
     ['"a b" on', /^-ERR Usernames can't contain spaces/],
     [`${'x'.repeat(129)} on`, /^-ERR the name of a user has 1 to 128 visible characters/],
     ['ann >a >b >c >d', /^-ERR a user has at most 4 passwords/],
-    ['ann resetkeys ~foo:*', /^-ERR ACL rules that restrict a user need feature level 3, and the cluster is at 2/],
     ['bob "(+get >secret)"', /^-ERR Error in ACL SETUSER modifier '\(\+get >\*\*\*': Syntax error/],
     ['bob store=', /^-ERR Error in ACL SETUSER modifier 'store=': Syntax error/],
     [`bob ~${'a'.repeat(3000)} ~${'b'.repeat(3000)}`, /^-ERR the rules of a user have at most 4096 bytes/],

@@ -5,8 +5,6 @@ import {
   archiveReportsOf,
   archiveReportText,
   type ClusterChange,
-  FEATURES,
-  isUsed,
   MAX_DESTINATION_LENGTH,
 } from '#libs/control/cluster';
 import { integerArgument } from '../arguments/number-arguments.js';
@@ -17,8 +15,6 @@ import { type Field, replyFields } from '../store/definition-reply.js';
 import { knowsStores } from '../store/known-store.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 
-export const NO_ARCHIVES = `ERR an archive needs feature level ${FEATURES.archives}`;
-const NO_DESTINATIONS = `ERR a destination needs feature level ${FEATURES.archiveDestinations}`;
 /** The reports share the table's settings with CONFIG SET. */
 const MAX_DESTINATIONS = 16;
 const MAX_COUNT = 999_999;
@@ -47,9 +43,8 @@ export const hcBackupArchive = defineGatewayCommand({
 });
 
 function run(context: GatewayContext): void {
-  const { request, reply, cluster } = context;
+  const { request, cluster } = context;
   if (!knowsStores(context)) return;
-  if (!isUsed('archives', cluster.featureLevel)) return reply.error(NO_ARCHIVES);
   const reports = archiveReportsOf(cluster.tableSettings);
   if (request.count === 2) replyReports(context, reports);
   else if (request.count <= 4 && argumentIs(request, 2, 'off')) retire(context, reports);
@@ -67,12 +62,11 @@ function retire(context: GatewayContext, reports: readonly ArchiveReport[]): voi
 }
 
 function record(context: GatewayContext, reports: readonly ArchiveReport[]): void {
-  const { request, reply, cluster } = context;
+  const { request, reply } = context;
   const asksForPause = request.count > 4 && argumentIs(request, 4, 'pause');
   const at = asksForPause ? 5 : 4;
   const isNamed = request.count === at + 4 && argumentIs(request, at, 'to');
   if (request.count !== at && !isNamed) return reply.error('ERR syntax error');
-  if (isNamed && !isUsed('archiveDestinations', cluster.featureLevel)) return reply.error(NO_DESTINATIONS);
   const destination = isNamed ? argumentText(request, at + 1) : '';
   if (isNamed && !DESTINATION.test(destination))
     return reply.error(`ERR a destination has up to ${MAX_DESTINATION_LENGTH} printable characters, and no spaces`);
@@ -95,7 +89,7 @@ function record(context: GatewayContext, reports: readonly ArchiveReport[]): voi
     sinceMs: last?.sinceMs ?? sharedSinceMs(reports) ?? reportedAtMs,
     asksForPause,
   });
-  // After an upgrade, a destination takes the place of the unnamed report. An archiver that still sends that one restores it.
+  // The table may still hold the unnamed report of release 0.6.0. A new destination takes its place.
   const replaced = isNamed && last === undefined ? [removalOf('')] : [];
   changeCluster(context, [{ type: 'ChangeSetting', path: archivePathOf(destination), value }, ...replaced]);
 }
@@ -104,7 +98,7 @@ function sharedSinceMs(reports: readonly ArchiveReport[]): number | undefined {
   return (reports.find(({ destination }) => destination === '') ?? reports.at(0))?.sinceMs;
 }
 
-/** The fields of release 0.6.0 come first. They describe the destination that is furthest behind. */
+/** The first fields describe the destination that is furthest behind. */
 function replyReports({ reply, cluster, nowMs }: GatewayContext, reports: readonly ArchiveReport[]): void {
   if (reports.length === 0) return reply.nullArray();
   const fieldsOf = (report: ArchiveReport): Field[] => [

@@ -1,5 +1,5 @@
 /** The subcommands of HC.BACKUP with which `export --follow` and `backup --follow` read a store. See docs/internals/way-back.md. */
-import { type ClusterChange, CUTOVER_PATH_PREFIX, FEATURES, isUsed, type TableStore } from '#libs/control/cluster';
+import { type ClusterChange, CUTOVER_PATH_PREFIX, type TableStore } from '#libs/control/cluster';
 import { idText, parseId } from '#libs/data/change-feed';
 import { bulkOf, listOf } from '#libs/protocol/rdb';
 import type { ReplyWriter } from '#libs/protocol/resp';
@@ -13,7 +13,6 @@ import { knowsStores } from '../store/known-store.js';
 import type { GatewayCommand } from '../table/command.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import { READS_ALL_KEYS, type Use } from '../table/request-uses.js';
-import { NO_ARCHIVES } from './hc-backup-archive.js';
 import { FIRST_WANTED_KEY } from './wanted-keys.js';
 
 /** The cutovers share the table's settings with CONFIG SET. */
@@ -116,7 +115,6 @@ export const hcBackupLogs = defineGatewayCommand({
   complexity: 'O(N) where N is the number of partitions.',
   arguments: [STORE, { name: 'id', type: 'string' }],
   run: withStore((context, store) => {
-    if (!isUsed('archives', context.cluster.featureLevel)) return context.reply.error(NO_ARCHIVES);
     const id = argumentText(context.request, 3);
     replyPositions(context, ['CONSISTENCY', 'ONE', 'HC.CUT', 'logs', id, String(store.id)]);
   }),
@@ -186,10 +184,8 @@ function replyFailure(reply: ReplyWriter, outcome: Extract<FeedOutcome, { ok: fa
 
 function withStore(run: (context: GatewayContext<'feeds'>, store: TableStore) => void): GatewayCommand<'feeds'>['run'] {
   return (context) => {
-    const { request, reply, cluster } = context;
+    const { request, reply } = context;
     if (!knowsStores(context)) return;
-    if (!isUsed('replayFeeds', cluster.featureLevel))
-      return reply.error(`ERR following a store needs feature level ${FEATURES.replayFeeds}`);
     const store = context.stores().find(({ name }) => name === argumentText(request, 2));
     if (store === undefined) reply.error(`ERR no such store '${quotedText(request, 2)}'`);
     else run(context, store);

@@ -1,5 +1,5 @@
 /** HC.BACKUP: the commands with which `hypercache backup` and `hypercache export` take a cut, keep it and end it. */
-import { FEATURES, isUsed, LAST_BACKUP_PATH } from '#libs/control/cluster';
+import { LAST_BACKUP_PATH } from '#libs/control/cluster';
 import { argumentText, quotedText, type Request } from '../arguments/request.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { accepted, OK } from '../context/procedure.js';
@@ -12,7 +12,6 @@ import type { Use } from '../table/request-uses.js';
 
 const COMMON = { group: 'hypercache', since: 'hypercache' } as const;
 const FLAGS = ['admin', 'noscript', 'no_multi'] as const;
-const BELOW_LEVEL = `ERR HC.BACKUP needs feature level ${FEATURES.backupCuts}`;
 
 export const hcBackup = defineContainerCommand({
   ...COMMON,
@@ -36,7 +35,7 @@ export const hcBackupBegin = defineGatewayCommand({
   arguments: [{ name: 'store', type: 'string', optional: true, multiple: true }],
   tips: ['nondeterministic_output'],
   uses: storesOfCut,
-  run: atLevel(begin),
+  run: withTable(begin),
 });
 
 export const hcBackupRenew = defineStep(1184, 'renew', 'Extends the lease of a cut.');
@@ -50,7 +49,7 @@ export const hcBackupRecord = defineGatewayCommand({
   flags: FLAGS,
   summary: 'Records that a backup has been completed now, for the metric of its age.',
   complexity: 'O(1)',
-  run: atLevel((context) => {
+  run: withTable((context) => {
     const value = String(Math.floor(context.nowMs));
     changeCluster(context, [{ type: 'ChangeSetting', path: LAST_BACKUP_PATH, value }]);
   }),
@@ -114,7 +113,7 @@ function defineStep(id: number, step: 'renew' | 'end', summary: string): Gateway
     summary,
     complexity: 'O(N) where N is the number of partitions.',
     arguments: [{ name: 'id', type: 'string' }],
-    run: atLevel((context) =>
+    run: withTable((context) =>
       context.proceed('server', function* ({ caller }) {
         accepted(yield* caller.ask(['CONSISTENCY', 'ONE', 'HC.CUT', step, argumentText(caller.request, 2)]));
         return OK;
@@ -123,10 +122,8 @@ function defineStep(id: number, step: 'renew' | 'end', summary: string): Gateway
   });
 }
 
-function atLevel<Context extends GatewayContext>(run: (context: Context) => void): (context: Context) => void {
+function withTable<Context extends GatewayContext>(run: (context: Context) => void): (context: Context) => void {
   return (context) => {
-    if (!knowsStores(context)) return;
-    if (isUsed('backupCuts', context.cluster.featureLevel)) run(context);
-    else context.reply.error(BELOW_LEVEL);
+    if (knowsStores(context)) run(context);
   };
 }

@@ -1,4 +1,3 @@
-import { isUsed } from '#libs/control/cluster';
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { argumentIs, argumentText } from '../arguments/request.js';
@@ -42,10 +41,7 @@ function execute(context: StorageContext): Outcome {
   return 'done';
 }
 
-function run(
-  { request, cuts, featureLevel }: StorageContext,
-  step: (typeof STEPS)[number],
-): readonly string[] | string | undefined {
+function run({ request, cuts }: StorageContext, step: (typeof STEPS)[number]): readonly string[] | string | undefined {
   const id = argumentText(request, 2);
   const indexes = Array.from({ length: request.count - 3 }, (_, i) => i + 3);
   switch (step) {
@@ -63,11 +59,7 @@ function run(
       return keys === undefined ? 'ERR syntax error' : cuts.fix(id, integerArgument(request, 3) ?? -1, keys);
     }
     case 'logs':
-      return cuts.logs(
-        id,
-        request.count === 4 ? (integerArgument(request, 3) ?? -1) : -1,
-        isUsed('cutDetails', featureLevel),
-      );
+      return cuts.logs(id, request.count === 4 ? (integerArgument(request, 3) ?? -1) : -1, true);
     case 'renew':
       return void cuts.renew(id);
     case 'end':

@@ -151,15 +151,6 @@ describe('Bloom filter commands', () => {
     expect([call('EXISTS', 'f'), call('BF.EXISTS', 'g', 'a')]).toEqual([0, 1]);
   });
 
-  it('need feature level 4, as RESTORE of a filter does', () => {
-    bench.run('BF.ADD f a');
-    const payload = call('DUMP', 'f');
-    bench.featureLevel = 3;
-    expect(bench.run('BF.ADD g a')).toMatch(/^-ERR BF.ADD needs feature level 4/);
-    expect(bench.runWords(['RESTORE', 'g', '0', payload])).toMatch(/^-ERR the type MBbloom-- needs feature level 4/);
-    expect(call('EXISTS', 'g')).toBe(0);
-  });
-
   it('change nothing when the store is full', () => {
     bench = new StorageBench();
     bench.run('BF.RESERVE f 0.01 100000000');

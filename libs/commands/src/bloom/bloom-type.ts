@@ -2,7 +2,7 @@ import { type ModuleIdentity, moduleTypeCode } from '../module-types/module-type
 import type { ArgumentDoc } from '../table/command-row.js';
 
 export const BLOOM_TYPE = moduleTypeCode(1);
-export const BLOOM_IDENTITY: ModuleIdentity = { type: BLOOM_TYPE, category: 'bloom', feature: 'moduleTypes' };
+export const BLOOM_IDENTITY: ModuleIdentity = { type: BLOOM_TYPE, category: 'bloom' };
 
 export const ITEM: ArgumentDoc = { name: 'item', type: 'string' };
 export const ITEMS: ArgumentDoc = { ...ITEM, multiple: true };

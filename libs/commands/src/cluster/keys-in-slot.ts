@@ -3,7 +3,6 @@ import { errorText, SLOT_COUNT } from '#libs/foundation/kernel';
 import { integerArgument } from '../arguments/number-arguments.js';
 import type { Request } from '../arguments/request.js';
 import { failWith, moveHeaderBefore } from '../context/replies.js';
-import { levelError } from '../context/requirements.js';
 import type { StorageContext } from '../context/storage-context.js';
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
@@ -15,7 +14,7 @@ const READS_SLOT = {
   since: '3.0.0',
   complexity: 'O(N) where N is the number of keys in the partition of the slot.',
   differences:
-    'It covers the selected store and database, also on a standalone server, and needs feature level 5. ' +
+    'It covers the selected store and database, also on a standalone server. ' +
     'A `TOGETHER` key is in the slot of its prefix.',
   readsSlot: (request: Request): number | undefined => {
     const query = parse(request);
@@ -61,7 +60,7 @@ function parse(request: Request): { readonly slot: number; readonly count: numbe
 }
 
 function countKeys(context: StorageContext): Outcome {
-  const query = levelError(context, 'CLUSTER COUNTKEYSINSLOT', 'keysInSlot') ?? parse(context.request);
+  const query = parse(context.request);
   if (typeof query === 'string') return failWith(context, query);
   let found = 0;
   context.keyspace.forEach(() => found++, query.slot);
@@ -71,7 +70,7 @@ function countKeys(context: StorageContext): Outcome {
 
 function listKeys(context: StorageContext): Outcome {
   const { keyspace, reply, request } = context;
-  const query = levelError(context, 'CLUSTER GETKEYSINSLOT', 'keysInSlot') ?? parse(request);
+  const query = parse(request);
   if (typeof query === 'string') return failWith(context, query);
   const start = reply.length;
   let found = 0;

@@ -119,7 +119,5 @@ describe('GEOSEARCH BYPOLYGON', () => {
     const search = `GEOSEARCH g BYPOLYGON ${text.split(' ').length / 2} ${text}`;
     bench.run('GEOADD g 0 0 middle 90 84 north');
     expect(decoded(bench.run(search))).toEqual(members);
-    bench.featureLevel = 3;
-    expect(bench.run(search)).toMatch(/^-ERR BYPOLYGON needs feature level 4/);
   });
 });

@@ -71,7 +71,7 @@ class Excerpt {
 function* combineAcross(request: SpanningRequest, combination: Combination, handler: Handler): Steps {
   const { keys, words, command } = request;
   const isStore = command.flags.includes('write');
-  if (combination === 'union' || (isStore && !request.sendsResults)) return yield* runWithImports(request, keys[0]);
+  if (combination === 'union') return yield* runWithImports(request, keys[0]);
   const byName = new Map<string, Excerpt>();
   const byIndex = new Map<number, Excerpt>();
   for (const index of isStore ? keys.slice(1) : keys) {

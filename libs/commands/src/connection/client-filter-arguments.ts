@@ -63,7 +63,7 @@ export function filterArguments(context: GatewayContext, command: 'list' | 'kill
       else conditions.set(name, listed.join(' '));
       continue;
     }
-    // Programs written for earlier releases expect 0 from CLIENT KILL for an unknown user.
+    // Unlike in Redis, CLIENT KILL returns 0 for an unknown user.
     const error = command === 'kill' && name === 'user' ? undefined : valueError(context, name, at);
     if (error !== undefined) return error;
     const value = argumentText(request, at++);

@@ -1,5 +1,4 @@
 /** CLIENT TRACKING ON | OFF [REDIRECT id] [PREFIX prefix …] [BCAST] [OPTIN] [OPTOUT] [NOLOOP] */
-import { isUsed } from '#libs/control/cluster';
 import { BOUNDS, errorText, waitFor } from '#libs/foundation/kernel';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { onOffArgument } from '../arguments/on-off-argument.js';
@@ -108,7 +107,7 @@ function parseArguments(context: Context): Arguments | string {
       const id = integerArgument(request, ++i);
       if (id === undefined) return errorText('NOT_AN_INTEGER');
       const mayBeRemote = id > 0 && context.services.redirects.reachesOthers;
-      if (!mayBeRemote && ![...context.clients()].some((client) => client.id === id)) return unknownClientText(context);
+      if (!mayBeRemote && ![...context.clients()].some((client) => client.id === id)) return UNKNOWN_CLIENT;
       given.redirectId = id;
     } else return errorText('SYNTAX');
   }
@@ -118,11 +117,6 @@ function parseArguments(context: Context): Arguments | string {
 function prefixLimitRefusal(length: number, earlierCount: number): string | undefined {
   if (length > BOUNDS.maxTrackedPrefixBytes) return `ERR prefix exceeds ${BOUNDS.maxTrackedPrefixBytes} bytes`;
   return earlierCount < BOUNDS.maxTrackedPrefixes ? undefined : `ERR more than ${BOUNDS.maxTrackedPrefixes} prefixes`;
-}
-
-function unknownClientText({ cluster }: Context): string {
-  if (cluster.mode !== 'cluster' || isUsed('remoteRedirects', cluster.featureLevel)) return UNKNOWN_CLIENT;
-  return `${UNKNOWN_CLIENT} at this gateway: connect both clients to the same gateway, or use RESP3`;
 }
 
 function modeRefusal({ switches, prefixes }: Arguments, current: TrackingOptions | undefined): string | undefined {

@@ -72,6 +72,8 @@ export type RemovalCause = 'deleted' | 'expired' | 'evicted';
 
 /** As an expiry argument: keep the entry's current expiry. */
 export const KEEP_TTL = -1;
+
+export const NO_DIGESTS = 'ERR this storage node has no hash functions';
 /** As an expiry: the entry does not expire. */
 export const NO_EXPIRY = 0;
 
@@ -201,8 +203,6 @@ export interface StorageContext {
   readonly sendsResult?: boolean;
   readonly limits: { readonly maxValueBytes: number };
   readonly encodingThresholds: EncodingThresholds;
-  /** The cluster's feature level. */
-  readonly featureLevel: number;
   /** Undefined if the node was built without hash functions. */
   readonly digests: { xxh3(bytes: Uint8Array): string } | undefined;
   /** The history of entries. Undefined if the node has no persistence. */

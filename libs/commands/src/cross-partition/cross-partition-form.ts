@@ -3,7 +3,6 @@
  * receives their RESP replies in the same order, and returns the command's reply. A step locks its keys until the
  * transaction ends. A form that returns an error must have changed nothing.
  */
-import { isUsed } from '#libs/control/cluster';
 import { encodePair } from '#libs/data/events';
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { encodeCommand } from '#libs/protocol/resp';
@@ -32,7 +31,7 @@ export interface SpanningContext {
   readonly partitionOf: (buffer: Uint8Array, offset: number, length: number) => number;
   /** The limit on the values that one command copies between partitions. */
   readonly maxBytes: number;
-  readonly featureLevel: number;
+  readonly featureLevel?: number;
 }
 
 /** A client's request, and the steps that can be made from it. The request must not change while its form runs. */
@@ -83,11 +82,6 @@ export class SpanningRequest {
     const { database, namesMoves } = this.context;
     const [source, target] = this.words.slice(1, 3).map((key) => ({ database, key }));
     return this.step(keyIndex, words, namesMoves === true ? { pair: encodePair(source, target) } : {});
-  }
-
-  /** Whether a result can be stored in another partition than the one that has computed it. */
-  get sendsResults(): boolean {
-    return isUsed('computedResults', this.context.featureLevel);
   }
 
   /** The request on the partition of its destination, with the reply of the step that has computed the result. */

@@ -35,9 +35,7 @@ export function importingKeys(request: SpanningRequest): Steps {
 export function storingPartOf(sourceIndex: number): CrossPartitionForm {
   return (request) => {
     const targetIndex = request.keys.find((index) => index !== sourceIndex) as number;
-    return request.sendsResults
-      ? computeAndStore(request, sourceIndex, targetIndex)
-      : runWithImports(request, targetIndex);
+    return computeAndStore(request, sourceIndex, targetIndex);
   };
 }
 

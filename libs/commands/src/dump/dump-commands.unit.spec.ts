@@ -25,7 +25,6 @@ function sealed(body: string): string {
 
 beforeEach(() => {
   bench.maxValueBytes = 1024 * 1024;
-  bench.featureLevel = undefined;
   bench.run('FLUSHALL');
   bench.events.length = 0;
 });
@@ -52,19 +51,10 @@ describe('payloads of real servers', () => {
     }
   });
 
-  it('give released stream entries a consumer below feature level 4, which earlier releases need', () => {
-    bench.featureLevel = 3;
-    restore(payloadOf('stream with released entries'));
-    expect(decoded(bench.run('XINFO CONSUMERS k g'))).toHaveLength(3);
-  });
-
-  it('keep the idempotent producers of a stream, except below feature level 4', () => {
+  it('keep the idempotent producers of a stream', () => {
     restore(payloadOf('stream with idempotent producers'));
     const [[id]] = decoded(bench.run('XRANGE k - +'));
     expect(decoded(bench.run('XADD k IDMP p1 m1 * f v'))).toBe(id);
-    bench.featureLevel = 3;
-    restore(dump(), 0, 'REPLACE');
-    expect(bench.run('XINFO STREAM k')).not.toContain('idmp');
   });
 
   it('keep released stream entries claimable, without a consumer', () => {

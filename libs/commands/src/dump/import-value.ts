@@ -1,5 +1,4 @@
 /** Stores a value that the RDB library has read. */
-import { isUsed } from '#libs/control/cluster';
 import { assertNever, MAX_EXPIRES_AT_MS } from '#libs/foundation/kernel';
 import {
   isPlaceholder,
@@ -11,7 +10,6 @@ import {
   type RdbValue,
 } from '#libs/protocol/rdb';
 import { HASH_TYPE, LIST_TYPE, type Mutation, SET_TYPE, STREAM_TYPE, ZSET_TYPE } from '../context/collections.js';
-import { levelError } from '../context/requirements.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { EVENT_CLASSES } from '../key-events/event-classes.js';
 import { MODULE_TYPES } from '../module-types/registry.js';
@@ -41,9 +39,7 @@ export function importValue(context: StorageContext, value: RdbValue, expiresAtM
 function importModuleValue(context: StorageContext, { format, strings }: RdbModuleValue, expiresAtMs: number): boolean {
   const moduleType = MODULE_TYPES.find((row) => row.format === format)!;
   const mutation = context.keyspace.replacement(1, moduleType.type, expiresAtMs);
-  const error =
-    levelError(context, `the type ${format.typeName}`, moduleType.feature) ??
-    moduleType.load(strings, mutation, context);
+  const error = moduleType.load(strings, mutation, context);
   if (error !== undefined) context.reply.error(error);
   return error === undefined && restoreWith(context, mutation);
 }
@@ -105,26 +101,25 @@ function addFields(
   }
 }
 
-function addStream({ keyspace, featureLevel }: StorageContext, mutation: Mutation, stream: RdbStream): void {
+function addStream({ keyspace }: StorageContext, mutation: Mutation, stream: RdbStream): void {
   const changes = new StreamChanges(keyspace, mutation);
-  const producers = isUsed('newerCommands', featureLevel) ? stream.producers : undefined;
+  const { producers } = stream;
   changes.setHeader({ ...stream, idempotence: producers });
   for (const message of producers?.messages ?? []) changes.addMessage(message);
-  for (const group of stream.groups) addGroup(changes, group, isUsed('releasedEntries', featureLevel));
+  for (const group of stream.groups) addGroup(changes, group);
   for (const { id, start, end } of stream.entries)
     changes.addEntryOf(id, end - start, (i) => stream.strings.at(start + i));
 }
 
-/** Unless `releases` is set, released entries belong to the placeholder consumer. */
-function addGroup(changes: StreamChanges, source: RdbGroup, releases: boolean): void {
+function addGroup(changes: StreamChanges, source: RdbGroup): void {
   const group = { ...source, isIndexed: false };
   const hasPlaceholder = group.consumers.some(isPlaceholder);
   changes.setGroup(group);
   for (const consumer of group.consumers) {
-    if (!releases || !isPlaceholder(consumer)) changes.setConsumer(group.name, consumer);
+    if (!isPlaceholder(consumer)) changes.setConsumer(group.name, consumer);
   }
   for (const [number, pending] of group.pending.entries()) {
-    const isFree = releases && isReleased(pending, hasPlaceholder);
+    const isFree = isReleased(pending, hasPlaceholder);
     changes.setPending(group, isFree ? released(pending.id, pending.deliveries, number) : pending, undefined);
   }
 }

@@ -4,7 +4,6 @@ import { storeResult } from '../collection/store-result.js';
 import { WORKING_SET_ERROR, WorkingSet } from '../collection/working-set.js';
 import { type Collection, ZSET_TYPE } from '../context/collections.js';
 import { fail, failWith } from '../context/replies.js';
-import { levelError } from '../context/requirements.js';
 import type { StorageContext } from '../context/storage-context.js';
 import type { Outcome } from '../table/command.js';
 import { replyDistance, replyPosition } from './geo-values.js';
@@ -23,7 +22,7 @@ export function searchPositions(context: StorageContext, form: SearchForm): Outc
   const set = keyspace.readCollection(form.kind === 'search' && form.canStore ? 2 : 1, ZSET_TYPE);
   if (set === undefined) return fail(context, 'WRONG_TYPE');
   const search = new SearchRequest(request, form, set);
-  const error = search.parse() ?? (search.polygon && levelError(context, 'BYPOLYGON'));
+  const error = search.parse();
   if (error !== undefined) return failWith(context, error);
   const matches = findMatches(set, search);
   const { members, hashes } = matches;

@@ -1,5 +1,4 @@
 /** The options with which HISTORY-SCAN and UNDO select changes, and which they pass on to the storage nodes. */
-import { isUsed } from '#libs/control/cluster';
 import { type ChangeFilter, namesAuthor, parseTime } from '#libs/data/history';
 import { errorText, latin1Text } from '#libs/foundation/kernel';
 import { argumentText, type Request } from '../arguments/request.js';
@@ -84,8 +83,6 @@ export class ChangeOptions {
     if (this.isMalformed) return errorText('SYNTAX');
     if (this.filter(0) === undefined) return NO_TIME;
     if (cluster.tableVersion === 0) return errorText('CLUSTER_DOWN');
-    if (!isUsed('authors', cluster.featureLevel))
-      return 'ERR this command needs feature level 6: upgrade all members of the cluster';
     const match = this.indexOf('match');
     return match === undefined ? undefined : patternError(this.request, match);
   }

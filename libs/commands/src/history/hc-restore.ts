@@ -57,12 +57,12 @@ export const hcRestore = defineStorageCommand({
 });
 
 /**
- * HC.RESTORE with options, which gateways send from feature level 6. FROM and the other filters make the piece an undo. OWN
- * selects only changes with the operation's own author id. `PAIRS pair` also changes keys that have partners, and signs with
- * that pair. NAMED lists the keys that are changed.
+ * HC.RESTORE with options. FROM and the other filters make the piece an undo. OWN selects only changes with the operation's
+ * own author id. `PAIRS pair` also changes keys that have partners, and signs with that pair. NAMED lists the keys that are
+ * changed.
  *
- * From level 7, `BEGAN ms-sequence` and FORCE give the scope of an undo, and `GROUP name` makes it a part of an UNDO WHOLE. With
- * DETAILS, a key's array ends with an array of its links, and the reply with one of the shard's facts.
+ * `BEGAN ms-sequence` and FORCE give the scope of an undo, and `GROUP name` makes it a part of an UNDO WHOLE. With DETAILS, a
+ * key's array ends with an array of its links, and the reply with one of the shard's facts.
  */
 export const hcRestoreEx = defineStorageCommand({
   ...SHARED,

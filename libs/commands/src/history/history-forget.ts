@@ -3,7 +3,6 @@
  * counts those keys, adds a marker to the cluster table, and waits until every primary has applied it. The other owners apply it
  * before they serve their history.
  */
-import { FEATURES, isUsed } from '#libs/control/cluster';
 import { CURSOR_PREFIX_SPAN, latin1Text, type Task, utf8Bytes } from '#libs/foundation/kernel';
 import type { Words } from '#libs/protocol/rdb';
 import { RespError, type RespValue } from '#libs/protocol/resp';
@@ -24,7 +23,6 @@ const MAX_MOVED_NAMES_BYTES = 32 * 1024 * 1024;
 const MAX_PARALLEL = 16;
 /** Erasing rewrites a shard, and first waits for its transfers. */
 const MAX_ERASE_STALL_MS = 60_000;
-const NEEDS_LEVEL = `ERR this command needs feature level ${FEATURES.forgottenVersions}: upgrade all members of the cluster`;
 
 export const historyForget: GatewayCommand = defineGatewayCommand({
   id: 983,
@@ -55,7 +53,7 @@ function run(context: GatewayContext): void {
   const pattern = options.get('match');
   if (pattern === undefined) return void fail(context, 'SYNTAX');
   if (cluster.partitionCount === 0) return void fail(context, 'CLUSTER_DOWN');
-  const error = isUsed('forgottenVersions', cluster.featureLevel) ? options.error(context) : NEEDS_LEVEL;
+  const error = options.error(context);
   if (error !== undefined) return void failWith(context, error);
   const query: Query = {
     partitionCount: cluster.partitionCount,

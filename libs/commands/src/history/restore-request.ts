@@ -28,7 +28,7 @@ export interface RestoreOutcome extends RestoreTimes {
   /** The lists are cut at a size limit. Those of `set` and `deleted` exist only after a dry run, and that of `left` never. */
   readonly keys: Readonly<Partial<Record<KeyEffect, readonly Uint8Array[]>>>;
   readonly tookMs: number;
-  /** Set for an undo, from feature level 7. */
+  /** Set for an undo. */
   readonly groups?: GroupsOutcome | undefined;
   readonly gaps?: UndoGaps | undefined;
 }

@@ -1,5 +1,4 @@
 import { parseTime } from '#libs/data/history';
-import { isUsed } from '#libs/control/cluster';
 import { word } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
@@ -58,9 +57,6 @@ function run(context: GatewayContext<'restores'>): void {
   }
   if (into !== undefined && isDatabaseError(into)) return void failWith(context, DATABASE_ERRORS[into]);
   if (!knowsStores(context)) return;
-  if (into !== undefined && !isUsed('largeHistories', context.cluster.featureLevel)) {
-    return void failWith(context, 'ERR INTO needs feature level 5: upgrade all members of the cluster');
-  }
   const time = argumentText(request, 1);
   if (parseTime(time, 0) === undefined) return void failWith(context, NO_TIME);
   const error = patternError(request, 3);

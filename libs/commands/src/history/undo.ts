@@ -2,7 +2,6 @@ import { parseTime, secondsHint } from '#libs/data/history';
 import type { Request } from '../arguments/request.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
-import { levelError } from '../context/requirements.js';
 import { patternArgument } from '../generic/pattern-argument.js';
 import { word } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
@@ -53,17 +52,14 @@ function run(context: GatewayContext<'restores'>): void {
   const { request } = context;
   const options = optionsOf(request);
   const [from, match] = [options.get('from'), options.indexOf('match')];
-  const [isWhole, isForced] = [options.has('whole'), options.has('force')];
-  const tooOld =
-    isWhole || isForced ? levelError(context.cluster, 'UNDO with WHOLE or FORCE', 'wholeUndos') : undefined;
-  const error = options.error(context) ?? tooOld;
+  const error = options.error(context);
   if (error !== undefined || from === undefined || match === undefined)
     return void failWith(context, error ?? 'ERR UNDO needs FROM and MATCH');
   const asked: RestoreRequest = {
     times: (nowMs) => period(from, options.get('until'), nowMs),
     pattern: patternArgument(request, match),
     isDryRun: options.has('dryrun'),
-    undo: { authors: options.words(), isWhole, isForced },
+    undo: { authors: options.words(), isWhole: options.has('whole'), isForced: options.has('force') },
   };
   context.proceed('store', function* (procedure) {
     const outcome = yield* context.services.restores.run(procedure, asked);

@@ -348,11 +348,6 @@ describe('JSON commands', () => {
     for (const line of ['DEL k $.x', 'NUMINCRBY k $.s 1', 'ARRTRIM k $.s 0 9', 'SET k $.n 1 NX']) run(`JSON.${line}`);
     expect(bench.events).toEqual([]);
   });
-
-  it('are refused below feature level 4', () => {
-    bench.featureLevel = 3;
-    expect(run('JSON.SET new $ 1')).toEqual(error('JSON.SET needs feature level 4'));
-  });
 });
 
 describe('the limits of JSON', () => {

@@ -2,12 +2,9 @@
  * A module type is a type that Redis gets from a module, such as a Bloom filter. Its value is an ordered map, as a stream
  * is, so storage, replication and repair handle it without knowing the type. Its commands give the elements a meaning.
  */
-import type { Feature } from '#libs/control/cluster';
 import { assert } from '#libs/foundation/kernel';
 import type { ByteStrings, ModuleFormat } from '#libs/protocol/rdb';
 import { type ModuleTypeCode, type Mutation, type OrderedElements, STREAM_TYPE } from '../context/collections.js';
-import { failWith } from '../context/replies.js';
-import { levelError } from '../context/requirements.js';
 import type { StorageContext } from '../context/storage-context.js';
 import type { Command, StorageCommand } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
@@ -20,8 +17,6 @@ export interface ModuleIdentity {
   readonly type: ModuleTypeCode;
   /** The ACL category of its commands. */
   readonly category: string;
-  /** Its commands and RESTORE refuse the type until the cluster has this feature. */
-  readonly feature: Feature;
 }
 
 /** A row of the registry. */
@@ -49,18 +44,6 @@ type StorageRow = Parameters<typeof defineStorageCommand>[0];
 type WithoutGroup<Row> = Row extends unknown ? Omit<Row, 'group'> : never;
 
 /** Defines a command of a module type. */
-export function defineModuleCommand(
-  { category, feature }: ModuleIdentity,
-  row: WithoutGroup<StorageRow>,
-): StorageCommand {
-  const name = row.name.replace('|', ' ').toUpperCase();
-  return defineStorageCommand({
-    ...row,
-    group: 'module',
-    categories: [...(row.categories ?? []), category],
-    execute(context) {
-      const error = levelError(context, name, feature);
-      return error === undefined ? row.execute(context) : failWith(context, error);
-    },
-  });
+export function defineModuleCommand({ category }: ModuleIdentity, row: WithoutGroup<StorageRow>): StorageCommand {
+  return defineStorageCommand({ ...row, group: 'module', categories: [...(row.categories ?? []), category] });
 }

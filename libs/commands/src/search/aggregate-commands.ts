@@ -10,7 +10,7 @@ import {
   type Value,
   WordReader,
 } from '#libs/data/search';
-import { startTask, type Task, waitFor } from '#libs/foundation/kernel';
+import { backoffMs, startTask, type Task, waitFor } from '#libs/foundation/kernel';
 import { RespError } from '#libs/protocol/resp';
 import { Procedure, settled, type WriteReply } from '../context/procedure.js';
 import { word } from '../table/argument-docs.js';
@@ -47,7 +47,6 @@ export const AGGREGATE_COMMANDS = [
       let id: number | undefined;
       try {
         if (job.aggregation.cursor === undefined) return yield* aggregate(call, job);
-        call.needs('searchCursors', 'WITHCURSOR');
         for (const word of words) memory.keep(word.length);
         const owner = ownerOf(call, index);
         const source = { owner, user, aggregation: job.aggregation, readBatch: batchReader(call, job) };
@@ -72,7 +71,6 @@ export const AGGREGATE_COMMANDS = [
       { name: 'count', type: 'integer', token: 'COUNT', optional: true },
     ],
     run(call, words) {
-      call.needs('searchCursors', 'FT.CURSOR');
       const reader = new WordReader(words);
       const action = reader.choice('FT.CURSOR', ['READ', 'DEL']) === 'READ' ? 'read' : 'delete';
       const name = reader.word('the index');
@@ -98,7 +96,6 @@ export const AGGREGATE_COMMANDS = [
       { name: 'option', type: 'string', optional: true, multiple: true },
     ],
     *run(call, [name, ...words]) {
-      call.needs('hybridSearch', 'FT.HYBRID');
       const { caller } = call.procedure;
       const startMs = caller.monotonicMs();
       const index = call.index(name, noSuchIndex(name));
@@ -136,11 +133,11 @@ function hasIndex(procedure: Procedure, { name, definition }: IndexDefinition): 
 }
 
 /** The batches of a cursor outlive its connection. Each FT.CURSOR checks the rights of its own. */
-function batchReader({ procedure, featureLevel }: SearchCall, job: Job): CursorSource['readBatch'] {
+function batchReader({ procedure }: SearchCall, job: Job): CursorSource['readBatch'] {
   const detached = new Procedure({ ...procedure.caller, refusal: () => undefined, cancellation: () => undefined });
   function* read(): Task<WriteReply | undefined> {
     try {
-      return void (yield* readBatch(new SearchCall(detached, featureLevel), job));
+      return void (yield* readBatch(new SearchCall(detached), job));
     } catch (error) {
       if (!(error instanceof SearchError || error instanceof RespError)) throw error;
       return (reply) => reply.error(error.message);
@@ -155,7 +152,7 @@ function ownerOf({ procedure }: SearchCall, { name, fingerprint }: IndexDefiniti
 
 function* serve({ procedure }: SearchCall, request: Omit<CursorRequest, 'protocol'>): Task<WriteReply> {
   const { cursors, protocol, pause } = procedure.caller;
-  for (let pauseMs = 1; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
+  for (let retries = 0; ; retries++) {
     const outcome = yield* waitFor<CursorOutcome | 'unanswered'>((done) =>
       cursors.serve({ ...request, protocol }, done),
     );
@@ -164,7 +161,7 @@ function* serve({ procedure }: SearchCall, request: Omit<CursorRequest, 'protoco
     if (outcome === 'unknown')
       throw new RespError(request.action === 'read' ? `Cursor not found, id: ${request.id}` : 'Cursor does not exist');
     if (outcome !== 'pending') return (reply) => reply.raw(outcome);
-    yield* pause(pauseMs);
+    yield* pause(backoffMs(retries, 1, MAX_PAUSE_MS));
     procedure.check();
   }
 }

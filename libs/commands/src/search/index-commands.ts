@@ -1,6 +1,6 @@
 /** The commands that define indexes and their aliases. */
 import { findIndex, INDEX_EXISTS } from '#libs/control/cluster';
-import { HALF_FORMATS, parseSchema, SearchError, unknownArgument, unsupported } from '#libs/data/search';
+import { parseSchema, SearchError, unknownArgument, unsupported } from '#libs/data/search';
 import type { Task } from '#libs/foundation/kernel';
 import type { WriteReply } from '../context/procedure.js';
 import { word } from '../table/argument-docs.js';
@@ -130,9 +130,6 @@ export const INDEX_COMMANDS = [
 function checkDefinition(call: SearchCall, definition: readonly string[]): void {
   const schema = parseSchema(definition);
   checkPaths(schema);
-  if (schema.language !== 'ENGLISH') call.needs('searchLanguages', `LANGUAGE ${schema.language}`);
-  for (const { vector } of schema.fields.values())
-    if (vector !== undefined && vector.type in HALF_FORMATS) call.needs('halfVectors', vector.type);
   call.authorize(schema, 'R');
 }
 

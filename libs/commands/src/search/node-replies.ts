@@ -51,8 +51,7 @@ export function fromHits({ total, hits, bestScore = 0 }: Hits): Value {
 }
 
 export function toHits(value: Value): Hits {
-  // Release 0.4.0 sends no best score.
-  const [total, hits, bestScore = 0] = value as [number, HitValue[], number?];
+  const [total, hits, bestScore] = value as [number, HitValue[], number];
   return {
     total,
     bestScore,

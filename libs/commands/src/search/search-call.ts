@@ -1,7 +1,6 @@
 /** What all FT commands share at the gateway: their row, access checks, and asking the storage nodes. */
 import {
   CLUSTER_LIMITS,
-  type Feature,
   findIndex,
   indexesBytes,
   type IndexEdit,
@@ -9,11 +8,11 @@ import {
   UNKNOWN_INDEX,
 } from '#libs/control/cluster';
 import { type Schema, SearchError, type Value } from '#libs/data/search';
-import { errorText, type Task } from '#libs/foundation/kernel';
+import { backoffMs, errorText, type Task } from '#libs/foundation/kernel';
 import { RespError } from '#libs/protocol/resp';
 import { type Procedure, settled, type WriteReply } from '../context/procedure.js';
-import { levelError } from '../context/requirements.js';
 import { changeErrorText } from '../store/change-reply.js';
+import { knowsStores } from '../store/known-store.js';
 import type { ArgumentDoc, CommandRow } from '../table/command-row.js';
 import type { GatewayCommand } from '../table/command.js';
 import { defineGatewayCommand } from '../table/define-command.js';
@@ -50,14 +49,11 @@ export function defineSearchCommand({ access, isDangerous, run, ...row }: Search
     categories: isDangerous ? ['dangerous', 'search'] : ['search'],
     uses: (_, name) => [{ kind: 'entries', name }],
     run(context) {
-      const { cluster, reply, session } = context;
-      if (cluster.featureLevel === 0) return reply.error(errorText('CLUSTER_DOWN'));
-      const refusal = levelError(cluster, row.name.toUpperCase(), 'search');
-      if (refusal !== undefined) return reply.error(refusal);
+      const { reply, session } = context;
+      if (!knowsStores(context)) return;
       if (session.database !== 0) return reply.error('ERR search indexes exist only in database 0');
-      const { featureLevel } = cluster;
       context.proceed('store', (procedure) => {
-        const call = new SearchCall(procedure, featureLevel);
+        const call = new SearchCall(procedure);
         return call.run(() => run(call, wordsOf(procedure.caller.request)));
       });
     },
@@ -80,10 +76,7 @@ export class SearchCall {
   private hasResults = false;
   private waitsUntilMs: number | undefined;
 
-  constructor(
-    readonly procedure: Procedure,
-    readonly featureLevel: number,
-  ) {}
+  constructor(readonly procedure: Procedure) {}
 
   /** Starts the command again if its index changes before it has any results. */
   *run(command: () => Task<WriteReply> | WriteReply): Task<WriteReply> {
@@ -113,12 +106,6 @@ export class SearchCall {
     if (this.index(name).fingerprint !== fingerprint) throw new Redefined(REDEFINED);
   }
 
-  /** Refuses the command or option `name` while the cluster may have nodes that lack it. */
-  needs(feature: Feature, name: string): void {
-    const refusal = levelError(this, name, feature);
-    if (refusal !== undefined) throw new SearchError(refusal);
-  }
-
   authorize(schema: Schema, mode: KeyMode): void {
     const refusal = this.procedure.caller.refusal(keysOf(schema, mode));
     if (refusal !== undefined) throw new SearchError(refusal);
@@ -127,7 +114,7 @@ export class SearchCall {
   /** Collects results that cover each partition once. If a node is behind or keys are moving, it asks again after a pause. */
   *ask(index: IndexDefinition, task: NodeTask, words: readonly string[]): Task<Value[]> {
     const { procedure } = this;
-    for (let pauseMs = 1; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
+    for (let retries = 0; ; retries++) {
       this.confirm(index);
       const step = ['HC.SEARCH', index.name, index.fingerprint, this.awaited, task, ...words];
       const reply = yield* settled(procedure.run(step, { repeats: 'never' }));
@@ -141,7 +128,7 @@ export class SearchCall {
       const nowMs = procedure.caller.monotonicMs();
       if (nowMs > (this.waitsUntilMs ??= nowMs + MAX_WAIT_MS)) throw isMoving ? reply : new SearchError(BEHIND);
       if (!isMoving) this.awaited = [...new Set(replies.flatMap(([, awaited]) => awaited))].join();
-      yield* procedure.caller.pause(pauseMs);
+      yield* procedure.caller.pause(backoffMs(retries, 1, MAX_PAUSE_MS));
     }
   }
 

@@ -9,13 +9,11 @@ import { parseSort, sortReadsOtherKeys, type SortRequest } from './sort-request.
 export function* sortAcross(spanning: SpanningRequest, canStore: boolean): Steps {
   const options = parseSort(spanning.request, canStore);
   if (typeof options === 'string') return errorReply(options);
-  const homeIndex = spanning.sendsResults ? 1 : options.store || 1;
-  const imports = new Imports(spanning, homeIndex);
-  let error = yield* imports.addNamed([spanning.words[1]]);
-  if (sortReadsOtherKeys(spanning.request)) error ??= yield* importPatternKeys(spanning, options, imports);
+  const imports = new Imports(spanning, 1);
+  const error = sortReadsOtherKeys(spanning.request) ? yield* importPatternKeys(spanning, options, imports) : undefined;
   if (error !== undefined) return error;
-  if (options.store > 0 && homeIndex === 1) return yield* computeAndStore(spanning, 1, options.store, imports.entries);
-  return (yield [spanning.step(homeIndex, spanning.words, { imports: imports.entries })])[0];
+  if (options.store > 0) return yield* computeAndStore(spanning, 1, options.store, imports.entries);
+  return (yield [spanning.step(1, spanning.words, { imports: imports.entries })])[0];
 }
 
 /** Returns an error reply if it fails. */
@@ -33,7 +31,7 @@ function* importPatternKeys(
   const hasWeights = options.by > 0 && options.isSorted;
   // With LIMIT, only the chosen elements need their GET keys.
   const hasLimit = options.count >= 0 || options.offset > 0;
-  const isPage = hasLimit && options.gets.length > 0 && (options.store === 0 || spanning.sendsResults);
+  const isPage = hasLimit && options.gets.length > 0;
   if (hasWeights || !isPage) {
     const [elements] = yield [spanning.silentStep(1, ['sort_ro', words[1], 'by', 'nosort'])];
     if (isErrorReply(elements)) return elements;

@@ -94,7 +94,7 @@ export function storeOptions(request: Request, first: number): StoreChanges | st
   return scopeFault(request, given) ?? draft;
 }
 
-/** Earlier releases took `durable` in a TOGETHER list as a prefix. It still is one, unless `yes` or `no` follows. */
+/** In a TOGETHER list, `durable` is a prefix unless `yes` or `no` follows. */
 function optionAt(request: Request, at: number, isInList: boolean): Option | undefined {
   const option = OPTIONS.find(({ name }) => argumentIs(request, at, name.toLowerCase()));
   if (!isInList || option?.name !== 'DURABLE') return option;

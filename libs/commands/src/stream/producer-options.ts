@@ -1,8 +1,7 @@
 /** The options IDMP and IDMPAUTO of XADD, which name the producer and the message. */
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { argumentBytes, argumentIs, argumentText, type Request } from '../arguments/request.js';
-import { levelError, NO_DIGESTS } from '../context/requirements.js';
-import type { StorageContext } from '../context/storage-context.js';
+import { NO_DIGESTS, type StorageContext } from '../context/storage-context.js';
 import { oneOf } from '../table/argument-docs.js';
 import type { ArgumentDoc } from '../table/command-row.js';
 import { MAX_NAME_BYTES, type Message } from './stream-layout.js';
@@ -66,8 +65,6 @@ export function messageNameOf(
   firstField: number,
 ): MessageName | string {
   const { request, digests } = context;
-  const refusal = levelError(context, isAutomatic ? 'XADD IDMPAUTO' : 'XADD IDMP');
-  if (refusal !== undefined) return refusal;
   const producer = argumentText(request, producerIndex);
   if (!isAutomatic) return { producer, name: argumentText(request, producerIndex + 1) };
   if (digests === undefined) return NO_DIGESTS;

@@ -301,24 +301,3 @@ describe('idempotent producers', () => {
     expect(run(longest)).toBe(run(longest));
   });
 });
-
-describe('below feature level 4', () => {
-  it.each([
-    'XDELEX s IDS 1 1',
-    'XACKDEL s g IDS 1 1',
-    'XNACK s g FAIL IDS 1 1 FORCE',
-    'XCFGSET s IDMP-MAXSIZE 1',
-    'XADD s IDMP p m * f v',
-    'XADD s IDMPAUTO p * f v',
-    'XIDMPRECORD s p m 1',
-    'XADD s ACKED * f v',
-    'XTRIM s MAXLEN 0 DELREF',
-    'XREADGROUP GROUP g c CLAIM 0 STREAMS s >',
-  ])('%s is refused', (line) => {
-    fill('s', 1);
-    bench.featureLevel = 3;
-    bench.events.length = 0;
-    expect(bench.run(line)).toMatch(/^-ERR X[A-Z ]+ needs feature level 4/);
-    expect(bench.events).toEqual([]);
-  });
-});

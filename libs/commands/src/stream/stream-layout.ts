@@ -10,7 +10,7 @@
  * | owned entry   | 2, [group], 2, [consumer], id   | empty; it indexes the pending entries by consumer  |
  * | entry         | 3, id                           | number of fields and values, then each as [bytes]  |
  *
- * These forms need feature level 4:
+ * Idempotent producers, released entries and the index of deliveries add these forms:
  *
  * | element        | key                              | value                                                          |
  * | -------------- | -------------------------------- | -------------------------------------------------------------- |

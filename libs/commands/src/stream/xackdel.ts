@@ -1,7 +1,6 @@
 /** XACKDEL: acknowledges pending entries and deletes them in one change. */
 import { argumentText } from '../arguments/request.js';
 import { failWith } from '../context/replies.js';
-import { levelError } from '../context/requirements.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { KEY } from '../table/argument-docs.js';
 import { ONE_KEY } from '../table/command-row.js';
@@ -31,8 +30,6 @@ export const xackdel = defineStreamCommand({
 });
 
 function execute(context: StorageContext): Outcome {
-  const refusal = levelError(context, 'XACKDEL');
-  if (refusal !== undefined) return failWith(context, refusal);
   const stream = readStream(context, 1);
   if (stream === undefined) return 'done';
   const deletion = parseDeletion(context.request, 3);

@@ -1,7 +1,6 @@
 /** XADD: appends an entry, and trims the stream in the same change. */
 import { argumentIs, argumentText, type Request } from '../arguments/request.js';
 import { fail, failWith } from '../context/replies.js';
-import { levelError } from '../context/requirements.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { KEY } from '../table/argument-docs.js';
 import { wrongArityText } from '../table/command-errors.js';
@@ -92,9 +91,7 @@ function execute(context: StorageContext): Outcome {
   const { request } = context;
   const addition = parse(request);
   if (typeof addition === 'string') return failWith(context, addition);
-  const { trim, createsStream, producer, firstField } = addition;
-  const refusal = trim.policy && levelError(context, `XADD ${trim.policy.toUpperCase()}`);
-  if (refusal !== undefined) return failWith(context, refusal);
+  const { createsStream, producer, firstField } = addition;
   if (argumentBytesFrom(request, firstField) > context.limits.maxValueBytes) return fail(context, 'STRING_TOO_LONG');
   const message = producer && messageNameOf(context, producer, firstField);
   if (typeof message === 'string') return failWith(context, message);

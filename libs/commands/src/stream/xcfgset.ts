@@ -4,7 +4,6 @@ import { PRODUCER_SETTINGS } from '#libs/protocol/rdb';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { argumentIs, type Request } from '../arguments/request.js';
 import { fail, failWith } from '../context/replies.js';
-import { levelError } from '../context/requirements.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { KEY } from '../table/argument-docs.js';
 import { ONE_KEY } from '../table/command-row.js';
@@ -45,8 +44,6 @@ const PARAMETERS = [
 type Settings = Partial<Record<(typeof PARAMETERS)[number]['field'], number>>;
 
 function execute(context: StorageContext): Outcome {
-  const refusal = levelError(context, 'XCFGSET');
-  if (refusal !== undefined) return failWith(context, refusal);
   const stream = readStreamForWrite(context, 1);
   if (stream === undefined) return 'done';
   if (!stream.exists) return fail(context, 'NO_SUCH_KEY');

@@ -1,6 +1,5 @@
 /** XDELEX: deletes entries by id, with a choice of what happens to those that groups refer to. */
 import { failWith } from '../context/replies.js';
-import { levelError } from '../context/requirements.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { KEY } from '../table/argument-docs.js';
 import { ONE_KEY } from '../table/command-row.js';
@@ -30,8 +29,6 @@ export const xdelex = defineStreamCommand({
 });
 
 function execute(context: StorageContext): Outcome {
-  const refusal = levelError(context, 'XDELEX');
-  if (refusal !== undefined) return failWith(context, refusal);
   const stream = readStreamForWrite(context, 1);
   if (stream === undefined) return 'done';
   const deletion = parseDeletion(context.request, 2);

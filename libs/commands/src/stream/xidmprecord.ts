@@ -1,7 +1,6 @@
 /** XIDMPRECORD: remembers an idempotent producer's message for an entry that was already added. Replays of a stream use it. */
 import { argumentText, type Request } from '../arguments/request.js';
 import { fail, failWith } from '../context/replies.js';
-import { levelError } from '../context/requirements.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { KEY } from '../table/argument-docs.js';
 import { ONE_KEY } from '../table/command-row.js';
@@ -39,8 +38,6 @@ export const xidmprecord = defineStreamCommand({
 });
 
 function execute(context: StorageContext): Outcome {
-  const refusal = levelError(context, 'XIDMPRECORD');
-  if (refusal !== undefined) return failWith(context, refusal);
   const message = parse(context.request);
   if (typeof message === 'string') return failWith(context, message);
   const stream = readStreamForWrite(context, 1);

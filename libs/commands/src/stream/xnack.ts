@@ -2,7 +2,6 @@
 import { errorText, INT64_MAX } from '#libs/foundation/kernel';
 import { argumentIs, argumentText, quotedText, type Request } from '../arguments/request.js';
 import { failWith } from '../context/replies.js';
-import { levelError } from '../context/requirements.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { KEY, oneOf, word } from '../table/argument-docs.js';
 import { ONE_KEY } from '../table/command-row.js';
@@ -59,8 +58,6 @@ interface Release {
 
 function execute(context: StorageContext): Outcome {
   const { request } = context;
-  const refusal = levelError(context, 'XNACK');
-  if (refusal !== undefined) return failWith(context, refusal);
   const stream = readStreamForWrite(context, 1);
   if (stream === undefined) return 'done';
   const group = stream.group(argumentText(request, 2));

@@ -1,7 +1,6 @@
 /** XREADGROUP: delivers entries to a consumer. The deliveries from each stream are one change. */
 import { argumentText } from '../arguments/request.js';
 import { failWith } from '../context/replies.js';
-import { levelError } from '../context/requirements.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { readFeedAsGroup } from '../feed/xreadgroup.js';
 import { streamKeys } from '../table/command-row.js';
@@ -76,8 +75,6 @@ function execute(context: StorageContext): Outcome {
   const { request, reply } = context;
   const read = parseReadRequest(request, 'xreadgroup');
   if (typeof read === 'string') return failWith(context, read);
-  const refusal = read.minIdleMs === undefined ? undefined : levelError(context, 'XREADGROUP CLAIM');
-  if (refusal !== undefined) return failWith(context, refusal);
   const positions = checkedPositions(context, read);
   if (positions === undefined) return 'done';
   if (request.lengths[read.groupIndex + 1] > MAX_NAME_BYTES) return failWith(context, NAME_TOO_LONG);

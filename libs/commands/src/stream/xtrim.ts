@@ -2,7 +2,6 @@
 import { errorText } from '#libs/foundation/kernel';
 import type { Request } from '../arguments/request.js';
 import { failWith } from '../context/replies.js';
-import { levelError } from '../context/requirements.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { KEY } from '../table/argument-docs.js';
 import { ONE_KEY } from '../table/command-row.js';
@@ -35,8 +34,6 @@ export const xtrim = defineStreamCommand({
 function execute(context: StorageContext): Outcome {
   const trim = parse(context.request);
   if (typeof trim === 'string') return failWith(context, trim);
-  const refusal = trim.policy && levelError(context, `XTRIM ${trim.policy.toUpperCase()}`);
-  if (refusal !== undefined) return failWith(context, refusal);
   const stream = readStreamForWrite(context, 1);
   if (stream === undefined) return 'done';
   const plan = trim.plan(stream);

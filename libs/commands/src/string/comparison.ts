@@ -1,8 +1,7 @@
 /** IFEQ, IFNE, IFDEQ and IFDNE: the conditions of SET and DELEX on the current value or its digest. */
 import { equalBytes } from '#libs/foundation/kernel';
 import { argumentIs, type Request } from '../arguments/request.js';
-import { NO_DIGESTS } from '../context/requirements.js';
-import type { StorageContext } from '../context/storage-context.js';
+import { NO_DIGESTS, type StorageContext } from '../context/storage-context.js';
 import type { ArgumentDoc } from '../table/command-row.js';
 import { bytesOf, type StringValue } from './string-value.js';
 

@@ -1,5 +1,4 @@
 import { failWith } from '../context/replies.js';
-import { levelError } from '../context/requirements.js';
 import { ABSENT, type StorageContext } from '../context/storage-context.js';
 import { KEY, oneOf } from '../table/argument-docs.js';
 import { wrongArityText } from '../table/command-errors.js';
@@ -35,8 +34,6 @@ export const delex: StorageCommand = defineStorageCommand({
 
 function execute(context: StorageContext): Outcome {
   const { keyspace, request } = context;
-  const refusal = levelError(context, 'DELEX');
-  if (refusal !== undefined) return failWith(context, refusal);
   if (request.count !== 2 && request.count !== 4) return failWith(context, wrongArityText(delex));
   const isDeleted = request.count === 2 ? keyspace.delete(1) : deleteIfMet(context);
   if (typeof isDeleted === 'string') return failWith(context, isDeleted);

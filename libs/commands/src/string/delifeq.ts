@@ -1,5 +1,4 @@
-import { fail, failWith } from '../context/replies.js';
-import { levelError } from '../context/requirements.js';
+import { fail } from '../context/replies.js';
 import { ABSENT, type StorageContext } from '../context/storage-context.js';
 import { KEY, VALUE } from '../table/argument-docs.js';
 import { ONE_KEY } from '../table/command-row.js';
@@ -28,8 +27,6 @@ export const delifeq = defineStorageCommand({
 
 function execute(context: StorageContext): Outcome {
   const { keyspace, reply, request } = context;
-  const refusal = levelError(context, 'DELIFEQ');
-  if (refusal !== undefined) return failWith(context, refusal);
   const ref = keyspace.lookupForWrite(1);
   const value = stringValue(context, ref);
   if (value === undefined) return fail(context, 'WRONG_TYPE');

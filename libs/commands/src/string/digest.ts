@@ -1,6 +1,5 @@
 import { fail, failWith } from '../context/replies.js';
-import { levelError, NO_DIGESTS } from '../context/requirements.js';
-import { ABSENT, type StorageContext } from '../context/storage-context.js';
+import { ABSENT, NO_DIGESTS, type StorageContext } from '../context/storage-context.js';
 import { KEY } from '../table/argument-docs.js';
 import { ONE_KEY } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
@@ -26,8 +25,7 @@ export const digest = defineStorageCommand({
 
 function execute(context: StorageContext): Outcome {
   const { keyspace, reply, digests } = context;
-  const refusal = levelError(context, 'DIGEST');
-  if (refusal !== undefined || digests === undefined) return failWith(context, refusal ?? NO_DIGESTS);
+  if (digests === undefined) return failWith(context, NO_DIGESTS);
   const ref = keyspace.lookup(1);
   const value = stringValue(context, ref);
   if (value === undefined) return fail(context, 'WRONG_TYPE');

@@ -2,7 +2,6 @@
 import { errorText, latin1Bytes } from '#libs/foundation/kernel';
 import { argumentIs, type Request } from '../arguments/request.js';
 import { fail, failWith } from '../context/replies.js';
-import { levelError } from '../context/requirements.js';
 import { ABSENT, type EntryRef, KEEP_TTL, NO_EXPIRY, type StorageContext } from '../context/storage-context.js';
 import { expirationDoc, KEY, oneOf, word } from '../table/argument-docs.js';
 import { ONE_KEY } from '../table/command-row.js';
@@ -105,8 +104,6 @@ function eventName(request: Request): string {
 }
 
 function execute(context: StorageContext): Outcome {
-  const refusal = levelError(context, 'INCREX');
-  if (refusal !== undefined) return failWith(context, refusal);
   const options = new Options(context.request);
   // The default increment is an integer.
   return options.isFloat ? increment(context, options, FLOATS, FLOATS.zero) : increment(context, options, INTEGERS, 1);

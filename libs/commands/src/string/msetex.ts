@@ -3,7 +3,6 @@ import { errorText, latin1Text } from '#libs/foundation/kernel';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { argumentIs, type Request } from '../arguments/request.js';
 import { failWith } from '../context/replies.js';
-import { levelError } from '../context/requirements.js';
 import { ABSENT, type StorageContext } from '../context/storage-context.js';
 import {
   errorReply,
@@ -68,7 +67,7 @@ interface Plan {
 
 function execute(context: StorageContext): Outcome {
   const { keyspace, reply, request } = context;
-  const plan = levelError(context, 'MSETEX') ?? parse(context);
+  const plan = parse(context);
   if (typeof plan === 'string') return failWith(context, plan);
   const { end, options, expiresAtMs } = plan;
   for (let i = FIRST_KEY; i < end && (options & (OPTION.nx | OPTION.xx)) !== 0; i += 2) {
@@ -105,9 +104,9 @@ function hasExpiryOption(request: Request): boolean {
 
 /** Checks the condition on all partitions first, so that either every share is stored or none. */
 function* runAcross(spanning: SpanningRequest): Steps {
-  const { request, words, keys, context } = spanning;
+  const { request, words, keys } = spanning;
   // Only the errors matter here. Each node calculates the expiry from its own clock.
-  const plan = levelError(context, 'MSETEX') ?? parse({ request, nowMs: 0, aheadMs: 0 });
+  const plan = parse({ request, nowMs: 0, aheadMs: 0 });
   if (typeof plan === 'string') return errorReply(plan);
   if ((plan.options & (OPTION.nx | OPTION.xx)) !== 0) {
     const counts = yield existenceSteps(spanning);

@@ -4,7 +4,6 @@ import { type KeyAccess, ONE_KEY } from '../table/command-row.js';
 import type { Outcome, StorageCommand } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { dropReply, fail, failWith } from '../context/replies.js';
-import { levelError } from '../context/requirements.js';
 import { ABSENT, type EntryRef, type StorageContext, STRING_TYPE } from '../context/storage-context.js';
 import { argumentIs, type Request } from '../arguments/request.js';
 import { compare, COMPARISON_ARGUMENTS, comparisonAt } from './comparison.js';
@@ -89,8 +88,6 @@ function checkCondition(context: StorageContext, options: number, ref: EntryRef)
   if ((options & OPTION.comparison) === 0) return isAllowed;
   const index = comparisonIndex(context.request, 3);
   const comparison = comparisonAt(context.request, index)!;
-  const refusal = levelError(context, 'SET with a comparison');
-  if (refusal !== undefined) return refusal;
   if (!isAllowed || ref === ABSENT) return isAllowed && !comparison.wantsEqual;
   const value = stringValue(context, ref);
   return value === undefined ? errorText('WRONG_TYPE') : compare(context, comparison, index + 1, value);

@@ -217,13 +217,3 @@ describe('INCREX', () => {
     expect(bench.run('INCREX k BYFLOAT 9 UBOUND 0.5 SATURATE')).toBe('*2\r\n$3\r\n0.5\r\n$3\r\n3.5\r\n');
   });
 });
-
-it.each(['SET k w IFEQ v', 'SET k w IFNE x GET', 'DELEX k', 'DELIFEQ k v', 'DIGEST k', 'MSETEX 1 k w', 'INCREX n'])(
-  '%s is refused below feature level 4',
-  (line) => {
-    bench.run('SET k v');
-    bench.featureLevel = 3;
-    expect(bench.run(line)).toMatch(/^-ERR .* needs feature level 4/);
-    expect(bench.events).toEqual(['set k']);
-  },
-);

@@ -1,4 +1,3 @@
-import { isUsed } from '#libs/control/cluster';
 import { BOUNDS, copyBytes } from '#libs/foundation/kernel';
 import { argumentBytes } from '../arguments/request.js';
 import { ABSENT, type EntryRef, KEEP_TTL, NO_EXPIRY, type StorageContext } from '../context/storage-context.js';
@@ -10,8 +9,7 @@ const MAX_WHOLE_BYTES = 4 * 1024;
 /** Like `Keyspace.setRange`, for the key in argument 1. */
 export function writeRange(context: StorageContext, ref: EntryRef, start: number, bytes: Uint8Array): boolean {
   const value = stringValue(context, ref) as StringValue;
-  if (value.valueLength > MAX_WHOLE_BYTES || isFarOut(context, start))
-    return context.keyspace.setRange(1, ref, start, bytes);
+  if (isRanged(value, start)) return context.keyspace.setRange(1, ref, start, bytes);
   const whole = padded(context, value, start, bytes.length);
   whole.set(bytes, start);
   return storeWhole(context, ref, whole, Math.max(value.valueLength, start + bytes.length));
@@ -22,17 +20,16 @@ export function writeLastArgument(context: StorageContext, ref: EntryRef, start:
   const { request } = context;
   const index = request.count - 1;
   const value = stringValue(context, ref) as StringValue;
-  if ((value.valueLength > MAX_WHOLE_BYTES && isUsed('stringRanges', context.featureLevel)) || isFarOut(context, start))
-    return context.keyspace.setRange(1, ref, start, argumentBytes(request, index));
+  if (isRanged(value, start)) return context.keyspace.setRange(1, ref, start, argumentBytes(request, index));
   const length = request.lengths[index];
   const whole = padded(context, value, start, length);
   copyBytes(request.buffer, request.offsets[index], whole, start, length);
   return storeWhole(context, ref, whole, Math.max(value.valueLength, start + length));
 }
 
-/** Whether a short or absent string would get so many zeros that they must not be logged. */
-function isFarOut({ featureLevel }: StorageContext, start: number): boolean {
-  return start >= BOUNDS.largeBytes && isUsed('stringRanges', featureLevel);
+/** Whether only the range is logged: the string is long, or a short or absent one would get very many zeros. */
+function isRanged({ valueLength }: StringValue, start: number): boolean {
+  return valueLength > MAX_WHOLE_BYTES || start >= BOUNDS.largeBytes;
 }
 
 /** Copies the string to a buffer with space for a range, and fills any gap before that with zeros. */

@@ -1,4 +1,5 @@
 import {
+  FEATURE_LEVEL,
   storeFromPreset,
   type ChangeOutcome,
   type ClusterChange,
@@ -125,7 +126,6 @@ export class GatewayBench {
   ]);
   users: readonly KnownUser[] = [];
   readonly aclLog = new AclLog();
-  featureLevel = 2;
   readonly passwords = new Map<string, string>();
   mode: 'standalone' | 'cluster' = 'standalone';
   leader: LeaderView | undefined;
@@ -270,7 +270,7 @@ export class GatewayBench {
         mode: this.mode,
         clusterId: 'test',
         tableVersion: 4,
-        featureLevel: this.featureLevel,
+        featureLevel: FEATURE_LEVEL,
         currentEpoch: 9,
         partitionCount: 256,
         defaultReplicas: this.defaultReplicas,

@@ -32,8 +32,6 @@ export class StorageBench {
   nowMs = 1_700_000_000_000;
   maxValueBytes = 1024 * 1024;
   storeReports: readonly StoreReport[] = [];
-  /** Overrides the level that commands see. */
-  featureLevel: number | undefined;
   statisticsResets = 0;
   saveProgress: SaveProgress = 'saved';
   checkpointAnswer: CheckpointAnswer = 'begun';
@@ -124,7 +122,6 @@ export class StorageBench {
       nodeId,
       limits: { maxValueBytes: this.maxValueBytes },
       encodingThresholds: context.encodingThresholds,
-      featureLevel: this.featureLevel ?? context.featureLevel,
       storeReports: () => this.storeReports,
       digests: context.digests,
       nodeStats: context.nodeStats,
