@@ -189,11 +189,11 @@ export {
   FEATURES,
   FIRST_FEATURE_LEVEL,
   FORMAT_VERSION,
+  FULL_STOP_UPGRADE,
+  isOldTable,
   isUsed,
   OLDEST_FEATURE_LEVEL,
   OLDEST_FORMAT_VERSION,
-  PROBES,
-  REPLICATION,
   ZSTD,
 } from './versions.js';
 export {

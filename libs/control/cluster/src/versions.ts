@@ -1,5 +1,3 @@
-import type { MemberRole } from './table/member.js';
-
 /**
  * The format version of control plane messages. It is raised only for a change that an older reader would misinterpret;
  * adding a protobuf field is not such a change. A release reads its own version and the previous one.
@@ -192,22 +190,20 @@ export function isUsed(feature: Feature, level: number): boolean {
   return level >= LATEST_FEATURE_LEVEL || level >= FEATURES[feature];
 }
 
-/** Capability: the member replies to pings, and pings other members on request. */
-export const PROBES = 'probes';
-/**
- * Capability: the member supports partitions with several owners. If any member lacks it, every replication factor is 1
- * (see `replication.ts`).
- */
-export const REPLICATION = 'replication';
+/** No member runs with such a table. The coordinators raise it after a full stop. */
+export function isOldTable(table: { readonly featureLevel: number } | undefined): boolean {
+  return table !== undefined && table.featureLevel < OLDEST_FEATURE_LEVEL;
+}
+
+export const FULL_STOP_UPGRADE =
+  `to upgrade from below feature level ${OLDEST_FEATURE_LEVEL}, stop all nodes, remove cluster.feature_level from their settings, ` +
+  'and start this release on their data folders (see docs/operations/upgrades.md)';
+
 /**
  * Capability: the member reads zstd-compressed frames. A process whose Node.js supports zstd advertises it in addition
  * to {@link CAPABILITIES}.
  */
 export const ZSTD = 'zstd';
 
-/** The capabilities that this release's members advertise in heartbeats, in addition to their feature level. */
-export const CAPABILITIES: Readonly<Record<MemberRole, readonly string[]>> = {
-  gateway: [PROBES, REPLICATION],
-  coordinator: [PROBES, REPLICATION],
-  'storage-node': [PROBES, REPLICATION],
-};
+/** The capabilities that every member advertises. The coordinators of release 0.7.0 require them. */
+export const CAPABILITIES: readonly string[] = ['probes', 'replication'];

@@ -34,7 +34,7 @@ function copiedTable(
   replicas: number,
   partitions: readonly Partial<TablePartition>[],
 ): ClusterTable {
-  const nodes = Array.from({ length: nodeCount }, (_, index) => node(`s${index + 1}`, { replicates: true }));
+  const nodes = Array.from({ length: nodeCount }, (_, index) => node(`s${index + 1}`));
   const stores = numberedStores([storeFromPreset('general', { name: 'default', replicas })]);
   return { ...tableOf(nodes, partitions), stores };
 }

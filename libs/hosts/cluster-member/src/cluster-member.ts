@@ -3,8 +3,9 @@ import {
   CAPABILITIES,
   type ClusterTable,
   emptyFolderText,
+  FULL_STOP_UPGRADE,
+  isOldTable,
   isReachable,
-  isUsed,
   lacksFolder,
   decodeBusyReport,
   decodeIdLost,
@@ -136,6 +137,11 @@ export class ClusterMember {
   private otherClusterId = '';
   /** The reason why the cluster refuses this process. Empty if it was admitted or no reason has arrived. */
   private refusal = '';
+  /**
+   * The coordinators of an older release would admit this process, which cannot work with their table. So it is not ready
+   * before its first table request has ended, and sends no heartbeats beside such a cluster.
+   */
+  private oldCluster: 'unknown' | 'running' | 'absent' = 'unknown';
   private stopped = false;
   private reportedAtMs = -Infinity;
 
@@ -193,6 +199,10 @@ export class ClusterMember {
     for (const timer of this.timers) timer.cancel();
     for (const subscription of this.subscriptions) subscription.unsubscribe();
     this.probes.stop();
+    this.leave();
+  }
+
+  private leave(): void {
     const { cluster, nodeId } = this.options;
     this.bus.publish(this.subjects.leave, encodeLeave({ cluster, nodeId, incarnation: this.incarnation }));
   }
@@ -205,8 +215,7 @@ export class ClusterMember {
 
   /** Reports long work that others wait for, although it does not block this thread. Call this while the work lasts. */
   reportBusy(commandId: number, busyMs: number, nowMs: number): void {
-    if (nowMs - this.reportedAtMs < BUSY_TIMES.maxReportIntervalMs) return;
-    if (!isUsed('busyReports', this.routing?.table.featureLevel ?? 0)) return;
+    if (this.routing === undefined || nowMs - this.reportedAtMs < BUSY_TIMES.maxReportIntervalMs) return;
     this.reportedAtMs = nowMs;
     const { incarnation, options } = this;
     const report: BusyReport = { nodeId: options.nodeId, incarnation, busyMs, work: 'command', commandId };
@@ -216,7 +225,7 @@ export class ClusterMember {
 
   /** Publishes a heartbeat now. Hosts call this to report a change before the next interval. */
   announce(): void {
-    if (this.stopped) return;
+    if (this.stopped || this.oldCluster === 'running') return;
     const { featureLevel, cluster, nodeId, role, softwareVersion, endpoints, zone, weight } = this.options;
     const { capabilities = [] } = this.options;
     const heartbeat = encodeHeartbeat({
@@ -231,11 +240,11 @@ export class ClusterMember {
       weight,
       tableVersion: this.routing?.tableVersion ?? 0,
       clusterId: this.clusterId,
-      state: this.host.reportedState(),
+      state: this.oldCluster === 'unknown' ? 'starting' : this.host.reportedState(),
       stats: this.host.stats(),
       moves: this.host.moves(),
       slowNatsServer: this.bus.slowServer,
-      capabilities: [...CAPABILITIES[role], ...capabilities],
+      capabilities: [...CAPABILITIES, ...capabilities],
       ...(this.host.replication === undefined ? {} : { replication: this.host.replication() }),
       ...(this.host.delays === undefined ? {} : { delays: this.host.delays() }),
       vitals: this.host.vitals?.(),
@@ -259,6 +268,7 @@ export class ClusterMember {
     this.bus.request(this.subjects.tableRequest, request, tableRequestMs, (outcome) => {
       this.isRequestingTable = false;
       if (outcome.ok && !this.stopped) this.receive(outcome.message.payload, true);
+      if (this.oldCluster === 'unknown') this.noteNoOldCluster();
     });
   }
 
@@ -321,17 +331,32 @@ export class ClusterMember {
       if (!this.isOwn(table)) return this.ignoreOther(table.clusterId);
       if ((table.fence ?? 0) < this.fence) return;
       if (this.routing !== undefined && table.tableVersion <= this.routing.tableVersion) return;
+      if (isOldTable(table)) return this.avoidOldCluster(table);
       if (table.featureLevel > this.options.featureLevel) return this.refuse(table.featureLevel);
       this.fence = table.fence ?? 0;
       this.routing = new RoutingTable(table);
       this.extensions.onTable(this.routing);
-      if (isUsed('busyReports', table.featureLevel)) this.work.enableReports(this.incarnation);
+      this.work.enableReports(this.incarnation);
       this.host.onTable(this.routing);
+      if (this.oldCluster !== 'absent') this.noteNoOldCluster();
       this.noteOwnEntry(this.routing);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       this.log('WARN', `malformed cluster table ignored: ${error.message}`);
     }
+  }
+
+  private noteNoOldCluster(): void {
+    if (this.oldCluster === 'running') this.refusal = '';
+    this.oldCluster = 'absent';
+    if (this.host.reportedState() !== 'starting') this.announce();
+  }
+
+  private avoidOldCluster({ featureLevel }: ClusterTable): void {
+    // Coordinators that have returned since the first request may have admitted this process.
+    if (this.oldCluster === 'absent') this.leave();
+    this.oldCluster = 'running';
+    this.waitFor(`an older cluster is running at feature level ${featureLevel}: ${FULL_STOP_UPGRADE}`);
   }
 
   private onBusyReport(payload: Uint8Array): void {

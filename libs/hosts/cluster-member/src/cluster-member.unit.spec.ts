@@ -6,7 +6,9 @@ import {
   encodeClusterTable,
   encodeIdLost,
   encodeRefused,
+  FEATURE_LEVEL,
   NO_STATS,
+  OLDEST_FEATURE_LEVEL,
   type ReportedState,
   type RoutingTable,
   settledPartition,
@@ -22,7 +24,7 @@ const SUBJECTS = subjectsOf('t');
 
 function table(tableVersion: number, clusterId = 'id-1'): ClusterTable {
   return {
-    featureLevel: 1,
+    featureLevel: FEATURE_LEVEL,
     clusterId,
     clusterName: 't',
     hashSeed: 1,
@@ -53,9 +55,10 @@ interface Setup {
   readonly answers?: (ClusterTable | undefined)[];
   readonly keptClusterId?: string;
   readonly clusterId?: string;
+  readonly reported?: ReportedState;
 }
 
-function start({ answers = [], keptClusterId, clusterId = '' }: Setup = {}) {
+function start({ answers = [], keptClusterId, clusterId = '', reported = 'starting' }: Setup = {}) {
   const network = new ManualNetwork();
   const { time } = network;
   const logger = new CollectingLogger();
@@ -69,13 +72,13 @@ function start({ answers = [], keptClusterId, clusterId = '' }: Setup = {}) {
   });
   const seen: RoutingTable[] = [];
   const lost: string[] = [];
-  const state: { reported: ReportedState } = { reported: 'starting' };
+  const state: { reported: ReportedState } = { reported };
   const bus = network.bus();
   const member = new ClusterMember(
     bus,
     { clock: time, timers: time, logger },
     {
-      featureLevel: 2,
+      featureLevel: FEATURE_LEVEL,
       cluster: 't',
       clusterId,
       nodeId: 'n1',
@@ -165,7 +168,7 @@ describe('ClusterMember', () => {
     const { heartbeats, time, state } = start();
     expect(heartbeats()).toEqual([
       {
-        featureLevel: 2,
+        featureLevel: FEATURE_LEVEL,
         cluster: 't',
         nodeId: 'n1',
         role: 'storage-node',
@@ -290,11 +293,32 @@ describe('ClusterMember', () => {
     expect(seen).toHaveLength(1);
   });
 
+  const OLD_TABLE = { ...table(3), featureLevel: OLDEST_FEATURE_LEVEL - 1 };
+
+  it('is never ready beside an older cluster, names the way, and joins once that is upgraded', () => {
+    const { time, publish, seen, member, logger, heartbeats } = start({ answers: [OLD_TABLE], reported: 'ready' });
+    time.advance(2000);
+    publish(encodeClusterTable(OLD_TABLE));
+    expect([seen, heartbeats().map(({ state }) => state)]).toEqual([[], ['starting']]);
+    expect(member.whyNoMember).toMatch(/stop all nodes/);
+    expect(logger.matching(/an older cluster is running .* stop all nodes/)).toHaveLength(1);
+    publish(encodeClusterTable(table(4)));
+    expect([seen.length, heartbeats().at(-1)?.state, member.whyNoMember]).toEqual([1, 'ready', undefined]);
+  });
+
+  it('leaves an older cluster whose coordinators return later', () => {
+    const { network, time, publish, heartbeats } = start({ reported: 'ready' });
+    expect(heartbeats().map(({ state }) => state)).toEqual(['starting', 'ready']);
+    publish(encodeClusterTable(OLD_TABLE));
+    time.advance(2000);
+    expect([heartbeats().length, network.payloadsOf(SUBJECTS.leave).length]).toEqual([2, 1]);
+  });
+
   it('rejects tables of a higher feature level, and logs the remedy once', () => {
     const { publish, seen, logger } = start();
-    for (const version of [3, 4]) publish(encodeClusterTable({ ...table(version), featureLevel: 3 }));
+    for (const version of [3, 4]) publish(encodeClusterTable({ ...table(version), featureLevel: 99 }));
     expect(seen).toHaveLength(0);
-    expect(logger.matching(/feature level 3, and this node at 2 at most: start the release/)).toHaveLength(1);
+    expect(logger.matching(/feature level 99, and this node at \d+ at most: start the release/)).toHaveLength(1);
   });
 
   it('ignores malformed tables', () => {

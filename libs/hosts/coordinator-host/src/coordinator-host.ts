@@ -1,6 +1,5 @@
 import {
   encodeHeartbeat,
-  isUsed,
   type ChangeReply,
   type ChangeRequest,
   type ClusterState,
@@ -29,7 +28,6 @@ import { carryOut } from './leader/carry-out.js';
 import { ControlTraces, traceIdOf } from './leader/control-traces.js';
 import {
   addConfiguredStores,
-  addDurableStores,
   alterDefaultStore,
   extendDefaultHistory,
   warnOfPartitionCount,
@@ -94,7 +92,7 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
     this.options = coordinatorOptions(deps.options);
     this.parts = wireCoordinator(deps, this.options, {
       onMember: (member) => this.onMember(member),
-      onProgress: () => this.raft && this.traces?.elections.onProgress(this.raft),
+      onProgress: () => this.onProgress(),
       onLeading: () => this.onLeading(),
       onFollowing: () => {
         this.traces?.onFollowing();
@@ -136,7 +134,7 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
         return onReady(error);
       }
       this.begin();
-      if (group.member?.isAlone !== true || stateManager.isLeading) onReady();
+      if (group.member?.isAlone !== true || stateManager.isLeading || this.listensBeforeRaise) onReady();
       else this.onFirstLead = onReady;
     };
     // The log reports are read first, so that this coordinator cannot admit a node without them.
@@ -275,6 +273,7 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
     const { group, refusals, founding, leaderWatch } = this.parts;
     if (this.failure !== undefined) return `the coordinator has failed: ${this.failure.message}`;
     if (this.parts.loss.awaitsRecovery) return LOSS_TEXT;
+    if (this.listensBeforeRaise) return 'the coordinator checks that no node of the older release still runs';
     if (group.member?.isWaitingForSpace === true) return 'the disk is full, and the coordinator waits for space';
     if (group.isBlank) {
       const obstacle = refusals.last ?? founding.obstacle(this.nowMs());
@@ -322,6 +321,22 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
     stateManager.attach(member);
   }
 
+  private onProgress(): void {
+    if (this.raft !== undefined) this.traces?.elections.onProgress(this.raft);
+    if (this.options.isStandalone) this.parts.stateManager.raiseOldTable();
+    // The service subscribes to heartbeats only after the start.
+    if (this.listensBeforeRaise) this.reportStart();
+  }
+
+  private get listensBeforeRaise(): boolean {
+    return !this.options.isStandalone && this.parts.stateManager.mustRaise;
+  }
+
+  private reportStart(): void {
+    this.onFirstLead?.();
+    this.onFirstLead = undefined;
+  }
+
   private onLeading(): void {
     const { group, stateManager, duties, waiting, log } = this.parts;
     const nowMs = this.nowMs();
@@ -333,15 +348,14 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
     const { table } = stateManager.state;
     if (table !== undefined) {
       this.raiseStandaloneLevel();
-      this.recordElection(table);
+      this.recordElection();
       alterDefaultStore(this.options.defaultStoreChanges, stateManager, log);
       extendDefaultHistory(this.options, stateManager, log);
       addConfiguredStores(this.options, stateManager, log);
       warnOfPartitionCount(table, this.options.partitionCount, log);
     }
     waiting.release((request, onDone) => this.change(request, onDone));
-    this.onFirstLead?.();
-    this.onFirstLead = undefined;
+    this.reportStart();
   }
 
   /**
@@ -357,10 +371,10 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
    * Adds the election to the cluster events. This is a separate log entry, so that it does not delay the election
    * itself.
    */
-  private recordElection({ featureLevel }: ClusterTable): void {
+  private recordElection(): void {
     const { group, stateManager } = this.parts;
     const term = group.member?.status.term;
-    if (term === undefined || !isUsed('leaderEvents', featureLevel)) return;
+    if (term === undefined) return;
     stateManager.apply({ type: 'TakeLead', nodeId: this.options.nodeId, term });
   }
 
@@ -385,6 +399,8 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
   private onHeartbeat(heartbeat: Heartbeat, nowMs: number): void {
     const { levels, leaderWatch, group, stateManager, admission, registry, loss } = this.parts;
     if (loss.isFencedBy(heartbeat)) return this.fail(new Error(FENCED_TEXT));
+    const obstacle = this.parts.oldCluster.onHeartbeat(heartbeat);
+    if (obstacle !== undefined) return this.fail(new Error(obstacle));
     loss.onHeartbeat(heartbeat, nowMs);
     if (loss.awaitsRecovery && loss.isEmpty && heartbeat.role !== 'coordinator') return this.reportLoss(heartbeat);
     this.parts.positions.onHeartbeat(heartbeat, nowMs);
@@ -451,9 +467,7 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
     this.coordinators.reconcile();
     if (mayFound) this.parts.admission.formWhenDue(nowMs);
     duties.tick(nowMs);
-    const levelBefore = stateManager.state.table?.featureLevel;
     levels.tick(nowMs);
-    if (stateManager.state.table?.featureLevel !== levelBefore) addDurableStores(this.options, stateManager, log);
   }
 
   private sendHeartbeat(nowMs: number): void {
@@ -472,6 +486,7 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
     if (this.failure !== undefined) return;
     this.failure = error;
     this.parts.stateManager.halt();
+    this.parts.group.ignoreInvitations();
     this.ticker?.cancel();
     this.parts.waiting.clear();
     this.inbox.close();

@@ -10,7 +10,7 @@ import {
   encodeChangeRequest,
   encodeHeartbeat,
   FEATURE_LEVEL,
-  FIRST_FEATURE_LEVEL,
+  OLDEST_FEATURE_LEVEL,
   encodeLeave,
   encodeMoveFinished,
   encodePingReply,
@@ -262,9 +262,9 @@ describe('forming a cluster', () => {
   it.each([
     [{ isStandalone: true }, FEATURE_LEVEL],
     [{ isStandalone: true, partitionCount: 16384 }, FEATURE_LEVEL],
-    [{ isStandalone: true, featureLevel: FIRST_FEATURE_LEVEL }, FIRST_FEATURE_LEVEL],
+    [{ isStandalone: true, featureLevel: OLDEST_FEATURE_LEVEL }, OLDEST_FEATURE_LEVEL],
     [{ isStandalone: false }, FEATURE_LEVEL],
-    [{ isStandalone: false, featureLevel: FIRST_FEATURE_LEVEL }, FIRST_FEATURE_LEVEL],
+    [{ isStandalone: false, featureLevel: OLDEST_FEATURE_LEVEL }, OLDEST_FEATURE_LEVEL],
   ])('with %j publishes its first table at feature level %i', (options, level) => {
     const world = new World(options);
     world.start();

@@ -30,6 +30,7 @@ import { FailureWatch } from './members/failure-watch.js';
 import { FeatureLevels } from './members/feature-levels.js';
 import { LogPositions } from './members/log-positions.js';
 import { MemberRegistry } from './members/member-registry.js';
+import { OldCluster } from './members/old-cluster.js';
 import type { RaftMember, RaftMemberPorts } from './raft/raft-member.js';
 import { raftTiming } from './raft/raft-timing.js';
 import { LossWatch } from './recovery/loss-watch.js';
@@ -82,6 +83,7 @@ interface Consensus {
   readonly catchUp: CatchUpWatch;
   readonly refusals: RefusalNotes;
   readonly loss: LossWatch;
+  readonly oldCluster: OldCluster;
 }
 
 /** The components that track the members, and the leader's work that follows from them. */
@@ -154,6 +156,7 @@ function wireConsensus(
     catchUp: new CatchUpWatch(group, incarnation),
     refusals: new RefusalNotes(bus, subjects, log),
     loss: new LossWatch(options, group, stateManager.replicated),
+    oldCluster: new OldCluster(options, incarnation, group, stateManager),
   };
 }
 

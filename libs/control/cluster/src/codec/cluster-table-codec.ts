@@ -200,6 +200,8 @@ export function fromNode(node: TableNode): MessageInitShape<typeof TableNodeSche
     role: MEMBER_ROLES.indexOf(node.role),
     incarnation: BigInt(node.incarnation),
     status: NODE_STATUSES.indexOf(node.status),
+    // Release 0.7.0 keeps one replica if a node lacks this.
+    replicates: true,
   };
 }
 
@@ -217,7 +219,6 @@ export function toNode(message: NodeMessage): TableNode {
     weight: message.weight,
     status: toName(NODE_STATUSES, message.status, 'status'),
     ...(message.raftId === 0 ? {} : { raftId: message.raftId }),
-    ...(message.replicates ? { replicates: true } : {}),
     ...(message.readsZstd ? { readsZstd: true } : {}),
   };
 }

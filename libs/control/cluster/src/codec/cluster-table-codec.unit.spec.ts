@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { create, fromBinary, toBinary, type MessageInitShape } from '@bufbuild/protobuf';
-import { DecodeError, hexText } from '#libs/foundation/kernel';
+import { DecodeError, hexBytes, hexText } from '#libs/foundation/kernel';
 import { decodeClusterTable, encodeClusterTable } from './cluster-table-codec.js';
 import { hasSameRest, settledPartition, type ClusterTable, type TableNode } from '../table/cluster-table.js';
 import { ClusterTableSchema } from '../generated/hypercache/control/v1/cluster_table_pb.js';
@@ -25,7 +25,7 @@ const TABLE: ClusterTable = {
   clusterName: 'hypercache',
   hashSeed: 0xffffffff,
   tableVersion: 17,
-  nodes: [node('s1'), node('g1', 'gateway'), { ...node('s2'), status: 'suspect' }, { ...node('s3'), replicates: true }],
+  nodes: [node('s1'), node('g1', 'gateway'), { ...node('s2'), status: 'suspect' }, node('s3')],
   partitions: [
     { ...settledPartition(1, [0]), movingTo: 2, movingFrom: 0, moveId: 16 },
     { ...settledPartition(0xffffffff, [2, 0]), primary: 0 },
@@ -90,7 +90,7 @@ describe('the encoded cluster table', () => {
     expect(decodeClusterTable(message({})).partitions).toEqual([settledPartition(1, [0])]);
   });
 
-  it('has the previous release’s encoding as long as each partition has one owner', () => {
+  it('reads a table from before replication', () => {
     const plain = (nodeId: string): TableNode => ({
       ...node(nodeId),
       incarnation: 5,
@@ -115,9 +115,12 @@ describe('the encoded cluster table', () => {
       stores: [{ id: 0, ...storeFromPreset('general', { name: 'default' }) }],
       settings: [],
     };
-    const bytes = encodeClusterTable(table);
-    expect(hexText(bytes)).toBe(BYTES_OF_RELEASE_BEFORE);
-    expect(decodeClusterTable(bytes)).toEqual(table);
+    expect(decodeClusterTable(hexBytes(BYTES_OF_RELEASE_BEFORE))).toEqual(table);
+  });
+
+  it('marks every node as able to replicate, which release 0.7.0 requires', () => {
+    const { nodes } = fromBinary(ClusterTableSchema, encodeClusterTable(TABLE));
+    expect(nodes.map(({ replicates }) => replicates)).toEqual([true, true, true, true]);
   });
 
   it('has a stable encoding for owners, the primary, outgoing owners and replaced owners', () => {

@@ -14,7 +14,7 @@
 import { ByteReader, ByteWriter, DecodeError } from '#libs/foundation/kernel';
 import type { ClusterEvent, ClusterEventName } from '../state-machine/cluster-event.js';
 import { check } from './decode.js';
-import { EARLIER_ROWS, EVENT_ROWS, type FieldCodec, REQUESTER_PREFIX } from './event-fields.js';
+import { SHORT_ROWS, EVENT_ROWS, type FieldCodec, REQUESTER_PREFIX } from './event-fields.js';
 import { CLUSTER_LIMITS } from '../limits.js';
 
 /**
@@ -41,9 +41,9 @@ interface Row {
 type Rows = Readonly<Partial<Record<ClusterEventName, Row>>>;
 
 const ROWS = EVENT_ROWS as unknown as Required<Rows>;
-const EARLIER = EARLIER_ROWS as unknown as Rows;
+const SHORT = SHORT_ROWS as unknown as Rows;
 const BY_CODE = new Map(
-  [ROWS, EARLIER].flatMap((rows) => Object.entries(rows).map(([name, row]) => [row.code, { name, row }] as const)),
+  [ROWS, SHORT].flatMap((rows) => Object.entries(rows).map(([name, row]) => [row.code, { name, row }] as const)),
 );
 
 /**
@@ -69,8 +69,8 @@ export function writeEventBatch(writer: ByteWriter, { baseEventIndex, atMs, even
       writer.u8(REQUESTER_PREFIX.code);
       REQUESTER_PREFIX.write(writer, event.requester);
     }
-    const earlier = EARLIER[event.type];
-    const { code, fields } = earlier?.fits?.(event) === true ? earlier : ROWS[event.type];
+    const short = SHORT[event.type];
+    const { code, fields } = short?.fits?.(event) === true ? short : ROWS[event.type];
     writer.u8(code);
     for (const [name, field] of Object.entries(fields)) field.write(writer, Reflect.get(event, name));
   }

@@ -4,7 +4,7 @@ import type { ClusterEvent } from '../state-machine/cluster-event.js';
 import type { TableNode, TableStore } from '../table/cluster-table.js';
 import { decodeEventBatch, encodeEventBatch, type EventBatch, eventBatchVersion } from './event-batch-codec.js';
 import { EVENT_FIELDS } from '../messages/event-notice.js';
-import { EARLIER_ROWS, EVENT_ROWS } from './event-fields.js';
+import { SHORT_ROWS, EVENT_ROWS } from './event-fields.js';
 import { storeFromPreset } from '../stores/store-definition.js';
 
 const NODE: TableNode = {
@@ -91,7 +91,7 @@ describe('event batches', () => {
   });
 
   it('give each event type its own code', () => {
-    const codes = [...Object.values(EVENT_ROWS), ...Object.values(EARLIER_ROWS)].map(({ code }) => code);
+    const codes = [...Object.values(EVENT_ROWS), ...Object.values(SHORT_ROWS)].map(({ code }) => code);
     expect(new Set(codes).size).toBe(codes.length);
   });
 

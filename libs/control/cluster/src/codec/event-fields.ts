@@ -241,21 +241,18 @@ export const EVENT_ROWS: EventRows = {
   EpochServed: { code: 26, fields: { partition: PARTITION, epoch: U32 } },
 };
 
-/** The row of an earlier release, in which this event had fewer fields. */
-interface EarlierRow<E> {
+/** A second row for an event, without the fields that have their usual value. */
+interface ShortRow<E> {
   readonly code: number;
   readonly fields: Readonly<Record<string, FieldCodec<unknown>>>;
-  /**
-   * Returns true if the earlier fields represent the event fully. They are then used, so that the earlier release can
-   * read it.
-   */
+  /** Returns true if these fields represent the event fully. They are then used. */
   fits(event: E): boolean;
-  /** Fills in the values that the earlier format implied. */
+  /** Fills in the omitted fields. */
   completed(event: E): E;
 }
 
-export const EARLIER_ROWS: { readonly [Name in ClusterEventName]?: EarlierRow<EventOf<Name>> } = {
-  /** The earlier format covers a single-owner partition whose owner the target replaces. */
+export const SHORT_ROWS: { readonly [Name in ClusterEventName]?: ShortRow<EventOf<Name>> } = {
+  /** The target replaces the source as an owner. */
   MoveStarted: {
     code: 9,
     fields: { ...MOVE, requestId: REQUEST_ID },

@@ -51,13 +51,12 @@ export function fromStores(stores: readonly TableStore[]): Pick<TableMessage, 's
       filterEnabled: store.filter.enabled,
       filterFalsePositiveRate: store.filter.falsePositiveRate,
       filterNearStalenessMs: store.filter.nearStalenessMs,
-      // Encodes 1 as 0, like earlier releases, whose stores had one replica each.
+      // Defaults are encoded as absent fields.
       replicas: store.replicas === 1 ? 0 : store.replicas,
       changes: store.changes === 'off' ? '' : store.changes,
       isTiered: store.engine === 'tiered',
       maxDiskBytes: BigInt(store.maxDiskBytes),
       historyMs: BigInt(store.historyMs),
-      // Encodes the default as 0, like earlier releases, whose stores had no history.
       maxHistoryBytes: store.maxHistoryBytes === DEFAULT_HISTORY_BYTES ? 0n : BigInt(store.maxHistoryBytes),
       consistency: store.consistency === 'one' ? '' : store.consistency,
       failover: store.failover === 'available' ? '' : store.failover,

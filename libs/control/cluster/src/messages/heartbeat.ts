@@ -48,15 +48,15 @@ export interface Heartbeat {
   readonly predecessors?: readonly number[];
   /** Sent by a storage node until it is admitted, unless it already knows that its folder lacks data. */
   readonly folderPosition?: FolderPosition;
-  /** Sent only by storage nodes, and not by those of release 0.1.0. */
+  /** Sent only by storage nodes. */
   readonly delays?: DelayReport;
-  /** Sent only by storage nodes, from release 0.6.0. */
+  /** Sent only by storage nodes. */
   readonly vitals?: Vitals | undefined;
-  /** Sent only by a gateway that Sentinel clients may use. Earlier releases ignore it. */
+  /** Sent only by a gateway that Sentinel clients may use. */
   readonly sentinel?: SentinelReport | undefined;
-  /** The address of a NATS server that has recently replied slowly to the member. Earlier releases ignore it. */
+  /** The address of a NATS server that has recently replied slowly to the member. */
   readonly slowNatsServer?: string | undefined;
-  /** How long a coordinator's current write to its Raft log has taken. Earlier releases ignore it. */
+  /** How long a coordinator's current write to its Raft log has taken. */
   readonly raftWriteWaitMs?: number | undefined;
   /** The member ignores coordinators whose table has a lower fence. */
   readonly fence?: number;
@@ -176,9 +176,9 @@ export interface MemberStats {
   readonly stores: readonly StoreStats[];
   /** Whether the node rejects writes because its log cannot be written. */
   readonly logRefuses: boolean;
-  /** Absent for other roles, and for storage nodes of release 0.1.0. */
+  /** Absent for other roles. */
   readonly details?: StorageDetails;
-  /** Absent without a data folder, and up to release 0.3.0. */
+  /** Absent without a data folder. */
   readonly disk?: DiskStats;
 }
 
@@ -211,7 +211,7 @@ export interface StorageDetails extends PersistenceStats {
   })[];
   /** How many of {@link MemberStats.databaseKeys} have an expiry. */
   readonly databaseExpiringKeys: readonly number[];
-  /** How many of them are hashes in which a field has an expiry. Releases up to 0.3.0 report none. */
+  /** How many of them are hashes in which a field has an expiry. */
   readonly databaseExpiringHashes: readonly number[];
   /** The sum of the log sequences of the partitions that the node serves. */
   readonly servedSequences: number;

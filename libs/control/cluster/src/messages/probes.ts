@@ -20,9 +20,9 @@ export interface PingReply {
    * release does not report it.
    */
   readonly wallMs: number;
-  /** The timestamp that a storage node would give a change now; 0 for other roles and earlier releases. */
+  /** The timestamp that a storage node would give a change now; 0 for other roles. */
   readonly turnMs: number;
-  /** A coordinator's answer to {@link Ping.lagOf}. Earlier releases give none. */
+  /** A coordinator's answer to {@link Ping.lagOf}. */
   readonly lag?: NodeLag | undefined;
 }
 

@@ -8,11 +8,9 @@ import type { ClusterState } from '../state-machine/cluster-state.js';
 import { decideChanges } from '../state-machine/decide-changes.js';
 import { evolveAll } from '../state-machine/evolve.js';
 import { formedWith } from '../state-machine/several-owners.support.spec.js';
-import { FEATURES } from '../versions.js';
 import { librariesBytes, type TableLibrary } from './library.js';
 
-const atLevel = (level: number) => evolveAll(formedWith(['a'], [[0]]), [{ type: 'FeatureLevelRaised', level }]);
-const EMPTY = atLevel(FEATURES.transactions);
+const EMPTY = formedWith(['a'], [[0]]);
 
 function library(name: string, functions: string, code = 'code \xff'): TableLibrary {
   const listed = functions.split(' ');
@@ -88,12 +86,6 @@ describe('function libraries in the cluster table', () => {
 
   it('have less space in a table with very many partitions', () => {
     expect([4096, 8192, 16_384].map((count) => Math.floor(libraryCapacityBytes(count) / 1024))).toEqual([256, 150, 6]);
-  });
-
-  it('are refused below feature level 3, like SCRIPT FLUSH', () => {
-    for (const change of [load('append', library('a', 'f')), { type: 'FlushScripts' } as const]) {
-      expect(apply(atLevel(2), change)).toMatch(/earlier release/);
-    }
   });
 });
 

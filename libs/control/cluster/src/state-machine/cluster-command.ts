@@ -5,7 +5,7 @@ import type { EpochReports, MoveFinished } from '../messages/requests.js';
 
 /** A request to the coordinator's state machine; see `decide`. */
 export type ClusterCommand =
-  /** `featureLevel` is committed together with the formation. By default the cluster starts at the first level. */
+  /** `featureLevel` is committed together with the formation. By default it is the oldest that a cluster runs at. */
   | ({ readonly type: 'FormCluster'; readonly featureLevel?: number } & Omit<ClusterFormed, 'type'>)
   /** A ready member sent a heartbeat. Its status in `node` is `up`. */
   | ({ readonly type: 'Announce'; readonly node: TableNode } & MayPromote)

@@ -69,7 +69,7 @@ export type ClusterEventName = ClusterEvent['type'];
 /** The id of the request that caused an event; empty if the coordinator made the change on its own. */
 export interface Requested {
   readonly requestId: string;
-  /** Only on the events for which {@link namesRequester} holds, from feature level 7. */
+  /** Only on the events for which {@link namesRequester} holds. */
   readonly requester?: Requester;
 }
 

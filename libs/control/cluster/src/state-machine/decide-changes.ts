@@ -27,8 +27,6 @@ import {
 } from '../stores/store-definition.js';
 import { storeFaults } from '../stores/store-faults.js';
 import { isSamePlacement } from '../stores/store-placement.js';
-import { tierObstacle } from '../stores/tiered-stores.js';
-import { FEATURES, isUsed } from '../versions.js';
 import { ownPrefixes } from '../stores/gathered-prefixes.js';
 import { decideRelocation } from './decide-relocation.js';
 import { decideIndexChange } from './decide-index-changes.js';
@@ -75,7 +73,7 @@ export function decideChanges(
     made = 'type' in outcome ? [outcome] : outcome;
     events.push(...made);
   }
-  if (requester === undefined || !isUsed('eventRequesters', table.featureLevel)) return { ok: true, events };
+  if (requester === undefined) return { ok: true, events };
   return { ok: true, events: events.map((event) => (namesRequester(event) ? { ...event, requester } : event)) };
 }
 
@@ -141,8 +139,7 @@ function createStore(
   }
   const isDefault = definition.name === DEFAULT_STORE_NAME;
   const id = isDefault ? DEFAULT_STORE_ID : nextStoreId(table.stores, lastStoreId);
-  const { isHistoryAmbiguous: _, ...unmarked } = definition;
-  const store = { ...(isUsed('guardedRetentions', table.featureLevel) ? definition : unmarked), id };
+  const store = { ...definition, id };
   return (
     refusedDefinition(table, store) ?? refusedPlacement(table, store) ?? { type: 'StoreDefined', store, requestId }
   );
@@ -161,8 +158,7 @@ function alterStore(
   const changes =
     isOwnList && asked.together.length < current.together.length ? { ...asked, together: current.together } : asked;
   const requested = { ...current, replicas: requestedFactor(current) };
-  const isGuarded = isUsed('guardedRetentions', table.featureLevel);
-  const altered = alteredStore(isGuarded ? withRetention(requested, changes, wallMs) : requested, changes);
+  const altered = alteredStore(withRetention(requested, changes, wallMs), changes);
   if (isSameDefinition(requested, altered) && requested.isHistoryAmbiguous === altered.isHistoryAmbiguous)
     return undefined;
   if (current.engine !== altered.engine) {
@@ -211,13 +207,7 @@ function changeSetting(
 function refusedDefinition(table: ClusterTable, store: TableStore, replicasBefore = 1): Refusal | undefined {
   const faults = storeFaults(store);
   if (faults.length > 0) return refused('invalid', faults.join('; '));
-  if (store.durable && !isUsed('durableStores', table.featureLevel)) {
-    const levels = `needs feature level ${FEATURES.durableStores}, and the cluster is at ${table.featureLevel}`;
-    return refused('invalid', `durable true: ${levels}: upgrade all nodes and remove cluster.feature_level`);
-  }
-  const obstacle =
-    tierObstacle(store, table.featureLevel) ??
-    (store.replicas > replicasBefore ? replicasObstacle(table, store.replicas) : undefined);
+  const obstacle = store.replicas > replicasBefore ? replicasObstacle(table, store.replicas) : undefined;
   if (obstacle !== undefined) return refused('invalid', obstacle);
   const others = table.stores.filter(({ id }) => id !== store.id);
   const prefixes = [...others, store].reduce((sum, { ttlPrefixes }) => sum + ttlPrefixes.length, 0);
@@ -226,11 +216,7 @@ function refusedDefinition(table: ClusterTable, store: TableStore, replicasBefor
   return refused('full', `${prefixes} TTL prefixes over all stores; at most ${maxTtlPrefixesInAll} are allowed`);
 }
 
-function refusedPlacement({ featureLevel, stores }: ClusterTable, store: TableStore): Refusal | undefined {
-  if (store.together.length > 0 && !isUsed('together', featureLevel)) {
-    const levels = `needs feature level ${FEATURES.together}, and the cluster is at ${featureLevel}`;
-    return refused('invalid', `together: ${levels}: upgrade all nodes and remove cluster.feature_level`);
-  }
+function refusedPlacement({ stores }: ClusterTable, store: TableStore): Refusal | undefined {
   const prefixes = [...stores, store].reduce((sum, { together }) => sum + together.length, 0);
   const { maxTogetherPrefixesInAll } = CLUSTER_LIMITS;
   if (prefixes <= maxTogetherPrefixesInAll) return undefined;

@@ -6,18 +6,12 @@ import { CLUSTER_LIMITS } from '../limits.js';
 import { hasRaisingStore, placementObstacle, requestedFactor } from '../stores/factor-raises.js';
 import { GROUP_STORE } from '../stores/store-definition.js';
 import type { ClusterTable, TableStore } from '../table/cluster-table.js';
-import { FEATURES, isUsed } from '../versions.js';
 
 /** Returns why the store cannot have this replication factor from now on, or undefined if it can. */
-export function refusedFactor(table: ClusterTable, store: TableStore, factor: number): Refusal | undefined {
+export function refusedFactor({ stores }: ClusterTable, store: TableStore, factor: number): Refusal | undefined {
   if (factor === store.replicas) return undefined;
   if (factor < store.replicas) {
     return refusedAs('invalid', `replicas ${factor}: the factor is ${store.replicas}, and can only be raised`);
-  }
-  const { featureLevel, stores } = table;
-  if (!isUsed('raisedFactors', featureLevel)) {
-    const levels = `raising it needs feature level ${FEATURES.raisedFactors}, and the cluster is at ${featureLevel}`;
-    return refusedAs('invalid', `replicas ${factor}: ${levels}: upgrade all nodes and remove cluster.feature_level`);
   }
   const { maxRaisesInAll } = CLUSTER_LIMITS;
   const others = stores.filter(({ id, raisingTo }) => id !== store.id && raisingTo !== undefined).length;
@@ -36,7 +30,6 @@ export function raiseOfGroups(table: ClusterTable, altered: TableStore, requestI
   const groups = table.stores.find(({ id, name }) => name === GROUP_STORE && id !== altered.id);
   const { raisingTo = 0 } = altered;
   if (groups === undefined || requestedFactor(groups) >= raisingTo) return [];
-  if (groups.engine === 'tiered' && !isUsed('persistentTiers', table.featureLevel)) return [];
   return [{ type: 'StoreAltered', store: withRequestedFactor(groups, raisingTo), requestId }];
 }
 

@@ -11,7 +11,6 @@ import { evolveAll } from './evolve.js';
 const node = (nodeId: string): TableNode => ({
   ...{ nodeId, role: 'storage-node', incarnation: 1, softwareVersion: '1', zone: '', weight: 1, status: 'up' },
   endpoints: { host: 'h', respPort: 0, httpPort: 0, adminPort: 0 },
-  replicates: true,
 });
 
 function after(state: ClusterState, ...commands: ClusterCommand[]): ClusterState {
@@ -22,9 +21,9 @@ function after(state: ClusterState, ...commands: ClusterCommand[]): ClusterState
   }, state);
 }
 
-const formed = (featureLevel = 4): ClusterState =>
+const formed = (): ClusterState =>
   after(EMPTY_CLUSTER_STATE, {
-    ...{ type: 'FormCluster', featureLevel, clusterId: 'id', clusterName: 'name', hashSeed: 1 },
+    ...{ type: 'FormCluster', clusterId: 'id', clusterName: 'name', hashSeed: 1 },
     nodes: [node('a'), node('b')],
     owners: [[0], [1]],
     stores: [
@@ -62,12 +61,10 @@ describe('a request for a higher replication factor', () => {
   });
 
   it.each([
-    [3, 'default', 2, 'needs feature level 4, and the cluster is at 3'],
-    [4, 'default', 9, 'replicas 9: use'],
-    [4, 'default', 0, 'replicas 0: use'],
-    [4, 'disk', 2, 'a tiered store has one copy'],
-  ])('is refused at level %i for the store %s and the factor %i', (level, name, replicas, reason) => {
-    expect(() => after(formed(level), alter({ replicas }, name))).toThrow(reason);
+    [9, 'replicas 9: use'],
+    [0, 'replicas 0: use'],
+  ])('is refused for the factor %i', (replicas, reason) => {
+    expect(() => after(formed(), alter({ replicas }))).toThrow(reason);
   });
 });
 

@@ -7,7 +7,6 @@ import { retentionAt } from '../stores/history-retention.js';
 import type { ForgetMarker } from '../stores/store-definition.js';
 import { indexesBytes } from '../stores/store-indexes.js';
 import type { ClusterTable } from '../table/cluster-table.js';
-import { FEATURES, isUsed } from '../versions.js';
 import type { Refusal } from './cluster-command.js';
 import type { ClusterEvent } from './cluster-event.js';
 import { refusedAs as refused } from './decide-parts.js';
@@ -18,8 +17,6 @@ export function decideForgetMarker(
   change: ForgetHistory,
   wallMs: number,
 ): ClusterEvent | Refusal {
-  if (!isUsed('forgottenVersions', table.featureLevel))
-    return refused('invalid', `HISTORY-FORGET needs feature level ${FEATURES.forgottenVersions}`);
   const store = table.stores.find(({ id }) => id === change.storeId);
   if (store === undefined) return refused('invalid', 'the store has been dropped');
   const { maxForgetMarkers } = CLUSTER_LIMITS;

@@ -14,13 +14,9 @@ import {
   UNKNOWN_INDEX,
 } from '../stores/store-indexes.js';
 import type { ClusterTable, TableStore } from '../table/cluster-table.js';
-import { FEATURES, isUsed } from '../versions.js';
 import type { Refusal } from './cluster-command.js';
 import type { ClusterEvent } from './cluster-event.js';
 import { refusedAs as refused } from './decide-parts.js';
-
-/** Release 0.4.0 rejects a table with more. */
-const MAX_EARLIER_INDEXES = 256;
 
 export function decideIndexChange(
   table: ClusterTable,
@@ -28,7 +24,6 @@ export function decideIndexChange(
   change: ChangeIndex,
   wallMs = 0,
 ): ClusterEvent | Refusal {
-  if (!isUsed('search', table.featureLevel)) return refused('invalid', `search needs feature level ${FEATURES.search}`);
   const current = table.stores.find(({ id }) => id === change.storeId);
   if (current === undefined) return refused('invalid', 'the store has been dropped');
   if (current.engine === 'tiered') return refused('invalid', 'a tiered store cannot have search indexes');
@@ -39,7 +34,7 @@ export function decideIndexChange(
   const grows = indexesBytes([store]) > indexesBytes([{ indexes: before }]);
   const refusalOf = (next: TableStore): Refusal | undefined =>
     grows ? refusedSize(table, next, change.maxBytes) : undefined;
-  const flushedIndexes = isUsed('wholeUndos', table.featureLevel) ? flushedAfter(current, change, wallMs) : [];
+  const flushedIndexes = flushedAfter(current, change, wallMs);
   // The names of flushed indexes are dropped if an index needs their space.
   const keepsNames = flushedIndexes.length > 0 && refusalOf({ ...store, flushedIndexes }) === undefined;
   return (
@@ -103,11 +98,6 @@ function refusedSize(table: ClusterTable, store: TableStore, maxBytes: number): 
   )
     return refused('invalid', `the name of an index or alias has 1 to ${maxIndexNameLength} bytes`);
   if (all.length > maxIndexes) return refused('full', `there can be at most ${maxIndexes} indexes`);
-  if (all.length > MAX_EARLIER_INDEXES && !isUsed('manyIndexes', table.featureLevel))
-    return refused(
-      'full',
-      `there can be at most ${MAX_EARLIER_INDEXES} indexes below feature level ${FEATURES.manyIndexes}`,
-    );
   const capacityBytes = Math.max(
     0,
     Math.min(maxBytes, libraryCapacityBytes(table.partitions.length)) - markersBytes(stores),

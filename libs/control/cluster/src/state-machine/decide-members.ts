@@ -6,7 +6,6 @@ import { isLive, isReachable, type ClusterTable, type TableNode } from '../table
 import { abortsOf, accepted, nodeOf, NOTHING_TO_DO, refused, sharesOf } from './decide-parts.js';
 import { failovers } from './decide-primaries.js';
 import { CLUSTER_LIMITS } from '../limits.js';
-import { wantedOwners } from '../table/replication.js';
 
 /** `promotes` says whether other owners take over the partitions that an earlier process led. */
 export function announce(
@@ -19,10 +18,6 @@ export function announce(
     return refused(`a later process has taken the node id "${node.nodeId}"`);
   }
   const known = nodeOf(table, node.nodeId);
-  const isNew = known?.incarnation !== node.incarnation;
-  if (isNew && node.replicates !== true && wantedOwners(table) > 1) {
-    return refused('its release knows one copy of each entry, and this cluster keeps several: use a newer release');
-  }
   if (known === undefined) {
     if (table.nodes.length >= CLUSTER_LIMITS.maxNodes) return refused('the cluster has as many members as it may have');
     return accepted({ type: 'NodeJoined', node });

@@ -29,7 +29,6 @@ export function decideRelocation(
   if (action !== 'switch' && table.stores.some(({ placement }) => placement?.pending !== undefined))
     return refused('conflict', 'another change of prefixes is in progress');
   const { gathering } = relocation;
-  // A gateway whose table is still of level 7 names no revision.
   if (action !== 'switch' && (gathering?.revision ?? 1) !== gatheringOf(store).revision + 1)
     return refused('conflict', CHANGED_MEANWHILE);
   if (action === 'mark') {

@@ -3,7 +3,6 @@ import { CLUSTER_LIMITS, libraryCapacityBytes } from '../limits.js';
 import type { LoadLibraries, ScriptChange } from '../messages/cluster-change.js';
 import { librariesBytes, libraryFault, type TableLibrary } from '../scripts/library.js';
 import type { ClusterTable } from '../table/cluster-table.js';
-import { isUsed } from '../versions.js';
 import type { Refusal } from './cluster-command.js';
 import type { ClusterEvent } from './cluster-event.js';
 import { refusedAs as refused } from './decide-parts.js';
@@ -15,9 +14,6 @@ export function decideScriptChange(
   requestId: string,
   change: ScriptChange,
 ): readonly ClusterEvent[] | Refusal {
-  if (!isUsed('transactions', table.featureLevel)) {
-    return refused('conflict', 'a member of an earlier release knows no scripts: update it first');
-  }
   switch (change.type) {
     case 'FlushScripts':
       return [{ type: 'ScriptsFlushed', requestId }];

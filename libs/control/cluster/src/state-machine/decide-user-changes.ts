@@ -7,19 +7,15 @@ import { refusedAs as refused } from './decide-parts.js';
 import { CLUSTER_LIMITS } from '../limits.js';
 import { editedUser } from '../users/user-edits.js';
 import { type ClusterUser, storedRules, userFault } from '../users/user.js';
-import { isUsed } from '../versions.js';
 
 type UserChange = Extract<ClusterChange, { readonly type: 'ChangeUser' | 'RemoveUser' }>;
 
 /** Returns undefined if there is nothing to do. */
 export function decideUserChange(
-  { users = [], featureLevel }: ClusterTable,
+  { users = [] }: ClusterTable,
   requestId: string,
   change: UserChange,
 ): ClusterEvent | Refusal | undefined {
-  if (!isUsed('users', featureLevel)) {
-    return refused('conflict', 'a member of an earlier release knows no users: update it first');
-  }
   if (change.type === 'RemoveUser') {
     const { name } = change;
     return users.some((user) => user.name === name) ? { type: 'UserRemoved', name, requestId } : undefined;
@@ -27,9 +23,6 @@ export function decideUserChange(
   const { initial, edits } = change;
   const before = users.find(({ name }) => name === initial.name);
   const user = edits.reduce(editedUser, before ?? initial);
-  if (user.rules !== undefined && !isUsed('userRules', featureLevel)) {
-    return refused('conflict', 'a member of an earlier release would drop ACL rules: update it first');
-  }
   const fault = userFault(user);
   if (fault !== undefined) return refused('invalid', fault);
   if (before === undefined && users.length >= CLUSTER_LIMITS.maxUsers) {

@@ -13,8 +13,7 @@ import { abortMove, finishMove, startMove } from './decide-moves.js';
 import { drainNode } from './decide-node-changes.js';
 import { andFailovers, failovers, handBack, removeOwner, reportServed, retryPromotion } from './decide-primaries.js';
 import { accepted, nodeOf, refused } from './decide-parts.js';
-import { tierObstacle } from '../stores/tiered-stores.js';
-import { FEATURES, FIRST_FEATURE_LEVEL, isUsed } from '../versions.js';
+import { OLDEST_FEATURE_LEVEL } from '../versions.js';
 
 /** Returns the events for a command, or its rejection. For `unfitNodes`, see {@link KnownOfNodes}. */
 export function decide(
@@ -72,21 +71,12 @@ export function decide(
   }
 }
 
-/** Both events go into one log entry, so no table has stores that its feature level does not allow. */
+/** Both events go into one log entry, so that no committed table lacks its feature level. */
 function form({
-  featureLevel: level = FIRST_FEATURE_LEVEL,
+  featureLevel: level = OLDEST_FEATURE_LEVEL,
   ...founding
 }: Extract<ClusterCommand, { type: 'FormCluster' }>): Decision {
-  if (!isUsed('together', level) && founding.stores.some(({ together }) => together.length > 0)) {
-    return refused(`TOGETHER prefixes need feature level ${FEATURES.together}`);
-  }
-  if (!isUsed('durableStores', level) && founding.stores.some(({ durable }) => durable)) {
-    return refused(`durable stores need feature level ${FEATURES.durableStores}`);
-  }
-  const obstacle = founding.stores.map((store) => tierObstacle(store, level)).find((text) => text !== undefined);
-  if (obstacle !== undefined) return refused(obstacle);
-  const formed = { ...founding, type: 'ClusterFormed' } as const;
-  return level > FIRST_FEATURE_LEVEL ? accepted(formed, { type: 'FeatureLevelRaised', level }) : accepted(formed);
+  return accepted({ ...founding, type: 'ClusterFormed' }, { type: 'FeatureLevelRaised', level });
 }
 
 /** A process that is about to stop may request a drain only for itself. */

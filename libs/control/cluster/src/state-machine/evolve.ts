@@ -33,7 +33,7 @@ import { CLUSTER_LIMITS } from '../limits.js';
 import type { NodeStatus } from '../table/member.js';
 import type { TableLibrary } from '../scripts/library.js';
 import type { ClusterUser } from '../users/user.js';
-import { FIRST_FEATURE_LEVEL, isUsed } from '../versions.js';
+import { OLD_LOG_LEVELS } from './old-log-levels.js';
 
 /** An event about one partition. */
 type PartitionEvent = Extract<ClusterEvent, { readonly partition: number }>;
@@ -51,7 +51,7 @@ export function evolveAll(state: ClusterState, events: readonly ClusterEvent[]):
 function evolved(state: ClusterState, event: ClusterEvent, replace: ReplacePartition): ClusterState {
   const table = event.type === 'ClusterFormed' ? formed(state, event) : nextTable(state, event, replace);
   const storeId = lastStoreId(state, event);
-  const lacksStoreId = storeId !== (table.lastStoreId ?? 0) && isUsed('coordinatorRecovery', table.featureLevel);
+  const lacksStoreId = storeId !== (table.lastStoreId ?? 0) && table.featureLevel >= OLD_LOG_LEVELS.lastStoreId;
   return {
     eventIndex: state.eventIndex + 1,
     table: lacksStoreId ? { ...table, lastStoreId: storeId } : table,
@@ -118,7 +118,7 @@ function nextVersion({ tableVersion }: ClusterTable): number {
 function formed(state: ClusterState, event: ClusterFormed): ClusterTable {
   assert(state.table === undefined, 'a cluster is formed once');
   return {
-    featureLevel: FIRST_FEATURE_LEVEL,
+    featureLevel: OLD_LOG_LEVELS.formed,
     clusterId: event.clusterId,
     clusterName: event.clusterName,
     hashSeed: event.hashSeed,
@@ -132,7 +132,7 @@ function formed(state: ClusterState, event: ClusterFormed): ClusterTable {
 
 /** A cluster is formed at the first level, and raised to its founders' level by the very next event. */
 function withFeatureLevel(table: ClusterTable, featureLevel: number): ClusterTable {
-  const isFounding = table.tableVersion === 1 && isUsed('clusterScope', featureLevel);
+  const isFounding = table.tableVersion === 1 && featureLevel >= OLD_LOG_LEVELS.foundingLevel;
   return { ...table, featureLevel, ...(isFounding && { foundingLevel: featureLevel }) };
 }
 

@@ -11,8 +11,8 @@ const HOUR_MS = 3_600_000;
 const STORE = { id: 0, ...storeFromPreset('general', { name: 'default', historyMs: HOUR_MS }) };
 
 /** Returns the changed store after it has passed through its codec. Throws a refusal's reason. */
-function changed(store, change, { wallMs = 0, featureLevel = 7 } = {}) {
-  const table = { featureLevel, stores: [store], partitions: [], nodes: [] } as never;
+function changed(store, change, { wallMs = 0 } = {}) {
+  const table = { stores: [store], partitions: [], nodes: [] } as never;
   const decision = decideChanges({ ...EMPTY_CLUSTER_STATE, table }, table, '', [change], { wallMs });
   if (!decision.ok) throw new Error(decision.reason);
   const message = create(ClusterTableSchema, fromStores([decision.events[0]['store']]));
@@ -55,13 +55,4 @@ it('keeps the old retention for five minutes after the last slip, unless the his
   expect([399_999, 400_000].map((ms) => retentionAt(store, ms))).toEqual([HOUR_MS, 70]);
   for (const historyMs of [0, 2 * HOUR_MS])
     expect(retentionAt(changed(first, alter({ historyMs })), 0)).toBe(historyMs);
-});
-
-it('adds nothing to a store at feature level 6', () => {
-  const earlier = { featureLevel: 6 };
-  expect(() => changed(STORE, forget(marker('a', 1)), earlier)).toThrow('needs feature level 7');
-  expect(changed(STORE, alter({ historyMs: 30, isHistoryAmbiguous: true }), earlier)).toEqual({
-    ...STORE,
-    historyMs: 30,
-  });
 });

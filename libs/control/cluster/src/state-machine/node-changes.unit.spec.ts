@@ -157,8 +157,8 @@ describe('forgetting', () => {
     };
     expect(outcome(FORMED, command)).toEqual(['NodeForgotten c']);
     const forgotten = after(FORMED, command);
-    expect(forgotten.table).toEqual({ ...FORMED.table, tableVersion: 2 });
-    expect(forgotten.requests.get('r')).toBe(2);
+    expect(forgotten.table).toEqual({ ...FORMED.table, tableVersion: 3 });
+    expect(forgotten.requests.get('r')).toBe(3);
   });
 });
 

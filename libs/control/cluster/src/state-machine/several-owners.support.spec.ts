@@ -16,7 +16,6 @@ export const storageNode = (nodeId: string, incarnation = 1): TableNode => ({
   zone: '',
   weight: 1,
   status: 'up',
-  replicates: true,
 });
 
 /** Owners are given as indexes into `ids`. */

@@ -12,9 +12,9 @@ function after(...[state, command]: Parameters<typeof decide>): ClusterState {
   return evolveAll(state, decision.events);
 }
 
-const formed = (featureLevel: number, durable: boolean): ClusterState =>
+const formed = (durable: boolean): ClusterState =>
   after(EMPTY_CLUSTER_STATE, {
-    ...{ type: 'FormCluster', featureLevel, clusterId: 'id', clusterName: 'name', hashSeed: 1, owners: [[0]] },
+    ...{ type: 'FormCluster', clusterId: 'id', clusterName: 'name', hashSeed: 1, owners: [[0]] },
     nodes: [
       {
         ...{
@@ -27,7 +27,6 @@ const formed = (featureLevel: number, durable: boolean): ClusterState =>
           status: 'up',
         },
         endpoints: { host: 'h', respPort: 0, httpPort: 0, adminPort: 0 },
-        replicates: true,
       },
     ],
     stores: [{ id: 0, ...storeFromPreset('general', { name: 'default', durable }) }],
@@ -38,7 +37,7 @@ const altered = (state: ClusterState, changes: StoreChanges): ClusterState =>
 
 describe('DURABLE', () => {
   it('raises weaker settings and keeps stronger ones', () => {
-    const { table } = altered(altered(formed(5, false), { consistency: 'all' }), { durable: true });
+    const { table } = altered(altered(formed(false), { consistency: 'all' }), { durable: true });
     const [store] = decodeClusterTable(encodeClusterTable(table!)).stores;
     expect(store).toMatchObject({
       durable: true,
@@ -58,17 +57,12 @@ describe('DURABLE', () => {
     [{ replicaStalenessMs: 500 }, 'no stale reads'],
     [{ filter: { enabled: true, nearStalenessMs: 500 } }, 'no stale reads'],
   ])('refuses %j', (changes, reason) => {
-    expect(() => altered(altered(formed(5, false), { durable: true }), changes)).toThrow(reason);
+    expect(() => altered(altered(formed(false), { durable: true }), changes)).toThrow(reason);
   });
 
   it('can be turned off', () => {
-    const { table } = altered(formed(5, true), { durable: false, policy: 'lru' });
+    const { table } = altered(formed(true), { durable: false, policy: 'lru' });
     expect(table?.stores[0]).toMatchObject({ durable: false, policy: 'lru', consistency: 'quorum', replicas: 3 });
-  });
-
-  it('needs feature level 5', () => {
-    expect(() => formed(4, true)).toThrow('feature level 5');
-    expect(() => altered(formed(4, false), { durable: true })).toThrow('feature level 5');
   });
 
   it('warns only of available stores with its factor', () => {

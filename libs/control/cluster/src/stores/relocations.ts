@@ -10,7 +10,6 @@ import {
   type StorePlacement,
   type TableStore,
 } from '../table/cluster-table.js';
-import { FEATURES, isUsed } from '../versions.js';
 import { namesOf } from './gathered-prefixes.js';
 
 export const MAX_MOVED_PREFIXES = 2 * CLUSTER_LIMITS.maxTogetherPrefixes + 1;
@@ -20,15 +19,7 @@ const PLACEMENT_BYTES = 128;
 const PREFIX_BYTES = 16;
 
 /** Returns why no relocation can begin or be completed under this table. */
-export function relocationObstacle({
-  featureLevel,
-  nodes,
-  partitions,
-  stores,
-  switchEpoch,
-}: ClusterTable): string | undefined {
-  if (!isUsed('relocations', featureLevel))
-    return `changing the prefixes needs feature level ${FEATURES.relocations}: upgrade all members of the cluster`;
+export function relocationObstacle({ nodes, partitions, stores, switchEpoch }: ClusterTable): string | undefined {
   const down = partitions.flatMap(({ owners }) => owners).find((owner) => !isReachable(nodes[owner].status));
   if (down !== undefined) return `the storage node ${nodes[down].nodeId} is down`;
   const isChanging =

@@ -13,7 +13,7 @@ import {
   encodeChangeRequest,
   encodeClusterTable,
   evolveAll,
-  FEATURES,
+  FEATURE_LEVEL,
   numberedStores,
   RoutingTable,
   settledPartition,
@@ -24,10 +24,10 @@ import {
 const store = (name: string, ...together: string[]) => storeFromPreset('general', { name, together });
 const prefixes = (count: number): string[] => Array.from({ length: count }, (_, i) => `${i}:`);
 
-function tableOf(stores: ClusterTable['stores'], featureLevel: number = FEATURES.together): ClusterTable {
+function tableOf(stores: ClusterTable['stores']): ClusterTable {
   const partitions = Array.from({ length: 256 }, () => settledPartition(1, []));
   return {
-    featureLevel,
+    featureLevel: FEATURE_LEVEL,
     clusterId: 'c',
     clusterName: 'c',
     hashSeed: 1,
@@ -154,16 +154,6 @@ describe('decisions', () => {
     });
   });
 
-  it('refuse a new store with prefixes below their feature level', () => {
-    const table = tableOf([], FEATURES.together - 1);
-    expect(change(table, { type: 'CreateStore', definition: store('s', 'a:') })).toMatchObject({
-      ok: false,
-      code: 'invalid',
-      reason: expect.stringContaining('together: needs feature level 3, and the cluster is at 2'),
-    });
-    expect(change(table, { type: 'CreateStore', definition: store('s') }).ok).toBe(true);
-  });
-
   it('bound the prefixes of all stores', () => {
     const { maxTogetherPrefixes: each, maxTogetherPrefixesInAll: all } = CLUSTER_LIMITS;
     const table = tableOf(
@@ -173,7 +163,7 @@ describe('decisions', () => {
     expect(change(table, { type: 'CreateStore', definition: store('more', 'a:') })).toMatchObject({ code: 'full' });
   });
 
-  it('form a cluster with prefixes only together with their feature level', () => {
+  it('form a cluster with prefixes', () => {
     const stores = numberedStores([store('default', 'bull:')]);
     const form = {
       type: 'FormCluster',
@@ -184,10 +174,9 @@ describe('decisions', () => {
       owners: [[]],
       stores,
     } as const;
-    expect(decide(EMPTY_CLUSTER_STATE, { ...form, featureLevel: 2 }).ok).toBe(false);
-    const decision = decide(EMPTY_CLUSTER_STATE, { ...form, featureLevel: 3 });
+    const decision = decide(EMPTY_CLUSTER_STATE, form);
     expect(evolveAll(EMPTY_CLUSTER_STATE, decision.ok ? decision.events : []).table).toMatchObject({
-      featureLevel: 3,
+      featureLevel: FEATURE_LEVEL,
       stores,
     });
   });

@@ -31,7 +31,7 @@ export interface ClusterTable {
   readonly libraries?: readonly TableLibrary[];
   /** The number of SCRIPT FLUSH commands so far. A gateway empties its script cache when it grows. Omitted if 0. */
   readonly scriptGeneration?: number;
-  /** The feature level at which the cluster was formed. Omitted below 4. New defaults apply only to new clusters. */
+  /** The feature level at which the cluster was formed. Omitted below 4. Only the gateways of release 0.7.0 read it. */
   readonly foundingLevel?: number;
   /**
    * Set while stores switch to a higher replication factor. Every partition has this epoch, and none is served (see
@@ -56,8 +56,6 @@ export interface TableNode {
   readonly status: NodeStatus;
   /** Coordinators only: the node's id in the Raft group. */
   readonly raftId?: number;
-  /** Set if the process supports partitions with several owners. */
-  readonly replicates?: true;
   /** Set if the process can read zstd-compressed frames. */
   readonly readsZstd?: true;
 }

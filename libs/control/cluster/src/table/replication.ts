@@ -1,13 +1,9 @@
 /**
  * Computes how many owners partitions should have, and why they have fewer. This file holds every limit on replication
- * factors outside a store's own definition: releases that cannot replicate, the table's size and the number of storage
- * nodes.
+ * factors outside a store's own definition: the table's size and the number of storage nodes.
  */
-import { isReachable, type ClusterTable, type TableNode, type TablePartition } from './cluster-table.js';
+import { isReachable, type ClusterTable } from './cluster-table.js';
 import { CLUSTER_LIMITS } from '../limits.js';
-
-/** The maximum number of members named in a message. */
-const MAX_NAMED = 3;
 
 export interface ReplicationShortage {
   /** The largest replication factor of any store. */
@@ -26,9 +22,7 @@ export interface ReplicationReport extends ReplicationShortage {
 }
 
 /** The parts of a table that determine how many owners its partitions should have. */
-export type ReplicationInput = Pick<ClusterTable, 'nodes' | 'stores'> & {
-  readonly partitions: readonly Pick<TablePartition, 'owners'>[];
-};
+export type ReplicationInput = Pick<ClusterTable, 'stores'> & { readonly partitions: { readonly length: number } };
 
 /** Returns how many owners each partition should have. With fewer storage nodes than that, it gets one on each. */
 export function wantedOwners(table: ReplicationInput): number {
@@ -86,22 +80,8 @@ interface Bound {
   readonly reason: string;
 }
 
-/**
- * Every member must support several owners: gateways to find the primary, coordinators to read the log, and storage
- * nodes to replicate. A member without that support is not admitted to a cluster that already replicates. Such a
- * cluster therefore skips the check, so that missing information about a member never removes replicas.
- */
-function boundOf({ nodes, partitions }: ReplicationInput): Bound {
-  const unable = nodes.filter(({ replicates }) => replicates !== true);
-  if (unable.length > 0 && partitions.every(({ owners }) => owners.length < 2))
-    return { replicaCount: 1, reason: `${namesOf(unable)} cannot replicate yet` };
+function boundOf({ partitions }: ReplicationInput): Bound {
   const { maxReplicas, maxOwners } = CLUSTER_LIMITS;
   const replicaCount = Math.min(maxOwners, Math.floor(maxReplicas / partitions.length));
   return { replicaCount, reason: `a table of ${partitions.length} partitions has no room for more` };
-}
-
-function namesOf(nodes: readonly TableNode[]): string {
-  const names = nodes.slice(0, MAX_NAMED).map(({ nodeId }) => `"${nodeId}"`);
-  const others = nodes.length - names.length;
-  return others === 0 ? names.join(', ') : `${names.join(', ')} and ${others} more`;
 }

@@ -14,10 +14,8 @@ const node = (nodeId: string, more: Partial<TableNode> = {}): TableNode => ({
   zone: '',
   weight: 1,
   status: 'up',
-  replicates: true,
   ...more,
 });
-const without = ({ replicates: _, ...rest }: TableNode): TableNode => rest;
 const gateway = node('g', { role: 'gateway' });
 
 function formed(
@@ -56,20 +54,6 @@ describe('the wanted number of owners', () => {
     expect(smallestFactor(tableOf(THREE, []))).toBe(8);
   });
 
-  it('is one while any member cannot replicate, and a store cannot ask for more', () => {
-    const nodes = [without(node('a')), ...['b', 'c', 'd', 'e'].map((id) => without(node(id))), gateway];
-    const state = formed(nodes, [3]);
-    expect(wantedOwners(state.table as ClusterTable)).toBe(1);
-    expect(refusal(state, 2)).toBe('invalid: replicas 2: use 1; "a", "b", "c" and 2 more cannot replicate yet');
-    expect(refusal(state, 1)).toBe('accepted');
-    expect(wantedOwners(tableOf([node('a'), without(gateway)], [3]))).toBe(1);
-  });
-
-  it('is not reduced by any member once partitions have several owners', () => {
-    const table = tableOf([without(node('a')), node('b')], [2], [[0, 1]]);
-    expect(wantedOwners(table)).toBe(2);
-  });
-
   it('is limited by the size of the table', () => {
     const owners = Array.from({ length: 16_384 }, () => [0]);
     const state = formed(THREE, [1], owners);
@@ -87,16 +71,6 @@ describe('the wanted number of owners', () => {
       ok: false,
       reason: expect.stringContaining('replicas 2: the factor is 3, and can only be raised'),
     });
-  });
-
-  it('keeps out members that cannot replicate once it is more than one', () => {
-    const outcome = (state: ClusterState, newcomer: TableNode): boolean =>
-      decide(state, { type: 'Announce', node: newcomer }).ok;
-    const state = formed(THREE, [2]);
-    expect(outcome(state, without(node('d')))).toBe(false);
-    expect(outcome(state, without(node('a', { incarnation: 2 })))).toBe(false);
-    expect(outcome(state, node('d'))).toBe(true);
-    expect(outcome(formed(THREE, [1]), without(node('d')))).toBe(true);
   });
 });
 
@@ -128,10 +102,6 @@ describe('the replication report', () => {
       wanted: 3,
       possible: 1,
       shortage: 'storage nodes that may hold copies: 1',
-    });
-    expect(replicationReport(tableOf([without(node('a'))], [3]))).toMatchObject({
-      possible: 1,
-      shortage: '"a" cannot replicate yet',
     });
   });
 });

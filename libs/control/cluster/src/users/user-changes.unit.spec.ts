@@ -10,7 +10,6 @@ import { CLUSTER_LIMITS } from '../limits.js';
 import { formedWith } from '../state-machine/several-owners.support.spec.js';
 import type { UserEdit } from './user-edits.js';
 import { type ClusterUser, passwordHash } from './user.js';
-import { FEATURES } from '../versions.js';
 
 const ANN: ClusterUser = {
   name: 'ann',
@@ -21,8 +20,7 @@ const ANN: ClusterUser = {
 const change = (initial: ClusterUser, ...edits: UserEdit[]): ClusterChange => ({ type: 'ChangeUser', initial, edits });
 const remove = (name: string): ClusterChange => ({ type: 'RemoveUser', name });
 
-const formed = formedWith(['a'], [[0]]);
-const STATE = evolveAll(formed, [{ type: 'FeatureLevelRaised', level: FEATURES.users }]);
+const STATE = formedWith(['a'], [[0]]);
 
 let requests = 0;
 
@@ -69,15 +67,13 @@ describe('users of the cluster', () => {
     });
   });
 
-  it('are bounded, and are refused until all members support them', () => {
+  it('are bounded', () => {
     const many = Array.from({ length: CLUSTER_LIMITS.maxUsers }, (_, i) => change({ ...ANN, name: `u${i}` }));
     expect(decide(after(...many), change(ANN))).toMatchObject({ ok: false, code: 'full' });
-    expect(decide(formed, change(ANN))).toMatchObject({ ok: false, code: 'conflict' });
   });
 });
 
 describe('the rules of users', () => {
-  const AT_LEVEL = evolveAll(formed, [{ type: 'FeatureLevelRaised', level: FEATURES.userRules }]);
   const RULES = [
     '-@all',
     '+get',
@@ -90,13 +86,9 @@ describe('the rules of users', () => {
     '(~x) +set resetstores)',
   ];
 
-  it('are refused until every member would keep them', () => {
-    expect(decide(STATE, change(ANN, '-get'))).toMatchObject({ ok: false, code: 'conflict' });
-  });
-
   it('survive events, tables and snapshots', () => {
-    const decision = decide(AT_LEVEL, change(ANN, ...RULES, 'skip-sanitize-payload'));
-    const state = evolveAll(AT_LEVEL, decision.ok ? decision.events : []);
+    const decision = decide(STATE, change(ANN, ...RULES, 'skip-sanitize-payload'));
+    const state = evolveAll(STATE, decision.ok ? decision.events : []);
     const [user] = state.table!.users!;
     expect(user.rules).toMatchObject({
       root: { commands: ['-@all', '+get'], stores: ['s*'] },
@@ -111,7 +103,7 @@ describe('the rules of users', () => {
     const large = Array.from({ length: 5 }, (_, i) =>
       change({ ...ANN, name: `u${i}` }, 'resetkeys', `~${'k'.repeat(4000)}`),
     );
-    expect(decide(AT_LEVEL, ...large.slice(1))).toMatchObject({ ok: true });
-    expect(decide(AT_LEVEL, ...large)).toMatchObject({ ok: false, code: 'full' });
+    expect(decide(STATE, ...large.slice(1))).toMatchObject({ ok: true });
+    expect(decide(STATE, ...large)).toMatchObject({ ok: false, code: 'full' });
   });
 });

@@ -6,11 +6,11 @@ const LOGIN_WORDS: ReadonlySet<string> = new Set(['on', 'off', 'nopass', 'resetp
 
 /**
  * An edit in ACL SETUSER syntax: a login edit or a rule. Passwords appear only as hashes: `#` adds one and `!` removes
- * one. `reset` resets only the login, as in releases without rules; gateways send the rules that complete it.
+ * one. `reset` resets only the login; gateways send the rules that complete it.
  */
 export type UserEdit = string;
 
-/** Whether the edit changes how the user logs in. Feature level 2 supports only these edits. */
+/** Whether the edit changes how the user logs in. */
 export function isLoginEdit(text: string): boolean {
   return /^[#!]/.test(text) ? isPasswordHash(text.slice(1)) : LOGIN_WORDS.has(text);
 }

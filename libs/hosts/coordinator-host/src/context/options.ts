@@ -38,7 +38,7 @@ export interface CoordinatorOptions {
   readonly softwareVersion: string;
   /** The highest feature level that this process supports. It must not exceed the level of its release. */
   readonly featureLevel: number;
-  /** True if all members run in this process. A new cluster then starts at their feature level. */
+  /** True if all members run in this process. They then all run this release. */
   readonly isStandalone: boolean;
   readonly zone: string;
   /**

@@ -140,9 +140,14 @@ export class CoordinatorGroup {
     this.enter(clusterId === '' ? drawGroupId(this.ports.rng) : clusterId, configurationOf([this.raftId]), done);
   }
 
+  /** A blank coordinator then stays blank. */
+  ignoreInvitations(): void {
+    this.invitation?.unsubscribe();
+  }
+
   stop(onStopped: () => void): void {
     this.isStopped = true;
-    this.invitation?.unsubscribe();
+    this.ignoreInvitations();
     if (this.running === undefined) onStopped();
     else this.running.stop(onStopped);
   }

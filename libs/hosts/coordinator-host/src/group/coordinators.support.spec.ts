@@ -39,6 +39,8 @@ export class Coordinators {
   readonly network = new ManualNetwork();
   /** Coordinators that start while it is enabled record their spans. */
   readonly telemetry = new CollectingTelemetry(this.network.time);
+  /** The heartbeat that {@link run} sends. */
+  storageNode: Heartbeat;
   readonly failures: string[] = [];
   private readonly disks = new Map<string, MemoryDisk>();
   /** By node, the disk operations that wait. */
@@ -48,7 +50,9 @@ export class Coordinators {
   private readonly outside = this.network.bus();
   private requests = 0;
 
-  constructor(private readonly options: Partial<CoordinatorOptions> = {}) {}
+  constructor(private readonly options: Partial<CoordinatorOptions> = {}) {
+    this.storageNode = { ...STORAGE_NODE, featureLevel: options.featureLevel ?? FEATURE_LEVEL };
+  }
 
   start(nodeId: string, options: Partial<CoordinatorOptions> = {}): CoordinatorHost {
     const { time } = this.network;
@@ -143,7 +147,8 @@ export class Coordinators {
   /** Advances time while a storage node sends heartbeats with the given fields. */
   run(ms: number, fields: Partial<Heartbeat> = {}): void {
     for (let passed = 0; passed < ms; passed += 10) {
-      if (passed % 100 === 0) this.outside.publish(SUBJECTS.heartbeat, encodeHeartbeat({ ...STORAGE_NODE, ...fields }));
+      if (passed % 100 === 0)
+        this.outside.publish(SUBJECTS.heartbeat, encodeHeartbeat({ ...this.storageNode, ...fields }));
       this.network.time.advance(10);
       this.network.settle();
     }

@@ -45,7 +45,7 @@ export function ownHeartbeat(
     moves: [],
     slowNatsServer: ports.bus.slowServer,
     raftWriteWaitMs: group.member?.writeWaitMs,
-    capabilities: CAPABILITIES.coordinator,
+    capabilities: CAPABILITIES,
     raft: {
       raftId: group.raftId,
       term: group.member?.status.term ?? 0,

@@ -81,12 +81,6 @@ export function addConfiguredStores(
   }
 }
 
-/** Call this when the feature level has risen, because the previous level may have refused these settings. */
-export function addDurableStores(options: CoordinatorOptions, stateManager: StateManager, log: LimitedLog): void {
-  if (options.defaultStoreChanges?.durable === true) alterDefaultStore(options.defaultStoreChanges, stateManager, log);
-  addConfiguredStores({ ...options, stores: options.stores.filter(({ durable }) => durable) }, stateManager, log);
-}
-
 function warnOfPlacement(store: TableStore, configured: StoreDefinition, log: LimitedLog): void {
   const [name, together] = [store.name, ownPrefixes(store)];
   if ([together, store.together].some((list) => isSamePlacement(list, configured.together))) return;

@@ -5,11 +5,12 @@
 import {
   canAgree,
   emptyFolderText,
+  FULL_STOP_UPGRADE,
   isLive,
   isReachable,
   lacksFolder,
   numberedStores,
-  REPLICATION,
+  OLDEST_FEATURE_LEVEL,
   storageIdOf,
   ZSTD,
   wantedOwners,
@@ -113,15 +114,14 @@ export class Admission {
     if (members === undefined) return;
     const nodes = members.map(nodeOf);
     const indexOf = new Map(nodes.map((node, index) => [node.nodeId, index]));
-    const featureLevel = this.levels.foundingLevel(members);
-    const stores = numberedStores(foundingStores(this.options.stores, members, featureLevel, this.log));
+    const stores = numberedStores(foundingStores(this.options.stores, members, this.log));
     const storageNodes = foundingOwners(stores, members, this.log);
     if (storageNodes.length === 0) return;
     const placement = place({
       ...this.options.ring,
       partitionCount: this.options.partitionCount,
       nodes: storageNodes.map(({ nodeId, weight, zone }) => ({ id: nodeId, weight, zone })),
-      replicationFactor: wantedOwners({ nodes, stores, partitions: unowned(this.options.partitionCount) }),
+      replicationFactor: wantedOwners({ stores, partitions: { length: this.options.partitionCount } }),
     });
     this.stateManager.apply({
       type: 'FormCluster',
@@ -131,7 +131,7 @@ export class Admission {
       nodes,
       owners: placement.map((ids) => ids.map((id) => indexOf.get(id) as number)),
       stores,
-      featureLevel,
+      featureLevel: this.levels.foundingLevel(members),
     });
     // The rebalancer may run before the next heartbeats, and must know which founders have no persistence.
     for (const member of members)
@@ -154,6 +154,7 @@ export class Admission {
     if (table !== undefined && heartbeat.featureLevel < table.featureLevel) {
       return `it works at feature level ${heartbeat.featureLevel} at most, and the cluster at ${table.featureLevel}: start the release that the others run, without cluster.feature_level`;
     }
+    if (heartbeat.featureLevel < OLDEST_FEATURE_LEVEL) return FULL_STOP_UPGRADE;
     if (heartbeat.role === 'coordinator') return this.coordinators.whyRefused(heartbeat);
     const { groupId } = this.group;
     const { clusterId, keptClusterId = '', tableVersion } = heartbeat;
@@ -233,10 +234,6 @@ function idTakenText({ nodeId }: TableNode): string {
   return `the process that has the node id "${nodeId}" is alive: give the other one another --node-id, or another cluster name`;
 }
 
-function unowned(count: number): readonly { readonly owners: readonly number[] }[] {
-  return Array.from({ length: count }, () => ({ owners: [] }));
-}
-
 /** Returns true for a new process or a return after silence. A node that left gracefully may come back at once. */
 function isReturning({ status }: TableNode, isCurrent: boolean): boolean {
   return status !== 'left' && !(isCurrent && isLive(status));
@@ -266,7 +263,6 @@ function nodeOf(heartbeat: Heartbeat): TableNode {
     weight,
     status: 'up',
     ...(raft === undefined ? {} : { raftId: raft.raftId }),
-    ...(capabilities.includes(REPLICATION) ? { replicates: true } : {}),
     ...(capabilities.includes(ZSTD) ? { readsZstd: true } : {}),
   };
 }

@@ -4,7 +4,6 @@
  */
 import {
   isReachable,
-  PROBES,
   type ClusterCommand,
   type ClusterTable,
   type NodeStatus,
@@ -124,12 +123,11 @@ export class FailureWatch implements MemberHealth {
 
   private monitored(node: TableNode): MonitoredMember {
     const { nodeId, incarnation, role, status } = node;
-    const capabilities = this.parts.registry.current(node)?.capabilities ?? [];
     return {
       nodeId,
       incarnation,
       isStorageNode: role === 'storage-node',
-      canProbe: role !== 'gateway' && capabilities.includes(PROBES),
+      canProbe: role !== 'gateway' && this.parts.registry.current(node) !== undefined,
       health: MEMBER_STATUSES[status],
     };
   }

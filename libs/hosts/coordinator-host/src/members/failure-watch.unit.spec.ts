@@ -44,7 +44,7 @@ class World {
   private readonly responders = new Map<Name, ProbeResponder>();
   private nodes: readonly TableNode[];
 
-  constructor(private readonly capabilities: readonly string[] = ['probes']) {
+  constructor() {
     const { time } = this.network;
     const options = {
       nodeId: 'c1',
@@ -122,9 +122,8 @@ class World {
   private beat(nodeId: Name, nowMs: number): void {
     const { role, incarnation, endpoints } = nodeOf(nodeId);
     const rest = { softwareVersion: '1', zone: '', weight: 1, tableVersion: 1, clusterId: '', state: 'ready' as const };
-    const { capabilities } = this;
     const identity = { featureLevel: FEATURE_LEVEL, cluster: 't', nodeId, role, incarnation, endpoints };
-    this.registry.onHeartbeat({ ...identity, ...rest, stats: NO_STATS, moves: [], capabilities }, nowMs);
+    this.registry.onHeartbeat({ ...identity, ...rest, stats: NO_STATS, moves: [], capabilities: [] }, nowMs);
   }
 
   private get table(): ClusterTable {
@@ -161,15 +160,6 @@ describe('FailureWatch', () => {
     expect(world.decided).toEqual(['Suspect s2']);
     expect(world.monitor.counters.probes.alive).toBeGreaterThan(10);
     expect(world.monitor.counters.probes.silent).toBe(0);
-  });
-
-  it('sends no probes to releases that do not support them, and then relies on the silence timeout', () => {
-    const world = new World([]);
-    world.kill('s2');
-    world.run(2_500);
-    expect([world.decided, world.asked]).toEqual([['Suspect s2'], []]);
-    world.run(1_000);
-    expect(world.decided).toEqual(['Suspect s2', 'DeclareDown s2']);
   });
 
   it('repeats decisions that were not accepted, and counts only accepted ones', () => {

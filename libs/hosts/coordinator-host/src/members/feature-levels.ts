@@ -3,7 +3,7 @@
  * they write data that an earlier release cannot read. Every member in the table counts, even one that is silent or has
  * left, because it may return with its old release. A coordinator that is about to be added also counts.
  */
-import { CLUSTER_LIMITS, type ClusterTable, type Heartbeat } from '#libs/control/cluster';
+import { CLUSTER_LIMITS, type ClusterTable, type Heartbeat, OLDEST_FEATURE_LEVEL } from '#libs/control/cluster';
 import type { GroupMembers } from '../group/group-members.js';
 import type { LimitedLog } from '../context/limited-log.js';
 import type { MemberRegistry } from './member-registry.js';
@@ -38,13 +38,14 @@ export class FeatureLevels {
   /**
    * Returns the level of a new cluster: the highest that its founders and coordinators support. A coordinator counts with
    * its last heartbeat, even if it is not enrolled yet or has stopped. One that this process has never heard does not
-   * count, because a cluster keeps the stores that it was formed with. It is refused later if its level is lower.
+   * count. It is refused later if its level is lower.
    */
   foundingLevel(founders: readonly Heartbeat[]): number {
     const { options, coordinators } = this.parts;
     const names = [...options.coordinators, ...coordinators.enrolled.keys()];
     const heard = names.flatMap((nodeId) => this.newcomers.get(nodeId) ?? []);
-    return Math.min(options.featureLevel, ...[...founders, ...heard].map(({ featureLevel }) => featureLevel));
+    const levels = [...founders, ...heard].map(({ featureLevel }) => featureLevel);
+    return Math.max(OLDEST_FEATURE_LEVEL, Math.min(options.featureLevel, ...levels));
   }
 
   /** Must be called periodically on the leader. */

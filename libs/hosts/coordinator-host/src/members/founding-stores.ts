@@ -1,9 +1,7 @@
 import {
   DEFAULT_STORE_NAME,
-  FEATURES,
   type Heartbeat,
   isSamePlacement,
-  isUsed,
   sharedFailoverWarning,
   type StoreDefinition,
   type TableStore,
@@ -11,13 +9,12 @@ import {
 import type { LimitedLog } from '../context/limited-log.js';
 
 /**
- * Returns the stores of a new cluster: the configured ones, with the TOGETHER prefixes that its founders allow. If the
- * coordinators have lost their state, the founders still hold entries of the store `default`, which keeps its newest placement.
+ * Returns the stores of a new cluster: the configured ones. If the coordinators have lost their state, the founders still
+ * hold entries of the store `default`, which keeps its newest placement.
  */
 export function foundingStores(
   configured: readonly StoreDefinition[],
   founders: readonly Heartbeat[],
-  featureLevel: number,
   log: LimitedLog,
 ): Omit<TableStore, 'id'>[] {
   const rankOf = ({ keptPlacement }: Heartbeat): number => keptPlacement?.switches ?? -1;
@@ -27,26 +24,14 @@ export function foundingStores(
     .at(0);
   return configured.map((store) => {
     const warn = (text: string): void => log.log('WARN', 'COORDINATOR', `store "${store.name}" ${text}`);
-    if (store.durable && !isUsed('durableStores', featureLevel)) {
-      warn(
-        `is durable, so the cluster is not formed until all members support feature level ${FEATURES.durableStores}`,
-      );
-    }
     const sharing = sharedFailoverWarning(store, configured);
     if (sharing !== undefined) warn(`is durable: ${sharing}`);
     const kept = store.name === DEFAULT_STORE_NAME ? newest : undefined;
     const together = kept?.keptTogether ?? store.together;
-    if (together.length > 0 && !isUsed('together', featureLevel)) {
-      warn(
-        `is created without its together prefixes: they need feature level ${FEATURES.together} on all founding ` +
-          `members and all coordinators, and the cluster starts at level ${featureLevel}`,
-      );
-      return { ...store, together: [] };
-    }
     if (!isSamePlacement(together, store.together)) {
       warn(`keeps the together prefixes ${JSON.stringify(together)} of the entries in the data folders`);
     }
-    if (kept?.keptPlacement === undefined || !isUsed('relocations', featureLevel)) return { ...store, together };
+    if (kept?.keptPlacement === undefined) return { ...store, together };
     // The placement makes the primaries remove strays. Table versions begin again, and a pending relocation is abandoned.
     const { pending: _, ...placement } = kept.keptPlacement;
     return { ...store, together, placement: { ...placement, tableVersion: 0 } };

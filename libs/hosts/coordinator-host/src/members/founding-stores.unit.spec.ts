@@ -21,9 +21,9 @@ function idle(world: Coordinators, ms: number): void {
 }
 
 /** A group of three without a cluster yet, of which c3 has stopped. */
-function withoutThird(third: Partial<CoordinatorOptions>): Coordinators {
+function withoutThird(): Coordinators {
   const world = new Coordinators({ stores: STORES, formationDelayMs: 100 });
-  for (const nodeId of NAMES) world.start(nodeId, nodeId === 'c3' ? third : {});
+  for (const nodeId of NAMES) world.start(nodeId);
   idle(world, 3000);
   world.kill('c3');
   idle(world, 4000);
@@ -48,18 +48,6 @@ describe('a new cluster', () => {
     for (const nodeId of NAMES) expect(placements(world, nodeId)).toEqual([['bull:'], ['']]);
   });
 
-  it.each([
-    ['the coordinator', { featureLevel: 2 }, {}],
-    ['a storage node', {}, { featureLevel: 2 }],
-  ])('has none if %s is at level 2, even after the level has risen', (_, coordinator, storageNode) => {
-    const world = alone({ stores: STORES, ...coordinator }, storageNode);
-    expect(world.table('c1').featureLevel).toBe(2);
-    expect(world.logOf('c1').matching(/"default" is created without its together prefixes/)).toHaveLength(1);
-    restart(world, { stores: STORES });
-    world.until(() => world.table('c1').featureLevel === FEATURE_LEVEL);
-    expect(placements(world)).toEqual([[], []]);
-  });
-
   const ORDERS = ['123', '132', '213', '231', '312', '321'].flatMap((order) =>
     [0, 1, 2, 3].map((storageNodeAt) => [order, storageNodeAt] as const),
   );
@@ -81,7 +69,7 @@ describe('a new cluster', () => {
     ['has stopped', false],
     ['has stopped, and the others have restarted since', true],
   ])('has them if a coordinator %s', (_, restarts) => {
-    const world = withoutThird({});
+    const world = withoutThird();
     for (const nodeId of restarts ? ['c1', 'c2'] : []) {
       world.kill(nodeId);
       world.start(nodeId);
@@ -90,15 +78,6 @@ describe('a new cluster', () => {
     expect(world.leader?.clusterTable()).toMatchObject(AS_CONFIGURED);
     world.start('c3');
     world.until(() => world.host('c3').clusterTable()?.nodes.length === 4);
-  });
-
-  it('has none if a coordinator at level 2 has stopped, because it may return', () => {
-    const world = withoutThird({ featureLevel: 2 });
-    world.until(() => world.leader?.clusterTable() !== undefined);
-    expect(world.leader?.clusterTable()).toMatchObject({
-      featureLevel: 2,
-      stores: [{ together: [] }, { together: [] }],
-    });
   });
 
   it.each([[[]], [['old:']]])('keeps the prefixes %j of the store default in a data folder', (keptTogether) => {
@@ -128,13 +107,6 @@ describe('an existing cluster', () => {
     expect(placements(world)).toEqual([[], ['']]);
     expect(world.logOf('c1').matching(/together/)).toEqual([]);
   });
-
-  it('does not add a store with prefixes at level 2', () => {
-    const world = alone({ stores: [store('default')], featureLevel: 2 });
-    restart(world, { stores: STORES, featureLevel: 2 });
-    expect(placements(world)).toEqual([[]]);
-    expect(world.logOf('c1').matching(/"jobs" of the settings: together: needs feature level 3/)).toHaveLength(1);
-  });
 });
 
 describe('a new cluster from data folders whose prefixes have changed', () => {
@@ -155,6 +127,6 @@ describe('a new cluster from data folders whose prefixes have changed', () => {
       keptTogether: [`${switches}:`],
       keptPlacement: switches && { ...placement, switches },
     }));
-    expect(foundingStores(STORES, founders, FEATURE_LEVEL, { log: () => undefined })[0].together).toEqual(['2:']);
+    expect(foundingStores(STORES, founders, { log: () => undefined })[0].together).toEqual(['2:']);
   });
 });

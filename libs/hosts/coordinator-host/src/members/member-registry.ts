@@ -88,7 +88,7 @@ export class MemberRegistry {
     };
   }
 
-  /** False if the node has not reported it, as those of release 0.1.0 do not. */
+  /** False if the node has not reported it yet. */
   lacksPersistence(nodeId: string): boolean {
     return this.heartbeats.get(nodeId)?.stats.details?.isLogging === false;
   }

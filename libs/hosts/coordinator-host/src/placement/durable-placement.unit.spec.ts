@@ -1,5 +1,5 @@
 // Replicas of durable stores and storage nodes without persistence.
-import { FEATURE_LEVEL, NO_STATS, storeFromPreset } from '#libs/control/cluster';
+import { NO_STATS, storeFromPreset } from '#libs/control/cluster';
 import { ReplicatingWorld } from './replicating-nodes.support.spec.js';
 
 const NUMBERS = { logBytes: 0, checkpointBytes: 0, savedAtMs: 0, unsavedChanges: 0, saves: 0, lastSaveMs: 0 };
@@ -32,7 +32,6 @@ function formed(durable: boolean, ...ids: string[]): ReplicatingWorld {
     expectedStorageNodes: ids.length,
     stores: [storeFromPreset('general', { name: 'default', replicas: 3, durable })],
   });
-  world.featureLevel = FEATURE_LEVEL;
   join(world, ...ids);
   return world;
 }

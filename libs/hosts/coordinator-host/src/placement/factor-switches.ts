@@ -9,6 +9,7 @@ import {
   switchObstacle,
   switchTimeMs,
 } from '#libs/control/cluster';
+import { backoffMs } from '#libs/foundation/kernel';
 import type { LimitedLog } from '../context/limited-log.js';
 import type { StateManager } from '../state/state-manager.js';
 
@@ -30,7 +31,7 @@ export class FactorSwitches {
   /** The switch in progress, and when this leader first saw it. */
   private attempt: { readonly epoch: number; readonly sinceMs: number } | undefined;
   private timeoutMs = FIRST_TIMEOUT_MS;
-  private retryMs = 0;
+  private retries = 0;
   private retryAtMs = 0;
 
   constructor(private readonly parts: FactorSwitchesParts) {}
@@ -44,7 +45,7 @@ export class FactorSwitches {
     if (table.switchEpoch !== undefined) return this.finish(table, table.switchEpoch, nowMs);
     if (!hasRaisingStore(table)) {
       this.timeoutMs = FIRST_TIMEOUT_MS;
-      this.retryMs = 0;
+      this.retries = 0;
     } else if (nowMs >= this.retryAtMs && switchObstacle(table, heartbeatOf) === undefined) {
       stateManager.apply({ type: 'BeginFactorSwitch' });
       const epoch = stateManager.state.table?.switchEpoch;
@@ -76,10 +77,9 @@ export class FactorSwitches {
   private backOff(nowMs: number): void {
     this.attempt = undefined;
     const { heartbeatMs, log } = this.parts;
-    const doubledMs = Math.max(FIRST_RETRY_HEARTBEATS * heartbeatMs, 2 * this.retryMs);
-    this.retryMs = Math.min(doubledMs, MAX_RETRY_HEARTBEATS * heartbeatMs);
-    this.retryAtMs = nowMs + this.retryMs;
+    const retryMs = backoffMs(this.retries++, FIRST_RETRY_HEARTBEATS * heartbeatMs, MAX_RETRY_HEARTBEATS * heartbeatMs);
+    this.retryAtMs = nowMs + retryMs;
     const message = 'the switch to higher replication factors timed out or was interrupted, and will be repeated';
-    log.log('WARN', 'REPLICATION', message, { details: { retryMs: this.retryMs } });
+    log.log('WARN', 'REPLICATION', message, { details: { retryMs } });
   }
 }

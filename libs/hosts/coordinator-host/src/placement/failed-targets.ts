@@ -4,6 +4,7 @@
  * the few concurrent move slots.
  */
 import type { ClusterEvent } from '#libs/control/cluster';
+import { backoffMs } from '#libs/foundation/kernel';
 import { COORDINATOR_BOUNDS } from '../context/bounds.js';
 
 /** A `doubtful` target gets one move at a time, after all other targets. A `waiting` target gets none for now. */
@@ -43,7 +44,7 @@ export class FailedTargets {
     const known = this.failures.get(nodeId);
     if (known !== undefined && nowMs < known.dueMs) return;
     const count = (known?.count ?? 0) + 1;
-    const waitMs = Math.min(COORDINATOR_BOUNDS.longestMoveRetryMs, this.retryMs * 2 ** Math.min(count - 1, 20));
+    const waitMs = backoffMs(count - 1, this.retryMs, COORDINATOR_BOUNDS.longestMoveRetryMs);
     this.failures.set(nodeId, { count, dueMs: nowMs + waitMs });
   }
 }

@@ -4,6 +4,7 @@
  * owners cannot agree costs almost nothing.
  */
 import type { ClusterTable, PromotionFailed } from '#libs/control/cluster';
+import { backoffMs } from '#libs/foundation/kernel';
 import { COORDINATOR_BOUNDS } from '../context/bounds.js';
 
 const { firstRetryMs, longestRetryMs, forgetFailuresMs, maxTriedOwners } = COORDINATOR_BOUNDS;
@@ -71,5 +72,5 @@ export class PromotionRetries {
 }
 
 function delayMs(count: number): number {
-  return count === 1 ? 0 : Math.min(longestRetryMs, firstRetryMs * 2 ** Math.min(count - 2, 20));
+  return count === 1 ? 0 : backoffMs(count - 2, firstRetryMs, longestRetryMs);
 }

@@ -22,7 +22,6 @@ const node = (nodeId: string, zone = '', weight = 1): TableNode => ({
   zone,
   weight,
   status: 'up',
-  replicates: true,
 });
 const many = (count: number): TableNode[] => Array.from({ length: count }, (_, i) => node(`n${i}`));
 

@@ -10,10 +10,10 @@ import {
   encodeEpochReports,
   encodeHeartbeat,
   encodeMoveFinished,
+  FEATURE_LEVEL,
   isReachable,
   NO_NODE,
   NO_STATS,
-  REPLICATION,
   storeFromPreset,
   type ClusterTable,
   type Heartbeat,
@@ -201,7 +201,7 @@ export class ScriptedNode {
     const { nodeId, incarnation, zone, weight } = this;
     const lagging = table !== undefined && this.counts(table) ? this.lagging(table) : [];
     return {
-      featureLevel: this.world.featureLevel,
+      featureLevel: FEATURE_LEVEL,
       cluster: 'test',
       nodeId,
       role: 'storage-node',
@@ -215,7 +215,7 @@ export class ScriptedNode {
       state: 'ready',
       stats: this.stats,
       moves: [],
-      capabilities: [...CAPABILITIES['storage-node'], REPLICATION],
+      capabilities: CAPABILITIES,
       replication: { laggingCount: lagging.length, lagging },
     };
   }
@@ -234,8 +234,6 @@ export class ReplicatingWorld {
   onTable: (table: ClusterTable, before: ClusterTable | undefined) => void = () => undefined;
   /** The coordinator's last heartbeat. */
   heartbeat: Heartbeat | undefined;
-  /** The feature level that the storage nodes support. */
-  featureLevel = 1;
   private latest: ClusterTable | undefined;
   private requests = 0;
 

@@ -3,7 +3,6 @@ import {
   type ClusterState,
   type ClusterTable,
   type Heartbeat,
-  isUsed,
   recoveredState,
   type SavedState,
   sharesOf,
@@ -17,6 +16,8 @@ import { SLOT_COUNT, slotOfKey, utf8Bytes } from '#libs/foundation/kernel';
  */
 const VERSION_GAP = 2 ** 20;
 const EPOCH_GAP = 2 ** 16;
+/** Storage nodes that last ran below this feature level have saved only the stores and settings. */
+const WHOLE_TABLE_LEVEL = 5;
 
 export interface RecoveryFacts {
   /** The replies by node id. */
@@ -98,7 +99,7 @@ function whyUnusable(tables: readonly ClusterTable[], { clusterId, states }: Rec
   if (clusterId !== '' && clusterId !== newest.clusterId) {
     return `the storage nodes belong to the cluster with id ${newest.clusterId}: start the coordinators with that cluster.id`;
   }
-  if (isUsed('coordinatorRecovery', newest.featureLevel)) return undefined;
+  if (newest.featureLevel >= WHOLE_TABLE_LEVEL) return undefined;
   return `the data folders are too old: at feature level ${newest.featureLevel} they do not hold the whole cluster table. See docs/operations/durability.md`;
 }
 

@@ -11,6 +11,7 @@
 import {
   decodeSavedState,
   encodeSavedStateRequest,
+  OLDEST_FEATURE_LEVEL,
   type RecoveryReply,
   type RecoveryRequest,
   type SavedState,
@@ -20,6 +21,7 @@ import type { Subjects } from '#libs/protocol/wire';
 import type { CoordinatorOptions } from '../context/options.js';
 import type { CoordinatorGroup } from '../group/coordinator-group.js';
 import type { RefusalNotes } from '../group/refusal-notes.js';
+import { runningOldText } from '../members/old-cluster.js';
 import type { RaftMemberPorts } from '../raft/raft-member.js';
 import { ReplicatedState } from '../state/replicated-state.js';
 import { belongsToCluster, leadsCluster, type LossWatch, SETTLE_HEARTBEATS } from './loss-watch.js';
@@ -98,6 +100,8 @@ export class Recovery {
     const { options, loss } = this.parts;
     const peers = loss.running('coordinator');
     if (!loss.isEmpty || peers.some(leadsCluster)) return HAS_QUORUM;
+    const old = loss.running('storage-node').find(({ featureLevel }) => featureLevel < OLDEST_FEATURE_LEVEL);
+    if (old !== undefined) return runningOldText(old);
     const survivor = peers.find(({ raft }) => raft?.isEmpty !== true);
     if (survivor !== undefined) return hasDataText(survivor.nodeId);
     const silent = options.coordinators.slice(1).find((nodeId) => !peers.some((peer) => peer.nodeId === nodeId));
@@ -114,8 +118,7 @@ export class Recovery {
     for (const node of nodes) {
       ports.bus.request(subjects.savedState(node.nodeId), encodeSavedStateRequest(fence), limitMs, (outcome) => {
         if (outcome.ok) states.set(node.nodeId, stateIn(outcome.message.payload));
-        else if (belongsToCluster(node))
-          states.set(node.nodeId, failedState('it does not reply, or runs an earlier release'));
+        else if (belongsToCluster(node)) states.set(node.nodeId, failedState('it does not reply'));
         if (--waiting === 0 && !this.isStopped) done(states);
       });
     }

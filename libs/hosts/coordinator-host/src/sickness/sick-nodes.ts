@@ -2,7 +2,7 @@
  * Follows the vitals of the storage nodes, and holds the leader's decisions about them. The decisions are not in the Raft
  * log. The leader's heartbeats list them, from which the other coordinators copy them, so they survive an election.
  */
-import { type BusyReport, type ClusterTable, type Heartbeat, isUsed, type SickNode } from '#libs/control/cluster';
+import { type BusyReport, type ClusterTable, type Heartbeat, type SickNode } from '#libs/control/cluster';
 import type { PublishEvent } from '#libs/hosts/cluster-member';
 import type { LimitedLog } from '../context/limited-log.js';
 import type { CoordinatorOptions } from '../context/options.js';
@@ -63,7 +63,6 @@ export class SickNodes {
     if (nowMs < this.roundAtMs + this.roundMs) return false;
     this.roundAtMs = nowMs;
     const readings = this.readings.take(table.nodes);
-    if (!isUsed('sickNodes', table.featureLevel)) return false;
     const before = this.demoted;
     const isEnabled = this.parts.options.demoteSlowNodes;
     this.keep(decideDemotions(this.standings, { table, isEnabled, readings, ...this.disks, unfit }));
@@ -86,7 +85,6 @@ export class SickNodes {
 
   /** A disk gets about as long as the failure detector gives a silent node. */
   private checkDisks(table: ClusterTable, nowMs: number): void {
-    if (!isUsed('sickNodes', table.featureLevel)) return;
     const { suspectAfterMs, downAfterMs, heartbeatMs } = this.parts.options;
     const sinceMs = nowMs - downAfterMs;
     const { hung, failed } = hungDisks(

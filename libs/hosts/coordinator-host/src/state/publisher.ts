@@ -8,8 +8,8 @@ import {
   type ClusterState,
   type ClusterTable,
   type EventBus,
+  isOldTable,
   isPlannedChange,
-  isUsed,
 } from '#libs/control/cluster';
 import { NO_BYTES } from '#libs/foundation/kernel';
 import type { Bus, Clock, TimerHandle, Timers } from '#libs/foundation/ports';
@@ -65,7 +65,8 @@ export class Publisher {
    * more than the change itself.
    */
   onAgreed({ table }: ClusterState, isLeading: boolean, isSuperseded: boolean): void {
-    if (table === undefined || table === this.agreed) return;
+    // Members take an old table for a sign that an older release is running.
+    if (table === undefined || table === this.agreed || isOldTable(table)) return;
     this.agreed = table;
     this.encoded = undefined;
     this.isLeading = isLeading;
@@ -98,8 +99,7 @@ export class Publisher {
   private advance(isSuperseded: boolean): void {
     const { agreed, published, ports } = this;
     if (agreed === undefined || agreed === published) return;
-    const canPrepare = published !== undefined && isUsed('preparedTables', published.featureLevel);
-    const before = canPrepare && isPlannedChange(published, agreed) ? published : undefined;
+    const before = published !== undefined && isPlannedChange(published, agreed) ? published : undefined;
     if (before !== undefined && this.preparing !== undefined) return;
     const nodeIds = before === undefined ? [] : sealingNodes(before, agreed);
     this.held?.cancel();

@@ -2,6 +2,7 @@ import {
   decodeClusterTable,
   evolve,
   EMPTY_CLUSTER_STATE,
+  FEATURE_LEVEL,
   storeFromPreset,
   type ClusterState,
   type ClusterTable,
@@ -14,7 +15,7 @@ import { Publisher } from './publisher.js';
 
 const SUBJECT = 'table';
 
-const FORMED = evolve(EMPTY_CLUSTER_STATE, {
+const FOUNDED = evolve(EMPTY_CLUSTER_STATE, {
   type: 'ClusterFormed',
   clusterId: 'x1',
   clusterName: 'test',
@@ -23,6 +24,7 @@ const FORMED = evolve(EMPTY_CLUSTER_STATE, {
   owners: [[]],
   stores: [{ id: 0, ...storeFromPreset('general', { name: 'default' }) }],
 });
+const FORMED = { ...FOUNDED, table: { ...FOUNDED.table!, featureLevel: FEATURE_LEVEL } };
 
 function after(state: ClusterState, changes: number): ClusterState {
   let next = state;
@@ -196,10 +198,5 @@ describe('a planned change of epochs', () => {
     bench.time.advance(10);
     bench.commitPartition(0, { outgoing: [] });
     expect(bench.published).toEqual([1, 2, 3]);
-  });
-
-  it('is published at once below feature level 6', () => {
-    const bench = preparing({ featureLevel: 5 });
-    expect([bench.published, bench.asked]).toEqual([[1, 2], []]);
   });
 });

@@ -3,8 +3,7 @@
  * events.
  *
  * Snapshot layout: magic (u32), format version (u32), state (u32 length and protobuf), coordinators (u8 count, each as
- * in a command), events. Version 1 has no magic and no version. It is written while any coordinator may be unable to
- * read a later one.
+ * in a command), events. Version 1, which releases up to 0.7.0 wrote at feature level 1, has no magic and no version.
  */
 import {
   CLUSTER_LIMITS,
@@ -12,8 +11,6 @@ import {
   EMPTY_CLUSTER_STATE,
   encodeClusterState,
   evolveAll,
-  FIRST_FEATURE_LEVEL,
-  isUsed,
   noticeOf,
   type AnyEventNotice,
   type ClusterEvent,
@@ -59,10 +56,8 @@ export class ReplicatedState implements StateMachine {
   snapshot(): Uint8Array {
     const state = encodeClusterState(this.cluster);
     const writer = new ByteWriter(state.length + this.history.encodedBytes + COORDINATORS_BYTES);
-    if (isUsed('snapshotHeads', this.cluster.table?.featureLevel ?? FIRST_FEATURE_LEVEL)) {
-      writer.u32(MAGIC);
-      writer.u32(SNAPSHOT_VERSION);
-    }
+    writer.u32(MAGIC);
+    writer.u32(SNAPSHOT_VERSION);
     writer.u32(state.length);
     writer.bytes(state);
     writer.u8(this.coordinators.size);

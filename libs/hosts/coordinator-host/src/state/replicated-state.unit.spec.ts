@@ -113,16 +113,13 @@ describe('the replicated state', () => {
     );
   });
 
-  it('writes a snapshot header once all coordinators can read it, and reads snapshots without one', () => {
-    const state = filled();
-    const before = state.snapshot();
-    apply(state, 3, { type: 'FeatureLevelRaised', level: 2 });
-    const after = state.snapshot();
+  it('writes a snapshot header, and also reads old snapshots without one', () => {
+    const after = filled().snapshot();
     expect(new TextDecoder().decode(after.subarray(0, 4))).toBe('HCCS');
-    for (const bytes of [before, after]) {
+    for (const bytes of [after.subarray(8), after]) {
       const copy = new ReplicatedState();
       copy.restore(bytes);
-      expect(copy.snapshot()).toEqual(bytes);
+      expect(copy.snapshot()).toEqual(after);
     }
     expect(() => new ReplicatedState().restore(after.with(4, 3))).toThrow(
       'a snapshot has format version 3, and this release reads 1 to 2: start the release that wrote it, or a later one',

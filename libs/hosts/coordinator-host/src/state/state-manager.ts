@@ -7,6 +7,8 @@ import {
   CLUSTER_LIMITS,
   decide,
   evolveAll,
+  isOldTable,
+  OLDEST_FEATURE_LEVEL,
   retentionWarning,
   type AnyEventNotice,
   type ClusterCommand,
@@ -54,6 +56,7 @@ export class StateManager {
   private speculative: ClusterState | undefined;
   private readonly struck = new Set<string>();
   private ledTerm = 0;
+  private raisedInTerm = 0;
   private announced: ClusterState | undefined;
   private notices: { readonly notice: AnyEventNotice; readonly encoded: Uint8Array }[] = [];
   private replies: PendingReply[] = [];
@@ -84,6 +87,18 @@ export class StateManager {
     return this.speculative !== undefined && this.member?.leadsIn(this.ledTerm) === true;
   }
 
+  /** True if this coordinator has been elected with an old table. It leads once {@link raiseOldTable} is committed. */
+  get mustRaise(): boolean {
+    return isOldTable(this.replicated.cluster.table) && this.member?.isReadyLeader === true;
+  }
+
+  raiseOldTable(): void {
+    const term = this.member?.status.term ?? 0;
+    if (!this.mustRaise || term === this.raisedInTerm) return;
+    const raise: ClusterEvent = { type: 'FeatureLevelRaised', level: OLDEST_FEATURE_LEVEL };
+    if (this.propose([raise], this.replicated.cluster.eventIndex) === undefined) this.raisedInTerm = term;
+  }
+
   /** Sets the Raft member that replicates the state. It must already have restored its snapshot. */
   attach(member: RaftMember): void {
     this.member = member;
@@ -95,7 +110,7 @@ export class StateManager {
     const leads = this.member?.isReadyLeader === true;
     if (this.speculative !== undefined && !this.isLeading) this.follow();
     this.announce();
-    if (!this.isLeading && leads) this.lead();
+    if (!this.isLeading && leads && !this.mustRaise) this.lead();
     this.settle();
   }
 

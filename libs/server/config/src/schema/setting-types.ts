@@ -23,10 +23,11 @@ interface Range {
 
 const MAX_TEXT_LENGTH = 4_096;
 
-export function IntegerSetting(notes: SettingNotes & Range): PropertyDecorator {
-  const { min, max } = notes;
+export function IntegerSetting(notes: SettingNotes & Range & { readonly advice?: string }): PropertyDecorator {
+  const { min, max, advice } = notes;
   const parse = (raw: unknown): number | undefined => within(parseInteger(raw), min, max);
-  return settingDecorator({ allowed: `an integer from ${min} to ${max}`, parse }, notes);
+  const range = min === max ? String(min) : `an integer from ${min} to ${max}`;
+  return settingDecorator({ allowed: advice === undefined ? range : `${range}; ${advice}`, parse }, notes);
 }
 
 /** A duration in whole milliseconds. The maximum defaults to one day. */

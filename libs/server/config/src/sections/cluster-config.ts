@@ -2,7 +2,8 @@ import {
   CLUSTER_LIMITS,
   DEFAULT_REPLICATION_FACTOR,
   FEATURE_LEVEL,
-  FIRST_FEATURE_LEVEL,
+  FULL_STOP_UPGRADE,
+  OLDEST_FEATURE_LEVEL,
   STORE_LIMITS,
 } from '#libs/control/cluster';
 import { SLOT_COUNT } from '#libs/foundation/kernel';
@@ -271,10 +272,11 @@ export class ClusterConfig {
   @IntegerSetting({
     doc:
       'Highest feature level that this node uses. A lower level on one node keeps the whole cluster writing formats ' +
-      'that the earlier release can read, which permits a rollback.',
+      'that the previous release can read, which permits a rollback.',
     env: ['HC_FEATURE_LEVEL'],
-    min: FIRST_FEATURE_LEVEL,
+    min: OLDEST_FEATURE_LEVEL,
     max: FEATURE_LEVEL,
+    advice: FULL_STOP_UPGRADE,
     defaultText: 'the highest that the release knows',
   })
   featureLevel = FEATURE_LEVEL;

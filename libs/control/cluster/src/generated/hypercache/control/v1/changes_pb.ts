@@ -50,7 +50,7 @@ export type ChangeRequest = Message<"hypercache.control.v1.ChangeRequest"> & {
   traceparent: string;
 
   /**
-   * Absent if no client has asked for the changes. Recorded from feature level 7.
+   * Absent if no client has asked for the changes.
    *
    * @generated from field: hypercache.control.v1.Requester requester = 6;
    */
@@ -181,8 +181,6 @@ export type Change = Message<"hypercache.control.v1.Change"> & {
     case: "changeUser";
   } | {
     /**
-     * These three need feature level 3.
-     *
      * @generated from field: hypercache.control.v1.LoadLibraries load_libraries = 16;
      */
     value: LoadLibraries;
@@ -201,16 +199,12 @@ export type Change = Message<"hypercache.control.v1.Change"> & {
     case: "flushScripts";
   } | {
     /**
-     * Needs feature level 5.
-     *
      * @generated from field: hypercache.control.v1.ChangeIndex change_index = 19;
      */
     value: ChangeIndex;
     case: "changeIndex";
   } | {
     /**
-     * Needs feature level 7.
-     *
      * @generated from field: hypercache.control.v1.ForgetHistory forget_history = 20;
      */
     value: ForgetHistory;
@@ -272,7 +266,7 @@ export type UserEdits = Message<"hypercache.control.v1.UserEdits"> & {
   initial?: TableUser | undefined;
 
   /**
-   * In order: on, off, nopass, resetpass, reset, #<hash>, !<hash>; from feature level 3 also ACL rules.
+   * In order: on, off, nopass, resetpass, reset, #<hash>, !<hash> and ACL rules.
    *
    * @generated from field: repeated string edits = 2;
    */
@@ -529,14 +523,12 @@ export type StoreFields = Message<"hypercache.control.v1.StoreFields"> & {
   together?: TogetherPrefixes | undefined;
 
   /**
-   * From feature level 5.
-   *
    * @generated from field: optional bool durable = 36;
    */
   durable?: boolean | undefined;
 
   /**
-   * Describes history_ms. Ignored below feature level 7.
+   * Describes history_ms.
    *
    * @generated from field: bool is_history_ambiguous = 37;
    */
@@ -803,7 +795,7 @@ export type Relocate = Message<"hypercache.control.v1.Relocate"> & {
   storeId: number;
 
   /**
-   * "begin", "switch", "abort" or, from feature level 8, "mark".
+   * "begin", "switch", "abort" or "mark".
    *
    * @generated from field: string action = 2;
    */

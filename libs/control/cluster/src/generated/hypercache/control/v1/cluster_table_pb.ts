@@ -111,21 +111,21 @@ export type ClusterTable = Message<"hypercache.control.v1.ClusterTable"> & {
   users: TableUser[];
 
   /**
-   * The TOGETHER prefixes of all stores. Written from feature level 3.
+   * The TOGETHER prefixes of all stores.
    *
    * @generated from field: repeated hypercache.control.v1.StoreTogetherPrefix together = 15;
    */
   together: StoreTogetherPrefix[];
 
   /**
-   * Function libraries, ordered by name. Written from feature level 3.
+   * Function libraries, ordered by name.
    *
    * @generated from field: repeated hypercache.control.v1.TableLibrary libraries = 16;
    */
   libraries: TableLibrary[];
 
   /**
-   * The number of SCRIPT FLUSH commands so far. Written from feature level 3.
+   * The number of SCRIPT FLUSH commands so far.
    *
    * @generated from field: uint64 script_generation = 17;
    */
@@ -139,21 +139,21 @@ export type ClusterTable = Message<"hypercache.control.v1.ClusterTable"> & {
   foundingLevel: number;
 
   /**
-   * While stores switch to a higher replication factor: the epoch of every partition. Written from feature level 4.
+   * While stores switch to a higher replication factor: the epoch of every partition.
    *
    * @generated from field: uint32 switch_epoch = 19;
    */
   switchEpoch: number;
 
   /**
-   * The table version at which the coordinators were last recovered. Written from feature level 5.
+   * The table version at which the coordinators were last recovered.
    *
    * @generated from field: uint32 fence = 20;
    */
   fence: number;
 
   /**
-   * The most recently assigned store id. Written from feature level 5.
+   * The most recently assigned store id.
    *
    * @generated from field: uint32 last_store_id = 21;
    */
@@ -221,7 +221,7 @@ export type TableNode = Message<"hypercache.control.v1.TableNode"> & {
   raftId: number;
 
   /**
-   * The node's release supports partitions with several owners.
+   * Always set, because release 0.7.0 requires it.
    *
    * @generated from field: bool replicates = 10;
    */
@@ -392,14 +392,14 @@ export type TableStore = Message<"hypercache.control.v1.TableStore"> & {
   filterNearStalenessMs: number;
 
   /**
-   * The replication factor. 0 means 1, as earlier releases wrote it.
+   * The replication factor. 0 means 1.
    *
    * @generated from field: uint32 replicas = 14;
    */
   replicas: number;
 
   /**
-   * "one", "quorum" or "all"; empty for "one", as earlier releases wrote it.
+   * "one", "quorum" or "all"; empty for "one".
    *
    * @generated from field: string consistency = 15;
    */
@@ -466,35 +466,31 @@ export type TableStore = Message<"hypercache.control.v1.TableStore"> & {
   replicaStalenessMs: number;
 
   /**
-   * The higher replication factor that was requested and is not in effect yet; 0 for none. Written from feature level 4.
+   * The higher replication factor that was requested and is not in effect yet; 0 for none.
    *
    * @generated from field: uint32 raising_to = 29;
    */
   raisingTo: number;
 
   /**
-   * The completed raises of the replication factor, oldest first. Written from feature level 4.
+   * The completed raises of the replication factor, oldest first.
    *
    * @generated from field: repeated hypercache.control.v1.FactorRaise raises = 30;
    */
   raises: FactorRaise[];
 
   /**
-   * Written from feature level 5.
-   *
    * @generated from field: bool durable = 31;
    */
   durable: boolean;
 
   /**
-   * Written from feature level 5.
-   *
    * @generated from field: repeated hypercache.control.v1.TableIndex indexes = 32;
    */
   indexes: TableIndex[];
 
   /**
-   * The remaining fields are written from feature level 7. The markers' times increase strictly.
+   * The markers' times increase strictly.
    *
    * @generated from field: repeated hypercache.control.v1.ForgetMarker forget_markers = 33;
    */
@@ -518,7 +514,7 @@ export type TableStore = Message<"hypercache.control.v1.TableStore"> & {
   flushedIndexes: FlushedIndex[];
 
   /**
-   * From feature level 7, once a change of the TOGETHER prefixes has begun.
+   * Set once a change of the TOGETHER prefixes has begun.
    *
    * @generated from field: hypercache.control.v1.StorePlacement placement = 37;
    */
@@ -794,7 +790,7 @@ export type TableUser = Message<"hypercache.control.v1.TableUser"> & {
   passwordHashes: Uint8Array[];
 
   /**
-   * ACL rules, one per line. Empty for a user without rules, who has all rights. Written from feature level 3.
+   * ACL rules, one per line. Empty for a user without rules, who has all rights.
    *
    * @generated from field: bytes rules = 5;
    */
@@ -896,8 +892,6 @@ export type StorePlacement = Message<"hypercache.control.v1.StorePlacement"> & {
   pending?: Relocation | undefined;
 
   /**
-   * From feature level 8.
-   *
    * @generated from field: hypercache.control.v1.Gathering gathering = 6;
    */
   gathering?: Gathering | undefined;
@@ -1006,8 +1000,6 @@ export type Relocation = Message<"hypercache.control.v1.Relocation"> & {
   ownership: bigint;
 
   /**
-   * The remaining fields are from feature level 8.
-   *
    * @generated from field: hypercache.control.v1.Gathering gathering = 5;
    */
   gathering?: Gathering | undefined;

@@ -38,14 +38,14 @@ export type EventsRequest = Message<"hypercache.control.v1.EventsRequest"> & {
   limit: number;
 
   /**
-   * The kinds to return, such as "node"; empty for all. Earlier releases ignore this filter.
+   * The kinds to return, such as "node"; empty for all.
    *
    * @generated from field: repeated string kinds = 4;
    */
   kinds: string[];
 
   /**
-   * Only coordinators of this cluster reply. Empty if the requester knows no cluster or runs an earlier release.
+   * Only coordinators of this cluster reply. Empty if the requester knows no cluster.
    *
    * @generated from field: string cluster_id = 5;
    */

@@ -239,14 +239,14 @@ export type Heartbeat = Message<"hypercache.control.v1.Heartbeat"> & {
   fence: number;
 
   /**
-   * Sent from feature level 5 by a storage node whose replicas have lost entries.
+   * Sent by a storage node whose replicas have lost entries.
    *
    * @generated from field: hypercache.control.v1.GapReport gaps = 56;
    */
   gaps?: GapReport | undefined;
 
   /**
-   * Sent only by storage nodes, from release 0.6.0.
+   * Sent only by storage nodes.
    *
    * @generated from field: hypercache.control.v1.Vitals vitals = 75;
    */
@@ -605,7 +605,7 @@ export type RaftReport = Message<"hypercache.control.v1.RaftReport"> & {
   awaitsRecovery: boolean;
 
   /**
-   * Sent only by the leader, from feature level 7.
+   * Sent only by the leader.
    *
    * @generated from field: repeated hypercache.control.v1.SickNode sick_nodes = 20;
    */
@@ -729,14 +729,14 @@ export type MemberStats = Message<"hypercache.control.v1.MemberStats"> & {
   logRefuses: boolean;
 
   /**
-   * Absent for other roles, and for storage nodes of release 0.1.0.
+   * Absent for other roles.
    *
    * @generated from field: hypercache.control.v1.StorageDetails details = 16;
    */
   details?: StorageDetails | undefined;
 
   /**
-   * Absent without a data folder, and up to release 0.3.0.
+   * Absent without a data folder.
    *
    * @generated from field: hypercache.control.v1.DiskStats disk = 20;
    */

@@ -61,7 +61,7 @@ export type PingReply = Message<"hypercache.control.v1.PingReply"> & {
 
   /**
    * The responder's time in milliseconds since the Unix epoch. For a storage node, this is the time by which entries
-   * expire, which is ahead of the clock if that was set back. 0 from earlier releases.
+   * expire, which is ahead of the clock if that was set back.
    *
    * @generated from field: uint64 wall_ms = 3;
    */
@@ -69,14 +69,14 @@ export type PingReply = Message<"hypercache.control.v1.PingReply"> & {
 
   /**
    * The timestamp that a storage node would give a change now. It is later than `wall_ms` if other nodes' clocks have
-   * been ahead. 0 from earlier releases.
+   * been ahead.
    *
    * @generated from field: uint64 turn_ms = 4;
    */
   turnMs: bigint;
 
   /**
-   * A coordinator's answer to `lag_of`. Absent from earlier releases.
+   * A coordinator's answer to `lag_of`.
    *
    * @generated from field: hypercache.control.v1.NodeLag lag = 5;
    */
@@ -184,7 +184,7 @@ export const ProbeReplySchema: GenMessage<ProbeReply> = /*@__PURE__*/
   messageDesc(file_hypercache_control_v1_probes, 4);
 
 /**
- * Published by a second thread of a process, while declared work blocks the main thread. From feature level 4.
+ * Published by a second thread of a process, while declared work blocks the main thread.
  *
  * @generated from message hypercache.control.v1.BusyReport
  */

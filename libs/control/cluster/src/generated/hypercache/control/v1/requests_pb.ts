@@ -36,7 +36,7 @@ export type TableRequest = Message<"hypercache.control.v1.TableRequest"> & {
   tableVersion: bigint;
 
   /**
-   * Only coordinators of this cluster reply. Empty if the requester knows no cluster or runs an earlier release.
+   * Only coordinators of this cluster reply. Empty if the requester knows no cluster.
    *
    * @generated from field: string cluster_id = 4;
    */
