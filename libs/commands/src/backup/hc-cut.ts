@@ -59,7 +59,7 @@ function run({ request, cuts }: StorageContext, step: (typeof STEPS)[number]): r
       return keys === undefined ? 'ERR syntax error' : cuts.fix(id, integerArgument(request, 3) ?? -1, keys);
     }
     case 'logs':
-      return cuts.logs(id, request.count === 4 ? (integerArgument(request, 3) ?? -1) : -1, true);
+      return cuts.logs(id, request.count === 4 ? (integerArgument(request, 3) ?? -1) : -1);
     case 'renew':
       return void cuts.renew(id);
     case 'end':

@@ -24,7 +24,7 @@ export interface Cuts {
    * Details follow as `<name>=<number>`: the `keys` at the cut, whether the log is `inherited` from another process, and if the
    * partition has been flushed, `flush_age_ms` for a flush before the cut and `flushed_later` for one after it.
    */
-  logs(id: string, storeId: number, hasDetails: boolean): readonly string[] | string;
+  logs(id: string, storeId: number): readonly string[] | string;
   renew(id: string): void;
   /** Ends the cut at any stage, and frees its memory. */
   end(id: string): void;

@@ -101,14 +101,14 @@ export class Cut {
   }
 
   /** See `Cuts.logs`. */
-  logs(storeId: number, partitions: readonly number[], run: number, hasDetails: boolean): string[] | string {
+  logs(storeId: number, partitions: readonly number[], run: number): string[] | string {
     const cut = this.storeCuts.get(storeId);
     if (cut === undefined) throw new CutFailure('it does not cover the store');
     if (partitions.some((partition) => cut.isAwaiting(partition))) return 'TRYAGAIN a transaction is being finished';
-    return partitions.map((partition) => {
-      const line = `${partition} ${this.epochs.get(partition)} ${run} ${cut.logText(partition)}`;
-      return hasDetails ? `${line} ${cut.detailText(partition)}` : line;
-    });
+    return partitions.map(
+      (partition) =>
+        `${partition} ${this.epochs.get(partition)} ${run} ${cut.logText(partition)} ${cut.detailText(partition)}`,
+    );
   }
 
   shardToRead(store: StoreShards, partition: number, nowMs: number): ShardCut {

@@ -84,10 +84,10 @@ export class NodeCuts {
         }),
       fix: (id, storeId, keys) =>
         this.open(id, [storeId]) ?? this.prepare(id, (cut) => cut.fix(partitions, ownership, keys)),
-      logs: (id, storeId, hasDetails) =>
+      logs: (id, storeId) =>
         this.use(id, LOST_CUT, (cut) => {
           cut.checkEpochs(partitions, ownership);
-          return cut.logs(storeId, partitions, (this.run ??= this.parts.ports.rng.nextU32()), hasDetails);
+          return cut.logs(storeId, partitions, (this.run ??= this.parts.ports.rng.nextU32()));
         }),
       renew: (id) => void this.use(id, '', () => undefined),
       end: (id) => this.end(id),
