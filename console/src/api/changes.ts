@@ -40,18 +40,8 @@ export async function readChanges(
     : page;
 }
 
-/** `forced` is also whole. `by-key` is for clusters below feature level 7. */
-export type UndoMode = 'whole' | 'forced' | 'by-key';
-
-const MODE_FIELDS = { whole: { whole: true }, forced: { whole: true, force: true }, 'by-key': {} };
-
-/** A gateway of an earlier release does not know the field, and a later one names the feature level. */
-export function lacksWholeUndos(error: unknown): boolean {
-  return error instanceof ApiError && /WHOLE or FORCE needs feature level|^"?whole\b/.test(error.detail);
-}
-
-export function undo({ store, database, filter }: Selection, mode: UndoMode, isDryRun: boolean): Promise<Undone> {
-  const json = { ...fieldsOf(filter), match: filter.match ?? '*', ...MODE_FIELDS[mode], dry_run: isDryRun };
+export function undo({ store, database, filter }: Selection, isForced: boolean, isDryRun: boolean): Promise<Undone> {
+  const json = { ...fieldsOf(filter), match: filter.match ?? '*', whole: true, force: isForced, dry_run: isDryRun };
   return post(`${storePath(store)}/undo`, json, { database });
 }
 

@@ -21,15 +21,14 @@ export interface Cluster {
   readonly rebalance_stopped: boolean;
   readonly health: {
     readonly state: string;
-    /** Absent at a gateway of an earlier release. */
-    readonly overdue_syncs?: readonly string[];
-    readonly sick_nodes?: readonly {
+    readonly overdue_syncs: readonly string[];
+    readonly sick_nodes: readonly {
       readonly id: string;
       readonly cause: string;
       readonly demoted: boolean;
       readonly obstacle: string;
     }[];
-    readonly busy_nodes?: readonly { readonly id: string; readonly work: string }[];
+    readonly busy_nodes: readonly { readonly id: string; readonly work: string }[];
     readonly slow_nodes: readonly string[];
     readonly lagging_replicas: readonly string[];
     readonly refusing_disks: readonly string[];

@@ -1,5 +1,5 @@
 /** Makes the dry run of an undo. A period that begins before the history is shortened, because the gateway refuses it. */
-import { historyStartOf, lacksWholeUndos, type Selection, undo, type UndoMode } from '../../api/changes.js';
+import { historyStartOf, type Selection, undo } from '../../api/changes.js';
 import type { Undone } from '../../api/replies.js';
 
 /** Trimming can move the history's start between two attempts. */
@@ -8,7 +8,7 @@ const MAX_ATTEMPTS = 4;
 export interface UndoPreview {
   readonly outcome: Undone;
   readonly isShortened: boolean;
-  readonly mode: UndoMode;
+  readonly isForced: boolean;
 }
 
 export async function previewUndo(
@@ -16,19 +16,10 @@ export async function previewUndo(
   isForced: boolean,
   isWanted: () => boolean,
 ): Promise<UndoPreview> {
-  try {
-    return await dryRun(selection, isForced ? 'forced' : 'whole', isWanted);
-  } catch (error) {
-    if (isForced || !lacksWholeUndos(error)) throw error;
-    return dryRun(selection, 'by-key', isWanted);
-  }
-}
-
-async function dryRun(selection: Selection, mode: UndoMode, isWanted: () => boolean): Promise<UndoPreview> {
   let { filter } = selection;
   for (let attempt = 1; ; attempt++) {
     try {
-      return { outcome: await undo({ ...selection, filter }, mode, true), mode, isShortened: attempt > 1 };
+      return { outcome: await undo({ ...selection, filter }, isForced, true), isForced, isShortened: attempt > 1 };
     } catch (error) {
       const firstMs = historyStartOf(error)?.firstMs;
       if (firstMs === undefined || attempt === MAX_ATTEMPTS || !isWanted()) throw error;

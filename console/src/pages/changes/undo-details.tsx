@@ -40,7 +40,7 @@ function noticesOf({ missing_databases: databases, ungrouped_until_ms: ungrouped
   return [
     databases && `FLUSHALL also emptied other databases. Undo it in each of them: ${databases.join(', ')}.`,
     ungroupedMs &&
-      `Transactions and scripts until ${formatExactTime(ungroupedMs)} precede feature level 7, and can be split.`,
+      `Transactions and scripts until ${formatExactTime(ungroupedMs)} were recorded by an old release, and can be split.`,
     warning,
   ].filter((text) => typeof text === 'string');
 }

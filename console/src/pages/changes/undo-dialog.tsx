@@ -26,12 +26,12 @@ export function UndoDialog({ selection, onUndo, onClose }: UndoDialogProps): Rea
   const [isForced, setForced] = useState(false);
   const preview = useResource(`preview ${isForced}`, (isWanted) => previewUndo(selection, isForced, isWanted));
   const data = preview.data?.outcome;
-  const offersForce = isForced || (preview.data?.mode === 'whole' && preview.data.outcome.conflicts > 0);
+  const offersForce = isForced || (preview.data?.isForced === false && preview.data.outcome.conflicts > 0);
   // With the absolute times of the preview, changes that were made since are not undone.
-  const confirm = async ({ outcome: { from_ms: fromMs, until_ms: untilMs }, mode }: UndoPreview): Promise<void> =>
-    onUndo(
-      await undo({ ...selection, filter: { ...filter, from: String(fromMs), until: String(untilMs) } }, mode, false),
-    );
+  const confirm = async (shown: UndoPreview): Promise<void> => {
+    const period = { from: String(shown.outcome.from_ms), until: String(shown.outcome.until_ms) };
+    onUndo(await undo({ ...selection, filter: { ...filter, ...period } }, shown.isForced, false));
+  };
   return (
     <Dialog
       title={`Undo changes in ${store}${database > 0 ? `, database ${database}` : ''}?`}
@@ -71,7 +71,7 @@ function Scope({ filter: { match = '*', user, addr, name } }: { readonly filter:
   );
 }
 
-function Preview({ outcome, isShortened, mode }: UndoPreview): ReactNode {
+function Preview({ outcome, isShortened }: UndoPreview): ReactNode {
   return (
     <>
       <p role="status" className="notice">
@@ -79,7 +79,6 @@ function Preview({ outcome, isShortened, mode }: UndoPreview): ReactNode {
         <br />
         From {formatExactTime(outcome.from_ms)} until {formatExactTime(outcome.until_ms)}.
         {isShortened && ' The history does not reach further back, so earlier changes are not undone.'}
-        {mode === 'by-key' && ' Below feature level 7, keys are undone one by one, which can split a transaction.'}
       </p>
       <UndoDetails outcome={outcome} />
     </>

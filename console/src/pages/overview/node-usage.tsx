@@ -7,8 +7,7 @@ export const NODE_STATE_ROUTE = 'GET cluster/nodes/{node}/state';
 const USAGE_POLL_MS = 5000;
 
 interface NodeState {
-  /** A node of an earlier release reports no CPU time. */
-  readonly process: { readonly rss_bytes: number; readonly cpu_ms?: number };
+  readonly process: { readonly rss_bytes: number; readonly cpu_ms: number };
 }
 
 /** Two cells: the resident memory of a node's process, and its share of one core since the previous poll. */
@@ -16,7 +15,7 @@ export function NodeUsage({ id }: { readonly id: string }): ReactNode {
   const last = useRef({ cpuMs: NaN, atMs: 0 });
   const load = async () => {
     const { process } = await get<NodeState>(`cluster/nodes/${encodeURIComponent(id)}/state`);
-    const now = { cpuMs: process.cpu_ms ?? NaN, atMs: performance.now() };
+    const now = { cpuMs: process.cpu_ms, atMs: performance.now() };
     const share = (now.cpuMs - last.current.cpuMs) / (now.atMs - last.current.atMs);
     last.current = now;
     return { bytes: process.rss_bytes, share };

@@ -58,16 +58,16 @@ function Problems({ cluster }: { readonly cluster: Cluster }): ReactNode {
     named('Cannot write their log', health.refusing_disks),
     named(
       'Busy',
-      (health.busy_nodes ?? []).map(({ id, work }) => `${id} (${work})`),
+      health.busy_nodes.map(({ id, work }) => `${id} (${work})`),
     ),
     named('Slow', health.slow_nodes),
     named(
       'Sick',
-      (health.sick_nodes ?? []).map(
+      health.sick_nodes.map(
         ({ id, cause, demoted, obstacle }) => `${id} (${cause}, ${demoted ? 'demoted' : `not demoted: ${obstacle}`})`,
       ),
     ),
-    named('Overdue syncs', health.overdue_syncs ?? []),
+    named('Overdue syncs', health.overdue_syncs),
     named('Lagging replicas', health.lagging_replicas),
     partly('Under-replicated', partitions.under_replicated),
     named('Never joined', cluster.absent),
