@@ -2,7 +2,7 @@
  * A storage node that serves every partition, without a network. It receives frames by calls, and its replies are
  * counted.
  */
-import { encodeClusterTable, settledPartition, storeFromPreset } from '#libs/control/cluster';
+import { encodeClusterTable, FEATURE_LEVEL, settledPartition, storeFromPreset } from '#libs/control/cluster';
 import { ALL_COMMANDS, CommandTable } from '#libs/commands';
 import type { Logger, Telemetry, Timers } from '#libs/foundation/ports';
 import { SystemClock, SystemRng, useNativeCopy } from '#libs/adapters/runtime-node';
@@ -74,7 +74,7 @@ export class OneNode {
 function tableOf(partitionCount: number, incarnation: number) {
   const partition = settledPartition(EPOCH, [0]);
   return {
-    featureLevel: 1,
+    featureLevel: FEATURE_LEVEL,
     clusterId: 'bench-1',
     clusterName: CLUSTER,
     hashSeed: 7,

@@ -1,5 +1,5 @@
 /** The inputs of the ring suite: nodes, keys and routing tables. */
-import { RoutingTable, settledPartition } from '#libs/control/cluster';
+import { FEATURE_LEVEL, RoutingTable, settledPartition } from '#libs/control/cluster';
 import { place, type Placement, type PlacementNode } from '#libs/control/ring';
 
 export const KEY_BYTES = 12;
@@ -38,7 +38,7 @@ export function routingOf(nodes: readonly PlacementNode[], placement: Placement)
   const indexOf = new Map(nodes.map(({ id }, index) => [id, index]));
   const endpoints = { host: '127.0.0.1', respPort: 0, httpPort: 0, adminPort: 0 };
   return new RoutingTable({
-    featureLevel: 1,
+    featureLevel: FEATURE_LEVEL,
     clusterId: '0'.repeat(32),
     clusterName: 'bench',
     hashSeed: 1,

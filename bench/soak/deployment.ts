@@ -23,7 +23,7 @@ export interface Deployment {
 }
 
 const SIZE = { coordinators: 3, storage: 3, gateways: 2 };
-/** A service collects garbage thoroughly just after it is ready, and the cluster raises its feature level. */
+/** A service collects garbage thoroughly just after it is ready. */
 const SETTLE_MS = 5_000;
 
 /** Small bounds make checkpoints frequent, and let the log and the bounded caches fill during the warm-up. */

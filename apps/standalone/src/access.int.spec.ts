@@ -66,10 +66,10 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-describe('a standalone service on a folder of feature level 2', () => {
+describe('a restarted standalone service', () => {
   it('accepts rules and functions as soon as it is ready, and its stored users keep their rights', async () => {
-    await restart({ HC_FEATURE_LEVEL: '2' });
-    await run('ACL SETUSER old on >pw');
+    await restart();
+    await run('ACL SETUSER old on >pw ~* &* +@all');
     await restart({ HC_PASSWORD: 'pässword' });
     expect(await admin.run('FUNCTION', 'LOAD', LIBRARY)).toBe('kept');
     await run('ACL SETUSER app on >pw store=default store=app-* ~a* %W~w* +@all -@admin +store|create');

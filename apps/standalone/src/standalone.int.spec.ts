@@ -52,7 +52,7 @@ describe('standalone', () => {
     expect(await talk('SET hello world\r\nGET hello\r\nQUIT\r\n')).toBe('+OK\r\n$5\r\nworld\r\n+OK\r\n');
   });
 
-  it('accepts commands that need the latest feature level as soon as it is ready', async () => {
+  it('accepts changes of users as soon as it is ready', async () => {
     await service.whenReady();
     expect(await talk('ACL SETUSER early on >secret\r\nACL DELUSER early\r\nQUIT\r\n')).toBe('+OK\r\n:1\r\n+OK\r\n');
   });

@@ -32,6 +32,7 @@ function rig({ isJson = false, terminal = {} } = {}) {
     primary_keys: 10,
     used_bytes: 1_024,
     limit_bytes: 2 ** 20,
+    stores_limit_bytes: 2 ** 20,
   });
   const other = (id, role) => ({ id, role, state: 'up', zone: '', partitions: 0, primaries: 0 });
   const cluster = {
@@ -100,10 +101,8 @@ describe('doctor', () => {
     replies['STORE ADVICE'] = () => [flat({ store: 'default', prefixes: ['shop:'], ...figures, command })];
     expect(await runDoctor(context)).toBe(1);
     expect(printed.stdout).toMatch(new RegExp(`"shop:" together .*KiB in 7 keys.* 90.*\\n.*Run ${command}\\n`));
-    for (const text of ['NOPERM no access', "ERR unknown subcommand 'ADVICE'"]) {
-      replies['STORE ADVICE'] = () => refusal(text);
-      expect(await runDoctor(context)).toBe(0);
-    }
+    replies['STORE ADVICE'] = () => refusal('NOPERM no access');
+    expect(await runDoctor(context)).toBe(0);
   });
 
   it.each([
@@ -340,12 +339,15 @@ describe('status, nodes and stores', () => {
     expect(json().stores).toMatchObject([{ hit_ratio: 0.25, ttl_prefixes: { 'a:': 5 } }]);
   });
 
-  it('list the storage nodes of a gateway without CLUSTER MEMBERS', async () => {
-    const { cluster, replies, context, json } = rig({ isJson: true });
+  it('refuse a server before release 0.7.0', async () => {
+    const { cluster, replies, context } = rig();
+    for (const member of Object.values(cluster.members)) member.version = '0.6.0';
+    expect(await runDoctor(context)).toBe(3);
+    await expect(showStatus(context)).rejects.toThrow('runs HyperCache 0.6.0, and this command needs HyperCache 0.7.0');
+    for (const member of Object.values(cluster.members)) member.version = '0.10.0';
+    expect(await showNodes(context)).toBe(0);
     replies['CLUSTER MEMBERS'] = () => refusal("ERR unknown subcommand 'MEMBERS'");
-    cluster.ring.nodes = [flat({ id: 's1', zone: '', state: 'up', partitions: 2, primaries: 2 })];
-    await showNodes(context);
-    expect(json().nodes).toMatchObject([{ id: 's1', role: 'storage-node', partitions: 2, keys: null }]);
+    await expect(showNodes(context)).rejects.toThrow('is not HyperCache 0.7.0 or later');
   });
 });
 
@@ -395,13 +397,11 @@ describe('memory', () => {
     expect(printed.stdout).toContain('in 1 key without replicas, 1 large collection estimated\n');
   });
 
-  it('gives numbers and maps in JSON, and names the release that an older server lacks', async () => {
+  it('gives numbers and maps in JSON', async () => {
     const { replies, context, json } = rig({ isJson: true });
     replies['MEMORY PREFIXES'] = () => report;
     await showMemory(context, OPTIONS);
     expect(json()).toMatchObject({ store: 'other', no_expiry_share: 0.25, prefixes: [{ types: { set: 100 } }, {}] });
-    replies['MEMORY PREFIXES'] = () => refusal("ERR unknown subcommand 'PREFIXES'. Try MEMORY HELP.");
-    await expect(showMemory(context, OPTIONS)).rejects.toThrow('0.5.0');
   });
 });
 

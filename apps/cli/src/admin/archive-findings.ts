@@ -9,7 +9,7 @@ import { RUNBOOKS } from './runbooks.js';
 const MAX_SILENCE_MS = 3 * ARCHIVE_REPORT_MS;
 /** The alert HyperCacheArchiveBehind allows the same lag: this many intervals, and {@link MAX_SILENCE_MS}. */
 const MAX_LAG_INTERVALS = 2;
-/** The user may lack the right, or the cluster the command. */
+/** The user may lack the right, and other findings explain why the cluster is unavailable. */
 const ANY_REFUSAL = /^/;
 
 export async function readArchiveFindings(gateway: Gateway): Promise<Finding[]> {

@@ -1,5 +1,13 @@
 /** Reads the cluster's state from a gateway. The field names are those of the JSON output. */
-import { fieldsOf, listOf, NO_CLUSTER_SUPPORT, readClusterReport, type Reply } from '#libs/tools/client';
+import {
+  fieldsOf,
+  listOf,
+  NO_CLUSTER_SUPPORT,
+  readClusterReport,
+  releaseProblem,
+  type Reply,
+  SUPPORTED_SERVERS,
+} from '#libs/tools/client';
 import { AdminError, unlessRefused } from './failures.js';
 import type { Gateway } from './gateway-session.js';
 
@@ -62,11 +70,9 @@ export interface Placement {
   readonly changingOwners: number;
   readonly movesActive: number;
   readonly movesPending: number;
-  /** The share of the current rebalance that is done. Null if there is none, or at a gateway of release 0.4.0 or earlier. */
+  /** The share of the current rebalance that is done. Null if there is none. */
   readonly rebalancePercent: number | null;
   readonly members: readonly Member[];
-  /** False at a gateway of release 0.1.0, which lists only the storage nodes and has no figures for them. */
-  readonly hasAllMembers: boolean;
 }
 
 export interface ClusterState extends Placement {
@@ -82,9 +88,11 @@ export async function readPlacement(gateway: Gateway): Promise<Placement> {
     unlessRefused(gateway.run('CLUSTER', 'RING'), NO_CLUSTER_SUPPORT),
     unlessRefused(gateway.run('CLUSTER', 'MEMBERS'), NO_CLUSTER_SUPPORT),
   ]);
-  if (ringReply === undefined) throw new AdminError('unreachable', 'the server at this address is not HyperCache');
+  if (ringReply === undefined || membersReply === undefined)
+    throw new AdminError('unreachable', `the server at this address is not ${SUPPORTED_SERVERS}`);
   const ring = fieldsOf(ringReply);
-  const members = listOf(membersReply ?? ring['nodes']).map(memberOf);
+  const members = listOf(membersReply).map(memberOf);
+  checkRelease(members);
   return {
     tableVersion: Number(ring['table-version']),
     partitions: Number(ring['partitions']),
@@ -97,8 +105,15 @@ export async function readPlacement(gateway: Gateway): Promise<Placement> {
     members: members.toSorted(
       (a, b) => ROLES.indexOf(a.role) - ROLES.indexOf(b.role) || a.id.localeCompare(b.id, 'en', { numeric: true }),
     ),
-    hasAllMembers: membersReply !== undefined,
   };
+}
+
+/** The reply does not say which gateway has sent it, so one supported gateway is enough. */
+function checkRelease(members: readonly Member[]): void {
+  const problems = members.flatMap(({ role, version }) =>
+    role === 'gateway' && version ? [releaseProblem(version)] : [],
+  );
+  if (problems[0] !== undefined && !problems.includes(undefined)) throw new AdminError('unreachable', problems[0]);
 }
 
 export async function readClusterState(gateway: Gateway): Promise<ClusterState> {
@@ -134,7 +149,7 @@ function memberOf(reply: Reply): Member {
   const conditions = CONDITIONS.map((name) => [name, name in fields ? fields[name] === 1 : null]);
   return {
     id: String(fields['id']),
-    role: textOf(fields['role']) ?? 'storage-node',
+    role: String(fields['role']),
     state: String(fields['state']),
     host: textOf(fields['host']),
     zone: String(fields['zone']),
@@ -174,11 +189,6 @@ export function isRunning({ state }: Member): boolean {
 /** A gateway or a drained storage node that was stopped on purpose. The cluster does not miss it. */
 export function isRetired({ role, state, partitions }: Member): boolean {
   return state === 'left' && role !== 'coordinator' && partitions === 0;
-}
-
-/** The memory that all stores can use: on each node, their own limits or the node's. Release 0.4.0 reports only the latter. */
-export function storesLimitOf(members: readonly Member[]): number | null {
-  return totalOf(members, 'stores_limit_bytes') ?? totalOf(members, 'limit_bytes');
 }
 
 /** The sum of a figure, or null if no member has it. */

@@ -25,7 +25,7 @@ export function diagnose(state: ClusterState, stores: readonly Store[] = [], now
   if (state.info['coordinators_lost']) return [LOST_COORDINATOR_DATA];
   const seesNoPeer = state.leader === null && state.members.length > 0 && !state.members.some(isRunningPeer);
   // A gateway that sees no running peer knows nothing about the other members.
-  if (seesNoPeer && state.hasAllMembers) return [ISOLATED_GATEWAY];
+  if (seesNoPeer) return [ISOLATED_GATEWAY];
   const findings = [
     ...availability(state),
     ...lostStores(state),

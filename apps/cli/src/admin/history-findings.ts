@@ -34,7 +34,7 @@ interface NodeReport {
   readonly values: Store;
 }
 
-/** Earlier releases lack most of the fields. */
+/** A store whose statistics are unavailable lacks the fields. */
 function figure(values: Store, name: keyof HistoryValues | 'history_ms' | 'max_history_bytes'): number {
   return Number(values[name] ?? 0);
 }

@@ -20,7 +20,7 @@ function storesWith(values: object, names = ['orders']) {
 const findingsOf = async (values: object, names?: string[]) => historyFindings(await storesWith(values, names), NOW_MS);
 
 it.each([
-  ['an earlier release', {}],
+  ['a store without statistics', {}],
   ['a young history', { history_since_ms: NOW_MS, history_needed_bytes: 512 * MIB }],
   ['heavy writes', { history_lag_bytes: 40 * MIB }],
   ['a join', { history_awaited_shards: 9, history_lag_bytes: 100 * MIB }],

@@ -1,7 +1,7 @@
 /** `hypercache memory`: a store's memory by key prefix. */
 import { fieldsOf, listOf, type Reply } from '#libs/tools/client';
 import type { AdminContext } from './admin-context.js';
-import { AdminError, EXIT_CODES, unlessRefused } from './failures.js';
+import { EXIT_CODES } from './failures.js';
 import { type Column, percentText, plural, sizeText, tableLines } from './format.js';
 
 export interface MemoryOptions {
@@ -44,10 +44,7 @@ export async function showMemory({ gateway, output }: AdminContext, options: Mem
   if (store !== 'default') await gateway.run('SELECT', store);
   const words = ['PREFIX', prefix, 'SEPARATOR', separator, 'COUNT', String(count)];
   if (database !== undefined) words.push('DB', String(database));
-  const reply = await unlessRefused(gateway.run('MEMORY', 'PREFIXES', ...words), /^ERR unknown subcommand/i);
-  if (reply === undefined)
-    throw new AdminError('problem', 'this server has no MEMORY PREFIXES, which needs HyperCache 0.5.0');
-  const report = dataOf(reply) as Report;
+  const report = dataOf(await gateway.run('MEMORY', 'PREFIXES', ...words)) as Report;
   output.result({ store, ...report }, reportLines(report, options));
   return EXIT_CODES.ok;
 }

@@ -107,7 +107,6 @@ function nodeFailover(before: Placement, node: string): Operation {
 }
 
 function partitionFailover(before: Placement, { partition, to }: Exclude<FailoverTarget, { node: string }>): Operation {
-  if (!before.hasAllMembers) throw new AdminError('problem', '--partition needs a gateway of a later release');
   const primaryOf = ({ members }: Placement): string | undefined =>
     members.find((member) => member.primary_of?.includes(partition))?.id;
   const whenServed = servedCheck();

@@ -25,7 +25,7 @@ const COLUMNS: readonly Column<Node>[] = [
 
 export async function showNodes({ gateway, output }: AdminContext): Promise<number> {
   const state = await readClusterState(gateway);
-  const { members, leader, hasAllMembers } = state;
+  const { members, leader } = state;
   const busy = busyWorkOf(state);
   const nodes = members.map((member) => ({
     ...member,
@@ -33,6 +33,5 @@ export async function showNodes({ gateway, output }: AdminContext): Promise<numb
     busy: busy.get(member.id) ?? null,
   }));
   output.result({ nodes }, tableLines(COLUMNS, nodes));
-  if (!hasAllMembers) output.note('This gateway runs an earlier release, which lists only the storage nodes.');
   return EXIT_CODES.ok;
 }

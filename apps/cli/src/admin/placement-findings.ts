@@ -80,9 +80,9 @@ function largePrefixFinding(store: Store, prefix: string, bytes: number, storeBy
   };
 }
 
-/** The user may lack the right, and an earlier release lacks the command. */
+/** A user who may not run STORE ADVICE gets none of these findings. */
 export async function readPlacementFindings(gateway: Gateway): Promise<Finding[]> {
-  return listOf(await unlessRefused(gateway.run('STORE', 'ADVICE'), /^(NOPERM|ERR)/)).map(findingOf);
+  return listOf(await unlessRefused(gateway.run('STORE', 'ADVICE'), /^NOPERM/)).map(findingOf);
 }
 
 function findingOf(reply: Reply): Finding {

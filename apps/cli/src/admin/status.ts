@@ -1,6 +1,6 @@
 /** `hypercache status`: the cluster on one screen. It uses only what the gateway knows, so a failed node cannot delay it. */
 import type { AdminContext } from './admin-context.js';
-import { isRetired, isRunning, readClusterState, storesLimitOf, totalOf, type ClusterState } from './cluster-state.js';
+import { isRetired, isRunning, readClusterState, totalOf, type ClusterState } from './cluster-state.js';
 import { diagnose, healthOf } from './diagnosis.js';
 import { EXIT_CODES } from './failures.js';
 import { plural, sizeText } from './format.js';
@@ -26,7 +26,7 @@ export async function showStatus({ gateway, output }: AdminContext): Promise<num
     keys: totalOf(state.members, 'primary_keys'),
     used_bytes: totalOf(state.members, 'used_bytes'),
     limit_bytes: totalOf(state.members, 'limit_bytes'),
-    stores_limit_bytes: storesLimitOf(state.members),
+    stores_limit_bytes: totalOf(state.members, 'stores_limit_bytes'),
     connections: totalOf(state.members, 'connections'),
     findings,
   };

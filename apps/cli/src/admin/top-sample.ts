@@ -1,14 +1,6 @@
 /** The samples of `hypercache top`, and the rates between two of them. */
 import { fieldsOf, listOf, type Reply } from '#libs/tools/client';
-import {
-  busyWorkOf,
-  readClusterState,
-  storesLimitOf,
-  totalOf,
-  type ClusterState,
-  type Figure,
-  type Member,
-} from './cluster-state.js';
+import { busyWorkOf, readClusterState, totalOf, type ClusterState, type Figure, type Member } from './cluster-state.js';
 import { diagnose, healthOf, type Health } from './diagnosis.js';
 import { unlessRefused } from './failures.js';
 import type { Gateway } from './gateway-session.js';
@@ -19,7 +11,7 @@ type Histogram = ReadonlyMap<number, number>;
 export interface Sample {
   readonly atMs: number;
   readonly state: ClusterState;
-  /** By command. Undefined if the gateway or the user's rules do not offer them. */
+  /** By command. Undefined if the user may not read them. */
   readonly latencies: ReadonlyMap<string, Histogram> | undefined;
   readonly hotKeys: readonly Readonly<Record<string, Reply>>[];
 }
@@ -55,7 +47,6 @@ export interface Frame extends CommandRates {
 }
 
 const LISTED_ROWS = 5;
-const UNAVAILABLE = /^(NOPERM|ERR unknown)/;
 /** The commands that `top` itself sends are left out of the rates. */
 const OWN_COMMANDS = /^(cluster\|(ring|members|info|leader)|latency\|histogram|hotkeys)$/;
 
@@ -63,8 +54,8 @@ export async function takeSample(gateway: Gateway): Promise<Sample> {
   const atMs = performance.now();
   const [state, histograms, hotKeys] = await Promise.all([
     readClusterState(gateway),
-    unlessRefused(gateway.run('LATENCY', 'HISTOGRAM'), UNAVAILABLE),
-    unlessRefused(gateway.run('HOTKEYS', 'COUNT', String(LISTED_ROWS)), UNAVAILABLE),
+    unlessRefused(gateway.run('LATENCY', 'HISTOGRAM'), /^NOPERM/),
+    unlessRefused(gateway.run('HOTKEYS', 'COUNT', String(LISTED_ROWS)), /^NOPERM/),
   ]);
   const latencies = histograms === undefined ? undefined : latenciesOf(histograms);
   return { atMs, state, latencies, hotKeys: listOf(hotKeys).map(fieldsOf) };
@@ -117,7 +108,7 @@ export function frameBetween(before: Sample, after: Sample): Frame {
     keys: totalOf(members, 'primary_keys'),
     used_bytes: totalOf(members, 'used_bytes'),
     limit_bytes: totalOf(members, 'limit_bytes'),
-    stores_limit_bytes: storesLimitOf(members),
+    stores_limit_bytes: totalOf(members, 'stores_limit_bytes'),
     nodes: members
       .filter(({ role }) => role !== 'coordinator')
       .map((member) => nodeRates(member, busy.get(member.id) ?? null, (figure) => rateOf(member, figure))),

@@ -12,6 +12,7 @@ import {
   type MemberSettings,
   type ProcessRole,
 } from '#libs/server/launcher';
+import { backoffMs } from '#libs/foundation/kernel';
 import type { ClusterOptions } from './cluster-options.js';
 import { foldersOf, type ClusterPhase } from './data-folder.js';
 import { runningStorageNodes, waitUntilLeft } from './joined-nodes.js';
@@ -51,7 +52,7 @@ export class LocalCluster {
   private readonly folders: ClusterFolders;
   private readonly processes: ClusterProcess[] = [];
   private readonly createdAtMs = Date.now();
-  private readonly restartDelaysMs = new Map<string, number>();
+  private readonly restartRetries = new Map<string, number>();
   private phase: ClusterPhase = 'starting';
   private natsUrl: string | undefined;
   private stopRequestedAt = 0;
@@ -171,7 +172,7 @@ export class LocalCluster {
     this.publishState();
     const failure = await one.whenReady().catch((error: Error) => error.message);
     this.publishState();
-    if (failure === undefined) this.restartDelaysMs.delete(one.id);
+    if (failure === undefined) this.restartRetries.delete(one.id);
     if (this.phase === 'ready') console.log(failure ?? `${one.id} ${readyText} (pid ${one.pid})`);
   }
 
@@ -194,9 +195,9 @@ export class LocalCluster {
 
   /** The delay doubles with each failure and is reset by a successful start. */
   private scheduleRestart(one: ClusterProcess): void {
-    const delayMs = this.restartDelaysMs.get(one.id) ?? MIN_RESTART_DELAY_MS;
-    this.restartDelaysMs.set(one.id, Math.min(2 * delayMs, MAX_RESTART_DELAY_MS));
-    setTimeout(() => this.restart(one), delayMs);
+    const retries = this.restartRetries.get(one.id) ?? 0;
+    this.restartRetries.set(one.id, retries + 1);
+    setTimeout(() => this.restart(one), backoffMs(retries, MIN_RESTART_DELAY_MS, MAX_RESTART_DELAY_MS));
   }
 
   private restart(one: ClusterProcess): void {

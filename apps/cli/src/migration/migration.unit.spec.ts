@@ -573,14 +573,20 @@ describe('backup and restore', () => {
     expect([contentOf(target), readdirSync(folder)]).toEqual([contentOf(source), ['all']]);
   });
 
-  it('read key by key, with a warning, from a server that has no cuts', async () => {
+  it('refuse a server before release 0.7.0, and a cluster below its feature level', async () => {
     const rig = new Rig();
-    rig.call('SET a 1');
-    rig.fault = (request, replies) =>
-      request.includes('HC.BACKUP') ? "-ERR unknown command 'HC.BACKUP'\r\n" : replies;
-    await runBackup(rig.job, join(folder, 'all'), []);
-    await restore(rig, join(folder, 'all'), { check: true });
-    expect(rig.output).toMatch(/needs feature level 4\.\n.*\nBacked up 1 key.*\)\.\n.*were read one by one\.\n$/);
+    const job = { ...rig.job, server: { ...rig.server, checksRelease: true } };
+    const runs = (version: string): void => {
+      rig.fault = (request, replies) =>
+        request.includes('INFO') ? `$24\r\nhypercache_version:${version}\r\n` : replies;
+    };
+    runs('0.7.0');
+    await runBackup(job, join(folder, 'all'), []);
+    runs('0.6.0');
+    await expect(runBackup(job, join(folder, 'old'), [])).rejects.toThrow('needs HyperCache 0.7.0 or later');
+    rig.fault = (_, replies) => replies.replaceAll(' keys=', ' size=');
+    await expect(runBackup(rig.job, join(folder, 'old'), [])).rejects.toThrow('below feature level 8');
+    expect(readdirSync(folder)).toEqual(['all']);
   });
 
   it.each([

@@ -178,7 +178,7 @@ async function start(
   results: Writable = process.stdout,
 ): Promise<number> {
   const retryMs = 1000 * integerFlag('--retry-seconds', flags.retrySeconds, { min: 0, max: 86_400 });
-  const server = tcpServer(await parseConnection(flags, process.env));
+  const server = { ...tcpServer(await parseConnection(flags, process.env)), checksRelease: true };
   const reporter = new TerminalReporter(results, process.stderr);
   const interruption = new AbortController();
   const stopListening = onStopSignal((signal) => {

@@ -59,16 +59,12 @@ async function verifyMarkers(gateway: RespClient, path: string): Promise<string>
     throw new Error(`${lost.length} of ${keys.length} markers are missing or changed, such as ${lost[0]}`);
   const current = await incarnationsAt(gateway);
   const nodes = Object.keys(file.incarnations);
-  const isKnown = nodes.length > 0 && Object.keys(current).length > 0;
   const restarted = nodes.filter((id) => current[id] !== file.incarnations[id]);
-  if (isKnown && restarted.length === 0)
+  if (Object.keys(current).length === 0 || restarted.length === 0)
     throw new Error('no storage node has restarted since the markers were written');
   await Promise.all(keys.map((key) => gateway.run('DEL', key)));
   await rm(path);
-  const restarts = isKnown
-    ? `restarted or replaced: ${restarted.join(', ')}`
-    : 'release 0.1.0 does not report restarts';
-  return `all ${keys.length} markers are intact; ${restarts}`;
+  return `all ${keys.length} markers are intact; restarted or replaced: ${restarted.join(', ')}`;
 }
 
 async function readMarkerFile(path: string): Promise<MarkerFile> {

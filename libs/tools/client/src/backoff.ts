@@ -1,11 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { backoffMs } from '#libs/foundation/kernel';
 
 const FIRST_DELAY_MS = 20;
 const MAX_DELAY_MS = 1_000;
 
 /** The growing pauses between the attempts at one task. */
 export class Backoff {
-  private delayMs = FIRST_DELAY_MS;
+  private retries = 0;
   private failingSinceMs: number | undefined;
 
   constructor(private readonly options: { readonly retryMs: number; readonly signal?: AbortSignal }) {}
@@ -20,8 +21,7 @@ export class Backoff {
     this.failingSinceMs ??= performance.now();
     this.options.signal?.throwIfAborted();
     if (performance.now() - this.failingSinceMs >= this.options.retryMs) return false;
-    await sleep(this.delayMs);
-    this.delayMs = Math.min(2 * this.delayMs, MAX_DELAY_MS);
+    await sleep(backoffMs(this.retries++, FIRST_DELAY_MS, MAX_DELAY_MS));
     return true;
   }
 }

@@ -1,12 +1,13 @@
 /** A connection that outlasts failovers: it reconnects, and repeats commands that failed with a transient error. */
 import type { Duplex } from 'node:stream';
 import type { SecureContext } from 'node:tls';
-import { type Fetch, FetchError, isTransient, type Words } from '#libs/protocol/rdb';
+import { type Fetch, FetchError, isTransient, textOf, type Words } from '#libs/protocol/rdb';
 import { RespError, type RespValue } from '#libs/protocol/resp';
 import { ToolError } from './tool-error.js';
 import { Backoff } from './backoff.js';
 import { keyAt, type Place } from './messages.js';
 import { type Command, ConnectionLost, Pipeline } from './pipeline.js';
+import { releaseProblem } from './server-release.js';
 import type { SilenceOptions } from './silence-watch.js';
 
 const FIRST_PLACE: Place = { store: 'default', database: 0 };
@@ -17,6 +18,8 @@ export interface Server {
   readonly connect: () => Promise<Duplex>;
   /** Returns advice if the server speaks TLS and the connections do not. */
   readonly tlsProblem?: () => Promise<string | undefined>;
+  /** Whether it must run a supported release. The source of an import and the target of an export can be any server. */
+  readonly checksRelease?: boolean;
   readonly user?: string | undefined;
   readonly password?: string | undefined;
   readonly secureContext?: SecureContext | undefined;
@@ -158,10 +161,21 @@ export class Connection {
     const pipeline = (this.pipeline = new Pipeline(socket, this.options));
     this.selected = FIRST_PLACE;
     if (password !== undefined) await this.prepare(pipeline, ['AUTH', ...(user === undefined ? [] : [user]), password]);
+    if (this.server.checksRelease === true) await this.checkRelease(pipeline);
     if (isNoTouch === true) await pipeline.send([['CLIENT', 'NO-TOUCH', 'ON']]);
     if (clientName !== undefined) await pipeline.send([['CLIENT', 'SETNAME', clientName]]);
     if (consistency !== undefined) await this.prepare(pipeline, ['CONSISTENCY', consistency]);
     return pipeline;
+  }
+
+  /** A user who may not run INFO passes. An old server then refuses the commands that it lacks. */
+  private async checkRelease(pipeline: Pipeline): Promise<void> {
+    const [info] = await pipeline.send([['INFO', 'server']]);
+    const version = info instanceof RespError ? undefined : /^hypercache_version:(\S+)/m.exec(textOf(info))?.[1];
+    const problem = version === undefined ? undefined : releaseProblem(version);
+    if (problem === undefined) return;
+    this.close();
+    throw this.failure(problem);
   }
 
   private async prepare(pipeline: Pipeline, words: readonly string[]): Promise<void> {

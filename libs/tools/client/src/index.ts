@@ -7,6 +7,7 @@ export { Connection, type ConnectionOptions, type Server, type Unit } from './co
 export { counted, isExpected, keyAt, keyText, type Place, withSentence } from './messages.js';
 export { ConnectionLost } from './pipeline.js';
 export { ConnectionError, fieldsOf, listOf, type Reply, ReplyError, RespClient } from './resp-client.js';
+export { releaseProblem, SUPPORTED_SERVERS } from './server-release.js';
 export { type SilenceOptions, SilenceWatch } from './silence-watch.js';
 export { NEEDS_TLS, speaksTls } from './speaks-tls.js';
 export { StreamReader } from './stream-reader.js';

@@ -17,7 +17,6 @@ export {
   beginCut,
   checkPlacements,
   CutLost,
-  isUnavailable,
   keepLease,
   MAX_FLUSH_REPEATS,
   openStores,

@@ -48,7 +48,7 @@ function inspectSmallFiles(folder: string, report: FileReport): void {
   });
 }
 
-/** Below feature level 5, the saved table has neither nodes nor a version. */
+/** A table that was saved below feature level 5 has neither nodes nor a version. */
 function savedTableFields(bytes: Uint8Array): object {
   const table = decodeSavedTable(bytes);
   if (table === undefined) return {};

@@ -30,7 +30,7 @@ export class FeedTail {
     this.after = point.after;
   }
 
-  /** Whether there is a flush on each side of the cut. Unlike the details of the positions, this works at feature level 7. */
+  /** Whether there is a flush on each side of the cut. Unlike the details of the positions, this also finds a slow flush. */
   get maySplitFlush(): boolean {
     return [...this.flushed.after].some((database) => this.flushed.before.has(database));
   }

@@ -78,15 +78,6 @@ describe('a loss', () => {
     expect((await openPoint(rig.job, rig.objects, {}, (store) => store === 'default')).name).toBe('Point 2');
   });
 
-  it('is found at feature level 7', async () => {
-    const rig = newRig({ featureLevel: 7 });
-    await rig.point(mset(100, 'a'));
-    rig.restart();
-    await rig.point();
-    await expect(rig.archived()).rejects.toThrow('follows a loss');
-    expect(await rig.report()).not.toContain('destinations');
-  });
-
   it('keeps its chain if its record is damaged', async () => {
     const rig = newRig();
     const good = (await rig.point(mset(100, 'a')))!;

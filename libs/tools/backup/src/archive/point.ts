@@ -38,7 +38,7 @@ export interface StorePoint extends StoreChanges {
   /** For each partition: its log position, and the number of the last point that has read it whole. */
   readonly positions: readonly string[];
   readonly wholeAt: readonly number[];
-  /** The store's keys at the cut. Points below feature level 8 have no count. */
+  /** The store's keys at the cut. Points that were taken below feature level 8 have no count. */
   readonly keys?: number | undefined;
 }
 

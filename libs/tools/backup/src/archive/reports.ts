@@ -1,12 +1,10 @@
-/** An archiver's side of HC.BACKUP ARCHIVE. Below feature level 8, all destinations share one report. */
+/** An archiver's side of HC.BACKUP ARCHIVE. */
 import { type ArchiveReport, MAX_DESTINATION_LENGTH } from '#libs/control/cluster';
 import { fieldsOf, listOf, textOf } from '#libs/protocol/rdb';
-import { RespError } from '#libs/protocol/resp';
 import type { Connection } from '#libs/tools/client';
 import { sha256Of } from './point.js';
 
 const DIGEST_LENGTH = 8;
-const NO_DESTINATIONS = /^ERR (syntax error|.* needs feature level)/;
 
 type Report = Pick<ArchiveReport, 'restorableMs' | 'intervalMs' | 'asksForPause' | 'cleanUpFailures'> & {
   /** Undefined keeps the reported number. */
@@ -38,17 +36,8 @@ export class Reports {
 
   async send(connection: Connection, report: Report): Promise<void> {
     const { restorableMs, intervalMs, asksForPause, cleanUpFailures, heldLosses } = report;
-    const words = [
-      'HC.BACKUP',
-      'ARCHIVE',
-      String(restorableMs),
-      String(intervalMs),
-      ...(asksForPause ? ['PAUSE'] : []),
-    ];
+    const times = [String(restorableMs), String(intervalMs), ...(asksForPause ? ['PAUSE'] : [])];
     const details = ['TO', this.destination, String(cleanUpFailures), String(heldLosses ?? -1)];
-    const reply = await connection.reply([...words, ...details]);
-    if (!(reply instanceof RespError)) return;
-    if (!NO_DESTINATIONS.test(reply.message)) throw connection.failure(`HC.BACKUP ARCHIVE: ${reply.message}`);
-    await connection.call(words);
+    await connection.call(['HC.BACKUP', 'ARCHIVE', ...times, ...details]);
   }
 }

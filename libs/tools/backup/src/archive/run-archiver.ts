@@ -1,6 +1,7 @@
 /** `hypercache backup --follow`: adds points, applies the retention and reports to the cluster, until it is interrupted. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ARCHIVE_REPORT_MS, MAX_CLEAN_UP_FAILURES } from '#libs/control/cluster';
+import { backoffMs } from '#libs/foundation/kernel';
 import { Connection, counted, isExpected } from '#libs/tools/client';
 import { checkSeesAllKeys, type Job, placesOf } from '#libs/tools/keys';
 import { readManifest } from '../file/run-backup.js';
@@ -85,11 +86,8 @@ async function addPoints(
       if (error instanceof WriteFailure && !hasMadeRoom && archiver.cleanUpFailures === 0)
         hasMadeRoom = await makeRoom(job, cleanUp);
       hasMoved = error instanceof Error && error.message.includes('has moved or failed over');
-      waitMs = Math.min(
-        RETRY_MS.first * 2 ** failures++,
-        hasMoved ? RETRY_MS.maxAfterMove : RETRY_MS.max,
-        schedule.everyMs,
-      );
+      const maxMs = Math.min(hasMoved ? RETRY_MS.maxAfterMove : RETRY_MS.max, schedule.everyMs);
+      waitMs = backoffMs(failures++, RETRY_MS.first, maxMs);
     }
     if (hasMoved || archiver.asksForPause || (archiver.holds ?? 0) !== (holds ?? 0)) {
       archiver.asksForPause = hasMoved;

@@ -168,7 +168,7 @@ async function readStore(task: StoreTask, renewal: { leftMs: number }): Promise<
     after: start.closed,
     positions: positions.map(({ text }) => text),
     wholeAt,
-    keys: positions[0].keys === undefined ? undefined : positions.reduce((sum, { keys = 0 }) => sum + keys, 0),
+    keys: positions.reduce((sum, { keys }) => sum + keys, 0),
     flushes: changes.flushes,
     changedKeys,
     pieces,

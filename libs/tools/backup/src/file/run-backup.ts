@@ -7,7 +7,6 @@ import {
   checkSeesAllKeys,
   checkStoreNames,
   CutLost,
-  isUnavailable,
   type Job,
   librariesOf,
   listStores,
@@ -124,7 +123,7 @@ async function writeBackup(
 /** The backup is complete, so a failure is only a warning. */
 async function recordBackup({ reporter }: Job, connection: Connection): Promise<void> {
   const reply = await connection.reply(['HC.BACKUP', 'RECORD']).catch((error: Error) => error);
-  if (reply instanceof RespError ? isUnavailable(reply) : !(reply instanceof Error)) return;
+  if (reply instanceof RespError ? reply.code === 'NOPERM' : !(reply instanceof Error)) return;
   reporter.warn(`The time of this backup was not recorded for the metric of its age: ${(reply as Error).message}`);
 }
 

@@ -98,7 +98,7 @@ function settingsOf(store: StoreFields): Map<string, string> {
   return new Map(words.flatMap((word, i) => (i % 2 === 0 ? [[word, words[i + 1]]] : [])));
 }
 
-/** Returns the reason if the target refuses, as it does below feature level 7 or if the change would end a history. */
+/** Returns the reason if the target refuses, as it does if the change would end a history. */
 async function restorePrefixes(
   target: Connection,
   { name, together }: StoreFields,

@@ -1,5 +1,5 @@
 /** Checks the replication factors of restored stores, and warns of those that are lower than an operator would expect. */
-import { DURABLE_REPLICAS, FEATURES, isUsed } from '#libs/control/cluster';
+import { DURABLE_REPLICAS } from '#libs/control/cluster';
 import { fieldsOf, textOf } from '#libs/protocol/rdb';
 import { RespError } from '#libs/protocol/resp';
 import { type Connection, counted, NO_CLUSTER_SUPPORT, readClusterReport } from '#libs/tools/client';
@@ -15,16 +15,12 @@ export function withReplicas(store: StoreFields, replicas: number | undefined, r
   return { ...store, replicas, durable: 0 };
 }
 
-/** Throws if the target is known to refuse a durable store among these. */
+/** Throws if one of the stores is durable and the target is a standalone server. */
 export async function checkDurableStores(target: Connection, stores: readonly StoreFields[]): Promise<void> {
   const name = stores.find(({ durable }) => durable === 1)?.name;
-  if (name === undefined) return;
-  const text = await clusterReportOf(target);
-  const level = Number(/^hypercache_feature_level:(\d+)/m.exec(text ?? '')?.[1] ?? Infinity);
-  if (isUsed('durableStores', level) && text !== undefined) return;
+  if (name === undefined || (await clusterReportOf(target)) !== undefined) return;
   throw target.failure(
-    `the store ${name} is durable, which needs a cluster at feature level ${FEATURES.durableStores}; ` +
-      `--replicas ${name}=1 restores it as an ordinary store`,
+    `the store ${name} is durable, which needs a cluster; --replicas ${name}=1 restores it as an ordinary store`,
   );
 }
 

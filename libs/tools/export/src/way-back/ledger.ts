@@ -54,7 +54,7 @@ export class Ledger {
   private readonly tokens: (Token | undefined)[];
   /** The `from` of each lane's marker when the ledger was opened. */
   private readonly checked: ChangeId[];
-  /** The marker that an export left while it took a sharded target for one server. It stands for all missing markers. */
+  /** The marker that an export left while it took a sharded target for one server, as release 0.4.0 did. It stands for all missing markers. */
   private former: Marker | undefined;
   /** The lanes whose marker is missing, and whose token is that of `former`. */
   private readonly inherited = new Set<number>();

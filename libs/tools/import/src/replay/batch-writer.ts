@@ -56,7 +56,7 @@ type Outcome =
   | { readonly kind: 'failed'; readonly problem: string };
 
 const [MULTI, EXEC] = [encodeCommand(['MULTI']), encodeCommand(['EXEC'])];
-/** Its reply is ignored. Gateways up to release 0.4.0 lack the capability, and commit a batch with its errors. */
+/** Its reply is ignored. If the user may not send it, a batch commits with its errors. */
 const ABORT_ON_ERROR = encodeCommand(['CLIENT', 'CAPA', 'ABORT-ON-ERROR']);
 
 export class BatchWriter {

@@ -19,7 +19,7 @@ export interface StoreFields {
   readonly together: readonly string[];
   /** How often those prefixes have changed. Omitted if they never have. */
   readonly together_changes?: number;
-  /** 1 for a durable store. Releases up to 0.3.0 have no such field, and do not know the option. */
+  /** 1 for a durable store. Backups of releases up to 0.3.0 lack the field. */
   readonly durable?: number;
   /** Each search index as the JSON of a TableIndex. Omitted if there are none. */
   readonly indexes?: readonly string[];

@@ -41,7 +41,7 @@ export interface Cut {
 }
 
 /**
- * Reads stores at one moment, once. If the server or the user's rights do not allow that, it warns and reads key by key.
+ * Reads stores at one moment, once. If the user's rights do not allow that, it warns and reads key by key.
  * The caller closes the source and the connection.
  */
 export async function openStores(job: Job, connection: Connection, selection: StoreSelection): Promise<StoresSource> {
@@ -79,18 +79,13 @@ export function pauseText({ pauseMs }: StoresSource): string {
   return pauseMs === undefined ? '' : ` Clients were paused for at most ${pauseMs.toFixed(1)} ms.`;
 }
 
-/** Whether the error says that HC.BACKUP is not available to this user on this server. */
-export function isUnavailable({ code, message }: RespError): boolean {
-  return code === 'NOPERM' || /^ERR (unknown command|HC\.BACKUP needs feature level)/.test(message);
-}
-
-/** Returns the reason if a cut is not available. */
+/** Returns the reason if the user may not take a cut. */
 export async function beginCut(connection: Connection, stores: readonly string[]): Promise<Cut | string> {
   const denied = 'one moment needs the rights +hc.backup and +hc.cutread';
   const reply = await connection.reply(['HC.BACKUP', 'BEGIN', ...stores]);
   if (reply instanceof RespError) {
-    if (!isUnavailable(reply)) throw connection.failure(`HC.BACKUP BEGIN: ${reply.message}`);
-    return reply.code === 'NOPERM' ? denied : 'one moment needs feature level 4';
+    if (reply.code === 'NOPERM') return denied;
+    throw connection.failure(`HC.BACKUP BEGIN: ${reply.message}`);
   }
   const [id, partitionCount, pauseMicros] = listOf(reply);
   // No cut has an empty id, so this read only shows whether the user may read.
@@ -130,7 +125,7 @@ async function storeWithSplitFlush(
 ): Promise<string | undefined> {
   for (const store of stores) {
     const reply = await connection.reply(['HC.BACKUP', 'LOGS', store, cut.id]);
-    // An earlier release lacks the command, and the reads report a lost cut.
+    // The reads report a lost cut.
     if (!(reply instanceof RespError) && maySplitFlush(logPositionsOf(reply))) return store;
   }
   return undefined;

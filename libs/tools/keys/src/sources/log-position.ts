@@ -1,5 +1,6 @@
 import { listOf, textOf } from '#libs/protocol/rdb';
 import type { RespValue } from '#libs/protocol/resp';
+import { ToolError } from '#libs/tools/client';
 
 /** A flush reaches each node separately. It may be in progress for this long, and its parts are usually this close together. */
 const FLUSH_MS = { inProgress: 10_000, spread: 1_000 } as const;
@@ -8,6 +9,8 @@ const FLUSH_MS = { inProgress: 10_000, spread: 1_000 } as const;
 export function logPositionsOf(reply: RespValue): LogPosition[] {
   const positions: LogPosition[] = [];
   for (const line of listOf(reply).map(textOf)) {
+    // Without the details, a cut with a part of a flush would go unnoticed.
+    if (!line.includes(' keys=')) throw new ToolError('the cluster runs below feature level 8; finish its upgrade');
     positions[Number.parseInt(line, 10)] = new LogPosition(line.slice(line.indexOf(' ') + 1));
   }
   return positions;
@@ -19,7 +22,7 @@ export function maySplitFlush(positions: readonly LogPosition[]): boolean {
   return (
     latestAgeMs <= FLUSH_MS.inProgress &&
     positions.some(
-      ({ keys = 0, flushAgeMs, isFlushedLater }) =>
+      ({ keys, flushAgeMs, isFlushedLater }) =>
         keys > 0 && (isFlushedLater || flushAgeMs > latestAgeMs + FLUSH_MS.spread),
     )
   );
@@ -29,8 +32,8 @@ export function maySplitFlush(positions: readonly LogPosition[]): boolean {
 export class LogPosition {
   /** The text without the ends of epochs and the details. A point keeps only this. */
   readonly text: string;
-  /** Undefined below feature level 8. It includes expired keys that have not been removed yet. */
-  readonly keys: number | undefined;
+  /** It includes expired keys that have not been removed yet. A point's text has no details, so it gives 0. */
+  readonly keys: number;
   readonly flushAgeMs: number;
   readonly isFlushedLater: boolean;
   private readonly beganWithRun: boolean;
@@ -43,7 +46,7 @@ export class LogPosition {
   constructor(line: string) {
     const [primaryEpoch, run, last, ...rest] = line.split(' ');
     const details = new Map(rest.map((word) => word.split('=')).map(([name, value]) => [name, Number(value)]));
-    this.keys = details.get('keys');
+    this.keys = details.get('keys') ?? 0;
     this.flushAgeMs = details.get('flush_age_ms') ?? Infinity;
     this.isFlushedLater = details.has('flushed_later');
     this.beganWithRun = details.get('inherited') === 0;
