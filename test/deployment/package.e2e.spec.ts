@@ -564,21 +564,48 @@ describe('the installed cluster', () => {
   );
 });
 
-it(
-  'has run every subcommand above',
-  async () => {
+describe('every subcommand', () => {
+  /** Command lines without arguments, from `hypercache` on. */
+  let commands: string[];
+
+  beforeAll(async () => {
     const script = `const { createProgram } = await import('./dist/apps/cli/src/program.js');
       const linesOf = (command) => [
         command.name(),
         ...command.commands.flatMap(linesOf).map((line) => command.name() + ' ' + line),
       ];
       console.log(JSON.stringify(linesOf(await createProgram({ args: [] }))));`;
-    const commands = JSON.parse(await installed.run([process.execPath, '--input-type=module', '-e', script], ROOT));
-    expect(await hypercache('help', 'start')).toContain('--resp-port');
+    commands = JSON.parse(await installed.run([process.execPath, '--input-type=module', '-e', script], ROOT));
+    expect(commands).toContain('hypercache config check');
+  }, RUN_LIMIT_MS);
+
+  it(
+    'prints its help',
+    async () => {
+      const services = ['start', 'gateway', 'storage-node', 'coordinator'];
+      const lines = [
+        ...commands.map((command) => `${command} --help`),
+        ...services.map((service) => `hypercache ${service} --help-all`),
+      ];
+      // A process for each line would take a minute. A new query makes Node evaluate the installed entry point again.
+      const script = `for (const [index, line] of ${JSON.stringify(lines)}.entries()) {
+        process.argv = ['node', ...line.split(' ')];
+        await import('./node_modules/hypercache/dist/apps/cli/src/main.js?' + index);
+        if (process.exitCode !== 0) throw new Error(line + ' has failed');
+        await new Promise((written) => process.stdout.write('\\0', written));
+      }`;
+      const helps = (await installed.run(['node', '--input-type=module', '-e', script])).split('\0').slice(0, -1);
+      expect(helps).toEqual(
+        lines.map((line) => expect.stringMatching(`^Usage: ${line.replace(/ --.*/, '')} [^]*--help`)),
+      );
+      expect(await hypercache('help', 'start')).toContain('--resp-port');
+    },
+    RUN_LIMIT_MS,
+  );
+
+  it('has run above', () => {
     const wasRun = (command: string) =>
       installed.commandLines.some((line) => `hypercache ${line}`.startsWith(`${command} `));
-    expect(commands).toContain('hypercache config check');
     expect(commands.filter((command) => !wasRun(command))).toEqual([]);
-  },
-  RUN_LIMIT_MS,
-);
+  });
+});

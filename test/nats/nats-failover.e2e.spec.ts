@@ -1,4 +1,4 @@
-// No request may fail while three NATS servers are restarted in turn, or while one of them hangs.
+// No request may fail while three NATS servers are restarted in turn, while two of them are down, or while one hangs.
 import { untilReplicated, withRaw } from '../client-cases/target.js';
 import { isLongRun } from '../support/long-run.js';
 import { NatsFailover } from '../support/nats-failover.js';
@@ -65,6 +65,23 @@ describe('one of three NATS servers', () => {
       });
     });
   }
+
+  it('serves all requests alone, after one server has shut down and another has been killed', async () => {
+    const [first, second] = rig.servers;
+    const result = await rig.underLoad(CLIENTS, async () => {
+      const [notices, moves] = [rig.logged('NATS at'), rig.logged('moved to NATS')];
+      process.kill(first.pid, 'SIGUSR2');
+      await until('the services have noticed', () => rig.logged('NATS at') > notices);
+      await until(
+        'they have changed servers',
+        () => rig.logged('moved to NATS') - moves === rig.logged('NATS at') - notices,
+      );
+      await first.stop();
+      await second.stop();
+    });
+    expect(result).toMatchObject({ failedReads: [], failedWrites: [], wrongReplies: [] });
+    expect(rejections(rig.cluster)).toEqual([]);
+  });
 });
 
 describe('a NATS server that hangs, with two of three storage nodes as its clients', () => {
