@@ -18,8 +18,7 @@ fileNeeds('nats-server', 'openssl');
 
 const inTurn = takeTurns('scenarios of the admin commands', [
   'moves',
-  'killed node',
-  'standalone',
+  'markers',
   'losses',
   'top and addresses',
   'stopped gateway',
@@ -253,7 +252,7 @@ describe('against a cluster', () => {
     LIMIT_MS,
   );
 
-  inTurn('killed node', it)(
+  inTurn('markers', it)(
     'doctor names a killed node, and sanity finds its markers after the restart',
     async () => {
       const markers = join(folder, 'markers.json');
@@ -359,7 +358,7 @@ describe('against a cluster', () => {
   );
 });
 
-inTurn('standalone', it)(
+inTurn('markers', it)(
   'works against a standalone server with mutual TLS, and reports data that a restart has lost',
   async () => {
     const ca = makeCertificate(folder, 'ca');

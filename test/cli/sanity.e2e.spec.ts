@@ -13,7 +13,7 @@ import { fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('nats-server', 'openssl');
 
-const inTurn = takeTurns('scenarios of sanity', ['plain', 'TLS', 'wrong input', 'killed node']);
+const inTurn = takeTurns('scenarios of sanity', ['plain', 'TLS', 'wrong input']);
 
 let cluster: HyperCacheCluster;
 
@@ -94,7 +94,7 @@ describe('npm run sanity', () => {
     });
   });
 
-  inTurn('killed node', it)('fails if a storage node is down, and names it', async () => {
+  it('fails if a storage node is down, and names it', async () => {
     await cluster.storageNodes[1].kill();
     await eventually(
       'the check sees it',

@@ -45,14 +45,16 @@ export function smokeCases(target: AskTarget): void {
 /** Each group holds cases of about the same cost. */
 const FURTHER_CASES = {
   clients: [nodeRedisCases, libraryCases, passwordCases, dropInCases, jsonCases],
-  servers: [migrateCases, serverCases, diagnosticsCases, bullmqCases],
+  servers: [migrateCases, serverCases, diagnosticsCases],
   loads: [redisToolsCases, sizeCases],
 };
 
 export type CaseGroup = keyof typeof FURTHER_CASES;
 export const CASE_GROUPS = Object.keys(FURTHER_CASES) as CaseGroup[];
 
+/** BullMQ's cases belong to no group, and run on every target. */
 export function furtherCases(target: AskTarget, groups: readonly CaseGroup[]): void {
   flushBeforeEach(target);
   for (const declare of groups.flatMap((group) => FURTHER_CASES[group])) declare(target);
+  bullmqCases(target);
 }

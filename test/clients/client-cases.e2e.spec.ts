@@ -7,7 +7,7 @@ import { rotated } from '../support/rotation.js';
 
 fileNeeds('nats-server', 'redis-cli', 'redis-benchmark');
 
-/** Every case runs in every turn: one group on a cluster, and the others on a standalone server. */
+/** Every case runs in every turn: one group on a cluster, and the others on a standalone server. BullMQ runs on both. */
 const onCluster = rotated('groups of client cases on a cluster', CASE_GROUPS, { turns: CASE_GROUPS.length });
 const onStandalone = CASE_GROUPS.filter((group) => isLongRun() || !onCluster.includes(group));
 

@@ -14,12 +14,7 @@ import { queueFailoverCases } from './queue-failover-cases.js';
 
 fileNeeds('nats-server');
 
-const inTurn = takeTurns('kills beside a replicated store', [
-  'every node',
-  'unreplicated store',
-  'Upstash',
-  'job queue',
-]);
+const inTurn = takeTurns('kills beside a replicated store', ['every node', 'unreplicated store', 'Upstash']);
 
 // A build must not count against the time limit of a test.
 ensureBuilt();
@@ -187,7 +182,7 @@ describe('a cluster with three replicas', () => {
     TIMEOUT_MS,
   );
 
-  inTurn('job queue', describe)('and gateways with the default deadlines', () => {
+  describe('and gateways with the default deadlines', () => {
     let gateways: ServiceProcess[];
     beforeAll(async () => {
       const start = (id: string) => cluster.add('gateway', id, DEFAULT_DEADLINE).start();

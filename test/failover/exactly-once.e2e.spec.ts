@@ -125,7 +125,8 @@ describe.each(LEVELS.filter(({ level }) => setups.some((setup) => setup.level ==
       expect(clients.flatMap(({ problems }) => problems)).toEqual([]);
     }
 
-    it.each(rotated('faults of exactly-once writes', FAULTS, { turns: 3 }))(
+    // Each level lasts two turns, so it meets both of the other faults.
+    it.each(rotated('faults of exactly-once writes', FAULTS, { turns: 2, always: (fault) => fault === FAULTS[0] }))(
       '$fault cause no error and no second effect',
       (fault) => expectOneEffect(fault.fault, fault, ROUNDS),
       LIMIT_MS,

@@ -12,7 +12,7 @@ import { fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('nats-server');
 
-const inTurn = takeTurns('chaos runs', ['kills', 'pressure', 'lost writes']);
+const inTurn = takeTurns('turns of the chaos run under pressure', ['run', 'rest', 'more rest']);
 
 const LIMIT_MS = 240_000;
 /** The total of calm periods, faults and their delays, excluding the time that restarts take. */
@@ -68,7 +68,7 @@ const lengthOf = ({ calmMs, faults }: Episode): number =>
   calmMs + Math.max(...faults.map(({ delayMs, lastsMs }) => delayMs + lastsMs)); // oxfmt-ignore
 
 describe('npm run chaos', () => {
-  inTurn('kills', it)('has no findings when storage nodes are killed and paused', async () => {
+  it('has no findings when storage nodes are killed and paused', async () => {
     const cast = { storage: ['storage-1', 'storage-2'], coordinators: ['coordinator-1'], gateways: ['gateway-1'], newcomer: 'storage-3' }; // oxfmt-ignore
     const size = ['--storage', '2', '--coordinators', '1', '--gateways', '1', '--clients', '8'];
     const seed = seedThat(['kill', 'pause'], cast);
@@ -82,7 +82,7 @@ describe('npm run chaos', () => {
     expect(linesOf(results, 'faults.jsonl').join()).toMatch(/storage-1/);
   }, LIMIT_MS); // oxfmt-ignore
 
-  inTurn('pressure', it)('has no findings under overload and memory pressure, and counts their effects', async () => {
+  inTurn('run', it)('has no findings under overload and memory pressure, and counts their effects', async () => {
     const size = ['--storage', '2', '--coordinators', '1', '--gateways', '1', '--clients', '8'];
     const run = await chaos(['--minutes', '2', '--once', '--seed', '1', '--faults', 'overload,memory', ...size, '--results', resultsFolder()]); // oxfmt-ignore
     expect(run.output).toMatch(/^overload, done .*clients paused at the output limit [1-9]/m);
@@ -91,7 +91,7 @@ describe('npm run chaos', () => {
     expect(run.code).toBe(0);
   }, LIMIT_MS); // oxfmt-ignore
 
-  inTurn('lost writes', it)('detects the acknowledged writes that a kill loses without persistence', async () => {
+  it('detects the acknowledged writes that a kill loses without persistence', async () => {
     const cast = { storage: ['storage-1'], coordinators: ['coordinator-1'], gateways: ['gateway-1'], newcomer: 'storage-2' }; // oxfmt-ignore
     const size = ['--storage', '1', '--coordinators', '1', '--gateways', '1', '--clients', '8'];
     const seed = seedThat(['kill'], cast);

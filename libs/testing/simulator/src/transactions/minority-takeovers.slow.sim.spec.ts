@@ -10,7 +10,8 @@ import { TRANSACTION_SUITE } from './transaction-suite.js';
 const TEARING_SEED = 264;
 const TEAR = /^(the sum of the accounts is|a transaction is torn|.* remains twice)/;
 const TIMEOUT_MS = 120_000;
-const inTurn = takeTurns('checks of accepted tears', ['accepted', 'with a majority', 'from a bug']);
+/** The check and its two negative controls share a turn. */
+const inTurn = takeTurns('turns of the accepted tears', ['run', 'rest', 'more rest']);
 
 const crash = (machine: string, atMs: number, forMs: number) =>
   ({ kind: 'crash', machine, atMs, forMs, power: false }) as const;
@@ -27,8 +28,8 @@ function runAvailable(seed: number, mutant = '') {
 beforeAll(() => useScripts(SHARED_SCRIPTS));
 afterEach(() => mock.restoreAll());
 
-describe('a run on an available store', () => {
-  inTurn('accepted', it)(
+inTurn('run', describe)('a run on an available store', () => {
+  it(
     'accepts and counts the tears of a takeover without a majority',
     () => {
       const result = runAvailable(TEARING_SEED);
@@ -39,7 +40,7 @@ describe('a run on an available store', () => {
     TIMEOUT_MS,
   );
 
-  inTurn('with a majority', it)(
+  it(
     'fails on the same tears if every takeover counts as having a majority',
     () => {
       mock.method(MinorityTakeovers.prototype, 'lacksMajority', () => false);
@@ -48,7 +49,7 @@ describe('a run on an available store', () => {
     TIMEOUT_MS,
   );
 
-  inTurn('from a bug', it)(
+  it(
     'fails on the tears that a bug causes outside such a takeover',
     () => {
       const result = runAvailable(TEARING_SEED, 'drops-commit');

@@ -5,7 +5,7 @@ import { REPLAY_SUITE } from './replay-suite.js';
 const SIZE = { seconds: REPLAY_SUITE.defaultSeconds, copies: 0 };
 const SEEDS = Array.from({ length: explorationSize({ short: 1, long: 30 }) }, (_, i) => i + 1);
 const TIMEOUT_MS = 300_000;
-const inTurn = takeTurns('runs of the replay feed', ['seeds', 'long log', 'mutant']);
+const inTurn = takeTurns('runs of the replay feed', ['seeds', 'long log']);
 
 describe('a follower of the replay feed stays equal through failovers and moves', () => {
   inTurn('seeds', it.each(SEEDS))(
@@ -30,7 +30,7 @@ describe('a follower of the replay feed stays equal through failovers and moves'
     TIMEOUT_MS,
   );
 
-  inTurn('mutant', it)(
+  it(
     'notices a change that is applied twice',
     () => {
       const calmPlan = (seed: number) => ({
