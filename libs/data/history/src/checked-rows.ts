@@ -1,12 +1,12 @@
 /**
- * The forms of pages and large values from feature level 7. LevelDB verifies no checksum on a read, and skips what it cannot
- * parse. So each row has a checksum of its key and value, and each page names the last key of the page before it.
+ * The forms of pages and large values. LevelDB verifies no checksum on a read, and skips what it cannot parse. So each row has
+ * a checksum of its key and value, and each page names the last key of the page before it.
  */
 import { ByteReader, crc32, DecodeError } from '#libs/foundation/kernel';
 
 const NUMBER_BYTES = 4;
 
-/** The first page of a checked run follows this key, and the last one is stored under the other. */
+/** The first page of a run follows this key, and the last one is stored under the other. */
 export const BEFORE_ALL_KEYS: Uint8Array = new Uint8Array(0);
 export const AFTER_ALL_KEYS: Uint8Array = Uint8Array.of(0xff);
 

@@ -8,7 +8,6 @@ import {
   EventReader,
   type EventRecord,
   type EventVisitor,
-  FIRST_UNIT,
   type KeyedBody,
   type KeyedBodyReader,
   readRaisedEpoch,
@@ -27,8 +26,6 @@ import type { LinkKind } from './version-link.js';
 
 /** Receives what a {@link HistoryExtractor} finds. */
 export interface HistoryVisitor {
-  /** Whether all nodes can read the versions of large values. Otherwise those are recorded without contents. */
-  readonly keepsLargeValues: boolean;
   /** Whether the store keeps a history. */
   keeps(storeId: number): boolean;
   /** The extractor reuses the object. */
@@ -96,7 +93,7 @@ class VersionBuilder implements EventVisitor<void, number> {
   }
 
   onCollectionUnit(record: EventRecord, body: EntryBodyReader, wallMs: number): void {
-    if (this.history.keepsLargeValues || record.detail === FIRST_UNIT) this.emitLink('unit', record, body, wallMs);
+    this.emitLink('unit', record, body, wallMs);
   }
 
   onElementsChanged(record: EventRecord, body: EntryBodyReader, wallMs: number): void {
@@ -200,10 +197,8 @@ class VersionBuilder implements EventVisitor<void, number> {
 
   private emitLink(kind: LinkKind, record: EventRecord, body: EntryBodyReader, wallMs: number): void {
     if (!this.isRecorded(record)) return;
-    const entry = body.readEntry();
-    this.locate(record, entry, wallMs);
-    if (this.history.keepsLargeValues) this.emit(kind, record.buffer, record.bodyOffset, record.bodyLength);
-    else this.emitLeftOut(entry);
+    this.locate(record, body.readEntry(), wallMs);
+    this.emit(kind, record.buffer, record.bodyOffset, record.bodyLength);
   }
 
   private emitLeftOut({ type, expiresAtMs }: Pick<EntryHeader, 'type' | 'expiresAtMs'>): void {

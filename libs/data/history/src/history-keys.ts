@@ -5,7 +5,7 @@
 import { concatBytes, copyBytes, DecodeError } from '#libs/foundation/kernel';
 import type { Moment } from './moment.js';
 
-/** Only releases up to 0.4.0 write `oldMark` and `order`. */
+/** Only releases up to 0.4.0 wrote `oldMark` and `order`. */
 const KINDS = {
   oldMark: 0,
   store: 1,

@@ -5,6 +5,7 @@ import { latin1Bytes, hexText } from '#libs/foundation/kernel';
 import { MemoryOrderedStores, type OrderedFault } from '#libs/testing/ordered-memory';
 import type { OrderedStore, OrderedStores } from '#libs/foundation/ports';
 import { MIB, StorageBench } from '../storage-bench.support.spec.js';
+import { runTask, type Task } from './storage/task.js';
 
 export const NIL = '$-1\r\n';
 export const text = (value: string): string => `$${value.length}\r\n${value}\r\n`;
@@ -55,6 +56,13 @@ export function restoreIn(
 
 let restores = 0;
 
+export function rewriteAt(bench: StorageBench, nodeId: string, as: (histories) => Task): void {
+  let outcome: unknown = 'unfinished';
+  runTask(as(bench.hosts.get(nodeId)!.nodeStores.entryHistory), (error) => (outcome = error));
+  bench.network.settle();
+  expect(outcome).toBeUndefined();
+}
+
 export class HistoryRig {
   readonly bench: StorageBench;
   fault: OrderedFault = () => undefined;
@@ -67,10 +75,8 @@ export class HistoryRig {
     store: Partial<StoreOverrides> = {},
     partitionCount = 2,
     private readonly persistence: { readonly retentionBytes?: number; readonly checkpointBytes?: number } = {},
-    featureLevel?: number,
   ) {
     this.bench = new StorageBench(partitionCount);
-    this.bench.featureLevel = featureLevel ?? this.bench.featureLevel;
     const runLater = (turn: () => void): void => this.bench.time.endOfTurn(turn);
     this.disk = new MemoryDisk({ runLater });
     this.contents = new MemoryOrderedStores({ runLater, fault: (...asked) => this.fault(...asked) });
@@ -92,6 +98,11 @@ export class HistoryRig {
     this.bench.network.settle();
     this.bench.partitions.forEach((each) => each.epoch++);
     this.start(tableAfterMs);
+  }
+
+  /** Rewrites the history's files with a function of old-histories.support.spec.ts. Call {@link kill} next. */
+  rewrite(as: (histories) => Task): void {
+    rewriteAt(this.bench, 's1', as);
   }
 
   /** Returns the replies in command order, whenever they arrive. */

@@ -17,9 +17,8 @@ export const KEYS = Array.from({ length: 40 }, (_, i) => `key${i}`);
 export class JoinedCluster extends ReplicatedBench {
   private gateways = 0;
 
-  constructor(featureLevel?: number, historyMs = HOUR) {
+  constructor(historyMs = HOUR) {
     super({ persistence: PERSISTENCE, backlogBytes: 16 * KIB }, { historyMs }, 2);
-    this.bench.featureLevel = featureLevel ?? this.bench.featureLevel;
     this.own(['s1', 's2']);
     // Push the first records out of every log, so that a joining node gets a snapshot.
     for (let i = 0; i < 5; i++) this.set(LONG);
@@ -76,8 +75,7 @@ export class JoinedCluster extends ReplicatedBench {
           if (kind === rangeOf('shard').from[0] && !store) bytes.counted += new ByteReader(value, 8).u53();
           if (kind === rangeOf('cleared').from[0]) bytes.kept += FLUSH_BYTES;
           if (kind === rangeOf('version').from[0]) bytes.kept += sizeOfRow(key.length, value.length);
-          if (kind === rangeOf('page').from[0])
-            bytes.kept += (decodeChecked(key, value) ? decodePage(key, value).rows : value).length;
+          if (kind === rangeOf('page').from[0]) bytes.kept += decodePage(key, value).rows.length;
           if (kind === rangeOf('value').from[0]) bytes.kept += (decodeChecked(key, value) ?? value).length;
           if (kind === rangeOf('block').from[0]) bytes.kept += rowBytesOf(value);
         }

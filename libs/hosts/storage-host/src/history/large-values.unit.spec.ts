@@ -1,10 +1,10 @@
 /** The cost, trimming and stepwise restore of large values. */
-import { FEATURE_LEVEL } from '#libs/control/cluster';
 import { ChangeExtractor, FEED_LEVELS } from '#libs/data/change-feed';
 import { ByteWriter } from '#libs/foundation/kernel';
 import { MIB } from '../storage-bench.support.spec.js';
 import { HistoryRig, text } from './history-rig.support.spec.js';
 import { words } from './large-values.support.spec.js';
+import { asLooseRows } from './old-histories.support.spec.js';
 
 const HOUR = 3_600_000;
 const fields = (count: number): string[] => words(count, (i) => [`field:${i}`, `value:${i}`]);
@@ -91,9 +91,8 @@ describe('the history of a large value', () => {
     expect(rig.restore(rig.nowMs, { database: 2, mode: 'dryrun' })).toEqual([0, 0, 1, 0]);
   });
 
-  it('names what an earlier feature level left out, and has it from the upgrade on', () => {
+  it('names what an old release left out, and has it from the upgrade on', () => {
     const rig = new HistoryRig({ historyMs: 0 }, 1);
-    rig.bench.featureLevel = 4;
     rig.one('hset', 'idle', ...fields(200));
     rig.alter({ historyMs: HOUR });
     mark(rig);
@@ -101,8 +100,9 @@ describe('the history of a large value', () => {
     const oldMs = mark(rig);
     rig.one('hset', 'busy', 'one', 'more');
     mark(rig);
-    rig.bench.featureLevel = FEATURE_LEVEL;
+    rig.rewrite(asLooseRows);
     rig.kill();
+    rig.bench.time.advance(2_000);
     const newMs = mark(rig);
     rig.clear('flushall');
     for (const mode of ['dryrun', 'apply']) {

@@ -1,5 +1,5 @@
 /** The entry histories of a storage node, one for each store that enables it. Nothing is kept if no store does. */
-import { type ClusterTable, isUsed, type RoutingTable } from '#libs/control/cluster';
+import { type ClusterTable, type RoutingTable } from '#libs/control/cluster';
 import type { CommandTable, EntryHistory, HistoryValues } from '#libs/commands';
 import { DiskError, type OrderedStores } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
@@ -185,8 +185,7 @@ export class NodeHistory implements EntryHistories {
   }
 
   startTransfer(partition: number): HistoryTransfer | undefined {
-    const mayMove = isUsed('movedHistories', this.routing.table.featureLevel);
-    return this.state === 'open' && mayMove ? this.sender.all(partition) : undefined;
+    return this.state === 'open' ? this.sender.all(partition) : undefined;
   }
 
   take(partition: number, frame: Uint8Array, offset: number): void {
@@ -218,7 +217,10 @@ export class NodeHistory implements EntryHistories {
     return this.receiver.progress + this.recorder.piecesBehind;
   }
 
-  /** Call this with each table, once its stores exist. */
+  /**
+   * Call this with each table from the coordinators, once its stores exist. A saved table must not open the history, because
+   * loading converts an old one, and the node may have been started by mistake beside an older cluster.
+   */
   follow(routing: RoutingTable): void {
     this.routing = routing;
     const isWanted = this.wanted().length > 0;
@@ -366,7 +368,6 @@ export class NodeHistory implements EntryHistories {
     // This comes first, because a recorder that starts again resets the existing histories.
     if (wanted.size === 0) return this.rest();
     if (!recorder.isReading) recorder.begin(undefined);
-    if (isUsed('checkedHistories', this.routing.table.featureLevel)) historyIndex.beginChecks();
     for (const id of wanted) this.followStore(historyIndex.stores.get(id) ?? this.begin(id));
   }
 

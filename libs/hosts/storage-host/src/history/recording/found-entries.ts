@@ -9,7 +9,6 @@
 import { EntryView, isCollectionRoot } from '#libs/data/engine';
 import {
   BEGINNING,
-  encodeLeftOut,
   encodeVersion,
   entryPrefix,
   isLargeValue,
@@ -81,16 +80,14 @@ export class FoundEntries {
 
   /** Finds a complete shard on this node whose history has not begun, or may lack bases. Loose rows would hide new bases. */
   private next(): Walk | undefined {
-    const { historyIndex, stores, recorder } = this.parts;
+    const { historyIndex, stores } = this.parts;
     const { ownership } = this.parts.state;
     for (const history of historyIndex.stores.values()) {
       const store = stores.byId.get(history.storeId);
       if (store === undefined) continue;
       const partition = history.shards.findIndex(
         ({ sinceMs, awaitsHistory, hasBases, loose, health }, each) =>
-          (sinceMs === 0
-            ? !awaitsHistory
-            : !hasBases && recorder.keepsLargeValues && loose.bytes === 0 && health === 'sound') &&
+          (sinceMs === 0 ? !awaitsHistory : !hasBases && loose.bytes === 0 && health === 'sound') &&
           ownership.isOwner(each) &&
           !this.parts.isInherited(each) &&
           stores.positions.incomplete[store.groupIn(each)] === 0,
@@ -104,16 +101,16 @@ export class FoundEntries {
     const { store, writer } = walk;
     const { shard, partition } = writer;
     const { recorder, stores } = this.parts;
-    const large = recorder.keepsLargeValues ? new FoundCollections(this.parts, store, writer) : undefined;
+    const large = new FoundCollections(this.parts, store, writer);
     const hasEntries = store.count(partition) > 0 && (shard.sinceMs === 0 || store.engine.collections.usedBytes > 0);
     try {
       for (let prefix = hasEntries ? 0 : -1; prefix >= 0;) {
         prefix = this.scan(walk, prefix, large);
         if (prefix < 0 || this.rows.length > MAX_SHARD_BYTES) this.endRun(writer);
-        const hasViews = (large?.pending ?? 0) >= (prefix < 0 ? 1 : STEP.views);
+        const hasViews = large.pending >= (prefix < 0 ? 1 : STEP.views);
         if (++this.scans < STEP.scans && this.bytes < STEP.bytes && !hasViews) continue;
         yield* this.endStep();
-        if (large !== undefined) yield* large.write();
+        yield* large.write();
         if (!writer.isCurrent || stores.byId.get(writer.store.storeId) !== store) return;
       }
     } catch (error) {
@@ -121,11 +118,11 @@ export class FoundEntries {
       if (writer.isCurrent && shard.sinceMs === 0) recorder.end(writer.store, partition, 'damaged');
       throw error;
     } finally {
-      large?.end();
+      large.end();
       this.rows = new RowBuffer();
     }
     if (shard.sinceMs === 0) this.begin(walk);
-    shard.hasBases = large !== undefined;
+    shard.hasBases = true;
     this.writes.touch(writer.store, partition);
   }
 
@@ -154,11 +151,11 @@ export class FoundEntries {
     return waitFor((done) => writes.applyTo(this.parts.disk, [], done));
   }
 
-  private scan({ store: { engine }, writer }: Walk, prefix: number, large: FoundCollections | undefined): number {
+  private scan({ store: { engine }, writer }: Walk, prefix: number, large: FoundCollections): number {
     const { entry } = this;
     return engine.scan(writer.partition, ALL_DATABASES, prefix, SCAN_ENTRIES, (ref) => {
       engine.read(ref, entry);
-      if (large !== undefined && isCollectionRoot(entry.buffer, entry)) large.add(entry);
+      if (isCollectionRoot(entry.buffer, entry)) large.add(entry);
       else if (writer.shard.sinceMs === 0) this.add(writer);
     });
   }
@@ -185,11 +182,10 @@ export class FoundEntries {
       signatureLength: 0,
     };
     this.bytes += bodyLength;
-    const isRoot = isCollectionRoot(buffer, entry);
-    if (!isRoot && !isLargeValue(versionLength(version))) return this.rows.addVersion(version);
+    if (!isLargeValue(versionLength(version))) return this.rows.addVersion(version);
     const key = versionKey(entryPrefix(storeId, partition, database, buffer, keyOffset, keyLength), BEGINNING);
-    const value = isRoot ? encodeLeftOut(0, entry) : encodeVersion(version);
+    const value = encodeVersion(version);
     this.rows.add(key, value);
-    if (!isRoot) this.writes.put(store, partition, largeValueRow({ key, value }, store.blocks.isChecked));
+    this.writes.put(store, partition, largeValueRow({ key, value }));
   }
 }

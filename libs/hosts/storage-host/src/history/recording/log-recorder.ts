@@ -2,7 +2,7 @@
  * Writes the histories of a node's stores asynchronously from its log. It reads piece by piece and saves its position
  * with each piece, so a restart continues where the last process stopped. Writes wait for it only if it falls far behind.
  */
-import { factorInEpoch, isUsed } from '#libs/control/cluster';
+import { factorInEpoch } from '#libs/control/cluster';
 import type { EventLog, EventLogError, LogPosition, LogReader, LogReaderVisitor } from '#libs/durability/event-log';
 import {
   type Cleared,
@@ -171,10 +171,6 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
   /** Changes that the log has lost are still applied in memory, so every history must start again. */
   onGap(): void {
     this.endAll('log-gap', 'the log lacks something');
-  }
-
-  get keepsLargeValues(): boolean {
-    return isUsed('largeHistories', this.parts.stores.featureLevel);
   }
 
   keeps(storeId: number): boolean {

@@ -4,7 +4,6 @@ import { crc32 } from '#libs/foundation/kernel';
 import type { OrderedRange, OrderedWrite } from '#libs/foundation/ports';
 import type { HistoryDisk } from './history-disk.js';
 import { encodeRoot, MARK_BYTES } from './history-root.js';
-import { HistoryWrites } from './history-writes.js';
 import { RecentVersions } from './layers/recent-versions.js';
 import { type ShardHistory, StoreHistory } from './store-history.js';
 import type { Task } from './task.js';
@@ -38,18 +37,6 @@ export class HistoryIndex {
     const store = new StoreHistory(storeId, partitionCount, this.recent);
     this.stores.set(storeId, store);
     return store;
-  }
-
-  /** Switches to the formats with checksums, for good. */
-  beginChecks(): void {
-    if (this.recent.isChecked) return;
-    this.recent.firstCheckedRun = this.recent.nextRun;
-    const writes = new HistoryWrites();
-    for (const store of this.stores.values()) {
-      store.savedChecksum = undefined;
-      for (const [partition, { sinceMs }] of store.shards.entries()) if (sinceMs > 0) writes.touch(store, partition);
-    }
-    writes.applyTo(this.disk);
   }
 
   drop(storeId: number): void {
@@ -102,8 +89,7 @@ export class HistoryIndex {
   }
 
   private rootWrites(): readonly OrderedWrite[] {
-    const { isChecked, firstCheckedRun, nextRun, nextBlock } = this.recent;
-    if (!isChecked && this.mark === undefined) return [];
+    const { firstCheckedRun, nextRun, nextBlock } = this.recent;
     const writes: OrderedWrite[] = [];
     const checksums = new Map<number, number>();
     for (const [id, store] of this.stores) {
@@ -115,7 +101,7 @@ export class HistoryIndex {
       checksums.set(id, store.savedChecksum);
     }
     const mark = this.mark ?? new Uint8Array(MARK_BYTES);
-    const value = isChecked ? encodeRoot({ mark, firstCheckedRun, nextRun, nextBlock, checksums }) : mark;
+    const value = encodeRoot({ mark, firstCheckedRun, nextRun, nextBlock, checksums });
     return [...writes, { key: MARK_KEY, value }];
   }
 }

@@ -1,12 +1,12 @@
 /**
- * The row that vouches for a node's histories, from feature level 7. It has a checksum of each store's row, which has one of
- * each shard's row, flushes and recent versions. Every batch that changes any of those also writes the root, so a batch that
- * LevelDB has lost or altered shows at the next start, in exactly the shards that it concerned.
+ * The row that vouches for a node's histories. It has a checksum of each store's row, which has one of each shard's row,
+ * flushes and recent versions. Every batch that changes any of those also writes the root, so a batch that LevelDB has lost
+ * or altered shows at the next start, in exactly the shards that it concerned.
  */
 import { decodeChecked, encodeChecked, MARK_KEY } from '#libs/data/history';
 import { ByteReader, ByteWriter, DecodeError } from '#libs/foundation/kernel';
 
-/** Below level 7, the row is only the mark. */
+/** An old history has only the mark in place of a root. */
 export const MARK_BYTES = 24;
 
 export interface HistoryRoot {

@@ -7,14 +7,13 @@ import { RestoreHold } from './restore-hold.js';
 import { FLUSH_BYTES, ShardFlushes } from './shard-flushes.js';
 import { MovedKeys } from './moved-keys.js';
 
-/** The flags of a shard's row. From level 7 it is `extended` by the code of its loss, `forgottenMs` and `residueMs`. */
+/** The flags of a shard's row. Only an old row is not `extended` by the code of its loss, `forgottenMs` and `residueMs`. */
 const ROW_FLAGS = { hasBases: 1, extended: 2 } as const;
 const SHARED_SIGNATURES = 16_384;
 
 /** What the rows of shards depend on. */
 interface Blocks {
   readonly nextBlock: number;
-  readonly isChecked: boolean;
 }
 
 /**
@@ -53,7 +52,7 @@ export class ShardHistory {
   lateChanges = 0;
   /** The time of the oldest change of a large value that the last trim has kept, although it was due. 0 if there is none. */
   residueMs = 0;
-  /** The versions that have a row of the ordered store each. Only earlier releases write them. */
+  /** The versions that have a row of the ordered store each. Only releases up to 0.4.0 wrote them. */
   loose = new Extent();
   /** Oldest first. */
   runs: readonly Run[] = [];
@@ -144,8 +143,8 @@ export class ShardHistory {
     this.health = 'sound';
   }
 
-  /** Returns the row, which the caller must save. The first three numbers are those of release 0.4.0, which must be able to read them before it discards the history. */
-  encode({ nextBlock, isChecked }: Blocks): Uint8Array {
+  /** Returns the row, which the caller must save. */
+  encode({ nextBlock }: Blocks): Uint8Array {
     const layers = [{ id: this.recent?.firstBlock ?? nextBlock, extent: this.loose }, ...this.runs];
     const fields = layers.flatMap(({ id, extent: { bytes, baseBytes, fromMs, toMs } }) => [
       id,
@@ -154,14 +153,14 @@ export class ShardHistory {
       Math.min(fromMs, toMs),
       toMs,
     ]);
-    const flags = (this.hasBases ? ROW_FLAGS.hasBases : 0) | (isChecked ? ROW_FLAGS.extended : 0);
-    const extension = isChecked ? [lossCode(this.loss), this.forgottenMs, this.residueMs] : [];
+    const flags = (this.hasBases ? ROW_FLAGS.hasBases : 0) | ROW_FLAGS.extended;
+    const extension = [lossCode(this.loss), this.forgottenMs, this.residueMs];
     const row = numbers(this.sinceMs, this.bytes, flags, ...extension, ...fields);
     this.onSaved(row);
     return row;
   }
 
-  /** The flushes must have been loaded. The versions of an earlier release are taken to be spread from `floorMs` to `nowMs`. Throws DecodeError. */
+  /** The flushes must have been loaded. The versions of a release up to 0.4.0 are taken to be spread from `floorMs` to `nowMs`. Throws DecodeError. */
   decode(row: Uint8Array, floorMs: number, nowMs: number): void {
     const reader = new ByteReader(row);
     this.sinceMs = reader.u53();
@@ -248,14 +247,12 @@ export class StoreHistory {
     return { ms, sequence, database, signature: shared };
   }
 
-  /** The floor and, from level 7, `cutMs` and the checksum u32 of each shard. */
+  /** The floor, `cutMs` and the checksum u32 of each shard. An old row has only the floor. */
   encode(): Uint8Array {
     const writer = new ByteWriter(16 + 4 * this.shards.length);
     writer.u53(this.floorMs);
-    if (this.blocks.isChecked) {
-      writer.u53(this.cutMs);
-      for (const { checksum } of this.shards) writer.u32(checksum);
-    }
+    writer.u53(this.cutMs);
+    for (const { checksum } of this.shards) writer.u32(checksum);
     return writer.written();
   }
 

@@ -102,7 +102,7 @@ export class HistoryFetch {
     const reader = new ByteReader(reply.bytes);
     const sinceMs = reader.u53();
     if (sinceMs === 0 || sinceMs >= shard.sinceMs) return 'none';
-    shard.loss = reader.remaining > 0 ? lossCauseOf(reader.u53()) : undefined;
+    shard.loss = lossCauseOf(reader.u53());
     shard.sinceMs = sinceMs;
     new HistoryWrites().touch(store, partition).applyTo(this.parts.disk);
     return 'compared';

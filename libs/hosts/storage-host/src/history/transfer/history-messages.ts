@@ -4,7 +4,7 @@
  *
  * HISTORY_REQUEST: 10: format version u8; 11: transfer id u32, chosen at random by the requester; 15: page u32, from 0;
  * 19: store id u16; 21: partition u16; 23: the last requested record: epoch u32, sequence 64 bits;
- * 35, from feature level 6 and only to compare histories: the start of the requester's history, 64 bits
+ * 35, only to compare histories: the start of the requester's history, 64 bits
  *
  * HISTORY_REPLY: 10: format version u8; 11: outcome u8, see {@link HISTORY_OUTCOMES}; 12: as much of a {@link
  * HistoryTransfer} piece as fits
@@ -19,7 +19,7 @@ export const HISTORY_HEAD_BYTES = FRAME_HEADER_BYTES + 2;
 /**
  * `none`: no such history exists. `later`: try again later. `part`: the piece continues on the next page. `piece`: it
  * ends here. Only a comparison gets `earlier`, if the history begins earlier, or `unchanged` with its start (64 bits)
- * and from level 7 the code of its loss (64 bits), if nothing has changed between the two starts.
+ * and the code of its loss (64 bits), if nothing has changed between the two starts.
  */
 const HISTORY_OUTCOMES = { none: 0, later: 1, part: 2, piece: 3, earlier: 4, unchanged: 5 } as const;
 type HistoryOutcome = keyof typeof HISTORY_OUTCOMES;

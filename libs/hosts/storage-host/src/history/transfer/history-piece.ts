@@ -2,7 +2,7 @@
  * One piece of a transferred history: the sender's latest time 64 bits, store u16, index u32 among the store's pieces, how far
  * back the history reaches 64 bits (0 if more pieces follow); then keys and values, each prefixed with its length u32.
  *
- * From feature level 7, the last piece has the shard's key, with the code of its loss and the time of the last applied marker.
+ * The last piece has the shard's key, with the code of its loss and the time of the last applied marker.
  */
 import {
   type Cleared,

@@ -2,7 +2,7 @@
  * Decides when a shard's history is fetched from other owners: if this node has none, a damaged one or one that begins later.
  * If no owner has a history, this node's begins with the entries in memory.
  */
-import { isUsed, type RoutingTable } from '#libs/control/cluster';
+import type { RoutingTable } from '#libs/control/cluster';
 import { startTask } from '#libs/foundation/kernel';
 import { groupOf } from '#libs/durability/replication';
 import type { NodeState } from '../../context/node-state.js';
@@ -90,7 +90,7 @@ export class HistoryReceiver {
   }
 
   private compareNext(): void {
-    if (this.parts.recorder.isCaughtUp && isUsed('earlierHistories', this.routing.table.featureLevel))
+    if (this.parts.recorder.isCaughtUp)
       this.beginDue(MAX_EXTENSIONS, (store, partition) => this.mayBeginLater(store, partition));
   }
 
@@ -140,7 +140,6 @@ export class HistoryReceiver {
 
   private peersOf({ storeId }: StoreHistory, partition: number): readonly number[] {
     const { routing, parts } = this;
-    if (!isUsed('historyTransfers', routing.table.featureLevel)) return [];
     return peersOf(routing, partition, parts.stores.factors[storeId], parts.options.nodeId);
   }
 

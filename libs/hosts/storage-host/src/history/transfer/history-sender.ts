@@ -16,6 +16,7 @@ import {
   type HistoryReply,
   type HistoryRequest,
 } from './history-messages.js';
+import type { HistoryIndex } from '../storage/history-index.js';
 import { numbers, type StoreHistory } from '../storage/store-history.js';
 
 /** The most concurrent transfers. Each holds a piece in memory. */
@@ -47,6 +48,7 @@ interface Transfer {
 }
 
 export interface HistorySenderParts extends HistoryTransferParts {
+  readonly historyIndex: HistoryIndex;
   readonly data: Bus;
   readonly clock: Clock;
   readonly subjects: Subjects;
@@ -143,12 +145,11 @@ export class HistorySender {
   private compare(store: StoreHistory, partition: number, otherMs: number, reply: Reply): void {
     this.parts.recorder.whenCaughtUp(() => {
       const reachMs = this.earlierStart(store, partition, otherMs);
-      const loss = store.blocks.isChecked ? [lossCode(store.lossAtReach(partition))] : [];
       if (reachMs === undefined) reply(NONE);
       // A marker may have erased the changes in between.
       else if (store.shards[partition].oldestMs <= otherMs || store.lastMarkerMs >= reachMs)
         reply({ ...NONE, outcome: 'earlier' });
-      else reply({ outcome: 'unchanged', bytes: numbers(reachMs, ...loss) });
+      else reply({ outcome: 'unchanged', bytes: numbers(reachMs, lossCode(store.lossAtReach(partition))) });
     });
   }
 

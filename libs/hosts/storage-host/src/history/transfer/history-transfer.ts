@@ -4,7 +4,6 @@
  */
 import { clearedKey, encodeCleared, keyAfter, type Moment, rangeOf, readVersionKey } from '#libs/data/history';
 import type { OrderedEntry, Timers } from '#libs/foundation/ports';
-import type { HistoryIndex } from '../storage/history-index.js';
 import type { StoreHistory } from '../storage/store-history.js';
 import type { HistoryDisk } from '../storage/history-disk.js';
 import { encodePiece, stateEntry } from './history-piece.js';
@@ -31,7 +30,6 @@ export interface OutgoingHistory {
 export interface HistoryTransferParts {
   readonly disk: HistoryDisk;
   readonly layers: VersionLayers;
-  readonly historyIndex: HistoryIndex;
   readonly recorder: LogRecorder;
   readonly timers: Timers;
   /** Returns the latest time of any event so far. */
@@ -104,7 +102,7 @@ export class HistoryTransfer implements OutgoingHistories {
 
   /** Returns the last piece once it is wanted, or undefined if versions were removed meanwhile. */
   private *sendStore(outgoing: OutgoingHistory): Task<Uint8Array | undefined> {
-    const { layers, historyIndex } = this.parts;
+    const { layers } = this.parts;
     const { partition } = this;
     const { store, resets } = outgoing;
     const { storeId } = store;
@@ -127,7 +125,7 @@ export class HistoryTransfer implements OutgoingHistories {
     yield* this.whenAsked();
     if (isVoid()) return undefined;
     const state = stateEntry(storeId, partition, { loss: store.lossAtReach(partition), forgottenMs });
-    return this.encode(store.reachMs(partition) ?? 0, historyIndex.recent.isChecked ? [state] : []);
+    return this.encode(store.reachMs(partition) ?? 0, [state]);
   }
 
   private *send(entries: readonly OrderedEntry[]): Task {

@@ -1,5 +1,5 @@
 /** Histories that move with the partitions of unreplicated stores. */
-import { FEATURE_LEVEL, FIRST_FEATURE_LEVEL, storeFromPreset } from '#libs/control/cluster';
+import { storeFromPreset } from '#libs/control/cluster';
 import { MemoryDisk } from '#libs/testing/disk-memory';
 import { ByteWriter } from '#libs/foundation/kernel';
 import { MemoryOrderedStores, type OrderedFault } from '#libs/testing/ordered-memory';
@@ -12,9 +12,8 @@ const PARTITION = 1;
 const HOUR = 3_600_000;
 
 /** Two nodes with disks, of which the first serves all partitions. */
-function twoNodes({ featureLevel = FEATURE_LEVEL, maxHistoryBytes = 64 * MIB } = {}) {
+function twoNodes({ maxHistoryBytes = 64 * MIB } = {}) {
   const bench = new StorageBench(2);
-  bench.featureLevel = featureLevel;
   const store = { name: 'default', memoryLimitBytes: 64 * MIB, historyMs: HOUR, maxHistoryBytes };
   bench.stores = [{ id: 0, ...storeFromPreset('general', store) }];
   const faults = new Map<string, OrderedFault>();
@@ -124,16 +123,6 @@ describe('the history of a partition that moves', () => {
       expect(run(...asked)).toEqual(answers);
     }
     expect(answers.filter((answer) => answer !== NIL).length).toBeGreaterThan(5);
-  });
-
-  it('begins at the move if a node runs a release that cannot transfer it', () => {
-    const { run, begin, finish, keys, nowMs } = twoNodes({ featureLevel: FIRST_FEATURE_LEVEL });
-    run(['set', keys[0], 'first']);
-    const earlyMs = nowMs();
-    begin('s2');
-    finish('s2');
-    expect(run(['getat', keys[0], `${earlyMs}`])[0]).toMatch(/^-TRIMMED /);
-    expect(run(['getat', keys[0], `${nowMs()}`])).toEqual([text('first')]);
   });
 
   it('does not delay a move if its disk hangs', () => {

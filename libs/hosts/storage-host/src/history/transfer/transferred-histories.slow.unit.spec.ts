@@ -1,5 +1,5 @@
 /** Histories of partitions that a node received as a snapshot. Other owners have their past. */
-import { decodeEpochReports, FIRST_FEATURE_LEVEL } from '#libs/control/cluster';
+import { decodeEpochReports } from '#libs/control/cluster';
 import { SeededRng } from '#libs/testing/test-ports';
 import { MIB, SUBJECTS } from '../../storage-bench.support.spec.js';
 import { NIL, restoreIn, text } from '../history-rig.support.spec.js';
@@ -45,7 +45,7 @@ describe('the history of a partition that a node received as a snapshot', () => 
   });
 
   it('is not fetched if a node starts its first history, which begins at once even while another owner is down', () => {
-    const rig = new JoinedCluster(undefined, 0);
+    const rig = new JoinedCluster(0);
     rig.set('first');
     rig.bench.kill('s2');
     rig.keep(HOUR);
@@ -403,21 +403,16 @@ describe('the history of a partition that a node received as a snapshot', () => 
     expect(rig.run(['getat', KEYS[0], `${beforeMs}`])[0] === text(value)).toBe(true);
   });
 
-  it('begins at the snapshot if no owner has more or supports such requests', () => {
-    for (const [level, fate] of [
-      [FIRST_FEATURE_LEVEL, 'deliver'],
-      [undefined, 'no-responders'],
-    ] as const) {
-      const rig = new JoinedCluster(level);
-      rig.set('first');
-      const firstMs = rig.nowMs;
-      rig.wait(100);
-      rig.answer(fate);
-      rig.join();
-      if (fate === 'no-responders') rig.wait(40_000);
-      for (const answer of rig.at(firstMs)) expect(answer).toMatch(/^-TRIMMED /);
-      expect(rig.at(rig.nowMs)).toEqual(valuesOf('first'));
-    }
+  it('begins at the snapshot if no owner answers', () => {
+    const rig = new JoinedCluster();
+    rig.set('first');
+    const firstMs = rig.nowMs;
+    rig.wait(100);
+    rig.answer('no-responders');
+    rig.join();
+    rig.wait(40_000);
+    for (const answer of rig.at(firstMs)) expect(answer).toMatch(/^-TRIMMED /);
+    expect(rig.at(rig.nowMs)).toEqual(valuesOf('first'));
   });
 
   it('is not taken from malformed answers, which are counted', () => {

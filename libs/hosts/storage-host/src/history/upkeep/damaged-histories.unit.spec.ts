@@ -5,6 +5,7 @@ import { SeededRng } from '#libs/testing/test-ports';
 import { explorationSize } from '../../../../../../test/support/long-run.js';
 import { HistoryRig, text } from '../history-rig.support.spec.js';
 import { HOUR, JoinedCluster, KEYS } from '../joined-cluster.support.spec.js';
+import { asUnchecked } from '../old-histories.support.spec.js';
 
 const KINDS = ['store', 'shard', 'cleared', 'page', 'block', 'mark', 'value'] as const;
 const DAMAGES = ['value', 'key', 'missing'] as const;
@@ -41,8 +42,8 @@ function pack(bench, node = 's1'): void {
 }
 
 /** Has rows of every kind. */
-function filledRig(featureLevel?: number) {
-  const rig = new HistoryRig({ historyMs: 24 * HOUR }, 2, {}, featureLevel);
+function filledRig() {
+  const rig = new HistoryRig({ historyMs: 24 * HOUR });
   const times = [0, 1, 2].map((round) => {
     if (round === 1) rig.clear('flushall');
     if (round === 2) pack(rig.bench);
@@ -131,11 +132,12 @@ describe('a node without replicas', () => {
     expect(errors()).toEqual([]);
   });
 
-  it.each(['page', 'value'])('gives checksums to a %s from below level 7', (kind) => {
-    const { rig, errors } = filledRig(6);
+  it.each(['page', 'value'])('gives checksums to a %s of an old history', (kind) => {
+    const { rig, errors } = filledRig();
+    rig.rewrite(asUnchecked);
     expect(rowsOf(rig.bench, rig.store, 'mark')[0].value).toHaveLength(24);
-    rig.bench.featureLevel = 7;
-    rig.bench.publishTable();
+    rig.kill();
+    expect(errors()).toEqual([]);
     rig.bench.time.advance(3_000);
     rig.kill();
     rig.bench.time.advance(1_000);

@@ -153,9 +153,9 @@ export class HistoryChecker {
     }
   }
 
-  /** Gives a checksum to the large values from below level 7, and removes those of replaced or unfinished runs. */
+  /** Gives a checksum to the large values of an old history, and removes those of replaced or unfinished runs. */
   private *tidyValues({ store, partition, shard }: ShardWriter, used: ReadonlySet<string>): Task {
-    const { disk, layers, historyIndex } = this.parts;
+    const { disk, layers } = this.parts;
     const { layout } = shard;
     for (let range = rangeOf('value', store.storeId, partition); ;) {
       const row = (yield* disk.page(range, ONE_ROW)).at(0);
@@ -163,12 +163,12 @@ export class HistoryChecker {
       if (row === undefined || compareKeys(row.key, range.from) < 0) return;
       range = { from: keyAfter(row.key), to: range.to };
       const key = versionKeyOfValue(row.key);
-      const lacksChecksum = historyIndex.recent.isChecked && decodeChecked(row.key, row.value) === undefined;
+      const lacksChecksum = decodeChecked(row.key, row.value) === undefined;
       if (!lacksChecksum && used.has(latin1Text(key, 0, key.length))) continue;
       const version = (yield* layers.page({ from: key, to: keyAfter(key) }, ONE_ROW)).at(0);
       if (shard.layout !== layout || shard.pendingRuns > 0) return;
       if (version === undefined) yield* disk.write([{ key: row.key, value: undefined }]);
-      else if (lacksChecksum && isLargeValue(version.value.length)) yield* disk.write([largeValueRow(version, true)]);
+      else if (lacksChecksum && isLargeValue(version.value.length)) yield* disk.write([largeValueRow(version)]);
     }
   }
 

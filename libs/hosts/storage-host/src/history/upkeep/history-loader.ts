@@ -1,5 +1,5 @@
 /** Loads the histories that earlier processes have left, and ends those that the root does not vouch for. */
-import { decodeCleared, keyAfter, MARK_KEY, OLD_MARK_KEY, rangeOf, readBlockKey, readShard } from '#libs/data/history';
+import { decodeCleared, keyAfter, MARK_KEY, rangeOf, readBlockKey, readShard } from '#libs/data/history';
 import { crc32, DecodeError } from '#libs/foundation/kernel';
 import type { OrderedEntry, OrderedRange } from '#libs/foundation/ports';
 import { type HistoryDisk, isLastPage } from '../storage/history-disk.js';
@@ -8,6 +8,7 @@ import { decodeRoot, type HistoryRoot, MARK_BYTES } from '../storage/history-roo
 import { compareKeys } from '../storage/layers/merged-rows.js';
 import type { StoreHistory } from '../storage/store-history.js';
 import type { Task } from '../storage/task.js';
+import { beginChecks, moveOldMark } from './old-histories.js';
 
 const LOAD_STEP = { maxEntries: 1_024, maxBytes: 256 * 1024 };
 
@@ -27,7 +28,7 @@ export class HistoryLoader {
   /** Throws DecodeError if nothing can be trusted. Nothing is discarded before all reads have succeeded. */
   *load(): Task {
     const { disk, index } = this;
-    yield* this.convert();
+    yield* moveOldMark(disk);
     for (const { key, value } of yield* this.all(rangeOf('garbage'))) {
       // A range without a start could remove every row, and with them all signs of the damage.
       if (key.length === 1) throw new DecodeError('a range of garbage in the histories has no start');
@@ -52,7 +53,8 @@ export class HistoryLoader {
     }
     // Any write has a new root, which must not vouch for a shard that is yet to be ended.
     const garbage = [...index.stores.values()].flatMap((store) => this.verify(store));
-    if (garbage.length > 0) disk.discard(garbage);
+    if (root === undefined && mark !== undefined) beginChecks(index).applyTo(disk, garbage);
+    else if (garbage.length > 0) disk.discard(garbage);
     for (const id of this.orphans) index.drop(id);
   }
 
@@ -70,23 +72,6 @@ export class HistoryLoader {
       if (isDamaged) shard.loss = 'damaged';
       return this.index.detach(store, partition, 'damaged');
     });
-  }
-
-  /**
-   * Takes over from a release up to 0.4.0, whose versions stay as loose rows. That release finds no mark after a rollback, so it
-   * discards its history. It does not know the layers, which are therefore out of date if its mark is there.
-   */
-  private *convert(): Task {
-    const { disk } = this;
-    const mark = yield* disk.get(OLD_MARK_KEY);
-    if (mark === undefined) return;
-    for (const kind of ['page', 'block', 'garbage', 'value'] as const) disk.dropRange(rangeOf(kind));
-    const marks = [
-      { key: OLD_MARK_KEY, value: undefined },
-      { key: MARK_KEY, value: mark },
-    ];
-    disk.discard([rangeOf('order')], marks);
-    yield* disk.whenWritten(disk.lastTicket);
   }
 
   private *all(range: OrderedRange): Task<readonly OrderedEntry[]> {

@@ -1,3 +1,4 @@
+import { MARK_KEY } from '#libs/data/history';
 import { MemoryOrderedStores } from '#libs/testing/ordered-memory';
 import { CollectingLogger, ManualNetwork } from '#libs/testing/test-ports';
 import { HistoryDisk } from '../storage/history-disk.js';
@@ -10,18 +11,16 @@ it('finds no damage in a store that got its checksums before any shard had begun
   const { time } = network;
   const stores = new MemoryOrderedStores({ runLater: (turn) => time.endOfTurn(turn) });
   const disk = new HistoryDisk(stores, time, new CollectingLogger());
-  const earlier = new HistoryIndex(disk);
-  earlier.add(0, 2);
-  earlier.mark = new Uint8Array(MARK_BYTES);
-  disk.discard([]);
-  earlier.beginChecks();
+  disk.apply([{ key: MARK_KEY, value: new Uint8Array(MARK_BYTES) }], () => undefined);
   network.settle();
-  const index = new HistoryIndex(disk);
-  const { shards } = index.add(0, 2);
-  let outcome;
-  disk.run(new HistoryLoader(disk, index, time.wallMs()).load(), (error) => {
-    outcome = error ?? shards.map(({ isBroken }) => isBroken);
-  });
-  network.settle();
-  expect(outcome).toEqual([false, false]);
+  for (let start = 0; start < 2; start++) {
+    const index = new HistoryIndex(disk);
+    const { shards } = index.add(0, 2);
+    let outcome;
+    disk.run(new HistoryLoader(disk, index, time.wallMs()).load(), (error) => {
+      outcome = error ?? shards.map(({ isBroken }) => isBroken);
+    });
+    network.settle();
+    expect(outcome).toEqual([false, false]);
+  }
 });

@@ -13,6 +13,7 @@ import type { Run } from '../storage/layers/extent.js';
 import { RunMerge } from './run-merge.js';
 import { ShardTrim, type ShardTrimParts, type TrimPlan } from './shard-trim.js';
 import { neededBytesOf } from './needed-bytes.js';
+import { hasOldLayers } from './old-histories.js';
 import { FLUSH_BYTES } from '../storage/shard-flushes.js';
 import { ShardWriter } from '../storage/shard-writer.js';
 import type { ShardHistory, StoreHistory } from '../storage/store-history.js';
@@ -106,13 +107,8 @@ export class HistoryPruner {
   }
 
   /** Whether the size limit has trimmed what the retention would keep. A retention that has just been raised does not count. */
-  isCutShort(
-    { floorMs, cutMs, bytes, blocks }: StoreHistory,
-    { historyMs, maxHistoryBytes }: StoreDefinition,
-  ): boolean {
-    // Below level 7, the time of the cut does not survive a restart.
-    const isCut = cutMs === floorMs || (!blocks.isChecked && bytes > maxHistoryBytes / 2);
-    return isCut && floorMs > Math.max(0, this.parts.nowMs() - historyMs);
+  isCutShort({ floorMs, cutMs }: StoreHistory, { historyMs }: StoreDefinition): boolean {
+    return cutMs === floorMs && floorMs > Math.max(0, this.parts.nowMs() - historyMs);
   }
 
   /** A damaged shard cannot be merged, so pausing the writers would not help. */
@@ -188,9 +184,7 @@ export class HistoryPruner {
       const plan = { horizonMs, overdueMs: isOverdue ? horizonMs : overdueMs };
       return yield* this.guard(writer, this.trim(writer, plan, horizonMs, visit));
     }
-    const { isChecked, firstCheckedRun } = this.parts.historyIndex.recent;
-    const isOutdated = shard.loose.bytes > 0 || (isChecked && shard.runs.some(({ id }) => id < firstCheckedRun));
-    if (!isOutdated || visit.convertedBytes >= CONVERTED_BYTES) return true;
+    if (!hasOldLayers(shard, this.parts.historyIndex) || visit.convertedBytes >= CONVERTED_BYTES) return true;
     visit.convertedBytes += shard.bytes;
     return yield* this.guard(writer, this.trim(writer, { horizonMs: store.floorMs }, Infinity, visit));
   }

@@ -13,9 +13,11 @@ import { hexText, latin1Bytes } from '#libs/foundation/kernel';
 import type { OrderedEntry, OrderedStore } from '#libs/foundation/ports';
 import { MemoryOrderedStores } from '#libs/testing/ordered-memory';
 import { ManualTime } from '#libs/testing/test-ports';
+import { asUnchecked } from '../../old-histories.support.spec.js';
 import { HistoryDisk } from '../history-disk.js';
 import { HistoryIndex } from '../history-index.js';
 import { HistoryLoader } from '../../upkeep/history-loader.js';
+import { decodeRoot } from '../history-root.js';
 import { HistoryWrites } from '../history-writes.js';
 import { ShardWriter } from '../shard-writer.js';
 import { runTask, type Task } from '../task.js';
@@ -133,9 +135,10 @@ class Node {
     this.settle();
   }
 
+  /** Restarts on the files that release 0.5.0 would have left. */
   upgrade(): void {
-    this.parts.historyIndex.beginChecks();
-    this.settle();
+    this.run(asUnchecked(this.parts));
+    this.restart();
   }
 
   /** Returns the model without what is superseded up to a time. */
@@ -259,11 +262,12 @@ it('ignores its layers once an earlier release has used the history', () => {
   node.write([{ partition: 0, key: 1, length: 70_000 }]);
   node.toRun(0);
   node.write([{ partition: 0, key: 2, length: 10 }]);
+  const mark = new Uint8Array(24).fill(7);
   // That release discards what it knows, and saves its own mark.
   node.parts.disk.dropRange(rangeOf('shard'));
-  node.parts.disk.apply([{ key: OLD_MARK_KEY, value: Uint8Array.of(7) }], () => undefined);
+  node.parts.disk.apply([{ key: OLD_MARK_KEY, value: mark }], () => undefined);
   node.settle();
   node.restart();
   expect((['oldMark', 'page', 'block', 'value'] as const).flatMap((kind) => node.rowsOnDisk(kind))).toEqual([]);
-  expect(node.rowsOnDisk('mark').map(({ value }) => [...value])).toEqual([[7]]);
+  expect(node.rowsOnDisk('mark').map(({ value }) => decodeRoot(value).mark)).toEqual([mark]);
 });

@@ -39,8 +39,8 @@ const SECTION_HEAD_BYTES = 8;
 export class RecentVersions {
   nextBlock = 0;
   nextRun = 0;
-  /** The runs from this one on have checksums. Infinity below feature level 7. */
-  firstCheckedRun = Infinity;
+  /** Earlier runs are from an old history, and have no checksums. */
+  firstCheckedRun = 0;
   private firstBlock = 0;
   private savedBytes = 0;
   /** Oldest first. */
@@ -49,13 +49,9 @@ export class RecentVersions {
 
   constructor(private readonly disk: HistoryDisk) {}
 
-  get isChecked(): boolean {
-    return this.firstCheckedRun !== Infinity;
-  }
-
   /** Versions up to `baseMs` form the run's base. */
   newRun(storeId: number, baseMs?: number): RunWriter {
-    return new RunWriter(storeId, this.nextRun++, this.isChecked, baseMs);
+    return new RunWriter(storeId, this.nextRun++, baseMs);
   }
 
   /** The version can be read at once. It survives a restart after the next {@link save}. */
@@ -151,7 +147,7 @@ export class RecentVersions {
     const key = versionKey(entryPrefix(store.storeId, partition, database, keyBuffer, keyOffset, keyLength), version);
     const value = encodeVersion(version);
     rows.add(key, value);
-    this.disk.apply([largeValueRow({ key, value }, this.isChecked)], () => undefined);
+    this.disk.apply([largeValueRow({ key, value })], () => undefined);
     store.shards[partition].ticket = this.disk.lastTicket;
   }
 

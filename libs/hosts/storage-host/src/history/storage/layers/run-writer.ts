@@ -18,9 +18,9 @@ const PAGE_BYTES = 8 * 1024;
 const SPARE_BYTES = 512;
 
 /** Returns the row that holds the value of a large version. */
-export function largeValueRow(version: OrderedEntry, isChecked: boolean): OrderedEntry {
+export function largeValueRow(version: OrderedEntry): OrderedEntry {
   const key = valueKey(version.key);
-  return { key, value: isChecked ? encodeChecked(key, version.value) : version.value };
+  return { key, value: encodeChecked(key, version.value) };
 }
 
 /** Packs versions into the pages of a new run. They must arrive in the order of their keys. */
@@ -38,7 +38,6 @@ export class RunWriter {
   constructor(
     private readonly storeId: number,
     id: number,
-    private readonly isChecked: boolean,
     private readonly baseMs = 0,
   ) {
     this.run = { id, extent: new Extent() };
@@ -52,7 +51,7 @@ export class RunWriter {
   }
 
   add(entry: OrderedEntry): void {
-    if (isLargeValue(entry.value.length)) this.push(largeValueRow(entry, this.isChecked));
+    if (isLargeValue(entry.value.length)) this.push(largeValueRow(entry));
     this.lastStart = this.page.length;
     this.page.add(entry.key, entry.value);
     this.count(this.lastRow());
@@ -81,10 +80,9 @@ export class RunWriter {
     return writes;
   }
 
-  /** Like {@link take}, with the last page. That of a checked run may be empty: it proves that no page follows. */
+  /** Like {@link take}, with the last page. That may be empty: it proves that no page follows. */
   finish(): readonly OrderedWrite[] {
-    if (this.isChecked && this.run.extent.bytes > 0) this.pushPage(AFTER_ALL_KEYS);
-    else this.endPage();
+    if (this.run.extent.bytes > 0) this.pushPage(AFTER_ALL_KEYS);
     return this.take();
   }
 
@@ -101,7 +99,7 @@ export class RunWriter {
   private pushPage(lastKey: Uint8Array): void {
     const key = pageKey(this.storeId, this.run.id, lastKey);
     const rows = this.page.written();
-    this.push({ key, value: this.isChecked ? encodePage(key, { rows, after: this.after }) : rows });
+    this.push({ key, value: encodePage(key, { rows, after: this.after }) });
     this.after = lastKey;
   }
 

@@ -1,22 +1,13 @@
 /** Reads a shard's versions as if each were a row of the ordered store, whichever layer has it. */
-import {
-  AFTER_ALL_KEYS,
-  BEFORE_ALL_KEYS,
-  isLargeValue,
-  keyAfter,
-  type KeyRange,
-  rangeOf,
-  readShard,
-  RowBuffer,
-  type Rows,
-} from '#libs/data/history';
+import { AFTER_ALL_KEYS, BEFORE_ALL_KEYS, type KeyRange, rangeOf, readShard, type Rows } from '#libs/data/history';
 import type { OrderedEntry, OrderedReadOptions } from '#libs/foundation/ports';
-import { type HistoryDisk, isLastPage } from '../history-disk.js';
+import type { HistoryDisk } from '../history-disk.js';
 import type { HistoryIndex } from '../history-index.js';
 import type { ShardHistory } from '../store-history.js';
 import { outcomeOf, type Task, waitFor } from '../task.js';
 import type { Run } from './extent.js';
 import { compareKeys, type Layer, type LayerRow, MergedRows, type Segment } from './merged-rows.js';
+import { looseLayer } from './old-layers.js';
 import { RunPages } from './run-pages.js';
 
 const ONE_PAGE = { maxEntries: 1, maxBytes: 1 };
@@ -73,7 +64,7 @@ export class VersionLayers {
       read: (from) => this.pages.from(storeId, id, from, LONG_READ),
     }));
     if (recent !== undefined) layers.push(memoryLayer(recent));
-    return new MergedRows(withLoose === true ? [this.looseLayer(range, LONG_READ), ...layers] : layers, range);
+    return new MergedRows(withLoose === true ? [looseLayer(this.disk, range, LONG_READ), ...layers] : layers, range);
   }
 
   *largeValue(row: LayerRow): Task<Uint8Array> {
@@ -101,27 +92,8 @@ export class VersionLayers {
     limits: OrderedReadOptions,
   ): Layer[] {
     const layers = shard.runs.map((run) => this.runLayer(storeId, run, limits.isReverse === true));
-    if (shard.loose.bytes > 0) layers.unshift(this.looseLayer(range, limits));
+    if (shard.loose.bytes > 0) layers.unshift(looseLayer(this.disk, range, limits));
     return shard.recent === undefined ? layers : [...layers, memoryLayer(shard.recent.rows.sorted())];
-  }
-
-  private looseLayer(range: KeyRange, limits: OrderedReadOptions): Layer {
-    return { inMemory: () => undefined, read: (bound) => this.readLoose(range, bound, limits) };
-  }
-
-  private *readLoose(range: KeyRange, bound: Uint8Array, limits: OrderedReadOptions): Task<Segment> {
-    const rest = limits.isReverse === true ? { ...range, to: bound } : { ...range, from: bound };
-    const entries = yield* this.disk.page(rest, limits);
-    const packed = new RowBuffer();
-    const values = new Map<number, Uint8Array>();
-    for (const { key, value } of entries) {
-      if (isLargeValue(value.length)) values.set(packed.length, value);
-      packed.add(key, value);
-    }
-    const segment = { ...rest, rows: packed.sorted(), values };
-    if (isLastPage(entries, limits)) return segment;
-    const { key } = entries[entries.length - 1];
-    return limits.isReverse === true ? { ...segment, from: key } : { ...segment, to: keyAfter(key) };
   }
 
   private runLayer(storeId: number, run: Run, isReverse: boolean): Layer {
