@@ -309,7 +309,6 @@ describe('cluster ports with TLS, users, tracing and the direct carrier', () => 
     for (const service of cluster.services) logIn(service);
     const gatewayLogin = { HC_NATS_GATEWAY_USER: 'gateway', HC_NATS_GATEWAY_PASSWORD: passwordOf('gateway') };
     cluster.storageNodes.forEach((node, i) => node.configure({ HC_CLUSTER_PORT: String(PORTS[i]), ...gatewayLogin }));
-    cluster.coordinator.configure({ HC_FEATURE_LEVEL: '3' });
     await cluster.start();
     await cluster.whenReady();
   }, 120_000);
@@ -321,15 +320,10 @@ describe('cluster ports with TLS, users, tracing and the direct carrier', () => 
     collector.close().closeAllConnections();
   });
 
-  it('stay closed below feature level 4, and open without a restart', async () => {
+  it('serve what a gateway has written, also after a restart of a node', async () => {
     expect(await gateway().set('early', 'v')).toBe('OK');
-    await expect(RawConnection.open(PORTS[0])).rejects.toThrow('ECONNREFUSED');
-    expect(cluster.storageNodes[0].stdout).toContain('the cluster port stays closed');
     expect(await cluster.storageNodes[1].terminate()).toEqual({ code: 0, signal: null });
     await cluster.storageNodes[1].start();
-    await cluster.coordinator.terminate();
-    cluster.coordinator.configure({ HC_FEATURE_LEVEL: '4' });
-    await cluster.coordinator.start();
     const check = async () => {
       for (const client of PORTS.map((port) => connect(port))) {
         expect(await client.cluster('INFO')).toMatch(/cluster_size:2\r[^]*partitions_changing_owners:0/);

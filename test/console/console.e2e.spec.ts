@@ -950,13 +950,6 @@ inTurn('cluster', describe)('the console of a cluster', () => {
         await run(line);
       await page.evaluate(`location.hash = '#/changes?store=default&user=intern&match=t*'`);
       await page.getByText('2 changes, newest first.').waitFor();
-      const json = { code: 'INVALID_REQUEST', detail: 'UNDO with WHOLE or FORCE needs feature level 7' };
-      await page.route(/\/undo/, (route) => route.fulfill({ status: 400, json }), { times: 1 });
-      await button('Undo').click();
-      await dialog()
-        .getByText(/0 set, 1 deleted.*undone one by one/)
-        .waitFor();
-      await confirm('Cancel');
       await button('Undo').click();
       await dialog().getByText('0 set, 0 deleted').waitFor();
       expect(await namesIn('Group 1 is kept: a key has a later change')).toEqual(['t1', 't2']);

@@ -29,10 +29,7 @@ export class Rig {
   private stopStorage: () => void;
   private readonly disk: MemoryDisk | undefined;
 
-  constructor(
-    mode: 'cluster' | 'standalone' = 'cluster',
-    { isKept = false, featureLevel }: { isKept?: boolean; featureLevel?: number } = {},
-  ) {
+  constructor(mode: 'cluster' | 'standalone' = 'cluster', { isKept = false } = {}) {
     const { network } = this;
     const { time } = network;
     const telemetry = new CollectingTelemetry(time);
@@ -42,13 +39,7 @@ export class Rig {
       ...shared,
       bus: network.bus(),
       disk: new MemoryDisk({ runLater: (callback) => time.endOfTurn(callback) }),
-      options: {
-        cluster: 't',
-        nodeId: 'c1',
-        expectedStorageNodes: 1,
-        partitionCount: 4,
-        ...(featureLevel && { featureLevel }),
-      },
+      options: { cluster: 't', nodeId: 'c1', expectedStorageNodes: 1, partitionCount: 4 },
     });
     coordinator.bindToBus();
     coordinator.start((error) => expect(error).toBeUndefined());

@@ -5,9 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { stringify } from 'yaml';
-import { FEATURE_LEVEL } from '#libs/control/cluster';
 import { withRaw } from '../client-cases/target.js';
-import { featureLevelOf } from '../release/checks.js';
 import { launchChromium, openConsole } from '../support/browser.js';
 import { freePort } from '../support/free-port.js';
 import { type HyperCacheCluster, startCluster, startStandalone } from '../support/hypercache.js';
@@ -84,7 +82,6 @@ beforeAll(async () => {
   const environment = { ...jaeger.environment, HC_REPLICATION_FACTOR: '3', HC_PARTITIONS: '128' };
   cluster = await startCluster({ coordinators: 3, gateways: 2, environment });
   browser = await launchChromium();
-  await until('the cluster uses all features', async () => (await featureLevelOf(gateway())) === FEATURE_LEVEL, 60_000);
   await whenSettled();
 }, 300_000);
 afterAll(async () => {

@@ -3,9 +3,7 @@
 import { createHash } from 'node:crypto';
 import { createRequire } from 'node:module';
 import { createCache } from '#libs/cache';
-import { isUsed } from '#libs/control/cluster';
 import { withRaw } from '../client-cases/target.js';
-import { featureLevelOf } from '../release/checks.js';
 import { startCluster, startStandalone, type HyperCacheCluster, type Standalone } from '../support/hypercache.js';
 import { keyPath, rest } from '../support/rest-client.js';
 import type { LogLine, ServiceProcess } from '../support/service-process.js';
@@ -88,10 +86,6 @@ beforeAll(async () => {
   await receiver.start();
   const environment = { OTEL_EXPORTER_OTLP_ENDPOINT: receiver.httpUrl.href, HC_PARTITIONS: '8' };
   cluster = await startCluster({ gateways: 1, storageNodes: 3, environment });
-  // A cluster forms at the first feature level, at which traces lack the spans between nodes.
-  await until('the gateway sends request contexts', async () =>
-    isUsed('requestContexts', await featureLevelOf(gateway())),
-  );
 }, 120_000);
 afterAll(async () => {
   await cluster?.stop();

@@ -1,4 +1,6 @@
+import { mock } from 'node:test';
 import { ALL_COMMANDS, hcTx } from '#libs/commands';
+import { BusyReporter } from '#libs/hosts/cluster-member';
 import { subjectsOf } from '#libs/protocol/wire';
 import { HealthStage } from './health-stage.support.spec.js';
 import { useScripts } from './sim-scripts.js';
@@ -319,13 +321,11 @@ describe('a busy member', () => {
     expect(badNews()).toEqual([]);
   });
 
-  it('counts as frozen below feature level 4', () => {
-    const stage = new HealthStage(
-      { hasProductionTiming: true },
-      1,
-      (cluster) => (cluster.machine('st3').featureLevel = 3),
-    );
-    stage.cluster.machine('st1').workFor(LONG_TURN_MS);
+  it('counts as frozen if its reports are missing', () => {
+    const silent = mock.method(BusyReporter.prototype, 'start', () => undefined);
+    const { stage, cluster } = start();
+    cluster.machine('st1').workFor(LONG_TURN_MS);
+    silent.mock.restore();
     stage.run(4_000);
     expect(stage.health().down_nodes).toBe('st1');
   });

@@ -21,9 +21,8 @@ const SETTINGS = {
 } as const;
 
 class World extends Stage {
-  constructor(featureLevel?: number) {
+  constructor() {
     super(1, SETTINGS);
-    if (featureLevel) this.cluster.machine('st1').featureLevel = featureLevel;
     this.form();
     this.wait(1_000);
     const client = this.client();
@@ -165,12 +164,6 @@ describe('the recovery of coordinators', () => {
     world.crash('co3');
     world.wait();
     expect(world.recover()).toEqual(refusal('"co2" is not running'));
-  });
-
-  it('refuses folders below feature level 5', () => {
-    const world = new World(4);
-    world.lose();
-    expect(world.recover()).toEqual(refusal('too old'));
   });
 
   it('fences the old coordinators, also if it is interrupted, and can be repeated', () => {

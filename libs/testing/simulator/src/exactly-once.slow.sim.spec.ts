@@ -105,7 +105,7 @@ class World extends Stage {
 function run(
   seed: number,
   consistency: 'ONE' | 'QUORUM',
-  { faults = Object.values(FAULTS), sabotage = {}, level = 0, clocks = 'right' } = {},
+  { faults = Object.values(FAULTS), sabotage = {}, clocks = 'right' } = {},
 ) {
   const world = new World(
     seed,
@@ -113,7 +113,6 @@ function run(
     sabotage,
   );
   const { cluster } = world;
-  if (level > 0) cluster.machine('st1').featureLevel = level;
   const setClock = (machine: string, hours: number) => cluster.machine(machine).setWallOffset(hours * HOUR_MS);
   const stepClock = () => setClock(cluster.rng.pick([...NODES, 'gw1']), cluster.rng.pick([-5, -1, 0, 1, 5]));
   if (clocks === 'ahead' || clocks === 'behind') setClock('st2', clocks === 'ahead' ? 1 : -1);
@@ -171,15 +170,10 @@ describe('plain commands', () => {
   );
 
   it(
-    'pass through every fault beside a node of feature level 5',
-    () => expect(run(1, 'QUORUM', { level: 5 })).toEqual([]),
-    LIMIT_MS,
-  );
-
-  it(
-    'are not repeated beside a node of feature level 4',
+    'time out instead of being repeated if they get no ticket',
     () => {
-      const problems = run(1, 'ONE', { faults: [FAULTS.killAfterReplicating], level: 4 });
+      const gateway = (host) => (host.parts.router.operations.tickets.issue = () => undefined);
+      const problems = run(1, 'ONE', { faults: [FAULTS.killAfterReplicating], sabotage: { gateway } });
       expect(problems).toContainEqual(expect.stringContaining('-TIMEOUT'));
       expect(problems.filter((problem) => !isError(problem))).toEqual([]);
     },

@@ -28,11 +28,7 @@ export class HealthStage {
   frozen: string | undefined;
   private steps = 0;
 
-  constructor(
-    settings: Partial<ClusterSettings> = {},
-    seed = 1,
-    beforeStart: (cluster: SimCluster) => void = () => undefined,
-  ) {
+  constructor(settings: Partial<ClusterSettings> = {}, seed = 1) {
     this.cluster = new SimCluster({
       seed,
       settings: { ...BASE, ...settings },
@@ -43,7 +39,6 @@ export class HealthStage {
       const notice = subject.includes('.ev.') ? decodeEventNotice(payload) : undefined;
       if (notice?.index === 0) this.notices.push(notice);
     };
-    beforeStart(this.cluster);
     this.cluster.startAll();
     expect(this.cluster.runUntil(() => this.cluster.isReady)).toBe(true);
     this.run(1000);

@@ -37,3 +37,17 @@ it.each([
   ['abandons it if the copy may be incomplete', ['s1', undefined], [[], 0, undefined]],
   ['abandons it if no node is lost, because none has seen a switch', [undefined, 900], [[], 0, undefined]],
 ])('a recovery during a relocation %s', (_, facts, expected) => expect(recovered(...facts)).toEqual(expected));
+
+it('refuses folders that last ran below feature level 5, which hold only a part of the table', () => {
+  const table = {
+    clusterId: 'c',
+    tableVersion: 5,
+    featureLevel: 4,
+    nodes: [],
+    partitions: [],
+    stores: [],
+    settings: [],
+  };
+  const states = new Map([['s1', { table, sealedEpoch: 1, fence: 0, problem: '' }]]);
+  expect(planRecovery({ states, lost: [], gateways: [], clusterId: '' })).toContain('too old');
+});

@@ -30,9 +30,9 @@ export class FilterLoad {
   }
 
   start(): void {
-    const { cluster, rng, isOn, mayWrite } = this.parts;
+    const { cluster, rng, isOn } = this.parts;
     if (!isOn()) return;
-    if (this.client?.isOpen !== true && mayWrite()) {
+    if (this.client?.isOpen !== true) {
       this.client = cluster.connect(gatewayName(rng.below(cluster.settings.gateways)));
     }
     if (this.client?.isOpen === true && !this.hasUnanswered) this.add(this.client);

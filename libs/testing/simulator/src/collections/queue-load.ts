@@ -2,7 +2,6 @@
  * Clients that push to and pop from one queue of each collection type. Each queue's length follows a target that changes
  * every two seconds, so that it is emptied, packed, converted to trees, and large enough for copies of many chunks.
  */
-import { isUsed } from '#libs/control/cluster';
 import type { ClientCommand, CommandResult } from '../client-command.js';
 import { gatewayName } from '../cluster-settings.js';
 import type { Await, ExtraLoad } from '../cluster/extra-load.js';
@@ -55,7 +54,7 @@ export class QueueLoad implements ExtraLoad {
       const ledger = new QueueLedger(type.name, (finding) => cluster.find(finding));
       return { type, ledger, isSetUp: false, settled: undefined };
     });
-    const shared = { cluster, isOn: () => this.isOn, mayWrite: () => this.mayWrite };
+    const shared = { cluster, isOn: () => this.isOn };
     this.workers = new WorkerLoad({ ...shared, rng: rng.fork('workers') });
     this.renames = new RenameLoad({ ...shared, rng: rng.fork('renames') });
     this.filters = new FilterLoad({ ...shared, rng: rng.fork('filters') });
@@ -115,19 +114,11 @@ export class QueueLoad implements ExtraLoad {
     return () => unread.size === 0 && areJobsRead() && areRenamedRead() && areFiltersRead();
   }
 
-  /** A cluster that forms before every coordinator has reported raises its feature level a moment later. */
-  private get mayWrite(): boolean {
-    const machines = [...this.cluster.of('storage-node'), ...this.cluster.of('gateway')];
-    const tables = machines.flatMap(({ storageNode, gateway }) => (storageNode ?? gateway)?.routing?.table ?? []);
-    return tables.length > 0 && tables.every(({ featureLevel }) => isUsed('moduleTypes', featureLevel));
-  }
-
   /** A client reconnects, to a random gateway, whenever its connection breaks. */
   private connect(rng: SimRng): void {
     if (!this.isOn) return;
     const { cluster } = this;
     const retry = (): void => void cluster.queue.after(rng.between(20, 100), () => this.connect(rng));
-    if (!this.mayWrite) return retry();
     const client = cluster.connect(gatewayName(rng.below(cluster.settings.gateways)), retry);
     if (client === undefined) return retry();
     this.clients.add(client);

@@ -19,7 +19,6 @@ export interface RenameLoadParts {
   readonly cluster: SimCluster;
   readonly rng: SimRng;
   isOn(): boolean;
-  mayWrite(): boolean;
 }
 
 export class RenameLoad {
@@ -36,9 +35,9 @@ export class RenameLoad {
   }
 
   start(): void {
-    const { cluster, rng, isOn, mayWrite } = this.parts;
+    const { cluster, rng, isOn } = this.parts;
     if (!isOn()) return;
-    if (this.client?.isOpen !== true && mayWrite()) {
+    if (this.client?.isOpen !== true) {
       this.client = cluster.connect(gatewayName(rng.below(cluster.settings.gateways)));
     }
     if (this.client?.isOpen === true && !this.hasUnanswered) this.send(this.client);

@@ -50,7 +50,6 @@ export interface WorkerLoadParts {
   readonly cluster: SimCluster;
   readonly rng: SimRng;
   isOn(): boolean;
-  mayWrite(): boolean;
 }
 
 export class WorkerLoad {
@@ -102,7 +101,6 @@ export class WorkerLoad {
     const { cluster } = this.parts;
     if (!this.parts.isOn()) return;
     const retry = (): void => void cluster.queue.after(rng.between(20, 100), () => this.connect(rng, act));
-    if (!this.parts.mayWrite()) return retry();
     const client = cluster.connect(gatewayName(rng.below(cluster.settings.gateways)), retry);
     if (client === undefined) return retry();
     this.clients.add(client);

@@ -1,5 +1,4 @@
 /** The clients of the `transactions` suite, and the checks at the end of its runs. */
-import { isUsed } from '#libs/control/cluster';
 import { gatewayName } from '../cluster-settings.js';
 import type { Await, ExtraLoad } from '../cluster/extra-load.js';
 import { findDivergence } from '../cluster/replica-state.js';
@@ -111,19 +110,13 @@ export class TransactionLoad implements ExtraLoad {
     return result ?? [];
   }
 
-  /** A cluster that forms before all coordinators have reported raises its feature level a moment later. */
-  private hasTransactions(gateway: string): boolean {
-    const table = this.cluster.machine(gateway).gateway?.routing?.table;
-    return table !== undefined && isUsed('transactions', table.featureLevel);
-  }
-
   /** A client reconnects, to a random gateway, whenever its connection breaks. */
   private connect(rng: SimRng): void {
     if (!this.isOn) return;
     const { cluster } = this;
     const retry = (): void => void cluster.queue.after(rng.between(20, 100), () => this.connect(rng));
     const gateway = gatewayName(rng.below(cluster.settings.gateways));
-    const connection = this.hasTransactions(gateway) ? cluster.connect(gateway, retry) : undefined;
+    const connection = cluster.connect(gateway, retry);
     if (connection === undefined) return retry();
     const client = new TransactionClient(
       replyConnectionOf(connection),
