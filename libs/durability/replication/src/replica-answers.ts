@@ -5,6 +5,7 @@
  * - An acknowledgement counts for a group only from the frame that last resumed the group at the replica.
  * - A frame's refusals are processed before its acknowledgement counts.
  */
+import { backoffMs } from '#libs/foundation/kernel';
 import type { Position } from '#libs/durability/ownership';
 import { type Acknowledgement, type Refusal, REFUSAL_REASONS, type RefusalReason } from './acknowledgement.js';
 import type { CatchUp } from './catch-up.js';
@@ -81,7 +82,7 @@ export class ReplicaAnswers {
   private pauseMs(group: number, reason: RefusalReason): number {
     const { disowned } = this.groups;
     if (reason !== REFUSAL_REASONS.notOwner || disowned[group] >= EARLY_RETRIES) return this.retryMs;
-    return this.retryMs / 2 ** (EARLY_RETRIES - disowned[group]++);
+    return backoffMs(disowned[group]++, this.retryMs / 2 ** EARLY_RETRIES, this.retryMs);
   }
 
   /**

@@ -6,7 +6,7 @@
  * One link carries all events from one node to another, for all groups that they share. A link per group, as in Raft,
  * would need a frame, a window and a timer for each of thousands of groups.
  */
-import { assert } from '#libs/foundation/kernel';
+import { assert, backoffMs } from '#libs/foundation/kernel';
 import { decodeAcknowledgement } from './acknowledgement.js';
 import { REPLICATION_BOUNDS, REPLICATION_TIMES, type ReplicationBounds, type ReplicationTimes } from './bounds.js';
 import { CatchUp } from './catch-up.js';
@@ -62,7 +62,8 @@ export class ReplicationLink {
   private waitsSinceMs: number;
   /** Whether a POKE is unanswered. It may have arrived before the replica was listening. */
   private isAsking = false;
-  private pokeDelayMs: number;
+  /** The POKEs that {@link tick} has sent since the last acknowledgement. */
+  private pokes = 0;
   private rewoundAtMs = -Infinity;
   private rewoundTo = 0;
 
@@ -82,7 +83,6 @@ export class ReplicationLink {
     this.stream = stream;
     this.catchUp = catchUp;
     this.waitsSinceMs = nowMs - times.pokeMs;
-    this.pokeDelayMs = times.pokeMs;
   }
 
   /** Whether the replica has completed the handshake, so that events are being sent. */
@@ -267,7 +267,7 @@ export class ReplicationLink {
       return this.restart(nowMs);
     }
     this.waitsSinceMs = nowMs;
-    this.pokeDelayMs = this.times.pokeMs;
+    this.pokes = 0;
     this.catchUp.isPressed = acknowledgement.isPressed;
     window.onReceived(acknowledgement.received, this.catchUp.pace, nowMs);
     this.answers.take(acknowledgement, nowMs);
@@ -308,7 +308,7 @@ export class ReplicationLink {
   /** Sends a POKE now instead of after the backoff. Call this when the replica is reported to be back. */
   ask(nowMs: number): void {
     this.waitsSinceMs = nowMs;
-    this.pokeDelayMs = this.times.pokeMs;
+    this.pokes = 0;
     this.isAsking = true;
     this.stream.poke();
   }
@@ -317,10 +317,11 @@ export class ReplicationLink {
   tick(nowMs: number): void {
     for (const [group, untilMs] of this.groups.paused) if (nowMs >= untilMs) this.groups.setResuming(group);
     if (this.isOpen && this.lagFrames === 0 && !this.isPressed && !this.isAsking) return;
-    const patienceMs = this.pokeDelayMs + this.stream.window.flightBytes / SLOWEST_BYTES_PER_MS;
+    const delayMs = backoffMs(this.pokes, this.times.pokeMs, this.times.maxPokeMs);
+    const patienceMs = delayMs + this.stream.window.flightBytes / SLOWEST_BYTES_PER_MS;
     if (nowMs - this.waitsSinceMs < patienceMs) return;
     this.waitsSinceMs = nowMs;
-    this.pokeDelayMs = Math.min(this.pokeDelayMs * 2, this.times.maxPokeMs);
+    this.pokes++;
     this.stream.poke();
   }
 

@@ -1,7 +1,9 @@
+import { backoffMs } from '#libs/foundation/kernel';
 import { EVENT_LOG_BOUNDS } from '../bounds.js';
 
 /** Exponential backoff for a failed step: the delay doubles with each failure. Times come from the host's ticks. */
 export class RetryClock {
+  private failures = 0;
   private waitMs = 0;
   private atMs = 0;
 
@@ -9,9 +11,10 @@ export class RetryClock {
     return nowMs >= this.atMs;
   }
 
-  /** Records a failure. `waitMs` is the minimum delay before the retry. */
-  failed(nowMs: number, waitMs: number = EVENT_LOG_BOUNDS.firstRetryMs): void {
-    this.waitMs = Math.max(waitMs, Math.min(2 * this.waitMs, EVENT_LOG_BOUNDS.lastRetryMs));
+  /** Records a failure. `minWaitMs` is the minimum delay of this retry and the further ones. */
+  failed(nowMs: number, minWaitMs = 0): void {
+    const { firstRetryMs, lastRetryMs } = EVENT_LOG_BOUNDS;
+    this.waitMs = Math.max(minWaitMs, this.waitMs, backoffMs(this.failures++, firstRetryMs, lastRetryMs));
     this.atMs = nowMs + this.waitMs;
   }
 
@@ -21,6 +24,7 @@ export class RetryClock {
   }
 
   succeeded(): void {
+    this.failures = 0;
     this.waitMs = 0;
     this.atMs = 0;
   }
