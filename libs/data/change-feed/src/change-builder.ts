@@ -9,7 +9,6 @@ import {
   type KeyedBody,
   type KeyedBodyReader,
   type NoteBodyReader,
-  readKeyedBody,
   removalCauseOf,
 } from '#libs/data/events';
 import { MAX_CHANGE_VALUE_BYTES } from './bounds.js';
@@ -167,16 +166,9 @@ export class ChangeBuilder implements EventVisitor<boolean, boolean> {
     return false;
   }
 
-  /**
-   * Unknown kinds are skipped; rejecting them is the applier's job. The exception is code 0, which no release writes. Release 0.1.0
-   * reads it as an expiry change, and every node must derive the same changes from the same bytes.
-   */
-  onUnknownKind(record: EventRecord): boolean {
-    if (record.kind !== 0) return false;
-    const keyed = { database: 0, timeMs: 0, keyOffset: 0, keyLength: 0 };
-    readKeyedBody(record, keyed);
-    this.setKeyed(CHANGE_CAUSES.expire, keyed);
-    return true;
+  /** Unknown kinds are skipped; rejecting them is the applier's job. */
+  onUnknownKind(): boolean {
+    return false;
   }
 
   private setKeyed(cause: number, { database, timeMs, keyOffset, keyLength }: KeyedBody): void {

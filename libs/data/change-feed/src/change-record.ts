@@ -49,7 +49,7 @@ export const CHANGE_FLAGS = {
   trace: 4,
   /** A value was omitted because it is too long or not a string. */
   leftOut: 8,
-  /** A transaction or script made the change. Release 0.1.0 ignores this flag and the next. */
+  /** A transaction or script made the change. */
   transaction: 16,
   /** The change is its transaction's last one in the partition. */
   lastInTransaction: 32,

@@ -5,7 +5,7 @@
  *
  * | offset | field |
  * |---|---|
- * | 10 | format version u8; 2 asks for the replay feed, from feature level 5 |
+ * | 10 | format version u8; 2 asks for the replay feed |
  * | 11 | store id u16 |
  * | 13 | the id after which changes are requested |
  * | 29 | the most bytes of changes to return, u32 |

@@ -44,8 +44,6 @@ export class EngineParts {
   readonly locator: EntryLocator;
   readonly entries: StoredEntries;
   readonly partitions: PartitionEntries;
-  /** By partition, 1 if it may hold no more than in releases below feature level 4. */
-  readonly capped: Uint8Array;
   readonly times: EntryTimes;
   readonly expiry: EntryExpiry;
   readonly activePolicy: ActivePolicy;
@@ -63,8 +61,7 @@ export class EngineParts {
     const arena = new Arena(segmentBytes, budget);
     const state = new ShardState(arena, partitionCount);
     const hasher = new KeyHasher(hashSeed);
-    this.capped = new Uint8Array(partitionCount);
-    const pages = new PageTable(arena, state, shardPages, this.capped);
+    const pages = new PageTable(arena, state, shardPages);
     const heap = new ExpiryHeap(state, pages, budget);
     const log = new RecordLog(arena, state, pages, heap);
     const index = new SlotIndex(arena, state, (shard, address): number => {

@@ -97,9 +97,9 @@ export class PartitionEntries {
     const { state, pages } = this.parts;
     const first = state.overflow[partition];
     const main = partition * SHARD_WORDS;
-    if (first === 0) return pages.isFull(main) && (pages.isAtCap(partition) || !state.hasFreeGroup);
+    if (first === 0) return pages.isFull(main) && !state.hasFreeGroup;
     for (let i = 0; i < OVERFLOW_SHARDS; i++) if (pages.isFull(first + i * SHARD_WORDS)) return true;
-    return pages.isFull(main) && pages.isAtCap(partition);
+    return false;
   }
 
   private countIn(shard: number, database: number): number {

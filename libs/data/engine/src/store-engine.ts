@@ -506,11 +506,6 @@ export class StoreEngine {
     return this.partitions.isFull(partition);
   }
 
-  /** Limits a partition to the 256 MiB of short entries, or less, that releases below feature level 4 can hold. */
-  setCapped(partition: number, isCapped: boolean): void {
-    this.parts.capped[partition] = isCapped ? 1 : 0;
-  }
-
   /** Returns the number of entries in a partition that have an expiry. */
   expiringCount(partition: number): number {
     return this.state.total(partition, EXPIRING);

@@ -3,8 +3,8 @@
  * before such a record is committed, no client has received a success reply for the operation. A new primary has every
  * committed record, unless its epoch is flagged with MINORITY_EPOCH.
  *
- * The flag is the highest bit of the detail, which older releases ignore. The detail of shardCleared holds a database
- * number and has no spare bit, so that kind carries the flag in its group byte and uses format 3.
+ * The flag is the highest bit of the detail. The detail of shardCleared holds a database number and has no spare bit,
+ * so that kind carries the flag in its group byte and uses format 3.
  */
 import { assertNever } from '#libs/foundation/kernel';
 import { REMOVAL_CAUSES, tableByKind } from './event-kinds.js';
@@ -44,7 +44,7 @@ const FLAG_LOCATIONS = tableByKind<'detail' | 'detail-if-deleted' | 'group' | 'n
 );
 
 /** Flags the clients' changes from offset `from` to the end of the batch as awaited. */
-export function markAwaited({ writer, length, marksFlushes }: EventBatch, from: number): void {
+export function markAwaited({ writer, length }: EventBatch, from: number): void {
   if (length <= from) return;
   const { buffer } = writer;
   READER.open(buffer, from, length - from);
@@ -59,7 +59,7 @@ export function markAwaited({ writer, length, marksFlushes }: EventBatch, from: 
         if (detail === REMOVAL_CAUSES.deleted) buffer[at + DETAIL_AT] |= AWAITED;
         break;
       case 'group':
-        if (marksFlushes) setFlag(buffer, at, RECORD_FLAGS.awaited);
+        setFlag(buffer, at, RECORD_FLAGS.awaited);
         break;
       case 'none':
         break;

@@ -18,7 +18,6 @@ const PARTITION_AT = 10;
  * Allocates only if it has to move records.
  */
 export function joinCommandRecords(batch: EventBatch, from: number, storeId: number, partition: number): void {
-  if (!batch.joinsRecords) return;
   const { writer, length } = batch;
   const { buffer, view } = writer;
   const factor = batch.origin.groups[storeId];

@@ -19,8 +19,8 @@
  * | changeNoted | | see change-note.ts and change-origin.ts | Adds information to the previous event. |
  * | replyKept | | see kept-reply.ts | Keeps the reply of a command or transaction, usually of the one that caused the previous event. Snapshots contain it too. |
  * | transactionAdvanced | the stage | see transaction-record.ts | Changes the shard's state in a two-phase commit. Snapshots contain it too. |
- * | deletionMissed | | database u8, key | A DEL or UNLINK found nothing soon after a flush. Only histories read it. From feature level 7. |
- * | flushNoted | | none | A transaction has flushed the shard key by key. It changes no entry. From feature level 7. |
+ * | deletionMissed | | database u8, key | A DEL or UNLINK found nothing soon after a flush. Only histories read it. |
+ * | flushNoted | | none | A transaction has flushed the shard key by key. It changes no entry. |
  *
  * partitionDropped, snapshotBegun and snapshotEnded are local to a node's log: their group is 0, so they are never replicated.
  * The highest bit of some details is a flag; see awaited-records.ts. So is the next bit; see unwatched-records.ts.
@@ -51,7 +51,7 @@ export const EVENT_KINDS = {
 
 /**
  * The detail of an epochStarted record whose primary took over with too few intact owners to be sure of having every
- * committed record. Release 0.1.0 stores and forwards this detail without reading it.
+ * committed record.
  */
 export const MINORITY_EPOCH = 1;
 

@@ -34,9 +34,9 @@ import { Signer } from './signer.js';
  *
  * event-kinds.ts lists the kinds with their details and bodies.
  *
- * Formats 3 and 4 have flags in the high bits of the group; see record-flags.ts. Records without flags are written as format 2,
- * so that older releases can read them. Format 5 has the layout of format 4, and marks the kinds and value types of feature level 4, which an older
- * release would take for damage. Format 6 has a signature between the header and the body; see signature.ts.
+ * A record has the lowest format that can express it, and format 2 if it has no flags. Formats 3 and 4 have flags in the high bits
+ * of the group; see record-flags.ts. Format 5 has the layout of format 4, and marks relinks, extended value types and the bodies of
+ * snapshot records. Format 6 has a signature between the header and the body; see signature.ts.
  * Format 1 is still read: its body starts at offset 20, and it has no group or epoch.
  */
 
@@ -45,7 +45,7 @@ export const EVENT_FORMAT_VERSION = 6;
 /** The header length of formats 2 to 6. */
 export const EVENT_HEADER_BYTES = 24;
 const UNFLAGGED_FORMAT_VERSION = 2;
-const LEVEL_4_FORMAT_VERSION = 5;
+const EXTENDED_FORMAT_VERSION = 5;
 const SIGNED_FORMAT_VERSION = 6;
 const OLDEST_FORMAT_VERSION = 1;
 const OLDEST_HEADER_BYTES = 20;
@@ -73,22 +73,6 @@ export class EventBatch {
   readonly signer = new Signer();
   /** The records from this offset on belong to a transaction that may still be undone. -1 outside of one. */
   tentativeAt = -1;
-  /** Whether flushes may be flagged as awaited. Every receiver of the records must then support format 3. */
-  marksFlushes = true;
-  /** Whether the cluster's feature level allows records to be flagged as unwatched. */
-  marksUnwatched = true;
-  /** Whether records may be joined. Every receiver of the records must then support format 4. */
-  joinsRecords = true;
-  /** Whether entryCreated records may appear outside snapshots. Every receiver of the records must then expect them. */
-  recordsCreation = true;
-  /** Whether the cluster's feature level allows entryRangeSet records. */
-  recordsRanges = true;
-  /** Whether it also allows them in stores with a history. */
-  recordsRangesForHistory = true;
-  /** Whether the cluster's feature level allows collectionRelinked records. */
-  recordsRelinks = true;
-  /** Whether collections may be written. Every receiver of the records must then support them. */
-  recordsCollections = true;
   /** The number of events that changed entries. */
   count = 0;
   /** Changes with each reset, which makes earlier offsets invalid. */
@@ -174,7 +158,7 @@ export class EventBatch {
   beginRelink(storeId: number, partition: number, sequence: number): number {
     const bodyAt = this.begin(EVENT_KINDS.collectionRelinked, 0, storeId, partition, sequence);
     const { buffer } = this.writer;
-    buffer[this.recordAt + 4] = Math.max(buffer[this.recordAt + 4], LEVEL_4_FORMAT_VERSION);
+    buffer[this.recordAt + 4] = Math.max(buffer[this.recordAt + 4], EXTENDED_FORMAT_VERSION);
     return bodyAt;
   }
 
@@ -278,7 +262,7 @@ export class EventBatch {
   snapshotBegun(group: number, partition: number, epoch: number, sequence: number, raisedEpoch = 0): void {
     this.ownRecord(EVENT_KINDS.snapshotBegun, group, partition, epoch, sequence);
     if (raisedEpoch === 0) return;
-    this.writer.buffer[this.recordAt + 4] = LEVEL_4_FORMAT_VERSION;
+    this.writer.buffer[this.recordAt + 4] = EXTENDED_FORMAT_VERSION;
     this.writer.u32(raisedEpoch);
     this.close();
   }
@@ -287,7 +271,7 @@ export class EventBatch {
   snapshotEnded(group: number, partition: number, epoch: number, sequence: number, isPartial = false): void {
     this.ownRecord(EVENT_KINDS.snapshotEnded, group, partition, epoch, sequence);
     if (!isPartial) return;
-    this.writer.buffer[this.recordAt + 4] = LEVEL_4_FORMAT_VERSION;
+    this.writer.buffer[this.recordAt + 4] = EXTENDED_FORMAT_VERSION;
     this.writer.u8(1);
     this.close();
   }
@@ -316,7 +300,7 @@ export class EventBatch {
     const { buffer } = writer;
     if (buffer[recordAt + 4] === SIGNED_FORMAT_VERSION) return;
     if (((TYPED_KINDS >>> buffer[recordAt + 5]) & 1) === 1 && hasExtendedType(buffer, recordAt + EVENT_HEADER_BYTES)) {
-      buffer[recordAt + 4] = LEVEL_4_FORMAT_VERSION;
+      buffer[recordAt + 4] = EXTENDED_FORMAT_VERSION;
     }
   }
 

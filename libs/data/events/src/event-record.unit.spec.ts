@@ -321,25 +321,20 @@ describe('hostile event records', () => {
 
   it('carry the awaited flag, and use a newer format only if the older one cannot', () => {
     const key = Uint8Array.of(1);
-    const marked = (marksFlushes: boolean): unknown[] => {
-      const batch = new EventBatch();
-      batch.marksFlushes = marksFlushes;
-      batch.origin = { epochs: Uint32Array.of(5), groups: Uint8Array.of(3) };
-      batch.shardCleared(0, 0, 1, 0);
-      const from = batch.length;
-      batch.shardCleared(0, 0, 2, ALL_DATABASES);
-      batch.entryRemoved(0, 0, 3, 'deleted', 0, key, 0, 1);
-      batch.entryRemoved(0, 0, 4, 'evicted', 0, key, 0, 1);
-      markAwaited(batch, from);
-      const reader = new EventReader();
-      reader.open(batch.writer.toBytes());
-      const found: unknown[] = [];
-      while (reader.advance()) found.push([reader.format, reader.group, isAwaited(reader)]);
-      return found;
-    };
+    const batch = new EventBatch();
+    batch.origin = { epochs: Uint32Array.of(5), groups: Uint8Array.of(3) };
+    batch.shardCleared(0, 0, 1, 0);
+    const from = batch.length;
+    batch.shardCleared(0, 0, 2, ALL_DATABASES);
+    batch.entryRemoved(0, 0, 3, 'deleted', 0, key, 0, 1);
+    batch.entryRemoved(0, 0, 4, 'evicted', 0, key, 0, 1);
+    markAwaited(batch, from);
+    const reader = new EventReader();
+    reader.open(batch.writer.toBytes());
+    const found: unknown[] = [];
+    while (reader.advance()) found.push([reader.format, reader.group, isAwaited(reader)]);
     const unmarked = [2, 3, false];
-    expect(marked(true)).toEqual([unmarked, [3, 3, true], [2, 3, true], unmarked]);
-    expect(marked(false)).toEqual([unmarked, unmarked, [2, 3, true], unmarked]);
+    expect(found).toEqual([unmarked, [3, 3, true], [2, 3, true], unmarked]);
   });
 
   it('are rejected if a body is too short for its kind', () => {

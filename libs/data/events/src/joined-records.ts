@@ -37,10 +37,10 @@ const CHANGE_KINDS =
 
 /**
  * Flags the records from offset `from` to the end of the batch as one transaction. A single record is flagged too, because it may
- * depend on other keys. Does nothing below the feature level of transactions.
+ * depend on other keys.
  */
-export function joinRecords({ writer, length, joinsRecords }: EventBatch, from: number): void {
-  if (!joinsRecords || length <= from) return;
+export function joinRecords({ writer, length }: EventBatch, from: number): void {
+  if (length <= from) return;
   const { buffer } = writer;
   let count = 0;
   READER.open(buffer, from, length - from);

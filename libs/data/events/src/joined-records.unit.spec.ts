@@ -83,16 +83,6 @@ describe('the records of a transaction', () => {
       [8, true, 'transaction last'],
     ]);
   });
-
-  it('keep format 2 below the feature level', () => {
-    const batch = newBatch();
-    batch.joinsRecords = false;
-    add(batch, EVENT_KINDS.entrySet, 0);
-    add(batch, EVENT_KINDS.entrySet, 0);
-    joinRecords(batch, 0);
-    joinCommandRecords(batch, 0, 0, 0);
-    expect(read(batch, ({ format }) => format)).toEqual([2, 2]);
-  });
 });
 
 describe('the records of a plain command', () => {

@@ -12,7 +12,7 @@ export const KEPT_REPLY_HEAD_BYTES = 28;
 export const KEPT_REPLY_SLOT_AT = 8;
 const HIGH = 0x1_0000_0000;
 
-/** Kept in place of the reply of a write that conflict resolution has dropped. A repeat runs. Release 0.4.0 returns the error instead. */
+/** Kept in place of the reply of a write that conflict resolution has dropped. A repeat runs. */
 export const DROPPED_WRITE = latin1Bytes('-TRYAGAIN a failover has dropped this write\r\n');
 
 export function isDroppedWrite({ reply }: KeptReply): boolean {

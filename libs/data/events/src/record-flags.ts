@@ -1,7 +1,4 @@
-/**
- * The flags in the group byte of a record's header. A record has the oldest format that can express its flags, so that an older
- * release can read every record that does not need them.
- */
+/** The flags in the group byte of a record's header. A record has the lowest format that can express its flags. */
 
 /** The bit of each flag, and the first format that has it. */
 export const RECORD_FLAGS = {

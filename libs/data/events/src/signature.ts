@@ -9,7 +9,8 @@
  * | length u32, then the source's database u8, the target's database u8, the source key's length u32, and both keys | flag 1: the change is undone together with these keys, as for a RENAME |
  * | length u32, then for how many ms records may omit the details u32, and the details; see author.ts | flag 2: the record defines its author |
  *
- * Flag 16 is set from feature level 7. Without it, a record that lacks a change id may still be a part of a transaction.
+ * Flag 16 is always written, but records and histories that were stored below feature level 7 lack it.
+ * Without it, a record that lacks a change id may still be a part of a transaction.
  * Flag 32 marks an incidental change, such as the time of a consumer's poll. An undo ignores it, so it has no change id.
  */
 import { ByteReader, ByteWriter, DATABASE_COUNT, DecodeError } from '#libs/foundation/kernel';

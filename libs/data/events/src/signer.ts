@@ -67,10 +67,6 @@ export class Author {
 }
 
 export class Signer {
-  /** Whether the cluster's feature level allows signatures. */
-  isEnabled = false;
-  /** Whether it also allows change ids and the marks of undos. */
-  knowsIds = false;
   /** These six go into the records that begin now. Without an author, records are not signed. */
   author: Author | undefined = undefined;
   commandId = 0;
@@ -101,7 +97,7 @@ export class Signer {
   /** Runs an action whose changes are the server's own, also in the middle of a client's command. */
   asServer<T>(name: ServerAuthor, store: { readonly historyMs: number }, action: () => T): T {
     // All readers of the log must recognize a relocation, and only a history needs the other authors.
-    if (name !== 'relocation' && (!this.isEnabled || store.historyMs === 0)) return action();
+    if (name !== 'relocation' && store.historyMs === 0) return action();
     return this.signing({ ...NO_PARTS, author: new Author(SERVER_AUTHORS[name]) }, action);
   }
 
@@ -113,7 +109,7 @@ export class Signer {
 
   /** Runs an action that undoes a key's changes from the one with this sequence on. */
   asUndoing<T>(undone: number, action: () => T): T {
-    return this.knowsIds && undone > 0 ? this.signing({ undone }, action) : action();
+    return undone > 0 ? this.signing({ undone }, action) : action();
   }
 
   /** Runs an action that repeats a record with this signature. */
@@ -150,8 +146,8 @@ export class Signer {
     view.setUint32(at, id >>> 0, true);
     view.setUint16(at + 4, id / HIGH, true);
     view.setUint16(at + 6, this.commandId, true);
-    buffer[at + SIGNATURE_FLAGS_AT] = this.knowsIds ? SIGNATURE_FLAGS.knowsIds : 0;
-    if (this.isIncidental && this.knowsIds) buffer[at + SIGNATURE_FLAGS_AT] |= SIGNATURE_FLAGS.incidental;
+    buffer[at + SIGNATURE_FLAGS_AT] = SIGNATURE_FLAGS.knowsIds;
+    if (this.isIncidental) buffer[at + SIGNATURE_FLAGS_AT] |= SIGNATURE_FLAGS.incidental;
     writer.length = at + SIGNATURE_BYTES;
     if (length > SIGNATURE_BYTES) this.addParts(writer, recordAt, at, kind, partition);
     return true;

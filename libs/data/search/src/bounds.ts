@@ -46,7 +46,7 @@ const MAX_QUOTED_CHARS = 128;
 const STEPS_PER_CLOCK_READING = 16_384;
 const VALUE_BYTES = 16;
 
-/** A gateway recognizes this text in the replies of storage nodes, including those of earlier releases. */
+/** A gateway recognizes this text in the replies of storage nodes, including those of the previous release. */
 export const RESULT_TOO_LARGE = `ERR the query needs more than ${SEARCH_BOUNDS.maxResultBytes} bytes of results`;
 
 /** The message is the complete error reply. */

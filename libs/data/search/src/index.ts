@@ -20,4 +20,3 @@ export { type Field, parseSchema, type Schema } from './language/schema.js';
 export { DEFAULT_STOP_WORDS } from './language/text.js';
 export { unknownArgument, WordReader } from './language/word-reader.js';
 export { numberText, type Row, type Value } from './values.js';
-export { HALF_FORMATS } from './vectors/vector.js';

@@ -34,7 +34,7 @@ import type { VersionVector } from './version-vector.js';
 const VERSION = 1;
 /** The format of requests that include a time. */
 const VERSION_WITH_TIME = 2;
-/** The format of requests for a string, from feature level 8. */
+/** The format of requests for a string. */
 const VERSION_WITH_KEY = 3;
 const WHAT = 'a message about a suffix';
 /** The bytes that a batch takes in addition to its records. */

@@ -378,7 +378,6 @@ export class OwnershipNode {
       if (!this.log.isHeld(partition)) continue;
       const last = this.log.lastPosition(partition);
       if (to === this.self && !this.log.isWhole(partition)) this.promotionOf(partition, epoch)?.onIncomplete(nowMs);
-      else if (last === undefined) continue;
       else if (to === this.self) this.promotionOf(partition, epoch)?.onSealed(to, last, nowMs);
       else this.outbox.answerSeal(to, { partition, epoch, sealedEpoch: epoch, last });
     }

@@ -37,10 +37,10 @@ export interface ShardLog {
    *
    * During a snapshot transfer the owner may lack records that it once acknowledged. It then returns a position such
    * that every log that reaches it contains all those records. If the log was damaged and no such position is known, it
-   * returns {@link FORGOTTEN} until a new snapshot has been received, or undefined if the candidate would not
-   * understand FORGOTTEN. A whole log may return FORGOTTEN only if it is empty. This node can then still lead.
+   * returns {@link FORGOTTEN} until a new snapshot has been received. A whole log may return FORGOTTEN only if it is
+   * empty. This node can then still lead.
    */
-  lastPosition(partition: number): Position | undefined;
+  lastPosition(partition: number): Position;
   /** Whether anything is waiting for records that this node wrote as primary to be committed. */
   isAwaited(partition: number): boolean;
   /**

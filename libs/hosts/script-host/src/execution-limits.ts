@@ -1,10 +1,7 @@
 /** The limits on the time and work of transactions and scripts. */
-import { isUsed } from '#libs/control/cluster';
 import type { Clock } from '#libs/foundation/ports';
 
-/** The default of `transactions.max_run_ms` in a cluster that would take a long turn for a failure. */
-const SHORT_RUN_MS = 500;
-/** Multiples of a `transactions.max_run_ms` that is set or short. */
+/** Multiples of a `transactions.max_run_ms` that is set. */
 const ACROSS_FACTORS = { lua: 10, all: 20 } as const;
 /**
  * A run that is found to be late gets this share of its time more, once. A short one therefore survives a pause of the
@@ -25,7 +22,7 @@ export interface ExecutionLimits {
   readonly maxSteps: number | undefined;
 }
 
-const LONG_RUNS: ExecutionLimits = {
+const DEFAULT_LIMITS: ExecutionLimits = {
   runMs: 10_000,
   scriptsMs: Infinity,
   luaMs: Infinity,
@@ -33,21 +30,19 @@ const LONG_RUNS: ExecutionLimits = {
   maxSteps: Infinity,
 };
 
-/** A `maxRunMs` of 0 selects the defaults of the feature level. */
+/** A `maxRunMs` of 0 selects the defaults. */
 export function runLimits(
   settings: { readonly maxRunMs: number; readonly lockWaitMs?: number },
-  featureLevel: number,
+  _featureLevel?: number,
 ): ExecutionLimits {
-  const { maxRunMs, lockWaitMs = 0 } = settings;
-  const mayRunLong = isUsed('busyReports', featureLevel);
-  if (maxRunMs === 0 && mayRunLong) return LONG_RUNS;
-  const runMs = maxRunMs === 0 ? SHORT_RUN_MS : maxRunMs;
+  const { maxRunMs: runMs, lockWaitMs = 0 } = settings;
+  if (runMs === 0) return DEFAULT_LIMITS;
   return {
     runMs,
     scriptsMs: runMs,
     luaMs: ACROSS_FACTORS.lua * runMs,
     acrossMs: lockWaitMs + ACROSS_FACTORS.all * runMs,
-    maxSteps: mayRunLong ? Infinity : undefined,
+    maxSteps: Infinity,
   };
 }
 

@@ -337,7 +337,7 @@ export function sourceAmong(items: readonly ReceivedItem[], sha: string): Uint8A
   return undefined;
 }
 
-/** Makes the script report its commands. See `call-reports.ts`. Nodes of release 0.2.0 ignore this. */
+/** Makes the script report its commands. See `call-reports.ts`. */
 export function requestCallReports({ buffer, offset }: ScriptItem): void {
   buffer[offset + AT.callFlags] |= CALL_FLAGS.reportsCalls;
 }

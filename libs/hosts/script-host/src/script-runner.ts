@@ -61,8 +61,6 @@ export interface ScriptEnvironment {
   readonly afterCommitBytes: number;
   /** Takes PUBLISH, SPUBLISH or a report, for the gateway after the commit. `command` is valid until the method returns. */
   afterCommit(command: Uint8Array): void;
-  /** Applies unless `scripts.max_steps` is set. Undefined stands for the runtime's default. */
-  readonly maxSteps: number | undefined;
   /** Called about once per millisecond of the script's work. Returning false abandons the run. */
   mayContinue(): boolean;
 }
@@ -168,7 +166,8 @@ export class ScriptRunner implements ScriptHost {
       keyCount: 0,
       version: 2,
       seed: 0,
-      maxSteps: undefined,
+      // The deadline ends a long run, unless `scripts.max_steps` is set.
+      maxSteps: Infinity,
     };
     this.rightsDecoder = new RightsDecoder(commands);
     this.traits = new Uint8Array(commands.maxId + 1);
@@ -199,7 +198,6 @@ export class ScriptRunner implements ScriptHost {
     run.keyCount = keyCount;
     run.version = item.isResp3 ? 3 : 2;
     run.seed = seed;
-    run.maxSteps = environment.maxSteps;
     this.isKilled = false;
     this.parts.work?.beginScript(kindOf(item));
     try {

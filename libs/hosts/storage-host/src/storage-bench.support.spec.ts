@@ -97,7 +97,6 @@ export class StorageBench {
   /** The cluster-wide settings that were changed at runtime. */
   settings: readonly TableSetting[] = [];
   tableVersion = 0;
-  featureLevel = FEATURE_LEVEL;
   readonly partitions: {
     owner: string;
     owners: readonly string[];
@@ -216,7 +215,7 @@ export class StorageBench {
   makeTable(incarnationOf = (nodeId: string) => this.hosts.get(nodeId)?.incarnation ?? 1): ClusterTable {
     const ids = [...this.hosts.keys()];
     return {
-      featureLevel: this.featureLevel,
+      featureLevel: FEATURE_LEVEL,
       clusterId: 'id-1',
       clusterName: 't',
       hashSeed: 7,

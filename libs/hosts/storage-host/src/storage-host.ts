@@ -1,5 +1,5 @@
 import type { CommandTable } from '#libs/commands';
-import { type ClusterTable, isUsed, lastRaise, type RoutingTable } from '#libs/control/cluster';
+import { type ClusterTable, lastRaise, type RoutingTable } from '#libs/control/cluster';
 import type { EventBatch } from '#libs/data/events';
 import type { SyncPolicy } from '#libs/durability/event-log';
 import { OWNERSHIP_BOUNDS } from '#libs/durability/ownership';
@@ -298,17 +298,6 @@ export class StorageHost {
     state.routing = routing;
     this.onNewTable(routing.table);
     roles.resize(routing.partitionCount);
-    this.nodeStores.featureLevel = routing.table.featureLevel;
-    events.marksUnwatched = isUsed('unwatchedRecords', routing.table.featureLevel);
-    events.marksFlushes = isUsed('flushMarks', routing.table.featureLevel);
-    events.joinsRecords = isUsed('transactions', routing.table.featureLevel);
-    events.recordsCollections = isUsed('collections', routing.table.featureLevel);
-    events.recordsRangesForHistory = isUsed('largeHistories', routing.table.featureLevel);
-    events.recordsRanges = isUsed('rangeEvents', routing.table.featureLevel);
-    events.recordsRelinks = isUsed('relinkEvents', routing.table.featureLevel);
-    events.recordsCreation = isUsed('creationEvents', routing.table.featureLevel);
-    events.signer.knowsIds = isUsed('wholeUndos', routing.table.featureLevel);
-    events.signer.isEnabled = isUsed('authors', routing.table.featureLevel);
     // A new epoch may have lost records.
     events.signer.redefineAll();
     moveSource.clusterId = routing.table.clusterId;
@@ -326,9 +315,9 @@ export class StorageHost {
     for (const { placement } of routing.table.stores)
       if (placement?.atMs && state.isMember) this.parts.hybridClock.witness(placement.atMs + 1, 0);
     history?.follow(routing);
-    intake.missed.onTable(routing, state.isMember, this.member.incarnation);
+    intake.missed.onTable(state.isMember, this.member.incarnation);
     // Operations that waited for this table resume here, so the roles, the feed and the history must be up to date.
-    intake.onTable(state.ownership, state.isMember, routing.table);
+    intake.onTable(state.ownership, state.isMember, routing.tableVersion);
     pipeline.endTurn();
     drain.check(routing);
   }

@@ -169,7 +169,7 @@ export function wireReplication(parts: StorageParts, seals: Seals): ReplicationP
     hybridClock,
     durability: parts.durability,
     shardTimeMs: parts.shardTimeMs,
-    isUnverified: () => parts.persistence?.rollback.isUnverified === true,
+    isUnverified: () => parts.persistence?.rollback.isAdmitted === false,
     budget: parts.snapshotBudget,
     replyFrames: intake.links.frames,
     traces: parts.traces,

@@ -9,7 +9,7 @@ import { FRAME_HEADER_BYTES, FRAME_TYPES, writeFrameHeader } from './frame.js';
  * | the gateway's link incarnation, echoed | u32 |
  * | sender's table version | u32 |
  * | record count | u24 |
- * | from feature level 6, the frame's number on its link: 1 to 255 in turn. Otherwise, and if sent in parts, 0 | u8 |
+ * | the frame's number on its link: 1 to 255 in turn, or 0 if the frame is not numbered, as when it is sent in parts | u8 |
  * | records | see below |
  *
  * | offset | record field |

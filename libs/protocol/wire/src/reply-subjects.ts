@@ -36,7 +36,7 @@ export class ReplySubjects {
   /**
    * Returns whether a message on `subject` may name `replyTo`. Without this check, a sender could make a more privileged
    * receiver publish to a subject that the sender is denied. Inboxes outside the cluster's subjects are allowed, because
-   * earlier releases and other programs use them.
+   * other programs use them.
    */
   isAllowed(subject: string, replyTo: string): boolean {
     if (!replyTo.startsWith(this.prefix)) return !RESERVED.test(replyTo);

@@ -1,7 +1,7 @@
 /**
  * The context of a request that is traced, explained or logged. It follows the header of each of the request's
  * operations, in one of two forms. The short form is a sampled trace: trace id (16 bytes) and parent span id (8 bytes).
- * The long form needs feature level 3, and starts with the invalid trace id 0.
+ * The long form starts with the invalid trace id 0.
  *
  * | offset | field of the long form |
  * |---|---|
@@ -45,7 +45,7 @@ const WANTS_TIMINGS = 2;
 /** A longer text is cut. W3C Trace Context asks for 512 characters of `tracestate`. */
 const MAX_TEXT_BYTES = 512;
 
-/** Encodes the short form, which every release reads. */
+/** Encodes the short form. */
 export function encodeTraceIds({ traceId, spanId }: Pick<RequestContext, 'traceId' | 'spanId'>): Uint8Array {
   const bytes = new Uint8Array(TRACE_BYTES);
   bytes.set(traceId);

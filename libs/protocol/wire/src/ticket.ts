@@ -1,6 +1,6 @@
 /**
  * A ticket names the reply that a shard keeps, so that an operation takes effect once however often it is sent.
- * Format: lane u64, slot u32, number u64, mode u8. From feature level 5, the mode's top bit is {@link Ticket.opensLane}.
+ * Format: lane u64, slot u32, number u64, mode u8. The mode's top bit is {@link Ticket.opensLane}.
  */
 import { type ByteWriter, DecodeError } from '#libs/foundation/kernel';
 

@@ -1,5 +1,5 @@
 /**
- * Frames that describe requests and change no data. Losing one costs only a part of a trace. Both need feature level 3.
+ * Frames that describe requests and change no data. Losing one costs only a part of a trace.
  *
  * - REQUESTS goes from a primary to a replica, ahead of the records that the requests wrote.
  * - TIMINGS goes from a storage node to a gateway, ahead of the operation's reply.

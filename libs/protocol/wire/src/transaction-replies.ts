@@ -2,13 +2,13 @@
  * The reply to a transaction request is either a RESP error, or a status u8, flags u8, the length of the replies u32, the
  * replies, and the commands that scripts have left for the gateway to run after the commit (PUBLISH), as RESP arrays.
  * In place of those commands, a `run` of a shared commit lists the changes u8 for which it has added records with change ids.
- * From feature level 8, a flag marks a receipt directly after the replies: a number u64, a length u8 and a node id.
+ * A flag marks a receipt directly after the replies: a number u64, a length u8 and a node id.
  *
  * | status | requests | meaning |
  * |---|---|---|
  * | done | all | `execute` and `run` have one RESP reply per item, and `watch` has one bulk string per key. |
  * | watch-failed | execute, run | A watched key has changed, or its registration was lost. |
- * | spans | execute | An item needs another partition. From feature level 7, the replies may be a partition u16: see `firstPartition`. |
+ * | spans | execute | An item needs another partition. The replies may be a partition u16: see `firstPartition`. |
  * | unknown-script | execute | A call has no source, and the node has not compiled its script. Later operations of the flow are deferred. |
  * | conflict | run | An older transaction holds a lock. |
  * | lost | run, release, prepare, commit | The draft no longer exists. |
@@ -45,7 +45,7 @@ export interface TransactionReply {
   readonly status: TransactionStatus | 'error';
   /** Whether `execute` changed entries, or the draft has changes after `run`. */
   readonly hasChanges: boolean;
-  /** Whether the draft has records with change ids, from feature level 7. */
+  /** Whether the draft has records with change ids. */
   readonly hasChangeIds?: true | undefined;
   /** For `spans`: the partition of the first key that a script has used, if the request was sent to another. */
   readonly firstPartition?: number | undefined;

@@ -18,7 +18,7 @@
  * Items are a count u32, then for each a kind u8, a database u8, flags u8 and its byte strings.
  * `prepare` and `commit` add the number of drafts with change ids u16, if there are any. If the top bit of their kind is set,
  * they add a count u16 and that number for each change.
- * From feature level 8, a byte string of PUBLISH and SPUBLISH commands may follow the items of `execute`, marked by a flag, or the
+ * A byte string of PUBLISH and SPUBLISH commands may follow the items of `execute`, marked by a flag, or the
  * participants of `commit`, marked by bit 6 of the kind.
  * `execute` and `commit` may end with a ticket; see ticket.ts.
  * See docs/internals/transactions.md.
@@ -49,21 +49,21 @@ export interface CommandItem {
   readonly allowsOom?: boolean;
   /** If a full store refuses the command, the error is the item's reply, and the request does not fail. */
   readonly repliesOom?: boolean;
-  /** A script has called the command. Nodes of release 0.2.0 ignore this. */
+  /** A script has called the command. */
   readonly isInScript?: boolean;
   /**
    * The results of `export` items, for the command's keys in other partitions. Changes to these keys are discarded. Only
    * the last item of a `run` may have imports. Keys in other partitions without an import count as absent.
    */
   readonly imports?: readonly Uint8Array[] | undefined;
-  /** The encoded keys of a move of which the command is one half. Only in `run`, from feature level 7. */
+  /** The encoded keys of a move of which the command is one half. Only in `run`. */
   readonly pair?: Uint8Array | undefined;
   /**
    * For a command that replaces a key with a collection. With `wanted`, it replies with the encoded collection and changes
-   * nothing. Given that reply's bytes, it only stores them. Only in `run`, from feature level 8.
+   * nothing. Given that reply's bytes, it only stores them. Only in `run`.
    */
   readonly result?: 'wanted' | Uint8Array | undefined;
-  /** In a commit that several transactions share: the number of the item's own, from 1 to 255. From feature level 8. */
+  /** In a commit that several transactions share: the number of the item's own, from 1 to 255. */
   readonly change?: number | undefined;
 }
 
@@ -127,7 +127,7 @@ export interface ExecuteRequest<Item = TransactionItem> {
   readonly spansAll: boolean;
   /** An item that replies with an error undoes the transaction. Only a standalone gateway sets this. */
   readonly abortsOnError?: true | undefined;
-  /** PUBLISH and SPUBLISH commands, which the node relays after those of the scripts. From feature level 8. */
+  /** PUBLISH and SPUBLISH commands, which the node relays after those of the scripts. */
   readonly messages?: Uint8Array | undefined;
   readonly items: readonly Item[];
 }
@@ -140,7 +140,7 @@ export interface RunRequest<Item = TransactionItem> extends DraftStep {
   readonly holdsNoLocks: boolean;
   /**
    * Of the draft's last successful `run` with commands, only this many commands stay in effect. The others keep their
-   * locks. This applies even if the request then fails, and repeating it changes nothing. Needs feature level 4.
+   * locks. This applies even if the request then fails, and repeating it changes nothing.
    */
   readonly keptCommands?: number | undefined;
   readonly items: readonly Item[];
@@ -149,7 +149,7 @@ export interface RunRequest<Item = TransactionItem> extends DraftStep {
 export interface CommitRequest extends DraftStep {
   readonly kind: 'commit';
   readonly participants: readonly number[];
-  /** PUBLISH and SPUBLISH commands, which the node relays. From feature level 8. */
+  /** PUBLISH and SPUBLISH commands, which the node relays. */
   readonly messages?: Uint8Array | undefined;
   readonly ticket?: Ticket | undefined;
 }

@@ -11,7 +11,7 @@
  * | 6    | replace     | index varint, valueLength varint, value                  |
  * | 7    | setBits     | least length varint, then the fields of code 1           |
  *
- * In place of a value, setBits has the positions of the bits, each a little-endian u16. It needs feature level 4.
+ * In place of a value, setBits has the positions of the bits, each a little-endian u16.
  */
 import { assert, ByteWriter, copyWords, DecodeError, NO_BYTES } from '#libs/foundation/kernel';
 import { readVarint, varintLength, writeVarint } from '../records/record.js';

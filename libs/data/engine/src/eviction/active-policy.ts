@@ -230,7 +230,6 @@ export class ActivePolicy {
     const layout = layoutFor(policy.layout, this.keepsTimes);
     const begins = policy.mustLearn || layout !== log.layout;
     log.layout = layout;
-    pages.capPages = policy.capPages;
     for (let shard = 0; shard < shardsEnd; shard += SHARD_WORDS) {
       if (begins || !policy.usesBothQueues) log.closePages(shard);
       if (!policy.usesBothQueues) pages.joinQueues(shard);

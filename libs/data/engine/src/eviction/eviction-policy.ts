@@ -34,8 +34,6 @@ export interface EvictionPolicy {
   readonly usesBothQueues: boolean;
   /** Bytes of the store's budget that the policy uses. */
   readonly memoryBytes: number;
-  /** The most pages per partition that releases below feature level 4 can address with this policy. */
-  readonly capPages: number;
   /** The queue that a new entry belongs to. */
   queueFor(hash: number, bodyLength: number): number;
   /** A client looked up an entry that does not exist. */

@@ -9,9 +9,6 @@ import type { PolicySettings } from './eviction-policy.js';
 import type { PolicyContext } from './policy-context.js';
 import { QuietPolicy } from './quiet-policy.js';
 
-/** Releases below feature level 4 have links of 36 bits, which address this many pages in all partitions together. */
-const CAPPED_STORE_PAGES = 2 ** 23;
-
 export abstract class ListedPolicy extends QuietPolicy {
   override readonly mustLearn = true;
   protected readonly lists: RecordLists;
@@ -26,7 +23,6 @@ export abstract class ListedPolicy extends QuietPolicy {
     super();
     this.onlyExpiring = settings.scope === 'volatile';
     this.lists = new RecordLists(context.arena, context.log, layout, lists);
-    this.capPages = Math.min(this.capPages, CAPPED_STORE_PAGES / context.partitionCount);
   }
 
   /** Lists a new record. */

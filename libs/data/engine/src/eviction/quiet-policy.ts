@@ -1,12 +1,10 @@
 /** A policy that ignores all notifications and evicts nothing. It is the base class of the other policies. */
-import { MAX_PAGES } from '../records/record-log.js';
 import type { EvictionPolicy, VictimVisitor } from './eviction-policy.js';
 
 export class QuietPolicy implements EvictionPolicy {
   readonly layout: number = 0;
   readonly mustLearn: boolean = false;
   readonly usesBothQueues: boolean = false;
-  capPages = MAX_PAGES;
 
   get memoryBytes(): number {
     return 0;

@@ -51,26 +51,17 @@ export class PageTable {
   /** Pages with records that should be in a list but are not. */
   loosePages = 0;
 
-  /** The most pages of all shards of a partition that {@link capped} marks. */
-  capPages = Infinity;
-
-  /** `shardPages` is the number of pages per shard that can be addressed. `capped` has a flag per partition. */
+  /** `shardPages` is the number of pages per shard that can be addressed. */
   constructor(
     private readonly arena: Arena,
     private readonly state: ShardState,
     readonly shardPages: number,
-    private readonly capped: Uint8Array,
   ) {}
 
   /** Whether the shard can have no further page, however much memory there is. */
   isFull(shard: number): boolean {
-    const { state } = this;
-    if (state.words[shard + LOG_FREE] !== 0) return false;
-    return state.words[shard + LOG_PAGES] >= this.shardPages || this.isAtCap(state.partitionOf(shard));
-  }
-
-  isAtCap(partition: number): boolean {
-    return this.capped[partition] !== 0 && this.state.total(partition, LOG_PAGES) >= this.capPages;
+    const { words } = this.state;
+    return words[shard + LOG_FREE] === 0 && words[shard + LOG_PAGES] >= this.shardPages;
   }
 
   /** Returns a free page number, or -1 if memory or address bits are insufficient. */

@@ -83,9 +83,7 @@ export class ClockWatch {
     this.prober.greet({ target, incarnation, timeoutMs: PROBE_TIMEOUT_MS }, (reply) => {
       const halfMs = (clock.monotonicMs() - askedAtMs) / 2;
       // After a long turn of this node, the reply can be read before its timeout has been handled.
-      if (2 * halfMs > PROBE_TIMEOUT_MS) return done(undefined);
-      // An earlier release reports only its system clock, not the time that it uses.
-      if (reply === undefined || reply.turnMs === 0) return done(undefined);
+      if (reply === undefined || 2 * halfMs > PROBE_TIMEOUT_MS) return done(undefined);
       done({ aheadMs: turns.nodeTime.wallMs() - halfMs - reply.wallMs, turnMs: reply.turnMs });
     });
   }

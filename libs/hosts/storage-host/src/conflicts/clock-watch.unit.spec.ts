@@ -27,7 +27,7 @@ function watchBeside(...othersAheadMs: number[]) {
   };
   othersAheadMs.forEach((aheadMs, index) => {
     const other = { monotonicMs: () => time.monotonicMs(), wallMs: () => time.wallMs() + aheadMs };
-    const turnMs = (): number => Math.max(0, other.wallMs() + turnsAheadMs[index]);
+    const turnMs = (): number => other.wallMs() + turnsAheadMs[index];
     const self = { cluster: 't', nodeId: `s${index + 2}`, incarnation: index + 2, turnMs };
     new ProbeResponder(network.bus(), other, self).start();
   });
@@ -112,13 +112,6 @@ describe('ClockWatch', () => {
     turnsAheadMs[1] = 60_000;
     check();
     expect(changesAheadMs()).toBe(60_000);
-  });
-
-  it('ignores nodes of an earlier release, which report no change timestamps', () => {
-    const { watch, reported, check, turnsAheadMs } = watchBeside(90_000, 90_000);
-    turnsAheadMs.fill(-Infinity);
-    check();
-    expect([watch.aheadMs, watch.errorMs, reported]).toEqual([0, undefined, []]);
   });
 
   it('adopts the timestamps of other nodes while its own clock is behind', () => {

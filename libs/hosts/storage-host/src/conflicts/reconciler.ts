@@ -3,7 +3,7 @@
  * snapshot replaces its data. The replication links poll {@link mayReplace}, and continue with the group once it
  * returns true.
  */
-import { type AnyEventNotice, encodeEventNotice, isUsed } from '#libs/control/cluster';
+import { type AnyEventNotice, encodeEventNotice } from '#libs/control/cluster';
 import {
   CONFLICT_BOUNDS,
   CONFLICT_TIMES,
@@ -90,7 +90,6 @@ export class Reconciler {
     const begun = new Reconciliation(group, peer, last, this.nowMs, {
       positions,
       isSafe,
-      sendsStrings: isUsed('stringRanges', parts.stores.featureLevel),
       isLocked,
       isRelocated,
       readTail,

@@ -51,8 +51,6 @@ export interface ReconciliationParts {
   readonly positions: GroupPositions;
   /** Whether the group fails over only with a majority. */
   isSafe(): boolean;
-  /** Whether the replica answers requests for strings. */
-  readonly sendsStrings: boolean;
   readTail(read: TailRead, visit: TailVisitor, done: (outcome: TailOutcome) => void): void;
   /** Whether a transaction of this node has locked the key. */
   isLocked(name: KeyName): boolean;
@@ -158,8 +156,8 @@ export class Reconciliation {
     }
     this.compared = common;
     this.ours = new OurChanges(theirs.byName);
-    this.strings = this.parts.sendsStrings ? new FinalStrings(theirs.byName) : undefined;
-    if (this.strings?.next === undefined) this.phase = 'comparing';
+    this.strings = new FinalStrings(theirs.byName);
+    if (this.strings.next === undefined) this.phase = 'comparing';
   }
 
   private get isUpToDate(): boolean {

@@ -18,8 +18,6 @@ export class GatewayLinks {
   private lastSubject = '';
   private lastName = '';
   private lastLink: GatewayLink | undefined;
-  /** Whether all gateways can read the numbers of frames. */
-  numbersReplies = false;
   /** Shared by all links. */
   readonly frames: ReplyFrames;
 
@@ -62,7 +60,7 @@ export class GatewayLinks {
     const subject = `${name}.r`;
     const options = { replyTo: this.operationsSubject, isFlowControlled: true };
     const link: GatewayLink = new GatewayLink(subject, this.rng.nextU32(), this.maxFrameBytes, (message, frame) => {
-      if (this.numbersReplies && message === frame) link.repliesNumber = numberReplies(message, link.repliesNumber);
+      if (message === frame) link.repliesNumber = numberReplies(message, link.repliesNumber);
       this.sentBytes += message.length;
       return this.frames.publish(subject, message, frame, options);
     });

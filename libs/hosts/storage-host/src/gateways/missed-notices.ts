@@ -1,14 +1,13 @@
-import { isUsed, type RoutingTable } from '#libs/control/cluster';
 import { encodeMissed } from '#libs/protocol/wire';
 import type { GatewayLink } from './gateway-link.js';
 
 /** Notifies gateways of messages that the bus has lost, so that they can retry operations before those time out. */
 export class MissedNotices {
-  /** This process's incarnation. Undefined while it is no member, or some gateway may not read the notices. */
+  /** This process's incarnation. Undefined while it is no member. */
   private node: number | undefined;
 
-  onTable({ table }: RoutingTable, isMember: boolean, incarnation: number): void {
-    this.node = isMember && isUsed('missedFrames', table.featureLevel) ? incarnation : undefined;
+  onTable(isMember: boolean, incarnation: number): void {
+    this.node = isMember ? incarnation : undefined;
   }
 
   /** Call this when the link has accepted a frame, before any reply to it. `after` is the previous frame's sequence. */

@@ -163,7 +163,7 @@ export class CollectionWriter {
     const oldValue = store.isNoted ? this.remover.notes.valueOf(store, ref) : undefined;
     const sequence = store.nextSequence(partition);
     const kind = isLarge ? EVENT_KINDS.elementsChanged : EVENT_KINDS.entrySet;
-    const isUnwatched = !mutation.isWatched && ref !== ABSENT && batch.marksUnwatched;
+    const isUnwatched = !mutation.isWatched && ref !== ABSENT;
     const bodyAt = batch.begin(kind, isUnwatched ? UNWATCHED : 0, store.definition.id, partition, sequence);
     const { writer } = batch;
     if (isLarge) {

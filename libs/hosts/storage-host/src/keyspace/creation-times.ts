@@ -34,10 +34,8 @@ export class CreationTimes {
   }
 
   private record(partition: number, keyIndex: number, database: number, createdAtMs: number): void {
-    const { batch } = this;
-    if (!batch.recordsCreation) return;
     const { store, request } = this.scope;
-    batch.entryTime(
+    this.batch.entryTime(
       EVENT_KINDS.entryCreated,
       store.definition.id,
       partition,

@@ -36,7 +36,7 @@ export class KeyCollections {
     this.scope = parts.scope;
     this.writer = new CollectionWriter(parts);
     this.fieldExpiry = new FieldExpiry(parts.scope, parts.admission, this.writer, parts.events);
-    this.admission = new MutationAdmission(parts.scope, parts.admission, parts.events, parts.pressured);
+    this.admission = new MutationAdmission(parts.scope, parts.admission, parts.pressured);
   }
 
   /** Prepares for the next operation. */

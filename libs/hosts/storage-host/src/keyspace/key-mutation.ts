@@ -120,7 +120,7 @@ export class KeyMutation implements Mutation {
   }
 
   setBits(key: Uint8Array, keyLength: number, leastLength: number, positions: Uint16Array, count: number): void {
-    assert(isExtendedType(this.type), 'earlier releases read the other types, and lack this operation');
+    assert(isExtendedType(this.type), 'only extended types have this operation');
     this.operations.setBits(key, keyLength, leastLength, positions, count);
   }
 

@@ -130,7 +130,7 @@ export class KeyWriter {
       const ref = store.engine.find(partition, own, key, 0, key.length);
       this.remover.remove(store, partition, ref, 'deleted', own, key, 0, key.length);
     }
-    if (store.definition.historyMs === 0 || !this.batch.signer.knowsIds) return;
+    if (store.definition.historyMs === 0) return;
     this.batch.begin(EVENT_KINDS.flushNoted, 0, store.definition.id, partition, store.nextSequence(partition));
     this.batch.close();
   }

@@ -22,7 +22,7 @@ export class MissedDeletions {
     const { scope, events } = this;
     const { store, request } = scope;
     const { id, historyMs } = store.definition;
-    if (historyMs === 0 || !events.signer.knowsIds) return;
+    if (historyMs === 0) return;
     const partition = scope.partitionOf(keyIndex);
     if (!this.isFlushed(partition, scope.nowMs - Math.min(AFTER_FLUSH_MS, historyMs))) return;
     events.begin(EVENT_KINDS.deletionMissed, 0, id, partition, store.nextSequence(partition));

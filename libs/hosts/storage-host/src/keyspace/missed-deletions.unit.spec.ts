@@ -5,14 +5,12 @@ import { MissedDeletions } from './missed-deletions.js';
 const HOUR_MS = 3_600_000;
 
 it.each([
-  ['within the hour', 2 * HOUR_MS, HOUR_MS - 1, true, true],
-  ['after the hour', 2 * HOUR_MS, HOUR_MS, true, false],
-  ['after the retention', 1000, 1000, true, false],
-  ['without a history', 0, 0, true, false],
-  ['at an earlier feature level', HOUR_MS, 0, false, false],
-])('decides on a missed deletion %s', (_, historyMs, nowMs, knowsIds, isRecorded) => {
+  ['within the hour', 2 * HOUR_MS, HOUR_MS - 1, true],
+  ['after the hour', 2 * HOUR_MS, HOUR_MS, false],
+  ['after the retention', 1000, 1000, false],
+  ['without a history', 0, 0, false],
+])('decides on a missed deletion %s', (_, historyMs, nowMs, isRecorded) => {
   const events = new EventBatch();
-  events.signer.knowsIds = knowsIds;
   const store = { definition: { id: 0, historyMs }, flushedAtMs: new Map([[0, 0]]), nextSequence: () => 1 };
   const scope = { store, nowMs, database: 0, request: requestOfWords([Uint8Array.of(1)]), partitionOf: () => 0 };
   new MissedDeletions(scope as never, events).record(0);

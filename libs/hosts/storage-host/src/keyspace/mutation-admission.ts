@@ -1,7 +1,5 @@
 /** Decides whether a command's mutations may be applied, and frees the memory that they need. */
 import { ABSENT, type EntryRef } from '#libs/commands';
-import { FEATURES } from '#libs/control/cluster';
-import type { EventBatch } from '#libs/data/events';
 import { BOUNDS } from '#libs/foundation/kernel';
 import { MIN_AWAITED_BYTES } from '../memory/memory-waiters.js';
 import type { PressuredWrite } from '../memory/pressured-write.js';
@@ -15,15 +13,10 @@ const MAX_OPERATIONS_BYTES = BOUNDS.maxConfigurableValueBytes - 8 * 1024;
 /** The estimate for the common case, in which the collection's size is not looked up. */
 const ANY_ELEMENT_COUNT = Infinity;
 
-const FEATURE_ERROR =
-  `ERR this data type needs feature level ${FEATURES.collections}: ` +
-  'upgrade all nodes and remove cluster.feature_level';
-
 export class MutationAdmission {
   constructor(
     private readonly scope: OperationScope,
     private readonly admission: WriteAdmission,
-    private readonly batch: EventBatch,
     private readonly pressured: PressuredWrite,
   ) {}
 
@@ -41,9 +34,7 @@ export class MutationAdmission {
     const { admission } = this;
     const { length } = operations.out;
     if (length > MAX_OPERATIONS_BYTES) return admission.refuse('too large', length, keyIndex);
-    if (operations.storeCount === 0) return true;
-    if (!this.batch.recordsCollections) return admission.refuseWith(FEATURE_ERROR);
-    return !admission.isKeyTooLong(keyIndex);
+    return operations.storeCount === 0 || !admission.isKeyTooLong(keyIndex);
   }
 
   private freeMemory(first: KeyMutation): boolean {

@@ -93,11 +93,10 @@ export class RangeWriter {
 
   /** Whether the store's readers can do without the whole value. `length` is that after the change. */
   private recordsRanges(keyIndex: number, previousLength: number, length: number): boolean {
-    const { scope, events } = this.parts;
-    const { tier, definition } = scope.store;
+    const { tier, definition } = this.parts.scope.store;
     // A replica of a tiered store may have the string on disk.
-    if (!events.recordsRanges || tier !== undefined) return false;
-    if (definition.historyMs > 0 && (!events.recordsRangesForHistory || this.isBaseDue(keyIndex, length))) return false;
+    if (tier !== undefined) return false;
+    if (definition.historyMs > 0 && this.isBaseDue(keyIndex, length)) return false;
     return definition.changes !== 'values' || previousLength === 0 || previousLength > MAX_CHANGE_VALUE_BYTES;
   }
 

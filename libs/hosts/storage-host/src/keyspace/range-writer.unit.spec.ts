@@ -59,29 +59,18 @@ describe('a change to a part of a long string', () => {
     expect(recordedBytes(new HistoryRig({ historyMs: 0 }, 1), 5_000_000, bitOffset)).toBeLessThan(100);
   });
 
-  it.each([
-    ['a history', {}, 3],
-    ['values in its feed', { historyMs: 0, changes: 'values' }, 3],
-    ['an older feature level', { historyMs: 0 }, 2],
-  ] as const)('records the whole value in a store with %s', (_, store, featureLevel) => {
-    const rig = new HistoryRig(store, 1);
-    rig.bench.featureLevel = featureLevel;
-    rig.kill();
-    expect(recordedBytes(rig, 20_000, 5)).toBeGreaterThan(20_000);
+  it('records the whole value in a store with values in its feed', () => {
+    expect(recordedBytes(new HistoryRig({ historyMs: 0, changes: 'values' }, 1), 20_000, 5)).toBeGreaterThan(20_000);
   });
 
-  it.each([
-    [8, true],
-    [7, false],
-  ])('of APPEND and SETRANGE at feature level %i is small: %s', (featureLevel, isSmall) => {
+  it('of APPEND and SETRANGE is small', () => {
     const rig = new HistoryRig({}, 1);
-    rig.bench.featureLevel = featureLevel;
     rig.kill();
     rig.one('set', 'k', 'x'.repeat(20_000));
     const sizes: number[] = [];
     rig.bench.hosts.get('s1')!.onEvents = ({ length }) => void sizes.push(length);
     expect([rig.one('append', 'k', 'y'), rig.one('setrange', 'k', '5', 'z')]).toEqual([':20001\r\n', ':20001\r\n']);
-    expect(sizes.filter((size) => size > 20_000)).toHaveLength(isSmall ? 0 : 2);
+    expect(sizes.filter((size) => size > 20_000)).toEqual([]);
   });
 
   it('moves a growing string a few times only', () => {

@@ -30,7 +30,7 @@ export class RelinkWriter {
     const { scope } = this;
     const { store, entry } = scope;
     store.read(ref, entry);
-    if (!isCollectionRoot(entry.buffer, entry) || !this.batch.recordsRelinks || scope.isInDraft) return false;
+    if (!isCollectionRoot(entry.buffer, entry) || scope.isInDraft) return false;
     const partition = scope.partitionOf(sourceIndex);
     return partition === scope.partitionOf(targetIndex) && store.copies.of(partition).length === 0;
   }

@@ -114,12 +114,7 @@ export class WriteAdmission {
   /** Refuses a write whose records would exceed the size limit of its transaction, which then fails as a whole. */
   refuseForTransaction(): false {
     this.scope.isTooLarge = true;
-    return this.refuseWith(errorText('TRANSACTION_TOO_LARGE'));
-  }
-
-  /** Writes an error reply for a write that is not allowed. */
-  refuseWith(text: string): false {
-    this.reply.error(text);
+    this.reply.error(errorText('TRANSACTION_TOO_LARGE'));
     return false;
   }
 

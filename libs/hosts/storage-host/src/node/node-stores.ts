@@ -37,8 +37,6 @@ export class NodeStores {
   /** Undefined while keyspace notifications are off. */
   keyspaceEvents: KeyspaceNotifier | undefined;
   encodingThresholds = DEFAULT_ENCODING_THRESHOLDS;
-  /** That of the latest cluster table. */
-  featureLevel = 0;
   /** Whether stores are switching to higher replication factors. No record may be written meanwhile. */
   isSwitching = false;
   /** The epoch of the latest raise of a store's replication factor, or 0. */

@@ -2,24 +2,19 @@
  * Scans a node's shards for a checkpoint, in short steps between operations. Each step collects some entries in their
  * current state. Concurrent changes are in the log, which is replayed from the start of the checkpoint.
  */
-import { isUsed } from '#libs/control/cluster';
 import { type CheckpointWriter, EventLogError } from '#libs/durability/event-log';
 import { NOWHERE } from '#libs/durability/ownership';
 import { EventBatch } from '#libs/data/events';
-import type { DiskError, TimerHandle, Timers } from '#libs/foundation/ports';
+import type { TimerHandle, Timers } from '#libs/foundation/ports';
 import type { NodeStores } from '../node/node-stores.js';
 import { SnapshotPosition, ShardCopier } from '../snapshot/shard-copier.js';
 import type { StoreShards } from '../stores/store-shards.js';
-import type { TierSnapshot } from '../tier/tier-snapshot.js';
 import { RelinkedSources } from './relinked-sources.js';
 
 /** The bytes that one step collects. It may overrun by a few entries. */
 const STEP_BYTES = 32 * 1024;
 /** The most shards that one step visits, which matters for small and empty ones. */
 const STEP_SHARDS = 32;
-
-/** A checkpoint is aborted after this many consecutive failures to read values from disk. */
-const MAX_FAILURES = 3;
 
 /** The most bytes of relinked collections that are copied for one shard. */
 const MAX_RELINKED_BYTES = 256 * 1024 * 1024;
@@ -32,7 +27,7 @@ type CheckpointSink = Pick<
   'abort' | 'hasCapacity' | 'isChecking' | 'checkLarge' | 'largeRecord' | 'shard' | 'records' | 'shardEnd' | 'finish'
 >;
 
-interface WalkedStores extends Pick<NodeStores, 'positions'>, Partial<Pick<NodeStores, 'tier' | 'featureLevel'>> {
+interface WalkedStores extends Pick<NodeStores, 'positions'>, Partial<Pick<NodeStores, 'tier'>> {
   readonly byId: ReadonlyMap<number, StoreShards>;
 }
 
@@ -44,8 +39,6 @@ interface Shard {
 }
 
 export class CheckpointWalk {
-  /** The disk error, if the checkpoint was aborted because values could not be read. */
-  unreadable: DiskError | undefined;
   private readonly records = new EventBatch();
   private readonly copier = new ShardCopier(this.records, STEP_BYTES, true);
   private readonly shards: Iterator<Shard>;
@@ -60,10 +53,6 @@ export class CheckpointWalk {
     private readonly timers: Timers,
     maxRelinkedBytes = MAX_RELINKED_BYTES,
   ) {
-    const { featureLevel = 0, tier } = stores;
-    // Until its first table, a node keeps the form of the checkpoint that it has restored.
-    this.copier.writesStubs =
-      featureLevel === 0 ? tier?.disk.retention.hasSaved === true : isUsed('persistentTiers', featureLevel);
     this.shards = shardsOf(stores, maxRelinkedBytes);
   }
 
@@ -92,27 +81,17 @@ export class CheckpointWalk {
       if (this.current === undefined) return this.finish();
       // A shard's header may have used up the writer's capacity.
       if (!writer.hasCapacity) break;
-      const { onDisk } = this.current.position;
-      const collected = this.collect(this.current);
-      if (collected === 0 && onDisk.awaits(() => this.resumeWith(onDisk))) return;
-      bytes += collected;
+      bytes += this.collect(this.current);
     }
     if (writer.hasCapacity || writer.isChecking) this.resume();
   }
 
   /** The values that the checkpoint refers to must be durable before it is. */
   private finish(): void {
-    const { writer, stores, copier } = this;
+    const { writer, stores } = this;
     this.isScanned = true;
-    if (stores.tier === undefined || !copier.writesStubs) return writer.finish();
+    if (stores.tier === undefined) return writer.finish();
     stores.tier.disk.sync((error) => (error === undefined ? writer.finish() : writer.abort(error)));
-  }
-
-  /** Called when values have been read from disk, or reading has failed. */
-  private resumeWith({ failures, error }: TierSnapshot): void {
-    if (error === undefined || failures < MAX_FAILURES) return this.resume();
-    this.unreadable = error;
-    this.writer.abort(error);
   }
 
   /** Begins the next shard. Returns undefined after the last one. */

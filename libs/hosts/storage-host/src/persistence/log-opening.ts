@@ -54,8 +54,6 @@ export interface LogOpeningParts {
 export class LogOpening {
   /** Whether the log is missing, or was truncated by more than a torn write. */
   lacksChanges = false;
-  /** The saved table; undefined if the node has never been in a cluster. */
-  table: ClusterTable | undefined;
   /** Where the recovered log ends; undefined if it is new, or was gone or damaged. */
   end: LogPosition | undefined;
   private percent = 0;
@@ -80,7 +78,6 @@ export class LogOpening {
     const { savedTable, mark, acceptsRollback } = this.parts;
     savedTable.load((error, table) => {
       if (error !== undefined) return done(error);
-      this.table = table;
       const open = (markError: Error | undefined): void =>
         markError === undefined ? this.open(table, 'refuse', done) : done(markError);
       mark.load((markError) =>

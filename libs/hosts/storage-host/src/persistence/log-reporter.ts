@@ -30,7 +30,7 @@ export class LogReporter {
 
   constructor(private readonly parts: LogReporterParts) {}
 
-  /** Call this once the cluster has admitted this process and all members understand the reports. */
+  /** Call this once the cluster has admitted this process. */
   start(clusterId: string): void {
     this.clusterId = clusterId;
   }

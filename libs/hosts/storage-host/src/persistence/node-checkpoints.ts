@@ -2,17 +2,10 @@
 import type { CheckpointAnswer, Checkpoints, SaveProgress } from '#libs/commands';
 import type { PersistenceStats } from '#libs/control/cluster';
 import type { EventLog } from '#libs/durability/event-log';
-import type { Clock, DiskError, Logger, TimerHandle, Timers } from '#libs/foundation/ports';
+import type { Clock, Logger, Timers } from '#libs/foundation/ports';
 import type { NodeStores } from '../node/node-stores.js';
 import { CheckpointWalk } from './checkpoint-walk.js';
 import type { LeftOutGroups } from './left-out.js';
-
-/**
- * The pause after a checkpoint failed because values could not be read from disk. It doubles each time up to
- * LAST_PAUSE_MS, because every attempt rewrites all entries before the unreadable ones.
- */
-const FIRST_PAUSE_MS = 5_000;
-const LAST_PAUSE_MS = 60_000;
 
 /** The number of SAVE tokens that a node remembers. A gateway uses one at a time, so this exceeds the number in use. */
 const MAX_SAVE_TOKENS = 1_024;
@@ -46,10 +39,6 @@ export class NodeCheckpoints implements Checkpoints {
   private walk: CheckpointWalk | undefined;
   /** Whether a checkpoint was requested and has not begun. */
   private isWanted = false;
-  /** The error from reading values from disk. Cleared by the next successful checkpoint. */
-  private unreadable: DiskError | undefined;
-  private pauseMs = 0;
-  private pause: TimerHandle | undefined;
   /** Checkpoints are numbered as they begin. These are the last that began, the last that ended and the last that succeeded. */
   private lastBegun = 0;
   private lastEnded = 0;
@@ -74,11 +63,7 @@ export class NodeCheckpoints implements Checkpoints {
 
   /** A warning for operators, if any. */
   get notice(): string | undefined {
-    const { unreadable } = this;
-    if (this.leftOut?.isAny === true) return NO_MEMORY_AT_START;
-    return unreadable === undefined
-      ? undefined
-      : `no checkpoint can be written, and the log grows: values of tiered stores cannot be read from disk (${unreadable.message}). See to the disk, then restart this node: its log has them all`;
+    return this.leftOut?.isAny === true ? NO_MEMORY_AT_START : undefined;
   }
 
   /** Requests a checkpoint. The next tick begins it, between two turns. */
@@ -130,12 +115,11 @@ export class NodeCheckpoints implements Checkpoints {
     const { log } = this;
     // A checkpoint saves positions with the stores, and during a switch a group may have no store yet.
     if (log === undefined || this.walk !== undefined || this.parts.stores.isSwitching) return;
-    if (this.isWanted || (this.pause === undefined && this.isDue(log))) this.begin(log);
+    if (this.isWanted || this.isDue(log)) this.begin(log);
   }
 
   stop(): void {
     this.walk?.stop();
-    this.pause?.cancel();
     this.log = undefined;
   }
 
@@ -156,17 +140,13 @@ export class NodeCheckpoints implements Checkpoints {
     const writer = log.beginCheckpoint(
       () => this.walk?.resume(),
       (error) => {
-        const unreadable = this.walk?.unreadable;
         this.walk?.stop();
         this.walk = undefined;
         this.lastEnded = this.lastBegun;
         // The node is stopping, which aborted the checkpoint.
         if (this.log === undefined) return;
-        if (unreadable !== undefined) this.waitFor(unreadable);
         if (error !== undefined) return this.logLine('WARN', 'a checkpoint could not be written', { error });
         stores.tier?.disk.retention.onCheckpointComplete();
-        this.unreadable = undefined;
-        this.pauseMs = 0;
         this.lastSaved = this.lastBegun;
         this.savedEvents = events;
         this.lastSaveMs = wallClock.monotonicMs() - beganAtMs;
@@ -186,13 +166,6 @@ export class NodeCheckpoints implements Checkpoints {
   private endLeftOut(): void {
     if (this.leftOut?.isAny === true) this.logLine('ERROR', LOST_BY_CHECKPOINT, {});
     this.leftOut = undefined;
-  }
-
-  private waitFor(unreadable: DiskError): void {
-    this.unreadable = unreadable;
-    this.pauseMs = Math.min(Math.max(FIRST_PAUSE_MS, 2 * this.pauseMs), LAST_PAUSE_MS);
-    this.pause?.cancel();
-    this.pause = this.parts.timers.after(this.pauseMs, () => (this.pause = undefined));
   }
 
   private logLine(level: 'INFO' | 'WARN' | 'ERROR', message: string, fields: Record<string, unknown>): void {

@@ -207,7 +207,6 @@ export class NodeLog implements Durability, LogListener {
     if (log === undefined) return;
     log.tick(nowMs, this.parts.diskSpace?.isScarce);
     this.watchDisk(nowMs);
-    this.checkpoints.tick();
     if (log.hasLargeBatch) this.held.sendProgress();
   }
 

@@ -1,6 +1,6 @@
 /** A storage node's persistent state: the table of its stores, and the log of changes to their entries. */
 import { type ChangeId, latestId } from '#libs/data/change-feed';
-import { type ClusterTable, type FolderReport, isUsed, mayReturnEmpty, type RoutingTable } from '#libs/control/cluster';
+import { type ClusterTable, type FolderReport, mayReturnEmpty, type RoutingTable } from '#libs/control/cluster';
 import { drawIncarnation } from '#libs/hosts/cluster-member';
 import type { Bus, Clock, Disk, DiskSpace, Logger, Rng, Timers } from '#libs/foundation/ports';
 import type { DiskWaits } from '../context/disk-waits.js';
@@ -194,7 +194,7 @@ export class NodePersistence {
         }
         this.foreign.load(() => {
           if (opening.lacksChanges) this.foreign.lose(stores.positions.partitionCount, this.now());
-          this.rollback.onRecovered({ table: opening.table, end: opening.end, generation: this.generation.saved });
+          this.rollback.onRecovered({ end: opening.end, generation: this.generation.saved });
           savedTable.noteStart(this.parts.incarnation, () => done(undefined));
         });
       });
@@ -208,12 +208,9 @@ export class NodePersistence {
    */
   follow(table: ClusterTable, isMember: boolean): boolean {
     const { rollback } = this;
-    rollback.onTable(table);
     if (!isMember) return false;
-    if (isUsed('logReports', table.featureLevel)) {
-      this.generation.advance(table.tableVersion, this.parts.ports.clock.monotonicMs());
-      this.reporter.start(table.clusterId);
-    }
+    this.generation.advance(table.tableVersion, this.parts.ports.clock.monotonicMs());
+    this.reporter.start(table.clusterId);
     return !rollback.isAdmitted && rollback.onAdmitted(table);
   }
 
@@ -238,13 +235,15 @@ export class NodePersistence {
   tick(nowMs: number): void {
     const { log, parts, rollback } = this;
     // Only a log that is being checked must stay unchanged.
-    if (!rollback.isUnverified || rollback.position === undefined) log.tick(nowMs);
+    if (rollback.position === undefined) log.tick(nowMs);
+    // A node that is never admitted must leave a folder that the release which wrote it can still open.
+    if (rollback.isAdmitted) log.checkpoints.tick();
     this.generation.tick(nowMs);
     this.reporter.report();
     this.tables.tick(nowMs);
     this.foreign.tick();
     this.time.tick(parts.shardClock.nowMs(), parts.hybridClock.wallMs);
-    if (this.mark.problem !== undefined && !rollback.isUnverified && !parts.stores.hasLostGroups) this.clearMark();
+    if (this.mark.problem !== undefined && rollback.isAdmitted && !parts.stores.hasLostGroups) this.clearMark();
   }
 
   /** The copied replicas are synced first. Otherwise a power loss could bring the old ones back, without the mark. */

@@ -3,7 +3,7 @@
  * heartbeats where its log ended at startup, and the coordinators admit it only if that is not behind its last report.
  * Otherwise the node treats its replicas as lost, as it does after damage to the log, and is admitted on those terms.
  */
-import { type ClusterTable, type FolderPosition, isUsed, type Rollback } from '#libs/control/cluster';
+import { type ClusterTable, type FolderPosition, type Rollback } from '#libs/control/cluster';
 import type { LogPosition } from '#libs/durability/event-log';
 import { groupOf } from '#libs/durability/replication';
 import type { Logger } from '#libs/foundation/ports';
@@ -29,8 +29,6 @@ export interface RollbackGuardParts {
 
 /** The state in which recovery found the data folder. */
 export interface RecoveredFolder {
-  /** The saved table; undefined if the node has never been in a cluster. */
-  readonly table: ClusterTable | undefined;
   readonly generation: number;
   /** The end of the log; undefined if the folder is new, or if recovery has already reported that data is missing. */
   readonly end: LogPosition | undefined;
@@ -39,32 +37,20 @@ export interface RecoveredFolder {
 export class RollbackGuard {
   /** The position that the coordinators must check. Undefined if there is nothing left to check. */
   position: FolderPosition | undefined;
-  /** Whether a table has listed this process. */
+  /**
+   * Whether a table has listed this process. Until then the folder may still turn out to be old, so the node must not
+   * seal or grant leases. It must not change its log either, or the next start would find a later position.
+   */
   isAdmitted = false;
-  private isChecking = false;
   private isMarking = false;
   private isAccepted = false;
 
   constructor(private readonly parts: RollbackGuardParts) {}
 
-  /**
-   * Whether the folder may still turn out to be old. Until then the node must not seal or grant leases. It must not
-   * change its log either, or the next start would find a later position.
-   */
-  get isUnverified(): boolean {
-    return this.isChecking && !this.isAdmitted;
-  }
-
-  onRecovered({ table, generation, end }: RecoveredFolder): void {
+  onRecovered({ generation, end }: RecoveredFolder): void {
     const { mark, bootId } = this.parts;
-    if (table !== undefined) this.onTable(table);
     if (mark.isRollback) this.distrust();
     else if (mark.problem === undefined && end !== undefined) this.position = { generation, bootId, end };
-  }
-
-  /** Call this with every table. */
-  onTable({ featureLevel }: ClusterTable): void {
-    this.isChecking ||= isUsed('logReports', featureLevel);
   }
 
   /** Handles the coordinators' refusal. Calls `onSettled` once the node can be admitted. */

@@ -1,8 +1,10 @@
 /**
  * The cluster table beside a storage node's log. To read the log, the node needs the partition count, the key hash seed,
  * the stores, and the settings changed at runtime, which include its memory limit. The file is replaced atomically,
- * before the first event of a new store. From feature level 5 it holds the whole table, from which lost coordinators
- * are recovered. Below that level it has no version, members, owners or functions.
+ * before the first event of a new store. It holds the whole table, from which lost coordinators are recovered.
+ *
+ * A file that was saved below feature level 5 has only the log facts: no version, members, owners or functions. Recovery
+ * needs no more. The feature level is one of the facts, so the node replaces an older file before it applies a table.
  *
  * Until there is a table, the file lists the processes that have started here. So the single write that binds the
  * folder to a cluster also ends its claim to have lost nothing.
@@ -13,7 +15,6 @@ import {
   DEFAULT_STORE_ID,
   encodeClusterTable,
   hasSameRest,
-  isUsed,
   lastRaise,
   laterStoreId,
   settledPartition,
@@ -118,8 +119,7 @@ export class SavedTable {
    * node. A recovery from an older table would look for that data in the wrong place.
    */
   needsSaving(table: ClusterTable): boolean {
-    if (this.table === undefined || !this.hasFactsOf(table)) return true;
-    return isSavedWhole(table) && !hasSameHolders(this.table, table, this.nodeId);
+    return this.table === undefined || !this.hasFactsOf(table) || !hasSameHolders(this.table, table, this.nodeId);
   }
 
   /**
@@ -143,28 +143,24 @@ export class SavedTable {
 
   /** Whether the file lacks changes that the node may apply first, such as a failover. */
   isBehind(table: ClusterTable): boolean {
-    return isSavedWhole(table) && table.tableVersion !== this.table?.tableVersion;
+    return table.tableVersion !== this.table?.tableVersion;
   }
 
   save(table: ClusterTable, done: (error: Error | undefined) => void): void {
     const facts = this.hasFactsOf(table) ? this.facts : encodeClusterTable(logFactsOf(table));
     const isNeeded = this.needsSaving(table);
-    this.disk.writeFileAtomic(
-      TABLE_FILE,
-      withChecksum(isSavedWhole(table) ? encodeClusterTable(table) : facts),
-      (error) => {
-        if (error === undefined) {
-          this.table = this.known = table;
-          this.facts = facts;
-          this.raisedEpoch = lastRaise(table)?.epoch ?? 0;
-        } else if (isNeeded) {
-          // A write that failed late may still have replaced the file.
-          this.known = undefined;
-          this.facts = new Uint8Array(0);
-        }
-        done(error);
-      },
-    );
+    this.disk.writeFileAtomic(TABLE_FILE, withChecksum(encodeClusterTable(table)), (error) => {
+      if (error === undefined) {
+        this.table = this.known = table;
+        this.facts = facts;
+        this.raisedEpoch = lastRaise(table)?.epoch ?? 0;
+      } else if (isNeeded) {
+        // A write that failed late may still have replaced the file.
+        this.known = undefined;
+        this.facts = new Uint8Array(0);
+      }
+      done(error);
+    });
   }
 
   /** Whether the file has the same stores and settings. */
@@ -179,10 +175,6 @@ export class SavedTable {
 
 function adviceTo(resetStep: string): string {
   return `Bring the file back from a copy, or ${resetStep} and start once with HC_PERSISTENCE_ACCEPT_LOSS=yes: the node begins empty then.`;
-}
-
-function isSavedWhole({ featureLevel }: ClusterTable): boolean {
-  return isUsed('coordinatorRecovery', featureLevel);
 }
 
 /** Returns the part of a table that is needed to read the log. */

@@ -9,7 +9,7 @@
  * | `idle` | 0 | if no backup has a cut here |
  * | `saved` | a table version | if this node has saved and applied that table |
  */
-import { isReachable, isUsed, type RoutingTable } from '#libs/control/cluster';
+import { isReachable, type RoutingTable } from '#libs/control/cluster';
 import { latin1Bytes } from '#libs/foundation/kernel';
 import type { Bus, Clock } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
@@ -93,7 +93,7 @@ export class RelocationRequests {
     const peers = table.nodes.filter(
       ({ role, status, nodeId }) => role === 'storage-node' && isReachable(status) && nodeId !== self,
     );
-    if (peers.length === 0 || !isUsed('gatheredQueues', table.featureLevel)) return void (homes.awaitsPeers = false);
+    if (peers.length === 0) return void (homes.awaitsPeers = false);
     const request = latin1Bytes(`${table.clusterId} ${table.tableVersion} saved`);
     const replies: boolean[] = [];
     this.isAsking = true;

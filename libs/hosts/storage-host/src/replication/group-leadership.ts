@@ -3,7 +3,7 @@
  * committed. It carries out the decisions of the ownership protocol: saving seals, starting epochs with a record, and
  * requesting log tails.
  */
-import { isUsed, type RoutingTable } from '#libs/control/cluster';
+import type { RoutingTable } from '#libs/control/cluster';
 import {
   absentOf,
   type DeadlineExtension,
@@ -80,8 +80,6 @@ export class GroupLeadership implements ShardLog {
   /** By group, the latest assignment from the table. */
   private readonly assignments = new Map<number, PartitionAssignment>();
   private readonly starting = new Map<number, Start>();
-  /** Whether the other owners understand {@link FORGOTTEN}. */
-  private sendsForgotten = false;
   /** By group, the epoch that earlier processes of this node had sealed. */
   private readonly sealedBeforeStart: Uint32Array;
   /** The seals whose write failed. */
@@ -117,7 +115,6 @@ export class GroupLeadership implements ShardLog {
   /** Applies the table's assignment of a partition with several owners. `before` is the previous table. */
   assign(routing: RoutingTable, partition: number, before: RoutingTable | undefined): void {
     const { stores } = this.parts;
-    this.sendsForgotten = isUsed('forgottenLogs', routing.table.featureLevel);
     for (const factor of stores.factorsInUse()) {
       const assignment = assignmentOf(routing, partition, factor, stores.isSafe(factor));
       const { partition: group, epoch, owners, outgoing } = assignment;
@@ -258,15 +255,10 @@ export class GroupLeadership implements ShardLog {
     return touched;
   }
 
-  lastPosition(group: number): Position | undefined {
+  lastPosition(group: number): Position {
     const { positions } = this;
     if (!positions.isLost(group)) return this.isEmptied(group) ? FORGOTTEN : positions.floor(group);
-    if (this.isSoleOwner(group)) return NOWHERE;
-    if (this.sendsForgotten) return FORGOTTEN;
-    // With two owners, each has all committed records, so the other can continue without this one's position.
-    const assignment = this.assignments.get(group);
-    if (assignment === undefined) return undefined;
-    return Math.max(assignment.owners.length, assignment.outgoing.length) <= 2 ? NOWHERE : undefined;
+    return this.isSoleOwner(group) ? NOWHERE : FORGOTTEN;
   }
 
   isAwaited(group: number): boolean {
@@ -316,7 +308,7 @@ export class GroupLeadership implements ShardLog {
     if (this.sealedBeforeStart[group] === 0 || this.positions.floor(group).epoch > 0) return false;
     if (this.parts.stores.ofGroup(group).length === 0) return false;
     const factor = factorOf(group);
-    return this.sendsForgotten && factor > 1 && !this.parts.stores.isSafe(factor) && !this.isSoleOwner(group);
+    return factor > 1 && !this.parts.stores.isSafe(factor) && !this.isSoleOwner(group);
   }
 
   private isSoleOwner(group: number): boolean {

@@ -158,7 +158,7 @@ export class NodeReplication {
     const version = (): number => this.routing?.tableVersion ?? 0;
     this.replies = new CommittedReplies(positions.groupCount, tracker, node.validUntilMs, version, parts.replyFrames);
     const send = (replica: string, frame: Uint8Array): void => this.links.links.get(replica)?.send(frame);
-    this.tracing = new ReplicationTracing({ ports, state, leadership: this.leadership, send });
+    this.tracing = new ReplicationTracing({ ports, leadership: this.leadership, send });
     this.replies.traces = this.tracing.heldReplies;
     this.turns = new TurnCommits({ tracker, runs: this.runs, durability, nowMs, extensionMs: () => this.extensionMs });
     this.gate = new ReplyGate(this.leadership, positions, this.replies, {

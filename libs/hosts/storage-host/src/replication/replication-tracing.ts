@@ -1,8 +1,6 @@
 /** Connects the tracing of a primary's operations to its replication state. */
-import { isUsed } from '#libs/control/cluster';
 import { partitionOf } from '#libs/durability/replication';
 import type { Logger } from '#libs/foundation/ports';
-import type { NodeState } from '../context/node-state.js';
 import type { StoragePorts } from '../context/storage-ports.js';
 import { ReplicaSteps } from '../tracing/replica-steps.js';
 import type { GroupLeadership } from './group-leadership.js';
@@ -10,7 +8,6 @@ import { HeldReplyTraces } from './held-reply-traces.js';
 
 export interface ReplicationTracingParts {
   readonly ports: Pick<StoragePorts, 'clock' | 'telemetry' | 'logger'>;
-  readonly state: NodeState;
   readonly leadership: GroupLeadership;
   send(replica: string, frame: Uint8Array): void;
 }
@@ -21,9 +18,8 @@ export class ReplicationTracing {
   private readonly nowMs: () => number;
   private readonly logger: Logger;
 
-  constructor({ ports, state, leadership, send }: ReplicationTracingParts) {
+  constructor({ ports, leadership, send }: ReplicationTracingParts) {
     const { tracker, numbers } = leadership;
-    const mayAnnounce = (): boolean => isUsed('requestContexts', state.routing?.table.featureLevel ?? 0);
     const progress = {
       replicasOf: (group: number) => leadership.othersOf(group),
       hasAcknowledged: (group: number, replica: string, sequence: number) =>
@@ -31,8 +27,8 @@ export class ReplicationTracing {
     };
     this.logger = ports.logger;
     this.nowMs = () => ports.clock.monotonicMs();
-    this.replicaSteps = new ReplicaSteps({ ...progress, mayAnnounce, send });
-    const mayReport = (): boolean => ports.telemetry.enabled && mayAnnounce();
+    this.replicaSteps = new ReplicaSteps({ ...progress, send });
+    const mayReport = (): boolean => ports.telemetry.enabled;
     this.heldReplies = new HeldReplyTraces({ ...progress, mayReport, nowMs: this.nowMs });
   }
 

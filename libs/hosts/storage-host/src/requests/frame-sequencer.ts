@@ -1,4 +1,3 @@
-import { isUsed } from '#libs/control/cluster';
 import type { Clock } from '#libs/foundation/ports';
 import { OperationsReader } from '#libs/protocol/wire';
 import type { GatewayLink } from '../gateways/gateway-link.js';
@@ -41,7 +40,8 @@ export class FrameSequencer {
     }
     if (incarnation === link.incarnation) this.parts.missed.onAccepted(link, lastSequence);
     const followsGap = incarnation === link.incarnation && reader.sequence !== ((lastSequence + 1) >>> 0 || 1);
-    if (followsGap && isUsed('operationTickets', table.featureLevel)) {
+    // The partitions to fence are unknown before the first table.
+    if (followsGap && table.version > 0) {
       this.unpark(link);
       link.fenceAll(table.ownership.partitionCount);
       reader.open(frame);

@@ -196,10 +196,6 @@ export class OperationExecutor implements StorageContext {
     return this.shardClock.aheadMs;
   }
 
-  get featureLevel(): number {
-    return this.nodeStores.featureLevel;
-  }
-
   get encodingThresholds(): EncodingThresholds {
     return this.nodeStores.encodingThresholds;
   }
@@ -500,7 +496,7 @@ export class OperationExecutor implements StorageContext {
     site.timeoutMs = call.deadlineMs;
     const tracker = call.tracker();
     const { signer } = this.events;
-    if (runsCommands && signer.author !== undefined && signer.knowsIds) signer.changeId = BLANK_CHANGE_ID;
+    if (runsCommands && signer.author !== undefined) signer.changeId = BLANK_CHANGE_ID;
     try {
       const interruption =
         tracker === undefined

@@ -1,6 +1,5 @@
 /** Receives the frames of operations from gateways, and builds the parts that execute them. */
 import type { CommandTable } from '#libs/commands';
-import { type ClusterTable, isUsed } from '#libs/control/cluster';
 import type { EventBatch } from '#libs/data/events';
 import { BOUNDS } from '#libs/foundation/kernel';
 import { type BusMessage, NO_LONG_WORK } from '#libs/foundation/ports';
@@ -136,7 +135,6 @@ export class OperationIntake {
     const transactions = new NodeTransactions({
       ...parts,
       options: options.transactions,
-      featureLevel: () => table.featureLevel,
       scanner: createScanner(options),
       stores: nodeStores,
       keyspace,
@@ -236,17 +234,11 @@ export class OperationIntake {
    * Switches to a newer cluster table. Rejects the operations that wait in partitions which this node no longer serves,
    * then runs the parked frames. `isMember` says whether the table lists this process as the node.
    */
-  onTable(
-    ownership: PartitionOwnership,
-    isMember: boolean,
-    { tableVersion, featureLevel }: Pick<ClusterTable, 'tableVersion' | 'featureLevel'>,
-  ): void {
+  onTable(ownership: PartitionOwnership, isMember: boolean, tableVersion: number): void {
     const { table } = this;
     table.ownership = ownership;
     table.isMember = isMember;
     table.version = tableVersion;
-    table.featureLevel = featureLevel;
-    this.links.numbersReplies = isUsed('numberedReplies', featureLevel);
     this.executor.keyspace.scope.ownership = ownership;
     this.runner.resume(this.waiting.takeWhere((partition) => !ownership.isServing(partition)));
     // Only the drafts of ended epochs are discarded here. Timeouts are left to the next tick.

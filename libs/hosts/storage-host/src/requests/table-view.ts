@@ -6,8 +6,8 @@ export class TableView {
   ownership = new PartitionOwnership(1);
   /** Whether the table lists this process, with its incarnation, as the node. */
   isMember = false;
+  /** 0 before the first table. */
   version = 0;
-  featureLevel = 0;
 
   /**
    * Whether the operation may run under this table. One that needs a newer table never may, because its store could be

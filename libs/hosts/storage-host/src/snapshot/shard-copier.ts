@@ -82,8 +82,6 @@ export class SnapshotPosition implements ShardCopy {
  * CollectionCopy}.
  */
 export class ShardCopier {
-  /** Whether the records refer to values on disk instead of containing them. Only a checkpoint may do that. */
-  writesStubs = false;
   private readonly cold: ColdRecords;
   private readonly entry = new EntryView();
   /** By store, because each has its own engine. */
@@ -92,8 +90,11 @@ export class ShardCopier {
   constructor(
     private readonly records: EventBatch,
     private readonly chunkBytes: number,
-    /** Whether the records' writer references large values instead of copying them, at most one per chunk. */
-    private readonly usesZeroCopy = false,
+    /**
+     * A checkpoint's records refer to values on disk instead of containing them. Their writer also references large
+     * values instead of copying them, at most one per chunk.
+     */
+    private readonly isCheckpoint = false,
   ) {
     this.cold = new ColdRecords(records);
   }
@@ -159,7 +160,7 @@ export class ShardCopier {
       engine.read(ref, this.entry);
       const createdAtMs = engine.times.createdAtMs(partition, ref);
       const modifiedAtMs = engine.times.modifiedAtMs(partition, ref);
-      const isZeroCopy = this.usesZeroCopy && this.entry.valueLength >= BOUNDS.largeBytes;
+      const isZeroCopy = this.isCheckpoint && this.entry.valueLength >= BOUNDS.largeBytes;
       if (isZeroCopy || isCollectionRoot(this.entry.buffer, this.entry))
         large.push(this.largeCopy(createdAtMs, modifiedAtMs));
       else this.copyEntry(store, partition, createdAtMs, modifiedAtMs);
@@ -179,7 +180,7 @@ export class ShardCopier {
     const { partition, database, prefix, onDisk } = position;
     const { tier, engine } = store;
     if (tier === undefined) return engine.scan(partition, database, prefix, SCAN_ENTRIES, visit);
-    if (this.writesStubs) {
+    if (this.isCheckpoint) {
       return tier.scan(partition, database, prefix, SCAN_ENTRIES, (ref) =>
         ref < 0 ? this.cold.writeStub(store, partition, -ref) : visit(ref),
       );
@@ -193,7 +194,7 @@ export class ShardCopier {
   private copyDemoted(position: SnapshotPosition, store: StoreShards, ref: number): boolean {
     const { partition, onDisk } = position;
     position.release();
-    if (this.writesStubs) this.cold.writeStub(store, partition, ref);
+    if (this.isCheckpoint) this.cold.writeStub(store, partition, ref);
     else {
       const values = onDisk.valuesOf(store.tier!, partition, [ref]);
       if (values === undefined) return false;
@@ -227,7 +228,7 @@ export class ShardCopier {
         if (this.copyDemoted(position, store, demoted)) continue;
         return false;
       }
-      if (this.usesZeroCopy && this.copyValue(store, partition, database, copy)) continue;
+      if (this.isCheckpoint && this.copyValue(store, partition, database, copy)) continue;
       const entry = this.entryOf(store);
       entry.bind(partition, database, copy.key, 0, copy.key.length);
       // An entry that replaced it meanwhile reaches the receiver as an ordinary change.

@@ -153,7 +153,7 @@ export class KeptReplies {
     if (sender.first !== undefined) this.cells.setLatest(sender.first.cell, head.number);
   }
 
-  /** Removes old replies. Call this periodically. `wallMs` only dates the replies in snapshots, for nodes of release 0.4.0. */
+  /** Removes old replies. Call this periodically. `wallMs` only dates the replies in snapshots. */
   tick(monotonicMs: number, wallMs: number): void {
     this.nowMs += Math.min(monotonicMs - (this.tickedAtMs ?? monotonicMs), MAX_TICK_MS);
     this.tickedAtMs = monotonicMs;

@@ -97,16 +97,6 @@ describe('a checkpoint of a tiered store', () => {
     expect(wrongKeys(rig)).toEqual([]);
   });
 
-  it('is self-contained below level 5', () => {
-    const rig = filled();
-    rig.bench.featureLevel = 4;
-    rig.bench.publishTable();
-    rig.checkpoint();
-    for (const { key } of rig.values.all) rig.values.apply({ key, value: undefined });
-    rig.kill();
-    expect(wrongKeys(rig)).toEqual([]);
-  });
-
   it('keeps its values on disk until the next one is complete', () => {
     const rig = filled();
     rig.checkpoint();

@@ -123,28 +123,6 @@ describe('a tiered store', () => {
     expect(rig.one('get', 'key0')).toBe(text(SOME[0][1]));
   });
 
-  it('below level 5, aborts checkpoints with a warning while values are unreadable, and writes one once they are readable', () => {
-    const sync = 'everysec';
-    const rig = new TierRig(tieredStore(), { persistence: { sync, segmentBytes: 2 ** 20, checkpointBytes: 2 ** 20 } });
-    rig.bench.featureLevel = 4;
-    rig.bench.publishTable();
-    rig.fault = (operation) => (operation === 'get' ? 'io' : undefined);
-    fill(rig, SOME);
-    const host = rig.bench.hosts.get('s1');
-    const log = () => host?.persistence?.log.report;
-    rig.bench.time.advance(10_000);
-    expect(log()).toMatchObject({ checkpoints: 0, failedCheckpoints: 1 });
-    expect(host?.notices().join()).toMatch(/no checkpoint can be written.* restart this node/);
-    rig.reads = 0;
-    rig.bench.time.advance(600_000);
-    expect(log()?.failedCheckpoints).toBeLessThan(15);
-    expect(rig.reads).toBeLessThan(15 * 3 * 32);
-    rig.fault = () => undefined;
-    rig.bench.time.advance(65_000);
-    expect(log()?.checkpoints).toBe(1);
-    expect(host?.notices()).toEqual([]);
-  });
-
   it('loses nothing while the disk cannot be written, and refuses writes once memory is full', () => {
     const rig = new TierRig();
     rig.fault = (operation) => (operation === 'apply' ? 'no-space' : undefined);

@@ -36,11 +36,6 @@ export class ValueRetention {
     return this.garbageBytes > Math.max(MIN_GARBAGE_BYTES, GARBAGE_SHARE * this.usedBytes);
   }
 
-  /** Whether a checkpoint has referred to a value. */
-  get hasSaved(): boolean {
-    return this.highestSavedId > 0;
-  }
-
   onAdded(length: number): void {
     this.usedBytes += length;
   }

@@ -2,7 +2,6 @@
 import {
   type FolderReport,
   type GapReport,
-  isUsed,
   type MemberStats,
   type MoveProgress,
   type ReplicationStatus,
@@ -86,8 +85,7 @@ export class HeartbeatReport {
   private gaps(): GapReport | undefined {
     const { stores, persistence } = this.parts;
     const { positions } = stores;
-    if (!isUsed('gapReports', stores.featureLevel) || !positions.incomplete.includes(1) || !stores.hasLostGroups)
-      return undefined;
+    if (!positions.incomplete.includes(1) || !stores.hasLostGroups) return undefined;
     const factors = new Uint8Array(positions.partitionCount);
     for (const factor of stores.factorsInUse()) {
       for (let partition = 0; partition < factors.length; partition++)

@@ -1,7 +1,6 @@
 import {
   type ClusterTable,
   isPlannedChange,
-  isUsed,
   isReachable,
   lastRaise,
   NO_NODE,
@@ -111,11 +110,7 @@ export function settleRole(routing: RoutingTable, self: number, partition: numbe
 /** Passes the partition's state on to the stores, which determines what this node may do with their entries. */
 function applyRole(routing: RoutingTable, self: number, partition: number, { ownership, stores }: NodeParts): void {
   const isPrimary = self !== NO_NODE && routing.primaryOf[partition] === self;
-  // Replicas are never capped, so they accept whatever their primary has accepted.
-  const isCapped = isPrimary && !isUsed('largePartitions', routing.table.featureLevel);
   for (const store of stores.byId.values()) {
-    store.engine.setCapped(partition, isCapped);
-    store.tier?.keys.setCapped(partition, isCapped);
     const hasReplica = ownership.places[partition] < store.factor;
     store.heldPartitions[partition] = hasReplica && ownership.isOwner(partition) ? 1 : 0;
     store.setRole(partition, ownership.decides(partition, store.factor), isPrimary && hasReplica);

@@ -13,8 +13,6 @@ export interface ReplicaStepsParts {
   /** The other owners of a group that this node leads. */
   replicasOf(group: number): Iterable<string>;
   hasAcknowledged(group: number, replica: string, sequence: number): boolean;
-  /** Whether all members read REQUESTS frames. */
-  mayAnnounce(): boolean;
   /** Sends a frame in order with the replica's records. */
   send(replica: string, frame: Uint8Array): void;
 }
@@ -48,7 +46,7 @@ export class ReplicaSteps {
         attributes,
       });
       append(this.awaited, group, { step, sequence });
-      if (!isChanged || !this.parts.mayAnnounce()) continue;
+      if (!isChanged) continue;
       const request = { context: trace.contextOf(step), operation: subject.operation, key, group, sequence };
       append(this.announcements, replica, request);
     }

@@ -15,7 +15,6 @@ import {
   requestOfWords,
   type StorageCommand,
 } from '#libs/commands';
-import { isUsed } from '#libs/control/cluster';
 import { assertNever, ByteWriter, DATABASE_COUNT, DecodeError, errorText, latin1Text } from '#libs/foundation/kernel';
 import type { Clock, ScriptReply } from '#libs/foundation/ports';
 import {
@@ -69,7 +68,6 @@ export interface ItemRunnerParts {
   readonly workspace: Workspace;
   readonly admission: CallAdmission;
   readonly drafts: DraftApplier;
-  featureLevel(): number;
 }
 
 /** What a run of items needs to know about its request. */
@@ -87,7 +85,6 @@ export interface ItemExecution extends TransactionSite {
 export class ItemRunner implements ScriptEnvironment {
   /** The commands that scripts have left for the gateway. */
   readonly commandsAfterCommit = new ByteWriter();
-  maxSteps: number | undefined = undefined;
   private run!: ItemExecution;
   private readonly deadline: ExecutionDeadline;
   private items: readonly ReceivedItem[] = [];
@@ -122,11 +119,9 @@ export class ItemRunner implements ScriptEnvironment {
   /** Returns undefined if all items have run. Calls back after each item that has a reply. Throws DecodeError. */
   runAll(run: ItemExecution, items: readonly ReceivedItem[], onReplied?: () => void): Interruption | undefined {
     const { options, workspace } = this.parts;
-    const limits = runLimits(options, this.parts.featureLevel());
     this.begin(run);
     this.items = items;
-    this.deadline.begin(limits.runMs, run.startedMs);
-    this.maxSteps = limits.maxSteps;
+    this.deadline.begin(runLimits(options).runMs, run.startedMs);
     this.repliesAt = this.parts.reply.length;
     if (this.afterCommitBytes > 0) this.commandsAfterCommit.reset();
     for (let i = 0; i < items.length; i++) {
@@ -393,7 +388,7 @@ export class ItemRunner implements ScriptEnvironment {
   /** Names the partition at which the gateway can try a script that has used no key here. */
   private withFirstPartition(refusal: Interruption, firstPartition: number): Interruption {
     if (refusal.kind !== 'status' || this.script === undefined || this.hasUsedKey) return refusal;
-    return isUsed('scriptRoutes', this.parts.featureLevel()) ? { ...refusal, firstPartition } : refusal;
+    return { ...refusal, firstPartition };
   }
 
   /** Gives a command that uses more than its key arguments all partitions, where that is possible. */

@@ -6,7 +6,7 @@
  * - They leave after the earlier messages of the same shard and of the same client.
  * - They are dropped once their partition has another primary, whose messages they would follow.
  */
-import { isUsed, type RoutingTable } from '#libs/control/cluster';
+import type { RoutingTable } from '#libs/control/cluster';
 import { BOUNDS, NO_BYTES } from '#libs/foundation/kernel';
 import type { Bus, BusMessage, Clock } from '#libs/foundation/ports';
 import { type AnnouncedSubscribers, DELIVERY_TIMEOUT_MS, MessageDeliveries } from '#libs/hosts/cluster-member';
@@ -72,11 +72,6 @@ export class MessageRelay {
   constructor(private readonly parts: MessageRelayParts) {
     this.deliveries = new MessageDeliveries(parts.data, parts.subjects);
     this.lastNumber = Math.floor(parts.clock.wallMs()) * NUMBERS_PER_MS;
-  }
-
-  /** Whether all gateways accept relayed messages. */
-  get isEnabled(): boolean {
-    return isUsed('relayedMessages', this.parts.routing()?.table.featureLevel ?? 0);
   }
 
   get isFull(): boolean {

@@ -41,7 +41,6 @@ export interface NodeTransactionsParts {
   readonly waiting: CallAdmissionParts['waiting'];
   readonly subscribers: AnnouncedSubscribers;
   readonly relay: MessageRelay;
-  featureLevel(): number;
 }
 
 export class NodeTransactions {

@@ -209,8 +209,7 @@ export class TransactionSteps {
   private passOn(run: TransactionExecution, at: number, queued: Uint8Array | undefined): boolean {
     const { relay, reply, workspace, items: runner } = this.parts;
     const commands = runner.commandsAfterCommit.written();
-    const isRelayed = !run.spansAll && relay.isEnabled;
-    const { messages, others } = isRelayed ? relay.split(commands) : { messages: [], others: [commands] };
+    const { messages, others } = run.spansAll ? { messages: [], others: [commands] } : relay.split(commands);
     if (queued !== undefined) for (const message of relay.split(queued).messages) messages.push(message);
     if (messages.length > 0) {
       if (relay.isFull) return false;

@@ -85,15 +85,6 @@ describe('element events', () => {
     while (store.engine.hasReleased) store.engine.reclaim(100);
     expect(store.engine.collections.usedBytes).toBe(0);
   });
-
-  it('are not written below their feature level', () => {
-    const { gateway, host } = recordingNode();
-    host.nodeStores.events.recordsCollections = false;
-    expect(gateway.call(['hset', 'k', 'f', 'v'], ['exists', 'k'])).toEqual([
-      expect.stringMatching(/^-ERR .* feature level 3/),
-      ':0\r\n',
-    ]);
-  });
 });
 
 describe('the replicas of a large collection', () => {

@@ -1,5 +1,4 @@
 // RENAME and MOVE of a large collection within its partition.
-import { FEATURES } from '#libs/control/cluster';
 import { EVENT_KINDS, EventReader, isJoinedToNext } from '#libs/data/events';
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { MIB } from '../storage-bench.support.spec.js';
@@ -63,15 +62,6 @@ describe('a relink', () => {
     for (let i = 1; i < 24; i++) rig.fill();
     expect(usedBytes(rig, 's1')).toBeGreaterThan(MIB / 2);
     expect(rig.run(['rename', rig.key, `{${rig.key}}new`], ['hlen', `{${rig.key}}new`])[1]).toBe(':2400\r\n');
-  });
-
-  it('is not used below its feature level', () => {
-    const rig = new ContractRig(HASH, 150, ['s1']);
-    rig.bench.featureLevel = FEATURES.relinkEvents - 1;
-    rig.bench.publishTable();
-    const records = recordsOf(rig);
-    rig.run(['rename', rig.key, `{${rig.key}}new`]);
-    expect(new Set(records.map(({ kind }) => kind))).toEqual(new Set([collectionUnit, entryRemoved]));
   });
 
   it('is undone with its transaction, and kept otherwise', () => {

@@ -184,7 +184,7 @@ describe.each(rotated('types and forms', CASES, { turns: 3 }))('a $name in $form
     expect(names).toEqual([...type.notifications, 'del']);
   });
 
-  it('has records that an earlier release refuses only if it is a module type', () => {
+  it('has records of format 5 only if it is a module type', () => {
     const rig = alone();
     const formats = new Set();
     rig.host('s1').onEvents = ({ writer, length }) => {

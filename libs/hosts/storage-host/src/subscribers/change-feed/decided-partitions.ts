@@ -4,7 +4,7 @@
  * while another owner is the primary because the first is down.
  */
 import type { ChangeId } from '#libs/data/change-feed';
-import { isUsed, NO_NODE, type RoutingTable } from '#libs/control/cluster';
+import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
 import type { ForeignSpans } from '../../persistence/foreign-spans.js';
 import { addPartition, noPartitions } from './partition-bits.js';
 
@@ -12,7 +12,7 @@ export class DecidedPartitions {
   private routing: RoutingTable | undefined;
   /** By partition, 1 if this node makes its changes. */
   private own = new Uint8Array(0);
-  /** For `ChangesAnswer.partitions`; empty while there are members of a release that sends none for stores with one copy. */
+  /** For `ChangesAnswer.partitions`. Empty before the first table. */
   bits: Uint8Array = new Uint8Array(0);
   /** Whether a table has listed this process. */
   private isListed = false;
@@ -48,8 +48,7 @@ export class DecidedPartitions {
     this.isListed = true;
   }
 
-  private bitsFor({ table, partitionCount }: RoutingTable): Uint8Array {
-    if (!isUsed('committedChanges', table.featureLevel)) return new Uint8Array(0);
+  private bitsFor({ partitionCount }: RoutingTable): Uint8Array {
     const bits = noPartitions(partitionCount);
     this.own.forEach((isNow, partition) => {
       if (isNow === 1) addPartition(bits, partition);
@@ -75,6 +74,5 @@ export class DecidedPartitions {
 }
 
 function deciderOf(routing: RoutingTable, partition: number): number {
-  const isUnreplicated = isUsed('committedChanges', routing.table.featureLevel);
-  return isUnreplicated ? (routing.ownersOf(partition)[0] ?? NO_NODE) : routing.primaryOf[partition];
+  return routing.ownersOf(partition)[0] ?? NO_NODE;
 }

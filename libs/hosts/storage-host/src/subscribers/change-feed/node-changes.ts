@@ -23,7 +23,7 @@ import {
   latestId,
   TAIL_BYTES,
 } from '#libs/data/change-feed';
-import { isUsed, raiseSince, type RoutingTable, type TableStore } from '#libs/control/cluster';
+import { raiseSince, type RoutingTable, type TableStore } from '#libs/control/cluster';
 import { EventLogError } from '#libs/durability/event-log';
 import type { EventBatch } from '#libs/data/events';
 import { ByteWriter, DecodeError, NO_BYTES } from '#libs/foundation/kernel';
@@ -320,9 +320,8 @@ export class NodeChanges implements LogFollower {
     if (this.partitionCount !== partitionCount) this.extractor = undefined;
     this.partitionCount = partitionCount;
     this.committed ??= this.makeCommitted(partitionCount);
-    const hasCommitted = this.committed !== undefined && isUsed('committedChanges', table.featureLevel);
     const followed = table.stores.filter(({ changes }) => changes !== 'off');
-    const copied = followed.filter(({ replicas }) => hasCommitted && replicas > 1);
+    const copied = followed.filter(({ replicas }) => this.committed !== undefined && replicas > 1);
     const own = followed.filter((store) => !copied.includes(store));
     this.stores = new Map(followed.map((store) => [store.id, store]));
     this.committed?.follow(copied);

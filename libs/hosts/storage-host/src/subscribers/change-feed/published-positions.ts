@@ -18,9 +18,7 @@ import type { Subjects } from '#libs/protocol/wire';
 
 const TIMEOUT_MS = 2_000;
 const AGAIN_MS = 25;
-/**
- * The most unanswered requests to a node that is up. Such a node does not publish at all, or runs an earlier release.
- */
+/** The most unanswered requests to a node that is up. Such a node does not publish at all. */
 const MAX_UNANSWERED = 400;
 
 export interface PublishedPositionsParts {
