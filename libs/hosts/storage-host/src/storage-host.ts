@@ -375,6 +375,8 @@ export class StorageHost {
 
   /** Runs one bounded step of active expiry, store maintenance and eviction. */
   private sweep(): void {
+    // An eviction is a record in the log, which must not change before the cluster has admitted this process.
+    if (this.persistence?.rollback.isAdmitted === false) return;
     const { expirySlices, memorySlices, pipeline } = this.parts;
     expirySlices.run();
     const hasWorked = this.nodeStores.sweep();
