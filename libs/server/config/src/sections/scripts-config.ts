@@ -3,7 +3,7 @@ import { BytesSetting, IntegerSetting } from '../schema/setting-types.js';
 /** The limits of scripts, apart from their time and the size of their changes, which are those of a transaction. */
 export class ScriptsConfig {
   @IntegerSetting({
-    doc: 'Work that one script may do before it is stopped and its changes are discarded. A simple Lua instruction is about one step, and a command 450 or more. 0 limits a script only by time, or to 30,000,000 steps below feature level 4.',
+    doc: 'Work that one script may do before it is stopped and its changes are discarded. A simple Lua instruction is about one step, and a command 450 or more. 0 limits a script only by time.',
     min: 0,
     max: 2_000_000_000,
   })

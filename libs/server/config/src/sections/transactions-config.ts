@@ -22,7 +22,7 @@ export class TransactionsConfig {
   maxWatchedKeys = 100_000;
 
   @MillisecondsSetting({
-    doc: 'Time for which a transaction or script may occupy a storage node before it is undone. 0 allows 10 s on a node and 30 s across partitions, or acts as 500 below feature level 4.',
+    doc: 'Time for which a transaction or script may occupy a storage node before it is undone. 0 allows 10 s on a node and 30 s across partitions.',
     min: 0,
     max: 60_000,
   })
