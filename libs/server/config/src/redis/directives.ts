@@ -46,10 +46,13 @@ function problemOf({ name, words }: Directive): string | undefined {
     const isOff = /^(?:no one)?$/i.test(words.join(' '));
     return isOff ? undefined : `${name}: is not supported and cannot be ignored safely; ${refusal}`;
   }
-  if (isIgnored(name) || CHECKED_LATER.includes(name)) return undefined;
-  if (settingOf(name) === undefined && !COMBINED.includes(name)) {
+  if (isIgnored(name)) return undefined;
+  if (settingOf(name) === undefined && !COMBINED.includes(name) && !CHECKED_LATER.includes(name)) {
     return `unknown directive${suggestionText(name, [...DIRECTIVE_NAMES, ...SETTINGS_BY_PATH.keys()])}`;
   }
+  // An escape such as \xff can give any bytes, and decoding them would change a password.
+  if (words.some((word) => word.includes('\uFFFD'))) return `${name}: is not valid UTF-8; check its \\x escapes`;
+  if (CHECKED_LATER.includes(name)) return undefined;
   if (name === 'save') {
     return /^(?:\d+ +\d+(?: +|$))*$/.test(words.join(' '))
       ? undefined
@@ -59,7 +62,6 @@ function problemOf({ name, words }: Directive): string | undefined {
   if (words.length > 1 && !MULTI_WORD.includes(name)) {
     return `${name}: takes one value; put a value with spaces in quotes, and a comment on a line of its own`;
   }
-  if (words.some((word) => word.includes('\uFFFD'))) return `${name}: is not valid UTF-8`;
   const isSwitch = name === 'appendonly' || name === 'protected-mode';
   return isSwitch && !/^(?:yes|no)$/i.test(words[0]) ? `${name}: use yes or no` : undefined;
 }

@@ -6,7 +6,7 @@ import type { Merge } from './merge.js';
 const SOCKET = 'network.unix_socket';
 
 const FORMS = [
-  { name: 'unixsocket', path: SOCKET, pattern: /^[^\uFFFD]*$/, allowed: 'one path, in quotes if it has spaces' },
+  { name: 'unixsocket', path: SOCKET, pattern: undefined, allowed: 'one path, in quotes if it has spaces' },
   { name: 'unixsocketperm', path: 'network.unix_socket_perm', ...SOCKET_PERMISSIONS },
 ];
 
@@ -29,7 +29,7 @@ function dropInvalidSocket(merge: Merge, problems: string[]): void {
   for (const { name, path, pattern, allowed } of FORMS) {
     const directive = merge.last(name);
     if (directive === undefined || merge.layer.get(path)?.origin !== directive.origin) continue;
-    if (directive.words.length === 1 && pattern.test(directive.words[0])) continue;
+    if (directive.words.length === 1 && pattern?.test(directive.words[0]) !== false) continue;
     problems.push(`${name}: use only ${allowed}; no Unix socket is opened (${directive.origin})`);
     merge.layer.delete(path);
     merge.layer.delete(SOCKET);

@@ -11,8 +11,8 @@ export const SYNTAX = `## Writing values
 | List of texts | A YAML list, or one text with commas |
 | List of mappings | YAML or JSON, also in a variable or a flag |
 
-Numbers, sizes and booleans may be quoted. Files may be UTF-8 or UTF-16, with LF, CRLF or CR line ends. A YAML file holds one
-document without duplicate keys, and may use anchors, aliases and merge keys.
+Numbers, sizes and booleans may be quoted. Files are UTF-8, or UTF-16 with a byte order mark, and may have LF, CRLF or CR line
+ends. A YAML file holds one document without duplicate keys, and may use anchors, aliases and merge keys.
 
 Put a secret in single quotes. YAML reads an unquoted \`!abc\`, \`&abc\`, \`*abc\` or \`#abc\` as syntax, so the service refuses to start.
 It warns of a secret without a value, and of \`\${NAME}\`, which it does not expand.

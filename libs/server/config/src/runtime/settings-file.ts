@@ -31,7 +31,7 @@ export class SettingsFile {
    */
   rewrite(settings: readonly TableSetting[], defaultStore: ReadonlyMap<string, string> = new Map()): void {
     const file = realpathSync(this.name);
-    const { editable: text, encode } = readFileText(file);
+    const { text, encode } = readFileText(file);
     const format = formatOf(text, this.name);
     const isKept = (path: string): boolean => settings.some((setting) => setting.path === path);
     const reset = [...this.before].filter(([path]) => !isKept(path)).map(([path, source]) => ({ path, source }));
@@ -52,7 +52,7 @@ export class SettingsCopy {
 
   /** Replaces any earlier copy with the original plus the settings. Throws as {@link SettingsFile.rewrite} does. */
   rewrite(settings: readonly TableSetting[]): void {
-    const { editable: text, encode } = readFileText(this.original);
+    const { text, encode } = readFileText(this.original);
     const format = formatOf(text, this.original);
     const rewritten = edited(format, text, changesOf(format, settings));
     mkdirSync(dirname(this.copy), { recursive: true });

@@ -65,7 +65,6 @@ export function findingOf(scalar: WrittenScalar, setting: Setting, path: string)
   if (setting.isText !== true) return undefined;
   if (isBlank && scalar.hasAnchor && (isSecret || !scalar.isAliased)) return needsQuotes('&', 'an anchor', true);
   if (scalar.looksCommentedOut) return needsQuotes('#', 'a comment', isSecret || path.startsWith('security.'));
-  if (text.includes('\uFFFD')) return { isError: true, message: 'is not valid UTF-8; save the file as UTF-8' };
   if (VARIABLE.test(text)) return { isError: false, message: variableAdvice(path) };
   if (scalar.hasAnchor && !scalar.isAliased) return needsQuotes('&', 'an anchor', false);
   return isSecret ? secretFinding(scalar) : undefined;

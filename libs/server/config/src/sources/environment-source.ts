@@ -63,6 +63,5 @@ function addSecretFile(source: SourceBuilder, row: SettingRow, file: string, var
   const isTextList = Array.isArray(row.defaultValue) && row.setting.element === undefined;
   if (isTextList) text = text.replace(/\r?\n/g, ',');
   if ((isTextList ? /^[\s,]*$/ : /^\s*$/).test(text)) return refuse('is empty');
-  if (text.includes('\uFFFD')) return refuse('is not valid UTF-8');
   addText(source, row, text, variable);
 }

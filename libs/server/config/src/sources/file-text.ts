@@ -1,43 +1,29 @@
-/** Decodes a text file as editors save it (UTF-8 or UTF-16, any line ends), and encodes edited text the same way. */
-import { isUtf8 } from 'node:buffer';
+/** Reads a text file, which is UTF-8 unless a byte order mark names UTF-16, and encodes edited text the same way. */
 import { closeSync, openSync, readSync } from 'node:fs';
 
 export interface FileText {
-  /** The text without a byte order mark. Lines end with LF or CRLF. Invalid UTF-8 appears as U+FFFD. */
+  /** The text without a byte order mark. Lines end with LF or CRLF. */
   readonly text: string;
-  /** The text for editing. It differs from `text` only in that it preserves invalid UTF-8, one character per byte. */
-  readonly editable: string;
   /** Encodes an edited text with the encoding, byte order mark and line ends of the file. */
   encode(edited: string): Buffer;
 }
 
-type Encoding = 'utf8' | 'latin1' | 'utf16le' | 'utf16be';
-
 export const MAX_FILE_BYTES = 16 * 2 ** 20;
 const CHUNK_BYTES = 2 ** 16;
 const LONE_CR = /\r(?!\n)/g;
-const MARKS: readonly (readonly [Encoding, Buffer])[] = [
-  ['utf8', Buffer.of(0xef, 0xbb, 0xbf)],
-  ['utf16le', Buffer.of(0xff, 0xfe)],
-  ['utf16be', Buffer.of(0xfe, 0xff)],
-];
+const MARK = '\uFEFF';
+const LABELS_BY_MARK: Readonly<Record<string, string>> = { fffe: 'UTF-16LE', feff: 'UTF-16BE' };
 
 /** Throws if the file cannot be read, is too large or is not text. */
 export function readFileText(file: string): FileText {
   const bytes = readBounded(file);
-  const [marked, mark] = MARKS.find(([, start]) => start.equals(bytes.subarray(0, start.length))) ?? [];
-  const body = bytes.subarray(mark?.length ?? 0);
-  const declared = marked ?? guessEncoding(body);
-  const encoding = declared === 'utf8' && !isUtf8(body) ? 'latin1' : declared;
-  const isCut = declared !== 'utf8' && body.length % 2 !== 0;
-  const raw = isCut ? '' : decode(body, encoding);
-  if (isCut || raw.includes('\0')) throw new Error('it is not UTF-8 or UTF-16 text');
-  const usesCr = raw.includes('\r') && !raw.includes('\n');
+  const label = LABELS_BY_MARK[bytes.toString('hex', 0, 2)] ?? 'UTF-8';
+  const decoded = decode(bytes, label);
+  const mark = decoded.startsWith(MARK) ? MARK : '';
+  const usesCr = decoded.includes('\r') && !decoded.includes('\n');
   return {
-    text: decode(body, declared).replace(LONE_CR, '\n'),
-    editable: raw.replace(LONE_CR, '\n'),
-    encode: (edited) =>
-      Buffer.concat([mark ?? Buffer.of(), encode(usesCr ? edited.replaceAll('\n', '\r') : edited, encoding)]),
+    text: decoded.slice(mark.length).replace(LONE_CR, '\n'),
+    encode: (edited) => encode(mark + (usesCr ? edited.replaceAll('\n', '\r') : edited), label),
   };
 }
 
@@ -59,16 +45,20 @@ function readBounded(file: string): Buffer {
   }
 }
 
-/** Without a byte order mark, UTF-16 shows in the zero byte of the first character, which is ASCII. */
-function guessEncoding(bytes: Buffer): Encoding {
-  if (bytes[0] === 0) return 'utf16be';
-  return bytes[1] === 0 ? 'utf16le' : 'utf8';
+function decode(bytes: Buffer, label: string): string {
+  let text: string;
+  try {
+    text = new TextDecoder(label, { fatal: true, ignoreBOM: true }).decode(bytes);
+  } catch {
+    throw new Error(`it is not valid ${label} (it may be Latin-1 or binary); save it as UTF-8`);
+  }
+  if (!text.includes('\0')) return text;
+  throw new Error(
+    'it has zero bytes (it may be UTF-16 without a byte order mark or UTF-32 or binary); save it as UTF-8',
+  );
 }
 
-function decode(bytes: Buffer, encoding: Encoding): string {
-  return encoding === 'utf16be' ? Buffer.from(bytes).swap16().toString('utf16le') : bytes.toString(encoding);
-}
-
-function encode(text: string, encoding: Encoding): Buffer {
-  return encoding === 'utf16be' ? Buffer.from(text, 'utf16le').swap16() : Buffer.from(text, encoding);
+function encode(text: string, label: string): Buffer {
+  const bytes = Buffer.from(text, label === 'UTF-8' ? 'utf8' : 'utf16le');
+  return label === 'UTF-16BE' ? bytes.swap16() : bytes;
 }

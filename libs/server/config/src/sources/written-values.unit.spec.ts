@@ -23,9 +23,6 @@ const ENCODINGS: [string, (text: string) => Buffer][] = [
   ['UTF-8 with a BOM', (text) => Buffer.from(`\uFEFF${text}`)],
   ['UTF-16LE', (text) => utf16(`\uFEFF${text}`)],
   ['UTF-16BE', (text) => utf16(`\uFEFF${text}`).swap16()],
-  ['UTF-16LE without a BOM', utf16],
-  ['UTF-16BE without a BOM', (text) => utf16(text).swap16()],
-  ['a Latin-1 comment', (text) => Buffer.concat([Buffer.from('# für\n', 'latin1'), Buffer.from(text)])],
 ];
 
 describe('text in YAML', () => {
@@ -108,9 +105,31 @@ describe('files', () => {
   it.each<[string | Buffer, string]>([
     [`${password('a')}  password: b\n`, 'test.yaml:3:3: Map keys must be unique'],
     [`${password('a')}---\n${password('b')}`, 'a second YAML document'],
-    [Buffer.from(password('pä55'), 'latin1'), 'is not valid UTF-8'],
-    [Buffer.of(0xff, 0xfe, 0, 0, 0x61, 0, 0, 0), 'not UTF-8 or UTF-16 text'],
   ])('refuses %j', (text, error) => expect(folder.errors({ text })).toContain(error));
+
+  it.each<[string, Buffer, string]>([
+    ['a Latin-1 value', Buffer.from(password('pä55'), 'latin1'), 'not valid UTF-8 (it may be Latin-1'],
+    ['a Latin-1 comment', Buffer.from('# für\n', 'latin1'), 'not valid UTF-8 (it may be Latin-1'],
+    ['UTF-16LE without a BOM', utf16(password('a')), 'UTF-16 without a byte order mark'],
+    ['UTF-16BE without a BOM', utf16(password('a')).swap16(), 'UTF-16 without a byte order mark'],
+    ['truncated UTF-16', utf16('\uFEFFab').subarray(0, -1), 'not valid UTF-16LE'],
+    ['UTF-32', Buffer.of(0xff, 0xfe, 0, 0, 0x61, 0, 0, 0), 'UTF-32'],
+    ['gzip', Buffer.of(0x1f, 0x8b, 8, 0), 'binary'],
+  ])('names the cause and the fix for %s, in every kind of file', (_what, bytes, cause) => {
+    const file = folder.write('named', bytes);
+    for (const given of [
+      { text: bytes },
+      { name: 'redis.conf', text: `include ${file}` },
+      { name: 'redis.conf', text: `aclfile ${file}` },
+      { env: { HC_PASSWORD_FILE: file } },
+    ])
+      for (const part of [cause, 'save it as UTF-8']) expect(folder.errors(given)).toContain(part);
+  });
+
+  it.each(['requirepass "a\\xff"', 'user app on ">a\\xff"', 'unixsocket "/\\xff"'])(
+    'refuses the escape in %s',
+    (text) => expect(folder.errors({ name: 'redis.conf', text })).toContain('is not valid UTF-8'),
+  );
 
   it.each([
     ['a flow mapping', 'security: {password: 012345}\nlogging: {}\ndebug: {level: INFO}\n'],
