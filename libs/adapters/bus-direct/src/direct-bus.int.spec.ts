@@ -244,7 +244,7 @@ describe('a peer without a usable carrier', () => {
     await b.bus.close();
     await b.nats.flush();
     introduce(a, b);
-    await expectFallback(a, b, /disabled, runs an older release/);
+    await expectFallback(a, b, /has the direct carrier disabled/);
   });
 
   it('is served over NATS if its port closes connections', async () => {

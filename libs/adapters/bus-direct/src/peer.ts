@@ -12,6 +12,7 @@
  * before it, so the change of carrier keeps the order of messages.
  */
 import { timingSafeEqual } from 'node:crypto';
+import { backoffMs } from '#libs/foundation/kernel';
 import type { Bus, BusMessage } from '#libs/foundation/ports';
 import { Connection } from './connection.js';
 import type { DirectAddress, DirectBounds, DirectMember, DirectOptions, DirectStatistics } from './direct-options.js';
@@ -98,7 +99,7 @@ export class Peer {
     this.stateMs += tickMs;
     this.downMs = this.isUp ? 0 : this.downMs + tickMs;
     if (state.step === 'idle') {
-      if (this.stateMs >= Math.min(maxRetryMs, minRetryMs * 2 ** (this.failures - 1))) this.offer();
+      if (this.stateMs >= backoffMs(this.failures - 1, minRetryMs, maxRetryMs)) this.offer();
     } else if (state.step === 'open') {
       if (this.stateMs >= stableMs) this.failures = 0;
       state.connection.tick();
@@ -128,7 +129,7 @@ export class Peer {
 
   onNoResponders(): void {
     if (this.state.step !== 'offered') return;
-    this.fail('it has the direct carrier disabled, runs an older release or lacks the NATS permissions', false);
+    this.fail('it has the direct carrier disabled or lacks the NATS permissions', false);
   }
 
   /** Takes over an accepted socket if `hello` proves that it comes from this peer. A proof is valid only once. */

@@ -4,6 +4,7 @@
  * because every change is idempotent.
  */
 import { type ChildProcess, fork } from 'node:child_process';
+import { backoffMs } from '#libs/foundation/kernel';
 import { type DiskCallback, DiskError, type OrderedOpenOptions } from '#libs/foundation/ports';
 import type { Call, Method, Outcome, Report } from './messages.js';
 
@@ -129,7 +130,7 @@ export class StoreProcess {
     this.isolation.onCrash(this.name, reason);
     if (this.crashes++ === 0) return this.open();
     const error = new DiskError('io', this.name, `the process of ${this.name} has ended repeatedly: ${reason}`);
-    this.pause = { untilMs: nowMs + Math.min(PAUSE_MS.first * 2 ** (this.crashes - 2), PAUSE_MS.max), error };
+    this.pause = { untilMs: nowMs + backoffMs(this.crashes - 2, PAUSE_MS.first, PAUSE_MS.max), error };
     this.fail(error);
   }
 
