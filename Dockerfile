@@ -32,7 +32,7 @@ COPY package.json ./
 COPY --from=dependencies /app/node_modules node_modules
 COPY --from=build /app/dist dist
 COPY configs configs
-COPY infra/docker/healthcheck.sh infra/docker/healthcheck.mjs infra/docker/watch-health.sh ./
+COPY infra/docker/healthcheck.sh infra/docker/watch-health.sh ./
 COPY infra/docker/own-folder.sh infra/docker/scale-down.mjs ./
 USER node
 VOLUME /data

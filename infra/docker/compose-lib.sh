@@ -80,8 +80,8 @@ wait_until() {
   done
 }
 
-# Waits until the container $1 passes the readiness check $2, or the plain one. The script is passed in, because older images lack it.
-wait_ready() { wait_until "$1" env "READY_CHECK=${2-}" bash -c "$(cat infra/docker/healthcheck.sh)"; }
+# Waits until the container $1 passes the readiness check $2, or the plain one.
+wait_ready() { wait_until "$1" env "READY_CHECK=${2-}" bash healthcheck.sh; }
 
 # Waits until the cluster can rely on the container $1.
 wait_caught_up() { wait_ready "$1" caught-up; }

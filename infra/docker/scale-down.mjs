@@ -148,7 +148,7 @@ async function checkMemory(options, { staying, holders }) {
   checkFit('all stores', totalBytes, sum(staying.map((node) => node.capacity_bytes)));
 }
 
-/** Counts the replicas that still wait for their history. Releases up to 0.5.0 do not report them. */
+/** Counts the replicas that still wait for their history. */
 async function countAwaitedHistories(options, { staying }) {
   const { stores } = await call(options, 'GET', 'stores');
   let count = 0;
@@ -156,7 +156,7 @@ async function countAwaitedHistories(options, { staying }) {
     const statistics = await call(options, 'GET', `stores/${encodeURIComponent(name)}/stats`);
     if (statistics.nodes < staying.filter((node) => node.copies > 0).length)
       throw new Error(`not all storage nodes have reported on the store "${name}"`);
-    count += statistics.history_awaited_shards ?? 0;
+    count += statistics.history_awaited_shards;
   }
   return count;
 }

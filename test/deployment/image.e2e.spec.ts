@@ -71,7 +71,6 @@ describe('the container image', () => {
         expect(await page.text()).toContain('<title>HyperCache</title>');
         const probe = { cwd: image.folder, env: { PATH: process.env['PATH'], HC_ADMIN_PORT: String(adminPort) } };
         await promisify(execFile)('bash', ['healthcheck.sh'], probe);
-        await promisify(execFile)(process.execPath, ['healthcheck.mjs'], probe);
         server.kill('SIGTERM');
         expect(await exited).toEqual([0, null]);
       } finally {

@@ -203,7 +203,7 @@ spec:
         timeoutSeconds: 5
         failureThreshold: {{ max 6 (add 3 (div (add $maxBusyMs 9999) 10000)) }}
       {{- if $isGateway }}
-      {{- /* The threshold outlasts a busy gateway, and a failover if the image is of release 0.2.0. */}}
+      {{- /* The threshold outlasts a busy gateway. */}}
       readinessProbe:
         httpGet: { path: "/readyz?check=serving", port: admin }
         periodSeconds: 5
