@@ -3,6 +3,7 @@
  * an operation and all later ones of its flow. They wait here, and are sent again in order, one round at a time, as the
  * client reads its replies. See docs/internals/flow-control.md.
  */
+import { backoffMs } from '#libs/foundation/kernel';
 import type { OperationFlow } from '#libs/protocol/wire';
 import { ConnectionOrder } from '../retries/retry-policy.js';
 import { PendingReads } from './pending-reads.js';
@@ -68,7 +69,7 @@ export class ClientFlow implements OperationFlow {
   private readonly waiting: Deferred[] = [];
   private roundSize = 0;
   private window = 1;
-  private backoffMs = 0;
+  private failedRounds = 0;
   private nextRoundAtMs = 0;
 
   constructor(readonly client: FlowClient) {}
@@ -122,7 +123,7 @@ export class ClientFlow implements OperationFlow {
   /** Call this when all deferred operations are answered. */
   finish(): void {
     this.isDeferring = this.isGranted = false;
-    this.roundSize = this.backoffMs = 0;
+    this.roundSize = this.failedRounds = 0;
   }
 
   /** Sizes the next round by what this one achieved, so that few operations are sent only to be deferred again. */
@@ -130,8 +131,8 @@ export class ClientFlow implements OperationFlow {
     const executed = Math.max(0, this.roundSize - this.returned.filter((each) => 'record' in each).length);
     const hasFailed = this.roundSize > 0 && executed === 0;
     this.window = this.isFenced ? executed + 1 : Math.max(this.window, 2 * executed);
-    this.backoffMs = hasFailed ? Math.min(Math.max(2 * this.backoffMs, MIN_BACKOFF_MS), MAX_BACKOFF_MS) : 0;
-    this.nextRoundAtMs = nowMs + this.backoffMs;
+    this.nextRoundAtMs = nowMs + (hasFailed ? backoffMs(this.failedRounds, MIN_BACKOFF_MS, MAX_BACKOFF_MS) : 0);
+    this.failedRounds = hasFailed ? this.failedRounds + 1 : 0;
     for (const operation of this.returned.toSorted((a, b) => b.ordinal - a.ordinal)) this.waiting.push(operation);
     this.returned = [];
     this.roundSize = 0;

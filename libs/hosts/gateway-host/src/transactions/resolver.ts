@@ -2,6 +2,7 @@
  * Sends the requests that follow a decision. They are idempotent, so a failed one is repeated for a while. After that,
  * the storage nodes ask for recovery, and therefore safety never depends on these requests arriving.
  */
+import { backoffMs } from '#libs/foundation/kernel';
 import type { Clock, Timers } from '#libs/foundation/ports';
 import { CONSISTENCY, consistencyFlags, type TransactionReply, type TransactionRequest } from '#libs/protocol/wire';
 import type { GatewayOptions } from '../context/options.js';
@@ -82,16 +83,16 @@ export class Resolver {
   ): void {
     const { sender, clock, timers, options, turn } = this.parts;
     const deadlineMs = clock.monotonicMs() + options.transactions.lockTimeoutMs;
-    const send = (delayMs: number): void =>
+    const send = (retries: number): void =>
       sender.send({ storeId, levelFlags, trace, tracker }, partition, request, (reply) => {
+        const delayMs = backoffMs(retries, MIN_DELAY_MS, MAX_DELAY_MS);
         const mayRepeat = clock.monotonicMs() + delayMs < deadlineMs && this.count <= MAX_PENDING_REQUESTS;
-        if (mayRepeat && isTransient(reply))
-          return void timers.after(delayMs, () => send(Math.min(2 * delayMs, MAX_DELAY_MS)));
+        if (mayRepeat && isTransient(reply)) return void timers.after(delayMs, () => send(retries + 1));
         this.count--;
         onStatus?.(reply.status);
         if (this.count === 0) turn.open();
       });
     this.count++;
-    send(MIN_DELAY_MS);
+    send(0);
   }
 }

@@ -3,7 +3,7 @@
  * changed nothing. All attempts have the same age, so the transaction eventually wins every conflict.
  */
 import type { RoutingTable } from '#libs/control/cluster';
-import { errorText } from '#libs/foundation/kernel';
+import { backoffMs, errorText } from '#libs/foundation/kernel';
 import type { ScriptKind, Timers } from '#libs/foundation/ports';
 import { type ExecutionLimits, runLimits } from '#libs/hosts/script-host';
 import type { TransactionReply } from '#libs/protocol/wire';
@@ -175,7 +175,7 @@ export class Transaction {
   }
 
   private delayMs(cause: keyof typeof MAX_DELAY_MS): number {
-    const limitMs = Math.min(FIRST_DELAY_MS[cause] * 2 ** (this.attempts - 1), MAX_DELAY_MS[cause]);
+    const limitMs = backoffMs(this.attempts - 1, FIRST_DELAY_MS[cause], MAX_DELAY_MS[cause]);
     const delayMs = Math.floor((limitMs * this.parts.rng.nextU32()) / U32_RANGE);
     return cause === 'conflict' ? delayMs : delayMs + 1;
   }
