@@ -14,8 +14,8 @@ export function announcedShards(cluster: ClusterView): readonly PortShard[] {
  * the only replica of one other port, so that such a client visits every port once.
  */
 export function listedShards(cluster: ClusterView): readonly PortShard[] {
-  const shards = announcedShards(cluster);
-  if (cluster.hasShardPerPort !== true) return shards;
+  const shards = cluster.portShards?.();
+  if (shards === undefined) return announcedShards(cluster);
   const ports = announcedNodes(shards).toSorted((a, b) => (a.id < b.id ? -1 : 1));
   const isReplicated = shards.some(({ replicas }) => replicas.length > 0);
   return ports.map((primary, i) => ({

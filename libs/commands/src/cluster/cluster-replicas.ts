@@ -45,8 +45,9 @@ export const clusterMyshardid = defineGatewayCommand({
   tips: ['nondeterministic_output'],
   run: (context) => {
     if (!announcesSlots(context)) return;
-    const { clusterId, hasShardPerPort, self } = context.cluster;
-    context.reply.bulkText(sha1Hex(latin1Bytes(hasShardPerPort === true ? `${clusterId}/${self.id}` : clusterId)));
+    const { clusterId, self } = context.cluster;
+    const isPort = context.cluster.portShards?.() !== undefined;
+    context.reply.bulkText(sha1Hex(latin1Bytes(isPort ? `${clusterId}/${self.id}` : clusterId)));
   },
 });
 

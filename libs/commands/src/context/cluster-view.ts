@@ -193,8 +193,6 @@ export interface ClusterView {
   announcedShard(): AnnouncedShard;
   /** On a storage node's cluster port, the shards that take the place of {@link announcedShard}. */
   portShards?(): readonly PortShard[] | undefined;
-  /** True on a cluster port if each port is the primary of exactly one shard. See `listedShards`. */
-  readonly hasShardPerPort?: boolean;
   /** Undefined without `sentinel.emulate_replication`. With it, clients are not shown a Redis Cluster. */
   readonly emulatedRole?: EmulatedRole | undefined;
   /** Returns undefined if no leader has sent a heartbeat recently. */

@@ -269,10 +269,6 @@ export class GatewayClusterView implements ClusterView {
     return map && portShards(map, this.nodes, this.self);
   }
 
-  get hasShardPerPort(): boolean {
-    return this.port?.map?.hasShardPerPort === true;
-  }
-
   get emulatedRole(): EmulatedRole | undefined {
     const { sentinel, advertise } = this.options;
     if (sentinel?.emulateReplication !== true) return undefined;

@@ -74,7 +74,7 @@ export class ClusterPort {
 
 /** A client that subscribed here by an outdated map would later subscribe at the slot's port too, and get messages twice. */
 function redirectOfSubscriber(map: PortMap, session: GatewaySession, request: Request): string | undefined {
-  if (!map.hasShardPerPort || session.isReadOnly || session.replyMode !== 'on') return undefined;
+  if (session.isReadOnly || session.replyMode !== 'on') return undefined;
   const { buffer, offsets, lengths, count } = request;
   const slot = slotOfKey(buffer, offsets[1], lengths[1]);
   if (map.advertisesSlot(slot)) return undefined;

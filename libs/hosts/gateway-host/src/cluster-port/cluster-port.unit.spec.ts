@@ -12,9 +12,9 @@ const plain = (value) =>
 const fieldsOf = (list) => Object.fromEntries(list.flatMap((name, i) => (i % 2 === 0 ? [[name, list[i + 1]]] : [])));
 
 /** The storage node `s<n>` has the port `700<n>` and is in the zone `z<n>`. */
-function withPorts(nodes = [1, 2, 3], replicas = 1, foundingLevel?: number) {
+function withPorts(nodes = [1, 2, 3], replicas = 1) {
   const store = storeFromPreset('general', { name: 'default', memoryLimitBytes: 0 });
-  const cluster = formed({ stores: [{ ...store, replicas }], featureLevel: foundingLevel });
+  const cluster = formed({ stores: [{ ...store, replicas }] });
   for (const node of nodes) {
     const advertise = { host: 'h', respPort: 7000 + node, httpPort: 0, adminPort: 0 };
     cluster.addGateway(`s${node}--port`, { storageNodeId: `s${node}`, advertise, zone: `z${node}` });
@@ -199,21 +199,6 @@ describe('the slot map', () => {
     expect(ownerCounts()).toEqual(new Set([1, 2]));
   });
 
-  it('has one shard for each set of owners in SHARDS, in a cluster that began below level 5', () => {
-    const { ask, leaderOf, ownersOf } = withPorts([1, 2, 3], 2, 4);
-    const shards = ask(2, 'CLUSTER SHARDS').map(fieldsOf);
-    expectAllSlots(
-      shards.flatMap(({ slots }) => slots.flatMap((first, i) => (i % 2 === 0 ? [[first, slots[i + 1]]] : []))),
-    );
-    const member = (node, role) => ({ port: 7000 + node, role, 'availability-zone': `z${node}` });
-    for (const { slots, nodes } of shards) {
-      for (const slot of slots) {
-        const replica = ownersOf(slot).find((node) => node !== leaderOf(slot));
-        expect(nodes.map(fieldsOf)).toMatchObject([member(leaderOf(slot), 'master'), member(replica, 'replica')]);
-      }
-    }
-  });
-
   it('has one line for each port in NODES, and a gateway shows no port', () => {
     const { cluster, ask, leaderOf } = withPorts([1, 2, 3], 2);
     const lines = ask(3, 'CLUSTER NODES')
@@ -308,14 +293,12 @@ describe('shard channels', () => {
     expect(at(1).call(`SPUBLISH ${channel} m`)).toBe(':1\r\n');
   });
 
-  it('redirect a subscriber with an outdated map, in a cluster that began at level 5', () => {
+  it('redirect a subscriber with an outdated map', () => {
     const { at, keyOf } = withPorts();
     const channel = keyOf(2);
     expect(at(1).call(`SSUBSCRIBE ${channel}`)).toBe(`-MOVED ${slotOf(channel)} h:7002\r\n`);
     expect(at(1).call(`SSUBSCRIBE ${channel} ${keyOf(3)}`)).toContain('ssubscribe');
     expect(at(1).call('READONLY', `SSUBSCRIBE ${channel}`)).toContain('ssubscribe');
-    const earlier = withPorts([1, 2, 3], 1, 4);
-    expect(earlier.at(1).call(`SSUBSCRIBE ${earlier.keyOf(2)}`)).toContain('ssubscribe');
   });
 });
 
@@ -351,12 +334,11 @@ describe('the keys of a slot', () => {
     expect(call(`${GET} 5`)).toBe(ONLY_A);
   });
 
-  it('need a valid slot and count, and feature level 5', () => {
+  it('need a valid slot and count', () => {
     const { call } = withPorts().at(1);
     for (const slot of [-1, SLOT_COUNT]) expect(call(`CLUSTER COUNTKEYSINSLOT ${slot}`)).toBe('-ERR Invalid slot\r\n');
     for (const words of ['16384 1', ...KEYS.slice(0, 9).map((key) => `${slotOf(key)} -1`)])
       expect(call(`CLUSTER GETKEYSINSLOT ${words}`)).toBe('-ERR Invalid slot or number of keys\r\n');
     for (const line of ['CLUSTER COUNTKEYSINSLOT x', `${GET} x`]) expect(call(line)).toContain('not an integer');
-    expect(formed({ featureLevel: 4 }).client().call(COUNT)).toContain('feature level 5');
   });
 });

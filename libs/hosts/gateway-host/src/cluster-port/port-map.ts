@@ -2,7 +2,7 @@
  * Assigns each partition to the one cluster port that advertises it: that of its primary, or a substitute if the primary
  * has no reachable port. The assignment follows from the cluster table alone, so all ports with the same table agree.
  */
-import { isReachable, isUsed, NO_NODE, portOf, type RoutingTable, type TableNode } from '#libs/control/cluster';
+import { isReachable, NO_NODE, portOf, type RoutingTable, type TableNode } from '#libs/control/cluster';
 import { PartitionSet } from '../sessions/partition-set.js';
 
 export class PortMap {
@@ -30,11 +30,6 @@ export class PortMap {
     routing.primaryOf.forEach((primary, partition) => {
       if (this.advertiserOf(primary) === this.self) this.advertised.add(partition);
     });
-  }
-
-  /** Programs may rely on the shards of an earlier release, so an upgraded cluster keeps those. */
-  get hasShardPerPort(): boolean {
-    return isUsed('shardPerPort', this.routing.table.foundingLevel ?? 0);
   }
 
   advertisesSlot(slot: number): boolean {
