@@ -31,7 +31,6 @@ export interface SpanningContext {
   readonly partitionOf: (buffer: Uint8Array, offset: number, length: number) => number;
   /** The limit on the values that one command copies between partitions. */
   readonly maxBytes: number;
-  readonly featureLevel?: number;
 }
 
 /** A client's request, and the steps that can be made from it. The request must not change while its form runs. */

@@ -216,14 +216,6 @@ describe('a client that reads', () => {
     readAll(client);
     expect(client.text()).toBe(BIG.repeat(400));
   });
-
-  it('is served without flows while a member is at feature level 2', () => {
-    const { cluster, slowClient } = setUp({ featureLevel: 2 });
-    const client = slowClient();
-    client.post(...gets(100));
-    cluster.advance(100);
-    expect(client.text()).toBe(BIG.repeat(100));
-  });
 });
 
 describe('commands that the gateway answers itself', () => {

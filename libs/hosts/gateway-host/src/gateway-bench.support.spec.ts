@@ -2,6 +2,7 @@
 import {
   type ClusterTable,
   encodeClusterTable,
+  FEATURE_LEVEL,
   type NodeStatus,
   settledPartition,
   storeFromPreset,
@@ -245,7 +246,6 @@ export class GatewayBench {
   otherGateways: string[] = [];
   stores: TableStore[] = [{ id: 0, ...storeFromPreset('general', { name: 'default' }) }];
   tableVersion = 0;
-  featureLevel = 1;
 
   constructor(given: BenchOptions = {}) {
     const { partitions = 8, nodes = ['s1', 's2'], maxPayloadBytes, noTable, settings, ...options } = given;
@@ -316,7 +316,7 @@ export class GatewayBench {
       status: this.statuses.get(nodeId) ?? 'up',
     });
     return {
-      featureLevel: this.featureLevel,
+      featureLevel: FEATURE_LEVEL,
       clusterId: 'id-1',
       clusterName: 't',
       hashSeed: 7,

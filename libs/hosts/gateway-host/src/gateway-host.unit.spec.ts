@@ -7,10 +7,30 @@ import {
   FEATURE_LEVEL,
   type Heartbeat,
   NO_STATS,
+  type StorageDetails,
 } from '#libs/control/cluster';
 import { SLOT_COUNT } from '#libs/foundation/kernel';
 import { encodeCommand } from '#libs/protocol/resp';
+import { decodeRequestContext, OPERATION_FLAGS } from '#libs/protocol/wire';
 import { bulk, GatewayBench, SUBJECTS } from './gateway-bench.support.spec.js';
+
+const NO_DETAILS: StorageDetails = {
+  isLogging: false,
+  logBytes: 0,
+  checkpointBytes: 0,
+  savedAtMs: 0,
+  unsavedChanges: 0,
+  saves: 0,
+  lastSaveMs: 0,
+  isSaving: false,
+  lastSaveFailed: false,
+  served: [],
+  databaseExpiringKeys: [],
+  databaseExpiringHashes: [],
+  servedSequences: 0,
+  trackedKeys: 0,
+  trackedItems: 0,
+};
 
 function heartbeatOf(
   nodeId: string,
@@ -77,6 +97,9 @@ describe('a gateway', () => {
     'CLUSTER REPAIR default',
     'BLPOP queue 1',
     'XREAD BLOCK 10 STREAMS queue 0',
+    'CLIENT PAUSE 10',
+    'CLIENT TRACKING ON',
+    'WAITAOF 0 0 10',
     'HC.BACKUP BEGIN',
     'HC.BACKUP ARCHIVE',
     'HISTORY-SCAN 0',
@@ -87,6 +110,11 @@ describe('a gateway', () => {
     const client = new GatewayBench({ noTable: true }).client();
     expect(client.call(command)).toBe('-CLUSTERDOWN The cluster is down\r\n');
     expect(client.call('GET a')).toBe('-CLUSTERDOWN The cluster is down\r\n');
+  });
+
+  it('publishes no message in parts while it has no table', () => {
+    const client = new GatewayBench({ noTable: true, maxPayloadBytes: 4096 }).client();
+    expect(client.call(['publish', 'c', 'x'.repeat(5_000)])).toBe('-CLUSTERDOWN The cluster is down\r\n');
   });
 
   it('describes itself in its heartbeats', () => {
@@ -242,7 +270,7 @@ describe('execute', () => {
       "-ERR unknown store 'nowhere'\r\n",
     ]);
     const [operation] = [...bench.nodes.values()].flatMap((node) => node.received);
-    expect(operation).toMatchObject({ database: 3, flags: 1 });
+    expect(operation).toMatchObject({ database: 3, flags: OPERATION_FLAGS.resp3 | OPERATION_FLAGS.flow });
     expect(bench.gateway.statistics).toMatchObject({ connectionsOpen: 0, connectionsOpened: 0 });
     expect(bench.client().call('auth x', 'client list').match(/id=/g)).toHaveLength(1);
   });
@@ -293,7 +321,7 @@ describe('execute', () => {
     bench.gateway.execute(encodeCommand(['get', 'a']), { ...options, trace }, () => undefined);
     bench.client().post('get b');
     bench.network.settle();
-    expect(bench.telemetry.spans).toHaveLength(1);
+    expect(bench.telemetry.spans.map(({ kind }) => kind)).toEqual(['server', 'producer']);
     expect(bench.telemetry.spans[0]).toMatchObject({
       name: 'GET',
       kind: 'server',
@@ -304,7 +332,7 @@ describe('execute', () => {
       .flatMap((node) => node.received)
       .filter((operation) => operation.trace !== undefined);
     expect(traced.map(({ words }) => words)).toEqual([['get', 'a']]);
-    expect(traced[0].trace?.slice(0, 16)).toEqual(trace.traceId);
+    expect(decodeRequestContext(traced[0].trace, 0).traceId).toEqual(trace.traceId);
   });
 });
 
@@ -315,7 +343,7 @@ describe('sampled operations', () => {
     bench.telemetry.isSampling = true;
     bench.answerAll(({ name }) => (name === 'incr' ? '-ERR no\r\n' : '+OK\r\n'));
     bench.client().call(['set', 'a', '1'], 'incr a', ['mset', bench.keyIn(0), '1', bench.keyIn(1), '2'], 'ping');
-    const { spans } = bench.telemetry;
+    const spans = bench.telemetry.spans.filter(({ kind }) => kind === 'server');
     expect(spans.map(({ attributes, isEnded, error }) => [attributes['db.operation'], isEnded, error])).toEqual([
       ['set', true, undefined],
       ['incr', true, 'error reply'],
@@ -493,8 +521,15 @@ describe('the cluster as it is reported to clients', () => {
 });
 
 describe('INFO', () => {
+  /** The nodes refuse HC.NODESTATS, so INFO reports their heartbeats. */
+  function benchOf(options = {}): GatewayBench {
+    const bench = new GatewayBench(options);
+    bench.answerAll(() => '-ERR no\r\n');
+    return bench;
+  }
+
   it('shows the figures of the storage nodes and the gateway', () => {
-    const bench = new GatewayBench();
+    const bench = benchOf();
     bench.stores = [
       { ...bench.stores[0], policy: 'lru', evictionScope: 'volatile' },
       { ...bench.stores[0], id: 4, name: 'sessions' },
@@ -516,6 +551,11 @@ describe('INFO', () => {
           { storeId: 4, keys: 7, expiringKeys: 1, usedBytes: 48_576, limitBytes: 0 },
           { storeId: 5, keys: 1, expiringKeys: 0, usedBytes: 0, limitBytes: 0 },
         ],
+        details: {
+          ...NO_DETAILS,
+          served: [{ storeId: 4, keys: 7, expiringKeys: 1, expiringHashes: 0 }],
+          databaseExpiringKeys: [2, 1],
+        },
       }),
     );
     bus.publish(SUBJECTS.heartbeat, heartbeatOf('s2', { keys: 1, usedBytes: 1_048_576, databaseKeys: [0, 2] }));
@@ -551,7 +591,7 @@ describe('INFO', () => {
   });
 
   it('reports the limit and policy of the default store as CONFIG GET does, and the memory of all nodes', () => {
-    const bench = new GatewayBench();
+    const bench = benchOf();
     bench.stores = [{ ...bench.stores[0], memoryLimitBytes: 52_428_800, policy: 'lru' }];
     bench.publishTable();
     const bus = bench.network.bus();
@@ -571,7 +611,7 @@ describe('INFO', () => {
     'agrees with CONFIG on whether entries are persisted (%s), and reports a node that cannot write them',
     (value, line) => {
       const view = { path: 'persistence.enabled', value, defaultValue: 'true', runtime: false, origin: '' };
-      const bench = new GatewayBench({
+      const bench = benchOf({
         settings: { ignoredDirectives: () => [], views: () => [view], faultsOf: () => [], rewrite: () => undefined },
       });
       const client = bench.client();

@@ -183,7 +183,7 @@ it('asks for the statistics of several stores at once', () => {
 });
 
 it('waits for free slots instead of refusing commands that need several nodes', () => {
-  const cluster = formed({ featureLevel: 4 });
+  const cluster = formed();
   cluster.addGateway('g2', { maxInFlightOperations: 64 });
   cluster.advance(2000);
   const replies = cluster.client('g2').call(...new Array(100).fill(['exists', ...manyKeys(20)]));

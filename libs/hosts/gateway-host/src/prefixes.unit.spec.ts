@@ -180,13 +180,10 @@ describe('MEMORY PREFIXES', () => {
     expect(login('%W~* +@all').report().keys).toBe(0);
   });
 
-  it('rejects bad options, and a cluster that has older nodes', () => {
-    const { ask, fill } = rig({ featureLevel: 5 });
+  it('rejects bad options', () => {
+    const { ask } = rig();
     for (const words of ['count', 'count 0', 'count 1001', 'count x', 'db 16', 'depth 2', 'separator ', 'prefix a b'])
-      expect([words, ask(`memory prefixes ${words}`)]).toEqual([words, expect.stringMatching(/^-ERR (?!.*level)/)]);
-    expect(ask('memory prefixes')).toMatch(/^-ERR MEMORY PREFIXES needs feature level 6/);
-    fill(['a']);
-    expect(ask('unlink-match a')).toBe(1);
+      expect([words, ask(`memory prefixes ${words}`)]).toEqual([words, expect.stringMatching(/^-ERR /)]);
   });
 });
 

@@ -75,7 +75,6 @@ export class Cluster {
     isTraced = false,
     sharesCalls = process.env.TEST_SHARED_CALLS === '1',
     stores = undefined as StoreDefinition[] | undefined,
-    featureLevel = undefined as number | undefined,
     storageScripts = SHARED_SCRIPTS,
     storage = {} as Partial<StorageOptions>,
   } = {}) {
@@ -103,7 +102,6 @@ export class Cluster {
         partitionCount,
         rebalanceDelayMs: 100,
         ...(stores && { stores }),
-        ...(featureLevel && { featureLevel }),
       },
     });
     coordinator.bindToBus();

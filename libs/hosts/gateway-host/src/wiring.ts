@@ -15,7 +15,6 @@ import {
   DEFAULT_STORE_ID,
   DEFAULT_STORE_NAME,
   FEATURE_LEVEL,
-  isUsed,
   NO_STATS,
   storeFromPreset,
   type ChangeOutcome,
@@ -45,7 +44,6 @@ import { type NodeStats, StorageReports } from './admin/storage-reports.js';
 import { BlockedClients } from './blocking/blocked-clients.js';
 import { GatewayFeeds, type GatewayFeedsParts } from './change-feed/gateway-feeds.js';
 import { ClusterPort } from './cluster-port/cluster-port.js';
-import { hasClusterScope } from './context/client-scope.js';
 import type { GatewayPorts } from './context/gateway-ports.js';
 import type { GatewayOptions } from './context/options.js';
 import { NO_SETTINGS } from './context/settings-source.js';
@@ -234,7 +232,7 @@ function wireBase(inputs: GatewayInputs): Base {
     nested: new NestedCommands(localTraces, () => turn.open()),
     routing: () => member.routing,
     stores: () => member.routing?.table.stores ?? INITIAL_STORES,
-    hasClusterScope: () => hasClusterScope(options, member.routing?.table),
+    hasClusterScope: () => options.clientScope === 'cluster' && member.routing !== undefined,
     guard: createGuard(statistics, ports.logger),
   };
 }
@@ -260,7 +258,6 @@ function wireDataPath(base: Base): DataPath {
     turn,
     guard,
     options,
-    allowsParts: (): boolean => isUsed('largePublications', router.routing?.table.featureLevel ?? 0),
     isAwaitingOwnCluster: () => member.isAwaitingOwnCluster,
   });
   const diagnostics = new GatewayDiagnostics({
@@ -461,11 +458,7 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
     requestTable: () => member.requestTable(),
     change: (requested, onOutcome) => change(requested, onOutcome),
   });
-  const scriptCalls = new ScriptItems(
-    scripts,
-    ports,
-    () => options.mode === 'standalone' || isUsed('scriptDigests', router.routing?.table.featureLevel ?? 0),
-  );
+  const scriptCalls = new ScriptItems(scripts, ports);
   const pausing = wirePause(base, dataPath, scriptCalls);
   const info = new GatewayInfo({
     pause: pausing.pauseGate,
@@ -693,11 +686,9 @@ function wireServices(
     saves: new Saves(rng),
     takeCut: (caller, storeIds) => takeCut(rng, caller, storeIds),
     rdbTransfers: new RdbTransfers({
-      clock,
       rng,
       logger,
       connections,
-      hasCuts: () => isUsed('backupCuts', base.routing()?.table.featureLevel ?? 0),
       scope: () => base.port?.map?.advertised,
     }),
     keyMigrations,

@@ -3,7 +3,7 @@
  * storage nodes and gateways. Compression is transparent to the hosts.
  *
  * This bus always reads compressed frames. It sends them only if compression is enabled and the cluster table shows
- * that the receiver reads them. A cluster can therefore be upgraded, or the setting changed, one node at a time.
+ * that the receiver reads them. The setting can therefore be changed one node at a time.
  */
 import type { ClusterTable } from '#libs/control/cluster';
 import { BOUNDS, DecodeError } from '#libs/foundation/kernel';

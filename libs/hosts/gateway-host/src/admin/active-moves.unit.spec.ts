@@ -1,4 +1,5 @@
 import {
+  FEATURE_LEVEL,
   type Heartbeat,
   NO_STATS,
   RoutingTable,
@@ -22,7 +23,7 @@ const node = (nodeId: string): TableNode => ({
 /** A table with two partitions of `a`, each of which may be moving to `b`. */
 const table = (...moveIds: readonly number[]): RoutingTable =>
   new RoutingTable({
-    featureLevel: 1,
+    featureLevel: FEATURE_LEVEL,
     clusterId: 'c',
     clusterName: 'c',
     hashSeed: 0,
@@ -37,7 +38,7 @@ const table = (...moveIds: readonly number[]): RoutingTable =>
   });
 
 const heartbeat = (nodeId: string, ...moves: Heartbeat['moves']): Heartbeat => ({
-  featureLevel: 1,
+  featureLevel: FEATURE_LEVEL,
   cluster: 'c',
   nodeId,
   role: 'storage-node',

@@ -1,11 +1,5 @@
 /** Fetches the retained cluster events from a coordinator. The request is read-only and is not retried. */
-import {
-  decodeEventsReply,
-  encodeEventsRequest,
-  kindOfEvent,
-  type AnyEventNotice,
-  type EventsRequest,
-} from '#libs/control/cluster';
+import { decodeEventsReply, encodeEventsRequest, type EventsRequest } from '#libs/control/cluster';
 import type { EventsOutcome } from '#libs/commands';
 import { DecodeError } from '#libs/foundation/kernel';
 import type { Bus, RequestOutcome } from '#libs/foundation/ports';
@@ -38,12 +32,12 @@ export class ClusterHistory {
     const bytes = encodeEventsRequest({ ...request, clusterId: this.clusterId() });
     this.bus.request(this.subject, bytes, this.timing.requestTimeoutMs, (outcome) => {
       this.pending--;
-      onOutcome(read(outcome, request.kinds));
+      onOutcome(read(outcome));
     });
   }
 }
 
-function read(outcome: RequestOutcome, kinds: readonly string[]): EventsOutcome {
+function read(outcome: RequestOutcome): EventsOutcome {
   if (!outcome.ok) {
     const isSilent = outcome.reason === 'timeout';
     const reason = isSilent
@@ -52,11 +46,7 @@ function read(outcome: RequestOutcome, kinds: readonly string[]): EventsOutcome 
     return { ok: false, reason: `${reason}; ask again` };
   }
   try {
-    const reply = decodeEventsReply(outcome.message.payload);
-    // A coordinator of an earlier release answers with events of all kinds.
-    const isWanted = ({ name }: AnyEventNotice): boolean =>
-      kinds.length === 0 || kinds.includes(kindOfEvent(name) ?? '');
-    return { ok: true, ...reply, notices: reply.notices.filter(isWanted) };
+    return { ok: true, ...decodeEventsReply(outcome.message.payload) };
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     return { ok: false, reason: `a coordinator’s answer cannot be read: ${error.message}` };

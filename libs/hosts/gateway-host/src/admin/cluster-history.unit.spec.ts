@@ -25,17 +25,6 @@ describe('a request for cluster events', () => {
     expect(outcomes).toEqual([{ ok: true, ...reply }]);
   });
 
-  it('filters the events if a coordinator of an earlier release returns all kinds', () => {
-    const { network, coordinator, outcomes, ask } = rig();
-    const up = noticeOf({ type: 'NodeUp', nodeId: 'a' }, 3, 5);
-    const dropped = noticeOf({ type: 'StoreDropped', id: 1, name: 's', requestId: '' }, 4, 6);
-    const reply = { firstIndex: 1, lastIndex: 4, notices: [up, dropped] };
-    coordinator.subscribe('events', ({ replyTo = '' }) => coordinator.publish(replyTo, encodeEventsReply(reply)));
-    ask();
-    network.settle();
-    expect(outcomes).toEqual([{ ok: true, ...reply, notices: [up] }]);
-  });
-
   it('fails if there is no coordinator, no reply or a malformed reply', () => {
     const { network, coordinator, outcomes, ask } = rig();
     ask();

@@ -1,7 +1,7 @@
 /** The protocol of a backup's cut: its pause, transactions in doubt, leases and failures. */
 import { LAST_BACKUP_PATH } from '#libs/control/cluster';
 import { coordinatorRig, transfer } from '../transactions/coordinator-rig.support.spec.js';
-import { Cluster, formed, manyKeys } from '../whole-stack.support.spec.js';
+import { formed, manyKeys } from '../whole-stack.support.spec.js';
 import { beginCut, connect, cutOf, cutStepOf, heldBy, NOTHING_HELD } from './cuts-rig.support.spec.js';
 
 /** Begins a cut at g1, and keeps the messages of one step from the given nodes. */
@@ -230,14 +230,6 @@ describe('a cut', () => {
     ask('AUTH saver x', 'SELECT own');
     const replies = ask('HC.BACKUP BEGIN', 'HC.BACKUP BEGIN own default', 'HC.BACKUP BEGIN own');
     expect(replies.map(({ code }) => code)).toEqual(['NOPERM', 'NOPERM', undefined]);
-  });
-
-  it('needs feature level 4, and so does the time of a backup', () => {
-    const cluster = new Cluster({ nodes: 1, partitionCount: 4, storage: { featureLevel: 3 } });
-    cluster.addGateway('g1', { featureLevel: 3 });
-    cluster.advance(2_000);
-    const replies = connect(cluster).ask('HC.BACKUP BEGIN', 'HC.BACKUP RECORD');
-    expect(replies.map(({ message }) => message)).toEqual(Array(2).fill('ERR HC.BACKUP needs feature level 4'));
   });
 });
 

@@ -47,7 +47,7 @@ export class GatewaySettings implements RuntimeSettings {
     private readonly source: SettingsSource,
     private readonly onReset: () => void,
     /** Returns undefined until the first cluster table arrives. */
-    private readonly table: () => Pick<ClusterTable, 'stores' | 'settings' | 'featureLevel'> | undefined,
+    private readonly table: () => Pick<ClusterTable, 'stores' | 'settings'> | undefined,
     private readonly reportedLogging: () => LoggingNodes = () => 'unknown',
   ) {
     this.fixed = new Map([

@@ -55,7 +55,7 @@ function settings(
     OPTIONS,
     SOURCE,
     () => undefined,
-    () => ({ stores: [{ ...store, id: DEFAULT_STORE_ID }], settings: [], featureLevel: 8, ...table }),
+    () => ({ stores: [{ ...store, id: DEFAULT_STORE_ID }], settings: [], ...table }),
   );
 }
 
@@ -91,8 +91,8 @@ describe('reading settings', () => {
 });
 
 describe('directives of a redis.conf', () => {
-  function changed(wanted: Record<string, string>, featureLevel = 8) {
-    const planned = settings(undefined, { featureLevel }).plan(new Map(Object.entries(wanted)));
+  function changed(wanted: Record<string, string>) {
+    const planned = settings().plan(new Map(Object.entries(wanted)));
     if (!planned.ok) throw new Error(planned.reason);
     return planned.changes;
   }
@@ -107,8 +107,6 @@ describe('directives of a redis.conf', () => {
     expect(Object.fromEntries(settings(undefined, { settings: changes }).all())).toMatchObject(wanted);
     expect(changed({ hz: 'default' })).toEqual([{ type: 'ResetSetting', path: 'redis.hz' }]);
   });
-
-  it('are not kept while an earlier release runs', () => expect(changed({ hz: '50' }, 7)).toEqual([]));
 
   it('leave half of the table to settings', () => {
     const full = settings(undefined, {

@@ -2,7 +2,7 @@
  * The values of Redis directives that have no effect. They are kept among the settings of the cluster table, so that
  * CONFIG GET returns at every gateway what CONFIG SET was given.
  */
-import { CLUSTER_LIMITS, type ClusterTable, DIRECTIVE_PATH_PREFIX, isUsed } from '#libs/control/cluster';
+import { CLUSTER_LIMITS, type ClusterTable, DIRECTIVE_PATH_PREFIX } from '#libs/control/cluster';
 import { RESET_SETTING, utf8Bytes } from '#libs/foundation/kernel';
 import type { SettingChange } from '#libs/foundation/ports';
 import { SettingRefusal } from './redis-settings.js';
@@ -12,7 +12,7 @@ const MAX_KEPT = CLUSTER_LIMITS.maxSettings / 2;
 /** For these directives, `default` is a value. */
 const TAKES_DEFAULT = /^shutdown-on-/;
 
-type Table = Pick<ClusterTable, 'settings' | 'featureLevel'> | undefined;
+type Table = Pick<ClusterTable, 'settings'> | undefined;
 
 /** By the directive's name. A path has no hyphens, so it has dots in their place. */
 export function keptDirectives(table: Table): Map<string, string> {
@@ -20,9 +20,8 @@ export function keptDirectives(table: Table): Map<string, string> {
   return new Map(kept.map(({ path, value }) => [path.slice(DIRECTIVE_PATH_PREFIX.length).replaceAll('.', '-'), value]));
 }
 
-/** Nothing is kept while an earlier release may run, because it would take the entries for unknown settings. */
 export function directiveChanges(table: Table, wanted: ReadonlyMap<string, string>): SettingChange[] | SettingRefusal {
-  if (table === undefined || !isUsed('keptDirectives', table.featureLevel)) return [];
+  if (table === undefined) return [];
   const kept = new Set(keptDirectives(table).keys());
   const changes: SettingChange[] = [];
   for (const [name, value] of wanted) {

@@ -1,10 +1,10 @@
-import { NO_STATS, type Heartbeat, type RaftReport } from '#libs/control/cluster';
+import { FEATURE_LEVEL, type Heartbeat, NO_STATS, type RaftReport } from '#libs/control/cluster';
 import { ManualTime } from '#libs/testing/test-ports';
 import { LeaderReport } from './leader-report.js';
 
 function heartbeat(nodeId: string, term: number, isLeader: boolean): Heartbeat {
   return {
-    featureLevel: 1,
+    featureLevel: FEATURE_LEVEL,
     cluster: 'test',
     nodeId,
     role: 'coordinator',

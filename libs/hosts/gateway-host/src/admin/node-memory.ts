@@ -13,7 +13,7 @@ export function nodeMemoryOf(nodes: NodeStats, stores: readonly TableStore[]): N
       limitBytes: stats.limitBytes,
       residentBytes: stats.rssBytes,
       keys: stats.stores.reduce((sum, { keys }) => sum + keys, 0),
-      servedKeys: (stats.details?.served ?? stats.stores).reduce((sum, { keys }) => sum + keys, 0),
+      servedKeys: (stats.details?.served ?? []).reduce((sum, { keys }) => sum + keys, 0),
       stores: stats.stores.map(({ storeId, usedBytes, limitBytes }) => ({
         name: names.get(storeId) ?? '',
         usedBytes,

@@ -86,16 +86,14 @@ export class NodeStatsRequests {
     }
   }
 
-  /** Returns one partition of each node that can reply, by node id. Nodes of release 0.1.0 lack the command. */
+  /** Returns one partition of each node that can reply, by node id. */
   private partitionsToAsk(): ReadonlyMap<string, number> {
-    const { router, reports, isSilent } = this.parts;
+    const { router, isSilent } = this.parts;
     const { routing, routes } = router;
     const partitions = new Map<string, number>();
     if (routing === undefined) return partitions;
-    const known = reports.current();
     for (const [index, { nodeId, status }] of routing.nodes.entries()) {
-      const isOld = known.has(nodeId) && known.get(nodeId)?.details === undefined;
-      if (!isLive(status) || isOld || isSilent(nodeId)) continue;
+      if (!isLive(status) || isSilent(nodeId)) continue;
       const partition = routing.partitionsOf(index).find((each) => !routes.isHeld(each));
       if (partition !== undefined) partitions.set(nodeId, partition);
     }

@@ -1,23 +1,19 @@
 /**
- * SYNC: streams one store to a client as an RDB file. The gateway reads the chunks of a cut or, below feature level 4, bounded
- * groups of keys, and pauses while the client is behind. The protocol has no way to report an error inside the file, so a
- * failed transfer closes the connection before the end mark.
+ * SYNC: streams one store to a client as an RDB file. The gateway reads the chunks of a cut, and pauses while the client is
+ * behind. The protocol has no way to report an error inside the file, so a failed transfer closes the connection before the
+ * end mark.
  */
-import { CutReader, inParallel, MODULE_FORMATS, type Procedure, RETRY_DELAY_MS, settled } from '#libs/commands';
-import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
-import { DATABASE_COUNT, latin1Bytes, startTask, type Task } from '#libs/foundation/kernel';
-import type { Clock, Logger, Rng } from '#libs/foundation/ports';
+import { CutReader, inParallel, type Procedure, RETRY_DELAY_MS, settled } from '#libs/commands';
+import { latin1Bytes, startTask, type Task } from '#libs/foundation/kernel';
+import type { Logger, Rng } from '#libs/foundation/ports';
 import {
   bulkOf,
   type Fetch,
   FetchError,
-  fetchKeys,
   fieldsOf,
   isTransient,
   listOf,
-  planFetch,
   RdbFileWriter,
-  scanKeys,
   textOf,
   type Words,
 } from '#libs/protocol/rdb';
@@ -37,12 +33,10 @@ const MAX_QUICK_POLLS = 1_000;
 const END_MARK_CHARACTERS = 40;
 
 export interface RdbTransfersParts {
-  readonly clock: Clock;
   readonly rng: Rng;
   readonly logger: Logger;
   readonly connections: { block(session: GatewaySession): void; close(session: GatewaySession): void };
-  readonly hasCuts: () => boolean;
-  /** The partitions that a cluster port advertises. A port opens only at a feature level that has cuts. */
+  /** The partitions that a cluster port advertises. */
   readonly scope: () => PartitionSet | undefined;
 }
 
@@ -72,7 +66,6 @@ export class RdbTransfers {
 
 class Transfer {
   private readonly writer = new RdbFileWriter();
-  private database = 0;
   private cutId: string | undefined;
   /** The time by which the current step must have its replies, and the client must have caught up. */
   private endMs = 0;
@@ -114,10 +107,10 @@ class Transfer {
   }
 
   private *fetch(words: Words, onReply: (reply: RespValue) => void): Task {
-    const { procedure, database } = this;
+    const { procedure } = this;
     for (let polls = 0; ; polls++) {
       procedure.check();
-      const reply = yield* settled(procedure.run(words, { repeats: 'never', database }));
+      const reply = yield* settled(procedure.run(words, { repeats: 'never', database: 0 }));
       // An empty chunk of a cut is not ready yet.
       const isEarly = this.cutId !== undefined && reply instanceof Uint8Array && reply.length === 0;
       if (!isEarly && !isTransient(reply)) return onReply(reply);
@@ -147,14 +140,10 @@ class Transfer {
   }
 
   private *writeFile(): Fetch<void> {
-    const { writer, procedure, session } = this;
+    const { writer, session } = this;
     const [libraries] = yield [['FUNCTION', 'LIST', 'WITHCODE']];
     for (const library of listOf(libraries)) writer.addLibrary(bulkOf(fieldsOf(library).get('library_code')));
-    const databases = procedure.store.name === DEFAULT_STORE_NAME ? DATABASE_COUNT : 1;
-    if (session.syncOptions?.isFunctionsOnly !== true) {
-      if (this.parts.hasCuts()) yield* this.writeCut();
-      else for (; this.database < databases; this.database++) yield* this.writeDatabase();
-    }
+    if (session.syncOptions?.isFunctionsOnly !== true) yield* this.writeCut();
     this.send(writer.finish());
     this.send(latin1Bytes(this.mark));
   }
@@ -176,28 +165,6 @@ class Transfer {
       for (const key of keys) writer.addKey(key.database, { ...key, expiresAtMs: key.effectiveExpiryMs });
       this.send(writer.take());
     }
-  }
-
-  private *writeDatabase(): Fetch<void> {
-    const { writer, parts } = this;
-    const options = {
-      readsPieces: true,
-      hasExpireTime: true,
-      wallMs: () => parts.clock.wallMs(),
-      modules: MODULE_FORMATS,
-    };
-    let cursor = '0';
-    do {
-      const page = yield* scanKeys(cursor);
-      ({ cursor } = page);
-      for (const group of yield* planFetch(page.keys)) {
-        for (const key of yield* fetchKeys(group, options)) {
-          if (key !== undefined && 'problem' in key) throw new FetchError(key.problem);
-          if (key !== undefined) writer.addKey(this.database, key);
-        }
-        this.send(writer.take());
-      }
-    } while (cursor !== '0');
   }
 
   private send(bytes: Uint8Array): void {

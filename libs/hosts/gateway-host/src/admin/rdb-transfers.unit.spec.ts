@@ -1,6 +1,6 @@
 import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { RdbFileReader } from '#libs/protocol/rdb';
-import { Cluster, formed, manyKeys } from '../whole-stack.support.spec.js';
+import { formed, manyKeys } from '../whole-stack.support.spec.js';
 import { heldBy, NOTHING_HELD } from './cuts-rig.support.spec.js';
 
 const REQUEST = ['REPLCONF capa eof', 'REPLCONF rdb-only 1', 'SYNC'];
@@ -120,16 +120,6 @@ describe('SYNC', () => {
     cluster.advance(500);
     const databases = recordsOf(client.socket.text).map(([database]) => database);
     expect(databases.join('')).toBe('0'.repeat(20) + '1'.repeat(20));
-  });
-
-  it('reads key by key below feature level 4', () => {
-    const cluster = new Cluster({ nodes: 1, storage: { featureLevel: 3 } });
-    cluster.addGateway('g1', { featureLevel: 3 });
-    cluster.advance(2_000);
-    const client = cluster.client();
-    client.post('SET a 1', 'SELECT 9', 'RPUSH b x', ...REQUEST);
-    cluster.advance(500);
-    expect(recordsOf(client.socket.text)).toEqual(['0 a', '9 b']);
   });
 
   it('refuses replicas, and users without the admin category or all keys', () => {

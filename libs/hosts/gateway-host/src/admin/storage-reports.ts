@@ -10,7 +10,7 @@ const KEPT_NODES = 64;
 /** Statistics by node id. */
 export type NodeStats = ReadonlyMap<string, MemberStats>;
 
-/** Whether the storage nodes have persistence. `unknown` if one has not said so, as those of release 0.1.0 do not. */
+/** Whether the storage nodes have persistence. `unknown` until each has sent a heartbeat. */
 export type LoggingNodes = 'all' | 'some' | 'none' | 'unknown';
 
 export class StorageReports {

@@ -3,7 +3,7 @@
  * registrations and send hints. See docs/internals/blocking.md.
  */
 import { type BlockingPlan, type Request, requestOfWords, type StorageCommand, wordsOf } from '#libs/commands';
-import { FEATURES, isUsed, type RoutingTable } from '#libs/control/cluster';
+import type { RoutingTable } from '#libs/control/cluster';
 import { BOUNDS, errorText } from '#libs/foundation/kernel';
 import { encodeCommand } from '#libs/protocol/resp';
 import { decodeWaiters, encodeWaiters, FRAME_TYPES, type Subjects, type WaiterAddress } from '#libs/protocol/wire';
@@ -24,7 +24,6 @@ import { SpanningCommand } from './spanning-command.js';
 
 /** How long a gateway that is stopping retries unknown outcomes. */
 const STOPPING_RECOVERY_MS = 3_000;
-const FEATURE_ERROR = `ERR this data type needs feature level ${FEATURES.collections}: upgrade all nodes and remove cluster.feature_level`;
 
 export interface BlockedClientsParts extends AttemptSenderParts {
   readonly ports: Pick<GatewayPorts, 'data' | 'clock' | 'logger'>;
@@ -93,7 +92,6 @@ export class BlockedClients implements BlockedCommandHost {
   /** Blocks the client until the command has its reply. Returns an error text instead if it cannot block. */
   begin({ session, command, request, sink, position }: BlockingRequest, plan: BlockingPlan): string | undefined {
     const { router, ports, connections } = this.parts;
-    if (!isUsed('collections', router.routing?.table.featureLevel ?? 0)) return FEATURE_ERROR;
     const whole = this.targetsOf(session.storeId, command, plan.requests);
     if (typeof whole === 'string') return whole;
     const spans = router.options.mode !== 'standalone' && whole[0].partitions.length > 1;

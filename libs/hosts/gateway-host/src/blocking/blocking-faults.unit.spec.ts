@@ -1,6 +1,6 @@
 // Blocking commands while messages are lost, nodes fail and partitions move.
 import { BOUNDS } from '#libs/foundation/kernel';
-import { Cluster, manyKeys } from '../whole-stack.support.spec.js';
+import { manyKeys } from '../whole-stack.support.spec.js';
 import { NIL, resp, rig } from './blocking-rig.support.spec.js';
 
 const REPLICATED = 'REPLICAS 3 CONSISTENCY quorum';
@@ -199,14 +199,6 @@ describe('blocked clients', () => {
     cluster.advance(100);
     expect(stopped.socket.take()).toBe(NIL);
     expect(isStopped).toBe(true);
-  });
-
-  it('are refused while a node of an older release is a member', () => {
-    const cluster = new Cluster({ nodes: 1 });
-    cluster.addStorage('old', { featureLevel: 2 });
-    cluster.addGateway();
-    cluster.advance(2000);
-    expect(cluster.client().call('BLPOP q 0')).toMatch(/^-ERR this data type needs feature level 3/);
   });
 
   it('are refused once their commands fill the memory of the gateway', () => {

@@ -88,14 +88,14 @@ export interface GatewayOptions {
   readonly maxTrackedPrefixes: number;
   /** Client ids follow this number. Defaults to 0. */
   readonly clientIdBase?: number;
-  /** Whose clients the gateway reports. See `hasClusterScope`. */
-  readonly clientScope: 'auto' | 'cluster' | 'gateway';
+  /** Whose clients PUBSUB, the receiver counts of PUBLISH and the CLIENT commands cover. */
+  readonly clientScope: 'cluster' | 'gateway';
   /** A request that takes this long enters the slow log. A negative value disables the log. */
   readonly slowLogMicros: number;
   /** The maximum number of entries in the slow log. */
   readonly slowLogLength: number;
-  /** Whether the prefixes of queues are gathered automatically. By default, they are in a cluster that formed at level 8. */
-  readonly gathersQueues?: boolean | undefined;
+  /** Whether the prefixes of queues are gathered automatically. */
+  readonly gathersQueues: boolean;
   /** A delay of this length is recorded as a latency event. 0 disables the events. */
   readonly latencyEventMs: number;
   /** Whether the span of a request shows its first key. */
@@ -181,7 +181,8 @@ export const GATEWAY_DEFAULTS = {
   maxArguments: BOUNDS.maxArguments,
   maxInlineBytes: BOUNDS.maxInlineBytes,
   maxClients: BOUNDS.maxClients,
-  clientScope: 'auto',
+  clientScope: 'cluster',
+  gathersQueues: true,
   maxTrackedPrefixes: BOUNDS.trackedPrefixes,
   slowLogMicros: 10_000,
   slowLogLength: 128,

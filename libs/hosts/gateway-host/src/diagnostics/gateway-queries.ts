@@ -1,6 +1,6 @@
 /**
  * Runs a query on every gateway, this one included, and collects the resulting rows. A request is one row: the cluster
- * id, the name of the query and its arguments. A gateway of an older release does not subscribe, and is left out.
+ * id, the name of the query and its arguments.
  */
 import { isReachable, type RoutingTable, type TableNode } from '#libs/control/cluster';
 import { type Bus, type BusMessage, type Clock, largestMessageBytes } from '#libs/foundation/ports';

@@ -151,7 +151,7 @@ describe('SLOWLOG', () => {
     expect(late('slowlog reset')).toMatch(/^-TIMEOUT .* g2;/);
   });
 
-  it('leaves out a gateway of an older release at once', () => {
+  it('leaves out a gateway that does not subscribe at once', () => {
     const { cluster, one } = twoGateways();
     cluster.network.rule = ({ subject }) => (subject === 'hc.t.v1.diag.g2' ? 'no-responders' : 'deliver');
     expect(one.ask('slowlog reset')).toBe('OK');

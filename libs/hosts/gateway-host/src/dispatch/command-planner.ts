@@ -1,5 +1,5 @@
 import { type CommandTable, holdsFor, KeyIndexes, parseScanCursor, type StorageCommand } from '#libs/commands';
-import { isUsed, NO_NODE, type RoutingTable } from '#libs/control/cluster';
+import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
 import { assert, BOUNDS, CURSOR_PREFIX_SPAN, errorText, type ErrorCode, latin1Bytes } from '#libs/foundation/kernel';
 import type { Rng } from '#libs/foundation/ports';
 import { parseInteger, ReplyWriter, RequestScanner, type RespVersion } from '#libs/protocol/resp';
@@ -107,9 +107,7 @@ export class CommandPlanner {
     const { distinct, router } = this;
     distinct.collect(this.partitions, count);
     if (command.route === 'key' && !this.isStandalone) {
-      // Without transactions, the node still serves patterns whose keys are in the partition.
-      const mayReadOthers = readsOtherKeys && isUsed('transactions', routing.table.featureLevel);
-      if (distinct.count > 1 || mayReadOthers || this.submitter().shared.isGathering) return this.transact(request);
+      if (distinct.count > 1 || readsOtherKeys || this.submitter().shared.isGathering) return this.transact(request);
     }
     for (let i = 0; request.writer !== undefined && i < distinct.count; i++) request.writer.noteWrite(distinct.list[i]);
     if (this.isStandalone && readsOtherKeys) distinct.collect([...routing.servingOf.keys()], routing.partitionCount);

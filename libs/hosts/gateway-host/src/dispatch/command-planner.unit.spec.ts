@@ -72,16 +72,6 @@ describe('commands over several keys', () => {
     expect(s2.commands).toEqual([`mset ${keys[1]} b`]);
   });
 
-  it('get CROSSSLOT below feature level 3 if they must be atomic', () => {
-    const { client, keys, received, bench } = benchOf();
-    expect(
-      client.call(['rename', keys[0], keys[2]], ['msetnx', keys[0], '1', keys[1], '2'], ['copy', keys[0], keys[1]]),
-    ).toMatch(/^(-CROSSSLOT [^\r]*\r\n){3}$/);
-    expect(received()).toEqual([]);
-    expect(client.call(['rename', keys[0], bench.keyIn(0, 1)])).toBe(OK);
-    expect(client.call('rename {x}a {x}b')).toBe(OK);
-  });
-
   it('are atomic over all partitions where one process holds everything', () => {
     const { client, keys, s1 } = benchOf({ mode: 'standalone', nodes: ['s1'] });
     client.call(['rename', keys[0], keys[3]], ['mset', ...keys.flatMap((key) => [key, '1'])]);
@@ -243,21 +233,24 @@ describe('SCAN', () => {
   const SPAN = 2 ** 39;
 
   it('is asked where its cursor says, and goes on where a node has nothing', () => {
-    const { client, s1, s2 } = benchOf();
-    s1.answer = ({ words }) => {
-      const cursor = Number(words[1]);
-      if (cursor === 0) return array(bulk(String(SPAN)), array());
-      return array(bulk('0'), array(bulk('found')));
-    };
-    s2.answer = () => array(bulk(String(2 * SPAN + 5)), array());
-    expect(client.call('scan 0 count 10')).toBe(array(bulk('0'), array(bulk('found'))));
-    expect(s1.received.map(({ words, partition }) => [words.join(' '), partition])).toEqual([
-      ['scan 0 count 10', 0],
-      [`scan ${2 * SPAN + 5} count 10 COUNT 40`, 2],
+    const { client, s1, s2, bench } = benchOf();
+    const found = array(bulk('0'), array(bulk(bench.keyIn(2))));
+    s1.answer = ({ partition }) => (partition === 0 ? array(bulk(String(SPAN)), array()) : found);
+    s2.answer = () => array(bulk('0'), array());
+    expect(client.call('scan 0 count 10')).toBe(found);
+    const asked = ({ words, partitions }: Received) => [Number(words[1]), partitions];
+    expect(s1.received.map(asked)).toEqual([
+      [0, [0]],
+      [2 * SPAN, [2]],
     ]);
-    expect(s2.received.map(({ words, partition }) => [words.join(' '), partition])).toEqual([
-      [`scan ${SPAN} count 10 COUNT 10`, 1],
-    ]);
+    expect(s2.received.map(asked)).toEqual([[SPAN, [1, 3]]]);
+  });
+
+  it('examines more entries in each round that has found nothing', () => {
+    const { client, s1 } = benchOf();
+    s1.answer = ({ words }) => array(bulk(words[1] === '0' ? '5' : '0'), array());
+    client.call('scan 0 count 10');
+    expect(s1.commands).toEqual(['scan 0 count 10', 'scan 5 count 10 COUNT 40']);
   });
 
   it('hands on what it finds, errors and odd answers alike', () => {
@@ -277,10 +270,18 @@ describe('SCAN', () => {
 
   it('collects keys from several nodes until it has COUNT of them', () => {
     const { client, bench } = benchOf();
-    bench.answerAll(({ partition }) => array(bulk(String(((partition + 1) % 4) * SPAN)), array(bulk(`k${partition}`))));
-    const keys = (count: number): string => array(...Array.from({ length: count }, (_, i) => bulk(`k${i}`)));
+    const entryIn = (partition: number, hasType = false): string[] => [
+      bulk(bench.keyIn(partition)),
+      ...(hasType ? ['+string\r\n'] : []),
+    ];
+    bench.answerAll(({ partition, words }) =>
+      array(bulk(String(((partition + 1) % 4) * SPAN)), array(...entryIn(partition, words.includes('withtype')))),
+    );
+    const keys = (count: number, hasTypes = false): string =>
+      array(...Array.from({ length: count }, (_, i) => entryIn(i, hasTypes)).flat());
     expect(client.call('scan 0 count 1000')).toBe(array(bulk('0'), keys(4)));
-    expect(client.call('scan 0 withtype count 1')).toBe(array(bulk(String(2 * SPAN)), keys(2)));
+    expect(client.call('scan 0 withtype count 1')).toBe(array(bulk(String(SPAN)), keys(1, true)));
+    expect(client.call('scan 0 withtype count 2')).toBe(array(bulk(String(3 * SPAN)), keys(3, true)));
     expect(client.call('scan 0 match count COUNT 3')).toBe(array(bulk(String(3 * SPAN)), keys(3)));
   });
 
@@ -296,7 +297,8 @@ describe('SCAN', () => {
     const { client, bench } = benchOf();
     const key = bulk('k'.repeat(40_000));
     bench.answerAll(({ partition }) => array(bulk(String((partition + 1) * SPAN)), array(key)));
-    expect(client.call('scan 0 count 1000')).toBe(array(bulk(String(2 * SPAN)), array(key, key)));
+    // The second round asks both nodes.
+    expect(client.call('scan 0 count 1000')).toBe(array(bulk(String(3 * SPAN)), array(key, key, key)));
   });
 
   it('takes any cursor', () => {
@@ -312,6 +314,9 @@ describe('SCAN', () => {
     s1.answer = () => array(bulk(String(SPAN)), array());
     s2.answer = () => undefined;
     client.call('scan 0');
+    time.advance(2100);
+    expect(client.socket.take()).toBe(array(bulk(String(SPAN)), array()));
+    client.call(`scan ${SPAN}`);
     time.advance(2100);
     expect(client.socket.take()).toMatch(/^-TIMEOUT/);
     bench.owners[1] = '';

@@ -39,7 +39,7 @@ describe('the consistency level', () => {
     client.call('hello 3');
     expect(received().map(({ words, flags }) => [words, consistencyOf(flags)])).toEqual([[['SET', 'k', 'a b'], all]]);
     client.call('consistency default get a');
-    expect(received()[0].flags).toBe(OPERATION_FLAGS.resp3);
+    expect(received()[0].flags).toBe(OPERATION_FLAGS.resp3 | OPERATION_FLAGS.flow);
   });
 
   it('goes with every part of a command that is split, also when it is sent again', () => {

@@ -4,7 +4,7 @@
  * is taken for one of them. If too few remain, a second pass counts and syncs without the nodes that failed.
  */
 import type { Procedure, SyncedLogs } from '#libs/commands';
-import { FEATURES, isUsed, type RoutingTable } from '#libs/control/cluster';
+import type { RoutingTable } from '#libs/control/cluster';
 import { allTasks, BOUNDS, errorText, latin1Bytes, type Task, waitFor } from '#libs/foundation/kernel';
 import type { Subjects } from '#libs/protocol/wire';
 import type { LoggingNodes } from '../admin/storage-reports.js';
@@ -15,8 +15,6 @@ import type { OnReached, ReplicaWaits } from './replica-waits.js';
 
 const RETRY_MS = 100;
 const NO_LOG = 'ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.';
-/** Redisson does without the command if the error starts like this. */
-const NEEDS_UPGRADE = `ERR unknown command 'WAITAOF' below feature level ${FEATURES.logSyncs}; upgrade all members of the cluster`;
 
 export interface LogWaitsParts {
   readonly ports: Pick<GatewayPorts, 'data'>;
@@ -51,9 +49,7 @@ export class LogWaits {
   ): Task<SyncedLogs | string> {
     const { waits, logging, lifecycle, options, routing } = this.parts;
     const { monotonicMs, pause } = procedure.caller;
-    const table = this.parts.routing()?.table;
-    if (table === undefined) return errorText('CLUSTER_DOWN');
-    if (!isUsed('logSyncs', table.featureLevel)) return NEEDS_UPGRADE;
+    if (routing() === undefined) return errorText('CLUSTER_DOWN');
     let endMs = monotonicMs() + Math.min(timeoutMs === 0 ? Infinity : timeoutMs, BOUNDS.maxReplicaWaitMs);
     /** Set if CLIENT UNBLOCK has asked for an error reply. */
     let error: string | undefined;
@@ -81,7 +77,7 @@ export class LogWaits {
       let synced = yield* this.sync(session, possible === 0 ? 0 : reached, before);
       if (synced.replicas < possible && !lifecycle.isStopping) {
         const current = routing() as RoutingTable;
-        const ignored = isUsed('ignoredReplicas', current.table.featureLevel) ? synced.failed : [];
+        const ignored = synced.failed;
         if (ignored.length > 0 || current !== before) {
           const [others] = yield* waitFor<Parameters<OnReached>>((done) => {
             waits.begin(

@@ -66,13 +66,11 @@ describe('WAITAOF', () => {
   });
 
   it.each([
-    { name: 'counts the live replica while the other is dead', level: 7, lags: false, expected: 1 },
-    { name: 'does not count a synced replica if only the dead one has the write', level: 7, lags: true, expected: 0 },
-    { name: 'does not recount below feature level 7', level: 6, lags: false, expected: 0 },
-  ])('$name', ({ level, lags, expected }) => {
+    { name: 'counts the live replica while the other is dead', lags: false, expected: 1 },
+    { name: 'does not count a synced replica if only the dead one has the write', lags: true, expected: 0 },
+  ])('$name', ({ lags, expected }) => {
     const { cluster, client } = replicated();
     const { routing } = cluster.gateways.get('g1')!;
-    Object.assign(routing!.table, { featureLevel: level });
     const partition = routing!.partitionOf(0, Buffer.from('k'), 0, 1);
     const [dead, live] = [...routing!.ownersOf(partition)]
       .filter((node) => node !== routing!.primaryOf[partition])
@@ -101,11 +99,5 @@ describe('WAITAOF', () => {
       return client.call();
     };
     expect([unblock('timeout'), unblock('error')]).toEqual([counts(1, 2), expect.stringMatching(/^-UNBLOCKED/)]);
-  });
-
-  it('is an unknown command below feature level 4', () => {
-    const { gateway, client } = standalone();
-    Object.assign(gateway.routing!.table, { featureLevel: 3 });
-    expect(client.call('waitaof 0 0 0')).toMatch(/^-ERR unknown command 'WAITAOF'/);
   });
 });

@@ -4,8 +4,6 @@ import { GatewayBench } from '../gateway-bench.support.spec.js';
 /** Each client sends its chunks, and the node answers only `GET first`. */
 function halfAnswered(count: number, chunks = [['GET first', 'GET second']], reply = ':1\r\n') {
   const bench = new GatewayBench({ nodes: ['s1'] });
-  bench.featureLevel = 5;
-  bench.publishTable();
   const clients = Array.from({ length: count }, () => bench.client());
   for (const client of clients) for (const chunk of chunks) client.call(...chunk);
   const answer = (key: string, text: string) => {

@@ -1,10 +1,9 @@
 /** Decides which requests are followed, gives their operations a request context, and ends their traces and log lines. */
 import type { Command } from '#libs/commands';
-import { isUsed } from '#libs/control/cluster';
 import { hexText, TRACE_ID_BYTES } from '#libs/foundation/kernel';
 import type { ClientSocket, Span, TraceContext, Traceparent } from '#libs/foundation/ports';
 import type { RequestScanner } from '#libs/protocol/resp';
-import { encodeRequestContext, encodeTraceIds, type RequestContext, requestNumberOf } from '#libs/protocol/wire';
+import { encodeRequestContext, type RequestContext, requestNumberOf } from '#libs/protocol/wire';
 import { errorWord } from '../context/error-word.js';
 import type { GatewayPorts } from '../context/gateway-ports.js';
 import type { OperationRouter } from '../routing/operation-router.js';
@@ -236,8 +235,7 @@ export class RequestTracer {
     };
     const trace = new RequestTrace(context, span, turnMs, ports.telemetry);
     router.hops.requests.set(context.requestNumber, trace);
-    const hasLongForm = isUsed('requestContexts', router.routing?.table.featureLevel ?? 0);
-    router.fields.trace = hasLongForm ? encodeRequestContext(context) : span && encodeTraceIds(context);
+    router.fields.trace = encodeRequestContext(context);
     return trace;
   }
 

@@ -3,7 +3,6 @@
  * whole partition has had fewer, it asks all nodes together. A small keyspace is therefore listed in one call of two rounds.
  */
 import { parseScanCursor, scanTagOf } from '#libs/commands';
-import { isUsed } from '#libs/control/cluster';
 import { CURSOR_PREFIX_SPAN, latin1Bytes } from '#libs/foundation/kernel';
 import { encodeCommand, type RequestScanner } from '#libs/protocol/resp';
 import { errorWord } from '../context/error-word.js';
@@ -156,7 +155,7 @@ export class ScanWalk implements ReplySink {
     const { router, among } = this;
     const { routing } = router;
     const { storeId } = this.fields;
-    if (routing === undefined || !isUsed('scanStretches', routing.table.featureLevel)) return undefined;
+    if (routing === undefined) return undefined;
     const tag = scanTagOf(routing.switchesOf(storeId));
     const actionFor = (partition: number): 'scan' | 'skip' | 'wait' => {
       if (among?.has(partition) === false) return 'skip';

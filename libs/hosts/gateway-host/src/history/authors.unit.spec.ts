@@ -153,15 +153,6 @@ describe('authors', () => {
     for (const key of manyKeys(300)) client.run(['set', `big:${key}`, 'x'.repeat(20_000)]);
     expect(authorsOf('match big:*')).toEqual(new Set(['client', 'eviction']));
   });
-
-  it('are not recorded below feature level 6', () => {
-    const client = new AuthoredCluster({ featureLevel: 5 }).login();
-    client.run('set a 1');
-    expect(Object.keys(client.latest('a'))).not.toContain('author');
-    for (const command of ['history-scan 0', 'undo from -1s match *'])
-      expect(client.run(command)).toMatch(/needs feature level 6/);
-    expect(fields(client.run('restore-to -1s match * dryrun'))).toMatchObject({ deleted: 1 });
-  });
 });
 
 describe('HISTORY-SCAN', () => {

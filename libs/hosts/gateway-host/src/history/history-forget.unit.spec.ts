@@ -111,7 +111,7 @@ describe('HISTORY-FORGET', () => {
     expect(fields(bob.run('history-forget match u:*'))).toMatchObject({ forgotten: 2 });
   });
 
-  it('refuses bad input, a store without a history, and feature level 6', () => {
+  it('refuses bad input, and a store without a history', () => {
     const { admin, past } = leak();
     for (const words of ['dryrun match', 'match * dry', 'match a match *', '* dryrun'])
       expect(admin.run(`history-forget ${words}`)).toBe('-ERR syntax error');
@@ -120,6 +120,5 @@ describe('HISTORY-FORGET', () => {
     expect(admin.all('store create plain', 'select plain', 'history-forget match *')[2]).toMatch(
       /no history.*begins one$/,
     );
-    expect(leak({ featureLevel: 6 }).admin.run('history-forget match *')).toMatch(/needs feature level 7/);
   });
 });

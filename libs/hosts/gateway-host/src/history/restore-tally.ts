@@ -45,7 +45,7 @@ function readNamedKey(value: RespValue): NamedKey {
 }
 
 function readLinks(value: RespValue): KeyLinks {
-  const [changeIds, bytes, isContested, isOverfull, growthBytes = 0] = value as [Uint8Array, ...number[]];
+  const [changeIds, bytes, isContested, isOverfull, growthBytes] = value as [Uint8Array, ...number[]];
   return { changeIds, bytes, growthBytes, isContested: isContested === 1, isOverfull: isOverfull === 1 };
 }
 

@@ -13,7 +13,6 @@ import {
   settled,
   type ShardFacts,
 } from '#libs/commands';
-import { isUsed } from '#libs/control/cluster';
 import { errorText, type Task, waitFor } from '#libs/foundation/kernel';
 import type { Rng } from '#libs/foundation/ports';
 import { RespError } from '#libs/protocol/resp';
@@ -55,8 +54,6 @@ class RestoreJob {
   private readonly steps: RestoreSteps;
   private readonly groups: UndoGroups;
   private readonly room: UndoRoom;
-  /** Whether this is an undo, and the nodes report change ids. */
-  private readonly isDetailed: boolean;
   /** Set for UNDO WHOLE: the name under which it stages keys. */
   private readonly whole: string | undefined;
   /** By partition, as of the check. */
@@ -69,12 +66,10 @@ class RestoreJob {
     private readonly procedure: Procedure,
     private readonly request: RestoreRequest,
   ) {
-    const level = parts.routing()?.table.featureLevel ?? 0;
-    this.isDetailed = request.undo !== undefined && isUsed('wholeUndos', level);
     this.whole = request.undo?.isWhole === true ? `${parts.rng.nextU32()}-${parts.rng.nextU32()}` : undefined;
     this.groups = new UndoGroups(this.whole !== undefined);
     this.room = new UndoRoom(parts.routing, procedure.store.replicas);
-    this.tally = new RestoreTally(request.isDryRun && isUsed('authors', level));
+    this.tally = new RestoreTally(request.isDryRun);
     this.steps = new RestoreSteps(procedure, parts.routing);
   }
 
@@ -104,7 +99,7 @@ class RestoreJob {
     };
   }
 
-  private *undoGroups(): Task<GroupsOutcome | undefined> {
+  private *undoGroups(): Task<GroupsOutcome> {
     const { steps, tally, whole, room, optionsFor } = this;
     yield* this.examineOtherDatabases();
     const groups = this.groups.groupsWith(this.procedure.caller.database);
@@ -112,7 +107,6 @@ class RestoreJob {
     const { isDryRun } = this.request;
     yield* new GroupUndoer({ steps, atMs: this.times.atMs, whole, isDryRun, limits, room, optionsFor }).run(groups);
     for (const { members, reason } of groups) tally.addGroup(members, reason);
-    if (!this.isDetailed) return undefined;
     return {
       splits: this.groups.splits(groups),
       ungroupedMs: this.ungroupedMs,
@@ -189,8 +183,7 @@ class RestoreJob {
     const options = this.tally.namesChanges ? ['NAMED'] : [];
     if (undo === undefined) return options;
     const began = this.facts[partition]?.moment;
-    options.push('FROM', String(this.times.atMs), 'UNTIL', String(this.times.untilMs), ...undo.authors);
-    if (this.isDetailed) options.push('DETAILS');
+    options.push('FROM', String(this.times.atMs), 'UNTIL', String(this.times.untilMs), ...undo.authors, 'DETAILS');
     if (began !== undefined) options.push('BEGAN', `${began.ms}-${began.sequence}`);
     if (undo.isForced) options.push('FORCE');
     if (this.whole !== undefined) options.push('GROUP', this.whole);

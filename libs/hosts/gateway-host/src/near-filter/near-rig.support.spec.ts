@@ -3,6 +3,7 @@ import {
   type ClusterTable,
   type ConsistencyLevel,
   encodeClusterTable,
+  FEATURE_LEVEL,
   settledPartition,
   type StoreFilter,
   storeFromPreset,
@@ -118,7 +119,7 @@ export class NearRig {
       ...storeFromPreset('general', { name, filter, consistency: this.consistency }),
     });
     return {
-      featureLevel: 1,
+      featureLevel: FEATURE_LEVEL,
       clusterId: 'id-1',
       clusterName: 't',
       hashSeed: 7,

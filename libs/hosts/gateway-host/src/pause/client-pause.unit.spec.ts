@@ -242,10 +242,4 @@ describe('CLIENT PAUSE across gateways', () => {
     cluster.advance(4_200);
     expect(admin.call() + other.call()).toBe('+PONG\r\n+PONG\r\n');
   });
-
-  it('needs feature level 4', () => {
-    const { cluster } = rigOf('cluster');
-    Object.assign(cluster.gateways.get('g1')!.routing!.table, { featureLevel: 3 });
-    expect(cluster.client().call('client pause 10')).toMatch(/^-ERR CLIENT PAUSE needs feature level 4/);
-  });
 });

@@ -3,7 +3,7 @@
  * the later one. A command exchanges once to learn the latest version, and then until every gateway has confirmed the next.
  */
 import type { PauseControl, PauseMode } from '#libs/commands';
-import { FEATURES, isReachable, isUsed, type RoutingTable } from '#libs/control/cluster';
+import { isReachable, type RoutingTable } from '#libs/control/cluster';
 import { errorText } from '#libs/foundation/kernel';
 import type { Clock, Timers } from '#libs/foundation/ports';
 import type { GatewayOptions } from '../context/options.js';
@@ -24,7 +24,6 @@ const JOIN_ATTEMPTS = 10;
 const REPEAT_MS = 500;
 /** Keeps times exact as doubles. It is more than a century. */
 const MAX_PAUSE_MS = 2 ** 42;
-const NEEDS_UPGRADE = `ERR CLIENT PAUSE needs feature level ${FEATURES.clientPause}; upgrade all members of the cluster`;
 
 /** The cells of a message. Only a reply has the last two. */
 const CELLS = { sender: 0, version: 1, origin: 2, mode: 3, leftMs: 4, isSettling: 5, knowsAsker: 6 } as const;
@@ -84,7 +83,7 @@ export class ClusterPause implements PauseControl {
    * gateway in its table, so that it will include it in a later pause.
    */
   join(): void {
-    if (!this.parts.queries.hasOthers || this.refusal !== undefined) return;
+    if (!this.parts.queries.hasOthers) return;
     const { gate, timers, options, lifecycle } = this.parts;
     let isJoined = false;
     const finish = (): void => {
@@ -111,17 +110,9 @@ export class ClusterPause implements PauseControl {
     this.exchange(() => undefined);
   }
 
-  private get refusal(): string | undefined {
-    const { routing, queries } = this.parts;
-    const table = routing()?.table;
-    if (table === undefined) return errorText('CLUSTER_DOWN');
-    return queries.hasOthers && !isUsed('clientPause', table.featureLevel) ? NEEDS_UPGRADE : undefined;
-  }
-
   private begin(done: OnDone, proceed: () => void): void {
-    const { refusal } = this;
-    if (refusal === undefined) this.exchange(proceed);
-    else done(refusal);
+    if (this.parts.routing() === undefined) done(errorText('CLUSTER_DOWN'));
+    else this.exchange(proceed);
   }
 
   private change(mode: PauseState['mode'], endMs: number): void {

@@ -49,13 +49,6 @@ describe('in the cluster scope', () => {
     expect(published('watch@0:k77')).toEqual(everywhere(0));
   });
 
-  it('patterns keep the limits of earlier releases until all nodes are upgraded', () => {
-    const { one } = scopeRig({}, { featureLevel: 7 });
-    const many = Array.from({ length: 4_097 }, (_, i) => `p${i}`);
-    for (const patterns of [many, ['p'.repeat(1_025)]])
-      expect(one.call(['psubscribe', ...patterns])).toMatch(/^-ERR .* until all nodes are upgraded/);
-  });
-
   it('a script across partitions gets the same count in each of its runs', () => {
     const { cluster, client, one } = scopeRig();
     const script =
@@ -214,22 +207,14 @@ describe('the scope', () => {
     expect([published('old'), published('new')]).toEqual([everywhere(0), everywhere(1)]);
   });
 
-  it('is the gateway beside an earlier release, and after the upgrade until it is set', () => {
-    const { cluster, client, g1, one } = scopeRig({ clientScope: 'cluster' }, { featureLevel: 3 });
-    const earlier = client('g2');
-    earlier.call('subscribe c');
-    expect(one.ask('publish c m')).toBe(0);
-    expect(earlier.socket.take()).toContain('message');
-    cluster.cutOff('g2', true);
-    cluster.advance(10_000);
-    const g2 = cluster.addGateway('g2');
-    g1.tune({ clientScope: 'auto' });
-    cluster.advance(5_000);
-    expect(g1.view.featureLevel).toBeGreaterThanOrEqual(4);
-    client('g2').call('subscribe c');
-    expect(one.ask('publish c m')).toBe(0);
-    for (const gateway of [g1, g2]) gateway.tune({ clientScope: 'cluster' });
+  it('may differ between gateways, and messages still reach all subscribers', () => {
+    const { cluster, client, g2, one, two } = scopeRig();
+    g2.tune({ clientScope: 'gateway' });
     cluster.advance(100);
-    expect(one.ask('publish c m')).toBe(1);
+    const listeners = [client('g1'), client('g2')];
+    for (const listener of listeners) expect(listener.call('subscribe c')).toContain('subscribe');
+    expect(one.ask('publish c first')).toBe(1);
+    expect(two.ask('publish c second')).toBe(1);
+    for (const { socket } of listeners) expect(socket.take()).toMatch(/first.*second/s);
   });
 });

@@ -65,24 +65,20 @@ function jitter() {
 
 describe('messages of scripts and transactions', () => {
   it.each([
-    ['PUBLISH', 'SUBSCRIBE', undefined, ['1', '2']],
-    ['SPUBLISH', 'SSUBSCRIBE', undefined, ['1', '2']],
-    ['PUBLISH', 'SUBSCRIBE', 7, ['2', '1']],
-  ])(
-    'of %s reach %s at feature level %s as %j if the first reply is late',
-    (command, subscribe, featureLevel, order) => {
-      const { cluster, keys, listen, hold, one, two } = start({ featureLevel });
-      const heard = [listen('g1', subscribe), listen('g2', subscribe)];
-      hold(({ subject }) => subject.includes('.re.g1.'));
-      expect([one.call(numbered([keys[0]], command)), two.call(numbered([keys[0]], command))]).toEqual(['', ':2\r\n']);
-      cluster.network.release();
-      expect([one.socket.take(), heard[0](), heard[1]()]).toEqual([':1\r\n', order, order]);
-      expect(execReply(one.call(...multi(`INCR ${keys[0]}`, `INCR ${keys[1]}`, `${command} c 3`)))).toBe(
-        '*3\r\n:3\r\n:1\r\n:2\r\n',
-      );
-      expect([heard[1]().slice(2), cluster.network.published.some(isRelayed)]).toEqual([['3'], featureLevel !== 7]);
-    },
-  );
+    ['PUBLISH', 'SUBSCRIBE'],
+    ['SPUBLISH', 'SSUBSCRIBE'],
+  ])('of %s reach %s in the order of their commits if the first reply is late', (command, subscribe) => {
+    const { cluster, keys, listen, hold, one, two } = start();
+    const heard = [listen('g1', subscribe), listen('g2', subscribe)];
+    hold(({ subject }) => subject.includes('.re.g1.'));
+    expect([one.call(numbered([keys[0]], command)), two.call(numbered([keys[0]], command))]).toEqual(['', ':2\r\n']);
+    cluster.network.release();
+    expect([one.socket.take(), heard[0](), heard[1]()]).toEqual([':1\r\n', upTo(2), upTo(2)]);
+    expect(execReply(one.call(...multi(`INCR ${keys[0]}`, `INCR ${keys[1]}`, `${command} c 3`)))).toBe(
+      '*3\r\n:3\r\n:1\r\n:2\r\n',
+    );
+    expect([heard[1]().slice(2), cluster.network.published.some(isRelayed)]).toEqual([['3'], true]);
+  });
 
   it.each(['one', 'quorum'])(
     'keep the order of their commits and of their client under random delays, at %s',

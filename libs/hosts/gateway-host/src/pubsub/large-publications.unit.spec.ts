@@ -1,7 +1,7 @@
 import { BOUNDS } from '#libs/foundation/kernel';
 import { FRAME_TYPES, PartSender } from '#libs/protocol/wire';
 import { ManualTime } from '#libs/testing/test-ports';
-import { Cluster, formed } from '../whole-stack.support.spec.js';
+import { formed } from '../whole-stack.support.spec.js';
 import { PublicationAssemblies } from './publication-assemblies.js';
 
 const LARGE = 'x'.repeat(2_000_000);
@@ -61,14 +61,6 @@ describe('a message larger than a bus message', () => {
     cluster.advance(BOUNDS.largePartAckMs + 100);
     expect(publisher.socket.take()).toBe(':1\r\n:1\r\n');
     expect(messagesIn(there.socket.take())).toEqual(['later']);
-  });
-
-  it('is rejected while a gateway of an earlier release is a member', () => {
-    const cluster = new Cluster({ nodes: 1 });
-    cluster.addGateway('g1');
-    cluster.addGateway('g2', { featureLevel: 2 });
-    cluster.advance(2_000);
-    expect(cluster.client().call(['publish', 'c', LARGE])).toMatch(/^-ERR channel and message exceed 983014 bytes/);
   });
 });
 

@@ -3,7 +3,7 @@
  * sends all others, so the next sender may begin only once the gateways have the earlier messages.
  * See docs/internals/transactions.md.
  */
-import { isReachable, isUsed, type RoutingTable } from '#libs/control/cluster';
+import { isReachable, type RoutingTable } from '#libs/control/cluster';
 import { NO_BYTES } from '#libs/foundation/kernel';
 import type { Bus } from '#libs/foundation/ports';
 import { DELIVERY_TIMEOUT_MS, MessageDeliveries } from '#libs/hosts/cluster-member';
@@ -50,8 +50,7 @@ export class MessageOrder {
 
   /** Whether storage nodes relay the messages of transactions. */
   get isRelaying(): boolean {
-    const { options, routing } = this.parts;
-    return options.mode !== 'standalone' && isUsed('relayedMessages', routing()?.table.featureLevel ?? 0);
+    return this.parts.options.mode !== 'standalone';
   }
 
   /** The size limit of a command whose message can be relayed. */

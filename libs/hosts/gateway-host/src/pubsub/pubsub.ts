@@ -58,8 +58,6 @@ export interface PubSubParts extends SubscriberAnnouncerParts {
   readonly options: Pick<GatewayOptions, 'nodeId' | 'mode' | 'maxValueBytes' | 'requestTimeoutMs'>;
   /** A cluster port reports only its own subscribers, and only the keyspace events of its partitions. */
   readonly port?: ClusterPort | undefined;
-  /** Returns whether all gateways can reassemble a message from parts. */
-  allowsParts(): boolean;
   /** While this returns true, no message is exchanged over the bus. See {@link ClusterMember.isAwaitingOwnCluster}. */
   isAwaitingOwnCluster(): boolean;
   /** Runs an action that decodes a message, which may be malformed. */
@@ -130,10 +128,7 @@ export class PubSub {
   /** Returns the error for a message that cannot be published now. */
   publishRefusal(publication: Publication): string | undefined {
     if (!this.needsParts(publication)) return undefined;
-    if (!this.parts.allowsParts()) {
-      const maxBytes = PublicationBatch.maxBytes(this.maxFrameBytes);
-      return `ERR channel and message exceed ${maxBytes} bytes, the limit until all nodes are upgraded`;
-    }
+    if (this.parts.routing() === undefined) return errorText('CLUSTER_DOWN');
     let queuedBytes = 0;
     for (const sender of this.senders.values()) queuedBytes += sender.queuedBytes;
     const isFull = queuedBytes > 0 && queuedBytes + publication.messageLength > BOUNDS.maxLargePublicationBytes;
@@ -142,8 +137,7 @@ export class PubSub {
 
   refusal(session: GatewaySession, kind: SubscriptionKind, names: readonly string[]): string | undefined {
     const { listeners, subscriptionBytes } = this;
-    const featureLevel = this.parts.routing()?.table.featureLevel ?? 0;
-    return subscriptionRefusal({ listeners, subscriptionBytes, featureLevel }, session, kind, names);
+    return subscriptionRefusal({ listeners, subscriptionBytes }, session, kind, names);
   }
 
   subscribe(session: GatewaySession, kind: SubscriptionKind, name: string): void {

@@ -3,7 +3,7 @@
  * gateway whose clients have never subscribed sends nothing. See docs/internals/bus.md.
  */
 import type { SubscriptionKind } from '#libs/commands';
-import { isReachable, isUsed, type RoutingTable, type TableNode } from '#libs/control/cluster';
+import { isReachable, type RoutingTable, type TableNode } from '#libs/control/cluster';
 import type { Bus, Clock } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
 import type { Turn } from '../context/turn.js';
@@ -117,8 +117,7 @@ export class SubscriberAnnouncer {
     this.active = active;
   }
 
-  private receiversIn({ nodes, table }: RoutingTable): readonly TableNode[] {
-    if (!isUsed('clusterScope', table.featureLevel)) return [];
+  private receiversIn({ nodes }: RoutingTable): readonly TableNode[] {
     const isOtherGateway = ({ role, nodeId }: TableNode): boolean => role === 'gateway' && nodeId !== this.parts.nodeId;
     return nodes.filter(
       (node) =>

@@ -5,7 +5,6 @@ import {
   type GatheredPrefix,
   gatheringOf,
   gatheringReason,
-  isUsed,
   MAX_GATHERED_PREFIXES,
   ownPrefixes,
   relocationObstacle,
@@ -13,7 +12,7 @@ import {
   type TableStore,
   withGathered,
 } from '#libs/control/cluster';
-import { DATABASE_COUNT, startTask, type Task, waitFor } from '#libs/foundation/kernel';
+import { backoffMs, DATABASE_COUNT, startTask, type Task, waitFor } from '#libs/foundation/kernel';
 import type { Clock, Logger } from '#libs/foundation/ports';
 import { fieldsOf, listOf, textOf } from '#libs/protocol/rdb';
 import { RespError } from '#libs/protocol/resp';
@@ -81,7 +80,7 @@ export class QueueGatherer {
       const hasSwitched = routing.switchesOf(id) > before.switchesOf(id);
       if (!hasSwitched && (placement?.pending?.isAutomatic !== true || placement.pending.id === pending?.id)) continue;
       this.aborts = hasSwitched ? 0 : this.aborts + 1;
-      this.restsUntilMs = this.parts.ports.clock.monotonicMs() + Math.min(REST_MS * 2 ** this.aborts, MAX_REST_MS);
+      this.restsUntilMs = this.parts.ports.clock.monotonicMs() + backoffMs(this.aborts, REST_MS, MAX_REST_MS);
     }
   }
 
@@ -89,16 +88,16 @@ export class QueueGatherer {
     const { queueSamples } = this.parts.advisor.samples;
     if (queueSamples === this.seenSamples || nowMs - this.secondAtMs < 1_000) return;
     [this.secondAtMs, this.seenSamples] = [nowMs, queueSamples];
-    if (++this.activeSeconds < ACTIVE_SECONDS || this.isReviewing || nowMs < this.restsUntilMs || !this.isOn) return;
+    if (
+      ++this.activeSeconds < ACTIVE_SECONDS ||
+      this.isReviewing ||
+      nowMs < this.restsUntilMs ||
+      !this.parts.options.gathersQueues
+    )
+      return;
     this.activeSeconds = 0;
     this.isReviewing = true;
     startTask(settled(this.review()), () => (this.isReviewing = false));
-  }
-
-  private get isOn(): boolean {
-    const { featureLevel = 0, foundingLevel = 0 } = this.parts.routing()?.table ?? {};
-    const { gathersQueues = isUsed('gatheredQueues', foundingLevel) } = this.parts.options;
-    return gathersQueues && isUsed('gatheredQueues', featureLevel);
   }
 
   private *review(): Task {
@@ -154,7 +153,7 @@ export class QueueGatherer {
     const facts = {
       traffic,
       obstacles: {
-        off: !this.isOn,
+        off: !this.parts.options.gathersQueues,
         clusterPorts: storageNodes.some(({ endpoints }) => endpoints.respPort > 0),
         resting: ports.clock.monotonicMs() < this.restsUntilMs,
       },

@@ -1,4 +1,5 @@
 // Queues whose prefixes the cluster gathers by itself.
+import { GATEWAY_DEFAULTS } from '../context/options.js';
 import { fields } from '../history/undo.support.spec.js';
 import { RelocatingCluster } from './relocation.support.spec.js';
 
@@ -6,7 +7,7 @@ const enqueue = (name) => ['multi', `incr ${name}id`, `sadd ${name}names x`, `lp
 
 function rig(options = {}) {
   const cluster = new RelocatingCluster(options);
-  for (const gateway of cluster.gateways.values()) gateway.tune({ gathersQueues: undefined });
+  for (const gateway of cluster.gateways.values()) gateway.tune({ gathersQueues: GATEWAY_DEFAULTS.gathersQueues });
   const clients = [cluster.client('g1'), cluster.client('g2')];
   const info = () => fields(cluster.operator.run('store info default'));
   /** Sends the commands four times a second through each gateway, three times in a row. */
@@ -121,9 +122,9 @@ it('gathers Celery, but no sliding window, indexed cache or session', () => {
   expect(info().together).toEqual(['unacked']);
 });
 
-it('is off in a cluster that formed at an earlier level', () => {
+it('can be turned off', () => {
   const { cluster, work, advice } = rig();
-  for (const { routing } of cluster.gateways.values()) Object.assign(routing.table, { foundingLevel: 7 });
+  for (const gateway of cluster.gateways.values()) gateway.tune({ gathersQueues: false });
   work(4, Array(4).fill(enqueue('shop:')).flat());
   expect(advice()).toEqual(['cluster.gather_queues is off']);
 });

@@ -12,7 +12,6 @@ import {
   CHANGED_MEANWHILE,
   changedPrefixes,
   isSamePlacement,
-  isUsed,
   hasLists,
   togetherFaults,
   type TableStore,
@@ -24,7 +23,7 @@ import {
   relocationObstacle,
   type RoutingTable,
 } from '#libs/control/cluster';
-import { allTasks, latin1Bytes, startTask, type Task, waitFor } from '#libs/foundation/kernel';
+import { allTasks, backoffMs, latin1Bytes, startTask, type Task, waitFor } from '#libs/foundation/kernel';
 import { RespError } from '#libs/protocol/resp';
 import type { Subjects } from '#libs/protocol/wire';
 import type { GatewayPorts } from '../context/gateway-ports.js';
@@ -168,21 +167,20 @@ export class Relocations {
     const { ports, options } = this.parts;
     const { caller, store } = procedure;
     const lists = request.edit(store);
-    const isCurrent = isUsed('gatheredQueues', routing.table.featureLevel);
     const surveyed = yield* settled(this.plan(procedure, routing, lists.together, request));
     if (surveyed instanceof RespError) throw unchanged(surveyed);
     const { nodeBytes, ...plan } = surveyed;
-    const movesKeys = !isSamePlacement(store.together, lists.together);
-    if (request.isDryRun || hasLists(store, lists) || !(movesKeys || isCurrent)) return plan;
+    if (request.isDryRun || hasLists(store, lists)) return plan;
     const relocation: Relocation = {
       id: ports.rng.nextU32(),
       gatewayId: options.nodeId,
       together: lists.together,
       ownership: ownershipDigest(routing.table),
-      ...(isCurrent && { gathering: lists.gathering, bytes: COPY_ROOM_FACTOR * nodeBytes }),
+      gathering: lists.gathering,
+      bytes: COPY_ROOM_FACTOR * nodeBytes,
       ...(request.isAutomatic === true && { isAutomatic: true }),
     };
-    if (!movesKeys) {
+    if (isSamePlacement(store.together, lists.together)) {
       const outcome = yield* caller.change(changeOf(store, 'mark', relocation));
       if (outcome.ok) return plan;
       throw switchError(outcome);
@@ -323,7 +321,9 @@ export class Relocations {
   /** Old copies are removed after the switch, so every owner must know of the relocation, and have the new ones on disk. */
   private *confirm(procedure: Procedure, nodeId: string, id: number): Task {
     let isConfirmed: boolean | undefined;
-    for (let waitMs = FIRST_CONFIRM_MS; isConfirmed === undefined && waitMs < MAX_PAUSE_MS; waitMs *= 2) {
+    for (let retries = 0; isConfirmed === undefined; retries++) {
+      const waitMs = backoffMs(retries, FIRST_CONFIRM_MS, MAX_PAUSE_MS);
+      if (waitMs === MAX_PAUSE_MS) break;
       procedure.check();
       isConfirmed = yield* this.ask(nodeId, String(id), waitMs);
     }

@@ -4,7 +4,6 @@
  * See docs/internals/flow-control.md.
  */
 import { hcTx } from '#libs/commands';
-import { isUsed, type RoutingTable } from '#libs/control/cluster';
 import { BOUNDS, errorText, latin1Bytes } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
 import { fieldsOfRecord, OPERATION_FLAGS, OperationsReader, redirectToPrimary } from '#libs/protocol/wire';
@@ -34,8 +33,6 @@ export interface DeferralRoutes extends OperationRoutes {
 }
 
 export class DeferredOperations {
-  /** False while the cluster has members that do not know flows. */
-  isEnabled = false;
   private lastFlowId = 0;
   private readonly flows = new Set<ClientFlow>();
   /** The flow that may receive a huge reply, and the sink of that reply. */
@@ -62,17 +59,13 @@ export class DeferredOperations {
     return [...this.flows].some((flow) => flow.hasDeferred(isMatch));
   }
 
-  onTable({ table }: RoutingTable): void {
-    this.isEnabled = isUsed('replyFlows', table.featureLevel);
-  }
-
   /** Makes the operation in the router's fields part of a client's flow. Call this after setting its flags. */
   join(flow: ClientFlow | undefined): void {
     const { fields, options } = this.router;
-    fields.flow = this.isEnabled ? flow : undefined;
-    if (fields.flow === undefined) return;
-    if (fields.flow.id === 0) fields.flow.id = this.nextFlowId();
-    fields.flow.maxReplyBytes = Math.min(options.maxClientOutputBytes, MAX_REPLY_BYTES);
+    fields.flow = flow;
+    if (flow === undefined) return;
+    if (flow.id === 0) flow.id = this.nextFlowId();
+    flow.maxReplyBytes = Math.min(options.maxClientOutputBytes, MAX_REPLY_BYTES);
     if (this.events.isOutputFull()) fields.flags |= OPERATION_FLAGS.outputFull;
   }
 

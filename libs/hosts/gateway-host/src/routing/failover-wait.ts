@@ -2,7 +2,7 @@
  * Decides which operations wait for a failover or for the bus.
  * An operation waits only if the cluster can recover by itself. See "Retries and fencing" in docs/internals/architecture.md.
  */
-import { isUsed, NO_NODE, type RoutingTable } from '#libs/control/cluster';
+import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
 import type { Bus } from '#libs/foundation/ports';
 import { CONSISTENCY, consistencyOf } from '#libs/protocol/wire';
 import { ReplicaGaps } from './replica-gaps.js';
@@ -15,7 +15,6 @@ export class FailoverWait {
   restarts = 0;
   readonly gaps = new ReplicaGaps();
   private routing: RoutingTable | undefined;
-  private isSupported = false;
   private isStopped = false;
   private disconnectedAtMs: number | undefined;
   private reconnectedAtMs = -Infinity;
@@ -27,13 +26,12 @@ export class FailoverWait {
   ) {}
 
   get isOn(): boolean {
-    return this.isSupported && !this.isStopped && this.maxPauseMs() > 0;
+    return this.routing !== undefined && !this.isStandalone && !this.isStopped && this.maxPauseMs() > 0;
   }
 
   onTable(routing: RoutingTable): void {
     this.routing = routing;
     this.gaps.onTable(routing);
-    this.isSupported = !this.isStandalone && isUsed('failoverPauses', routing.table.featureLevel);
   }
 
   onDisconnect(nowMs: number): void {

@@ -9,7 +9,7 @@
  *
  * Other operations wait for their timeout.
  */
-import { isUsed, type RoutingTable } from '#libs/control/cluster';
+import type { RoutingTable } from '#libs/control/cluster';
 import type { MissedFrames } from '#libs/protocol/wire';
 import type { InFlightRecords } from '../in-flight/in-flight-records.js';
 import type { NodeLinks } from '../in-flight/node-links.js';
@@ -90,7 +90,7 @@ export class LostMessages {
 
   /** The node notices a gap only when a later frame arrives. */
   private probe(link: NodeLink): void {
-    if (link.frames.size > 0 && isUsed('missedFrames', this.router.routing?.table.featureLevel ?? 0)) link.sendEmpty();
+    if (link.frames.size > 0) link.sendEmpty();
   }
 
   private retryUnanswered(frame: InFlightFrame, nowMs: number): void {

@@ -1,6 +1,6 @@
 import type { BusMessage } from '#libs/foundation/ports';
 import { decodeMissed, encodeMissed, FRAME_TYPES } from '#libs/protocol/wire';
-import { Cluster, formed } from '../whole-stack.support.spec.js';
+import { formed } from '../whole-stack.support.spec.js';
 
 const isOperations = ({ subject }: BusMessage): boolean => subject.includes('.op.');
 const isReplies = ({ subject }: BusMessage): boolean => subject.includes('.re.');
@@ -81,14 +81,5 @@ describe('messages that the bus loses', () => {
     cluster.network.bus().publish(notice.subject, encodeMissed({ node: node + 1, link, after: 0, before: 1_000 }));
     expect(repliesAfter(30_000)).toMatch(/^-TIMEOUT/);
     expect(client.call('get k')).toBe('$1\r\n2\r\n');
-  });
-
-  it('are not reported while a gateway of an earlier release is a member', () => {
-    const cluster = new Cluster({ nodes: 1 });
-    cluster.addGateway('g1', { featureLevel: 2 });
-    cluster.advance(2_000);
-    expect(cluster.client().call('set k 1')).toBe('+OK\r\n');
-    cluster.cutOff('s1', false);
-    expect(cluster.network.published.filter(({ payload }) => payload[5] === FRAME_TYPES.MISSED)).toEqual([]);
   });
 });

@@ -1,6 +1,6 @@
 /** Gives operations their tickets, and describes them to the retry policy. See docs/internals/exactly-once.md. */
 import { hcTx } from '#libs/commands';
-import { isUsed, type RoutingTable } from '#libs/control/cluster';
+import type { RoutingTable } from '#libs/control/cluster';
 import { BOUNDS } from '#libs/foundation/kernel';
 import { CONSISTENCY, consistencyOf, OPERATION_FLAGS, type OperationFields, type Ticket } from '#libs/protocol/wire';
 import { NO_CALL, READ_PLACES } from '../in-flight/in-flight-operations.js';
@@ -29,10 +29,6 @@ export class OperationRepeats {
   private readonly ticketedStores = new Uint8Array(0x1_0000);
   /** By store id, 1 if the store's consistency level is above ONE. */
   private readonly waitingStores = new Uint8Array(0x1_0000);
-  /** Without numbered frames, a lost reply is noticed only after later reads may have overtaken it. Every read then needs a ticket. */
-  private noticesLostReplies = false;
-  private hasShares = false;
-  private ticketsAttempts = false;
   /** The tickets of the latest share. The objects are reused. */
   private readonly shareTickets: Ticket[] = [];
   private lastOwner = 0;
@@ -42,12 +38,9 @@ export class OperationRepeats {
     private readonly events: RouterEvents,
   ) {}
 
-  onTable({ table: { featureLevel, partitions, stores }, partitionCount }: RoutingTable): void {
+  onTable({ table: { partitions, stores }, partitionCount }: RoutingTable): void {
     if (this.policy.partitionCount !== partitionCount) this.policy = new RetryPolicy(partitionCount);
-    this.isActive = isUsed('operationTickets', featureLevel) && partitions.some(({ owners }) => owners.length > 1);
-    this.noticesLostReplies = isUsed('numberedReplies', featureLevel);
-    this.hasShares = isUsed('ticketedShares', featureLevel);
-    this.ticketsAttempts = isUsed('ticketedAttempts', featureLevel);
+    this.isActive = partitions.some(({ owners }) => owners.length > 1);
     for (const { id, replicas, consistency } of stores) {
       this.ticketedStores[id] = replicas > 1 ? 1 : 0;
       this.waitingStores[id] = consistency === 'one' ? 0 : 1;
@@ -77,7 +70,7 @@ export class OperationRepeats {
     if (sink.failsFast === true && (isRead || !this.isPipelinedAttempt(sink, flow))) return;
     if (!isRead) noteWrite(flow);
     // A later read with a kept reply could return an older state than an earlier read that runs again.
-    const isWanted = !isRead || ((flow.reads.takeTicket() || !this.noticesLostReplies) && !flow.reads.has(partition));
+    const isWanted = !isRead || (flow.reads.takeTicket() && !flow.reads.has(partition));
     const ticket =
       isWanted && mayHaveTicket(fields) ? operations.tickets.issue(slot, this.ownerOf(flow), partition) : undefined;
     if (ticket === undefined) return isRead ? flow.reads.add(partition) : undefined;
@@ -91,13 +84,13 @@ export class OperationRepeats {
    * not wait for their replies instead, because it could then take an element that was pushed after its client had left.
    */
   private isPipelinedAttempt(sink: ReplySink, flow: ClientFlow): boolean {
-    return this.ticketsAttempts && sink.isAttempt === true && flow.inFlight > 1;
+    return sink.isAttempt === true && flow.inFlight > 1;
   }
 
   /** Whether the write in the router's fields may be sent in shares: an operation per node, with a ticket for each key. */
   allowsShares(sink: ReplySink): boolean {
     const { fields } = this.router;
-    return this.hasShares && fields.flow !== undefined && sink.failsFast !== true && mayHaveTicket(fields);
+    return fields.flow !== undefined && sink.failsFast !== true && mayHaveTicket(fields);
   }
 
   /** Like {@link issue}, for a share. */

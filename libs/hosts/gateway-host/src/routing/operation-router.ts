@@ -303,7 +303,6 @@ export class OperationRouter {
     this.failover.onTable(routing);
     this.repeats.onTable(routing);
     this.reads.onTable(routing);
-    this.deferred.onTable(routing);
     if (before !== undefined) this.giveUpLost(before, routing);
     for (let partition = 0; partition < routing.partitionCount; partition++) {
       if (before === undefined || hasSameRoute(before, routing, partition)) continue;
@@ -323,7 +322,7 @@ export class OperationRouter {
         this.hops.onNoReply(slot, 'node-lost');
         if (this.reads.retryAtPrimary(slot) || this.repeat(slot, 'lost-node', nowMs)) return;
         if (this.repeats.isSuspect(slot)) this.busyLossAtMs = nowMs;
-        // An unanswered frame sets no fence at an older node.
+        // It may have run before earlier operations that wait for a retry.
         this.repeats.notePassed(slot);
         this.abandon(slot, nowMs);
       });
@@ -528,7 +527,7 @@ export class OperationRouter {
       this.overdueReplyAtMs = nowMs;
       this.statistics.overdueFrames++;
     }
-    const isReceiptDue = countedBytes > 0 && this.deferred.isEnabled && link.acknowledge(countedBytes);
+    const isReceiptDue = countedBytes > 0 && link.acknowledge(countedBytes);
     if (isReceiptDue && this.links.markDirty(link)) this.events.onDirty();
   };
 

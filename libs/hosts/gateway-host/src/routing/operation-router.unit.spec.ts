@@ -21,6 +21,12 @@ function benchOf(options: ConstructorParameters<typeof GatewayBench>[0] = {}) {
   };
 }
 
+/** Like `limits.max_pause_ms: 0`: no operation waits for a failover or for the bus. */
+function turnPausesOff({ gateway }: GatewayBench): void {
+  const { extensions } = gateway['parts'].member;
+  extensions.limits = { ...extensions.limits, maxPauseMs: 0 };
+}
+
 function values({ words }: Received): string {
   return words[2];
 }
@@ -73,6 +79,7 @@ describe('operations', () => {
     bench.publishTable();
     bench.answerAll(() => OK);
     expect(client.call(['get', bench.keyIn(0)], ['get', bench.keyIn(1)])).toBe(OK + OK);
+    turnPausesOff(bench);
     bench.data.setStatus('disconnected');
     expect(client.call(['get', bench.keyIn(0)])).toMatch(/^-CLUSTERDOWN/);
     bench.data.setStatus('connected');
@@ -318,7 +325,6 @@ describe('operations whose route changes', () => {
 
   it('time out with the earlier ones if they are as old and no failover is possible', () => {
     const { bench, key, s2, client, time } = benchOf();
-    bench.featureLevel = 4;
     client.call(['set', key, '1']);
     bench.move(0, 's2');
     bench.publishTable();
@@ -534,8 +540,9 @@ describe('large operations and replies', () => {
     expect(statistics.timeouts).toBe(1);
   });
 
-  it('are answered CLUSTERDOWN if the bus disconnects before they are sent completely', () => {
+  it('are answered CLUSTERDOWN without pauses if the bus disconnects before they are sent completely', () => {
     const { bench, key, s1, client, network } = benchOf({ maxPayloadBytes: 4096 });
+    turnPausesOff(bench);
     network.rule = ({ subject }) => (subject.startsWith('hc.t.v1.re') ? 'drop' : 'deliver');
     client.call(['set', key, large]);
     client.call(['get', key]);
@@ -551,10 +558,8 @@ describe('large operations and replies', () => {
 });
 
 describe('when the bus disconnects', () => {
-  it('operations wait from feature level 4, but not once the gateway is stopping', () => {
+  it('operations wait, but not once the gateway is stopping', () => {
     const { bench, key, client, time } = benchOf();
-    bench.featureLevel = 4;
-    bench.publishTable();
     bench.data.setStatus('disconnected');
     client.call(['get', key]);
     time.advance(5_000);
@@ -564,8 +569,9 @@ describe('when the bus disconnects', () => {
     expect(client.socket.take()).toMatch(/^-CLUSTERDOWN/);
   });
 
-  it('held operations are answered CLUSTERDOWN, and sent ones time out', () => {
+  it('held operations are answered CLUSTERDOWN without pauses, and sent ones time out', () => {
     const { bench, key, s1, client, time } = benchOf();
+    turnPausesOff(bench);
     s1.answer = ({ partition }) => (partition === 0 ? 'stale' : undefined);
     client.call(['set', key, '1']);
     const [sent] = [bench.client()];

@@ -86,20 +86,17 @@ describe('a read before a write of its key passes through a kill', () => {
   });
 });
 
-it.each([5, undefined])(
-  'a later read does not overtake one whose reply was lost (feature level %s)',
-  (featureLevel) => {
-    const { rig, client, other, key, loseReplies } = start({ featureLevel });
-    loseReplies(`GET ${key}`);
-    other.call(`INCR ${key}`);
-    client.call(`GET ${key}`);
-    other.call(`INCR ${key}`);
-    rig.cluster.advance(10_000);
-    const values = [...client.socket.take().matchAll(/^(\d)\r$/gm)].map(([, value]) => Number(value));
-    expect(values).toHaveLength(2);
-    expect(values).toEqual(values.toSorted((a, b) => a - b));
-  },
-);
+it('a later read does not overtake one whose reply was lost', () => {
+  const { rig, client, other, key, loseReplies } = start();
+  loseReplies(`GET ${key}`);
+  other.call(`INCR ${key}`);
+  client.call(`GET ${key}`);
+  other.call(`INCR ${key}`);
+  rig.cluster.advance(10_000);
+  const values = [...client.socket.take().matchAll(/^(\d)\r$/gm)].map(([, value]) => Number(value));
+  expect(values).toHaveLength(2);
+  expect(values).toEqual(values.toSorted((a, b) => a - b));
+});
 
 describe('tickets', () => {
   it('are not given to reads, and a write of another partition does not wait', () => {

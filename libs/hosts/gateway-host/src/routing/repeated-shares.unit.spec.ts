@@ -31,11 +31,8 @@ function start(options = {}) {
   return { rig, node, a, b, c, twin, client, other, postDropping, isReply, afterKill };
 }
 
-it.each([
-  { featureLevel: undefined, partitionCounts: [1, 2] },
-  { featureLevel: 5, partitionCounts: [1, 1, 1] },
-])('keys that are alone in their partitions share an operation from level 6 ($featureLevel)', (each) => {
-  const { rig, a, b, c, twin, client } = start({ featureLevel: each.featureLevel });
+it('keys that are alone in their partitions share an operation', () => {
+  const { rig, a, b, c, twin, client } = start();
   const counts = [];
   const reader = new OperationsReader();
   rig.cluster.network.rule = ({ payload }) => {
@@ -44,7 +41,7 @@ it.each([
     return 'deliver';
   };
   expect(client.call(`MSET ${a} 1 ${b} 2 ${twin} 3 ${c} 4`)).toBe('+OK\r\n');
-  expect(counts).toEqual(each.partitionCounts);
+  expect(counts).toEqual([1, 2]);
   expect(rig.valuesOf(a, b, twin, c)).toEqual(['1', '2', '3', '4']);
 });
 

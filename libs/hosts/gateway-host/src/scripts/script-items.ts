@@ -30,8 +30,6 @@ export class ScriptItems implements ScriptCalls {
   constructor(
     private readonly scripts: GatewayScripts,
     private readonly ports: GatewayPorts,
-    /** Whether the storage nodes accept calls without their source. */
-    private readonly mayOmitSources: () => boolean,
   ) {}
 
   toItem(
@@ -127,7 +125,7 @@ export class ScriptItems implements ScriptCalls {
 
   private itemOf(call: ScriptCall, code: CachedScript, isNew = false): ScriptLookup {
     if (call.command.isReadOnly && code.declaresWrites) return DECLARES_WRITES;
-    return this.encoder.encode(call, code, this.ports.rng.nextU32(), !isNew && this.mayOmitSources());
+    return this.encoder.encode(call, code, this.ports.rng.nextU32(), !isNew);
   }
 }
 

@@ -201,10 +201,3 @@ describe('a function', () => {
     expect(one.call('DBSIZE')).toBe(':0\r\n');
   });
 });
-
-it('refuses scripts and functions below feature level 3', () => {
-  const client = clientOf(deployment('cluster', { featureLevel: 2 }));
-  for (const request of ['EVAL return 0', 'FCALL f 0', 'SCRIPT LOAD return', 'SCRIPT FLUSH', 'FUNCTION LOAD x']) {
-    expect(client.call(request)).toMatch(/^-ERR transactions and scripts need feature level 3/);
-  }
-});

@@ -1,6 +1,6 @@
 /** ACL rules on every path through a gateway, and the parts of them that Redis does not have. */
 import { ALL_COMMANDS, CommandTable, parseConfiguredRules } from '#libs/commands';
-import { FEATURE_LEVEL, passwordHash, type UserRules } from '#libs/control/cluster';
+import { passwordHash, type UserRules } from '#libs/control/cluster';
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { Cluster, formed } from '../whole-stack.support.spec.js';
 
@@ -261,57 +261,14 @@ describe('requirepass', () => {
   });
 });
 
-describe('below feature level 3', () => {
-  const table = new CommandTable(ALL_COMMANDS);
-  const BOB = {
-    users: new Map([['bob', 'pw']]),
-    userRules: new Map([['bob', parseConfiguredRules('~a* +get +acl', table) as UserRules]]),
-  };
-
-  function heldBack() {
-    const cluster = new Cluster({ nodes: 1 });
-    cluster.addGateway('g1', { featureLevel: 2 });
-    cluster.advance(3000);
-    const upgrade = (): void => {
-      cluster.gateways.get('g1')?.stop(() => undefined);
-      cluster.advance(500);
-      cluster.addGateway('g1');
-      cluster.advance(3000);
-      expect(cluster.client().call('cluster info')).toContain(`hypercache_feature_level:${FEATURE_LEVEL}`);
-    };
-    return { cluster, upgrade, admin: cluster.client() };
-  }
-
-  it('a new user has all rights, and keeps them after the upgrade', () => {
-    const { cluster, admin, upgrade } = heldBack();
-    expect(admin.call('acl setuser app on >pw')).toBe(OK);
-    expect(admin.call('acl setuser app reset on >pw ~*')).toBe(OK);
-    expect(admin.call('acl setuser b on sanitize-payload >pw ~* resetchannels &* +@all')).toBe(OK);
-    expect(cluster.gateways.get('g1')?.routing?.table.users?.map(({ rules }) => rules)).toEqual([undefined, undefined]);
-    upgrade();
-    expect(cluster.client().call('acl setuser app >second')).toBe(OK);
-    expect(cluster.client().call('auth app second', 'flushall')).toBe(OK + OK);
-  });
-
-  it.each(['+get ~*', '~a* &* +@all', '~* &* +@all -flushall', '~* &* +@all store=a', '(+get ~*)'])(
-    '%s is refused',
-    (rules) => {
-      const { admin } = heldBack();
-      expect(admin.call(`acl setuser app on >pw ${rules}`)).toMatch(/^-ERR ACL rules .* need feature level 3/);
-      expect(admin.call('acl getuser app')).toBe('*-1\r\n');
-    },
+it('applies the configured rules to a user that release 0.1.0 has stored without rules', () => {
+  const rules = parseConfiguredRules('~a* +get +acl', new CommandTable(ALL_COMMANDS)) as UserRules;
+  const cluster = formed({ nodes: 1 });
+  expect(cluster.client().call('acl setuser bob on >stored')).toBe(OK);
+  const gateway = cluster.addGateway('g2', { users: new Map([['bob', 'pw']]), userRules: new Map([['bob', rules]]) });
+  cluster.advance(1000);
+  gateway['parts'].connections.users.follow(
+    gateway.routing!.table.users!.map((user) => ({ ...user, rules: undefined })),
   );
-
-  it('configured rules apply, also to a user that is stored without rules', () => {
-    const { cluster, admin, upgrade } = heldBack();
-    expect(admin.call('acl setuser bob on >stored')).toBe(OK);
-    cluster.addGateway('g2', BOB);
-    cluster.advance(1000);
-    const bob = cluster.client('g2');
-    expect(bob.call('auth bob stored', 'get b')).toBe(OK + NO_KEY);
-    expect(bob.call('acl setuser bob >more')).toMatch(/need feature level 3/);
-    upgrade();
-    expect(bob.call('acl setuser bob +set')).toBe(OK);
-    expect(bob.call('set a 1', 'set b 1', 'flushall')).toBe(OK + NO_KEY + noCommand('flushall'));
-  });
+  expect(cluster.client('g2').call('auth bob stored', 'get a', 'get b')).toBe(`${OK}$-1\r\n${NO_KEY}`);
 });

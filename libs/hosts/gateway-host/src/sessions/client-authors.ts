@@ -1,5 +1,5 @@
 /** Gives the clients that write to stores with a history their author ids, and remembers who is behind each id. */
-import { isUsed, type RoutingTable } from '#libs/control/cluster';
+import type { RoutingTable } from '#libs/control/cluster';
 import { encodeAuthorDetails, FIRST_CLIENT_AUTHOR } from '#libs/data/events';
 import { RecentMap } from '#libs/foundation/kernel';
 import type { Rng } from '#libs/foundation/ports';
@@ -29,7 +29,7 @@ export class ClientAuthors {
   constructor(private readonly rng: Rng) {}
 
   onTable({ table }: RoutingTable): void {
-    const stores = isUsed('authors', table.featureLevel) ? table.stores.filter(({ historyMs }) => historyMs > 0) : [];
+    const stores = table.stores.filter(({ historyMs }) => historyMs > 0);
     this.storeIds = new Set(stores.map(({ id }) => id));
     this.isActive = stores.length > 0;
   }

@@ -213,19 +213,19 @@ describe('client connections', () => {
     expect(last()).toMatchObject({
       database: 0,
       storeId: 0,
-      flags: 0,
+      flags: OPERATION_FLAGS.flow,
       tableVersion: 2,
       epoch: 1,
       generation: 0,
       deadlineMs: 2000,
     });
     client.call('hello 3', 'select 5', 'get a');
-    expect(last()).toMatchObject({ database: 5, storeId: 0, flags: OPERATION_FLAGS.resp3 });
+    expect(last()).toMatchObject({ database: 5, storeId: 0, flags: OPERATION_FLAGS.resp3 | OPERATION_FLAGS.flow });
     expect(client.call('select sessions', 'get a')).toContain('+OK');
     expect(last()).toMatchObject({ storeId: 4 });
     expect(client.call('select nowhere')).toMatch(/^-ERR/);
     expect(client.call('reset', 'get a')).toContain('RESET');
-    expect(last()).toMatchObject({ database: 0, storeId: 0, flags: 0 });
+    expect(last()).toMatchObject({ database: 0, storeId: 0, flags: OPERATION_FLAGS.flow });
   });
 
   it('are refused unknown commands, wrong arities and long keys', () => {

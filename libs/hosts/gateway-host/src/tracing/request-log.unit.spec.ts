@@ -3,8 +3,8 @@ import { encodeCommand } from '#libs/protocol/resp';
 import { tracedCluster } from './traced-cluster.support.spec.js';
 
 /** All hosts share one logger, as if the levels had been set for the cluster. */
-function loggingCluster(level: LogLevel, options: Parameters<typeof tracedCluster>[0] = {}) {
-  const traced = tracedCluster(options);
+function loggingCluster(level: LogLevel) {
+  const traced = tracedCluster();
   const { logger } = traced.cluster;
   logger.lines.length = 0;
   logger.level = level;
@@ -73,12 +73,6 @@ describe('DEBUG', () => {
     network.release();
     cluster.advance(200);
     expect(fieldsOf('operation answered').map((line) => line?.correlationId)).toEqual(ids);
-  });
-
-  it('logs operations with ids of the storage node below feature level 3', () => {
-    const { client, fieldsOf, placeOf } = loggingCluster('DEBUG', { featureLevel: 2 });
-    expect(client.call('SET k v')).toBe('+OK\r\n');
-    expect(fieldsOf('operation executed')).toMatchObject([{ correlationId: `${placeOf('k').primary}-1`, key: 'k' }]);
   });
 
   it('serves a pipeline that is longer than the bound on followed requests', () => {

@@ -209,13 +209,3 @@ describe('a request with a correlation id', () => {
     expect(spans).toEqual([]);
   });
 });
-
-describe('a cluster below feature level 3', () => {
-  it('gets only the trace ids, and no new frames', () => {
-    const { client, network, treeOf, named } = tracedCluster({ featureLevel: 2, isSampling: true });
-    expect(client.call('CONSISTENCY ALL SET k v')).toBe('+OK\r\n');
-    expect(treeOf(named('SET')).slice(0, 2)).toEqual(['SET', '  storage.operation']);
-    const types = ['hc.t.v1.rep.', 'hc.t.v1.re.'].flatMap((each) => network.payloadsOf(each)).map(readFrameType);
-    expect(new Set(types)).toEqual(new Set([FRAME_TYPES.REPLICATE, FRAME_TYPES.REPLIES]));
-  });
-});

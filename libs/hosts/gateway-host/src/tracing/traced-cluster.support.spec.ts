@@ -1,15 +1,10 @@
 /** Three storage nodes with logs and three replicas of each partition, whose spans are collected. */
-import { FEATURE_LEVEL, storeFromPreset } from '#libs/control/cluster';
+import { storeFromPreset } from '#libs/control/cluster';
 import { hexText } from '#libs/foundation/kernel';
 import type { CollectedSpan } from '#libs/testing/test-ports';
 import { Cluster } from '../whole-stack.support.spec.js';
 
-export function tracedCluster({
-  featureLevel = FEATURE_LEVEL,
-  isSampling = false,
-  replicas = 3,
-  partitionCount = 8,
-} = {}) {
+export function tracedCluster({ isSampling = false, replicas = 3, partitionCount = 8 } = {}) {
   const store = storeFromPreset('general', { name: 'default', memoryLimitBytes: 0 });
   const cluster = new Cluster({
     isKept: true,
@@ -17,7 +12,7 @@ export function tracedCluster({
     partitionCount,
     stores: [{ ...store, replicas, failover: 'safe' }],
   });
-  cluster.addGateway('g1', { featureLevel });
+  cluster.addGateway('g1');
   cluster.advance(2_000);
   const { telemetry, network } = cluster;
   const { spans } = telemetry;

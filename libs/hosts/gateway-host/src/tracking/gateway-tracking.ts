@@ -5,7 +5,7 @@
  */
 import type { ClusterMember } from '#libs/hosts/cluster-member';
 import type { ClientLocation, TrackingOptions } from '#libs/commands';
-import { FEATURES, isUsed, type RoutingTable } from '#libs/control/cluster';
+import type { RoutingTable } from '#libs/control/cluster';
 import { errorText } from '#libs/foundation/kernel';
 import { decodeInvalidations, type Invalidation, type Subjects } from '#libs/protocol/wire';
 import type { GatewayPorts } from '../context/gateway-ports.js';
@@ -21,7 +21,6 @@ import { TrackingClient } from './tracking-client.js';
 /** CLIENT TRACKING ON waits this long for the primaries, so that an unreachable one does not keep clients from connecting. */
 const CONFIRMATION_MS = 1_000;
 const CHECK_CLIENTS_MS = 250;
-const FEATURE_ERROR = `ERR CLIENT TRACKING needs feature level ${FEATURES.clientTracking}: upgrade all nodes and remove cluster.feature_level`;
 
 export interface GatewayTrackingParts {
   readonly ports: Pick<GatewayPorts, 'data' | 'clock' | 'rng'>;
@@ -68,7 +67,6 @@ export class GatewayTracking {
     const { routing, broadcasts } = this;
     const { maxTrackedPrefixes } = this.parts.options;
     if (routing === undefined) return errorText('CLUSTER_DOWN');
-    if (!isUsed('clientTracking', routing.table.featureLevel)) return FEATURE_ERROR;
     if (broadcasts.countWith(options.prefixes) > Math.max(maxTrackedPrefixes, this.prefixCount)) {
       return `ERR the clients of a gateway may track ${maxTrackedPrefixes} different prefixes (limits.tracking_max_prefixes)`;
     }

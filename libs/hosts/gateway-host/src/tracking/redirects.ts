@@ -1,6 +1,6 @@
 /** Finds the targets of CLIENT TRACKING REDIRECT at any gateway, and keeps the streams between gateways. See docs/internals/tracking.md. */
 import type { ClientLocation, ClientSearch } from '#libs/commands';
-import { isReachable, isUsed, type RoutingTable } from '#libs/control/cluster';
+import { isReachable, type RoutingTable } from '#libs/control/cluster';
 import { type Task, waitFor } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
 import type { GatewayQueries, Query } from '../diagnostics/gateway-queries.js';
@@ -45,8 +45,7 @@ export class Redirects {
 
   /** Whether a target may be at another gateway. */
   get reachesOthers(): boolean {
-    const { routing, queries } = this.parts;
-    return isUsed('remoteRedirects', routing()?.table.featureLevel ?? 0) && queries.hasOthers;
+    return this.parts.queries.hasOthers;
   }
 
   /** Asks all gateways, this one included. */

@@ -71,11 +71,6 @@ describe('REDIRECT to a client of another gateway', () => {
     expect(reader.call('CLIENT GETREDIR')).toMatch(/^-TIMEOUT no reply from the gateway g2.*\r\n:-1\r\n$/);
   });
 
-  it('is refused below feature level 8', () => {
-    const { reader, track } = connect(twoGateways({ featureLevel: 7 }));
-    expect(reader.call(track)).toMatch(/does not exist at this gateway/);
-  });
-
   it('names only keys that the tracking user may read, in any number and length', () => {
     const cluster = twoGateways();
     const { reader, writer, track, after } = connect(cluster, 'BCAST');

@@ -1,6 +1,6 @@
 import { encodeCommand } from '#libs/protocol/resp';
 import { resp, rig } from '../blocking/blocking-rig.support.spec.js';
-import { Cluster, formed, manyKeys } from '../whole-stack.support.spec.js';
+import { formed, manyKeys } from '../whole-stack.support.spec.js';
 
 const OK = '+OK\r\n';
 const NULL = '_\r\n';
@@ -147,13 +147,6 @@ describe('a tracking client', () => {
     broadcast.close();
     reader.call('RESET');
     expect(['clients', 'total_keys', 'total_prefixes'].map((name) => info(`tracking_${name}`))).toEqual([0, 0, 0]);
-  });
-
-  it('is refused below feature level 3', () => {
-    const cluster = new Cluster();
-    cluster.addGateway('g1', { featureLevel: 2 });
-    cluster.advance(2000);
-    expect(cluster.client().call('CLIENT TRACKING ON', 'CLIENT GETREDIR')).toMatch(/^-ERR .* level 3.*\r\n:-1\r\n$/);
   });
 });
 

@@ -1,6 +1,6 @@
 /** One attempt of a transaction across partitions. It has its own id, drafts and script runs, and commits at most once. */
 import type { CommandTable } from '#libs/commands';
-import { isUsed, type RoutingTable, type TableStore } from '#libs/control/cluster';
+import type { RoutingTable, TableStore } from '#libs/control/cluster';
 import { concatBytes, errorText, NO_BYTES } from '#libs/foundation/kernel';
 import type { Clock, Rng, ScriptKind } from '#libs/foundation/ports';
 import { KILLED, kindOf, type ExecutionLimits, type ScriptRunner, splitMessages } from '#libs/hosts/script-host';
@@ -115,19 +115,16 @@ export class Attempt {
       partitionOf: (buffer, offset, length) => routing.partitionOf(storeId, buffer, offset, length),
       partitionCount: routing.partitionCount,
       maxBytes,
-      featureLevel: routing.table.featureLevel,
-      namesMoves: author !== undefined && isUsed('wholeUndos', routing.table.featureLevel),
+      namesMoves: author !== undefined,
       randomU32: rng.nextU32(),
     };
     const { hold, setSuspendedBytes, mayContinue, onKilled } = this;
-    const mayGuess = isUsed('guessedCalls', routing.table.featureLevel);
     this.scripts = new ScriptReplay({
       runner,
       lua,
       clock,
       limits,
       maxBytes,
-      mayGuess,
       hold,
       setSuspendedBytes,
       mayContinue,

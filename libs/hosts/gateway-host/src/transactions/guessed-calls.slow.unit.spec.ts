@@ -153,11 +153,4 @@ describe('the calls of a script across partitions', () => {
     expect(Number(fields.slice(1))).toBeGreaterThanOrEqual(5);
     expect(Number(fields.slice(1))).toBeLessThan(50);
   });
-
-  it('are not guessed below feature level 4', () => {
-    const on = coordinatorRig({ storage: { featureLevel: 3 } });
-    expect(evaluate(`while call('INCR', a) < 20 do end return call('GET', a)`, { on }).result[0]).toBe(bulk(20));
-    expect(on.gateways[0].routing.table.featureLevel).toBe(3);
-    expect(on.seen.filter(({ request }) => request.keptCommands !== undefined)).toEqual([]);
-  });
 });

@@ -211,12 +211,6 @@ describe('MULTI', () => {
     expect(client.socket.isEnded).toBe(true);
     expect(other.call('get a')).toBe('$1\r\n1\r\n');
   });
-
-  it('queues and then fails as a whole below feature level 3', () => {
-    const { client } = rig({ featureLevel: 2 });
-    expect(client.call('watch a')).toContain('feature level 3');
-    expect(client.call('multi; set a 1; exec; exists a')).toMatch(/^\+OK\r\n\+QUEUED\r\n-ERR .*level 3.*\r\n:0\r\n$/);
-  });
 });
 
 describe('the order of a connection', () => {

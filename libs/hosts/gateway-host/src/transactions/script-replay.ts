@@ -31,8 +31,6 @@ export interface ScriptReplayParts {
   readonly clock: Clock;
   readonly limits: ExecutionLimits;
   readonly maxBytes: number;
-  /** Whether the storage nodes can take back guessed calls. */
-  readonly mayGuess: boolean;
   /** Counts bytes that the attempt keeps. */
   hold(bytes: number): void;
   /** Sets the memory of the script while it waits. */
@@ -105,9 +103,8 @@ export class ScriptReplay {
   }
 
   private begin(item: ScriptItem, runner: Script['runner'], sender: Sender): Script {
-    const { clock, limits, mayGuess, hold } = this.parts;
+    const { clock, limits, hold } = this.parts;
     const guesser = new ReplyGuesser();
-    if (!mayGuess) guesser.giveUp();
     const recording = new CallRecording({
       nowMs: Math.floor(clock.wallMs()),
       maxSteps: limits.maxSteps,

@@ -3,7 +3,6 @@
  * of its input is executed. Together they are atomic, so no other client sees a later one before an earlier one. If the
  * commit definitely fails, they run singly, and each gets the reply that it would have had alone.
  */
-import { isUsed } from '#libs/control/cluster';
 import type { Tracker } from '#libs/protocol/wire';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import { levelFlagsOf, type Submission } from './submission.js';
@@ -113,7 +112,6 @@ export class SharedCommits<Job extends Sharer> {
 /** Only commands that name all their keys can share, and only with the same options as the first transaction. */
 function mayShare({ submission, tracker }: Sharer, first: Sharer): boolean {
   const { footprint, origin } = submission;
-  if (!isUsed('sharedCommits', footprint.routing.table.featureLevel)) return false;
   if (footprint.isOpen || footprint.hasOwnOrder || submission.isAlone || submission.abortsOnError) return false;
   return (
     origin.isCounted !== true &&

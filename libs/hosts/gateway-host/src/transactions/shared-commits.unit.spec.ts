@@ -114,10 +114,4 @@ describe('a pipeline across partitions', () => {
       ['ends', 'continues', 'ends', 'ends', 'ends'],
     ]);
   });
-
-  it('commits one by one below feature level 8', () => {
-    const rig = coordinatorRig({ featureLevel: 7 });
-    expect(rig.cluster.client().call(...times(3, () => increments(rig.keys)))).toBe(times(3, replyOf).join(''));
-    expect(commitsOf(rig)).toBe(3);
-  });
 });

@@ -12,7 +12,6 @@
  * one whose messages could overtake a PUBLISH of its client.
  */
 import { argumentBytes, type Denial, hcTx, type Request } from '#libs/commands';
-import { isUsed } from '#libs/control/cluster';
 import { BOUNDS, errorText, latin1Bytes, NO_BYTES } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
 import {
@@ -63,7 +62,6 @@ import { decodeTransactionReply, errorReply } from './transaction-sender.js';
 const MINUS = 0x2d;
 const WRITER_BYTES = 4_096;
 const NOTHING_DONE: TransactionReply = { status: 'done', hasChanges: false, replies: NO_BYTES, afterCommit: NO_BYTES };
-export const NEEDS_UPGRADE = 'ERR transactions and scripts need feature level 3; upgrade all members of the cluster';
 
 export interface SubmitterParts {
   readonly router: OperationRouter;
@@ -190,9 +188,7 @@ export class Submitter {
 
   /** The reason why no transaction can run now, if there is one. */
   get refusal(): string | undefined {
-    const { routing } = this.parts.router;
-    if (routing === undefined) return errorText('CLUSTER_DOWN');
-    return isUsed('transactions', routing.table.featureLevel) ? undefined : NEEDS_UPGRADE;
+    return this.parts.router.routing === undefined ? errorText('CLUSTER_DOWN') : undefined;
   }
 
   /** Whether a queued command is a message that can go with the commit of its transaction. */
@@ -210,11 +206,7 @@ export class Submitter {
   submitRequest(submitted: SubmittedRequest, item?: TransactionItem, owner?: ScriptOwner): void {
     const { session, command, request } = submitted;
     const { routing } = this.parts.router;
-    const { refusal } = this;
-    if (refusal !== undefined || routing === undefined) {
-      const isMultiKey = item === undefined && refusal === NEEDS_UPGRADE;
-      return replyError(submitted, isMultiKey ? errorText('CROSS_SLOT') : (refusal as string));
-    }
+    if (routing === undefined) return replyError(submitted, errorText('CLUSTER_DOWN'));
     const footprint = new Footprint(routing, session.storeId);
     if (!footprint.addRequest(command, request)) return replyError(submitted, KEY_TOO_LONG);
     const kind = item?.kind === 'script' ? 'script' : 'command';
@@ -266,7 +258,7 @@ export class Submitter {
     if (item === undefined) return;
     const { footprint } = job.submission;
     job.route = this.routes.of(footprint, item);
-    if (job.route === undefined || !isUsed('scriptRoutes', footprint.routing.table.featureLevel)) return;
+    if (job.route === undefined) return;
     const choice = job.route.choose(footprint, item.isConfined === true);
     if (choice === 'declared') return;
     job.isAcross = choice === 'across';

@@ -57,11 +57,13 @@ const OUTCOME_FIELDS = {
 const OPTIONAL_OUTCOME_FIELDS = ['set_keys', 'deleted_keys', 'skipped_keys'];
 
 const OPTIONAL_UNDO_FIELDS = {
-  splits: count('Transactions and scripts of which only a part is undone. From feature level 7.'),
+  splits: count('Transactions and scripts of which only a part is undone.'),
   groups_undone: count('With `whole`, the groups of keys that were undone.'),
   groups_kept: count('With `whole`, the groups that stay as they are.'),
   kept_groups: list(schemaRef('KeptGroup'), 'The kept groups, if there are any. Up to 1 MiB of names.'),
-  ungrouped_until_ms: count('The time of the last selected change from before feature level 7.'),
+  ungrouped_until_ms: count(
+    'The time of the last selected change that was recorded without its transaction, as before release 0.6.0.',
+  ),
   missing_databases: list({ type: 'integer' }, 'Other databases in which a selected `FLUSHALL` is not yet undone.'),
   missing_indexes: list(
     { type: 'string' },
@@ -120,9 +122,9 @@ export const HISTORY_SCHEMAS = {
       dry_run: DRY_RUN,
       whole: {
         type: 'boolean',
-        description: 'Undo each transaction, script and move whole or not at all. Needs feature level 7.',
+        description: 'Undo each transaction, script and move whole or not at all.',
       },
-      force: { type: 'boolean', description: 'Also revert keys that have later changes. Needs feature level 7.' },
+      force: { type: 'boolean', description: 'Also revert keys that have later changes.' },
     },
     ['until', 'user', 'addr', 'name', 'dry_run', 'whole', 'force'],
   ),

@@ -275,7 +275,7 @@ const VIEW: ClusterView = {
   mode: 'cluster',
   clusterId: 'c1',
   tableVersion: 7,
-  featureLevel: 1,
+  featureLevel: FEATURE_LEVEL,
   currentEpoch: 3,
   partitionCount: 4,
   defaultReplicas: 1,

@@ -1,10 +1,10 @@
-import { type ClusterTable, encodeClusterTable, settledPartition } from '#libs/control/cluster';
+import { type ClusterTable, encodeClusterTable, FEATURE_LEVEL, settledPartition } from '#libs/control/cluster';
 import { ManualNetwork } from '#libs/testing/test-ports';
 import { subjectsOf } from '#libs/protocol/wire';
 import { checkClusterName } from './check-cluster-name.js';
 
 const TABLE: ClusterTable = {
-  featureLevel: 1,
+  featureLevel: FEATURE_LEVEL,
   clusterId: 'id-1',
   clusterName: 't',
   hashSeed: 1,

@@ -1,6 +1,6 @@
 /** Sets up frame compression between services, as far as this process supports and enables it. */
 import { CompressingBus } from '#libs/server/bus-compression';
-import { isUsed, ZSTD } from '#libs/control/cluster';
+import { ZSTD } from '#libs/control/cluster';
 import type { Role, RuntimeConfig } from '#libs/server/config';
 import { METRICS, type MetricsRegistry } from '#libs/adapters/metrics-prom';
 import type { Bus, Logger } from '#libs/foundation/ports';
@@ -40,8 +40,8 @@ function warnWhenEnabled(settings: RuntimeConfig, logger: Logger): void {
 }
 
 /** For heartbeats. Members send compressed frames only to those that advertise that they can read them. */
-export function capabilitiesOf({ compression, config }: ServiceContext): readonly string[] {
-  return compression === undefined || !isUsed('compressedFrames', config.cluster.featureLevel) ? [] : [ZSTD];
+export function capabilitiesOf({ compression }: ServiceContext): readonly string[] {
+  return compression === undefined ? [] : [ZSTD];
 }
 
 export function addCompressionMetrics(registry: MetricsRegistry, { figures }: CompressingBus): void {

@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ALL_COMMANDS, CommandTable } from '#libs/commands';
-import { isUsed, portIdOf } from '#libs/control/cluster';
+import { portIdOf } from '#libs/control/cluster';
 import type { Bus, LongWork } from '#libs/foundation/ports';
 import { DeadlineExtensions } from '#libs/hosts/cluster-member';
 import { GatewayHost } from '#libs/hosts/gateway-host';
@@ -16,7 +16,6 @@ import { compressingBus } from '../bus/compression.js';
 import { LoggingBus } from '../bus/logging-bus.js';
 import { endWithoutBus } from '../lifecycle/end-without-bus.js';
 import { endWithoutId } from '../lifecycle/end-without-id.js';
-import { endProcess } from '../lifecycle/intended-end.js';
 import { ServiceHealth } from '../lifecycle/service-health.js';
 import { ServiceLifecycle } from '../lifecycle/service-lifecycle.js';
 import { stopHost } from '../lifecycle/stop-host.js';
@@ -29,7 +28,6 @@ import { gatewayState } from '../tools/node-state.js';
 import { PairedBus } from './paired-bus.js';
 
 const POLL_MS = 10;
-const LEVEL_POLL_MS = 250;
 /** How long the port stays open after the drain, so that its clients are redirected before they are disconnected. */
 const HANDOVER_MS = 500;
 
@@ -93,7 +91,10 @@ export class PortGateway {
     addGatewayMetrics(context.metrics, host, commands);
     service.tools.addHost({ role: 'gateway', table: () => host.routing?.table, state: () => gatewayState(host) });
     service.health.addCheck(() => this.host?.ownFaults()[0] ?? this.buses.fault?.());
-    service.lifecycle.onStart('open-listeners', 'cluster port', () => this.start(service, storage));
+    service.lifecycle.onStart('open-listeners', 'cluster port', async () => {
+      while (!storage.ready) await sleep(POLL_MS, undefined, { signal: service.stopSignal });
+      await this.lifecycle.start();
+    });
     endWithoutBus({ ...context, health: service.health });
   }
 
@@ -107,19 +108,6 @@ export class PortGateway {
   async close(): Promise<void> {
     await this.buses.close();
     await this.local.close();
-  }
-
-  /** Below the feature level the node becomes ready without its port, so that a rolling upgrade can finish. */
-  private async start({ logger, stopSignal: signal }: ServiceContext, storage: StorageHost): Promise<void> {
-    const isAllowed = (): boolean => isUsed('clusterPorts', storage.routing?.table.featureLevel ?? 0);
-    while (!storage.ready) await sleep(POLL_MS, undefined, { signal });
-    if (isAllowed()) return this.lifecycle.start();
-    logger.log('WARN', 'LIFECYCLE', 'the cluster port stays closed until the cluster reaches feature level 4');
-    const startLater = async (): Promise<void> => {
-      while (!isAllowed()) await sleep(LEVEL_POLL_MS, undefined, { signal });
-      await this.lifecycle.start();
-    };
-    startLater().catch((error: Error) => signal.aborted || endProcess(error.message));
   }
 
   private contextOf(service: ServiceContext): ServiceContext {

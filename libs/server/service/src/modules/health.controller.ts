@@ -24,9 +24,7 @@ export class HealthController {
 
   /**
    * Readiness: 200 if the service can serve (`degraded`, with reasons, if it is limited), otherwise 503 with reasons.
-   *
-   * `check` selects a variant. It is a parameter and not a path, because earlier releases ignore it: the same probes then
-   * work with their images, as an upgrade role by role requires.
+   * `check` selects a variant.
    */
   @Get('readyz')
   async readiness(

@@ -163,11 +163,9 @@ function withFlag(row: Row): Row {
   return row.with(2, Math.sign(numberAt(row, 2)));
 }
 
-/** A gateway of release 0.6.0 reports prefixes with ids, and only the first two numbers. */
 function crossingsOf(row: Row): Crossings {
   const [tags, count, commands, withQueue, withSameQueue] = [2, 3, 4, 5, 6].map((at) => numberAt(row, at));
-  const prefix = withoutIds(textAt(row, 1));
-  return { prefix, hasTags: tags === 1, count, commands: commands || count, withQueue, withSameQueue };
+  return { prefix: textAt(row, 1), hasTags: tags === 1, count, commands, withQueue, withSameQueue };
 }
 
 function plainOf(row: Row): PlainCommands {
