@@ -101,11 +101,11 @@ export class ClusterConfig {
   @ChoiceSetting({
     doc:
       'Whose clients `PUBSUB`, the reply of `PUBLISH`, and `CLIENT LIST`, `KILL` and `UNBLOCK` cover: those of the whole ' +
-      'cluster, or of one gateway. `auto` is `gateway` in a cluster that was upgraded from 0.2.0 or earlier, otherwise `cluster`.',
+      'cluster, or of one gateway. `auto` is the same as `cluster`.',
     choices: CLIENT_SCOPES,
     runtime: true,
   })
-  clientScope: (typeof CLIENT_SCOPES)[number] = 'auto';
+  clientScope: (typeof CLIENT_SCOPES)[number] = 'cluster';
 
   @TextSetting({
     doc: 'Failure zone of this node (rack, availability zone).',
@@ -205,12 +205,10 @@ export class ClusterConfig {
   together: readonly string[] | undefined;
 
   @BooleanSetting({
-    doc: 'Whether gateways add `TOGETHER` prefixes for job queues by themselves. It needs feature level 8.',
-    defaultText: 'on in a cluster that formed at level 8 or later',
-    omittable: true,
+    doc: 'Whether gateways add `TOGETHER` prefixes for job queues by themselves.',
     runtime: true,
   })
-  gatherQueues: boolean | undefined;
+  gatherQueues = true;
 
   @MillisecondsSetting({
     doc:

@@ -132,7 +132,7 @@ export function gatewayTuning({ cluster, limits, diagnostics, tracing }: HyperCa
     linkCreditBytes: limits.linkCreditBytes,
     maxClients: limits.maxClients,
     clientScope: cluster.clientScope === 'gateway' ? 'gateway' : 'cluster',
-    gathersQueues: cluster.gatherQueues !== false,
+    gathersQueues: cluster.gatherQueues,
     maxTrackedPrefixes: limits.trackingMaxPrefixes,
     slowNodeMs: diagnostics.slowNodeMs,
     slowLogMicros: diagnostics.slowlogLogSlowerThan,
