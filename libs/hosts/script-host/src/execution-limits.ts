@@ -18,8 +18,6 @@ export interface ExecutionLimits {
   readonly luaMs: number;
   /** Across partitions: the time until the commit begins. */
   readonly acrossMs: number;
-  /** Applies unless `scripts.max_steps` is set. Undefined stands for the runtime's default. */
-  readonly maxSteps: number | undefined;
 }
 
 const DEFAULT_LIMITS: ExecutionLimits = {
@@ -27,14 +25,10 @@ const DEFAULT_LIMITS: ExecutionLimits = {
   scriptsMs: Infinity,
   luaMs: Infinity,
   acrossMs: 30_000,
-  maxSteps: Infinity,
 };
 
 /** A `maxRunMs` of 0 selects the defaults. */
-export function runLimits(
-  settings: { readonly maxRunMs: number; readonly lockWaitMs?: number },
-  _featureLevel?: number,
-): ExecutionLimits {
+export function runLimits(settings: { readonly maxRunMs: number; readonly lockWaitMs?: number }): ExecutionLimits {
   const { maxRunMs: runMs, lockWaitMs = 0 } = settings;
   if (runMs === 0) return DEFAULT_LIMITS;
   return {
@@ -42,7 +36,6 @@ export function runLimits(
     scriptsMs: runMs,
     luaMs: ACROSS_FACTORS.lua * runMs,
     acrossMs: lockWaitMs + ACROSS_FACTORS.all * runMs,
-    maxSteps: Infinity,
   };
 }
 

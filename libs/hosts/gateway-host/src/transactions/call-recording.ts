@@ -36,7 +36,6 @@ export const START: Position = { suspended: undefined, calls: 0, previousId: 0, 
 
 export interface CallRecordingParts {
   readonly nowMs: number;
-  readonly maxSteps: number | undefined;
   readonly guesser: ReplyGuesser;
   isBatchable(command: StorageCommand, request: Request, item: CommandItem): boolean;
   mayContinue(): boolean;
@@ -45,7 +44,6 @@ export interface CallRecordingParts {
 
 export class CallRecording implements ScriptEnvironment {
   readonly nowMs: number;
-  readonly maxSteps: number | undefined;
   /** The commands for after the commit. */
   readonly published = new ByteWriter();
   /** The calls of the current run that have not been sent. An exact run has at most one. */
@@ -68,7 +66,6 @@ export class CallRecording implements ScriptEnvironment {
 
   constructor(private readonly parts: CallRecordingParts) {
     this.nowMs = parts.nowMs;
-    this.maxSteps = parts.maxSteps;
   }
 
   /** After a run: true if it has not repeated the recorded calls. */

@@ -103,11 +103,10 @@ export class ScriptReplay {
   }
 
   private begin(item: ScriptItem, runner: Script['runner'], sender: Sender): Script {
-    const { clock, limits, hold } = this.parts;
+    const { clock, hold } = this.parts;
     const guesser = new ReplyGuesser();
     const recording = new CallRecording({
       nowMs: Math.floor(clock.wallMs()),
-      maxSteps: limits.maxSteps,
       guesser,
       isBatchable: (command, request, call) => sender.isBatchable(command, request, call),
       mayContinue: () => !(this.isInterrupted ||= this.deadline.isExceeded() || !this.parts.mayContinue()),

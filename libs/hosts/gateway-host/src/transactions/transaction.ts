@@ -56,7 +56,7 @@ export class Transaction {
     private readonly onReply: (reply: CrossPartitionReply) => void,
   ) {
     const settings = parts.options.transactions;
-    this.limits = runLimits(settings, parts.router.routing?.table.featureLevel ?? 0);
+    this.limits = runLimits(settings);
     this.startedMs = parts.clock.monotonicMs();
     this.startedAtMs = Math.floor(parts.clock.wallMs());
     this.luaMsAtStart = parts.lua.totalMs;
