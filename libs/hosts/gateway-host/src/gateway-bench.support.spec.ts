@@ -24,6 +24,7 @@ import {
   beginRepliesFrame,
   beginReply,
   decodePartAck,
+  decodeRequestContext,
   encodePartAck,
   endReply,
   finishRepliesFrame,
@@ -33,6 +34,7 @@ import {
   PartSender,
   readFrameType,
   REPLY_STATUS,
+  type RequestContext,
   subjectsOf,
 } from '#libs/protocol/wire';
 import { SHARED_SCRIPTS } from '../../../../test/support/shared-scripts.js';
@@ -62,7 +64,7 @@ export interface Received {
   readonly storeId: number;
   readonly flags: number;
   readonly deadlineMs: number;
-  readonly trace: Uint8Array | undefined;
+  readonly trace: RequestContext | undefined;
   readonly sequence: number;
   readonly incarnation: number;
   readonly tableVersion: number;
@@ -183,7 +185,7 @@ function readOperation(reader: OperationsReader, subject: string): Received {
     storeId: reader.storeId,
     flags: reader.flags,
     deadlineMs: reader.deadlineMs,
-    trace: traceOffset < 0 ? undefined : buffer.slice(traceOffset, traceOffset + 24),
+    trace: traceOffset < 0 ? undefined : decodeRequestContext(buffer, traceOffset),
     sequence: reader.sequence,
     incarnation: reader.incarnation,
     tableVersion: reader.tableVersion,

@@ -11,7 +11,7 @@ import {
 } from '#libs/control/cluster';
 import { SLOT_COUNT } from '#libs/foundation/kernel';
 import { encodeCommand } from '#libs/protocol/resp';
-import { decodeRequestContext, OPERATION_FLAGS } from '#libs/protocol/wire';
+import { OPERATION_FLAGS } from '#libs/protocol/wire';
 import { bulk, GatewayBench, SUBJECTS } from './gateway-bench.support.spec.js';
 
 const NO_DETAILS: StorageDetails = {
@@ -332,7 +332,7 @@ describe('execute', () => {
       .flatMap((node) => node.received)
       .filter((operation) => operation.trace !== undefined);
     expect(traced.map(({ words }) => words)).toEqual([['get', 'a']]);
-    expect(decodeRequestContext(traced[0].trace, 0).traceId).toEqual(trace.traceId);
+    expect(traced[0].trace?.traceId).toEqual(trace.traceId);
   });
 });
 

@@ -1,3 +1,5 @@
+import { mock } from 'node:test';
+import { SIGNATURE_FLAGS, SIGNATURE_FLAGS_AT } from '#libs/data/events';
 import { AuthoredCluster, fields } from './undo.support.spec.js';
 
 const TRANSFER = "redis.call('decrby', KEYS[1], 30) redis.call('incrby', KEYS[2], 30)";
@@ -153,11 +155,21 @@ describe.each([
 it('says up to when changes have no ids', () => {
   const cluster = new AuthoredCluster({ partitionCount: 4 });
   const client = cluster.login();
-  const setIds = (knowsIds) => cluster.storage.forEach(({ host }) => (host['parts'].events.signer.knowsIds = knowsIds));
   const from = cluster.mark();
-  setIds(false);
+  // Releases before 0.6.0 signed their changes without ids.
+  const signers = [...cluster.storage.values()].map(({ host }) => host['parts'].events.signer);
+  const mocks = signers.map((signer) => {
+    const sign = signer.sign.bind(signer);
+    return mock.method(signer, 'sign', (writer, ...rest) => {
+      const at = writer.length;
+      signer.changeId = undefined;
+      const isSigned = sign(writer, ...rest);
+      if (isSigned) writer.buffer[at + SIGNATURE_FLAGS_AT] &= ~SIGNATURE_FLAGS.knowsIds;
+      return isSigned;
+    });
+  });
   client.all('multi', 'incr a', 'incr b', 'exec');
-  setIds(true);
+  for (const each of mocks) each.mock.restore();
   const upgraded = cluster.mark();
   client.run('incr c');
   expect(client.undo(`from ${upgraded} match * whole dryrun`)).not.toHaveProperty('ungrouped_until_ms');
