@@ -3,8 +3,8 @@ import { encodeCommand } from '#libs/protocol/resp';
 import { tracedCluster } from './traced-cluster.support.spec.js';
 
 /** All hosts share one logger, as if the levels had been set for the cluster. */
-function loggingCluster(level: LogLevel) {
-  const traced = tracedCluster();
+function loggingCluster(level: LogLevel, options: Parameters<typeof tracedCluster>[0] = {}) {
+  const traced = tracedCluster(options);
   const { logger } = traced.cluster;
   logger.lines.length = 0;
   logger.level = level;
