@@ -1,7 +1,7 @@
 /**
  * Protobuf codecs of change requests and replies. All decoders throw DecodeError on invalid input and do not retain it.
  */
-import { create, toBinary, type MessageInitShape } from '@bufbuild/protobuf';
+import type { MessageInitShape } from '@bufbuild/protobuf';
 import { assertNever } from '#libs/foundation/kernel';
 import {
   INDEX_ACTIONS,
@@ -13,7 +13,8 @@ import {
   type Requester,
   type ClusterChange,
 } from '../messages/cluster-change.js';
-import { check, checkFormatVersion, decodeMessage, toChoice, toName, toNumber, toReason, toToken } from './decode.js';
+import { check, decodeVersioned, toChoice, toName, toNumber, toReason, toToken } from './decode.js';
+import { encodeVersioned } from './encode.js';
 import {
   ChangeReplySchema,
   ChangeRequestSchema,
@@ -48,7 +49,6 @@ import { EVICTION_SCOPES, POLICY_NAMES } from '../stores/store-policies.js';
 import { fromLibrary, toLibrary } from './library-codec.js';
 import { fromUser, toUser } from './user-codec.js';
 import { isUserEdit } from '../users/user-edits.js';
-import { FORMAT_VERSION } from '../versions.js';
 
 const BOUNDS_OF_REQUEST = {
   maxBytes: CLUSTER_LIMITS.maxMessageBytes + CLUSTER_LIMITS.maxLibrariesBytes,
@@ -61,17 +61,7 @@ export function encodeChangeRequest(request: ChangeRequest): Uint8Array {
   const { clusterId, requestId, traceparent = '' } = request;
   const changes = request.changes.map(fromChange);
   const requester = request.requester && fittedRequester(request.requester);
-  const bytes = toBinary(
-    ChangeRequestSchema,
-    create(ChangeRequestSchema, {
-      formatVersion: FORMAT_VERSION,
-      clusterId,
-      requestId,
-      changes,
-      traceparent,
-      requester,
-    }),
-  );
+  const bytes = encodeVersioned(ChangeRequestSchema, { clusterId, requestId, changes, traceparent, requester });
   const hasLibraries = request.changes.some(({ type }) => type === 'LoadLibraries');
   const maxBytes = hasLibraries ? BOUNDS_OF_REQUEST.maxBytes : CLUSTER_LIMITS.maxMessageBytes;
   if (bytes.length > maxBytes)
@@ -80,8 +70,7 @@ export function encodeChangeRequest(request: ChangeRequest): Uint8Array {
 }
 
 export function decodeChangeRequest(bytes: Uint8Array): ChangeRequest {
-  const message = decodeMessage(ChangeRequestSchema, bytes, BOUNDS_OF_REQUEST);
-  checkFormatVersion('ChangeRequest', message.formatVersion);
+  const message = decodeVersioned(ChangeRequestSchema, bytes, BOUNDS_OF_REQUEST);
   return {
     clusterId: toToken(message.clusterId, 'cluster id'),
     requestId: toToken(message.requestId, 'request id'),
@@ -97,25 +86,14 @@ function fittedRequester({ user, address }: Requester): Requester {
 }
 
 export function encodeChangeReply(reply: ChangeReply): Uint8Array {
-  const { accepted } = reply;
-  return toBinary(
-    ChangeReplySchema,
-    create(
-      ChangeReplySchema,
-      accepted
-        ? { formatVersion: FORMAT_VERSION, accepted, tableVersion: BigInt(reply.tableVersion) }
-        : {
-            formatVersion: FORMAT_VERSION,
-            refusal: REFUSAL_CODES.indexOf(reply.code) + 1,
-            reason: reply.reason.slice(0, CLUSTER_LIMITS.maxReasonLength),
-          },
-    ),
-  );
+  if (reply.accepted)
+    return encodeVersioned(ChangeReplySchema, { accepted: true, tableVersion: BigInt(reply.tableVersion) });
+  const reason = reply.reason.slice(0, CLUSTER_LIMITS.maxReasonLength);
+  return encodeVersioned(ChangeReplySchema, { refusal: REFUSAL_CODES.indexOf(reply.code) + 1, reason });
 }
 
 export function decodeChangeReply(bytes: Uint8Array): ChangeReply {
-  const message = decodeMessage(ChangeReplySchema, bytes, BOUNDS_OF_REPLY);
-  checkFormatVersion('ChangeReply', message.formatVersion);
+  const message = decodeVersioned(ChangeReplySchema, bytes, BOUNDS_OF_REPLY);
   if (message.accepted) return { accepted: true, tableVersion: toNumber(message.tableVersion, 'table version') };
   const code = toName(['unspecified', ...REFUSAL_CODES], message.refusal, 'refusal');
   return { accepted: false, code, reason: toReason(message.reason, 'reason') };

@@ -1,12 +1,11 @@
 /** Protobuf codec of a coordinator's state, as stored on disk. */
-import { create, toBinary } from '@bufbuild/protobuf';
 import type { ClusterState } from '../state-machine/cluster-state.js';
 import { decodeClusterTable, encodeClusterTable } from './cluster-table-codec.js';
-import { check, checkFormatVersion, decodeMessage, toNumber, toToken } from './decode.js';
+import { check, decodeVersioned, toNumber, toToken } from './decode.js';
+import { encodeVersioned } from './encode.js';
 import { CoordinatorStateSchema } from '../generated/hypercache/control/v1/coordinator_state_pb.js';
 import { CLUSTER_LIMITS } from '../limits.js';
 import { RememberedRequests } from '../state-machine/remembered-requests.js';
-import { FORMAT_VERSION } from '../versions.js';
 
 const BOUNDS_OF_STATE = {
   maxBytes: CLUSTER_LIMITS.maxStateBytes,
@@ -18,31 +17,26 @@ const BOUNDS_OF_STATE = {
 };
 
 export function encodeClusterState(state: ClusterState): Uint8Array {
-  return toBinary(
-    CoordinatorStateSchema,
-    create(CoordinatorStateSchema, {
-      formatVersion: FORMAT_VERSION,
-      eventIndex: BigInt(state.eventIndex),
-      table: state.table === undefined ? new Uint8Array(0) : encodeClusterTable(state.table),
-      superseded: [...state.superseded].map(([nodeId, incarnations]) => ({
-        nodeId,
-        incarnations: incarnations.map(BigInt),
-      })),
-      lastStoreId: state.lastStoreId,
-      draining: [...state.draining].map(([nodeId, drained]) => ({ nodeId, drained })),
-      rebalanceStopped: state.table?.rebalanceStopped === true,
-      requests: [...state.requests].map(([requestId, tableVersion]) => ({
-        requestId,
-        tableVersion: BigInt(tableVersion),
-      })),
-    }),
-  );
+  return encodeVersioned(CoordinatorStateSchema, {
+    eventIndex: BigInt(state.eventIndex),
+    table: state.table === undefined ? new Uint8Array(0) : encodeClusterTable(state.table),
+    superseded: [...state.superseded].map(([nodeId, incarnations]) => ({
+      nodeId,
+      incarnations: incarnations.map(BigInt),
+    })),
+    lastStoreId: state.lastStoreId,
+    draining: [...state.draining].map(([nodeId, drained]) => ({ nodeId, drained })),
+    rebalanceStopped: state.table?.rebalanceStopped === true,
+    requests: [...state.requests].map(([requestId, tableVersion]) => ({
+      requestId,
+      tableVersion: BigInt(tableVersion),
+    })),
+  });
 }
 
 /** Decodes a coordinator's state without retaining `bytes`. Throws DecodeError on invalid input. */
 export function decodeClusterState(bytes: Uint8Array): ClusterState {
-  const message = decodeMessage(CoordinatorStateSchema, bytes, BOUNDS_OF_STATE);
-  checkFormatVersion('CoordinatorState', message.formatVersion);
+  const message = decodeVersioned(CoordinatorStateSchema, bytes, BOUNDS_OF_STATE);
   const superseded = new Map<string, readonly number[]>();
   for (const { nodeId, incarnations } of message.superseded) {
     check(incarnations.length <= CLUSTER_LIMITS.maxSuperseded, `superseded processes of "${nodeId}": too many`);

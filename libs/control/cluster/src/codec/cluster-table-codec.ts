@@ -1,5 +1,5 @@
 /** Protobuf codec of the cluster table. A table that decodes is consistent, so callers do not validate it again. */
-import { create, toBinary, type MessageInitShape } from '@bufbuild/protobuf';
+import type { MessageInitShape } from '@bufbuild/protobuf';
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { assert, concatBytes, utf8Bytes } from '#libs/foundation/kernel';
 import {
@@ -12,14 +12,15 @@ import {
 } from '../table/cluster-table.js';
 import {
   check,
-  checkFormatVersion,
   decodeMessage,
+  decodeVersioned,
   eachField,
   toName,
   toNumber,
   toToken,
   toVisibleText,
 } from './decode.js';
+import { encodeMessage, encodeVersioned } from './encode.js';
 import { fromEndpoints } from './endpoints-codec.js';
 import {
   ClusterTableSchema,
@@ -36,7 +37,6 @@ import { fromLibrary, toLibrary } from './library-codec.js';
 import { sharing } from './shared-decoding.js';
 import { fromStores, toStores } from './store-codec.js';
 import { fromUser, toUser } from './user-codec.js';
-import { FORMAT_VERSION } from '../versions.js';
 
 const BOUNDS_OF_TABLE = {
   maxBytes: CLUSTER_LIMITS.maxTableBytes,
@@ -73,44 +73,39 @@ export function encodeClusterTable(table: ClusterTable): Uint8Array {
 function encodePartition(partition: TablePartition): Uint8Array {
   const known = partitionFields.get(partition);
   if (known !== undefined) return known;
-  const message = toBinary(TablePartitionSchema, create(TablePartitionSchema, fromPartition(partition)));
+  const message = encodeMessage(TablePartitionSchema, fromPartition(partition));
   const field = new BinaryWriter().tag(PARTITIONS_FIELD, WireType.LengthDelimited).bytes(message).finish();
   partitionFields.set(partition, field);
   return field;
 }
 
 function encodeWithoutPartitions(table: ClusterTable): Uint8Array {
-  return toBinary(
-    ClusterTableSchema,
-    create(ClusterTableSchema, {
-      formatVersion: FORMAT_VERSION,
-      featureLevel: table.featureLevel,
-      clusterId: table.clusterId,
-      clusterName: table.clusterName,
-      hashSeed: table.hashSeed,
-      tableVersion: BigInt(table.tableVersion),
-      partitionCount: table.partitions.length,
-      nodes: table.nodes.map(fromNode),
-      ...fromStores(table.stores),
-      settings: table.settings.map(({ path, value }) => ({ path, value })),
-      rebalanceStopped: table.rebalanceStopped === true,
-      users: (table.users ?? []).map(fromUser),
-      libraries: (table.libraries ?? []).map(fromLibrary),
-      scriptGeneration: BigInt(table.scriptGeneration ?? 0),
-      foundingLevel: table.foundingLevel ?? 0,
-      switchEpoch: table.switchEpoch ?? 0,
-      fence: table.fence ?? 0,
-      lastStoreId: table.lastStoreId ?? 0,
-    }),
-  );
+  return encodeVersioned(ClusterTableSchema, {
+    featureLevel: table.featureLevel,
+    clusterId: table.clusterId,
+    clusterName: table.clusterName,
+    hashSeed: table.hashSeed,
+    tableVersion: BigInt(table.tableVersion),
+    partitionCount: table.partitions.length,
+    nodes: table.nodes.map(fromNode),
+    ...fromStores(table.stores),
+    settings: table.settings.map(({ path, value }) => ({ path, value })),
+    rebalanceStopped: table.rebalanceStopped === true,
+    users: (table.users ?? []).map(fromUser),
+    libraries: (table.libraries ?? []).map(fromLibrary),
+    scriptGeneration: BigInt(table.scriptGeneration ?? 0),
+    foundingLevel: table.foundingLevel ?? 0,
+    switchEpoch: table.switchEpoch ?? 0,
+    fence: table.fence ?? 0,
+    lastStoreId: table.lastStoreId ?? 0,
+  });
 }
 
 /** Decodes a table without retaining `bytes`. Throws DecodeError if the table is inconsistent or oversized. */
 export const decodeClusterTable = sharing(toClusterTable);
 
 function toClusterTable(bytes: Uint8Array): ClusterTable {
-  const message = decodeMessage(ClusterTableSchema, bytes, BOUNDS_OF_TABLE);
-  checkFormatVersion('ClusterTable', message.formatVersion);
+  const message = decodeVersioned(ClusterTableSchema, bytes, BOUNDS_OF_TABLE);
   checkPartitionCount(message);
   const nodes = toNodes(message);
   const stores = toStores(message);

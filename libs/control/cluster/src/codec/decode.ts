@@ -84,11 +84,17 @@ function varint32(bytes: Uint8Array, start: number, end: number): number {
   return value >>> 0;
 }
 
-export function checkFormatVersion(name: string, version: number): void {
-  check(version > 0, `${name}: without a format version`);
-  if (version < OLDEST_FORMAT_VERSION || version > FORMAT_VERSION) {
-    throw new UnsupportedVersionError(name, version, FORMAT_VERSION, OLDEST_FORMAT_VERSION);
-  }
+/** Like {@link decodeMessage}, for a message that has the field `format_version`. */
+export function decodeVersioned<Schema extends DescMessage>(
+  schema: Schema,
+  bytes: Uint8Array,
+  bounds: MessageBounds,
+): MessageShape<Schema> {
+  const message = decodeMessage(schema, bytes, bounds);
+  const version = Number(Reflect.get(message, 'formatVersion'));
+  check(version > 0, `${schema.name}: without a format version`);
+  if (version >= OLDEST_FORMAT_VERSION && version <= FORMAT_VERSION) return message;
+  throw new UnsupportedVersionError(schema.name, version, FORMAT_VERSION, OLDEST_FORMAT_VERSION);
 }
 
 export function check(condition: boolean, message: string): asserts condition {

@@ -1,5 +1,6 @@
-import { create, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
+import type { MessageInitShape } from '@bufbuild/protobuf';
 import { check, decodeMessage, toNumber } from './decode.js';
+import { encodeMessage } from './encode.js';
 import {
   DiskReportSchema,
   type DiskStats as DiskMessage,
@@ -10,7 +11,7 @@ import type { DiskReport, DiskStats } from '../messages/disk-report.js';
 const BOUNDS_OF_REPORT = { maxBytes: 1024, maxOccurrences: {} };
 
 export function encodeDiskReport({ nodeId, disk }: DiskReport): Uint8Array {
-  return toBinary(DiskReportSchema, create(DiskReportSchema, { nodeId, disk: fromDiskStats(disk) }));
+  return encodeMessage(DiskReportSchema, { nodeId, disk: fromDiskStats(disk) });
 }
 
 /** Throws DecodeError on invalid input. */

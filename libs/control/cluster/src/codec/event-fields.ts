@@ -1,5 +1,4 @@
 /** How each cluster event is replicated: its code, which never changes, and its fields in their order. */
-import { create, toBinary } from '@bufbuild/protobuf';
 import {
   latin1Bytes,
   latin1Text,
@@ -12,6 +11,7 @@ import { PRIMARY_CHANGE_REASONS, type ClusterEvent, type ClusterEventName } from
 import { fromNode, toNode } from './cluster-table-codec.js';
 import type { TableNode, TableStore } from '../table/cluster-table.js';
 import { check, decodeMessage, toReason, toToken } from './decode.js';
+import { encodeMessage } from './encode.js';
 import { ClusterTableSchema, TableNodeSchema } from '../generated/hypercache/control/v1/cluster_table_pb.js';
 import type { Requester } from '../messages/cluster-change.js';
 import { CLUSTER_LIMITS } from '../limits.js';
@@ -124,13 +124,12 @@ const TEXT: FieldCodec<string> = {
 };
 
 const NODE: FieldCodec<TableNode> = {
-  write: (writer, node) => writeMessage(writer, toBinary(TableNodeSchema, create(TableNodeSchema, fromNode(node)))),
+  write: (writer, node) => writeMessage(writer, encodeMessage(TableNodeSchema, fromNode(node))),
   read: (reader) => toNode(decodeMessage(TableNodeSchema, readMessage(reader), BOUNDS_OF_NODE)),
 };
 
 const STORES: FieldCodec<readonly TableStore[]> = {
-  write: (writer, stores) =>
-    writeMessage(writer, toBinary(ClusterTableSchema, create(ClusterTableSchema, fromStores(stores)))),
+  write: (writer, stores) => writeMessage(writer, encodeMessage(ClusterTableSchema, fromStores(stores))),
   read: (reader) => {
     const message = decodeMessage(ClusterTableSchema, readMessage(reader), BOUNDS_OF_STORES);
     return toStores(message);

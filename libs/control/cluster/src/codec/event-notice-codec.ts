@@ -1,10 +1,9 @@
 /** Protobuf codec of cluster event notices. */
-import { create, toBinary } from '@bufbuild/protobuf';
-import { check, checkFormatVersion, decodeMessage, toNumber, toReason } from './decode.js';
+import { check, decodeVersioned, toNumber, toReason } from './decode.js';
+import { encodeVersioned } from './encode.js';
 import { LATER_FIELDS, NOTICE_FIELDS, isEventNoticeName, type AnyEventNotice } from '../messages/event-notice.js';
 import { ClusterEventSchema } from '../generated/hypercache/control/v1/cluster_event_pb.js';
 import { CLUSTER_LIMITS } from '../limits.js';
-import { FORMAT_VERSION } from '../versions.js';
 
 const BOUNDS_OF_NOTICE = {
   maxBytes: CLUSTER_LIMITS.maxMessageBytes,
@@ -12,16 +11,12 @@ const BOUNDS_OF_NOTICE = {
 };
 
 export function encodeEventNotice(notice: AnyEventNotice): Uint8Array {
-  return toBinary(
-    ClusterEventSchema,
-    create(ClusterEventSchema, {
-      formatVersion: FORMAT_VERSION,
-      index: BigInt(notice.index),
-      atMs: BigInt(notice.atMs),
-      name: notice.name,
-      fields: notice.fields,
-    }),
-  );
+  return encodeVersioned(ClusterEventSchema, {
+    index: BigInt(notice.index),
+    atMs: BigInt(notice.atMs),
+    name: notice.name,
+    fields: notice.fields,
+  });
 }
 
 /**
@@ -29,10 +24,7 @@ export function encodeEventNotice(notice: AnyEventNotice): Uint8Array {
  * coordinators do not retain it, and subscribers that do not know its name ignore it.
  */
 export function encodeNodeNotice(name: string, atMs: number, fields: Readonly<Record<string, string>>): Uint8Array {
-  return toBinary(
-    ClusterEventSchema,
-    create(ClusterEventSchema, { formatVersion: FORMAT_VERSION, atMs: BigInt(Math.floor(atMs)), name, fields }),
-  );
+  return encodeVersioned(ClusterEventSchema, { atMs: BigInt(Math.floor(atMs)), name, fields });
 }
 
 /**
@@ -40,8 +32,7 @@ export function encodeNodeNotice(name: string, atMs: number, fields: Readonly<Re
  * DecodeError on invalid input.
  */
 export function decodeEventNotice(bytes: Uint8Array): AnyEventNotice | undefined {
-  const message = decodeMessage(ClusterEventSchema, bytes, BOUNDS_OF_NOTICE);
-  checkFormatVersion('ClusterEvent', message.formatVersion);
+  const message = decodeVersioned(ClusterEventSchema, bytes, BOUNDS_OF_NOTICE);
   const { name } = message;
   if (!isEventNoticeName(name)) return undefined;
   const fields: Record<string, string> = {};

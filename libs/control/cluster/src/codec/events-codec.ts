@@ -1,11 +1,10 @@
 /** Protobuf codecs of requests for the events that coordinators retain, and of the replies. */
-import { create, toBinary } from '@bufbuild/protobuf';
-import { check, checkFormatVersion, decodeMessage, toNumber, toToken } from './decode.js';
+import { check, decodeVersioned, toNumber, toToken } from './decode.js';
+import { encodeVersioned } from './encode.js';
 import { decodeEventNotice, encodeEventNotice } from './event-notice-codec.js';
 import type { AnyEventNotice } from '../messages/event-notice.js';
 import { EventsReplySchema, EventsRequestSchema } from '../generated/hypercache/control/v1/events_pb.js';
 import { CLUSTER_LIMITS } from '../limits.js';
-import { FORMAT_VERSION } from '../versions.js';
 
 export interface EventsRequest {
   /** The index of the first event to return; 0 requests the newest events. */
@@ -43,16 +42,12 @@ const REPLY_HEAD_BYTES = 32;
 const EVENT_HEAD_BYTES = 5;
 
 export function encodeEventsRequest({ since, kinds, ...rest }: SentEventsRequest): Uint8Array {
-  return toBinary(
-    EventsRequestSchema,
-    create(EventsRequestSchema, { formatVersion: FORMAT_VERSION, since: BigInt(since), kinds: [...kinds], ...rest }),
-  );
+  return encodeVersioned(EventsRequestSchema, { since: BigInt(since), kinds: [...kinds], ...rest });
 }
 
 /** Decodes a request without retaining `bytes`. Throws DecodeError on invalid input. */
 export function decodeEventsRequest(bytes: Uint8Array): SentEventsRequest {
-  const message = decodeMessage(EventsRequestSchema, bytes, BOUNDS_OF_REQUEST);
-  checkFormatVersion('EventsRequest', message.formatVersion);
+  const message = decodeVersioned(EventsRequestSchema, bytes, BOUNDS_OF_REQUEST);
   const { limit, kinds } = message;
   check(limit >= 1 && limit <= CLUSTER_LIMITS.maxListedEvents, `limit ${limit}: out of range`);
   const clusterId = message.clusterId === '' ? '' : toToken(message.clusterId, 'cluster id');
@@ -69,15 +64,11 @@ export function encodeEventsReply({ firstIndex, lastIndex, notices }: EventsRepl
     if (bytes > CLUSTER_LIMITS.maxListedEventsBytes) break;
     events.push(event);
   }
-  return toBinary(
-    EventsReplySchema,
-    create(EventsReplySchema, {
-      formatVersion: FORMAT_VERSION,
-      firstIndex: BigInt(firstIndex),
-      lastIndex: BigInt(lastIndex),
-      events,
-    }),
-  );
+  return encodeVersioned(EventsReplySchema, {
+    firstIndex: BigInt(firstIndex),
+    lastIndex: BigInt(lastIndex),
+    events,
+  });
 }
 
 /**
@@ -85,8 +76,7 @@ export function encodeEventsReply({ firstIndex, lastIndex, notices }: EventsRepl
  * invalid input.
  */
 export function decodeEventsReply(bytes: Uint8Array): EventsReply {
-  const message = decodeMessage(EventsReplySchema, bytes, BOUNDS_OF_REPLY);
-  checkFormatVersion('EventsReply', message.formatVersion);
+  const message = decodeVersioned(EventsReplySchema, bytes, BOUNDS_OF_REPLY);
   return {
     firstIndex: toNumber(message.firstIndex, 'first event index'),
     lastIndex: toNumber(message.lastIndex, 'last event index'),

@@ -1,6 +1,6 @@
 /** Protobuf codec of heartbeats. A heartbeat that decodes is within its limits. */
-import { create, toBinary } from '@bufbuild/protobuf';
-import { check, checkFormatVersion, decodeMessage, toName, toNumber, toToken, toVisibleText } from './decode.js';
+import { check, decodeVersioned, toName, toNumber, toToken, toVisibleText } from './decode.js';
+import { encodeVersioned } from './encode.js';
 import { fromEndpoints } from './endpoints-codec.js';
 import {
   type DelayReport as DelayMessage,
@@ -24,7 +24,6 @@ import { fromStats, toCount, toStats } from './member-stats-codec.js';
 import { sharing } from './shared-decoding.js';
 import { fromSickNodes, fromVitals, toSickNodes, toVitals } from './sickness-codec.js';
 import { fromPlacement, toPlacement, toTogether } from './store-codec.js';
-import { FORMAT_VERSION } from '../versions.js';
 
 const BOUNDS_OF_HEARTBEAT = {
   maxBytes: CLUSTER_LIMITS.maxHeartbeatBytes,
@@ -36,67 +35,62 @@ const BOUNDS_OF_HEARTBEAT = {
 };
 
 export function encodeHeartbeat(heartbeat: Heartbeat): Uint8Array {
-  return toBinary(
-    HeartbeatSchema,
-    create(HeartbeatSchema, {
-      ...heartbeat,
-      formatVersion: FORMAT_VERSION,
-      role: MEMBER_ROLES.indexOf(heartbeat.role),
-      state: REPORTED_STATES.indexOf(heartbeat.state),
-      incarnation: BigInt(heartbeat.incarnation),
-      tableVersion: BigInt(heartbeat.tableVersion),
-      stats: fromStats(heartbeat.stats),
-      moves: heartbeat.moves.map((move) => ({
-        partition: move.partition,
-        bytesCopied: toCount(move.bytesCopied),
-      })),
-      capabilities: [...heartbeat.capabilities],
-      ...(heartbeat.keptClusterId === undefined ? {} : { keptClusterId: heartbeat.keptClusterId }),
-      keptTogether: heartbeat.keptTogether && { prefixes: [...heartbeat.keptTogether] },
-      keptPlacement: heartbeat.keptPlacement && fromPlacement(heartbeat.keptPlacement),
-      predecessors: heartbeat.predecessors?.map(BigInt) ?? [],
-      folderPosition: heartbeat.folderPosition && fromFolderPosition(heartbeat.folderPosition),
-      laggingCount: heartbeat.replication === undefined ? 0 : heartbeat.replication.laggingCount + 1,
-      lagging:
-        heartbeat.replication?.lagging.slice(0, CLUSTER_LIMITS.maxReportedLagging).map((each) => ({ ...each })) ?? [],
-      ...(heartbeat.replication?.clockErrorMs === undefined
-        ? {}
-        : { clockErrorMs: BigInt(Math.round(heartbeat.replication.clockErrorMs)) }),
-      // An unusual address must not make the whole heartbeat invalid.
-      slowNatsServer: (heartbeat.slowNatsServer ?? '').replace(/[^!-~]/g, '?').slice(0, CLUSTER_LIMITS.maxHostLength),
-      raftWriteWaitMs: toCount(heartbeat.raftWriteWaitMs ?? 0),
-      sentinel: heartbeat.sentinel && { ...heartbeat.sentinel },
-      raise: heartbeat.replication?.raise && {
-        ...heartbeat.replication.raise,
-        readyAtMs: toCount(heartbeat.replication.raise.readyAtMs),
-      },
-      gaps: heartbeat.replication?.gaps && { ...heartbeat.replication.gaps },
-      delays: heartbeat.delays && {
-        stalledMs: toCount(heartbeat.delays.stalledMs),
-        replicas: heartbeat.delays.replicas
-          .slice(0, CLUSTER_LIMITS.maxReportedDelays)
-          .map(({ nodeId, lagMs }) => ({ nodeId, lagMs: toCount(lagMs) })),
-      },
-      vitals: heartbeat.vitals && fromVitals(heartbeat.vitals),
-      raft: heartbeat.raft && {
-        ...heartbeat.raft,
-        sickNodes: fromSickNodes(heartbeat.raft.sickNodes),
-        term: BigInt(heartbeat.raft.term),
-        coordinators: [...heartbeat.raft.coordinators],
-        heldBack: (heartbeat.raft.heldBack ?? [])
-          .slice(0, CLUSTER_LIMITS.maxReportedHeldBack)
-          .map((each) => ({ ...each })),
-      },
-    }),
-  );
+  return encodeVersioned(HeartbeatSchema, {
+    ...heartbeat,
+    role: MEMBER_ROLES.indexOf(heartbeat.role),
+    state: REPORTED_STATES.indexOf(heartbeat.state),
+    incarnation: BigInt(heartbeat.incarnation),
+    tableVersion: BigInt(heartbeat.tableVersion),
+    stats: fromStats(heartbeat.stats),
+    moves: heartbeat.moves.map((move) => ({
+      partition: move.partition,
+      bytesCopied: toCount(move.bytesCopied),
+    })),
+    capabilities: [...heartbeat.capabilities],
+    ...(heartbeat.keptClusterId === undefined ? {} : { keptClusterId: heartbeat.keptClusterId }),
+    keptTogether: heartbeat.keptTogether && { prefixes: [...heartbeat.keptTogether] },
+    keptPlacement: heartbeat.keptPlacement && fromPlacement(heartbeat.keptPlacement),
+    predecessors: heartbeat.predecessors?.map(BigInt) ?? [],
+    folderPosition: heartbeat.folderPosition && fromFolderPosition(heartbeat.folderPosition),
+    laggingCount: heartbeat.replication === undefined ? 0 : heartbeat.replication.laggingCount + 1,
+    lagging:
+      heartbeat.replication?.lagging.slice(0, CLUSTER_LIMITS.maxReportedLagging).map((each) => ({ ...each })) ?? [],
+    ...(heartbeat.replication?.clockErrorMs === undefined
+      ? {}
+      : { clockErrorMs: BigInt(Math.round(heartbeat.replication.clockErrorMs)) }),
+    // An unusual address must not make the whole heartbeat invalid.
+    slowNatsServer: (heartbeat.slowNatsServer ?? '').replace(/[^!-~]/g, '?').slice(0, CLUSTER_LIMITS.maxHostLength),
+    raftWriteWaitMs: toCount(heartbeat.raftWriteWaitMs ?? 0),
+    sentinel: heartbeat.sentinel && { ...heartbeat.sentinel },
+    raise: heartbeat.replication?.raise && {
+      ...heartbeat.replication.raise,
+      readyAtMs: toCount(heartbeat.replication.raise.readyAtMs),
+    },
+    gaps: heartbeat.replication?.gaps && { ...heartbeat.replication.gaps },
+    delays: heartbeat.delays && {
+      stalledMs: toCount(heartbeat.delays.stalledMs),
+      replicas: heartbeat.delays.replicas
+        .slice(0, CLUSTER_LIMITS.maxReportedDelays)
+        .map(({ nodeId, lagMs }) => ({ nodeId, lagMs: toCount(lagMs) })),
+    },
+    vitals: heartbeat.vitals && fromVitals(heartbeat.vitals),
+    raft: heartbeat.raft && {
+      ...heartbeat.raft,
+      sickNodes: fromSickNodes(heartbeat.raft.sickNodes),
+      term: BigInt(heartbeat.raft.term),
+      coordinators: [...heartbeat.raft.coordinators],
+      heldBack: (heartbeat.raft.heldBack ?? [])
+        .slice(0, CLUSTER_LIMITS.maxReportedHeldBack)
+        .map((each) => ({ ...each })),
+    },
+  });
 }
 
 /** Decodes a heartbeat without retaining `bytes`. Throws DecodeError on invalid input. */
 export const decodeHeartbeat = sharing(toHeartbeat);
 
 function toHeartbeat(bytes: Uint8Array): Heartbeat {
-  const message = decodeMessage(HeartbeatSchema, bytes, BOUNDS_OF_HEARTBEAT);
-  checkFormatVersion('Heartbeat', message.formatVersion);
+  const message = decodeVersioned(HeartbeatSchema, bytes, BOUNDS_OF_HEARTBEAT);
   const incarnation = toNumber(message.incarnation, 'incarnation');
   check(incarnation > 0, 'incarnation: 0');
   check(message.weight >= 1 && message.weight <= CLUSTER_LIMITS.maxWeight, `weight ${message.weight}: out of range`);

@@ -1,5 +1,4 @@
 /** Function libraries as protobuf: the same message in tables, in change requests and in events. */
-import { create, toBinary } from '@bufbuild/protobuf';
 import { latin1Bytes, latin1Text, SCRIPT_FLAGS } from '#libs/foundation/kernel';
 import {
   type TableFunction as FunctionMessage,
@@ -9,6 +8,7 @@ import {
 import { CLUSTER_LIMITS } from '../limits.js';
 import { libraryFault, type TableLibrary } from '../scripts/library.js';
 import { check, decodeMessage } from './decode.js';
+import { encodeMessage } from './encode.js';
 
 const BOUNDS = { maxBytes: CLUSTER_LIMITS.maxLibrariesBytes, maxOccurrences: { 3: CLUSTER_LIMITS.maxLibrariesBytes } };
 
@@ -41,7 +41,7 @@ function toFunction({ name, description, flags }: FunctionMessage): TableLibrary
 }
 
 export function encodeLibrary(library: TableLibrary): Uint8Array {
-  return toBinary(TableLibrarySchema, create(TableLibrarySchema, fromLibrary(library)));
+  return encodeMessage(TableLibrarySchema, fromLibrary(library));
 }
 
 /** Throws DecodeError. */

@@ -1,6 +1,7 @@
 /** Protobuf codecs of the messages in `messages/log-reports.ts`. */
-import { create, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
-import { check, checkFormatVersion, decodeMessage, toNumber, toToken } from './decode.js';
+import type { MessageInitShape } from '@bufbuild/protobuf';
+import { check, decodeVersioned, toNumber, toToken } from './decode.js';
+import { encodeVersioned } from './encode.js';
 import {
   type FolderPosition as PositionMessage,
   type FolderPositionSchema,
@@ -11,7 +12,6 @@ import {
 import { CLUSTER_LIMITS } from '../limits.js';
 import type { FolderPosition, LogOffset, LogReports } from '../messages/log-reports.js';
 import { sharing } from './shared-decoding.js';
-import { FORMAT_VERSION } from '../versions.js';
 
 /** An upper bound on one encoded report, with the longest node id. */
 const LARGEST_REPORT_BYTES = 160;
@@ -21,8 +21,7 @@ const BOUNDS_OF_REPORTS = {
 };
 
 export function encodeLogReports({ clusterId, reports }: LogReports): Uint8Array {
-  const message = create(LogReportsSchema, {
-    formatVersion: FORMAT_VERSION,
+  return encodeVersioned(LogReportsSchema, {
     clusterId,
     reports: reports.map(({ nodeId, generation, bootId, written, synced }) => ({
       nodeId,
@@ -32,7 +31,6 @@ export function encodeLogReports({ clusterId, reports }: LogReports): Uint8Array
       synced: fromOffset(synced),
     })),
   });
-  return toBinary(LogReportsSchema, message);
 }
 
 /** Decodes log reports without retaining `bytes`. Throws DecodeError on invalid input. */
@@ -47,8 +45,7 @@ export function toFolderPosition({ generation, bootId, end }: PositionMessage): 
 }
 
 function toLogReports(bytes: Uint8Array): LogReports {
-  const message = decodeMessage(LogReportsSchema, bytes, BOUNDS_OF_REPORTS);
-  checkFormatVersion('LogReports', message.formatVersion);
+  const message = decodeVersioned(LogReportsSchema, bytes, BOUNDS_OF_REPORTS);
   return {
     clusterId: toToken(message.clusterId, 'cluster id'),
     reports: message.reports.map((report) => ({

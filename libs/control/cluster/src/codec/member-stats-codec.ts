@@ -1,6 +1,7 @@
 /** Protobuf codec of a member's statistics, which heartbeats and the reply to HC.NODESTATS carry. */
-import { create, type MessageInitShape, toBinary } from '@bufbuild/protobuf';
+import type { MessageInitShape } from '@bufbuild/protobuf';
 import { check, decodeMessage, toNumber } from './decode.js';
+import { encodeMessage } from './encode.js';
 import { fromDiskStats, toDiskStats } from './disk-report-codec.js';
 import {
   type MemberStats as StatsMessage,
@@ -18,7 +19,7 @@ const BOUNDS_OF_STATS = {
 };
 
 export function encodeMemberStats(stats: MemberStats): Uint8Array {
-  return toBinary(MemberStatsSchema, create(MemberStatsSchema, fromStats(stats)));
+  return encodeMessage(MemberStatsSchema, fromStats(stats));
 }
 
 /** Throws DecodeError on invalid input. */

@@ -1,6 +1,6 @@
 /** Protobuf codecs of pings, probes and busy reports. The decoders throw DecodeError on invalid input and do not retain it. */
-import { create, toBinary } from '@bufbuild/protobuf';
-import { check, checkFormatVersion, decodeMessage, toNumber, toToken } from './decode.js';
+import { check, decodeVersioned, toNumber, toToken } from './decode.js';
+import { encodeVersioned } from './encode.js';
 import {
   BusyReportSchema,
   KillRequestSchema,
@@ -19,31 +19,26 @@ import {
   type ProbeReply,
   type ProbeRequest,
 } from '../messages/probes.js';
-import { FORMAT_VERSION } from '../versions.js';
 
 const BOUNDS_OF_PROBE = { maxBytes: CLUSTER_LIMITS.maxProbeBytes, maxOccurrences: {} };
 
 export function encodePingRequest({ incarnation, lagOf = '' }: Ping): Uint8Array {
-  const message = { formatVersion: FORMAT_VERSION, incarnation: BigInt(incarnation), lagOf };
-  return toBinary(PingRequestSchema, create(PingRequestSchema, message));
+  return encodeVersioned(PingRequestSchema, { incarnation: BigInt(incarnation), lagOf });
 }
 
 export function decodePingRequest(bytes: Uint8Array): Ping {
-  const message = decodeMessage(PingRequestSchema, bytes, BOUNDS_OF_PROBE);
-  checkFormatVersion('PingRequest', message.formatVersion);
+  const message = decodeVersioned(PingRequestSchema, bytes, BOUNDS_OF_PROBE);
   const incarnation = toIncarnation(message.incarnation);
   return message.lagOf === '' ? { incarnation } : { incarnation, lagOf: toToken(message.lagOf, 'node id') };
 }
 
 export function encodePingReply({ incarnation, wallMs, turnMs, lag }: PingReply): Uint8Array {
   const times = { wallMs: BigInt(wallMs), turnMs: BigInt(turnMs) };
-  const message = { formatVersion: FORMAT_VERSION, incarnation: BigInt(incarnation), ...times, lag };
-  return toBinary(PingReplySchema, create(PingReplySchema, message));
+  return encodeVersioned(PingReplySchema, { incarnation: BigInt(incarnation), ...times, lag });
 }
 
 export function decodePingReply(bytes: Uint8Array): PingReply {
-  const message = decodeMessage(PingReplySchema, bytes, BOUNDS_OF_PROBE);
-  checkFormatVersion('PingReply', message.formatVersion);
+  const message = decodeVersioned(PingReplySchema, bytes, BOUNDS_OF_PROBE);
   const { lag } = message;
   return {
     incarnation: toIncarnation(message.incarnation),
@@ -54,26 +49,22 @@ export function decodePingReply(bytes: Uint8Array): PingReply {
 }
 
 export function encodeProbeRequest(request: ProbeRequest): Uint8Array {
-  const message = { ...request, formatVersion: FORMAT_VERSION, incarnation: BigInt(request.incarnation) };
-  return toBinary(ProbeRequestSchema, create(ProbeRequestSchema, message));
+  return encodeVersioned(ProbeRequestSchema, { ...request, incarnation: BigInt(request.incarnation) });
 }
 
 export function decodeProbeRequest(bytes: Uint8Array): ProbeRequest {
-  const message = decodeMessage(ProbeRequestSchema, bytes, BOUNDS_OF_PROBE);
-  checkFormatVersion('ProbeRequest', message.formatVersion);
+  const message = decodeVersioned(ProbeRequestSchema, bytes, BOUNDS_OF_PROBE);
   const { timeoutMs } = message;
   check(timeoutMs >= 1 && timeoutMs <= CLUSTER_LIMITS.maxProbeTimeoutMs, `timeout ${timeoutMs} ms: out of range`);
   return { target: toToken(message.target, 'target'), incarnation: toIncarnation(message.incarnation), timeoutMs };
 }
 
 export function encodeProbeReply({ heard, millis }: ProbeReply): Uint8Array {
-  const message = { formatVersion: FORMAT_VERSION, heard, millis: Math.min(Math.round(millis), 0xffff_ffff) };
-  return toBinary(ProbeReplySchema, create(ProbeReplySchema, message));
+  return encodeVersioned(ProbeReplySchema, { heard, millis: Math.min(Math.round(millis), 0xffff_ffff) });
 }
 
 export function decodeProbeReply(bytes: Uint8Array): ProbeReply {
-  const message = decodeMessage(ProbeReplySchema, bytes, BOUNDS_OF_PROBE);
-  checkFormatVersion('ProbeReply', message.formatVersion);
+  const message = decodeVersioned(ProbeReplySchema, bytes, BOUNDS_OF_PROBE);
   return { heard: message.heard, millis: message.millis };
 }
 
@@ -85,14 +76,13 @@ export function encodeBusyReport({
   commandId,
   diskWaitMs = 0,
 }: BusyReport): Uint8Array {
-  const sender = { formatVersion: FORMAT_VERSION, nodeId, incarnation: BigInt(incarnation) };
+  const sender = { nodeId, incarnation: BigInt(incarnation) };
   const message = { ...sender, busyMs: Math.round(busyMs), work: BUSY_WORK.indexOf(work), commandId };
-  return toBinary(BusyReportSchema, create(BusyReportSchema, { ...message, diskWaitMs: Math.round(diskWaitMs) }));
+  return encodeVersioned(BusyReportSchema, { ...message, diskWaitMs: Math.round(diskWaitMs) });
 }
 
 export function decodeBusyReport(bytes: Uint8Array): BusyReport {
-  const message = decodeMessage(BusyReportSchema, bytes, BOUNDS_OF_PROBE);
-  checkFormatVersion('BusyReport', message.formatVersion);
+  const message = decodeVersioned(BusyReportSchema, bytes, BOUNDS_OF_PROBE);
   return {
     nodeId: toToken(message.nodeId, 'node id'),
     incarnation: toIncarnation(message.incarnation),
@@ -104,14 +94,12 @@ export function decodeBusyReport(bytes: Uint8Array): BusyReport {
 }
 
 export function encodeKillRequest(work: BusyWork): Uint8Array {
-  const message = { formatVersion: FORMAT_VERSION, work: BUSY_WORK.indexOf(work) };
-  return toBinary(KillRequestSchema, create(KillRequestSchema, message));
+  return encodeVersioned(KillRequestSchema, { work: BUSY_WORK.indexOf(work) });
 }
 
 /** Returns the kind of work to stop. */
 export function decodeKillRequest(bytes: Uint8Array): BusyWork {
-  const message = decodeMessage(KillRequestSchema, bytes, BOUNDS_OF_PROBE);
-  checkFormatVersion('KillRequest', message.formatVersion);
+  const message = decodeVersioned(KillRequestSchema, bytes, BOUNDS_OF_PROBE);
   return BUSY_WORK[message.work] ?? 'unspecified';
 }
 

@@ -1,5 +1,4 @@
 /** Protobuf codecs of the messages in `messages/recovery.ts`. The decoders throw DecodeError on invalid input. */
-import { create, toBinary } from '@bufbuild/protobuf';
 import {
   RecoveryReplySchema,
   RecoveryRequestSchema,
@@ -8,63 +7,52 @@ import {
 } from '../generated/hypercache/control/v1/recovery_pb.js';
 import { CLUSTER_LIMITS } from '../limits.js';
 import type { RecoveryReply, RecoveryRequest, SavedState } from '../messages/recovery.js';
-import { FORMAT_VERSION } from '../versions.js';
 import { decodeClusterTable, encodeClusterTable } from './cluster-table-codec.js';
-import { checkFormatVersion, decodeMessage, toNumber, toReason, toToken } from './decode.js';
+import { decodeVersioned, toNumber, toReason, toToken } from './decode.js';
+import { encodeVersioned } from './encode.js';
 
 const BOUNDS = { maxBytes: CLUSTER_LIMITS.maxStateBytes, maxOccurrences: { 2: CLUSTER_LIMITS.maxNodes } };
 
 export function encodeRecoveryRequest({ lost, isConfirmed }: RecoveryRequest): Uint8Array {
-  const message = create(RecoveryRequestSchema, { formatVersion: FORMAT_VERSION, lost: [...lost], isConfirmed });
-  return toBinary(RecoveryRequestSchema, message);
+  return encodeVersioned(RecoveryRequestSchema, { lost: [...lost], isConfirmed });
 }
 
 export function decodeRecoveryRequest(bytes: Uint8Array): RecoveryRequest {
-  const { formatVersion, lost, isConfirmed } = decodeMessage(RecoveryRequestSchema, bytes, BOUNDS);
-  checkFormatVersion('RecoveryRequest', formatVersion);
+  const { lost, isConfirmed } = decodeVersioned(RecoveryRequestSchema, bytes, BOUNDS);
   return { lost: lost.map((nodeId) => toToken(nodeId, 'node id')), isConfirmed };
 }
 
 export function encodeRecoveryReply({ ok, text }: RecoveryReply): Uint8Array {
-  return toBinary(RecoveryReplySchema, create(RecoveryReplySchema, { formatVersion: FORMAT_VERSION, ok, text }));
+  return encodeVersioned(RecoveryReplySchema, { ok, text });
 }
 
 export function decodeRecoveryReply(bytes: Uint8Array): RecoveryReply {
-  const { formatVersion, ok, text } = decodeMessage(RecoveryReplySchema, bytes, BOUNDS);
-  checkFormatVersion('RecoveryReply', formatVersion);
+  const { ok, text } = decodeVersioned(RecoveryReplySchema, bytes, BOUNDS);
   return { ok, text };
 }
 
 /** The node saves `fence` before it replies. 0 changes nothing. */
 export function encodeSavedStateRequest(fence: number): Uint8Array {
-  return toBinary(SavedStateRequestSchema, create(SavedStateRequestSchema, { formatVersion: FORMAT_VERSION, fence }));
+  return encodeVersioned(SavedStateRequestSchema, { fence });
 }
 
 export function decodeSavedStateRequest(bytes: Uint8Array): { readonly fence: number } {
-  const { formatVersion, fence } = decodeMessage(SavedStateRequestSchema, bytes, BOUNDS);
-  checkFormatVersion('SavedStateRequest', formatVersion);
+  const { fence } = decodeVersioned(SavedStateRequestSchema, bytes, BOUNDS);
   return { fence };
 }
 
 export function encodeSavedState({ table, sealedEpoch, fence, problem, copiedAtMs = 0 }: SavedState): Uint8Array {
-  const message = create(SavedStateSchema, {
-    formatVersion: FORMAT_VERSION,
+  return encodeVersioned(SavedStateSchema, {
     table: table === undefined ? new Uint8Array(0) : encodeClusterTable(table),
     sealedEpoch,
     fence,
     problem: problem.slice(0, CLUSTER_LIMITS.maxReasonLength),
     copiedAtMs: BigInt(copiedAtMs),
   });
-  return toBinary(SavedStateSchema, message);
 }
 
 export function decodeSavedState(bytes: Uint8Array): SavedState {
-  const { formatVersion, table, sealedEpoch, fence, problem, copiedAtMs } = decodeMessage(
-    SavedStateSchema,
-    bytes,
-    BOUNDS,
-  );
-  checkFormatVersion('SavedState', formatVersion);
+  const { table, sealedEpoch, fence, problem, copiedAtMs } = decodeVersioned(SavedStateSchema, bytes, BOUNDS);
   return {
     table: table.length === 0 ? undefined : decodeClusterTable(table),
     sealedEpoch,

@@ -2,8 +2,8 @@
  * Protobuf codecs of the messages in `messages/requests.ts`. All decoders throw DecodeError on invalid input and do not
  * retain it.
  */
-import { create, toBinary } from '@bufbuild/protobuf';
-import { check, checkFormatVersion, decodeMessage, toName, toNumber, toReason, toToken } from './decode.js';
+import { check, decodeVersioned, toName, toNumber, toReason, toToken } from './decode.js';
+import { encodeVersioned } from './encode.js';
 import {
   EpochReportsReplySchema,
   EpochReportsSchema,
@@ -27,7 +27,6 @@ import {
   type MoveFinishedReply,
   type TableRequest,
 } from '../messages/requests.js';
-import { FORMAT_VERSION } from '../versions.js';
 
 const BOUNDS_OF_REQUEST = { maxBytes: CLUSTER_LIMITS.maxMessageBytes, maxOccurrences: {} };
 const BOUNDS_OF_REPORTS = {
@@ -36,20 +35,15 @@ const BOUNDS_OF_REPORTS = {
 };
 
 export function encodeTableRequest(request: TableRequest): Uint8Array {
-  return toBinary(
-    TableRequestSchema,
-    create(TableRequestSchema, {
-      formatVersion: FORMAT_VERSION,
-      nodeId: request.nodeId,
-      tableVersion: BigInt(request.tableVersion),
-      clusterId: request.clusterId,
-    }),
-  );
+  return encodeVersioned(TableRequestSchema, {
+    nodeId: request.nodeId,
+    tableVersion: BigInt(request.tableVersion),
+    clusterId: request.clusterId,
+  });
 }
 
 export function decodeTableRequest(bytes: Uint8Array): TableRequest {
-  const message = decodeMessage(TableRequestSchema, bytes, BOUNDS_OF_REQUEST);
-  checkFormatVersion('TableRequest', message.formatVersion);
+  const message = decodeVersioned(TableRequestSchema, bytes, BOUNDS_OF_REQUEST);
   return {
     nodeId: toToken(message.nodeId, 'node id'),
     tableVersion: toNumber(message.tableVersion, 'table version'),
@@ -58,22 +52,17 @@ export function decodeTableRequest(bytes: Uint8Array): TableRequest {
 }
 
 export function encodeMoveFinished(report: MoveFinished): Uint8Array {
-  return toBinary(
-    MoveFinishedSchema,
-    create(MoveFinishedSchema, {
-      ...report,
-      formatVersion: FORMAT_VERSION,
-      incarnation: BigInt(report.incarnation),
-      targetIncarnation: BigInt(report.targetIncarnation),
-      moveId: BigInt(report.moveId),
-      reason: shortened(report.reason),
-    }),
-  );
+  return encodeVersioned(MoveFinishedSchema, {
+    ...report,
+    incarnation: BigInt(report.incarnation),
+    targetIncarnation: BigInt(report.targetIncarnation),
+    moveId: BigInt(report.moveId),
+    reason: shortened(report.reason),
+  });
 }
 
 export function decodeMoveFinished(bytes: Uint8Array): MoveFinished {
-  const message = decodeMessage(MoveFinishedSchema, bytes, BOUNDS_OF_REQUEST);
-  checkFormatVersion('MoveFinished', message.formatVersion);
+  const message = decodeVersioned(MoveFinishedSchema, bytes, BOUNDS_OF_REQUEST);
   return {
     clusterId: toToken(message.clusterId, 'cluster id'),
     partition: toPartition(message.partition),
@@ -89,20 +78,15 @@ export function decodeMoveFinished(bytes: Uint8Array): MoveFinished {
 }
 
 export function encodeMoveFinishedReply(reply: MoveFinishedReply): Uint8Array {
-  return toBinary(
-    MoveFinishedReplySchema,
-    create(MoveFinishedReplySchema, {
-      formatVersion: FORMAT_VERSION,
-      accepted: reply.accepted,
-      reason: shortened(reply.reason),
-      tableVersion: BigInt(reply.tableVersion),
-    }),
-  );
+  return encodeVersioned(MoveFinishedReplySchema, {
+    accepted: reply.accepted,
+    reason: shortened(reply.reason),
+    tableVersion: BigInt(reply.tableVersion),
+  });
 }
 
 export function decodeMoveFinishedReply(bytes: Uint8Array): MoveFinishedReply {
-  const message = decodeMessage(MoveFinishedReplySchema, bytes, BOUNDS_OF_REQUEST);
-  checkFormatVersion('MoveFinishedReply', message.formatVersion);
+  const message = decodeVersioned(MoveFinishedReplySchema, bytes, BOUNDS_OF_REQUEST);
   return {
     accepted: message.accepted,
     reason: toReason(message.reason, 'reason'),
@@ -111,21 +95,16 @@ export function decodeMoveFinishedReply(bytes: Uint8Array): MoveFinishedReply {
 }
 
 export function encodeEpochReports({ served, failed, ...rest }: EpochReports): Uint8Array {
-  return toBinary(
-    EpochReportsSchema,
-    create(EpochReportsSchema, {
-      ...rest,
-      formatVersion: FORMAT_VERSION,
-      incarnation: BigInt(rest.incarnation),
-      served: served.map(({ partition, epoch }) => ({ partition, epoch })),
-      failed: failed.map((failure) => ({ ...failure, reason: PROMOTION_FAILURES.indexOf(failure.reason) })),
-    }),
-  );
+  return encodeVersioned(EpochReportsSchema, {
+    ...rest,
+    incarnation: BigInt(rest.incarnation),
+    served: served.map(({ partition, epoch }) => ({ partition, epoch })),
+    failed: failed.map((failure) => ({ ...failure, reason: PROMOTION_FAILURES.indexOf(failure.reason) })),
+  });
 }
 
 export function decodeEpochReports(bytes: Uint8Array): EpochReports {
-  const message = decodeMessage(EpochReportsSchema, bytes, BOUNDS_OF_REPORTS);
-  checkFormatVersion('EpochReports', message.formatVersion);
+  const message = decodeVersioned(EpochReportsSchema, bytes, BOUNDS_OF_REPORTS);
   return {
     clusterId: toToken(message.clusterId, 'cluster id'),
     nodeId: toToken(message.nodeId, 'node id'),
@@ -140,28 +119,20 @@ export function decodeEpochReports(bytes: Uint8Array): EpochReports {
 }
 
 export function encodeEpochReportsReply({ tableVersion }: EpochReportsReply): Uint8Array {
-  return toBinary(
-    EpochReportsReplySchema,
-    create(EpochReportsReplySchema, { formatVersion: FORMAT_VERSION, tableVersion: BigInt(tableVersion) }),
-  );
+  return encodeVersioned(EpochReportsReplySchema, { tableVersion: BigInt(tableVersion) });
 }
 
 export function decodeEpochReportsReply(bytes: Uint8Array): EpochReportsReply {
-  const message = decodeMessage(EpochReportsReplySchema, bytes, BOUNDS_OF_REQUEST);
-  checkFormatVersion('EpochReportsReply', message.formatVersion);
+  const message = decodeVersioned(EpochReportsReplySchema, bytes, BOUNDS_OF_REQUEST);
   return { tableVersion: toNumber(message.tableVersion, 'table version') };
 }
 
 export function encodeLeave(leave: Leave): Uint8Array {
-  return toBinary(
-    LeaveSchema,
-    create(LeaveSchema, { ...leave, formatVersion: FORMAT_VERSION, incarnation: BigInt(leave.incarnation) }),
-  );
+  return encodeVersioned(LeaveSchema, { ...leave, incarnation: BigInt(leave.incarnation) });
 }
 
 export function decodeLeave(bytes: Uint8Array): Leave {
-  const message = decodeMessage(LeaveSchema, bytes, BOUNDS_OF_REQUEST);
-  checkFormatVersion('Leave', message.formatVersion);
+  const message = decodeVersioned(LeaveSchema, bytes, BOUNDS_OF_REQUEST);
   return {
     cluster: toToken(message.cluster, 'cluster'),
     nodeId: toToken(message.nodeId, 'node id'),
@@ -170,18 +141,15 @@ export function decodeLeave(bytes: Uint8Array): Leave {
 }
 
 export function encodeRefused({ incarnation, reason, rollback }: Refused): Uint8Array {
-  const message = {
-    formatVersion: FORMAT_VERSION,
+  return encodeVersioned(RefusedSchema, {
     incarnation: BigInt(incarnation),
     reason: shortened(reason),
     rollback: ROLLBACKS.indexOf(rollback ?? 'unspecified'),
-  };
-  return toBinary(RefusedSchema, create(RefusedSchema, message));
+  });
 }
 
 export function decodeRefused(bytes: Uint8Array): Refused {
-  const message = decodeMessage(RefusedSchema, bytes, BOUNDS_OF_REQUEST);
-  checkFormatVersion('Refused', message.formatVersion);
+  const message = decodeVersioned(RefusedSchema, bytes, BOUNDS_OF_REQUEST);
   return {
     incarnation: toNumber(message.incarnation, 'incarnation'),
     reason: shortened(message.reason),
@@ -190,13 +158,11 @@ export function decodeRefused(bytes: Uint8Array): Refused {
 }
 
 export function encodeIdLost({ incarnation }: IdLost): Uint8Array {
-  const message = { formatVersion: FORMAT_VERSION, incarnation: BigInt(incarnation) };
-  return toBinary(IdLostSchema, create(IdLostSchema, message));
+  return encodeVersioned(IdLostSchema, { incarnation: BigInt(incarnation) });
 }
 
 export function decodeIdLost(bytes: Uint8Array): IdLost {
-  const message = decodeMessage(IdLostSchema, bytes, BOUNDS_OF_REQUEST);
-  checkFormatVersion('IdLost', message.formatVersion);
+  const message = decodeVersioned(IdLostSchema, bytes, BOUNDS_OF_REQUEST);
   return { incarnation: toNumber(message.incarnation, 'incarnation') };
 }
 

@@ -1,7 +1,7 @@
 /** Users as protobuf: the same message in tables, in change requests and in events. */
-import { create, toBinary } from '@bufbuild/protobuf';
 import { hexBytes, hexText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { check, decodeMessage } from './decode.js';
+import { encodeMessage } from './encode.js';
 import { TableUserSchema, type TableUser as UserMessage } from '../generated/hypercache/control/v1/cluster_table_pb.js';
 import { CLUSTER_LIMITS } from '../limits.js';
 import { parseRulesText } from '../users/user-rules.js';
@@ -35,7 +35,7 @@ export function toUser({ name, isEnabled, isOpen, passwordHashes, rules: text }:
 }
 
 export function encodeUser(user: ClusterUser): Uint8Array {
-  return toBinary(TableUserSchema, create(TableUserSchema, fromUser(user)));
+  return encodeMessage(TableUserSchema, fromUser(user));
 }
 
 /** Throws DecodeError. */
