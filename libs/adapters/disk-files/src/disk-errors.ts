@@ -1,4 +1,4 @@
-import { DiskError, type DiskCallback, type DiskErrorCode } from '#libs/foundation/ports';
+import { type DiskCallback, DiskError, type DiskErrorCode, failWith } from '#libs/foundation/ports';
 
 /** The operating system's error codes that hosts distinguish. All others map to `io`. */
 const CODES: Readonly<Record<string, DiskErrorCode>> = {
@@ -19,15 +19,7 @@ export function tooManyWaiting(path: string): DiskError {
   return new DiskError('io', path, `${path} has too many operations waiting`);
 }
 
-/**
- * Calls back with an error. The port's callbacks also declare a value, but there is none. Callers check the error
- * first, as with any Node callback.
- */
-export function fail<T>(done: DiskCallback<T>, error: DiskError): void {
-  (done as (error: DiskError) => void)(error);
-}
-
 /** Defers an error that is known at once, because the port's callbacks never run before the call has returned. */
 export function failLater<T>(done: DiskCallback<T>, error: DiskError): void {
-  queueMicrotask(() => fail(done, error));
+  queueMicrotask(() => failWith(done, error));
 }

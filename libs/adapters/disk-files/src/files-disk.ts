@@ -7,9 +7,10 @@ import {
   type DiskError,
   type DiskFile,
   type DiskOpenOptions,
+  failWith,
   type Turns,
 } from '#libs/foundation/ports';
-import { failLater, diskErrorOf, fail, tooManyWaiting } from './disk-errors.js';
+import { failLater, diskErrorOf, tooManyWaiting } from './disk-errors.js';
 import type { FileSystemCalls } from './file-system-calls.js';
 import { FilesFile } from './files-file.js';
 import { OperationQueue } from './operation-queue.js';
@@ -63,14 +64,14 @@ export class FilesDisk implements Disk {
     const appendsInline = options.appends === 'inline';
     if (!options.create) return this.openExisting(path, OPEN_FLAGS, appendsInline, done);
     this.makeFolderOf(path, (error) => {
-      if (error) return fail(done, error);
+      if (error) return failWith(done, error);
       const lastFailure = this.failures.lastFailureOf(parentOf(path));
       // After a sync failure only a new name can be made durable, because an existing one may be the one that was lost.
       const flags = OPEN_FLAGS | fs.constants.O_CREAT | (lastFailure ? fs.constants.O_EXCL : 0);
       this.openExisting(path, flags, appendsInline, (openError, file) => {
-        if (openError) return fail(done, lastFailure && openError.code === 'exists' ? lastFailure : openError);
+        if (openError) return failWith(done, lastFailure && openError.code === 'exists' ? lastFailure : openError);
         const finish: DiskCallback = (syncError) => {
-          if (syncError) file.close(() => fail(done, syncError));
+          if (syncError) file.close(() => failWith(done, syncError));
           else done(undefined, file);
         };
         this.failures.syncFolder(this.root, parentOf(path), finish, lastFailure);
@@ -82,7 +83,7 @@ export class FilesDisk implements Disk {
     const invalid = checkDiskPath(path);
     if (invalid) return failLater(done, invalid);
     this.calls.open(this.absolute(path), 'r', (error, fd) => {
-      if (error) return fail(done, diskErrorOf(error, path));
+      if (error) return failWith(done, diskErrorOf(error, path));
       this.readOpened(fd, path, (readError, bytes) => this.calls.close(fd, () => done(readError, bytes)));
     });
   }
@@ -103,7 +104,7 @@ export class FilesDisk implements Disk {
     if (invalid) return failLater(done, invalid);
     this.calls.readdir(this.absolute(folder), (error, names) => {
       if (error?.code === 'ENOENT') return done(undefined, []);
-      if (error) return fail(done, diskErrorOf(error, folder));
+      if (error) return failWith(done, diskErrorOf(error, folder));
       done(undefined, names.filter((name) => !name.endsWith(TEMPORARY_SUFFIX)).sort());
     });
   }
@@ -177,7 +178,7 @@ export class FilesDisk implements Disk {
     const absolutePath = this.absolute(path);
     const options = { absolutePath, maxQueuedOperations, appendsInline, turns };
     calls.open(absolutePath, flags, 0o644, (error, fd) => {
-      if (error) fail(done, diskErrorOf(error, path));
+      if (error) failWith(done, diskErrorOf(error, path));
       else done(undefined, new FilesFile(path, fd, calls, failures, options));
     });
   }
@@ -231,7 +232,7 @@ export class FilesDisk implements Disk {
 
   private readOpened(fd: number, path: string, done: DiskCallback<Uint8Array>): void {
     this.calls.fstat(fd, (error, stats) => {
-      if (error) return fail(done, diskErrorOf(error, path));
+      if (error) return failWith(done, diskErrorOf(error, path));
       readUpTo(this.calls, fd, path, new Uint8Array(stats.size), 0, 0, done);
     });
   }

@@ -1,5 +1,5 @@
-import { DiskError, type DiskCallback, type DiskFile, type Turns } from '#libs/foundation/ports';
-import { failLater, diskErrorOf, fail, tooManyWaiting } from './disk-errors.js';
+import { type DiskCallback, DiskError, type DiskFile, failWith, type Turns } from '#libs/foundation/ports';
+import { failLater, diskErrorOf, tooManyWaiting } from './disk-errors.js';
 import type { FileSystemCalls } from './file-system-calls.js';
 import { InlineWriter } from './inline-writer.js';
 import { OperationQueue } from './operation-queue.js';
@@ -58,7 +58,7 @@ export class FilesFile implements DiskFile {
     this.enqueue(done, (finish) => {
       if (length <= UNCHECKED_READ_BYTES) return this.readInto(new Uint8Array(length), offset, finish);
       this.fileBytes((error, fileBytes) => {
-        if (error) return fail(finish, error);
+        if (error) return failWith(finish, error);
         this.readInto(new Uint8Array(Math.min(length, Math.max(0, fileBytes - offset))), offset, finish);
       });
     });
@@ -113,7 +113,7 @@ export class FilesFile implements DiskFile {
 
   private fileBytes(done: DiskCallback<number>): void {
     this.calls.fstat(this.fd, (error, stats) => {
-      if (error) fail(done, diskErrorOf(error, this.path));
+      if (error) failWith(done, diskErrorOf(error, this.path));
       else done(undefined, stats.size);
     });
   }

@@ -1,5 +1,5 @@
-import { DiskError, type DiskCallback } from '#libs/foundation/ports';
-import { diskErrorOf, fail } from './disk-errors.js';
+import { type DiskCallback, DiskError, failWith } from '#libs/foundation/ports';
+import { diskErrorOf } from './disk-errors.js';
 import type { FileSystemCalls } from './file-system-calls.js';
 
 /** Repeats write(2) until all of `bytes` is written, because one call may write only a part. */
@@ -30,7 +30,7 @@ export function readUpTo(
   done: DiskCallback<Uint8Array>,
 ): void {
   calls.read(fd, target, filled, target.length - filled, position + filled, (error, count) => {
-    if (error) return fail(done, diskErrorOf(error, path));
+    if (error) return failWith(done, diskErrorOf(error, path));
     const total = filled + count;
     if (count === 0 || total >= target.length) return done(undefined, target.subarray(0, total));
     readUpTo(calls, fd, path, target, total, position, done);

@@ -1,8 +1,9 @@
 import { performance } from 'node:perf_hooks';
 import type { ClassicLevel } from 'classic-level';
 import {
-  DiskError,
   type DiskCallback,
+  DiskError,
+  failWith,
   type OrderedEntry,
   type OrderedRange,
   type OrderedReadOptions,
@@ -302,8 +303,7 @@ export class LevelOrderedStore implements OrderedStore {
   private settle<T>(outcome: Promise<T>, done: DiskCallback<T>): void {
     outcome.then(
       (value) => done(undefined, value),
-      (error: unknown) =>
-        (done as (error: DiskError) => void)(error instanceof DiskError ? error : levelErrorOf(error, this.name)),
+      (error: unknown) => failWith(done, error instanceof DiskError ? error : levelErrorOf(error, this.name)),
     );
   }
 

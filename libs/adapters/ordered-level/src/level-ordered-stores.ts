@@ -2,8 +2,9 @@ import { rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import {
   checkDiskPath,
-  DiskError,
   type DiskCallback,
+  DiskError,
+  failWith,
   type OrderedOpenOptions,
   type OrderedStore,
   type OrderedStores,
@@ -134,7 +135,7 @@ export class LevelOrderedStores implements OrderedStores {
     const outcome = invalid ? Promise.reject(invalid) : run(`${this.root}/${name}`);
     outcome.then(
       (value) => done(undefined, value),
-      (error: unknown) => (done as (error: DiskError) => void)(openingErrorOf(error, name)),
+      (error: unknown) => failWith(done, openingErrorOf(error, name)),
     );
   }
 }

@@ -1,13 +1,23 @@
 /** A disk that asks a {@link DiskReserve} before each write. A write that is not granted fails with `no-space`. */
-import { type Disk, type DiskCallback, DiskError, type DiskFile, type DiskOpenOptions } from '#libs/foundation/ports';
+import {
+  type Disk,
+  type DiskCallback,
+  DiskError,
+  type DiskFile,
+  type DiskOpenOptions,
+  ForwardingDisk,
+  ForwardingFile,
+} from '#libs/foundation/ports';
 import type { DiskReserve } from './disk-reserve.js';
 import { priorityOf, type WritePriority } from './write-priority.js';
 
-export class ReservedDisk implements Disk {
+export class ReservedDisk extends ForwardingDisk {
   constructor(
-    private readonly disk: Disk,
+    disk: Disk,
     private readonly reserve: DiskReserve,
-  ) {}
+  ) {
+    super(disk);
+  }
 
   open(path: string, options: DiskOpenOptions, done: DiskCallback<DiskFile>): void {
     const priority = priorityOf(path);
@@ -17,12 +27,8 @@ export class ReservedDisk implements Disk {
     );
   }
 
-  readFile(path: string, done: DiskCallback<Uint8Array>): void {
-    this.disk.readFile(path, done);
-  }
-
   /** Always tries, because the only files that are replaced and may be refused space are empty log segments. */
-  writeFileAtomic(path: string, bytes: Uint8Array, done: DiskCallback): void {
+  override writeFileAtomic(path: string, bytes: Uint8Array, done: DiskCallback): void {
     const priority = priorityOf(path);
     this.reserve.grant(priority, bytes.length);
     this.disk.writeFileAtomic(path, bytes, (error) => {
@@ -30,62 +36,24 @@ export class ReservedDisk implements Disk {
       done(error);
     });
   }
-
-  list(folder: string, done: DiskCallback<readonly string[]>): void {
-    this.disk.list(folder, done);
-  }
-
-  remove(path: string, done: DiskCallback): void {
-    this.disk.remove(path, done);
-  }
-
-  rename(from: string, to: string, done: DiskCallback): void {
-    this.disk.rename(from, to, done);
-  }
-
-  rewriteInPlace(path: string, length: number, done: DiskCallback): void {
-    this.disk.rewriteInPlace(path, length, done);
-  }
 }
 
-class ReservedFile implements DiskFile {
+class ReservedFile extends ForwardingFile {
   /** Once an append has been refused, all later ones are, so that the file has no gap. */
   private isRefused = false;
 
   constructor(
-    private readonly file: DiskFile,
+    file: DiskFile,
     private readonly priority: WritePriority,
     private readonly reserve: DiskReserve,
-  ) {}
-
-  get path(): string {
-    return this.file.path;
+  ) {
+    super(file);
   }
 
-  append(bytes: Uint8Array, done: DiskCallback): void {
+  override append(bytes: Uint8Array, done: DiskCallback): void {
     this.isRefused ||= !this.reserve.grant(this.priority, bytes.length);
     if (this.isRefused) this.refuse(done);
     else this.file.append(bytes, this.priority === 'vital' ? this.reportingNoSpace(bytes.length, done) : done);
-  }
-
-  read(offset: number, length: number, done: DiskCallback<Uint8Array>): void {
-    this.file.read(offset, length, done);
-  }
-
-  sync(done: DiskCallback): void {
-    this.file.sync(done);
-  }
-
-  truncate(length: number, done: DiskCallback): void {
-    this.file.truncate(length, done);
-  }
-
-  size(done: DiskCallback<number>): void {
-    this.file.size(done);
-  }
-
-  close(done: DiskCallback): void {
-    this.file.close(done);
   }
 
   /** Asking for the size puts the callback in order with the file's other operations. */

@@ -1,4 +1,4 @@
-import { DiskError, type DiskCallback, type DiskErrorCode } from '#libs/foundation/ports';
+import { type DiskCallback, DiskError, type DiskErrorCode, failWith } from '#libs/foundation/ports';
 
 /**
  * Schedules an operation. It must not run the operation synchronously. Calls on one file take effect in order, however
@@ -39,13 +39,8 @@ export class DiskExecutor {
       value = operation();
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      return answer(done, error);
+      return failWith(done, error);
     }
     done(undefined, value);
   }
-}
-
-/** As with Node's callbacks, an error comes without a value. */
-export function answer<T>(done: DiskCallback<T>, error: DiskError): void {
-  (done as (error: DiskError) => void)(error);
 }

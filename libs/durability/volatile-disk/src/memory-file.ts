@@ -1,5 +1,5 @@
-import { DiskError, type DiskCallback, type DiskFile } from '#libs/foundation/ports';
-import { answer, type DiskExecutor, type DiskOperation } from './disk-executor.js';
+import { type DiskCallback, DiskError, type DiskFile, failWith } from '#libs/foundation/ports';
+import type { DiskExecutor, DiskOperation } from './disk-executor.js';
 import type { MemoryInode } from './memory-inode.js';
 
 /** An open file of the memory disk. */
@@ -55,6 +55,6 @@ export class MemoryFile implements DiskFile {
   }
 
   private refuse<T>(done: DiskCallback<T>): void {
-    this.executor.runLater(() => answer(done, new DiskError('closed', this.path, `${this.path} is closed`)));
+    this.executor.runLater(() => failWith(done, new DiskError('closed', this.path, `${this.path} is closed`)));
   }
 }

@@ -1,12 +1,13 @@
 import {
   checkDiskPath,
-  DiskError,
   type Disk,
   type DiskCallback,
+  DiskError,
   type DiskFile,
   type DiskOpenOptions,
+  failWith,
 } from '#libs/foundation/ports';
-import { answer, DiskExecutor, type DiskFault, type DiskOperation, type RunLater } from './disk-executor.js';
+import { DiskExecutor, type DiskFault, type DiskOperation, type RunLater } from './disk-executor.js';
 import { MemoryFile } from './memory-file.js';
 import { MemoryInode } from './memory-inode.js';
 import { MemorySpace } from './memory-space.js';
@@ -130,7 +131,7 @@ export class VolatileDisk implements Disk {
     operation: () => T,
   ): void {
     this.executor.runLater(() => {
-      if (invalid) answer(done, invalid);
+      if (invalid) failWith(done, invalid);
       else this.executor.perform(name, path, done, operation);
     });
   }

@@ -19,6 +19,11 @@ export class DiskError extends Error {
 
 export type DiskCallback<T = void> = (error: DiskError | undefined, value: T) => void;
 
+/** Calls back with an error and no value. Callers check the error first, as with any Node callback. */
+export function failWith<T>(done: DiskCallback<T>, error: DiskError): void {
+  (done as (error: DiskError) => void)(error);
+}
+
 /**
  * An open file. Operations on one file run in call order. The exception is a sync: it starts once all earlier
  * operations are done, but runs concurrently with later ones.

@@ -23,10 +23,12 @@ export {
   type DiskErrorCode,
   type DiskFile,
   type DiskOpenOptions,
+  failWith,
 } from './disk.js';
 export type { DiskSpace, Volume, VolumeSize } from './volume.js';
 export { checkDiskPath } from './disk-path.js';
 export { inTurn, type DiskStep } from './disk-steps.js';
+export { ForwardingDisk, ForwardingFile } from './forwarding-disk.js';
 export type { FrameCodec } from './frame-codec.js';
 export {
   LOG_COMPONENTS,

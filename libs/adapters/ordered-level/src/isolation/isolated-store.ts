@@ -1,6 +1,7 @@
 import {
   type DiskCallback,
   DiskError,
+  failWith,
   type OrderedEntry,
   type OrderedRange,
   type OrderedReadOptions,
@@ -83,6 +84,6 @@ export class IsolatedStore implements OrderedStore {
   private call<T>(method: Method, args: readonly unknown[], done: DiskCallback<T>): void {
     if (!this.isClosed) return this.process.call(method, args, done);
     const error = new DiskError('closed', this.name, `${this.name} is closed`);
-    queueMicrotask(() => (done as (error: DiskError) => void)(error));
+    queueMicrotask(() => failWith(done, error));
   }
 }

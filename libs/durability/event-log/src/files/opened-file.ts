@@ -1,4 +1,4 @@
-import type { Disk, DiskCallback, DiskFile } from '#libs/foundation/ports';
+import { type Disk, type DiskCallback, type DiskFile, failWith } from '#libs/foundation/ports';
 
 /** Opens an existing file, passes it to `use`, and closes it before calling back. */
 export function withFile<T>(
@@ -8,18 +8,13 @@ export function withFile<T>(
   done: DiskCallback<T>,
 ): void {
   disk.open(path, { create: false }, (error, file) => {
-    if (error !== undefined) return fail(done, error);
+    if (error !== undefined) return failWith(done, error);
     use(file, (useError, value) => {
       file.close((closeError) => {
         const failure = useError ?? closeError;
-        if (failure !== undefined) fail(done, failure);
+        if (failure !== undefined) failWith(done, failure);
         else done(undefined, value);
       });
     });
   });
-}
-
-/** An error's callback carries no value, as with every callback of the disk. */
-function fail<T>(done: DiskCallback<T>, error: Parameters<DiskCallback>[0]): void {
-  (done as DiskCallback)(error);
 }
