@@ -53,6 +53,7 @@ export {
   STUB_RECORD_KIND,
   tableByKind,
 } from './event-kinds.js';
+export { KeyChangeVisitor } from './key-change-visitor.js';
 export { isPartialStamp, partialStamp } from './partial-stamp.js';
 export {
   EVENT_FORMAT_VERSION,

@@ -10,6 +10,7 @@ import {
   isAwaited,
   isInTransaction,
   isRelocationRecord,
+  KeyChangeVisitor,
   type KeyedBody,
   type KeyedBodyReader,
   MINORITY_EPOCH,
@@ -30,7 +31,7 @@ type KeyLocation = Pick<KeyedBody, 'database' | 'keyOffset' | 'keyLength'>;
  * Defines what each event kind means for conflict resolution. {@link TheirChanges} and {@link OurChanges} decide which records and
  * keys count for their side.
  */
-abstract class KeyChanges implements EventVisitor {
+abstract class KeyChanges extends KeyChangeVisitor implements EventVisitor {
   /** The changed keys, by `<store id>/<database>/<key>`. */
   readonly byName = new Map<string, KeyChange>();
   private readonly reader = new EventReader();
@@ -146,50 +147,6 @@ abstract class KeyChanges implements EventVisitor {
     const at = this.momentOf(record);
     this.noted = this.changeOf(record, body.readEntry(), at, false);
     this.noted?.changeCollection(at);
-  }
-
-  onEntryCreated(): void {
-    // A timestamp does not change the entry.
-  }
-
-  onDeletionMissed(): void {
-    // The key was absent already.
-  }
-
-  onFlushNoted(): void {
-    // Each removal has its own record.
-  }
-
-  onEntryModified(): void {
-    // A timestamp does not change the entry.
-  }
-
-  onEpochStarted(): void {
-    // A new epoch changes no entry, and each event carries its own epoch.
-  }
-
-  onPartitionDropped(): void {
-    // Local to one node, so it is not part of a group's log.
-  }
-
-  onSnapshotBegun(): void {
-    // Local to one node, so it is not part of a group's log.
-  }
-
-  onSnapshotEnded(): void {
-    // Local to one node, so it is not part of a group's log.
-  }
-
-  onReplyKept(): void {
-    // A kept reply changes no entry.
-  }
-
-  onTransactionAdvanced(): void {
-    // The changes of a transaction are ordinary events.
-  }
-
-  onUnknownKind(): void {
-    // Skipped: the key that it changes, if any, cannot be determined.
   }
 
   private momentOf({ epoch, sequence }: EventRecord): Moment {

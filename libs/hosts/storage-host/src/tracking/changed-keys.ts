@@ -9,6 +9,7 @@ import {
   type EventVisitor,
   FIRST_UNIT,
   isStagingKey,
+  KeyChangeVisitor,
   type KeyedBodyReader,
   removalCauseOf,
 } from '#libs/data/events';
@@ -24,11 +25,13 @@ export interface ChangeListener {
   onFlushed(storeId: number): void;
 }
 
-export class ChangedKeys implements EventVisitor<void, undefined> {
+export class ChangedKeys extends KeyChangeVisitor implements EventVisitor<void, undefined> {
   private readonly reader = new EventReader();
   private readonly decoder = new EventDecoder<void, undefined>(this);
 
-  constructor(private readonly listener: ChangeListener) {}
+  constructor(private readonly listener: ChangeListener) {
+    super();
+  }
 
   /** Reports the changes from offset `from` to the end of the batch. */
   read(events: EventBatch, from: number): void {
@@ -72,52 +75,8 @@ export class ChangedKeys implements EventVisitor<void, undefined> {
     this.listener.onFlushed(record.storeId);
   }
 
-  onEntryCreated(): void {
-    // A timestamp does not change the entry.
-  }
-
-  onDeletionMissed(): void {
-    // The key was absent already.
-  }
-
-  onFlushNoted(): void {
-    // Each removal has its own record.
-  }
-
-  onEntryModified(): void {
-    // A timestamp does not change the entry.
-  }
-
-  onEpochStarted(): void {
-    // Gateways learn of a new epoch from the cluster table, and then invalidate all keys.
-  }
-
-  onPartitionDropped(): void {
-    // The partition has another primary, and so a new epoch.
-  }
-
-  onSnapshotBegun(): void {
-    // Only replicas receive snapshots.
-  }
-
-  onSnapshotEnded(): void {
-    // Only replicas receive snapshots.
-  }
-
   onChangeNoted(): void {
     // A note changes no entry.
-  }
-
-  onReplyKept(): void {
-    // A kept reply changes no entry.
-  }
-
-  onTransactionAdvanced(): void {
-    // The changes of a transaction are ordinary events.
-  }
-
-  onUnknownKind(): void {
-    // A primary writes only the kinds that it knows.
   }
 
   private report(

@@ -18,6 +18,7 @@ import {
   FIRST_UNIT,
   isRelocationRecord,
   isStagingKey,
+  KeyChangeVisitor,
   type KeyedBody,
   type KeyedBodyReader,
   removalCauseOf,
@@ -49,7 +50,7 @@ type KeyLocation = Pick<KeyedBody, 'database' | 'keyOffset' | 'keyLength'>;
 type Pass = 'removals' | 'writes';
 
 /** Defines which keyspace notifications each event kind produces. */
-export class EventNotifier implements EventVisitor<void, Pass> {
+export class EventNotifier extends KeyChangeVisitor implements EventVisitor<void, Pass> {
   /** The keys of the current command that did not exist before it ran. Filled only if the class `new` or `miss` is enabled. */
   readonly absentKeys = new Set<string>();
   private readonly reader = new EventReader();
@@ -61,7 +62,9 @@ export class EventNotifier implements EventVisitor<void, Pass> {
   constructor(
     private readonly writer: KeyEventWriter,
     private readonly stores: ReadonlyMap<number, StoreShards>,
-  ) {}
+  ) {
+    super();
+  }
 
   /** Writes the notifications for the events from offset `from` on. Without a command, only removals are reported. */
   notify(events: EventBatch, from: number, command?: StorageCommand, request?: Request): void {
@@ -150,52 +153,8 @@ export class EventNotifier implements EventVisitor<void, Pass> {
     // Redis sends no keyspace notification for FLUSHDB or FLUSHALL.
   }
 
-  onEntryCreated(): void {
-    // A timestamp does not change the entry.
-  }
-
-  onDeletionMissed(): void {
-    // The key was absent already.
-  }
-
-  onFlushNoted(): void {
-    // Each removal has its own record.
-  }
-
-  onEntryModified(): void {
-    // A timestamp does not change the entry.
-  }
-
-  onEpochStarted(): void {
-    // A new epoch changes no entry.
-  }
-
-  onPartitionDropped(): void {
-    // Only this node drops the partition; its keys still exist in the cluster.
-  }
-
-  onSnapshotBegun(): void {
-    // A snapshot transfers changes that have already been reported.
-  }
-
-  onSnapshotEnded(): void {
-    // A snapshot transfers changes that have already been reported.
-  }
-
   onChangeNoted(): void {
     // A notification carries no previous value, trace id or origin.
-  }
-
-  onReplyKept(): void {
-    // A kept reply changes no entry.
-  }
-
-  onTransactionAdvanced(): void {
-    // The changes of a transaction are ordinary events.
-  }
-
-  onUnknownKind(): void {
-    // Skipped: rejecting an unknown record is the applier's job.
   }
 
   private read(events: EventBatch, from: number, pass: Pass): void {
