@@ -3,14 +3,13 @@
  * token of the reply subject is a number, the channel holds the rest of it and each message carries its own number.
  */
 import { DecodeError } from '#libs/foundation/kernel';
-import type { BusHeaders } from '#libs/foundation/ports';
+import { type BusHeaders, isSubject } from '#libs/foundation/ports';
 
 /** A channel number is one byte. After the last number, the sender defines its channels again from 0. */
 export const MAX_CHANNELS = 256;
 export const MAX_DEFINITION_BYTES = 4096;
 export const NO_MATCH = -1;
 
-const SUBJECT = /^[^\s.*>]+(?:\.[^\s.*>]+)*$/;
 const NUMBER_TOKEN = /\.(0|[1-9]\d{0,9})$/;
 const MAX_U32 = 2 ** 32 - 1;
 const DIGIT_ZERO = 0x30;
@@ -46,10 +45,6 @@ export function replyNumberOf({ reply, isNumbered }: Channel, replyTo: string | 
     number = number * 10 + digit;
   }
   return number > MAX_U32 ? NO_MATCH : number;
-}
-
-export function isSubject(text: string): boolean {
-  return SUBJECT.test(text);
 }
 
 export function hasValidSubjects(channel: Channel): boolean {

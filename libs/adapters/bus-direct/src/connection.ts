@@ -1,12 +1,11 @@
 /** An authenticated connection to one peer. It sends and receives messages, and checks that each one is allowed. */
 import { DecodeError, NO_BYTES } from '#libs/foundation/kernel';
-import type { BusMessage, BusTraffic, PublishOptions } from '#libs/foundation/ports';
+import { type BusMessage, type BusTraffic, isSubject, type PublishOptions } from '#libs/foundation/ports';
 import {
   type Channel,
   channelOf,
   decodeChannel,
   hasValidSubjects,
-  isSubject,
   MAX_CHANNELS,
   MAX_DEFINITION_BYTES,
   NO_MATCH,

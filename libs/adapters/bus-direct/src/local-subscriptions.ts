@@ -1,5 +1,5 @@
 /** The subscriptions of this process, for messages that arrive on a direct connection. */
-import type { BusMessage } from '#libs/foundation/ports';
+import { type BusMessage, matchesTokens } from '#libs/foundation/ports';
 
 /** Maximum subjects whose matching subscriptions are cached. */
 const MAX_CACHED_SUBJECTS = 4096;
@@ -46,15 +46,10 @@ export class LocalSubscriptions {
   private match(subject: string): readonly LocalSubscription[] {
     const tokens = subject.split('.');
     const matching = [...this.all]
-      .filter((each) => matches(each.tokens, tokens))
+      .filter((each) => matchesTokens(each.tokens, tokens))
       .filter(({ queue }, index, list) => queue === undefined || list.findIndex((o) => o.queue === queue) === index);
     if (this.bySubject.size >= MAX_CACHED_SUBJECTS) this.bySubject.clear();
     this.bySubject.set(subject, matching);
     return matching;
   }
-}
-
-function matches(pattern: readonly string[], subject: readonly string[]): boolean {
-  const hasLength = pattern.at(-1) === '>' ? subject.length >= pattern.length : subject.length === pattern.length;
-  return hasLength && pattern.every((token, index) => token === '*' || token === '>' || token === subject[index]);
 }

@@ -1,7 +1,6 @@
 import { BOUNDS, NO_BYTES } from '#libs/foundation/kernel';
-import type { BusHeaders, BusMessage, Timers } from '#libs/foundation/ports';
+import { type BusHeaders, type BusMessage, isSubject, type Timers } from '#libs/foundation/ports';
 import { MessageQueue, QueuedMessage } from './message-queue.js';
-import { isSubject } from './subject.js';
 import { SubscriptionIndex, type QueueGroup, type Route, type Subscriber } from './subscription-index.js';
 
 export interface InProcessOptions {

@@ -1,18 +1,19 @@
-import type {
-  Bus,
-  BusErrorReason,
-  BusHeaders,
-  BusMessage,
-  BusStatus,
-  BusSubscription,
-  BusTraffic,
-  PublishOptions,
-  RequestOutcome,
-  SubscribeOptions,
-  TimerHandle,
+import {
+  type Bus,
+  type BusErrorReason,
+  type BusHeaders,
+  type BusMessage,
+  type BusStatus,
+  type BusSubscription,
+  type BusTraffic,
+  isSubject,
+  isSubjectPattern,
+  type PublishOptions,
+  type RequestOutcome,
+  type SubscribeOptions,
+  type TimerHandle,
 } from '#libs/foundation/ports';
 import type { InProcessBroker } from './in-process-broker.js';
-import { isSubject, isSubjectPattern } from './subject.js';
 import type { Subscriber } from './subscription-index.js';
 
 interface PendingRequest {

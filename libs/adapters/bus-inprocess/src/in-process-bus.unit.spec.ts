@@ -1,8 +1,14 @@
 import fc from 'fast-check';
 import { NO_BYTES } from '#libs/foundation/kernel';
-import type { BusMessage, RequestOutcome, TimerHandle, Timers } from '#libs/foundation/ports';
+import {
+  type BusMessage,
+  matchesTokens,
+  type RequestOutcome,
+  type TimerHandle,
+  type Timers,
+} from '#libs/foundation/ports';
 import { busContract } from '#libs/testing/ports-contract';
-import { InProcessBroker, InProcessBus, matchesTokens, type InProcessOptions } from './index.js';
+import { InProcessBroker, InProcessBus, type InProcessOptions } from './index.js';
 
 /** Timers that advance only when a test says so. */
 class ManualTimers implements Timers {

@@ -2,5 +2,4 @@
 
 export { InProcessBroker, type InProcessOptions } from './in-process-broker.js';
 export { InProcessBus } from './in-process-bus.js';
-export { isSubject, matchesTokens } from './subject.js';
 export { type Route, type Subscriber } from './subscription-index.js';

@@ -1,5 +1,4 @@
-import type { BusMessage, BusTraffic } from '#libs/foundation/ports';
-import { hasWildcard, matchesTokens } from './subject.js';
+import { type BusMessage, type BusTraffic, hasWildcard, matchesTokens } from '#libs/foundation/ports';
 
 /** One client's interest in a subject or pattern. */
 export interface Subscriber {

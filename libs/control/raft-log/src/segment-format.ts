@@ -8,7 +8,14 @@
  *
  * Nothing is ever overwritten. A batch whose first index is already in the log replaces the entries from there on.
  */
-import { ByteReader, ByteWriter, crc32, DecodeError, UnsupportedVersionError } from '#libs/foundation/kernel';
+import {
+  ByteReader,
+  ByteWriter,
+  crc32,
+  DecodeError,
+  unlessMalformed,
+  UnsupportedVersionError,
+} from '#libs/foundation/kernel';
 import { ENTRY_TYPES, RAFT_BOUNDS, totalEntryBytes, type Entry, type EntryType } from '#libs/control/raft';
 import { RAFT_LOG_BOUNDS } from './bounds.js';
 
@@ -119,7 +126,7 @@ function bodyOf(bytes: Uint8Array, offset: number, sequence: number): ByteReader
 }
 
 function isBodyIntact(bytes: Uint8Array, offset: number, sequence: number): boolean {
-  return unlessDamaged(() => bodyOf(bytes, offset, sequence)) !== undefined;
+  return unlessMalformed(() => bodyOf(bytes, offset, sequence)) !== undefined;
 }
 
 function readBatch(bytes: Uint8Array, offset: number, sequence: number): readonly Entry[] {
@@ -165,14 +172,5 @@ function looksLikeBatch(view: DataView, at: number): boolean {
 }
 
 function wholeBatch(bytes: Uint8Array, offset: number, sequence: number): readonly Entry[] | undefined {
-  return unlessDamaged(() => readBatch(bytes, offset, sequence));
-}
-
-function unlessDamaged<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof DecodeError) return undefined;
-    throw error;
-  }
+  return unlessMalformed(() => readBatch(bytes, offset, sequence));
 }

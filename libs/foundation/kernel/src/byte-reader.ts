@@ -3,6 +3,16 @@ export class DecodeError extends Error {
   override readonly name = 'DecodeError';
 }
 
+/** Returns undefined if `decode` throws {@link DecodeError}. */
+export function unlessMalformed<T>(decode: () => T): T | undefined {
+  try {
+    return decode();
+  } catch (error) {
+    if (error instanceof DecodeError) return undefined;
+    throw error;
+  }
+}
+
 /**
  * Reads little-endian fields and bounds-checks every access. A hostile length causes a {@link DecodeError}, never a
  * read beyond the message or a large allocation.

@@ -4,7 +4,7 @@ export { assert, assertNever } from './assert.js';
 export { backoffMs } from './backoff.js';
 export { BOUNDS } from './bounds.js';
 export { BufferPool } from './buffer-pool.js';
-export { ByteReader, DecodeError } from './byte-reader.js';
+export { ByteReader, DecodeError, unlessMalformed } from './byte-reader.js';
 export { parseByteSize } from './byte-size.js';
 export {
   CLIENT_CLASSES,

@@ -14,6 +14,7 @@ export type {
   SubscribeOptions,
 } from './bus.js';
 export { largestMessageBytes } from './bus.js';
+export { hasWildcard, isSubject, isSubjectPattern, matchesTokens } from './bus-subject.js';
 export type { ClientSocket, ClientSocketHandler } from './client-socket.js';
 export type { DialedSocket, Dialer, DialEvents, DialTarget } from './dialer.js';
 export {

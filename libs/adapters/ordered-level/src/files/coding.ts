@@ -99,12 +99,3 @@ export function decompress(snappy: Buffer): Buffer {
   }
   return output;
 }
-
-export function unlessInvalid<T>(decode: () => T): T | undefined {
-  try {
-    return decode();
-  } catch (error) {
-    if (error instanceof DecodeError) return undefined;
-    throw error;
-  }
-}

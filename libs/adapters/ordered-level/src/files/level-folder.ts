@@ -1,7 +1,7 @@
 /** The files of one LevelDB database. A missing file is a result, and any other error is thrown. */
 import { mkdir, open, readdir, readFile, rename, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { unlessInvalid } from './coding.js';
+import { unlessMalformed } from '#libs/foundation/kernel';
 import { decodeManifest, encodeManifest, type Manifest } from './manifest-file.js';
 
 /** LevelDB deletes a file of this name when it opens. */
@@ -58,7 +58,7 @@ export class LevelFolder {
   async manifest(): Promise<Manifest | undefined> {
     const name = /^(MANIFEST-\d{1,20})\n$/.exec(String(await this.read('CURRENT')))?.[1];
     const file = name === undefined ? undefined : await this.read(name);
-    return file && unlessInvalid(() => decodeManifest(file));
+    return file && unlessMalformed(() => decodeManifest(file));
   }
 
   async replaceManifest(manifest: Manifest): Promise<void> {

@@ -3,8 +3,8 @@
  * compression and checksum. The footer locates the list of filter blocks, and the index of the data blocks.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { DecodeError } from '#libs/foundation/kernel';
-import { checkedLength, checksumOf, Cursor, decompress, fixed, unlessInvalid, varints } from './coding.js';
+import { DecodeError, unlessMalformed } from '#libs/foundation/kernel';
+import { checkedLength, checksumOf, Cursor, decompress, fixed, varints } from './coding.js';
 
 const FOOTER_BYTES = 48;
 const MAGIC = Buffer.from('57fb808b247547db', 'hex');
@@ -77,7 +77,7 @@ async function paced<T>(blocks: Iterable<Buffer>, visit: (stored: Buffer) => T):
 function listed(file: Buffer, kind: 'filters' | 'data'): readonly Buffer[] | undefined {
   const locate = (handle: Cursor): Buffer =>
     file.subarray(handle.varint()).subarray(0, handle.varint() + TRAILER_BYTES);
-  return unlessInvalid(() => {
+  return unlessMalformed(() => {
     const footer = new Cursor(file.subarray(-FOOTER_BYTES));
     const lists = { filters: locate(footer), data: locate(footer) };
     return entriesOf(lists[kind]).map(({ value }) => locate(new Cursor(value)));
@@ -99,7 +99,7 @@ function isIntact(stored: Buffer): boolean {
 }
 
 function blockOf(stored: Buffer): Block | undefined {
-  const entries = unlessInvalid(() => entriesOf(stored)) ?? [];
+  const entries = unlessMalformed(() => entriesOf(stored)) ?? [];
   let lastSequence = 0;
   for (const { key } of entries) {
     const tagAt = key.length - KEY_TAG_BYTES;

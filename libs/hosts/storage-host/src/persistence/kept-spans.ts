@@ -3,7 +3,7 @@
  * changes. Without the file, all changes in the log count as this node's own.
  */
 import type { ChangeId } from '#libs/data/change-feed';
-import { DecodeError } from '#libs/foundation/kernel';
+import { unlessMalformed } from '#libs/foundation/kernel';
 import type { Disk } from '#libs/foundation/ports';
 import { checked, withChecksum } from './checked-bytes.js';
 import { ForeignSpans } from './foreign-spans.js';
@@ -20,11 +20,7 @@ export class KeptSpans {
   /** A damaged file counts as missing. */
   load(done: () => void): void {
     this.disk.readFile(SPANS_FILE, (error, bytes) => {
-      try {
-        if (error === undefined) this.spans = ForeignSpans.fromBytes(checked(bytes));
-      } catch (cause) {
-        if (!(cause instanceof DecodeError)) throw cause;
-      }
+      if (error === undefined) this.spans = unlessMalformed(() => ForeignSpans.fromBytes(checked(bytes))) ?? this.spans;
       done();
     });
   }

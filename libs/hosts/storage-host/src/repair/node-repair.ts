@@ -4,7 +4,7 @@
  * apply the same records, so a difference at one position is a fault of memory, disk or software. This class also
  * answers the passes of other nodes.
  */
-import { DecodeError } from '#libs/foundation/kernel';
+import { unlessMalformed } from '#libs/foundation/kernel';
 import { largestMessageBytes, type BusMessage, type BusSubscription, type TimerHandle } from '#libs/foundation/ports';
 import {
   addFigures,
@@ -304,10 +304,5 @@ export class NodeRepair {
 
 /** Returns undefined for a malformed answer. The owner then counts as unavailable. */
 function readAnswer(payload: Uint8Array): Answer | undefined {
-  try {
-    return decodeAnswer(payload.slice());
-  } catch (error) {
-    if (error instanceof DecodeError) return undefined;
-    throw error;
-  }
+  return unlessMalformed(() => decodeAnswer(payload.slice()));
 }

@@ -11,7 +11,7 @@ import {
   type SuffixAsked,
 } from '#libs/durability/conflicts';
 import { EventReader } from '#libs/data/events';
-import { DecodeError } from '#libs/foundation/kernel';
+import { DecodeError, unlessMalformed } from '#libs/foundation/kernel';
 import type { Position } from '#libs/durability/ownership';
 import type { Bus } from '#libs/foundation/ports';
 import type { TailOutcome, TailRead, TailStart, TailVisitor } from '#libs/durability/replication';
@@ -154,13 +154,9 @@ function wholeFromMs({ outcome, batches }: SuffixAnswer): number {
 
 /** Returns undefined if the peer has none of the requested records. */
 function answerIn(payload: Uint8Array): SuffixAnswer | undefined {
-  try {
-    const answer = decodeSuffixAnswer(payload);
-    const { outcome, batches } = answer;
-    const isNothing = outcome === 'gone' && (batches.length !== 1 || batches[0].records.length > 0);
-    return isNothing || outcome === 'too-long' ? undefined : answer;
-  } catch (error) {
-    if (error instanceof DecodeError) return undefined;
-    throw error;
-  }
+  const answer = unlessMalformed(() => decodeSuffixAnswer(payload));
+  if (answer === undefined) return undefined;
+  const { outcome, batches } = answer;
+  const isNothing = outcome === 'gone' && (batches.length !== 1 || batches[0].records.length > 0);
+  return isNothing || outcome === 'too-long' ? undefined : answer;
 }

@@ -12,7 +12,7 @@ import {
   FIRST_ID,
 } from '#libs/data/change-feed';
 import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
-import { DecodeError, NO_BYTES } from '#libs/foundation/kernel';
+import { DecodeError, NO_BYTES, unlessMalformed } from '#libs/foundation/kernel';
 import type { Bus, BusSubscription, RequestOutcome, Timers } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
 
@@ -80,10 +80,5 @@ export class PublishedPositions {
 }
 
 function positionIn(outcome: RequestOutcome): ChangeId | undefined {
-  try {
-    return outcome.ok ? decodeChangesAnswer(outcome.message.payload).upTo : undefined;
-  } catch (error) {
-    if (error instanceof DecodeError) return undefined;
-    throw error;
-  }
+  return outcome.ok ? unlessMalformed(() => decodeChangesAnswer(outcome.message.payload).upTo) : undefined;
 }
