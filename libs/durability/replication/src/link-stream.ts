@@ -23,7 +23,6 @@ export class LinkStream {
   /** The replica's responses up to this frame have been received. Every frame reports this to the replica. */
   confirmed = 0;
   isOverrun = false;
-  framesSent = 0;
   bytesSent = 0;
   /** The number of frames in earlier incarnations. */
   private framesBefore = 0;
@@ -105,7 +104,6 @@ export class LinkStream {
   /** Sends as many frames as may be in flight. */
   transmit(): void {
     for (let frame = this.window.takeUnsent(); frame !== undefined; frame = this.window.takeUnsent()) {
-      this.framesSent++;
       this.bytesSent += frame.length;
       this.send(frame);
     }

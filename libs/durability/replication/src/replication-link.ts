@@ -156,10 +156,6 @@ export class ReplicationLink {
     return groups.states.every((state, group) => state === LINK_STATES.none || this.hasCaughtUp(group));
   }
 
-  get framesSent(): number {
-    return this.stream.framesSent;
-  }
-
   get bytesSent(): number {
     return this.stream.bytesSent;
   }

@@ -295,21 +295,10 @@ function wireInputs(
   const { ports, options, subjects, state, stores, shardTimeMs, persistence, durability, pipeline } = parts;
   const endTurn = (): void => pipeline.endTurn();
   const traces = new OperationTraces({ ports, nodeId: options.nodeId, commands, stores, durability, state });
-  const subscribers = new AnnouncedSubscribers({
-    data: ports.data,
-    clock: ports.clock,
-    work: state.work,
-    routing: () => state.routing,
-  });
   const { data, clock } = ports;
-  const relay = new MessageRelay({
-    nodeId: options.nodeId,
-    data,
-    clock,
-    subjects,
-    subscribers,
-    routing: () => state.routing,
-  });
+  const routing = (): RoutingTable | undefined => state.routing;
+  const subscribers = new AnnouncedSubscribers({ data, clock, work: state.work, routing });
+  const relay = new MessageRelay({ nodeId: options.nodeId, data, clock, subjects, subscribers, routing });
   const cuts = new NodeCuts(parts);
   const indexes = new NodeIndexes(parts);
   const latestMs = (): number => Math.ceil(Math.max(parts.hybridClock.wallMs, shardTimeMs()));
@@ -361,7 +350,7 @@ function wireInputs(
       nodeId: options.nodeId,
       stores: stores.byId,
       cuts,
-      routing: () => state.routing,
+      routing,
       latestMs,
     }),
     indexes,
@@ -378,7 +367,7 @@ function wireMembership(parts: Omit<StorageParts, keyof MembershipParts>, listen
   const { ports, options, state, stores, persistence } = parts;
   const { incarnation } = state;
   const tables = new TableIntake({
-    persistence,
+    persistence: persistence?.tables,
     disk: ports.disk,
     isListed: (routing) => state.isListedIn(routing),
     follow: listener.onTable,

@@ -52,7 +52,6 @@ export interface StoragePorts {
   readonly stemmers?: Stemmers;
   /** The Lua runtime. Without it, the node cannot run scripts or functions. */
   readonly scripts?: Scripts;
-  /** Only in a standalone server, whose gateway and storage node must have the same object. */
   /** Only in a standalone server. */
   readonly gatewayAnswers?: GatewayAnswers | undefined;
   /** Only if this process has a gateway. */

@@ -1,6 +1,6 @@
 /** A storage node's persistent state: the table of its stores, and the log of changes to their entries. */
 import { type ChangeId, latestId } from '#libs/data/change-feed';
-import { type ClusterTable, type FolderReport, mayReturnEmpty, type RoutingTable } from '#libs/control/cluster';
+import { type ClusterTable, type FolderReport, mayReturnEmpty } from '#libs/control/cluster';
 import { drawIncarnation } from '#libs/hosts/cluster-member';
 import type { Bus, Clock, Disk, DiskSpace, Logger, Rng, Timers } from '#libs/foundation/ports';
 import type { DiskWaits } from '../context/disk-waits.js';
@@ -136,11 +136,6 @@ export class NodePersistence {
     return this.parts.settings.acceptsLoss === true ? 0 : (this.table?.fence ?? 0);
   }
 
-  /** See {@link TableSaver.saveFence}. */
-  saveFence(fence: number, done: (error: Error | undefined) => void): void {
-    this.tables.saveFence(fence, done);
-  }
-
   /** The progress of recovery. Undefined once it has finished. */
   get progress(): string | undefined {
     return this.opening?.progress;
@@ -259,15 +254,5 @@ export class NodePersistence {
       if (error === undefined)
         mark.clear(() => parts.ports.logger.log('INFO', 'PERSISTENCE', message, { nodeId: parts.nodeId }));
     });
-  }
-
-  /** See {@link TableSaver.save}. */
-  save(routing: RoutingTable, done: (routing: RoutingTable) => void): void {
-    this.tables.save(routing, done);
-  }
-
-  /** See {@link TableSaver.prepare}. */
-  prepare(table: ClusterTable, done: () => void): void {
-    this.tables.prepare(table, done);
   }
 }

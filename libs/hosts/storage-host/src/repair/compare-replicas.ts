@@ -1,4 +1,5 @@
 /** Decides which version of an entry wins if its owners differ. */
+import { latin1Text } from '#libs/foundation/kernel';
 import type { OwnersEntry } from './compare-messages.js';
 
 /**
@@ -57,7 +58,5 @@ function check(replicas: readonly (OwnersEntry | undefined)[]): { readonly winne
 }
 
 function nameOf({ database, key }: OwnersEntry): string {
-  let name = String.fromCharCode(database);
-  for (const byte of key) name += String.fromCharCode(byte);
-  return name;
+  return String.fromCharCode(database) + latin1Text(key, 0, key.length);
 }

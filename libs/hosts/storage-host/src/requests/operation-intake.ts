@@ -309,32 +309,21 @@ export class OperationIntake {
 
 function createExecutor(
   parts: OperationIntakeParts,
-  {
-    reply,
-    keyspace,
-    attempts,
-    tracking,
-    transactions,
-    relocations,
-  }: Pick<OperationExecutorParts, 'reply' | 'keyspace' | 'attempts' | 'tracking' | 'transactions' | 'relocations'>,
+  shared: Pick<OperationExecutorParts, 'reply' | 'keyspace' | 'attempts' | 'tracking' | 'transactions' | 'relocations'>,
   links: () => GatewayLinks,
 ): OperationExecutor {
   const { ports, options, commands, nodeStores, statistics, durability, shardClock } = parts;
   const { clock, logger, processUsage } = ports;
+  const { keyspace, tracking } = shared;
   return new OperationExecutor({
+    ...shared,
     commands,
-    keyspace,
-    attempts,
-    tracking,
-    transactions,
-    reply,
     options,
     nodeStores,
     statistics,
     events: parts.events,
     traces: parts.traces,
     cuts: parts.cuts,
-    relocations,
     indexes: parts.indexes,
     clock,
     digests: ports.digests,

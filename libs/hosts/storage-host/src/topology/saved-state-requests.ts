@@ -37,5 +37,5 @@ export function answerSavedState(
   };
   member.fence = Math.max(member.fence, fence);
   if (fence === 0 || persistence === undefined) answer();
-  else persistence.saveFence(member.fence, answer);
+  else persistence.tables.saveFence(member.fence, answer);
 }

@@ -12,36 +12,12 @@ export function storageMember(
   incarnation: number,
   turns: TurnClock,
 ): ClusterMember {
-  const {
-    cluster,
-    clusterId = '',
-    nodeId,
-    softwareVersion,
-    zone,
-    weight,
-    heartbeatMs,
-    tableRequestMs,
-    advertise,
-    featureLevel = FEATURE_LEVEL,
-    capabilities = [],
-  } = options;
+  const { advertise, featureLevel = FEATURE_LEVEL } = options;
+  const endpoints = { host: advertise.host, respPort: 0, httpPort: 0, adminPort: advertise.adminPort };
   return new ClusterMember(
     ports.control,
     { ...ports, clock: turns.nodeTime },
-    {
-      cluster,
-      clusterId,
-      nodeId,
-      role: 'storage-node',
-      softwareVersion,
-      endpoints: { host: advertise.host, respPort: 0, httpPort: 0, adminPort: advertise.adminPort },
-      zone,
-      weight,
-      heartbeatMs,
-      tableRequestMs,
-      featureLevel,
-      capabilities,
-    },
+    { ...options, role: 'storage-node', endpoints, featureLevel },
     { ...host, turnMs: () => turns.nowMs() },
     incarnation,
   );

@@ -6,12 +6,12 @@
 import type { RoutingTable } from '#libs/control/cluster';
 import type { Disk } from '#libs/foundation/ports';
 import { GROUPS_PER_PARTITION } from '#libs/durability/replication';
-import type { NodePersistence } from '../persistence/node-persistence.js';
+import type { TableSaver } from '../persistence/table-saver.js';
 import { openSeals, type Seals } from '../persistence/seals.js';
 
 export interface TableIntakeParts {
   /** Undefined if the node has no persistence. */
-  readonly persistence: Pick<NodePersistence, 'save'> | undefined;
+  readonly persistence: Pick<TableSaver, 'save'> | undefined;
   readonly disk: Disk | undefined;
   /**
    * Whether the table lists this process. Nothing is saved before that, so that the next start still recognizes an

@@ -36,5 +36,5 @@ export function prepareTable(
     if (--writes === 0) reply();
   };
   replication.prepare(routing, onWritten);
-  persistence.prepare(routing.table, onWritten);
+  persistence.tables.prepare(routing.table, onWritten);
 }

@@ -5,7 +5,7 @@
  * Invalidations do not wait for the log or for replicas. A read at this node already sees the change, and an
  * invalidation for a change that is later undone only costs the client another read.
  */
-import { keyIndexes, type Request, type StorageCommand } from '#libs/commands';
+import { KeyIndexes, type Request, type StorageCommand } from '#libs/commands';
 import type { EventBatch } from '#libs/data/events';
 import { BOUNDS, flatLatin1Text } from '#libs/foundation/kernel';
 import { decodeTrackingRenewal, type Subjects, type Tracker, type TrackingRenewal } from '#libs/protocol/wire';
@@ -67,7 +67,7 @@ export class KeyTracking implements ChangeListener {
   /** The reads during {@link attribute} that follow one of its changes, and how many of them have been registered. */
   private readonly laterReads: LaterRead[] = [];
   private registeredReads = 0;
-  private keys = new Int32Array(16);
+  private readonly keys = new KeyIndexes();
 
   constructor(private readonly parts: KeyTrackingParts) {}
 
@@ -101,8 +101,9 @@ export class KeyTracking implements ChangeListener {
     if (!command.flags.includes('readonly')) return this.attribute(tracker, execute);
     const result = execute();
     const { buffer, offsets, lengths } = request;
-    const count = this.findKeys(command, request);
-    for (let i = 0; i < count; i++) this.track(tracker, storeId, buffer, offsets[this.keys[i]], lengths[this.keys[i]]);
+    const count = this.keys.find(command, request);
+    for (let i = 0; i < count; i++)
+      this.track(tracker, storeId, buffer, offsets[this.keys.at(i)], lengths[this.keys.at(i)]);
     return result;
   }
 
@@ -265,12 +266,5 @@ export class KeyTracking implements ChangeListener {
 
   private findBroadcasts(): void {
     this.broadcasts = [...this.bySubscription.values()].filter(({ prefixes }) => prefixes.size > 0);
-  }
-
-  private findKeys(command: StorageCommand, request: Request): number {
-    const count = keyIndexes(command, request, this.keys);
-    if (count <= this.keys.length) return count;
-    this.keys = new Int32Array(count);
-    return keyIndexes(command, request, this.keys);
   }
 }

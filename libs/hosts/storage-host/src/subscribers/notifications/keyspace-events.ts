@@ -6,7 +6,7 @@
 import {
   ABSENT,
   EVENT_CLASSES,
-  keyIndexes,
+  KeyIndexes,
   type Outcome,
   parseEventClasses,
   type Request,
@@ -47,7 +47,7 @@ export class KeyspaceEvents {
   private command: StorageCommand | undefined;
   private context: StorageContext | undefined;
   private misses = 0;
-  private keys = new Int32Array(16);
+  private readonly keys = new KeyIndexes();
 
   constructor(
     classes: number,
@@ -142,9 +142,9 @@ export class KeyspaceEvents {
 
   private noteAbsent(command: StorageCommand, { keyspace, request, database }: StorageContext): void {
     this.notifier.absentKeys.clear();
-    const count = this.findKeys(command, request);
+    const count = this.keys.find(command, request);
     for (let i = 0; i < count; i++) {
-      const key = this.keys[i];
+      const key = this.keys.at(i);
       if (keyspace.lookupInDatabase(key, database) !== ABSENT) continue;
       this.notifier.absentKeys.add(latin1Text(request.buffer, request.offsets[key], request.lengths[key]));
     }
@@ -154,13 +154,13 @@ export class KeyspaceEvents {
   private publishMisses(command: StorageCommand, context: StorageContext, store: StoreShards): void {
     const { keyspace, request, database } = context;
     const { buffer, offsets, lengths } = request;
-    const count = this.findKeys(command, request);
+    const count = this.keys.find(command, request);
     const space = this.notifier.spaceOf(store.definition.id, database);
     // A command that stores its result in its first key does not read that key.
     const first = command.keyAccess.length > 1 && !command.keyAccess[0].includes('access') ? 1 : 0;
     const destination = command.keys.destination?.indexIn(request);
     for (let i = first; i < count; i++) {
-      const key = this.keys[i];
+      const key = this.keys.at(i);
       if (key === destination) continue;
       const isPresent = count > 1 && keyspace.lookupInDatabase(key, database) !== ABSENT;
       // The first key may have been read and then created, like the destination of PFMERGE.
@@ -168,12 +168,5 @@ export class KeyspaceEvents {
         continue;
       this.writer.write('keymiss', space, buffer, offsets[key], lengths[key]);
     }
-  }
-
-  private findKeys(command: StorageCommand, request: Request): number {
-    const count = keyIndexes(command, request, this.keys);
-    if (count <= this.keys.length) return count;
-    this.keys = new Int32Array(count);
-    return keyIndexes(command, request, this.keys);
   }
 }
