@@ -61,8 +61,8 @@ export class EventLog {
   open(visitor: RecoveryVisitor, onDamage: OnDamage, done: OpenCallback): void {
     assert(this.phase === 'new', 'a log is opened once');
     this.phase = 'opening';
-    const { newLogId, retentionBytes, retentionMs, retainsAtStart } = this.settings;
-    const isRetaining = retainsAtStart || retentionBytes > 0 || retentionMs > 0;
+    const { newLogId, retentionBytes, retainsAtStart } = this.settings;
+    const isRetaining = retainsAtStart || retentionBytes > 0;
     new Recovery(this.disk, this.names, newLogId, isRetaining, visitor, onDamage, (error, recovered) => {
       if (error === undefined) return this.start(recovered, done);
       this.phase = 'closed';

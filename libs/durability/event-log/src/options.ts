@@ -18,11 +18,10 @@ export interface EventLogOptions {
   readonly checkpointFactor?: number;
   /**
    * Retention of segments that recovery no longer needs, so that lagging readers can resume. Such a segment is kept
-   * while the newer ones of them total less than `retentionBytes`, or while its records are younger than `retentionMs`.
+   * while the newer ones of them total less than `retentionBytes`.
    * Retention also applies across restarts.
    */
   readonly retentionBytes?: number;
-  readonly retentionMs?: number;
   /** Whether such segments are always kept at startup, so that a reader can pin them and resume. */
   readonly retainsAtStart?: boolean;
 }
@@ -38,7 +37,6 @@ export function settingsOf(options: EventLogOptions): LogSettings {
     checkpointMinLogBytes,
     checkpointFactor: 1,
     retentionBytes: 0,
-    retentionMs: 0,
     retainsAtStart: false,
     ...options,
   };

@@ -82,9 +82,8 @@ export class CheckpointManager {
   tick(nowMs: number, isSpaceScarce: boolean): void {
     this.isSpaceScarce = isSpaceScarce;
     this.nowMs = nowMs;
-    const { segments, settings, writer } = this.parts;
-    segments.tick(nowMs, writer.activeSegment ?? segments.lastNumber);
-    if (settings.retentionMs > 0 || writer.isRefusing || isSpaceScarce) this.trim();
+    const { writer } = this.parts;
+    if (writer.isRefusing || isSpaceScarce) this.trim();
     const { inProgress } = this;
     // Only without a checkpoint in progress, because its manifest will record the durable position too.
     if (inProgress === undefined) return this.manifest.noteIdle(nowMs, this.current);
@@ -173,8 +172,7 @@ export class CheckpointManager {
   private get isRetaining(): boolean {
     const { segments, settings, writer } = this.parts;
     if (writer.isRefusing || this.isSpaceScarce) return false;
-    const { retentionBytes, retentionMs } = settings;
-    if (retentionMs > 0 && segments.oldestAgeMs(this.nowMs) < retentionMs) return true;
+    const { retentionBytes } = settings;
     if (retentionBytes === 0) return false;
     const oldestBytes = segments.find(segments.first)?.bytes ?? 0;
     return segments.bytesBefore(this.current.firstSegment) - oldestBytes < retentionBytes;

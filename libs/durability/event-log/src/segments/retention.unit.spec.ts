@@ -62,20 +62,6 @@ describe('a log that retains segments', () => {
     expect(kept(rig)).toEqual([...numbers, ...range(41, 45)]);
   });
 
-  it('removes them once they are old enough', () => {
-    const rig = opened({ retentionMs: 5_000 });
-    rig.log.tick(1_000);
-    rig.appendEach(range(1, 20));
-    rig.log.tick(2_000);
-    rig.checkpoint(range(1, 20), 20);
-    rig.log.tick(6_999);
-    rig.settle();
-    expect(rig.log.firstSegment).toBe(1);
-    rig.log.tick(7_000);
-    rig.settle();
-    expect(rig.log.firstSegment).toBe(rig.log.checkpoint.firstSegment);
-  });
-
   it('removes them before the disk is full', () => {
     const rig = opened({ retentionBytes: 1_000 });
     rig.appendEach(range(1, 40));

@@ -14,8 +14,6 @@ interface GrowingSegment extends SegmentInfo {
   bytes: number;
   /** An upper bound on the time of everything logged before this segment. */
   readonly earlierMs: number;
-  /** The monotonic time at which the segment was first seen to be finished. */
-  endedAtMs: number | undefined;
 }
 
 export class SegmentTable {
@@ -74,7 +72,7 @@ export class SegmentTable {
     assert(number === this.lastNumber + 1, `segment ${number} does not follow ${this.lastNumber}`);
     this.lastNumber = number;
     this.totalBytes += bytes;
-    this.segments.push({ number, bytes, isDetached, earlierMs: this.latestMs, endedAtMs: undefined });
+    this.segments.push({ number, bytes, isDetached, earlierMs: this.latestMs });
   }
 
   /**
@@ -85,16 +83,8 @@ export class SegmentTable {
     if (this.segments.length === 0) this.lastBytes = older.at(-1)?.bytes ?? 0;
     for (const segment of older.toReversed()) {
       assert(segment.number === this.first - 1, `segment ${segment.number} does not come before ${this.first}`);
-      this.segments.unshift({ ...segment, earlierMs, endedAtMs: undefined });
+      this.segments.unshift({ ...segment, earlierMs });
       this.totalBytes += segment.bytes;
-    }
-  }
-
-  /** Records which segments have ended since the last call: those before the active one, which may still be empty. */
-  tick(nowMs: number, active: number): void {
-    for (let i = Math.min(active - this.first, this.segments.length) - 1; i >= 0; i--) {
-      if (this.segments[i].endedAtMs !== undefined) return;
-      this.segments[i].endedAtMs = nowMs;
     }
   }
 
@@ -103,11 +93,6 @@ export class SegmentTable {
     let bytes = 0;
     for (const segment of this.segments) if (segment.number < number) bytes += segment.bytes;
     return bytes;
-  }
-
-  /** Returns the time since the oldest segment ended, or 0 if it has not. */
-  oldestAgeMs(nowMs: number): number {
-    return nowMs - (this.segments[0]?.endedAtMs ?? nowMs);
   }
 
   /** Retains a segment and all later ones until a matching `unpin`. Returns false if it has already been removed. */
