@@ -2,6 +2,7 @@
  * Finds the writes of a former primary that a gateway has repeated at a later one. Both logs then have a kept reply with the same
  * sender and number. A gateway repeats only writes whose reply it has not received.
  */
+import { NO_BYTES } from '#libs/foundation/kernel';
 import {
   DROPPED_WRITE,
   EVENT_KINDS,
@@ -11,8 +12,6 @@ import {
   type KeptReply,
   readKeptReply,
 } from '#libs/data/events';
-
-const NO_REPLY = new Uint8Array(0);
 
 /** The joined records of one plain command. */
 export interface TicketedWrite {
@@ -75,7 +74,7 @@ export function settleWrites(writes: Iterable<TicketedWrite>, isDropped: boolean
     if (write.state !== 'open' || (isDropped && !isLastKey)) return [];
     write.state = 'settled';
     if (isLastKey && !write.hasDroppedKey) return write.replies;
-    const reply = isDropped ? DROPPED_WRITE : NO_REPLY;
+    const reply = isDropped ? DROPPED_WRITE : NO_BYTES;
     return write.replies.map((kept, i) => (i === write.replies.length - 1 ? { ...kept, reply } : kept));
   });
 }

@@ -9,7 +9,7 @@
  */
 import { type CutHead, readSelectedKey, type WantedKey } from '#libs/commands';
 import { ABSENT, type EntryRef, prefixOf, SCAN_END } from '#libs/data/engine';
-import { ALL_DATABASES, ByteReader, latin1Text } from '#libs/foundation/kernel';
+import { ALL_DATABASES, ByteReader, latin1Text, NO_BYTES } from '#libs/foundation/kernel';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { StoreTier } from '../tier/store-tier.js';
 import { TierSnapshot } from '../tier/tier-snapshot.js';
@@ -17,8 +17,6 @@ import { CUT_BOUNDS } from './cut-bounds.js';
 import { CutFailure, type EntryEncoder, withOwnKey } from './entry-encoder.js';
 import type { SettledKeys } from './settled-keys.js';
 import { ShardOutput } from './shard-output.js';
-
-const NO_CHUNK: Uint8Array = new Uint8Array(0);
 
 /** What the shards of one store's cut share. */
 export interface ShardCutParts {
@@ -46,7 +44,7 @@ export class ShardCut {
   private diskReads = 0;
   /** The part of the output that has been charged. What the scan adds is bounded by the chunk length instead. */
   private chargedBytes = 0;
-  private sent = NO_CHUNK;
+  private sent = NO_BYTES;
   private nextIndex = 0;
 
   constructor(
@@ -107,13 +105,13 @@ export class ShardCut {
     if (index === this.nextIndex - 1 && this.sent.length > 0) return this.sent;
     // This may be a delayed request that the client has repeated long ago, so the cut goes on.
     if (index !== this.nextIndex) return `ERR the next chunk is ${this.nextIndex}`;
-    this.sent = NO_CHUNK;
-    if (this.isAwaiting) return NO_CHUNK;
+    this.sent = NO_BYTES;
+    if (this.isAwaiting) return NO_BYTES;
     if (selection !== undefined && this.selection === undefined && this.prefix === 0) {
       this.parts.charge(selection.length);
       this.selection = new ByteReader(selection);
     }
-    if (!this.fill()) return NO_CHUNK;
+    if (!this.fill()) return NO_BYTES;
     this.sent = output.takeChunk();
     this.charge(Math.min(0, output.bytes - this.chargedBytes));
     if (this.sent.length > 0) this.nextIndex++;

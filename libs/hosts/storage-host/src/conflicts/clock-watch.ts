@@ -3,7 +3,7 @@
  * readers wait, and conflicts are resolved wrongly. So the skew is reported to operators, and coordinators move the
  * node's leaderships to other owners.
  */
-import { encodeEventNotice, type RoutingTable } from '#libs/control/cluster';
+import { encodeNodeNotice, type RoutingTable } from '#libs/control/cluster';
 import { Prober } from '#libs/hosts/cluster-member';
 import { subjectsOf } from '#libs/protocol/wire';
 import type { TurnClock } from '../persistence/turn-clock.js';
@@ -126,8 +126,8 @@ export class ClockWatch {
     ports.logger.log(isSkewed ? 'WARN' : 'INFO', 'REPLICATION', message, { nodeId, details: { aheadMs } });
     if (!isSkewed) return;
     const fields = { nodeId, aheadMs: `${aheadMs}` };
-    const notice = { index: 0, atMs: Math.floor(ports.clock.wallMs()), name: 'ClockSkewed', fields } as const;
-    ports.control.publish(subjectsOf(cluster).clusterEvent('ClockSkewed'), encodeEventNotice(notice));
+    const notice = encodeNodeNotice('ClockSkewed', ports.clock.wallMs(), fields);
+    ports.control.publish(subjectsOf(cluster).clusterEvent('ClockSkewed'), notice);
   }
 }
 

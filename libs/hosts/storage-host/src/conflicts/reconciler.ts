@@ -3,7 +3,7 @@
  * snapshot replaces its data. The replication links poll {@link mayReplace}, and continue with the group once it
  * returns true.
  */
-import { type AnyEventNotice, encodeEventNotice } from '#libs/control/cluster';
+import { encodeNodeNotice } from '#libs/control/cluster';
 import {
   CONFLICT_BOUNDS,
   CONFLICT_TIMES,
@@ -205,8 +205,7 @@ export class Reconciler {
 
   private publish(name: 'ConflictsSettled' | 'ChangesLost', fields: Readonly<Record<string, string>>): void {
     const { ports, subjects } = this.parts;
-    const notice = { index: 0, atMs: Math.floor(ports.clock.wallMs()), name, fields } as AnyEventNotice;
-    ports.control.publish(subjects.clusterEvent(name), encodeEventNotice(notice));
+    ports.control.publish(subjects.clusterEvent(name), encodeNodeNotice(name, ports.clock.wallMs(), fields));
   }
 }
 

@@ -16,13 +16,12 @@ import {
 } from '#libs/durability/conflicts';
 import { ABSENT, EntryView, VALUE_TYPE } from '#libs/data/engine';
 import { EventReader, roleOfKind } from '#libs/data/events';
-import { DecodeError } from '#libs/foundation/kernel';
-import { comparePositions, type Position } from '#libs/durability/ownership';
+import { DecodeError, NO_BYTES } from '#libs/foundation/kernel';
+import { comparePositions, NOWHERE, type Position } from '#libs/durability/ownership';
 import { type GroupPositions, partitionOf, type TailStart, type TailVisitor } from '#libs/durability/replication';
 import type { GroupRecords } from '../replication/group-records.js';
 import type { StoreShards } from '../stores/store-shards.js';
 
-const NOWHERE: Position = { epoch: 0, sequence: 0 };
 const GONE: SuffixAnswer = { outcome: 'gone', common: NOWHERE, upTo: NOWHERE, batches: [] };
 /** The size of a reply without batches. */
 const HEAD_BYTES = 64;
@@ -121,7 +120,7 @@ function fittingLength(records: Uint8Array, offset: number, length: number, maxB
 /** Builds the reply that the requested range is incomplete, with the time from which the log is complete. */
 function goneBefore({ after, wholeFromMs }: TailStart): SuffixAnswer {
   if (wholeFromMs === Infinity) return GONE;
-  const since = { wallMs: wholeFromMs, logical: 0, records: new Uint8Array(0) };
+  const since = { wallMs: wholeFromMs, logical: 0, records: NO_BYTES };
   return { outcome: 'gone', common: after, upTo: after, batches: [since] };
 }
 

@@ -15,6 +15,7 @@ import {
   LAST_SEQUENCE,
 } from '#libs/data/change-feed';
 import { partitionOf, type TailStart } from '#libs/durability/replication';
+import { NO_BYTES } from '#libs/foundation/kernel';
 import { GroupLane } from './group-lane.js';
 import { type CursorPiece, LaneCursor } from './lane-cursor.js';
 import type { FeedGroups } from './led-groups.js';
@@ -27,7 +28,6 @@ const IDLE_MS = 10_000;
 const MAX_WAITING = 64;
 /** Gateways consider a node down if it is silent for longer. */
 const MAX_WAIT_MS = 500;
-const NO_CHANGES = new Uint8Array(0);
 
 export interface CommittedAsked extends ChangesAsked {
   /** The store's replication factor and feed level. */
@@ -172,6 +172,6 @@ export class CommittedChanges {
   /** Returns an empty answer, which makes the requester ask again. */
   private nothing({ after }: CommittedAsked): ChangesAnswer {
     const partitions = noPartitions(this.parts.partitionCount);
-    return { upTo: after, first: FIRST_ID, earlier: [], partitions, changes: NO_CHANGES };
+    return { upTo: after, first: FIRST_ID, earlier: [], partitions, changes: NO_BYTES };
   }
 }
