@@ -65,6 +65,16 @@ export class Connection {
     return connection;
   }
 
+  /** Runs a task on a connection of its own, and closes that afterwards. */
+  static async use<Result>(
+    server: Server,
+    options: ConnectionOptions,
+    task: (connection: Connection) => Promise<Result>,
+  ): Promise<Result> {
+    const connection = await Connection.open(server, options);
+    return task(connection).finally(() => connection.close());
+  }
+
   /** Returns the replies of each unit. After the retry time, they can still contain transient errors. */
   async run(units: readonly Unit[], place = FIRST_PLACE): Promise<RespValue[][]> {
     const results = new Array<RespValue[]>(units.length);
@@ -92,7 +102,13 @@ export class Connection {
 
   /** Returns an error reply instead of throwing it. */
   async reply(words: Words, place?: Place): Promise<RespValue> {
-    return (await this.run([[words]], place))[0][0];
+    return (await this.replies([words], place))[0];
+  }
+
+  /** As {@link run}, with each command as a unit of its own. */
+  async replies(commands: readonly Words[], place?: Place): Promise<RespValue[]> {
+    const units = commands.map((words) => [words]);
+    return (await this.run(units, place)).map(([reply]) => reply);
   }
 
   /** Throws on an error reply. `purpose` names the command in the message. */
@@ -105,10 +121,7 @@ export class Connection {
   async fetch<Result>(steps: Fetch<Result>, place: Place): Promise<Result> {
     try {
       let step = steps.next();
-      while (step.done !== true) {
-        const units = step.value.map((words) => [words]);
-        step = steps.next((await this.run(units, place)).map(([reply]) => reply));
-      }
+      while (step.done !== true) step = steps.next(await this.replies(step.value, place));
       return step.value;
     } catch (error) {
       if (!(error instanceof FetchError)) throw error;

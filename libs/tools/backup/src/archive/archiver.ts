@@ -52,9 +52,8 @@ export class Archiver {
   }
 
   /** Takes a cut, and returns its point unless nothing has changed. */
-  async addPoint(): Promise<Point | undefined> {
-    const connection = await Connection.open(this.job.server, this.job);
-    try {
+  addPoint(): Promise<Point | undefined> {
+    return Connection.use(this.job.server, this.job, async (connection) => {
       const clusterId =
         (await this.reports.clusterId(connection)) ??
         (await this.report(connection).then(() => this.reports.clusterId(connection)));
@@ -65,10 +64,8 @@ export class Archiver {
         this.holds = (await archive.holds()).length;
         this.head = await this.readHead(archive);
       }
-      return await this.addAfter(this.head, connection);
-    } finally {
-      connection.close();
-    }
+      return this.addAfter(this.head, connection);
+    });
   }
 
   /** Reads a page of each store's changes for the next point. Returns false if there is nothing to continue from. */

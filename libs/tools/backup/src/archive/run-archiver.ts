@@ -26,14 +26,14 @@ export async function runArchiver(job: Job, objects: ObjectStore, schedule: Sche
   const cleanUp = new Chore(job, 'The cleanup', () => archiver.cleanUp());
   const report = new Chore(job, 'The report for the metrics', async () => {
     const { holds = 0 } = archiver;
-    await connected(job, (connection) => archiver.report(connection));
+    await Connection.use(job.server, job, (connection) => archiver.report(connection));
     // A full disk may be waiting for the space of a released chain.
     if ((archiver.holds ?? 0) < holds) cleanUp.refresh();
   });
   const isCleanUpRepeated = (): boolean =>
     archiver.cleanUpFailures > 0 && archiver.cleanUpFailures <= MAX_CLEAN_UP_FAILURES;
   // A wrong address or a missing right ends the command here. It reports first, so that an archiver that never works is noticed.
-  await connected(job, checkSource);
+  await Connection.use(job.server, job, checkSource);
   await report.run();
   await objects.list('');
   const timers = [
@@ -110,7 +110,7 @@ async function restUntil(job: Job, archiver: Archiver, endMs: number): Promise<v
   const { signal } = job;
   const pause = (maxMs: number): Promise<void> =>
     sleep(Math.max(0, Math.min(maxMs, endMs - performance.now())), undefined, { signal }).catch(() => undefined);
-  await connected({ ...job, retryMs: 0 }, async (connection) => {
+  await Connection.use(job.server, { ...job, retryMs: 0 }, async (connection) => {
     while (!signal.aborted && performance.now() < endMs) {
       const [hasRead] = await Promise.all([archiver.readAhead(connection), pause(FEED_POLL_MS)]);
       if (!hasRead) return;
@@ -128,11 +128,6 @@ async function checkSource(connection: Connection): Promise<void> {
     connection,
     stores.flatMap(({ name }) => placesOf(name)),
   );
-}
-
-async function connected<Result>(job: Job, task: (connection: Connection) => Promise<Result>): Promise<Result> {
-  const connection = await Connection.open(job.server, job);
-  return task(connection).finally(() => connection.close());
 }
 
 /** A task beside the points. Its runs do not overlap, and an expected failure is only a warning. */

@@ -59,26 +59,21 @@ async function bucketOutput(url: string, job: Job & BucketOptions, storeNames: r
     name: url,
     failureText: 'No object was written.',
     async write(chunks) {
-      const partBytes = partBytesFor(await estimateBytes(job, storeNames));
-      return bucket.upload(path, compressed(chunks), partBytes);
+      const estimate = await Connection.use(job.server, job, (connection) => estimateBytes(connection, storeNames));
+      return bucket.upload(path, compressed(chunks), partBytesFor(estimate));
     },
   };
 }
 
 /** Returns the size of the stores in memory and on disk, or undefined if the user may not ask. */
-async function estimateBytes(job: Job, storeNames: readonly string[]): Promise<number | undefined> {
-  const connection = await Connection.open(job.server, job);
-  try {
-    let bytes = 0;
-    for (const name of storeNames.length > 0 ? storeNames : namesOf(await listStores(connection))) {
-      const reply = await connection.reply(['HSTATS', name]);
-      if (reply instanceof RespError) return undefined;
-      for (const field of ['used_bytes', 'disk_bytes']) bytes += Number(fieldsOf(reply).get(field) ?? 0);
-    }
-    return bytes;
-  } finally {
-    connection.close();
+async function estimateBytes(connection: Connection, storeNames: readonly string[]): Promise<number | undefined> {
+  let bytes = 0;
+  for (const name of storeNames.length > 0 ? storeNames : namesOf(await listStores(connection))) {
+    const reply = await connection.reply(['HSTATS', name]);
+    if (reply instanceof RespError) return undefined;
+    for (const field of ['used_bytes', 'disk_bytes']) bytes += Number(fieldsOf(reply).get(field) ?? 0);
   }
+  return bytes;
 }
 
 async function writeBackup(

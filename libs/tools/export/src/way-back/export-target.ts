@@ -62,9 +62,8 @@ export async function withKeys<Result>(
   }
 }
 
-async function inspect(job: Job, { store, place, serverAt }: TargetOptions, seed: Server): Promise<ExportTarget> {
-  const connection = await Connection.open(seed, { retryMs: 0, interruption: job.interruption });
-  try {
+function inspect(job: Job, { store, place, serverAt }: TargetOptions, seed: Server): Promise<ExportTarget> {
+  return Connection.use(seed, { retryMs: 0, interruption: job.interruption }, async (connection) => {
     const commands = await connection.call(['COMMAND', 'INFO', 'PEXPIRETIME', 'HPEXPIREAT', 'JSON.SET', 'HC.BACKUP']);
     const [isRecent, hasFieldExpiries, hasJson, isHyperCache] = listOf(commands).map((row) => row !== null);
     if (!isRecent) throw new Refusal(`${seed.name}: the target must be Redis 7.0 or later`);
@@ -91,9 +90,7 @@ async function inspect(job: Job, { store, place, serverAt }: TargetOptions, seed
       hasFieldExpiries,
       hasJson,
     };
-  } finally {
-    connection.close();
-  }
+  });
 }
 
 /** Returns the id of its cluster. */

@@ -13,7 +13,7 @@ import { type ChangeId, idText, parseId } from '#libs/data/change-feed';
 import { equalBytes, latin1Bytes, SLOT_COUNT } from '#libs/foundation/kernel';
 import { fieldsOf, textOf } from '#libs/protocol/rdb';
 import type { RespValue } from '#libs/protocol/resp';
-import { slotOf } from '#libs/tools/import';
+import { tagsBySlot } from '#libs/tools/import';
 import { Refusal } from './failures.js';
 
 const PREFIX = 'hypercache:export:';
@@ -63,15 +63,7 @@ export function markerName(tag: number): string {
 
 /** Returns the marker's name for each lane. */
 export function markerNames(isSharded: boolean): string[] {
-  if (!isSharded) return [SOLE_MARKER];
-  const names = new Array<string>(SLOT_COUNT);
-  for (let tag = 0, found = 0; found < SLOT_COUNT; tag++) {
-    const slot = slotOf(latin1Bytes(String(tag)));
-    if (names[slot] !== undefined) continue;
-    names[slot] = markerName(tag);
-    found++;
-  }
-  return names;
+  return isSharded ? tagsBySlot().map(markerName) : [SOLE_MARKER];
 }
 
 /** A missing marker has the empty text. */

@@ -2,7 +2,7 @@
 import type { WantedKey } from '#libs/commands';
 import { earlierId } from '#libs/data/change-feed';
 import { counted } from '#libs/tools/client';
-import { callEach, fieldReleases, mayHavePassed } from '#libs/tools/import';
+import { callEach, callPerKey, fieldReleases, mayHavePassed } from '#libs/tools/import';
 import { held, isHeld, type Job } from '#libs/tools/keys';
 import { recordedCutover } from './cutover-record.js';
 import { type ExportTarget, withKeys } from './export-target.js';
@@ -128,13 +128,7 @@ async function holdExpiries(
     reporter.begin('Holding expiries', count);
     for await (const page of space.pages()) {
       for await (const { connection, place, keys } of space.split(page)) {
-        const times = (
-          await callEach(
-            connection,
-            place,
-            keys.map((key) => ['PEXPIRETIME', key]),
-          )
-        ).map(Number);
+        const times = (await callPerKey(connection, place, 'PEXPIRETIME', keys)).map(Number);
         const holds = keys.flatMap((key, i) =>
           times[i] > 0 && times[i] < safeUntilMs ? [['PEXPIREAT', key, String(held(times[i]))]] : [],
         );

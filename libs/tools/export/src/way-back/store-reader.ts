@@ -178,9 +178,8 @@ export class StoreReader {
   }
 
   private async chunksOf(requests: readonly Words[]): Promise<(Uint8Array | null)[]> {
-    const units = requests.map((words) => [words]);
-    const replies = await this.use((connection) => connection.run(units, { store: this.store, database: 0 }));
-    return replies.map(([reply]) => {
+    const replies = await this.use((connection) => connection.replies(requests, { store: this.store, database: 0 }));
+    return replies.map((reply) => {
       if (reply instanceof RespError) throw new CutLost(this.control.failure(reply.message).message);
       return reply === null ? null : bulkOf(reply);
     });

@@ -3,12 +3,12 @@
  * primaries write and delete the same keys, and only the result of each history counts. The keys in the slots that the next
  * file touches are therefore renamed, and get their names back afterwards.
  */
-import { latin1Bytes, SLOT_COUNT } from '#libs/foundation/kernel';
+import { latin1Bytes } from '#libs/foundation/kernel';
 import { RespError } from '#libs/protocol/resp';
-import { type Connection, keyAt, type Place, ToolError } from '#libs/tools/client';
+import { Connection, keyAt, type Place, ToolError } from '#libs/tools/client';
 import type { Job } from '#libs/tools/keys';
-import { type ReplayTarget, withConnection } from '../replay/replay-target.js';
-import { type SlotFilter, slotOf } from '../replay/share.js';
+import { type ReplayTarget } from '../replay/replay-target.js';
+import { type SlotFilter, slotOf, tagsBySlot } from '../replay/share.js';
 import { pagesOf } from '../replay/target-keys.js';
 
 const CLOSE_BRACE = 0x7d;
@@ -23,7 +23,7 @@ export async function withKeysAside<Result>(
   replay: () => Promise<Result>,
 ): Promise<Result> {
   const renameAll = (renameOf: (key: Uint8Array) => Uint8Array | undefined): Promise<void> =>
-    withConnection(job, async (connection) => {
+    Connection.use(job.server, job, async (connection) => {
       for await (const { place, keys } of pagesOf(connection, target.scope.places)) {
         job.signal.throwIfAborted();
         const renames = keys.map((key) => [key, renameOf(key)] as const).filter((pair): pair is Rename => !!pair[1]);
@@ -46,11 +46,8 @@ export async function withKeysAside<Result>(
 
 /** Returns the first new name that exists already. A key is missing if a scan or a retry has repeated it. */
 async function rename(target: Connection, place: Place, renames: readonly Rename[]): Promise<Uint8Array | undefined> {
-  const results = await target.run(
-    renames.map((names) => [['RENAMENX', ...names]]),
-    place,
-  );
-  for (const [i, [reply]] of results.entries()) {
+  const commands = renames.map((names) => ['RENAMENX', ...names]);
+  for (const [i, reply] of (await target.replies(commands, place)).entries()) {
     const [from, to] = renames[i];
     if (reply === 0) return to;
     if (reply instanceof RespError && reply.message !== 'ERR no such key') {
@@ -58,16 +55,4 @@ async function rename(target: Connection, place: Place, renames: readonly Rename
     }
   }
   return undefined;
-}
-
-/** Returns, for each slot, a number whose digits hash to it. */
-function tagsBySlot(): number[] {
-  const tags = new Array<number>(SLOT_COUNT);
-  for (let tag = 0, found = 0; found < SLOT_COUNT; tag++) {
-    const slot = slotOf(latin1Bytes(String(tag)));
-    if (tags[slot] !== undefined) continue;
-    tags[slot] = tag;
-    found++;
-  }
-  return tags;
 }

@@ -1,5 +1,5 @@
 /** The file in which an import records its position, so that `--resume` can continue it. It holds no keys or credentials. */
-import { readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { readFile, rename, writeFile } from 'node:fs/promises';
 import { ToolError } from '#libs/tools/client';
 
 export interface ImportState {
@@ -31,8 +31,4 @@ export async function readState(path: string): Promise<ImportState | undefined> 
 export async function writeState(path: string, state: ImportState): Promise<void> {
   await writeFile(`${path}.new`, `${JSON.stringify(state)}\n`, { flush: true });
   await rename(`${path}.new`, path);
-}
-
-export async function removeState(path: string): Promise<void> {
-  await rm(path, { force: true });
 }

@@ -1,4 +1,5 @@
 /** `hypercache import`: copies a source into HyperCache, records its position, and verifies the result on request. */
+import { rm } from 'node:fs/promises';
 import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import { Connection, counted, type Place, ToolError, withSentence } from '#libs/tools/client';
 import {
@@ -14,7 +15,7 @@ import {
   totalKeys,
   verifyKeys,
 } from '#libs/tools/keys';
-import { type ImportState, readState, removeState, writeState } from './import-state.js';
+import { type ImportState, readState, writeState } from './import-state.js';
 
 const STATE_INTERVAL_MS = 1_000;
 
@@ -114,7 +115,7 @@ async function startOf({ server, reporter }: Job, { source, target }: Ends, opti
     else return saved;
     reporter.warn(`${reason}, so the import starts from the beginning.`);
   }
-  await removeState(stateFile);
+  await rm(stateFile, { force: true });
   return { subject, identity, keys: 0 };
 }
 
@@ -144,12 +145,12 @@ async function importKeys(
   } catch (error) {
     // Evicted keys can be anywhere before the position.
     if (error instanceof StoreEvicts) state = undefined;
-    const saving = state === undefined ? removeState(stateFile) : writeState(stateFile, state);
+    const saving = state === undefined ? rm(stateFile, { force: true }) : writeState(stateFile, state);
     const isResumable = await saving.then(() => state !== undefined).catch(() => false);
     const advice = isResumable ? 'Repeat the command with --resume to continue' : 'Repeat the command to start again';
     throw withSentence(error, `${imported()} before that. ${advice}.`);
   }
-  await removeState(stateFile);
+  await rm(stateFile, { force: true });
   const libraries = options.skipFunctions === true ? 0 : source.libraries.length;
   job.reporter.result(
     `${imported()} and ${counted(libraries, 'function library', 'function libraries')}.${copy.leftOut}`,

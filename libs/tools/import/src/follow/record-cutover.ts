@@ -5,11 +5,11 @@
 import { createHash } from 'node:crypto';
 import { compareIds, idText } from '#libs/data/change-feed';
 import { textOf } from '#libs/protocol/rdb';
-import { isExpected } from '#libs/tools/client';
+import { Connection, isExpected } from '#libs/tools/client';
 import { type Job, positionOf } from '#libs/tools/keys';
 import type { Primaries } from '../cutover/key-space.js';
 import { query } from './topology.js';
-import { type ReplayOptions, withConnection } from '../replay/replay-target.js';
+import { type ReplayOptions } from '../replay/replay-target.js';
 
 /** The writers are waiting meanwhile. */
 const MAX_RETRY_MS = 2_000;
@@ -20,7 +20,8 @@ export async function recordCutover(job: Job, { store, database }: ReplayOptions
   if (store === 'default' && database !== undefined) return;
   try {
     const digest = await cutoverDigest(source, database ?? 0);
-    await withConnection(
+    await Connection.use(
+      job.server,
       { ...job, retryMs: MAX_RETRY_MS, signal: new AbortController().signal },
       async (connection) => {
         const { latest, closed } = await positionOf(connection, store);

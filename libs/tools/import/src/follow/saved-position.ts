@@ -3,13 +3,13 @@ import { createHash } from 'node:crypto';
 import { SLOT_COUNT } from '#libs/foundation/kernel';
 import { textOf } from '#libs/protocol/rdb';
 import { RespError } from '#libs/protocol/resp';
-import { type Connection, ConnectionLost, ToolError } from '#libs/tools/client';
+import { Connection, ConnectionLost, ToolError } from '#libs/tools/client';
 import { checkStoreNames, type Job, listStores } from '#libs/tools/keys';
 import { mayHavePassed } from '../cutover/expiry-keeper.js';
 import { MARKER_PREFIX, noteOf } from '../replay/batch-writer.js';
 import type { EmptiedDocuments } from '../replay/emptied-documents.js';
 import { FIRST_MARKER, importClientName } from '../replay/import-traces.js';
-import { type ReplayOptions, type ReplayTarget, withConnection } from '../replay/replay-target.js';
+import { type ReplayOptions, type ReplayTarget } from '../replay/replay-target.js';
 import { Scope } from '../replay/scope.js';
 import type { Share } from '../replay/share.js';
 import { type Position, ReplicaLink } from './replica-link.js';
@@ -48,7 +48,7 @@ export async function planResumption(
 ): Promise<Resumption[] | undefined> {
   if (options.overwrite === true && options.resume !== true) return undefined;
   const scope = new Scope(options.store, options.database);
-  return withConnection(job, async (target) => {
+  return Connection.use(job.server, job, async (target) => {
     checkStoreNames([scope.store], await listStores(target), job.server.name);
     if ((await target.call(['EXISTS', FIRST_MARKER], scope.markerPlace)) === 0) return undefined;
     const clients = await target.reply(['CLIENT', 'LIST', 'NAME', importClientName(scope.markerPlace)]);

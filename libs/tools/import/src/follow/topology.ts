@@ -135,13 +135,8 @@ function settledSlotsOf(nodes: string): Uint8Array | undefined {
 }
 
 /** Runs one command on a connection of its own, without retries. */
-export async function query(server: Server, words: readonly string[]): Promise<RespValue> {
-  const connection = await Connection.open(server, { retryMs: 0, maxSilenceMs: MAX_QUERY_MS });
-  try {
-    return await connection.call(words);
-  } finally {
-    connection.close();
-  }
+export function query(server: Server, words: readonly string[]): Promise<RespValue> {
+  return Connection.use(server, { retryMs: 0, maxSilenceMs: MAX_QUERY_MS }, (connection) => connection.call(words));
 }
 
 export function ignoreFailure(error: unknown): undefined {

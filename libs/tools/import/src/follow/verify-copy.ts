@@ -1,5 +1,5 @@
 /** Checks that the target equals a source that was followed: it has the source's keys, and no others. */
-import { Connection, keyAt, type Place } from '#libs/tools/client';
+import { Connection, type ConnectionOptions, keyAt, type Place } from '#libs/tools/client';
 import {
   checkStoreNames,
   type Job,
@@ -9,10 +9,10 @@ import {
   released,
   verifyKeys,
 } from '#libs/tools/keys';
-import { isMarker, withConnection } from '../replay/replay-target.js';
+import { isMarker } from '../replay/replay-target.js';
 import { Scope } from '../replay/scope.js';
 import { slotOf } from '../replay/share.js';
-import { callEach, countKeys, pagesOf } from '../replay/target-keys.js';
+import { callPerKey, countKeys, pagesOf } from '../replay/target-keys.js';
 import { placed } from '../copy/run-import.js';
 import type { FollowOptions } from './run-follow.js';
 import { Topology } from './topology.js';
@@ -23,15 +23,8 @@ const NO_KEY = -2;
 
 export async function verifyCopy(job: Job, options: FollowOptions): Promise<void> {
   const warn = (line: string): void => job.reporter.warn(line);
-  const sourceOptions = {
-    retryMs: job.retryMs,
-    signal: job.signal,
-    interruption: job.interruption,
-    serverAt: options.serverAt,
-    isNoTouch: true,
-    warn,
-  };
-  await withConnection(job, async (target) => {
+  const sourceOptions = { ...sourceOptionsOf(job), serverAt: options.serverAt, isNoTouch: true, warn };
+  await Connection.use(job.server, job, async (target) => {
     const stores = await listStores(target);
     checkStoreNames([options.store], stores, job.server.name);
     const extra = await countExtraKeys(job, target, options);
@@ -51,31 +44,16 @@ async function countExtraKeys(job: Job, target: Connection, options: FollowOptio
   const primaries: Connection[] = [];
   let extra = 0;
   try {
-    for (const share of shares) {
-      primaries.push(
-        await Connection.open(topology.primaryOf(share), {
-          retryMs: job.retryMs,
-          signal: job.signal,
-          interruption: job.interruption,
-        }),
-      );
-    }
+    for (const share of shares) primaries.push(await Connection.open(topology.primaryOf(share), sourceOptionsOf(job)));
     job.reporter.begin('Looking for extra keys', await countKeys(target, scope.places));
     for await (const { place, keys } of pagesOf(target, scope.places)) {
       job.signal.throwIfAborted();
       const from: Place = { store: 'default', database: scope.database ?? place.database };
       for (const { index, ownsSlot } of shares) {
         const own = keys.filter((key) => !isMarker(key) && (ownsSlot?.(slotOf(key)) ?? true));
-        const found = await callEach(
-          primaries[index],
-          from,
-          own.map((key) => ['EXISTS', key]),
-        );
-        for (const key of await lastingKeys(
-          target,
-          place,
-          own.filter((_, i) => found[i] === 0),
-        )) {
+        const found = await callPerKey(primaries[index], from, 'EXISTS', own);
+        const absent = own.filter((_, i) => found[i] === 0);
+        for (const key of await lastingKeys(target, place, absent)) {
           if (++extra <= MAX_LISTED_KEYS) job.reporter.warn(`The ${keyAt(key, place)} is not in the source.`);
         }
       }
@@ -88,11 +66,12 @@ async function countExtraKeys(job: Job, target: Connection, options: FollowOptio
 }
 
 async function lastingKeys(target: Connection, place: Place, keys: readonly Uint8Array[]): Promise<Uint8Array[]> {
-  const times = await callEach(
-    target,
-    place,
-    keys.map((key) => ['PEXPIRETIME', key]),
-  );
+  const times = await callPerKey(target, place, 'PEXPIRETIME', keys);
   const soonMs = Date.now() + CLOCK_MARGIN_MS;
   return keys.filter((_, i) => times[i] !== NO_KEY && (Number(times[i]) < 0 || released(Number(times[i])) > soonMs));
+}
+
+/** Leaves out the consistency level, which only the target knows. */
+function sourceOptionsOf({ retryMs, signal, interruption }: Job): ConnectionOptions {
+  return { retryMs, signal, interruption };
 }

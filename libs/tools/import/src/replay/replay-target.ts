@@ -73,7 +73,7 @@ export class ReplayTarget {
 
   private static async open(job: Job, options: ReplayOptions): Promise<ReplayTarget> {
     const scope = new Scope(options.store, options.database);
-    return withConnection(job, async (connection) => {
+    return Connection.use(job.server, job, async (connection) => {
       const stores = await listStores(connection);
       checkStoreNames([scope.store], stores, job.server.name);
       const store = stores.find(({ name }) => name === scope.store)!;
@@ -106,7 +106,7 @@ export class ReplayTarget {
   async reset(job: Job): Promise<void> {
     if (this.markers.size === 0) return;
     this.mayHaveKeys = true;
-    await withConnection(job, (connection) => this.fence(connection));
+    await Connection.use(job.server, job, (connection) => this.fence(connection));
   }
 
   /** Changes the markers, so that a batch that is still on its way cannot commit, and no later run resumes. */
@@ -121,7 +121,7 @@ export class ReplayTarget {
     const { hold, scope } = this;
     try {
       const lasting = { ...job, signal: new AbortController().signal, clientName: importClientName(scope.markerPlace) };
-      await withConnection(lasting, async (connection) => {
+      await Connection.use(job.server, lasting, async (connection) => {
         await this.fence(connection);
         if (this.release !== undefined) await this.release();
         else if (hold.hasKeys || hold.hasFields)
@@ -137,7 +137,7 @@ export class ReplayTarget {
 /** `hypercache import --restore-expiries`: does the last step of a replay that was killed or has lost its target. */
 export async function runRestoreExpiries(job: Job, options: ReplayOptions): Promise<void> {
   const scope = new Scope(options.store, options.database);
-  await withConnection(job, async (connection) => {
+  await Connection.use(job.server, job, async (connection) => {
     checkStoreNames([scope.store], await listStores(connection), job.server.name);
     // Without a position, no later run resumes a copy whose keys have begun to expire.
     await clearFirstMarker(connection, scope);
@@ -151,13 +151,4 @@ export async function runRestoreExpiries(job: Job, options: ReplayOptions): Prom
 async function clearFirstMarker(connection: Connection, { markerPlace }: Scope): Promise<void> {
   const reply = await connection.reply(['SET', FIRST_MARKER, '', 'XX'], markerPlace);
   if (reply instanceof RespError) await connection.call(['DEL', FIRST_MARKER], markerPlace);
-}
-
-export async function withConnection<Result>(job: Job, use: (target: Connection) => Promise<Result>): Promise<Result> {
-  const connection = await Connection.open(job.server, job);
-  try {
-    return await use(connection);
-  } finally {
-    connection.close();
-  }
 }

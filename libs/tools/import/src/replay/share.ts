@@ -1,6 +1,6 @@
 /** A primary of a cluster decides only about the keys of its own slots. */
 import { ALL_COMMANDS, CommandTable, keyIndexes } from '#libs/commands';
-import { slotOfKey } from '#libs/foundation/kernel';
+import { latin1Bytes, SLOT_COUNT, slotOfKey } from '#libs/foundation/kernel';
 import { scanWords, type StreamCommand } from '#libs/protocol/rdb';
 
 export type SlotFilter = (slot: number) => boolean;
@@ -41,4 +41,16 @@ export function keysOfCommand(name: string, bytes: Uint8Array): Uint8Array[] {
     keys.push(bytes.subarray(offset, offset + words.lengths[indexes[i]]));
   }
   return keys;
+}
+
+/** Returns, for each slot, a number whose digits hash to it. */
+export function tagsBySlot(): number[] {
+  const tags = new Array<number>(SLOT_COUNT);
+  for (let tag = 0, found = 0; found < SLOT_COUNT; tag++) {
+    const slot = slotOf(latin1Bytes(String(tag)));
+    if (tags[slot] !== undefined) continue;
+    tags[slot] = tag;
+    found++;
+  }
+  return tags;
 }

@@ -34,11 +34,7 @@ export async function removeKeys(
   isChosen: (key: Uint8Array) => boolean,
 ): Promise<void> {
   for await (const { place, keys } of pagesOf(target, places)) {
-    await callEach(
-      target,
-      place,
-      keys.filter(isChosen).map((key) => ['UNLINK', key]),
-    );
+    await callPerKey(target, place, 'UNLINK', keys.filter(isChosen));
   }
 }
 
@@ -64,11 +60,7 @@ export async function releasePage(
 ): Promise<void> {
   if (hasFields)
     for await (const releases of fieldReleases(target, place, keys)) await callEach(target, place, releases);
-  const times = await callEach(
-    target,
-    place,
-    keys.map((key) => ['PEXPIRETIME', key]),
-  );
+  const times = await callPerKey(target, place, 'PEXPIRETIME', keys);
   // XX and LT spare a key that a client has meanwhile made persistent, or given an earlier expiry.
   const releases = keys.flatMap((key, i) =>
     isHeld(Number(times[i])) ? [['PEXPIREAT', key, String(released(Number(times[i]))), 'XX', 'LT']] : [],
@@ -83,11 +75,7 @@ export async function* fieldReleases(
   keys: readonly Uint8Array[],
   change: (timeMs: number) => number = released,
 ): AsyncGenerator<Words[]> {
-  const types = await callEach(
-    target,
-    place,
-    keys.map((key) => ['TYPE', key]),
-  );
+  const types = await callPerKey(target, place, 'TYPE', keys);
   let scans = keys.filter((_, i) => types[i] === 'hash').map((key) => ({ key, cursor: '0' }));
   while (scans.length > 0) {
     const requests = scans.map(({ key, cursor }) => ['HSCAN', key, cursor, 'COUNT', FIELDS_PER_PAGE, 'NOVALUES']);
@@ -112,13 +100,20 @@ export async function* fieldReleases(
 
 /** Runs repeatable commands whose second word is a key, and throws on the first error reply. */
 export async function callEach(server: Connection, place: Place, commands: readonly Words[]): Promise<RespValue[]> {
-  const results = await server.run(
-    commands.map((words) => [words]),
-    place,
-  );
-  return results.map(([reply], i) => {
+  return (await server.replies(commands, place)).map((reply, i) => {
     if (!(reply instanceof RespError)) return reply;
     const [name, key] = commands[i];
     throw server.failure(`${String(name)} of ${keyAt(key as Uint8Array, place)}: ${reply.message}`);
   });
+}
+
+/** Runs a command whose only argument is a key, once for each key. */
+export function callPerKey(
+  server: Connection,
+  place: Place,
+  name: string,
+  keys: readonly Uint8Array[],
+): Promise<RespValue[]> {
+  const commands = keys.map((key) => [name, key]);
+  return callEach(server, place, commands);
 }

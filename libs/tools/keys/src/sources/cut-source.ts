@@ -166,8 +166,7 @@ export async function readChunks(
   store: string,
   requests: readonly Words[],
 ): Promise<(Uint8Array | null)[]> {
-  const units = requests.map((words) => [words]);
-  const chunks = (await connection.run(units, { store, database: 0 })).map(([reply]) => {
+  const chunks = (await connection.replies(requests, { store, database: 0 })).map((reply) => {
     if (!(reply instanceof RespError)) return reply === null ? null : bulkOf(reply);
     const failure = connection.failure(`cannot read the store ${store}: ${reply.message}`);
     throw isTransient(reply) || reply.message.includes('the cut is lost') ? new CutLost(failure.message) : failure;

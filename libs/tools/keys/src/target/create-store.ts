@@ -5,9 +5,8 @@ import type { Job } from '../job/job.js';
 import { listStores } from '../job/store-definitions.js';
 
 /** Accepts a store that already has the prefixes, so that an import can be repeated. */
-export async function createStore(job: Job, name: string, prefixes: readonly string[]): Promise<void> {
-  const target = await Connection.open(job.server, job);
-  try {
+export function createStore(job: Job, name: string, prefixes: readonly string[]): Promise<void> {
+  return Connection.use(job.server, job, async (target) => {
     const store = (await listStores(target)).find((each) => each.name === name);
     if (store === undefined) {
       await target.call(['STORE', 'CREATE', name, ...prefixes.flatMap((prefix) => ['TOGETHER', Buffer.from(prefix)])]);
@@ -19,7 +18,5 @@ export async function createStore(job: Job, name: string, prefixes: readonly str
     throw new ToolError(
       `the store ${name} exists with other prefixes; name a new one with --store, or first run ${command}`,
     );
-  } finally {
-    target.close();
-  }
+  });
 }

@@ -14,12 +14,10 @@ export async function hasLostKeys(source: Source, target: Connection, imported: 
   let [checked, missing] = [0, 0];
   for await (const { place, keys } of source.batches()) {
     const sample = keys.filter((key) => 'value' in key && !hasExpired(key, Date.now())).slice(0, left);
-    const replies = await target.run(
-      sample.map(({ key }) => [['EXISTS', key]]),
-      place,
-    );
+    const commands = sample.map(({ key }) => ['EXISTS', key]);
+    const replies = await target.replies(commands, place);
     checked += sample.length;
-    missing += replies.filter(([reply]) => reply === 0).length;
+    missing += replies.filter((reply) => reply === 0).length;
     left -= sample.length;
     if (left === 0) break;
   }

@@ -1,7 +1,7 @@
 // Which differences a verification reports, for a copy and for a target that has replayed the source's commands.
 import { MODULE_FORMATS } from '#libs/commands';
 import { decodePayload, TRANSFER_LIMITS, withChecksum } from '#libs/protocol/rdb';
-import { withConnection } from '#libs/tools/import';
+import { Connection } from '#libs/tools/client';
 import { Rig } from '../../../../../test/migration/rig.js';
 import type { Source } from '../sources/source.js';
 import { verifyKeys } from './verify-keys.js';
@@ -35,7 +35,9 @@ async function passes(payload: Uint8Array, commands: string[], isReplica = true)
   };
   target.call('DEL k', ...commands);
   const { job } = target;
-  const failure = await withConnection(job, (link) => verifyKeys(source, link, [], job, { isReplica })).catch(String);
+  const failure = await Connection.use(job.server, job, (link) =>
+    verifyKeys(source, link, [], job, { isReplica }),
+  ).catch(String);
   expect(failure ?? 'passed').toMatch(/^passed$|verification failed/);
   return failure === undefined;
 }
