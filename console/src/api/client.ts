@@ -90,6 +90,14 @@ export function hasCode(error: unknown, code: string): boolean {
   return error instanceof ApiError && error.code === code;
 }
 
+/** Returns a handler for `catch` that turns a failure with this code into null. */
+export function nullIf(code: string): (error: unknown) => null {
+  return (error) => {
+    if (!hasCode(error, code)) throw error;
+    return null;
+  };
+}
+
 /** A proxy's error page is not a problem document. */
 async function errorOf(response: Response): Promise<ApiError> {
   const problem = (await response.json().catch(() => null)) as Partial<Record<string, string>> | null;

@@ -1,6 +1,6 @@
 /** The slow log and the hot keys, with links to their traces. */
 import { Fragment, type ReactNode, useState } from 'react';
-import { hasCode } from '../api/client.js';
+import { nullIf } from '../api/client.js';
 import { sendForKey } from '../api/keys.js';
 import type { HotKey, SlowLog, SlowRequest } from '../api/replies.js';
 import { usePolled } from '../api/use-resource.js';
@@ -92,9 +92,7 @@ function HotKeyRow({ hot, slowLog }: { readonly hot: HotKey; readonly slowLog: S
   const { isBusy, error, onSubmit } = useSubmission(async () => {
     const id = randomHex(16);
     const headers = { traceparent: `00-${id}-${randomHex(8)}-01` };
-    await sendForKey('GET', 'metadata', { ...hot, key }, { headers }).catch((failure: unknown) => {
-      if (!hasCode(failure, 'NO_SUCH_KEY')) throw failure;
-    });
+    await sendForKey('GET', 'metadata', { ...hot, key }, { headers }).catch(nullIf('NO_SUCH_KEY'));
     setOwnTraceId(id);
   });
   const isForKey = (entry: SlowRequest): boolean =>

@@ -4,10 +4,20 @@ import { Failure } from './feedback.js';
 
 export const fieldText = (fields: FormData, name: string): string => String(fields.get(name) ?? '');
 
+type SubmitHandler = (event: SubmitEvent<HTMLFormElement>) => void;
+
+/** Passes the fields of a submitted form to `action`, instead of loading a page. */
+export function withFields(action: (fields: FormData) => unknown): SubmitHandler {
+  return (event) => {
+    event.preventDefault();
+    action(new FormData(event.currentTarget));
+  };
+}
+
 interface Submission {
   readonly isBusy: boolean;
   readonly error: Error | undefined;
-  onSubmit(event: SubmitEvent<HTMLFormElement>): void;
+  readonly onSubmit: SubmitHandler;
 }
 
 /** Runs `action` with the form's fields, one submission at a time. */
@@ -20,14 +30,7 @@ export function useSubmission(action: (fields: FormData) => Promise<unknown>): S
     await action(fields).catch(setError);
     setBusy(false);
   };
-  return {
-    isBusy,
-    error,
-    onSubmit(event) {
-      event.preventDefault();
-      if (!isBusy) void run(new FormData(event.currentTarget));
-    },
-  };
+  return { isBusy, error, onSubmit: withFields((fields) => isBusy || run(fields)) };
 }
 
 interface DialogProps {

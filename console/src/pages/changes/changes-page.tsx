@@ -1,5 +1,5 @@
 /** Lists who changed which keys, and undoes the listed changes. The filter is part of the page's address. */
-import { type ReactNode, type SubmitEvent, useState } from 'react';
+import { type ReactNode, useState } from 'react';
 import { type ChangeFilter, type HistoryStart, type Selection, UNDO_ROUTE } from '../../api/changes.js';
 import { hasCode } from '../../api/client.js';
 import type { StoreStatistics, Undone } from '../../api/replies.js';
@@ -11,7 +11,7 @@ import { historyOutages } from '../../data/history-problems.js';
 import { AUTHOR_COLUMNS, AuthorCells, hasAuthors } from '../../parts/author.js';
 import { BytesText } from '../../parts/bytes-text.js';
 import { Empty, Loaded, Notices } from '../../parts/feedback.js';
-import { fieldText } from '../../parts/form.js';
+import { fieldText, withFields } from '../../parts/form.js';
 import { Card, Table } from '../../parts/layout.js';
 import { PlaceSelect, usePlace } from '../../parts/place-select.js';
 import { changesLink, keysLink, useRoute } from '../../route.js';
@@ -55,16 +55,12 @@ function SelectedChanges({ selection }: { readonly selection: Selection }): Reac
   const [revision, setRevision] = useState(0);
   const [undone, setUndone] = useState<Undone>();
   const reload = (): void => setRevision((old) => old + 1);
-  const search = (event: SubmitEvent<HTMLFormElement>): void => {
-    event.preventDefault();
-    const fields = new FormData(event.currentTarget);
-    const link = changesLink(
-      selection,
-      filterOf((name) => fieldText(fields, name)),
-    );
+  const search = withFields((fields) => {
+    const filter = filterOf((name) => fieldText(fields, name));
+    const link = changesLink(selection, filter);
     if (link === changesLink(selection, selection.filter)) reload();
     else location.assign(link);
-  };
+  });
   const showUndone = (outcome: Undone): void => {
     setUndone(outcome);
     reload();

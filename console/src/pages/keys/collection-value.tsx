@@ -9,7 +9,7 @@ import { counted } from '../../data/format.js';
 import { BytesField, BytesText, ExpandableBytes, fieldBytes, MAX_EDITED_BYTES } from '../../parts/bytes-text.js';
 import { Choice } from '../../parts/choice.js';
 import { Loaded } from '../../parts/feedback.js';
-import { DialogButton, fieldText } from '../../parts/form.js';
+import { DialogButton, fieldText, withFields } from '../../parts/form.js';
 import { Table } from '../../parts/layout.js';
 import { COLLECTION_KINDS, type CollectionKind, type Row } from './collection-kinds.js';
 import { readPage, type Selection } from './collection-pages.js';
@@ -106,13 +106,7 @@ interface ViewControlsProps {
 
 function ViewControls({ kind: { orders }, isReversed, onChange }: ViewControlsProps): ReactNode {
   return (
-    <form
-      className="row"
-      onSubmit={(event) => {
-        event.preventDefault();
-        onChange({ search: fieldText(new FormData(event.currentTarget), 'text') });
-      }}
-    >
+    <form className="row" onSubmit={withFields((fields) => onChange({ search: fieldText(fields, 'text') }))}>
       <input name="text" aria-label="Text in an element" placeholder="Text in an element" spellCheck={false} />
       <button>Find</button>
       {orders && (

@@ -7,7 +7,7 @@ import { formatBytes } from '../../data/format.js';
 import { formattedJson } from '../../data/json.js';
 import { MAX_EDITED_BYTES, PREVIEW_BYTES } from '../../parts/bytes-text.js';
 import { Empty, Loaded } from '../../parts/feedback.js';
-import { DialogButton, fieldText } from '../../parts/form.js';
+import { DialogButton, fieldText, withFields } from '../../parts/form.js';
 import { MayWrite } from './may-write.js';
 
 export const DOCUMENT_TYPE = 'ReJSON-RL';
@@ -24,13 +24,7 @@ export function DocumentValue({ address, bytes, revision, onChange }: DocumentVa
   const [path, setPath] = useState('');
   return (
     <>
-      <form
-        className="row"
-        onSubmit={(event) => {
-          event.preventDefault();
-          setPath(fieldText(new FormData(event.currentTarget), 'path').trim());
-        }}
-      >
+      <form className="row" onSubmit={withFields((fields) => setPath(fieldText(fields, 'path').trim()))}>
         <input name="path" aria-label="JSON path" placeholder="$.path" spellCheck={false} />
         <button>Show</button>
       </form>

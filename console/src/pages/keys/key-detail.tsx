@@ -1,6 +1,6 @@
 /** One key: its type, TTL, value and history. */
 import { type ReactNode, useState } from 'react';
-import { hasCode } from '../../api/client.js';
+import { nullIf } from '../../api/client.js';
 import { getForKey, type KeyAddress, MAX_KEY_BYTES, sendForKey } from '../../api/keys.js';
 import type { KeyMetadata } from '../../api/replies.js';
 import { useResource } from '../../api/use-resource.js';
@@ -23,20 +23,14 @@ interface Entry extends KeyMetadata {
   readonly string?: StringEntry;
 }
 
-/** Returns null if the key does not exist. */
-async function readEntry(address: KeyAddress): Promise<Entry | null> {
+async function readEntry(address: KeyAddress): Promise<Entry> {
   if (address.key.length === 0 || address.key.length > MAX_KEY_BYTES) {
     throw new Error(
       `The console opens keys of 1 byte to ${formatBytes(MAX_KEY_BYTES)}. Use a Redis client for this one.`,
     );
   }
-  try {
-    const metadata = await getForKey<KeyMetadata>('metadata', address, { preview: PREVIEW_BYTES, details: 'true' });
-    return metadata.type === 'string' ? { ...metadata, string: await readString(address, metadata) } : metadata;
-  } catch (error) {
-    if (hasCode(error, 'NO_SUCH_KEY')) return null;
-    throw error;
-  }
+  const metadata = await getForKey<KeyMetadata>('metadata', address, { preview: PREVIEW_BYTES, details: 'true' });
+  return metadata.type === 'string' ? { ...metadata, string: await readString(address, metadata) } : metadata;
 }
 
 interface KeyDetailProps {
@@ -48,7 +42,7 @@ interface KeyDetailProps {
 }
 
 export function KeyDetail({ address, onListChange, onChange }: KeyDetailProps): ReactNode {
-  const entry = useResource('entry', () => readEntry(address));
+  const entry = useResource('entry', () => readEntry(address).catch(nullIf('NO_SUCH_KEY')));
   const [revision, setRevision] = useState(0);
   const reload = (): void => {
     entry.reload();

@@ -1,7 +1,7 @@
 /** Lists the versions of a key with their authors, and restores one. */
 import type { ReactNode } from 'react';
 import type { ChangeFilter } from '../../api/changes.js';
-import { hasCode } from '../../api/client.js';
+import { nullIf } from '../../api/client.js';
 import { getForKey, type KeyAddress, restore } from '../../api/keys.js';
 import type { Version } from '../../api/replies.js';
 import { useMay } from '../../api/session.js';
@@ -20,13 +20,9 @@ const MAX_VERSIONS = 50;
 const AUTHOR_LOOKBACK_MS = 3_600_000;
 
 /** Returns null if the store keeps no history. */
-async function readVersions(address: KeyAddress): Promise<readonly Version[] | null> {
-  try {
-    return (await getForKey<{ versions: Version[] }>('history', address, { count: MAX_VERSIONS })).versions;
-  } catch (error) {
-    if (hasCode(error, 'NO_HISTORY')) return null;
-    throw error;
-  }
+function readVersions(address: KeyAddress): Promise<readonly Version[] | null> {
+  const request = getForKey<{ versions: Version[] }>('history', address, { count: MAX_VERSIONS });
+  return request.then(({ versions }) => versions, nullIf('NO_HISTORY'));
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Searches keys by pattern and type, and shows them as a list or as a tree. */
-import { type ReactNode, type SubmitEvent, useState } from 'react';
+import { type ReactNode, useState } from 'react';
 import { Choice } from '../../parts/choice.js';
-import { fieldText } from '../../parts/form.js';
+import { fieldText, withFields } from '../../parts/form.js';
 import { Card } from '../../parts/layout.js';
 import { KEY_TYPES } from './collection-kinds.js';
 import { DOCUMENT_TYPE } from './document-value.js';
@@ -25,10 +25,9 @@ export function KeySearch({ rows, revision, view, onView }: KeySearchProps): Rea
   // Each search has a number, so that repeating one starts it again.
   const [{ filter, number }, setSearch] = useState<{ filter: Filter; number: number }>({ filter: {}, number: 0 });
   const search = (next: Filter): void => setSearch({ filter: next, number: number + 1 });
-  const submit = (event: SubmitEvent<HTMLFormElement>): void => {
-    event.preventDefault();
-    search({ match: pattern || undefined, type: fieldText(new FormData(event.currentTarget), 'type') || undefined });
-  };
+  const submit = withFields((fields) =>
+    search({ match: pattern || undefined, type: fieldText(fields, 'type') || undefined }),
+  );
   const list = (match: string): void => {
     setPattern(match);
     search({ ...filter, match });

@@ -1,7 +1,7 @@
 /** Creates a key of any type with its first value. */
 import { type ReactNode, useState } from 'react';
-import { get, hasCode } from '../../api/client.js';
-import { type Database, editCollection, getForKey, type KeyAddress, sendForKey } from '../../api/keys.js';
+import { get, nullIf } from '../../api/client.js';
+import { type Database, editCollection, getForKey, sendForKey } from '../../api/keys.js';
 import type { CollectionType, CommandDescription } from '../../api/replies.js';
 import { useMay } from '../../api/session.js';
 import { useResource } from '../../api/use-resource.js';
@@ -25,7 +25,8 @@ export function NewKey({ place, onCreate }: NewKeyProps): ReactNode {
     const address = { ...place, key: fieldBytes(fields, 'Key') };
     const values = inputs.map((name) => fieldBytes(fields, name));
     if (address.key.length === 0) throw new Error('Enter a key.');
-    if (await exists(address)) throw new Error('This key exists already.');
+    const existing = await getForKey('metadata', address).catch(nullIf('NO_SUCH_KEY'));
+    if (existing !== null) throw new Error('This key exists already.');
     if (type === 'string')
       await sendForKey('PUT', 'keys', address, { body: values[0], headers: { 'If-None-Match': '*' } });
     else await editCollection(address, COLLECTION_KINDS[type].add(values));
@@ -53,14 +54,4 @@ async function mayCreateCollection(): Promise<boolean> {
   const { commands } = await get<{ commands: CommandDescription[] }>('commands');
   const names = Object.values(COLLECTION_KINDS).map((kind) => kind.add([]).command);
   return commands.some(({ name, allowed }) => allowed && names.includes(name));
-}
-
-async function exists(address: KeyAddress): Promise<boolean> {
-  try {
-    await getForKey('metadata', address);
-    return true;
-  } catch (error) {
-    if (hasCode(error, 'NO_SUCH_KEY')) return false;
-    throw error;
-  }
 }
