@@ -6,7 +6,7 @@ import { RedisBackend } from './backends/redis.js';
 import type { TraceSource } from './backends/trace-prefix.js';
 import { Cache } from './cache.js';
 import { bytesCodec, type Codec, jsonCodec, Serializer } from './codecs.js';
-import { type BackendType, type Config, readConfig } from './config.js';
+import { type Config, readConfig } from './config.js';
 import { Loading } from './loading.js';
 import { losslessCodec } from './lossless-codec.js';
 import { Lru } from './memory/lru.js';
@@ -53,7 +53,9 @@ export function createCache(target: string | Backend, options?: unknown): Cache 
   const { type, config } = readConfig(target, options);
   const timeoutMs = config.timeout ?? DEFAULT_TIMEOUT_MS;
   const traceSource: TraceSource = () => monitor.traceparent();
-  const backend = type === 'custom' ? (target as Backend) : backendOf(type, config, timeoutMs, traceSource);
+  const builtIn =
+    type === 'custom' || type === 'memory' ? undefined : new BACKENDS[type](config, timeoutMs, traceSource);
+  const backend = type === 'custom' ? (target as Backend) : builtIn;
   const namespace = new Namespace(config.namespace ?? 'cache');
   const serializer = new Serializer(codecOf(config), config.maxValueBytes ?? Infinity, config.codec === undefined);
   const watches = new Watches();
@@ -89,15 +91,6 @@ export function createCache(target: string | Backend, options?: unknown): Cache 
   const loading = new Loading(store, watches, monitor);
   const throwsReadErrors = config.readErrors === 'throw';
   return new Cache({ store, lru, loading, monitor, policy, throwsReadErrors, closing: undefined }, namespace);
-}
-
-function backendOf(
-  type: BackendType,
-  config: Config,
-  timeoutMs: number,
-  traceSource: TraceSource,
-): Backend | undefined {
-  return type === 'memory' ? undefined : new BACKENDS[type](config, timeoutMs, traceSource);
 }
 
 function codecOf({ codec = 'json' }: Config): Codec {

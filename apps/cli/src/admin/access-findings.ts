@@ -4,7 +4,6 @@ import { namesIn } from './cluster-state.js';
 import type { Finding } from './diagnosis.js';
 import { unlessRefused } from './failures.js';
 import type { Gateway } from './gateway-session.js';
-import { openDefaultFindings } from './open-default-finding.js';
 import { RUNBOOKS } from './runbooks.js';
 
 const NATS_OPEN: Finding = {
@@ -15,11 +14,24 @@ const NATS_OPEN: Finding = {
   runbook: RUNBOOKS.natsLogin,
 };
 
+const DEFAULT_USER_OPEN: Finding = {
+  severity: 'notice',
+  code: 'default-user-open',
+  problem:
+    'Users with limited rights protect nothing, because the user default needs no login. A Redis client without a login has all rights, and without REST tokens so has any HTTP token.',
+  action: 'Give the user default a password with security.password.',
+  runbook: RUNBOOKS.users,
+};
+
 /** A user who may not run INFO gets none of these findings. */
 export async function readAccessFindings(gateway: Gateway): Promise<Finding[]> {
   const info = String((await unlessRefused(gateway.run('INFO', 'hypercache'), /^NOPERM/)) ?? '');
   const overridden = namesIn(/^overridden_users:(.*)$/m.exec(info)?.[1]).map(overriddenUser);
-  return [...(/^nats_bypasses_login:1$/m.test(info) ? [NATS_OPEN] : []), ...overridden, ...openDefaultFindings(info)];
+  return [
+    ...(/^nats_bypasses_login:1$/m.test(info) ? [NATS_OPEN] : []),
+    ...overridden,
+    ...(/^default_bypasses_rules:1$/m.test(info) ? [DEFAULT_USER_OPEN] : []),
+  ];
 }
 
 function overriddenUser(entry: string): Finding {

@@ -3,15 +3,14 @@ import { randomInt } from 'node:crypto';
 import { createServer } from 'node:net';
 import { hostAndPort, usableAddresses, type ListenAddress } from '#libs/server/config';
 import { NATS_HOST } from '#libs/server/launcher';
+import type { Address } from '#libs/tools/client';
 import { clientPortCount, type ClusterOptions } from './cluster-options.js';
 
 /** Below the ranges from which outgoing connections and services take free ports, so that a port stays free until it is used. */
 const FREE_PORTS = { first: 12_000, end: 20_000 };
 const FREE_PORT_TRIES = 32;
 
-interface WantedPort {
-  readonly host: string;
-  readonly port: number;
+interface WantedPort extends Address {
   readonly flag: string;
 }
 

@@ -7,18 +7,14 @@
  */
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
-
-export interface HostAndPort {
-  readonly host: string;
-  readonly port: number;
-}
+import type { Address } from '#libs/tools/client';
 
 /** The reservation only makes a rare failure rarer, so the start does not wait long for it. */
 const CONNECT_LIMIT_MS = 2_000;
 const LOOPBACK: Readonly<Record<string, string>> = { '0.0.0.0': '127.0.0.1', '::': '::1' };
 
 /** Returns a function that ends the reservations. They do not keep the process alive. A port that is in use is left out. */
-export async function reservePorts(ports: readonly HostAndPort[]): Promise<() => void> {
+export async function reservePorts(ports: readonly Address[]): Promise<() => void> {
   const sockets: Socket[] = [];
   const own: Socket[] = [];
   const keep = (socket: Socket): void => void sockets.push(socket.unref().on('error', () => undefined));
@@ -43,7 +39,7 @@ export async function reservePorts(ports: readonly HostAndPort[]): Promise<() =>
   return () => sockets.forEach((socket) => socket.destroy());
 }
 
-function listen(address: HostAndPort, onConnection: (socket: Socket) => void): Promise<Server | undefined> {
+function listen(address: Address, onConnection: (socket: Socket) => void): Promise<Server | undefined> {
   const server = createServer(onConnection);
   return new Promise((resolve) => {
     server.on('error', () => resolve(undefined)).listen({ ...address, exclusive: true }, () => resolve(server));

@@ -2,12 +2,12 @@
 import { resolve } from 'node:path';
 import { lacksZone, parseDuration, parseTime } from '#libs/data/history';
 import { MAX_REPLICATION_FACTOR } from '#libs/foundation/kernel';
-import type { FieldExpiryFormat, ListpackFormat } from '#libs/protocol/rdb';
 import type { Encryption } from '#libs/tools/backup';
 import type { Address } from '#libs/tools/client';
+import type { ExportOptions } from '#libs/tools/export';
 import type { ConnectionFlags } from '../connection/connection-options.js';
 import { DEFAULT_PORTS, parseServerUrl } from '../connection/server-url.js';
-import { type IntegerRange, parseInteger, UsageError } from '../usage-error.js';
+import { requireInteger, UsageError } from '../usage-error.js';
 
 const YEAR_MS = 365 * 24 * 3_600_000;
 
@@ -32,12 +32,7 @@ export type BackupFlags = JobFlags &
     readonly sse?: Encryption['method'];
   };
 
-export type ExportFlags = JobFlags &
-  Switches<'keyByKey'> & {
-    readonly streamFormat?: ListpackFormat;
-    readonly fieldExpiries?: FieldExpiryFormat;
-    readonly skipJson?: boolean;
-  };
+export type ExportFlags = JobFlags & ExportOptions;
 
 export type RestoreFlags = JobFlags &
   Switches<'check' | 'overwrite' | 'replaceUsers' | 'verify' | 'allowEviction' | 'single' | 'keepSettings'> & {
@@ -66,13 +61,6 @@ export function parseSource(text: string, env: NodeJS.ProcessEnv): SourceAddress
     throw new UsageError(['the source: authentication is not supported for Memcached']);
   }
   return { ...rest, kind, port, password: env['HC_SOURCE_PASSWORD'] || password, database: path || undefined };
-}
-
-export function integerFlag(flag: string, text: string, range: IntegerRange): number {
-  const problems: string[] = [];
-  const value = parseInteger(flag, text, range, problems);
-  if (value === undefined) throw new UsageError(problems);
-  return value;
 }
 
 /** Returns milliseconds. A bare number and the unit `M` are refused, because a wrong guess would delete backups. */
@@ -108,7 +96,7 @@ export function parseReplicas(text: string | undefined): Map<string, number> {
   const pairs = (text?.split(',') ?? []).map((pair): [string, number] => {
     const match = /^([^=]+)=(.*)$/.exec(pair);
     if (match === null) throw new UsageError([`--replicas ${pair}: use store=n, such as sessions=3`]);
-    return [match[1], integerFlag('--replicas', match[2], { min: 1, max: MAX_REPLICATION_FACTOR })];
+    return [match[1], requireInteger('--replicas', match[2], { min: 1, max: MAX_REPLICATION_FACTOR })];
   });
   return new Map(pairs);
 }

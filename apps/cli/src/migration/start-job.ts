@@ -32,12 +32,11 @@ import {
 import { parseConnection, parseTls } from '../connection/connection-options.js';
 import { onStopSignal } from '../stop-signals.js';
 import { togetherPrefixes } from '../together-prefixes.js';
-import { UsageError } from '../usage-error.js';
+import { requireInteger, UsageError } from '../usage-error.js';
 import {
   type BackupFlags,
   durationFlag,
   type ImportFlags,
-  integerFlag,
   type JobFlags,
   parseEncryption,
   parseReplicas,
@@ -58,7 +57,8 @@ export function startImport(texts: readonly string[], flags: ImportFlags): Promi
     throw new UsageError(['the source: only append-only files can be imported together; for a cluster, name one node']);
   }
   const chosen = flags.database ?? (address.kind === 'file' ? undefined : address.database);
-  const database = chosen === undefined ? undefined : integerFlag('--database', chosen, { min: 0, max: 999_999_999 });
+  const database =
+    chosen === undefined ? undefined : requireInteger('--database', chosen, { min: 0, max: 999_999_999 });
   const options = { ...flags, store: flags.store ?? 'default', database };
   const together = flags.together && togetherPrefixes(flags.together);
   const prepare = async (job: Job): Promise<void> => {
@@ -177,7 +177,7 @@ async function start(
   run: (job: Job) => Promise<unknown>,
   results: Writable = process.stdout,
 ): Promise<number> {
-  const retryMs = 1000 * integerFlag('--retry-seconds', flags.retrySeconds, { min: 0, max: 86_400 });
+  const retryMs = 1000 * requireInteger('--retry-seconds', flags.retrySeconds, { min: 0, max: 86_400 });
   const server = { ...tcpServer(await parseConnection(flags, process.env)), checksRelease: true };
   const reporter = new TerminalReporter(results, process.stderr);
   const interruption = new AbortController();

@@ -33,27 +33,23 @@ export interface SanityOptions extends ServerAccess {
 export async function parseSanityOptions(flags: SanityFlags, env: NodeJS.ProcessEnv): Promise<SanityOptions> {
   const connection = await parseConnection(flags, env);
   const problems: string[] = [];
-  const clients = parseInteger('--clients', flags.clients ?? PRESETS.clients, CLIENTS, problems);
-  const increments = parseInteger('--increments', flags.increments ?? PRESETS.increments, INCREMENTS, problems);
-  const maxLagMs = parseInteger('--max-lag-ms', flags.maxLagMs ?? PRESETS.maxLagMs, LAG_MS, problems);
-  const monitoringWaitMs =
-    parseInteger('--monitoring-wait-ms', flags.monitoringWaitMs ?? PRESETS.monitoringWaitMs, WAIT_MS, problems) ?? 0;
-  const jaeger = parseUrl('--jaeger', flags.jaeger, 'http://localhost:16686', problems);
-  const prometheus = parseUrl('--prometheus', flags.prometheus, 'http://localhost:9090', problems);
-  if (clients === undefined || increments === undefined || maxLagMs === undefined || problems.length > 0)
-    throw new UsageError(problems);
-  const { writeMarkers, verifyMarkers } = flags;
-  const monitoring = { jaeger, prometheus, monitoringWaitMs };
-  return {
+  // An invalid value adds a problem, so its placeholder is never used.
+  const integer = (flag: string, name: keyof typeof PRESETS, range: IntegerRange): number =>
+    parseInteger(flag, flags[name] ?? PRESETS[name], range, problems) ?? 0;
+  const options = {
     ...connection,
-    ...monitoring,
-    clients,
-    increments,
-    maxLagMs,
-    writeMarkers,
-    verifyMarkers,
+    clients: integer('--clients', 'clients', CLIENTS),
+    increments: integer('--increments', 'increments', INCREMENTS),
+    maxLagMs: integer('--max-lag-ms', 'maxLagMs', LAG_MS),
+    monitoringWaitMs: integer('--monitoring-wait-ms', 'monitoringWaitMs', WAIT_MS),
+    jaeger: parseUrl('--jaeger', flags.jaeger, 'http://localhost:16686', problems),
+    prometheus: parseUrl('--prometheus', flags.prometheus, 'http://localhost:9090', problems),
+    writeMarkers: flags.writeMarkers,
+    verifyMarkers: flags.verifyMarkers,
     isJson: flags.json === true,
   };
+  if (problems.length > 0) throw new UsageError(problems);
+  return options;
 }
 
 /** The problem does not repeat the text, which may have a password. */

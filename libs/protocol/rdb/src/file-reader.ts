@@ -2,8 +2,9 @@
  * Reads an RDB file from chunks of any size. It holds only the bytes of records that it has not returned yet, so its memory
  * depends on the largest value. An incomplete record is decoded again once the input has doubled, which keeps the work linear.
  */
-import { latin1Text, MAX_EXPIRES_AT_MS } from '#libs/foundation/kernel';
+import { concatBytes, MAX_EXPIRES_AT_MS } from '#libs/foundation/kernel';
 import { crc64 } from './crc64.js';
+import { textOf } from './fetch-replies.js';
 import { check, MAX_REDIS_VERSION, OPCODES, RdbError, VALKEY_VERSION } from './format.js';
 import { RdbReader, TRANSFER_LIMITS } from './rdb-reader.js';
 import { readValueOrEmpty } from './read-value.js';
@@ -110,13 +111,7 @@ export class RdbFileReader {
 
   private appendChunks(): void {
     const { buffer } = this.input;
-    const rest = buffer.subarray(this.recordStart);
-    const joined = new Uint8Array(rest.length + this.chunkBytes);
-    let length = 0;
-    for (const part of [rest, ...this.chunks]) {
-      joined.set(part, length);
-      length += part.length;
-    }
+    const joined = concatBytes([buffer.subarray(this.recordStart), ...this.chunks]);
     this.checksum = crc64(buffer.subarray(0, this.recordStart), this.checksum);
     this.inputOffset += this.recordStart;
     this.input = new RdbReader(joined, { ...TRANSFER_LIMITS, modules: this.modules });
@@ -240,8 +235,4 @@ export class RdbFileReader {
     check(stated !== 0n || trailer === '' || TRANSFER_MARK.test(trailer), 'bytes follow the end');
     return { type: 'end' };
   }
-}
-
-function textOf(bytes: Uint8Array): string {
-  return latin1Text(bytes, 0, bytes.length);
 }

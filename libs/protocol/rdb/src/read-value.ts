@@ -105,18 +105,14 @@ function quicklistNode(input: RdbReader): Items {
   return container === PACKED_NODE ? listpack(input) : countedItems(1, () => input.item());
 }
 
-function readElements(input: RdbReader, type: 'list' | 'set', items: Items): RdbValue {
-  const elements = new ByteStrings();
+function readElements(input: RdbReader, type: 'list' | 'set', items: Items, elements = new ByteStrings()): RdbValue {
   while (items.hasNext()) input.addElement(elements, items.next());
   return { type, elements };
 }
 
 function readQuicklist(input: RdbReader, readNode: (input: RdbReader) => Items): RdbValue {
   const elements = new ByteStrings();
-  for (let nodes = input.count(); nodes > 0; nodes--) {
-    const items = readNode(input);
-    while (items.hasNext()) input.addElement(elements, items.next());
-  }
+  for (let nodes = input.count(); nodes > 0; nodes--) readElements(input, 'list', readNode(input), elements);
   return { type: 'list', elements };
 }
 

@@ -7,11 +7,7 @@ import { settingText } from '../schema/setting-text.js';
 
 /** Formats the default for the documentation, with code in backticks. */
 export function defaultText(row: SettingRow): string {
-  return row.setting.notes.defaultText ?? `\`${valueText(row)}\``;
-}
-
-function valueText({ setting, defaultValue }: Pick<SettingRow, 'setting' | 'defaultValue'>): string {
-  return settingText(setting, defaultValue);
+  return row.setting.notes.defaultText ?? `\`${settingText(row.setting, row.defaultValue)}\``;
 }
 
 const INTRODUCTION = `# Configuration

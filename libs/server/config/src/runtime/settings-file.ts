@@ -1,15 +1,5 @@
 /** Implements CONFIG REWRITE: writes settings that were changed at run time to the configuration file. */
-import {
-  closeSync,
-  fsyncSync,
-  mkdirSync,
-  openSync,
-  realpathSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeSync,
-} from 'node:fs';
+import { mkdirSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { syncFolder } from '#libs/adapters/disk-files';
@@ -83,21 +73,11 @@ function edited(format: FileFormat, text: string, changes: readonly FileChange[]
 function replaceFile(file: string, bytes: Buffer, mode: number): void {
   const temporary = `${file}.${process.pid}.tmp`;
   try {
-    writeSynced(temporary, bytes, mode);
+    writeFileSync(temporary, bytes, { mode, flush: true });
     renameSync(temporary, file);
   } catch (error) {
     rmSync(temporary, { force: true });
     throw error;
   }
   syncFolder(dirname(file));
-}
-
-function writeSynced(file: string, bytes: Buffer, mode: number): void {
-  const descriptor = openSync(file, 'w', mode);
-  try {
-    for (let written = 0; written < bytes.length;) written += writeSync(descriptor, bytes, written);
-    fsyncSync(descriptor);
-  } finally {
-    closeSync(descriptor);
-  }
 }
