@@ -10,7 +10,7 @@ cluster: # Node identity, cluster formation and membership
   # advertise_host: '' # Address at which clients and other nodes reach this node, if it differs from network.host. Default: network.host, or the first external address if that is a wildcard.
   # advertise_resp_port: 0 # RESP port that a gateway announces to cluster clients, if it differs from network.resp_port. Default: 0: network.resp_port.
   # advertise_http_port: 0 # REST port that a gateway reports in the list of members, if it differs from network.http_port. Default: 0: network.http_port.
-  client_scope: auto # Whose clients PUBSUB, the reply of PUBLISH, and CLIENT LIST, KILL and UNBLOCK cover: those of the whole cluster, or of one gateway. auto is gateway in a cluster that was upgraded from 0.2.0 or earlier, otherwise cluster.
+  client_scope: cluster # Whose clients PUBSUB, the reply of PUBLISH, and CLIENT LIST, KILL and UNBLOCK cover: those of the whole cluster, or of one gateway. auto is the same as cluster.
   # zone: '' # Failure zone of this node (rack, availability zone). Default: none.
   weight: 1 # This storage node’s share of the partitions, relative to the other nodes.
   # members: [] # Node ids allowed to join, besides coordinators. If unset, any node that announces itself may join. Default: none.
@@ -22,7 +22,7 @@ cluster: # Node identity, cluster formation and membership
   history: 0 # How long the store default keeps entry history, also in standalone mode. In an existing store, it turns history on or extends it, but never shortens it or turns it off.
   # max_history: # The MAXHISTORY of the store default. In an existing store, it raises the limit but never lowers it. Default: the store’s own.
   # together: # The TOGETHER prefixes of the store default in a new cluster. It changes no existing store. Default: the store’s own.
-  # gather_queues: # Whether gateways add TOGETHER prefixes for job queues by themselves. It needs feature level 8. Default: on in a cluster that formed at level 8 or later.
+  gather_queues: true # Whether gateways add TOGETHER prefixes for job queues by themselves.
   lost_after_ms: 15000 # When most storage nodes are down, the silence after which they count as lost. The remaining nodes then take over failover: available stores, and CLUSTER FORGET may discard data that only the lost nodes have.
   replace_after_ms: 60000 # Silence after which live nodes replace a storage node in the partitions that have other owners.
   heartbeat_interval_ms: 500 # Interval between heartbeats.
@@ -32,7 +32,7 @@ cluster: # Node identity, cluster formation and membership
   demote_slow_nodes: true # Whether a storage node that is much slower than its peers gives up its primaries until it has recovered.
   drain_timeout_ms: 30000 # How long a stopping storage node waits to transfer its partitions; 0 to stop at once. Data without another replica by then is unavailable until the node returns, and lost if persistence is off.
   max_clock_skew_ms: 500 # Maximum clock difference between a storage node and most others. Beyond it the node logs a warning and other owners take over its primaries. No node follows a clock that is further ahead.
-  # feature_level: 8 # Highest feature level that this node uses. A lower level on one node keeps the whole cluster writing formats that the earlier release can read, which permits a rollback. Default: the highest that the release knows.
+  # feature_level: 8 # Highest feature level that this node uses. A lower level on one node keeps the whole cluster writing formats that the previous release can read, which permits a rollback. Default: the highest that the release knows.
   failure_detector: # Failure detection
     phi_threshold: 8 # Phi at which a node is suspected. Phi is -log10 of the probability that a heartbeat is this late.
     min_std_ms: 100 # Minimum standard deviation assumed for heartbeat intervals. It is never below a quarter of the interval.
@@ -57,7 +57,7 @@ transactions: # Transactions
   max_queued_commands: 100000 # Commands that one client may queue after MULTI.
   max_bytes: 65mb # Size limit of one transaction. It applies separately to the queued commands, the published messages, the logged changes, and the values that are copied between partitions.
   max_watched_keys: 100000 # Keys that one client may watch, and that one storage node tracks for WATCH. Beyond it, the node drops its oldest key, and EXEC fails for the clients that watch it.
-  max_run_ms: 0 # Time for which a transaction or script may occupy a storage node before it is undone. 0 allows 10 s on a node and 30 s across partitions, or acts as 500 below feature level 4.
+  max_run_ms: 0 # Time for which a transaction or script may occupy a storage node before it is undone. 0 allows 10 s on a node and 30 s across partitions.
   lock_wait_ms: 5000 # Time for which a transaction across partitions waits for locks and retries before it fails with TRYAGAIN.
   lock_timeout_ms: 1000 # Time after which a storage node considers the gateway of an idle transaction gone. It then releases the locks, or asks another gateway to finish the transaction.
 
@@ -266,7 +266,7 @@ changes: # Change feeds and keyspace notifications
   stream_replicas: 1 # Number of NATS servers that hold the JetStream stream.
 
 scripts: # Limits on Lua scripts and functions
-  max_steps: 0 # Work that one script may do before it is stopped and its changes are discarded. A simple Lua instruction is about one step, and a command 450 or more. 0 limits a script only by time, or to 30,000,000 steps below feature level 4.
+  max_steps: 0 # Work that one script may do before it is stopped and its changes are discarded. A simple Lua instruction is about one step, and a command 450 or more. 0 limits a script only by time.
   busy_reply_threshold: 5000 # Accepted for programs that set it in Redis. It has no effect, because clients wait for a script instead of getting BUSY.
   max_memory: 64mb # Memory that one script may use before it is stopped and its changes are discarded.
   compiled_cache_size: 32mb # Memory for compiled scripts and libraries in each process. Evicted code is compiled again at its next use.
