@@ -6,9 +6,8 @@ export type { GroupOutcome, GroupRequest } from './feed/group-request.js';
 export type { FeedOutcome, FeedPart, FeedRange, FeedRequest } from './feed/feed-request.js';
 export { absentReplyBytes } from './table/absent-replies.js';
 export { aclCategories } from './table/acl-categories.js';
-export { ACL_CATEGORIES } from './table/command-row.js';
 export { AclLog } from './acl/acl-log-entries.js';
-export { type Denial, DENIAL_REASONS, denialError, denialText } from './acl/denial.js';
+export { type Denial, DENIAL_REASONS, denialError } from './acl/denial.js';
 export { withoutHiddenKeys } from './acl/hidden-keys.js';
 export { DATABASE_ERRORS, databaseArgument, isDatabaseError } from './arguments/database-argument.js';
 export { isScriptCall, type ScriptCallCommand } from './scripting/script-call-command.js';
@@ -42,7 +41,6 @@ export type { Collection, CollectionType, Element, Mutation } from './context/co
 export { DEFAULT_ENCODING_THRESHOLDS, type EncodingThresholds } from './context/encoding-thresholds.js';
 export {
   errorReply,
-  isErrorReply,
   isNilReply,
   type SpanningContext,
   SpanningRequest,
@@ -55,20 +53,9 @@ export { hasOneRound, runShares } from './cross-partition/shares.js';
 export { dropReply } from './context/replies.js';
 export { BY_KEYS, type CommandOrder, READS_HISTORY, WHOLE_CONNECTION } from './table/command-order.js';
 export { ALL_COMMANDS } from './all-commands.js';
-export { ALL_KEYS, countedKeys, holdsFor, KEY_VALUE_PAIRS, NO_KEYS, ONE_KEY, TWO_KEYS } from './table/command-row.js';
-export type {
-  AbsentReply,
-  AclCategory,
-  ArgumentDoc,
-  CommandFlag,
-  CommandGroup,
-  CommandRoute,
-  CommandRow,
-  KeyAccess,
-  KeyPositions,
-  ReplyMerge,
-} from './table/command-row.js';
-export type { Command, ContainerCommand, GatewayCommand, Outcome, StorageCommand } from './table/command.js';
+export { ALL_KEYS, countedKeys, holdsFor, NO_KEYS, ONE_KEY } from './table/command-row.js';
+export type { CommandRow, ReplyMerge } from './table/command-row.js';
+export type { Command, GatewayCommand, Outcome, StorageCommand } from './table/command.js';
 export { unknownCommandText, wrongArityText } from './table/command-errors.js';
 export { arityMatches, hasKeys, KeyIndexes, keyIndexes, numkeysArgument } from './table/command-keys.js';
 export { commandSyntax, renderCommandReference, spokenName } from './table/command-reference.js';
@@ -135,7 +122,6 @@ export { loggedKey } from './diagnostics/logged-key.js';
 export { MONITOR_LIMITS, type ShownLimits, shownWords } from './diagnostics/shown-words.js';
 export { EVENT_CLASSES, eventClassesText, parseEventClasses } from './key-events/event-classes.js';
 export { removalEventName, setsExpiry, writeEventName } from './key-events/event-names.js';
-export { entityTag, ETAG_CHARS } from './hypercache/entity-tag.js';
 export {
   type EntryHistory,
   type HistoryAnswer,
@@ -167,8 +153,8 @@ export { argumentBytes, argumentIs, argumentText, requestOfWords, tailRequest } 
 export type { Request } from './arguments/request.js';
 export { inOptionWords } from './store/option-words.js';
 export { policyRows, type PolicyRow } from './store/store-policies.js';
-export { definitionFields, type Field, type FieldValue } from './store/definition-reply.js';
-export { type HistoryValues, LATENCY_UNIT_US, type StoreReport, type StoreValues } from './store/store-report.js';
+export { type Field } from './store/definition-reply.js';
+export { type HistoryValues, type StoreReport, type StoreValues } from './store/store-report.js';
 export {
   filterStatistics,
   nearFilterStatistics,
@@ -180,7 +166,7 @@ export {
 } from './store/statistics-reply.js';
 export { StoreSummary, summariesOf } from './store/store-summary.js';
 export { ABSENT, KEEP_TTL, NO_EXPIRY, STRING_TYPE } from './context/storage-context.js';
-export { MODULE_FORMATS, MODULE_TYPES, MODULE_VERSIONS, TYPE_NAMES, typeNameOf } from './module-types/registry.js';
+export { MODULE_FORMATS, MODULE_TYPES, MODULE_VERSIONS, TYPE_NAMES } from './module-types/registry.js';
 export type {
   EntryRef,
   EntryUsage,
@@ -196,7 +182,7 @@ export type { SaveProgress } from './context/checkpoints.js';
 export { automaticMessageName } from './stream/index.js';
 export { hyperLogLogRegisters } from './hyperloglog/format.js';
 export { hcNodestats } from './hypercache/hc-nodestats.js';
-export { parseScanCursor, type ScanCursor, scanCursorText, scanTagOf } from './generic/scan-cursor.js';
+export { parseScanCursor, scanCursorText, scanTagOf } from './generic/scan-cursor.js';
 export { DEFAULT_SCAN_COUNT } from './generic/scan.js';
 export {
   accepted,

@@ -1,9 +1,9 @@
-import { latin1Bytes } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { argumentIs } from '../arguments/request.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { fail } from '../context/replies.js';
+import { writeData } from '../context/reply-data.js';
 import { oneOf, word } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { AclLogEntry } from './acl-log-entries.js';
@@ -40,23 +40,16 @@ function run(context: GatewayContext): void {
 }
 
 function writeEntry(reply: ReplyWriter, entry: AclLogEntry, nowMs: number): void {
-  const fields = Object.entries({
+  writeData(reply, {
     count: entry.count,
     reason: entry.reason,
     context: entry.context ?? 'toplevel',
     object: entry.object,
     username: entry.username,
-    'age-seconds': Math.max(0, nowMs - entry.updatedAtMs) / 1000,
+    'age-seconds': () => reply.double(String(Math.max(0, nowMs - entry.updatedAtMs) / 1000)),
     'client-info': entry.clientInfo,
     'entry-id': entry.id,
     'timestamp-created': entry.createdAtMs,
     'timestamp-last-updated': entry.updatedAtMs,
   });
-  reply.mapHeader(fields.length);
-  for (const [name, value] of fields) {
-    reply.bulkText(name);
-    if (typeof value === 'string') reply.bulk(latin1Bytes(value));
-    else if (name === 'age-seconds') reply.double(String(value));
-    else reply.integer(value);
-  }
 }

@@ -6,6 +6,7 @@ import type { ReplyWriter } from '#libs/protocol/resp';
 import { argumentText, quotedText, type Request } from '../arguments/request.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { accepted } from '../context/procedure.js';
+import { writeData } from '../context/reply-data.js';
 import type { FeedOutcome } from '../feed/feed-request.js';
 import { replyNoChanges } from '../feed/reply-changes.js';
 import { changeCluster } from '../store/change-reply.js';
@@ -45,11 +46,7 @@ export const hcBackupPosition = defineGatewayCommand({
       const outcome = yield* context.services.feeds.readFor(caller.session, asked);
       return (reply) => {
         if (!outcome.ok) return replyFailure(reply, outcome);
-        reply.arrayHeader(4);
-        reply.bulkText(identity);
-        reply.bulkText(idText(outcome.parts[0].upTo));
-        reply.integer(partitionCount);
-        reply.bulkText(idText(outcome.parts[1].upTo));
+        writeData(reply, [identity, idText(outcome.parts[0].upTo), partitionCount, idText(outcome.parts[1].upTo)]);
       };
     });
   }),

@@ -5,7 +5,7 @@
 import { OPERATION, type OperationReader } from '#libs/data/engine';
 import { ByteReader, latin1Bytes } from '#libs/foundation/kernel';
 import type { Element } from '../context/collections.js';
-import type { StreamId } from '../stream/stream-id.js';
+import { idText } from '../stream/stream-id.js';
 import { PartReader, RELEASED_MARK } from '../stream/stream-layout.js';
 import type { KeyCommands } from './key-commands.js';
 
@@ -40,7 +40,7 @@ export function replayStream(out: KeyCommands, operation: OperationReader, conte
     else if (section === SECTION.group) replayGroup(out, isPut, context);
     else if (section === SECTION.ofGroup) replayInGroup(out, isPut);
     else if (key.isAtEnd)
-      header = [textOf(value.id()), 'MAXDELETEDID', textOf(value.id()), 'ENTRIESADDED', String(value.integer())];
+      header = [idText(value.id()), 'MAXDELETEDID', idText(value.id()), 'ENTRIESADDED', String(value.integer())];
     hasAdded ||= isPut && section === SECTION.entry;
   }
   // XADD changes the header by itself.
@@ -65,7 +65,7 @@ function replayRange(out: KeyCommands, context: ByteReader): boolean {
 }
 
 function replayEntry(out: KeyCommands, isPut: boolean): void {
-  const id = textOf(key.id());
+  const id = idText(key.id());
   if (!isPut) return out.extend('XDEL', id);
   const words = ['XADD', out.key, id];
   for (let left = value.size(); left > 0; left--) {
@@ -78,7 +78,7 @@ function replayEntry(out: KeyCommands, isPut: boolean): void {
 function replayGroup(out: KeyCommands, isPut: boolean, context: ByteReader): void {
   const group = latin1Bytes(key.name());
   if (!isPut) return void out.commands.push(['XGROUP', 'DESTROY', out.key, group]);
-  const progress = [textOf(value.id()), 'ENTRIESREAD', String(BigInt(value.integer()) - 1n)];
+  const progress = [idText(value.id()), 'ENTRIESREAD', String(BigInt(value.integer()) - 1n)];
   out.commands.push(['XGROUP', context.u8() === 1 ? 'SETID' : 'CREATE', out.key, group, ...progress]);
 }
 
@@ -89,7 +89,7 @@ function replayInGroup(out: KeyCommands, isPut: boolean): void {
     out.commands.push(['XGROUP', isPut ? 'CREATECONSUMER' : 'DELCONSUMER', out.key, group, latin1Bytes(key.name())]);
   }
   if (part !== OF_GROUP.pending) return;
-  const id = textOf(key.id());
+  const id = idText(key.id());
   if (!isPut) return out.add('XACK', group, id);
   // As in an exported file, a released entry goes to the consumer with the empty name.
   const isReleased = value.buffer[value.at] === RELEASED_MARK;
@@ -109,8 +109,4 @@ function replayInGroup(out: KeyCommands, isPut: boolean): void {
     'FORCE',
     'JUSTID',
   );
-}
-
-function textOf({ ms, sequence }: StreamId): string {
-  return `${ms}-${sequence}`;
 }

@@ -1,4 +1,5 @@
 import { utf8Bytes } from '#libs/foundation/kernel';
+import { writeData } from '../context/reply-data.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { integerArgument } from '../arguments/number-arguments.js';
@@ -97,22 +98,14 @@ function parseOptions(context: GatewayContext, options: HelloOptions): number {
 function writeGreeting(context: GatewayContext): void {
   const { reply, session, zone } = context;
   const { mode, shownMode = mode, emulatedRole } = context.cluster;
-  reply.mapHeader(zone === '' ? 7 : 8);
-  reply.bulkText('server');
-  reply.bulkText('redis');
-  reply.bulkText('version');
-  reply.bulkText(context.serverVersion);
-  reply.bulkText('proto');
-  reply.integer(session.protocol);
-  reply.bulkText('id');
-  reply.integer(session.id);
-  reply.bulkText('mode');
-  reply.bulkText(shownMode);
-  reply.bulkText('role');
-  reply.bulkText(emulatedRole?.role === 'slave' ? 'replica' : 'master');
-  reply.bulkText('modules');
-  writeModules(reply);
-  if (zone === '') return;
-  reply.bulkText('availability_zone');
-  reply.bulk(utf8Bytes(zone));
+  writeData(reply, {
+    server: 'redis',
+    version: context.serverVersion,
+    proto: session.protocol,
+    id: session.id,
+    mode: shownMode,
+    role: emulatedRole?.role === 'slave' ? 'replica' : 'master',
+    modules: writeModules,
+    availability_zone: zone === '' ? undefined : utf8Bytes(zone),
+  });
 }

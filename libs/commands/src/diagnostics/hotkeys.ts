@@ -1,8 +1,9 @@
-import { errorText, latin1Bytes } from '#libs/foundation/kernel';
+import { errorText } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { argumentIs, argumentText } from '../arguments/request.js';
 import { fail } from '../context/replies.js';
+import { writeData } from '../context/reply-data.js';
 import { type HotKey, MAX_HOT_KEYS } from './diagnostics.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { defineGatewayCommand } from '../table/define-command.js';
@@ -53,12 +54,6 @@ function run(context: GatewayContext<'diagnostics'>): void {
 function writeKeys(reply: ReplyWriter, keys: readonly HotKey[]): void {
   reply.arrayHeader(keys.length);
   for (const { key, store, database, node, requests, perSecond } of keys) {
-    const fields = Object.entries({ key, store, database, node, requests, requests_per_second: perSecond });
-    reply.mapHeader(fields.length);
-    for (const [name, value] of fields) {
-      reply.bulkText(name);
-      if (typeof value === 'string') reply.bulk(latin1Bytes(value));
-      else reply.integer(value);
-    }
+    writeData(reply, { key, store, database, node, requests, requests_per_second: perSecond });
   }
 }

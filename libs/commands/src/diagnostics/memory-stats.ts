@@ -1,4 +1,5 @@
 import { formatDouble, type ReplyWriter } from '#libs/protocol/resp';
+import { type ReplyData, writeData } from '../context/reply-data.js';
 import type { NodeMemory } from './diagnostics.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { defineGatewayCommand } from '../table/define-command.js';
@@ -30,7 +31,7 @@ function writeStats(reply: ReplyWriter, nodes: readonly NodeMemory[], clientByte
   const sum = (field: 'usedBytes' | 'residentBytes' | 'keys' | 'servedKeys'): number =>
     nodes.reduce((total, node) => total + node[field], 0);
   const [usedBytes, residentBytes, keys] = [sum('usedBytes'), sum('residentBytes'), sum('keys')];
-  const totals = {
+  const fields: Record<string, ReplyData> = {
     'total.allocated': usedBytes,
     'clients.normal': clientBytes,
     'keys.count': sum('servedKeys'),
@@ -38,27 +39,15 @@ function writeStats(reply: ReplyWriter, nodes: readonly NodeMemory[], clientByte
     'dataset.bytes': usedBytes,
     'allocator.resident': residentBytes,
     'fragmentation.bytes': residentBytes - usedBytes,
+    fragmentation: () => reply.double(formatDouble(usedBytes === 0 ? 0 : residentBytes / usedBytes)),
   };
-  reply.mapHeader(Object.keys(totals).length + 1 + nodes.length);
-  writeIntegers(reply, totals);
-  reply.bulkText('fragmentation');
-  reply.double(formatDouble(usedBytes === 0 ? 0 : residentBytes / usedBytes));
   for (const node of nodes) {
-    const fields = {
+    fields[`node.${node.nodeId}`] = {
       'total.allocated': node.usedBytes,
       'allocator.resident': node.residentBytes,
       limit: node.limitBytes,
       'keys.count': node.keys,
     };
-    reply.bulkText(`node.${node.nodeId}`);
-    reply.mapHeader(Object.keys(fields).length);
-    writeIntegers(reply, fields);
   }
-}
-
-function writeIntegers(reply: ReplyWriter, fields: Readonly<Record<string, number>>): void {
-  for (const [name, value] of Object.entries(fields)) {
-    reply.bulkText(name);
-    reply.integer(value);
-  }
+  writeData(reply, fields);
 }

@@ -1,8 +1,8 @@
-import { latin1Bytes } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { quotedText } from '../arguments/request.js';
 import type { GatewayContext } from '../context/gateway-context.js';
+import { writeData } from '../context/reply-data.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { SlowLogEntry } from './diagnostics.js';
 
@@ -42,12 +42,7 @@ function run(context: GatewayContext<'diagnostics'>): void {
 
 function writeEntries(reply: ReplyWriter, entries: readonly SlowLogEntry[]): void {
   reply.arrayHeader(entries.length);
-  for (const entry of entries) {
-    reply.arrayHeader(6);
-    reply.integer(entry.id);
-    reply.integer(Math.floor(entry.atMs / 1000));
-    reply.integer(entry.durationMicros);
-    reply.arrayHeader(entry.words.length);
-    for (const text of [...entry.words, entry.clientAddress, entry.description]) reply.bulk(latin1Bytes(text));
+  for (const { id, atMs, durationMicros, words, clientAddress, description } of entries) {
+    writeData(reply, [id, Math.floor(atMs / 1000), durationMicros, words, clientAddress, description]);
   }
 }

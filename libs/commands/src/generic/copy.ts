@@ -1,3 +1,4 @@
+import { argumentsAreEqual } from '../collection/collection-arguments.js';
 import { word } from '../table/argument-docs.js';
 import { TWO_KEYS } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
@@ -7,7 +8,6 @@ import { fail, failWith } from '../context/replies.js';
 import { argumentIs } from '../arguments/request.js';
 import { ABSENT } from '../context/storage-context.js';
 import type { StorageContext } from '../context/storage-context.js';
-import { sameArguments } from './move-entry.js';
 import { storingIn } from '../cross-partition/import-keys.js';
 
 /** COPY source destination [DB n] [REPLACE]: 1 if the key was copied. The expiry is copied too. */
@@ -53,7 +53,7 @@ function execute(context: StorageContext): Outcome {
       return fail(context, 'SYNTAX');
     }
   }
-  if (database === context.database && sameArguments(request, 1, 2)) {
+  if (database === context.database && argumentsAreEqual(request, 1, 2)) {
     return failWith(context, 'ERR source and destination objects are the same');
   }
   // The destination comes first, because its lookup may remove an expired entry and invalidate the source's handle.

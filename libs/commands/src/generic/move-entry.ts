@@ -1,5 +1,3 @@
-import { equalBytes } from '#libs/foundation/kernel';
-import type { Request } from '../arguments/request.js';
 import type { StorageContext } from '../context/storage-context.js';
 import {
   isErrorReply,
@@ -10,11 +8,6 @@ import {
 import { runWithImports } from '../cross-partition/import-keys.js';
 
 /** The code shared by RENAME, RENAMENX and COPY. */
-
-export function sameArguments(request: Request, a: number, b: number): boolean {
-  const { buffer, lengths, offsets } = request;
-  return lengths[a] === lengths[b] && equalBytes(buffer, offsets[a], buffer, offsets[b], lengths[a]);
-}
 
 /**
  * Moves the entry of key 1, which must exist, to key 2 with its expiry. Returns false after replying with an error, and

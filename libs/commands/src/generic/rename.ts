@@ -1,3 +1,4 @@
+import { argumentsAreEqual } from '../collection/collection-arguments.js';
 import { KEY } from '../table/argument-docs.js';
 import { TWO_KEYS } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
@@ -5,7 +6,7 @@ import { defineStorageCommand } from '../table/define-command.js';
 import { fail } from '../context/replies.js';
 import { ABSENT } from '../context/storage-context.js';
 import type { StorageContext } from '../context/storage-context.js';
-import { moveEntry, renameAcross, sameArguments } from './move-entry.js';
+import { moveEntry, renameAcross } from './move-entry.js';
 
 /** RENAME key newkey: overwrites newkey, and keeps the expiry of key. */
 export const rename = defineStorageCommand({
@@ -32,6 +33,6 @@ export const rename = defineStorageCommand({
 function execute(context: StorageContext): Outcome {
   const { keyspace, reply, request } = context;
   if (keyspace.lookupForWrite(1) === ABSENT) return fail(context, 'NO_SUCH_KEY');
-  if (sameArguments(request, 1, 2) || moveEntry(context)) reply.ok();
+  if (argumentsAreEqual(request, 1, 2) || moveEntry(context)) reply.ok();
   return 'done';
 }

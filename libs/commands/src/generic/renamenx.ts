@@ -1,3 +1,4 @@
+import { argumentsAreEqual } from '../collection/collection-arguments.js';
 import { KEY } from '../table/argument-docs.js';
 import { TWO_KEYS } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
@@ -5,7 +6,7 @@ import { defineStorageCommand } from '../table/define-command.js';
 import { fail } from '../context/replies.js';
 import { ABSENT } from '../context/storage-context.js';
 import type { StorageContext } from '../context/storage-context.js';
-import { moveEntry, renameAcross, sameArguments } from './move-entry.js';
+import { moveEntry, renameAcross } from './move-entry.js';
 
 /** RENAMENX key newkey: 1 if the key was renamed, or 0 if newkey exists. */
 export const renamenx = defineStorageCommand({
@@ -32,7 +33,7 @@ export const renamenx = defineStorageCommand({
 function execute(context: StorageContext): Outcome {
   const { keyspace, reply, request } = context;
   if (keyspace.lookupForWrite(1) === ABSENT) return fail(context, 'NO_SUCH_KEY');
-  if (sameArguments(request, 1, 2) || keyspace.lookupForWrite(2) !== ABSENT) reply.integer(0);
+  if (argumentsAreEqual(request, 1, 2) || keyspace.lookupForWrite(2) !== ABSENT) reply.integer(0);
   else if (moveEntry(context)) reply.integer(1);
   return 'done';
 }

@@ -28,10 +28,6 @@ export function findField(hash: Collection, { buffer, offsets, lengths }: Reques
   return hash.find(buffer, offsets[index], lengths[index]);
 }
 
-export function replyField(reply: ReplyWriter, { keyBuffer, keyOffset, keyLength }: Element): void {
-  reply.bulk(keyBuffer, keyOffset, keyLength);
-}
-
 /** Replies with a field's value, or with nil for a missing field. */
 export function replyValue(reply: ReplyWriter, field: Element | undefined): void {
   if (field === undefined) reply.nullBulk();

@@ -1,8 +1,9 @@
+import { replyKey } from '../collection/element-replies.js';
 import { HASH_TYPE } from '../context/collections.js';
 import { fail } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
 import type { Outcome } from '../table/command.js';
-import { replyField, replyValue } from './fields.js';
+import { replyValue } from './fields.js';
 
 /** HGETALL, HKEYS and HVALS. */
 export function replyAll(context: StorageContext, parts: 'fields' | 'values' | 'both'): Outcome {
@@ -17,7 +18,7 @@ export function replyAll(context: StorageContext, parts: 'fields' | 'values' | '
     return 'done';
   }
   for (let field = hash.at(0); field !== undefined; field = hash.next()) {
-    if (parts !== 'values') replyField(reply, field);
+    if (parts !== 'values') replyKey(reply, field);
     if (parts !== 'fields') replyValue(reply, field);
   }
   return 'done';

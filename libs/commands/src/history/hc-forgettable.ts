@@ -1,6 +1,7 @@
 import { hexText } from '#libs/foundation/kernel';
 import { argumentIs } from '../arguments/request.js';
 import { fail, failWith } from '../context/replies.js';
+import { writeData } from '../context/reply-data.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { patternArgument, patternError } from '../generic/pattern-argument.js';
 import { ONE_KEY } from '../table/command-row.js';
@@ -55,10 +56,7 @@ function execute(context: StorageContext): Outcome {
   if (request.count !== 4 || from === 'malformed' || patternError(request, 3) !== undefined)
     return fail(context, 'SYNTAX');
   return replyWith(context, history.forgettable({ pattern: patternArgument(request, 3), from }), ({ keys, next }) => {
-    reply.arrayHeader(1 + keys.length);
-    if (next === undefined) reply.nullBulk();
-    else reply.bulkText(hexText(next));
-    for (const key of keys) reply.bulk(key);
+    writeData(reply, [next === undefined ? null : hexText(next), ...keys]);
   });
 }
 

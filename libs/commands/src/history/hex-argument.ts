@@ -1,3 +1,4 @@
+import { flatLatin1Text, hexBytes } from '#libs/foundation/kernel';
 import type { Request } from '../arguments/request.js';
 
 /** Decodes a hex argument. Returns undefined for `-`. */
@@ -5,19 +6,8 @@ export function hexArgument(request: Request, index: number): Uint8Array | undef
   const { buffer, offsets, lengths } = request;
   const [offset, length] = [offsets[index], lengths[index]];
   if (length === 1 && buffer[offset] === MINUS) return undefined;
-  if (length % 2 !== 0) return 'malformed';
-  const bytes = new Uint8Array(length / 2);
-  for (let i = 0; i < bytes.length; i++) {
-    const [high, low] = [digitOf(buffer[offset + 2 * i]), digitOf(buffer[offset + 2 * i + 1])];
-    if (high < 0 || low < 0) return 'malformed';
-    bytes[i] = high * 16 + low;
-  }
-  return bytes;
+  const text = flatLatin1Text(buffer, offset, length);
+  return length % 2 !== 0 || /[^0-9a-f]/.test(text) ? 'malformed' : hexBytes(text);
 }
 
 const MINUS = 0x2d;
-
-function digitOf(char: number): number {
-  if (char >= 0x30 && char <= 0x39) return char - 0x30;
-  return char >= 0x61 && char <= 0x66 ? char - 0x57 : -1;
-}

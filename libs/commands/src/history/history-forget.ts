@@ -10,6 +10,7 @@ import type { Request } from '../arguments/request.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { inParallel, type Procedure, RETRY_DELAY_MS, settled, type WriteReply } from '../context/procedure.js';
 import { fail, failWith } from '../context/replies.js';
+import { writeData } from '../context/reply-data.js';
 import { changeErrorText } from '../store/change-reply.js';
 import { word } from '../table/argument-docs.js';
 import type { GatewayCommand } from '../table/command.js';
@@ -98,15 +99,8 @@ class Erasure {
     const unconfirmed = `; every owner will erase the versions, but ${errors.size} of ${query.partitionCount} partitions have not confirmed it`;
     if (error !== undefined) throw new RespError(isMarked ? error + unconfirmed : error);
     return (reply) => {
-      reply.mapHeader(query.isDryRun ? 3 : 2);
-      reply.bulkText('forgotten');
-      reply.integer(this.keys);
-      reply.bulkText('took_ms');
-      reply.integer(Math.round(procedure.caller.monotonicMs() - startedAtMs));
-      if (!query.isDryRun) return;
-      reply.bulkText('forgotten_keys');
-      reply.arrayHeader(names.length);
-      for (const name of names) reply.bulk(name);
+      const tookMs = Math.round(procedure.caller.monotonicMs() - startedAtMs);
+      writeData(reply, { forgotten: this.keys, took_ms: tookMs, forgotten_keys: query.isDryRun ? names : undefined });
     };
   }
 

@@ -1,5 +1,6 @@
 import type { ReplyWriter } from '#libs/protocol/resp';
 import { parseTime } from '#libs/data/history';
+import { type ReplyData, writeData } from '../context/reply-data.js';
 import type { KeyEffect } from './entry-history.js';
 import { FUTURE, MAX_AHEAD_MS, NO_TIME } from './no-history.js';
 
@@ -63,8 +64,6 @@ interface KeptGroup {
   readonly keys: readonly Uint8Array[];
 }
 
-type Field = number | string | Uint8Array | readonly Field[] | { readonly [name: string]: Field | undefined };
-
 /** Histories use the storage nodes' time, which differs from the gateway's after clocks were set back. */
 export function pastTime(time: string, nowMs: number): number | string {
   const atMs = parseTime(time, nowMs);
@@ -80,7 +79,7 @@ export function replyOutcome(
 ): void {
   const { set, deleted, left, skipped } = outcome.counts;
   const { keys, groups, gaps } = outcome;
-  writeField(reply, {
+  writeData(reply, {
     set,
     deleted,
     left,
@@ -104,18 +103,6 @@ export function replyOutcome(
   });
 }
 
-function unlessEmpty(list: readonly Field[] | undefined): Field | undefined {
+function unlessEmpty(list: readonly ReplyData[] | undefined): ReplyData | undefined {
   return list?.length === 0 ? undefined : list;
-}
-
-/** A map leaves out its undefined fields. */
-function writeField(reply: ReplyWriter, field: Field): void {
-  if (typeof field === 'number') return reply.integer(field);
-  if (typeof field === 'string') return reply.bulkText(field);
-  if (field instanceof Uint8Array) return reply.bulk(field);
-  const isList = Array.isArray(field);
-  const items = isList ? field : Object.entries(field).flatMap((pair) => (pair[1] === undefined ? [] : pair));
-  if (isList) reply.arrayHeader(items.length);
-  else reply.mapHeader(items.length / 2);
-  for (const item of items) writeField(reply, item as Field);
 }

@@ -1,3 +1,4 @@
+import { writeData } from '../context/reply-data.js';
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { argumentText } from '../arguments/request.js';
@@ -31,19 +32,11 @@ export const hcStorereport = defineStorageCommand({
 function execute({ request, reply, nodeId, storeReports }: StorageContext): Outcome {
   const name = request.count > 1 ? argumentText(request, 1) : undefined;
   const reports = storeReports().filter((report) => name === undefined || report.name === name);
-  reply.arrayHeader(2);
-  reply.bulkText(nodeId);
-  reply.arrayHeader(reports.length);
-  for (const report of reports) {
-    reply.arrayHeader(3);
-    reply.bulkText(report.name);
-    reply.arrayHeader(STORE_VALUE_NAMES.length * 2);
-    for (const field of STORE_VALUE_NAMES) {
-      reply.bulkText(field);
-      reply.integer(Math.round(report.values[field]));
-    }
-    reply.arrayHeader(report.latencyCounts.length);
-    for (let i = 0; i < report.latencyCounts.length; i++) reply.integer(report.latencyCounts[i]);
-  }
+  const rows = reports.map((report) => [
+    report.name,
+    STORE_VALUE_NAMES.flatMap((field) => [field, Math.round(report.values[field])]),
+    Array.from(report.latencyCounts),
+  ]);
+  writeData(reply, [nodeId, rows]);
   return 'done';
 }

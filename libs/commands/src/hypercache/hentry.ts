@@ -1,12 +1,10 @@
+import { writeData } from '../context/reply-data.js';
 import { KEY } from '../table/argument-docs.js';
 import { ONE_KEY } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import { ABSENT, NO_EXPIRY, STRING_TYPE, type StorageContext } from '../context/storage-context.js';
-import { replyTime } from './reply-time.js';
 import { typeNameOf } from '../module-types/registry.js';
-
-const FIELDS = 7;
 
 /**
  * HENTRY key: a map of the entry's metadata, or nil. It does not count as a use. Times are in Unix milliseconds, and
@@ -40,21 +38,15 @@ function execute({ keyspace, reply, nowMs }: StorageContext): Outcome {
   const effectiveExpiryMs = keyspace.effectiveExpiryMs(1, ref);
   const { bytes } = keyspace.usage(1, ref);
   const { type, keyLength, valueLength, version } = keyspace.view(ref);
-  reply.mapHeader(FIELDS);
-  reply.bulkText('type');
-  reply.bulkText(typeNameOf(type));
-  reply.bulkText('key_bytes');
-  reply.integer(keyLength);
-  reply.bulkText('value_bytes');
-  // The entry of a large collection holds only the root of its trees.
-  reply.integer(type === STRING_TYPE ? valueLength : bytes - keyLength);
-  reply.bulkText('version');
-  reply.integer(version);
-  reply.bulkText('ttl_ms');
-  reply.integer(effectiveExpiryMs === NO_EXPIRY ? -1 : Math.max(0, effectiveExpiryMs - nowMs));
-  reply.bulkText('created_at_ms');
-  replyTime(reply, createdAtMs);
-  reply.bulkText('modified_at_ms');
-  replyTime(reply, modifiedAtMs);
+  writeData(reply, {
+    type: typeNameOf(type),
+    key_bytes: keyLength,
+    // The entry of a large collection holds only the root of its trees.
+    value_bytes: type === STRING_TYPE ? valueLength : bytes - keyLength,
+    version,
+    ttl_ms: effectiveExpiryMs === NO_EXPIRY ? -1 : Math.max(0, effectiveExpiryMs - nowMs),
+    created_at_ms: createdAtMs || null,
+    modified_at_ms: modifiedAtMs || null,
+  });
   return 'done';
 }

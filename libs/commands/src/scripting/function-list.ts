@@ -1,8 +1,9 @@
 /** FUNCTION LIST [LIBRARYNAME pattern] [WITHCODE]: the libraries, ordered by name. The pattern ignores case. */
 import type { TableLibrary } from '#libs/control/cluster';
-import { latin1Bytes, type ScriptFunction } from '#libs/foundation/kernel';
+import { latin1Bytes } from '#libs/foundation/kernel';
 import { globMatch, type ReplyWriter } from '#libs/protocol/resp';
 import { argumentIs, argumentText } from '../arguments/request.js';
+import { flagSet, writeData } from '../context/reply-data.js';
 import { word } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import { type RegistryContext, withRegistry } from './registry-commands.js';
@@ -42,21 +43,10 @@ function run({ request, reply, services: { scripts } }: RegistryContext): void {
 }
 
 function writeLibrary(reply: ReplyWriter, { name, functions, code }: TableLibrary, withCode: boolean): void {
-  reply.mapHeader(withCode ? 4 : 3);
-  for (const text of ['library_name', name, 'engine', 'LUA', 'functions']) reply.bulkText(text);
-  reply.arrayHeader(functions.length);
-  for (const each of functions) writeFunction(reply, each);
-  if (!withCode) return;
-  reply.bulkText('library_code');
-  reply.bulk(latin1Bytes(code));
-}
-
-function writeFunction(reply: ReplyWriter, { name, description, flags }: ScriptFunction): void {
-  reply.mapHeader(3);
-  for (const text of ['name', name, 'description']) reply.bulkText(text);
-  if (description === undefined) reply.nullBulk();
-  else reply.bulk(latin1Bytes(description));
-  reply.bulkText('flags');
-  reply.setHeader(flags.length);
-  for (const flag of flags) reply.simple(flag);
+  writeData(reply, {
+    library_name: name,
+    engine: 'LUA',
+    functions: functions.map(({ name, description = null, flags }) => ({ name, description, flags: flagSet(flags) })),
+    library_code: withCode ? code : undefined,
+  });
 }

@@ -1,5 +1,6 @@
 /** FUNCTION and its subcommands that load, delete and count libraries. */
 import { argumentBytes, argumentIs, argumentText } from '../arguments/request.js';
+import { writeData } from '../context/reply-data.js';
 import { oneOf, word } from '../table/argument-docs.js';
 import { defineContainerCommand, defineGatewayCommand } from '../table/define-command.js';
 import { defineHelpCommand } from '../table/define-help-command.js';
@@ -124,15 +125,7 @@ function load(context: RegistryContext): void {
 
 function stats({ reply, services }: RegistryContext): void {
   const { libraries } = services.scripts;
-  reply.mapHeader(2);
-  reply.bulkText('running_script');
-  reply.nullBulk();
-  reply.bulkText('engines');
-  reply.mapHeader(1);
-  reply.bulkText('LUA');
-  reply.mapHeader(2);
-  reply.bulkText('libraries_count');
-  reply.integer(libraries.length);
-  reply.bulkText('functions_count');
-  reply.integer(libraries.reduce((count, { functions }) => count + functions.length, 0));
+  const functionCount = libraries.reduce((count, { functions }) => count + functions.length, 0);
+  const lua = { libraries_count: libraries.length, functions_count: functionCount };
+  writeData(reply, { running_script: null, engines: { LUA: lua } });
 }

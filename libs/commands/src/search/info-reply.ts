@@ -1,16 +1,11 @@
 /** The reply of FT.INFO. node-redis 4 reads it by position, so the figures of Redis's own structures keep their places, as zeros. */
 import { DEFAULT_STOP_WORDS, type Field, numberText } from '#libs/data/search';
 import type { ReplyWriter } from '#libs/protocol/resp';
+import { type ReplyData, writeData } from '../context/reply-data.js';
 import type { IndexDefinition } from './definitions.js';
 import type { NodeFigures } from './node-replies.js';
 
 const MIB = 1024 * 1024;
-
-class Double {
-  constructor(readonly value: number) {}
-}
-
-type Item = string | number | Double | readonly Item[] | { readonly [name: string]: Item };
 
 export function writeInfo(reply: ReplyWriter, index: IndexDefinition, parts: readonly NodeFigures[]): void {
   const { keyType, prefixes, filter, language, score, fields, stopWords } = index.schema;
@@ -20,7 +15,7 @@ export function writeInfo(reply: ReplyWriter, index: IndexDefinition, parts: rea
   const usages = [...new Map(parts.map((part) => [part[0], part[7]])).values()];
   const [terms, heapBytes, vectorBytes, graphBacklog] = [0, 1, 2, 3].map((at) => usages.map((usage) => usage[at]));
   const [failedKey, reason] = parts.find((part) => part[5] !== null)?.[5] ?? ['N/A', 'N/A'];
-  write(reply, {
+  writeData(reply, {
     index_name: index.name,
     index_options: [],
     index_definition: {
@@ -28,22 +23,22 @@ export function writeInfo(reply: ReplyWriter, index: IndexDefinition, parts: rea
       prefixes,
       ...(filter && { filter: filter.text }),
       ...(language !== 'ENGLISH' && { default_language: language.toLowerCase() }),
-      default_score: new Double(score),
+      default_score: double(score),
     },
     attributes: [...fields.values()].map((field) => attributeOf(field, reply.version === 3)),
     num_docs: documents,
     max_doc_id: documents,
     num_terms: Math.max(0, ...terms),
     num_records: 0,
-    inverted_sz_mb: new Double(sum(heapBytes) / MIB),
-    vector_index_sz_mb: new Double(sum(vectorBytes) / MIB),
+    inverted_sz_mb: double(sum(heapBytes) / MIB),
+    vector_index_sz_mb: double(sum(vectorBytes) / MIB),
     ...zeros(
       'total_inverted_index_blocks offset_vectors_sz_mb doc_table_size_mb sortable_values_size_mb key_table_size_mb',
     ),
     ...zeros('records_per_doc_avg bytes_per_record_avg offsets_per_term_avg offset_bits_per_record_avg'),
     hash_indexing_failures: failures,
     indexing: Number(unscanned + fullParts > 0),
-    percent_indexed: new Double(1 - unscanned / partitions),
+    percent_indexed: double(1 - unscanned / partitions),
     gc_stats: zeros('bytes_collected total_ms_run total_cycles'),
     cursor_stats: zeros('global_idle global_total index_capacity index_total'),
     ...(stopWords !== DEFAULT_STOP_WORDS && { stopwords_list: [...stopWords] }),
@@ -57,12 +52,12 @@ export function writeInfo(reply: ReplyWriter, index: IndexDefinition, parts: rea
   });
 }
 
-function attributeOf({ identifier, name, type, weight, separator, vector, flags }: Field, isResp3: boolean): Item {
-  const pairs: Record<string, Item> = {
+function attributeOf({ identifier, name, type, weight, separator, vector, flags }: Field, isResp3: boolean): ReplyData {
+  const pairs: Record<string, ReplyData> = {
     identifier,
     attribute: name,
     type,
-    ...(type === 'TEXT' && { WEIGHT: new Double(weight) }),
+    ...(type === 'TEXT' && { WEIGHT: double(weight) }),
     ...(type === 'TAG' && { SEPARATOR: separator }),
     ...(vector && {
       algorithm: vector.algorithm,
@@ -75,19 +70,14 @@ function attributeOf({ identifier, name, type, weight, separator, vector, flags 
   return isResp3 ? { ...pairs, flags: [...flags] } : [...Object.entries(pairs).flat(), ...flags];
 }
 
+function double(value: number): ReplyData {
+  return (reply) => reply.double(numberText(value));
+}
+
 function sum(numbers: readonly number[]): number {
   return numbers.reduce((a, b) => a + b, 0);
 }
 
-function zeros(names: string): Record<string, Item> {
+function zeros(names: string): Record<string, ReplyData> {
   return Object.fromEntries(names.split(' ').map((name) => [name, 0]));
-}
-
-function write(reply: ReplyWriter, item: Item): void {
-  if (typeof item === 'string') return reply.bulkText(item);
-  if (typeof item === 'number') return reply.integer(item);
-  if (item instanceof Double) return reply.double(numberText(item.value));
-  if (Array.isArray(item)) reply.arrayHeader(item.length);
-  else reply.mapHeader(Object.keys(item).length);
-  for (const each of Array.isArray(item) ? item : Object.entries(item).flat()) write(reply, each);
 }

@@ -1,5 +1,6 @@
 /** MODULE and its subcommands. Modules cannot be loaded, but some of their types are built in. */
 import type { ReplyWriter } from '#libs/protocol/resp';
+import { writeData } from '../context/reply-data.js';
 import { MODULE_VERSIONS } from '../module-types/registry.js';
 import { defineContainerCommand, defineGatewayCommand } from '../table/define-command.js';
 import { defineHelpCommand } from '../table/define-help-command.js';
@@ -28,18 +29,8 @@ export const moduleList = defineGatewayCommand({
 });
 
 export function writeModules(reply: ReplyWriter): void {
-  reply.arrayHeader(MODULE_VERSIONS.size);
-  for (const [name, version] of MODULE_VERSIONS) {
-    reply.mapHeader(4);
-    reply.bulkText('name');
-    reply.bulkText(name);
-    reply.bulkText('ver');
-    reply.integer(version);
-    reply.bulkText('path');
-    reply.bulkText('');
-    reply.bulkText('args');
-    reply.arrayHeader(0);
-  }
+  const modules = [...MODULE_VERSIONS].map(([name, ver]) => ({ name, ver, path: '', args: [] }));
+  writeData(reply, modules);
 }
 
 export const moduleHelp = defineHelpCommand({ id: 1307, container: 'module', group: 'server', since: '5.0.0' }, [

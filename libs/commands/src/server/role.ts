@@ -1,4 +1,5 @@
 import type { GatewayContext } from '../context/gateway-context.js';
+import { writeData } from '../context/reply-data.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 
 /** ROLE: the role, offset and replicas that INFO replication reports. */
@@ -21,20 +22,8 @@ export const role = defineGatewayCommand({
 function run({ reply, services: { info }, cluster: { emulatedRole } }: GatewayContext<'info'>): void {
   const offset = Number(new Map(info.render('replication')).get('master_repl_offset') ?? 0);
   if (emulatedRole?.role === 'slave') {
-    reply.arrayHeader(5);
-    reply.bulkText('slave');
-    reply.bulkText(emulatedRole.master.host);
-    reply.integer(emulatedRole.master.respPort);
-    reply.bulkText('connected');
-    return reply.integer(offset);
+    return writeData(reply, ['slave', emulatedRole.master.host, emulatedRole.master.respPort, 'connected', offset]);
   }
-  const replicas = emulatedRole?.replicas ?? [];
-  reply.arrayHeader(3);
-  reply.bulkText('master');
-  reply.integer(offset);
-  reply.arrayHeader(replicas.length);
-  for (const { host, respPort } of replicas) {
-    reply.arrayHeader(3);
-    for (const field of [host, respPort, offset]) reply.bulkText(String(field));
-  }
+  const replicas = (emulatedRole?.replicas ?? []).map(({ host, respPort }) => [host, respPort, offset].map(String));
+  writeData(reply, ['master', offset, replicas]);
 }

@@ -1,4 +1,5 @@
 import type { ReplyWriter } from '#libs/protocol/resp';
+import { flagSet, writeData } from '../context/reply-data.js';
 import { aclCategories } from '../table/acl-categories.js';
 import type { CommandRow, DestinationOption, KeyAccess } from '../table/command-row.js';
 import { commandTips } from '../table/command-tips.js';
@@ -13,14 +14,11 @@ export function writeCommandInfo(reply: ReplyWriter, table: CommandDirectory, co
   reply.arrayHeader(10);
   reply.bulkText(command.name);
   reply.integer(command.arity);
-  writeWords(reply, command.flags);
+  writeData(reply, flagSet(command.flags));
   reply.integer(command.keys.first);
   reply.integer(command.keys.last);
   reply.integer(command.keys.step);
-  writeWords(
-    reply,
-    aclCategories(command).map((category) => `@${category}`),
-  );
+  writeData(reply, flagSet(aclCategories(command).map((category) => `@${category}`)));
   const tips = commandTips(command);
   reply.setHeader(tips.length);
   for (const tip of tips) reply.bulkText(tip);
@@ -28,11 +26,6 @@ export function writeCommandInfo(reply: ReplyWriter, table: CommandDirectory, co
   const subcommands = table.subcommands(command);
   reply.setHeader(subcommands.length);
   for (const subcommand of subcommands) writeCommandInfo(reply, table, subcommand);
-}
-
-function writeWords(reply: ReplyWriter, words: readonly string[]): void {
-  reply.setHeader(words.length);
-  for (const word of words) reply.simple(word);
 }
 
 type SearchFields = Readonly<Record<string, number | string>>;
@@ -96,32 +89,15 @@ function writeKeySpecs(reply: ReplyWriter, command: CommandRow): void {
   const specs = keySpecsOf(command);
   reply.setHeader(specs.length);
   for (const { access, index, keyword, type, spec } of specs) {
-    reply.mapHeader(3);
-    reply.bulkText('flags');
-    writeWords(reply, access);
-    reply.bulkText('begin_search');
-    if (type === 'unknown') writeSearchStep(reply, type, spec);
-    else if (keyword === undefined) writeSearchStep(reply, 'index', { index });
-    else writeSearchStep(reply, 'keyword', { keyword, startfrom: index });
-    reply.bulkText('find_keys');
-    writeSearchStep(reply, type, spec);
-  }
-}
-
-function writeSearchStep(reply: ReplyWriter, type: string, spec: SearchFields): void {
-  reply.mapHeader(2);
-  reply.bulkText('type');
-  reply.bulkText(type);
-  reply.bulkText('spec');
-  writeFields(reply, spec);
-}
-
-function writeFields(reply: ReplyWriter, fields: SearchFields): void {
-  const entries = Object.entries(fields);
-  reply.mapHeader(entries.length);
-  for (const [name, value] of entries) {
-    reply.bulkText(name);
-    if (typeof value === 'string') reply.bulkText(value);
-    else reply.integer(value);
+    const findKeys = { type, spec };
+    const start =
+      keyword === undefined
+        ? { type: 'index', spec: { index } }
+        : { type: 'keyword', spec: { keyword, startfrom: index } };
+    writeData(reply, {
+      flags: flagSet(access),
+      begin_search: type === 'unknown' ? findKeys : start,
+      find_keys: findKeys,
+    });
   }
 }

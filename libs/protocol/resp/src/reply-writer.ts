@@ -47,7 +47,6 @@ export const REPLIES = {
   nullBulk: latin1Bytes('$-1\r\n'),
   nullArray: latin1Bytes('*-1\r\n'),
   null3: latin1Bytes('_\r\n'),
-  emptyArray: latin1Bytes('*0\r\n'),
   emptyBulk: latin1Bytes('$0\r\n\r\n'),
 } as const;
 
