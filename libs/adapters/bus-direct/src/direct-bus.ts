@@ -7,16 +7,15 @@
  *
  * A payload that arrived on a connection is valid only during the handler call.
  */
-import type {
-  Bus,
-  BusHeaders,
-  BusMessage,
-  BusStatus,
-  BusSubscription,
-  BusTraffic,
-  PublishOptions,
-  RequestOutcome,
-  SubscribeOptions,
+import {
+  type Bus,
+  type BusMessage,
+  type BusStatus,
+  type BusSubscription,
+  type BusTraffic,
+  ForwardingBus,
+  type PublishOptions,
+  type SubscribeOptions,
 } from '#libs/foundation/ports';
 import {
   DIRECT_BOUNDS,
@@ -36,7 +35,7 @@ import { decodeSignal, type Signal } from './signals.js';
 const MAX_CACHED_SUBJECTS = 4096;
 const MAX_EARLY_OFFERS = 1024;
 
-export class DirectBus implements Bus {
+export class DirectBus extends ForwardingBus {
   /** Where peers reach this node's listener. Offers are ignored until it is set. */
   address: DirectAddress | undefined;
   readonly statistics: DirectStatistics = {
@@ -62,9 +61,10 @@ export class DirectBus implements Bus {
   private closing: Promise<void> | undefined;
 
   constructor(
-    private readonly bus: Bus,
+    bus: Bus,
     private readonly options: DirectOptions,
   ) {
+    super(bus);
     const { statistics, subscriptions } = this;
     const bounds = { ...DIRECT_BOUNDS, ...options.bounds };
     const deliver = (message: BusMessage): boolean => subscriptions.deliver(message);
@@ -84,30 +84,18 @@ export class DirectBus implements Bus {
     bus.onStatus((status) => this.onBusStatus(status));
   }
 
-  get status(): BusStatus {
-    return this.bus.status;
-  }
-
   /** A message must fit both carriers. */
-  get maxPayloadBytes(): number {
+  override get maxPayloadBytes(): number {
     return Math.min(this.bus.maxPayloadBytes, this.bounds.maxPayloadBytes);
   }
 
-  get slowServer(): string | undefined {
-    return this.bus.slowServer;
-  }
-
-  get maxSplitBytes(): number | undefined {
-    return this.bus.maxSplitBytes;
-  }
-
-  get isDrained(): boolean {
+  override get isDrained(): boolean {
     for (const { sending } of this.peers.values()) if (sending?.writer.isFlushed === false) return false;
     return this.bus.isDrained;
   }
 
   /** The sum of both carriers. */
-  get traffic(): BusTraffic {
+  override get traffic(): BusTraffic {
     const sum = { ...this.bus.traffic };
     for (const name of Object.keys(sum) as (keyof BusTraffic)[]) sum[name] += this.statistics.traffic[name];
     return sum;
@@ -171,17 +159,7 @@ export class DirectBus implements Bus {
     return { subject, unsubscribe };
   }
 
-  request(
-    subject: string,
-    payload: Uint8Array,
-    deadlineMs: number,
-    onOutcome: (outcome: RequestOutcome) => void,
-    headers?: BusHeaders,
-  ): void {
-    this.bus.request(subject, payload, deadlineMs, onOutcome, headers);
-  }
-
-  onStatus(listener: (status: BusStatus) => void): () => void {
+  override onStatus(listener: (status: BusStatus) => void): () => void {
     this.listeners.add(listener);
     return () => this.listeners.delete(listener);
   }

@@ -29,6 +29,7 @@ export {
 export type { DiskSpace, Volume, VolumeSize } from './volume.js';
 export { checkDiskPath } from './disk-path.js';
 export { inTurn, type DiskStep } from './disk-steps.js';
+export { ForwardingBus } from './forwarding-bus.js';
 export { ForwardingDisk, ForwardingFile } from './forwarding-disk.js';
 export type { FrameCodec } from './frame-codec.js';
 export {

@@ -7,17 +7,14 @@
  */
 import type { ClusterTable } from '#libs/control/cluster';
 import { BOUNDS, DecodeError } from '#libs/foundation/kernel';
-import type {
-  Bus,
-  BusHeaders,
-  BusMessage,
-  BusStatus,
-  BusSubscription,
-  BusTraffic,
-  FrameCodec,
-  PublishOptions,
-  RequestOutcome,
-  SubscribeOptions,
+import {
+  type Bus,
+  type BusMessage,
+  type BusSubscription,
+  ForwardingBus,
+  type FrameCodec,
+  type PublishOptions,
+  type SubscribeOptions,
 } from '#libs/foundation/ports';
 import {
   decodeCompressed,
@@ -40,7 +37,7 @@ export const COMPRESSION_BOUNDS = {
   minOperationsBytes: BOUNDS.partBytes,
 } as const;
 
-export class CompressingBus implements Bus {
+export class CompressingBus extends ForwardingBus {
   /** Whether outgoing frames are compressed. Incoming compressed frames are always read. */
   isSending = false;
   /** The total bytes of the frames that were sent compressed, before and after compression. */
@@ -49,33 +46,11 @@ export class CompressingBus implements Bus {
   private readers = new Map<string, FrameReader>();
 
   constructor(
-    private readonly bus: Bus,
+    bus: Bus,
     /** Must be zstd, the codec that the frames and the cluster table declare. */
     private readonly codec: FrameCodec,
-  ) {}
-
-  get status(): BusStatus {
-    return this.bus.status;
-  }
-
-  get maxPayloadBytes(): number {
-    return this.bus.maxPayloadBytes;
-  }
-
-  get slowServer(): string | undefined {
-    return this.bus.slowServer;
-  }
-
-  get maxSplitBytes(): number | undefined {
-    return this.bus.maxSplitBytes;
-  }
-
-  get isDrained(): boolean {
-    return this.bus.isDrained;
-  }
-
-  get traffic(): BusTraffic {
-    return this.bus.traffic;
+  ) {
+    super(bus);
   }
 
   /** Updates the set of members that read compressed frames. Call it with each new table. */
@@ -95,20 +70,6 @@ export class CompressingBus implements Bus {
       (message) => handler(message.payload[5] === FRAME_TYPES.COMPRESSED ? this.restored(message) : message),
       options,
     );
-  }
-
-  request(
-    subject: string,
-    payload: Uint8Array,
-    deadlineMs: number,
-    onOutcome: (outcome: RequestOutcome) => void,
-    headers?: BusHeaders,
-  ): void {
-    this.bus.request(subject, payload, deadlineMs, onOutcome, headers);
-  }
-
-  onStatus(listener: (status: BusStatus) => void): () => void {
-    return this.bus.onStatus(listener);
   }
 
   private shrunk(subject: string, frame: Uint8Array): Uint8Array {

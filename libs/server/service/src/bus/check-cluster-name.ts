@@ -1,6 +1,6 @@
 import { decodeClusterTable, encodeTableRequest } from '#libs/control/cluster';
 import { otherClusterText } from '#libs/hosts/coordinator-host';
-import { DecodeError } from '#libs/foundation/kernel';
+import { unlessMalformed } from '#libs/foundation/kernel';
 import type { Bus } from '#libs/foundation/ports';
 import { subjectsOf } from '#libs/protocol/wire';
 import { StartError } from '../listeners/ports.js';
@@ -28,11 +28,5 @@ function holderOf(bus: Bus, cluster: string, nodeId: string): Promise<string | u
 }
 
 function clusterIdOf(table: Uint8Array): string | undefined {
-  if (table.length === 0) return undefined;
-  try {
-    return decodeClusterTable(table).clusterId;
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error;
-    return undefined;
-  }
+  return table.length === 0 ? undefined : unlessMalformed(() => decodeClusterTable(table).clusterId);
 }

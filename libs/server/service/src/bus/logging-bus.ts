@@ -1,57 +1,34 @@
 /** Wraps a bus and logs each message at TRACE: its subject, frame type and size, but never its payload or headers. */
-import type {
-  Bus,
-  BusHeaders,
-  BusMessage,
-  BusStatus,
-  BusSubscription,
-  BusTraffic,
-  Logger,
-  PublishOptions,
-  RequestOutcome,
-  SubscribeOptions,
+import {
+  type Bus,
+  type BusHeaders,
+  type BusMessage,
+  type BusSubscription,
+  ForwardingBus,
+  type Logger,
+  type PublishOptions,
+  type RequestOutcome,
+  type SubscribeOptions,
 } from '#libs/foundation/ports';
-import { DecodeError } from '#libs/foundation/kernel';
+import { unlessMalformed } from '#libs/foundation/kernel';
 import { FRAME_TYPES, readFrameType } from '#libs/protocol/wire';
 
 const FRAME_NAMES = new Map<number, string>(Object.entries(FRAME_TYPES).map(([name, type]) => [type, name]));
 
-export class LoggingBus implements Bus {
+export class LoggingBus extends ForwardingBus {
   constructor(
-    private readonly bus: Bus,
+    bus: Bus,
     private readonly logger: Logger,
-  ) {}
-
-  get status(): BusStatus {
-    return this.bus.status;
-  }
-
-  get maxPayloadBytes(): number {
-    return this.bus.maxPayloadBytes;
-  }
-
-  get slowServer(): string | undefined {
-    return this.bus.slowServer;
+  ) {
+    super(bus);
   }
 
   get linkDelayMs(): number | undefined {
     return this.bus.linkDelayMs;
   }
 
-  get maxSplitBytes(): number | undefined {
-    return this.bus.maxSplitBytes;
-  }
-
-  get isDrained(): boolean {
-    return this.bus.isDrained;
-  }
-
   get progress(): Bus['progress'] {
     return this.bus.progress;
-  }
-
-  get traffic(): BusTraffic {
-    return this.bus.traffic;
   }
 
   publish(subject: string, payload: Uint8Array, options?: PublishOptions): boolean {
@@ -69,7 +46,7 @@ export class LoggingBus implements Bus {
     return this.bus.subscribe(subject, receive, options);
   }
 
-  request(
+  override request(
     subject: string,
     payload: Uint8Array,
     deadlineMs: number,
@@ -86,10 +63,6 @@ export class LoggingBus implements Bus {
     this.bus.request(subject, payload, deadlineMs, receive, headers);
   }
 
-  onStatus(listener: (status: BusStatus) => void): () => void {
-    return this.bus.onStatus(listener);
-  }
-
   private get isOn(): boolean {
     return this.logger.isEnabled('TRACE', 'EVENT_BUS');
   }
@@ -102,10 +75,5 @@ export class LoggingBus implements Bus {
 
 /** Returns undefined for a message without the frame envelope, such as a heartbeat. */
 function frameNameOf(payload: Uint8Array): string | undefined {
-  try {
-    return FRAME_NAMES.get(readFrameType(payload));
-  } catch (error) {
-    if (error instanceof DecodeError) return undefined;
-    throw error;
-  }
+  return unlessMalformed(() => FRAME_NAMES.get(readFrameType(payload)));
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { LevelOrderedStores, loadLevel } from '#libs/adapters/ordered-level';
 import { collectGarbageEarly } from '#libs/adapters/runtime-node';
 import { needsOrderedStore } from '#libs/control/cluster';
-import { DecodeError } from '#libs/foundation/kernel';
+import { unlessMalformed } from '#libs/foundation/kernel';
 import type { Logger } from '#libs/foundation/ports';
 import { decodeSavedTable, TABLE_FILE } from '#libs/hosts/storage-host';
 import type { HyperCacheConfig, Role } from '#libs/server/config';
@@ -50,11 +50,6 @@ function savedStoreInLevel(folder: string): string | undefined {
   const tableFile = join(folder, TABLE_FILE);
   const isDatabase = (name: string): boolean => existsSync(join(folder, name, 'CURRENT'));
   if (!existsSync(tableFile) || !readdirSync(folder).some(isDatabase)) return undefined;
-  try {
-    return decodeSavedTable(readFileSync(tableFile))?.stores.find(needsOrderedStore)?.name;
-  } catch (error) {
-    // The recovery refuses such a file, with advice.
-    if (error instanceof DecodeError) return undefined;
-    throw error;
-  }
+  // The recovery refuses a malformed file, with advice.
+  return unlessMalformed(() => decodeSavedTable(readFileSync(tableFile)))?.stores.find(needsOrderedStore)?.name;
 }
