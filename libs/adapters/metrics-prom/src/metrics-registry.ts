@@ -71,6 +71,16 @@ export class MetricsRegistry {
     new SampledCounter(options, this.registry);
   }
 
+  /** Registers a counter without labels. It has no sample while `read` returns undefined. */
+  plainCounter(text: MetricText, read: () => number | undefined): void {
+    this.counter(unlabeled(text, read));
+  }
+
+  /** Registers a counter with one label. `read` returns the total for each value of the label. */
+  counterBy(text: MetricText, label: string, read: () => Readonly<Record<string, number>>): void {
+    this.counter(labeled(text, label, read));
+  }
+
   /**
    * Registers a counter backed by a typed array. Labels with a zero total are omitted, because few of the 250 commands
    * in a table are in use.
@@ -100,6 +110,16 @@ export class MetricsRegistry {
     });
   }
 
+  /** Registers a gauge without labels. It is 0 while `read` returns undefined. */
+  plainGauge(text: MetricText, read: () => number | undefined): void {
+    this.gauge(unlabeled(text, read));
+  }
+
+  /** Registers a gauge with one label. `read` returns the gauge for each value of the label. */
+  gaugeBy(text: MetricText, label: string, read: () => Readonly<Record<string, number>>): void {
+    this.gauge(labeled(text, label, read));
+  }
+
   /**
    * Exposes a gauge without a type. This is for released names and labels that Prometheus reserves for other types.
    * Queries are unaffected.
@@ -118,4 +138,18 @@ export class MetricsRegistry {
     for (const collect of this.collectors) collect();
     return this.registry.metrics();
   }
+}
+
+function unlabeled(text: MetricText, read: () => number | undefined): SampledOptions {
+  const samples = (): MetricSample[] => {
+    const value = read();
+    return value === undefined ? [] : [{ labels: {}, value }];
+  };
+  return { ...text, labelNames: [], read: samples };
+}
+
+function labeled(text: MetricText, label: string, read: () => Readonly<Record<string, number>>): SampledOptions {
+  const samples = (): MetricSample[] =>
+    Object.entries(read()).map(([name, value]) => ({ labels: { [label]: name }, value }));
+  return { ...text, labelNames: [label], read: samples };
 }

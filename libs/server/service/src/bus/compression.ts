@@ -45,12 +45,5 @@ export function capabilitiesOf({ compression }: ServiceContext): readonly string
 }
 
 export function addCompressionMetrics(registry: MetricsRegistry, { figures }: CompressingBus): void {
-  registry.counter({
-    ...METRICS.compressedBytes,
-    labelNames: ['stage'],
-    read: () => [
-      { labels: { stage: 'before' }, value: figures.before },
-      { labels: { stage: 'after' }, value: figures.after },
-    ],
-  });
+  registry.counterBy(METRICS.compressedBytes, 'stage', () => ({ before: figures.before, after: figures.after }));
 }

@@ -66,22 +66,13 @@ export class DirectCarrier {
     const labelNames = ['carrier', 'direction'];
     registry.counter({ ...METRICS.carrierFrames, labelNames, read: byCarrier('messagesIn', 'messagesOut') });
     registry.counter({ ...METRICS.carrierBytes, labelNames, read: byCarrier('bytesIn', 'bytesOut') });
-    registry.gauge({
-      ...METRICS.carrierPeers,
-      labelNames: ['carrier'],
-      read: () => [
-        { labels: { carrier: 'direct' }, value: bus.peerCounts.connected },
-        { labels: { carrier: 'nats' }, value: bus.peerCounts.all - bus.peerCounts.connected },
-      ],
-    });
-    const counters = [
-      [METRICS.carrierFallbacks, 'fallbacks'],
-      [METRICS.carrierFailedAttempts, 'failedAttempts'],
-      [METRICS.carrierRejectedConnections, 'rejectedConnections'],
-    ] as const;
-    for (const [metric, field] of counters) {
-      registry.counter({ ...metric, labelNames: [], read: () => [{ labels: {}, value: statistics[field] }] });
-    }
+    registry.gaugeBy(METRICS.carrierPeers, 'carrier', () => ({
+      direct: bus.peerCounts.connected,
+      nats: bus.peerCounts.all - bus.peerCounts.connected,
+    }));
+    registry.plainCounter(METRICS.carrierFallbacks, () => statistics.fallbacks);
+    registry.plainCounter(METRICS.carrierFailedAttempts, () => statistics.failedAttempts);
+    registry.plainCounter(METRICS.carrierRejectedConnections, () => statistics.rejectedConnections);
   }
 
   async close(): Promise<void> {

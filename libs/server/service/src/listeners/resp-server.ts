@@ -96,14 +96,6 @@ function addListenerMetrics(metrics: MetricsRegistry, traffic: ListenerTraffic):
       { labels: { link: 'client', direction: 'out' }, value: traffic.bytesOut },
     ],
   });
-  metrics.counter({
-    ...METRICS.connectionsAccepted,
-    labelNames: [],
-    read: () => [{ labels: {}, value: traffic.accepted }],
-  });
-  metrics.counter({
-    ...METRICS.connectionsRefused,
-    labelNames: [],
-    read: () => [{ labels: {}, value: traffic.refused }],
-  });
+  metrics.plainCounter(METRICS.connectionsAccepted, () => traffic.accepted);
+  metrics.plainCounter(METRICS.connectionsRefused, () => traffic.refused);
 }

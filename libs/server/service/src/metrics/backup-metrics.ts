@@ -40,6 +40,6 @@ export function addArchiveMetrics({ metrics }: ServiceContext, host: GatewayHost
 }
 
 export function addCutMetrics({ metrics }: ServiceContext, { cuts }: StorageHost): void {
-  metrics.gauge({ ...METRICS.backupCuts, labelNames: [], read: () => [{ labels: {}, value: cuts.count }] });
-  metrics.gauge({ ...METRICS.backupSavedBytes, labelNames: [], read: () => [{ labels: {}, value: cuts.savedBytes }] });
+  metrics.plainGauge(METRICS.backupCuts, () => cuts.count);
+  metrics.plainGauge(METRICS.backupSavedBytes, () => cuts.savedBytes);
 }

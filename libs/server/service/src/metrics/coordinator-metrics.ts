@@ -1,7 +1,7 @@
 /** The coordinator's metrics: members by status, and partition moves. */
 import type { CoordinatorHost } from '#libs/hosts/coordinator-host';
 import { isOverworked, replicationReport, type EventBus, type ReplicationReport } from '#libs/control/cluster';
-import { METRICS, type MetricSample, type MetricsRegistry } from '#libs/adapters/metrics-prom';
+import { METRICS, type MetricsRegistry } from '#libs/adapters/metrics-prom';
 
 export function addCoordinatorMetrics(registry: MetricsRegistry, host: CoordinatorHost): void {
   registry.gauge({
@@ -18,85 +18,42 @@ export function addCoordinatorMetrics(registry: MetricsRegistry, host: Coordinat
     labelNames: ['node'],
     read: () => host.members().map(({ node, phi }) => ({ labels: { node: node.nodeId }, value: phi })),
   });
-  registry.counter({
-    ...METRICS.memberProbes,
-    labelNames: ['outcome'],
-    read: () => Object.entries(host.monitorCounters.probes).map(([outcome, value]) => ({ labels: { outcome }, value })),
-  });
-  registry.counter({
-    ...METRICS.memberFlaps,
-    labelNames: [],
-    read: () => [{ labels: {}, value: host.monitorCounters.holds }],
-  });
-  registry.counter({
-    ...METRICS.memberOutages,
-    labelNames: [],
-    read: () => [{ labels: {}, value: host.monitorCounters.outages }],
-  });
-  registry.gauge({
-    ...METRICS.partitionMoves,
-    labelNames: [],
-    read: () => [
-      { labels: {}, value: host.clusterTable()?.partitions.filter(({ moveId }) => moveId !== 0).length ?? 0 },
-    ],
-  });
-  registry.counter({
-    ...METRICS.partitionMovesTotal,
-    labelNames: ['outcome'],
-    read: () => {
-      const { movesStarted, movesFinished, movesAborted } = host.counters;
-      return [
-        { labels: { outcome: 'started' }, value: movesStarted },
-        { labels: { outcome: 'finished' }, value: movesFinished },
-        { labels: { outcome: 'aborted' }, value: movesAborted },
-      ];
-    },
+  registry.counterBy(METRICS.memberProbes, 'outcome', () => host.monitorCounters.probes);
+  registry.plainCounter(METRICS.memberFlaps, () => host.monitorCounters.holds);
+  registry.plainCounter(METRICS.memberOutages, () => host.monitorCounters.outages);
+  registry.plainGauge(
+    METRICS.partitionMoves,
+    () => host.clusterTable()?.partitions.filter(({ moveId }) => moveId !== 0).length,
+  );
+  registry.counterBy(METRICS.partitionMovesTotal, 'outcome', () => {
+    const { movesStarted, movesFinished, movesAborted } = host.counters;
+    return { started: movesStarted, finished: movesFinished, aborted: movesAborted };
   });
   addReplicationMetrics(registry, host);
   addSicknessMetrics(registry, host);
   addEventMetrics(registry, host.events);
-  registry.gauge({
-    ...METRICS.drainingNodes,
-    labelNames: [],
-    read: () => {
-      const isDraining = ({ status }: { readonly status: string }): boolean => status === 'draining';
-      return [{ labels: {}, value: host.clusterTable()?.nodes.filter(isDraining).length ?? 0 }];
-    },
-  });
+  registry.plainGauge(
+    METRICS.drainingNodes,
+    () => host.clusterTable()?.nodes.filter(({ status }) => status === 'draining').length,
+  );
 }
 
 function addReplicationMetrics(registry: MetricsRegistry, host: CoordinatorHost): void {
-  const ofReport = (value: (report: ReplicationReport) => number) => (): MetricSample[] => {
+  const report = (): ReplicationReport | undefined => {
     const table = host.clusterTable();
-    return [{ labels: {}, value: table === undefined ? 0 : value(replicationReport(table)) }];
+    return table && replicationReport(table);
   };
-  registry.gauge({
-    ...METRICS.partitionsUnderReplicated,
-    labelNames: [],
-    read: ofReport(({ underReplicated }) => underReplicated),
-  });
-  registry.gauge({ ...METRICS.partitionsChangingOwners, labelNames: [], read: ofReport(({ changing }) => changing) });
-  registry.counter({
-    ...METRICS.primaryChanges,
-    labelNames: ['reason'],
-    read: () => [
-      { labels: { reason: 'failover' }, value: host.counters.failovers },
-      { labels: { reason: 'handback' }, value: host.counters.handBacks },
-    ],
-  });
-  registry.counter({
-    ...METRICS.promotionsFailed,
-    labelNames: [],
-    read: () => [{ labels: {}, value: host.counters.failedPromotions }],
-  });
+  registry.plainGauge(METRICS.partitionsUnderReplicated, () => report()?.underReplicated);
+  registry.plainGauge(METRICS.partitionsChangingOwners, () => report()?.changing);
+  registry.counterBy(METRICS.primaryChanges, 'reason', () => ({
+    failover: host.counters.failovers,
+    handback: host.counters.handBacks,
+  }));
+  registry.plainCounter(METRICS.promotionsFailed, () => host.counters.failedPromotions);
 }
 
 function addSicknessMetrics(registry: MetricsRegistry, host: CoordinatorHost): void {
-  registry.counter({
-    ...METRICS.nodeDemotions,
-    labelNames: [],
-    read: () => [{ labels: {}, value: host.counters.demotions }],
-  });
+  registry.plainCounter(METRICS.nodeDemotions, () => host.counters.demotions);
   registry.gauge({
     ...METRICS.nodeSick,
     labelNames: ['target'],
@@ -119,15 +76,8 @@ function addEventMetrics(registry: MetricsRegistry, events: EventBus): void {
       );
     },
   });
-  registry.counter({
-    ...METRICS.clusterEventFailures,
-    labelNames: ['reason'],
-    read: () => {
-      const { dropped, unknown, malformed, failed } = events.counters;
-      return Object.entries({ dropped, unknown, malformed, failed }).map(([reason, value]) => ({
-        labels: { reason },
-        value,
-      }));
-    },
+  registry.counterBy(METRICS.clusterEventFailures, 'reason', () => {
+    const { dropped, unknown, malformed, failed } = events.counters;
+    return { dropped, unknown, malformed, failed };
   });
 }

@@ -18,18 +18,13 @@ export function addGatewayMetrics(registry: MetricsRegistry, host: GatewayHost, 
     counts: () => statistics.latencyCounts,
     sums: () => statistics.latencySumSeconds,
   });
-  const total = (value: () => number) => (): MetricSample[] => [{ labels: {}, value: value() }];
-  registry.counter({ ...METRICS.requestTimeouts, labelNames: [], read: total(() => statistics.timeouts) });
-  registry.counter({ ...METRICS.directOperations, labelNames: [], read: total(() => statistics.localCalls) });
-  registry.gauge({ ...METRICS.connections, labelNames: [], read: total(() => statistics.connectionsOpen) });
-  registry.counter({
-    ...METRICS.channelMessages,
-    labelNames: ['outcome'],
-    read: () => [
-      { labels: { outcome: 'delivered' }, value: host.pubsub.delivered },
-      { labels: { outcome: 'dropped' }, value: host.pubsub.dropped },
-    ],
-  });
+  registry.plainCounter(METRICS.requestTimeouts, () => statistics.timeouts);
+  registry.plainCounter(METRICS.directOperations, () => statistics.localCalls);
+  registry.plainGauge(METRICS.connections, () => statistics.connectionsOpen);
+  registry.counterBy(METRICS.channelMessages, 'outcome', () => ({
+    delivered: host.pubsub.delivered,
+    dropped: host.pubsub.dropped,
+  }));
   addNearFilterMetrics(registry, host);
   addNodeMetrics(registry, host);
   addGatewayTransactionMetrics(registry, host);

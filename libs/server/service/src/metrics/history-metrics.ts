@@ -35,11 +35,7 @@ export function addHistoryMetrics(registry: MetricsRegistry, host: StorageHost):
     },
   });
   const ofNode = (text: MetricText, name: keyof HistoryValues): void =>
-    registry.gauge({
-      ...text,
-      labelNames: [],
-      read: () => [{ labels: {}, value: Math.max(0, ...reportsOf(host).map((report) => report[name])) }],
-    });
+    registry.plainGauge(text, () => Math.max(0, ...reportsOf(host).map((report) => report[name])));
   ofNode(METRICS.historyLag, 'history_lag_bytes');
   ofNode(METRICS.historyDiskBytes, 'history_disk_bytes');
   ofNode(METRICS.historyDiskFailing, 'history_failing_nodes');

@@ -14,31 +14,12 @@ export function addReplicationMetrics(registry: MetricsRegistry, host: StorageHo
   registry.gauge({ ...METRICS.replicationBehind, labelNames, read: read(({ behind }) => behind) });
   registry.counter({ ...METRICS.replicationBytes, labelNames, read: read(({ sentBytes }) => sentBytes) });
   registry.counter({ ...METRICS.replicationCopies, labelNames, read: read(({ copies }) => copies) });
-  registry.counter({
-    ...METRICS.replicationLostSuffixes,
-    labelNames: ['reason'],
-    read: () => Array.from(host.conflicts?.losses ?? [], ([reason, value]) => ({ labels: { reason }, value })),
-  });
-  registry.gauge({
-    ...METRICS.clockOffset,
-    labelNames: [],
-    read: () => [{ labels: {}, value: (host.conflicts?.clockAheadMs ?? 0) / 1000 }],
-  });
+  registry.counterBy(METRICS.replicationLostSuffixes, 'reason', () => Object.fromEntries(host.conflicts?.losses ?? []));
+  registry.plainGauge(METRICS.clockOffset, () => (host.conflicts?.clockAheadMs ?? 0) / 1000);
   const repairs = (): Readonly<RepairFigures> => host.repair?.totals ?? noFigures();
-  registry.counter({
-    ...METRICS.repairCompared,
-    labelNames: [],
-    read: () => [{ labels: {}, value: repairs().compared }],
-  });
-  registry.counter({
-    ...METRICS.repairDifferences,
-    labelNames: ['outcome'],
-    read: () => {
-      const { healed, unhealed } = repairs();
-      return [
-        { labels: { outcome: 'healed' }, value: healed },
-        { labels: { outcome: 'unhealed' }, value: unhealed },
-      ];
-    },
+  registry.plainCounter(METRICS.repairCompared, () => repairs().compared);
+  registry.counterBy(METRICS.repairDifferences, 'outcome', () => {
+    const { healed, unhealed } = repairs();
+    return { healed, unhealed };
   });
 }

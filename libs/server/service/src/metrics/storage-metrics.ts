@@ -24,24 +24,15 @@ export function addStorageMetrics(registry: MetricsRegistry, host: StorageHost):
   addHistoryMetrics(registry, host);
   addStorageTransactionMetrics(registry, host);
   const { statistics } = host;
-  const total = (value: () => number) => (): MetricSample[] => [{ labels: {}, value: value() }];
-  registry.counter({
-    ...METRICS.replicaReads,
-    labelNames: ['outcome'],
-    read: () => [
-      { labels: { outcome: 'answered' }, value: statistics.replicaReads },
-      { labels: { outcome: 'refused' }, value: statistics.replicaReadsRefused },
-    ],
-  });
-  registry.counter({ ...METRICS.eventsAppended, labelNames: [], read: total(() => statistics.events) });
-  registry.counter({ ...METRICS.partitionMoveBytes, labelNames: [], read: total(() => host.movedBytes) });
-  registry.gauge({
-    ...METRICS.hitRatio,
-    labelNames: [],
-    read: () => {
-      const reads = statistics.hits + statistics.misses;
-      return reads === 0 ? [] : [{ labels: {}, value: statistics.hits / reads }];
-    },
+  registry.counterBy(METRICS.replicaReads, 'outcome', () => ({
+    answered: statistics.replicaReads,
+    refused: statistics.replicaReadsRefused,
+  }));
+  registry.plainCounter(METRICS.eventsAppended, () => statistics.events);
+  registry.plainCounter(METRICS.partitionMoveBytes, () => host.movedBytes);
+  registry.plainGauge(METRICS.hitRatio, () => {
+    const reads = statistics.hits + statistics.misses;
+    return reads === 0 ? 0 : statistics.hits / reads;
   });
 }
 
@@ -60,10 +51,9 @@ function addMemoryMetrics(registry: MetricsRegistry, host: StorageHost): void {
   gauge(METRICS.memoryFragmentation, ({ fragmentation }) => fragmentation);
   gauge(METRICS.memoryPressure, (_totals, { pressure }) => pressure);
   const { memory } = host.nodeStores;
-  const ofNode = (value: () => number) => (): MetricSample[] => [{ labels: {}, value: value() }];
-  registry.gauge({ ...METRICS.nodeMemoryUsage, labelNames: [], read: ofNode(() => memory.usedBytes) });
-  registry.gauge({ ...METRICS.nodeMemoryLimit, labelNames: [], read: ofNode(() => memory.limitBytes) });
-  registry.counter({ ...METRICS.memoryRefusedCopies, labelNames: [], read: ofNode(() => memory.refusedRecords) });
+  registry.plainGauge(METRICS.nodeMemoryUsage, () => memory.usedBytes);
+  registry.plainGauge(METRICS.nodeMemoryLimit, () => memory.limitBytes);
+  registry.plainCounter(METRICS.memoryRefusedCopies, () => memory.refusedRecords);
 }
 
 function addStoreCounters(registry: MetricsRegistry, host: StorageHost): void {

@@ -11,5 +11,5 @@ export function addTableVersionMetric(
   read: () => number | undefined,
 ): void {
   if (role === 'standalone' && member !== 'coordinator') return;
-  metrics.gauge({ ...METRICS.tableVersion, labelNames: [], read: () => [{ labels: {}, value: read() ?? 0 }] });
+  metrics.plainGauge(METRICS.tableVersion, read);
 }

@@ -22,11 +22,7 @@ export function addGatewayTransactionMetrics(registry: MetricsRegistry, host: Ga
     read: () =>
       labelSets.map((labels) => ({ labels, value: transactions.count(labels.kind, labels.scope, labels.outcome) })),
   });
-  registry.gauge({
-    ...METRICS.advisedPrefixes,
-    labelNames: ['store'],
-    read: () => samplesBy('store', host.advisedPrefixes()),
-  });
+  registry.gaugeBy(METRICS.advisedPrefixes, 'store', () => host.advisedPrefixes());
   const durations = TRANSACTION_SCOPES.map((scope) => transactions.durations[scope]);
   registry.histogramFromArrays({
     ...METRICS.transactionDuration,
@@ -36,16 +32,8 @@ export function addGatewayTransactionMetrics(registry: MetricsRegistry, host: Ga
     counts: () => Float64Array.from(durations.flatMap(({ counts }) => [...counts])),
     sums: () => Float64Array.from(durations, ({ sumSeconds }) => sumSeconds),
   });
-  registry.counter({
-    ...METRICS.transactionRetries,
-    labelNames: ['cause'],
-    read: () => samplesBy('cause', transactions.retries),
-  });
-  registry.counter({
-    ...METRICS.transactionsRecovered,
-    labelNames: ['outcome'],
-    read: () => samplesBy('outcome', transactions.recovered),
-  });
+  registry.counterBy(METRICS.transactionRetries, 'cause', () => transactions.retries);
+  registry.counterBy(METRICS.transactionsRecovered, 'outcome', () => transactions.recovered);
 }
 
 export function addStorageTransactionMetrics(registry: MetricsRegistry, host: StorageHost): void {
@@ -54,7 +42,6 @@ export function addStorageTransactionMetrics(registry: MetricsRegistry, host: St
       labels: { store: definition.name },
       value: value(transactions),
     }));
-  const total = (value: () => number) => (): MetricSample[] => [{ labels: {}, value: value() }];
   registry.gauge({
     ...METRICS.transactionsOpen,
     labelNames: ['store', 'stage'],
@@ -62,12 +49,8 @@ export function addStorageTransactionMetrics(registry: MetricsRegistry, host: St
   });
   registry.gauge({ ...METRICS.transactionLocks, labelNames: ['store'], read: perStore(({ locks }) => locks.size) });
   registry.gauge({ ...METRICS.transactionBytes, labelNames: ['store'], read: perStore(({ bytes }) => bytes) });
-  registry.counter({
-    ...METRICS.transactionsTorn,
-    labelNames: [],
-    read: total(() => host.statistics.tornTransactions),
-  });
-  registry.gauge({ ...METRICS.watchedKeys, labelNames: [], read: total(() => host.watchedKeyCount) });
+  registry.plainCounter(METRICS.transactionsTorn, () => host.statistics.tornTransactions);
+  registry.plainGauge(METRICS.watchedKeys, () => host.watchedKeyCount);
 }
 
 function openByStage({ definition, transactions }: StoreShards): MetricSample[] {
@@ -76,8 +59,4 @@ function openByStage({ definition, transactions }: StoreShards): MetricSample[] 
     labels: { store: definition.name, stage },
     value: open.filter((each) => each.stage === stage).length,
   }));
-}
-
-function samplesBy(label: string, counts: Readonly<Record<string, number>>): MetricSample[] {
-  return Object.entries(counts).map(([name, value]) => ({ labels: { [label]: name }, value }));
 }
