@@ -1,7 +1,6 @@
 /** The OpenAPI description of the advice route. */
-import { ApiOperation, ApiTags } from '@nestjs/swagger';
 import { AdviceController } from '../diagnostics/advice-controller.js';
-import { COMMON_PROBLEMS, commonHeaders, describe, jsonResponse, problemResponses } from './describe.js';
+import { describe, jsonResponse, operation, problemResponses } from './describe.js';
 
 const ADVICE = {
   store: 'default',
@@ -18,15 +17,13 @@ export function describeAdvice(): void {
   describe(
     AdviceController,
     'list',
-    ApiTags('cluster'),
-    ApiOperation({
-      operationId: 'listAdvice',
-      summary: 'List the key prefixes to keep together',
-      description:
-        'Estimated from samples of the last one to two minutes, over all gateways. Lists only the stores in which the user may read all keys.',
-    }),
-    ...commonHeaders(),
+    ...operation(
+      'cluster',
+      'listAdvice',
+      'List the key prefixes to keep together',
+      'Estimated from samples of the last one to two minutes, over all gateways. Lists only the stores in which the user may read all keys.',
+    ),
     jsonResponse(200, 'The advice', 'Advice', { advice: [ADVICE] }),
-    ...problemResponses(...COMMON_PROBLEMS),
+    ...problemResponses(),
   );
 }

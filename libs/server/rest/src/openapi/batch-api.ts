@@ -1,10 +1,17 @@
 /** The OpenAPI description of the batch routes. */
-import { ApiBody, ApiConsumes, ApiOperation, ApiParam, ApiTags } from '@nestjs/swagger';
-import { DATABASE_COUNT } from '#libs/foundation/kernel';
+import { ApiBody, ApiConsumes, ApiOperation, ApiTags } from '@nestjs/swagger';
 import { BatchController } from '../batch/batch-controller.js';
 import { problem } from '../problems/problem.js';
 import { REST_BOUNDS } from '../rest-options.js';
-import { dataHeaders, DATA_PROBLEMS, describe, jsonResponse, problemResponses, query } from './describe.js';
+import {
+  DATA_PROBLEMS,
+  databaseQuery,
+  dataHeaders,
+  describe,
+  jsonResponse,
+  problemResponses,
+  storeParameter,
+} from './describe.js';
 import { ref, type SCHEMAS } from './schemas.js';
 
 type SchemaName = keyof typeof SCHEMAS;
@@ -23,13 +30,8 @@ function batch(
 ): MethodDecorator[] {
   return [
     ApiTags('batches'),
-    ApiParam({ name: 'store', description: 'Name of a store.', schema: { type: 'string', example: 'default' } }),
-    query(
-      'database',
-      'Database of the store `default`.',
-      { type: 'integer', minimum: 0, maximum: DATABASE_COUNT - 1, default: 0 },
-      0,
-    ),
+    storeParameter(),
+    databaseQuery(),
     ...dataHeaders(),
     ApiConsumes('application/json'),
     ApiBody({ required: true, schema: ref(body), examples: { batch: { summary: 'A batch', value: { entries } } } }),

@@ -1,7 +1,6 @@
 /** The OpenAPI description of the cluster routes. */
-import { ApiOperation, ApiTags } from '@nestjs/swagger';
 import { ClusterController } from '../cluster/cluster-controller.js';
-import { COMMON_PROBLEMS, commonHeaders, describe, jsonResponse, problemResponses } from './describe.js';
+import { describe, jsonResponse, operation, problemResponses } from './describe.js';
 
 /** An example node for the documentation. */
 export const NODE = {
@@ -100,46 +99,32 @@ export function describeCluster(): void {
   describe(
     ClusterController,
     'cluster',
-    ApiTags('cluster'),
-    ApiOperation({ operationId: 'getCluster', summary: 'Describe the cluster' }),
-    ...commonHeaders(),
+    ...operation('cluster', 'getCluster', 'Describe the cluster'),
     jsonResponse(200, 'The cluster as this gateway sees it', 'Cluster', CLUSTER),
-    ...problemResponses(...COMMON_PROBLEMS),
+    ...problemResponses(),
   );
   describe(
     ClusterController,
     'leader',
-    ApiTags('cluster'),
-    ApiOperation({
-      operationId: 'getLeader',
-      summary: 'Show the leader of the coordinators, or since when there has been none',
-    }),
-    ...commonHeaders(),
+    ...operation('cluster', 'getLeader', 'Show the leader of the coordinators, or since when there has been none'),
     jsonResponse(200, 'The leader', 'Leader', LEADER),
-    ...problemResponses(...COMMON_PROBLEMS),
+    ...problemResponses(),
   );
   describe(
     ClusterController,
     'partitions',
-    ApiTags('cluster'),
-    ApiOperation({ operationId: 'listPartitions', summary: 'List the partitions with their owners' }),
-    ...commonHeaders(),
+    ...operation('cluster', 'listPartitions', 'List the partitions with their owners'),
     jsonResponse(200, 'The partition table', 'Partitions', {
       table_version: 7,
       partitions: [PARTITION],
     }),
-    ...problemResponses(['CLUSTER_DOWN', 'this gateway has no partition table yet'], ...COMMON_PROBLEMS),
+    ...problemResponses(['CLUSTER_DOWN', 'this gateway has no partition table yet']),
   );
   describe(
     ClusterController,
     'ring',
-    ApiTags('cluster'),
-    ApiOperation({
-      operationId: 'getRing',
-      summary: 'Show how evenly the partitions are distributed over the storage nodes',
-    }),
-    ...commonHeaders(),
+    ...operation('cluster', 'getRing', 'Show how evenly the partitions are distributed over the storage nodes'),
     jsonResponse(200, 'The distribution', 'Ring', RING),
-    ...problemResponses(['CLUSTER_DOWN', 'this gateway has no partition table yet'], ...COMMON_PROBLEMS),
+    ...problemResponses(['CLUSTER_DOWN', 'this gateway has no partition table yet']),
   );
 }

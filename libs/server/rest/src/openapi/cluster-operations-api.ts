@@ -1,16 +1,17 @@
 /** The OpenAPI description of the operator actions on the cluster. */
-import { ApiOperation, ApiParam, ApiResponse, ApiTags } from '@nestjs/swagger';
+import { ApiParam, ApiResponse } from '@nestjs/swagger';
 import { EVENT_KINDS } from '#libs/control/cluster';
 import { ClusterOperationsController } from '../cluster/cluster-operations-controller.js';
 import { NODE, PARTITION } from './cluster-api.js';
 import {
-  COMMON_PROBLEMS,
-  commonHeaders,
+  countQuery,
   describe,
+  flagQuery,
   jsonResponse,
+  operation,
+  type ProblemExample,
   problemResponses,
   query,
-  type ProblemExample,
 } from './describe.js';
 
 const MOVE = {
@@ -58,41 +59,31 @@ export function describeClusterOperations(): void {
     ClusterOperationsController,
     'forget',
     ...operation(
+      'cluster',
       'forgetNode',
       'Remove a node from the cluster table',
       'For a node that is permanently gone. Refused if the node has the last replica of a partition.',
     ),
     nodeParameter(),
-    query(
+    flagQuery(
       'force',
       'Also remove a running coordinator, which then exits, or a storage node with the only replicas of a store, whose entries are then lost.',
-      { type: 'boolean', default: false },
       true,
     ),
     ApiResponse({ status: 204, description: 'The node is forgotten' }),
-    ...problemResponses(
-      UNKNOWN,
-      ['CONFLICT', '"storage-1" is up: stop its process first'],
-      ...UNREACHED,
-      ...COMMON_PROBLEMS,
-    ),
+    ...problemResponses(UNKNOWN, ['CONFLICT', '"storage-1" is up: stop its process first'], ...UNREACHED),
   );
   describe(
     ClusterOperationsController,
     'events',
-    ...operation('listEvents', 'List the cluster events', 'Covers the events that the coordinators retain.'),
+    ...operation('cluster', 'listEvents', 'List the cluster events', 'Covers the events that the coordinators retain.'),
     query(
       'since',
       'The index of the first event; 0 for the newest events.',
       { type: 'integer', minimum: 0, default: 0 },
       1,
     ),
-    query(
-      'limit',
-      'The maximum number of results.',
-      { type: 'integer', minimum: 1, maximum: 1_000, default: 100 },
-      100,
-    ),
+    countQuery('limit', 'The maximum number of results.', 1_000, 100),
     query(
       'type',
       `A comma-separated list of the event types to return: ${EVENT_KINDS.join(', ')}.`,
@@ -103,7 +94,6 @@ export function describeClusterOperations(): void {
     ...problemResponses(
       ['INVALID_REQUEST', 'limit is "0"; allowed: an integer from 1 to 1000'],
       ['CLUSTER_DOWN', 'no coordinator is reachable; ask again'],
-      ...COMMON_PROBLEMS,
     ),
   );
 }
@@ -114,6 +104,7 @@ function describeDraining(): void {
     ClusterOperationsController,
     'drain',
     ...operation(
+      'cluster',
       'drainNode',
       'Drain a storage node',
       'The node transfers all its partitions and receives no new ones.',
@@ -125,20 +116,20 @@ function describeDraining(): void {
       invalid,
       ['CONFLICT', 'no other storage node is up that could take over from "storage-1": start one first'],
       ...UNREACHED,
-      ...COMMON_PROBLEMS,
     ),
   );
   describe(
     ClusterOperationsController,
     'undrain',
     ...operation(
+      'cluster',
       'undrainNode',
       'Let a storage node own partitions again',
       'Rebalancing then moves its share of the partitions to it.',
     ),
     nodeParameter(),
     jsonResponse(202, 'The node may own partitions', 'Node', NODE),
-    ...problemResponses(UNKNOWN, ...UNREACHED, ...COMMON_PROBLEMS),
+    ...problemResponses(UNKNOWN, ...UNREACHED),
   );
 }
 
@@ -147,23 +138,20 @@ function describeFailover(): void {
     ClusterOperationsController,
     'failOverNode',
     ...operation(
+      'cluster',
       'failOverNode',
       'Fail over all partitions that a storage node leads',
       'The node keeps its replicas, and becomes a primary again after rebalancing or a restart.',
     ),
     nodeParameter(),
     jsonResponse(202, 'The operation has started', 'Node', NODE),
-    ...problemResponses(
-      UNKNOWN,
-      ['CONFLICT', 'partition 0 is moving already: ask again later'],
-      ...UNREACHED,
-      ...COMMON_PROBLEMS,
-    ),
+    ...problemResponses(UNKNOWN, ['CONFLICT', 'partition 0 is moving already: ask again later'], ...UNREACHED),
   );
   describe(
     ClusterOperationsController,
     'failOver',
     ...operation(
+      'cluster',
       'failOverPartition',
       'Give a partition another primary',
       'An owner takes over immediately. Any other node first receives a replica.',
@@ -180,7 +168,6 @@ function describeFailover(): void {
       ['INVALID_REQUEST', 'partition is "x"; allowed: its number'],
       ['CONFLICT', 'partition 0 moves already'],
       ...UNREACHED,
-      ...COMMON_PROBLEMS,
     ),
   );
 }
@@ -189,23 +176,28 @@ function describeRebalancing(): void {
   describe(
     ClusterOperationsController,
     'rebalance',
-    ...operation('rebalance', 'Rebalance the partitions', 'Starts immediately, and resumes automatic rebalancing.'),
+    ...operation(
+      'cluster',
+      'rebalance',
+      'Rebalance the partitions',
+      'Starts immediately, and resumes automatic rebalancing.',
+    ),
     jsonResponse(202, 'The operation has started', 'Moves', { moves: [MOVE] }),
-    ...problemResponses(...UNREACHED, ...COMMON_PROBLEMS),
+    ...problemResponses(...UNREACHED),
   );
   describe(
     ClusterOperationsController,
     'stopRebalancing',
-    ...operation('stopRebalancing', 'Stop the moves and pause rebalancing', 'Drains continue.'),
+    ...operation('cluster', 'stopRebalancing', 'Stop the moves and pause rebalancing', 'Drains continue.'),
     ApiResponse({ status: 204, description: 'Rebalancing is paused' }),
-    ...problemResponses(...UNREACHED, ...COMMON_PROBLEMS),
+    ...problemResponses(...UNREACHED),
   );
   describe(
     ClusterOperationsController,
     'moves',
-    ...operation('listMoves', 'List the partition moves in progress', 'As this gateway sees them.'),
+    ...operation('cluster', 'listMoves', 'List the partition moves in progress', 'As this gateway sees them.'),
     jsonResponse(200, 'The moves', 'Moves', { moves: [MOVE] }),
-    ...problemResponses(...COMMON_PROBLEMS),
+    ...problemResponses(),
   );
 }
 
@@ -214,25 +206,22 @@ function describeRepair(): void {
     ClusterOperationsController,
     'repair',
     ...operation(
+      'cluster',
       'repair',
       'Compare replicas and repair differences',
       'Starts immediately. GET on the same path shows the progress.',
     ),
     query('store', 'The store to repair. By default, all stores.', { type: 'string' }, 'default'),
     jsonResponse(202, 'The operation has started', 'Repairs', { nodes: [REPAIR] }),
-    ...problemResponses(['UNKNOWN_STORE', 'there is no store "x"; stores: default'], ...COMMON_PROBLEMS),
+    ...problemResponses(['UNKNOWN_STORE', 'there is no store "x"; stores: default']),
   );
   describe(
     ClusterOperationsController,
     'repairs',
-    ...operation('listRepairs', 'Show the progress of repairs', 'Includes the number of repaired entries.'),
+    ...operation('cluster', 'listRepairs', 'Show the progress of repairs', 'Includes the number of repaired entries.'),
     jsonResponse(200, 'The progress of each storage node', 'Repairs', { nodes: [REPAIR] }),
-    ...problemResponses(...COMMON_PROBLEMS),
+    ...problemResponses(),
   );
-}
-
-function operation(operationId: string, summary: string, description: string): MethodDecorator[] {
-  return [ApiTags('cluster'), ApiOperation({ operationId, summary, description }), ...commonHeaders()];
 }
 
 function nodeParameter(): MethodDecorator {

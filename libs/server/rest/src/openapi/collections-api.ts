@@ -3,7 +3,7 @@ import { ApiOperation } from '@nestjs/swagger';
 import { DEFAULT_PAGE_ELEMENTS, MAX_PAGE_ELEMENTS } from '../collections/collection-pages.js';
 import { CollectionsController } from '../collections/collections-controller.js';
 import { GroupsController } from '../collections/groups-controller.js';
-import { DATA_PROBLEMS, describe, jsonResponse, problemResponses, query } from './describe.js';
+import { countQuery, DATA_PROBLEMS, describe, flagQuery, jsonResponse, problemResponses, query } from './describe.js';
 import { keyInputs } from './keys-api.js';
 import { encoding } from './schema-parts.js';
 
@@ -43,19 +43,14 @@ export function describeCollections(): void {
     }),
     ...keyInputs(),
     query('cursor', 'The `next_cursor` of the previous page.', { type: 'string' }, '100'),
-    query(
+    countQuery(
       'count',
       'The number of elements per page. For a hash or set it is a hint, and a small one is returned whole.',
-      { type: 'integer', minimum: 1, maximum: MAX_PAGE_ELEMENTS, default: DEFAULT_PAGE_ELEMENTS },
+      MAX_PAGE_ELEMENTS,
       DEFAULT_PAGE_ELEMENTS,
     ),
-    query('reverse', 'Read a sorted set or a stream from its end.', { type: 'boolean', default: false }, false),
-    query(
-      'field_ttls',
-      'Add the TTL of each field of a hash, if the caller may run HPTTL.',
-      { type: 'boolean', default: false },
-      false,
-    ),
+    flagQuery('reverse', 'Read a sorted set or a stream from its end.', false),
+    flagQuery('field_ttls', 'Add the TTL of each field of a hash, if the caller may run HPTTL.', false),
     query('element_encoding', 'The encoding of the elements.', encoding('The preferred encoding.'), 'utf8'),
     jsonResponse(200, 'The page', 'CollectionPage', PAGE),
     ...problemResponses(

@@ -1,8 +1,6 @@
 import { MAX_ARGUMENTS } from '../commands/arguments-body.js';
 import { REST_BOUNDS } from '../rest-options.js';
-import { count, encoding, list, nullable, object, type Schema, text } from './schema-parts.js';
-
-const flag = (description: string): Schema => ({ type: 'boolean', description });
+import { count, encoding, flag, list, nullable, object, text } from './schema-parts.js';
 
 /** The bodies of the routes that report the caller's rights, list the commands and run one. */
 export const COMMAND_LINE_SCHEMAS = {

@@ -1,8 +1,8 @@
 /** The OpenAPI description of the settings routes. */
-import { ApiBody, ApiConsumes, ApiOperation, ApiTags } from '@nestjs/swagger';
+import { ApiBody, ApiConsumes } from '@nestjs/swagger';
 import { ConfigController } from '../cluster/config-controller.js';
 import { REST_BOUNDS } from '../rest-options.js';
-import { COMMON_PROBLEMS, commonHeaders, describe, jsonResponse, problemResponses } from './describe.js';
+import { describe, jsonResponse, operation, problemResponses } from './describe.js';
 import { ref } from './schemas.js';
 
 const SETTING = {
@@ -17,28 +17,25 @@ export function describeConfig(): void {
   describe(
     ConfigController,
     'read',
-    ApiTags('config'),
-    ApiOperation({
-      operationId: 'getConfig',
-      summary: 'List the settings',
-      description: 'Every setting of this gateway, with where its value was set. Secrets are masked.',
-    }),
-    ...commonHeaders(),
+    ...operation(
+      'config',
+      'getConfig',
+      'List the settings',
+      'Every setting of this gateway, with where its value was set. Secrets are masked.',
+    ),
     jsonResponse(200, 'All settings', 'Settings', { settings: [SETTING] }),
-    ...problemResponses(...COMMON_PROBLEMS),
+    ...problemResponses(),
   );
   describe(
     ConfigController,
     'change',
-    ApiTags('config'),
-    ApiOperation({
-      operationId: 'changeConfig',
-      summary: 'Change settings of every node',
-      description:
-        'Changes all given settings or none. Only settings with `runtime` can change; null restores the value that the nodes ' +
+    ...operation(
+      'config',
+      'changeConfig',
+      'Change settings of every node',
+      'Changes all given settings or none. Only settings with `runtime` can change; null restores the value that the nodes ' +
         'started with. Replies once this gateway has applied the change.',
-    }),
-    ...commonHeaders(),
+    ),
     ApiConsumes('application/json'),
     ApiBody({
       required: true,
@@ -58,7 +55,6 @@ export function describeConfig(): void {
       ['UNSUPPORTED_MEDIA_TYPE', 'the body must be application/json'],
       ['CLUSTER_DOWN', 'no coordinator is reachable; nothing was changed'],
       ['TIMEOUT', 'no answer from the coordinator within the deadline; the outcome is unknown'],
-      ...COMMON_PROBLEMS,
     ),
   );
 }

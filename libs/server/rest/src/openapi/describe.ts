@@ -2,8 +2,18 @@
  * Applies the decorators of @nestjs/swagger from outside the controllers. The package takes as long to load as the rest
  * of a gateway, so it is loaded only when the documentation is first requested.
  */
-import { ApiHeader, ApiQuery, ApiResponse } from '@nestjs/swagger';
+import {
+  ApiBody,
+  ApiConsumes,
+  ApiHeader,
+  ApiOperation,
+  ApiParam,
+  ApiQuery,
+  ApiResponse,
+  ApiTags,
+} from '@nestjs/swagger';
 import { CONSISTENCY_LEVELS } from '#libs/control/cluster';
+import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import { NO_CREDENTIALS } from '../access/credentials.js';
 import { problem, PROBLEM_CONTENT_TYPE, type ProblemCode } from '../problems/problem.js';
 import { CONSISTENCY_HEADER } from '../commands/consistency.js';
@@ -25,6 +35,17 @@ export function describe<C extends Controller>(
   for (const decorate of decorators) decorate(prototype, method, descriptor);
 }
 
+/** The tag, the texts and the common headers of an operation. */
+export function operation(tag: string, operationId: string, summary: string, description?: string): MethodDecorator[] {
+  const text = description === undefined ? {} : { description };
+  return [ApiTags(tag), ApiOperation({ operationId, summary, ...text }), ...commonHeaders()];
+}
+
+export function jsonBody(schema: keyof typeof SCHEMAS, value: unknown): MethodDecorator[] {
+  const examples = { example: { summary: 'An example', value } };
+  return [ApiConsumes('application/json'), ApiBody({ required: true, schema: ref(schema), examples })];
+}
+
 export function jsonResponse(
   status: number,
   description: string,
@@ -41,10 +62,10 @@ export function header(description: string, example: string | number): Record<st
 
 export type ProblemExample = readonly [code: ProblemCode, detail: string];
 
-/** One response per status, with an example per code. */
+/** One response per status, with an example per code. Adds the problems that any operation may return. */
 export function problemResponses(...rows: readonly ProblemExample[]): MethodDecorator[] {
   const byStatus = new Map<number, ProblemExample[]>();
-  for (const row of rows) {
+  for (const row of [...rows, ...COMMON_PROBLEMS]) {
     const { status } = problem(...row);
     byStatus.set(status, [...(byStatus.get(status) ?? []), row]);
   }
@@ -60,8 +81,7 @@ export function problemResponses(...rows: readonly ProblemExample[]): MethodDeco
   });
 }
 
-/** The problems that any operation may return. */
-export const COMMON_PROBLEMS = [
+const COMMON_PROBLEMS = [
   ['UNAUTHORIZED', NO_CREDENTIALS],
   ['NO_PERMISSION', "this user has no permissions to run the 'set' command"],
   ['ORIGIN_NOT_ALLOWED', 'the origin "http://other.example" may not use this port; for REST, see http.allowed_origins'],
@@ -77,7 +97,6 @@ export const DATA_PROBLEMS = [
   ['BUSY', 'too many operations in flight'],
   ['NO_REPLICAS', 'Not enough good replicas: 1 of 2 copies have it; whether it stays is unknown'],
   ['TIMEOUT', 'no answer from the storage node within the deadline; the outcome is unknown'],
-  ...COMMON_PROBLEMS,
 ] as const satisfies readonly ProblemExample[];
 
 /** Headers that every operation takes. */
@@ -111,4 +130,21 @@ export function query(
   example: string | number | boolean,
 ): MethodDecorator {
   return ApiQuery({ name, description, required: false, schema: { ...schema, example } });
+}
+
+export function countQuery(name: string, description: string, maximum: number, usual: number): MethodDecorator {
+  return query(name, description, { type: 'integer', minimum: 1, maximum, default: usual }, usual);
+}
+
+export function flagQuery(name: string, description: string, example: boolean): MethodDecorator {
+  return query(name, description, { type: 'boolean', default: false }, example);
+}
+
+export function databaseQuery(): MethodDecorator {
+  const schema = { type: 'integer', minimum: 0, maximum: DATABASE_COUNT - 1, default: 0 };
+  return query('database', 'Database of the store `default`.', schema, 0);
+}
+
+export function storeParameter(example = 'default'): MethodDecorator {
+  return ApiParam({ name: 'store', description: 'Name of a store.', schema: { type: 'string', example } });
 }

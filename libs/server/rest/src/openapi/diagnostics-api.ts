@@ -1,10 +1,9 @@
 /** The OpenAPI description of the slow log, latency and statistics routes. */
-import { ApiOperation, ApiTags } from '@nestjs/swagger';
 import { StoreSummary } from '#libs/commands';
 import { storeFromPreset } from '#libs/control/cluster';
 import { DEFAULT_SLOW_LOG_ENTRIES, DiagnosticsController } from '../diagnostics/diagnostics-controller.js';
 import { statisticsReply } from '../stores/store-replies.js';
-import { COMMON_PROBLEMS, commonHeaders, describe, jsonResponse, problemResponses, query } from './describe.js';
+import { countQuery, describe, jsonResponse, operation, problemResponses } from './describe.js';
 
 const SLOW_REQUEST = {
   id: 7,
@@ -27,32 +26,23 @@ export function describeDiagnostics(): void {
   describe(
     DiagnosticsController,
     'slowLog',
-    ...operation('listSlowRequests', 'List the latest slow requests'),
-    query(
-      'count',
-      'The maximum number of entries.',
-      { type: 'integer', minimum: 1, maximum: 1000, default: DEFAULT_SLOW_LOG_ENTRIES },
-      DEFAULT_SLOW_LOG_ENTRIES,
-    ),
+    ...operation('cluster', 'listSlowRequests', 'List the latest slow requests'),
+    countQuery('count', 'The maximum number of entries.', 1000, DEFAULT_SLOW_LOG_ENTRIES),
     jsonResponse(200, 'The entries', 'SlowLog', { entries: [SLOW_REQUEST], trace_url: null }),
-    ...problemResponses(['INVALID_REQUEST', 'count is "0"; allowed: an integer from 1 to 1000'], ...COMMON_PROBLEMS),
+    ...problemResponses(['INVALID_REQUEST', 'count is "0"; allowed: an integer from 1 to 1000']),
   );
   describe(
     DiagnosticsController,
     'latency',
-    ...operation('listLatencies', 'Show the calls and the latency histogram of each command'),
+    ...operation('cluster', 'listLatencies', 'Show the calls and the latency histogram of each command'),
     jsonResponse(200, 'The histograms', 'Latencies', { commands: [LATENCY] }),
-    ...problemResponses(...COMMON_PROBLEMS),
+    ...problemResponses(),
   );
   describe(
     DiagnosticsController,
     'stats',
-    ...operation('listStatistics', 'Show the statistics of all stores'),
+    ...operation('cluster', 'listStatistics', 'Show the statistics of all stores'),
     jsonResponse(200, 'The statistics', 'AllStatistics', { stores: [statisticsReply(STORE, new StoreSummary())] }),
-    ...problemResponses(['CLUSTER_DOWN', 'The cluster is down'], ...COMMON_PROBLEMS),
+    ...problemResponses(['CLUSTER_DOWN', 'The cluster is down']),
   );
-}
-
-function operation(operationId: string, summary: string): MethodDecorator[] {
-  return [ApiTags('cluster'), ApiOperation({ operationId, summary }), ...commonHeaders()];
 }

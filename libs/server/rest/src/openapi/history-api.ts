@@ -1,11 +1,20 @@
 /** The OpenAPI description of the history routes. */
-import { ApiBody, ApiConsumes, ApiOperation, ApiParam, ApiTags } from '@nestjs/swagger';
-import { DATABASE_COUNT } from '#libs/foundation/kernel';
+import { ApiOperation, ApiTags } from '@nestjs/swagger';
 import { HistoryController } from '../stores/history-controller.js';
-import { DATA_PROBLEMS, commonHeaders, describe, jsonResponse, problemResponses, query } from './describe.js';
+import {
+  commonHeaders,
+  countQuery,
+  DATA_PROBLEMS,
+  databaseQuery,
+  describe,
+  jsonBody,
+  jsonResponse,
+  problemResponses,
+  query,
+  storeParameter,
+} from './describe.js';
 import { AUTHOR_FILTERS, TIME_FORMS } from './history-schemas.js';
 import { HISTORY_PROBLEMS, keyInputs } from './keys-api.js';
-import { ref } from './schemas.js';
 
 const DELETION = {
   ...{ at_ms: 1_767_322_807_000, cause: 'deleted', version: '3-1207', expires_at_ms: null },
@@ -29,16 +38,7 @@ export function describeHistory(): void {
 }
 
 function databaseInputs(): MethodDecorator[] {
-  return [
-    ApiParam({ name: 'store', description: 'Name of a store.', schema: { type: 'string', example: 'default' } }),
-    query(
-      'database',
-      'Database of the store `default`.',
-      { type: 'integer', minimum: 0, maximum: DATABASE_COUNT - 1, default: 0 },
-      0,
-    ),
-    ...commonHeaders(),
-  ];
+  return [storeParameter(), databaseQuery(), ...commonHeaders()];
 }
 
 function describeVersions(): void {
@@ -51,7 +51,7 @@ function describeVersions(): void {
       description: 'Newest first. Values up to 1024 bytes are shown; `GET …/keys/{key}?at=` reads any.',
     }),
     ...keyInputs(),
-    query('count', 'The maximum number of results.', { type: 'integer', minimum: 1, maximum: 1_000, default: 10 }, 10),
+    countQuery('count', 'The maximum number of results.', 1_000, 10),
     jsonResponse(200, 'The versions', 'Versions', { versions: VERSIONS }),
     ...problemResponses(
       ['INVALID_REQUEST', 'count is "0"; allowed: an integer from 1 to 1000'],
@@ -81,7 +81,7 @@ function describeChanges(): void {
     query('user', AUTHOR_FILTERS.user, { type: 'string' }, 'deploy'),
     query('addr', AUTHOR_FILTERS.addr, { type: 'string' }, '10.0.0.7'),
     query('name', AUTHOR_FILTERS.name, { type: 'string' }, 'cleanup'),
-    query('count', 'The size of a page.', { type: 'integer', minimum: 1, maximum: 1_000, default: 100 }, 100),
+    countQuery('count', 'The size of a page.', 1_000, 100),
     jsonResponse(200, 'A page of changes', 'HistoryPage', {
       cursor: null,
       changes: [{ key: 'user:42', key_encoding: 'utf8', ...DELETION }],
@@ -105,12 +105,7 @@ function describeRestore(): void {
       description: 'Replies when the restore is complete, however long that takes. Another restore can undo it.',
     }),
     ...databaseInputs(),
-    ApiConsumes('application/json'),
-    ApiBody({
-      required: true,
-      schema: ref('Restore'),
-      examples: { example: { summary: 'An example', value: { to: '-10m', match: 'user:*', dry_run: true } } },
-    }),
+    ...jsonBody('Restore', { to: '-10m', match: 'user:*', dry_run: true }),
     jsonResponse(200, 'The restore is complete', 'Restored', {
       set: 1200,
       deleted: 3,
@@ -136,8 +131,7 @@ function describeUndo(): void {
         'left alone. To apply a dry run, repeat it with its `from_ms` and `until_ms`.',
     }),
     ...databaseInputs(),
-    ApiConsumes('application/json'),
-    ApiBody({ required: true, schema: ref('Undo'), examples: { example: { summary: 'An example', value: request } } }),
+    ...jsonBody('Undo', request),
     jsonResponse(200, 'The undo is complete', 'Undone', {
       ...{ set: 2, deleted: 0, left: 0, skipped: 0, conflicts: 1 },
       ...{ from_ms: 1_767_319_500_000, until_ms: 1_767_323_100_000, took_ms: 12 },
@@ -159,12 +153,7 @@ function describeForget(): void {
       description: 'Current values stay. This cannot be undone.',
     }),
     ...databaseInputs(),
-    ApiConsumes('application/json'),
-    ApiBody({
-      required: true,
-      schema: ref('Forget'),
-      examples: { example: { summary: 'An example', value: request } },
-    }),
+    ...jsonBody('Forget', request),
     jsonResponse(200, 'The versions are erased', 'Forgotten', {
       forgotten: 1,
       took_ms: 12,

@@ -1,4 +1,15 @@
-import { choice, count, KEY_FIELDS, list, nullable, object, type Schema, schemaRef, text } from './schema-parts.js';
+import {
+  choice,
+  count,
+  flag,
+  KEY_FIELDS,
+  list,
+  nullable,
+  object,
+  type Schema,
+  schemaRef,
+  text,
+} from './schema-parts.js';
 
 export const TIME_FORMS = 'Unix milliseconds, ISO 8601, or a time before now such as `-10m`.';
 
@@ -40,7 +51,7 @@ const VERSION_FIELDS = {
 const OPTIONAL_VERSION_FIELDS = ['type', 'value_bytes', 'value', ...Object.keys(AUTHOR_FIELDS)];
 
 const MATCH = text('A pattern that selects the keys; `*` for all.');
-const DRY_RUN = { type: 'boolean', description: 'Only count and name the keys, without changing them.' };
+const DRY_RUN = flag('Only count and name the keys, without changing them.');
 
 const names = (description: string): Schema => list({ type: 'string' }, `${description} Up to 1 MiB of names.`);
 
@@ -120,11 +131,8 @@ export const HISTORY_SCHEMAS = {
       name: text(AUTHOR_FILTERS.name),
       match: MATCH,
       dry_run: DRY_RUN,
-      whole: {
-        type: 'boolean',
-        description: 'Undo each transaction, script and move whole or not at all.',
-      },
-      force: { type: 'boolean', description: 'Also revert keys that have later changes.' },
+      whole: flag('Undo each transaction, script and move whole or not at all.'),
+      force: flag('Also revert keys that have later changes.'),
     },
     ['until', 'user', 'addr', 'name', 'dry_run', 'whole', 'force'],
   ),

@@ -1,14 +1,24 @@
 /** The OpenAPI description of the routes that list keys, describe one, and change its TTL or elements. */
-import { ApiBody, ApiConsumes, ApiOperation, ApiParam, ApiResponse, ApiTags } from '@nestjs/swagger';
+import { ApiOperation, ApiResponse, ApiTags } from '@nestjs/swagger';
 import { TYPE_NAMES } from '#libs/commands';
-import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import { DEFAULT_PAGE_ELEMENTS, MAX_PAGE_ELEMENTS } from '../collections/collection-pages.js';
 import { CollectionsController } from '../collections/collections-controller.js';
 import { KeyBrowsingController } from '../keys/key-browsing-controller.js';
 import { MAX_PREVIEW_BYTES } from '../keys/key-queries.js';
-import { commonHeaders, DATA_PROBLEMS, describe, jsonResponse, problemResponses, query } from './describe.js';
+import {
+  commonHeaders,
+  countQuery,
+  DATA_PROBLEMS,
+  databaseQuery,
+  describe,
+  flagQuery,
+  jsonBody,
+  jsonResponse,
+  problemResponses,
+  query,
+  storeParameter,
+} from './describe.js';
 import { keyInputs } from './keys-api.js';
-import { ref, type SCHEMAS } from './schemas.js';
 
 const NO_SUCH_KEY = ['NO_SUCH_KEY', 'the store has no entry under this key'] as const;
 
@@ -29,7 +39,7 @@ export function describeKeyBrowsing(): void {
       { type: 'integer', minimum: 1, maximum: MAX_PREVIEW_BYTES },
       1024,
     ),
-    query('details', 'Also return `allowed_writes` and `bloom`.', { type: 'boolean', default: false }, false),
+    flagQuery('details', 'Also return `allowed_writes` and `bloom`.', false),
     jsonResponse(200, 'The metadata', 'KeyMetadata', { type: 'string', ttl_ms: 59_957, length: 3, preview: 'QWRh' }),
     ...problemResponses(NO_SUCH_KEY, ...DATA_PROBLEMS),
   );
@@ -81,29 +91,14 @@ function describeScan(): void {
       description:
         'As with SCAN, a page can be empty before the last one, and a key can appear twice. Lists only the keys that the user may read.',
     }),
-    ApiParam({ name: 'store', description: 'Name of a store.', schema: { type: 'string', example: 'default' } }),
+    storeParameter(),
     query('match', 'A glob pattern.', { type: 'string' }, 'user:*'),
     query('type', 'Only keys of this type.', { type: 'string', enum: [...TYPE_NAMES.values()] }, 'hash'),
     query('cursor', 'The `next_cursor` of the previous page.', { type: 'string' }, '0'),
-    query(
-      'count',
-      'About how many keys to examine.',
-      { type: 'integer', minimum: 1, maximum: MAX_PAGE_ELEMENTS, default: DEFAULT_PAGE_ELEMENTS },
-      DEFAULT_PAGE_ELEMENTS,
-    ),
-    query(
-      'database',
-      'Database of the store `default`.',
-      { type: 'integer', minimum: 0, maximum: DATABASE_COUNT - 1, default: 0 },
-      0,
-    ),
+    countQuery('count', 'About how many keys to examine.', MAX_PAGE_ELEMENTS, DEFAULT_PAGE_ELEMENTS),
+    databaseQuery(),
     ...commonHeaders(),
     jsonResponse(200, 'The page', 'KeyPage', { keys: [{ key: 'user:1', key_encoding: 'utf8' }], next_cursor: null }),
     ...problemResponses(['INVALID_REQUEST', 'count is "0"; allowed: an integer from 1 to 1000'], ...DATA_PROBLEMS),
   );
-}
-
-export function jsonBody(schema: keyof typeof SCHEMAS, value: unknown): MethodDecorator[] {
-  const examples = { example: { summary: 'An example', value } };
-  return [ApiConsumes('application/json'), ApiBody({ required: true, schema: ref(schema), examples })];
 }

@@ -1,10 +1,21 @@
 /** The OpenAPI description of the routes for single entries. */
 import { ApiBody, ApiConsumes, ApiOperation, ApiParam, ApiResponse, ApiTags } from '@nestjs/swagger';
-import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import { CREATED_HEADER, TTL_HEADER } from '../keys/expiry.js';
 import { KeysController } from '../keys/keys-controller.js';
 import { REST_BOUNDS } from '../rest-options.js';
-import { dataHeaders, DATA_PROBLEMS, describe, header, problemResponses, query, requestHeader } from './describe.js';
+import {
+  DATA_PROBLEMS,
+  databaseQuery,
+  dataHeaders,
+  describe,
+  flagQuery,
+  header,
+  type ProblemExample,
+  problemResponses,
+  query,
+  requestHeader,
+  storeParameter,
+} from './describe.js';
 import { KEY_PATH_ENCODING_SCHEMA, ref } from './schemas.js';
 
 const ETAG = '"0001-9f86d081884c7d65"';
@@ -55,24 +66,19 @@ export const HISTORY_PROBLEMS = [
 export function keyInputs(): MethodDecorator[] {
   return [
     ApiTags('keys'),
-    ApiParam({ name: 'store', description: 'Name of a store.', schema: { type: 'string', example: 'default' } }),
+    storeParameter(),
     ApiParam({
       name: 'key',
       description: 'The rest of the path: any bytes, percent-encoded. Slashes need no encoding.',
       schema: { type: 'string', example: 'user:1' },
     }),
     query('encoding', 'How the key is written in the path.', KEY_PATH_ENCODING_SCHEMA, 'percent'),
-    query(
-      'database',
-      'Database of the store `default`.',
-      { type: 'integer', minimum: 0, maximum: DATABASE_COUNT - 1, default: 0 },
-      0,
-    ),
+    databaseQuery(),
     ...dataHeaders(),
   ];
 }
 
-function readInputs(): MethodDecorator[] {
+function readInputs(...problems: readonly ProblemExample[]): MethodDecorator[] {
   return [
     ...keyInputs(),
     query(
@@ -90,7 +96,16 @@ function readInputs(): MethodDecorator[] {
       description: 'The client’s version is the current one',
       headers: { ETag: ENTRY_HEADERS.ETag },
     }),
-    ...problemResponses(INVALID_KEY, MISSING, STALE, WRONG_TYPE, ...HISTORY_PROBLEMS, LATE, ...DATA_PROBLEMS),
+    ...problemResponses(
+      ...problems,
+      INVALID_KEY,
+      MISSING,
+      STALE,
+      WRONG_TYPE,
+      ...HISTORY_PROBLEMS,
+      LATE,
+      ...DATA_PROBLEMS,
+    ),
   ];
 }
 
@@ -125,11 +140,7 @@ export function describeKeys(): void {
       headers: ENTRY_HEADERS,
       content: { 'application/octet-stream': BYTES, 'application/json': JSON_ENTRY },
     }),
-    ...problemResponses([
-      'NOT_ACCEPTABLE',
-      'the value is too long to be shown as JSON; ask for application/octet-stream',
-    ]),
-    ...readInputs(),
+    ...readInputs(['NOT_ACCEPTABLE', 'the value is too long to be shown as JSON; ask for application/octet-stream']),
   );
   describe(
     KeysController,
@@ -160,7 +171,7 @@ function describeWrites(): void {
     ...keyInputs(),
     query('ttl', 'Time to live in seconds.', INTEGER, 60),
     query('ttl_ms', 'Time to live in milliseconds.', INTEGER, 60_000),
-    query('keep_ttl', 'Keep the current time to live.', { type: 'boolean', default: false }, true),
+    flagQuery('keep_ttl', 'Keep the current time to live.', true),
     requestHeader(TTL_HEADER, 'Time to live in milliseconds.', '60000'),
     ...writeConditions(),
     ApiResponse({ status: 201, description: 'The entry was created', headers: { ETag: ENTRY_HEADERS.ETag } }),

@@ -2,14 +2,13 @@
 import { ApiOperation, ApiParam, ApiTags } from '@nestjs/swagger';
 import { NodeToolsController } from '../diagnostics/node-tools-controller.js';
 import { DEFAULT_PROFILE_SECONDS, MAX_PROFILE_SECONDS, PROFILE_TYPES, SELF_NODE } from '../diagnostics/node-tools.js';
-import { COMMON_PROBLEMS, commonHeaders, describe, jsonResponse, problemResponses, query } from './describe.js';
+import { commonHeaders, countQuery, describe, flagQuery, jsonResponse, problemResponses, query } from './describe.js';
 import type { ProblemExample } from './describe.js';
 
 const PROBLEMS: readonly ProblemExample[] = [
   ['UNKNOWN_NODE', 'there is no node "storage-9"; nodes: storage-1, storage-2'],
   ['CLUSTER_DOWN', '"storage-1" is down, or runs a release without developer tools'],
   ['TIMEOUT', '"storage-1" did not reply within 10 s'],
-  ...COMMON_PROBLEMS,
 ];
 
 function nodeOperation(operationId: string, summary: string, description: string): MethodDecorator[] {
@@ -42,18 +41,8 @@ export function describeNodeTools(): void {
       'Needs `debug.performance_profiling`. Replies when the recording ends.',
     ),
     query('type', 'What to sample.', { type: 'string', enum: [...PROFILE_TYPES], default: 'cpu' }, 'cpu'),
-    query(
-      'seconds',
-      'The duration.',
-      { type: 'integer', minimum: 1, maximum: MAX_PROFILE_SECONDS, default: DEFAULT_PROFILE_SECONDS },
-      DEFAULT_PROFILE_SECONDS,
-    ),
-    query(
-      'force',
-      'Profile a storage node even if the pause could outlast its leases.',
-      { type: 'boolean', default: false },
-      false,
-    ),
+    countQuery('seconds', 'The duration.', MAX_PROFILE_SECONDS, DEFAULT_PROFILE_SECONDS),
+    flagQuery('force', 'Profile a storage node even if the pause could outlast its leases.', false),
     jsonResponse(200, 'The profile', 'Profile', { nodes: [], startTime: 0, endTime: 0, samples: [], timeDeltas: [] }),
     ...problemResponses(
       ['INVALID_REQUEST', `seconds is "0"; allowed: an integer from 1 to ${MAX_PROFILE_SECONDS}`],

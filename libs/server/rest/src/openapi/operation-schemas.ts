@@ -1,6 +1,6 @@
 /** The schemas of operator actions on the cluster: moves, replica comparisons and events. */
 import { DONE_PERCENT } from './ring-schemas.js';
-import { count, KEY_FIELDS, list, nullable, object, schemaRef, text } from './schema-parts.js';
+import { choice, count, KEY_FIELDS, list, nullable, object, schemaRef, text } from './schema-parts.js';
 
 export const OPERATION_SCHEMAS = {
   Move: object('A partition that is moving to another node.', {
@@ -10,7 +10,7 @@ export const OPERATION_SCHEMAS = {
     replaces: nullable('string', 'The owner that the target node replaces; null if the target is an additional owner.'),
     bytes: count('Bytes copied, as of the source’s last heartbeat.'),
     since: { type: 'string', format: 'date-time', description: 'When this gateway first saw the move.' },
-    state: { type: 'string', enum: ['starting', 'copying'], description: 'The phase of the move.' },
+    state: choice(['starting', 'copying'], 'The phase of the move.'),
   }),
   Moves: object(
     'The partition moves in progress.',
@@ -19,11 +19,10 @@ export const OPERATION_SCHEMAS = {
   ),
   Repair: object('The progress of a storage node in comparing the shards that it leads with their other replicas.', {
     node: text('Its name.'),
-    state: {
-      type: 'string',
-      enum: ['comparing', 'idle', 'silent'],
-      description: 'The state of the repair; silent means that the node did not reply.',
-    },
+    state: choice(
+      ['comparing', 'idle', 'silent'],
+      'The state of the repair; silent means that the node did not reply.',
+    ),
     store: nullable('string', 'The store being repaired; null for all stores.'),
     passes: count('Passes begun since the node started.'),
     shards: count('Replicated shards that the node leads. A shard is one partition of one store.'),

@@ -1,5 +1,5 @@
 /** The bodies of the routes for groups of keys. */
-import { count, encoding, KEY_FIELDS, list, object, text } from './schema-parts.js';
+import { count, decimal, encoding, flag, KEY_FIELDS, list, object, text } from './schema-parts.js';
 
 const SIZES = {
   bytes: count('The memory of one replica.'),
@@ -13,7 +13,7 @@ const FIGURES = {
     'The large collections whose size was estimated. `bytes` is exact only if this is 0 and all keys were sampled.',
   ),
   no_expiry_keys: count('The keys that never expire.'),
-  no_expiry_share: { type: 'number', description: 'Their share of `bytes`, from 0 to 1.' },
+  no_expiry_share: decimal('Their share of `bytes`, from 0 to 1.'),
   types: { type: 'object', additionalProperties: count('Keys.'), description: 'The keys of each type.' },
 };
 const DATABASE = { database: count('Its database.') };
@@ -37,7 +37,7 @@ export const PREFIX_SCHEMAS = {
     {
       match: text('A glob pattern.'),
       encoding: encoding('How the pattern is written.'),
-      dry_run: { type: 'boolean', description: 'Only counts the keys.' },
+      dry_run: flag('Only counts the keys.'),
     },
     ['encoding', 'dry_run'],
   ),

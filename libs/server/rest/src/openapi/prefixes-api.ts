@@ -1,10 +1,19 @@
 /** The OpenAPI description of the routes for groups of keys. */
-import { ApiOperation, ApiParam, ApiTags } from '@nestjs/swagger';
+import { ApiOperation, ApiTags } from '@nestjs/swagger';
 import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import { KEY_PATH_ENCODINGS } from '../keys/key-queries.js';
 import { PrefixesController } from '../keys/prefixes-controller.js';
-import { commonHeaders, DATA_PROBLEMS, describe, jsonResponse, problemResponses, query } from './describe.js';
-import { jsonBody } from './key-browsing-api.js';
+import {
+  commonHeaders,
+  countQuery,
+  DATA_PROBLEMS,
+  describe,
+  jsonBody,
+  jsonResponse,
+  problemResponses,
+  query,
+  storeParameter,
+} from './describe.js';
 
 const FIGURES = {
   bytes: 52_000,
@@ -26,7 +35,7 @@ const REPORT = {
 function shared(database: string): MethodDecorator[] {
   return [
     ApiTags('keys'),
-    ApiParam({ name: 'store', description: 'Name of a store.', schema: { type: 'string', example: 'default' } }),
+    storeParameter(),
     query('database', database, { type: 'integer', minimum: 0, maximum: DATABASE_COUNT - 1 }, 0),
     ...commonHeaders(),
   ];
@@ -45,12 +54,7 @@ export function describePrefixes(): void {
     query('prefix', 'Only keys that start with this, grouped by their next part.', { type: 'string' }, 'user:'),
     query('encoding', 'How the prefix is written.', { type: 'string', enum: [...KEY_PATH_ENCODINGS] }, 'percent'),
     query('separator', 'The text that ends a prefix.', { type: 'string', default: ':' }, ':'),
-    query(
-      'count',
-      'The most prefixes and large keys.',
-      { type: 'integer', minimum: 1, maximum: 1_000, default: 20 },
-      20,
-    ),
+    countQuery('count', 'The most prefixes and large keys.', 1_000, 20),
     jsonResponse(200, 'The report', 'MemoryByPrefix', REPORT),
     ...problemResponses(['INVALID_REQUEST', 'count is "0"; allowed: an integer from 1 to 1000'], ...DATA_PROBLEMS),
   );

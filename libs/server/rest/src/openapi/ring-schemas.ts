@@ -1,4 +1,4 @@
-import { count, list, object, schemaRef, text } from './schema-parts.js';
+import { count, decimal, list, object, schemaRef, text } from './schema-parts.js';
 
 export const DONE_PERCENT = count(
   'The share of the rebalance that is done, from 0 to 99. Absent if none is in progress.',
@@ -9,16 +9,13 @@ export const RING_SCHEMAS = {
   RingNode: object('A storage node’s share of the partitions.', {
     id: text('Its name.'),
     zone: text('Its failure zone.'),
-    weight: { type: 'number', description: 'Its share of the partitions, relative to others.' },
+    weight: decimal('Its share of the partitions, relative to others.'),
     state: text('Its state in the cluster table.'),
     partitions: count('Replicas that it owns.'),
     primaries: count('Partitions that it is the primary of.'),
-    share: {
-      type: 'number',
-      description: 'The ideal number of replicas for its weight, within the limits set by other nodes and zones.',
-    },
-    deviation: { type: 'number', description: '(partitions - share) / share.' },
-    primary_deviation: { type: 'number', description: 'The deviation, counting only primaries.' },
+    share: decimal('The ideal number of replicas for its weight, within the limits set by other nodes and zones.'),
+    deviation: decimal('(partitions - share) / share.'),
+    primary_deviation: decimal('The deviation, counting only primaries.'),
     moves_pending: count('Replicas that are moving, or still have to move, to or from the node.'),
   }),
   Ring: object('How evenly the partitions are distributed over the storage nodes.', {
@@ -26,17 +23,11 @@ export const RING_SCHEMAS = {
     partitions: count('All.'),
     copies: count('The total number of replicas of all partitions.'),
     unowned: count('Partitions without any owner.'),
-    load_factor: { type: 'number', description: 'The largest ratio of a node’s replicas to its share.' },
-    standard_deviation: {
-      type: 'number',
-      description: 'The standard deviation of the nodes’ differences from their shares, in replicas.',
-    },
-    max_deviation: { type: 'number', description: 'The largest absolute deviation of a node.' },
-    primary_load_factor: {
-      type: 'number',
-      description: 'The largest ratio of a node’s primaries to its share of them.',
-    },
-    max_primary_deviation: { type: 'number', description: 'The largest absolute deviation of a node’s primaries.' },
+    load_factor: decimal('The largest ratio of a node’s replicas to its share.'),
+    standard_deviation: decimal('The standard deviation of the nodes’ differences from their shares, in replicas.'),
+    max_deviation: decimal('The largest absolute deviation of a node.'),
+    primary_load_factor: decimal('The largest ratio of a node’s primaries to its share of them.'),
+    max_primary_deviation: decimal('The largest absolute deviation of a node’s primaries.'),
     moves: object(
       'Replicas that move to another node.',
       {

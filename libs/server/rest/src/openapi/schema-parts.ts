@@ -20,6 +20,8 @@ export function object(
 }
 
 export const text = (description: string): Schema => ({ type: 'string', description });
+export const flag = (description: string): Schema => ({ type: 'boolean', description });
+export const decimal = (description: string): Schema => ({ type: 'number', description });
 export const count = (description: string): Schema => ({ type: 'integer', minimum: 0, description });
 export const nullable = (type: string, description: string): Schema => ({ type: [type, 'null'], description });
 export const list = (items: Schema, description: string): Schema => ({ type: 'array', items, description });
@@ -32,7 +34,7 @@ export const encoding = (description: string): Schema => ({
 });
 
 export const worstOf = (words: readonly string[]): Schema => {
-  return { type: 'string', enum: [...new Set(words)], description: 'The worst over all storage nodes.' };
+  return choice([...new Set(words)], 'The worst over all storage nodes.');
 };
 
 export const batchBody = (entry: string): Schema =>
@@ -51,18 +53,17 @@ export const KEY_FIELDS = { key: text('The key.'), key_encoding: encoding('How t
 
 /** The store fields that control what is kept of entries, and where. */
 export const KEPT_FIELDS = {
-  timestamps: { type: 'boolean', description: 'Whether entries record the times of their creation and last change.' },
+  timestamps: flag('Whether entries record the times of their creation and last change.'),
   replicas: {
     type: 'integer',
     minimum: 1,
     maximum: CLUSTER_LIMITS.maxOwners,
     description: 'Replicas of each entry, including the primary. It can be raised later, but not lowered.',
   },
-  engine: {
-    type: 'string',
-    enum: [...STORE_ENGINES],
-    description: 'tiered: values that do not fit in memory are stored on disk. Fixed when the store is created.',
-  },
+  engine: choice(
+    STORE_ENGINES,
+    'tiered: values that do not fit in memory are stored on disk. Fixed when the store is created.',
+  ),
   max_disk_bytes: count('For tiered stores, the disk limit for values on each storage node; 0 for no limit.'),
   conflicts: choice(CONFLICT_POLICIES, 'Which change wins if two nodes changed a key independently.'),
   replica_staleness_ms: {

@@ -37,7 +37,9 @@ import {
   batchBody,
   choice,
   count,
+  decimal,
   encoding,
+  flag,
   KEPT_FIELDS,
   KEY_FIELDS,
   list,
@@ -72,22 +74,17 @@ const STORE_FIELDS = {
   max_ttl_ms: nullable('integer', 'The maximum lifetime of an entry from its creation; null for none.'),
   ...KEPT_FIELDS,
   changes: choice(CHANGE_LEVELS, 'The content of the change feed: nothing, keys and causes, or values as well.'),
-  consistency: {
-    type: 'string',
-    enum: [...CONSISTENCY_LEVELS],
-    description: 'How many replicas must have a change before it is acknowledged, unless the request sets a level.',
-  },
-  failover: {
-    type: 'string',
-    enum: [...FAILOVER_MODES],
-    description:
-      'safe: no acknowledged write is lost. available: the remaining replicas keep serving. The default is safe with quorum and all.',
-  },
-  durable: {
-    type: 'boolean',
-    description:
-      'For data that must survive: sets 3 replicas, quorum, safe and noeviction, and refuses anything weaker.',
-  },
+  consistency: choice(
+    CONSISTENCY_LEVELS,
+    'How many replicas must have a change before it is acknowledged, unless the request sets a level.',
+  ),
+  failover: choice(
+    FAILOVER_MODES,
+    'safe: no acknowledged write is lost. available: the remaining replicas keep serving. The default is safe with quorum and all.',
+  ),
+  durable: flag(
+    'For data that must survive: sets 3 replicas, quorum, safe and noeviction, and refuses anything weaker.',
+  ),
   together: list(
     { type: 'string' },
     'Key prefixes whose keys share a partition, unless they have a hash tag. A change moves keys, and allows no other setting. ' +
@@ -117,7 +114,11 @@ const { name: STORE_NAME, ...CHANGEABLE_STORE_FIELDS } = STORE_FIELDS;
 const NEW_STORE_FIELDS = { ...STORE_FIELDS, filter: schemaRef('StoreFilterChanges') };
 const CHANGED_STORE_FIELDS = { ...CHANGEABLE_STORE_FIELDS, filter: schemaRef('StoreFilterChanges') };
 
-/** Returns a statistic's name in words, with its unit. */
+/** Describes each statistic by its name in words, with its unit. */
+function statistics(names: readonly string[]): Record<string, Schema> {
+  return Object.fromEntries(names.map((name) => [name, { type: 'number', minimum: 0, description: docOf(name) }]));
+}
+
 function docOf(name: string): string {
   const words = name
     .replace(/_bytes$/, ', in bytes')
@@ -127,11 +128,8 @@ function docOf(name: string): string {
 }
 
 const STATISTICS_FIELDS = {
-  ...Object.fromEntries(
-    [...statisticsFields(new StoreSummary()), ...trailingStatistics(new StoreSummary())].map(([name]) => [
-      name,
-      { type: 'number', minimum: 0, description: docOf(name) },
-    ]),
+  ...statistics(
+    [...statisticsFields(new StoreSummary()), ...trailingStatistics(new StoreSummary())].map(([name]) => name),
   ),
   items: count('Entries in memory, counting each replica; `keys` of the store itself counts each key once.'),
   history_cut_ms: count(
@@ -153,22 +151,11 @@ const STATISTICS_FIELDS = {
   pressure: worstOf(PRESSURE_LEVELS),
 };
 
-const NEAR_FILTER_FIELDS = Object.fromEntries(
-  nearFilterStatistics(NO_NEAR_FILTER).map(([name]) => [
-    name,
-    { type: 'number', minimum: 0, description: docOf(name) },
-  ]),
-);
-
-const FILTER_STATISTICS_FIELDS = Object.fromEntries(
-  Object.keys(filterStatisticsReply(new StoreSummary())).map((name) => [
-    name,
-    { type: 'number', minimum: 0, description: docOf(name) },
-  ]),
-);
+const NEAR_FILTER_FIELDS = statistics(nearFilterStatistics(NO_NEAR_FILTER).map(([name]) => name));
+const FILTER_STATISTICS_FIELDS = statistics(Object.keys(filterStatisticsReply(new StoreSummary())));
 
 const FILTER_FIELDS = {
-  enabled: { type: 'boolean', description: 'Whether the filter is enabled.' },
+  enabled: flag('Whether the filter is enabled.'),
   false_positive_rate: {
     type: 'number',
     minimum: STORE_LIMITS.minFalsePositiveRate,
@@ -193,7 +180,7 @@ export const SCHEMAS = {
       status: { type: 'integer', minimum: 400, maximum: 599, description: 'The HTTP status.' },
       detail: text('The details of this failure.'),
       code: text('The kind of failure, machine-readable.'),
-      retriable: { type: 'boolean', description: 'True if nothing was executed, so the request can be retried.' },
+      retriable: flag('True if nothing was executed, so the request can be retried.'),
       errors: list(schemaRef('FieldFault'), 'Fields that are not valid.'),
       correlation_id: text('Identifies the request in the logs.'),
     },
@@ -212,7 +199,7 @@ export const SCHEMAS = {
   Entry: object('An entry as JSON.', {
     key: { ...text('The key in base64.'), contentEncoding: 'base64' },
     value: { ...text('The value in base64.'), contentEncoding: 'base64' },
-    encoding: { type: 'string', enum: ['base64'], description: 'Always base64.' },
+    encoding: choice(['base64'], 'Always base64.'),
     etag: text('The version, without quotes.'),
     ttl_ms: TTL_LEFT,
     created_at_ms: nullable('integer', 'Creation time in Unix milliseconds; null if the store keeps no timestamps.'),
@@ -275,7 +262,7 @@ export const SCHEMAS = {
     path: text('As in the configuration file.'),
     value: text('Its value as a text; `***` in place of a secret.'),
     default: text('The default value.'),
-    runtime: { type: 'boolean', description: 'Whether it may be changed while the services run.' },
+    runtime: flag('Whether it may be changed while the services run.'),
     origin: text('Where the value was set: a line of a file, a variable, a flag, `default` or `changed at run time`.'),
   }),
   Settings: object('Settings.', { settings: list(schemaRef('Setting'), 'One item per setting.') }),
@@ -304,13 +291,8 @@ export const SCHEMAS = {
   StoreFilterChanges: object(
     'Omitted fields keep their values.',
     {
-      enabled: { type: 'boolean', description: 'Enables or disables the filter.' },
-      false_positive_rate: {
-        type: 'number',
-        minimum: STORE_LIMITS.minFalsePositiveRate,
-        maximum: STORE_LIMITS.maxFalsePositiveRate,
-        description: 'The target false positive rate.',
-      },
+      enabled: flag('Enables or disables the filter.'),
+      false_positive_rate: FILTER_FIELDS.false_positive_rate,
       near_staleness_ms: FILTER_FIELDS.near_staleness_ms,
     },
     ['enabled', 'false_positive_rate', 'near_staleness_ms'],
@@ -324,11 +306,8 @@ export const SCHEMAS = {
     'Omitted fields keep their values.',
     {
       ...CHANGED_STORE_FIELDS,
-      dry_run: { type: 'boolean', description: 'With `together`: changes nothing, and returns `plan`.' },
-      force: {
-        type: 'boolean',
-        description: 'With `together`: accepts a long pause, and the end of the history of moved keys.',
-      },
+      dry_run: flag('With `together`: changes nothing, and returns `plan`.'),
+      force: flag('With `together`: accepts a long pause, and the end of the history of moved keys.'),
     },
     [...OPTIONAL_STORE_FIELDS, 'dry_run', 'force'],
   ),
@@ -355,16 +334,13 @@ export const SCHEMAS = {
     {
       ...STORE_FIELDS,
       ...STATE_FIELDS,
-      warning: {
-        type: 'string',
-        description: 'After a request that makes the store durable: the stores that now fail over with it.',
-      },
+      warning: text('After a request that makes the store durable: the stores that now fail over with it.'),
       plan: object('After a dry run: what the change of `together` would do.', {
         keys: count('The keys that would move.'),
         bytes: count('Their size.'),
         pause_ms: count('How long their clients are expected to wait.'),
-        ends_history: { type: 'boolean', description: 'Whether their history would end.' },
-        needs_force: { type: 'boolean', description: 'Whether the change needs `force`.' },
+        ends_history: flag('Whether their history would end.'),
+        needs_force: flag('Whether the change needs `force`.'),
       }),
     },
     [...Object.keys(STATE_FIELDS), 'warning', 'plan'],
@@ -398,10 +374,10 @@ export const SCHEMAS = {
     'A member of the cluster.',
     {
       id: text('Its name.'),
-      role: { type: 'string', enum: ['gateway', 'storage-node', 'coordinator'], description: 'Its role.' },
-      state: { type: 'string', enum: NODE_STATES, description: 'Its liveness and membership state.' },
+      role: choice(['gateway', 'storage-node', 'coordinator'], 'Its role.'),
+      state: choice(NODE_STATES, 'Its liveness and membership state.'),
       held_back_ms: count('How much longer a flapping node is kept down, even if it is reachable.'),
-      self: { type: 'boolean', description: 'The node that answers this request.' },
+      self: flag('The node that answers this request.'),
       address: object('Its address. A port that the node does not have is null.', {
         host: text('Host name or address.'),
         resp_port: nullable('integer', 'The port of the Redis protocol.'),
@@ -411,7 +387,7 @@ export const SCHEMAS = {
       partitions: count('Partitions that it is the primary of.'),
       copies: count('Partitions that it owns, as primary or not.'),
       zone: text('Its failure zone.'),
-      weight: { type: 'number', description: 'Its share of the partitions, relative to others.' },
+      weight: decimal('Its share of the partitions, relative to others.'),
       version: text('Its software version.'),
       capacity_bytes: count('Memory that its stores may use together; 0 if it holds no data.'),
       capabilities: list({ type: 'string' }, 'Features that its release supports beyond the cluster’s feature level.'),
@@ -427,32 +403,21 @@ export const SCHEMAS = {
   }),
   Cluster: object('The cluster as this gateway sees it.', {
     id: text('The cluster id, assigned when the cluster was formed.'),
-    mode: { type: 'string', enum: ['standalone', 'cluster'], description: 'One process, or services over NATS.' },
-    state: {
-      type: 'string',
-      enum: ['ok', 'fail'],
-      description: 'ok if every partition of the store `default` is served.',
-    },
+    mode: choice(['standalone', 'cluster'], 'One process, or services over NATS.'),
+    state: choice(['ok', 'fail'], 'ok if every partition of the store `default` is served.'),
     refused_stores: list(
       { type: 'string' },
       'Stores that are unavailable in some partition, because the nodes with their replicas are gone.',
     ),
-    rebalance_stopped: {
-      type: 'boolean',
-      description: 'If true, only drains move partitions until rebalancing is requested.',
-    },
+    rebalance_stopped: flag('If true, only drains move partitions until rebalancing is requested.'),
     health: object('The problems that this gateway sees.', {
-      state: {
-        type: 'string',
-        enum: ['ok', 'degraded'],
-        description: 'degraded if any other field, except busy_nodes, reports a problem.',
-      },
+      state: choice(['ok', 'degraded'], 'degraded if any other field, except busy_nodes, reports a problem.'),
       slow_nodes: list(text('A node id.'), 'Storage nodes that stall, or reply late or not at all.'),
       lagging_replicas: list(text('A node id.'), 'Storage nodes whose replicas lag behind their primaries.'),
       refusing_disks: list(text('A node id.'), 'Storage nodes that cannot write their log.'),
       down_nodes: list(text('A node id.'), 'Storage nodes that have failed or stopped.'),
       missing_coordinators: list(text('A node id.'), 'Coordinators that are down or unreachable.'),
-      split: { type: 'boolean', description: 'Whether this gateway is cut off from a quorum of coordinators.' },
+      split: flag('Whether this gateway is cut off from a quorum of coordinators.'),
       busy_nodes: list(
         object('A busy member.', {
           id: text('Its node id.'),
@@ -466,7 +431,7 @@ export const SCHEMAS = {
         object('A sick storage node.', {
           id: text('Its node id.'),
           cause: text('hung-disk, overdue-sync, slow-disk, slow-processor or slow-link.'),
-          demoted: { type: 'boolean', description: 'Whether it gives up its primaries until it has recovered.' },
+          demoted: flag('Whether it gives up its primaries until it has recovered.'),
           obstacle: text(
             'Why it keeps primaries: disabled, load, moves, unreplicated or no-majority. Otherwise empty.',
           ),
@@ -474,12 +439,10 @@ export const SCHEMAS = {
         'Storage nodes that are much slower than their peers, or were so recently.',
       ),
     }),
-    coordinators: {
-      type: 'string',
-      enum: ['ok', 'degraded', 'no-quorum'],
-      description:
-        'degraded: there is a leader, but a coordinator is down. no-quorum: data is still served, but the cluster configuration cannot change.',
-    },
+    coordinators: choice(
+      ['ok', 'degraded', 'no-quorum'],
+      'degraded: there is a leader, but a coordinator is down. no-quorum: data is still served, but the cluster configuration cannot change.',
+    ),
     leader: schemaRef('Leader'),
     table_version: count('Version of the partition table.'),
     epoch: count('The highest epoch of any partition.'),

@@ -1,8 +1,15 @@
 /** The OpenAPI description of the search routes. */
-import { ApiOperation, ApiParam, ApiTags } from '@nestjs/swagger';
+import { ApiOperation, ApiTags } from '@nestjs/swagger';
 import { SearchController } from '../search/search-controller.js';
-import { DATA_PROBLEMS, dataHeaders, describe, jsonResponse, problemResponses } from './describe.js';
-import { jsonBody } from './key-browsing-api.js';
+import {
+  DATA_PROBLEMS,
+  dataHeaders,
+  describe,
+  jsonBody,
+  jsonResponse,
+  problemResponses,
+  storeParameter,
+} from './describe.js';
 
 const RESULT = {
   key: 'item:1',
@@ -12,11 +19,7 @@ const RESULT = {
 };
 
 function shared(): MethodDecorator[] {
-  return [
-    ApiTags('search'),
-    ApiParam({ name: 'store', description: 'Name of a store.', schema: { type: 'string', example: 'default' } }),
-    ...dataHeaders(),
-  ];
+  return [ApiTags('search'), storeParameter(), ...dataHeaders()];
 }
 
 export function describeSearch(): void {

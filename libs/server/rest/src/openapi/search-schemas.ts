@@ -1,5 +1,5 @@
 import { DEFAULT_RESULTS, MAX_RESULTS } from '../search/search-controller.js';
-import { count, encoding, KEY_FIELDS, list, object, text } from './schema-parts.js';
+import { count, decimal, encoding, flag, KEY_FIELDS, list, object, text } from './schema-parts.js';
 
 const OPTIONS = {
   params: { type: 'object', additionalProperties: text('A value.'), description: 'The parameters of the query.' },
@@ -10,7 +10,7 @@ const OPTIONS = {
   },
   fields: list(text('A field or a JSON path.'), 'The fields to return. The default is the whole document.'),
   sort_by: text('A field of the index, or a distance.'),
-  descending: { type: 'boolean', description: 'Reverses the order of `sort_by`.' },
+  descending: flag('Reverses the order of `sort_by`.'),
   offset: count('The results to skip.'),
   limit: { ...count('The results to return.'), default: DEFAULT_RESULTS, maximum: MAX_RESULTS },
 };
@@ -21,7 +21,7 @@ const FIELD = object('A field.', {
 });
 const RESULT = object('A document.', {
   ...KEY_FIELDS,
-  score: { type: 'number', description: 'Its BM25 score.' },
+  score: decimal('Its BM25 score.'),
   fields: list(FIELD, 'Its fields. A whole JSON document is the field `$`.'),
 });
 

@@ -1,14 +1,5 @@
 /** The OpenAPI description of the store routes. */
-import {
-  ApiBody,
-  ApiConsumes,
-  ApiHeader,
-  ApiOperation,
-  ApiParam,
-  ApiQuery,
-  ApiResponse,
-  ApiTags,
-} from '@nestjs/swagger';
+import { ApiHeader, ApiQuery, ApiResponse } from '@nestjs/swagger';
 import { storeFromPreset } from '#libs/control/cluster';
 import { policyRows, StoreSummary } from '#libs/commands';
 import { PoliciesController } from '../stores/policies-controller.js';
@@ -17,14 +8,14 @@ import { REST_BOUNDS } from '../rest-options.js';
 import { filterStatisticsReply, statisticsReply, storeReply } from '../stores/store-replies.js';
 import { StoresController } from '../stores/stores-controller.js';
 import {
-  COMMON_PROBLEMS,
-  commonHeaders,
   describe,
+  jsonBody,
   jsonResponse,
-  problemResponses,
+  operation,
   type ProblemExample,
+  problemResponses,
+  storeParameter,
 } from './describe.js';
-import { ref, type SCHEMAS } from './schemas.js';
 
 const STORE = storeReply(
   { id: 1, ...storeFromPreset('session', { name: 'web', memoryLimitBytes: 268_435_456 }) },
@@ -60,11 +51,11 @@ export function describeStores(): void {
   describe(
     PoliciesController,
     'list',
-    ...operation('listPolicies', 'List the eviction policies'),
+    ...operation('stores', 'listPolicies', 'List the eviction policies'),
     jsonResponse(200, 'All policies', 'Policies', {
       policies: [{ ...policyExample(), redis_names: ['allkeys-random'], default_of: ['general'] }],
     }),
-    ...problemResponses(...COMMON_PROBLEMS),
+    ...problemResponses(),
   );
 }
 
@@ -73,11 +64,12 @@ function describeFeed(): void {
     ChangesController,
     'follow',
     ...operation(
+      'stores',
       'followChanges',
       'Follow the changes of a store',
       'Server-sent events, one per change, from now on or after an id. Comments serve as keep-alives.',
     ),
-    storeParameter(),
+    storeParameter('web'),
     ApiQuery({
       name: 'after',
       required: false,
@@ -101,7 +93,6 @@ function describeFeed(): void {
       ['CHANGES_TRIMMED', 'earlier changes are no longer kept; the first is behind 1700000000000-0'],
       ['INVALID_REQUEST', 'after "x": use the id of a change, such as 1700000000000-0'],
       ['CLUSTER_DOWN', 'a storage node whose changes are needed does not answer'],
-      ...COMMON_PROBLEMS,
     ),
   );
 }
@@ -114,25 +105,25 @@ function describeReading(): void {
   describe(
     StoresController,
     'list',
-    ...operation('listStores', 'List the stores'),
+    ...operation('stores', 'listStores', 'List the stores'),
     jsonResponse(200, 'All stores', 'Stores', { stores: [STORE] }),
-    ...problemResponses(...COMMON_PROBLEMS),
+    ...problemResponses(),
   );
   describe(
     StoresController,
     'detail',
-    ...operation('getStore', 'Describe a store', 'Its definition, and its number of keys.'),
-    storeParameter(),
+    ...operation('stores', 'getStore', 'Describe a store', 'Its definition, and its number of keys.'),
+    storeParameter('web'),
     jsonResponse(200, 'The store', 'StoreDetail', { ...STORE, statistics: { keys: 3 } }),
-    ...problemResponses(UNKNOWN, ...COMMON_PROBLEMS),
+    ...problemResponses(UNKNOWN),
   );
   describe(
     StoresController,
     'stats',
-    ...operation('getStoreStatistics', 'Statistics of a store', 'Added up over all storage nodes.'),
-    storeParameter(),
+    ...operation('stores', 'getStoreStatistics', 'Statistics of a store', 'Added up over all storage nodes.'),
+    storeParameter('web'),
     jsonResponse(200, 'The statistics', 'StoreStatistics', STATISTICS),
-    ...problemResponses(UNKNOWN, ['CLUSTER_DOWN', 'The cluster is down'], ...COMMON_PROBLEMS),
+    ...problemResponses(UNKNOWN, ['CLUSTER_DOWN', 'The cluster is down']),
   );
 }
 
@@ -141,45 +132,46 @@ function describeChanging(): void {
     StoresController,
     'create',
     ...operation(
+      'stores',
       'createStore',
       'Create a store',
       'Creates the store on every node. Replies once this gateway knows the store.',
     ),
-    ...body('NewStore', { name: 'web', type: 'session', memory_limit_bytes: 268_435_456 }),
+    ...jsonBody('NewStore', { name: 'web', type: 'session', memory_limit_bytes: 268_435_456 }),
     jsonResponse(201, 'The store', 'Store', STORE),
     ...problemResponses(
       ['STORE_EXISTS', 'there is a store "web" already'],
       ['LIMIT_REACHED', 'there are 256 stores already, and no more are allowed'],
       ...CHANGE_PROBLEMS,
-      ...COMMON_PROBLEMS,
     ),
   );
   describe(
     StoresController,
     'alter',
-    ...operation('alterStore', 'Change a store', 'The store stays in use. Omitted fields keep their values.'),
-    storeParameter(),
-    ...body('StoreChanges', { memory_limit_bytes: 536_870_912, ttl_prefixes: [{ prefix: 'cart:', ttl_ms: 60_000 }] }),
+    ...operation('stores', 'alterStore', 'Change a store', 'The store stays in use. Omitted fields keep their values.'),
+    storeParameter('web'),
+    ...jsonBody('StoreChanges', {
+      memory_limit_bytes: 536_870_912,
+      ttl_prefixes: [{ prefix: 'cart:', ttl_ms: 60_000 }],
+    }),
     jsonResponse(200, 'The store as it is now', 'Store', STORE),
     ...problemResponses(
       UNKNOWN,
       ['CONFLICT', 'the prefixes were not changed: the storage node s1 is down'],
       ...CHANGE_PROBLEMS,
-      ...COMMON_PROBLEMS,
     ),
   );
   describe(
     StoresController,
     'drop',
-    ...operation('dropStore', 'Drop a store with all its entries', 'The store `default` cannot be dropped.'),
-    storeParameter(),
+    ...operation('stores', 'dropStore', 'Drop a store with all its entries', 'The store `default` cannot be dropped.'),
+    storeParameter('web'),
     ApiResponse({ status: 204, description: 'The store was dropped' }),
     ...problemResponses(
       UNKNOWN,
       ['INVALID_REQUEST', 'the store "default" cannot be dropped'],
       ['CLUSTER_DOWN', 'no coordinator is reachable; nothing was changed'],
       ['TIMEOUT', 'no answer from the coordinator within the deadline; the outcome is unknown'],
-      ...COMMON_PROBLEMS,
     ),
   );
 }
@@ -188,35 +180,21 @@ function describeFilter(): void {
   describe(
     StoresController,
     'filter',
-    ...operation('getStoreFilter', 'Show the settings and statistics of a store’s filter'),
-    storeParameter(),
+    ...operation('stores', 'getStoreFilter', 'Show the settings and statistics of a store’s filter'),
+    storeParameter('web'),
     jsonResponse(200, 'The filter', 'StoreFilterDetail', {
       ...FILTER,
       statistics: filterStatisticsReply(new StoreSummary()),
     }),
-    ...problemResponses(UNKNOWN, ...COMMON_PROBLEMS),
+    ...problemResponses(UNKNOWN),
   );
   describe(
     StoresController,
     'setFilter',
-    ...operation('setStoreFilter', 'Set the filter of a store', 'Omitted fields keep their values.'),
-    storeParameter(),
-    ...body('StoreFilterChanges', { enabled: true }),
+    ...operation('stores', 'setStoreFilter', 'Set the filter of a store', 'Omitted fields keep their values.'),
+    storeParameter('web'),
+    ...jsonBody('StoreFilterChanges', { enabled: true }),
     jsonResponse(200, 'The filter as it is now', 'StoreFilter', FILTER),
-    ...problemResponses(UNKNOWN, ...CHANGE_PROBLEMS, ...COMMON_PROBLEMS),
+    ...problemResponses(UNKNOWN, ...CHANGE_PROBLEMS),
   );
-}
-
-function operation(operationId: string, summary: string, description?: string): MethodDecorator[] {
-  const text = description === undefined ? {} : { description };
-  return [ApiTags('stores'), ApiOperation({ operationId, summary, ...text }), ...commonHeaders()];
-}
-
-function storeParameter(): MethodDecorator {
-  return ApiParam({ name: 'store', description: 'Name of a store.', schema: { type: 'string', example: 'web' } });
-}
-
-function body(schema: keyof typeof SCHEMAS, value: unknown): MethodDecorator[] {
-  const examples = { example: { summary: 'An example', value } };
-  return [ApiConsumes('application/json'), ApiBody({ required: true, schema: ref(schema), examples })];
 }
