@@ -1,21 +1,11 @@
-import {
-  ArrayMaxSize,
-  ArrayMinSize,
-  IsArray,
-  IsIn,
-  IsInt,
-  IsOptional,
-  IsString,
-  Max,
-  Min,
-} from '#libs/server/validation';
+import { ArrayMaxSize, ArrayMinSize, IsArray, IsInt, IsOptional, IsString, Max, Min } from '#libs/server/validation';
 import { REST_BOUNDS } from '../rest-options.js';
+import { OptionalChoice } from '../http/optional-fields.js';
 
 /** The encodings of bytes in JSON. */
 export const TEXT_ENCODINGS = ['utf8', 'base64'] as const;
 export type TextEncoding = (typeof TEXT_ENCODINGS)[number];
 
-const ENCODING = { message: TEXT_ENCODINGS.join(' or ') };
 const ENTRY_COUNT = { message: `a list of 1 to ${REST_BOUNDS.maxBatchEntries} entries` };
 const TTL = { message: `an integer from 1 to ${REST_BOUNDS.maxTtlMs}` };
 
@@ -32,15 +22,13 @@ export class KeyEntry {
   @IsString({ message: 'a text' })
   key!: string;
 
-  @IsOptional()
-  @IsIn(TEXT_ENCODINGS, ENCODING)
+  @OptionalChoice(TEXT_ENCODINGS)
   key_encoding?: TextEncoding;
 }
 
 /** An entry of batch/get. `encoding` is the requested encoding of the value. */
 export class GetEntry extends KeyEntry {
-  @IsOptional()
-  @IsIn(TEXT_ENCODINGS, ENCODING)
+  @OptionalChoice(TEXT_ENCODINGS)
   encoding?: TextEncoding;
 }
 

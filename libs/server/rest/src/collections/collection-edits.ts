@@ -1,8 +1,9 @@
 /** The body of a request that adds, changes or removes elements of a collection. */
 import type { RespValue } from '#libs/protocol/resp';
-import { IsIn, IsInt, IsOptional, IsString, Max, Min } from '#libs/server/validation';
+import { IsIn, IsInt, IsOptional, Max, Min } from '#libs/server/validation';
 import { textOfBytes } from '../batch/batch-text.js';
 import { ArgumentsBody } from '../commands/arguments-body.js';
+import { OptionalText } from '../http/optional-fields.js';
 
 /** Each of these has exactly one key, as its first argument, and replies with a single value. */
 export const EDIT_COMMANDS = 'HSET HSETEX HDEL LPUSH RPUSH LSET LREM SADD SREM ZADD ZREM XADD XDEL'.split(' ');
@@ -15,8 +16,7 @@ export class CollectionEditBody extends ArgumentsBody {
   command!: string;
 
   /** For LSET: the value that the element must have. */
-  @IsOptional()
-  @IsString({ message: 'a text' })
+  @OptionalText({ message: 'a text' })
   expected?: string | null;
 
   /** For LREM: the only element that may be removed. */

@@ -18,7 +18,7 @@ import { decodedArguments } from '../commands/arguments-body.js';
 import { CommandRunner } from '../commands/command-runner.js';
 import { CollectionQuery, KeyQuery } from '../keys/key-queries.js';
 import { keyRequestOf } from '../keys/key-request.js';
-import { failure, invalidField } from '../problems/problem.js';
+import { failure, invalidField, noSuchKey } from '../problems/problem.js';
 import { BodyReader } from '../http/request-body.js';
 import type { RestRequest } from '../http/request-context.js';
 import { API_PREFIX, REST_BOUNDS } from '../rest-options.js';
@@ -39,7 +39,7 @@ export class CollectionsController {
   ): Promise<Page & { readonly type: string; readonly encoding: TextEncoding }> {
     const { target, key, query } = keyRequestOf(this.commands, store, request, CollectionQuery);
     const type = String(await this.commands.run(target, ['TYPE', key]));
-    if (type === 'none') throw failure('NO_SUCH_KEY', 'the store has no entry under this key');
+    if (type === 'none') throw noSuchKey();
     const reader = PAGE_READERS.get(type);
     if (type === 'string') throw failure('WRONG_TYPE', 'the key holds a string: read it from keys/{key}');
     if (reader === undefined) throw failure('WRONG_TYPE', `a value of the type ${type} has no elements to list`);

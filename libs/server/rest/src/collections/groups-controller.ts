@@ -12,6 +12,7 @@ import type { RestRequest } from '../http/request-context.js';
 import { KeyQuery } from '../keys/key-queries.js';
 import { keyRequestOf } from '../keys/key-request.js';
 import { API_PREFIX, REST_BOUNDS } from '../rest-options.js';
+import { replyMap } from '../commands/reply-map.js';
 
 export const MAX_LISTED_GROUPS = 100;
 export const MAX_LISTED_CONSUMERS = 100;
@@ -50,11 +51,11 @@ export class GroupsController {
       const words = ['XINFO', 'CONSUMERS', key, group.get('name') as Uint8Array];
       if (!mayRun(request, words)) return null;
       authorize(request, words, store);
-      const consumers = itemsOf(await this.commands.run(target, words)).map(fieldsOf);
+      const consumers = itemsOf(await this.commands.run(target, words)).map(replyMap);
       const listed = mostPending(consumers, MAX_LISTED_CONSUMERS);
       return listed.map((each) => ({ ...named(each), idle_ms: Number(each.get('idle')) }));
     };
-    const all = itemsOf(await this.commands.run(target, ['XINFO', 'GROUPS', key])).map(fieldsOf);
+    const all = itemsOf(await this.commands.run(target, ['XINFO', 'GROUPS', key])).map(replyMap);
     const groups = await runBounded(
       mostPending(all, MAX_LISTED_GROUPS),
       REST_BOUNDS.batchConcurrency,
@@ -68,11 +69,6 @@ export class GroupsController {
     );
     return { group_count: all.length, groups };
   }
-}
-
-function fieldsOf(map: RespValue): Fields {
-  const pairs = map as readonly (readonly [Uint8Array, RespValue])[];
-  return new Map(pairs.map(([name, value]) => [utf8Text(name), value]));
 }
 
 function mostPending(all: readonly Fields[], count: number): readonly Fields[] {

@@ -14,7 +14,6 @@ import {
 } from '#libs/commands';
 import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
 import { ReplyWriter } from '#libs/protocol/resp';
-import { IsBoolean, IsOptional } from '#libs/server/validation';
 import { authorize, callerOf, mayRun } from '../access/authorize.js';
 import { commandLineRefusal } from '../access/command-line-access.js';
 import { ALL_RIGHTS } from '../access/credentials.js';
@@ -31,10 +30,10 @@ import { validated } from '../http/validation.js';
 import { DatabaseQuery } from '../keys/key-queries.js';
 import { failure } from '../problems/problem.js';
 import { API_PREFIX, REST_BOUNDS, REST_OPTIONS, type RestOptions } from '../rest-options.js';
+import { OptionalBoolean } from '../http/optional-fields.js';
 
 export class CommandBody extends ArgumentsBody {
-  @IsOptional()
-  @IsBoolean({ message: 'true or false' })
+  @OptionalBoolean()
   confirmed?: boolean | null;
 }
 

@@ -1,8 +1,9 @@
 /** The fields of a body that carries the arguments of a command. */
-import { ArrayMaxSize, ArrayMinSize, IsArray, IsIn, IsOptional, IsString } from '#libs/server/validation';
+import { ArrayMaxSize, ArrayMinSize, IsArray, IsString } from '#libs/server/validation';
 import { TEXT_ENCODINGS, type TextEncoding } from '../batch/batch-entries.js';
 import { bytesOf } from '../batch/batch-text.js';
 import { invalidField } from '../problems/problem.js';
+import { OptionalChoice } from '../http/optional-fields.js';
 
 export const MAX_ARGUMENTS = 1000;
 
@@ -15,8 +16,7 @@ export class ArgumentsBody {
   @IsString({ ...ARGUMENTS, each: true })
   arguments!: string[];
 
-  @IsOptional()
-  @IsIn(TEXT_ENCODINGS, { message: TEXT_ENCODINGS.join(' or ') })
+  @OptionalChoice(TEXT_ENCODINGS)
   encoding?: TextEncoding | null;
 }
 

@@ -1,18 +1,19 @@
 import { Inject, Injectable } from '@nestjs/common';
-import type {
-  ChangeOutcome,
-  ClusterChange,
-  ConsistencyLevel,
-  EventsReply,
-  EventsRequest,
-  TableStore,
+import {
+  type ChangeOutcome,
+  type ClusterChange,
+  type ConsistencyLevel,
+  DEFAULT_STORE_NAME,
+  type EventsReply,
+  type EventsRequest,
+  type TableStore,
 } from '#libs/control/cluster';
 import type { RepairView, VisibleKeys } from '#libs/commands';
 import type { RepairAsked } from '#libs/durability/replication';
 import { decodeReply, encodeCommand, RespError, type RespValue } from '#libs/protocol/resp';
 import { failure, type ProblemCode } from '../problems/problem.js';
 import { problemOfReply } from '../problems/reply-problem.js';
-import type { RequestOrigin } from '../http/request-context.js';
+import { contextOf, type RequestOrigin, type RestRequest } from '../http/request-context.js';
 import { REST_OPTIONS, type RestOptions } from '../rest-options.js';
 import { refusedDefinition } from '../stores/store-fault-fields.js';
 
@@ -55,6 +56,17 @@ export class CommandRunner {
       if (value instanceof RespError) throw problemOfReply(value);
       return value;
     });
+  }
+
+  /** Runs a command that only observes the cluster, and whose reply is a list. */
+  async observe(
+    request: RestRequest,
+    words: readonly string[],
+    visibleKeys?: VisibleKeys,
+  ): Promise<readonly RespValue[]> {
+    const { origin } = contextOf(request);
+    const target = { store: DEFAULT_STORE_NAME, database: 0, origin, isObserver: true, visibleKeys };
+    return (await this.run(target, words)) as readonly RespValue[];
   }
 
   /** Resolves with the result of `read`, which must not retain the bytes of the RESP3 reply. */

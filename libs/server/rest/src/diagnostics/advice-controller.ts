@@ -1,13 +1,11 @@
 import { Controller, Get, Inject, Req } from '@nestjs/common';
-import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
 import { utf8Text } from '#libs/foundation/kernel';
 import type { RespValue } from '#libs/protocol/resp';
 import { callerOf } from '../access/authorize.js';
 import { CommandRunner } from '../commands/command-runner.js';
-import { contextOf, type RestRequest } from '../http/request-context.js';
+import type { RestRequest } from '../http/request-context.js';
 import { API_PREFIX } from '../rest-options.js';
-
-type Pairs = readonly (readonly [Uint8Array, RespValue])[];
+import { replyMap } from '../commands/reply-map.js';
 
 /** The TOGETHER prefixes that STORE ADVICE recommends. */
 @Controller(`${API_PREFIX}/cluster/advice`)
@@ -16,16 +14,9 @@ export class AdviceController {
 
   @Get()
   async list(@Req() request: RestRequest): Promise<{ readonly advice: readonly Record<string, unknown>[] }> {
-    const target = {
-      store: DEFAULT_STORE_NAME,
-      database: 0,
-      origin: contextOf(request).origin,
-      isObserver: true,
-      visibleKeys: callerOf(request).visibleKeys(),
-    };
-    const maps = (await this.commands.run(target, ['STORE', 'ADVICE'])) as readonly Pairs[];
+    const maps = await this.commands.observe(request, ['STORE', 'ADVICE'], callerOf(request).visibleKeys());
     return {
-      advice: maps.map((pairs) => Object.fromEntries(pairs.map(([name, value]) => [utf8Text(name), plain(value)]))),
+      advice: maps.map((map) => Object.fromEntries(Array.from(replyMap(map), ([name, value]) => [name, plain(value)]))),
     };
   }
 }

@@ -1,7 +1,6 @@
 /** The slow log, the latency histograms and the statistics of all stores, for dashboards that poll. */
 import { Controller, Get, Inject, Req } from '@nestjs/common';
 import { StoreSummary, summariesOf } from '#libs/commands';
-import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
 import { utf8Text } from '#libs/foundation/kernel';
 import type { RespValue } from '#libs/protocol/resp';
 import { callerOf } from '../access/authorize.js';
@@ -9,7 +8,7 @@ import type { TextEncoding } from '../batch/batch-entries.js';
 import { encoder, encodingOf } from '../collections/collection-pages.js';
 import { CommandRunner } from '../commands/command-runner.js';
 import { CountQuery } from '../keys/key-queries.js';
-import { contextOf, type RestRequest } from '../http/request-context.js';
+import type { RestRequest } from '../http/request-context.js';
 import { API_PREFIX, REST_OPTIONS, type RestOptions } from '../rest-options.js';
 import { statisticsReply, type StoreStatisticsReply } from '../stores/store-replies.js';
 import { validated } from '../http/validation.js';
@@ -52,19 +51,19 @@ export class DiagnosticsController {
   @Get('slowlog')
   async slowLog(@Req() request: RestRequest): Promise<SlowLogReply> {
     const { count = String(DEFAULT_SLOW_LOG_ENTRIES) } = validated(CountQuery, request.query);
-    const entries = await this.list(request, ['SLOWLOG', 'GET', count]);
+    const entries = await this.commands.observe(request, ['SLOWLOG', 'GET', count]);
     return { entries: entries.map(slowRequestReply), trace_url: this.options.traceUrl || null };
   }
 
   @Get('latency')
   async latency(@Req() request: RestRequest): Promise<{ readonly commands: readonly CommandLatencyReply[] }> {
-    return { commands: (await this.list(request, ['LATENCY', 'HISTOGRAM'])).map(commandLatencyReply) };
+    return { commands: (await this.commands.observe(request, ['LATENCY', 'HISTOGRAM'])).map(commandLatencyReply) };
   }
 
   @Get('stats')
   async stats(@Req() request: RestRequest): Promise<{ readonly stores: readonly StoreStatisticsReply[] }> {
     const { gateway } = this.options;
-    const summaries = summariesOf(await this.list(request, ['HC.STOREREPORT']));
+    const summaries = summariesOf(await this.commands.observe(request, ['HC.STOREREPORT']));
     const caller = callerOf(request);
     const stores = gateway.stores().filter(({ name }) => caller.allowsStore(name));
     return {
@@ -77,11 +76,6 @@ export class DiagnosticsController {
         ),
       ),
     };
-  }
-
-  private async list(request: RestRequest, words: readonly string[]): Promise<readonly RespValue[]> {
-    const target = { store: DEFAULT_STORE_NAME, database: 0, origin: contextOf(request).origin, isObserver: true };
-    return (await this.commands.run(target, words)) as readonly RespValue[];
   }
 }
 

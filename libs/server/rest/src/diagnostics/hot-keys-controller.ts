@@ -1,5 +1,4 @@
 import { Controller, Get, Inject, Query, Req } from '@nestjs/common';
-import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
 import { utf8Text } from '#libs/foundation/kernel';
 import type { RespValue } from '#libs/protocol/resp';
 import { callerOf } from '../access/authorize.js';
@@ -8,9 +7,10 @@ import { textOfBytes } from '../batch/batch-text.js';
 import { CommandRunner } from '../commands/command-runner.js';
 import { HotKeysQuery } from '../keys/key-queries.js';
 import { failure } from '../problems/problem.js';
-import { contextOf, type RestRequest } from '../http/request-context.js';
+import type { RestRequest } from '../http/request-context.js';
 import { API_PREFIX } from '../rest-options.js';
 import { validated } from '../http/validation.js';
+import { replyMap } from '../commands/reply-map.js';
 
 interface HotKeyReply {
   readonly key: string;
@@ -39,21 +39,13 @@ export class HotKeysController {
     const words = ['HOTKEYS'];
     if (count !== undefined) words.push('COUNT', count);
     if (store !== undefined) words.push('STORE', this.commands.store(store).name);
-    const target = {
-      store: DEFAULT_STORE_NAME,
-      database: 0,
-      origin: contextOf(request).origin,
-      isObserver: true,
-      visibleKeys: caller.visibleKeys(),
-    };
-    const keys = (await this.commands.run(target, words)) as readonly RespValue[];
+    const keys = await this.commands.observe(request, words, caller.visibleKeys());
     return { keys: keys.map(hotKeyReply) };
   }
 }
 
 function hotKeyReply(map: RespValue): HotKeyReply {
-  const pairs = map as readonly (readonly [Uint8Array, RespValue])[];
-  const fields = new Map(pairs.map(([name, value]) => [utf8Text(name), value]));
+  const fields = replyMap(map);
   const { value: key, encoding } = textOfBytes(fields.get('key') as Uint8Array);
   return {
     key,

@@ -11,6 +11,7 @@ import {
 import { failure } from '../problems/problem.js';
 import { API_PREFIX, REST_OPTIONS, type RestOptions } from '../rest-options.js';
 import { validated } from '../http/validation.js';
+import { QueryFlag } from '../http/optional-fields.js';
 
 const PROBLEM_CODES = {
   refused: 'CONFLICT',
@@ -30,8 +31,7 @@ class ProfileQuery {
   @IsIn(DURATIONS, { message: `an integer from 1 to ${MAX_PROFILE_SECONDS}` })
   seconds?: string;
 
-  @IsOptional()
-  @IsIn(['true', 'false'], { message: 'true or false' })
+  @QueryFlag()
   force?: string;
 }
 

@@ -5,7 +5,7 @@ import { BodyReader } from '../http/request-body.js';
 import type { RestRequest, RestResponse } from '../http/request-context.js';
 import { DocumentQuery } from '../keys/key-queries.js';
 import { keyRequestOf } from '../keys/key-request.js';
-import { failure, invalidField } from '../problems/problem.js';
+import { failure, invalidField, noSuchKey } from '../problems/problem.js';
 import { API_PREFIX, REST_OPTIONS, type RestOptions } from '../rest-options.js';
 
 /** The legacy path of the root, for which JSON.GET returns the document itself instead of an array of matches. */
@@ -24,7 +24,7 @@ export class DocumentsController {
   async get(@Param('store') store: string, @Req() request: RestRequest, @Res() response: RestResponse): Promise<void> {
     const { target, key, query } = keyRequestOf(this.commands, store, request, DocumentQuery);
     const text = await this.commands.run(target, ['JSON.GET', key, readPath(query.path ?? ROOT)]);
-    if (!(text instanceof Uint8Array)) throw failure('NO_SUCH_KEY', 'the store has no entry under this key');
+    if (!(text instanceof Uint8Array)) throw noSuchKey();
     response.setHeader('Content-Type', 'application/json');
     response.setHeader('Content-Length', text.length);
     response.setHeader('Cache-Control', 'private, no-cache');

@@ -67,8 +67,7 @@ export function requestContext(options: RestOptions) {
     const origin = { ...originOf(options, span, correlationId), client };
     request.rest = { correlationId, origin, encodedKey: key?.[2] };
     response.setHeader(CORRELATION_HEADER, correlationId);
-    if (span) finishWithResponse(options, span, request, response, correlationId);
-    else if (options.logsEveryRequest()) logWithResponse(options, request, response, correlationId);
+    if (span || options.logsEveryRequest()) finishWithResponse(options, span, request, response, correlationId);
     next();
   };
 }
@@ -103,57 +102,36 @@ function sampledSpan({ telemetry, clock }: RestOptions, request: RestRequest): S
   return telemetry.startSpan(SPANS.restRequest, 'server', context, { 'http.request.method': request.method });
 }
 
-/** Ends the span and logs the request once the response has been sent or the connection has closed. */
+/**
+ * Ends the span, if there is one, and logs the request once the response has been sent or the connection has closed.
+ * A request without a span is logged at DEBUG.
+ */
 function finishWithResponse(
   { clock, logger }: RestOptions,
-  span: Span,
+  span: Span | undefined,
   request: RestRequest,
   response: Response,
   correlationId: string,
 ): void {
+  if (span === undefined && !logger.isEnabled('DEBUG', 'HTTP_API')) return;
   const startedMs = clock.monotonicMs();
   response.once('close', () => {
     const status = response.statusCode;
     const success = status < 500 && response.writableFinished;
     const route = routeOf(request);
-    span.setAttribute('http.route', route);
-    span.setAttribute('http.response.status_code', status);
-    span.setAttribute('hypercache.correlation_id', correlationId);
-    span.end(success ? undefined : response.writableFinished ? `HTTP ${status}` : 'the client went away');
-    if (!logger.isEnabled('INFO', 'HTTP_API')) return;
-    const ids = { correlationId, traceId: traceIdOf(span.context), spanId: hex(span.context.spanId) };
-    const durationMs = clock.monotonicMs() - startedMs;
-    const operation = `${request.method} ${route}`;
-    logger.log('INFO', 'HTTP_API', 'request', {
-      ...ids,
-      operation,
-      key: keyOf(request),
-      durationMs,
-      success,
-      details: { status },
-    });
-  });
-}
-
-/** Logs a request that has no span. */
-function logWithResponse(
-  { clock, logger }: RestOptions,
-  request: RestRequest,
-  response: Response,
-  correlationId: string,
-): void {
-  if (!logger.isEnabled('DEBUG', 'HTTP_API')) return;
-  const startedMs = clock.monotonicMs();
-  response.once('close', () => {
-    const { statusCode: status, writableFinished } = response;
-    const durationMs = clock.monotonicMs() - startedMs;
-    const operation = `${request.method} ${routeOf(request)}`;
-    const success = status < 500 && writableFinished;
-    logger.log('DEBUG', 'HTTP_API', 'request', {
+    if (span !== undefined) {
+      span.setAttribute('http.route', route);
+      span.setAttribute('http.response.status_code', status);
+      span.setAttribute('hypercache.correlation_id', correlationId);
+      span.end(success ? undefined : response.writableFinished ? `HTTP ${status}` : 'the client went away');
+      if (!logger.isEnabled('INFO', 'HTTP_API')) return;
+    }
+    logger.log(span === undefined ? 'DEBUG' : 'INFO', 'HTTP_API', 'request', {
       correlationId,
-      operation,
+      ...(span && { traceId: traceIdOf(span.context), spanId: hex(span.context.spanId) }),
+      operation: `${request.method} ${route}`,
       key: keyOf(request),
-      durationMs,
+      durationMs: clock.monotonicMs() - startedMs,
       success,
       details: { status },
     });

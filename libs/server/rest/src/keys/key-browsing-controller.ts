@@ -12,7 +12,7 @@ import { databaseOf } from '../commands/database.js';
 import { type KeyDetails, keyDetails } from './key-details.js';
 import { KeyQuery, MetadataQuery, ScanQuery } from './key-queries.js';
 import { keyRequestOf } from './key-request.js';
-import { failure } from '../problems/problem.js';
+import { noSuchKey } from '../problems/problem.js';
 import { BodyReader } from '../http/request-body.js';
 import { contextOf, type RestRequest } from '../http/request-context.js';
 import { API_PREFIX, REST_BOUNDS } from '../rest-options.js';
@@ -114,8 +114,4 @@ export class KeyBrowsingController {
     const { target, key } = keyRequestOf(this.commands, store, request, KeyQuery);
     await this.commands.run(target, ['PERSIST', key]);
   }
-}
-
-function noSuchKey(): Error {
-  return failure('NO_SUCH_KEY', 'the store has no entry under this key');
 }

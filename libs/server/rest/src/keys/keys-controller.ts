@@ -11,14 +11,15 @@ import {
   type Validators,
 } from '../conditional/preconditions.js';
 import { type Entry, entryOf, writtenOf } from './entry.js';
-import { CREATED_HEADER, expiryArguments, expiryOf, TTL_HEADER } from './expiry.js';
+import { CREATED_HEADER, expiryArguments, TTL_HEADER } from './expiry.js';
 import { GetQuery, KeyQuery, PutQuery } from './key-queries.js';
 import { keyRequestOf } from './key-request.js';
 import { queryTime } from './query-time.js';
-import { failure } from '../problems/problem.js';
+import { failure, noSuchKey } from '../problems/problem.js';
 import { BodyReader } from '../http/request-body.js';
 import type { RestRequest, RestResponse } from '../http/request-context.js';
 import { API_PREFIX, REST_BOUNDS, REST_OPTIONS, type RestOptions } from '../rest-options.js';
+import { textOfBytes } from '../batch/batch-text.js';
 
 const BYTES_TYPE = 'application/octet-stream';
 const JSON_TYPE = 'application/json';
@@ -69,7 +70,7 @@ export class KeysController {
   async put(@Param('store') store: string, @Req() request: RestRequest, @Res() response: RestResponse): Promise<void> {
     const { target, key, query } = keyRequestOf(this.commands, store, request, PutQuery);
     const ttlHeader = request.headers['x-ttl-ms'];
-    const expiry = expiryArguments(expiryOf(query, typeof ttlHeader === 'string' ? ttlHeader : undefined));
+    const expiry = expiryArguments(query, typeof ttlHeader === 'string' ? ttlHeader : undefined);
     const value = await this.bodies.read(request, this.options.maxValueBytes);
     const written = await writeConditionally(this.preconditions(request), {
       read: () => this.readPrimary(target, key),
@@ -148,8 +149,8 @@ function jsonOf(key: Uint8Array, entry: Entry): Uint8Array {
     );
   }
   const fields = {
-    key: base64(key),
-    value: base64(entry.value),
+    key: textOfBytes(key, 'base64').value,
+    value: textOfBytes(entry.value, 'base64').value,
     encoding: 'base64',
     etag: entry.etag,
     ttl_ms: entry.ttlMs,
@@ -157,12 +158,4 @@ function jsonOf(key: Uint8Array, entry: Entry): Uint8Array {
     modified_at_ms: entry.modifiedAtMs,
   };
   return Buffer.from(JSON.stringify(fields));
-}
-
-function base64(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64');
-}
-
-function noSuchKey(): Error {
-  return failure('NO_SUCH_KEY', 'the store has no entry under this key');
 }

@@ -5,7 +5,7 @@
 import { Controller, Get, HttpCode, Inject, Param, Post, Req } from '@nestjs/common';
 import { utf8Bytes, utf8Text } from '#libs/foundation/kernel';
 import type { RespValue } from '#libs/protocol/resp';
-import { IsBoolean, IsIn, IsOptional, IsString } from '#libs/server/validation';
+import { IsString } from '#libs/server/validation';
 import { authorize, callerOf } from '../access/authorize.js';
 import { ALL_RIGHTS } from '../access/credentials.js';
 import type { Words } from '../access/route-commands.js';
@@ -20,17 +20,16 @@ import { validated } from '../http/validation.js';
 import { invalidField } from '../problems/problem.js';
 import { API_PREFIX, REST_BOUNDS } from '../rest-options.js';
 import { DatabaseQuery, MemoryQuery } from './key-queries.js';
+import { OptionalBoolean, OptionalChoice } from '../http/optional-fields.js';
 
 export class UnlinkBody {
   @IsString({ message: 'a pattern such as user:*, or * for all keys' })
   match!: string;
 
-  @IsOptional()
-  @IsIn(TEXT_ENCODINGS, { message: TEXT_ENCODINGS.join(' or ') })
+  @OptionalChoice(TEXT_ENCODINGS)
   encoding?: TextEncoding | null;
 
-  @IsOptional()
-  @IsBoolean({ message: 'true or false' })
+  @OptionalBoolean()
   dry_run?: boolean | null;
 }
 

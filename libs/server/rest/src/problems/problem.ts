@@ -108,6 +108,10 @@ export function failure(code: ProblemCode, detail: string, headers: ResponseHead
   );
 }
 
+export function noSuchKey(): ProblemException {
+  return failure('NO_SUCH_KEY', 'the store has no entry under this key');
+}
+
 /** Returns a 400 that names each field, its value and its allowed values. */
 export function invalid(faults: readonly ValueFault[]): ProblemException {
   const detail = faults.map((fault) => `${fault.field} is ${fault.value}; allowed: ${fault.allowed}`).join('. ');

@@ -2,7 +2,7 @@
 import { Controller, Get, HttpCode, Inject, Param, Post, Req } from '@nestjs/common';
 import { errorCodeOf } from '#libs/foundation/kernel';
 import { decodeReply, RespError, type RespValue } from '#libs/protocol/resp';
-import { IsArray, IsBoolean, IsInt, IsObject, IsOptional, IsString, Max, Min } from '#libs/server/validation';
+import { IsArray, IsInt, IsObject, IsOptional, IsString, Max, Min } from '#libs/server/validation';
 import { authorize, callerOf } from '../access/authorize.js';
 import type { Words } from '../access/route-commands.js';
 import type { TextEncoding } from '../batch/batch-entries.js';
@@ -15,6 +15,7 @@ import { validated } from '../http/validation.js';
 import { failure, invalidField } from '../problems/problem.js';
 import { problemOfReply } from '../problems/reply-problem.js';
 import { API_PREFIX, REST_BOUNDS } from '../rest-options.js';
+import { OptionalBoolean, OptionalText } from '../http/optional-fields.js';
 
 export const DEFAULT_RESULTS = 10;
 export const MAX_RESULTS = 1000;
@@ -45,12 +46,10 @@ export class SearchBody {
   @IsString({ ...TEXTS, each: true })
   fields?: string[] | null;
 
-  @IsOptional()
-  @IsString(TEXT)
+  @OptionalText(TEXT)
   sort_by?: string | null;
 
-  @IsOptional()
-  @IsBoolean({ message: 'true or false' })
+  @OptionalBoolean()
   descending?: boolean | null;
 
   @IsOptional()

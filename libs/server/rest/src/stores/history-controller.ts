@@ -1,7 +1,7 @@
 import { Controller, Get, HttpCode, Inject, Param, Post, Req } from '@nestjs/common';
 import { assert, DATABASE_COUNT, latin1Text, utf8Text } from '#libs/foundation/kernel';
 import type { RespValue } from '#libs/protocol/resp';
-import { IsBoolean, IsIn, IsOptional, IsString } from '#libs/server/validation';
+import { IsIn, IsOptional, IsString } from '#libs/server/validation';
 import { authorize, callerOf } from '../access/authorize.js';
 import { textOfBytes } from '../batch/batch-text.js';
 import { CommandRunner, type CommandTarget } from '../commands/command-runner.js';
@@ -13,6 +13,7 @@ import { BodyReader } from '../http/request-body.js';
 import { contextOf, type RestRequest } from '../http/request-context.js';
 import { API_PREFIX, REST_BOUNDS } from '../rest-options.js';
 import { validated } from '../http/validation.js';
+import { OptionalBoolean, OptionalText } from '../http/optional-fields.js';
 
 const TIME = { message: 'Unix milliseconds as a text, ISO 8601, or a time before now such as -10m' };
 const PATTERN = { message: 'a pattern such as user:*, or * for all keys' };
@@ -31,8 +32,7 @@ export class RestoreBody {
   })
   into?: number | null;
 
-  @IsOptional()
-  @IsBoolean({ message: 'true or false' })
+  @OptionalBoolean()
   dry_run?: boolean | null;
 }
 
@@ -41,35 +41,28 @@ export class UndoBody {
   @IsString(TIME)
   from!: string;
 
-  @IsOptional()
-  @IsString(TIME)
+  @OptionalText(TIME)
   until?: string | null;
 
-  @IsOptional()
-  @IsString(USER_NAME)
+  @OptionalText(USER_NAME)
   user?: string | null;
 
-  @IsOptional()
-  @IsString(ADDRESS)
+  @OptionalText(ADDRESS)
   addr?: string | null;
 
-  @IsOptional()
-  @IsString(CLIENT_NAME)
+  @OptionalText(CLIENT_NAME)
   name?: string | null;
 
   @IsString(PATTERN)
   match!: string;
 
-  @IsOptional()
-  @IsBoolean({ message: 'true or false' })
+  @OptionalBoolean()
   dry_run?: boolean | null;
 
-  @IsOptional()
-  @IsBoolean({ message: 'true or false' })
+  @OptionalBoolean()
   whole?: boolean | null;
 
-  @IsOptional()
-  @IsBoolean({ message: 'true or false' })
+  @OptionalBoolean()
   force?: boolean | null;
 }
 
@@ -78,8 +71,7 @@ export class ForgetBody {
   @IsString(PATTERN)
   match!: string;
 
-  @IsOptional()
-  @IsBoolean({ message: 'true or false' })
+  @OptionalBoolean()
   dry_run?: boolean | null;
 }
 

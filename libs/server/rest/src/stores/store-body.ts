@@ -2,7 +2,7 @@
  * The bodies that define and change stores. Only their types are checked here. The cluster validates the values, in the
  * same way for every interface.
  */
-import { IsArray, IsBoolean, IsInt, IsNumber, IsObject, IsOptional, IsString } from '#libs/server/validation';
+import { IsArray, IsInt, IsNumber, IsObject, IsOptional, IsString } from '#libs/server/validation';
 import {
   CHANGE_LEVELS,
   CONFLICT_POLICIES,
@@ -12,19 +12,14 @@ import {
   policyByName,
   STORE_ENGINES,
   STORE_TYPES,
-  type ChangeLevel,
-  type ConflictPolicy,
-  type ConsistencyLevel,
   type EvictionScope,
-  type FailoverMode,
   type StoreChanges,
-  type StoreEngineName,
   type StoreFilter,
-  type StoreType,
   type TtlPrefix,
 } from '#libs/control/cluster';
 import { invalidField } from '../problems/problem.js';
 import { validated } from '../http/validation.js';
+import { OptionalBoolean, OptionalInteger, OptionalText } from '../http/optional-fields.js';
 
 const BYTES = { message: 'an integer, 0 for no limit of its own' };
 const TTL = { message: 'an integer of milliseconds, or null for none' };
@@ -33,84 +28,65 @@ const PREFIXES = { message: 'a list of texts' };
 
 /** Body of PATCH. Omitted fields keep their values. */
 export class StoreChangesBody {
-  @IsOptional()
-  @IsString(TEXT)
+  @OptionalText(TEXT)
   type?: string | null;
 
-  @IsOptional()
-  @IsString(TEXT)
+  @OptionalText(TEXT)
   policy?: string | null;
 
-  @IsOptional()
-  @IsString(TEXT)
+  @OptionalText(TEXT)
   eviction_scope?: string | null;
 
-  @IsOptional()
-  @IsInt(BYTES)
+  @OptionalInteger(BYTES)
   memory_limit_bytes?: number | null;
 
-  @IsOptional()
-  @IsInt(TTL)
+  @OptionalInteger(TTL)
   default_ttl_ms?: number | null;
 
   @IsOptional()
   @IsArray({ message: 'a list of prefixes' })
   ttl_prefixes?: unknown[] | null;
 
-  @IsOptional()
-  @IsInt(TTL)
+  @OptionalInteger(TTL)
   idle_ttl_ms?: number | null;
 
-  @IsOptional()
-  @IsInt(TTL)
+  @OptionalInteger(TTL)
   max_ttl_ms?: number | null;
 
-  @IsOptional()
-  @IsBoolean({ message: 'true or false' })
+  @OptionalBoolean()
   timestamps?: boolean | null;
 
-  @IsOptional()
-  @IsBoolean({ message: 'true or false' })
+  @OptionalBoolean()
   durable?: boolean | null;
 
-  @IsOptional()
-  @IsInt({ message: 'an integer, how many copies of each entry there are' })
+  @OptionalInteger({ message: 'an integer, how many copies of each entry there are' })
   replicas?: number | null;
 
-  @IsOptional()
-  @IsString(TEXT)
+  @OptionalText(TEXT)
   changes?: string | null;
 
-  @IsOptional()
-  @IsString(TEXT)
+  @OptionalText(TEXT)
   engine?: string | null;
 
-  @IsOptional()
-  @IsInt(BYTES)
+  @OptionalInteger(BYTES)
   max_disk_bytes?: number | null;
 
-  @IsOptional()
-  @IsInt({ message: 'an integer of milliseconds, 0 for no history' })
+  @OptionalInteger({ message: 'an integer of milliseconds, 0 for no history' })
   history_ms?: number | null;
 
-  @IsOptional()
-  @IsInt({ message: 'an integer of bytes' })
+  @OptionalInteger({ message: 'an integer of bytes' })
   max_history_bytes?: number | null;
 
-  @IsOptional()
-  @IsString(TEXT)
+  @OptionalText(TEXT)
   consistency?: string | null;
 
-  @IsOptional()
-  @IsString(TEXT)
+  @OptionalText(TEXT)
   failover?: string | null;
 
-  @IsOptional()
-  @IsString(TEXT)
+  @OptionalText(TEXT)
   conflicts?: string | null;
 
-  @IsOptional()
-  @IsInt({ message: 'an integer of milliseconds, 0 for reads from the primary alone' })
+  @OptionalInteger({ message: 'an integer of milliseconds, 0 for reads from the primary alone' })
   replica_staleness_ms?: number | null;
 
   @IsOptional()
@@ -125,12 +101,10 @@ export class StoreChangesBody {
 
 /** Body of PATCH. */
 export class StoreUpdateBody extends StoreChangesBody {
-  @IsOptional()
-  @IsBoolean({ message: 'true or false' })
+  @OptionalBoolean()
   dry_run?: boolean | null;
 
-  @IsOptional()
-  @IsBoolean({ message: 'true or false' })
+  @OptionalBoolean()
   force?: boolean | null;
 }
 
@@ -151,16 +125,14 @@ export class TtlPrefixBody {
 
 /** `filter`, and the body of PUT …/filter. */
 export class FilterBody {
-  @IsOptional()
-  @IsBoolean({ message: 'true or false' })
+  @OptionalBoolean()
   enabled?: boolean | null;
 
   @IsOptional()
   @IsNumber({}, { message: 'a number such as 0.01' })
   false_positive_rate?: number | null;
 
-  @IsOptional()
-  @IsInt({ message: 'an integer of milliseconds, 0 for no copies at gateways' })
+  @OptionalInteger({ message: 'an integer of milliseconds, 0 for no copies at gateways' })
   near_staleness_ms?: number | null;
 }
 
@@ -217,16 +189,7 @@ function prefixOf(element: unknown, index: number): TtlPrefix {
   return { prefix, ttlMs };
 }
 
-function choice<
-  Name extends
-    | StoreType
-    | EvictionScope
-    | ConsistencyLevel
-    | FailoverMode
-    | ConflictPolicy
-    | ChangeLevel
-    | StoreEngineName,
->(field: string, text: string, names: readonly Name[]): Name {
+function choice<Name extends string>(field: string, text: string, names: readonly Name[]): Name {
   const name = names.find((each) => each === text);
   if (name === undefined) throw invalidField(field, text, names.join(', '));
   return name;
