@@ -1,6 +1,5 @@
 import { ALL_RIGHTS, channelRules, keyRules, type Selector, storeRules } from '#libs/control/cluster';
-import { latin1Bytes } from '#libs/foundation/kernel';
-import type { ReplyWriter } from '#libs/protocol/resp';
+import { type ReplyMap, textSet, writeData } from '../context/reply-data.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { argumentText } from '../arguments/request.js';
@@ -19,8 +18,6 @@ export const aclGetuser = defineGatewayCommand({
   run,
 });
 
-type Field = readonly [name: string, rules: readonly string[]];
-
 function run(context: GatewayContext): void {
   const { reply, request } = context;
   const wanted = argumentText(request, 2);
@@ -32,41 +29,24 @@ function run(context: GatewayContext): void {
     ...(user.isOpen ? ['nopass'] : []),
     ...(payloadFlag ? [payloadFlag] : []),
   ];
-  const stores = storeFields(root);
-  reply.mapHeader(6 + stores.length);
-  reply.bulkText('flags');
-  reply.setHeader(flags.length);
-  for (const flag of flags) reply.bulkText(flag);
-  reply.bulkText('passwords');
-  reply.arrayHeader(user.passwordHashes.length);
-  for (const hash of user.passwordHashes) reply.bulkText(hash);
-  writeFields(reply, redisFields(root));
-  reply.bulkText('selectors');
-  reply.arrayHeader(selectors.length);
-  for (const selector of selectors) {
-    const fields = [...redisFields(selector), ...storeFields(selector)];
-    reply.mapHeader(fields.length);
-    writeFields(reply, fields);
-  }
-  writeFields(reply, stores);
+  writeData(reply, {
+    flags: textSet(flags),
+    passwords: user.passwordHashes,
+    ...redisFields(root),
+    selectors: selectors.map((selector) => ({ ...redisFields(selector), ...storeField(selector) })),
+    ...storeField(root),
+  });
 }
 
-function redisFields(selector: Selector): readonly Field[] {
-  return [
-    ['commands', selector.commands],
-    ['keys', keyRules(selector)],
-    ['channels', channelRules(selector)],
-  ];
+function redisFields(selector: Selector): ReplyMap {
+  return {
+    commands: selector.commands.join(' '),
+    keys: keyRules(selector).join(' '),
+    channels: channelRules(selector).join(' '),
+  };
 }
 
 /** The field comes last and only if there is a store rule, because some clients read the reply by position. */
-function storeFields(selector: Selector): readonly Field[] {
-  return selector.stores === 'all' ? [] : [['stores', storeRules(selector)]];
-}
-
-function writeFields(reply: ReplyWriter, fields: readonly Field[]): void {
-  for (const [name, rules] of fields) {
-    reply.bulkText(name);
-    reply.bulk(latin1Bytes(rules.join(' ')));
-  }
+function storeField(selector: Selector): ReplyMap {
+  return selector.stores === 'all' ? {} : { stores: storeRules(selector).join(' ') };
 }

@@ -1,6 +1,5 @@
 /** The shards and nodes that the CLUSTER commands show to Redis Cluster clients. */
 import { SLOT_COUNT } from '#libs/foundation/kernel';
-import type { ReplyWriter } from '#libs/protocol/resp';
 import type { ClusterNodeView, ClusterView, PortShard } from '../context/cluster-view.js';
 
 /** Returns the shards that cluster clients see: those of the cluster ports, or the one shard of the gateways. */
@@ -33,12 +32,4 @@ export function rangesOf(node: ClusterNodeView, shards: readonly PortShard[]): P
 /** Returns each node of the shards once. */
 export function announcedNodes(shards: readonly PortShard[]): ClusterNodeView[] {
   return [...new Set(shards.flatMap(({ primary, replicas }) => [primary, ...replicas]))];
-}
-
-/** Writes the header of a map with `fields` more entries, and the node's zone if it has one. */
-export function beginNodeMap(reply: ReplyWriter, { zone }: ClusterNodeView, fields: number): void {
-  reply.mapHeader(zone ? fields + 1 : fields);
-  if (!zone) return;
-  reply.bulkText('availability-zone');
-  reply.bulkText(zone);
 }

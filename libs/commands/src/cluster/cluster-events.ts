@@ -1,6 +1,7 @@
 import { CLUSTER_LIMITS, EVENT_KINDS, type AnyEventNotice, type EventKind } from '#libs/control/cluster';
 import { utf8Bytes } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
+import { type ReplyData, writeData } from '../context/reply-data.js';
 import { oneOf, word } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { EventsOutcome } from '../context/cluster-view.js';
@@ -78,30 +79,11 @@ function kindsIn(text: string): readonly EventKind[] | undefined {
 
 function writeOutcome(reply: ReplyWriter, outcome: EventsOutcome): void {
   if (!outcome.ok) return reply.error(`CLUSTERDOWN ${outcome.reason}`);
-  reply.mapHeader(3);
-  reply.bulkText('first_index');
-  reply.integer(outcome.firstIndex);
-  reply.bulkText('last_index');
-  reply.integer(outcome.lastIndex);
-  reply.bulkText('events');
-  reply.arrayHeader(outcome.notices.length);
-  for (const notice of outcome.notices) writeNotice(reply, notice);
+  const { firstIndex, lastIndex, notices } = outcome;
+  writeData(reply, { first_index: firstIndex, last_index: lastIndex, events: notices.map(noticeData) });
 }
 
-function writeNotice(reply: ReplyWriter, { index, atMs, name, fields }: AnyEventNotice): void {
-  reply.mapHeader(4);
-  reply.bulkText('index');
-  reply.integer(index);
-  reply.bulkText('time_ms');
-  reply.integer(atMs);
-  reply.bulkText('name');
-  reply.bulkText(name);
-  reply.bulkText('fields');
-  const entries = Object.entries(fields);
-  reply.mapHeader(entries.length);
-  for (const [field, value] of entries) {
-    reply.bulkText(field);
-    const bytes = utf8Bytes(value);
-    reply.bulk(bytes, 0, bytes.length);
-  }
+function noticeData({ index, atMs, name, fields }: AnyEventNotice): ReplyData {
+  const encoded = Object.entries(fields).map(([field, value]) => [field, utf8Bytes(value)] as const);
+  return { index, time_ms: atMs, name, fields: Object.fromEntries(encoded) };
 }

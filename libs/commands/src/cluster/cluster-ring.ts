@@ -1,5 +1,5 @@
-import type { ReplyWriter } from '#libs/protocol/resp';
 import type { RingNodeReport } from '#libs/control/ring';
+import { decimal, type ReplyData, writeData } from '../context/reply-data.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { fail } from '../context/replies.js';
@@ -21,59 +21,40 @@ export const clusterRing = defineGatewayCommand({
   run,
 });
 
-const DIGITS = 3;
-
 function run(context: GatewayContext): void {
-  const { reply } = context;
   const ring = context.cluster.ring();
   if (ring === undefined) return void fail(context, 'CLUSTER_DOWN');
   const { underReplicated = 0, changing = 0 } = context.cluster.replication() ?? {};
-  const donePercent = context.cluster.rebalancePercent();
-  reply.mapHeader(donePercent === undefined ? 14 : 15);
-  integer(reply, 'table-version', ring.tableVersion);
-  integer(reply, 'partitions', ring.partitions);
-  integer(reply, 'copies', ring.copies);
-  integer(reply, 'unowned', ring.unowned);
-  integer(reply, 'under-replicated', underReplicated);
-  integer(reply, 'changing-owners', changing);
-  number(reply, 'load-factor', ring.loadFactor);
-  number(reply, 'standard-deviation', ring.standardDeviation);
-  number(reply, 'max-deviation-percent', ring.maxDeviation * 100);
-  number(reply, 'primary-load-factor', ring.primaryLoadFactor);
-  number(reply, 'max-primary-deviation-percent', ring.maxPrimaryDeviation * 100);
-  integer(reply, 'moves-active', ring.movesActive);
-  integer(reply, 'moves-pending', ring.movesPending);
-  reply.bulkText('nodes');
-  reply.arrayHeader(ring.nodes.length);
-  for (const node of ring.nodes) writeNode(reply, node);
-  if (donePercent !== undefined) integer(reply, 'rebalance-done-percent', donePercent);
+  writeData(context.reply, {
+    'table-version': ring.tableVersion,
+    partitions: ring.partitions,
+    copies: ring.copies,
+    unowned: ring.unowned,
+    'under-replicated': underReplicated,
+    'changing-owners': changing,
+    'load-factor': decimal(ring.loadFactor),
+    'standard-deviation': decimal(ring.standardDeviation),
+    'max-deviation-percent': decimal(ring.maxDeviation * 100),
+    'primary-load-factor': decimal(ring.primaryLoadFactor),
+    'max-primary-deviation-percent': decimal(ring.maxPrimaryDeviation * 100),
+    'moves-active': ring.movesActive,
+    'moves-pending': ring.movesPending,
+    nodes: ring.nodes.map(nodeData),
+    'rebalance-done-percent': context.cluster.rebalancePercent(),
+  });
 }
 
-function writeNode(reply: ReplyWriter, node: RingNodeReport): void {
-  reply.mapHeader(10);
-  text(reply, 'id', node.id);
-  text(reply, 'zone', node.zone);
-  integer(reply, 'weight', node.weight);
-  text(reply, 'state', node.state);
-  integer(reply, 'partitions', node.partitions);
-  integer(reply, 'primaries', node.primaries);
-  number(reply, 'share', node.share);
-  number(reply, 'deviation-percent', node.deviation * 100);
-  number(reply, 'primary-deviation-percent', node.primaryDeviation * 100);
-  integer(reply, 'moves-pending', node.movesPending);
-}
-
-function text(reply: ReplyWriter, name: string, value: string): void {
-  reply.bulkText(name);
-  reply.bulkText(value);
-}
-
-function integer(reply: ReplyWriter, name: string, value: number): void {
-  reply.bulkText(name);
-  reply.integer(value);
-}
-
-function number(reply: ReplyWriter, name: string, value: number): void {
-  reply.bulkText(name);
-  reply.double(String(Number(value.toFixed(DIGITS))));
+function nodeData(node: RingNodeReport): ReplyData {
+  return {
+    id: node.id,
+    zone: node.zone,
+    weight: node.weight,
+    state: node.state,
+    partitions: node.partitions,
+    primaries: node.primaries,
+    share: decimal(node.share),
+    'deviation-percent': decimal(node.deviation * 100),
+    'primary-deviation-percent': decimal(node.primaryDeviation * 100),
+    'moves-pending': node.movesPending,
+  };
 }

@@ -1,8 +1,8 @@
-import type { ReplyWriter } from '#libs/protocol/resp';
+import { type ReplyData, writeData } from '../context/reply-data.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { ClusterNodeView, PortShard } from '../context/cluster-view.js';
 import type { GatewayContext } from '../context/gateway-context.js';
-import { announcedShards, beginNodeMap } from './announced-shards.js';
+import { announcedShards } from './announced-shards.js';
 import { announcesSlots } from './cluster-mode.js';
 
 /** CLUSTER SLOTS. At a gateway: one range of all slots, with the primary gateway and then the other gateways that are not down. */
@@ -22,19 +22,14 @@ export const clusterSlots = defineGatewayCommand({
 });
 
 function run(context: GatewayContext): void {
-  const { reply } = context;
   if (!announcesSlots(context)) return;
   const entries = primariesFirst(announcedShards(context.cluster));
   const showsReplicas = !demotesPrimaries(context);
-  reply.arrayHeader(entries.reduce((count, { ranges }) => count + ranges.length, 0));
-  for (const { primary, replicas, ranges } of entries) {
+  const rows = entries.flatMap(({ primary, replicas, ranges }) => {
     const nodes = onePerAddress([primary, ...replicas.filter(({ state }) => showsReplicas && state !== 'down')]);
-    for (const range of ranges) {
-      reply.arrayHeader(2 + nodes.length);
-      for (const slot of range) reply.integer(slot);
-      for (const node of nodes) writeNode(reply, node);
-    }
-  }
+    return ranges.map((range) => [...range, ...nodes.map(nodeData)]);
+  });
+  writeData(context.reply, rows);
 }
 
 /**
@@ -71,11 +66,6 @@ function onePerAddress(nodes: readonly ClusterNodeView[]): ClusterNodeView[] {
   );
 }
 
-/** Writes the host, the port, the id and a map of further details. */
-function writeNode(reply: ReplyWriter, node: ClusterNodeView): void {
-  reply.arrayHeader(4);
-  reply.bulkText(node.host);
-  reply.integer(node.respPort);
-  reply.bulkText(node.redisId);
-  beginNodeMap(reply, node, 0);
+function nodeData({ host, respPort, redisId, zone }: ClusterNodeView): ReplyData {
+  return [host, respPort, redisId, { 'availability-zone': zone || undefined }];
 }

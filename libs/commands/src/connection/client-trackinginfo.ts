@@ -1,5 +1,5 @@
 /** CLIENT TRACKINGINFO: a map of the connection's tracking flags, redirection and prefixes. */
-import { latin1Bytes } from '#libs/foundation/kernel';
+import { textSet, writeData } from '../context/reply-data.js';
 import type { ClientTracking } from '../context/client-tracking.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { defineGatewayCommand } from '../table/define-command.js';
@@ -18,16 +18,8 @@ export const clientTrackinginfo = defineGatewayCommand({
 
 function run({ session: { tracking }, reply }: GatewayContext): void {
   const flags = tracking === undefined ? ['off'] : flagsOf(tracking);
-  const prefixes = tracking?.options.prefixes ?? [];
-  reply.mapHeader(3);
-  reply.bulkText('flags');
-  reply.setHeader(flags.length);
-  for (const flag of flags) reply.bulkText(flag);
-  reply.bulkText('redirect');
-  reply.integer(tracking?.options.redirectId ?? -1);
-  reply.bulkText('prefixes');
-  reply.arrayHeader(prefixes.length);
-  for (const prefix of prefixes) reply.bulk(latin1Bytes(prefix));
+  const { redirectId = -1, prefixes = [] } = tracking?.options ?? {};
+  writeData(reply, { flags: textSet(flags), redirect: redirectId, prefixes });
 }
 
 function flagsOf({ options: { mode, isNoLoop }, hasCachingFlag, isRedirectBroken }: ClientTracking): string[] {

@@ -13,7 +13,7 @@ import type { GatewayCommand } from '../table/command.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import { AUTHOR_ARGUMENTS, ChangeOptions, FILTER_OPTIONS } from './change-options.js';
 import { MAX_CHANGES, MAX_FLUSHES } from './hc-changes.js';
-import { writeFields } from './history-row.js';
+import { writeData } from '../context/reply-data.js';
 
 const DEFAULT_COUNT = 100;
 /** While a page is not full, twice as many partitions are read at once, up to this number. */
@@ -112,7 +112,7 @@ class Listing {
       reply.arrayHeader(2);
       reply.bulkText(cursor);
       reply.arrayHeader(this.changes.length);
-      for (const { key, fields } of this.changes) writeFields(reply, [['key', key], ...fields]);
+      for (const { key, fields } of this.changes) writeData(reply, { key, ...Object.fromEntries(fields) });
     };
   }
 

@@ -13,7 +13,7 @@ import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
 import { argumentBytes, argumentIs, argumentText, type Request } from '../arguments/request.js';
-import { writeFields } from '../history/history-row.js';
+import { writeData } from '../context/reply-data.js';
 import { word } from '../table/argument-docs.js';
 import { changeCluster, okWithWarning } from './change-reply.js';
 import { STORE_OPTION_DOCS } from './store-option-docs.js';
@@ -87,7 +87,7 @@ function run(context: GatewayContext<'relocations'>): void {
           ends_history: Number(endsHistory),
           needs_force: Number(needsForce),
         };
-        if (isDryRun) writeFields(reply, Object.entries(fields));
+        if (isDryRun) writeData(reply, fields);
         else reply.ok();
       };
     });

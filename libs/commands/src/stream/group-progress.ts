@@ -2,8 +2,9 @@
  * The `entries-read` and `lag` of a consumer group. A group counts the entries that it reads. That count is invalid once
  * an unread entry is deleted or trimmed, and can then be recovered only at either end of the stream.
  */
+import type { ReplyMap } from '../context/reply-data.js';
 import { type Int64, plus } from './int64.js';
-import { compareIds, isMinId, type StreamId } from './stream-id.js';
+import { compareIds, idText, isMinId, type StreamId } from './stream-id.js';
 import type { Group, StreamHeader } from './stream-layout.js';
 
 export interface StreamExtent extends StreamHeader {
@@ -40,4 +41,10 @@ function entriesAddedUpTo(stream: StreamExtent, id: StreamId): Int64 | undefined
   if (compareIds(id, lastId) === 0) return entriesAdded;
   const isFirstOfWhole = compareIds(id, firstId) === 0 && compareIds(maxDeletedId, firstId) < 0;
   return isFirstOfWhole ? plus(entriesAdded, 1 - length) : undefined;
+}
+
+/** The fields of XINFO that show how far a group has read. */
+export function progressFields(extent: StreamExtent, group: Group): ReplyMap {
+  const lag = lagOf(extent, group) ?? null;
+  return { 'last-delivered-id': idText(group.lastId), 'entries-read': group.entriesRead ?? null, lag };
 }

@@ -1,4 +1,5 @@
 /** XINFO CONSUMERS: describes the consumers of a group. */
+import { writeData } from '../context/reply-data.js';
 import { argumentText } from '../arguments/request.js';
 import { fail, failWith } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
@@ -6,7 +7,6 @@ import { keyRange } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { defineStreamCommand } from './define-stream-command.js';
 import { KEY_AND_GROUP } from './group-options.js';
-import { replyInteger, replyText } from './info-replies.js';
 import { readStream } from './open-stream.js';
 import { noGroupText } from './stream-errors.js';
 
@@ -34,14 +34,12 @@ function execute(context: StorageContext): Outcome {
   if (!stream.exists) return fail(context, 'NO_SUCH_KEY');
   const group = argumentText(request, 3);
   if (stream.group(group) === undefined) return failWith(context, noGroupText(request));
-  const consumers = stream.consumers(group);
-  reply.arrayHeader(consumers.length);
-  for (const { name, seenAtMs, activeAtMs } of consumers) {
-    reply.mapHeader(4);
-    replyText(reply, 'name', name);
-    replyInteger(reply, 'pending', stream.pendingList(group, name).count);
-    replyInteger(reply, 'idle', Math.max(0, nowMs - seenAtMs));
-    replyInteger(reply, 'inactive', activeAtMs === undefined ? -1 : Math.max(0, nowMs - activeAtMs));
-  }
+  const consumers = stream.consumers(group).map(({ name, seenAtMs, activeAtMs }) => ({
+    name,
+    pending: stream.pendingList(group, name).count,
+    idle: Math.max(0, nowMs - seenAtMs),
+    inactive: activeAtMs === undefined ? -1 : Math.max(0, nowMs - activeAtMs),
+  }));
+  writeData(reply, consumers);
   return 'done';
 }

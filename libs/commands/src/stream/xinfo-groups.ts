@@ -1,11 +1,12 @@
 /** XINFO GROUPS: describes the groups of a stream. */
+import { writeData } from '../context/reply-data.js';
 import { fail } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { KEY } from '../table/argument-docs.js';
 import { keyRange } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { defineStreamCommand } from './define-stream-command.js';
-import { replyInteger, replyProgress, replyText } from './info-replies.js';
+import { progressFields } from './group-progress.js';
 import { readStream } from './open-stream.js';
 import { consumerSection } from './stream-layout.js';
 
@@ -26,19 +27,16 @@ export const xinfoGroups = defineStreamCommand({
 });
 
 function execute(context: StorageContext): Outcome {
-  const { reply } = context;
   const stream = readStream(context, 2);
   if (stream === undefined) return 'done';
   if (!stream.exists) return fail(context, 'NO_SUCH_KEY');
   const extent = stream.extent();
-  const groups = stream.groups();
-  reply.arrayHeader(groups.length);
-  for (const group of groups) {
-    reply.mapHeader(6);
-    replyText(reply, 'name', group.name);
-    replyInteger(reply, 'consumers', stream.section(consumerSection(group.name)).count);
-    replyInteger(reply, 'pending', stream.pendingList(group.name).count);
-    replyProgress(reply, extent, group);
-  }
+  const groups = stream.groups().map((group) => ({
+    name: group.name,
+    consumers: stream.section(consumerSection(group.name)).count,
+    pending: stream.pendingList(group.name).count,
+    ...progressFields(extent, group),
+  }));
+  writeData(context.reply, groups);
   return 'done';
 }

@@ -1,5 +1,5 @@
 /** XINFO STREAM: describes a stream, briefly or in full. */
-import type { ReplyWriter } from '#libs/protocol/resp';
+import { type ReplyData, type ReplyMap, writeData } from '../context/reply-data.js';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { argumentIs } from '../arguments/request.js';
 import { fail, failWith } from '../context/replies.js';
@@ -8,13 +8,12 @@ import { KEY } from '../table/argument-docs.js';
 import { keyRange } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { defineStreamCommand } from './define-stream-command.js';
-import type { StreamExtent } from './group-progress.js';
-import { replyInteger, replyProgress, replyText } from './info-replies.js';
+import { progressFields, type StreamExtent } from './group-progress.js';
 import { readStream } from './open-stream.js';
 import { Producers } from './producers.js';
 import { NODE_ENTRIES } from './redis-nodes.js';
 import { subcommandSyntaxText } from './stream-errors.js';
-import { idText, replyId } from './stream-id.js';
+import { idText, type StreamId } from './stream-id.js';
 import { GROUPS, releasedSection } from './stream-layout.js';
 import type { PendingList, Stream } from './stream.js';
 
@@ -48,8 +47,6 @@ export const xinfoStream = defineStreamCommand({
 });
 
 const DEFAULT_COUNT = 10;
-const COMMON_FIELDS = 7;
-const PRODUCER_FIELDS = 6;
 
 function execute(context: StorageContext): Outcome {
   const { request } = context;
@@ -69,94 +66,75 @@ function execute(context: StorageContext): Outcome {
   return 'done';
 }
 
-/** Begins the map. `moreFields` must follow. */
-function replyCommonFields(
-  { reply, nowMs }: StorageContext,
-  stream: Stream,
-  extent: StreamExtent,
-  moreFields: number,
-): void {
+function commonFields(stream: Stream, extent: StreamExtent, nowMs: number): ReplyMap {
   const { idempotence } = extent;
-  reply.mapHeader(COMMON_FIELDS + (idempotence === undefined ? 0 : PRODUCER_FIELDS) + moreFields);
   const batches = Math.ceil(extent.length / NODE_ENTRIES);
-  replyInteger(reply, 'length', extent.length);
-  replyInteger(reply, 'radix-tree-keys', batches);
-  replyInteger(reply, 'radix-tree-nodes', batches + 1);
-  replyText(reply, 'last-generated-id', idText(extent.lastId));
-  replyText(reply, 'max-deleted-entry-id', idText(extent.maxDeletedId));
-  replyInteger(reply, 'entries-added', extent.entriesAdded);
-  replyText(reply, 'recorded-first-entry-id', idText(extent.firstId));
-  if (idempotence === undefined) return;
+  const fields = {
+    length: extent.length,
+    'radix-tree-keys': batches,
+    'radix-tree-nodes': batches + 1,
+    'last-generated-id': idText(extent.lastId),
+    'max-deleted-entry-id': idText(extent.maxDeletedId),
+    'entries-added': extent.entriesAdded,
+    'recorded-first-entry-id': idText(extent.firstId),
+  };
+  if (idempotence === undefined) return fields;
   const producers = new Producers(stream, idempotence, nowMs);
-  replyInteger(reply, 'idmp-duration', idempotence.durationSeconds);
-  replyInteger(reply, 'idmp-maxsize', idempotence.maxMessages);
-  replyInteger(reply, 'pids-tracked', producers.countProducers());
-  replyInteger(reply, 'iids-tracked', producers.countMessages());
-  replyInteger(reply, 'iids-added', idempotence.added);
-  replyInteger(reply, 'iids-duplicates', idempotence.duplicates);
+  return {
+    ...fields,
+    'idmp-duration': idempotence.durationSeconds,
+    'idmp-maxsize': idempotence.maxMessages,
+    'pids-tracked': producers.countProducers(),
+    'iids-tracked': producers.countMessages(),
+    'iids-added': idempotence.added,
+    'iids-duplicates': idempotence.duplicates,
+  };
 }
 
-function replySummary(context: StorageContext, stream: Stream): void {
-  const { reply } = context;
+function replySummary({ reply, nowMs }: StorageContext, stream: Stream): void {
   const extent = stream.extent();
   const lastId = stream.lastEntryId();
-  replyCommonFields(context, stream, extent, 3);
-  replyInteger(reply, 'groups', stream.section(GROUPS).count);
-  reply.bulkText('first-entry');
-  if (lastId === undefined) reply.nullBulk();
-  else stream.replyEntry(reply, extent.firstId);
-  reply.bulkText('last-entry');
-  if (lastId === undefined) reply.nullBulk();
-  else stream.replyEntry(reply, lastId);
+  const entry =
+    (id: StreamId): ReplyData =>
+    () =>
+      stream.replyEntry(reply, id);
+  writeData(reply, {
+    ...commonFields(stream, extent, nowMs),
+    groups: stream.section(GROUPS).count,
+    'first-entry': lastId === undefined ? null : entry(extent.firstId),
+    'last-entry': lastId === undefined ? null : entry(lastId),
+  });
 }
 
-function replyFull(context: StorageContext, stream: Stream, limit: number): void {
-  const { reply } = context;
+function replyFull({ reply, nowMs }: StorageContext, stream: Stream, limit: number): void {
   const extent = stream.extent();
-  replyCommonFields(context, stream, extent, 2);
-  reply.bulkText('entries');
-  stream.replyEntries(reply, stream.entries(), limit);
-  const groups = stream.groups();
-  reply.bulkText('groups');
-  reply.arrayHeader(groups.length);
-  for (const group of groups) {
-    const pending = stream.pendingList(group.name);
-    const released = stream.section(releasedSection(group.name)).count;
-    reply.mapHeader(released === 0 ? 7 : 8);
-    replyText(reply, 'name', group.name);
-    replyProgress(reply, extent, group);
-    replyInteger(reply, 'pel-count', pending.count);
-    if (released > 0) replyInteger(reply, 'nacked-count', released);
-    replyPending(reply, pending, limit, true);
-    replyConsumers(reply, stream, group.name, limit);
-  }
+  const groups = stream.groups().map((group) => ({
+    name: group.name,
+    ...progressFields(extent, group),
+    'pel-count': stream.pendingList(group.name).count,
+    'nacked-count': stream.section(releasedSection(group.name)).count || undefined,
+    pending: pendingData(stream.pendingList(group.name), limit, true),
+    consumers: consumersData(stream, group.name, limit),
+  }));
+  const entries = (): void => void stream.replyEntries(reply, stream.entries(), limit);
+  writeData(reply, { ...commonFields(stream, extent, nowMs), entries, groups });
 }
 
-function replyConsumers(reply: ReplyWriter, stream: Stream, group: string, limit: number): void {
-  const consumers = stream.consumers(group);
-  reply.bulkText('consumers');
-  reply.arrayHeader(consumers.length);
-  for (const { name, seenAtMs, activeAtMs } of consumers) {
-    reply.mapHeader(5);
-    replyText(reply, 'name', name);
-    replyInteger(reply, 'seen-time', seenAtMs);
-    replyInteger(reply, 'active-time', activeAtMs ?? -1);
+function consumersData(stream: Stream, group: string, limit: number): ReplyData {
+  return stream.consumers(group).map(({ name, seenAtMs, activeAtMs = -1 }) => {
     const owned = stream.pendingList(group, name);
-    replyInteger(reply, 'pel-count', owned.count);
-    replyPending(reply, owned, limit, false);
-  }
+    const pending = pendingData(owned, limit, false);
+    return { name, 'seen-time': seenAtMs, 'active-time': activeAtMs, 'pel-count': owned.count, pending };
+  });
 }
 
-/** Writes the field `pending`. */
-function replyPending(reply: ReplyWriter, list: PendingList, limit: number, namesOwners: boolean): void {
-  const shown = list.slice(0, limit);
-  reply.bulkText('pending');
-  reply.arrayHeader(shown.length);
-  for (const { id, consumer, deliveredAtMs, deliveries } of shown) {
-    reply.arrayHeader(namesOwners ? 4 : 3);
-    replyId(reply, id);
-    if (namesOwners) reply.bulkText(consumer);
-    reply.integer(deliveredAtMs);
-    reply.integer(deliveries);
-  }
+function pendingData(list: PendingList, limit: number, namesOwners: boolean): ReplyData {
+  return list
+    .slice(0, limit)
+    .map(({ id, consumer, deliveredAtMs, deliveries }) => [
+      idText(id),
+      ...(namesOwners ? [consumer] : []),
+      deliveredAtMs,
+      deliveries,
+    ]);
 }

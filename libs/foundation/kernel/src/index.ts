@@ -41,6 +41,7 @@ export { FormerIncarnations } from './former-incarnations.js';
 export { emptyList } from './empty-list.js';
 export { formatDouble } from './format-double.js';
 export { LatencyHistogram } from './latency-histogram.js';
+export { grown } from './grown.js';
 export { RecentMap } from './recent-map.js';
 export { RateWindow } from './rate-window.js';
 export {

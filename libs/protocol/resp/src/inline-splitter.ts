@@ -1,4 +1,4 @@
-import { ByteWriter, NO_BYTES } from '#libs/foundation/kernel';
+import { ByteWriter, NO_BYTES, grown } from '#libs/foundation/kernel';
 import { CR, DOLLAR, LF, STAR } from './protocol-bytes.js';
 
 const TAB = 0x09;
@@ -35,7 +35,7 @@ export class InlineSplitter {
       while (this.position < end && isSpace(buffer[this.position])) this.position++;
       if (this.position >= end) return count;
       if (!this.argument(buffer, end)) return -1;
-      if (count === this.ends.length) this.ends = grown(this.ends);
+      if (count === this.ends.length) this.ends = grown(this.ends, 2 * count);
       this.ends[count++] = this.textLength;
     }
   }
@@ -136,10 +136,4 @@ function writeHeader(writer: ByteWriter, type: number, value: number): void {
   for (let i = 0; i < digits.length; i++) writer.u8(digits.charCodeAt(i));
   writer.u8(CR);
   writer.u8(LF);
-}
-
-function grown(array: Int32Array): Int32Array {
-  const larger = new Int32Array(array.length * 2);
-  larger.set(array);
-  return larger;
 }

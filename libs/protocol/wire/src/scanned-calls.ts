@@ -5,7 +5,7 @@
  * gateway and one reply record, and the node does not scan its commands again. A call that must wait or be refused is cut out
  * of its run, and is an ordinary operation from then on. See docs/internals/architecture.md.
  */
-import { ByteWriter } from '#libs/foundation/kernel';
+import { ByteWriter, grown } from '#libs/foundation/kernel';
 import { appendOperation, fieldsOfRecord, noFields, OperationsReader } from './operations-frame.js';
 
 /** The command id in the header of a run. No command has it, so a node without the frame's calls executes none of them. */
@@ -176,12 +176,6 @@ export class ScannedCalls {
 const RUN = new OperationsReader();
 const RECORD_FIELDS = noFields();
 const RECORD = new ByteWriter();
-
-function grown(values: Int32Array, length: number): Int32Array {
-  const larger = new Int32Array(length);
-  larger.set(values);
-  return larger;
-}
 
 /** Connects the gateway and the storage node of one process. Both must have the same object. */
 export class SharedCalls {

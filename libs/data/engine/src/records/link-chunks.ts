@@ -2,7 +2,7 @@
  * Numbers the parts of the shards' logs that hold linked records. A shard and an address in it need up to 45 bits, and a
  * link has only 39. A link therefore names a 4 MiB chunk of a shard's addresses, which gets its number on first use.
  */
-import { assert } from '#libs/foundation/kernel';
+import { assert, grown } from '#libs/foundation/kernel';
 import { MAX_ADDRESS_BITS, PAGE_SHIFT, type RecordLog } from './record-log.js';
 import { SHARD_WORDS } from './shard-state.js';
 
@@ -62,10 +62,4 @@ export class LinkChunks {
     if (count < MAX_CHUNKS && 2 * free.length < count) this.places = grown(this.places, 2 * count);
     assert(free.length > 0 || count < this.places.length, 'the links have no chunk numbers left');
   }
-}
-
-function grown(array: Int32Array, length: number): Int32Array {
-  const copy = new Int32Array(length);
-  copy.set(array);
-  return copy;
 }
