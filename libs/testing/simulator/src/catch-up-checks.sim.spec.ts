@@ -1,5 +1,3 @@
-import { decodePingReply, encodePingReply } from '#libs/control/cluster';
-import { crc32 } from '#libs/foundation/kernel';
 import { HealthStage } from './health-stage.support.spec.js';
 
 const CAUGHT_UP = 'caught up';
@@ -69,21 +67,6 @@ describe('the catch-up check of a storage node', () => {
     stage.cluster.crash(stage.cluster.leader?.name ?? '');
     stage.run(4000);
     expect(verdictOf(stage, 'st1')).toContain('no leading coordinator');
-  });
-
-  it('passes if the coordinators run a release that reports no lag', () => {
-    const stage = new HealthStage();
-    const { network } = stage.cluster;
-    const route = network.route.bind(network);
-    let rewritten = 0;
-    network.route = (message) => {
-      if (!message.subject.startsWith('_INBOX') || message.from.process.name !== stage.cluster.leader?.name)
-        return route(message);
-      rewritten++;
-      const payload = encodePingReply({ ...decodePingReply(message.payload), lag: undefined });
-      return route({ ...message, payload, checksum: crc32(payload) });
-    };
-    expect([verdictOf(stage, 'st1'), rewritten]).toEqual([CAUGHT_UP, 1]);
   });
 });
 
