@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { BOUNDS } from './bounds.js';
-import { ByteReader, DecodeError } from './byte-reader.js';
+import { ByteReader, DecodeError, unlessMalformed } from './byte-reader.js';
 import { ByteWriter } from './byte-writer.js';
 
 type Field = { readonly kind: 'u8' | 'u16' | 'u32' | 'u53'; readonly value: number };
@@ -98,5 +98,16 @@ describe('the buffer of a ByteWriter', () => {
 
   it('is released after a large message, which its readers may keep', () => {
     expect(isKeptAfter(BOUNDS.largeBytes)).toBe(false);
+  });
+});
+
+describe('unlessMalformed', () => {
+  it('reports a DecodeError and passes on any other error', () => {
+    const messages: string[] = [];
+    const note = ({ message }: Error): void => void messages.push(message);
+    expect(unlessMalformed(() => new ByteReader(Uint8Array.of(7)).u8(), note)).toBe(7);
+    expect(unlessMalformed(() => new ByteReader(Uint8Array.of(7)).u16(), note)).toBeUndefined();
+    expect(() => unlessMalformed(() => new Uint8Array(-1), note)).toThrow('Invalid typed array length');
+    expect(messages).toEqual(['truncated message']);
   });
 });

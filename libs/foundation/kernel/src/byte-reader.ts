@@ -3,13 +3,14 @@ export class DecodeError extends Error {
   override readonly name = 'DecodeError';
 }
 
-/** Returns undefined if `decode` throws {@link DecodeError}. */
-export function unlessMalformed<T>(decode: () => T): T | undefined {
+/** Returns undefined if `decode` throws {@link DecodeError}, after passing that error to `onMalformed`. */
+export function unlessMalformed<T>(decode: () => T, onMalformed?: (error: DecodeError) => void): T | undefined {
   try {
     return decode();
   } catch (error) {
-    if (error instanceof DecodeError) return undefined;
-    throw error;
+    if (!(error instanceof DecodeError)) throw error;
+    onMalformed?.(error);
+    return undefined;
   }
 }
 
