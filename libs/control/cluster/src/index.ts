@@ -11,7 +11,6 @@ export {
   hasSameRest,
   isPlannedChange,
   isReachable,
-  NO_MOVE,
   NO_NODE,
   settledPartition,
   type ClusterTable,
@@ -186,12 +185,10 @@ export {
   CAPABILITIES,
   FEATURE_LEVEL,
   type Feature,
-  FORMAT_VERSION,
   FULL_STOP_UPGRADE,
   isOldTable,
   isUsed,
   OLDEST_FEATURE_LEVEL,
-  OLDEST_FORMAT_VERSION,
   ZSTD,
 } from './versions.js';
 export {
@@ -266,7 +263,7 @@ export { type ClusterEvent, type ClusterFormed, type Move } from './state-machin
 export { decodeClusterState, encodeClusterState } from './codec/cluster-state-codec.js';
 export { EMPTY_CLUSTER_STATE, type ClusterState } from './state-machine/cluster-state.js';
 export { decide } from './state-machine/decide.js';
-export { coverageOf, type Coverage } from './table/coverage.js';
+export { coverageOf } from './table/coverage.js';
 export { EVENT_KINDS, kindOfEvent, type EventKind } from './messages/event-kinds.js';
 export { decodeEventNotice, encodeEventNotice, encodeNodeNotice } from './codec/event-notice-codec.js';
 export {
@@ -289,16 +286,10 @@ export {
   decodeEventBatch,
   EVENT_BATCH_VERSION,
   eventBatchVersion,
-  writeEventBatch,
+  encodeEventBatch,
   type EventBatch,
 } from './codec/event-batch-codec.js';
-export type {
-  CoordinatorService,
-  EventBus,
-  EventBusCounters,
-  Member,
-  MembershipProvider,
-} from './messages/services.js';
+export type { EventBus, EventBusCounters, Member } from './messages/services.js';
 export { TableDecoder } from './codec/table-decoder.js';
 export {
   isSamePlacement,

@@ -4,7 +4,7 @@
  * acknowledges, so safety does not depend on it.
  */
 import { decodeKillRequest, encodeBusyReport, encodeKillRequest } from '#libs/control/cluster';
-import { DecodeError, NO_BYTES } from '#libs/foundation/kernel';
+import { NO_BYTES, unlessMalformed } from '#libs/foundation/kernel';
 import type { Bus, BusMessage, Clock, ScriptKind, TimerHandle, Timers } from '#libs/foundation/ports';
 import { type Subjects, subjectsOf } from '#libs/protocol/wire';
 import { BUSY_TIMES } from './bounds.js';
@@ -89,12 +89,8 @@ export class BusyReporter {
   private onKillRequest({ payload, replyTo }: BusMessage): void {
     const { shared, reportedScript } = this;
     if (replyTo === undefined || reportedScript === 0 || shared.scriptToken !== reportedScript) return;
-    try {
-      if (decodeKillRequest(payload) !== shared.work) return;
-    } catch (error) {
-      if (error instanceof DecodeError) return;
-      throw error;
-    }
+    const work = unlessMalformed(() => decodeKillRequest(payload));
+    if (work === undefined || work !== shared.work) return;
     shared.kill(reportedScript);
     this.ports.bus.publish(replyTo, NO_BYTES);
   }

@@ -29,7 +29,7 @@ import {
   TableDecoder,
   type Vitals,
 } from '#libs/control/cluster';
-import { DecodeError } from '#libs/foundation/kernel';
+import { unlessMalformed } from '#libs/foundation/kernel';
 import {
   type Bus,
   type BusSubscription,
@@ -168,13 +168,15 @@ export class ClusterMember {
   /** Subscribes to cluster tables, starts the heartbeats and requests the first table. */
   start(): void {
     this.subscriptions = [
-      this.bus.subscribe(this.subjects.table, ({ payload }) => {
+      this.listen(this.subjects.table, 'cluster table', (payload) => {
         this.tableHeardAtMs = this.ports.clock.monotonicMs();
-        this.receive(payload, false);
+        this.receive(payload);
       }),
-      this.bus.subscribe(this.subjects.refused(this.options.nodeId), ({ payload }) => this.onRefused(payload)),
-      this.bus.subscribe(this.subjects.idLost(this.options.nodeId), ({ payload }) => this.onIdLost(payload)),
-      this.bus.subscribe(this.subjects.busy, ({ payload }) => this.onBusyReport(payload)),
+      this.listen(this.subjects.refused(this.options.nodeId), 'refusal', (payload) => this.onRefused(payload)),
+      this.listen(this.subjects.idLost(this.options.nodeId), 'word about the node id', (payload) =>
+        this.onIdLost(payload),
+      ),
+      this.listen(this.subjects.busy, 'busy report', (payload) => this.onBusyReport(payload)),
     ];
     this.announce();
     this.requestTable();
@@ -184,8 +186,6 @@ export class ClusterMember {
         this.announce();
         this.seekHolder();
       }),
-    );
-    this.timers.push(
       this.ports.timers.every(tableRequestMs, () => {
         if (this.routing === undefined) this.requestTable();
       }),
@@ -245,8 +245,8 @@ export class ClusterMember {
       moves: this.host.moves(),
       slowNatsServer: this.bus.slowServer,
       capabilities: [...CAPABILITIES, ...capabilities],
-      ...(this.host.replication === undefined ? {} : { replication: this.host.replication() }),
-      ...(this.host.delays === undefined ? {} : { delays: this.host.delays() }),
+      replication: this.host.replication?.(),
+      delays: this.host.delays?.(),
       vitals: this.host.vitals?.(),
       ...this.host.folder?.(),
       fence: this.fence,
@@ -267,7 +267,9 @@ export class ClusterMember {
     });
     this.bus.request(this.subjects.tableRequest, request, tableRequestMs, (outcome) => {
       this.isRequestingTable = false;
-      if (outcome.ok && !this.stopped) this.receive(outcome.message.payload, true);
+      // An empty reply means that no cluster has been formed yet.
+      if (outcome.ok && !this.stopped && outcome.message.payload.length > 0)
+        this.handle('cluster table', () => this.receive(outcome.message.payload));
       if (this.oldCluster === 'unknown') this.noteNoOldCluster();
     });
   }
@@ -323,27 +325,28 @@ export class ClusterMember {
     return [this.clusterId, this.keptClusterId].every((own) => own === '' || own === clusterId);
   }
 
-  private receive(payload: Uint8Array, isReply: boolean): void {
-    try {
-      // An empty reply means that no cluster has been formed yet.
-      if (isReply && payload.length === 0) return;
-      const table = this.tables.decode(payload);
-      if (!this.isOwn(table)) return this.ignoreOther(table.clusterId);
-      if ((table.fence ?? 0) < this.fence) return;
-      if (this.routing !== undefined && table.tableVersion <= this.routing.tableVersion) return;
-      if (isOldTable(table)) return this.avoidOldCluster(table);
-      if (table.featureLevel > this.options.featureLevel) return this.refuse(table.featureLevel);
-      this.fence = table.fence ?? 0;
-      this.routing = new RoutingTable(table);
-      this.extensions.onTable(this.routing);
-      this.work.enableReports(this.incarnation);
-      this.host.onTable(this.routing);
-      if (this.oldCluster !== 'absent') this.noteNoOldCluster();
-      this.noteOwnEntry(this.routing);
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
-      this.log('WARN', `malformed cluster table ignored: ${error.message}`);
-    }
+  private listen(subject: string, what: string, onPayload: (payload: Uint8Array) => void): BusSubscription {
+    return this.bus.subscribe(subject, ({ payload }) => this.handle(what, () => onPayload(payload)));
+  }
+
+  private handle(what: string, action: () => void): void {
+    unlessMalformed(action, (error) => this.log('WARN', `malformed ${what} ignored: ${error.message}`));
+  }
+
+  private receive(payload: Uint8Array): void {
+    const table = this.tables.decode(payload);
+    if (!this.isOwn(table)) return this.ignoreOther(table.clusterId);
+    if ((table.fence ?? 0) < this.fence) return;
+    if (this.routing !== undefined && table.tableVersion <= this.routing.tableVersion) return;
+    if (isOldTable(table)) return this.avoidOldCluster(table);
+    if (table.featureLevel > this.options.featureLevel) return this.refuse(table.featureLevel);
+    this.fence = table.fence ?? 0;
+    this.routing = new RoutingTable(table);
+    this.extensions.onTable(this.routing);
+    this.work.enableReports(this.incarnation);
+    this.host.onTable(this.routing);
+    if (this.oldCluster !== 'absent') this.noteNoOldCluster();
+    this.noteOwnEntry(this.routing);
   }
 
   private noteNoOldCluster(): void {
@@ -360,20 +363,15 @@ export class ClusterMember {
   }
 
   private onBusyReport(payload: Uint8Array): void {
-    try {
-      const report = decodeBusyReport(payload);
-      const node = this.routing?.nodes[this.routing.nodeIndexOf(report.nodeId)];
-      if (node?.incarnation !== report.incarnation || report.incarnation === this.incarnation) return;
-      // Nothing waits for a node that has failed over because its disk hangs.
-      if (report.work === 'disk' && !isReachable(node.status)) return;
-      const nowMs = this.ports.clock.monotonicMs();
-      this.extensions.onReport(report, nowMs);
-      const port = portOf(this.routing?.nodes ?? [], node);
-      if (port !== undefined) this.extensions.onReport({ ...report, nodeId: port.nodeId }, nowMs);
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
-      this.log('WARN', `malformed busy report ignored: ${error.message}`);
-    }
+    const report = decodeBusyReport(payload);
+    const node = this.routing?.nodes[this.routing.nodeIndexOf(report.nodeId)];
+    if (node?.incarnation !== report.incarnation || report.incarnation === this.incarnation) return;
+    // Nothing waits for a node that has failed over because its disk hangs.
+    if (report.work === 'disk' && !isReachable(node.status)) return;
+    const nowMs = this.ports.clock.monotonicMs();
+    this.extensions.onReport(report, nowMs);
+    const port = portOf(this.routing?.nodes ?? [], node);
+    if (port !== undefined) this.extensions.onReport({ ...report, nodeId: port.nodeId }, nowMs);
   }
 
   /** Logs once per cluster id, because tables are published repeatedly. */
@@ -396,15 +394,10 @@ export class ClusterMember {
   }
 
   private onRefused(payload: Uint8Array): void {
-    try {
-      const { incarnation, reason, rollback } = decodeRefused(payload);
-      if (incarnation !== this.incarnation || this.wasListed) return;
-      if (rollback === undefined) this.waitFor(reason);
-      else this.host.onRolledBack?.(rollback, reason);
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
-      this.log('WARN', `malformed refusal ignored: ${error.message}`);
-    }
+    const { incarnation, reason, rollback } = decodeRefused(payload);
+    if (incarnation !== this.incarnation || this.wasListed) return;
+    if (rollback === undefined) this.waitFor(reason);
+    else this.host.onRolledBack?.(rollback, reason);
   }
 
   /** Logs once per reason, because every heartbeat is refused again. */
@@ -419,12 +412,7 @@ export class ClusterMember {
    * forever.
    */
   private onIdLost(payload: Uint8Array): void {
-    try {
-      if (decodeIdLost(payload).incarnation === this.incarnation) this.host.onIdLost('later');
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
-      this.log('WARN', `malformed word about the node id ignored: ${error.message}`);
-    }
+    if (decodeIdLost(payload).incarnation === this.incarnation) this.host.onIdLost('later');
   }
 
   /**

@@ -1,5 +1,5 @@
 export { BusyReporter, type BusyReporterOptions, requestKill } from './busy-reporter.js';
-export { ClusterMember, type ClusterMemberHost, type ClusterMemberOptions } from './cluster-member.js';
+export { ClusterMember, type ClusterMemberHost } from './cluster-member.js';
 export { eventPublisher, type PublishEvent } from './event-publisher.js';
 export { drawIncarnation } from './incarnation.js';
 export { type ExtensionLimits, DeadlineExtensions, requestWithExtensions } from './deadline-extensions.js';

@@ -6,8 +6,8 @@ import {
   encodeProbeReply,
   type NodeLag,
 } from '#libs/control/cluster';
-import { DecodeError } from '#libs/foundation/kernel';
-import type { Bus, BusMessage, BusSubscription, Clock } from '#libs/foundation/ports';
+import { unlessMalformed } from '#libs/foundation/kernel';
+import type { Bus, BusSubscription, Clock } from '#libs/foundation/ports';
 import { subjectsOf } from '#libs/protocol/wire';
 import { CLUSTER_MEMBER_BOUNDS } from './bounds.js';
 import { Prober } from './prober.js';
@@ -23,17 +23,9 @@ export interface ProbedSelf {
   lagOf?(nodeId: string): NodeLag;
 }
 
-/** Totals since the process started. */
-export interface ProbeCounters {
-  readonly pings: number;
-  readonly probes: number;
-  /** Probe requests that were dropped at the concurrency limit. */
-  readonly dropped: number;
-  readonly malformed: number;
-}
-
 export class ProbeResponder {
-  private readonly count = { pings: 0, probes: 0, dropped: 0, malformed: 0 };
+  /** Totals since the process started. `dropped` counts the probe requests beyond the concurrency limit. */
+  readonly counters = { pings: 0, probes: 0, dropped: 0, malformed: 0 };
   private readonly prober: Prober;
   private subscriptions: BusSubscription[] = [];
   private activeProbes = 0;
@@ -46,20 +38,12 @@ export class ProbeResponder {
     this.prober = new Prober(bus, self.cluster);
   }
 
-  get counters(): ProbeCounters {
-    return this.count;
-  }
-
   start(): void {
     const { cluster, nodeId } = this.self;
     const subjects = subjectsOf(cluster);
     this.subscriptions = [
-      this.bus.subscribe(subjects.ping(nodeId), (message) =>
-        this.guard(message, (replyTo) => this.pong(message.payload, replyTo)),
-      ),
-      this.bus.subscribe(subjects.probe(nodeId), (message) =>
-        this.guard(message, (replyTo) => this.probe(message.payload, replyTo)),
-      ),
+      this.serve(subjects.ping(nodeId), (payload, replyTo) => this.pong(payload, replyTo)),
+      this.serve(subjects.probe(nodeId), (payload, replyTo) => this.probe(payload, replyTo)),
     ];
   }
 
@@ -74,7 +58,7 @@ export class ProbeResponder {
   private pong(payload: Uint8Array, replyTo: string): void {
     const { incarnation, lagOf } = decodePingRequest(payload);
     if (incarnation !== this.self.incarnation) return;
-    this.count.pings++;
+    this.counters.pings++;
     const turnMs = this.self.turnMs?.() ?? 0;
     const lag = lagOf === undefined ? undefined : this.self.lagOf?.(lagOf);
     this.bus.publish(replyTo, encodePingReply({ incarnation, wallMs: Math.floor(this.clock.wallMs()), turnMs, lag }));
@@ -83,11 +67,11 @@ export class ProbeResponder {
   private probe(payload: Uint8Array, replyTo: string): void {
     const request = decodeProbeRequest(payload);
     if (this.activeProbes >= CLUSTER_MEMBER_BOUNDS.maxProbes) {
-      this.count.dropped++;
+      this.counters.dropped++;
       return;
     }
     this.activeProbes++;
-    this.count.probes++;
+    this.counters.probes++;
     const startMs = this.clock.monotonicMs();
     this.prober.ping(request, (heard) => {
       this.activeProbes--;
@@ -96,13 +80,10 @@ export class ProbeResponder {
     });
   }
 
-  private guard({ replyTo, noResponders }: BusMessage, answer: (replyTo: string) => void): void {
-    if (replyTo === undefined || noResponders) return;
-    try {
-      answer(replyTo);
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
-      this.count.malformed++;
-    }
+  private serve(subject: string, answer: (payload: Uint8Array, replyTo: string) => void): BusSubscription {
+    const onMalformed = (): void => void this.counters.malformed++;
+    return this.bus.subscribe(subject, ({ payload, replyTo, noResponders }) => {
+      if (replyTo !== undefined && !noResponders) unlessMalformed(() => answer(payload, replyTo), onMalformed);
+    });
   }
 }

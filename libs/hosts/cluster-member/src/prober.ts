@@ -9,7 +9,7 @@ import {
   type ProbeReply,
   type ProbeRequest,
 } from '#libs/control/cluster';
-import { DecodeError } from '#libs/foundation/kernel';
+import { unlessMalformed } from '#libs/foundation/kernel';
 import type { Bus, RequestOutcome } from '#libs/foundation/ports';
 import { subjectsOf, type Subjects } from '#libs/protocol/wire';
 
@@ -64,11 +64,5 @@ export class Prober {
 }
 
 function decoded<T>(outcome: RequestOutcome, decode: (bytes: Uint8Array) => T): T | undefined {
-  if (!outcome.ok) return undefined;
-  try {
-    return decode(outcome.message.payload);
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error;
-    return undefined;
-  }
+  return outcome.ok ? unlessMalformed(() => decode(outcome.message.payload)) : undefined;
 }

@@ -4,16 +4,13 @@ import {
   type ChangeRequest,
   type ClusterState,
   type ClusterTable,
-  type CoordinatorService,
   type EventBus,
   type Heartbeat,
   type Member,
-  type MembershipProvider,
   type SickNode,
 } from '#libs/control/cluster';
 import type { MonitorCounters } from '#libs/control/membership';
 import type { Bus, BusSubscription, TimerHandle, Telemetry } from '#libs/foundation/ports';
-import type { CoordinatorCounters } from './context/coordinator-counters.js';
 import {
   coordinatorOptions,
   monitorOptions,
@@ -61,7 +58,7 @@ const TICKS_PER_HEARTBEAT = 5;
  * This class holds the lifecycle: start, stop, leadership changes and periodic work. `wiring.ts` constructs the
  * components.
  */
-export class CoordinatorHost implements CoordinatorService, MembershipProvider {
+export class CoordinatorHost {
   /** Publishes and subscribes to cluster events. */
   readonly events: EventBus;
   /** The options in effect, with defaults filled in. */
@@ -184,7 +181,10 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
     return this.parts.publisher.onTable(listener);
   }
 
-  /** Applies the requested changes if this coordinator is the leader. Otherwise the request waits for a leader. */
+  /**
+   * Applies all changes or none, at most once per request id. Unless this coordinator leads, the request waits for a leader.
+   * `onDone` is called once the outcome is durable, and never if it is unknown. The caller then retries with the same id.
+   */
   change(request: ChangeRequest, onDone: (reply: ChangeReply) => void): void {
     const { group, stateManager, duties, waiting, log } = this.parts;
     const { groupId } = group;
@@ -247,19 +247,15 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
   }
 
   /** Totals since the process started. */
-  get counters(): CoordinatorCounters {
+  get counters() {
     const { inbox, admission, publisher, duties } = this.parts;
-    const { started, finished, aborted, ...primaryChanges } = duties.count;
     return {
       heartbeats: inbox.count.heartbeats,
       demotions: this.parts.sickNodes.demotions,
       refusedHeartbeats: admission.refused,
       malformedMessages: inbox.count.malformed,
       tablesPublished: publisher.tablesPublished,
-      movesStarted: started,
-      movesFinished: finished,
-      movesAborted: aborted,
-      ...primaryChanges,
+      ...duties.count,
     };
   }
 
@@ -391,8 +387,8 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
   /** Heartbeats that were missed while this coordinator was disconnected must not count against their senders. */
   private onBusStatus(status: Bus['status']): void {
     if (status !== 'connected') return;
-    const { registry, stateManager, publisher } = this.parts;
-    registry.resetSilence(this.nowMs());
+    const { monitor, stateManager, publisher } = this.parts;
+    monitor.resetSilence(this.nowMs());
     if (stateManager.isLeading) publisher.publishTable();
   }
 
@@ -447,11 +443,11 @@ export class CoordinatorHost implements CoordinatorService, MembershipProvider {
   }
 
   private tick(): void {
-    const { ports, registry, group, founding, leaderWatch, stateManager, duties, levels, loss, log } = this.parts;
+    const { ports, monitor, group, founding, leaderWatch, stateManager, duties, levels, loss, log } = this.parts;
     const nowMs = this.nowMs();
     // A late tick means that this process was paused. Heartbeats missed during the pause must not count against their
     // senders.
-    if (nowMs - this.lastTickMs > this.options.heartbeatMs + this.tickMs) registry.resetSilence(nowMs);
+    if (nowMs - this.lastTickMs > this.options.heartbeatMs + this.tickMs) monitor.resetSilence(nowMs);
     this.lastTickMs = nowMs;
     loss.tick(nowMs);
     const mayFound = !loss.seesCluster && !this.parts.recovery.isRunning;

@@ -2,7 +2,7 @@ export { CoordinatorHost } from './coordinator-host.js';
 export { type CoordinatorIdentity, type CoordinatorOptions } from './context/options.js';
 export { otherClusterText } from './group/other-cluster-text.js';
 export { decodeIdentity, IDENTITY_PATH, RAFT_FOLDER } from './group/identity-file.js';
-export { DEFAULT_RAFT_OPTIONS, type RaftOptions } from './raft/raft-timing.js';
+export { DEFAULT_RAFT_OPTIONS } from './raft/raft-timing.js';
 export type { RaftMember } from './raft/raft-member.js';
 export { decodeCommand } from './state/commands.js';
 export { COORDINATOR_SUBJECTS, type CoordinatorSubject } from './inbox/coordinator-subjects.js';

@@ -2,20 +2,13 @@
  * Constructs the components of a coordinator in dependency order. A component reads only from components that were
  * constructed before it. Calls in the other direction are events.
  */
-import type {
-  ChangeReply,
-  ChangeRequest,
-  ClusterEvent,
-  ClusterTable,
-  EventBus,
-  Heartbeat,
-} from '#libs/control/cluster';
+import type { ChangeReply, ChangeRequest, ClusterTable, Heartbeat } from '#libs/control/cluster';
 import { MemberMonitor } from '#libs/control/membership';
 import { drawIncarnation, eventPublisher, Prober, ProbeResponder } from '#libs/hosts/cluster-member';
-import { subjectsOf, type Subjects } from '#libs/protocol/wire';
+import { subjectsOf } from '#libs/protocol/wire';
 import { LimitedLog } from './context/limited-log.js';
 import { monitorOptions, type CoordinatorOptions } from './context/options.js';
-import { CoordinatorGroup } from './group/coordinator-group.js';
+import { CoordinatorGroup, type CoordinatorGroupListener } from './group/coordinator-group.js';
 import { CatchUpWatch } from './group/catch-up-watch.js';
 import { Founding } from './group/founding.js';
 import { GroupMembers } from './group/group-members.js';
@@ -31,81 +24,30 @@ import { FeatureLevels } from './members/feature-levels.js';
 import { LogPositions } from './members/log-positions.js';
 import { MemberRegistry } from './members/member-registry.js';
 import { OldCluster } from './members/old-cluster.js';
-import type { RaftMember, RaftMemberPorts } from './raft/raft-member.js';
+import type { RaftMemberPorts } from './raft/raft-member.js';
 import { raftTiming } from './raft/raft-timing.js';
 import { LossWatch } from './recovery/loss-watch.js';
 import { Recovery } from './recovery/recovery.js';
 import { SickNodes } from './sickness/sick-nodes.js';
 import { BusEventBus } from './state/bus-event-bus.js';
 import { Publisher } from './state/publisher.js';
-import { StateManager } from './state/state-manager.js';
+import { StateManager, type StateManagerListener } from './state/state-manager.js';
 
 /** The events that the components report to the host. None fires during construction. */
-export interface CoordinatorEvents {
-  /** This coordinator has founded or joined a Raft group. */
-  onMember(member: RaftMember): void;
-  /** The Raft member may have applied entries or changed its role. */
-  onProgress(): void;
-  /** This coordinator has become the leader and has applied all committed entries. */
-  onLeading(): void;
-  onFollowing(): void;
-  /** The leader has decided on these events. They are not committed yet. */
-  onDecided(events: readonly ClusterEvent[]): void;
-  /** The committed state has changed. */
-  onAgreed(): void;
+export interface CoordinatorEvents extends StateManagerListener, CoordinatorGroupListener {
   onHeartbeat(heartbeat: Heartbeat): void;
   onChangeRequest(request: ChangeRequest, onDone: (reply: ChangeReply) => void): void;
-  /** The Raft member has stopped permanently. */
-  onFailed(error: Error): void;
 }
 
 /** What the components ask of the host's traces. None asks during construction. */
 export interface TraceLookups {
-  takeTraceIdOfEvent(index: number): string | undefined;
   traceIdOfFailure(nodeId: string): string | undefined;
   annotate(table: ClusterTable): ClusterTable;
 }
 
-/** The replicated state and the Raft group that maintains it. */
-interface Consensus {
-  readonly ports: RaftMemberPorts;
-  readonly options: CoordinatorOptions;
-  readonly incarnation: number;
-  readonly subjects: Subjects;
-  readonly log: LimitedLog;
-  readonly eventBus: EventBus;
-  readonly publisher: Publisher;
-  readonly stateManager: StateManager;
-  readonly group: CoordinatorGroup;
-  readonly founding: Founding;
-  readonly coordinators: GroupMembers;
-  readonly leaderWatch: LeaderWatch;
-  readonly catchUp: CatchUpWatch;
-  readonly refusals: RefusalNotes;
-  readonly loss: LossWatch;
-  readonly oldCluster: OldCluster;
-}
-
-/** The components that track the members, and the leader's work that follows from them. */
-interface Membership {
-  readonly probes: ProbeResponder;
-  readonly monitor: MemberMonitor;
-  readonly registry: MemberRegistry;
-  readonly sickNodes: SickNodes;
-  readonly positions: LogPositions;
-  readonly admission: Admission;
-  readonly levels: FeatureLevels;
-  readonly duties: LeaderDuties;
-}
-
-/** The components that receive requests from other members. */
-interface Requests {
-  readonly waiting: WaitingChanges;
-  readonly recovery: Recovery;
-  readonly inbox: ControlInbox;
-}
-
-export type CoordinatorParts = Consensus & Membership & Requests;
+type Consensus = Readonly<ReturnType<typeof wireConsensus>>;
+type Membership = Readonly<ReturnType<typeof wireMembership>>;
+export type CoordinatorParts = Consensus & Membership & Readonly<ReturnType<typeof wireRequests>>;
 
 export function wireCoordinator(
   ports: RaftMemberPorts,
@@ -117,11 +59,8 @@ export function wireCoordinator(
   return { ...consensus, ...membership, ...wireRequests(consensus, membership, events) };
 }
 
-function wireConsensus(
-  ports: RaftMemberPorts,
-  options: CoordinatorOptions,
-  events: CoordinatorEvents & TraceLookups,
-): Consensus {
+/** The replicated state and the Raft group that maintains it. */
+function wireConsensus(ports: RaftMemberPorts, options: CoordinatorOptions, events: CoordinatorEvents & TraceLookups) {
   const { bus, clock, logger, rng } = ports;
   const { cluster, clusterId, nodeId } = options;
   const incarnation = drawIncarnation(rng);
@@ -160,8 +99,9 @@ function wireConsensus(
   };
 }
 
-function wireMembership(consensus: Consensus, { traceIdOfFailure }: TraceLookups): Membership {
-  const { options, incarnation, log, publisher, stateManager, group, coordinators, refusals } = consensus;
+/** The components that track the members, and the leader's work that follows from them. */
+function wireMembership(consensus: Consensus, { traceIdOfFailure }: TraceLookups) {
+  const { options, incarnation, log, stateManager, group, coordinators, refusals } = consensus;
   const { bus, clock, disk, rng } = consensus.ports;
   const { cluster, nodeId } = options;
   const probes = new ProbeResponder(bus, clock, {
@@ -200,20 +140,19 @@ function wireMembership(consensus: Consensus, { traceIdOfFailure }: TraceLookups
     onRefused: (note) => refusals.report(group.groupId, note),
   });
   const duties: LeaderDuties = new LeaderDuties({
+    ...consensus,
     bus,
-    options,
-    stateManager,
-    publisher,
+    monitor,
     registry,
     admission,
     failures,
     sickNodes,
-    log,
   });
   return { probes, monitor, registry, sickNodes, positions, admission, levels, duties };
 }
 
-function wireRequests(consensus: Consensus, { duties, positions }: Membership, events: CoordinatorEvents): Requests {
+/** The components that receive requests from other members. */
+function wireRequests(consensus: Consensus, { duties, positions }: Membership, events: CoordinatorEvents) {
   const { log, publisher, stateManager, group } = consensus;
   const { clock, timers } = consensus.ports;
   const isLeaderless = (): boolean => group.isLeaderless;

@@ -26,15 +26,12 @@ import {
 import { CLUSTER_LIMITS } from '../limits.js';
 import {
   fromMarker,
+  fromRelocation,
+  toAllowed,
   toMarker,
   toPrefix,
-  toNearStaleness,
-  toRate,
-  toReplicas,
-  toReplicaStaleness,
-  toStoreNumber,
-  fromRelocation,
   toRelocation,
+  toStoreNumber,
   toTogether,
 } from './store-codec.js';
 import { CONFLICT_POLICIES, CONSISTENCY_LEVELS, FAILOVER_MODES } from '../stores/store-consistency.js';
@@ -115,27 +112,16 @@ function fromChange(change: ClusterChange): MessageInitShape<typeof ChangeSchema
       return { change: { case: 'changeUser', value: { initial: fromUser(change.initial), edits: [...change.edits] } } };
     case 'RemoveUser':
       return { change: { case: 'removeUser', value: { name: change.name } } };
-    case 'LoadLibraries': {
-      const { libraries, policy, maxBytes } = change;
-      return { change: { case: 'loadLibraries', value: { libraries: libraries.map(fromLibrary), policy, maxBytes } } };
-    }
-    case 'ChangeIndex': {
-      const { storeId, action, name, words, maxBytes } = change;
-      return { change: { case: 'changeIndex', value: { storeId, action, name, words: [...words], maxBytes } } };
-    }
+    case 'LoadLibraries':
+      return { change: { case: 'loadLibraries', value: { ...change, libraries: change.libraries.map(fromLibrary) } } };
+    case 'ChangeIndex':
+      return { change: { case: 'changeIndex', value: { ...change, words: [...change.words] } } };
     case 'Relocate': {
-      const { storeId, action, relocation, atMs } = change;
-      return {
-        change: {
-          case: 'relocate',
-          value: { storeId, action, relocation: fromRelocation(relocation), atMs: BigInt(atMs) },
-        },
-      };
+      const value = { ...change, relocation: fromRelocation(change.relocation), atMs: BigInt(change.atMs) };
+      return { change: { case: 'relocate', value } };
     }
-    case 'ForgetHistory': {
-      const { storeId, marker, maxBytes } = change;
-      return { change: { case: 'forgetHistory', value: { storeId, marker: fromMarker(marker), maxBytes } } };
-    }
+    case 'ForgetHistory':
+      return { change: { case: 'forgetHistory', value: { ...change, marker: fromMarker(change.marker) } } };
     case 'DeleteLibrary':
       return { change: { case: 'deleteLibrary', value: { name: change.name } } };
     case 'FlushScripts':
@@ -162,34 +148,22 @@ function fromChange(change: ClusterChange): MessageInitShape<typeof ChangeSchema
 function fromFields(name: string, changes: StoreChanges): MessageInitShape<typeof StoreFieldsSchema> {
   const { ttlPrefixes, ttlPrefixChanges, filter } = changes;
   return {
+    ...changes,
     name,
-    type: changes.type,
     memoryLimitBytes: toBigInt(changes.memoryLimitBytes),
     defaultTtlMs: toBigInt(changes.defaultTtlMs),
     replacesTtlPrefixes: ttlPrefixes !== undefined,
     ttlPrefixes: (ttlPrefixes ?? []).map(({ prefix, ttlMs }) => ({ prefix, ttlMs: BigInt(ttlMs) })),
     ttlPrefixChanges: (ttlPrefixChanges ?? []).map(({ prefix, ttlMs }) => ({ prefix, ttlMs: toBigInt(ttlMs) })),
-    policy: changes.policy,
-    evictionScope: changes.evictionScope,
-    standsForRandom: changes.standsForRandom,
     idleTtlMs: toBigInt(changes.idleTtlMs),
     maxTtlMs: toBigInt(changes.maxTtlMs),
-    timestamps: changes.timestamps,
-    replicas: changes.replicas,
     isTiered: changes.engine === undefined ? undefined : changes.engine === 'tiered',
     maxDiskBytes: toBigInt(changes.maxDiskBytes),
     historyMs: toBigInt(changes.historyMs),
-    isHistoryAmbiguous: changes.isHistoryAmbiguous === true,
     maxHistoryBytes: toBigInt(changes.maxHistoryBytes),
-    consistency: changes.consistency,
-    failover: changes.failover,
-    durable: changes.durable,
-    conflicts: changes.conflicts,
-    replicaStalenessMs: changes.replicaStalenessMs,
     filterEnabled: filter?.enabled,
     filterFalsePositiveRate: filter?.falsePositiveRate,
     filterNearStalenessMs: filter?.nearStalenessMs,
-    changes: changes.changes,
     together: changes.together && { prefixes: [...changes.together] },
   };
 }
@@ -305,7 +279,7 @@ function toChanges(fields: StoreFields): StoreChanges {
   if (fields.timestamps !== undefined) changes.timestamps = fields.timestamps;
   if (fields.standsForRandom !== undefined) changes.standsForRandom = fields.standsForRandom;
   if (fields.isTiered !== undefined) changes.engine = fields.isTiered ? 'tiered' : 'memory';
-  if (fields.replicas !== undefined) changes.replicas = toReplicas(fields.replicas);
+  if (fields.replicas !== undefined) changes.replicas = toAllowed('replicas', fields.replicas);
   if (fields.changes !== undefined) changes.changes = toChoice(CHANGE_LEVELS, fields.changes, 'changes');
   if (fields.consistency !== undefined) {
     changes.consistency = toChoice(CONSISTENCY_LEVELS, fields.consistency, 'consistency');
@@ -313,7 +287,7 @@ function toChanges(fields: StoreFields): StoreChanges {
   if (fields.failover !== undefined) changes.failover = toChoice(FAILOVER_MODES, fields.failover, 'failover');
   if (fields.conflicts !== undefined) changes.conflicts = toChoice(CONFLICT_POLICIES, fields.conflicts, 'conflicts');
   if (fields.replicaStalenessMs !== undefined) {
-    changes.replicaStalenessMs = toReplicaStaleness(fields.replicaStalenessMs);
+    changes.replicaStalenessMs = toAllowed('replicaStalenessMs', fields.replicaStalenessMs);
   }
   if (fields.together !== undefined) changes.together = toTogether(fields.together.prefixes);
   if (fields.replacesTtlPrefixes) changes.ttlPrefixes = fields.ttlPrefixes.map(toPrefix);
@@ -332,8 +306,12 @@ function toFilter(fields: StoreFields): Partial<StoreFilter> | undefined {
   const { filterEnabled, filterFalsePositiveRate, filterNearStalenessMs } = fields;
   const given = {
     ...(filterEnabled === undefined ? {} : { enabled: filterEnabled }),
-    ...(filterFalsePositiveRate === undefined ? {} : { falsePositiveRate: toRate(filterFalsePositiveRate) }),
-    ...(filterNearStalenessMs === undefined ? {} : { nearStalenessMs: toNearStaleness(filterNearStalenessMs) }),
+    ...(filterFalsePositiveRate === undefined
+      ? {}
+      : { falsePositiveRate: toAllowed('filter.falsePositiveRate', filterFalsePositiveRate) }),
+    ...(filterNearStalenessMs === undefined
+      ? {}
+      : { nearStalenessMs: toAllowed('filter.nearStalenessMs', filterNearStalenessMs) }),
   };
   return Object.keys(given).length === 0 ? undefined : given;
 }

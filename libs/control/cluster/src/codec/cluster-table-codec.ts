@@ -21,7 +21,7 @@ import {
   toVisibleText,
 } from './decode.js';
 import { encodeMessage, encodeVersioned } from './encode.js';
-import { fromEndpoints } from './endpoints-codec.js';
+import { toMember } from './member-codec.js';
 import {
   ClusterTableSchema,
   type ClusterTable as TableMessage,
@@ -81,23 +81,16 @@ function encodePartition(partition: TablePartition): Uint8Array {
 
 function encodeWithoutPartitions(table: ClusterTable): Uint8Array {
   return encodeVersioned(ClusterTableSchema, {
-    featureLevel: table.featureLevel,
-    clusterId: table.clusterId,
-    clusterName: table.clusterName,
-    hashSeed: table.hashSeed,
+    ...table,
     tableVersion: BigInt(table.tableVersion),
     partitionCount: table.partitions.length,
+    partitions: [],
     nodes: table.nodes.map(fromNode),
     ...fromStores(table.stores),
     settings: table.settings.map(({ path, value }) => ({ path, value })),
-    rebalanceStopped: table.rebalanceStopped === true,
     users: (table.users ?? []).map(fromUser),
     libraries: (table.libraries ?? []).map(fromLibrary),
     scriptGeneration: BigInt(table.scriptGeneration ?? 0),
-    foundingLevel: table.foundingLevel ?? 0,
-    switchEpoch: table.switchEpoch ?? 0,
-    fence: table.fence ?? 0,
-    lastStoreId: table.lastStoreId ?? 0,
   });
 }
 
@@ -201,17 +194,8 @@ export function fromNode(node: TableNode): MessageInitShape<typeof TableNodeSche
 }
 
 export function toNode(message: NodeMessage): TableNode {
-  const incarnation = toNumber(message.incarnation, 'incarnation');
-  check(incarnation > 0, 'incarnation: 0');
-  check(message.weight >= 1 && message.weight <= CLUSTER_LIMITS.maxWeight, `weight ${message.weight}: out of range`);
   return {
-    nodeId: toToken(message.nodeId, 'node id'),
-    role: toName(MEMBER_ROLES, message.role, 'role'),
-    incarnation,
-    softwareVersion: toVisibleText(message.softwareVersion, 'software version'),
-    endpoints: fromEndpoints(message.endpoints),
-    zone: toVisibleText(message.zone, 'zone'),
-    weight: message.weight,
+    ...toMember(message),
     status: toName(NODE_STATUSES, message.status, 'status'),
     ...(message.raftId === 0 ? {} : { raftId: message.raftId }),
     ...(message.readsZstd ? { readsZstd: true } : {}),

@@ -124,6 +124,20 @@ export function toReason(text: string, what: string): string {
   return text;
 }
 
+export function toOptionalToken(text: string, what: string): string {
+  return text === '' ? '' : toToken(text, what);
+}
+
+export function toIncarnation(value: bigint): number {
+  check(value > 0n, 'incarnation: 0');
+  return toNumber(value, 'incarnation');
+}
+
+export function toPartitionNumber(partition: number): number {
+  check(partition < CLUSTER_LIMITS.maxPartitions, `partition ${partition}: out of range`);
+  return partition;
+}
+
 export function toPort(port: number, what: string): number {
   check(port <= 65535, `${what}: not a port`);
   return port;

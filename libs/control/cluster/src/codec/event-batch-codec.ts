@@ -54,13 +54,8 @@ export function eventBatchVersion(events: readonly ClusterEvent[]): number {
   return events.reduce((version, { type }) => Math.max(version, ROWS[type].since ?? 1), least);
 }
 
-export function encodeEventBatch(batch: EventBatch): Uint8Array {
+export function encodeEventBatch({ baseEventIndex, atMs, events }: EventBatch): Uint8Array {
   const writer = new ByteWriter();
-  writeEventBatch(writer, batch);
-  return writer.toBytes();
-}
-
-export function writeEventBatch(writer: ByteWriter, { baseEventIndex, atMs, events }: EventBatch): void {
   writer.u53(baseEventIndex);
   writer.u53(atMs);
   writer.u16(events.length);
@@ -74,6 +69,7 @@ export function writeEventBatch(writer: ByteWriter, { baseEventIndex, atMs, even
     writer.u8(code);
     for (const [name, field] of Object.entries(fields)) field.write(writer, Reflect.get(event, name));
   }
+  return writer.toBytes();
 }
 
 /** Decodes a batch without retaining `bytes`. Throws DecodeError on invalid input. */

@@ -10,16 +10,14 @@ import {
 import { PRIMARY_CHANGE_REASONS, type ClusterEvent, type ClusterEventName } from '../state-machine/cluster-event.js';
 import { fromNode, toNode } from './cluster-table-codec.js';
 import type { TableNode, TableStore } from '../table/cluster-table.js';
-import { check, decodeMessage, toReason, toToken } from './decode.js';
+import { check, decodeMessage, toOptionalToken, toPartitionNumber, toReason, toToken } from './decode.js';
 import { encodeMessage } from './encode.js';
 import { ClusterTableSchema, TableNodeSchema } from '../generated/hypercache/control/v1/cluster_table_pb.js';
 import type { Requester } from '../messages/cluster-change.js';
 import { CLUSTER_LIMITS } from '../limits.js';
 import { decodeLibrary, encodeLibrary } from './library-codec.js';
-import type { TableLibrary } from '../scripts/library.js';
 import { fromStores, toStores } from './store-codec.js';
 import { decodeUser, encodeUser } from './user-codec.js';
-import type { ClusterUser } from '../users/user.js';
 
 /** Writes and reads one field. `read` throws DecodeError. */
 export interface FieldCodec<T> {
@@ -63,39 +61,24 @@ const U53: FieldCodec<number> = { write: (writer, value) => writer.u53(value), r
 
 const PARTITION: FieldCodec<number> = {
   write: (writer, value) => writer.u16(value),
-  read: (reader) => {
-    const partition = reader.u16();
-    check(partition < CLUSTER_LIMITS.maxPartitions, `partition ${partition}: out of range`);
-    return partition;
-  },
+  read: (reader) => toPartitionNumber(reader.u16()),
 };
 
 /** A name that is one subject token: u8 length and ASCII. */
-function tokenOf(what: string): FieldCodec<string> {
+function tokenOf(what: string, validate = toToken): FieldCodec<string> {
   return {
     write: (writer, value) => {
       writer.u8(value.length);
       writer.bytes(latin1Bytes(value));
     },
-    read: (reader) => toToken(shortText(reader), what),
+    read: (reader) => validate(shortText(reader), what),
   };
 }
 
 const NODE_ID = tokenOf('node id');
 
-/** Like `tokenOf`, but the name may be empty. */
-function optionalTokenOf(what: string): FieldCodec<string> {
-  return {
-    write: (writer, value) => NODE_ID.write(writer, value),
-    read: (reader) => {
-      const text = shortText(reader);
-      return text === '' ? '' : toToken(text, what);
-    },
-  };
-}
-
 /** Empty if the event was not caused by a request. */
-const REQUEST_ID = optionalTokenOf('request id');
+const REQUEST_ID = tokenOf('request id', toOptionalToken);
 
 /** Encodes a choice as its index in the list, which is append-only. */
 function choiceOf<Choice extends string>(choices: readonly Choice[], what: string): FieldCodec<Choice> {
@@ -116,25 +99,30 @@ const TEXT: FieldCodec<string> = {
     writer.u16(bytes.length);
     writer.bytes(bytes);
   },
-  read: (reader) => {
-    const length = reader.u16();
-    const at = reader.skip(length);
-    return toReason(utf8Text(reader.buffer.subarray(at, at + length)), 'text');
-  },
+  read: (reader) => toReason(utf8Text(readBytes(reader, reader.u16())), 'text'),
 };
 
-const NODE: FieldCodec<TableNode> = {
-  write: (writer, node) => writeMessage(writer, encodeMessage(TableNodeSchema, fromNode(node))),
-  read: (reader) => toNode(decodeMessage(TableNodeSchema, readMessage(reader), BOUNDS_OF_NODE)),
-};
+/** Length u32, protobuf. */
+function messageOf<T>(encode: (value: T) => Uint8Array, decode: (bytes: Uint8Array) => T): FieldCodec<T> {
+  return {
+    write: (writer, value) => {
+      const bytes = encode(value);
+      writer.u32(bytes.length);
+      writer.bytes(bytes);
+    },
+    read: (reader) => decode(readBytes(reader, reader.u32())),
+  };
+}
 
-const STORES: FieldCodec<readonly TableStore[]> = {
-  write: (writer, stores) => writeMessage(writer, encodeMessage(ClusterTableSchema, fromStores(stores))),
-  read: (reader) => {
-    const message = decodeMessage(ClusterTableSchema, readMessage(reader), BOUNDS_OF_STORES);
-    return toStores(message);
-  },
-};
+const NODE = messageOf<TableNode>(
+  (node) => encodeMessage(TableNodeSchema, fromNode(node)),
+  (bytes) => toNode(decodeMessage(TableNodeSchema, bytes, BOUNDS_OF_NODE)),
+);
+
+const STORES = messageOf<readonly TableStore[]>(
+  (stores) => encodeMessage(ClusterTableSchema, fromStores(stores)),
+  (bytes) => toStores(decodeMessage(ClusterTableSchema, bytes, BOUNDS_OF_STORES)),
+);
 
 const STORE: FieldCodec<TableStore> = {
   write: (writer, store) => STORES.write(writer, [store]),
@@ -145,15 +133,8 @@ const STORE: FieldCodec<TableStore> = {
   },
 };
 
-const USER: FieldCodec<ClusterUser> = {
-  write: (writer, user) => writeMessage(writer, encodeUser(user)),
-  read: (reader) => decodeUser(readMessage(reader)),
-};
-
-const LIBRARY: FieldCodec<TableLibrary> = {
-  write: (writer, library) => writeMessage(writer, encodeLibrary(library)),
-  read: (reader) => decodeLibrary(readMessage(reader)),
-};
+const USER = messageOf(encodeUser, decodeUser);
+const LIBRARY = messageOf(encodeLibrary, decodeLibrary);
 
 function listOf<T>(element: FieldCodec<T>, maxLength: number): FieldCodec<readonly T[]> {
   return {
@@ -203,7 +184,7 @@ export const EVENT_ROWS: EventRows = {
   NodeUp: { code: 6, fields: { nodeId: NODE_ID } },
   NodeLeft: { code: 7, fields: { nodeId: NODE_ID } },
   NodeForgotten: { code: 8, fields: { nodeId: NODE_ID, requestId: REQUEST_ID } },
-  MoveStarted: { code: 23, fields: { ...MOVE, replaces: optionalTokenOf('node id'), requestId: REQUEST_ID } },
+  MoveStarted: { code: 23, fields: { ...MOVE, replaces: tokenOf('node id', toOptionalToken), requestId: REQUEST_ID } },
   PartitionMoved: { code: 10, fields: MOVE },
   MoveAborted: { code: 11, fields: { ...MOVE, reason: TEXT } },
   StoreDefined: { code: 12, fields: { store: STORE, requestId: REQUEST_ID } },
@@ -265,13 +246,7 @@ function shortText(reader: ByteReader): string {
   return latin1Text(reader.buffer, reader.skip(length), length);
 }
 
-function writeMessage(writer: ByteWriter, bytes: Uint8Array): void {
-  writer.u32(bytes.length);
-  writer.bytes(bytes);
-}
-
-function readMessage(reader: ByteReader): Uint8Array {
-  const length = reader.u32();
+function readBytes(reader: ByteReader, length: number): Uint8Array {
   const at = reader.skip(length);
   return reader.buffer.subarray(at, at + length);
 }

@@ -11,12 +11,7 @@ const BOUNDS_OF_NOTICE = {
 };
 
 export function encodeEventNotice(notice: AnyEventNotice): Uint8Array {
-  return encodeVersioned(ClusterEventSchema, {
-    index: BigInt(notice.index),
-    atMs: BigInt(notice.atMs),
-    name: notice.name,
-    fields: notice.fields,
-  });
+  return encodeVersioned(ClusterEventSchema, { ...notice, index: BigInt(notice.index), atMs: BigInt(notice.atMs) });
 }
 
 /**

@@ -1,5 +1,5 @@
 /** Protobuf codecs of requests for the events that coordinators retain, and of the replies. */
-import { check, decodeVersioned, toNumber, toToken } from './decode.js';
+import { check, decodeVersioned, toNumber, toOptionalToken } from './decode.js';
 import { encodeVersioned } from './encode.js';
 import { decodeEventNotice, encodeEventNotice } from './event-notice-codec.js';
 import type { AnyEventNotice } from '../messages/event-notice.js';
@@ -50,7 +50,7 @@ export function decodeEventsRequest(bytes: Uint8Array): SentEventsRequest {
   const message = decodeVersioned(EventsRequestSchema, bytes, BOUNDS_OF_REQUEST);
   const { limit, kinds } = message;
   check(limit >= 1 && limit <= CLUSTER_LIMITS.maxListedEvents, `limit ${limit}: out of range`);
-  const clusterId = message.clusterId === '' ? '' : toToken(message.clusterId, 'cluster id');
+  const clusterId = toOptionalToken(message.clusterId, 'cluster id');
   return { since: toNumber(message.since, 'event index'), limit, kinds, clusterId };
 }
 

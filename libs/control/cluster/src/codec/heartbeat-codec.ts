@@ -1,7 +1,16 @@
 /** Protobuf codec of heartbeats. A heartbeat that decodes is within its limits. */
-import { check, decodeVersioned, toName, toNumber, toToken, toVisibleText } from './decode.js';
+import {
+  check,
+  decodeVersioned,
+  toName,
+  toNumber,
+  toOptionalToken,
+  toPartitionNumber,
+  toToken,
+  toVisibleText,
+} from './decode.js';
 import { encodeVersioned } from './encode.js';
-import { fromEndpoints } from './endpoints-codec.js';
+import { toMember } from './member-codec.js';
 import {
   type DelayReport as DelayMessage,
   HeartbeatSchema,
@@ -35,6 +44,7 @@ const BOUNDS_OF_HEARTBEAT = {
 };
 
 export function encodeHeartbeat(heartbeat: Heartbeat): Uint8Array {
+  const { laggingCount, lagging = [], clockErrorMs, raise, gaps } = heartbeat.replication ?? {};
   return encodeVersioned(HeartbeatSchema, {
     ...heartbeat,
     role: MEMBER_ROLES.indexOf(heartbeat.role),
@@ -47,26 +57,18 @@ export function encodeHeartbeat(heartbeat: Heartbeat): Uint8Array {
       bytesCopied: toCount(move.bytesCopied),
     })),
     capabilities: [...heartbeat.capabilities],
-    ...(heartbeat.keptClusterId === undefined ? {} : { keptClusterId: heartbeat.keptClusterId }),
     keptTogether: heartbeat.keptTogether && { prefixes: [...heartbeat.keptTogether] },
     keptPlacement: heartbeat.keptPlacement && fromPlacement(heartbeat.keptPlacement),
     predecessors: heartbeat.predecessors?.map(BigInt) ?? [],
     folderPosition: heartbeat.folderPosition && fromFolderPosition(heartbeat.folderPosition),
-    laggingCount: heartbeat.replication === undefined ? 0 : heartbeat.replication.laggingCount + 1,
-    lagging:
-      heartbeat.replication?.lagging.slice(0, CLUSTER_LIMITS.maxReportedLagging).map((each) => ({ ...each })) ?? [],
-    ...(heartbeat.replication?.clockErrorMs === undefined
-      ? {}
-      : { clockErrorMs: BigInt(Math.round(heartbeat.replication.clockErrorMs)) }),
+    laggingCount: laggingCount === undefined ? 0 : laggingCount + 1,
+    lagging: lagging.slice(0, CLUSTER_LIMITS.maxReportedLagging),
+    clockErrorMs: clockErrorMs === undefined ? undefined : BigInt(Math.round(clockErrorMs)),
     // An unusual address must not make the whole heartbeat invalid.
     slowNatsServer: (heartbeat.slowNatsServer ?? '').replace(/[^!-~]/g, '?').slice(0, CLUSTER_LIMITS.maxHostLength),
     raftWriteWaitMs: toCount(heartbeat.raftWriteWaitMs ?? 0),
-    sentinel: heartbeat.sentinel && { ...heartbeat.sentinel },
-    raise: heartbeat.replication?.raise && {
-      ...heartbeat.replication.raise,
-      readyAtMs: toCount(heartbeat.replication.raise.readyAtMs),
-    },
-    gaps: heartbeat.replication?.gaps && { ...heartbeat.replication.gaps },
+    raise: raise && { ...raise, readyAtMs: toCount(raise.readyAtMs) },
+    gaps,
     delays: heartbeat.delays && {
       stalledMs: toCount(heartbeat.delays.stalledMs),
       replicas: heartbeat.delays.replicas
@@ -79,9 +81,7 @@ export function encodeHeartbeat(heartbeat: Heartbeat): Uint8Array {
       sickNodes: fromSickNodes(heartbeat.raft.sickNodes),
       term: BigInt(heartbeat.raft.term),
       coordinators: [...heartbeat.raft.coordinators],
-      heldBack: (heartbeat.raft.heldBack ?? [])
-        .slice(0, CLUSTER_LIMITS.maxReportedHeldBack)
-        .map((each) => ({ ...each })),
+      heldBack: heartbeat.raft.heldBack?.slice(0, CLUSTER_LIMITS.maxReportedHeldBack) ?? [],
     },
   });
 }
@@ -91,33 +91,24 @@ export const decodeHeartbeat = sharing(toHeartbeat);
 
 function toHeartbeat(bytes: Uint8Array): Heartbeat {
   const message = decodeVersioned(HeartbeatSchema, bytes, BOUNDS_OF_HEARTBEAT);
-  const incarnation = toNumber(message.incarnation, 'incarnation');
-  check(incarnation > 0, 'incarnation: 0');
-  check(message.weight >= 1 && message.weight <= CLUSTER_LIMITS.maxWeight, `weight ${message.weight}: out of range`);
   return {
     featureLevel: message.featureLevel,
     cluster: toToken(message.cluster, 'cluster'),
-    nodeId: toToken(message.nodeId, 'node id'),
-    role: toName(MEMBER_ROLES, message.role, 'role'),
-    incarnation,
-    softwareVersion: toVisibleText(message.softwareVersion, 'software version'),
-    endpoints: fromEndpoints(message.endpoints),
-    zone: toVisibleText(message.zone, 'zone'),
-    weight: message.weight,
+    ...toMember(message),
     tableVersion: toNumber(message.tableVersion, 'table version'),
-    clusterId: message.clusterId === '' ? '' : toToken(message.clusterId, 'cluster id'),
+    clusterId: toOptionalToken(message.clusterId, 'cluster id'),
     state: toName(REPORTED_STATES, message.state, 'state'),
     stats: message.stats === undefined ? NO_STATS : toStats(message.stats),
-    moves: message.moves.map((move) => {
-      check(move.partition < CLUSTER_LIMITS.maxPartitions, `partition ${move.partition}: out of range`);
-      return { partition: move.partition, bytesCopied: toNumber(move.bytesCopied, 'bytes copied') };
-    }),
+    moves: message.moves.map((move) => ({
+      partition: toPartitionNumber(move.partition),
+      bytesCopied: toNumber(move.bytesCopied, 'bytes copied'),
+    })),
     capabilities: message.capabilities.map((name) => toToken(name, 'capability')),
     ...(message.raft === undefined ? {} : { raft: toRaftReport(message.raft) }),
     ...(message.laggingCount === 0 ? {} : { replication: toReplicationStatus(message) }),
-    ...(message.keptClusterId === undefined
-      ? {}
-      : { keptClusterId: message.keptClusterId === '' ? '' : toToken(message.keptClusterId, 'kept cluster id') }),
+    ...(message.keptClusterId !== undefined && {
+      keptClusterId: toOptionalToken(message.keptClusterId, 'kept cluster id'),
+    }),
     ...(message.keptTogether === undefined ? {} : { keptTogether: toTogether(message.keptTogether.prefixes) }),
     ...(message.keptPlacement && { keptPlacement: toPlacement(message.keptPlacement) }),
     ...(message.keptStoreId > 0 && { keptStoreId: message.keptStoreId & CLUSTER_LIMITS.maxStoreId }),
@@ -165,9 +156,8 @@ function toReplicationStatus({
     ...(gaps && { gaps: { lacksMemory: gaps.lacksMemory, factors: new Uint8Array(gaps.factors) } }),
     laggingCount: laggingCount - 1,
     lagging: lagging.map(({ partition, epoch, owners }) => {
-      check(partition < CLUSTER_LIMITS.maxPartitions, `partition ${partition}: out of range`);
       check(owners < 2 ** CLUSTER_LIMITS.maxOwners, `partition ${partition}: more owners than there may be`);
-      return { partition, epoch, owners };
+      return { partition: toPartitionNumber(partition), epoch, owners };
     }),
   };
 }

@@ -8,14 +8,51 @@ import {
   MemberStatsSchema,
   type StorageDetails as DetailsMessage,
   type StorageDetailsSchema,
-  type StoreStats as StoreMessage,
 } from '../generated/hypercache/control/v1/heartbeat_pb.js';
-import type { MemberStats, StorageDetails, StoreStats } from '../messages/heartbeat.js';
+import type { MemberStats, StorageDetails } from '../messages/heartbeat.js';
 import { CLUSTER_LIMITS } from '../limits.js';
 
 const BOUNDS_OF_STATS = {
   maxBytes: CLUSTER_LIMITS.maxHeartbeatBytes,
   maxOccurrences: { 14: CLUSTER_LIMITS.maxStores },
+};
+
+/** The 64-bit counts of each message, with their names in errors. */
+const MEMBER_COUNTS = {
+  keys: 'keys',
+  expiringKeys: 'expiring keys',
+  usedBytes: 'used bytes',
+  limitBytes: 'limit bytes',
+  hits: 'hits',
+  misses: 'misses',
+  operations: 'operations',
+  evicted: 'evicted',
+  expired: 'expired',
+  connections: 'connections',
+  cpuMs: 'CPU time',
+  rssBytes: 'resident bytes',
+};
+const STORE_COUNTS = {
+  keys: 'keys of a store',
+  expiringKeys: 'expiring keys of a store',
+  usedBytes: 'used bytes of a store',
+  limitBytes: 'limit bytes of a store',
+};
+const SERVED_COUNTS = {
+  keys: 'served keys',
+  expiringKeys: 'served expiring keys',
+  expiringHashes: 'served expiring hashes',
+};
+const DETAIL_COUNTS = {
+  servedSequences: 'served sequences',
+  trackedKeys: 'tracked keys',
+  trackedItems: 'tracked items',
+  logBytes: 'log bytes',
+  checkpointBytes: 'checkpoint bytes',
+  savedAtMs: 'saved at ms',
+  unsavedChanges: 'unsaved changes',
+  saves: 'saves',
+  lastSaveMs: 'last save ms',
 };
 
 export function encodeMemberStats(stats: MemberStats): Uint8Array {
@@ -29,26 +66,9 @@ export function decodeMemberStats(bytes: Uint8Array): MemberStats {
 
 export function fromStats(stats: MemberStats): MessageInitShape<typeof MemberStatsSchema> {
   return {
-    keys: toCount(stats.keys),
-    expiringKeys: toCount(stats.expiringKeys),
-    usedBytes: toCount(stats.usedBytes),
-    limitBytes: toCount(stats.limitBytes),
+    ...fromCounts(stats, MEMBER_COUNTS),
     databaseKeys: stats.databaseKeys.map(toCount),
-    hits: toCount(stats.hits),
-    misses: toCount(stats.misses),
-    operations: toCount(stats.operations),
-    evicted: toCount(stats.evicted),
-    expired: toCount(stats.expired),
-    connections: toCount(stats.connections),
-    cpuMs: toCount(stats.cpuMs),
-    rssBytes: toCount(stats.rssBytes),
-    stores: stats.stores.map((store) => ({
-      storeId: store.storeId,
-      keys: toCount(store.keys),
-      expiringKeys: toCount(store.expiringKeys),
-      usedBytes: toCount(store.usedBytes),
-      limitBytes: toCount(store.limitBytes),
-    })),
+    stores: stats.stores.map((store) => ({ storeId: store.storeId, ...fromCounts(store, STORE_COUNTS) })),
     logRefuses: stats.logRefuses,
     ...(stats.disk && { disk: fromDiskStats(stats.disk) }),
     ...(stats.details && { details: fromDetails(stats.details) }),
@@ -57,28 +77,11 @@ export function fromStats(stats: MemberStats): MessageInitShape<typeof MemberSta
 
 function fromDetails(details: StorageDetails): MessageInitShape<typeof StorageDetailsSchema> {
   return {
-    served: details.served.map(({ storeId, keys, expiringKeys, expiringHashes }) => ({
-      storeId,
-      keys: toCount(keys),
-      expiringKeys: toCount(expiringKeys),
-      expiringHashes: toCount(expiringHashes),
-    })),
+    ...details,
+    ...fromCounts(details, DETAIL_COUNTS),
+    served: details.served.map((store) => ({ storeId: store.storeId, ...fromCounts(store, SERVED_COUNTS) })),
     databaseExpiringKeys: details.databaseExpiringKeys.map(toCount),
     databaseExpiringHashes: details.databaseExpiringHashes.map(toCount),
-    servedSequences: toCount(details.servedSequences),
-    trackedKeys: toCount(details.trackedKeys),
-    trackedItems: toCount(details.trackedItems),
-    logBytes: toCount(details.logBytes),
-    checkpointBytes: toCount(details.checkpointBytes),
-    savedAtMs: toCount(details.savedAtMs),
-    unsavedChanges: toCount(details.unsavedChanges),
-    saves: toCount(details.saves),
-    lastSaveMs: toCount(details.lastSaveMs),
-    isLogging: details.isLogging,
-    isSaving: details.isSaving,
-    lastSaveFailed: details.lastSaveFailed,
-    orderedFault: details.orderedFault ?? '',
-    hasRdbFile: details.hasRdbFile === true,
   };
 }
 
@@ -87,23 +90,10 @@ function toDetails(message: DetailsMessage): StorageDetails {
   check(message.databaseExpiringHashes.length <= CLUSTER_LIMITS.maxDatabases, 'too many databases');
   check(message.databaseExpiringKeys.length <= CLUSTER_LIMITS.maxDatabases, 'too many databases');
   return {
-    served: message.served.map(({ storeId, keys, expiringKeys, expiringHashes }) => ({
-      storeId,
-      keys: toNumber(keys, 'served keys'),
-      expiringKeys: toNumber(expiringKeys, 'served expiring keys'),
-      expiringHashes: toNumber(expiringHashes, 'served expiring hashes'),
-    })),
+    served: message.served.map((store) => ({ storeId: store.storeId, ...toCounts(store, SERVED_COUNTS) })),
     databaseExpiringKeys: message.databaseExpiringKeys.map((keys) => toNumber(keys, 'expiring keys of a database')),
     databaseExpiringHashes: message.databaseExpiringHashes.map((keys) => toNumber(keys, 'expiring hashes')),
-    servedSequences: toNumber(message.servedSequences, 'served sequences'),
-    trackedKeys: toNumber(message.trackedKeys, 'tracked keys'),
-    trackedItems: toNumber(message.trackedItems, 'tracked items'),
-    logBytes: toNumber(message.logBytes, 'log bytes'),
-    checkpointBytes: toNumber(message.checkpointBytes, 'checkpoint bytes'),
-    savedAtMs: toNumber(message.savedAtMs, 'saved at ms'),
-    unsavedChanges: toNumber(message.unsavedChanges, 'unsaved changes'),
-    saves: toNumber(message.saves, 'saves'),
-    lastSaveMs: toNumber(message.lastSaveMs, 'last save ms'),
+    ...toCounts(message, DETAIL_COUNTS),
     isLogging: message.isLogging,
     isSaving: message.isSaving,
     lastSaveFailed: message.lastSaveFailed,
@@ -116,34 +106,31 @@ export function toStats(message: StatsMessage): MemberStats {
   check(message.stores.length <= CLUSTER_LIMITS.maxStores, 'statistics of too many stores');
   check(message.databaseKeys.length <= CLUSTER_LIMITS.maxDatabases, 'too many databases');
   return {
-    keys: toNumber(message.keys, 'keys'),
-    expiringKeys: toNumber(message.expiringKeys, 'expiring keys'),
-    usedBytes: toNumber(message.usedBytes, 'used bytes'),
-    limitBytes: toNumber(message.limitBytes, 'limit bytes'),
+    ...toCounts(message, MEMBER_COUNTS),
     databaseKeys: message.databaseKeys.map((keys) => toNumber(keys, 'keys of a database')),
-    hits: toNumber(message.hits, 'hits'),
-    misses: toNumber(message.misses, 'misses'),
-    operations: toNumber(message.operations, 'operations'),
-    evicted: toNumber(message.evicted, 'evicted'),
-    expired: toNumber(message.expired, 'expired'),
-    connections: toNumber(message.connections, 'connections'),
-    cpuMs: toNumber(message.cpuMs, 'CPU time'),
-    rssBytes: toNumber(message.rssBytes, 'resident bytes'),
-    stores: message.stores.map(toStoreStats),
+    stores: message.stores.map((store) => ({ storeId: store.storeId, ...toCounts(store, STORE_COUNTS) })),
     logRefuses: message.logRefuses,
     ...(message.disk && { disk: toDiskStats(message.disk) }),
     ...(message.details && { details: toDetails(message.details) }),
   };
 }
 
-function toStoreStats(message: StoreMessage): StoreStats {
-  return {
-    storeId: message.storeId,
-    keys: toNumber(message.keys, 'keys of a store'),
-    expiringKeys: toNumber(message.expiringKeys, 'expiring keys of a store'),
-    usedBytes: toNumber(message.usedBytes, 'used bytes of a store'),
-    limitBytes: toNumber(message.limitBytes, 'limit bytes of a store'),
-  };
+function fromCounts<Field extends string>(
+  values: Readonly<Record<NoInfer<Field>, number>>,
+  names: Readonly<Record<Field, string>>,
+): Record<Field, bigint> {
+  const counts = {} as Record<Field, bigint>;
+  for (const field in names) counts[field] = toCount(values[field]);
+  return counts;
+}
+
+function toCounts<Field extends string>(
+  message: Readonly<Record<NoInfer<Field>, bigint>>,
+  names: Readonly<Record<Field, string>>,
+): Record<Field, number> {
+  const counts = {} as Record<Field, number>;
+  for (const field in names) counts[field] = toNumber(message[field], names[field]);
+  return counts;
 }
 
 /** Statistics must never prevent a heartbeat, so an invalid count is replaced by the nearest valid one. */

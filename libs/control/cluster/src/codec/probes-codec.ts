@@ -1,5 +1,5 @@
 /** Protobuf codecs of pings, probes and busy reports. The decoders throw DecodeError on invalid input and do not retain it. */
-import { check, decodeVersioned, toNumber, toToken } from './decode.js';
+import { check, decodeVersioned, toIncarnation, toNumber, toToken } from './decode.js';
 import { encodeVersioned } from './encode.js';
 import {
   BusyReportSchema,
@@ -101,10 +101,4 @@ export function encodeKillRequest(work: BusyWork): Uint8Array {
 export function decodeKillRequest(bytes: Uint8Array): BusyWork {
   const message = decodeVersioned(KillRequestSchema, bytes, BOUNDS_OF_PROBE);
   return BUSY_WORK[message.work] ?? 'unspecified';
-}
-
-function toIncarnation(value: bigint): number {
-  const incarnation = toNumber(value, 'incarnation');
-  check(incarnation > 0, 'incarnation: 0');
-  return incarnation;
 }

@@ -2,7 +2,7 @@
  * Protobuf codecs of the messages in `messages/requests.ts`. All decoders throw DecodeError on invalid input and do not
  * retain it.
  */
-import { check, decodeVersioned, toName, toNumber, toReason, toToken } from './decode.js';
+import { decodeVersioned, toName, toNumber, toOptionalToken, toPartitionNumber, toReason, toToken } from './decode.js';
 import { encodeVersioned } from './encode.js';
 import {
   EpochReportsReplySchema,
@@ -35,11 +35,7 @@ const BOUNDS_OF_REPORTS = {
 };
 
 export function encodeTableRequest(request: TableRequest): Uint8Array {
-  return encodeVersioned(TableRequestSchema, {
-    nodeId: request.nodeId,
-    tableVersion: BigInt(request.tableVersion),
-    clusterId: request.clusterId,
-  });
+  return encodeVersioned(TableRequestSchema, { ...request, tableVersion: BigInt(request.tableVersion) });
 }
 
 export function decodeTableRequest(bytes: Uint8Array): TableRequest {
@@ -47,7 +43,7 @@ export function decodeTableRequest(bytes: Uint8Array): TableRequest {
   return {
     nodeId: toToken(message.nodeId, 'node id'),
     tableVersion: toNumber(message.tableVersion, 'table version'),
-    clusterId: message.clusterId === '' ? '' : toToken(message.clusterId, 'cluster id'),
+    clusterId: toOptionalToken(message.clusterId, 'cluster id'),
   };
 }
 
@@ -65,7 +61,7 @@ export function decodeMoveFinished(bytes: Uint8Array): MoveFinished {
   const message = decodeVersioned(MoveFinishedSchema, bytes, BOUNDS_OF_REQUEST);
   return {
     clusterId: toToken(message.clusterId, 'cluster id'),
-    partition: toPartition(message.partition),
+    partition: toPartitionNumber(message.partition),
     epoch: message.epoch,
     source: toToken(message.source, 'source'),
     target: toToken(message.target, 'target'),
@@ -109,9 +105,9 @@ export function decodeEpochReports(bytes: Uint8Array): EpochReports {
     clusterId: toToken(message.clusterId, 'cluster id'),
     nodeId: toToken(message.nodeId, 'node id'),
     incarnation: toNumber(message.incarnation, 'incarnation'),
-    served: message.served.map(({ partition, epoch }) => ({ partition: toPartition(partition), epoch })),
+    served: message.served.map(({ partition, epoch }) => ({ partition: toPartitionNumber(partition), epoch })),
     failed: message.failed.map(({ partition, epoch, reason }) => ({
-      partition: toPartition(partition),
+      partition: toPartitionNumber(partition),
       epoch,
       reason: toName(PROMOTION_FAILURES, reason, 'reason of a failed promotion'),
     })),
@@ -164,11 +160,6 @@ export function encodeIdLost({ incarnation }: IdLost): Uint8Array {
 export function decodeIdLost(bytes: Uint8Array): IdLost {
   const message = decodeVersioned(IdLostSchema, bytes, BOUNDS_OF_REQUEST);
   return { incarnation: toNumber(message.incarnation, 'incarnation') };
-}
-
-function toPartition(partition: number): number {
-  check(partition < CLUSTER_LIMITS.maxPartitions, `partition ${partition}: out of range`);
-  return partition;
 }
 
 function shortened(reason: string): string {

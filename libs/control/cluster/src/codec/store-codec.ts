@@ -34,20 +34,16 @@ import { EVICTION_SCOPES, POLICY_NAMES } from '../stores/store-policies.js';
 type TableMessage = MessageInitShape<typeof ClusterTableSchema>;
 
 /** Returns the fields of a table message that hold the stores. */
-export function fromStores(stores: readonly TableStore[]): Pick<TableMessage, 'stores' | 'ttlPrefixes' | 'together'> {
+export function fromStores(
+  stores: readonly TableStore[],
+): Required<Pick<TableMessage, 'stores' | 'ttlPrefixes' | 'together'>> {
   return {
     stores: stores.map((store) => ({
-      id: store.id,
-      name: store.name,
-      type: store.type,
+      ...store,
       memoryLimitBytes: BigInt(store.memoryLimitBytes),
       defaultTtlMs: BigInt(store.defaultTtlMs),
-      policy: store.policy,
-      evictionScope: store.evictionScope,
-      standsForRandom: store.standsForRandom,
       idleTtlMs: BigInt(store.idleTtlMs),
       maxTtlMs: BigInt(store.maxTtlMs),
-      timestamps: store.timestamps,
       filterEnabled: store.filter.enabled,
       filterFalsePositiveRate: store.filter.falsePositiveRate,
       filterNearStalenessMs: store.filter.nearStalenessMs,
@@ -61,8 +57,6 @@ export function fromStores(stores: readonly TableStore[]): Pick<TableMessage, 's
       consistency: store.consistency === 'one' ? '' : store.consistency,
       failover: store.failover === 'available' ? '' : store.failover,
       conflicts: store.conflicts === 'last-writer-wins' ? '' : store.conflicts,
-      replicaStalenessMs: store.replicaStalenessMs,
-      durable: store.durable,
       indexes: (store.indexes ?? []).map(({ name, aliases, definition }) => ({
         name,
         aliases: [...aliases],
@@ -74,9 +68,7 @@ export function fromStores(stores: readonly TableStore[]): Pick<TableMessage, 's
         historyMs: BigInt(store.retentionGrace.historyMs),
         untilMs: BigInt(store.retentionGrace.untilMs),
       },
-      isHistoryAmbiguous: store.isHistoryAmbiguous === true,
       placement: store.placement && fromPlacement(store.placement),
-      raisingTo: store.raisingTo ?? 0,
       raises: (store.raises ?? []).map(({ from, epoch, atMs }) => ({ from, epoch, atMs: BigInt(atMs) })),
     })),
     ttlPrefixes: stores.flatMap(({ id, ttlPrefixes }) =>
@@ -204,7 +196,7 @@ function toRaises({ id, replicas, raisingTo, raises }: StoreMessage): Pick<Table
   const factors = [
     ...raises.map(({ from }) => from),
     replicas || 1,
-    ...(raisingTo === 0 ? [] : [toReplicas(raisingTo)]),
+    ...(raisingTo === 0 ? [] : [toAllowed('replicas', raisingTo)]),
   ];
   check(ascend(factors) && ascend(raises.map(({ epoch }) => epoch)), `store ${id}: its raises do not ascend`);
   const completed = raises.map(({ from, epoch, atMs }) => ({ from, epoch, atMs: toNumber(atMs, 'time of a raise') }));
@@ -249,7 +241,7 @@ function toStore(message: StoreMessage, ttlPrefixes: readonly TtlPrefix[]): Omit
     maxTtlMs: toNumber(message.maxTtlMs, 'longest TTL'),
     timestamps: message.timestamps,
     durable: message.durable,
-    replicas: message.replicas === 0 ? 1 : toReplicas(message.replicas),
+    replicas: message.replicas === 0 ? 1 : toAllowed('replicas', message.replicas),
     engine: message.isTiered ? 'tiered' : 'memory',
     maxDiskBytes: toNumber(message.maxDiskBytes, 'limit on disk'),
     historyMs: toNumber(message.historyMs, 'age of the history'),
@@ -258,33 +250,17 @@ function toStore(message: StoreMessage, ttlPrefixes: readonly TtlPrefix[]): Omit
     failover: message.failover === '' ? 'available' : toChoice(FAILOVER_MODES, message.failover, 'failover'),
     conflicts:
       message.conflicts === '' ? 'last-writer-wins' : toChoice(CONFLICT_POLICIES, message.conflicts, 'conflicts'),
-    replicaStalenessMs: toReplicaStaleness(message.replicaStalenessMs),
+    replicaStalenessMs: toAllowed('replicaStalenessMs', message.replicaStalenessMs),
     filter: {
       enabled,
-      falsePositiveRate: toRate(falsePositiveRate),
-      nearStalenessMs: toNearStaleness(filterNearStalenessMs),
+      falsePositiveRate: toAllowed('filter.falsePositiveRate', falsePositiveRate),
+      nearStalenessMs: toAllowed('filter.nearStalenessMs', filterNearStalenessMs),
     },
     changes: message.changes === '' ? 'off' : toChoice(CHANGE_LEVELS, message.changes, 'changes'),
   };
 }
 
-export function toReplicas(replicas: number): number {
-  return toAllowed('replicas', replicas);
-}
-
-export function toRate(rate: number): number {
-  return toAllowed('filter.falsePositiveRate', rate);
-}
-
-export function toReplicaStaleness(ms: number): number {
-  return toAllowed('replicaStalenessMs', ms);
-}
-
-export function toNearStaleness(ms: number): number {
-  return toAllowed('filter.nearStalenessMs', ms);
-}
-
-function toAllowed(field: StoreNumber, value: number): number {
+export function toAllowed(field: StoreNumber, value: number): number {
   const { allows, advice } = STORE_NUMBERS[field];
   check(allows(value), `${field} ${value}: ${advice}`);
   return value;

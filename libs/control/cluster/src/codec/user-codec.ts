@@ -13,14 +13,7 @@ const BOUNDS = {
 };
 
 export function fromUser(user: ClusterUser) {
-  const { name, isEnabled, isOpen, passwordHashes } = user;
-  return {
-    name,
-    isEnabled,
-    isOpen,
-    passwordHashes: passwordHashes.map(hexBytes),
-    rules: latin1Bytes(storedRules(user)),
-  };
+  return { ...user, passwordHashes: user.passwordHashes.map(hexBytes), rules: latin1Bytes(storedRules(user)) };
 }
 
 /** Throws DecodeError. */

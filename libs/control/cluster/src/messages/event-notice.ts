@@ -1,5 +1,5 @@
 /** Notices are the published form of cluster events: a name and a few short fields, enough to log, count and react. */
-import { assertNever, latin1Bytes, utf8Text } from '#libs/foundation/kernel';
+import { latin1Bytes, utf8Text } from '#libs/foundation/kernel';
 import { type ClusterEvent, type ClusterEventName, namesRequester } from '../state-machine/cluster-event.js';
 import type { TableStore } from '../table/cluster-table.js';
 import { CLUSTER_LIMITS } from '../limits.js';
@@ -109,17 +109,16 @@ export function isEventNoticeName(name: string): name is EventNoticeName {
   return Object.hasOwn(NOTICE_FIELDS, name);
 }
 
+type FieldValues = Readonly<Record<string, unknown>>;
+
 /** `before` is the store that a StoreAltered event replaces. */
 export function noticeOf(event: ClusterEvent, index: number, atMs: number, before?: TableStore): AnyEventNotice {
-  return {
-    index,
-    atMs,
-    name: event.type,
-    fields: { ...fieldsOf(event, before), ...requesterFields(event) },
-  } as AnyEventNotice;
+  const values: FieldValues = { ...event, ...derivedFields(event, before), ...requesterFields(event) };
+  const fields = Object.fromEntries(EVENT_FIELDS[event.type].map((field) => [field, String(values[field])]));
+  return { index, atMs, name: event.type, fields } as AnyEventNotice;
 }
 
-function requesterFields(event: ClusterEvent): Readonly<Record<string, string>> {
+function requesterFields(event: ClusterEvent): FieldValues {
   if (!namesRequester(event)) return {};
   const { user = '', address = '' } = event.requester ?? {};
   return { by: utf8Text(latin1Bytes(user)), byAddress: address };
@@ -131,81 +130,28 @@ function fitted(text: string): string {
   return text.length <= maxReasonLength ? text : `${text.slice(0, maxReasonLength - 2)} …`;
 }
 
-function storeFields({ id, name, type }: TableStore): Readonly<Record<string, string>> {
-  return { id: String(id), name, storeType: type };
-}
-
-function fieldsOf(event: ClusterEvent, before: TableStore | undefined): Readonly<Record<string, string>> {
+/** Returns the fields that the event itself does not have under their names. */
+function derivedFields(event: ClusterEvent, before: TableStore | undefined): FieldValues {
   switch (event.type) {
     case 'ClusterFormed':
-      return {
-        clusterId: event.clusterId,
-        nodes: fitted(event.nodes.map(({ nodeId }) => nodeId).join(' ')),
-        partitions: String(event.owners.length),
-      };
+      return { nodes: fitted(event.nodes.map(({ nodeId }) => nodeId).join(' ')), partitions: event.owners.length };
     case 'NodeJoined':
-    case 'NodeRestarted': {
-      const { nodeId, role, incarnation, endpoints } = event.node;
-      return { nodeId, role, incarnation: String(incarnation), host: endpoints.host };
-    }
-    case 'NodeSuspected':
-    case 'NodeDown':
-    case 'NodeUp':
-    case 'NodeLeft':
-    case 'NodeForgotten':
-    case 'NodeDraining':
-    case 'NodeDrained':
-    case 'NodeUndrained':
-      return { nodeId: event.nodeId };
-    case 'NodeChanged':
-      return { nodeId: event.nodeId, weight: String(event.weight) };
-    case 'RebalanceRequested':
-    case 'RebalanceStopped':
-    case 'ScriptsFlushed':
-      return {};
-    case 'MoveStarted':
-    case 'PartitionMoved':
-      return { partition: String(event.partition), source: event.source, target: event.target };
-    case 'MoveAborted': {
-      const { partition, source, target, reason } = event;
-      return { partition: String(partition), source, target, reason };
-    }
-    case 'OwnerRemoved':
-      return { partition: String(event.partition), nodeId: event.nodeId };
-    case 'PrimaryChanged':
-      return { partition: String(event.partition), primary: event.primary, reason: event.reason };
-    case 'LeaderElected':
-      return { nodeId: event.nodeId, term: String(event.term) };
-    case 'FeatureLevelRaised':
-      return { level: String(event.level) };
-    case 'EpochServed':
-      return { partition: String(event.partition), epoch: String(event.epoch) };
+    case 'NodeRestarted':
+      return { ...event.node, host: event.node.endpoints.host };
     case 'StoreDefined':
-      return storeFields(event.store);
+      return { ...event.store, storeType: event.store.type };
     case 'StoreAltered':
       return {
-        ...storeFields(event.store),
+        ...event.store,
+        storeType: event.store.type,
         settings: fitted(changedSettings(before ?? event.store, event.store).join(', ')),
         indexes: fitted(changedIndexes(before ?? event.store, event.store).join(', ')),
       };
-    case 'StoreDropped':
-      return { id: String(event.id), name: event.name };
-    case 'FactorSwitchBegun':
-    case 'FactorSwitchAborted':
-    case 'FactorsRaised':
-      return { epoch: String(event.epoch) };
-    case 'SettingChanged':
-      return { path: event.path, value: event.value };
-    case 'SettingReset':
-      return { path: event.path };
     case 'UserChanged':
       return { name: event.user.name, state: event.user.isEnabled ? 'on' : 'off' };
     case 'LibraryLoaded':
       return { name: event.library.name };
-    case 'UserRemoved':
-    case 'LibraryDeleted':
-      return { name: event.name };
     default:
-      return assertNever(event);
+      return {};
   }
 }

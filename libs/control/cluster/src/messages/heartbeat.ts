@@ -32,7 +32,7 @@ export interface Heartbeat {
   /** Sent only by coordinators. */
   readonly raft?: RaftReport;
   /** Sent only by storage nodes that replicate. */
-  readonly replication?: ReplicationStatus;
+  readonly replication?: ReplicationStatus | undefined;
   /**
    * Sent only by storage nodes with persistence: the id of the cluster whose entries were in the data folder when the
    * process started. Empty if the folder held none.
@@ -49,7 +49,7 @@ export interface Heartbeat {
   /** Sent by a storage node until it is admitted, unless it already knows that its folder lacks data. */
   readonly folderPosition?: FolderPosition;
   /** Sent only by storage nodes. */
-  readonly delays?: DelayReport;
+  readonly delays?: DelayReport | undefined;
   /** Sent only by storage nodes. */
   readonly vitals?: Vitals | undefined;
   /** Sent only by a gateway that Sentinel clients may use. */

@@ -1,24 +1,7 @@
-/**
- * The public APIs that hosts offer to the apps and to each other. In a cluster, each is implemented by the responsible
- * host. Standalone implements all of them in one process.
- */
-import type { ChangeReply, ChangeRequest } from './cluster-change.js';
-import type { ClusterTable, TableNode } from '../table/cluster-table.js';
+/** What a coordinator offers to its service: its view of the members, and the cluster's events. */
+import type { TableNode } from '../table/cluster-table.js';
 import type { AnyEventNotice, EventNotice, EventNoticeName } from './event-notice.js';
 import type { Heartbeat } from './heartbeat.js';
-
-/** Reads and changes the cluster's metadata. */
-export interface CoordinatorService {
-  /** Returns the last durable table, or undefined until a cluster has been formed. */
-  clusterTable(): ClusterTable | undefined;
-  /** Calls `listener` with each table once it is durable. Returns a function that unsubscribes. */
-  onTable(listener: (table: ClusterTable) => void): () => void;
-  /**
-   * Applies all changes or none, at most once per request id. `onDone` is called once the reply's outcome is durable.
-   * It is never called if the outcome is unknown, so a caller that gets no reply retries with the same id.
-   */
-  change(request: ChangeRequest, onDone: (reply: ChangeReply) => void): void;
-}
 
 export interface Member {
   readonly node: TableNode;
@@ -28,11 +11,6 @@ export interface Member {
   readonly silentMs: number;
   /** The suspicion level (phi) of the accrual failure detector; 0 for a member that is not monitored. */
   readonly phi: number;
-}
-
-export interface MembershipProvider {
-  members(): readonly Member[];
-  member(nodeId: string): Member | undefined;
 }
 
 /** An event bus's cumulative counters. */

@@ -1,5 +1,5 @@
 /** Decides requested changes. The changes of one request are decided in order, and either all or none are accepted. */
-import { assertNever, utf8Bytes } from '#libs/foundation/kernel';
+import { utf8Bytes } from '#libs/foundation/kernel';
 import type { Requester, ClusterChange } from '../messages/cluster-change.js';
 import type { Decision, KnownOfNodes, Refusal } from './cluster-command.js';
 import { type ClusterEvent, namesRequester } from './cluster-event.js';
@@ -13,6 +13,7 @@ import { decideScriptChange } from './decide-script-changes.js';
 import { decideUserChange } from './decide-user-changes.js';
 import { evolveAll } from './evolve.js';
 import { CLUSTER_LIMITS } from '../limits.js';
+import { listedNames } from '../listed-names.js';
 import { replicasObstacle } from '../table/replication.js';
 import { requestedFactor } from '../stores/factor-raises.js';
 import { withRetention } from '../stores/history-retention.js';
@@ -112,16 +113,8 @@ function decideChange(
     case 'DeleteLibrary':
     case 'FlushScripts':
       return decideScriptChange(table, requestId, change);
-    case 'DrainNode':
-    case 'UndrainNode':
-    case 'ForgetNode':
-    case 'FailOverNode':
-    case 'MovePrimary':
-    case 'Rebalance':
-    case 'CancelMoves':
-      return decideNodeChange(state, table, requestId, change, known);
     default:
-      return assertNever(change);
+      return decideNodeChange(state, table, requestId, change, known);
   }
 }
 
@@ -230,14 +223,7 @@ function find(table: ClusterTable, name: string): TableStore | undefined {
   return table.stores.find((store) => store.name === name);
 }
 
-/** The maximum number of store names in an error message. */
-const MAX_LISTED_STORES = 10;
-
 function unknownStore(table: ClusterTable, name: string): Refusal {
-  const names = table.stores.slice(0, MAX_LISTED_STORES).map((store) => store.name);
-  const more = table.stores.length > MAX_LISTED_STORES ? ', ...' : '';
-  return refused(
-    'unknown',
-    `there is no store ${JSON.stringify(name.slice(0, 64))}; stores: ${names.join(', ')}${more}`,
-  );
+  const names = listedNames(table.stores.map((store) => store.name));
+  return refused('unknown', `there is no store ${JSON.stringify(name.slice(0, 64))}; stores: ${names}`);
 }

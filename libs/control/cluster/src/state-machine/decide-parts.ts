@@ -1,4 +1,5 @@
 /** Helpers shared by the functions that decide cluster commands. */
+import { listedNames } from '../listed-names.js';
 import type { RefusalCode } from '../messages/cluster-change.js';
 import type { Decision, Refusal } from './cluster-command.js';
 import type { ClusterEvent } from './cluster-event.js';
@@ -107,12 +108,7 @@ export function abortsOf(table: ClusterTable, nodeId: string, what: string): Clu
   );
 }
 
-/** The maximum number of node ids in an error message. */
-const MAX_LISTED_NODES = 10;
-
 export function unknownNode(table: ClusterTable, nodeId: string): Refusal {
-  const ids = table.nodes.slice(0, MAX_LISTED_NODES).map((node) => node.nodeId);
-  const more = table.nodes.length > ids.length ? ', ...' : '';
-  const name = JSON.stringify(nodeId.slice(0, 64));
-  return refusedAs('unknown-node', `there is no node ${name}; nodes: ${ids.join(', ')}${more}`);
+  const ids = listedNames(table.nodes.map((node) => node.nodeId));
+  return refusedAs('unknown-node', `there is no node ${JSON.stringify(nodeId.slice(0, 64))}; nodes: ${ids}`);
 }

@@ -15,8 +15,6 @@ export type ReplacePartition = (
   partition: TablePartition,
 ) => readonly TablePartition[];
 
-export const inCopy: ReplacePartition = (partitions, number, partition) => partitions.with(number, partition);
-
 /**
  * For a series of events whose intermediate states are not kept. The first event copies the partitions, and the others
  * modify that copy. Copying for each of thousands of events would block the leader for seconds.

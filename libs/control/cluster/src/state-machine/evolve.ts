@@ -13,9 +13,9 @@ import {
   type TableNode,
   type TableSetting,
 } from '../table/cluster-table.js';
+import { nodeOf } from './decide-parts.js';
 import { unlessInterrupted, withFactorsRaised, withoutSwitch, withSwitchBegun } from './evolve-factors.js';
 import {
-  inCopy,
   inOneCopy,
   ledBy,
   movedTo,
@@ -39,7 +39,7 @@ import { OLD_LOG_LEVELS } from './old-log-levels.js';
 type PartitionEvent = Extract<ClusterEvent, { readonly partition: number }>;
 
 export function evolve(state: ClusterState, event: ClusterEvent): ClusterState {
-  return evolved(state, event, inCopy);
+  return evolveAll(state, [event]);
 }
 
 /** Equivalent to calling {@link evolve} for each event in order, but much faster for many events. */
@@ -99,11 +99,8 @@ function draining(before: ClusterState['draining'], event: ClusterEvent): Cluste
   }
 }
 
-function without(before: ClusterState['draining'], nodeId: string): ClusterState['draining'] {
-  if (!before.has(nodeId)) return before;
-  const next = new Map(before);
-  next.delete(nodeId);
-  return next;
+function without<T>(before: ReadonlyMap<string, T>, nodeId: string): ReadonlyMap<string, T> {
+  return before.has(nodeId) ? new Map([...before].filter(([other]) => other !== nodeId)) : before;
 }
 
 function tableOf(state: ClusterState): ClusterTable {
@@ -175,7 +172,7 @@ function changed(
     case 'NodeLeft':
       return withNode(table, event.nodeId, { status: 'left' });
     case 'NodeForgotten':
-      return isListed(table, event.nodeId) ? withoutNode(table, indexOf(table, event.nodeId)) : table;
+      return nodeOf(table, event.nodeId) !== undefined ? withoutNode(table, indexOf(table, event.nodeId)) : table;
     case 'MoveStarted':
     case 'PartitionMoved':
     case 'MoveAborted':
@@ -293,22 +290,13 @@ function takenOver(table: ClusterTable, nodeId: string): ClusterTable {
 }
 
 function superseded(state: ClusterState, event: ClusterEvent): ClusterState['superseded'] {
-  if (event.type !== 'NodeRestarted' && event.type !== 'NodeForgotten') return state.superseded;
-  const next = new Map(state.superseded);
-  if (event.type === 'NodeForgotten') {
-    next.delete(event.nodeId);
-    return next;
-  }
+  if (event.type === 'NodeForgotten') return without(state.superseded, event.nodeId);
+  if (event.type !== 'NodeRestarted') return state.superseded;
   const { nodeId } = event.node;
   const table = tableOf(state);
   const replaced = table.nodes[indexOf(table, nodeId)].incarnation;
-  const earlier = next.get(nodeId) ?? [];
-  next.set(nodeId, [...earlier, replaced].slice(-CLUSTER_LIMITS.maxSuperseded));
-  return next;
-}
-
-function isListed(table: ClusterTable, nodeId: string): boolean {
-  return table.nodes.some((node) => node.nodeId === nodeId);
+  const earlier = state.superseded.get(nodeId) ?? [];
+  return new Map(state.superseded).set(nodeId, [...earlier, replaced].slice(-CLUSTER_LIMITS.maxSuperseded));
 }
 
 function indexOf(table: ClusterTable, nodeId: string): number {

@@ -2,10 +2,9 @@
  * The rules for the definition of a durable store. Storage nodes enforce the rest: they refuse the level ONE, writes
  * without a second replica, and a start that would leave out entries.
  */
+import { listedNames } from '../listed-names.js';
+import { requestedFactor } from './factor-raises.js';
 import { DURABLE_REPLICAS, GROUP_STORE, type StoreDefinition } from './store-definition.js';
-
-/** The maximum number of store names in a warning. */
-const MAX_NAMED_STORES = 10;
 
 export const DURABLE_NEEDS_CLUSTER = 'needs a cluster, because a standalone server has one replica of each entry';
 
@@ -28,15 +27,13 @@ type RaisedStore = StoreDefinition & { readonly raisingTo?: number };
 
 /** Stores with one replication factor fail over together. Returns a warning if `available` ones wait for this durable one. */
 export function sharedFailoverWarning(store: RaisedStore, stores: readonly RaisedStore[]): string | undefined {
-  const factorOf = ({ raisingTo, replicas }: RaisedStore): number => raisingTo ?? replicas;
   const names = stores
-    .filter((other) => other.failover === 'available' && factorOf(other) === factorOf(store))
+    .filter((other) => other.failover === 'available' && requestedFactor(other) === requestedFactor(store))
     .map(({ name }) => name)
     .filter((name) => name !== store.name && name !== GROUP_STORE);
   if (!store.durable || names.length === 0) return undefined;
-  const listed = names.slice(0, MAX_NAMED_STORES).join(', ') + (names.length > MAX_NAMED_STORES ? ', ...' : '');
   return (
-    `these stores also have ${factorOf(store)} replicas, so they now fail over with ${store.name} ` +
-    `and are unavailable without a majority: ${listed}`
+    `these stores also have ${requestedFactor(store)} replicas, so they now fail over with ${store.name} ` +
+    `and are unavailable without a majority: ${listedNames(names)}`
   );
 }

@@ -203,35 +203,16 @@ export interface TtlPrefixChange {
  * The fields that ALTER changes; omitted fields keep their values. A new type applies its preset only to the eviction
  * policy and the TTLs.
  */
-export interface StoreChanges {
-  readonly type?: StoreType;
-  readonly memoryLimitBytes?: number;
-  readonly defaultTtlMs?: number;
+export interface StoreChanges extends Partial<
+  Omit<StoreDefinition, 'name' | 'filter' | 'forgetMarkers' | 'retentionGrace'>
+> {
   /** Replaces all existing prefixes. */
   readonly ttlPrefixes?: readonly TtlPrefix[];
   /** Applied to the existing prefixes, after `ttlPrefixes`. */
   readonly ttlPrefixChanges?: readonly TtlPrefixChange[];
-  readonly policy?: PolicyName;
-  readonly evictionScope?: EvictionScope;
-  readonly standsForRandom?: boolean;
-  readonly idleTtlMs?: number;
-  readonly maxTtlMs?: number;
-  readonly timestamps?: boolean;
-  readonly replicas?: number;
-  readonly consistency?: ConsistencyLevel;
-  readonly failover?: FailoverMode;
-  readonly conflicts?: ConflictPolicy;
-  readonly replicaStalenessMs?: number;
   readonly filter?: Partial<StoreFilter>;
-  readonly changes?: ChangeLevel;
-  readonly engine?: StoreEngineName;
-  readonly maxDiskBytes?: number;
-  readonly historyMs?: number;
   /** Counts only together with `historyMs`. */
   readonly isHistoryAmbiguous?: boolean;
-  readonly maxHistoryBytes?: number;
-  readonly together?: readonly string[];
-  readonly durable?: boolean;
 }
 
 export function alteredStore<Store extends StoreDefinition>(store: Store, changes: StoreChanges): Store {

@@ -12,7 +12,7 @@ import {
   NO_ID,
   type Configuration,
 } from '#libs/control/raft';
-import { DecodeError, hexText } from '#libs/foundation/kernel';
+import { DecodeError, hexText, unlessMalformed } from '#libs/foundation/kernel';
 import type { BusSubscription, Rng } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
 import { RaftMember, type RaftMemberListener, type RaftMemberPorts, type StateMachine } from '../raft/raft-member.js';
@@ -223,14 +223,9 @@ export class CoordinatorGroup {
 
 /** Returns the group id of a leader's message to this member, or undefined for any other message. */
 function inviterOf(payload: Uint8Array, raftId: number): string | undefined {
-  try {
-    const { clusterId, message } = decodeMessage(payload);
-    const isLeaders = message.type === 'append' || message.type === 'heartbeat' || message.type === 'snapshot';
-    return isLeaders && message.to === raftId ? clusterId : undefined;
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error;
-    return undefined;
-  }
+  const { clusterId, message } = unlessMalformed(() => decodeMessage(payload)) ?? {};
+  const isLeaders = message?.type === 'append' || message?.type === 'heartbeat' || message?.type === 'snapshot';
+  return isLeaders && message.to === raftId ? clusterId : undefined;
 }
 
 function drawGroupId(rng: Rng): string {

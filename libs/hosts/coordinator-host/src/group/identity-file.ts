@@ -12,6 +12,7 @@ import {
   DecodeError,
   latin1Bytes,
   latin1Text,
+  unlessMalformed,
   UnsupportedVersionError,
 } from '#libs/foundation/kernel';
 import type { Disk } from '#libs/foundation/ports';
@@ -79,18 +80,14 @@ export function loadIdentity(
   disk.readFile(IDENTITY_PATH, (error, bytes) => {
     if (error?.code === 'not-found') return done(undefined);
     if (error !== undefined) return done(error);
-    let identity: CoordinatorIdentityRecord;
-    try {
-      identity = decodeIdentity(bytes);
-    } catch (cause) {
-      if (!(cause instanceof DecodeError)) throw cause;
-      if (cause instanceof UnsupportedVersionError) {
-        return done(new CoordinatorFilesError(`${IDENTITY_PATH}: ${cause.message}`, { cause }));
-      }
+    const onMalformed = (cause: DecodeError): void => {
       const advice = `Empty the folder "coordinator", CLUSTER FORGET ${nodeId} and start it again`;
-      return done(new CoordinatorFilesError(`${IDENTITY_PATH} is damaged: ${cause.message}. ${advice}`, { cause }));
-    }
-    done(undefined, identity);
+      const problem =
+        cause instanceof UnsupportedVersionError ? `: ${cause.message}` : ` is damaged: ${cause.message}. ${advice}`;
+      done(new CoordinatorFilesError(IDENTITY_PATH + problem, { cause }));
+    };
+    const identity = unlessMalformed(() => decodeIdentity(bytes), onMalformed);
+    if (identity !== undefined) done(undefined, identity);
   });
 }
 

@@ -26,7 +26,7 @@ import {
   type RecoveryReply,
   type RecoveryRequest,
 } from '#libs/control/cluster';
-import { DecodeError } from '#libs/foundation/kernel';
+import { unlessMalformed } from '#libs/foundation/kernel';
 import type { LateAnswers } from './late-answers.js';
 import type { LimitedLog } from '../context/limited-log.js';
 import type { Publisher } from '../state/publisher.js';
@@ -68,7 +68,6 @@ export class ControlInbox {
   }
 
   onHeartbeat(bytes: Uint8Array): void {
-    if (this.isClosed) return;
     const heartbeat = this.decoded(decodeHeartbeat, bytes);
     if (heartbeat === undefined) return;
     this.count.heartbeats++;
@@ -76,19 +75,16 @@ export class ControlInbox {
   }
 
   onBusyReport(bytes: Uint8Array): void {
-    if (this.isClosed) return;
     const report = this.decoded(decodeBusyReport, bytes);
     if (report !== undefined) this.handlers.onBusyReport(report);
   }
 
   onLogReports(bytes: Uint8Array): void {
-    if (this.isClosed) return;
     const reports = this.decoded(decodeLogReports, bytes);
     if (reports !== undefined) this.handlers.onLogReports(reports);
   }
 
   onLeave(bytes: Uint8Array): void {
-    if (this.isClosed) return;
     const leave = this.decoded(decodeLeave, bytes);
     if (leave !== undefined) this.handlers.onLeave(leave);
   }
@@ -98,7 +94,6 @@ export class ControlInbox {
    * reply, if the inbox is closed or the request is malformed or from another cluster.
    */
   onTableRequest(bytes: Uint8Array): Uint8Array | undefined {
-    if (this.isClosed) return undefined;
     const request = this.decoded(decodeTableRequest, bytes);
     return request === undefined || this.isForeign(request) ? undefined : this.publisher.tableBytes;
   }
@@ -123,8 +118,7 @@ export class ControlInbox {
    * and keeps the partition sealed until a reply or the table shows the outcome.
    */
   onMoveFinished(bytes: Uint8Array, reply: (bytes: Uint8Array) => void): void {
-    if (this.isClosed) return;
-    const report = this.decoded<MoveFinished>(decodeMoveFinished, bytes);
+    const report = this.decoded(decodeMoveFinished, bytes);
     if (report !== undefined) this.handlers.onMoveReport(report, () => this.finishMove(report, reply));
   }
 
@@ -145,8 +139,7 @@ export class ControlInbox {
    * here and handled later.
    */
   onEpochReports(bytes: Uint8Array, reply: (bytes: Uint8Array) => void): void {
-    if (this.isClosed) return;
-    const reports = this.decoded<EpochReports>(decodeEpochReports, bytes);
+    const reports = this.decoded(decodeEpochReports, bytes);
     if (reports === undefined) return;
     const outcome = this.stateManager.apply({ type: 'ReportServed', reports });
     if (!outcome.ok) return;
@@ -158,19 +151,15 @@ export class ControlInbox {
 
   onChange(bytes: Uint8Array, reply: (bytes: Uint8Array) => void): void {
     if (this.isClosed || !this.handlers.takesChanges()) return;
-    let request: ChangeRequest;
-    try {
-      request = decodeChangeRequest(bytes);
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
+    const onMalformed = ({ message: reason }: Error): void => {
       this.count.malformed++;
-      return reply(encodeChangeReply({ accepted: false, code: 'invalid', reason: error.message }));
-    }
-    this.handlers.change(request, (outcome) => reply(encodeChangeReply(outcome)));
+      reply(encodeChangeReply({ accepted: false, code: 'invalid', reason }));
+    };
+    const request = unlessMalformed(() => decodeChangeRequest(bytes), onMalformed);
+    if (request !== undefined) this.handlers.change(request, (outcome) => reply(encodeChangeReply(outcome)));
   }
 
   onRecovery(bytes: Uint8Array, reply: (bytes: Uint8Array) => void): void {
-    if (this.isClosed) return;
     const request = this.decoded(decodeRecoveryRequest, bytes);
     if (request !== undefined) this.handlers.recover(request, (outcome) => reply(encodeRecoveryReply(outcome)));
   }
@@ -180,14 +169,13 @@ export class ControlInbox {
     return clusterId !== '' && clusterId !== this.publisher.table?.clusterId;
   }
 
+  /** Returns undefined if the inbox is closed or the message is malformed. */
   private decoded<T>(decode: (bytes: Uint8Array) => T, bytes: Uint8Array): T | undefined {
-    try {
-      return decode(bytes);
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
+    if (this.isClosed) return undefined;
+    const onMalformed = ({ message }: Error): void => {
       this.count.malformed++;
-      this.log.log('WARN', 'COORDINATOR', `a message was dropped: ${error.message}`);
-      return undefined;
-    }
+      this.log.log('WARN', 'COORDINATOR', `a message was dropped: ${message}`);
+    };
+    return unlessMalformed(() => decode(bytes), onMalformed);
   }
 }

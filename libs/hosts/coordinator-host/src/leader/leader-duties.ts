@@ -13,6 +13,7 @@ import {
   type NodeLag,
   portOf,
 } from '#libs/control/cluster';
+import type { MemberMonitor } from '#libs/control/membership';
 import type { Bus } from '#libs/foundation/ports';
 import type { Admission } from '../members/admission.js';
 import type { FailureWatch } from '../members/failure-watch.js';
@@ -33,6 +34,7 @@ export interface LeaderDutiesParts {
   readonly options: CoordinatorOptions;
   readonly stateManager: StateManager;
   readonly publisher: Publisher;
+  readonly monitor: MemberMonitor;
   readonly registry: MemberRegistry;
   readonly admission: Admission;
   readonly failures: FailureWatch;
@@ -41,7 +43,16 @@ export interface LeaderDutiesParts {
 }
 
 export class LeaderDuties {
-  readonly count = { started: 0, finished: 0, aborted: 0, failovers: 0, handBacks: 0, failedPromotions: 0 };
+  readonly count = {
+    movesStarted: 0,
+    movesFinished: 0,
+    movesAborted: 0,
+    /** Partitions that got a new primary because theirs was unavailable. */
+    failovers: 0,
+    /** Partitions whose primary role returned to the node that the placement prefers. */
+    handBacks: 0,
+    failedPromotions: 0,
+  };
   private replicaLags = new ReplicaLags();
   private retries = new PromotionRetries();
   private rebalancing: Rebalancing;
@@ -68,14 +79,14 @@ export class LeaderDuties {
     this.switches = this.newSwitches();
     const { table } = stateManager.state;
     if (table !== undefined) this.follow(table, nowMs);
-    registry.resetSilence(nowMs);
+    this.parts.monitor.resetSilence(nowMs);
   }
 
   onHeartbeat(heartbeat: Heartbeat, nowMs: number): void {
     this.parts.registry.onHeartbeat(heartbeat, nowMs);
     this.parts.sickNodes.onHeartbeat(heartbeat, nowMs);
     this.replicaLags.onHeartbeat(heartbeat, nowMs);
-    this.rebalancing.onHeartbeat(heartbeat, nowMs);
+    this.rebalancing.moves.onHeartbeat(heartbeat, nowMs);
     const isReady = (heartbeat.replication?.raise?.readyEpoch ?? 0) > 0;
     if (isReady && this.parts.stateManager.isLeading) this.switches.advance(nowMs);
   }
@@ -92,7 +103,7 @@ export class LeaderDuties {
     this.parts.registry.onBusy(nodeId, nowMs);
     const port = portOf(nodes, node);
     if (port !== undefined) this.parts.registry.onBusy(port.nodeId, nowMs);
-    this.rebalancing.onBusy(nodeId, nowMs);
+    this.rebalancing.moves.onBusy(nodeId, nowMs);
   }
 
   /** Handles a member's graceful leave. */
@@ -145,7 +156,7 @@ export class LeaderDuties {
     const { bus, stateManager, publisher, options } = this.parts;
     // A busy candidate would not begin before its work ends, but it is a better choice than one with a lasting fault.
     const unfit = this.replicaLags.unfitSuccessors();
-    stateManager.unfitNodes = unfit.size > 0 ? unfit : this.parts.registry.busyMembers;
+    stateManager.unfitNodes = unfit.size > 0 ? unfit : this.parts.monitor.busyMembers;
     const { table } = stateManager.state;
     if (table === undefined) return;
     if (bus.status === 'connected') this.checkMembers(table, nowMs);
@@ -177,9 +188,9 @@ export class LeaderDuties {
 
   private countIn(event: ClusterEvent): void {
     const { count } = this;
-    if (event.type === 'MoveStarted') count.started++;
-    else if (event.type === 'PartitionMoved') count.finished++;
-    else if (event.type === 'MoveAborted') count.aborted++;
+    if (event.type === 'MoveStarted') count.movesStarted++;
+    else if (event.type === 'PartitionMoved') count.movesFinished++;
+    else if (event.type === 'MoveAborted') count.movesAborted++;
     else if (event.type === 'PrimaryChanged' && event.reason === 'failover') count.failovers++;
     else if (event.type === 'PrimaryChanged' && event.reason === 'handback') count.handBacks++;
   }
@@ -208,7 +219,7 @@ export class LeaderDuties {
   private follow(table: ClusterTable, nowMs: number): void {
     this.parts.registry.follow(table, nowMs);
     this.replicaLags.follow(table);
-    this.rebalancing.follow(table, nowMs);
+    this.rebalancing.moves.follow(table, nowMs);
   }
 
   private newSwitches(): FactorSwitches {

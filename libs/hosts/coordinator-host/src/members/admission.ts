@@ -21,10 +21,10 @@ import {
 } from '#libs/control/cluster';
 import type { Rng } from '#libs/foundation/ports';
 import { place } from '#libs/control/ring';
+import type { FailureWatch } from './failure-watch.js';
 import type { FeatureLevels } from './feature-levels.js';
 import { Formation } from './formation.js';
 import { foundingOwners, foundingStores } from './founding-stores.js';
-import type { HolderState } from './id-holders.js';
 import type { LogPositions } from './log-positions.js';
 import type { LimitedLog } from '../context/limited-log.js';
 import type { CoordinatorOptions } from '../context/options.js';
@@ -37,26 +37,6 @@ export interface AdmissionListener {
   /** Called for each heartbeat of a member. */
   onMemberHeartbeat(heartbeat: Heartbeat, nowMs: number): void;
   onRefused(note: RefusalNote): void;
-}
-
-/** The failure detector's view of the members. */
-export interface MemberHealth {
-  /** Returns true if the member is flapping and may not count as up yet. */
-  isHeld(nodeId: string, nowMs: number): boolean;
-  /** Returns true if the member counts as down, although it runs, because its disk does not respond. */
-  hasHungDisk(nodeId: string): boolean;
-  /**
-   * Returns true if replicas may be promoted, which requires heartbeats from most storage nodes for a while. This shows
-   * that the coordinator itself is not cut off, and gives nodes time to return after an outage.
-   */
-  mayPromote(table: ClusterTable, nowMs: number): boolean;
-  /**
-   * Returns whether the node's current process is alive. If that is not known yet, `onGone` is called later if it is
-   * gone.
-   */
-  holderState(node: TableNode, onGone: (nowMs: number) => void): HolderState;
-  /** Records that a new process replaced a member before the old one was detected as down. */
-  replaced(nodeId: string, nowMs: number): void;
 }
 
 /** Why a process is not admitted. */
@@ -75,7 +55,7 @@ export class Admission {
     private readonly group: CoordinatorGroup,
     private readonly coordinators: GroupMembers,
     private readonly log: LimitedLog,
-    private readonly memberHealth: MemberHealth,
+    private readonly failures: FailureWatch,
     private readonly positions: LogPositions,
     private readonly levels: FeatureLevels,
     private readonly listener: AdmissionListener,
@@ -192,7 +172,7 @@ export class Admission {
     const isCurrent = known?.incarnation === heartbeat.incarnation && known.role === heartbeat.role;
     if (!isCurrent && heartbeat.state !== 'ready') return undefined;
     if (known !== undefined && !isCurrent && isReachable(known.status) && known.role !== 'coordinator') {
-      const holder = this.memberHealth.holderState(known, (atMs) => {
+      const holder = this.failures.holders.stateOf(known, (atMs) => {
         if (this.stateManager.isLeading) this.observe(heartbeat, atMs);
       });
       if (holder === 'asked') return undefined;
@@ -201,20 +181,18 @@ export class Admission {
     if (!isCurrent && lacksFolder(table, heartbeat.nodeId, heartbeat)) return emptyFolderText(heartbeat.nodeId);
     const rolledBack = isCurrent ? undefined : this.positions.check(table, heartbeat);
     if (rolledBack !== undefined) return rolledBack;
-    if (isCurrent && known.status === 'down' && this.memberHealth.hasHungDisk(known.nodeId)) {
+    if (isCurrent && known.status === 'down' && this.failures.hasHungDisk(known.nodeId)) {
       this.listener.onMemberHeartbeat(heartbeat, nowMs);
       return 'its disk does not respond';
     }
-    const isHeld =
-      known !== undefined && isReturning(known, isCurrent) && this.memberHealth.isHeld(known.nodeId, nowMs);
+    const isHeld = known !== undefined && isReturning(known, isCurrent) && this.failures.isHeld(known.nodeId, nowMs);
     if (isHeld && !isNeededForFailover(table, known)) {
       if (isCurrent) this.listener.onMemberHeartbeat(heartbeat, nowMs);
       return 'it has come and gone too often, and is held back for a while';
     }
     if (!isCurrent || !isLive(known.status) || known.weight !== heartbeat.weight) {
-      if (known !== undefined && !isCurrent && isReachable(known.status))
-        this.memberHealth.replaced(known.nodeId, nowMs);
-      const promotes = this.memberHealth.mayPromote(table, nowMs);
+      if (known !== undefined && !isCurrent && isReachable(known.status)) this.failures.replaced(known.nodeId, nowMs);
+      const promotes = this.failures.mayPromote(table, nowMs);
       const outcome = this.stateManager.apply({ type: 'Announce', node: nodeOf(heartbeat), promotes });
       if (!outcome.ok) return outcome.reason;
     }

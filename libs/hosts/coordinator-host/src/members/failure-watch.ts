@@ -11,8 +11,7 @@ import {
 } from '#libs/control/cluster';
 import type { Prober } from '#libs/hosts/cluster-member';
 import type { MonitoredMember, Verdict, MemberMonitor, ProbeRound } from '#libs/control/membership';
-import type { MemberHealth } from './admission.js';
-import { IdHolders, type HolderState } from './id-holders.js';
+import { IdHolders } from './id-holders.js';
 import type { LimitedLog } from '../context/limited-log.js';
 import type { MemberRegistry } from './member-registry.js';
 import type { CoordinatorOptions } from '../context/options.js';
@@ -43,17 +42,16 @@ export interface FailureWatchParts {
   apply(command: ClusterCommand): { readonly ok: boolean };
 }
 
-export class FailureWatch implements MemberHealth {
+export class FailureWatch {
   /** The time since which most storage nodes have sent heartbeats without interruption. */
   private majoritySinceMs = Infinity;
   /** The same time for the storage nodes that are not lost. */
   private othersSinceMs = Infinity;
-
-  private readonly holders: IdHolders;
+  readonly holders: IdHolders;
 
   constructor(private readonly parts: FailureWatchParts) {
-    const { prober, options, registry } = parts;
-    const silentMs = registry.silentMs.bind(registry);
+    const { prober, options, monitor } = parts;
+    const silentMs = monitor.silentMs.bind(monitor);
     this.holders = new IdHolders({ prober, options, silentMs, nowMs: () => parts.nowMs() });
   }
 
@@ -70,6 +68,10 @@ export class FailureWatch implements MemberHealth {
     }
   }
 
+  /**
+   * Returns true if replicas may be promoted, which requires heartbeats from most storage nodes for a while. This shows
+   * that the coordinator itself is not cut off, and gives nodes time to return after an outage.
+   */
   mayPromote(table: ClusterTable, nowMs: number): boolean {
     const { monitor, options } = this.parts;
     const isSteady = nowMs - this.majoritySinceMs >= options.suspectAfterMs;
@@ -86,26 +88,25 @@ export class FailureWatch implements MemberHealth {
 
   /** Storage nodes that have been silent for {@link CoordinatorOptions.lostAfterMs}. */
   lostNodes(table: ClusterTable, nowMs: number): ReadonlySet<string> {
-    const { options, registry } = this.parts;
+    const { options, monitor } = this.parts;
     const gone = table.nodes.filter(
       ({ nodeId, role, status }) =>
-        role === 'storage-node' && !isReachable(status) && registry.silentMs(nodeId, nowMs) >= options.lostAfterMs,
+        role === 'storage-node' && !isReachable(status) && monitor.silentMs(nodeId, nowMs) >= options.lostAfterMs,
     );
     return new Set(gone.map(({ nodeId }) => nodeId));
   }
 
+  /** Returns true if the member is flapping and may not count as up yet. */
   isHeld(nodeId: string, nowMs: number): boolean {
     return this.parts.monitor.heldMs(nodeId, nowMs) > 0;
   }
 
+  /** Returns true if the member counts as down, although it runs, because its disk does not respond. */
   hasHungDisk(nodeId: string): boolean {
     return this.parts.sickNodes.disks.failed.has(nodeId);
   }
 
-  holderState(node: TableNode, onGone: (nowMs: number) => void): HolderState {
-    return this.holders.stateOf(node, onGone);
-  }
-
+  /** Records that a new process replaced a member before the old one was detected as down. */
   replaced(nodeId: string, nowMs: number): void {
     this.parts.monitor.flapped(nodeId, 'restarted', nowMs);
   }

@@ -1,6 +1,6 @@
 /** The file in which a coordinator keeps the storage nodes' log reports: a CRC-32 (u32), then a `LogReports` message. */
 import { decodeLogReports, encodeLogReports, type LogReports } from '#libs/control/cluster';
-import { ByteReader, ByteWriter, crc32, DecodeError } from '#libs/foundation/kernel';
+import { ByteReader, ByteWriter, crc32, DecodeError, unlessMalformed } from '#libs/foundation/kernel';
 import type { Disk } from '#libs/foundation/ports';
 import { LOG_REPORTS_PATH } from '../group/identity-file.js';
 
@@ -8,18 +8,14 @@ import { LOG_REPORTS_PATH } from '../group/identity-file.js';
 export function loadLogReports(disk: Disk, done: (error: Error | undefined, saved?: LogReports) => void): void {
   disk.readFile(LOG_REPORTS_PATH, (error, bytes) => {
     if (error !== undefined) return done(error.code === 'not-found' ? undefined : error);
-    let saved: LogReports;
-    try {
+    const saved = unlessMalformed(() => {
       const reader = new ByteReader(bytes);
       const checksum = reader.u32();
       const content = bytes.subarray(reader.offset);
       if (checksum !== crc32(content)) throw new DecodeError('checksum differs');
-      saved = decodeLogReports(content);
-    } catch (cause) {
-      if (!(cause instanceof DecodeError)) throw cause;
-      return done(cause);
-    }
-    done(undefined, saved);
+      return decodeLogReports(content);
+    }, done);
+    if (saved !== undefined) done(undefined, saved);
   });
 }
 

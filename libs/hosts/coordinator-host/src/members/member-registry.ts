@@ -38,10 +38,6 @@ export class MemberRegistry {
     this.absences.onHeartbeat(nodeId, nowMs);
   }
 
-  get busyMembers(): ReadonlySet<string> {
-    return this.monitor.busyMembers;
-  }
-
   /** The latest store id that a storage node reports of its folder, or 0. */
   get keptStoreId(): number {
     return [...this.heartbeats.values()].reduce((id, { keptStoreId = 0 }) => laterStoreId(id, keptStoreId), 0);
@@ -53,14 +49,6 @@ export class MemberRegistry {
     this.monitor.follow(present, nowMs);
     this.absences.follow(table);
     for (const nodeId of this.heartbeats.keys()) if (!present.has(nodeId)) this.heartbeats.delete(nodeId);
-  }
-
-  resetSilence(nowMs: number): void {
-    this.monitor.resetSilence(nowMs);
-  }
-
-  silentMs(nodeId: string, nowMs: number): number {
-    return this.monitor.silentMs(nodeId, nowMs);
   }
 
   /**

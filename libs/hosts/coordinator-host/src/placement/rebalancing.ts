@@ -5,7 +5,6 @@
 import {
   type ClusterEvent,
   type ClusterTable,
-  type Heartbeat,
   isReachable,
   type MoveFinished,
   wantedOwners,
@@ -39,8 +38,8 @@ interface PendingChange {
 }
 
 export class Rebalancing {
+  readonly moves: MoveWatch;
   private readonly rebalancer: Rebalancer;
-  private readonly moves: MoveWatch;
   private readonly batch: MoveBatch;
   private readonly batchMs: number;
   private isDecidingBatch = false;
@@ -70,21 +69,9 @@ export class Rebalancing {
     this.startAtMs = nowMs + options.rebalanceDelayMs;
   }
 
-  follow(table: ClusterTable, nowMs: number): void {
-    this.moves.follow(table, nowMs);
-  }
-
-  onHeartbeat(heartbeat: Heartbeat, nowMs: number): void {
-    this.moves.onHeartbeat(heartbeat, nowMs);
-  }
-
   /** Call this when a node may lead again. */
   replan(): void {
     this.rebalancer.reset();
-  }
-
-  onBusy(nodeId: string, nowMs: number): void {
-    this.moves.onBusy(nodeId, nowMs);
   }
 
   /** `decide` applies the report. It is not called if a repeat of the report arrives first. */

@@ -8,26 +8,16 @@ import {
   type AnyEventNotice,
   type EventNoticeName,
   type EventBus,
-  type EventBusCounters,
   type EventNotice,
 } from '#libs/control/cluster';
 import { DecodeError } from '#libs/foundation/kernel';
 import type { Bus, Logger } from '#libs/foundation/ports';
 import { subjectsOf, type Subjects } from '#libs/protocol/wire';
 
-interface MutableCounters extends EventBusCounters {
-  readonly published: Map<EventNoticeName, number>;
-  readonly received: Map<EventNoticeName, number>;
-  dropped: number;
-  unknown: number;
-  malformed: number;
-  failed: number;
-}
-
 export class BusEventBus implements EventBus {
-  private readonly count: MutableCounters = {
-    published: new Map(),
-    received: new Map(),
+  readonly counters = {
+    published: new Map<EventNoticeName, number>(),
+    received: new Map<EventNoticeName, number>(),
     dropped: 0,
     unknown: 0,
     malformed: 0,
@@ -43,15 +33,11 @@ export class BusEventBus implements EventBus {
     this.subjects = subjectsOf(cluster);
   }
 
-  get counters(): EventBusCounters {
-    return this.count;
-  }
-
   publish(notice: AnyEventNotice, encoded = encodeEventNotice(notice)): void {
     if (this.bus.publish(this.subjects.clusterEvent(notice.name), encoded)) {
-      increment(this.count.published, notice.name);
+      increment(this.counters.published, notice.name);
     } else {
-      this.count.dropped++;
+      this.counters.dropped++;
     }
   }
 
@@ -73,11 +59,11 @@ export class BusEventBus implements EventBus {
   private receive(payload: Uint8Array, handler: (notice: AnyEventNotice) => void): void {
     const notice = this.decode(payload);
     if (notice === undefined) return;
-    increment(this.count.received, notice.name);
+    increment(this.counters.received, notice.name);
     try {
       handler(notice);
     } catch (error) {
-      this.count.failed++;
+      this.counters.failed++;
       this.logger.log('ERROR', 'EVENT_BUS', `a handler of ${notice.name} failed`, { error });
     }
   }
@@ -85,11 +71,11 @@ export class BusEventBus implements EventBus {
   private decode(payload: Uint8Array): AnyEventNotice | undefined {
     try {
       const notice = decodeEventNotice(payload);
-      if (notice === undefined) this.count.unknown++;
+      if (notice === undefined) this.counters.unknown++;
       return notice;
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      this.count.malformed++;
+      this.counters.malformed++;
       return undefined;
     }
   }

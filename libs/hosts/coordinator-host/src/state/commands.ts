@@ -4,10 +4,10 @@
  */
 import {
   decodeEventBatch,
+  encodeEventBatch,
   EVENT_BATCH_VERSION,
-  eventBatchVersion,
-  writeEventBatch,
   type EventBatch,
+  eventBatchVersion,
 } from '#libs/control/cluster';
 import {
   ByteReader,
@@ -40,7 +40,7 @@ export function encodeCommand(command: ReplicatedCommand): Uint8Array {
   const writer = new ByteWriter();
   if (command.type === 'events') {
     writer.u8(KINDS.EVENTS);
-    writeEventBatch(writer, command.batch);
+    writer.bytes(encodeEventBatch(command.batch));
   } else {
     writer.u8(KINDS.ENROL);
     writeCoordinator(writer, command.nodeId, command.raftId);
