@@ -18,10 +18,9 @@ import { OrphanSweep } from './orphan-sweep.js';
 import { SpaceReclaimer } from './space-reclaimer.js';
 import { idOfKey, isIntact, keyOfId, type Stub } from './stub.js';
 import { ValueRetention } from './value-retention.js';
+import { removeOldValues } from './old-values.js';
 
 const NAME = 'values';
-/** Releases up to 0.3.0 kept values here. Their logs and checkpoints have them all. */
-const FORMER_NAME = 'tier';
 const MIB = 1024 * 1024;
 /** Values are written in batches: from FLUSH_BYTES on, and about BATCH_BYTES at most. */
 const FLUSH_BYTES = 64 * 1024;
@@ -88,7 +87,7 @@ export class ValueDisk {
   begin(): void {
     if (this.hasBegun) return;
     this.hasBegun = true;
-    this.ports.ordered.remove(FORMER_NAME, () => this.open());
+    removeOldValues(this.ports.ordered, () => this.open());
   }
 
   /** Whether operations that need memory should wait, because the disk is being opened or is not keeping up. */
