@@ -292,7 +292,7 @@ function wireInputs(
   commands: CommandTable,
   listener: NodeListener,
 ): InputParts {
-  const { ports, options, subjects, state, stores, shardTimeMs, persistence, durability, pipeline } = parts;
+  const { ports, options, subjects, state, stores, shardTimeMs, durability, pipeline } = parts;
   const endTurn = (): void => pipeline.endTurn();
   const traces = new OperationTraces({ ports, nodeId: options.nodeId, commands, stores, durability, state });
   const { data, clock } = ports;
@@ -326,19 +326,8 @@ function wireInputs(
   pipeline.attachTracking(intake.tracking);
   pipeline.attachWatches(intake.transactions.watches);
   const fields = new FieldExpiryWalk(intake.keyspace, stores);
-  const history = historyOf({
-    ports,
-    options,
-    subjects,
-    commands,
-    state,
-    stores,
-    persistence,
-    shardTimeMs,
-    hybridClock: parts.hybridClock,
-    wake: listener.onKeyReady,
-    guard: (action) => intake.guard(action),
-  });
+  const guard = (action: () => void): void => intake.guard(action);
+  const history = historyOf({ ...parts, commands, wake: listener.onKeyReady, guard });
   if (history !== undefined) pipeline.attachWatches(history);
   return {
     intake,

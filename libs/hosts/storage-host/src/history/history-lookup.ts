@@ -13,18 +13,14 @@ import { ABSENT } from '#libs/data/engine';
 import { isoText, type HistoricalEntry, LOSS_CAUSES, secondsHint } from '#libs/data/history';
 import { ERRORS, errorText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { globMatch } from '#libs/protocol/resp';
-import type { Timers } from '#libs/foundation/ports';
 import type { StoreShards } from '../stores/store-shards.js';
 import { keyName, lockName } from '../stores/key-name.js';
 import type { AskedOperation } from '../node/asked-operation.js';
-import type { NodeStores } from '../node/node-stores.js';
 import type { ChangeScan } from './reading/change-scan.js';
 import type { ForgettableKeys, FoundKeys } from './reading/forgettable-keys.js';
 import type { HistoryStatus } from './upkeep/history-status.js';
-import type { HistoryIndex } from './storage/history-index.js';
 import type { StoreHistory } from './storage/store-history.js';
-import type { LogRecorder } from './recording/log-recorder.js';
-import type { HistoryDisk } from './storage/history-disk.js';
+import type { RecordedParts } from './recording/log-recorder.js';
 import { type Task, waitFor } from './storage/task.js';
 import type { HistoryReader } from './reading/history-reader.js';
 import type { OpenPiece } from './restoring/open-piece.js';
@@ -40,25 +36,16 @@ const RESOLUTION_CHECKS = { delayMs: 2, count: 250 } as const;
 const ARRIVAL_CHECKS = { delayMs: 25, count: 32 } as const;
 const BEGINNING = 'TRYAGAIN the history of the store is being begun';
 
-export interface HistoryLookupParts {
-  readonly disk: HistoryDisk;
-  readonly historyIndex: HistoryIndex;
-  readonly recorder: LogRecorder;
+export interface HistoryLookupParts extends RecordedParts {
   readonly reader: HistoryReader;
   readonly restoration: Restoration;
   readonly scan: ChangeScan;
   readonly forgettable: ForgettableKeys;
   readonly status: HistoryStatus;
-  readonly stores: Pick<NodeStores, 'events' | 'remover'>;
-  readonly timers: Timers;
-  /** Returns the latest time of any event so far. */
-  latestMs(): number;
   /** Calls back once the history of earlier processes has been loaded, at once if it already is. */
   whenOpen(done: () => void): void;
   /** Has a missing history fetched first. Returns false unless it may arrive soon. */
   hurry(store: StoreHistory, partition: number): boolean;
-  /** Runs the operations that wait for a key. */
-  wake(name: string): void;
 }
 
 type Answer<T> = Exclude<HistoryAnswer<T>, 'later'>;

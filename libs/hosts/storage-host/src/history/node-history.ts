@@ -2,10 +2,6 @@
 import { type ClusterTable, type RoutingTable } from '#libs/control/cluster';
 import type { CommandTable, EntryHistory, HistoryValues } from '#libs/commands';
 import { DiskError, type OrderedStores } from '#libs/foundation/ports';
-import type { Subjects } from '#libs/protocol/wire';
-import type { NodeState } from '../context/node-state.js';
-import type { NodeStores } from '../node/node-stores.js';
-import type { HybridClock } from '../persistence/hybrid-clock.js';
 import type { NodeLog } from '../persistence/node-log.js';
 import type { StoragePorts } from '../context/storage-ports.js';
 import type { StoreShards } from '../stores/store-shards.js';
@@ -36,27 +32,18 @@ import { Restoration } from './restoring/restoration.js';
 import { VersionChains } from './storage/version-chains.js';
 import { WriteBudget } from './recording/write-budget.js';
 import { MovedKeys } from './storage/moved-keys.js';
+import type { HostParts } from './storage/history-parts.js';
 
 /** The interval between pruning runs. */
 const PRUNE_MS = 1_000;
 /** While the disk returns errors, loading is tried this often. The histories then count as damaged. */
 const LOAD_TRIES = { count: 60, delayMs: 1_000 } as const;
 
-export interface NodeHistoryParts {
+export interface NodeHistoryParts extends HostParts {
   readonly ports: StoragePorts;
-  readonly options: { readonly nodeId: string };
-  readonly subjects: Subjects;
   readonly commands: CommandTable;
   /** Undefined if the node has no persistence. */
   readonly persistence: { readonly log: NodeLog } | undefined;
-  readonly stores: NodeStores;
-  readonly hybridClock: HybridClock;
-  readonly state: NodeState;
-  shardTimeMs(): number;
-  /** Runs the operations that wait for a key. */
-  wake(name: string): void;
-  /** Wraps the decoding of received messages. */
-  guard(action: () => void): void;
 }
 
 /** Returns undefined if the node has no log to build histories from, or no ordered store to hold them. */
@@ -100,53 +87,28 @@ export class NodeHistory implements EntryHistories {
     log: NodeLog,
     ordered: OrderedStores,
   ) {
-    const { ports, stores, hybridClock, state, shardTimeMs } = parts;
-    const { timers, logger } = ports;
-    const disk = new HistoryDisk(ordered, timers, logger, state.work);
-    const historyIndex = new HistoryIndex(disk);
-    this.disk = disk;
-    this.historyIndex = historyIndex;
-    this.recorder = new LogRecorder({
-      log,
-      disk,
-      historyIndex,
-      stores,
-      logger,
-      work: state.work,
-      onStep: () => this.paceWriters(),
-    });
-    const { recorder } = this;
-    this.inherited = new InheritedHistories({ disk, historyIndex, recorder, hybridClock, state });
-    const latestMs = (): number => this.latestMs();
-    const isInherited = (partition: number): boolean => this.inherited.isAwaited(partition);
+    const { ports, stores, state } = parts;
+    const disk = (this.disk = new HistoryDisk(ordered, ports.timers, ports.logger, state.work));
+    const historyIndex = (this.historyIndex = new HistoryIndex(disk));
     const layers = new VersionLayers(disk, historyIndex);
     const chains = new VersionChains(layers, () => this.routing.table.hashSeed);
+    const incidents = (this.incidents = new HistoryIncidents(stores, ports.logger));
+    const latestMs = (): number => this.latestMs();
+    const isInherited = (partition: number): boolean => this.inherited.isAwaited(partition);
+    const stored = { ...parts, ...ports, disk, historyIndex, layers, chains, incidents, latestMs, isInherited };
+    this.recorder = new LogRecorder({ ...stored, log, onStep: () => this.paceWriters() });
     const authors = new HistoryAuthors(layers, parts.commands);
     const reader = new HistoryReader(layers, chains, authors);
-    const forgettable = new ForgettableKeys(layers, chains);
-    const incidents = (this.incidents = new HistoryIncidents(stores, logger));
-    const shared = {
-      ...parts,
-      ...ports,
-      forgettable,
-      incidents,
-      layers,
-      chains,
-      reader,
-      disk,
-      historyIndex,
-      recorder,
-      latestMs,
-      isInherited,
-    };
+    const shared = { ...stored, recorder: this.recorder, reader, forgettable: new ForgettableKeys(layers, chains) };
+    this.inherited = new InheritedHistories(shared);
     this.sender = new HistorySender(shared);
     this.receiver = new HistoryReceiver(shared);
     this.found = new FoundEntries(shared);
-    this.pruner = new HistoryPruner({ ...shared, nowMs: shardTimeMs, whenRoom: () => this.reclaimer.whenRoom() });
+    this.pruner = new HistoryPruner({ ...shared, whenRoom: () => this.reclaimer.whenRoom() });
     this.budget = new WriteBudget(ports.clock, historyIndex.stores);
     this.reclaimer = new HistoryReclaimer(shared);
     const { pruner, receiver, reclaimer } = this;
-    this.status = new HistoryStatus({ ...shared, pruner, receiver, reclaimer, nowMs: shardTimeMs });
+    this.status = new HistoryStatus({ ...shared, pruner, receiver, reclaimer });
     this.checker = new HistoryChecker({
       ...shared,
       awaitsHistory: (store) => store.shards.some((_, partition) => receiver.lacksHistory(store, partition)),
@@ -352,7 +314,7 @@ export class NodeHistory implements EntryHistories {
 
   private isHolder({ storeId }: StoreHistory, partition: number): boolean {
     const { routing, parts } = this;
-    const place = routing.table.partitions[partition].owners.indexOf(routing.nodeIndexOf(parts.options.nodeId));
+    const place = routing.table.partitions[partition].owners.indexOf(routing.nodeIndexOf(parts.state.nodeId));
     return place >= 0 && place < parts.stores.factors[storeId];
   }
 

@@ -1,7 +1,6 @@
 /** Finds the keys of which HISTORY-FORGET would erase something: any version but the one that gives their state at its time. */
 import type { ForgettablePage, ForgettableStep } from '#libs/commands';
 import type { ForgetMarker } from '#libs/control/cluster';
-import { isStagingKey } from '#libs/data/events';
 import {
   clearedAfter,
   databaseRange,
@@ -12,9 +11,8 @@ import {
   versionKey,
 } from '#libs/data/history';
 import { ALL_DATABASES, latin1Bytes } from '#libs/foundation/kernel';
-import { globMatch } from '#libs/protocol/resp';
 import { isLastPage } from '../storage/history-disk.js';
-import { type EntryPlace, groupsOf, isWithin } from './history-reader.js';
+import { type EntryPlace, groupsOf, isMatchingKey, isWithin } from './history-reader.js';
 import type { VersionLayers } from '../storage/layers/version-layers.js';
 import type { StoreHistory } from '../storage/store-history.js';
 import type { Task } from '../storage/task.js';
@@ -50,8 +48,7 @@ export class ForgettableKeys {
       const last = isLastPage(rows, limits) ? undefined : groups.at(-1);
       for (const group of groups) {
         const { key, prefix } = group;
-        if (pattern !== undefined && !globMatch(pattern, key, 0, key.length)) continue;
-        if (isStagingKey(key, { database, keyOffset: 0, keyLength: key.length })) continue;
+        if (!isMatchingKey(pattern, database, key)) continue;
         const versions =
           group === last ? yield* this.newest(prefix, atMs) : group.versions.filter(({ ms }) => ms <= atMs);
         if (hasSuperseded(place, versions, atMs)) keys.push(key);

@@ -26,17 +26,12 @@ import {
 } from '#libs/data/history';
 import { RecentMap } from '#libs/foundation/kernel';
 import type { VersionLayers } from '../storage/layers/version-layers.js';
-import type { StoreHistory } from '../storage/store-history.js';
+import type { ShardPlace } from '../storage/store-history.js';
 import type { Task } from '../storage/task.js';
 
 const CACHED_AUTHORS = 16_384;
 const ONE_VERSION = { maxEntries: 1, maxBytes: 1 };
 const NO_AUTHORS: KnownAuthors = new Map();
-
-interface ShardPlace {
-  readonly store: StoreHistory;
-  readonly partition: number;
-}
 
 export class HistoryAuthors {
   /** An id means the same author in all shards. */

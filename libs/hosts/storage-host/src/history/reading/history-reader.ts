@@ -30,7 +30,7 @@ import { isByRelocation, isStagingKey } from '#libs/data/events';
 import { DATABASE_COUNT, DecodeError, equalBytes } from '#libs/foundation/kernel';
 import { globMatch } from '#libs/protocol/resp';
 import type { OrderedEntry } from '#libs/foundation/ports';
-import type { StoreHistory } from '../storage/store-history.js';
+import type { ShardPlace } from '../storage/store-history.js';
 import type { HistoryAuthors } from './history-authors.js';
 import { isLastPage } from '../storage/history-disk.js';
 import type { VersionLayers } from '../storage/layers/version-layers.js';
@@ -67,9 +67,7 @@ export interface HistoryPiece {
 }
 
 /** The location of one entry's history. */
-export interface EntryPlace {
-  readonly store: StoreHistory;
-  readonly partition: number;
+export interface EntryPlace extends ShardPlace {
   readonly database: number;
 }
 
@@ -120,8 +118,7 @@ export class HistoryReader {
       const last = isLastPage(versions, limits) ? undefined : groups.at(-1);
       for (const group of groups) {
         const { key, prefix } = group;
-        if (pattern !== undefined && !globMatch(pattern, key, 0, key.length)) continue;
-        if (isStagingKey(key, { database, keyOffset: 0, keyLength: key.length })) continue;
+        if (!isMatchingKey(pattern, database, key)) continue;
         const plan = undo && (yield* this.plan(place, undo, group, group === last));
         const upTo = plan === undefined ? end : plan.target;
         if (upTo === undefined) continue;
@@ -253,6 +250,12 @@ export function groupsOf(entries: readonly OrderedEntry[]): readonly Group[] {
 function sizeOf({ entry, plan }: PieceEntry): number {
   const bytes = (entry?.value?.length ?? 0) + (plan?.changeIds?.length ?? 0);
   return plan?.partners.reduce((sum, { key }) => sum + key.length, bytes) ?? bytes;
+}
+
+/** Whether a key matches the pattern, if there is one. A staging key never does. */
+export function isMatchingKey(pattern: Uint8Array | undefined, database: number, key: Uint8Array): boolean {
+  if (pattern !== undefined && !globMatch(pattern, key, 0, key.length)) return false;
+  return !isStagingKey(key, { database, keyOffset: 0, keyLength: key.length });
 }
 
 /** A position comes back from the requester, so it must be checked. */

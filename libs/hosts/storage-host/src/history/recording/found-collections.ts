@@ -6,25 +6,18 @@ import type { CollectionEntry, EntryView, FrozenCollection } from '#libs/data/en
 import { isPartialStamp } from '#libs/data/events';
 import { BEGINNING, encodeLeftOut, entryPrefix, LATEST, versionKey } from '#libs/data/history';
 import { latin1Text } from '#libs/foundation/kernel';
-import type { OrderedEntry, Timers } from '#libs/foundation/ports';
+import type { OrderedEntry } from '#libs/foundation/ports';
 import type { ShardCopy } from '../../stores/shard-copies.js';
 import type { StoreShards } from '../../stores/store-shards.js';
 import { HistoryWrites } from '../storage/history-writes.js';
 import { compareKeys } from '../storage/layers/merged-rows.js';
-import { PendingRun, type PendingRunParts } from '../storage/layers/pending-run.js';
-import type { LogRecorder } from './log-recorder.js';
+import { PendingRun } from '../storage/layers/pending-run.js';
+import type { RecordedParts } from './log-recorder.js';
 import type { ShardWriter } from '../storage/shard-writer.js';
 import { attempt, type Task, waitFor } from '../storage/task.js';
-import type { VersionChains } from '../storage/version-chains.js';
 
 /** A failing log drops its callbacks, so the wait for the recorder is repeated after this time. */
 const CATCH_UP_MS = 5_000;
-
-export interface FoundCollectionsParts extends PendingRunParts {
-  readonly chains: VersionChains;
-  readonly recorder: LogRecorder;
-  readonly timers: Timers;
-}
 
 interface View {
   readonly prefix: Uint8Array;
@@ -42,7 +35,7 @@ export class FoundCollections implements ShardCopy {
   private readonly seen = new Set<string>();
 
   constructor(
-    private readonly parts: FoundCollectionsParts,
+    private readonly parts: RecordedParts,
     private readonly store: StoreShards,
     private readonly writer: ShardWriter,
   ) {

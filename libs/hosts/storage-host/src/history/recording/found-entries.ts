@@ -18,16 +18,14 @@ import {
   versionLength,
 } from '#libs/data/history';
 import { ALL_DATABASES } from '#libs/foundation/kernel';
-import type { NodeState } from '../../context/node-state.js';
-import type { NodeStores } from '../../node/node-stores.js';
 import type { StoreShards } from '../../stores/store-shards.js';
-import { FoundCollections, type FoundCollectionsParts } from './found-collections.js';
-import type { HistoryIncidents } from '../storage/history-incidents.js';
+import { FoundCollections } from './found-collections.js';
 import { HistoryWrites } from '../storage/history-writes.js';
 import { MAX_SHARD_BYTES } from '../storage/layers/recent-versions.js';
 import { largeValueRow } from '../storage/layers/run-writer.js';
 import { ShardWriter } from '../storage/shard-writer.js';
 import { runTask, type Task, waitFor } from '../storage/task.js';
+import type { RecordedParts } from './log-recorder.js';
 
 /** The limits of one step: bytes read, calls of the scan and frozen views. It may overrun by a few entries. */
 const STEP = { bytes: 128 * 1024, scans: 128, views: 64 };
@@ -36,16 +34,6 @@ const SCAN_ENTRIES = 32;
 interface Walk {
   readonly writer: ShardWriter;
   readonly store: StoreShards;
-}
-
-export interface FoundEntriesParts extends FoundCollectionsParts {
-  readonly incidents: HistoryIncidents;
-  readonly stores: NodeStores;
-  readonly state: NodeState;
-  /** Returns the latest time of any event so far. */
-  latestMs(): number;
-  /** Whether the partition's history may have arrived with its move. */
-  isInherited(partition: number): boolean;
 }
 
 export class FoundEntries {
@@ -58,7 +46,7 @@ export class FoundEntries {
   /** The entries of the current shard that are in no run yet. */
   private rows = new RowBuffer();
 
-  constructor(private readonly parts: FoundEntriesParts) {}
+  constructor(private readonly parts: RecordedParts) {}
 
   step(): void {
     if (this.isBusy || this.next() === undefined) return;

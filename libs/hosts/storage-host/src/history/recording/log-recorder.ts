@@ -12,13 +12,11 @@ import {
   type NewVersion,
 } from '#libs/data/history';
 import { ByteReader, DecodeError } from '#libs/foundation/kernel';
-import { asLongWork, type Logger, type LongWork } from '#libs/foundation/ports';
-import type { NodeStores } from '../../node/node-stores.js';
+import { asLongWork } from '#libs/foundation/ports';
 import type { NodeLog } from '../../persistence/node-log.js';
-import type { HistoryIndex } from '../storage/history-index.js';
 import { HistoryWrites } from '../storage/history-writes.js';
 import { numbers, type StoreHistory } from '../storage/store-history.js';
-import type { HistoryDisk } from '../storage/history-disk.js';
+import type { HistoryParts } from '../storage/history-parts.js';
 
 /** The most unread log segments, which are retained on disk meanwhile. Above it, histories start again. */
 const MAX_SEGMENTS_BEHIND = 16;
@@ -29,16 +27,15 @@ const TOLERATED_LAG = { bytes: 32 * 1024 * 1024, segments: MAX_SEGMENTS_BEHIND /
 /** The log bytes converted to versions in one step. More would noticeably delay operations. */
 const PIECE_BYTES = 1024 * 1024;
 
-export interface LogRecorderParts {
+export interface LogRecorderParts extends HistoryParts {
   readonly log: NodeLog;
-  readonly disk: HistoryDisk;
-  readonly historyIndex: HistoryIndex;
-  readonly stores: NodeStores;
-  readonly logger: Logger;
-  /** One record can be a value of hundreds of megabytes. */
-  readonly work: LongWork;
   /** Called before each piece is read. */
   onStep(): void;
+}
+
+/** The parts of the components that depend on how far the log has been recorded. */
+export interface RecordedParts extends HistoryParts {
+  readonly recorder: LogRecorder;
 }
 
 export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
@@ -104,7 +101,7 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
       this.isCaughtUp = isAtEnd || hasReached(reader, end);
       if (error !== undefined) return this.fail(error);
       if (!this.isCaughtUp) this.piecesBehind++;
-      if (!isAtEnd) return asLongWork(this.parts.work, 'records', () => this.write(reader));
+      if (!isAtEnd) return asLongWork(this.parts.state.work, 'records', () => this.write(reader));
       this.isBusy = false;
       this.wake(asked);
     });
@@ -164,8 +161,9 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
     this.held = 0;
   }
 
+  /** One record can be a value of hundreds of megabytes. */
   onLogRecords(buffer: Uint8Array, offset: number, length: number, wallMs: number): void {
-    asLongWork(this.parts.work, 'records', () => this.extractor.extract(buffer, offset, length, wallMs));
+    asLongWork(this.parts.state.work, 'records', () => this.extractor.extract(buffer, offset, length, wallMs));
   }
 
   /** Changes that the log has lost are still applied in memory, so every history must start again. */

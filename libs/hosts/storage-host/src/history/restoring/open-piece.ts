@@ -3,13 +3,11 @@
  * between them, and reads on meanwhile. Losing a piece costs only time: the gateway's cursor names that entry.
  */
 import { type PastValue, versionKey } from '#libs/data/history';
-import type { Timers } from '#libs/foundation/ports';
 import type { CollectionRestore } from './collection-restore.js';
-import type { HistoryPiece, PieceEntry } from '../reading/history-reader.js';
+import type { EntryPlace, HistoryPiece, PieceEntry } from '../reading/history-reader.js';
 import type { ShardWatch } from './recent-changes.js';
-import type { ShardHistory, StoreHistory } from '../storage/store-history.js';
 import { runTask, type Task, type TaskError, waitFor } from '../storage/task.js';
-import type { VersionChains } from '../storage/version-chains.js';
+import type { HistoryParts } from '../storage/history-parts.js';
 
 /** An operation waits this long for a read or a replay. It then returns without progress, well within its deadline. */
 const WAIT_MS = 200;
@@ -41,17 +39,13 @@ export class OpenPiece {
 
   /** `start` is the position at which `read` begins. `watch` is for an undo. */
   constructor(
-    private readonly parts: {
-      readonly chains: VersionChains;
-      readonly timers: Timers;
-      readonly shard: ShardHistory;
-      readonly store: StoreHistory;
-    },
+    private readonly parts: HistoryParts,
+    private readonly place: EntryPlace,
     private readonly start: Uint8Array,
     read: Task<HistoryPiece>,
     readonly watch: ShardWatch | undefined,
   ) {
-    this.forgottenMs = parts.shard.forgottenMs;
+    this.forgottenMs = place.store.shards[place.partition].forgottenMs;
     runTask(read, (error, piece) => {
       [this.failure, this.piece] = [error, piece];
       this.onLoaded?.();
@@ -65,7 +59,7 @@ export class OpenPiece {
   /** Whether the current key's prefix has changed since the moment that it gets, also after the piece was read. */
   get predatesMove(): boolean {
     const { current } = this;
-    return current !== undefined && current.upTo.ms <= this.parts.store.moved.untilMs(current.key);
+    return current !== undefined && current.upTo.ms <= this.place.store.moved.untilMs(current.key);
   }
 
   get databases(): number {
@@ -109,7 +103,7 @@ export class OpenPiece {
     runTask(this.parts.chains.lock.hold(this.replay(versionKey(prefix, upTo), large)), (error) => {
       if (large.past !== 'loading') return;
       // Damage may be repaired, so it fails the step instead of skipping the key.
-      if (this.parts.shard.health !== 'sound') this.failure = error;
+      if (this.place.store.shards[this.place.partition].health !== 'sound') this.failure = error;
       this.settle(large, this.failure === undefined ? 'missing' : 'loading');
     });
     return large;

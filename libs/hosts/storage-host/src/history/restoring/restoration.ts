@@ -12,23 +12,19 @@ import {
 } from '#libs/commands';
 import { databaseRange } from '#libs/data/history';
 import { errorText, hexText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
-import type { Clock, Rng, Timers } from '#libs/foundation/ports';
 import { globMatch } from '#libs/protocol/resp';
-import type { NodeState } from '../../context/node-state.js';
 import { ENTRY_OVERHEAD_BYTES } from '../../keyspace/write-admission.js';
-import type { NodeStores } from '../../node/node-stores.js';
 import type { StoreShards } from '../../stores/store-shards.js';
 import type { RestoreSite } from './collection-restore.js';
 import { decideEntry, type EntryDecision, isNamed, reportedEffect } from './decide-entry.js';
 import { type Effect, EntryRestorer, type RestorationTarget } from './entry-restorer.js';
 import type { StoreHistory } from '../storage/store-history.js';
 import type { EntryPlace, HistoryPiece, HistoryReader, PieceEntry } from '../reading/history-reader.js';
-import type { LogRecorder } from '../recording/log-recorder.js';
+import type { RecordedParts } from '../recording/log-recorder.js';
 import { OpenPiece } from './open-piece.js';
 import type { RecentChanges } from './recent-changes.js';
 import { StagedKeys } from './staged-keys.js';
 import { type Task, waitFor } from '../storage/task.js';
-import type { VersionChains } from '../storage/version-chains.js';
 
 /** The most unfinished pieces that are kept, and for how long after their last operation. */
 const MAX_OPEN_PIECES = 256;
@@ -40,17 +36,9 @@ const MEASURED_ELEMENTS = 1_024;
 const NO_IDS = new Uint8Array(0);
 const LOST = 'ERR a collection was evicted or flushed while it was being restored';
 
-export interface RestorationParts {
-  readonly stores: NodeStores;
-  readonly state: NodeState;
+export interface RestorationParts extends RecordedParts {
   readonly reader: HistoryReader;
-  readonly chains: VersionChains;
-  readonly recorder: LogRecorder;
   readonly recentChanges: RecentChanges;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly rng: Rng;
-  latestMs(): number;
 }
 
 /** Why a step ends at an entry. `stale`: the key has changed or been forgotten since its history was read. */
@@ -217,12 +205,7 @@ export class Restoration {
     const isWatched = step.undo !== undefined && leadsToWrites(step);
     const watch = isWatched ? this.parts.recentChanges.watch(store.storeId, partition) : undefined;
     const start = step.from ?? databaseRange(store.storeId, partition, database).from;
-    const piece = new OpenPiece(
-      { ...this.parts, store, shard: store.shards[partition] },
-      start,
-      this.read(place, step, isWatched),
-      watch,
-    );
+    const piece = new OpenPiece(this.parts, place, start, this.read(place, step, isWatched), watch);
     piece.usedAtMs = this.parts.clock.monotonicMs();
     // The watch must end even if the operation never runs again.
     if (isWatched) this.pieces.set(piece, '');

@@ -3,15 +3,11 @@ import { isoText, LOSS_CAUSES, type LossCause } from '#libs/data/history';
 import type { Logger } from '#libs/foundation/ports';
 import type { HistoryIncident } from '../../node/asked-operation.js';
 import type { NodeStores } from '../../node/node-stores.js';
+import type { ShardPlace } from './store-history.js';
 
 /** The most incidents that wait for the node to connect. */
 const MAX_UNPUBLISHED = 64;
 const MAX_NAMED_PARTITIONS = 8;
-
-interface ShardPlace {
-  readonly store: { readonly storeId: number };
-  readonly partition: number;
-}
 
 export class HistoryIncidents {
   private readonly open = new Map<string, HistoryIncident & { partitions: number[]; untilMs: number }>();

@@ -1,12 +1,12 @@
 import { type Cleared, clearedKey, encodeCleared, type KeyRange, shardKey } from '#libs/data/history';
 import type { OrderedWrite } from '#libs/foundation/ports';
 import type { HistoryDisk } from './history-disk.js';
-import type { ShardHistory, StoreHistory } from './store-history.js';
+import type { ShardHistory, ShardPlace, StoreHistory } from './store-history.js';
 
 /** A batch of history writes, together with the resulting index entries of their shards. */
 export class HistoryWrites {
   private entries: { readonly shard: ShardHistory | undefined; readonly write: OrderedWrite }[] = [];
-  private readonly touched = new Map<ShardHistory, { readonly store: StoreHistory; readonly partition: number }>();
+  private readonly touched = new Map<ShardHistory, ShardPlace>();
 
   putCleared(store: StoreHistory, partition: number, cleared: Cleared): void {
     if (store.shards[partition].flushes.add(store.withSharedSignature(cleared)))

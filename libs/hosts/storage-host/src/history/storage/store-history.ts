@@ -186,6 +186,12 @@ export class ShardHistory {
   }
 }
 
+/** A shard's history, by its store and partition. */
+export interface ShardPlace {
+  readonly store: StoreHistory;
+  readonly partition: number;
+}
+
 export class StoreHistory {
   /** Versions that were needed only for earlier times have been pruned. */
   floorMs = 0;

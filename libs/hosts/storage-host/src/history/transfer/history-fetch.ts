@@ -4,25 +4,21 @@
  */
 import { lossCauseOf } from '#libs/data/history';
 import { BOUNDS, ByteReader, concatBytes, DecodeError } from '#libs/foundation/kernel';
-import type { Bus, Clock, RequestOutcome, Rng, Timers } from '#libs/foundation/ports';
+import type { RequestOutcome } from '#libs/foundation/ports';
 import { groupOf, restAfterChunkMs } from '#libs/durability/replication';
-import type { Subjects } from '#libs/protocol/wire';
-import type { NodeStores } from '../../node/node-stores.js';
 import { HistoryWrites } from '../storage/history-writes.js';
-import type { PendingRunParts } from '../storage/layers/pending-run.js';
 import type { ShardHistory } from '../storage/store-history.js';
 import { FetchedRun } from './fetched-run.js';
 import { readPieceEntries, readPieceHead } from './history-piece.js';
-import type { HistoryIncidents } from '../storage/history-incidents.js';
 import { ShardWriter } from '../storage/shard-writer.js';
 import { outcomeOf, type Task, waitFor } from '../storage/task.js';
-import type { VersionChains } from '../storage/version-chains.js';
 import {
   decodeHistoryReply,
   encodeHistoryRequest,
   type HistoryReply,
   type HistoryRequest,
 } from './history-messages.js';
+import type { HistoryParts } from '../storage/history-parts.js';
 
 const PAGE_MS = 5_000;
 /** A request is repeated this often: a replica may lack the last records for a moment, and a long transfer must survive a lost page. */
@@ -33,19 +29,6 @@ const UNFIT_REPLY = 'a reply about a history does not fit its request';
 /** `none`: no owner has more. `later`: one that may have cannot answer now. `obsolete`: the fetch is no longer current. */
 type Failure = 'none' | 'later' | 'obsolete';
 export type FetchOutcome = 'copied' | 'compared' | Failure;
-
-export interface HistoryFetchParts extends PendingRunParts {
-  readonly data: Bus;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly rng: Rng;
-  readonly subjects: Subjects;
-  readonly chains: VersionChains;
-  readonly incidents: HistoryIncidents;
-  readonly stores: NodeStores;
-  /** Wraps the decoding of received messages. */
-  guard(action: () => void): void;
-}
 
 export interface FetchOwner {
   isReachable(nodeId: string): boolean;
@@ -62,7 +45,7 @@ export class HistoryFetch {
   private isCancelled = false;
 
   constructor(
-    private readonly parts: HistoryFetchParts,
+    private readonly parts: HistoryParts,
     private readonly writer: ShardWriter,
     private readonly owner: FetchOwner,
   ) {

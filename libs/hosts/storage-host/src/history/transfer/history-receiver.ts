@@ -5,11 +5,10 @@
 import type { RoutingTable } from '#libs/control/cluster';
 import { startTask } from '#libs/foundation/kernel';
 import { groupOf } from '#libs/durability/replication';
-import type { NodeState } from '../../context/node-state.js';
 import { peersOf } from '../../replication/group-roles.js';
-import { HistoryFetch, type HistoryFetchParts, needsCopy } from './history-fetch.js';
+import { HistoryFetch, needsCopy } from './history-fetch.js';
 import type { ShardHistory, StoreHistory } from '../storage/store-history.js';
-import type { LogRecorder } from '../recording/log-recorder.js';
+import type { RecordedParts } from '../recording/log-recorder.js';
 import { ShardWriter } from '../storage/shard-writer.js';
 
 /** The most shard histories that are fetched at once. */
@@ -38,16 +37,6 @@ interface Standing {
   compared?: { readonly routing: RoutingTable; readonly sinceMs: number; readonly peers: string } | undefined;
 }
 
-export interface HistoryReceiverParts extends HistoryFetchParts {
-  readonly options: { readonly nodeId: string };
-  readonly recorder: LogRecorder;
-  readonly state: NodeState;
-  /** Whether the partition's history may have arrived with its move. */
-  isInherited(partition: number): boolean;
-  /** Returns the latest time of any event so far. */
-  latestMs(): number;
-}
-
 export class HistoryReceiver {
   /** Counts the pages that have brought a shard further than any earlier attempt. */
   progress = 0;
@@ -56,7 +45,7 @@ export class HistoryReceiver {
   private readonly fetching = new Set<Standing>();
   private routing!: RoutingTable;
 
-  constructor(private readonly parts: HistoryReceiverParts) {}
+  constructor(private readonly parts: RecordedParts) {}
 
   /** Call this several times a second. */
   step(routing: RoutingTable): void {
@@ -140,7 +129,7 @@ export class HistoryReceiver {
 
   private peersOf({ storeId }: StoreHistory, partition: number): readonly number[] {
     const { routing, parts } = this;
-    return peersOf(routing, partition, parts.stores.factors[storeId], parts.options.nodeId);
+    return peersOf(routing, partition, parts.stores.factors[storeId], parts.state.nodeId);
   }
 
   private begin(store: StoreHistory, partition: number): void {

@@ -5,10 +5,8 @@
 import { lossCode } from '#libs/data/history';
 import { contains } from '#libs/durability/conflicts';
 import { DecodeError } from '#libs/foundation/kernel';
-import type { Bus, BusSubscription, Clock, TimerHandle } from '#libs/foundation/ports';
-import type { Subjects } from '#libs/protocol/wire';
-import type { NodeStores } from '../../node/node-stores.js';
-import { HistoryTransfer, type HistoryTransferParts } from './history-transfer.js';
+import type { BusSubscription, TimerHandle } from '#libs/foundation/ports';
+import { HistoryTransfer } from './history-transfer.js';
 import {
   decodeHistoryRequest,
   encodeHistoryReply,
@@ -16,8 +14,8 @@ import {
   type HistoryReply,
   type HistoryRequest,
 } from './history-messages.js';
-import type { HistoryIndex } from '../storage/history-index.js';
 import { numbers, type StoreHistory } from '../storage/store-history.js';
+import type { RecordedParts } from '../recording/log-recorder.js';
 
 /** The most concurrent transfers. Each holds a piece in memory. */
 const MAX_TRANSFERS = 16;
@@ -47,23 +45,12 @@ interface Transfer {
   expiry: TimerHandle;
 }
 
-export interface HistorySenderParts extends HistoryTransferParts {
-  readonly historyIndex: HistoryIndex;
-  readonly data: Bus;
-  readonly clock: Clock;
-  readonly subjects: Subjects;
-  readonly options: { readonly nodeId: string };
-  readonly stores: NodeStores;
-  /** Wraps the decoding of received messages. */
-  guard(action: () => void): void;
-}
-
 export class HistorySender {
   private readonly transfers = new Map<number, Transfer>();
   private subscription: BusSubscription | undefined;
   private askedAtMs = -Infinity;
 
-  constructor(private readonly parts: HistorySenderParts) {}
+  constructor(private readonly parts: RecordedParts) {}
 
   get isSending(): boolean {
     return this.transfers.size > 0 || this.parts.clock.monotonicMs() < this.askedAtMs + FOLLOW_UP_MS;
@@ -71,8 +58,8 @@ export class HistorySender {
 
   /** Starts serving other owners. Call it once the history of earlier processes has been loaded. */
   start(): void {
-    const { data, subjects, options, guard } = this.parts;
-    this.subscription = data.subscribe(subjects.historyOf(options.nodeId), ({ payload, replyTo }) => {
+    const { data, subjects, state, guard } = this.parts;
+    this.subscription = data.subscribe(subjects.historyOf(state.nodeId), ({ payload, replyTo }) => {
       if (replyTo !== undefined)
         guard(() => this.answer(payload, (answer) => data.publish(replyTo, encodeHistoryReply(answer))));
     });

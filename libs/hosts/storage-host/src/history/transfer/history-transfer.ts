@@ -3,12 +3,10 @@
  * start of the transfer. Later changes arrive with the entries' own records.
  */
 import { clearedKey, encodeCleared, keyAfter, type Moment, rangeOf, readVersionKey } from '#libs/data/history';
-import type { OrderedEntry, Timers } from '#libs/foundation/ports';
+import type { OrderedEntry } from '#libs/foundation/ports';
 import type { StoreHistory } from '../storage/store-history.js';
-import type { HistoryDisk } from '../storage/history-disk.js';
 import { encodePiece, stateEntry } from './history-piece.js';
-import type { VersionLayers } from '../storage/layers/version-layers.js';
-import type { LogRecorder } from '../recording/log-recorder.js';
+import type { RecordedParts } from '../recording/log-recorder.js';
 import type { OutgoingHistories } from '../../node/moved-histories.js';
 import { attempt, runTask, type Task, waitFor } from '../storage/task.js';
 
@@ -27,15 +25,6 @@ export interface OutgoingHistory {
   isBeforeRaise(ms: number): boolean;
 }
 
-export interface HistoryTransferParts {
-  readonly disk: HistoryDisk;
-  readonly layers: VersionLayers;
-  readonly recorder: LogRecorder;
-  readonly timers: Timers;
-  /** Returns the latest time of any event so far. */
-  latestMs(): number;
-}
-
 type Answer = (piece: Uint8Array | undefined) => void;
 
 export class HistoryTransfer implements OutgoingHistories {
@@ -50,7 +39,7 @@ export class HistoryTransfer implements OutgoingHistories {
 
   /** The transfer ends once the disk has completed nothing for `maxStalledMs`. */
   constructor(
-    private readonly parts: HistoryTransferParts,
+    private readonly parts: RecordedParts,
     private readonly partition: number,
     histories: readonly OutgoingHistory[],
     private readonly maxStalledMs = MAX_WAIT_MS,

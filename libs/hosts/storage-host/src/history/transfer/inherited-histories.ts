@@ -3,12 +3,8 @@
  * and has all of it. Otherwise the partition's history starts again from the entries in memory.
  */
 import { ByteReader } from '#libs/foundation/kernel';
-import type { NodeState } from '../../context/node-state.js';
-import type { HybridClock } from '../../persistence/hybrid-clock.js';
-import type { HistoryIndex } from '../storage/history-index.js';
 import type { StoreHistory } from '../storage/store-history.js';
-import type { HistoryDisk } from '../storage/history-disk.js';
-import type { LogRecorder } from '../recording/log-recorder.js';
+import type { RecordedParts } from '../recording/log-recorder.js';
 import { readPieceEntries, readPieceHead } from './history-piece.js';
 import { FetchedRun } from './fetched-run.js';
 import { ShardWriter } from '../storage/shard-writer.js';
@@ -25,20 +21,12 @@ interface Inheritance {
   hasGap: boolean;
 }
 
-export interface InheritedHistoriesParts {
-  readonly disk: HistoryDisk;
-  readonly historyIndex: HistoryIndex;
-  readonly recorder: LogRecorder;
-  readonly hybridClock: HybridClock;
-  readonly state: NodeState;
-}
-
 export class InheritedHistories {
   /** By partition and store. */
   private readonly arriving = new Map<number, Map<number, Inheritance>>();
   private unwrittenBytes = 0;
 
-  constructor(private readonly parts: InheritedHistoriesParts) {}
+  constructor(private readonly parts: RecordedParts) {}
 
   /** Whether the start of the partition's histories is still undecided. */
   isAwaited(partition: number): boolean {

@@ -14,17 +14,13 @@ import {
   versionKeyOfValue,
 } from '#libs/data/history';
 import { DecodeError, latin1Text } from '#libs/foundation/kernel';
-import type { Clock, Timers } from '#libs/foundation/ports';
-import type { HistoryDisk } from '../storage/history-disk.js';
-import type { HistoryIncidents } from '../storage/history-incidents.js';
-import type { HistoryIndex } from '../storage/history-index.js';
 import { HistoryWrites } from '../storage/history-writes.js';
 import { compareKeys } from '../storage/layers/merged-rows.js';
 import { largeValueRow } from '../storage/layers/run-writer.js';
-import type { VersionLayers } from '../storage/layers/version-layers.js';
 import { ShardWriter } from '../storage/shard-writer.js';
 import type { StoreHistory } from '../storage/store-history.js';
 import { attempt, runTask, type Task, type TaskError, waitFor } from '../storage/task.js';
+import type { HistoryParts } from '../storage/history-parts.js';
 
 const PASS_EVERY_MS = 3_600_000;
 /** A pass pauses after each step of this size, which limits it to 4 MiB per second. */
@@ -35,13 +31,7 @@ const SEEK_BYTES = 8 * 1024;
 const RECHECK_MS = 5_000;
 const ONE_ROW = { maxEntries: 1, maxBytes: 1 };
 
-export interface HistoryCheckerParts {
-  readonly disk: HistoryDisk;
-  readonly historyIndex: HistoryIndex;
-  readonly layers: VersionLayers;
-  readonly incidents: HistoryIncidents;
-  readonly clock: Clock;
-  readonly timers: Timers;
+export interface HistoryCheckerParts extends HistoryParts {
   /** Whether this node waits for another owner's history of the store. */
   awaitsHistory(store: StoreHistory): boolean;
 }

@@ -4,20 +4,18 @@
  */
 import { type ForgetMarker, retentionAt, type StoreDefinition } from '#libs/control/cluster';
 import { DecodeError } from '#libs/foundation/kernel';
-import type { Clock } from '#libs/foundation/ports';
-import type { NodeStores } from '../../node/node-stores.js';
 import type { ForgettableKeys } from '../reading/forgettable-keys.js';
-import type { HistoryIncidents } from '../storage/history-incidents.js';
 import { HistoryWrites } from '../storage/history-writes.js';
 import type { Run } from '../storage/layers/extent.js';
 import { RunMerge } from './run-merge.js';
-import { ShardTrim, type ShardTrimParts, type TrimPlan } from './shard-trim.js';
+import { ShardTrim, type TrimPlan } from './shard-trim.js';
 import { neededBytesOf } from './needed-bytes.js';
 import { hasOldLayers } from './old-histories.js';
 import { FLUSH_BYTES } from '../storage/shard-flushes.js';
 import { ShardWriter } from '../storage/shard-writer.js';
 import type { ShardHistory, StoreHistory } from '../storage/store-history.js';
 import { outcomeOf, runTask, type Task, waitFor } from '../storage/task.js';
+import type { HistoryParts } from '../storage/history-parts.js';
 
 /** One visit converts about this much of a history from the formats of earlier releases. */
 const CONVERTED_BYTES = 4 * 1024 * 1024;
@@ -46,16 +44,10 @@ const BEHIND_FACTOR = 1.25;
 const PAUSE_PERIOD_MS = 500;
 const MAX_PAUSE_SHARE = 0.9;
 
-export interface HistoryPrunerParts extends ShardTrimParts {
-  readonly stores: NodeStores;
+export interface HistoryPrunerParts extends HistoryParts {
   readonly forgettable: ForgettableKeys;
-  readonly incidents: HistoryIncidents;
-  readonly clock: Clock;
   /** Waits until the disk has room for a rewrite. */
   whenRoom(): Task;
-  nowMs(): number;
-  /** Returns the latest time of any event so far. */
-  latestMs(): number;
 }
 
 /** What one visit trims in a store. */
@@ -108,7 +100,7 @@ export class HistoryPruner {
 
   /** Whether the size limit has trimmed what the retention would keep. A retention that has just been raised does not count. */
   isCutShort({ floorMs, cutMs }: StoreHistory, { historyMs }: StoreDefinition): boolean {
-    return cutMs === floorMs && floorMs > Math.max(0, this.parts.nowMs() - historyMs);
+    return cutMs === floorMs && floorMs > Math.max(0, this.parts.shardTimeMs() - historyMs);
   }
 
   /** A damaged shard cannot be merged, so pausing the writers would not help. */
@@ -149,12 +141,12 @@ export class HistoryPruner {
   }
 
   private plan(store: StoreHistory, definition: StoreDefinition): Visit {
-    const { clock, nowMs, latestMs } = this.parts;
+    const { clock, shardTimeMs, latestMs } = this.parts;
     const { bytes } = store;
     const shards = this.parts.stores.byId.get(store.storeId);
     const { maxHistoryBytes } = definition;
     const historyMs = retentionAt(definition, clock.wallMs());
-    const retainedMs = nowMs() - historyMs;
+    const retainedMs = shardTimeMs() - historyMs;
     const forcedMs = sizeHorizonMs(store, maxHistoryBytes, latestMs(), !this.oversized.has(store));
     const isHoldRespected = bytes <= MAX_HELD_FACTOR * maxHistoryBytes;
     return {

@@ -2,14 +2,12 @@
  * Removes deleted rows from the files, which LevelDB does only when new data happens to reach them. A round rewrites the tables that
  * have such rows. That is expensive, so it runs only after versions have been removed, or when the files outgrow the limits.
  */
-import type { Clock, OrderedRange } from '#libs/foundation/ports';
-import type { NodeStores } from '../../node/node-stores.js';
+import type { OrderedRange } from '#libs/foundation/ports';
 import { densestGroups, type SizedRange } from './dense-ranges.js';
-import type { HistoryDisk } from '../storage/history-disk.js';
-import type { HistoryIndex } from '../storage/history-index.js';
 import { compareKeys } from '../storage/layers/merged-rows.js';
 import type { StoreHistory } from '../storage/store-history.js';
 import { all, attempt, runTask, type Task, waitFor } from '../storage/task.js';
+import type { HistoryParts } from '../storage/history-parts.js';
 
 const MIB = 1024 * 1024;
 /** A round begins this long after a start, an erasure, the end of a history, or a round that has failed. */
@@ -36,13 +34,6 @@ const PAUSE_FACTORS = { usual: 4, crowded: 1 } as const;
 const SIZED_AT_ONCE = 128;
 const ALL_KEYS = { from: Uint8Array.of(0), to: Uint8Array.of(255) };
 
-export interface HistoryReclaimerParts {
-  readonly disk: HistoryDisk;
-  readonly historyIndex: HistoryIndex;
-  readonly stores: NodeStores;
-  readonly clock: Clock;
-}
-
 /** Sums over a store's shards, which change when versions are trimmed, and when they are erased or discarded. */
 interface Removals {
   readonly trimmed: number;
@@ -64,7 +55,7 @@ export class HistoryReclaimer {
   private isInRound = false;
   private pause: { readonly fromMs: number; readonly purgeMs: number; readonly end: () => void } | undefined;
 
-  constructor(private readonly parts: HistoryReclaimerParts) {}
+  constructor(private readonly parts: HistoryParts) {}
 
   /** The rate to which writers are limited. That is pointless while purges fail. */
   get writeBytesPerMs(): number {

@@ -2,32 +2,23 @@
 import type { HistoryValues } from '#libs/commands';
 import { type LossCause, lossCode } from '#libs/data/history';
 import { errorText } from '#libs/foundation/kernel';
-import type { Clock, DiskError } from '#libs/foundation/ports';
-import type { NodeStores } from '../../node/node-stores.js';
+import type { DiskError } from '#libs/foundation/ports';
 import { NO_HISTORY } from '../../stores/store-report.js';
 import type { StoreShards } from '../../stores/store-shards.js';
-import type { HistoryDisk } from '../storage/history-disk.js';
-import type { HistoryIndex } from '../storage/history-index.js';
 import type { HistoryPruner } from './history-pruner.js';
 import type { HistoryReceiver } from '../transfer/history-receiver.js';
 import type { HistoryReclaimer } from './history-reclaimer.js';
-import type { LogRecorder } from '../recording/log-recorder.js';
+import type { RecordedParts } from '../recording/log-recorder.js';
 import { neededBytesOf } from './needed-bytes.js';
 
 /** After one write has taken the first time, writers no longer wait for the history. After a write or a read has taken the second, its disk counts as hung. */
 const SLOW_WRITE_MS = 2_000;
 const HUNG_MS = 15_000;
 
-export interface HistoryStatusParts {
-  readonly disk: HistoryDisk;
-  readonly historyIndex: HistoryIndex;
-  readonly recorder: LogRecorder;
+export interface HistoryStatusParts extends RecordedParts {
   readonly pruner: HistoryPruner;
   readonly receiver: HistoryReceiver;
   readonly reclaimer: HistoryReclaimer;
-  readonly stores: NodeStores;
-  readonly clock: Clock;
-  nowMs(): number;
 }
 
 export class HistoryStatus {
@@ -65,10 +56,10 @@ export class HistoryStatus {
 
   /** Returns why a shard lacks a part of its retention, if that is a loss. */
   lossIn({ definition }: StoreShards, partition: number): LossCause | undefined {
-    const { historyIndex, nowMs } = this.parts;
+    const { historyIndex, shardTimeMs } = this.parts;
     const history = historyIndex.stores.get(definition.id);
     const reachMs = history?.reachMs(partition);
-    return reachMs !== undefined && reachMs > nowMs() - definition.historyMs
+    return reachMs !== undefined && reachMs > shardTimeMs() - definition.historyMs
       ? history?.lossAtReach(partition)
       : undefined;
   }
