@@ -58,6 +58,18 @@ export class ChangeExtractor {
     this.logicals = new Uint16Array(groupCount);
   }
 
+  /** Returns an extractor of one store's changes. */
+  static ofStore(
+    storeId: number,
+    level: number,
+    partitionCount: number,
+    isForeign: IsForeign = () => false,
+  ): ChangeExtractor {
+    const levels = new Uint8Array(0x1_0000);
+    levels[storeId] = level;
+    return new ChangeExtractor(partitionCount, levels, isForeign);
+  }
+
   /**
    * Appends the batch's changes to `into` in id order and returns their number. For a batch of a single group, `until` is the last
    * sequence to read. Throws DecodeError.

@@ -237,19 +237,9 @@ function wirePartitions({ ports, options, subjects, state, events, stores, shard
 
 function wireOutputs(parts: CoreParts & PartitionParts, listener: NodeListener): OutputParts {
   const { ports, options, subjects, state, statistics, events, stores, hybridClock, moveSource } = parts;
-  const { incarnation } = state;
   const persistence = wirePersistence(parts, listener);
   const durability = persistence?.log ?? NO_LOG;
-  const changes = new NodeChanges({
-    ports,
-    options,
-    subjects,
-    incarnation,
-    hybridClock,
-    persistence,
-    stores: stores.byId,
-    state: parts.state,
-  });
+  const changes = new NodeChanges({ ports, options, subjects, state, hybridClock, persistence, stores: stores.byId });
   const pipeline = new TurnPipeline({
     events,
     hybridClock,
@@ -266,20 +256,14 @@ function wireOutputs(parts: CoreParts & PartitionParts, listener: NodeListener):
 
 /** Returns undefined if the node has no disk or persistence is off. */
 function wirePersistence(parts: CoreParts & PartitionParts, listener: NodeListener): NodePersistence | undefined {
-  const { ports, options, state, stores, hybridClock, shardClock, roles } = parts;
+  const { ports, options, stores, roles } = parts;
   const { disk } = ports;
   if (disk === undefined || options.persistence === undefined) return undefined;
   return new NodePersistence({
+    ...parts,
     ports: { ...ports, disk: stores.tier?.paced(disk) ?? disk },
-    nodeId: state.nodeId,
-    incarnation: state.incarnation,
-    state,
-    diskWaits: parts.diskWaits,
-    reportSubject: parts.subjects.logReports,
+    nodeId: options.nodeId,
     settings: options.persistence,
-    stores,
-    hybridClock,
-    shardClock,
     prepare: (table) => {
       listener.onSavedTable(table);
       return roles.prepareRecovery(table);

@@ -23,6 +23,8 @@ import { LeftOutGroups } from './left-out.js';
 import type { NodeLog } from './node-log.js';
 import { Restorer, type RestorerParts } from './restorer.js';
 import type { SavedTable } from './saved-table.js';
+import type { PersistenceOptions } from '../context/options.js';
+import type { ShardClock } from '../stores/shard-clock.js';
 
 /** The interval between progress log lines. The cluster's launcher keeps waiting while their `doneBytes` changes. */
 const REPORT_EVERY_MS = 2_000;
@@ -36,17 +38,12 @@ export interface LogOpeningParts {
   readonly nodeId: string;
   readonly savedTable: SavedTable;
   readonly nodeLog: NodeLog;
+  readonly settings: PersistenceOptions;
   readonly logOptions: EventLogOptions;
   readonly mark: DamageMark;
-  /** Whether a damaged log is truncated and its data fetched again from other owners, if there are any. */
-  readonly healsDamage: boolean;
-  /** Whether the node continues with the intact part of a damaged log, even if no other node has the rest. */
-  readonly acceptsLoss: boolean;
-  /** Whether the node trusts a data folder that was rolled back. */
-  readonly acceptsRollback: boolean;
   readonly stores: NodeStores;
   readonly hybridClock: HybridClock;
-  shardTimeMs(): number;
+  readonly shardClock: ShardClock;
   /** Sizes the node for this table's partition count, and creates its stores. */
   prepare(table: ClusterTable): PartitionOwnership;
 }
@@ -75,19 +72,20 @@ export class LogOpening {
   run(done: (error: Error | undefined) => void): void {
     this.beganAtMs = this.parts.clock.monotonicMs();
     this.reportAtMs = this.beganAtMs + REPORT_EVERY_MS;
-    const { savedTable, mark, acceptsRollback } = this.parts;
+    const { savedTable, mark, settings } = this.parts;
     savedTable.load((error, table) => {
       if (error !== undefined) return done(error);
       const open = (markError: Error | undefined): void =>
         markError === undefined ? this.open(table, 'refuse', done) : done(markError);
       mark.load((markError) =>
-        markError === undefined && acceptsRollback ? mark.acceptRollback(open) : open(markError),
+        markError === undefined && settings.acceptsRollback === true ? mark.acceptRollback(open) : open(markError),
       );
     });
   }
 
   private open(table: ClusterTable | undefined, onDamage: OnDamage, done: (error: Error | undefined) => void): void {
     const { disk, logOptions, nodeLog, mark, savedTable, stores } = this.parts;
+    const { acceptsLoss = false } = this.parts.settings;
     const ownership = table === undefined ? undefined : this.parts.prepare(table);
     const restorer = this.restorerFor(ownership, (resume) => {
       if (table === undefined) resume();
@@ -113,14 +111,14 @@ export class LogOpening {
       }
       // Another store's missing entries count too, because they make the whole group incomplete.
       const durable = [...restorer.short].flatMap((group) => stores.ofGroup(group)).find(({ isDurable }) => isDurable);
-      if (durable !== undefined && !this.parts.acceptsLoss)
+      if (durable !== undefined && !acceptsLoss)
         return log.close(() => done(tooLittleMemory(durable.definition.name, replayBytes)));
       // A checkpoint may have a later time than the remaining log.
       this.parts.hybridClock.witness(report.latest.wallMs, report.latest.logical);
       nodeLog.use(log);
       this.logLine(restorer, report);
       // A folder that was copied before its first table was saved passes for that of the known process.
-      const isEarlyCopy = table === undefined && savedTable.predecessors.length > 0 && !this.parts.acceptsLoss;
+      const isEarlyCopy = table === undefined && savedTable.predecessors.length > 0 && !acceptsLoss;
       this.end = isEarlyCopy ? report.end : table && endOf(report);
       this.lacksChanges ||= mark.isRollback || report.lost !== undefined || (report.cut?.setAside.length ?? 0) > 0;
       if (restorer.damaged.size > 0) this.loseDamaged(restorer);
@@ -144,7 +142,8 @@ export class LogOpening {
    * is accepted.
    */
   private refused(table: ClusterTable, error: EventLogError, done: (error: Error | undefined) => void): void {
-    const { disk, mark, healsDamage, acceptsLoss } = this.parts;
+    const { disk, mark } = this.parts;
+    const { healsDamage = true, acceptsLoss = false } = this.parts.settings;
     const isDamage = error.code === 'damaged' || error.code === 'missing';
     const isHealed = healsDamage && table.stores.every(({ replicas }) => replicas >= 2);
     if (!isDamage || !(isHealed || acceptsLoss)) return done(error);
@@ -196,7 +195,8 @@ export class LogOpening {
    * one starts with enough memory.
    */
   private spareShort({ refused, short }: Restorer): void {
-    const { stores, nodeLog, logger, nodeId, acceptsLoss } = this.parts;
+    const { stores, nodeLog, logger, nodeId } = this.parts;
+    const { acceptsLoss = false } = this.parts.settings;
     const { positions } = stores;
     const copied = [...short].filter((group) => factorOf(group) > 1);
     for (const group of copied) positions.lose(group);
@@ -220,12 +220,12 @@ export class LogOpening {
 
   /** Without a table there must be no log, because the stores of its records would be unknown. */
   private restorerFor(ownership: PartitionOwnership | undefined, onBlank: RestorerParts['onBlank']): Restorer {
-    const { stores, hybridClock, shardTimeMs } = this.parts;
+    const { stores, hybridClock, shardClock } = this.parts;
     return new Restorer({
       stores,
       ownership,
       clock: hybridClock,
-      nowMs: shardTimeMs(),
+      nowMs: shardClock.nowMs(),
       onBlank,
       onProgress: (doneBytes, totalBytes) => this.report(doneBytes, totalBytes),
     });

@@ -17,7 +17,7 @@ const LOST_BY_CHECKPOINT =
 const STALE_RDB_FILE =
   'the RDB file in the data folder is not kept current: a save writes only checkpoints. Back up with redis-cli --rdb or hypercache backup';
 
-interface NodeCheckpointsParts {
+export interface NodeCheckpointsParts {
   readonly stores: NodeStores;
   readonly timers: Timers;
   readonly wallClock: Clock;

@@ -15,15 +15,14 @@ import {
 import { type DiskStats, diskStatsOf } from '#libs/control/cluster';
 import type { EventBatch } from '#libs/data/events';
 import type { ErrorCode } from '#libs/foundation/kernel';
-import type { Clock, DiskError, DiskSpace, Logger, Timers } from '#libs/foundation/ports';
+import type { DiskError, DiskSpace } from '#libs/foundation/ports';
 import type { TailOutcome, TailRead, LoggedStart, TailVisitor } from '#libs/durability/replication';
 import type { Frame } from '#libs/protocol/wire';
 import type { DiskWaits } from '../context/disk-waits.js';
-import type { NodeStores } from '../node/node-stores.js';
 import type { Durability, FrameTarget } from './durability.js';
 import { HeldReplies } from './held-replies.js';
 import type { HybridClock } from './hybrid-clock.js';
-import { NodeCheckpoints } from './node-checkpoints.js';
+import { NodeCheckpoints, type NodeCheckpointsParts } from './node-checkpoints.js';
 
 /** A log on a full disk counts as exhausted after failing for this long. A shorter failure ends when ballast is released. */
 const EXHAUSTED_AFTER_MS = 1_000;
@@ -37,16 +36,10 @@ export interface LogFollower {
   onLost(ticket: Ticket): void;
 }
 
-export interface NodeLogParts {
+export interface NodeLogParts extends NodeCheckpointsParts {
   readonly diskSpace?: DiskSpace | undefined;
-  readonly rdbFile?: (() => string | undefined) | undefined;
   readonly diskWaits: DiskWaits;
   readonly configuredPolicy: SyncPolicy;
-  readonly stores: NodeStores;
-  readonly timers: Timers;
-  readonly logger: Logger;
-  readonly nodeId: string;
-  readonly wallClock: Clock;
   /** Assigns the times of the node's batches. */
   readonly clock: HybridClock;
   /** Called when more of the log is durable, before the replies that waited for it are sent. */

@@ -2,7 +2,8 @@
 import { type ChangeId, latestId } from '#libs/data/change-feed';
 import { type ClusterTable, type FolderReport, mayReturnEmpty } from '#libs/control/cluster';
 import { drawIncarnation } from '#libs/hosts/cluster-member';
-import type { Bus, Clock, Disk, DiskSpace, Logger, Rng, Timers } from '#libs/foundation/ports';
+import type { Disk } from '#libs/foundation/ports';
+import type { Subjects } from '#libs/protocol/wire';
 import type { DiskWaits } from '../context/disk-waits.js';
 import { KeptSpans } from './kept-spans.js';
 import type { NodeStores } from '../node/node-stores.js';
@@ -20,26 +21,16 @@ import { NodeLog } from './node-log.js';
 import { RollbackGuard } from './rollback-guard.js';
 import { SavedTable } from './saved-table.js';
 import { TableSaver } from './table-saver.js';
+import type { StoragePorts } from '../context/storage-ports.js';
 
 /** Relative to the node's data folder. */
 export const LOG_FOLDER = 'events';
 
 export interface NodePersistenceParts {
-  readonly ports: {
-    readonly control: Bus;
-    readonly disk: Disk;
-    readonly diskSpace?: DiskSpace | undefined;
-    readonly rdbFile?: (() => string | undefined) | undefined;
-    readonly clock: Clock;
-    readonly timers: Timers;
-    readonly rng: Rng;
-    readonly logger: Logger;
-  };
+  readonly ports: StoragePorts & { readonly disk: Disk };
   readonly nodeId: string;
-  readonly incarnation: number;
   readonly state: NodeState;
-  /** The subject of log reports. */
-  readonly reportSubject: string;
+  readonly subjects: Subjects;
   readonly settings: PersistenceOptions;
   readonly stores: NodeStores;
   readonly diskWaits: DiskWaits;
@@ -102,7 +93,8 @@ export class NodePersistence {
     });
     this.generation = new FolderGeneration(ports.disk);
     const { log, mark, generation } = this;
-    const { state, reportSubject: subject } = parts;
+    const { state } = parts;
+    const subject = parts.subjects.logReports;
     const { bootId = 0, acceptsRollback = false } = parts.settings;
     this.reporter = new LogReporter({ bus: ports.control, clock: wallClock, subject, nodeId, bootId, log, generation });
     const onChangesLost = (): void => this.foreign.lose(stores.positions.partitionCount, this.now());
@@ -142,7 +134,7 @@ export class NodePersistence {
   }
 
   open(done: (error: Error | undefined) => void): void {
-    const { ports, nodeId, settings, stores, hybridClock, shardClock, prepare } = this.parts;
+    const { ports, settings, stores, hybridClock, shardClock } = this.parts;
     const { disk, clock, logger, rng } = ports;
     const { savedTable, mark, log: nodeLog } = this;
     const logOptions = {
@@ -153,23 +145,7 @@ export class NodePersistence {
       checkpointMinLogBytes: settings.checkpointBytes,
       retentionBytes: settings.retentionBytes ?? 0,
     };
-    this.opening = new LogOpening({
-      disk,
-      clock,
-      logger,
-      nodeId,
-      savedTable,
-      mark,
-      healsDamage: settings.healsDamage ?? true,
-      acceptsLoss: settings.acceptsLoss ?? false,
-      acceptsRollback: settings.acceptsRollback ?? false,
-      nodeLog,
-      logOptions,
-      stores,
-      hybridClock,
-      shardTimeMs: () => shardClock.nowMs(),
-      prepare,
-    });
+    this.opening = new LogOpening({ ...this.parts, disk, clock, logger, savedTable, mark, nodeLog, logOptions });
     const beganAtMs = clock.monotonicMs();
     const { opening } = this;
     const onOpened = (error: Error | undefined): void => {
@@ -190,7 +166,7 @@ export class NodePersistence {
         this.foreign.load(() => {
           if (opening.lacksChanges) this.foreign.lose(stores.positions.partitionCount, this.now());
           this.rollback.onRecovered({ end: opening.end, generation: this.generation.saved });
-          savedTable.noteStart(this.parts.incarnation, () => done(undefined));
+          savedTable.noteStart(this.parts.state.incarnation, () => done(undefined));
         });
       });
     };

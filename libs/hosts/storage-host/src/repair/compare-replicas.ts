@@ -45,6 +45,11 @@ export function isSame(a: OwnersEntry | undefined, b: OwnersEntry | undefined): 
   return a.high === b.high && a.low === b.low;
 }
 
+/** Returns the owners whose version has lost. */
+export function losersOf({ replicas, winner }: Verdict): number[] {
+  return replicas.flatMap((copy, owner) => (isSame(copy, replicas[winner]) ? [] : owner));
+}
+
 /** Damaged versions have no vote. In a tie, the primary's version wins. */
 function check(replicas: readonly (OwnersEntry | undefined)[]): { readonly winner: number; readonly reason: Reason } {
   const votes = replicas.map((copy) =>

@@ -3,7 +3,6 @@
  * concurrent client writes are ordered before or after the repair.
  */
 import { ABSENT, isCollectionRoot } from '#libs/data/engine';
-import type { EventBatch } from '#libs/data/events';
 import type { NodeStores } from '../node/node-stores.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import { logUnits } from '../types/unit-records.js';
@@ -17,10 +16,6 @@ export class EntryHealer {
     private readonly stores: NodeStores,
     private readonly nowMs: () => number,
   ) {}
-
-  private get events(): EventBatch {
-    return this.stores.events;
-  }
 
   /** Whether the key has a collection that is too large for {@link relog}, which writes all of it in one turn. */
   needsSnapshot({ engine }: StoreShards, partition: number, database: number, key: Uint8Array): boolean {
@@ -38,7 +33,7 @@ export class EntryHealer {
     const { homes } = store;
     if (homes?.moves(key, 0, key.length) === true) return false;
     if (homes?.isAway(partition, key) !== true) return undefined;
-    removeStray(store, this.events, partition, { database, key });
+    removeStray(store, this.stores.events, partition, { database, key });
     return true;
   }
 
@@ -56,7 +51,7 @@ export class EntryHealer {
     if (!isCollectionRoot(buffer, entry)) {
       return this.put(store, partition, buffer.slice(bodyOffset, bodyOffset + bodyLength));
     }
-    this.signed(store, () => logUnits(this.events, store, partition, entry));
+    this.signed(store, () => logUnits(this.stores.events, store, partition, entry));
     return true;
   }
 
@@ -78,11 +73,11 @@ export class EntryHealer {
   }
 
   private signed<T>({ definition }: StoreShards, action: () => T): T {
-    return this.events.signer.asServer('repair', definition, action);
+    return this.stores.events.signer.asServer('repair', definition, action);
   }
 
   private recordRemoval(store: StoreShards, partition: number, database: number, key: Uint8Array): void {
     const sequence = store.nextSequence(partition);
-    this.events.entryRemoved(store.definition.id, partition, sequence, 'deleted', database, key, 0, key.length);
+    this.stores.events.entryRemoved(store.definition.id, partition, sequence, 'deleted', database, key, 0, key.length);
   }
 }

@@ -15,13 +15,11 @@ import {
   type RepairFigures,
   type RepairReport,
 } from '#libs/durability/replication';
-import type { Subjects } from '#libs/protocol/wire';
 import type { NodeReplication } from '../replication/node-replication.js';
 import type { NodeStores } from '../node/node-stores.js';
 import type { HybridClock } from '../persistence/hybrid-clock.js';
 import { peersOf } from '../replication/group-roles.js';
 import { ledPartitions } from '../replication/replica-lags.js';
-import type { StoragePorts } from '../context/storage-ports.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import {
   type Answer,
@@ -36,7 +34,7 @@ import { LocalReplicas } from './local-replicas.js';
 import type { RepairOptions } from '../context/repair-options.js';
 import { PeerValues } from './peer-values.js';
 import { ShardComparison } from './shard-comparison.js';
-import { ShardFindings } from './shard-findings.js';
+import { type FindingsParts, ShardFindings } from './shard-findings.js';
 
 /** An owner that takes longer to answer counts as unavailable. */
 const ANSWER_MS = 2_000;
@@ -45,10 +43,7 @@ const USED_EVERY_MS = 10_000;
 /** The bytes reserved in a message besides an entry's body. */
 const ENVELOPE_BYTES = 1024;
 
-export interface NodeRepairParts {
-  readonly ports: StoragePorts;
-  readonly subjects: Subjects;
-  readonly nodeId: string;
+export interface NodeRepairParts extends FindingsParts {
   readonly stores: NodeStores;
   readonly hybridClock: HybridClock;
   readonly options: RepairOptions;

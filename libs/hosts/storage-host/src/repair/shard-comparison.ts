@@ -15,7 +15,7 @@ import type { StoreShards } from '../stores/store-shards.js';
 import type { Answer, DigestAnswer, EntriesAnswer, OwnersEntry, Question } from './compare-messages.js';
 import type { EntryHealer } from './entry-healer.js';
 import { FROM_RANK } from './entry-digester.js';
-import { isSame, compareReplicas, type Verdict } from './compare-replicas.js';
+import { compareReplicas, isSame, losersOf, type Verdict } from './compare-replicas.js';
 import { MAX_RANGE_ENTRIES, type LocalReplicas, type PartlyRead } from './local-replicas.js';
 import type { ShardFindings } from './shard-findings.js';
 
@@ -190,10 +190,7 @@ export class ShardComparison {
    * group.
    */
   private resendSnapshot(verdicts: readonly Verdict[], until: number, next: () => void): void {
-    const wrong = new Set<number>();
-    for (const { replicas, winner } of verdicts) {
-      replicas.forEach((copy, owner) => isSame(copy, replicas[winner]) || wrong.add(owner));
-    }
+    const wrong = new Set(verdicts.flatMap(losersOf));
     // The primary cannot be sent a snapshot. The finding is reported to operators.
     if (wrong.has(0)) return this.resume(until, next);
     for (const owner of wrong) this.parts.resendSnapshot(owner);
@@ -224,7 +221,7 @@ export class ShardComparison {
       if (!healer.needsSnapshot(store, partition, database, key))
         return done(healer.relog(store, partition, database, key));
       this.hasResent = true;
-      replicas.forEach((copy, owner) => isSame(copy, replicas[0]) || this.parts.resendSnapshot(owner));
+      for (const owner of losersOf(verdict)) this.parts.resendSnapshot(owner);
       return done(true);
     }
     const right = replicas[winner];

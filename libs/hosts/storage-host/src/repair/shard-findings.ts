@@ -7,7 +7,7 @@ import type { Logger } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
 import type { StoragePorts } from '../context/storage-ports.js';
 import type { StoreShards } from '../stores/store-shards.js';
-import { isSame, type Reason, type Verdict } from './compare-replicas.js';
+import { losersOf, type Reason, type Verdict } from './compare-replicas.js';
 
 export interface FindingsParts {
   readonly ports: StoragePorts;
@@ -39,13 +39,11 @@ export class ShardFindings {
     private readonly partition: number,
   ) {}
 
-  add({ replicas, winner, reason }: Verdict, isHealed: boolean): void {
+  add(verdict: Verdict, isHealed: boolean): void {
     if (isHealed) this.healed++;
     else this.unhealed++;
-    this.reasons.add(reason);
-    replicas.forEach((copy, owner) => {
-      if (!isSame(copy, replicas[winner])) this.wrong.add(this.owners[owner]);
-    });
+    this.reasons.add(verdict.reason);
+    for (const owner of losersOf(verdict)) this.wrong.add(this.owners[owner]);
   }
 
   /** Records that this node's own memory is damaged in a way that other owners' entries cannot heal. */

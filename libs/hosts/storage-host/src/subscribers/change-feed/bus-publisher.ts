@@ -5,9 +5,6 @@ import type { ChangeSink } from './group-outlet.js';
 
 /** Publishes each change when it is committed, to the subscribers at that moment. */
 export class BusPublisher {
-  /** The number of changes that the bus refused. */
-  dropped = 0;
-
   constructor(
     private readonly data: Bus,
     private readonly subjects: Subjects,
@@ -33,6 +30,6 @@ export class BusPublisher {
     const store = this.storeName(change.storeId);
     if (store === undefined) return;
     const line = changeLine(change, store, data.maxPayloadBytes);
-    if (!data.publish(this.subjects.changes(store, change.partition), line)) this.dropped++;
+    data.publish(this.subjects.changes(store, change.partition), line);
   }
 }

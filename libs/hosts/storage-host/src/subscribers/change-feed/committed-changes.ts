@@ -12,7 +12,7 @@ import {
   FEED_LEVELS,
   FIRST_ID,
   idText,
-  LAST_SEQUENCE,
+  lastIdIn,
 } from '#libs/data/change-feed';
 import { partitionOf, type TailStart } from '#libs/durability/replication';
 import { NO_BYTES } from '#libs/foundation/kernel';
@@ -110,7 +110,7 @@ export class CommittedChanges {
     );
     if (at >= 0) return this.resume(this.cursors.splice(at, 1)[0], asked, done);
     this.open(asked, (opened, wholeFromMs, isCertain) => {
-      const first = wholeFromMs === 0 ? FIRST_ID : { ms: wholeFromMs, sequence: LAST_SEQUENCE };
+      const first = wholeFromMs === 0 ? FIRST_ID : lastIdIn(wholeFromMs);
       if (compareIds(first, asked.after) <= 0) this.resume(opened, asked, done);
       // Do not report changes as trimmed while an absent owner may have them. A reader from the start takes whatever
       // exists.
@@ -130,9 +130,7 @@ export class CommittedChanges {
     const { storeId, factor, level, after } = asked;
     const { groups: led, partitionCount, closed, nowMs } = this.parts;
     const { generation } = led;
-    const levels = new Uint8Array(0x1_0000).fill(FEED_LEVELS.off);
-    levels[storeId] = level;
-    const extractor = new ChangeExtractor(partitionCount, levels, () => false);
+    const extractor = ChangeExtractor.ofStore(storeId, level, partitionCount);
     const groups = led.of(factor);
     const lanes: GroupLane[] = [];
     let wholeFromMs = 0;

@@ -65,9 +65,7 @@ export class CommittedOutlets {
   }
 
   private add(store: TableStore): void {
-    const levels = new Uint8Array(0x1_0000).fill(FEED_LEVELS.off);
-    levels[store.id] = FEED_LEVELS[store.changes];
-    const extractor = new ChangeExtractor(this.parts.partitionCount, levels, () => false);
+    const extractor = ChangeExtractor.ofStore(store.id, FEED_LEVELS[store.changes], this.parts.partitionCount);
     this.stores.set(store.id, { store, extractor, open: new Map() });
   }
 

@@ -1,14 +1,12 @@
 /** Publishes the changes of this node's stores durably to JetStream. */
-import { type ChangeId, type ChangesAnswer, type ChangesAsked, FIRST_ID, idText } from '#libs/data/change-feed';
+import { type ChangeId, FIRST_ID, idText } from '#libs/data/change-feed';
 import type { RoutingTable, TableStore } from '#libs/control/cluster';
-import type { Bus, BusSubscription, Clock, Logger, StreamLimits, Streams, Timers } from '#libs/foundation/ports';
-import type { Subjects } from '#libs/protocol/wire';
-import type { Arrival } from '../../persistence/foreign-spans.js';
+import type { BusSubscription, Clock, Logger, StreamLimits, Streams } from '#libs/foundation/ports';
 import { ChangeStream } from './change-stream.js';
 import type { ChangeSink } from './group-outlet.js';
 import { linesByPartition, PartitionPublisher } from './partition-publisher.js';
-import { PublishedPositions } from './published-positions.js';
-import { StreamPublisher } from './stream-publisher.js';
+import { PublishedPositions, type PublishedPositionsParts } from './published-positions.js';
+import { StreamPublisher, type StreamPublisherParts } from './stream-publisher.js';
 
 const REOPEN_MS = 5_000;
 /** The minimum interval between two log lines about a failing stream. */
@@ -16,21 +14,15 @@ const FAULT_LOG_MS = 60_000;
 /** The bytes of a message that are reserved for its headers. */
 const HEADER_BYTES = 256;
 
-export interface FeedPublishersParts {
-  readonly data: Bus;
+export interface FeedPublishersParts
+  extends Omit<PublishedPositionsParts, 'positionOf'>, Pick<StreamPublisherParts, 'read' | 'nextArrival'> {
   readonly streams: Streams;
   readonly clock: Clock;
-  readonly timers: Timers;
   readonly logger: Logger;
-  readonly subjects: Subjects;
   readonly cluster: string;
-  readonly nodeId: string;
   readonly limits: StreamLimits;
-  read(asked: ChangesAsked, done: (answer: ChangesAnswer) => void): void;
   /** Returns the highest id that a change up to now can have. */
   closed(): ChangeId;
-  /** Returns the first arrival of partitions from other nodes after `last`. */
-  nextArrival(last: Arrival): Arrival | undefined;
 }
 
 export class FeedPublishers {
@@ -126,18 +118,16 @@ export class FeedPublishers {
       if (this.publishers.has(store.id)) continue;
       const publisher = this.publisherOf(store);
       this.publishers.set(store.id, publisher);
-      publisher.start(FIRST_ID);
+      publisher.start();
     }
   }
 
   private publisherOf({ id, name }: TableStore): StreamPublisher {
-    const { timers, subjects, read, nextArrival, closed } = this.parts;
+    const { subjects, closed } = this.parts;
     return new StreamPublisher({
-      nextArrival,
+      ...this.parts,
       whenOthersHave: ({ nodeIds, until }, done) => this.whenPublished([...nodeIds], id, until, done),
       api: this.api,
-      timers,
-      read,
       storeId: id,
       store: name,
       since: closed(),

@@ -88,9 +88,7 @@ export class FollowedStores {
 
   private begin(shards: StoreShards, now: ChangeId): FollowedStore {
     const { engine, definition } = shards;
-    const levels = new Uint8Array(0x1_0000);
-    levels[definition.id] = FEED_LEVELS.replay;
-    const extractor = new ChangeExtractor(engine.partitionCount, levels, this.isForeign);
+    const extractor = ChangeExtractor.ofStore(definition.id, FEED_LEVELS.replay, engine.partitionCount, this.isForeign);
     const followed = {
       shards,
       extractor,

@@ -1,5 +1,5 @@
 /** Publishes the changes of one group that this node leads, in order, each as soon as it is committed. */
-import { type ChangeExtractor, type ChangeId, FIRST_ID, LAST_ID, LAST_SEQUENCE, laterId } from '#libs/data/change-feed';
+import { type ChangeExtractor, type ChangeId, FIRST_ID, LAST_ID, lastIdIn, laterId } from '#libs/data/change-feed';
 import { ByteWriter } from '#libs/foundation/kernel';
 import type { Timers } from '#libs/foundation/ports';
 import type { TailStart } from '#libs/durability/replication';
@@ -78,7 +78,7 @@ export class GroupOutlet {
   private resume(after: ChangeId, start: TailStart): void {
     const { sink, groups, group, extractor } = this.parts;
     const { wholeFromMs } = start;
-    if (wholeFromMs > after.ms && after.ms > 0) sink.onLost({ ms: wholeFromMs, sequence: LAST_SEQUENCE });
+    if (wholeFromMs > after.ms && after.ms > 0) sink.onLost(lastIdIn(wholeFromMs));
     this.after = after;
     this.lane = new GroupLane(group, start, after, groups, extractor);
     this.isBusy = false;

@@ -7,18 +7,18 @@ import {
   type ChangeId,
   compareIds,
   earlierId,
-  FEED_LEVELS,
   FIRST_ID,
   idBefore,
   type IsForeign,
-  LAST_SEQUENCE,
+  lastIdIn,
 } from '#libs/data/change-feed';
 import { type EventLog, EventLogError, type LogReaderVisitor } from '#libs/durability/event-log';
-import { LoggedCursor, type LoggedPiece } from './logged-cursor.js';
+import { LoggedCursor } from './logged-cursor.js';
 import { OwnRecords } from './own-records.js';
+import type { CursorPiece } from './lane-cursor.js';
 
 /** The most concurrent readers. Each holds a piece of the log in memory. */
-export const MAX_CURSORS = 8;
+const MAX_CURSORS = 8;
 const IDLE_MS = 10_000;
 const FIRST_SEGMENT = 1;
 
@@ -34,7 +34,7 @@ export interface LoggedRead {
 }
 
 /** The changes found, and the id from which the log is complete. */
-export interface LoggedAnswer extends LoggedPiece {
+export interface LoggedAnswer extends CursorPiece {
   readonly first: ChangeId;
 }
 
@@ -67,9 +67,7 @@ export class LoggedChanges {
       if (segment instanceof EventLogError) return done(segment);
       const reader = this.log.state === 'closed' ? undefined : this.log.reader(segment);
       if (reader === undefined) return done(undefined);
-      const levels = new Uint8Array(0x1_0000).fill(FEED_LEVELS.off);
-      levels[asked.storeId] = asked.level;
-      const extractor = new ChangeExtractor(this.partitionCount, levels, this.isForeign);
+      const extractor = ChangeExtractor.ofStore(asked.storeId, asked.level, this.partitionCount, this.isForeign);
       const own = new OwnRecords(asked.factor, this.isForeign);
       this.resume(new LoggedCursor(asked, asked.after, first, reader, extractor, own), asked, nowMs, done);
     });
@@ -122,7 +120,7 @@ export class LoggedChanges {
       if (found !== undefined && compareIds(found, asked.after) <= 0) return done(segment, FIRST_ID);
       const start = found ?? laterStart;
       if (segment > oldest) return this.locate(asked, segment - 1, start, done);
-      const gone = { ms: this.log.latestMsBefore(oldest), sequence: LAST_SEQUENCE };
+      const gone = lastIdIn(this.log.latestMsBefore(oldest));
       done(oldest, oldest === FIRST_SEGMENT ? FIRST_ID : earlierId(start, gone));
     });
   }

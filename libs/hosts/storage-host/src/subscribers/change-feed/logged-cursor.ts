@@ -4,6 +4,7 @@ import {
   type ChangeId,
   ChangeReader,
   compareIds,
+  earlierId,
   idAtEnd,
   idBefore,
   laterId,
@@ -11,14 +12,10 @@ import {
 import type { EventLogError, LogReader, LogReaderVisitor } from '#libs/durability/event-log';
 import { ByteWriter } from '#libs/foundation/kernel';
 import type { OwnRecords } from './own-records.js';
+import type { CursorPiece } from './lane-cursor.js';
 
 /** The most log pieces read for one answer, so that the requester does not wait long. */
 const MAX_PIECES = 4;
-
-export interface LoggedPiece {
-  readonly upTo: ChangeId;
-  readonly changes: Uint8Array;
-}
 
 export class LoggedCursor implements LogReaderVisitor {
   /** All changes up to this id have been returned. */
@@ -55,7 +52,7 @@ export class LoggedCursor implements LogReaderVisitor {
   read(
     limit: ChangeId,
     maxBytes: number,
-    done: (piece: LoggedPiece | EventLogError) => void,
+    done: (piece: CursorPiece | EventLogError) => void,
     pieces = MAX_PIECES,
   ): void {
     const isEnough = this.found.length - this.givenBytes >= maxBytes || compareIds(this.readTo, limit) >= 0;
@@ -98,13 +95,13 @@ export class LoggedCursor implements LogReaderVisitor {
     this.isGapNoted = true;
   }
 
-  private give(limit: ChangeId, maxBytes: number): LoggedPiece {
+  private give(limit: ChangeId, maxBytes: number): CursorPiece {
     const { reader, found, givenBytes } = this;
     const answer = new ByteWriter();
     this.answerAt = givenBytes;
     this.answerFrom = this.position;
     reader.open(found.buffer, givenBytes, found.length - givenBytes);
-    let upTo = compareIds(this.readTo, limit) < 0 ? this.readTo : limit;
+    let upTo = earlierId(this.readTo, limit);
     while (reader.advance()) {
       if (compareIds(reader, limit) > 0) break;
       this.givenBytes = reader.nextOffset;

@@ -50,13 +50,12 @@ export interface NodeChangesParts {
   readonly ports: StoragePorts;
   readonly subjects: Subjects;
   readonly options: StorageOptions;
-  readonly incarnation: number;
   /** Assigns the times of turns. */
   readonly hybridClock: TurnClock;
   /** Undefined if the node has no log. Changes are then only in memory. */
   readonly persistence: NodePersistence | undefined;
   readonly stores: ReadonlyMap<number, StoreShards>;
-  readonly state: Pick<NodeState, 'isFrozen'>;
+  readonly state: Pick<NodeState, 'incarnation' | 'isFrozen'>;
 }
 
 /** A store's change feed, or its replay feed. */
@@ -116,7 +115,7 @@ export class NodeChanges implements LogFollower {
       this.publisher = publisher;
       this.onChange = (change) => publisher.publish(change);
     }
-    this.decided = new DecidedPartitions(options.nodeId, parts.incarnation, () => this.spans);
+    this.decided = new DecidedPartitions(options.nodeId, parts.state.incarnation, () => this.spans);
     this.followed = new FollowedStores(parts.stores, (partition) => !this.decided.has(partition));
     this.log = parts.persistence?.log;
     if (this.log !== undefined) this.log.follower = this;

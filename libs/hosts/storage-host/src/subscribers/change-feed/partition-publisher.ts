@@ -8,7 +8,7 @@ import {
   compareIds,
   earlierId,
   FIRST_ID,
-  LAST_SEQUENCE,
+  lastIdIn,
   laterId,
 } from '#libs/data/change-feed';
 import { concatBytes } from '#libs/foundation/kernel';
@@ -101,7 +101,7 @@ export class PartitionPublisher {
   private note({ sequence, id, discardedMs }: LastMessage): void {
     if (discardedMs === undefined) this.last = { sequence, id };
     else {
-      const discarded = earlierId({ ms: discardedMs, sequence: LAST_SEQUENCE }, this.since);
+      const discarded = earlierId(lastIdIn(discardedMs), this.since);
       this.last = { sequence, id: laterId(this.published, discarded) };
     }
     this.published = laterId(this.published, this.last.id);

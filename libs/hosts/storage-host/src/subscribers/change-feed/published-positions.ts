@@ -12,7 +12,7 @@ import {
   FIRST_ID,
 } from '#libs/data/change-feed';
 import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
-import { DecodeError, NO_BYTES, unlessMalformed } from '#libs/foundation/kernel';
+import { NO_BYTES, unlessMalformed } from '#libs/foundation/kernel';
 import type { Bus, BusSubscription, RequestOutcome, Timers } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
 
@@ -43,15 +43,11 @@ export class PublishedPositions {
   subscribe(): BusSubscription {
     const { data, subjects, nodeId, positionOf } = this.parts;
     return data.subscribe(subjects.publishedBy(nodeId), ({ payload, replyTo }) => {
-      if (replyTo === undefined) return;
-      try {
-        const upTo = positionOf(decodeChangesAsked(payload).storeId);
-        const nothing = { first: FIRST_ID, earlier: [], partitions: NO_BYTES, changes: NO_BYTES };
-        data.publish(replyTo, encodeChangesAnswer({ ...nothing, upTo }));
-      } catch (error) {
-        // A malformed request gets no reply.
-        if (!(error instanceof DecodeError)) throw error;
-      }
+      // A malformed request gets no reply.
+      const asked = unlessMalformed(() => decodeChangesAsked(payload));
+      if (replyTo === undefined || asked === undefined) return;
+      const nothing = { first: FIRST_ID, earlier: [], partitions: NO_BYTES, changes: NO_BYTES };
+      data.publish(replyTo, encodeChangesAnswer({ ...nothing, upTo: positionOf(asked.storeId) }));
     });
   }
 

@@ -47,9 +47,8 @@ export class StreamPublisher {
 
   constructor(private readonly parts: StreamPublisherParts) {}
 
-  /** Publishes the changes after `after`, skipping those that the stream already has. */
-  start(after: ChangeId): void {
-    this.position = after;
+  /** Publishes all changes, skipping those that the stream already has. */
+  start(): void {
     this.resume();
   }
 
