@@ -193,34 +193,29 @@ export class StorageHost {
   /** Subscribes to the node's subjects, starts its timers and joins the cluster. */
   start(): void {
     const { ports, options, subjects, state, intake, moveEndpoint, changes, pipeline } = this.parts;
-    const { data } = ports;
+    const { control, data } = ports;
+    const { nodeId } = options;
+    const guarded = (bus: Bus, subject: string, handle: (message: BusMessage) => void): BusSubscription =>
+      bus.subscribe(subject, (message) => intake.guard(() => handle(message)));
     const relocations = this.parts.relocationRequests;
     const clusterId = (): string | undefined => this.routing?.table.clusterId;
     const syncs = new SyncRequests({ bus: data, log: this.persistence?.log, relocations, clusterId });
     this.subscriptions.push(
-      ports.control.subscribe(subjects.savedState(options.nodeId), (message) =>
-        intake.guard(() => answerSavedState(this.parts, message, relocations.copiedAtMs)),
+      guarded(control, subjects.savedState(nodeId), (message) =>
+        answerSavedState(this.parts, message, relocations.copiedAtMs),
       ),
-      ports.control.subscribe(subjects.prepareTable(options.nodeId), (message) =>
-        intake.guard(() => prepareTable(this.parts, this.replication, message)),
-      ),
-      data.subscribe(subjects.syncLog(options.nodeId), (message) => syncs.onRequest(message)),
-      data.subscribe(subjects.peerSyncLog(options.nodeId), (message) => syncs.onRequest(message)),
-      data.subscribe(subjects.operations(options.nodeId), (message) => this.onOperations(message), {
+      guarded(control, subjects.prepareTable(nodeId), (message) => prepareTable(this.parts, this.replication, message)),
+      data.subscribe(subjects.syncLog(nodeId), (message) => syncs.onRequest(message)),
+      data.subscribe(subjects.peerSyncLog(nodeId), (message) => syncs.onRequest(message)),
+      data.subscribe(subjects.operations(nodeId), (message) => this.onOperations(message), {
         isTransient: true,
         ignoresReplyToken: true,
       }),
-      data.subscribe(subjects.cancellations(options.nodeId), ({ payload }) => intake.onCancellations(payload)),
-      data.subscribe(subjects.tracking(options.nodeId), ({ payload }) =>
-        intake.guard(() => intake.tracking.onRenewal(payload)),
-      ),
-      data.subscribe(subjects.subscriberCounts(options.nodeId), (message) =>
-        intake.guard(() => this.parts.subscribers.onMessage(message)),
-      ),
-      data.subscribe(subjects.messageReceipts(options.nodeId), (message) =>
-        intake.guard(() => intake.transactions.relay.onAwaited(message)),
-      ),
-      data.subscribe(subjects.moves(options.nodeId), (message) => {
+      data.subscribe(subjects.cancellations(nodeId), ({ payload }) => intake.onCancellations(payload)),
+      guarded(data, subjects.tracking(nodeId), ({ payload }) => intake.tracking.onRenewal(payload)),
+      guarded(data, subjects.subscriberCounts(nodeId), (message) => this.parts.subscribers.onMessage(message)),
+      guarded(data, subjects.messageReceipts(nodeId), (message) => intake.transactions.relay.onAwaited(message)),
+      data.subscribe(subjects.moves(nodeId), (message) => {
         asLongWork(state.work, 'move', () => intake.guard(() => moveEndpoint.onMessage(message)));
         pipeline.endTurn();
       }),
@@ -231,8 +226,7 @@ export class StorageHost {
       { intervalMs: options.expirySweepMs, run: () => asLongWork(state.work, 'expiry', () => this.sweep()) },
       { intervalMs: FEED_TICK_MS, run: (nowMs) => changes.tick(nowMs) },
     );
-    if (ports.sharedCalls !== undefined)
-      ports.sharedCalls.node = { nodeId: options.nodeId, incarnation: this.member.incarnation };
+    if (ports.sharedCalls !== undefined) ports.sharedCalls.node = { nodeId, incarnation: this.member.incarnation };
     this.member.fence = this.persistence?.fence ?? 0;
     this.member.start();
   }

@@ -275,10 +275,11 @@ export class NodeRepair {
       .map((node) => routing.table.nodes[node].nodeId);
   }
 
+  /** An owner whose answer is malformed counts as unavailable. */
   private askOne(owner: string, frame: Uint8Array, done: (answer: Answer | undefined) => void): void {
     const { ports, subjects } = this.parts;
     ports.data.request(subjects.compare(owner), frame, ANSWER_MS, (outcome) =>
-      done(outcome.ok ? readAnswer(outcome.message.payload) : undefined),
+      done(outcome.ok ? unlessMalformed(() => decodeAnswer(outcome.message.payload.slice())) : undefined),
     );
   }
 
@@ -295,9 +296,4 @@ export class NodeRepair {
       });
     });
   }
-}
-
-/** Returns undefined for a malformed answer. The owner then counts as unavailable. */
-function readAnswer(payload: Uint8Array): Answer | undefined {
-  return unlessMalformed(() => decodeAnswer(payload.slice()));
 }

@@ -3,7 +3,14 @@
  * with each piece, so a restart continues where the last process stopped. Writes wait for it only if it falls far behind.
  */
 import { factorInEpoch } from '#libs/control/cluster';
-import type { EventLog, EventLogError, LogPosition, LogReader, LogReaderVisitor } from '#libs/durability/event-log';
+import {
+  type EventLog,
+  type EventLogError,
+  isBefore,
+  type LogPosition,
+  type LogReader,
+  type LogReaderVisitor,
+} from '#libs/durability/event-log';
 import {
   type Cleared,
   HistoryExtractor,
@@ -98,7 +105,7 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
     const { end } = events;
     reader.read(this, (error, isAtEnd) => {
       if (reader !== this.reader) return;
-      this.isCaughtUp = isAtEnd || hasReached(reader, end);
+      this.isCaughtUp = isAtEnd || !isBefore(reader.position, end);
       if (error !== undefined) return this.fail(error);
       if (!this.isCaughtUp) this.piecesBehind++;
       if (!isAtEnd) return asLongWork(this.parts.state.work, 'records', () => this.write(reader));
@@ -254,7 +261,7 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
     writes.applyTo(disk, [], () => {
       if (reader !== this.reader) return;
       // Under steady writes, a read never finds the log at its end.
-      const unreached = this.waiting.findIndex(({ end }) => end === undefined || !hasReached(reader, end));
+      const unreached = this.waiting.findIndex(({ end }) => end === undefined || isBefore(reader.position, end));
       this.wake(unreached < 0 ? this.waiting.length : unreached);
       if (reader !== this.reader) return;
       this.isBusy = false;
@@ -267,10 +274,6 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
     this.parts.logger.log('ERROR', 'STORAGE_ENGINE', 'the log does not read', { error });
     this.restart('log-gap', 'a part of the log does not read');
   }
-}
-
-function hasReached({ position }: LogReader, { segment, bytes }: LogPosition): boolean {
-  return position.segment > segment || (position.segment === segment && position.bytes >= bytes);
 }
 
 /** Encodes how far the log has been read. */

@@ -77,12 +77,7 @@ export class HistorySender {
       const entries = stores.byId.get(store.storeId);
       const { sinceMs, resets } = store.shards[partition];
       if (entries === undefined || sinceMs === 0) return [];
-      return {
-        store,
-        resets,
-        sequence: entries.sequenceIn(partition),
-        isBeforeRaise: (ms: number) => entries.isBeforeRaise(ms),
-      };
+      return { store, resets, sequence: entries.sequenceIn(partition), entries };
     });
     return histories.length === 0 ? undefined : new HistoryTransfer(this.parts, partition, histories);
   }
@@ -117,13 +112,8 @@ export class HistorySender {
     // During a switch, the requested position may already be in the store's next group.
     if (!hasAll || stores.isSwitching || this.transfers.size >= MAX_TRANSFERS) return reply(LATER);
     if (otherMs !== undefined) return this.compare(store, partition, otherMs, reply);
-    const isBeforeRaise = (ms: number): boolean => entries.isBeforeRaise(ms);
-    const copy = new HistoryTransfer(
-      this.parts,
-      partition,
-      [{ store, resets, sequence: upTo.sequence, isBeforeRaise }],
-      MAX_STALLED_MS,
-    );
+    const history = { store, resets, sequence: upTo.sequence, entries };
+    const copy = new HistoryTransfer(this.parts, partition, [history], MAX_STALLED_MS);
     const transfer = { copy, page: 0, rest: NONE.bytes, expiry: this.expiryOf(id) };
     this.transfers.set(id, transfer);
     this.resume(id, transfer, reply);

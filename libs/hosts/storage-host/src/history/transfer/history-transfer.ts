@@ -9,6 +9,7 @@ import { encodePiece, stateEntry } from './history-piece.js';
 import type { RecordedParts } from '../recording/log-recorder.js';
 import type { OutgoingHistories } from '../../node/moved-histories.js';
 import { attempt, runTask, type Task, waitFor } from '../storage/task.js';
+import type { StoreShards } from '../../stores/store-shards.js';
 
 const PIECE = { maxEntries: 512, maxBytes: 128 * 1024 };
 /** If the next piece is not ready after this time, an empty one is sent, so that the receiver keeps waiting. */
@@ -21,8 +22,8 @@ export interface OutgoingHistory {
   readonly resets: number;
   /** The last record before the transfer began. */
   readonly sequence: number;
-  /** Whether a version of this time precedes that record, whatever its sequence. */
-  isBeforeRaise(ms: number): boolean;
+  /** A version from before a raise precedes that record, whatever its sequence. */
+  readonly entries: Pick<StoreShards, 'isBeforeRaise'>;
 }
 
 type Answer = (piece: Uint8Array | undefined) => void;
@@ -99,7 +100,7 @@ export class HistoryTransfer implements OutgoingHistories {
     const { rewrites, forgottenMs } = shard;
     const isVoid = (): boolean => shard.resets !== resets || shard.rewrites !== rewrites;
     const isIncluded = ({ ms, sequence }: Moment): boolean =>
-      sequence <= outgoing.sequence || outgoing.isBeforeRaise(ms);
+      sequence <= outgoing.sequence || outgoing.entries.isBeforeRaise(ms);
     const flushes = shard.flushes.all.filter(isIncluded);
     for (let at = 0; at < flushes.length; at += PIECE.maxEntries) {
       const some = flushes.slice(at, at + PIECE.maxEntries);
