@@ -1,5 +1,5 @@
 /** Reads a checkpoint file in steps and passes its verified contents to the visitor. */
-import { DecodeError, UnsupportedVersionError } from '#libs/foundation/kernel';
+import { UnsupportedVersionError } from '#libs/foundation/kernel';
 import type { Disk } from '#libs/foundation/ports';
 import { EVENT_LOG_BOUNDS } from '../bounds.js';
 import type { BlockFault } from '../format/block-parser.js';
@@ -54,14 +54,9 @@ export class CheckpointLoader {
 
   private take(piece: Uint8Array): BlockFault | undefined {
     const parser = this.parser.blocks;
-    try {
-      parser.take(piece);
-      return parser.fault;
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
-      const { offset } = parser;
-      if (error instanceof UnsupportedVersionError) this.refusal = unsupported(this.path, offset, error);
-      return { offset, problem: error.message };
-    }
+    const error = parser.tryTake(piece);
+    if (error === undefined) return parser.fault;
+    if (error instanceof UnsupportedVersionError) this.refusal = unsupported(this.path, parser.offset, error);
+    return { offset: parser.offset, problem: error.message };
   }
 }

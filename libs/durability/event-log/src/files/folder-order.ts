@@ -15,7 +15,7 @@ import type { ReplayEnd } from '../recovery/recovery-judgement.js';
 import type { RecoveryReport } from '../recovery/recovery-visitor.js';
 import { ResumableSteps } from './resumable-steps.js';
 import type { SegmentInfo, SegmentTable } from '../segments/segment-table.js';
-import { settling, type SettlingPlan } from '../recovery/settling.js';
+import { removing, renamingAside, settling, type SettlingPlan } from '../recovery/settling.js';
 
 /** An unusable checkpoint and the reason. */
 export interface PassedCheckpoint {
@@ -165,19 +165,8 @@ function tidying(disk: Disk, names: FileNames, read: ReadLog): readonly DiskStep
     ...old.map((number) => names.checkpoint(number)),
     ...segments.filter(({ number }) => number < firstSegment).map(({ number }) => names.segment(number)),
   ];
-  const asidePaths = aside.map((number) => names.checkpoint(number));
-  return [
-    ...asidePaths.map(
-      (path): DiskStep =>
-        (next) =>
-          disk.rename(path, damagedName(path), next),
-    ),
-    ...removals.map(
-      (path): DiskStep =>
-        (next) =>
-          disk.remove(path, next),
-    ),
-  ];
+  const renames = aside.map((number) => renamingAside(disk, names.checkpoint(number)));
+  return [...renames, ...removals.map((path) => removing(disk, path))];
 }
 
 function reportOf(read: ReadLog, plan: SettlingPlan, names: FileNames): RecoveryReport {

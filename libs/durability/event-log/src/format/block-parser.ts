@@ -3,7 +3,7 @@
  * block that spans pieces is first assembled in a buffer, whose size comes from the verified header and fits within the
  * file. Parsing stops at the first fault.
  */
-import { NO_BYTES } from '#libs/foundation/kernel';
+import { DecodeError, NO_BYTES } from '#libs/foundation/kernel';
 import { isBlockBody, isBlockHeader } from './block.js';
 
 export interface BlockFormat {
@@ -56,6 +56,17 @@ export class BlockParser {
       at += blockBytes;
     }
     if (at < piece.length) this.carry(piece, at, headerBytes);
+  }
+
+  /** Like {@link take}, but returns the DecodeError with which the visitor has rejected the block at {@link offset}. */
+  tryTake(piece: Uint8Array): DecodeError | undefined {
+    try {
+      this.take(piece);
+      return undefined;
+    } catch (error) {
+      if (error instanceof DecodeError) return error;
+      throw error;
+    }
   }
 
   /** Signals the end of the file. */

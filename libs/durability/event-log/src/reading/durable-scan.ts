@@ -26,8 +26,8 @@ import {
   segmentSeed,
 } from '../format/segment-format.js';
 
-export class DurableScan implements BehindStop {
-  private readonly search: DurableSearch;
+export class DurableScan {
+  readonly search: DurableSearch;
 
   constructor(
     private readonly disk: Disk,
@@ -38,18 +38,10 @@ export class DurableScan implements BehindStop {
     this.search = new DurableSearch(logId, stop);
   }
 
-  get durable(): LogPosition | undefined {
-    return this.search.durable;
-  }
-
-  get hasBatches(): boolean {
-    return this.search.hasBatches;
-  }
-
   /** Scans the segments from the stop position on. A detached segment proves nothing about those before it. */
   run(segments: readonly FoundSegment[], done: (error: EventLogError | undefined) => void, at = 0): void {
     const segment = segments[at];
-    if (this.durable !== undefined || segment === undefined || this.isDetached(segment)) return done(undefined);
+    if (this.search.durable !== undefined || segment === undefined || this.isDetached(segment)) return done(undefined);
     const { number, fileBytes } = segment;
     const from = this.search.enter(number);
     const scan = (file: DiskFile, finish: DiskCallback): void => {

@@ -3,7 +3,7 @@
  * bounded pieces up to the written end, and can continue from there later. It pins its current segment to prevent its
  * removal.
  */
-import { assert, DecodeError } from '#libs/foundation/kernel';
+import { assert } from '#libs/foundation/kernel';
 import type { Disk, DiskError, DiskFile } from '#libs/foundation/ports';
 import { BlockParser } from '../format/block-parser.js';
 import { EVENT_LOG_BOUNDS } from '../bounds.js';
@@ -134,7 +134,7 @@ export class LogReader {
     let refusal: string | undefined;
     const isWanting = (): boolean => refusal === undefined && parser.fault === undefined && parser.offset === offset;
     const take = (piece: Uint8Array): boolean => {
-      refusal = refusalOf(parser, piece);
+      refusal = parser.tryTake(piece)?.message;
       return isWanting();
     };
     const finishPiece = (error: DiskError | undefined): void => {
@@ -164,16 +164,5 @@ export class LogReader {
   private closeFile(): void {
     this.file?.close(() => undefined);
     this.file = undefined;
-  }
-}
-
-/** Returns the problem if the visitor rejects the piece. That is treated as damage. */
-function refusalOf(parser: BlockParser, piece: Uint8Array): string | undefined {
-  try {
-    parser.take(piece);
-    return undefined;
-  } catch (error) {
-    if (error instanceof DecodeError) return error.message;
-    throw error;
   }
 }

@@ -2,7 +2,7 @@
  * Passes the log's batches to the visitor, segment by segment, for as long as they are intact and contiguous. It only
  * reports where and why reading ended, and does not judge the result.
  */
-import { DecodeError, UnsupportedVersionError } from '#libs/foundation/kernel';
+import { UnsupportedVersionError } from '#libs/foundation/kernel';
 import type { Disk, DiskCallback, DiskFile } from '#libs/foundation/ports';
 import { BlockParser } from '../format/block-parser.js';
 import { EVENT_LOG_BOUNDS } from '../bounds.js';
@@ -102,16 +102,10 @@ export class LogReplay {
   }
 
   private take(parser: BlockParser, number: number, piece: Uint8Array): boolean {
-    try {
-      parser.take(piece);
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
-      const { offset: bytes } = parser;
-      if (error instanceof UnsupportedVersionError) {
-        this.refusal = unsupported(this.names.segment(number), bytes, error);
-      }
-      this.stop = { reason: 'refused', at: { segment: number, bytes }, problem: error.message };
-    }
+    const error = parser.tryTake(piece);
+    const { offset: bytes } = parser;
+    if (error instanceof UnsupportedVersionError) this.refusal = unsupported(this.names.segment(number), bytes, error);
+    if (error !== undefined) this.stop = { reason: 'refused', at: { segment: number, bytes }, problem: error.message };
     this.onBytes(piece.length);
     return this.stop === undefined && parser.fault === undefined;
   }

@@ -7,9 +7,9 @@ import { CheckpointLoader } from '../checkpoints/checkpoint-loader.js';
 import { DurableScan } from '../reading/durable-scan.js';
 import { EventLogError } from '../event-log-error.js';
 import type { FileNames } from '../format/file-names.js';
-import { recoveredLog, type PassedCheckpoint, type RecoveredLog } from '../files/folder-order.js';
+import { type PassedCheckpoint, type ReadLog, type RecoveredLog, recoveredLog } from '../files/folder-order.js';
 import { LogFolder, type FoundCheckpoint, type FoundLog } from '../files/log-folder.js';
-import { later, laterTime, LOG_START, type LogPosition, type LogTime } from '../log-position.js';
+import { later, laterTime, LOG_START, type LogPosition } from '../log-position.js';
 import { LogReplay } from './log-replay.js';
 import {
   verify,
@@ -25,13 +25,7 @@ import { SegmentTable } from '../segments/segment-table.js';
 
 export type RecoveryCallback = (error: EventLogError | undefined, log: RecoveredLog) => void;
 
-interface ReplaySummary {
-  readonly batches: number;
-  readonly latest: LogTime;
-  readonly durable: LogPosition;
-  /** The file in which reading ended. */
-  readonly path: string;
-}
+type ReplaySummary = Pick<ReadLog, 'batches' | 'latest' | 'durable' | 'path'>;
 
 /** The state from which replay starts. */
 type Base = FoundCheckpoint | 'nothing';
@@ -196,7 +190,7 @@ export class Recovery {
       const scan = new DurableScan(disk, names, this.logId, stop.at);
       const behind = segments.filter(({ number }) => number >= stop.at.segment);
       scan.run(behind, (scanError) => {
-        if (scanError === undefined) checked(scan);
+        if (scanError === undefined) checked(scan.search);
         else this.refuse(scanError);
       });
     });
@@ -236,23 +230,11 @@ export class Recovery {
     table: SegmentTable,
     checkpoint: FoundCheckpoint | undefined,
     end: ReplayEnd,
-    { batches, latest, durable, path }: ReplaySummary,
+    summary: ReplaySummary,
   ): void {
     const { disk, names, found, logId, passedOver, isBlank, isRetaining } = this;
-    const read = {
-      found,
-      logId,
-      isBlank,
-      table,
-      checkpoint,
-      end,
-      path,
-      batches,
-      latest,
-      durable,
-      passedOver,
-      retained: isRetaining ? segmentsBefore(table, found.segments, durable) : [],
-    };
+    const retained = isRetaining ? segmentsBefore(table, found.segments, summary.durable) : [];
+    const read = { ...summary, found, logId, isBlank, table, checkpoint, end, passedOver, retained };
     this.done(undefined, recoveredLog(disk, names, read));
   }
 

@@ -33,27 +33,27 @@ export interface SettlingPlan {
 export function settling(disk: Disk, plan: SettlingPlan): readonly DiskStep[] {
   const { remove, copyAside, renameAside, rewrite } = plan;
   return [
-    ...remove.map(
-      (path): DiskStep =>
-        (next) =>
-          disk.remove(path, next),
-    ),
+    ...remove.map((path) => removing(disk, path)),
     ...copyAside.map(
       ({ path, offset, end }): DiskStep =>
         (next) =>
           copyRange(disk, path, offset, end, damagedName(path), next),
     ),
-    ...renameAside.map(
-      (path): DiskStep =>
-        (next) =>
-          disk.rename(path, damagedName(path), next),
-    ),
+    ...renameAside.map((path) => renamingAside(disk, path)),
     ...rewrite.map(
       ({ path, bytes }): DiskStep =>
         (next) =>
           rewriteFile(disk, path, bytes, next),
     ),
   ];
+}
+
+export function removing(disk: Disk, path: string): DiskStep {
+  return (next) => disk.remove(path, next);
+}
+
+export function renamingAside(disk: Disk, path: string): DiskStep {
+  return (next) => disk.rename(path, damagedName(path), next);
 }
 
 /**
