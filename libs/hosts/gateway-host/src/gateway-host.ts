@@ -371,7 +371,7 @@ export class GatewayHost {
     this.parts.crossPartition.sweep(nowMs);
     this.parts.tracking.sweep(nowMs);
     this.parts.redirects.sweep(nowMs);
-    this.pubsub.sweep(nowMs, member.extensions);
+    this.pubsub.sweep(nowMs);
     this.parts.cursors.sweep(nowMs);
     connections.sweep(nowMs);
   }

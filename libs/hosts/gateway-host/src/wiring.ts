@@ -2,24 +2,13 @@
  * Constructs the components of a gateway in dependency order. A component reads only from components that were
  * constructed before it. Calls in the other direction are events.
  */
+import { clientLine, type GatewayServices, hcTx, type CommandRow, RESTORE_CLIENT_NAME } from '#libs/commands';
 import {
-  clientLine,
-  type CommandTable,
-  type GatewayServices,
-  hcTx,
-  type CommandRow,
-  RESTORE_CLIENT_NAME,
-} from '#libs/commands';
-import {
-  type Requester,
   DEFAULT_STORE_ID,
   DEFAULT_STORE_NAME,
   FEATURE_LEVEL,
   NO_STATS,
   storeFromPreset,
-  type ChangeOutcome,
-  type ClusterChange,
-  type RoutingTable,
   type TableStore,
 } from '#libs/control/cluster';
 import { DecodeError, type Task, waitFor } from '#libs/foundation/kernel';
@@ -27,7 +16,7 @@ import type { Logger } from '#libs/foundation/ports';
 import { ClusterMember, drawIncarnation, eventPublisher, type ClusterMemberHost } from '#libs/hosts/cluster-member';
 import { GatewayAnswers } from '#libs/hosts/script-host';
 import { ReplyWriter, RequestScanner } from '#libs/protocol/resp';
-import { subjectsOf, type Subjects } from '#libs/protocol/wire';
+import { subjectsOf } from '#libs/protocol/wire';
 import { ClusterChanges } from './admin/cluster-changes.js';
 import { ClusterQuestions } from './admin/cluster-questions.js';
 import { GatewayClusterView } from './admin/gateway-cluster-view.js';
@@ -37,14 +26,14 @@ import { MISSED_HEARTBEATS } from './admin/leader-report.js';
 import { nodeMemoryOf } from './admin/node-memory.js';
 import { NodeStatsRequests } from './admin/node-stats-requests.js';
 import { RdbTransfers } from './admin/rdb-transfers.js';
+import type { ChangeCluster, GatewayBase } from './context/gateway-base.js';
 import { Restores } from './history/restores.js';
 import { takeCut } from './admin/cut-taker.js';
 import { Saves } from './admin/saves.js';
 import { type NodeStats, StorageReports } from './admin/storage-reports.js';
 import { BlockedClients } from './blocking/blocked-clients.js';
-import { GatewayFeeds, type GatewayFeedsParts } from './change-feed/gateway-feeds.js';
+import { GatewayFeeds } from './change-feed/gateway-feeds.js';
 import { ClusterPort } from './cluster-port/cluster-port.js';
-import type { GatewayPorts } from './context/gateway-ports.js';
 import type { GatewayOptions } from './context/options.js';
 import { NO_SETTINGS } from './context/settings-source.js';
 import { LuaBudget } from './context/lua-budget.js';
@@ -106,36 +95,19 @@ export interface GatewayEvents extends Pick<ClusterMemberHost, 'onTable' | 'onId
   onEndOfTurn(): void;
 }
 
-export interface GatewayInputs {
-  readonly ports: GatewayPorts;
-  /** All components share this object, so a change at run time reaches all of them. */
-  readonly options: GatewayOptions;
-  readonly commands: CommandTable;
-  /** The host owns this state. Heartbeats report it. */
-  readonly lifecycle: { readonly isStopping: boolean };
+export interface GatewayInputs extends Pick<GatewayBase, 'ports' | 'options' | 'commands' | 'lifecycle'> {
   readonly events: GatewayEvents;
 }
 
 /** The components that most others depend on. */
-interface Base extends GatewayInputs {
-  readonly subjects: Subjects;
-  readonly statistics: GatewayStatistics;
-  readonly turn: Turn;
-  readonly lua: LuaBudget;
+interface Base extends GatewayBase {
   readonly answers: GatewayAnswers;
-  readonly member: ClusterMember;
   readonly scanner: RequestScanner;
   readonly reply: ReplyWriter;
   readonly nested: NestedCommands;
   readonly localTraces: LocalTraces;
   /** Only in a storage node. */
   readonly port: ClusterPort | undefined;
-  routing(): RoutingTable | undefined;
-  stores(): readonly TableStore[];
-  /** Whether the gateway also reports the clients and subscribers of the other gateways. */
-  hasClusterScope(): boolean;
-  /** Runs an action that decodes a bus message. A malformed message is counted, logged and dropped. */
-  guard(action: () => void): void;
 }
 
 /** The components that carry commands and messages between clients and the bus. */
@@ -171,8 +143,7 @@ interface Admin {
   readonly scriptCalls: ScriptItems;
   readonly pauseGate: PauseGate;
   readonly clientPause: ClusterPause;
-  /** Requests cluster changes, then opens a turn so that the reply is flushed. */
-  change(changes: readonly ClusterChange[], onOutcome: (outcome: ChangeOutcome) => void, requester?: Requester): void;
+  readonly change: ChangeCluster;
 }
 
 /** The components behind commands that can outlast the request timeout. */
@@ -211,19 +182,26 @@ export function wireGateway(inputs: GatewayInputs): GatewayParts {
 
 function wireBase(inputs: GatewayInputs): Base {
   const { ports, options, commands, events } = inputs;
+  const { control, data, clock, timers, rng, logger } = ports;
   const statistics = new GatewayStatistics(commands.maxId + 1);
-  const turn = new Turn(ports.clock, ports.timers, events.onEndOfTurn);
+  const turn = new Turn(clock, timers, events.onEndOfTurn);
   const member = createMember(inputs, statistics);
-  const subjects = subjectsOf(options.cluster);
   const localTraces = new LocalTraces();
   return {
     ...inputs,
-    subjects,
+    control,
+    data,
+    clock,
+    timers,
+    rng,
+    logger,
+    subjects: subjectsOf(options.cluster),
     statistics,
     turn,
-    lua: new LuaBudget(ports.clock, ports.timers, turn),
+    lua: new LuaBudget(clock, timers, turn),
     answers: ports.gatewayAnswers ?? new GatewayAnswers(),
     member,
+    extensions: member.extensions,
     scanner: new RequestScanner(requestLimits(options)),
     reply: new ReplyWriter(INITIAL_REPLY_BYTES),
     localTraces,
@@ -233,50 +211,22 @@ function wireBase(inputs: GatewayInputs): Base {
     routing: () => member.routing,
     stores: () => member.routing?.table.stores ?? INITIAL_STORES,
     hasClusterScope: () => options.clientScope === 'cluster' && member.routing !== undefined,
-    guard: createGuard(statistics, ports.logger),
+    guard: createGuard(statistics, logger),
   };
 }
 
 function wireDataPath(base: Base): DataPath {
-  const { ports, options, commands, subjects, statistics, turn, member, scanner, stores, guard } = base;
-  const { data, clock, timers, rng, logger } = ports;
+  const { options, commands, subjects, statistics, turn, member, scanner, stores } = base;
+  const { data, clock, timers, rng, logger } = base;
   const { mode } = options;
-  const pubsub = new PubSub({
-    telemetry: ports.telemetry,
-    localTraces: base.localTraces,
-    nodeId: options.nodeId,
-    incarnation: member.incarnation,
-    work: member.work,
-    routing: base.routing,
-    hasClusterScope: base.hasClusterScope,
-    port: base.port,
-    clock,
-    data,
-    timers,
-    rng,
-    subjects,
-    turn,
-    guard,
-    options,
-    isAwaitingOwnCluster: () => member.isAwaitingOwnCluster,
-  });
+  const pubsub = new PubSub(base);
   const diagnostics = new GatewayDiagnostics({
     ...base,
-    data,
-    clock,
-    logger,
     observe: (store, words, onValue) => base.nested.add(store, words, onValue, { isObserver: true }),
   });
-  const redirects: Redirects = new Redirects({
-    nodeId: options.nodeId,
-    incarnation: member.incarnation,
-    queries: diagnostics.queries,
-    clock,
-    turn,
-    routing: base.routing,
-    sessionOf: (id) => connections.sessionOf(id),
-  });
-  const tracking = new GatewayTracking({ ports, options, subjects, turn, member, redirects });
+  const { queries } = diagnostics;
+  const redirects: Redirects = new Redirects({ ...base, queries, sessionOf: (id) => connections.sessionOf(id) });
+  const tracking = new GatewayTracking({ ...base, redirects });
   const budget = new OutputBudget(options);
   const retries = new RetryTimer(timers, options.retryMs, (): boolean => router.retry());
   const reads = new Uint8Array(commands.maxId + 1);
@@ -326,7 +276,7 @@ function wireDataPath(base: Base): DataPath {
     statistics,
     turn,
     clock,
-    timers: base.ports.timers,
+    timers,
     logger,
     stores,
     budget,
@@ -353,7 +303,6 @@ function wireDataPath(base: Base): DataPath {
     ...base,
     router,
     pubsub,
-    member,
     samples: diagnostics.advisor.samples,
   });
   const scriptLinks = new ScriptLinks(router);
@@ -395,40 +344,21 @@ function wireDataPath(base: Base): DataPath {
 
 function wireAdmin(base: Base, dataPath: DataPath): Admin {
   const { crossPartition, submitter, router, nearFilters, pubsub, diagnostics, connections } = dataPath;
-  const { ports, options, commands, subjects, statistics, turn, member, routing, stores, guard, localTraces } = base;
-  const { control, data, clock, timers, rng } = ports;
+  const { ports, options, subjects, statistics, turn, member, routing, stores, localTraces } = base;
+  const { control, data, clock, timers, rng, logger } = base;
   const isConnected = (): boolean => control.status === 'connected' && data.status === 'connected';
-  const sentinels = new SentinelGroup({
-    options,
-    clock,
-    extensions: member.extensions,
-    silenceMs: MISSED_HEARTBEATS * options.heartbeatMs,
-    incarnation: member.incarnation,
-    routing,
-    isConnected,
-    announce: () => member.announce(),
-  });
+  const sentinels = new SentinelGroup({ ...base, silenceMs: MISSED_HEARTBEATS * options.heartbeatMs, isConnected });
+  const questions = new ClusterQuestions(base);
   const healthParts = {
+    ...base,
     links: router.links,
-    extensions: member.extensions,
-    commands,
-    announcer: new HealthAnnouncer(options.nodeId, ports.logger, eventPublisher(control, clock, subjects)),
+    announcer: new HealthAnnouncer(options.nodeId, logger, eventPublisher(control, clock, subjects)),
     isConnected,
-    control,
-    logger: ports.logger,
+    gaps: router.failover.gaps,
+    onSickNodes: (nodeIds: ReadonlySet<string>): void => router.reads.avoid(nodeIds),
+    events: questions.events,
   };
-  const view = new GatewayClusterView(
-    options,
-    clock,
-    {
-      ...healthParts,
-      gaps: router.failover.gaps,
-      onSickNodes: (nodeIds) => router.reads.avoid(nodeIds),
-      events: (request, onOutcome) => questions.events(request, onOutcome),
-    },
-    sentinels,
-    base.port,
-  );
+  const view = new GatewayClusterView(options, clock, healthParts, sentinels, base.port);
   const onResetStatistics = (): void => {
     statistics.reset();
     info.resetCounters();
@@ -444,44 +374,29 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
     () => routing()?.table,
     () => reports.logging(),
   );
-  const inFlight = (): number => router.operations.count;
   const scripts = new GatewayScripts({
-    commands: base.commands,
-    ports,
-    options,
-    turn,
-    lua: base.lua,
+    ...base,
     queries: diagnostics.queries,
-    subjects: base.subjects,
     killAcross: (kind) => crossPartition.kill(kind),
     refusal: () => submitter.refusal,
-    requestTable: () => member.requestTable(),
     change: (requested, onOutcome) => change(requested, onOutcome),
   });
   const scriptCalls = new ScriptItems(scripts, ports);
   const pausing = wirePause(base, dataPath, scriptCalls);
   const info = new GatewayInfo({
+    ...base,
     pause: pausing.pauseGate,
     scripts,
-    options,
-    commands,
-    statistics,
     view,
     reports,
     settings,
-    clock,
-    inFlight,
+    inFlight: () => router.operations.count,
     blockedClients: () => [...connections.sessions()].filter(({ wait }) => wait?.isWaiting === true).length,
-    stores,
     users: connections.users,
-    isNatsOpen: () => ports.isNatsOpen?.() === true,
-    process: ports.processUsage,
     listeners: pubsub.listeners,
     tracking: dataPath.tracking,
   });
-  const { extensions } = member;
-  const isSilent = (nodeId: string): boolean => view.isSilent(nodeId);
-  const nodeStats = new NodeStatsRequests({ router, reports, clock, timers, localTraces, extensions, isSilent, guard });
+  const nodeStats = new NodeStatsRequests({ ...base, router, reports, isSilent: (nodeId) => view.isSilent(nodeId) });
   diagnostics.advisor.fetchNodes = (done) => nodeStats.fetch(false, (stats) => done(nodeMemoryOf(stats, stores())));
   const changes = new ClusterChanges({
     durabilityObstacle: () => view.durabilityObstacle(),
@@ -498,17 +413,7 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
     requestTable: () => member.requestTable(),
     foreignClusterId: () => view.foreignClusterId(),
   });
-  const questions = new ClusterQuestions({
-    control,
-    data,
-    clock,
-    extensions,
-    subjects,
-    options,
-    routing,
-    onAnswered: () => turn.open(),
-  });
-  const change: Admin['change'] = (requested, onOutcome, requester) =>
+  const change: ChangeCluster = (requested, onOutcome, requester) =>
     changes.request(
       requested,
       localTraces.keep((outcome) => {
@@ -521,16 +426,12 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
 }
 
 function wirePause(base: Base, dataPath: DataPath, scriptCalls: ScriptItems): Pick<Admin, 'pauseGate' | 'clientPause'> {
-  const { ports, options, commands, turn, lifecycle, routing } = base;
-  const { clock, timers } = ports;
+  const { commands } = base;
   const { connections, blocked, diagnostics } = dataPath;
   const paths = { ...dataPath, commands, scriptCalls };
   const gate = new PauseGate({
+    ...base,
     commands: new HeldCommands(commands, scriptCalls),
-    options,
-    clock,
-    timers,
-    turn,
     connections,
     blocked,
     kindOf: ({ socket }) => {
@@ -539,18 +440,7 @@ function wirePause(base: Base, dataPath: DataPath, scriptCalls: ScriptItems): Pi
     },
     hasWritesInFlight: () => hasWritesInFlight(paths),
   });
-  const { queries } = diagnostics;
-  const clientPause = new ClusterPause({
-    gate,
-    queries,
-    options,
-    clock,
-    timers,
-    turn,
-    lifecycle,
-    routing,
-  });
-  return { pauseGate: gate, clientPause };
+  return { pauseGate: gate, clientPause: new ClusterPause({ ...base, gate, queries: diagnostics.queries }) };
 }
 
 function wireLongRunning(
@@ -558,26 +448,15 @@ function wireLongRunning(
   { connections, diagnostics, router }: DataPath,
   { change, scripts }: Admin,
 ): LongRunning {
-  const { ports, options, subjects, turn, nested, localTraces, routing, stores, guard } = base;
-  const parts: GatewayFeedsParts = {
-    data: ports.data,
-    clock: ports.clock,
-    timers: ports.timers,
-    extensions: base.member.extensions,
-    subjects,
-    localTraces,
-    guard,
-    timeoutMs: () => options.requestTimeoutMs,
-    routing,
-    stores,
+  const { ports, options, clock, nested } = base;
+  const feeds = new GatewayFeeds({
+    ...base,
     run: (store, words, onValue) => nested.add(store, words, onValue),
     change,
-    onAnswer: () => turn.open(),
-  };
-  const { clock, rng } = ports;
+  });
   const cursors = new SearchCursors(options.nodeId, clock, diagnostics.queries);
   const procedures = new Procedures({ ...base, connections, cursors, scripts, change });
-  const [restores, keyMigrations] = [new Restores({ ...parts, options, rng }), new KeyMigrations(ports)];
+  const [restores, keyMigrations] = [new Restores(base), new KeyMigrations(ports)];
   const gate = (connections.relocation = new RelocationGate({ ...base, router, connections }));
   const relocations = new Relocations({ ...base, gate, queries: diagnostics.queries, change });
   const gatherer = new QueueGatherer({
@@ -589,7 +468,7 @@ function wireLongRunning(
     isRestoring: () =>
       restores.count > 0 || [...connections.sessions()].some(({ name }) => name === RESTORE_CLIENT_NAME),
   });
-  return { feeds: new GatewayFeeds(parts), relocations, gatherer, restores, procedures, keyMigrations, cursors };
+  return { feeds, relocations, gatherer, restores, procedures, keyMigrations, cursors };
 }
 
 function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: LongRunning): Runners {
@@ -637,12 +516,7 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
     logger,
     tracer,
   };
-  return {
-    runner: new CommandRunner(parts),
-    tracer,
-    context,
-    tasks,
-  };
+  return { runner: new CommandRunner(parts), tracer, context, tasks };
 }
 
 function wireServices(
@@ -651,9 +525,9 @@ function wireServices(
   { questions, info, nodeStats, reports, scripts, clientPause }: Admin,
   { feeds, restores, relocations, keyMigrations }: LongRunning,
 ): GatewayServices {
-  const { clock, rng, logger, stopProcess } = base.ports;
+  const { rng, stopProcess } = base.ports;
   const { queries } = diagnostics;
-  const clients = new ClientQueries({ queries, connections, clock });
+  const clients = new ClientQueries({ ...base, queries, connections });
   const fetchStats = (waitsWhileBusy: boolean): Task<NodeStats> =>
     waitFor((done) => nodeStats.fetch(waitsWhileBusy, done));
   return {
@@ -685,12 +559,7 @@ function wireServices(
     logWaits: new LogWaits({ ...base, waits, logging: () => reports.logging() }),
     saves: new Saves(rng),
     takeCut: (caller, storeIds) => takeCut(rng, caller, storeIds),
-    rdbTransfers: new RdbTransfers({
-      rng,
-      logger,
-      connections,
-      scope: () => base.port?.map?.advertised,
-    }),
+    rdbTransfers: new RdbTransfers({ ...base, connections, scope: () => base.port?.map?.advertised }),
     keyMigrations,
     stopProcess,
   };

@@ -1,52 +1,58 @@
 /** Administrative queries: cluster events from the coordinators, and repair progress from the storage nodes. */
-import type { EventsRequest, RoutingTable } from '#libs/control/cluster';
+import { type EventsRequest, isReachable } from '#libs/control/cluster';
 import type { EventsOutcome, RepairView } from '#libs/commands';
-import type { Bus, Clock } from '#libs/foundation/ports';
-import type { RepairAsked } from '#libs/durability/replication';
-import type { DeadlineExtensions } from '#libs/hosts/cluster-member';
-import type { Subjects } from '#libs/protocol/wire';
+import { unlessMalformed } from '#libs/foundation/kernel';
+import { decodeRepairReport, encodeRepairAsked, type RepairAsked } from '#libs/durability/replication';
+import { requestWithExtensions } from '#libs/hosts/cluster-member';
+import type { GatewayBase } from '../context/gateway-base.js';
 import { ClusterHistory } from './cluster-history.js';
-import { RepairClient } from './repair-client.js';
-
-export interface ClusterQuestionsParts {
-  readonly control: Bus;
-  readonly data: Bus;
-  readonly clock: Clock;
-  readonly extensions: DeadlineExtensions;
-  readonly subjects: Subjects;
-  /** The timeout can change at run time. */
-  readonly options: { readonly requestTimeoutMs: number; readonly clusterId?: string };
-  routing(): RoutingTable | undefined;
-  /** Called after each result has been delivered. */
-  onAnswered(): void;
-}
 
 export class ClusterQuestions {
   private readonly history: ClusterHistory;
-  private readonly repairClient: RepairClient;
+  private pendingRepairs = 0;
 
-  constructor(private readonly parts: ClusterQuestionsParts) {
+  constructor(private readonly parts: GatewayBase) {
     const clusterId = (): string => parts.routing()?.table.clusterId ?? parts.options.clusterId ?? '';
     this.history = new ClusterHistory(parts.control, parts.subjects.events, parts.options, clusterId);
-    this.repairClient = new RepairClient({ ...parts, timing: parts.options });
   }
 
   /** The number of queries in flight. */
   get count(): number {
-    return this.history.count + this.repairClient.count;
+    return this.history.count + this.pendingRepairs;
   }
 
   /** Requests the retained cluster events from a coordinator. Calls back once. */
   readonly events = (request: EventsRequest, onOutcome: (outcome: EventsOutcome) => void): void =>
     this.history.request(request, (outcome) => {
       onOutcome(outcome);
-      this.parts.onAnswered();
+      this.parts.turn.open();
     });
 
-  /** Requests the repair progress of the storage nodes, and optionally starts a repair. Calls back once. */
-  readonly repairs = (begin: RepairAsked['begin'], onNodes: (nodes: readonly RepairView[]) => void): void =>
-    this.repairClient.ask(begin, (nodes) => {
-      onNodes(nodes);
-      this.parts.onAnswered();
+  /**
+   * Requests the repair progress of the storage nodes, and optionally starts a repair. Calls back once, and waits for a
+   * busy node. The list is empty if there is no table yet.
+   */
+  readonly repairs = (begin: RepairAsked['begin'], onNodes: (nodes: readonly RepairView[]) => void): void => {
+    const { data: bus, clock, extensions, subjects, options, routing, turn } = this.parts;
+    const nodes = (routing()?.nodes ?? []).filter(({ role, status }) => role === 'storage-node' && isReachable(status));
+    const views: RepairView[] = [];
+    const finish = (): void => {
+      this.pendingRepairs--;
+      onNodes(views);
+      turn.open();
+    };
+    this.pendingRepairs++;
+    if (nodes.length === 0) return finish();
+    // The request may be repeated, because a node does not restart a repair that is in progress.
+    const payload = encodeRepairAsked({ begin });
+    let left = nodes.length;
+    nodes.forEach(({ nodeId }, at) => {
+      const request = { nodeId, subject: subjects.repair(nodeId), payload, timeoutMs: options.requestTimeoutMs };
+      requestWithExtensions({ bus, clock, extensions }, request, (outcome) => {
+        const report = outcome.ok ? unlessMalformed(() => decodeRepairReport(outcome.message.payload)) : undefined;
+        views[at] = { nodeId, report };
+        if (--left === 0) finish();
+      });
     });
+  };
 }

@@ -65,14 +65,14 @@ export class GatewayClusterView implements ClusterView {
   constructor(
     private readonly options: GatewayOptions,
     private readonly clock: Clock,
-    healthParts: Omit<ClusterHealthParts, 'options' | 'members'> & {
+    healthParts: Omit<ClusterHealthParts, 'members'> & {
       readonly gaps: ReplicaGaps;
       readonly events: RequestEvents;
     },
     readonly sentinels: SentinelGroup,
     readonly port?: ClusterPort,
   ) {
-    this.clusterHealth = new ClusterHealth({ ...healthParts, options, members: this });
+    this.clusterHealth = new ClusterHealth({ ...healthParts, members: this });
     this.unserved = new UnservedPartitions(MISSED_HEARTBEATS * options.heartbeatMs);
     this.gaps = healthParts.gaps;
     this.activeMoves = new ActiveMoves(clock);

@@ -2,11 +2,9 @@
  * The sections of INFO. Figures about data come from the storage nodes and cover the whole cluster, as do the latency
  * percentiles. The other figures about clients, commands and the process describe this gateway.
  */
-import type { CommandDirectory, CommandLatency, RuntimeSettings, ServerInfo } from '#libs/commands';
+import type { CommandLatency, RuntimeSettings, ServerInfo } from '#libs/commands';
 import { decodeHeartbeat, type MemberStats, type TableStore } from '#libs/control/cluster';
-import type { Clock, ProcessInfo } from '#libs/foundation/ports';
-import type { GatewayOptions } from '../context/options.js';
-import type { GatewayStatistics } from '../context/statistics.js';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { PubSub } from '../pubsub/pubsub.js';
 import type { UserDirectory } from '../sessions/user-directory.js';
 import type { GatewayClusterView } from './gateway-cluster-view.js';
@@ -22,24 +20,17 @@ import type { NodeStats, StorageReports } from './storage-reports.js';
 
 const SECTIONS_WITH_TOTALS = new Set(['memory', 'persistence', 'stats', 'CPU', 'keyspace']);
 
-export interface GatewayInfoParts {
-  readonly options: GatewayOptions;
-  readonly commands: CommandDirectory;
-  readonly statistics: GatewayStatistics;
+export interface GatewayInfoParts extends GatewayBase {
   readonly view: GatewayClusterView;
   readonly reports: StorageReports;
   readonly settings: Pick<RuntimeSettings, 'all'>;
-  readonly clock: Clock;
   readonly scripts: ScriptFigures;
-  readonly process: ProcessInfo | undefined;
   readonly listeners: PubSub['listeners'];
   readonly tracking: { readonly clientCount: number; readonly prefixCount: number };
   readonly pause: { readonly mode: string; readonly state: { readonly endMs: number } };
   readonly users: UserDirectory;
-  isNatsOpen(): boolean;
   inFlight(): number;
   blockedClients(): number;
-  stores(): readonly TableStore[];
 }
 
 export class GatewayInfo implements ServerInfo {
@@ -135,7 +126,8 @@ export class GatewayInfo implements ServerInfo {
   }
 
   private server(): Rows {
-    const { options, view, clock, process } = this.parts;
+    const { options, view, clock } = this.parts;
+    const process = this.parts.ports.processUsage;
     const uptimeSeconds = Math.floor((clock.monotonicMs() - this.startedAtMs) / 1000);
     const ofProcess: Rows | undefined = process && [
       ['os', process.os],
@@ -196,7 +188,7 @@ export class GatewayInfo implements ServerInfo {
   }
 
   private cpu(nodes: readonly MemberStats[]): Rows {
-    const seconds = this.parts.process?.cpuSeconds();
+    const seconds = this.parts.ports.processUsage?.cpuSeconds();
     const ofProcess: Rows | undefined = seconds && [
       ['used_cpu_sys', seconds.system.toFixed(6)],
       ['used_cpu_user', seconds.user.toFixed(6)],
@@ -236,7 +228,7 @@ export class GatewayInfo implements ServerInfo {
     const needsLogin = users.needsLogin || options.needsTokenOrCertificate === true;
     const overridden = users.overridden().map(({ name, parts }) => `${encodeURIComponent(name)}=${parts.join('+')}`);
     return [
-      ['nats_bypasses_login', Number(needsLogin && this.parts.isNatsOpen())],
+      ['nats_bypasses_login', Number(needsLogin && this.parts.ports.isNatsOpen?.() === true)],
       ['overridden_users', overridden.join(',')],
       ['default_bypasses_rules', Number(users.areRulesBypassed)],
     ];

@@ -7,10 +7,9 @@
 import { hcNodestats } from '#libs/commands';
 import { decodeMemberStats, DEFAULT_STORE_ID, isLive, type MemberStats } from '#libs/control/cluster';
 import { latin1Text } from '#libs/foundation/kernel';
-import type { Clock, Timers } from '#libs/foundation/ports';
-import type { DeadlineExtensions } from '#libs/hosts/cluster-member';
 import { decodeReply, encodeCommand } from '#libs/protocol/resp';
 import { CONSISTENCY, consistencyFlags } from '#libs/protocol/wire';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 import type { LocalTraces } from '../tracing/local-traces.js';
@@ -32,16 +31,11 @@ const FIELDS = {
   length: COMMAND.length,
 };
 
-export interface NodeStatsRequestsParts {
+export interface NodeStatsRequestsParts extends GatewayBase {
   readonly router: OperationRouter;
   readonly reports: StorageReports;
-  readonly clock: Clock;
-  readonly timers: Timers;
   readonly localTraces: LocalTraces;
-  readonly extensions: Pick<DeadlineExtensions, 'extensionFor'>;
   isSilent(nodeId: string): boolean;
-  /** Runs an action that decodes a bus message, and drops a malformed one. */
-  guard(action: () => void): void;
 }
 
 export class NodeStatsRequests {

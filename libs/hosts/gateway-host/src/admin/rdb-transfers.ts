@@ -5,7 +5,6 @@
  */
 import { CutReader, inParallel, type Procedure, RETRY_DELAY_MS, settled } from '#libs/commands';
 import { latin1Bytes, startTask, type Task } from '#libs/foundation/kernel';
-import type { Logger, Rng } from '#libs/foundation/ports';
 import {
   bulkOf,
   type Fetch,
@@ -18,6 +17,7 @@ import {
   type Words,
 } from '#libs/protocol/rdb';
 import { RespError, type RespValue } from '#libs/protocol/resp';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { PartitionSet } from '../sessions/partition-set.js';
 
@@ -32,9 +32,7 @@ const RENEW_MS = 5_000;
 const MAX_QUICK_POLLS = 1_000;
 const END_MARK_CHARACTERS = 40;
 
-export interface RdbTransfersParts {
-  readonly rng: Rng;
-  readonly logger: Logger;
+export interface RdbTransfersParts extends GatewayBase {
   readonly connections: { block(session: GatewaySession): void; close(session: GatewaySession): void };
   /** The partitions that a cluster port advertises. */
   readonly scope: () => PartitionSet | undefined;

@@ -6,9 +6,8 @@ import { type BlockingPlan, type Request, requestOfWords, type StorageCommand, w
 import type { RoutingTable } from '#libs/control/cluster';
 import { BOUNDS, errorText } from '#libs/foundation/kernel';
 import { encodeCommand } from '#libs/protocol/resp';
-import { decodeWaiters, encodeWaiters, FRAME_TYPES, type Subjects, type WaiterAddress } from '#libs/protocol/wire';
-import type { GatewayPorts } from '../context/gateway-ports.js';
-import type { Turn } from '../context/turn.js';
+import { decodeWaiters, encodeWaiters, FRAME_TYPES, type WaiterAddress } from '#libs/protocol/wire';
+import type { GatewayBase } from '../context/gateway-base.js';
 import { hasSameRoute } from '../in-flight/partition-routes.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
@@ -25,11 +24,7 @@ import { SpanningCommand } from './spanning-command.js';
 /** How long a gateway that is stopping retries unknown outcomes. */
 const STOPPING_RECOVERY_MS = 3_000;
 
-export interface BlockedClientsParts extends AttemptSenderParts {
-  readonly ports: Pick<GatewayPorts, 'data' | 'clock' | 'logger'>;
-  readonly subjects: Subjects;
-  readonly turn: Turn;
-  readonly member: { readonly incarnation: number };
+export interface BlockedClientsParts extends GatewayBase, AttemptSenderParts {
   readonly connections: Record<'block' | 'unblock', (session: GatewaySession) => void>;
   /** Runs a command as a transaction. The sink gets its reply, possibly before the call returns. */
   readonly transact: (request: BlockingRequest & Pick<RequestFields, 'flags' | 'trace'>) => void;

@@ -1,5 +1,5 @@
 /** The gateway's side of change feeds: readers and consumer groups. */
-import type { RoutingTable, TableStore } from '#libs/control/cluster';
+import type { TableStore } from '#libs/control/cluster';
 import {
   denialError,
   type FeedOutcome,
@@ -9,10 +9,7 @@ import {
   settled,
 } from '#libs/commands';
 import { type Task, waitFor } from '#libs/foundation/kernel';
-import type { Bus, Clock, Timers } from '#libs/foundation/ports';
 import { RespError } from '#libs/protocol/resp';
-import type { DeadlineExtensions } from '#libs/hosts/cluster-member';
-import type { Subjects } from '#libs/protocol/wire';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { LocalTraces } from '../tracing/local-traces.js';
 import { ChangeFeeds } from './change-feeds.js';
@@ -21,18 +18,7 @@ import { GroupEntries, type GroupEntryPorts } from './group-entries.js';
 import { NodeClient } from './node-client.js';
 
 export interface GatewayFeedsParts extends GroupEntryPorts {
-  readonly data: Bus;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly extensions: DeadlineExtensions;
-  readonly subjects: Subjects;
   readonly localTraces: LocalTraces;
-  timeoutMs(): number;
-  routing(): RoutingTable | undefined;
-  /** Runs an action that decodes a reply, which may be malformed. */
-  guard(action: () => void): void;
-  /** Called when a reply to a client is ready to be flushed. */
-  onAnswer(): void;
 }
 
 export class GatewayFeeds {
@@ -54,7 +40,7 @@ export class GatewayFeeds {
     const feeds = request.replay === undefined ? this.feeds : this.replays;
     feeds.read(request, (outcome) => {
       onOutcome(outcome);
-      this.parts.onAnswer();
+      this.parts.turn.open();
     });
   }
 
@@ -69,7 +55,7 @@ export class GatewayFeeds {
     try {
       return yield* request.type === 'read' ? asClient(session, [request], request.blockMs, use) : use(() => false);
     } finally {
-      this.parts.onAnswer();
+      this.parts.turn.open();
     }
   }
 

@@ -3,23 +3,16 @@
  * them. A state is written by compare-and-set: if two consumers take the same changes, one of them has to read again.
  */
 import { accepted } from '#libs/commands';
-import {
-  type ChangeOutcome,
-  type ClusterChange,
-  GROUP_STORE,
-  requestedFactor,
-  storeFromPreset,
-  type TableStore,
-} from '#libs/control/cluster';
+import { type ChangeOutcome, GROUP_STORE, requestedFactor, storeFromPreset } from '#libs/control/cluster';
 import { type Task, utf8Text, waitFor } from '#libs/foundation/kernel';
 import { RespError, type RespValue } from '#libs/protocol/resp';
+import type { ChangeCluster, GatewayBase } from '../context/gateway-base.js';
 import { type GroupState, groupText, parseGroup } from './group-state.js';
 
-export interface GroupEntryPorts {
+export interface GroupEntryPorts extends GatewayBase {
   /** Runs a command in a store. */
   run(store: string, words: readonly string[], onValue: (value: RespValue) => void): void;
-  change(changes: readonly ClusterChange[], onOutcome: (outcome: ChangeOutcome) => void): void;
-  stores(): readonly TableStore[];
+  readonly change: ChangeCluster;
 }
 
 export interface FoundGroup {

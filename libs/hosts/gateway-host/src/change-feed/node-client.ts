@@ -16,20 +16,8 @@ import {
   type MergedChanges,
 } from '#libs/data/change-feed';
 import { isReachable, raiseSince, type RoutingTable } from '#libs/control/cluster';
-import type { Bus, Clock } from '#libs/foundation/ports';
-import { type DeadlineExtensions, requestWithExtensions } from '#libs/hosts/cluster-member';
-import type { Subjects } from '#libs/protocol/wire';
-
-export interface NodeClientParts {
-  readonly data: Bus;
-  readonly clock: Clock;
-  readonly extensions: DeadlineExtensions;
-  readonly subjects: Subjects;
-  readonly timeoutMs: () => number;
-  routing(): RoutingTable | undefined;
-  /** Runs an action that decodes a reply, which may be malformed. */
-  guard(action: () => void): void;
-}
+import { requestWithExtensions } from '#libs/hosts/cluster-member';
+import type { GatewayBase } from '../context/gateway-base.js';
 
 const NO_NODES: ReadonlySet<number> = new Set();
 
@@ -37,7 +25,7 @@ type Answers = ReadonlyMap<string, ChangesAnswer>;
 
 export class NodeClient {
   constructor(
-    private readonly parts: NodeClientParts,
+    private readonly parts: GatewayBase,
     /** Whether it reads replay feeds. */
     private readonly isReplay = false,
   ) {}
@@ -86,7 +74,8 @@ export class NodeClient {
    * partitions, because it may have changes that no reader has seen.
    */
   private ask(storeId: number, after: ChangeId, maxBytes: number, done: (answers: Answers | undefined) => void): void {
-    const { data: bus, clock, extensions, subjects, timeoutMs, guard } = this.parts;
+    const { data: bus, clock, extensions, subjects, guard } = this.parts;
+    const timeoutMs = this.parts.options.requestTimeoutMs;
     const routing = this.parts.routing();
     if (routing === undefined || routing.primaryOf.some((primary) => primary < 0)) return done(undefined);
     const question = encodeChangesAsked({ storeId, after, maxBytes, isReplay: this.isReplay });
@@ -98,7 +87,7 @@ export class NodeClient {
     );
     let left = asked.length;
     for (const { nodeId } of asked) {
-      const request = { nodeId, subject: subjects.changesOf(nodeId), payload: question, timeoutMs: timeoutMs() };
+      const request = { nodeId, subject: subjects.changesOf(nodeId), payload: question, timeoutMs };
       requestWithExtensions({ bus, clock, extensions }, request, (outcome) => {
         if (outcome.ok) guard(() => answers.set(nodeId, decodeChangesAnswer(outcome.message.payload.slice())));
         if (--left === 0) done(answers.size === asked.length ? answers : undefined);

@@ -1,7 +1,7 @@
 /** CLIENT LIST, KILL and UNBLOCK between gateways. The gateway that receives the command has applied the ACL rules. */
 import { type ClientFilter, clientLine, matchesClient, type RemoteClients, type RemoteOutcome } from '#libs/commands';
 import { type Task, waitFor } from '#libs/foundation/kernel';
-import type { Clock } from '#libs/foundation/ports';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { GatewayQueries, Query } from './gateway-queries.js';
 import { numberAt, type Row, textAt } from './rows.js';
@@ -11,9 +11,8 @@ const MAX_SENT_IDS = 1_000;
 /** Programs act on these results, so a busy gateway is not left out. */
 const PATIENT = { waitsWhileBusy: true };
 
-export interface ClientQueriesParts {
+export interface ClientQueriesParts extends GatewayBase {
   readonly queries: GatewayQueries;
-  readonly clock: Clock;
   readonly connections: { sessions(): Iterable<GatewaySession>; close(session: GatewaySession): void };
 }
 

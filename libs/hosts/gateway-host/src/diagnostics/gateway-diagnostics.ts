@@ -1,6 +1,5 @@
 /** Constructs the diagnostic components of a gateway, and presents them to commands. */
-import type { CommandRow, CommandTable, Diagnostics, Request } from '#libs/commands';
-import type { TableStore } from '#libs/control/cluster';
+import type { CommandRow, Diagnostics, Request } from '#libs/commands';
 import { type Task, waitFor } from '#libs/foundation/kernel';
 import type { BusSubscription } from '#libs/foundation/ports';
 import type { CallReport } from '#libs/hosts/script-host';
@@ -8,18 +7,12 @@ import type { GatewayStatistics } from '../context/statistics.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import { PlacementAdvisor, type PlacementAdvisorParts } from './advice/placement-advisor.js';
 import { CommandLatencies } from './command-latencies.js';
-import { GatewayQueries, type GatewayQueriesParts } from './gateway-queries.js';
+import { GatewayQueries } from './gateway-queries.js';
 import { HotKeys } from './hot-keys.js';
 import { LatencyEvents } from './latency-events.js';
 import { Monitors } from './monitors.js';
 import { SlowLog } from './slow-log.js';
 import { SlowRequests } from './slow-requests.js';
-
-export interface GatewayDiagnosticsParts extends GatewayQueriesParts, PlacementAdvisorParts {
-  readonly commands: CommandTable;
-  readonly statistics: GatewayStatistics;
-  stores(): readonly TableStore[];
-}
 
 export class GatewayDiagnostics implements Diagnostics {
   readonly queries: GatewayQueries;
@@ -32,7 +25,7 @@ export class GatewayDiagnostics implements Diagnostics {
   private readonly hot: HotKeys;
   private readonly requests: GatewayStatistics['requests'];
 
-  constructor(private readonly parts: GatewayDiagnosticsParts) {
+  constructor(private readonly parts: PlacementAdvisorParts) {
     this.requests = parts.statistics.requests;
     this.queries = new GatewayQueries(parts);
     this.log = new SlowLog(parts.options, parts.clock, this.queries);

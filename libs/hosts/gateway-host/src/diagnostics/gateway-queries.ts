@@ -2,12 +2,9 @@
  * Runs a query on every gateway, this one included, and collects the resulting rows. A request is one row: the cluster
  * id, the name of the query and its arguments.
  */
-import { isReachable, type RoutingTable, type TableNode } from '#libs/control/cluster';
-import { type Bus, type BusMessage, type Clock, largestMessageBytes } from '#libs/foundation/ports';
-import type { ClusterMember } from '#libs/hosts/cluster-member';
-import type { Subjects } from '#libs/protocol/wire';
-import type { GatewayOptions } from '../context/options.js';
-import type { Turn } from '../context/turn.js';
+import { isReachable, type TableNode } from '#libs/control/cluster';
+import { type BusMessage, largestMessageBytes } from '#libs/foundation/ports';
+import type { GatewayBase } from '../context/gateway-base.js';
 import { LAST_PAGE, LOST_RESULT, ResultPages } from './result-pages.js';
 import { decodeRows, encodeRows, numberAt, type Row, textAt } from './rows.js';
 
@@ -37,17 +34,6 @@ interface PatientRequest {
 export type OnRows = (rows: readonly Row[], unanswered: readonly string[]) => void;
 export type Query = (parameters: Row, done: OnRows) => void;
 
-export interface GatewayQueriesParts {
-  readonly data: Bus;
-  readonly clock: Clock;
-  readonly member: Pick<ClusterMember, 'extensions'>;
-  readonly subjects: Subjects;
-  readonly options: GatewayOptions;
-  readonly turn: Turn;
-  routing(): RoutingTable | undefined;
-  guard(action: () => void): void;
-}
-
 export class GatewayQueries {
   /** The number of queries in flight. */
   count = 0;
@@ -55,7 +41,7 @@ export class GatewayQueries {
   private readonly pages = new ResultPages();
   private readonly patient = new Set<PatientRequest>();
 
-  constructor(private readonly parts: GatewayQueriesParts) {
+  constructor(private readonly parts: GatewayBase) {
     this.handlers.set(NEXT_PAGE, (parameters) => this.pages.next(numberAt(parameters, 0)));
   }
 
@@ -88,7 +74,7 @@ export class GatewayQueries {
   tick(nowMs: number): void {
     if (this.patient.size === 0) return;
     for (const wait of this.patient) {
-      if (nowMs < wait.deadlineMs + this.parts.member.extensions.extensionFor([wait.nodeId], nowMs)) continue;
+      if (nowMs < wait.deadlineMs + this.parts.extensions.extensionFor([wait.nodeId], nowMs)) continue;
       this.patient.delete(wait);
       wait.onReply('unanswered');
     }
@@ -141,11 +127,11 @@ export class GatewayQueries {
 
   /** A gateway that does not subscribe has no rows. */
   private ask(nodeId: string, query: Row, waitsWhileBusy: boolean, onReply: (reply: Reply) => void): void {
-    const { data, clock, subjects, member, routing, guard } = this.parts;
+    const { data, clock, subjects, extensions, routing, guard } = this.parts;
     const request = encodeRows([[routing()?.table.clusterId ?? '', ...query]], data.maxPayloadBytes);
     const wait = { nodeId, deadlineMs: clock.monotonicMs() + QUERY_TIMEOUT_MS, onReply };
     if (waitsWhileBusy) this.patient.add(wait);
-    const timeoutMs = QUERY_TIMEOUT_MS + (waitsWhileBusy ? member.extensions.limits.maxPauseMs : 0);
+    const timeoutMs = QUERY_TIMEOUT_MS + (waitsWhileBusy ? extensions.limits.maxPauseMs : 0);
     data.request(subjects.diagnostics(nodeId), request, timeoutMs, (outcome) => {
       if (waitsWhileBusy && !this.patient.delete(wait)) return;
       let reply: Reply = outcome.ok || outcome.reason === 'no-responders' ? [] : 'unanswered';

@@ -13,10 +13,9 @@ import {
   type Request,
   type VisibleKeys,
 } from '#libs/commands';
-import type { RoutingTable, TableStore } from '#libs/control/cluster';
 import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
-import type { Clock } from '#libs/foundation/ports';
 import type { CallReport } from '#libs/hosts/script-host';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { CrossingSamples } from './advice/crossing-samples.js';
 import type { GatewayQueries, Query } from './gateway-queries.js';
@@ -37,10 +36,7 @@ const KEY_AT = 3;
 /** The commands with which a queue's consumers take their work. */
 const POP = /^(?:b?[lrz]m?pop|b?lmove|xread|xack)/;
 
-export interface HotKeysParts {
-  readonly clock: Clock;
-  routing(): RoutingTable | undefined;
-  stores(): readonly TableStore[];
+export interface HotKeysParts extends GatewayBase {
   readonly samples: Pick<CrossingSamples, 'addCommand'>;
 }
 

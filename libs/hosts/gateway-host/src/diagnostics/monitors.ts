@@ -6,9 +6,10 @@ import { type CommandRow, MONITOR_LIMITS, type Request, shownWords } from '#libs
 import { latin1Bytes } from '#libs/foundation/kernel';
 import type { CallReport } from '#libs/hosts/script-host';
 import { isSubjectToken } from '#libs/protocol/wire';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import { clientAddress } from '../sessions/client-address.js';
-import type { GatewayQueries, GatewayQueriesParts, Query } from './gateway-queries.js';
+import type { GatewayQueries, Query } from './gateway-queries.js';
 import { monitorLine } from './monitor-line.js';
 import { decodeRows, encodeRows, textAt } from './rows.js';
 
@@ -34,7 +35,7 @@ export class Monitors {
   private dropped = 0;
 
   constructor(
-    private readonly parts: GatewayQueriesParts,
+    private readonly parts: GatewayBase,
     queries: GatewayQueries,
   ) {
     this.watch = queries.define(

@@ -3,13 +3,12 @@
  * or failed. A command that is split into shares is recorded when its last share ends, and one that runs in steps is
  * reported as a whole. The command runner reports the commands that the gateway executes itself.
  */
-import { type CommandRow, type CommandTable, type Request, requestOfWords, shownWords } from '#libs/commands';
-import type { TableStore } from '#libs/control/cluster';
+import { type CommandRow, type Request, requestOfWords, shownWords } from '#libs/commands';
 import { DecodeError, hasHeadroom, hexText, latin1Bytes } from '#libs/foundation/kernel';
 import type { TraceContext } from '#libs/foundation/ports';
 import { RequestScanner } from '#libs/protocol/resp';
 import { decodeRequestContext, OperationsReader } from '#libs/protocol/wire';
-import type { GatewayOptions } from '../context/options.js';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { RoutedOperations, SlowOperations, EndedCommand } from '../routing/router-events.js';
 import type { InFlightFrame } from '../in-flight/node-link.js';
 import { GatewaySession } from '../sessions/gateway-session.js';
@@ -56,12 +55,9 @@ export interface LocalCommand {
   readonly words: readonly string[];
 }
 
-export interface SlowRequestsParts {
-  readonly options: GatewayOptions;
-  readonly commands: CommandTable;
+export interface SlowRequestsParts extends GatewayBase {
   readonly log: SlowLog;
   readonly events: LatencyEvents;
-  stores(): readonly TableStore[];
 }
 
 export class SlowRequests implements SlowOperations {

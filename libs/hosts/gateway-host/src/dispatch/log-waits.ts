@@ -6,23 +6,16 @@
 import type { Procedure, SyncedLogs } from '#libs/commands';
 import type { RoutingTable } from '#libs/control/cluster';
 import { allTasks, BOUNDS, errorText, latin1Bytes, type Task, waitFor } from '#libs/foundation/kernel';
-import type { Subjects } from '#libs/protocol/wire';
 import type { LoggingNodes } from '../admin/storage-reports.js';
-import type { GatewayPorts } from '../context/gateway-ports.js';
-import type { GatewayOptions } from '../context/options.js';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { OnReached, ReplicaWaits } from './replica-waits.js';
 
 const RETRY_MS = 100;
 const NO_LOG = 'ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.';
 
-export interface LogWaitsParts {
-  readonly ports: Pick<GatewayPorts, 'data'>;
-  readonly options: GatewayOptions;
-  readonly subjects: Subjects;
+export interface LogWaitsParts extends GatewayBase {
   readonly waits: ReplicaWaits;
-  readonly lifecycle: { readonly isStopping: boolean };
-  routing(): RoutingTable | undefined;
   logging(): LoggingNodes;
 }
 

@@ -19,13 +19,13 @@ import {
   DEFAULT_STORE_NAME,
   type ForgetMarker,
   type IndexEdit,
-  type RoutingTable,
   type TableStore,
 } from '#libs/control/cluster';
 import { latin1Bytes, startTask, type Task, utf8Text, waitFor } from '#libs/foundation/kernel';
-import type { ClientSocket, Clock, Logger, Timers } from '#libs/foundation/ports';
+import type { ClientSocket } from '#libs/foundation/ports';
 import { REPLIES, RequestScanner, RespError } from '#libs/protocol/resp';
 import { CONSISTENCY, consistencyOf } from '#libs/protocol/wire';
+import type { ChangeCluster, GatewayBase } from '../context/gateway-base.js';
 import { type ClientIdentity, identityOf, identityOfSteps } from '../sessions/client-identity.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
@@ -39,8 +39,7 @@ const MAX_LOGGED_PATTERN_BYTES = 1024;
 const STOPPING = 'ERR the gateway is shutting down, and the command was broken off';
 const NO_STORE = { store: DEFAULT_STORE_NAME, storeId: DEFAULT_STORE_ID, database: 0, levelFlags: 0 };
 
-export interface ProceduresParts {
-  readonly ports: { readonly clock: Clock; readonly timers: Timers; readonly logger: Logger };
+export interface ProceduresParts extends GatewayBase {
   readonly nested: NestedCommands;
   readonly localTraces: LocalTraces;
   readonly cursors: Cursors;
@@ -51,9 +50,7 @@ export interface ProceduresParts {
     receive(session: GatewaySession, chunk: Uint8Array): void;
     disconnect(session: GatewaySession): void;
   };
-  routing(): RoutingTable | undefined;
-  stores(): readonly TableStore[];
-  change(changes: readonly ClusterChange[], onOutcome: (outcome: ChangeOutcome) => void, requester?: Requester): void;
+  readonly change: ChangeCluster;
 }
 
 type Place = Pick<GatewaySession, 'store' | 'storeId' | 'database' | 'levelFlags'>;

@@ -2,7 +2,7 @@
  * The health of the cluster as one gateway sees it. Requests are sampled on each sweep, and the conditions are updated
  * once a second. Only a slow link of this gateway affects its readiness.
  */
-import type { BusyNode, ClusterView, CommandTable, HealthView } from '#libs/commands';
+import type { BusyNode, ClusterView, HealthView } from '#libs/commands';
 import {
   type BusyReport,
   type Heartbeat,
@@ -11,12 +11,12 @@ import {
   portIdOf,
   type SickNode,
 } from '#libs/control/cluster';
-import type { DeadlineExtensions } from '#libs/hosts/cluster-member';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { NodeLinks } from '../in-flight/node-links.js';
 import { Alarm } from './alarm.js';
 import type { HealthAnnouncer } from './health-announcer.js';
 import { NodeSymptoms, type Symptoms } from './node-symptoms.js';
-import { SlowLink, type SlowLinkParts } from './slow-link.js';
+import { SlowLink } from './slow-link.js';
 
 const INTERVAL_MS = 1_000;
 /** A sweep that is later means that this gateway was stalled itself, so replies may be waiting to be read. */
@@ -70,10 +70,8 @@ class MemberAlarms {
   }
 }
 
-export interface ClusterHealthParts extends SlowLinkParts {
+export interface ClusterHealthParts extends GatewayBase {
   readonly links: NodeLinks;
-  readonly extensions: DeadlineExtensions;
-  readonly commands: CommandTable;
   readonly members: Pick<ClusterView, 'nodes' | 'leader' | 'isSilent'>;
   readonly announcer: HealthAnnouncer;
   /** Whether both of the gateway's bus connections are up. */

@@ -14,10 +14,9 @@ import {
   type ShardFacts,
 } from '#libs/commands';
 import { errorText, type Task, waitFor } from '#libs/foundation/kernel';
-import type { Rng } from '#libs/foundation/ports';
 import { RespError } from '#libs/protocol/resp';
-import { NodeClient, type NodeClientParts } from '../change-feed/node-client.js';
-import type { GatewayOptions } from '../context/options.js';
+import { NodeClient } from '../change-feed/node-client.js';
+import type { GatewayBase } from '../context/gateway-base.js';
 import { GroupUndoer } from './group-undoer.js';
 import { type PartitionWork, RestoreSteps, TRIMMED } from './restore-steps.js';
 import { type PieceResult, RestoreTally } from './restore-tally.js';
@@ -28,16 +27,11 @@ import { UndoRoom } from './undo-room.js';
 /** The number of partitions that are restored concurrently. A piece spends most of its time waiting for the disk. */
 const PARALLEL = 16;
 
-export interface RestoresParts extends NodeClientParts {
-  readonly options: GatewayOptions;
-  readonly rng: Rng;
-}
-
 export class Restores {
   /** The restores and undos that are running, apart from dry runs. */
   count = 0;
 
-  constructor(private readonly parts: RestoresParts) {}
+  constructor(private readonly parts: GatewayBase) {}
 
   *run(procedure: Procedure, request: RestoreRequest): Task<RestoreOutcome> {
     this.count += Number(!request.isDryRun);
@@ -62,7 +56,7 @@ class RestoreJob {
   private times: RestoreTimes = { atMs: 0, untilMs: 0 };
 
   constructor(
-    private readonly parts: RestoresParts,
+    private readonly parts: GatewayBase,
     private readonly procedure: Procedure,
     private readonly request: RestoreRequest,
   ) {

@@ -3,11 +3,9 @@
  * the later one. A command exchanges once to learn the latest version, and then until every gateway has confirmed the next.
  */
 import type { PauseControl, PauseMode } from '#libs/commands';
-import { isReachable, type RoutingTable } from '#libs/control/cluster';
+import { isReachable } from '#libs/control/cluster';
 import { errorText } from '#libs/foundation/kernel';
-import type { Clock, Timers } from '#libs/foundation/ports';
-import type { GatewayOptions } from '../context/options.js';
-import type { Turn } from '../context/turn.js';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewayQueries, Query } from '../diagnostics/gateway-queries.js';
 import { numberAt, type Row, textAt } from '../diagnostics/rows.js';
 import type { PauseGate } from './pause-gate.js';
@@ -30,15 +28,9 @@ const CELLS = { sender: 0, version: 1, origin: 2, mode: 3, leftMs: 4, isSettling
 
 type OnDone = (error: string | undefined) => void;
 
-export interface ClusterPauseParts {
+export interface ClusterPauseParts extends GatewayBase {
   readonly gate: PauseGate;
   readonly queries: GatewayQueries;
-  readonly options: Pick<GatewayOptions, 'nodeId' | 'requestTimeoutMs'>;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly turn: Turn;
-  readonly lifecycle: { readonly isStopping: boolean };
-  routing(): RoutingTable | undefined;
 }
 
 export class ClusterPause implements PauseControl {

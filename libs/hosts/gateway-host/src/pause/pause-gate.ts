@@ -4,10 +4,8 @@
  */
 import { errorText, latin1Bytes } from '#libs/foundation/kernel';
 import type { ClientWait } from '#libs/commands';
-import type { Clock, Timers } from '#libs/foundation/ports';
 import type { RequestScanner } from '#libs/protocol/resp';
-import type { GatewayOptions } from '../context/options.js';
-import type { Turn } from '../context/turn.js';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { HeldCommands, HeldScope } from './held-commands.js';
 import { modeAt, NEVER_PAUSED, type PauseState } from './pause-state.js';
@@ -17,12 +15,8 @@ const PAUSED = latin1Bytes(`-${errorText('PAUSED')}\r\n`);
 /** As in Redis, a held client counts as blocked, but CLIENT UNBLOCK does not release it. */
 const HELD: ClientWait = { isWaiting: true, interrupt: () => false };
 
-export interface PauseGateParts {
+export interface PauseGateParts extends Omit<GatewayBase, 'commands'> {
   readonly commands: HeldCommands;
-  readonly options: GatewayOptions;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly turn: Turn;
   readonly connections: Record<'block' | 'unblock', (session: GatewaySession) => void>;
   /** Until the pause has settled, blocked clients may take the elements of earlier writes. */
   readonly blocked: { isPaused: boolean };

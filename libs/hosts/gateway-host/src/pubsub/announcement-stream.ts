@@ -3,7 +3,7 @@
  * whose counts have changed. One frame is in flight at a time, so changes are merged while the receiver is slow.
  */
 import type { SubscriptionKind } from '#libs/commands';
-import type { Bus, Clock, RequestOutcome } from '#libs/foundation/ports';
+import type { RequestOutcome } from '#libs/foundation/ports';
 import {
   decodeSubscribersAck,
   encodeSubscribers,
@@ -12,6 +12,7 @@ import {
   type SubscriberAnnouncement,
   type SubscriberCount,
 } from '#libs/protocol/wire';
+import type { GatewayBase } from '../context/gateway-base.js';
 import { type Listeners, nameCount } from './listener-index.js';
 
 /** A frame takes no further count at this size. With the longest name, it still fits the smallest bus message. */
@@ -26,9 +27,7 @@ const MAX_EXCESS_CHANGES = 10_000;
 
 export type AnnouncementHeader = Omit<SubscriberAnnouncement, 'stream' | 'sequence' | 'counts'>;
 
-export interface AnnouncementStreamParts {
-  readonly data: Bus;
-  readonly clock: Clock;
+export interface AnnouncementStreamParts extends GatewayBase {
   readonly subject: string;
   readonly listeners: Listeners;
   header(): AnnouncementHeader;
@@ -37,7 +36,6 @@ export interface AnnouncementStreamParts {
   version(): number;
   /** Called when {@link AnnouncementStream.isBehind} may have changed. */
   onProgress(): void;
-  guard(action: () => void): void;
 }
 
 interface SentFrame {

@@ -3,23 +3,17 @@
  * sends all others, so the next sender may begin only once the gateways have the earlier messages.
  * See docs/internals/transactions.md.
  */
-import { isReachable, type RoutingTable } from '#libs/control/cluster';
+import { isReachable } from '#libs/control/cluster';
 import { NO_BYTES } from '#libs/foundation/kernel';
-import type { Bus } from '#libs/foundation/ports';
 import { DELIVERY_TIMEOUT_MS, MessageDeliveries } from '#libs/hosts/cluster-member';
-import { type AwaitedMessages, encodeAwaitedMessages, type MessageReceipt, type Subjects } from '#libs/protocol/wire';
-import type { GatewayOptions } from '../context/options.js';
+import { type AwaitedMessages, encodeAwaitedMessages, type MessageReceipt } from '#libs/protocol/wire';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 
 /** So many receipts fit the smallest bus message. */
 const MAX_RECEIPTS_PER_REQUEST = 8_192;
 
-export interface MessageOrderParts {
-  readonly data: Bus;
-  readonly subjects: Subjects;
-  readonly options: Pick<GatewayOptions, 'nodeId' | 'mode' | 'requestTimeoutMs'>;
-  readonly turn: { open(): void };
-  routing(): RoutingTable | undefined;
+export interface MessageOrderParts extends GatewayBase {
   /** Calls back once the messages that this gateway has published so far have left it. */
   whenSent(done: () => void): void;
 }

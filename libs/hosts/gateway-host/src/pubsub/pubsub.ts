@@ -4,18 +4,8 @@
  */
 import type { SubscriptionKind } from '#libs/commands';
 import { BOUNDS, ByteWriter, DecodeError, errorText, latin1Text, NO_BYTES } from '#libs/foundation/kernel';
-import { AnnouncedSubscribers, drawIncarnation, type DeadlineExtensions } from '#libs/hosts/cluster-member';
-import {
-  asLongWork,
-  type BusMessage,
-  type LongWork,
-  parseTraceparent,
-  type Rng,
-  SPANS,
-  startAsync,
-  type Telemetry,
-  type Timers,
-} from '#libs/foundation/ports';
+import { AnnouncedSubscribers, drawIncarnation } from '#libs/hosts/cluster-member';
+import { asLongWork, type BusMessage, parseTraceparent, SPANS, startAsync } from '#libs/foundation/ports';
 import { isReachable } from '#libs/control/cluster';
 import { channelKindOf } from '#libs/hosts/script-host';
 import { GlobSet, RequestScanner } from '#libs/protocol/resp';
@@ -30,9 +20,9 @@ import {
   PublicationsReader,
   readFrameType,
 } from '#libs/protocol/wire';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { ClusterPort } from '../cluster-port/cluster-port.js';
-import type { GatewayOptions } from '../context/options.js';
 import type { LocalTraces } from '../tracing/local-traces.js';
 import { BusInterest } from './bus-interest.js';
 import { shardGroupOf, subjectsFor } from './channel-subjects.js';
@@ -43,25 +33,15 @@ import { MessageWriter, type Publication, publicationOf } from './message-writer
 import { MovedChannels } from './moved-channels.js';
 import { PublicationAssemblies } from './publication-assemblies.js';
 import { FRAME_OVERHEAD_BYTES, PublicationSender } from './publication-sender.js';
-import { SubscriberAnnouncer, type SubscriberAnnouncerParts } from './subscriber-announcer.js';
+import { SubscriberAnnouncer } from './subscriber-announcer.js';
 import { SubscriberView } from './subscriber-view.js';
 import { subscriptionRefusal } from './subscription-limits.js';
 import { SessionSubscriptions } from '../sessions/session-subscriptions.js';
 
-export interface PubSubParts extends SubscriberAnnouncerParts {
-  readonly timers: Timers;
-  readonly rng: Rng;
-  /** Removing all subscriptions of a client can take long. */
-  readonly work: LongWork;
-  readonly telemetry: Telemetry;
+export interface PubSubParts extends GatewayBase {
   readonly localTraces: LocalTraces;
-  readonly options: Pick<GatewayOptions, 'nodeId' | 'mode' | 'maxValueBytes' | 'requestTimeoutMs'>;
   /** A cluster port reports only its own subscribers, and only the keyspace events of its partitions. */
   readonly port?: ClusterPort | undefined;
-  /** While this returns true, no message is exchanged over the bus. See {@link ClusterMember.isAwaitingOwnCluster}. */
-  isAwaitingOwnCluster(): boolean;
-  /** Runs an action that decodes a message, which may be malformed. */
-  guard(action: () => void): void;
 }
 
 export class PubSub {
@@ -95,7 +75,7 @@ export class PubSub {
     const { data, timers, guard } = parts;
     this.announcer = new SubscriberAnnouncer(parts, this.listeners);
     this.order = new MessageOrder({ ...parts, whenSent: (done) => this.whenAllSent(done) });
-    this.announced = new AnnouncedSubscribers(parts);
+    this.announced = new AnnouncedSubscribers({ ...parts, work: parts.member.work });
     this.view = new SubscriberView(
       this.listeners,
       this.announced,
@@ -168,7 +148,8 @@ export class PubSub {
   unsubscribeAll(session: GatewaySession): void {
     const { subscriptions } = session;
     if (subscriptions === undefined) return;
-    asLongWork(this.parts.work, 'expiry', () => {
+    // Removing all subscriptions of a client can take long.
+    asLongWork(this.parts.member.work, 'expiry', () => {
       for (const [kind, name] of subscriptions.all()) this.unsubscribe(session, kind, name);
     });
   }
@@ -182,9 +163,9 @@ export class PubSub {
   publish(kind: 'channels' | 'shardChannels', publication: Publication): number {
     const receivers = this.deliver(kind, publication);
     if (!this.isShared) return receivers;
-    const { localTraces, telemetry, clock } = this.parts;
+    const { localTraces, ports, clock } = this.parts;
     const trace = localTraces.current?.context;
-    this.senderOf(kind, publication).add(publication, trace && startAsync(telemetry, trace, clock.monotonicMs()));
+    this.senderOf(kind, publication).add(publication, trace && startAsync(ports.telemetry, trace, clock.monotonicMs()));
     this.parts.turn.open();
     const { buffer, channelOffset, channelLength } = publication;
     return receivers + this.view.remote.receivers(kind, buffer, channelOffset, channelLength);
@@ -207,7 +188,7 @@ export class PubSub {
 
   /** Delivers the messages that a storage node relays, and acknowledges them. Throws DecodeError. */
   onRelayed({ payload, replyTo }: BusMessage): void {
-    if (replyTo === undefined || this.parts.isAwaitingOwnCluster()) return;
+    if (replyTo === undefined || this.parts.member.isAwaitingOwnCluster) return;
     if (payload.length > 0) this.deliverRelayed(payload);
     this.parts.data.publish(replyTo, NO_BYTES);
   }
@@ -229,15 +210,15 @@ export class PubSub {
   }
 
   /** Call this periodically. */
-  sweep(nowMs: number, extensions: DeadlineExtensions): void {
+  sweep(nowMs: number): void {
     this.moved.sweep(nowMs);
     this.announcer.sweep(nowMs);
-    this.announced.sweep(nowMs, extensions);
+    this.announced.sweep(nowMs, this.parts.extensions);
   }
 
-  /** In standalone mode there are no other gateways to publish to. */
+  /** In standalone mode there are no other gateways. A gateway that awaits its own cluster exchanges no messages. */
   private get isShared(): boolean {
-    return this.parts.options.mode !== 'standalone' && !this.parts.isAwaitingOwnCluster();
+    return this.parts.options.mode !== 'standalone' && !this.parts.member.isAwaitingOwnCluster;
   }
 
   /** A node that returns after a failover would send its messages behind those of its successor, so they are dropped. */
@@ -290,7 +271,7 @@ export class PubSub {
 
   /** Receives the frame of a sampled publication in a span. Returns false, and does nothing, for any other frame. */
   private receiveTraced(subject: string, frame: Uint8Array, traceparent = ''): boolean {
-    const { telemetry } = this.parts;
+    const { telemetry } = this.parts.ports;
     const parent = parseTraceparent(traceparent);
     if (!telemetry.enabled || parent === undefined || readFrameType(frame) !== FRAME_TYPES.PUBLICATIONS) return false;
     this.reader.open(frame);
@@ -323,7 +304,7 @@ export class PubSub {
     const reader = payload.length > BOUNDS.maxFrameBytes ? new PublicationsReader() : this.reader;
     reader.open(payload);
     // Local subscribers have already received this gateway's own messages.
-    if (reader.incarnation === this.self || parts.isAwaitingOwnCluster()) return;
+    if (reader.incarnation === this.self || parts.member.isAwaitingOwnCluster) return;
     const isOfAll = subject === parts.subjects.publications || subject === parts.subjects.keyspaceEvents;
     const port = subject === parts.subjects.keyspaceEvents ? parts.port : undefined;
     while (reader.advance()) {

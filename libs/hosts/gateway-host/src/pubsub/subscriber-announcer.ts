@@ -4,27 +4,13 @@
  */
 import type { SubscriptionKind } from '#libs/commands';
 import { isReachable, type RoutingTable, type TableNode } from '#libs/control/cluster';
-import type { Bus, Clock } from '#libs/foundation/ports';
-import type { Subjects } from '#libs/protocol/wire';
-import type { Turn } from '../context/turn.js';
+import type { GatewayBase } from '../context/gateway-base.js';
 import { type AnnouncementHeader, AnnouncementStream, type AnnouncementStreamParts } from './announcement-stream.js';
 import { createListeners, type Listeners } from './listener-index.js';
 
 /** The maximum time that a client waits for the other members to count its subscriptions. */
 const MAX_WAIT_MS = 1_000;
 const NO_LISTENERS = createListeners();
-
-export interface SubscriberAnnouncerParts {
-  readonly data: Bus;
-  readonly clock: Clock;
-  readonly subjects: Subjects;
-  readonly turn: Turn;
-  readonly nodeId: string;
-  readonly incarnation: number;
-  routing(): RoutingTable | undefined;
-  hasClusterScope(): boolean;
-  guard(action: () => void): void;
-}
 
 interface Waiter {
   readonly version: number;
@@ -47,7 +33,7 @@ export class SubscriberAnnouncer {
   private wasEverShared = false;
 
   constructor(
-    private readonly parts: SubscriberAnnouncerParts,
+    private readonly parts: GatewayBase,
     private readonly listeners: Listeners,
   ) {}
 
@@ -118,7 +104,8 @@ export class SubscriberAnnouncer {
   }
 
   private receiversIn({ nodes }: RoutingTable): readonly TableNode[] {
-    const isOtherGateway = ({ role, nodeId }: TableNode): boolean => role === 'gateway' && nodeId !== this.parts.nodeId;
+    const isOtherGateway = ({ role, nodeId }: TableNode): boolean =>
+      role === 'gateway' && nodeId !== this.parts.options.nodeId;
     return nodes.filter(
       (node) =>
         isReachable(node.status) && (node.role === 'storage-node' || (this.wasEverShared && isOtherGateway(node))),
@@ -126,16 +113,13 @@ export class SubscriberAnnouncer {
   }
 
   private open({ nodeId }: TableNode, isActive: boolean): AnnouncementStream {
-    const { data, clock, subjects, guard } = this.parts;
     const source: Pick<AnnouncementStreamParts, 'listeners' | 'version'> = isActive
       ? { listeners: this.listeners, version: () => this.version }
       : { listeners: NO_LISTENERS, version: () => 1 };
     return new AnnouncementStream({
+      ...this.parts,
       ...source,
-      data,
-      clock,
-      guard,
-      subject: subjects.subscriberCounts(nodeId),
+      subject: this.parts.subjects.subscriberCounts(nodeId),
       header: () => this.header(),
       nextStreamId: () => (this.lastStreamId = (this.lastStreamId + 1) >>> 0),
       onProgress: () => this.releaseWaiters(),
@@ -144,7 +128,13 @@ export class SubscriberAnnouncer {
 
   private header(): AnnouncementHeader {
     const { clusterId, tableVersion } = (this.followed as RoutingTable).table;
-    const { nodeId: gatewayId, incarnation } = this.parts;
-    return { clusterId, gatewayId, incarnation, tableVersion, isShared: this.isShared };
+    const { options, member } = this.parts;
+    return {
+      clusterId,
+      gatewayId: options.nodeId,
+      incarnation: member.incarnation,
+      tableVersion,
+      isShared: this.isShared,
+    };
   }
 }

@@ -13,10 +13,9 @@ import {
   withGathered,
 } from '#libs/control/cluster';
 import { backoffMs, DATABASE_COUNT, startTask, type Task, waitFor } from '#libs/foundation/kernel';
-import type { Clock, Logger } from '#libs/foundation/ports';
 import { fieldsOf, listOf, textOf } from '#libs/protocol/rdb';
 import { RespError } from '#libs/protocol/resp';
-import type { GatewayOptions } from '../context/options.js';
+import type { GatewayBase } from '../context/gateway-base.js';
 import { placementOf } from '../diagnostics/advice/crossing-samples.js';
 import type { PlacementAdvisor } from '../diagnostics/advice/placement-advisor.js';
 import { bytesText, type Traffic, validPrefix } from '../diagnostics/advice/prefix-choice.js';
@@ -41,9 +40,7 @@ const MEASUREMENT_MS = { result: 300_000, error: 30_000 } as const;
 const OLD_VERSIONS = '-5m';
 const SHORT_MEMORY_SHARE = 0.85;
 
-export interface QueueGathererParts {
-  readonly ports: { readonly clock: Clock; readonly logger: Logger };
-  readonly options: GatewayOptions;
+export interface QueueGathererParts extends GatewayBase {
   readonly advisor: PlacementAdvisor;
   readonly queries: GatewayQueries;
   readonly relocations: Relocations;
@@ -51,7 +48,6 @@ export interface QueueGathererParts {
   procedureIn(store: TableStore): Procedure;
   /** Whether a restore or an undo is running through this gateway. */
   isRestoring(): boolean;
-  routing(): RoutingTable | undefined;
 }
 
 export class QueueGatherer {

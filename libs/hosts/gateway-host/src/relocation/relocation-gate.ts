@@ -2,20 +2,11 @@
  * Holds the commands that a change of prefixes affects, in their connections' input. They are planned once it has ended. The
  * storage nodes would refuse them, so this only saves clients an error.
  */
-import {
-  arityMatches,
-  type Command,
-  type CommandTable,
-  exec,
-  isScriptCall,
-  KeyIndexes,
-  type Request,
-  usesAllKeys,
-} from '#libs/commands';
+import { arityMatches, type Command, exec, isScriptCall, KeyIndexes, type Request, usesAllKeys } from '#libs/commands';
 import { type RoutingTable, slotPrefixesOf } from '#libs/control/cluster';
 import { slotOfKey, type SlotPrefixes } from '#libs/foundation/kernel';
 import type { RequestScanner } from '#libs/protocol/resp';
-import type { Turn } from '../context/turn.js';
+import type { GatewayBase } from '../context/gateway-base.js';
 import { unwrapped } from '../pause/held-commands.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
@@ -23,10 +14,8 @@ import type { GatewaySession } from '../sessions/gateway-session.js';
 /** Commands are held for this long, or for `limits.max_pause_ms` if that is longer. */
 const MIN_HOLD_MS = 15_000;
 
-export interface RelocationGateParts {
-  readonly commands: CommandTable;
+export interface RelocationGateParts extends GatewayBase {
   readonly router: OperationRouter;
-  readonly turn: Turn;
   readonly connections: Record<'block' | 'unblock', (session: GatewaySession) => void> & {
     sessions(): Iterable<GatewaySession>;
   };

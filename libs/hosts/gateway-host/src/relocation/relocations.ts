@@ -25,9 +25,7 @@ import {
 } from '#libs/control/cluster';
 import { allTasks, backoffMs, latin1Bytes, startTask, type Task, waitFor } from '#libs/foundation/kernel';
 import { RespError } from '#libs/protocol/resp';
-import type { Subjects } from '#libs/protocol/wire';
-import type { GatewayPorts } from '../context/gateway-ports.js';
-import type { GatewayOptions } from '../context/options.js';
+import type { ChangeCluster, GatewayBase } from '../context/gateway-base.js';
 import type { GatewayQueries, Query } from '../diagnostics/gateway-queries.js';
 import { numberAt } from '../diagnostics/rows.js';
 import { MAX_AUTOMATIC_PAUSE_MS, REFUSALS } from '../diagnostics/advice/queue-choice.js';
@@ -59,14 +57,10 @@ const ABORTED = 'a member of the cluster has failed or changed';
 
 type Relocate = Extract<ClusterChange, { type: 'Relocate' }>;
 
-export interface RelocationsParts {
-  readonly ports: Pick<GatewayPorts, 'data' | 'rng' | 'logger'>;
-  readonly options: GatewayOptions;
-  readonly subjects: Subjects;
+export interface RelocationsParts extends GatewayBase {
   readonly gate: RelocationGate;
   readonly queries: GatewayQueries;
-  routing(): RoutingTable | undefined;
-  change(changes: readonly ClusterChange[], onOutcome: (outcome: ChangeOutcome) => void): void;
+  readonly change: ChangeCluster;
 }
 
 export class Relocations {

@@ -2,23 +2,12 @@
  * The scripts and functions that a gateway knows. Scripts are in a cache that the gateways share on demand. Function
  * libraries are in the cluster table. See docs/internals/scripts.md.
  */
-import { changeErrorText, type CommandTable, type RegistryChange, type ScriptRegistry } from '#libs/commands';
-import {
-  type ChangeOutcome,
-  CLUSTER_LIMITS,
-  type ClusterChange,
-  type ClusterTable,
-  librariesBytes,
-  type TableLibrary,
-} from '#libs/control/cluster';
+import { changeErrorText, type RegistryChange, type ScriptRegistry } from '#libs/commands';
+import { CLUSTER_LIMITS, type ClusterTable, librariesBytes, type TableLibrary } from '#libs/control/cluster';
 import { errorText, latin1Bytes, latin1Text, parseScriptShebang, sha1Hex } from '#libs/foundation/kernel';
 import type { ScriptKind } from '#libs/foundation/ports';
 import { flagBits } from '#libs/hosts/script-host';
-import type { GatewayPorts } from '../context/gateway-ports.js';
-import type { LuaBudget } from '../context/lua-budget.js';
-import type { GatewayOptions } from '../context/options.js';
-import type { Turn } from '../context/turn.js';
-import type { GatewayQueries } from '../diagnostics/gateway-queries.js';
+import type { ChangeCluster } from '../context/gateway-base.js';
 import { areConfined } from './confined-calls.js';
 import { type CachedScript, ScriptCache, SHA_CHARS } from './script-cache.js';
 import { ScriptExchange } from './script-exchange.js';
@@ -33,16 +22,9 @@ const TOO_SLOW = `ERR the libraries took more than ${MAX_COMPILE_MS} ms to load;
 const NO_RUNTIME = 'ERR this gateway has no script runtime';
 const TOO_LARGE = 'ERR the script is larger than scripts.max_cached_bytes';
 
-export interface GatewayScriptsParts extends Pick<ScriptKillerParts, 'subjects' | 'killAcross'> {
-  readonly ports: GatewayPorts;
-  readonly commands: CommandTable;
-  readonly options: GatewayOptions;
-  readonly queries: GatewayQueries;
-  readonly turn: Turn;
-  readonly lua: LuaBudget;
+export interface GatewayScriptsParts extends ScriptKillerParts {
   refusal(): string | undefined;
-  requestTable(): void;
-  change(changes: readonly ClusterChange[], onOutcome: (outcome: ChangeOutcome) => void): void;
+  readonly change: ChangeCluster;
 }
 
 export class GatewayScripts implements ScriptRegistry {
@@ -55,7 +37,7 @@ export class GatewayScripts implements ScriptRegistry {
   private functions: ReadonlyMap<string, CachedScript> | undefined;
 
   constructor(private readonly parts: GatewayScriptsParts) {
-    const { ports, options, queries, requestTable } = parts;
+    const { options, queries } = parts;
     this.cache = new ScriptCache(options.scripts);
     this.exchange = new ScriptExchange({
       queries,
@@ -63,15 +45,9 @@ export class GatewayScripts implements ScriptRegistry {
       generation: () => this.table?.scriptGeneration ?? 0,
       accept: (source, isLoaded) => void this.remember(source, isLoaded),
     });
-    this.killer = new ScriptKiller({ ...parts, control: ports.control });
+    this.killer = new ScriptKiller(parts);
     const tableVersion = (): number => this.table?.tableVersion ?? 0;
-    this.confirmations = new TableConfirmations({
-      ...ports,
-      queries,
-      nodeId: options.nodeId,
-      tableVersion,
-      requestTable,
-    });
+    this.confirmations = new TableConfirmations({ ...parts, tableVersion });
   }
 
   get refusal(): string | undefined {

@@ -2,17 +2,14 @@
  * SCRIPT KILL and FUNCTION KILL. A script that blocks its process is reached through the busy reporter. A script across
  * partitions also waits between its calls, and is then reached through its gateway.
  */
-import type { Bus, ScriptKind } from '#libs/foundation/ports';
+import type { ScriptKind } from '#libs/foundation/ports';
 import { requestKill } from '#libs/hosts/cluster-member';
-import type { Subjects } from '#libs/protocol/wire';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewayQueries, Query } from '../diagnostics/gateway-queries.js';
 import { textAt } from '../diagnostics/rows.js';
 
-export interface ScriptKillerParts {
-  readonly control: Bus;
-  readonly subjects: Subjects;
+export interface ScriptKillerParts extends GatewayBase {
   readonly queries: GatewayQueries;
-  readonly turn: { open(): void };
   /** Stops this gateway's scripts across partitions. Returns whether there were any. */
   killAcross(kind: ScriptKind): boolean;
 }

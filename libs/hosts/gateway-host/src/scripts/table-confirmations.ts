@@ -2,8 +2,7 @@
  * Waits until every gateway that is up has a given version of the cluster table. A gateway that does not reply is asked
  * again until the coordinators have marked it as down.
  */
-import type { Clock, Timers } from '#libs/foundation/ports';
-import type { DeadlineExtensions } from '#libs/hosts/cluster-member';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewayQueries, Query } from '../diagnostics/gateway-queries.js';
 import { numberAt, textAt } from '../diagnostics/rows.js';
 
@@ -11,14 +10,9 @@ import { numberAt, textAt } from '../diagnostics/rows.js';
 const MAX_WAIT_MS = 5_000;
 const RETRY_MS = 10;
 
-export interface TableConfirmationsParts {
+export interface TableConfirmationsParts extends GatewayBase {
   readonly queries: GatewayQueries;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly extensions?: DeadlineExtensions;
-  readonly nodeId: string;
   tableVersion(): number;
-  requestTable(): void;
 }
 
 export class TableConfirmations {
@@ -29,8 +23,8 @@ export class TableConfirmations {
   constructor(private readonly parts: TableConfirmationsParts) {
     this.askLagging = parts.queries.defineRemote('table-behind', (query) => {
       if (parts.tableVersion() >= numberAt(query, 0)) return [];
-      parts.requestTable();
-      return [[parts.nodeId]];
+      parts.member.requestTable();
+      return [[parts.options.nodeId]];
     });
   }
 
@@ -42,7 +36,7 @@ export class TableConfirmations {
       this.askLagging([tableVersion], (rows, unanswered) => {
         const unconfirmed = [...rows.map((row) => textAt(row, 0)), ...unanswered];
         const nowMs = clock.monotonicMs();
-        const extensionMs = this.parts.extensions?.extensionFor(unconfirmed, nowMs) ?? 0;
+        const extensionMs = this.parts.ports.extensions?.extensionFor(unconfirmed, nowMs) ?? 0;
         if (unconfirmed.length > 0 && nowMs < deadlineMs + extensionMs) return void timers.after(RETRY_MS, ask);
         this.count--;
         done(unconfirmed);

@@ -5,9 +5,7 @@
  * key, so a short disagreement is harmless.
  */
 import { type Heartbeat, isLive, type RoutingTable, type SentinelReport } from '#libs/control/cluster';
-import type { Clock } from '#libs/foundation/ports';
-import type { DeadlineExtensions } from '#libs/hosts/cluster-member';
-import type { GatewayOptions } from '../context/options.js';
+import type { GatewayBase } from '../context/gateway-base.js';
 
 export interface SentinelMember extends SentinelReport {
   readonly nodeId: string;
@@ -24,17 +22,10 @@ export interface Roster {
   readonly replicas: readonly SentinelMember[];
 }
 
-export interface SentinelGroupParts {
-  readonly options: GatewayOptions;
-  readonly clock: Clock;
-  readonly extensions: Pick<DeadlineExtensions, 'isBusy' | 'extensionFor'>;
+export interface SentinelGroupParts extends GatewayBase {
   /** A gateway that sends no heartbeat for this long has failed. */
   readonly silenceMs: number;
-  readonly incarnation: number;
-  routing(): RoutingTable | undefined;
   isConnected(): boolean;
-  /** Sends a heartbeat now. */
-  announce(): void;
 }
 
 interface Peer {
@@ -81,7 +72,7 @@ export class SentinelGroup {
     const { options, clock } = this.parts;
     if (options.sentinel === undefined || role !== 'gateway') return;
     const atMs = clock.monotonicMs();
-    if (incarnation === this.parts.incarnation) {
+    if (incarnation === this.parts.member.incarnation) {
       this.echoAtMs = atMs;
     } else if (nodeId !== options.nodeId && this.entryOf(nodeId)?.incarnation === incarnation) {
       const member = sentinel && { ...sentinel, nodeId, host: endpoints.host, respPort: endpoints.respPort };
@@ -125,12 +116,13 @@ export class SentinelGroup {
 
   /** A gateway gives up its rank if the table lists it as failed, or if the others may have declared that in its absence. */
   private updateReport(nowMs: number): void {
-    const { options, incarnation, silenceMs, announce } = this.parts;
+    const { options, member, silenceMs } = this.parts;
     const isAbsent = this.contactSinceMs === undefined && nowMs - (this.echoAtMs ?? -Infinity) > silenceMs / 2;
-    const port = this.hasHeardAll && !isAbsent && this.isListed(options.nodeId, incarnation) ? this.port : undefined;
+    const port =
+      this.hasHeardAll && !isAbsent && this.isListed(options.nodeId, member.incarnation) ? this.port : undefined;
     if (port === this.report?.port) return;
     this.report = port === undefined ? undefined : { port, rank: ++this.highestRank };
-    announce();
+    member.announce();
   }
 
   private healthyMembers(contactSinceMs: number, nowMs: number): SentinelMember[] {

@@ -3,14 +3,11 @@
  * has tracking clients, passes their invalidations on, and invalidates all keys after a loss.
  * See docs/internals/tracking.md.
  */
-import type { ClusterMember } from '#libs/hosts/cluster-member';
 import type { ClientLocation, TrackingOptions } from '#libs/commands';
 import type { RoutingTable } from '#libs/control/cluster';
 import { errorText } from '#libs/foundation/kernel';
-import { decodeInvalidations, type Invalidation, type Subjects } from '#libs/protocol/wire';
-import type { GatewayPorts } from '../context/gateway-ports.js';
-import type { GatewayOptions } from '../context/options.js';
-import type { Turn } from '../context/turn.js';
+import { decodeInvalidations, type Invalidation } from '#libs/protocol/wire';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import { SessionTracking } from '../sessions/session-tracking.js';
 import { Broadcasts } from './broadcasts.js';
@@ -22,12 +19,7 @@ import { TrackingClient } from './tracking-client.js';
 const CONFIRMATION_MS = 1_000;
 const CHECK_CLIENTS_MS = 250;
 
-export interface GatewayTrackingParts {
-  readonly ports: Pick<GatewayPorts, 'data' | 'clock' | 'rng'>;
-  readonly options: Pick<GatewayOptions, 'nodeId' | 'maxTrackedPrefixes'>;
-  readonly subjects: Subjects;
-  readonly turn: Turn;
-  readonly member: Pick<ClusterMember, 'requestTable' | 'extensions'>;
+export interface GatewayTrackingParts extends GatewayBase {
   readonly redirects: Redirects;
 }
 
@@ -209,15 +201,7 @@ export class GatewayTracking {
   }
 
   private subscribe(routing: RoutingTable): Subscription {
-    const { ports, options, subjects, member } = this.parts;
-    const parts = {
-      id: ports.rng.nextU32(),
-      gatewayId: options.nodeId,
-      publish: (nodeId: string, frame: Uint8Array): void => void ports.data.publish(subjects.tracking(nodeId), frame),
-      isBusy: (nodeId: string, nowMs: number): boolean => member.extensions.isBusy(nodeId, nowMs),
-      requestTable: (): void => member.requestTable(),
-      onLoss: (): void => this.clients.forEach((client) => client.onLoss()),
-    };
-    return new Subscription(parts, routing);
+    const onLoss = (): void => this.clients.forEach((client) => client.onLoss());
+    return new Subscription({ ...this.parts, id: this.parts.rng.nextU32(), onLoss }, routing);
   }
 }

@@ -3,6 +3,7 @@
  * long as a stream is silent, its targets get the message for all keys.
  */
 import type { RoutingTable } from '#libs/control/cluster';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { Row } from '../diagnostics/rows.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import { pushInvalidation } from './invalidation-message.js';
@@ -21,9 +22,7 @@ interface Stream {
   silences: number;
 }
 
-export interface RedirectReceiverParts {
-  readonly incarnation: number;
-  readonly turn: { open(): void };
+export interface RedirectReceiverParts extends GatewayBase {
   sessionOf(id: number): GatewaySession | undefined;
 }
 
@@ -38,7 +37,7 @@ export class RedirectReceiver {
     const { receiverIncarnation, senderId, senderIncarnation, stream: number, sequence } = readHeader(frame);
     const records = readRecords(frame);
     // After a restart, the same ids name other clients.
-    if (receiverIncarnation !== this.parts.incarnation) return [1, ...records.map(({ clientId }) => clientId)];
+    if (receiverIncarnation !== this.parts.member.incarnation) return [1, ...records.map(({ clientId }) => clientId)];
     const name = `${senderId} ${senderIncarnation} ${number}`;
     const stream = this.streams.get(name) ?? newStream(senderId, senderIncarnation);
     const isContinued = sequence === stream.nextSequence;

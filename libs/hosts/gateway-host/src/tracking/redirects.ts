@@ -1,8 +1,8 @@
 /** Finds the targets of CLIENT TRACKING REDIRECT at any gateway, and keeps the streams between gateways. See docs/internals/tracking.md. */
 import type { ClientLocation, ClientSearch } from '#libs/commands';
-import { isReachable, type RoutingTable } from '#libs/control/cluster';
+import { isReachable } from '#libs/control/cluster';
 import { type Task, waitFor } from '#libs/foundation/kernel';
-import type { Clock } from '#libs/foundation/ports';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewayQueries, Query } from '../diagnostics/gateway-queries.js';
 import { numberAt, textAt } from '../diagnostics/rows.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
@@ -11,13 +11,8 @@ import { RedirectReceiver } from './redirect-receiver.js';
 import { RedirectStream } from './redirect-stream.js';
 import type { RedirectTarget, TrackingClient } from './tracking-client.js';
 
-export interface RedirectsParts {
-  readonly nodeId: string;
-  readonly incarnation: number;
+export interface RedirectsParts extends GatewayBase {
   readonly queries: GatewayQueries;
-  readonly clock: Clock;
-  readonly turn: { open(): void };
-  routing(): RoutingTable | undefined;
   /** Returns the open connection with this id. */
   sessionOf(id: number): GatewaySession | undefined;
 }
@@ -31,10 +26,10 @@ export class Redirects {
   private lastStream = 0;
 
   constructor(private readonly parts: RedirectsParts) {
-    const { nodeId, incarnation, queries, clock, sessionOf } = parts;
+    const { options, member, queries, clock, sessionOf } = parts;
     this.receiver = new RedirectReceiver(parts);
     this.findQuery = queries.define('client-find', (parameters) =>
-      sessionOf(numberAt(parameters, 0)) === undefined ? [] : [[nodeId, incarnation]],
+      sessionOf(numberAt(parameters, 0)) === undefined ? [] : [[options.nodeId, member.incarnation]],
     );
     this.invalidateQuery = queries.defineRemote(
       'client-invalidate',
@@ -59,7 +54,7 @@ export class Redirects {
 
   /** Without a location, the target is at this gateway. */
   open(client: TrackingClient, id: number, location: ClientLocation | undefined): RedirectTarget {
-    if (location !== undefined && location.gatewayId !== this.parts.nodeId)
+    if (location !== undefined && location.gatewayId !== this.parts.options.nodeId)
       return this.streamTo(location).attach(client, id);
     const target = this.parts.sessionOf(id);
     return {
@@ -91,9 +86,10 @@ export class Redirects {
     const known = this.streams.get(name);
     // The receiver forgets a stream without targets.
     if (known !== undefined && !known.isIdle) return known;
-    const { nodeId: senderId, incarnation: senderIncarnation, turn, routing } = this.parts;
+    const { options, member, turn, routing } = this.parts;
+    const sender = { senderId: options.nodeId, senderIncarnation: member.incarnation };
     const stream = new RedirectStream({
-      header: { receiverId, receiverIncarnation, senderId, senderIncarnation, stream: ++this.lastStream },
+      header: { receiverId, receiverIncarnation, ...sender, stream: ++this.lastStream },
       turn,
       send: (frame, onReply) => this.invalidateQuery(frame, (rows) => onReply(rows.at(0))),
       isReachable: () =>

@@ -11,19 +11,15 @@
  */
 import type { RoutingTable } from '#libs/control/cluster';
 import { encodeTrackingRenewal, type Invalidations } from '#libs/protocol/wire';
+import type { GatewayBase } from '../context/gateway-base.js';
 import { hasSameRoute } from '../in-flight/partition-routes.js';
 
 const RENEWAL_MS = 250;
 /** Silence is counted in renewals, so that a pause of this process does not look like one of a node. */
 const MAX_UNANSWERED_RENEWALS = 4;
 
-export interface SubscriptionParts {
+export interface SubscriptionParts extends GatewayBase {
   readonly id: number;
-  readonly gatewayId: string;
-  publish(nodeId: string, frame: Uint8Array): void;
-  /** A busy node cannot respond, and executes no later writes meanwhile. */
-  isBusy?(nodeId: string, nowMs: number): boolean;
-  requestTable(): void;
   onLoss(): void;
 }
 
@@ -83,7 +79,7 @@ export class Subscription {
   onFrame({ nodeId, stream, sequence, version, tableVersion }: Invalidations): void {
     const node = this.nodes.get(nodeId);
     if (node === undefined) return;
-    if (tableVersion > this.routing.tableVersion) this.parts.requestTable();
+    if (tableVersion > this.routing.tableVersion) this.parts.member.requestTable();
     else node.unansweredRenewals = 0;
     const step = (sequence - node.sequence) | 0;
     if (stream === node.id && step <= 0) return;
@@ -102,19 +98,16 @@ export class Subscription {
       for (const node of nodes) node.unansweredRenewals = 0;
       this.parts.onLoss();
     }
-    for (const [nodeId, node] of this.nodes) if (this.parts.isBusy?.(nodeId, nowMs) !== true) node.unansweredRenewals++;
+    // A busy node cannot respond, and executes no later writes meanwhile.
+    for (const [nodeId, node] of this.nodes)
+      if (!this.parts.extensions.isBusy(nodeId, nowMs)) node.unansweredRenewals++;
     this.send(this.nodes.keys(), true);
   }
 
   private send(nodeIds: Iterable<string>, isActive: boolean): void {
-    const { parts, version, prefixes } = this;
-    const frame = encodeTrackingRenewal({
-      subscription: parts.id,
-      version,
-      isActive,
-      gatewayId: parts.gatewayId,
-      prefixes,
-    });
-    for (const nodeId of nodeIds) parts.publish(nodeId, frame);
+    const { version, prefixes } = this;
+    const { id, options, data, subjects } = this.parts;
+    const frame = encodeTrackingRenewal({ subscription: id, version, isActive, gatewayId: options.nodeId, prefixes });
+    for (const nodeId of nodeIds) data.publish(subjects.tracking(nodeId), frame);
   }
 }

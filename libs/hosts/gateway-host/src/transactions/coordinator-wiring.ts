@@ -1,10 +1,6 @@
-import { type CommandTable, hcTx } from '#libs/commands';
-import type { ClusterMember } from '#libs/hosts/cluster-member';
+import { hcTx } from '#libs/commands';
 import { type GatewayAnswers, ScriptRunner } from '#libs/hosts/script-host';
-import type { GatewayPorts } from '../context/gateway-ports.js';
-import type { LuaBudget } from '../context/lua-budget.js';
-import type { GatewayStatistics } from '../context/statistics.js';
-import type { Turn } from '../context/turn.js';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { CrossingSamples } from '../diagnostics/advice/crossing-samples.js';
 import type { PubSub } from '../pubsub/pubsub.js';
 import type { OperationRouter } from '../routing/operation-router.js';
@@ -14,16 +10,10 @@ import { Resolver } from './resolver.js';
 import { stableReceivers } from './stable-receivers.js';
 import { TransactionSender } from './transaction-sender.js';
 
-export interface CoordinatorInputs {
-  readonly ports: GatewayPorts;
-  readonly commands: CommandTable;
-  readonly statistics: GatewayStatistics;
-  readonly turn: Turn;
-  readonly lua: LuaBudget;
+export interface CoordinatorInputs extends GatewayBase {
   readonly answers: GatewayAnswers;
   readonly router: OperationRouter;
   readonly pubsub: PubSub;
-  readonly member: ClusterMember;
   readonly samples: CrossingSamples;
 }
 

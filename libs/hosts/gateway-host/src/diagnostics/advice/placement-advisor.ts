@@ -2,10 +2,9 @@
 import type { NodeMemory, PlacementAdvice } from '#libs/commands';
 import { CLUSTER_LIMITS, ownPrefixes, type TableStore, togetherCommand } from '#libs/control/cluster';
 import { startTask, type Task, utf8Bytes, waitFor } from '#libs/foundation/kernel';
-import type { Clock, Logger } from '#libs/foundation/ports';
 import { fieldsOf, type Words } from '#libs/protocol/rdb';
 import { RespError, type RespValue } from '#libs/protocol/resp';
-import type { Turn } from '../../context/turn.js';
+import type { GatewayBase } from '../../context/gateway-base.js';
 import type { GatewayQueries } from '../gateway-queries.js';
 import { CrossingSamples, placementOf } from './crossing-samples.js';
 import {
@@ -26,11 +25,7 @@ const SIZE_LIFETIME_MS = 300_000;
 const MAX_MEASURED_PREFIXES = 6;
 const NO_KEYS: KeysSize = { keys: 0, bytes: 0, diskBytes: 0 };
 
-export interface PlacementAdvisorParts {
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly turn: Turn;
-  stores(): readonly TableStore[];
+export interface PlacementAdvisorParts extends GatewayBase {
   /** Runs a command that statistics do not count as a client's. */
   observe(store: string, words: Words, onValue: (value: RespValue) => void): void;
 }
