@@ -18,7 +18,7 @@ import {
   needsOrderedStore,
   type StoreDefinition,
 } from '#libs/control/cluster';
-import { DecodeError, hexText } from '#libs/foundation/kernel';
+import { hexText, unlessMalformed } from '#libs/foundation/kernel';
 import {
   type Bus,
   type Clock,
@@ -161,11 +161,8 @@ export class ClusterChanges {
       change.mayBeDone ||= outcome.reason === 'timeout' || outcome.reason === 'closed';
       return this.later(change, outcome.reason === 'timeout' ? 0 : RETRY_MS, () => this.send(change));
     }
-    let reply;
-    try {
-      reply = decodeChangeReply(outcome.message.payload);
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
+    const reply = unlessMalformed(() => decodeChangeReply(outcome.message.payload));
+    if (reply === undefined) {
       change.mayBeDone = true;
       return this.later(change, RETRY_MS, () => this.send(change));
     }

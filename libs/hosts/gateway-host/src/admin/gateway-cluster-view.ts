@@ -195,13 +195,15 @@ export class GatewayClusterView implements ClusterView {
     return this.routing?.table.rebalanceStopped === true;
   }
 
+  /** Another cluster can have the same name and node ids. An empty cluster id means that the sender has not joined one. */
+  isForeign({ clusterId }: Heartbeat): boolean {
+    return clusterId !== '' && this.clusterId !== '' && clusterId !== this.clusterId;
+  }
+
   onHeartbeat(heartbeat: Heartbeat): void {
-    const { clusterId, raft } = heartbeat;
+    const { raft } = heartbeat;
     if (raft?.awaitsRecovery === true) return this.leaderReport.onDataLost();
-    // Another cluster can have the same name and node ids. An empty cluster id means that the sender has not joined
-    // one.
-    const isForeign = clusterId !== '' && this.clusterId !== '' && clusterId !== this.clusterId;
-    if (isForeign) return this.leaderReport.onForeignHeartbeat(heartbeat);
+    if (this.isForeign(heartbeat)) return this.leaderReport.onForeignHeartbeat(heartbeat);
     this.reports.onHeartbeat(heartbeat);
     // The leader of an empty group cannot lead a cluster that exists.
     if (raft?.isEmpty !== true || this.routing === undefined) this.leaderReport.onHeartbeat(heartbeat);

@@ -72,9 +72,7 @@ export class GatewayInfo implements ServerInfo {
     const { view, reports } = this.parts;
     const heartbeat = decodeHeartbeat(bytes);
     view.onHeartbeat(heartbeat);
-    // Another cluster can have the same name and node ids.
-    const isForeign = heartbeat.clusterId !== '' && view.clusterId !== '' && heartbeat.clusterId !== view.clusterId;
-    if (heartbeat.role !== 'storage-node' || isForeign) return;
+    if (heartbeat.role !== 'storage-node' || view.isForeign(heartbeat)) return;
     reports.onHeartbeat(heartbeat.nodeId, heartbeat.stats);
     this.memory.observe(this.inScope(reports.current()));
   }

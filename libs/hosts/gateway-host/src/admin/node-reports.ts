@@ -5,16 +5,8 @@ import type { Clock } from '#libs/foundation/ports';
 import type { DeadlineExtensions } from '#libs/hosts/cluster-member';
 import { MISSED_HEARTBEATS } from './leader-report.js';
 
-interface ReceivedReport extends NodeReport {
-  readonly atMs: number;
-  readonly incarnation: number;
-  readonly tableVersion: number;
-  readonly laggingPartitions: number;
-  readonly heartbeat: Heartbeat;
-}
-
 export class NodeReports {
-  private readonly byId = new Map<string, ReceivedReport>();
+  private readonly byId = new Map<string, { readonly heartbeat: Heartbeat; readonly atMs: number }>();
   private readonly startedAtMs: number;
 
   constructor(
@@ -26,20 +18,10 @@ export class NodeReports {
   }
 
   onHeartbeat(heartbeat: Heartbeat): void {
-    const { nodeId, incarnation, stats, capabilities, tableVersion, replication } = heartbeat;
+    const { nodeId } = heartbeat;
     this.extensions.onHeartbeat(heartbeat);
     if (this.byId.size >= CLUSTER_LIMITS.maxNodes && !this.byId.has(nodeId)) return;
-    const [atMs, capacityBytes] = [this.clock.monotonicMs(), stats.limitBytes];
-    const laggingPartitions = replication?.laggingCount ?? 0;
-    this.byId.set(nodeId, {
-      atMs,
-      incarnation,
-      capacityBytes,
-      capabilities,
-      tableVersion,
-      laggingPartitions,
-      heartbeat,
-    });
+    this.byId.set(nodeId, { heartbeat, atMs: this.clock.monotonicMs() });
   }
 
   recentHeartbeatOf(nodeId: string): Heartbeat | undefined {
@@ -58,12 +40,12 @@ export class NodeReports {
 
   /** Whether the member's heartbeats come from a different incarnation than the one in the table. */
   isRestarted({ nodeId, incarnation }: TableNode): boolean {
-    return (this.byId.get(nodeId)?.incarnation ?? incarnation) !== incarnation;
+    return (this.byId.get(nodeId)?.heartbeat.incarnation ?? incarnation) !== incarnation;
   }
 
   of(nodeId: string): NodeReport | undefined {
-    const received = this.byId.get(nodeId);
-    return received && { capacityBytes: received.capacityBytes, capabilities: received.capabilities };
+    const heartbeat = this.byId.get(nodeId)?.heartbeat;
+    return heartbeat && { capacityBytes: heartbeat.stats.limitBytes, capabilities: heartbeat.capabilities };
   }
 
   /**
@@ -73,8 +55,9 @@ export class NodeReports {
     let lagging = 0;
     for (const { nodeId, role, status } of nodes) {
       if (role !== 'storage-node' || !isLive(status)) continue;
-      const received = this.byId.get(nodeId);
-      lagging += received === undefined || received.tableVersion < tableVersion ? 1 : received.laggingPartitions;
+      const heartbeat = this.byId.get(nodeId)?.heartbeat;
+      if (heartbeat === undefined || heartbeat.tableVersion < tableVersion) lagging++;
+      else lagging += heartbeat.replication?.laggingCount ?? 0;
     }
     return lagging;
   }

@@ -20,7 +20,7 @@ export class StorageReports {
     private readonly clock: Clock,
     private readonly routing: () => RoutingTable | undefined,
     /** A busy node sends no heartbeats, so its last statistics stay valid. */
-    private readonly isBusy: (nodeId: string) => boolean = () => false,
+    private readonly isBusy: (nodeId: string) => boolean,
   ) {}
 
   onHeartbeat(nodeId: string, stats: MemberStats): void {

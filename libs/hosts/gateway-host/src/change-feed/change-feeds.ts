@@ -106,7 +106,7 @@ export class ChangeFeeds {
       if (outcome === undefined) return done({ ok: false, reason: 'unavailable' });
       const { until, isSeen } = ranges[parts.length];
       if (!('first' in outcome)) parts.push(outcome);
-      else if (until !== undefined && isSeen === true) parts.push(goneAt(until));
+      else if (until !== undefined && isSeen === true) parts.push({ ...nothingAt(until), gone: [until] });
       else return done({ ok: false, reason: 'trimmed', first: outcome.first });
       bytes += parts[parts.length - 1].changes.length;
       if (bytes >= MAX_REPLY_BYTES) for (const upTo of positions.slice(parts.length)) parts.push(nothingAt(upTo));
@@ -139,10 +139,6 @@ export class ChangeFeeds {
 
 function nothingAt(upTo: ChangeId): FeedPart {
   return { upTo, changes: new Uint8Array(0), count: 0 };
-}
-
-function goneAt(id: ChangeId): FeedPart {
-  return { upTo: id, changes: new Uint8Array(0), count: 0, gone: [id] };
 }
 
 /** Whether a blocking read should keep waiting: there are no changes yet, or partitions are changing primaries. */

@@ -8,7 +8,7 @@ import {
   type CommandRow,
   type HotKey,
   type HotKeysQuery,
-  keyIndexes,
+  KeyIndexes,
   MAX_HOT_KEYS,
   type Request,
   type VisibleKeys,
@@ -49,7 +49,7 @@ export class HotKeys {
   private commands = 0;
   private secondAtMs = 0;
   private random = 0x2545f491;
-  private keys = new Int32Array(MAX_SAMPLED_KEYS);
+  private readonly keys = new KeyIndexes();
   private current = new HeavyHitters(COUNTERS);
   private previous = new HeavyHitters(COUNTERS);
   private currentSinceMs: number;
@@ -77,11 +77,12 @@ export class HotKeys {
     if (session.isStep) return this.restartCountdown();
     // HC.RESTORE declares its cursor as a key.
     const hasNoKeys = command.route === 'gateway' || command.route === 'cursor';
-    const count = hasNoKeys || session.isObserver ? 0 : this.findKeys(command, request);
-    this.addKeys(session, count, this.distance, (nth) => argumentBytes(request, this.keys[nth]));
+    const count = hasNoKeys || session.isObserver ? 0 : this.keys.find(command, request);
+    this.addKeys(session, count, this.distance, (nth) => argumentBytes(request, this.keys.at(nth)));
     if (count > 0 && command.group !== 'scripting' && command.name !== 'watch') {
       const kind = isQueued ? 'grouped' : POP.test(command.name) ? 'pops' : 'others';
-      this.parts.samples.addCommand(session.storeId, argumentBytes(request, this.keys[0]), count, kind, this.distance);
+      const key = argumentBytes(request, this.keys.at(0));
+      this.parts.samples.addCommand(session.storeId, key, count, kind, this.distance);
     }
     this.commands += this.distance;
     this.countSample();
@@ -144,13 +145,6 @@ export class HotKeys {
       const place = String.fromCharCode(storeId, database, routing.partitionOf(storeId, key, 0, key.length));
       this.current.add(place + latin1Text(key, 0, Math.min(key.length, MAX_KEY_BYTES)), (weight * count) / taken);
     }
-  }
-
-  private findKeys(command: CommandRow, request: Request): number {
-    const count = keyIndexes(command, request, this.keys);
-    if (count <= this.keys.length) return count;
-    this.keys = new Int32Array(count);
-    return keyIndexes(command, request, this.keys);
   }
 
   private restartCountdown(): void {

@@ -116,8 +116,7 @@ export class PubSub {
   }
 
   refusal(session: GatewaySession, kind: SubscriptionKind, names: readonly string[]): string | undefined {
-    const { listeners, subscriptionBytes } = this;
-    return subscriptionRefusal({ listeners, subscriptionBytes }, session, kind, names);
+    return subscriptionRefusal(this.listeners, this.subscriptionBytes, session, kind, names);
   }
 
   subscribe(session: GatewaySession, kind: SubscriptionKind, name: string): void {

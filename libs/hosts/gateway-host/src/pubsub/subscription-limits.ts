@@ -4,14 +4,10 @@ import { wildcardRefusal } from '#libs/protocol/resp';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { Listeners } from './listener-index.js';
 
-export interface GatewaySubscriptions {
-  readonly listeners: Listeners;
-  readonly subscriptionBytes: number;
-}
-
 /** Returns the error if subscribing to all of `names` would exceed a limit. */
 export function subscriptionRefusal(
-  gateway: GatewaySubscriptions,
+  listeners: Listeners,
+  subscriptionBytes: number,
   { subscriptions }: GatewaySession,
   kind: SubscriptionKind,
   names: readonly string[],
@@ -23,9 +19,9 @@ export function subscriptionRefusal(
   if ((subscriptions?.count ?? 0) + added.length > maxClientSubscriptions)
     return `ERR a client may listen to ${maxClientSubscriptions} channels and patterns`;
   const bytes = added.reduce((sum, { length }) => sum + length + subscriptionOverheadBytes, 0);
-  if (gateway.subscriptionBytes + bytes > maxSubscriptionBytes)
+  if (subscriptionBytes + bytes > maxSubscriptionBytes)
     return `ERR the subscriptions of all clients take too much memory: a gateway allows ${maxSubscriptionBytes} bytes`;
-  return kind === 'patterns' ? patternRefusal(gateway.listeners, added) : undefined;
+  return kind === 'patterns' ? patternRefusal(listeners, added) : undefined;
 }
 
 function patternRefusal({ patterns }: Listeners, names: readonly string[]): string | undefined {

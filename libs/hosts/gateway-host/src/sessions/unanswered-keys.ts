@@ -2,11 +2,12 @@
  * The keys of a connection's commands whose replies are not in its output yet. An invalidation must follow those
  * replies, or the client would cache a reply that is already stale. Positions are those of the connection's commands.
  */
-import { keyIndexes, type Request, type StorageCommand } from '#libs/commands';
+import { KeyIndexes, type Request, type StorageCommand } from '#libs/commands';
 import { latin1Text } from '#libs/foundation/kernel';
 
 /** Answered keys are removed when there are this many, or twice as many as the last removal left. */
 const MIN_PRUNE_KEYS = 256;
+const KEYS = new KeyIndexes();
 
 /** The positions from `head` on, `unanswered` of them, have no reply in the output yet. */
 export interface ReplyOrder {
@@ -21,22 +22,17 @@ export class UnansweredKeys {
   /** The last command whose keys are not known, and the last of all. */
   private lastOpaque: number | undefined;
   private last: number | undefined;
-  private keys = new Int32Array(4);
 
   constructor(private readonly order: ReplyOrder) {}
 
   add(command: StorageCommand, request: Request, position: number): void {
     if (!this.isNewest(position)) return;
-    const count = keyIndexes(command, request, this.keys);
+    const count = KEYS.find(command, request);
     if (count === 0) return this.addOpaque(position);
-    if (count > this.keys.length) {
-      this.keys = new Int32Array(count);
-      keyIndexes(command, request, this.keys);
-    }
     if (this.positions.size >= this.pruneAt) this.prune();
     const { buffer, offsets, lengths } = request;
-    for (const key of this.keys.subarray(0, count))
-      this.positions.set(latin1Text(buffer, offsets[key], lengths[key]), position);
+    for (let i = 0; i < count; i++)
+      this.positions.set(latin1Text(buffer, offsets[KEYS.at(i)], lengths[KEYS.at(i)]), position);
     this.last = position;
   }
 
