@@ -1,6 +1,6 @@
 // The reads that compare a running deployment with what a release recorded.
 import { withRaw } from '../client-cases/target.js';
-import { fieldsOf, type Printable, type RawConnection } from '../support/raw-connection.js';
+import { encoded, fieldsOf, type Printable, type RawConnection } from '../support/raw-connection.js';
 import type { ServiceProcess } from '../support/service-process.js';
 import { eventually } from '../support/until.js';
 import { type Check, type Expected, hypercache, type Read } from './fixture.js';
@@ -36,15 +36,29 @@ function without(positions: readonly number[] | undefined, reply: Printable): Pr
   return Array.isArray(reply) ? reply.filter((_, index) => !positions?.includes(index)) : reply;
 }
 
+function valueOf(name: string | undefined, reply: Printable): Printable {
+  return name !== undefined && Array.isArray(reply) ? fieldsOf(reply)[name] : reply;
+}
+
 function only(names: readonly string[] | undefined, reply: Printable): Printable {
   return names !== undefined && Array.isArray(reply) ? names.map((name) => fieldsOf(reply)[name]) : reply;
 }
 
+/** Sends the commands in one chunk, so that their transactions can share a commit. */
+export function sendAtOnce(raw: RawConnection, commands: readonly (readonly string[])[]): void {
+  raw.write(Buffer.concat(commands.map(encoded)));
+}
+
+export async function runAtOnce(raw: RawConnection, commands: readonly (readonly string[])[]): Promise<Printable[]> {
+  const replies: Printable[] = [];
+  sendAtOnce(raw, commands);
+  while (replies.length < commands.length) replies.push(await raw.next());
+  return replies;
+}
+
 /** Pipelines the commands, and repeats those that the service could not serve yet. */
 async function runAll(raw: RawConnection, commands: readonly (readonly string[])[]): Promise<Printable[]> {
-  const replies: Printable[] = [];
-  for (const command of commands) raw.send(...command);
-  while (replies.length < commands.length) replies.push(await raw.next());
+  const replies = await runAtOnce(raw, commands);
   for (const [index, reply] of replies.entries()) {
     if (isRetryable(reply)) replies[index] = await run(raw, commands[index]);
   }
@@ -64,10 +78,10 @@ export function read(gateway: ServiceProcess, reads: readonly Read[]): Promise<C
         raw,
         batch.map(({ command }) => command),
       );
-      for (const [index, { database, command, omitted, omittedInRows, fields }] of batch.entries()) {
-        const rows = only(fields, without(omitted, replies[index]));
+      for (const [index, { database, command, omitted, omittedInRows, fields, field }] of batch.entries()) {
+        const rows = only(fields, without(omitted, valueOf(field, replies[index])));
         const reply = Array.isArray(rows) ? rows.map((row) => without(omittedInRows, row)) : rows;
-        checks.push({ database, command, omitted, omittedInRows, fields, reply });
+        checks.push({ database, command, omitted, omittedInRows, fields, field, reply });
       }
     }
     return checks;
@@ -80,11 +94,30 @@ export async function featureLevelOf(gateway: ServiceProcess): Promise<number> {
   return Number(/hypercache_feature_level:(\d+)/.exec(info)?.[1]);
 }
 
-export async function storeDefinition(gateway: ServiceProcess, name: string): Promise<Record<string, unknown>> {
-  const url = `http://127.0.0.1:${gateway.ports.httpPort}/api/v1/stores/${name}`;
+/** Waits as an operator does before stopping the next node. */
+export function whenReplicated(gateway: ServiceProcess): Promise<void> {
+  return eventually('no replica is missing or lags', async () => {
+    const info = String(await withRaw(gateway.ports.respPort, (raw) => raw.run('CLUSTER', 'INFO')));
+    expect(info).toContain('hypercache_partitions_under_replicated:0\r\n');
+    expect(info).toContain('hypercache_partitions_lagging:0\r\n');
+  });
+}
+
+export async function getJson<T>(gateway: ServiceProcess, path: string): Promise<T> {
+  const url = `http://127.0.0.1:${gateway.ports.httpPort}/api/v1/${path}`;
   const response = await fetch(url, { headers: { connection: 'close' } });
   expect(response.status).toBe(200);
-  const definition = (await response.json()) as Record<string, unknown>;
+  return (await response.json()) as T;
+}
+
+/** The state of each member of the cluster, by its id. */
+export async function membersOf(gateway: ServiceProcess): Promise<Record<string, string>> {
+  const { nodes } = await getJson<{ nodes: { id: string; state: string }[] }>(gateway, 'cluster');
+  return Object.fromEntries(nodes.map(({ id, state }) => [id, state]));
+}
+
+export async function storeDefinition(gateway: ServiceProcess, name: string): Promise<Record<string, unknown>> {
+  const definition = await getJson<Record<string, unknown>>(gateway, `stores/${name}`);
   delete definition['statistics'];
   return definition;
 }

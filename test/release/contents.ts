@@ -1,8 +1,9 @@
 // Writes the strings, stores, settings and users of a fixture through a running release, and records its replies for them.
 import type { RawConnection } from '../support/raw-connection.js';
+import type { ServiceProcess } from '../support/service-process.js';
 import { until } from '../support/until.js';
 import { read, storeDefinition, write } from './checks.js';
-import { AFTER, BEFORE, type Check, type Deployment, type Expected, EXPIRES_AT_MS, type Read } from './fixture.js';
+import { AFTER, BEFORE, type Check, type Expected, EXPIRES_AT_MS, type Read } from './fixture.js';
 
 /** The longest duration that a store accepts: 100 years. */
 export const MAX_DURATION_MS = 3_153_600_000_000;
@@ -88,8 +89,6 @@ async function configure(raw: RawConnection): Promise<void> {
 
 /** Returns the logins to check. */
 export async function writeUsers(raw: RawConnection): Promise<Expected['logins']> {
-  // A new deployment starts at feature level 1 and refuses users until it has raised the level.
-  await until('users are supported', async () => (await raw.run('ACL', 'SETUSER', 'removed')) === 'OK');
   await write(raw, '0', [
     ...LOGINS.map(({ user, password }) =>
       `ACL SETUSER ${user} ${user === 'disabled' ? 'off' : 'on'} >${password} ~* &* +@all`.split(' '),
@@ -161,8 +160,14 @@ function entryReads(database: string): Read[] {
   });
 }
 
+/** Each replica takes an entry's times from its own clock, so they can change with the primary. */
+export function withoutTimes(check: Check): Check {
+  if (check.command[0] !== 'HC.GET' || !Array.isArray(check.reply)) return check;
+  return { ...check, omitted: [REMAINING_TTL, CREATED_AT, MODIFIED_AT], reply: check.reply.slice(0, REMAINING_TTL) };
+}
+
 export async function recordContents(
-  { gateway }: Deployment,
+  gateway: ServiceProcess,
   checkpointAtMs: number,
 ): Promise<Pick<Expected, 'stores' | 'checks'>> {
   const reads = (database: string, commands: string[][]) => commands.map((command) => ({ database, command }));

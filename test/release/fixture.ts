@@ -39,6 +39,8 @@ export interface Read {
   readonly omittedInRows?: number[] | undefined;
   /** For a reply of names and values: `reply` has only the values of these names. */
   readonly fields?: string[] | undefined;
+  /** The same for one name: `reply` is its value. */
+  readonly field?: string | undefined;
 }
 
 export interface Check extends Read {
@@ -92,6 +94,8 @@ export interface Expected {
   readonly restore?: Restoration | undefined;
   /** The commands that follow it, in their order. Since release 0.5.0. */
   readonly undos?: Restoration[] | undefined;
+  /** The members that had failed before the cluster was stopped. The fixture has no folders for them. */
+  readonly deadMembers?: string[];
   /** Only in an archive of `backup --follow`. The other fields describe its latest point. */
   readonly earlierPoints?: ArchivedPoint[];
 }
@@ -178,6 +182,7 @@ export async function deploy(
   }
   const service = new ServiceProcess('standalone', 'standalone-1', folder, environment);
   service.release = release;
+  service.skipsFirstCollection = true;
   return {
     gateway: service,
     services: [service],

@@ -41,17 +41,19 @@ export async function writeLevel6BeforeCheckpoint(gateway: ServiceProcess, { clu
       words(`ACL SETUSER ${USER} on >secret ~* +@all`),
       ...STORES.map((store) => words(`STORE CREATE ${store} ${options}`)),
     ]);
-    for (const store of [AUTHORED, FLUSHED]) {
-      await write(raw, store, [words('SET found initial'), words(`STORE ALTER ${store} HISTORY ${MAX_DURATION_MS}`)]);
-      await until('the history has begun', async () =>
-        Array.isArray(await raw.run(...words('RESTORE-TO -0s MATCH * DRYRUN'))),
-      );
-    }
+    // These come first, because a history may also list a write that came just before it began.
+    for (const store of [AUTHORED, FLUSHED]) await write(raw, store, [words('SET found initial')]);
     await write(raw, CATALOG, [
       words('FT.CREATE german PREFIX 1 item: LANGUAGE german SCHEMA name TEXT'),
       ...INDEXES.map((index) => words(`FT.CREATE ${index} PREFIX 1 ${index}: SCHEMA n NUMERIC`)),
       words(`HSET item:0 name Katzen FLOAT16 ${ZERO} BFLOAT16 ${ZERO}`),
     ]);
+    for (const store of [AUTHORED, FLUSHED]) {
+      await write(raw, store, [words(`STORE ALTER ${store} HISTORY ${MAX_DURATION_MS}`)]);
+      await until('the history has begun', async () =>
+        Array.isArray(await raw.run(...words('RESTORE-TO -0s MATCH * DRYRUN'))),
+      );
+    }
   });
   await writeAs(gateway, 'app', AUTHORED, [
     ['SET', '{packed}large', LARGE_VALUE],

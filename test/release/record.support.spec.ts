@@ -9,6 +9,7 @@ import type { RawConnection } from '../support/raw-connection.js';
 import { addPoint, ARCHIVE_FIXTURE, ARCHIVE_FOLDER, expectPointsRestored, writeEarlierPoints } from './archive.js';
 import { expectContents, expectRestorable, featureLevelOf, restoreBackup } from './checks.js';
 import { recordContents, takeCheckpoint, writeAfterCheckpoint, writeBeforeCheckpoint, writeUsers } from './contents.js';
+import { documented } from './documented.js';
 import {
   BACKUP_ARCHIVE,
   BACKUP_FILE,
@@ -52,10 +53,24 @@ import {
   writeLevel7AfterCheckpoint,
   writeLevel7BeforeCheckpoint,
 } from './level-7-contents.js';
+import {
+  expectLevel8Forms,
+  recordLevel8Contents,
+  writeLevel8AfterCheckpoint,
+  writeLevel8BeforeCheckpoint,
+} from './level-8-contents.js';
 import { readLibrary } from './library-surface.js';
 import { BACKENDS, expectEntries, LIBRARY_FILE, startBackend, type StoredEntries, writeEntries } from './library.js';
-import { buildRelease, RELEASES } from './releases.js';
-import { readCli, readEndpoints, readFlags, readTables, startUsedCluster } from './surface.js';
+import { buildRelease, NEWEST_RELEASE } from './releases.js';
+import {
+  COMMAND_IDS_FILE,
+  readCli,
+  readCommandIds,
+  readEndpoints,
+  readTables,
+  startUsedCluster,
+  SURFACE_FILE,
+} from './surface.js';
 import { interruptTransactions, KEEP_TRANSACTIONS_OPEN, LONGEST_LOCKS } from './transactions.js';
 
 const LIMIT_MS = 900_000;
@@ -70,16 +85,15 @@ const STANDALONE = topologyOf(false);
 const TOPOLOGIES: Record<string, Topology> = {
   standalone: STANDALONE,
   cluster: topologyOf(true, { HC_REPLICATION_FACTOR: '3' }),
-  'cluster-level-1': topologyOf(true, { HC_REPLICATION_FACTOR: '3', HC_FEATURE_LEVEL: '1' }),
   'cluster-raised': { ...topologyOf(true, { HC_REPLICATION_FACTOR: '1' }), isRaised: true },
 };
 
-const target = join(FIXTURES, RELEASES.at(-1)!.version);
+const target = join(FIXTURES, NEWEST_RELEASE.version);
 mkdirSync(target, { recursive: true });
 
 let release: string;
 beforeAll(async () => {
-  release = await buildRelease(RELEASES.at(-1)!);
+  release = await buildRelease(NEWEST_RELEASE);
 }, LIMIT_MS);
 
 function newFixture(name: string): string {
@@ -88,62 +102,72 @@ function newFixture(name: string): string {
   return path;
 }
 
-const isLevel1 = ({ environment }: Topology): boolean => environment['HC_FEATURE_LEVEL'] === '1';
-/** The stores of levels 5 to 7 have their own replication factors, so the raised cluster would only repeat them. */
-const hasLaterStores = (topology: Topology): boolean => !isLevel1(topology) && !topology.isRaised;
+/** The stores of level 5 and later have their own replication factors, so the raised cluster would only repeat them. */
+const hasLaterStores = (topology: Topology): boolean => !topology.isRaised;
 
 /** Writes all contents that the topology supports, and returns the replies that they must give after a restart. */
 async function fill(deployment: Deployment, topology: Topology): Promise<Expected> {
   const { gateway } = deployment;
   const send = <T>(body: (raw: RawConnection) => Promise<T>): Promise<T> => withRaw(gateway.ports.respPort, body);
-  const hasAllLevels = !isLevel1(topology);
   // A standalone server runs every transaction in one step.
   const interrupt = async (name: string): Promise<Check[]> =>
-    hasAllLevels && topology.clustered && !topology.isRaised ? interruptTransactions(deployment, name) : [];
+    topology.clustered && !topology.isRaised ? interruptTransactions(deployment, name) : [];
 
-  const logins = hasAllLevels ? await send(writeUsers) : [];
+  const logins = await send(writeUsers);
   await send(writeBeforeCheckpoint);
-  if (hasAllLevels) await send(writeLevel3BeforeCheckpoint);
-  if (hasAllLevels) await send(writeLevel4BeforeCheckpoint);
+  await send(writeLevel3BeforeCheckpoint);
+  await send(writeLevel4BeforeCheckpoint);
   if (hasLaterStores(topology)) await send((raw) => writeLevel5BeforeCheckpoint(raw, topology));
   if (hasLaterStores(topology)) await writeLevel6BeforeCheckpoint(gateway, topology);
   const level7AtMs = hasLaterStores(topology) ? await writeLevel7BeforeCheckpoint(gateway, topology) : undefined;
+  const level8AtMs = hasLaterStores(topology) ? await writeLevel8BeforeCheckpoint(gateway, topology) : undefined;
   if (topology.isRaised) await send((raw) => raiseFactor(raw, 2));
   const outcomes = await interrupt('checkpoint');
   const checkpointAtMs = await send(takeCheckpoint);
   if (topology.isRaised) await send((raw) => raiseFactor(raw, 3));
   if (hasLaterStores(topology)) await moveAndEraseAfterCheckpoint(deployment);
   await send(writeAfterCheckpoint);
-  if (hasAllLevels) await send(writeLevel3AfterCheckpoint);
-  if (hasAllLevels) await send(writeLevel4AfterCheckpoint);
+  await send(writeLevel3AfterCheckpoint);
+  await send(writeLevel4AfterCheckpoint);
   if (hasLaterStores(topology)) await send((raw) => writeLevel5AfterCheckpoint(raw, topology));
   if (hasLaterStores(topology)) await writeLevel6AfterCheckpoint(gateway);
   if (hasLaterStores(topology)) await writeLevel7AfterCheckpoint(gateway);
+  if (hasLaterStores(topology)) await writeLevel8AfterCheckpoint(gateway, topology);
   outcomes.push(...(await interrupt('log')));
   await sleep(SETTLE_MS);
 
-  const { stores, checks } = await recordContents(deployment, checkpointAtMs);
-  const level3 = hasAllLevels ? await recordLevel3Contents(deployment, checkpointAtMs) : undefined;
-  const level4 = hasAllLevels ? await recordLevel4Contents(gateway) : [];
+  const { stores, checks } = await recordContents(gateway, checkpointAtMs);
+  const level3 = await recordLevel3Contents(deployment, checkpointAtMs);
+  const level4 = await recordLevel4Contents(gateway);
   const level5 = hasLaterStores(topology) ? await recordLevel5Contents(gateway, topology, checkpointAtMs) : undefined;
   const level6 = hasLaterStores(topology) ? await recordLevel6Contents(gateway, topology, checkpointAtMs) : undefined;
   const level7 = level7AtMs === undefined ? undefined : await recordLevel7Contents(gateway, topology, level7AtMs);
+  const level8 =
+    level8AtMs === undefined ? undefined : await recordLevel8Contents(gateway, topology, level8AtMs, checkpointAtMs);
   return {
     restore: level5?.restore,
-    undos: [level6, level7].flatMap((level) => level?.undos ?? []),
-    replicatedStores: [level5, level6, level7].flatMap((level) => level?.replicatedStores ?? []),
+    undos: [level6, level7, level8].flatMap((level) => level?.undos ?? []),
+    replicatedStores: [level5, level6, level7, level8].flatMap((level) => level?.replicatedStores ?? []),
     topology,
     featureLevel: topology.clustered ? await featureLevelOf(gateway) : null,
     logins,
-    permissions: level3?.permissions ?? [],
-    stores: { ...stores, ...level3?.stores, ...level5?.stores, ...level6?.stores, ...level7?.stores },
+    permissions: level3.permissions,
+    stores: {
+      ...stores,
+      ...level3.stores,
+      ...level5?.stores,
+      ...level6?.stores,
+      ...level7?.stores,
+      ...level8?.stores,
+    },
     checks: [
       ...checks,
-      ...(level3?.checks ?? []),
+      ...level3.checks,
       ...level4,
       ...(level5?.checks ?? []),
       ...(level6?.checks ?? []),
       ...(level7?.checks ?? []),
+      ...(level8?.checks ?? []),
       ...outcomes,
     ],
   };
@@ -190,11 +214,12 @@ it.each(Object.entries(TOPOLOGIES))(
       await deployment.kill();
       deployment.storageNodes.forEach(expectCheckpointAndLog);
       const records = await Promise.all(deployment.storageNodes.map(recordsOf));
-      if (!isLevel1(topology)) for (const each of records) expectRecords(each, topology);
-      if (topology.clustered && !isLevel1(topology)) expectKeptReplies(deployment, topology);
+      for (const each of records) expectRecords(each, topology);
+      if (topology.clustered) expectKeptReplies(deployment, topology);
       for (const node of hasLaterStores(topology) ? deployment.storageNodes : []) {
         await expectValuesOnDisk(node);
         await expectPackedHistory(node);
+        await expectLevel8Forms(node, topology);
       }
       pack(archive, folder, { ...expected, records: records[0] });
     } finally {
@@ -234,6 +259,13 @@ function inBackup(check: Check): Check[] {
     : [check];
 }
 
+/** Omits everything that needs a history. */
+function withoutHistory(expected: Expected): Expected {
+  const stores = structuredClone(expected.stores);
+  for (const definition of Object.values(stores)) delete definition['history_ended'];
+  return { ...expected, stores, restore: undefined, undos: undefined };
+}
+
 it(
   'records a backup',
   async () => {
@@ -244,10 +276,7 @@ it(
       const address = `127.0.0.1:${deployment.gateway.ports.respPort}`;
       await hypercache(release, 'backup', join(source, BACKUP_FILE), '--gateways', address);
       const checks = expected.checks.flatMap(inBackup);
-      pack(archive, source, { ...expected, checks, restore: undefined, undos: undefined }, [
-        BACKUP_FILE,
-        EXPECTED_FILE,
-      ]);
+      pack(archive, source, { ...withoutHistory(expected), checks }, [BACKUP_FILE, EXPECTED_FILE]);
     });
     const { folder, expected } = unpack(archive);
     await withDeployment(folder, STANDALONE, async ({ gateway }) => {
@@ -270,10 +299,7 @@ it(
       await addPoint(release, deployment.gateway, archive);
       const unchanged = earlierPoints.at(-1)!.checks.filter(({ database }) => database !== '0');
       const checks = [...expected.checks.flatMap(inBackup), ...unchanged];
-      pack(fixture, source, { ...expected, checks, earlierPoints, restore: undefined, undos: undefined }, [
-        ARCHIVE_FOLDER,
-        EXPECTED_FILE,
-      ]);
+      pack(fixture, source, { ...withoutHistory(expected), checks, earlierPoints }, [ARCHIVE_FOLDER, EXPECTED_FILE]);
     });
     const { folder, expected } = unpack(fixture);
     await withDeployment(folder, STANDALONE, ({ gateway }) =>
@@ -303,17 +329,19 @@ it(
   LIMIT_MS,
 );
 
+it('records the ids of the commands', async () => {
+  writeFileSync(newFixture(COMMAND_IDS_FILE), `${JSON.stringify(await readCommandIds(release), null, 2)}\n`);
+});
+
 it(
   'records the surface',
   async () => {
-    const file = newFixture('surface.json');
-    const whole = await buildRelease(RELEASES.at(-1)!, { withScripts: true });
-    const [tables, flags, cli] = [await readTables(whole), await readFlags(whole), await readCli(whole)];
-    const library = readLibrary(whole);
+    const file = newFixture(SURFACE_FILE);
+    const [tables, cli, library] = [await readTables(release), await readCli(release), readLibrary(release)];
     const cluster = await startUsedCluster(release);
     try {
       await sleep(SETTLE_MS);
-      const surface = { tables, flags, cli, library, endpoints: await readEndpoints(cluster) };
+      const surface = documented(release, { tables, cli, library, endpoints: await readEndpoints(cluster) });
       writeFileSync(file, `${JSON.stringify(surface, null, 2)}\n`);
     } finally {
       await cluster.stop();

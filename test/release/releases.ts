@@ -31,13 +31,12 @@ export const RELEASES: readonly Release[] = [
   { version: '0.4.0', commit: 'd86ab3e52414b42ee3831b0bf1560c986404d49b', featureLevel: 5 },
   { version: '0.5.0', commit: 'e7d982154d7cebd9efa868e33027d7aee89fcc81', featureLevel: 6 },
   { version: '0.6.0', commit: '3edb2a459013b01f7b06636ba67fbc17e31edfe0', featureLevel: 7 },
+  { version: '0.7.0', commit: 'e0586ce2a693ef31db52bc18d8d91fdb40a6ce69', featureLevel: 8 },
 ];
 
+export const NEWEST_RELEASE = RELEASES.at(-1)!;
+
 const BUILDS = join(ROOT, '.cache/releases');
-/** The development dependencies that compile and bundle the services. */
-const BUILD_TOOLS = ['@swc/core', 'esbuild'];
-/** Later releases list the packages that they bundle as development dependencies, so their build needs those. */
-const BUILT_WITH_TOOLS_ALONE = ['0.1.0', '0.2.0'];
 /** What only the specs, the benchmarks, the code checks and the web console use. It is most of an install. */
 const UNNEEDED_PACKAGES = [
   /^@(?:balena|elastic|jest|socket\.io|types|upstash|vercel)\//,
@@ -56,14 +55,11 @@ export function commitOf({ version, commit }: Release): Prerequisite {
   };
 }
 
-/**
- * Returns the folder of the built release. The first call builds it with the dependencies of its own lockfile.
- * @param withScripts also installs what its npm scripts and benchmarks need
- */
-export async function buildRelease({ version, commit }: Release, { withScripts = false } = {}): Promise<string> {
+/** Returns the folder of the built release. The first call builds it with the dependencies of its own lockfile. */
+export async function buildRelease({ version, commit }: Release): Promise<string> {
   mkdirSync(BUILDS, { recursive: true });
   // `npm ci` fails if its prefix contains a symbolic link.
-  const target = join(realpathSync(BUILDS), withScripts ? `${version}-with-scripts` : version);
+  const target = join(realpathSync(BUILDS), version);
   if (existsSync(target)) return target;
   // The folder gets its final name only when the build is complete.
   const folder = mkdtempSync(`${target}-partial-`);
@@ -74,10 +70,10 @@ export async function buildRelease({ version, commit }: Release, { withScripts =
     await run('git', ['archive', '--output', archive, commit], ROOT);
     await run('tar', ['-xf', archive]);
     rmSync(archive);
-    if (!withScripts && hasPackagesOf(folder)) {
+    if (hasPackagesOf(folder)) {
       symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
     } else {
-      if (!withScripts) keepNeededPackages(join(folder, 'package.json'), version);
+      keepNeededPackages(join(folder, 'package.json'));
       await run('npm', [...NPM_CI, '--prefix', folder]);
     }
     // Without its sources, a build omits the web console.
@@ -99,11 +95,8 @@ function hasPackagesOf(release: string): boolean {
 }
 
 /** The lockfile stays unchanged, and `npm ci` skips the packages that the manifest no longer needs. */
-function keepNeededPackages(path: string, version: string): void {
-  const isNeeded = (name: string): boolean =>
-    BUILT_WITH_TOOLS_ALONE.includes(version)
-      ? BUILD_TOOLS.includes(name)
-      : !UNNEEDED_PACKAGES.some((pattern) => pattern.test(name));
+function keepNeededPackages(path: string): void {
+  const isNeeded = (name: string): boolean => !UNNEEDED_PACKAGES.some((pattern) => pattern.test(name));
   const manifest = JSON.parse(readFileSync(path, 'utf8'));
   manifest.devDependencies = Object.fromEntries(
     Object.entries(manifest.devDependencies).filter(([name]) => isNeeded(name)),

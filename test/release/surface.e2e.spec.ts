@@ -1,4 +1,4 @@
-// Everything that a release offered still exists under the same name. Additions are allowed.
+// Every name that the user docs of the newest release show still exists. Additions are allowed.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ensureBuilt } from '../support/hypercache.js';
@@ -7,35 +7,33 @@ import { ROOT } from '../support/source-tree.js';
 import { eventually } from '../support/until.js';
 import { FIXTURES } from './fixture.js';
 import { readLibrary } from './library-surface.js';
-import { RELEASES } from './releases.js';
-import { readCli, readEndpoints, readFlags, readTables, startUsedCluster, type Surface } from './surface.js';
+import { NEWEST_RELEASE } from './releases.js';
+import {
+  COMMAND_IDS_FILE,
+  readCli,
+  readCommandIds,
+  readEndpoints,
+  readTables,
+  startUsedCluster,
+  SURFACE_FILE,
+  type Surface,
+} from './surface.js';
 
 fileNeeds('nats-server');
 
 const LIMIT_MS = 360_000;
-/** Released items that were wrong or have been widened, each with the item that replaces it. */
-const CORRECTED: Readonly<Record<string, string>> = {
-  // `promtool check metrics` rejects a gauge with the label `quantile`. The name and the labels are unchanged.
-  'storage-node hypercache_store_operation_seconds gauge': 'storage-node hypercache_store_operation_seconds untyped',
-  // NOTOGETHER has no value. Every other request of four words still gets the same arity error.
-  'store|alter arity=-5 id=912': 'store|alter arity=-4 id=912',
-};
 
-/** Release 0.1.0 has neither the `hypercache` command nor the cache library. */
-const PARTS_SINCE_0_2_0 = ['cli', 'library'];
+const recorded = (file: string) => JSON.parse(readFileSync(join(FIXTURES, NEWEST_RELEASE.version, file), 'utf8'));
 
 function expectNothingMissing(part: string, current: Surface): void {
-  for (const { version: release } of RELEASES) {
-    if (release === '0.1.0' && PARTS_SINCE_0_2_0.includes(part)) continue;
-    const released: Surface = JSON.parse(readFileSync(join(FIXTURES, release, 'surface.json'), 'utf8'))[part];
-    const missing = Object.entries(released).flatMap(([group, items]) =>
-      group in current
-        ? items.filter((item) => !current[group].includes(CORRECTED[item] ?? item)).map((item) => `${group}: ${item}`)
-        : [group],
-    );
-    expect(Object.values(released).flat().length).toBeGreaterThan(0);
-    expect({ release, missing }).toEqual({ release, missing: [] });
-  }
+  const released: Surface = recorded(SURFACE_FILE)[part];
+  const missing = Object.entries(released).flatMap(([group, items]) =>
+    group in current
+      ? items.filter((item) => !current[group].includes(item)).map((item) => `${group}: ${item}`)
+      : [group],
+  );
+  expect(Object.values(released).flat().length).toBeGreaterThan(0);
+  expect(missing).toEqual([]);
 }
 
 describe('the released surface', () => {
@@ -49,13 +47,9 @@ describe('the released surface', () => {
     LIMIT_MS,
   );
 
-  it(
-    'keeps the flags of its services, scripts and benchmark suites',
-    async () => {
-      expectNothingMissing('flags', await readFlags(ROOT));
-    },
-    LIMIT_MS,
-  );
+  it('keeps the ids of its commands', async () => {
+    expect(await readCommandIds(ROOT)).toMatchObject(recorded(COMMAND_IDS_FILE));
+  });
 
   it(
     'keeps the subcommands and flags of the hypercache command',

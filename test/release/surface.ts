@@ -1,6 +1,6 @@
 // Reads the public surface of a built checkout. Each item is one line of text, so a release is a subset of its successors.
 import { execFile } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { withRaw } from '../client-cases/target.js';
@@ -10,14 +10,13 @@ import { eventually } from '../support/until.js';
 
 export type Surface = Record<string, string[]>;
 
-const ROLES = ['standalone', 'gateway', 'storage-node', 'coordinator'];
+export const SURFACE_FILE = 'surface.json';
+export const COMMAND_IDS_FILE = 'command-ids.json';
+
 /** These subcommands leave their flags and their help to the service. */
-const SERVICES = ['start', ...ROLES.slice(1)];
-const SCRIPTS = ['start', 'cluster', 'sanity', 'sim', 'chaos', 'config-check', 'check-history', 'docs', 'test'];
-const BENCH_FOLDERS = ['bench', 'chaos/bench'];
+const SERVICES = ['start', 'gateway', 'storage-node', 'coordinator'];
 const ADMIN_PATHS = ['/health', '/healthz', '/readyz', '/metrics'];
 const DOCUMENTATION_PATHS = ['/docs', '/docs-json'];
-const USAGE_EXIT_CODE = 2;
 const CONCURRENT_PROGRAMS = 2;
 
 /** Runs inside the checkout, so `#libs/*` resolves to its build. Subjects are listed by value, because their names are internal. */
@@ -26,10 +25,14 @@ const PRINT_TABLES = `
   import { renderConfigurationReference } from '#libs/server/config';
   import { subjectsOf } from '#libs/protocol/wire';
   console.log(JSON.stringify({
-    commands: ALL_COMMANDS.map(({ name, arity, id }) => name + ' arity=' + arity + ' id=' + id),
+    commands: ALL_COMMANDS.map(({ name }) => name),
     subjects: Object.values(subjectsOf('CLUSTER')).map((s) => (typeof s === 'string' ? s : s('$1', '$2'))),
     reference: renderConfigurationReference(),
   }));`;
+
+const PRINT_COMMAND_IDS = `
+  import { ALL_COMMANDS } from '#libs/commands';
+  console.log(JSON.stringify(Object.fromEntries(ALL_COMMANDS.map(({ name, id }) => [name, id]))));`;
 
 /** Prints the words and the help of each subcommand, except `help`, which has no flags. */
 const PRINT_HELPS = `
@@ -43,13 +46,8 @@ const PRINT_HELPS = `
 const sorted = (items: readonly string[]): string[] => [...new Set(items)].toSorted();
 const matches = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map((match) => match[1]);
 
-/** Some scripts print their usage to stderr and exit with the usage code. */
 async function nodeOutput(checkout: string, args: readonly string[]): Promise<string> {
-  const { stdout, stderr } = await promisify(execFile)(process.execPath, args, { cwd: checkout }).catch((error) => {
-    if (error.code !== USAGE_EXIT_CODE) throw error;
-    return error;
-  });
-  return stdout === '' ? stderr : stdout;
+  return (await promisify(execFile)(process.execPath, args, { cwd: checkout })).stdout;
 }
 
 async function mapConcurrently<T, R>(items: readonly T[], task: (item: T) => Promise<R>): Promise<R[]> {
@@ -83,15 +81,9 @@ export async function readTables(checkout: string): Promise<Surface> {
   };
 }
 
-/** The help that lists every flag. Releases up to 0.4.0, and programs with few flags, have only `--help`. */
-async function fullHelp(checkout: string, args: readonly string[]): Promise<string> {
-  const help = await nodeOutput(checkout, [...args, '--help']);
-  return /^ +--help-all\b/m.test(help) ? nodeOutput(checkout, [...args, '--help-all']) : help;
-}
-
-/** Omits `--help`, which a script without that flag repeats in its error. */
-function flagsIn(help: string): string[] {
-  return sorted(matches(help, /(?<![\w-])(--[a-z][\w-]*)/g)).filter((flag) => flag !== '--help');
+/** Users never see these ids, but logs and histories store them. */
+export async function readCommandIds(checkout: string): Promise<Record<string, number>> {
+  return JSON.parse(await nodeOutput(checkout, ['--input-type=module', '--eval', PRINT_COMMAND_IDS]));
 }
 
 /** The long and short flags of the `hypercache` command and of all its subcommands, by command line. */
@@ -100,34 +92,14 @@ export async function readCli(checkout: string): Promise<Surface> {
     await nodeOutput(checkout, ['--input-type=module', '--eval', PRINT_HELPS]),
   );
   const entries = await mapConcurrently(helps, async ([words, own]) => {
-    const help = SERVICES.includes(words[0]) ? await fullHelp(checkout, ['dist/apps/cli/src/main.js', ...words]) : own;
+    const help = SERVICES.includes(words[0])
+      ? await nodeOutput(checkout, ['dist/apps/cli/src/main.js', ...words, '--help-all'])
+      : own;
     // Only the first column counts, because descriptions mention flags too.
     const flags = matches(help, /^ +((?:-\w, )?--[a-z][\w-]*)/gm).flatMap((names) => names.split(', '));
     return [['hypercache', ...words].join(' '), sorted(flags)];
   });
   return Object.fromEntries(entries);
-}
-
-/** The flags in the help of each service, script and benchmark suite, by command line. */
-export async function readFlags(checkout: string): Promise<Surface> {
-  const suites = matches(await nodeOutput(checkout, ['scripts/bench.mjs', '--help']), /^ {2}([a-z][\w-]*) /gm);
-  const paths = [
-    ...ROLES.map((role) => `dist/apps/${role}/src/main.js`),
-    ...SCRIPTS.map((name) => `scripts/${name}.mjs`),
-  ];
-  const programs = [
-    ...paths.map((path) => ({ line: path, path })),
-    // The script would check the whole build for each suite, and then start this file.
-    ...suites.map((suite) => ({
-      line: `scripts/bench.mjs ${suite}`,
-      path: BENCH_FOLDERS.map((folder) => `dist/${folder}/${suite}.js`).find((path) =>
-        existsSync(join(checkout, path)),
-      )!,
-    })),
-  ];
-  return Object.fromEntries(
-    await mapConcurrently(programs, async ({ line, path }) => [line, flagsIn(await fullHelp(checkout, [path]))]),
-  );
 }
 
 /** Starts a cluster and uses it, because a metric shows its labels only once it has a sample. */

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { withRaw } from '../client-cases/target.js';
 import { until } from '../support/until.js';
-import { write } from './checks.js';
+import { sendAtOnce, write } from './checks.js';
 import { type Check, type Deployment } from './fixture.js';
 
 /** No other data uses this store, because the keys of the unfinished transactions stay locked. */
@@ -39,7 +39,9 @@ async function startProxy(natsPort: number, lostBytes: string) {
 
 /** Kills the gateway in the middle of a transaction. Returns the reads that must hold after recovery. */
 async function interrupt({ gateway, nats }: Deployment, name: string, outcome: Outcome): Promise<Check[]> {
-  const [text, hash, list, deleted] = ['text', 'hash', 'list', 'deleted'].map((key) => `${name}:${outcome}:${key}`);
+  const keys = ['text', 'hash', 'list', 'deleted', 'next'].map((key) => `${name}:${outcome}:${key}`);
+  const [text, hash, list, deleted, next] = keys;
+  const isCommitted = outcome === 'committed';
   const proxy = await startProxy(nats!.port, LOST_REQUESTS[outcome]);
   try {
     await gateway.kill();
@@ -50,29 +52,33 @@ async function interrupt({ gateway, nats }: Deployment, name: string, outcome: O
         ['SET', text, 'old'],
         ['RPUSH', list, 'old'],
         ['SET', deleted, 'old'],
+      ]);
+      sendAtOnce(raw, [
         ['MULTI'],
         ['APPEND', text, ' new'],
         ['HSET', hash, 'field', 'new'],
         ['RPUSH', list, 'new'],
         ['DEL', deleted],
+        ['EXEC'],
+        // The gateway sends nothing after the lost request, so this takes effect only if it shares that commit.
+        ...(isCommitted ? [['MULTI'], ['SET', next, 'new'], ['EXEC']] : []),
       ]);
-      raw.send('EXEC');
       await until('the request is lost', proxy.hasDropped);
       await gateway.kill();
     });
   } finally {
     proxy.close();
   }
-  const isCommitted = outcome === 'committed';
   return [
     { command: ['GET', text], reply: isCommitted ? 'old new' : 'old' },
     { command: ['HGET', hash, 'field'], reply: isCommitted ? 'new' : null },
     { command: ['LRANGE', list, '0', '-1'], reply: isCommitted ? ['old', 'new'] : ['old'] },
     { command: ['GET', deleted], reply: isCommitted ? null : 'old' },
+    { command: ['GET', next], reply: isCommitted ? 'new' : null },
   ].map((check) => ({ database: TRANSACTION_STORE, ...check }));
 }
 
-/** Leaves one transaction prepared but undecided, and one decided but not applied by its participants. */
+/** Leaves one transaction prepared but undecided, and a shared commit decided but not applied by its participants. */
 export async function interruptTransactions(deployment: Deployment, name: string): Promise<Check[]> {
   const checks = [
     ...(await interrupt(deployment, name, 'aborted')),
