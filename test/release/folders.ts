@@ -1,0 +1,112 @@
+// The check that every released data folder gets: the current build serves each item, and keeps new writes through a restart.
+import { join } from 'node:path';
+import { FEATURE_LEVEL, OLDEST_FEATURE_LEVEL } from '#libs/control/cluster';
+import { withRaw } from '../client-cases/target.js';
+import type { ServiceProcess } from '../support/service-process.js';
+import { ROOT } from '../support/source-tree.js';
+import { eventually } from '../support/until.js';
+import { expectContents, expectRestorable, featureLevelOf, membersOf, run, storeDefinition } from './checks.js';
+import {
+  deploy,
+  expectCheckpointAndLog,
+  type Expected,
+  FIXTURES,
+  recordsOf,
+  type Topology,
+  unpack,
+} from './fixture.js';
+
+export const LIMIT_MS = 300_000;
+export const OPENS = '%s opens, accepts writes and survives a restart';
+const NEW_KEY = 'written-after-upgrade';
+
+/** A cluster that was held at a lower level must lose that setting before it is upgraded. */
+function withoutLevel(topology: Topology): Topology {
+  const settings = Object.entries(topology.environment).filter(([name]) => name !== 'HC_FEATURE_LEVEL');
+  return { ...topology, environment: Object.fromEntries(settings) };
+}
+
+/** The expected replies after a new key is written to each database. Change feeds are left out, because they grow. */
+function withNewKey(expected: Expected): Expected {
+  const checks = expected.checks.flatMap((check) => {
+    const { database, command, reply } = check;
+    if (command[0] === 'XRANGE' && command[1].startsWith('__changes__:')) return [];
+    if (command[0] !== 'DBSIZE') return [check];
+    return [
+      { database, command, reply: Number(reply) + 1 },
+      { database, command: ['GET', NEW_KEY], reply: database },
+    ];
+  });
+  return { ...expected, checks };
+}
+
+function expectNoOpenTransactions(node: ServiceProcess): Promise<void> {
+  return eventually(`${node.id} has finished every transaction`, async () => {
+    const { body } = await node.admin('/metrics');
+    const samples = body.match(/^hypercache_transaction(?:s_open|_locks|s_torn_total)\b.*$/gm) ?? [];
+    expect(samples.length).toBeGreaterThan(0);
+    expect(samples.filter((sample) => !sample.endsWith(' 0'))).toEqual([]);
+  });
+}
+
+/** The level has risen although the table still has these members. An operator then removes them. */
+async function forgetDeadMembers(gateway: ServiceProcess, ids: readonly string[]): Promise<void> {
+  expect(await featureLevelOf(gateway)).toBeGreaterThanOrEqual(OLDEST_FEATURE_LEVEL);
+  for (const id of ids) {
+    expect(await membersOf(gateway)).toMatchObject({ [id]: 'down' });
+    const url = `http://127.0.0.1:${gateway.ports.httpPort}/api/v1/cluster/nodes/${id}`;
+    const response = await fetch(url, { method: 'DELETE', headers: { connection: 'close' } });
+    expect([response.ok, await response.text()]).toEqual([true, expect.any(String)]);
+  }
+}
+
+/** @param archive a path in the folder of the fixtures */
+export async function expectFolderOpens(archive: string): Promise<void> {
+  const { folder, expected } = unpack(join(FIXTURES, archive));
+  const deployment = await deploy(ROOT, folder, withoutLevel(expected.topology));
+  const { gateway, storageNodes } = deployment;
+  try {
+    storageNodes.forEach(expectCheckpointAndLog);
+    if (expected.records !== undefined) expect(await recordsOf(storageNodes[0])).toEqual(expected.records);
+    await deployment.start();
+    await expectContents(gateway, expected);
+    await Promise.all(storageNodes.map(expectNoOpenTransactions));
+    // Only new clusters get the default prefix `bull:`.
+    const together = expected.stores['default']?.['together'] ?? [];
+    expect(await storeDefinition(gateway, 'default')).toMatchObject({ together });
+    if (expected.topology.clustered) {
+      await forgetDeadMembers(gateway, expected.deadMembers ?? []);
+      await eventually('the cluster has the current level', async () =>
+        expect(await featureLevelOf(gateway)).toBe(FEATURE_LEVEL),
+      );
+    }
+
+    await withRaw(gateway.ports.respPort, async (raw) => {
+      // Every replica must have the write, because any of them may be the primary after the restart.
+      expect(await raw.run('CONSISTENCY', 'ALL')).toBe('OK');
+      for (const database of new Set(expected.checks.map((check) => check.database))) {
+        expect(await run(raw, ['SELECT', database])).toBe('OK');
+        expect(await run(raw, ['SET', NEW_KEY, database])).toBe('OK');
+      }
+    });
+    await deployment.kill();
+    await deployment.start();
+    const written = withNewKey(expected);
+    await expectContents(gateway, written);
+    const replicated = written.checks.filter(({ database }) =>
+      expected.topology.isRaised ? /^\d+$/.test(database) : expected.replicatedStores?.includes(database),
+    );
+    if (replicated.length > 0) {
+      // At the recorded level, ALL, a read needs every replica.
+      for (const store of expected.replicatedStores ?? []) {
+        const alter = ['STORE', 'ALTER', store, 'CONSISTENCY', 'quorum'];
+        expect(await withRaw(gateway.ports.respPort, (raw) => run(raw, alter))).toBe('OK');
+      }
+      await storageNodes[0].kill();
+      await expectContents(gateway, { ...expected, stores: {}, permissions: [], checks: replicated });
+    }
+    await expectRestorable(gateway, expected);
+  } finally {
+    await deployment.stop();
+  }
+}
