@@ -1,6 +1,5 @@
-// The clients of the upgrade load that need feature level 5.
+// The clients of the upgrade load that use the features of level 5.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { FEATURES } from '#libs/control/cluster';
 import { fieldsOf } from '../support/raw-connection.js';
 import { words } from './checks.js';
 import type { Send, Writer } from './writer.js';
@@ -33,7 +32,7 @@ function inStore(store: string, options: string, writer: Writer, probe: string[]
     (...commands) =>
       send(select, ...commands);
   return {
-    level: writer.level,
+    ...writer,
     setup: { create: words(`STORE CREATE ${store} ${options}`), probe: [select, ...probe] },
     write: (send, attempts) => writer.write(selecting(send), attempts),
     verify: (send) => writer.verify(selecting(send)),
@@ -44,10 +43,9 @@ export const withHistory = (writer: Writer): Writer =>
   inStore(HISTORY_STORE, `${REPLICATED} HISTORY 1h`, writer, [words('RESTORE-TO -0s MATCH * DRYRUN')]);
 
 /** A gateway repeats a plain write through a failover, so each of the client's attempts counts at most once. */
-function counterWriter(level: number): Writer {
+function counterWriter(): Writer {
   let count = 0;
   return {
-    level,
     async write(send, attempts) {
       const earlier = attempts();
       const next = Number(await send(['INCR', 'counter']));
@@ -59,10 +57,9 @@ function counterWriter(level: number): Writer {
   };
 }
 
-function largeHashWriter(level: number): Writer {
+function largeHashWriter(): Writer {
   let count = 0;
   return {
-    level,
     async write(send) {
       const numbers = count > 0 ? [count] : numbersBelow(INITIAL_FIELDS);
       await send(['HSET', 'hash', ...numbers.flatMap((number) => [fieldOf(number), String(number)])]);
@@ -78,7 +75,7 @@ function largeHashWriter(level: number): Writer {
 
 /** Deletes its hash before it checks it, so that a node must rebuild it from the changes that either build recorded. */
 function historyWriter(): Writer {
-  const writer = largeHashWriter(FEATURES.largeHistories);
+  const writer = largeHashWriter();
   return {
     ...writer,
     async verify(send) {
@@ -101,7 +98,6 @@ function olderHistoryWriter(): Writer {
   const remove = ['DEL', 'older:set', ...keys];
   let writtenAtMs: number | undefined;
   return {
-    level: FEATURES.largeHistories,
     async write(send) {
       if (writtenAtMs !== undefined) return;
       await send(['MSET', ...keys.flatMap((key) => [key, key])]);
@@ -119,11 +115,10 @@ function olderHistoryWriter(): Writer {
 }
 
 function tierWriter(store: string): Writer {
-  const hash = largeHashWriter(FEATURES.persistentTiers);
+  const hash = largeHashWriter();
   const valueOf = (number: number): string => `${number}:`.padEnd(VALUE_BYTES, 'x');
   let count = 0;
   return {
-    level: hash.level,
     async write(send, attempts) {
       await hash.write(send, attempts);
       do await send(['SET', `value:${count}`, valueOf(count)]);
@@ -151,7 +146,6 @@ export function searchWriter(
     expect(await send(query)).toEqual([keys.length, ...keys]);
   };
   return {
-    level: FEATURES.search,
     setup: { create: words(`FT.CREATE ${index} ${definition}`), probe: [['FT.INFO', index]] },
     async write(send) {
       const key = `${index}:${keys.length}`;
@@ -165,8 +159,8 @@ export function searchWriter(
 
 export function level5Writers(): Writer[] {
   return [
-    counterWriter(FEATURES.operationTickets),
-    inStore('durable', 'DURABLE yes', counterWriter(FEATURES.durableStores)),
+    counterWriter(),
+    inStore('durable', 'DURABLE yes', counterWriter()),
     inStore('archive', `${REPLICATED} ENGINE tiered MAXMEMORY 2097152`, tierWriter('archive')),
     withHistory(historyWriter()),
     withHistory(olderHistoryWriter()),

@@ -1,12 +1,10 @@
-// The clients of the upgrade load that need feature level 6.
-import { FEATURES } from '#libs/control/cluster';
+// The clients of the upgrade load that use the features of level 6.
 import { fieldsOf, type Printable } from '../support/raw-connection.js';
 import { words } from './checks.js';
 import { searchWriter, timeBetweenWrites, withHistory } from './level-5-writers.js';
 import type { Send, Writer } from './writer.js';
 
-/** Level 5 cannot express this definition. */
-export const LEVEL_6_INDEX = 'LANGUAGE german SCHEMA n NUMERIC v VECTOR FLAT 6 TYPE FLOAT16 DIM 2 DISTANCE_METRIC L2';
+export const GERMAN_INDEX = 'LANGUAGE german SCHEMA n NUMERIC v VECTOR FLAT 6 TYPE FLOAT16 DIM 2 DISTANCE_METRIC L2';
 
 async function keysChangedBy(send: Send, name: string): Promise<Set<Printable>> {
   const keys = new Set<Printable>();
@@ -24,7 +22,6 @@ function undoWriter(): Writer {
   const keys: string[] = [];
   let fromMs: number | undefined;
   return {
-    level: FEATURES.authors,
     async write(send) {
       fromMs ??= await timeBetweenWrites();
       const key = `key:${keys.length}`;
@@ -40,6 +37,6 @@ function undoWriter(): Writer {
 }
 
 export function level6Writers(): Writer[] {
-  const search = searchWriter('german', `PREFIX 1 german: ${LEVEL_6_INDEX}`, (key, n) => words(`HSET ${key} n ${n}`));
-  return [withHistory(undoWriter()), { ...search, level: FEATURES.searchLanguages }];
+  const search = searchWriter('german', `PREFIX 1 german: ${GERMAN_INDEX}`, (key, n) => words(`HSET ${key} n ${n}`));
+  return [withHistory(undoWriter()), search];
 }

@@ -1,5 +1,4 @@
-// The clients of the upgrade load that need feature level 7.
-import { FEATURES } from '#libs/control/cluster';
+// The clients of the upgrade load that use the features of level 7.
 import { fieldsOf } from '../support/raw-connection.js';
 import { words } from './checks.js';
 import { HISTORY_STORE, timeBetweenWrites, withHistory } from './level-5-writers.js';
@@ -17,7 +16,6 @@ function wholeUndoWriter(): Writer {
   let fromMs: number | undefined;
   const isKept = (index: number): boolean => index % 2 === 0;
   return {
-    level: FEATURES.wholeUndos,
     async write(send) {
       fromMs ??= await timeBetweenWrites();
       const pair = ['a', 'b'].map((name) => `pair:${count}:${name}`);
@@ -39,7 +37,6 @@ function wholeUndoWriter(): Writer {
 function erasingWriter(): Writer {
   const keys: string[] = [];
   return {
-    level: FEATURES.forgottenVersions,
     async write(send) {
       const key = `secret:${keys.length}`;
       for (const value of ['leaked', 'replaced']) await send(['SET', key, value]);
@@ -64,7 +61,6 @@ function relocationWriter(): Writer {
   const keys: string[] = [];
   let isTogether = false;
   return {
-    level: FEATURES.relocations,
     async write(send) {
       const key = PREFIX + keys.length;
       await send(['SET', key, key]);
@@ -83,7 +79,6 @@ function relocationWriter(): Writer {
 function routedScriptWriter(): Writer {
   const keys: string[] = [];
   return {
-    level: FEATURES.scriptRoutes,
     async write(send) {
       const key = `routed:${keys.length}`;
       await send(['EVAL', "return redis.call('SET', ARGV[1], ARGV[1])", '0', key]);

@@ -1,21 +1,23 @@
 // Clients that keep writing during an upgrade. Each repeats a write until it is acknowledged, and can check its data afterwards.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { FEATURES, FIRST_FEATURE_LEVEL } from '#libs/control/cluster';
 import { withRaw } from '../client-cases/target.js';
 import type { Printable } from '../support/raw-connection.js';
 import { DeadlineError, eventually } from '../support/until.js';
+import { runAtOnce } from './checks.js';
 import { level5Writers } from './level-5-writers.js';
 import { level6Writers } from './level-6-writers.js';
 import { level7Writers } from './level-7-writers.js';
+import { level8Writers } from './level-8-writers.js';
 import type { Send, Writer } from './writer.js';
 
 const PAUSE_MS = 50;
 const RETRY_LIMIT_MS = 60_000;
-/** The nodes learn of a new feature level one after another. Below level 4, a short script can exceed its time limit on a busy machine. */
-const RETRYABLE_ERROR =
-  /^-(?:TRYAGAIN|CLUSTERDOWN|LOADING|TIMEOUT|NOREPLICAS|BUSY|.*feature level|.*max_run_ms; nothing was changed)/;
+/** The nodes learn of a new feature level one after another. */
+const RETRYABLE_ERROR = /^-(?:TRYAGAIN|CLUSTERDOWN|LOADING|TIMEOUT|NOREPLICAS|BUSY|.*feature level)/;
 /** The first write to a large collection exceeds the limits of the packed form. */
 const INITIAL_ELEMENTS = { small: 1, large: 200 };
+/** The pipelined transactions that share a commit. */
+const SHARING = 3;
 const PADDING = 'x'.repeat(24);
 
 interface DataType {
@@ -38,7 +40,7 @@ const STRINGS: DataType = {
   reply: (numbers) => numbers.map(nameOf),
 };
 
-const COLLECTIONS: Record<string, DataType> = {
+const DATA_TYPES: Record<string, DataType> = {
   hash: {
     add: (key, numbers) => ['HSET', key, ...numbers.flatMap((number) => [nameOf(number), String(number)])],
     read: (key, numbers) => ['HMGET', key, ...numbers.map(nameOf)],
@@ -78,9 +80,6 @@ const COLLECTIONS: Record<string, DataType> = {
     read: (key) => ['GEOSEARCH', key, 'FROMLONLAT', '0', '0', 'BYRADIUS', '10000', 'km', 'ASC'],
     reply: (numbers) => numbers.map(nameOf),
   },
-};
-
-const MODULE_TYPES: Record<string, DataType> = {
   json: {
     add: (key, numbers) => ['JSON.MERGE', key, '$', membersOf(numbers)],
     read: (key) => ['JSON.GET', key],
@@ -97,10 +96,9 @@ function membersOf(numbers: number[]): string {
   return JSON.stringify(Object.fromEntries(numbers.map((number) => [nameOf(number), number])));
 }
 
-function elementWriter(key: string, level: number, type: DataType, initialElements: number): Writer {
+function elementWriter(key: string, type: DataType, initialElements: number): Writer {
   const written: number[] = [];
   return {
-    level,
     async write(send) {
       const numbers = written.length > 0 ? [written.length] : [...Array(initialElements).keys()];
       await send(type.add(key, numbers));
@@ -114,7 +112,6 @@ function elementWriter(key: string, level: number, type: DataType, initialElemen
 function hyperLogLogWriter(key: string): Writer {
   const written: string[] = [];
   return {
-    level: FEATURES.collections,
     async write(send) {
       await send(['PFADD', key, nameOf(written.length)]);
       written.push(nameOf(written.length));
@@ -124,15 +121,14 @@ function hyperLogLogWriter(key: string): Writer {
 }
 
 /** Increments counters in several partitions together. An attempt without a reply may count, but only for all of them. */
-function transactionWriter(name: string, increment: (keys: string[]) => string[][]): Writer {
+function transactionWriter(name: string, increment: (keys: string[]) => string[][], step = 1): Writer {
   const keys = ['a', 'b', 'c'].map((key) => `${name}:${key}`);
   let count = 0;
   return {
-    level: FEATURES.transactions,
     async write(send) {
       const counts = (await send(...increment(keys))) as number[];
       expect([name, counts]).toEqual([name, keys.map(() => counts[0])]);
-      expect(counts[0]).toBeGreaterThan(count);
+      expect(counts[0]).toBeGreaterThanOrEqual(count + step);
       count = counts[0];
     },
     verify: async (send) =>
@@ -140,6 +136,7 @@ function transactionWriter(name: string, increment: (keys: string[]) => string[]
   };
 }
 
+const incrementAll = (keys: string[]): string[][] => [['MULTI'], ...keys.map((key) => ['INCR', key]), ['EXEC']];
 const INCREMENT_ALL =
   "local counts = {} for at, key in ipairs(KEYS) do counts[at] = redis.call('INCR', key) end return counts";
 const LIBRARY = `#!lua name=load\nredis.register_function('increment_all', function(KEYS) ${INCREMENT_ALL} end)`;
@@ -159,24 +156,19 @@ function functionWriter(): Writer {
 
 export class UpgradeLoad {
   private readonly writers: Writer[] = [
-    elementWriter('string', FIRST_FEATURE_LEVEL, STRINGS, 1),
-    ...Object.entries({ ...COLLECTIONS, ...MODULE_TYPES }).flatMap(([name, type]) =>
-      Object.entries(INITIAL_ELEMENTS).map(([size, count]) =>
-        elementWriter(
-          `${name}:${size}`,
-          name in MODULE_TYPES ? FEATURES.moduleTypes : FEATURES.collections,
-          type,
-          count,
-        ),
-      ),
+    elementWriter('string', STRINGS, 1),
+    ...Object.entries(DATA_TYPES).flatMap(([name, type]) =>
+      Object.entries(INITIAL_ELEMENTS).map(([size, count]) => elementWriter(`${name}:${size}`, type, count)),
     ),
     hyperLogLogWriter('hyperloglog'),
-    transactionWriter('multi', (keys) => [['MULTI'], ...keys.map((key) => ['INCR', key]), ['EXEC']]),
+    transactionWriter('multi', incrementAll),
+    transactionWriter('shared', (keys) => Array(SHARING).fill(keys).flatMap(incrementAll), SHARING),
     transactionWriter('script', (keys) => [['EVAL', INCREMENT_ALL, '3', ...keys]]),
     functionWriter(),
     ...level5Writers(),
     ...level6Writers(),
     ...level7Writers(),
+    ...level8Writers(),
   ];
   private readonly prepared = new Set<Writer>();
   private requests = 0;
@@ -186,7 +178,7 @@ export class UpgradeLoad {
 
   /** Runs `body` while writing everything that the feature level supports. Then checks every acknowledged write. */
   async during(level: number, body: () => Promise<void>): Promise<void> {
-    const writers = this.writers.filter((writer) => writer.level <= level);
+    const writers = this.writers.filter((writer) => (writer.level ?? level) <= level);
     const writeAll = async (): Promise<void> => {
       for (const writer of writers) await writer.write(this.send, () => this.requests);
     };
@@ -222,14 +214,18 @@ export class UpgradeLoad {
 
   /** Retries after a lost connection or a temporary error. Any other error fails the test. */
   private readonly send: Send = async (...commands) => {
+    const multi = commands.findIndex(([name]) => name === 'MULTI');
+    const singles = multi === -1 ? commands : commands.slice(0, multi);
+    const chunks = [...singles.map((command) => [command]), ...(multi === -1 ? [] : [commands.slice(multi)])];
     const attempt = (): Promise<Printable> =>
       withRaw(this.ports[this.requests++ % this.ports.length], async (raw) => {
-        let reply: Printable = null;
-        for (const command of commands) {
-          reply = await raw.run(...command);
-          if (RETRYABLE_ERROR.test(String(reply))) throw new Error(String(reply));
+        let replies: Printable[] = [];
+        for (const chunk of chunks) {
+          replies = await runAtOnce(raw, chunk);
+          const error = replies.map(String).find((reply) => RETRYABLE_ERROR.test(reply));
+          if (error !== undefined) throw new Error(error);
         }
-        return reply;
+        return replies.at(-1)!;
       });
     const [name, key] = commands.at(-1)!;
     const reply = await eventually(`${name} is acknowledged`, attempt, RETRY_LIMIT_MS);
