@@ -14,7 +14,6 @@ const VARIED = [
   'coordinator-leader-killed-under-load',
   'a-transaction-survives-a-crash-at-each-step',
   'a-repeated-transaction-takes-effect-once',
-  'two-releases-in-one-cluster',
 ];
 
 const seedsOf = ({ name, seeds }: Scenario): number =>
