@@ -38,7 +38,7 @@ describe('the tiers', () => {
 
 it.each([
   ['test/failover/a.e2e', 'faults'],
-  ['test/release/older-upgrades.long.e2e', 'faults'],
+  ['test/release/a-upgrade.long.e2e', 'faults'],
   ['test/durability/a.int', 'jest'],
   ['test/clients/a.smoke.e2e', 'jest'],
   ['libs/a.property.unit', 'explore'],
