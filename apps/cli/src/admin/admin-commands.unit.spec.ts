@@ -340,9 +340,9 @@ describe('status, nodes and stores', () => {
   });
 
   it('refuse a server before release 0.7.0', async () => {
-    const { cluster, replies, context } = rig();
+    const { cluster, replies, context, json } = rig({ isJson: true });
     for (const member of Object.values(cluster.members)) member.version = '0.6.0';
-    expect(await runDoctor(context)).toBe(3);
+    expect([await runDoctor(context), json().findings[0].code]).toEqual([3, 'server-too-old']);
     await expect(showStatus(context)).rejects.toThrow('runs HyperCache 0.6.0, and this command needs HyperCache 0.7.0');
     for (const member of Object.values(cluster.members)) member.version = '0.10.0';
     expect(await showNodes(context)).toBe(0);

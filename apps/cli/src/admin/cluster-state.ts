@@ -8,7 +8,7 @@ import {
   type Reply,
   SUPPORTED_SERVERS,
 } from '#libs/tools/client';
-import { AdminError, unlessRefused } from './failures.js';
+import { AdminError, OldServerError, unlessRefused } from './failures.js';
 import type { Gateway } from './gateway-session.js';
 
 const FIGURES = [
@@ -113,7 +113,7 @@ function checkRelease(members: readonly Member[]): void {
   const problems = members.flatMap(({ role, version }) =>
     role === 'gateway' && version ? [releaseProblem(version)] : [],
   );
-  if (problems[0] !== undefined && !problems.includes(undefined)) throw new AdminError('unreachable', problems[0]);
+  if (problems[0] !== undefined && !problems.includes(undefined)) throw new OldServerError('unreachable', problems[0]);
 }
 
 export async function readClusterState(gateway: Gateway): Promise<ClusterState> {

@@ -2,7 +2,7 @@
 import { busyWorkOf, isRetired, isRunning, namesIn, pairsIn, type ClusterState, type Member } from './cluster-state.js';
 import { missingContainers } from './compose-findings.js';
 import { delayFindings } from './delay-findings.js';
-import type { AdminError } from './failures.js';
+import { type AdminError, OldServerError } from './failures.js';
 import { type Finding, SEVERITIES } from './finding.js';
 import { percentText, plural, sizeText } from './format.js';
 import { historyFindings, withoutHistorySymptoms } from './history-findings.js';
@@ -57,7 +57,8 @@ export function healthOf(findings: readonly Finding[]): Health {
 }
 
 /** Explains why the cluster's state could not be read. */
-export function accessFinding({ kind, message }: AdminError): Finding {
+export function accessFinding(error: AdminError): Finding {
+  const { kind, message } = error;
   const finding = (code: string, action: string, runbook: Runbook): Finding => ({
     severity: 'critical',
     code,
@@ -65,6 +66,13 @@ export function accessFinding({ kind, message }: AdminError): Finding {
     action,
     runbook,
   });
+  if (error instanceof OldServerError) {
+    return finding(
+      'server-too-old',
+      "Use the hypercache command of the server's release, or upgrade the server.",
+      RUNBOOKS.fullStop,
+    );
+  }
   if (kind === 'denied' && message.includes('NOPERM')) {
     return finding('not-permitted', 'Use a user who may run CLUSTER, STORE LIST and STORE INFO.', RUNBOOKS.rules);
   }

@@ -16,6 +16,9 @@ export class AdminError extends Error {
   }
 }
 
+/** The server runs a release that these commands do not support. */
+export class OldServerError extends AdminError {}
+
 const DENIED = /^(NOAUTH|WRONGPASS|NOPERM|DENIED|ERR AUTH)\b/;
 const TRANSIENT = /^(CLUSTERDOWN|TIMEOUT|TRYAGAIN|LOADING|BUSY)\b/;
 

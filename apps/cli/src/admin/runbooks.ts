@@ -14,6 +14,7 @@ export const RUNBOOKS = {
   lostNode: section('runbooks', 'A storage node is lost'),
   storageNodes: section('runbooks', 'Storage nodes'),
   lostMajority: section('runbooks', 'Most storage nodes are gone'),
+  fullStop: section('upgrades', 'Upgrade after a full stop'),
   lostCoordinators: section('runbooks', 'Coordinators'),
   incompleteReplicas: section('runbooks', 'Replicas are incomplete'),
   busyNode: section('runbooks', 'A node is busy'),
