@@ -50,7 +50,9 @@ function decode(bytes: Buffer, label: string): string {
   try {
     text = new TextDecoder(label, { fatal: true, ignoreBOM: true }).decode(bytes);
   } catch {
-    throw new Error(`it is not valid ${label} (it may be Latin-1 or binary); save it as UTF-8`);
+    throw new Error(
+      `it is not valid ${label} (it may be Latin-1 or UTF-16 without a byte order mark or binary); save it as UTF-8`,
+    );
   }
   if (!text.includes('\0')) return text;
   throw new Error(
