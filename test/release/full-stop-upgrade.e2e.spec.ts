@@ -138,7 +138,11 @@ describeWith(['nats-server', commitOf(RELEASE)], `a running cluster of ${RELEASE
       });
 
       const waiting = [cluster.add('gateway', 'new-gateway'), cluster.add('storage-node', 'new-storage'), storageNode];
-      await Promise.all([...waiting.map(expectToWait), expectToExit(coordinator)]);
+      const HC_CLUSTER_COORDINATORS = [...cluster.coordinators.map(({ id }) => id), 'new-coordinator'].join();
+      const added = cluster.add('coordinator', 'new-coordinator', { HC_CLUSTER_COORDINATORS });
+      await Promise.all([...waiting.map(expectToWait), ...[coordinator, added].map(expectToExit)]);
+      // With a fourth voter, the two running coordinators would have no quorum.
+      await send((raw) => write(raw, '0', [['STORE', 'CREATE', 'beside-new-nodes']]));
       await expectServing(
         'beside new nodes',
         checks.filter(({ database }) => database !== UNREPLICATED),

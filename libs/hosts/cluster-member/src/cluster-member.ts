@@ -139,7 +139,7 @@ export class ClusterMember {
   private refusal = '';
   /**
    * The coordinators of an older release would admit this process, which cannot work with their table. So it is not ready
-   * before its first table request has ended, and sends no heartbeats beside such a cluster.
+   * before a table request is answered, and sends no heartbeats beside such a cluster.
    */
   private oldCluster: 'unknown' | 'running' | 'absent' = 'unknown';
   private stopped = false;
@@ -270,7 +270,10 @@ export class ClusterMember {
       // An empty reply means that no cluster has been formed yet.
       if (outcome.ok && !this.stopped && outcome.message.payload.length > 0)
         this.handle('cluster table', () => this.receive(outcome.message.payload));
-      if (this.oldCluster === 'unknown') this.noteNoOldCluster();
+      // Coordinators that have not formed the cluster yet ignore a request with its configured id.
+      const isOpen =
+        !outcome.ok && outcome.reason === 'timeout' && !(this.isAwaitingOwnCluster && this.keptClusterId === '');
+      if (this.oldCluster === 'unknown' && !isOpen) this.noteNoOldCluster();
     });
   }
 

@@ -56,9 +56,10 @@ interface Setup {
   readonly keptClusterId?: string;
   readonly clusterId?: string;
   readonly reported?: ReportedState;
+  readonly isSilent?: boolean;
 }
 
-function start({ answers = [], keptClusterId, clusterId = '', reported = 'starting' }: Setup = {}) {
+function start({ answers = [], keptClusterId, clusterId = '', reported = 'starting', isSilent }: Setup = {}) {
   const network = new ManualNetwork();
   const { time } = network;
   const logger = new CollectingLogger();
@@ -67,7 +68,7 @@ function start({ answers = [], keptClusterId, clusterId = '', reported = 'starti
   coordinator.subscribe(SUBJECTS.tableRequest, ({ payload, replyTo }) => {
     requests.push(decodeTableRequest(payload).tableVersion);
     const answer = answers.shift();
-    if (replyTo !== undefined)
+    if (replyTo !== undefined && !isSilent)
       coordinator.publish(replyTo, answer === undefined ? new Uint8Array(0) : encodeClusterTable(answer));
   });
   const seen: RoutingTable[] = [];
@@ -304,6 +305,16 @@ describe('ClusterMember', () => {
     expect(logger.matching(/an older cluster is running .* stop all nodes/)).toHaveLength(1);
     publish(encodeClusterTable(table(4)));
     expect([seen.length, heartbeats().at(-1)?.state, member.whyNoMember]).toEqual([1, 'ready', undefined]);
+  });
+
+  it.each<[Setup, string]>([
+    [{}, 'starting'],
+    [{ clusterId: 'id-1', keptClusterId: 'id-1' }, 'starting'],
+    [{ clusterId: 'id-1' }, 'ready'],
+  ])('with %j reports %s while the coordinators do not reply', (setup, state) => {
+    const { time, heartbeats } = start({ ...setup, reported: 'ready', isSilent: true });
+    time.advance(2000);
+    expect(heartbeats().at(-1)?.state).toBe(state);
   });
 
   it('leaves an older cluster whose coordinators return later', () => {

@@ -397,6 +397,7 @@ export class CoordinatorHost {
     if (loss.isFencedBy(heartbeat)) return this.fail(new Error(FENCED_TEXT));
     const obstacle = this.parts.oldCluster.onHeartbeat(heartbeat);
     if (obstacle !== undefined) return this.fail(new Error(obstacle));
+    if (heartbeat.raft?.isLeader === true) group.acceptsInvitations = true;
     loss.onHeartbeat(heartbeat, nowMs);
     if (loss.awaitsRecovery && loss.isEmpty && heartbeat.role !== 'coordinator') return this.reportLoss(heartbeat);
     this.parts.positions.onHeartbeat(heartbeat, nowMs);
@@ -482,7 +483,7 @@ export class CoordinatorHost {
     if (this.failure !== undefined) return;
     this.failure = error;
     this.parts.stateManager.halt();
-    this.parts.group.ignoreInvitations();
+    this.parts.group.acceptsInvitations = false;
     this.ticker?.cancel();
     this.parts.waiting.clear();
     this.inbox.close();

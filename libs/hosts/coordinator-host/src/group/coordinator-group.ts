@@ -44,6 +44,8 @@ export interface CoordinatorGroupListener extends RaftMemberListener {
 type Done = (error?: Error) => void;
 
 export class CoordinatorGroup {
+  /** Set once a heartbeat has shown that the leader is not of an older release, whose group this coordinator would have to leave. */
+  acceptsInvitations = false;
   private identity: CoordinatorIdentityRecord | undefined;
   private running: RaftMember | undefined;
   private invitation: BusSubscription | undefined;
@@ -140,14 +142,9 @@ export class CoordinatorGroup {
     this.enter(clusterId === '' ? drawGroupId(this.ports.rng) : clusterId, configurationOf([this.raftId]), done);
   }
 
-  /** A blank coordinator then stays blank. */
-  ignoreInvitations(): void {
-    this.invitation?.unsubscribe();
-  }
-
   stop(onStopped: () => void): void {
     this.isStopped = true;
-    this.ignoreInvitations();
+    this.invitation?.unsubscribe();
     if (this.running === undefined) onStopped();
     else this.running.stop(onStopped);
   }
@@ -157,7 +154,7 @@ export class CoordinatorGroup {
     this.identity = identity;
     if (this.isStopped) return;
     this.invitation = this.ports.bus.subscribe(this.subjects.raft(identity.raftId), ({ payload }) => {
-      const groupId = this.isBlank ? inviterOf(payload, identity.raftId) : undefined;
+      const groupId = this.isBlank && this.acceptsInvitations ? inviterOf(payload, identity.raftId) : undefined;
       if (groupId === undefined || !this.mayEnter(groupId)) return;
       this.enter(groupId, NO_MEMBERS, (error) => error === undefined || this.listener.onFailed(error));
     });

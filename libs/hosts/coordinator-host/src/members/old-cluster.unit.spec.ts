@@ -1,5 +1,6 @@
 import { mock } from 'node:test';
-import { decodeClusterTable, type Heartbeat, OLDEST_FEATURE_LEVEL } from '#libs/control/cluster';
+import { decodeClusterTable, decodeHeartbeat, type Heartbeat, OLDEST_FEATURE_LEVEL } from '#libs/control/cluster';
+import { encodeMessage } from '#libs/control/raft';
 import { Coordinators, NAMES, SUBJECTS } from '../group/coordinators.support.spec.js';
 import { FeatureLevels } from './feature-levels.js';
 import { OldCluster } from './old-cluster.js';
@@ -81,6 +82,23 @@ it('ends a new coordinator whose peer of an older release leads', () => {
   const raft = { raftId: 5, term: 1, isLeader: true, coordinators: NAMES };
   world.run(10, { role: 'coordinator', featureLevel: OLD_LEVEL, clusterId: 'old', raft });
   expect(world.failures).toEqual([NAMES_THE_WAY]);
+});
+
+it('accepts no invitation to a group before a heartbeat has shown the release of its leader', () => {
+  const world = new Coordinators();
+  const host = world.start('c2');
+  const to = decodeHeartbeat(world.network.payloadsOf(SUBJECTS.heartbeat)[0]).raft!.raftId;
+  const invite = (): void => {
+    const message = { type: 'heartbeat', from: 5, to, term: 1, commit: 0, round: 0, tick: 0 } as const;
+    world.network.bus().publish(SUBJECTS.raft(to), encodeMessage('group', message));
+    world.run(10);
+  };
+  invite();
+  expect(host.raft).toBeUndefined();
+  const raft = { raftId: 5, term: 1, isLeader: true, coordinators: NAMES };
+  world.run(10, { role: 'coordinator', clusterId: 'group', raft });
+  invite();
+  expect(host.raft).toBeDefined();
 });
 
 it('only refuses an older member once the table is raised, also after a restart', () => {

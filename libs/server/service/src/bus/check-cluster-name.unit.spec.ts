@@ -26,7 +26,7 @@ async function ask(clusterId: string, answer: Uint8Array | undefined): Promise<v
   }
   const asked = checkClusterName(network.bus(), 't', clusterId, 'c1');
   network.settle();
-  network.time.advance(500);
+  network.time.advance(3000);
   return asked;
 }
 
@@ -35,6 +35,15 @@ describe('the name of a cluster', () => {
     await expect(ask('id-2', encodeClusterTable(TABLE))).rejects.toThrow(
       /another cluster with this name \(its id: id-1\), .* the id id-2: use another NATS or cluster\.name/,
     );
+  });
+
+  it.each(['', 'id-1'])('is refused beside an older cluster, with the configured id %j', async (clusterId) => {
+    const table = encodeClusterTable({ ...TABLE, featureLevel: 3 });
+    await expect(ask(clusterId, table)).rejects.toThrow(/feature level 3, so nothing was changed: .* stop all nodes/);
+  });
+
+  it('is free for a coordinator without a configured id', async () => {
+    await expect(ask('', encodeClusterTable(TABLE))).resolves.toBeUndefined();
   });
 
   it.each([

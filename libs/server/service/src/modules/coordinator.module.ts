@@ -33,7 +33,7 @@ export class CoordinatorModule {}
 
 async function makeCoordinator(context: ServiceContext): Promise<CoordinatorHost> {
   const { name, id } = context.config.cluster;
-  if (id !== '') await checkClusterName(context.control, name, id, context.nodeId);
+  if (context.role !== 'standalone') await checkClusterName(context.control, name, id, context.nodeId);
   return coordinatorOf(context);
 }
 
