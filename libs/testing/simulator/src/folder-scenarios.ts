@@ -58,7 +58,10 @@ export const FOLDER_SCENARIOS: readonly Scenario[] = [
 function crashBeforeFirstTable(stage: Stage): void {
   const { cluster } = stage;
   cluster.network.interfere = ({ from, to, subject }) => {
-    const isTable = to === NODE ? subject === subjects.table : from === NODE && subject === subjects.tableRequest;
+    // The node becomes ready only after a reply, which is empty until the cluster is formed.
+    const isLateRequest =
+      from === NODE && subject === subjects.tableRequest && cluster.invariants.durableTable !== undefined;
+    const isTable = to === NODE ? subject === subjects.table : isLateRequest;
     return isTable ? { drop: true } : undefined;
   };
   cluster.startAll();
@@ -67,6 +70,7 @@ function crashBeforeFirstTable(stage: Stage): void {
     return table !== undefined && sharesOf(table, NODE) > 0;
   };
   stage.demand(cluster.runUntil(hasShares), 'it was given no partitions');
+  stage.demand(cluster.machine(NODE).storageNode?.routing === undefined, 'it has received a table');
   cluster.crash(NODE, 'lost');
 }
 

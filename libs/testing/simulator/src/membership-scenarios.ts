@@ -105,14 +105,17 @@ export const MEMBERSHIP_SCENARIOS: readonly Scenario[] = [
 
 /**
  * Starts a process of the node that dies at once, and whose heartbeats arrive after those of the next process. The next
- * process receives no table until then. Returns the incarnation of the dead process.
+ * process receives no table that lists it until then. Returns the incarnation of the dead process.
  */
 function startOvertaken(stage: Stage): number {
   const { cluster } = stage;
   const machine = cluster.machine(NODE);
   let dead = 0;
   cluster.network.interfere = ({ from, to, subject, payload }) => {
-    const isTable = to === NODE ? subject === subjects.table : from === NODE && subject === subjects.tableRequest;
+    // A process becomes ready only after its first table, which does not list it yet.
+    const isLateRequest =
+      from === NODE && subject === subjects.tableRequest && machine.storageNode?.routing !== undefined;
+    const isTable = to === NODE ? subject === subjects.table : isLateRequest;
     if (isTable) return { drop: true };
     if (from !== NODE || subject !== subjects.heartbeat) return undefined;
     const { state, incarnation } = decodeHeartbeat(payload);

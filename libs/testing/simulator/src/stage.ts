@@ -18,6 +18,7 @@ export interface Scenario {
 
 /** A command that waits for a failover may take `limits.max_pause_ms` longer. Its client checks that it had that reason. */
 const ANSWER_LIMIT_MS = 2_000;
+const MAX_TRIED_KEYS = 100_000;
 
 /** A cluster with the actions that scenarios use. */
 export class Stage {
@@ -78,7 +79,9 @@ export class Stage {
 
   /** Returns a key that the node serves as primary. */
   keyOf(node: string, prefix = 'k'): string {
-    for (let i = 0; ; i++) if (this.cluster.primaryOf(`${prefix}${i}`) === node) return `${prefix}${i}`;
+    for (let i = 0; i < MAX_TRIED_KEYS; i++)
+      if (this.cluster.primaryOf(`${prefix}${i}`) === node) return `${prefix}${i}`;
+    throw new Error(`${node} is the primary of no key`);
   }
 
   /** Checks that every key's history is linearizable. */
