@@ -70,7 +70,11 @@ describeIfPermitted({ name: '/proc', isPresent: existsSync('/proc/self/task') },
   it('leaves no hung child process that would keep its history locked', async () => {
     service.configure({ HC_SHUTDOWN_TIMEOUT_MS: '1000' });
     await start('1h');
-    const child = Number(readFileSync(`/proc/${service.pid}/task/${service.pid}/children`, 'latin1'));
+    const childPid = () => Number(readFileSync(`/proc/${service.pid}/task/${service.pid}/children`, 'latin1'));
+    // A signal to pid 0 would stop the whole test run.
+    await until('the child has started', () => childPid() > 0);
+    await run('HISTORY', 'key');
+    const child = childPid();
     const isStopped = () => existsSync(`/proc/${child}`) && /\) T /.test(readFileSync(`/proc/${child}/stat`, 'latin1'));
     process.kill(child, 'SIGSTOP');
     try {
