@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { withRaw } from '../client-cases/target.js';
 import { type HyperCacheCluster, startCluster, startStandalone } from '../support/hypercache.js';
 import type { ServiceProcess } from '../support/service-process.js';
+import { rotated } from '../support/rotation.js';
 import { eventually, until } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
 
@@ -100,7 +101,7 @@ describe('a standalone server whose coordinator has forgotten a store', () => {
     await standalone.service.start();
   }
 
-  it.each(['an old copy of its folder', 'an empty folder'])(
+  it.each(rotated('folders of a coordinator', ['an old copy of its folder', 'an empty folder'], { turns: 2 }))(
     'is reported by doctor, and does not show its keys in a new store, with %s',
     async (kind) => {
       standalone = await startStandalone();

@@ -2,12 +2,14 @@
 import { join } from 'node:path';
 import { FEATURE_LEVEL, OLDEST_FEATURE_LEVEL } from '#libs/control/cluster';
 import { withRaw } from '../client-cases/target.js';
+import { rotated } from '../support/rotation.js';
 import type { ServiceProcess } from '../support/service-process.js';
 import { ROOT } from '../support/source-tree.js';
 import { eventually } from '../support/until.js';
 import { expectContents, expectRestorable, featureLevelOf, membersOf, run, storeDefinition } from './checks.js';
 import {
   deploy,
+  type Deployment,
   expectCheckpointAndLog,
   type Expected,
   FIXTURES,
@@ -15,9 +17,10 @@ import {
   type Topology,
   unpack,
 } from './fixture.js';
+import { NEWEST_RELEASE } from './releases.js';
 
 export const LIMIT_MS = 300_000;
-export const OPENS = '%s opens, accepts writes and survives a restart';
+const ALWAYS_RESTARTED = ['standalone', 'cluster'].map((name) => `${NEWEST_RELEASE.version}/${name}.tar.gz`);
 const NEW_KEY = 'written-after-upgrade';
 
 /** A cluster that was held at a lower level must lose that setting before it is upgraded. */
@@ -60,14 +63,53 @@ async function forgetDeadMembers(gateway: ServiceProcess, ids: readonly string[]
   }
 }
 
-/** @param archive a path in the folder of the fixtures */
-export async function expectFolderOpens(archive: string): Promise<void> {
+/** Writes new keys, kills and starts every service, and then kills one storage node. */
+async function expectRestartSurvived(deployment: Deployment, expected: Expected): Promise<void> {
+  const { gateway, storageNodes } = deployment;
+  await withRaw(gateway.ports.respPort, async (raw) => {
+    // Every replica must have the write, because any of them may be the primary after the restart.
+    expect(await raw.run('CONSISTENCY', 'ALL')).toBe('OK');
+    for (const database of new Set(expected.checks.map((check) => check.database))) {
+      expect(await run(raw, ['SELECT', database])).toBe('OK');
+      expect(await run(raw, ['SET', NEW_KEY, database])).toBe('OK');
+    }
+  });
+  await deployment.kill();
+  await deployment.start();
+  const written = withNewKey(expected);
+  await expectContents(gateway, written);
+  const replicated = written.checks.filter(({ database }) =>
+    expected.topology.isRaised ? /^\d+$/.test(database) : expected.replicatedStores?.includes(database),
+  );
+  if (replicated.length > 0) {
+    // At the recorded level, ALL, a read needs every replica.
+    for (const store of expected.replicatedStores ?? []) {
+      const alter = ['STORE', 'ALTER', store, 'CONSISTENCY', 'quorum'];
+      expect(await withRaw(gateway.ports.respPort, (raw) => run(raw, alter))).toBe('OK');
+    }
+    await storageNodes[0].kill();
+    await expectContents(gateway, { ...expected, stores: {}, permissions: [], checks: replicated });
+  }
+}
+
+/** Declares a test for each path in the folder of the fixtures. Every folder opens in every run; most of their restarts take turns, with `inspect`. */
+export function itOpensFolders(archives: readonly string[]): void {
+  const always = (archive: string): boolean => ALWAYS_RESTARTED.includes(archive);
+  const restarted = rotated('restarts of released folders', archives, { turns: 6, always });
+  for (const archive of archives) {
+    const restarts = restarted.includes(archive);
+    const name = `${archive} opens${restarts ? ', accepts writes and survives a restart' : ''}`;
+    it(name, () => expectFolderOpens(archive, restarts), LIMIT_MS);
+  }
+}
+
+async function expectFolderOpens(archive: string, restarts: boolean): Promise<void> {
   const { folder, expected } = unpack(join(FIXTURES, archive));
   const deployment = await deploy(ROOT, folder, withoutLevel(expected.topology));
   const { gateway, storageNodes } = deployment;
   try {
     storageNodes.forEach(expectCheckpointAndLog);
-    if (expected.records !== undefined) expect(await recordsOf(storageNodes[0])).toEqual(expected.records);
+    if (restarts && expected.records !== undefined) expect(await recordsOf(storageNodes[0])).toEqual(expected.records);
     await deployment.start();
     await expectContents(gateway, expected);
     await Promise.all(storageNodes.map(expectNoOpenTransactions));
@@ -81,30 +123,7 @@ export async function expectFolderOpens(archive: string): Promise<void> {
       );
     }
 
-    await withRaw(gateway.ports.respPort, async (raw) => {
-      // Every replica must have the write, because any of them may be the primary after the restart.
-      expect(await raw.run('CONSISTENCY', 'ALL')).toBe('OK');
-      for (const database of new Set(expected.checks.map((check) => check.database))) {
-        expect(await run(raw, ['SELECT', database])).toBe('OK');
-        expect(await run(raw, ['SET', NEW_KEY, database])).toBe('OK');
-      }
-    });
-    await deployment.kill();
-    await deployment.start();
-    const written = withNewKey(expected);
-    await expectContents(gateway, written);
-    const replicated = written.checks.filter(({ database }) =>
-      expected.topology.isRaised ? /^\d+$/.test(database) : expected.replicatedStores?.includes(database),
-    );
-    if (replicated.length > 0) {
-      // At the recorded level, ALL, a read needs every replica.
-      for (const store of expected.replicatedStores ?? []) {
-        const alter = ['STORE', 'ALTER', store, 'CONSISTENCY', 'quorum'];
-        expect(await withRaw(gateway.ports.respPort, (raw) => run(raw, alter))).toBe('OK');
-      }
-      await storageNodes[0].kill();
-      await expectContents(gateway, { ...expected, stores: {}, permissions: [], checks: replicated });
-    }
+    if (restarts) await expectRestartSurvived(deployment, expected);
     await expectRestorable(gateway, expected);
   } finally {
     await deployment.stop();

@@ -6,11 +6,11 @@ import { ensureBuilt } from '../support/hypercache.js';
 import { ROOT } from '../support/source-tree.js';
 import { expectContents } from './checks.js';
 import { deploy, FIXTURES, fixturesNamed, unpack } from './fixture.js';
-import { expectFolderOpens, LIMIT_MS, OPENS } from './folders.js';
+import { itOpensFolders, LIMIT_MS } from './folders.js';
 
 beforeAll(ensureBuilt, LIMIT_MS);
 
-it.each(fixturesNamed('standalone.tar.gz'))(OPENS, expectFolderOpens, LIMIT_MS);
+itOpensFolders(fixturesNamed('standalone.tar.gz'));
 
 it(
   'keeps its placement if the settings list other prefixes, also after the coordinator’s folder is lost',
