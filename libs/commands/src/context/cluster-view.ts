@@ -2,6 +2,7 @@ import type {
   EventsReply,
   Heartbeat,
   HeldBack,
+  NewStoreDefaults,
   NodeStatus,
   ReplicationReport,
   SickNode,
@@ -175,8 +176,7 @@ export interface ClusterView {
   /** The highest epoch of any partition. */
   readonly currentEpoch: number;
   readonly partitionCount: number;
-  /** The replication factor of stores that are created without one. */
-  readonly defaultReplicas: number;
+  readonly storeDefaults: NewStoreDefaults;
   /** True after CLUSTER REBALANCE STOP. */
   readonly rebalanceStopped: boolean;
   /** Undefined before the first cluster table arrives. */

@@ -68,7 +68,7 @@ describe('STORE CREATE', () => {
   });
 
   it('defaults to the replication factor of the cluster', () => {
-    bench.defaultReplicas = 2;
+    bench.storeDefaults = { ...bench.storeDefaults, replicas: 2 };
     bench.run('STORE CREATE s');
     bench.run('STORE CREATE t REPLICAS 1');
     bench.run('STORE CREATE u ENGINE tiered');

@@ -1,10 +1,4 @@
-import {
-  replicasOfNew,
-  sharedFailoverWarning,
-  storeFromPreset,
-  type StoreFilter,
-  type TtlPrefix,
-} from '#libs/control/cluster';
+import { newStore, sharedFailoverWarning, type TtlPrefix } from '#libs/control/cluster';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
@@ -34,12 +28,10 @@ function run(context: GatewayContext): void {
   const { request } = context;
   const options = storeOptions(request, 3);
   if (typeof options === 'string') return void failWith(context, `ERR STORE CREATE: ${options}`);
-  const { type = 'general', ttlPrefixChanges = [], filter, ...given } = options;
-  const replicas = replicasOfNew(given, context.cluster.defaultReplicas);
-  const preset = storeFromPreset(type, { ...given, replicas, name: argumentText(request, 2) });
+  const { ttlPrefixChanges = [], ...given } = options;
   const ttlPrefixes = ttlPrefixChanges.filter((prefix): prefix is TtlPrefix => prefix.ttlMs !== undefined);
-  const whole: StoreFilter = { ...preset.filter, ...filter };
-  const definition = { ...preset, ttlPrefixes, filter: whole };
-  const warning = sharedFailoverWarning(definition, context.stores());
+  const definition = newStore({ ...given, ttlPrefixes, name: argumentText(request, 2) }, context.cluster.storeDefaults);
+  // Programs compare the reply with OK, so only DURABLE adds the warning. The coordinators log it for every store.
+  const warning = definition.durable ? sharedFailoverWarning(definition, context.stores()) : undefined;
   changeCluster(context, [{ type: 'CreateStore', definition }], okWithWarning(warning));
 }

@@ -1,5 +1,6 @@
 import {
   FEATURE_LEVEL,
+  NEW_STORE_DEFAULTS,
   storeFromPreset,
   type ChangeOutcome,
   type ClusterChange,
@@ -136,7 +137,7 @@ export class GatewayBench {
   refusedStores: readonly string[] = [];
   rebalanceStopped = false;
   heldBack: readonly HeldBack[] = [];
-  defaultReplicas = 1;
+  storeDefaults = NEW_STORE_DEFAULTS;
   replication: ReplicationReport | undefined;
   ring: RingReport | undefined;
   rebalancePercent: number | undefined;
@@ -273,7 +274,7 @@ export class GatewayBench {
         featureLevel: FEATURE_LEVEL,
         currentEpoch: 9,
         partitionCount: 256,
-        defaultReplicas: this.defaultReplicas,
+        storeDefaults: this.storeDefaults,
         rebalanceStopped: this.rebalanceStopped,
         self: this.nodes[0],
         nodes: this.nodes,

@@ -223,7 +223,6 @@ export {
   type StoreEngineName,
   STORE_TYPES,
   needsOrderedStore,
-  replicasOfNew,
   storeFromPreset,
   type ChangeLevel,
   type StoreChanges,
@@ -300,7 +299,9 @@ export {
 } from './stores/store-placement.js';
 export { LIBRARY_POLICIES, type LoadLibraries, type ScriptChange } from './messages/cluster-change.js';
 export { librariesBytes, type TableLibrary } from './scripts/library.js';
-export { DURABLE_NEEDS_CLUSTER, sharedFailoverWarning } from './stores/durable-stores.js';
+export { DURABLE_NEEDS_CLUSTER } from './stores/durable-stores.js';
+export { NEW_STORE_DEFAULTS, newStore, type NewStoreDefaults } from './stores/new-store.js';
+export { sharedFailoverWarning } from './stores/shared-failover.js';
 export { decodeDiskReport, encodeDiskReport } from './codec/disk-report-codec.js';
 export { type DiskStats, diskStatsOf } from './messages/disk-report.js';
 export { retentionAt, retentionWarning } from './stores/history-retention.js';

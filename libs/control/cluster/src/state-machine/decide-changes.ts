@@ -17,11 +17,13 @@ import { listedNames } from '../listed-names.js';
 import { replicasObstacle } from '../table/replication.js';
 import { requestedFactor } from '../stores/factor-raises.js';
 import { withRetention } from '../stores/history-retention.js';
+import { followingGroupStore } from '../stores/shared-failover.js';
 import { laterStoreId, nextStoreId } from '../stores/store-ids.js';
 import {
   alteredStore,
   DEFAULT_STORE_ID,
   DEFAULT_STORE_NAME,
+  GROUP_STORE,
   isSameDefinition,
   type StoreChanges,
   type StoreDefinition,
@@ -74,8 +76,17 @@ export function decideChanges(
     made = 'type' in outcome ? [outcome] : outcome;
     events.push(...made);
   }
+  if (events.length > 0 && changes.some(mayChangeGroupStore)) {
+    const store = followingGroupStore(evolveAll(state, made).table?.stores ?? []);
+    if (store !== undefined) events.push({ type: 'StoreAltered', store, requestId });
+  }
   if (requester === undefined) return { ok: true, events };
   return { ok: true, events: events.map((event) => (namesRequester(event) ? { ...event, requester } : event)) };
+}
+
+function mayChangeGroupStore(change: ClusterChange): boolean {
+  if (change.type === 'AlterStore') return change.name !== GROUP_STORE;
+  return change.type === 'CreateStore' || change.type === 'DropStore';
 }
 
 /** Returns undefined if there is nothing to do. */

@@ -2,9 +2,7 @@
  * The rules for the definition of a durable store. Storage nodes enforce the rest: they refuse the level ONE, writes
  * without a second replica, and a start that would leave out entries.
  */
-import { listedNames } from '../listed-names.js';
-import { requestedFactor } from './factor-raises.js';
-import { DURABLE_REPLICAS, GROUP_STORE, type StoreDefinition } from './store-definition.js';
+import { DURABLE_REPLICAS, type StoreDefinition } from './store-definition.js';
 
 export const DURABLE_NEEDS_CLUSTER = 'needs a cluster, because a standalone server has one replica of each entry';
 
@@ -21,19 +19,4 @@ export function durableFaults(definition: StoreDefinition): string[] {
     replicaStalenessMs > 0 && `replicaStalenessMs ${replicaStalenessMs}: ${noStaleReads}`,
     filter.nearStalenessMs > 0 && `filter.nearStalenessMs ${filter.nearStalenessMs}: ${noStaleReads}`,
   ].filter((fault) => fault !== false);
-}
-
-type RaisedStore = StoreDefinition & { readonly raisingTo?: number };
-
-/** Stores with one replication factor fail over together. Returns a warning if `available` ones wait for this durable one. */
-export function sharedFailoverWarning(store: RaisedStore, stores: readonly RaisedStore[]): string | undefined {
-  const names = stores
-    .filter((other) => other.failover === 'available' && requestedFactor(other) === requestedFactor(store))
-    .map(({ name }) => name)
-    .filter((name) => name !== store.name && name !== GROUP_STORE);
-  if (!store.durable || names.length === 0) return undefined;
-  return (
-    `these stores also have ${requestedFactor(store)} replicas, so they now fail over with ${store.name} ` +
-    `and are unavailable without a majority: ${listedNames(names)}`
-  );
 }

@@ -3,7 +3,6 @@ import { decodeClusterTable, encodeClusterTable } from '../codec/cluster-table-c
 import { type ClusterState, EMPTY_CLUSTER_STATE } from '../state-machine/cluster-state.js';
 import { decide } from '../state-machine/decide.js';
 import { evolveAll } from '../state-machine/evolve.js';
-import { sharedFailoverWarning } from './durable-stores.js';
 import { type StoreChanges, storeFromPreset } from './store-definition.js';
 
 function after(...[state, command]: Parameters<typeof decide>): ClusterState {
@@ -63,17 +62,5 @@ describe('DURABLE', () => {
   it('can be turned off', () => {
     const { table } = altered(formed(true), { durable: false, policy: 'lru' });
     expect(table?.stores[0]).toMatchObject({ durable: false, policy: 'lru', consistency: 'quorum', replicas: 3 });
-  });
-
-  it('warns only of available stores with its factor', () => {
-    const stores = [
-      { name: 'jobs', durable: true },
-      { name: 'pair', replicas: 2 },
-      { name: 'safe', replicas: 3, failover: 'safe' as const },
-      { name: 'cache', replicas: 3 },
-    ].map((fields) => storeFromPreset('general', fields));
-    expect(sharedFailoverWarning(stores[0], stores)).toMatch(/: cache$/);
-    expect(sharedFailoverWarning(stores[0], stores.slice(0, 3))).toBeUndefined();
-    expect(sharedFailoverWarning(stores[2], stores)).toBeUndefined();
   });
 });

@@ -138,7 +138,10 @@ const COMMON = {
   durable: false,
 } as const satisfies Omit<StoreDefinition, 'name' | 'type'>;
 
-/** The default definition of each store type. */
+/**
+ * The definition of each store type. Its level and failover mode are those of stored definitions that lack these fields;
+ * new-store.ts has the defaults of new stores.
+ */
 export const STORE_PRESETS: Readonly<Record<StoreType, Omit<StoreDefinition, 'name'>>> = {
   general: { ...COMMON, type: 'general' },
   session: { ...COMMON, type: 'session', policy: 'session', idleTtlMs: 30 * MINUTE_MS, maxTtlMs: 24 * HOUR_MS },
@@ -168,18 +171,6 @@ function madeDurable({ consistency, replicas }: Omit<StoreDefinition, 'name'>): 
     failover: 'safe',
     replicas: Math.max(replicas, DURABLE_REPLICAS),
   };
-}
-
-/**
- * Returns a new store's replication factor: `replicas` if given, otherwise 1 if it is tiered and `byDefault` if not.
- * A durable store gets at least {@link DURABLE_REPLICAS}.
- */
-export function replicasOfNew(
-  { replicas, engine, durable }: Pick<StoreOverrides, 'replicas' | 'engine' | 'durable'>,
-  byDefault: number,
-): number {
-  if (durable === true) return replicas ?? Math.max(byDefault, DURABLE_REPLICAS);
-  return replicas ?? (engine === 'tiered' ? 1 : byDefault);
 }
 
 type LifetimeChoice = Pick<StoreOverrides, 'policy' | 'maxTtlMs'>;

@@ -167,7 +167,7 @@ function relationFaults(definition: StoreDefinition): (string | undefined)[] {
       ? `replicaStalenessMs ${replicaStalenessMs}: with an idle time the primary must see all reads; use 0`
       : undefined,
     (consistency === 'quorum' || consistency === 'all') && failover === 'available'
-      ? `failover "available": may lose what consistency ${consistency} has acknowledged; use safe`
+      ? `failover "available": may lose what consistency ${consistency} has acknowledged; use safe, or consistency one`
       : undefined,
   ];
 }

@@ -6,8 +6,7 @@ import {
   DEFAULT_STORE_NAME,
   differingFields,
   isSamePlacement,
-  sharedFailoverWarning,
-  storeFromPreset,
+  newStore,
   storeSettingName,
   ownPrefixes,
   type TableStore,
@@ -32,7 +31,6 @@ export function alterDefaultStore(
     changes: [{ type: 'AlterStore', name: DEFAULT_STORE_NAME, changes }],
   });
   if (!outcome.ok) log.log('ERROR', 'COORDINATOR', `cannot configure store "${DEFAULT_STORE_NAME}": ${outcome.reason}`);
-  else warnOfSharedFailover(DEFAULT_STORE_NAME, stateManager, log);
 }
 
 /** Never lowers the retention or the limit, because an election would then discard versions that STORE ALTER asked to keep. */
@@ -45,13 +43,6 @@ export function extendDefaultHistory(
   if (store === undefined) return;
   if (store.maxHistoryBytes < maxHistoryBytes) alterDefaultStore({ maxHistoryBytes }, stateManager, log);
   if (store.historyMs < historyMs) alterDefaultStore({ historyMs }, stateManager, log);
-}
-
-function warnOfSharedFailover(name: string, { state }: StateManager, log: LimitedLog): void {
-  const stores = state.table?.stores ?? [];
-  const store = stores.find((each) => each.name === name);
-  const warning = store && sharedFailoverWarning(store, stores);
-  if (warning !== undefined) log.log('WARN', 'COORDINATOR', `store "${name}" is durable: ${warning}`);
 }
 
 export function addConfiguredStores(
@@ -68,7 +59,6 @@ export function addConfiguredStores(
         changes: [{ type: 'CreateStore', definition }],
       });
       if (!outcome.ok) log.log('ERROR', 'COORDINATOR', `store "${definition.name}" of the settings: ${outcome.reason}`);
-      else warnOfSharedFailover(definition.name, stateManager, log);
       continue;
     }
     if (!storesWithDefaultPlacement.includes(known.name)) warnOfPlacement(known, definition, log);
@@ -91,7 +81,7 @@ function warnOfPlacement(store: TableStore, configured: StoreDefinition, log: Li
 
 /** A field with its default value was probably omitted, so a run-time change to it does not contradict the settings. */
 function fieldsAskedFor(definition: StoreDefinition): readonly string[] {
-  return differingFields(definition, storeFromPreset('general', { name: definition.name }));
+  return differingFields(definition, newStore({ name: definition.name }));
 }
 
 export function warnOfPartitionCount({ partitions }: ClusterTable, setting: number, log: LimitedLog): void {

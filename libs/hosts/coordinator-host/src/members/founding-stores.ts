@@ -2,7 +2,6 @@ import {
   DEFAULT_STORE_NAME,
   type Heartbeat,
   isSamePlacement,
-  sharedFailoverWarning,
   type StoreDefinition,
   type TableStore,
 } from '#libs/control/cluster';
@@ -24,8 +23,6 @@ export function foundingStores(
     .at(0);
   return configured.map((store) => {
     const warn = (text: string): void => log.log('WARN', 'COORDINATOR', `store "${store.name}" ${text}`);
-    const sharing = sharedFailoverWarning(store, configured);
-    if (sharing !== undefined) warn(`is durable: ${sharing}`);
     const kept = store.name === DEFAULT_STORE_NAME ? newest : undefined;
     const together = kept?.keptTogether ?? store.together;
     if (!isSamePlacement(together, store.together)) {

@@ -10,6 +10,7 @@ import {
   isOldTable,
   OLDEST_FEATURE_LEVEL,
   retentionWarning,
+  sharedFailoverWarning,
   type AnyEventNotice,
   type ClusterCommand,
   type ClusterEvent,
@@ -132,7 +133,7 @@ export class StateManager {
       if (problem !== undefined) return blocked(problem);
       const before: ClusterState = this.speculative;
       this.speculative = evolveAll(before, events);
-      this.warnOfRetentions(before, this.speculative);
+      this.warnOfStores(before, this.speculative);
       for (const event of events) if (event.type === 'NodeForgotten') this.struck.add(event.nodeId);
       this.listener.onDecided(events);
     }
@@ -161,12 +162,17 @@ export class StateManager {
     return Math.max(0, Math.floor(this.ports.clock.wallMs()));
   }
 
-  private warnOfRetentions(before: ClusterState, after: ClusterState): void {
-    for (const store of after.table?.stores ?? []) {
-      const warning = retentionWarning(store);
-      if (warning === undefined) continue;
-      const isKnown = before.table?.stores.some((each) => each.id === store.id && retentionWarning(each) === warning);
-      if (isKnown !== true) this.ports.logger.log('WARN', 'COORDINATOR', `store "${store.name}": ${warning}`);
+  /** Logs the warnings of new and changed stores that they did not have before. */
+  private warnOfStores(before: ClusterState, after: ClusterState): void {
+    const [earlier, stores] = [before, after].map(({ table }) => table?.stores ?? []);
+    if (earlier === stores) return;
+    for (const store of stores.filter((each) => !earlier.includes(each))) {
+      const former = earlier.find(({ id }) => id === store.id);
+      for (const warningOf of [retentionWarning, sharedFailoverWarning]) {
+        const warning = warningOf(store, stores);
+        if (warning === undefined || (former !== undefined && warningOf(former, earlier) === warning)) continue;
+        this.ports.logger.log('WARN', 'COORDINATOR', `store "${store.name}": ${warning}`);
+      }
     }
   }
 

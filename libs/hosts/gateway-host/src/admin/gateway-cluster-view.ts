@@ -20,6 +20,7 @@ import {
   type Heartbeat,
   type HeldBack,
   isLive,
+  type NewStoreDefaults,
   type NodeStatus,
   replicationReport,
   type ReplicationReport,
@@ -108,8 +109,8 @@ export class GatewayClusterView implements ClusterView {
     return this.routing?.table.featureLevel ?? 0;
   }
 
-  get defaultReplicas(): number {
-    return this.options.replicationFactor;
+  get storeDefaults(): NewStoreDefaults {
+    return this.options.storeDefaults;
   }
 
   get partitionCount(): number {

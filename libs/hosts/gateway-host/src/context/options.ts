@@ -1,4 +1,4 @@
-import { DEFAULT_REPLICATION_FACTOR, type ClusterUser, type UserRules } from '#libs/control/cluster';
+import { NEW_STORE_DEFAULTS, type NewStoreDefaults, type ClusterUser, type UserRules } from '#libs/control/cluster';
 import { BOUNDS, type OutputLimit } from '#libs/foundation/kernel';
 
 export interface SentinelOptions {
@@ -47,8 +47,7 @@ export interface GatewayOptions {
   readonly zone: string;
   /** The node ids of a statically configured cluster. Empty if any node may join. */
   readonly members: readonly string[];
-  /** The replication factor of stores that are created without one. */
-  readonly replicationFactor: number;
+  readonly storeDefaults: NewStoreDefaults;
   /** The interval between heartbeats. */
   readonly heartbeatMs: number;
   /** The timeout of a table request, and the retry interval until the first table arrives. */
@@ -164,7 +163,7 @@ export type GatewayTuning = Pick<
 export const GATEWAY_DEFAULTS = {
   redisVersion: '7.4.0',
   members: [],
-  replicationFactor: DEFAULT_REPLICATION_FACTOR,
+  storeDefaults: NEW_STORE_DEFAULTS,
   heartbeatMs: 500,
   tableRequestMs: 500,
   requestTimeoutMs: 2_000,

@@ -46,7 +46,8 @@ export function applyDefaultStore(merge: Merge): void {
   }
   const origin = listed?.origin ?? given[0].directive.origin;
   merge.layer.set('stores', { value: list.toSpliced(at, 1, store), origin, innerOrigins });
-  if (store['policy'] === undefined && (parseBytes(store['memory_limit']) ?? 0) > 0) {
+  const hasPolicy = store['policy'] !== undefined || merge.layer.has('memory.default_policy');
+  if (!hasPolicy && (parseBytes(store['memory_limit']) ?? 0) > 0) {
     merge.warnings.push(
       'maxmemory: keys are evicted at the limit; for the Redis default, set maxmemory-policy noeviction',
     );

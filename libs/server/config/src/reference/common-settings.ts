@@ -6,6 +6,7 @@ export const COMMON_SETTINGS: readonly string[] = [
   'network.admin_port',
   'memory.node_limit',
   'memory.default_limit',
+  'memory.default_policy',
   'persistence.data_dir',
   'persistence.enabled',
   'persistence.appendfsync',

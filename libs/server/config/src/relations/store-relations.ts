@@ -1,5 +1,12 @@
 /** Checks the relations within each store and between stores. Returns one line per error. */
-import { CLUSTER_LIMITS, DEFAULT_STORE_NAME, policyByName, storeFaults, storeSettingName } from '#libs/control/cluster';
+import {
+  CLUSTER_LIMITS,
+  DEFAULT_STORE_NAME,
+  NEW_STORE_DEFAULTS,
+  policyByName,
+  storeFaults,
+  storeSettingName,
+} from '#libs/control/cluster';
 import type { HyperCacheConfig } from '../sections/hypercache-config.js';
 import type { Fault, OriginOf } from '../schema/fault.js';
 import { defaultStore, storeDefinition, togetherOf, type StoreConfig } from '../sections/stores-config.js';
@@ -62,7 +69,7 @@ function definitionFaults(config: HyperCacheConfig, fault: Fault, originOf: Orig
   return config.stores.flatMap((store, i) => {
     const path = `stores[${i}]`;
     const ofScope = scopeFaults(path, store, fault);
-    const defaults = { memoryLimitBytes: 0, replicas: 1, isDefaultDurable: config.cluster.durable };
+    const defaults = { ...NEW_STORE_DEFAULTS, memoryLimitBytes: 0, isDefaultDurable: config.cluster.durable };
     const faults = storeFaults(storeDefinition(store, defaults)).flatMap((text) => {
       const [field] = text.split(/[ :]/, 1);
       if (field === 'evictionScope' && ofScope.length > 0) return [];

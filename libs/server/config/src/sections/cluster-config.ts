@@ -1,8 +1,11 @@
 import {
   CLUSTER_LIMITS,
+  CONSISTENCY_LEVELS,
+  type ConsistencyLevel,
   DEFAULT_REPLICATION_FACTOR,
   FEATURE_LEVEL,
   FULL_STOP_UPGRADE,
+  NEW_STORE_DEFAULTS,
   OLDEST_FEATURE_LEVEL,
   STORE_LIMITS,
 } from '#libs/control/cluster';
@@ -168,6 +171,14 @@ export class ClusterConfig {
     max: CLUSTER_LIMITS.maxOwners,
   })
   replicationFactor = DEFAULT_REPLICATION_FACTOR;
+
+  @ChoiceSetting({
+    doc: 'Consistency level of new stores that name none. At `one`, a failover can lose acknowledged writes.',
+    env: ['HC_CONSISTENCY'],
+    flag: 'consistency',
+    choices: CONSISTENCY_LEVELS,
+  })
+  consistency: ConsistencyLevel = NEW_STORE_DEFAULTS.consistency;
 
   @BooleanSetting({
     doc: 'Whether the coordinators make the store `default` durable, also in an existing cluster. Turning it off changes no store.',

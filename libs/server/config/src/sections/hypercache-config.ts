@@ -106,6 +106,8 @@ export function storeDefaults({ memory, cluster }: HyperCacheConfig): StoreDefau
   return {
     memoryLimitBytes: memory.defaultLimit,
     replicas: cluster.replicationFactor,
+    consistency: cluster.consistency,
+    policy: memory.defaultPolicy,
     isDefaultDurable: cluster.durable,
     defaultTogether: cluster.together,
     defaultHistoryMs: cluster.history,

@@ -1,5 +1,5 @@
-import { STORE_LIMITS } from '#libs/control/cluster';
-import { BytesSetting, IntegerSetting, SectionOf } from '../schema/setting-types.js';
+import { NEW_STORE_DEFAULTS, POLICY_CHOICES, STORE_LIMITS } from '#libs/control/cluster';
+import { BytesSetting, ChoiceSetting, IntegerSetting, SectionOf } from '../schema/setting-types.js';
 
 /** The memory pressure thresholds of a store or a node, as percentages of its limit. */
 export class PressureConfig {
@@ -47,6 +47,14 @@ export class MemoryConfig {
     max: STORE_LIMITS.maxMemoryBytes,
   })
   defaultLimit = 0;
+
+  @ChoiceSetting({
+    doc: 'Eviction policy of new stores that name neither a policy nor a type. With `noeviction`, a full store refuses writes.',
+    env: ['HC_POLICY'],
+    flag: 'policy',
+    choices: POLICY_CHOICES.filter((name) => name !== 'session'),
+  })
+  defaultPolicy = NEW_STORE_DEFAULTS.policy;
 
   @SectionOf(PressureConfig, 'Memory pressure thresholds, in percent of a store’s limit and in ascending order')
   pressure = new PressureConfig();

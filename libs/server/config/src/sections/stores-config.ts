@@ -7,19 +7,19 @@ import {
   DEFAULT_STORE_NAME,
   EVICTION_SCOPES,
   FAILOVER_MODES,
+  newStore,
   POLICY_CHOICES,
   policyByName,
-  replicasOfNew,
   STORE_ENGINES,
   STORE_LIMITS,
   STORE_PRESETS,
   STORE_TYPES,
-  storeFromPreset,
   type ChangeLevel,
   type ConflictPolicy,
   type ConsistencyLevel,
   type EvictionScope,
   type FailoverMode,
+  type NewStoreDefaults,
   type StoreDefinition,
   type StoreEngineName,
   type StoreType,
@@ -88,7 +88,7 @@ export class FilterConfig {
   nearStalenessMs = 0;
 }
 
-/** A named store. Omitted settings default to the preset of its type. */
+/** A named store. */
 export class StoreConfig {
   @TextSetting({
     doc: 'Name for `SELECT <name>` and REST. The store `default` holds the numbered databases.',
@@ -97,8 +97,13 @@ export class StoreConfig {
   })
   name: string = DEFAULT_STORE_NAME;
 
-  @ChoiceSetting({ doc: 'Preset that supplies the default eviction policy and lifetimes.', choices: STORE_TYPES })
-  type: StoreType = 'general';
+  @ChoiceSetting({
+    doc: 'Preset that supplies the default eviction policy and lifetimes.',
+    defaultText: '`general`, but with `memory.default_policy`',
+    choices: STORE_TYPES,
+    omittable: true,
+  })
+  type: StoreType | undefined;
 
   @BytesSetting({
     doc: 'Memory limit on each storage node; 0 for only the node’s limit.',
@@ -111,7 +116,7 @@ export class StoreConfig {
 
   @ChoiceSetting({
     doc: 'Eviction policy. Redis’s `maxmemory-policy` names are also accepted.',
-    defaultText: byType('policy'),
+    defaultText: `\`memory.default_policy\` without a type, otherwise ${byType('policy')}`,
     choices: POLICY_CHOICES,
     omittable: true,
   })
@@ -206,9 +211,11 @@ export class StoreConfig {
 
   @ChoiceSetting({
     doc: 'Default consistency level: how many replicas must have a write before it is acknowledged.',
+    defaultText: '`cluster.consistency`; `one` with failover `available`, replica reads or near filters',
     choices: CONSISTENCY_LEVELS,
+    omittable: true,
   })
-  consistency: ConsistencyLevel = 'one';
+  consistency: ConsistencyLevel | undefined;
 
   @ChoiceSetting({
     doc:
@@ -261,8 +268,9 @@ export function togetherOf({ name, together }: StoreConfig, ofDefault?: readonly
   return name === DEFAULT_STORE_NAME ? (ofDefault ?? together ?? DEFAULT_STORE_TOGETHER) : (together ?? []);
 }
 
-/** The defaults for settings that a store omits, regardless of its type. */
-export type StoreDefaults = Pick<StoreDefinition, 'memoryLimitBytes' | 'replicas'> & {
+/** The defaults for settings that a store omits. */
+export type StoreDefaults = NewStoreDefaults & {
+  readonly memoryLimitBytes: number;
   /** Whether the store `default` is durable, whatever its own setting is. */
   readonly isDefaultDurable?: boolean;
   /** Overrides the prefixes of the store `default`. */
@@ -278,7 +286,6 @@ function maxHistoryOf({ name, maxHistory }: StoreConfig, { defaultMaxHistoryByte
   return maxHistory === DEFAULT_HISTORY_BYTES ? defaultMaxHistoryBytes : Math.max(maxHistory, defaultMaxHistoryBytes);
 }
 
-/** Returns the store's definition, with omitted settings taken from the preset of its type. */
 export function storeDefinition(store: StoreConfig, defaults: StoreDefaults): StoreDefinition {
   const { name, type, defaultTtlMs, idleTtlMs, maxTtlMs } = store;
   const choice = store.policy === undefined ? undefined : policyByName(store.policy);
@@ -286,11 +293,12 @@ export function storeDefinition(store: StoreConfig, defaults: StoreDefaults): St
   const { enabled, falsePositiveRate, nearStalenessMs } = store.filter;
   const durable = store.durable || (name === DEFAULT_STORE_NAME && defaults.isDefaultDurable === true);
   const historyMs = (name === DEFAULT_STORE_NAME && defaults.defaultHistoryMs) || store.historyMs;
-  return storeFromPreset(type, {
+  const options = {
     name,
+    type,
     durable,
     memoryLimitBytes: store.memoryLimit ?? defaults.memoryLimitBytes,
-    replicas: replicasOfNew({ replicas: store.replicas, engine: store.engine, durable }, defaults.replicas),
+    replicas: store.replicas,
     ttlPrefixes: store.ttlPrefixes.map(({ prefix, ttlMs = 0 }) => ({ prefix, ttlMs })),
     together: togetherOf(store, defaults.defaultTogether),
     timestamps: store.timestamps,
@@ -304,10 +312,11 @@ export function storeDefinition(store: StoreConfig, defaults: StoreDefaults): St
     conflicts: store.conflicts,
     replicaStalenessMs: store.replicaStalenessMs,
     filter: { enabled, falsePositiveRate, nearStalenessMs },
-    ...(defaultTtlMs === undefined ? {} : { defaultTtlMs }),
-    ...(idleTtlMs === undefined ? {} : { idleTtlMs }),
-    ...(maxTtlMs === undefined ? {} : { maxTtlMs }),
-    ...(choice === undefined ? {} : { policy: choice.policy }),
-    ...(evictionScope === undefined ? {} : { evictionScope }),
-  });
+    defaultTtlMs,
+    idleTtlMs,
+    maxTtlMs,
+    policy: choice?.policy,
+    evictionScope,
+  };
+  return newStore(options, defaults);
 }

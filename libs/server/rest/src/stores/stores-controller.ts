@@ -1,9 +1,8 @@
 import { Controller, Delete, Get, HttpCode, Inject, Param, Patch, Post, Put, Req, Res } from '@nestjs/common';
 import {
   DEFAULT_STORE_NAME,
-  replicasOfNew,
+  newStore,
   sharedFailoverWarning,
-  storeFromPreset,
   type TableStore,
   withoutKeyNames,
 } from '#libs/control/cluster';
@@ -58,10 +57,7 @@ export class StoresController {
   async create(@Req() request: RestRequest, @Res({ passthrough: true }) response: RestResponse): Promise<StoreReply> {
     const body = validated(StoreBody, await this.bodies.readJson(request, REST_BOUNDS.maxStoreBodyBytes));
     authorize(request, ['STORE', 'CREATE', body.name], DEFAULT_STORE_NAME);
-    const { type = 'general', filter, ...given } = changesOf(body);
-    const replicas = replicasOfNew(given, this.options.gateway.view.defaultReplicas);
-    const preset = storeFromPreset(type, { ...given, replicas, name: body.name });
-    const definition = { ...preset, filter: { ...preset.filter, ...filter } };
+    const definition = newStore({ ...changesOf(body), name: body.name }, this.options.gateway.view.storeDefaults);
     await this.commands.change([{ type: 'CreateStore', definition }], contextOf(request).origin);
     response.setHeader('Location', `/${API_PREFIX}/stores/${encodeURIComponent(body.name)}`);
     return this.changeReply(body.name, body, request);

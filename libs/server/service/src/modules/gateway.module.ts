@@ -7,6 +7,7 @@ import {
   configuredRules,
   type HyperCacheConfig,
   needsTokenOrCertificate,
+  storeDefaults,
 } from '#libs/server/config';
 import { BOUNDS, parseOutputLimit } from '#libs/foundation/kernel';
 import { GATEWAY_DEFAULTS, GatewayHost, type GatewayOptions, type GatewayTuning } from '#libs/hosts/gateway-host';
@@ -84,7 +85,7 @@ export function gatewayOptions(context: ServiceContext): GatewayOptions {
     sentinel: sentinelOptions(context.config),
     zone: cluster.zone,
     members: cluster.members,
-    replicationFactor: cluster.replicationFactor,
+    storeDefaults: storeDefaults(context.config),
     heartbeatMs: cluster.heartbeatIntervalMs,
     ...gatewayTuning(context.config),
     maxInFlightOperations: limits.maxInFlightOperations,
