@@ -742,6 +742,16 @@ describe('stores', () => {
     expect(next.logger.matching(/formed with 64 partitions and keeps them/)).toBe(1);
   });
 
+  it.each([
+    ['available', 'safe', /"new": these stores also have 3 replicas.*: default$/],
+    ['safe', 'available', /"new": failover available has no effect.*: default$/],
+  ])('log that a store with failover %s shares its factor with a new one that is %s', (first, second, warning) => {
+    const stores = [storeFromPreset('general', { name: 'default', replicas: 3, failover: first })];
+    const added = storeFromPreset('general', { name: 'new', replicas: 3, failover: second });
+    const next = restarted(new World({ stores }).formed('s1'), { stores: [...stores, added] });
+    expect([warning, /fail over with/].map((text) => next.logger.matching(text))).toEqual([1, 1]);
+  });
+
   it('apply the changes to the default store at a restart', () => {
     const world = new World().formed('s1');
     const stores = [storeFromPreset('general', { name: 'default', memoryLimitBytes: 5 * MIB })];
