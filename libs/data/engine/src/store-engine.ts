@@ -511,6 +511,18 @@ export class StoreEngine {
     return this.state.total(partition, EXPIRING);
   }
 
+  /**
+   * Estimates the memory of the entries without an expiry. Trees are not measured by entry, so all of them count if any
+   * collection has no expiry.
+   */
+  get persistentBytes(): number {
+    const { count, expiring, payloadBytes, expiringPayloadBytes, persistentCollections } = this.entries;
+    const treeBytes = this.trees.usedBytes;
+    const overheadBytes = this.usedBytes - this.reclaimableBytes - payloadBytes - treeBytes;
+    const recordBytes = payloadBytes - expiringPayloadBytes + (overheadBytes * (count - expiring)) / Math.max(count, 1);
+    return persistentCollections > 0 ? recordBytes + treeBytes : recordBytes;
+  }
+
   /** Sets the memory limit for future writes. Nothing is removed. */
   setLimit(limitBytes: number): void {
     assert(limitBytes >= 0, 'limit must not be negative');

@@ -52,6 +52,10 @@ export class StoredEntries {
   count = 0;
   expiring = 0;
   payloadBytes = 0;
+  /** The part of {@link payloadBytes} in entries that have an expiry. */
+  expiringPayloadBytes = 0;
+  /** The collections that have no expiry. */
+  persistentCollections = 0;
   /** Bytes of the blocks of long entries. */
   outsideBytes = 0;
   /** Whether the next stored body may keep its own memory if it is large; see {@link Arena.takeOver}. */
@@ -158,9 +162,10 @@ export class StoredEntries {
     this.databaseCounts[(shard / SHARD_WORDS) * DATABASE_COUNT + header.database]++;
     if (header.expiresAtMs !== 0) {
       this.expiring++;
+      this.expiringPayloadBytes += header.keyLength + header.valueLength;
       this.state.words[shard + EXPIRING]++;
       this.heap.add(shard, address >>> PAGE_SHIFT, header.expiresAtMs);
-    }
+    } else if (header.type !== VALUE_TYPE.STRING) this.persistentCollections++;
     return true;
   }
 
@@ -181,7 +186,7 @@ export class StoredEntries {
     log.locate(shard, address);
     const { bytes, at } = log;
     if (!isOutside(bytes[at])) return false;
-    const { keyLength, valueLength, bodyLength } = locator.parse(bytes, at);
+    const { keyLength, valueLength, bodyLength, expiresAtMs } = locator.parse(bytes, at);
     const kept = Math.min(valueLength, keptLength);
     const growth = Math.max(kept, start + range.length) - valueLength;
     if (varintLength(valueLength + growth) !== varintLength(valueLength)) return false;
@@ -211,6 +216,7 @@ export class StoredEntries {
     buffer.set(range, valueOffset + start);
     writeVersion(buffer, bodyOffset + bodyLength + growth, version);
     this.payloadBytes += growth;
+    if (expiresAtMs !== 0) this.expiringPayloadBytes += growth;
     log.locate(shard, address);
     this.activePolicy.resizing(shard, address, bytes, at, 1);
     log.locate(shard, address);
@@ -498,8 +504,12 @@ export class StoredEntries {
     this.count--;
     this.payloadBytes -= header.keyLength + header.valueLength;
     this.databaseCounts[(shard / SHARD_WORDS) * DATABASE_COUNT + header.database]--;
-    if (header.expiresAtMs === 0) return;
+    if (header.expiresAtMs === 0) {
+      if (header.type !== VALUE_TYPE.STRING) this.persistentCollections--;
+      return;
+    }
     this.expiring--;
+    this.expiringPayloadBytes -= header.keyLength + header.valueLength;
     this.state.words[shard + EXPIRING]--;
   }
 }

@@ -39,6 +39,15 @@ export function planEviction(store: StoreShards, bytes: number, freeBytes: numbe
   return isOrdinary || bytes <= aloneBytes(store, ownBytes) ? 'alone' : 'too large';
 }
 
+/**
+ * Whether the store evicts before it is full, if it grows by `bytes`. It does not if the entries that it must keep reach
+ * the cleaning level, because it would evict all others, such as locks, and gain little or nothing.
+ */
+export function evictsEarly({ engine, marks, definition, tier }: StoreShards, bytes: number): boolean {
+  if (tier !== undefined || definition.policy === 'noeviction' || mayEvictAll(definition)) return true;
+  return engine.persistentBytes + bytes < marks.cleanBytes;
+}
+
 /** Whether the other primaries can be expected to evict enough for an entry for which this node cannot. */
 export function canOthersEvict({ ownPart, engine, share, definition, tier }: StoreShards, bytes: number): boolean {
   if (definition.policy === 'noeviction' || tier !== undefined) return false;

@@ -4,7 +4,7 @@ import { DroppedStores } from '../stores/dropped-stores.js';
 import type { EntryRemover } from '../stores/entry-remover.js';
 import { Evictor } from './evictor.js';
 import { checkLevels, type PressureLevels } from '../context/pressure-levels.js';
-import { canOthersEvict, largestNow, mayOvercommit, planEviction } from './eviction-plan.js';
+import { canOthersEvict, evictsEarly, largestNow, mayOvercommit, planEviction } from './eviction-plan.js';
 import { REPACKING_SHARE, type StoreShards } from '../stores/store-shards.js';
 import type { EvictionCause } from '../stats/store-statistics.js';
 
@@ -242,7 +242,10 @@ export class NodeMemory {
     const overcommitted = Math.min(engine.usedBytes + bytes, share.targetBytes) - engine.limitBytes;
     const isOvercommitted = !this.callIn(store, overcommitted, work, nowMs);
     if (isOvercommitted && turnWork !== undefined) return 'some';
-    const goalBytes = Math.max(0, Math.min(marks.backPressureBytes, engine.limitBytes) - bytes);
+    const levelBytes = evictsEarly(store, bytes)
+      ? marks.backPressureBytes
+      : store.growth.settledBytes(share.targetBytes);
+    const goalBytes = Math.max(0, Math.min(levelBytes, engine.limitBytes) - bytes);
     if (engine.usedBytes <= goalBytes) return 'made';
     const plan = planEviction(store, bytes, this.limitBytes - this.usedBytes);
     if (plan === 'shared') return this.grant(store, bytes, nowMs) ? 'made' : 'none';
@@ -356,8 +359,12 @@ export class NodeMemory {
   private shrink(store: StoreShards, maxEntries: number, nowMs: number): boolean {
     const { engine, marks, share } = store;
     if (engine.usedBytes <= marks.evictBytes) return false;
-    const allowed = store.ownPart.excess(marks.evictBytes);
-    const evicted = this.evictTo(store, marks.evictBytes, maxEntries, nowMs, allowed);
+    const goalBytes = evictsEarly(store, 0)
+      ? marks.evictBytes
+      : Math.max(0, store.growth.settledBytes(share.targetBytes) - marks.reservedBytes);
+    if (engine.usedBytes <= goalBytes) return false;
+    const allowed = store.ownPart.excess(goalBytes);
+    const evicted = this.evictTo(store, goalBytes, maxEntries, nowMs, allowed);
     if (!this.evictor.isStuck) return true;
     if (evicted === 0 && allowed > 0 && engine.usedBytes > share.targetBytes) share.canShrink = false;
     return evicted > 0;

@@ -45,6 +45,11 @@ export class OwnGrowth {
     return limitBytes * (1 - SPARE_SHARE) - others * (unknownBytes + BLOCK_BYTES);
   }
 
+  /** Returns what {@link mostBytes} becomes once the other primaries have all of this node's writes. */
+  settledBytes(limitBytes: number): number {
+    return this.others === 0 ? limitBytes : limitBytes * (1 - SPARE_SHARE) - this.others * BLOCK_BYTES;
+  }
+
   /** Returns the usage from which {@link mostBytes} leaves nothing, during the frame that has just begun. */
   fullBytes(limitBytes: number): number {
     const { others, grownBytes, knownBytes, heldBefore } = this;
