@@ -117,6 +117,11 @@ export class StorageKeyspace implements Keyspace {
     return this.admission.awaitsMemory;
   }
 
+  /** See {@link WriteAdmission.awaitsReplication}. */
+  get awaitsReplication(): boolean {
+    return this.admission.awaitsReplication;
+  }
+
   readonly lookup = (keyIndex: number): EntryRef => {
     return this.keys.forRead(keyIndex);
   };

@@ -24,6 +24,8 @@ export class WriteAdmission {
   hasChanged = false;
   /** Whether the operation must run again once memory is free. */
   awaitsMemory = false;
+  /** Whether it waits only for the memory that is reserved for writes which are being replicated. */
+  awaitsReplication = false;
   private readonly entry = new EntryView();
 
   constructor(
@@ -36,6 +38,7 @@ export class WriteAdmission {
   reset(): void {
     this.hasChanged = false;
     this.awaitsMemory = false;
+    this.awaitsReplication = false;
   }
 
   /** Also writes the error reply if the key is too long. */
@@ -99,6 +102,13 @@ export class WriteAdmission {
       const name = keyName(definition.id, database, buffer, offsets[keyIndex], lengths[keyIndex]);
       this.pressured.awaited.add(name, store, bytes);
       this.awaitsMemory = true;
+    } else if (
+      outcome === 'none' &&
+      !this.hasChanged &&
+      store.journal === undefined &&
+      store.awaitsReplication(bytes)
+    ) {
+      this.awaitsMemory = this.awaitsReplication = true;
     } else if (outcome === 'busy') {
       reply.error(errorText('NODE_BUSY'));
     } else {

@@ -56,7 +56,13 @@ import type { StoreShards } from '../stores/store-shards.js';
 import { OperationLog } from '../tracing/operation-log.js';
 import type { OperationTraces } from '../tracing/operation-traces.js';
 import type { KeyTracking } from '../tracking/key-tracking.js';
-import { CROWDED, type Interruption, withError } from '../transactions/interruption.js';
+import {
+  AWAITS_REPLICATION,
+  CROWDED,
+  type Interruption,
+  REPLICATION_WAIT,
+  withError,
+} from '../transactions/interruption.js';
 import type { NodeTransactions } from '../transactions/node-transactions.js';
 import { TransactionPacer } from '../transactions/transaction-pacer.js';
 import { TransactionExecution } from '../transactions/transaction-execution.js';
@@ -409,7 +415,7 @@ export class OperationExecutor implements StorageContext {
     }
     if (!keyspace.awaitsMemory) return outcome;
     this.statistics.operations[call.commandId]--;
-    return 'wait-memory';
+    return keyspace.awaitsReplication ? this.interrupt(AWAITS_REPLICATION) : 'wait-memory';
   }
 
   /** The error tells a blocked client's gateway that the attempt has never run here. */
@@ -454,6 +460,7 @@ export class OperationExecutor implements StorageContext {
   private interrupt(interruption: Interruption): Execution {
     switch (interruption.kind) {
       case 'wait':
+        if (interruption.names[0] === REPLICATION_WAIT && this.running?.flowId !== 0) return 'crowded';
         this.awaitedKeys = interruption.names;
         return interruption.outcome;
       case 'error':

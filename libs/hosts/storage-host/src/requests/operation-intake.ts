@@ -26,6 +26,7 @@ import type { StorageStatistics } from '../stats/statistics.js';
 import type { ShardClock } from '../stores/shard-clock.js';
 import type { OperationTraces } from '../tracing/operation-traces.js';
 import { KeyTracking } from '../tracking/key-tracking.js';
+import { REPLICATION_WAIT } from '../transactions/interruption.js';
 import type { MessageRelay } from '../transactions/message-relay.js';
 import { NodeTransactions } from '../transactions/node-transactions.js';
 import { FrameCalls } from './frame-calls.js';
@@ -272,6 +273,7 @@ export class OperationIntake {
     if (this.hints.tick()) this.parts.endTurn();
     this.wakeUnlocked();
     if (!waiting.isEmpty) {
+      this.wake(REPLICATION_WAIT);
       deadlines.extendMemoryWaits(nowMs);
       runner.resume(deadlines.takeLateForTransfer(nowMs - extensionMs));
       runner.resume(waiting.expire(nowMs - extensionMs));

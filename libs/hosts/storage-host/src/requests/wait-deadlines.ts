@@ -4,6 +4,7 @@ import { encodeProgress, type OperationsReader } from '#libs/protocol/wire';
 import type { StorageOptions } from '../context/options.js';
 import type { GatewayLink } from '../gateways/gateway-link.js';
 import type { MemoryWaiters } from '../memory/memory-waiters.js';
+import { REPLICATION_WAIT } from '../transactions/interruption.js';
 import type { TableView } from './table-view.js';
 import type { WaitingOperation, WaitingOperations, WaitingTerm } from './waiting-operations.js';
 
@@ -57,7 +58,7 @@ export class WaitDeadlines {
   extendMemoryWaits(nowMs: number): void {
     const { waiting, memoryWaits } = this.parts;
     const links = new Set<GatewayLink>();
-    for (const name of memoryWaits.names) {
+    for (const name of [...memoryWaits.names, REPLICATION_WAIT]) {
       for (const link of waiting.prolong(name, nowMs + MEMORY_WAIT_EXTENSION_MS)) links.add(link);
     }
     for (const link of links) link.sender.send(encodeProgress());

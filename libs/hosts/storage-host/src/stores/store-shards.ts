@@ -35,6 +35,9 @@ export const REPACKING_SHARE = 1 / 128;
 /** The further share that it leaves free for its search indexes, which grow after a write has been accepted. */
 const INDEXING_SHARE = 1 / 32;
 
+/** A write may need this much beyond its own bytes, because pages and the index grow in steps. */
+const WRITE_GRAIN_BYTES = 16 * 1024;
+
 /** One store on this node: its engine, the event sequences of its shards and its share of the node's memory. */
 export class StoreShards {
   readonly engine: StoreEngine;
@@ -364,14 +367,31 @@ export class StoreShards {
    * may have used part of the store's memory.
    */
   get acceptedBytes(): number {
-    const { growth, share, engine, definition } = this;
+    const { growth, share, ownAcceptedBytes } = this;
+    if (!this.isBounded) return ownAcceptedBytes;
+    return Math.min(ownAcceptedBytes, growth.mostBytes(this.heldBytes, share.targetBytes));
+  }
+
+  /** Like {@link acceptedBytes}, without the reserve for other primaries. */
+  private get ownAcceptedBytes(): number {
+    const { share, engine, definition } = this;
     const keepsFree = definition.indexes !== undefined && definition.policy === 'noeviction';
     const limitBytes = keepsFree
       ? Math.min(engine.limitBytes, share.targetBytes * (1 - REPACKING_SHARE - INDEXING_SHARE))
       : engine.limitBytes;
-    if (this.isBounded) return Math.min(limitBytes, growth.mostBytes(this.heldBytes, share.targetBytes));
     // Use the target: while other stores release memory, the limit covers only the next entry.
     return this.keepsAllInMemory ? Math.min(limitBytes, share.targetBytes * (1 - REPACKING_SHARE)) : limitBytes;
+  }
+
+  /** Whether a refused write of `bytes` will fit once the other primaries have received this node's earlier writes. */
+  awaitsReplication(bytes: number): boolean {
+    if (!this.isBounded) return false;
+    const { growth, share, engine } = this;
+    const neededBytes = engine.usedBytes + bytes + WRITE_GRAIN_BYTES;
+    return (
+      neededBytes > growth.mostBytes(this.heldBytes, share.targetBytes) &&
+      neededBytes <= Math.min(this.ownAcceptedBytes, growth.settledBytes(share.targetBytes))
+    );
   }
 
   /** Whether eviction can free memory, for a store that evicts nothing or only entries with an expiry. */

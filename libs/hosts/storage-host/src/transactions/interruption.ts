@@ -19,3 +19,9 @@ export function withError(code: ErrorCode): Interruption {
 
 /** Too many values are being read from disk. An operation of a client is deferred instead of refused. */
 export const CROWDED = withError('NODE_BUSY');
+
+/** The name under which operations wait for {@link AWAITS_REPLICATION}. No key has it. */
+export const REPLICATION_WAIT = 'replication';
+
+/** A write lacks only the memory that is reserved for replication. An operation of a client is deferred instead of queued. */
+export const AWAITS_REPLICATION: Interruption = { kind: 'wait', outcome: 'wait-memory', names: [REPLICATION_WAIT] };

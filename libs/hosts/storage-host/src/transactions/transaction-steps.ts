@@ -22,7 +22,7 @@ import { type ChangeMark, DraftChanges, type UndoneChanges } from '../stores/dra
 import type { Draft } from '../stores/shard-transactions.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { DraftApplier } from './draft-applier.js';
-import { type Interruption, withError, withStatus } from './interruption.js';
+import { AWAITS_REPLICATION, type Interruption, withError, withStatus } from './interruption.js';
 import type { ItemExecution, ItemRunner } from './item-runner.js';
 import type { MessageRelay } from './message-relay.js';
 import type { CallAdmission, TransactionSite } from './call-admission.js';
@@ -141,8 +141,7 @@ export class TransactionSteps {
   ): ItemExecution {
     const { stores, clock } = this.parts;
     const { store } = run;
-    let bytes = 0;
-    for (let i = 0; i < items.length; i++) bytes += estimatedBytes(items[i]);
+    const bytes = totalBytes(items);
     const hasCapacity = store.hasCapacityFor(bytes);
     if (!hasCapacity) this.parts.workspace.endSeries();
     const hasMemory =
@@ -157,7 +156,9 @@ export class TransactionSteps {
   }
 
   private checkMemory(run: ItemExecution, items: readonly ReceivedItem[]): Interruption | undefined {
-    if (!run.isOutOfMemory || !this.parts.items.failsForMemory(run, items)) return undefined;
+    if (!run.isOutOfMemory) return undefined;
+    if (run.store.awaitsReplication(totalBytes(items))) return AWAITS_REPLICATION;
+    if (!this.parts.items.failsForMemory(run, items)) return undefined;
     run.store.statistics.refusals++;
     return withError('OUT_OF_MEMORY');
   }
@@ -333,6 +334,12 @@ export class TransactionSteps {
   private epochOf(partition: number): number {
     return this.parts.keyspace.scope.ownership.epochs[partition];
   }
+}
+
+function totalBytes(items: readonly ReceivedItem[]): number {
+  let bytes = 0;
+  for (let i = 0; i < items.length; i++) bytes += estimatedBytes(items[i]);
+  return bytes;
 }
 
 function estimatedBytes(item: ReceivedItem): number {
