@@ -525,8 +525,21 @@ describe('the console of a standalone server', () => {
 
   scenario('creates, edits and drops a store', async () => {
     await goTo('Stores');
-    await button('New store').click();
-    await confirm('Create', { Name: 'web' });
+    const create = async (name: string, choices: Record<string, string> = {}): Promise<unknown> => {
+      await button('New store').click();
+      for (const [field, label] of Object.entries(choices)) await dialog().getByLabel(field).selectOption({ label });
+      const [request] = await Promise.all([
+        page.waitForRequest((each) => each.method() === 'POST' && each.url().endsWith('/stores')),
+        confirm('Create', { Name: name }),
+      ]);
+      await card(`Settings of ${name}`).waitFor();
+      return request.postDataJSON();
+    };
+    const evicting = { 'When the store is full': 'Evict entries, as a cache does' };
+    expect(await create('pages', evicting)).toEqual({ name: 'pages', policy: 'sieve' });
+    expect(await create('visits', { Type: 'session' })).toEqual({ name: 'visits', type: 'session' });
+    expect(await create('web')).toEqual({ name: 'web', policy: 'noeviction' });
+    for (const name of ['pages', 'visits']) expect(await run(`STORE DROP ${name}`)).toBe('OK');
     await button('Edit', card('Settings of web')).click();
     await submit('Save', { 'Memory limit per node (bytes)': '5' });
     await dialog().getByRole('alert').waitFor();

@@ -1,5 +1,5 @@
 /** Lists the stores with their statistics, and creates, changes and drops them. */
-import { type ReactNode, use } from 'react';
+import { type ReactNode, use, useState } from 'react';
 import { get, send, storePath } from '../api/client.js';
 import type { Store, StoreStatistics } from '../api/replies.js';
 import { SessionContext } from '../api/session.js';
@@ -150,8 +150,11 @@ function StoreRow({ store, isSelected, statistics: figures }: StoreRowProps): Re
 
 function NewStore({ onChange }: { readonly onChange: () => void }): ReactNode {
   const create = async (fields: FormData): Promise<void> => {
-    const [name, type, replicas] = ['name', 'type', 'replicas'].map((field) => fieldText(fields, field));
-    await send('POST', 'stores', { json: { name, type, replicas: replicas === '' ? undefined : Number(replicas) } });
+    const name = fieldText(fields, 'name');
+    const [type, policy, replicas] = ['type', 'policy', 'replicas'].map(
+      (field) => fieldText(fields, field) || undefined,
+    );
+    await send('POST', 'stores', { json: { name, type, policy, replicas: replicas && Number(replicas) } });
     location.hash = `#/stores?store=${encodeURIComponent(name)}`;
     onChange();
   };
@@ -161,19 +164,40 @@ function NewStore({ onChange }: { readonly onChange: () => void }): ReactNode {
         Name
         <input name="name" required />
       </label>
-      <label>
-        Type
-        <select name="type">
-          <option>general</option>
-          <option>session</option>
-          <option>ttl-only</option>
-        </select>
-      </label>
+      <TypeFields />
       <label>
         Replicas (can be raised later)
         <input name="replicas" type="number" min={1} placeholder="The cluster's default" />
       </label>
     </DialogButton>
+  );
+}
+
+/** The types other than `general` have a policy of their own. */
+function TypeFields(): ReactNode {
+  const [type, setType] = useState('');
+  return (
+    <>
+      <label>
+        Type
+        <select name="type" value={type} onChange={(event) => setType(event.target.value)}>
+          <option value="">general</option>
+          <option>session</option>
+          <option>ttl-only</option>
+        </select>
+      </label>
+      {type === '' ? (
+        <label>
+          When the store is full
+          <select name="policy">
+            <option value="noeviction">Refuse writes</option>
+            <option value="sieve">Evict entries, as a cache does</option>
+          </select>
+        </label>
+      ) : (
+        <p className="muted">When a store of this type is full, it evicts entries.</p>
+      )}
+    </>
   );
 }
 
