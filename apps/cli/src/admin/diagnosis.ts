@@ -2,6 +2,7 @@
 import { busyWorkOf, isRetired, isRunning, namesIn, pairsIn, type ClusterState, type Member } from './cluster-state.js';
 import { missingContainers } from './compose-findings.js';
 import { delayFindings } from './delay-findings.js';
+import { failoverFindings } from './failover-findings.js';
 import { type AdminError, OldServerError } from './failures.js';
 import { type Finding, SEVERITIES } from './finding.js';
 import { percentText, plural, sizeText } from './format.js';
@@ -40,6 +41,7 @@ export function diagnose(state: ClusterState, stores: readonly Store[] = [], now
     ...durableStores(state, stores),
     ...volatileReplicas(state, stores),
     ...unreplicatedTiers(stores),
+    ...failoverFindings(state, stores),
     ...historyFindings(stores, nowMs),
     ...doubtfulRetentions(stores),
     ...maintenance(state),

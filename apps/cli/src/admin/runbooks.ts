@@ -44,6 +44,7 @@ export const RUNBOOKS = {
   historyDamaged: section('runbooks', 'HyperCacheHistoryDamaged'),
   historyDisk: section('runbooks', 'HyperCacheHistoryDiskFailing'),
   durability: section('durability', 'What survives'),
+  failover: section('consistency', 'Failover', 'guides'),
   lostCoordinatorFolders: section('durability', 'Lost coordinator folders'),
   historyRetention: section('history', 'Retention', 'guides'),
   users: section('security', 'Users'),
