@@ -22,9 +22,13 @@ x-service: &service
     HC_CLUSTER: ${HC_CLUSTER:-hypercache}
     HC_LOG_LEVEL: ${HC_LOG_LEVEL:-INFO}
     HC_BINARY_ENABLED: ${HC_BINARY_ENABLED:-false}
-    HC_MEMORY_LIMIT: ${HC_MEMORY_LIMIT:-256mb}
+    # The limit of a new store on each storage node. Three full nodes need about 5 GiB: see docs/deployment-guide.md#memory.
+    HC_MEMORY_LIMIT: ${HC_MEMORY_LIMIT:-1gb}
     # The default number of replicas of each entry.
     HC_REPLICATION_FACTOR: ${HC_REPLICATION_FACTOR:-3}
+    # The consistency level and the eviction policy of new stores, such as quorum and noeviction. See docs/guides/stores.md.
+    HC_CONSISTENCY: ${HC_CONSISTENCY:-}
+    HC_POLICY: ${HC_POLICY:-}
     # Whether the store `default` is durable: see docs/guides/consistency.md.
     HC_DURABLE: ${HC_DURABLE:-false}
     # How long the store `default` keeps earlier versions, such as 24h; off if empty. See docs/guides/history.md.

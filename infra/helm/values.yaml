@@ -15,6 +15,9 @@ cluster:
   name: hypercache
   # The default number of replicas. An existing store keeps its own.
   replicationFactor: 3
+  # The consistency level and the eviction policy of new stores, such as quorum and noeviction. Empty for the release's defaults.
+  consistency: ''
+  policy: ''
   # Makes the store `default` durable, also in an existing cluster. It needs three storage nodes.
   durable: false
   # How long the store `default` keeps earlier versions, such as 24h or 7d; off if empty. In an existing cluster, it turns

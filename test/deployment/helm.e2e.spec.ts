@@ -51,12 +51,19 @@ const VARIANTS: Record<string, [values: object, gatewayEnv: object]> = {
   'own settings, autoscaling and no logins': [
     {
       auth: { enabled: false },
+      cluster: { consistency: 'quorum', policy: 'allkeys-lru' },
       nats: { externalServers: EXTERNAL, auth: 'none' },
       settings: { HC_STORES: [{ name: 'sessions', type: 'session' }], HC_LOG_LEVEL: 'WARN', HC_ZONE: 'one' },
       gateway: { autoscaling: { enabled: true }, settings: { HC_MAX_CLIENTS: 1_000_000, HC_LOG_LEVEL: 'DEBUG' } },
       serviceMonitor: { enabled: true, labels: { release: 'prometheus' } },
     },
-    { HC_MAX_CLIENTS: '1000000', HC_LOG_LEVEL: 'DEBUG', HC_ZONE: 'one' },
+    {
+      HC_MAX_CLIENTS: '1000000',
+      HC_LOG_LEVEL: 'DEBUG',
+      HC_ZONE: 'one',
+      HC_CONSISTENCY: 'quorum',
+      HC_POLICY: 'allkeys-lru',
+    },
   ],
 };
 
@@ -275,6 +282,7 @@ describe('the Helm chart', () => {
     [{ storage: { replicas: 2 }, cluster: { replicationFactor: 2, durable: true } }, 'at least 3 with cluster.durable'],
     [{ cluster: { history: '1day' } }, 'history'],
     [{ cluster: { history: true } }, 'history'],
+    [{ cluster: { consistency: 'most', policy: 'fifo' } }, /consistency.*policy|policy.*consistency/s],
     [{ storage: { replica: 5 } }, 'replica'],
     [{ coordinator: { replicas: 2 } }, 'coordinator'],
     [{ tls: { clientAuth: true } }, 'needs tls.existingSecret'],

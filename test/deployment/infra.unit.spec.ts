@@ -104,6 +104,8 @@ describe('the production setup', () => {
   it.each([
     ['HC_FEATURE_LEVEL', ['coordinator']],
     ['HC_APPENDFSYNC', ['coordinator', 'storage-node', 'gateway']],
+    ['HC_CONSISTENCY', ['coordinator', 'storage-node', 'gateway']],
+    ['HC_POLICY', ['coordinator', 'storage-node', 'gateway']],
     ['HC_PASSWORD', ['gateway']],
     ['HC_REST_TOKENS', ['gateway']],
     ['HC_RESP_PORT', []],

@@ -50,6 +50,12 @@ tolerations: {{ toJson $role.tolerations }}
 {{- $nats := $.Values.nats -}}
 HC_CLUSTER: {{ quote $.Values.cluster.name }}
 HC_REPLICATION_FACTOR: {{ $.Values.cluster.replicationFactor }}
+{{- with $.Values.cluster.consistency }}
+HC_CONSISTENCY: {{ quote . }}
+{{- end }}
+{{- with $.Values.cluster.policy }}
+HC_POLICY: {{ quote . }}
+{{- end }}
 {{- if $.Values.cluster.durable }}
 HC_DURABLE: "true"
 {{- end }}

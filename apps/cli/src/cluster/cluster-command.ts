@@ -1,5 +1,6 @@
 /** `hypercache cluster`: its flags and help text. */
 import type { Command } from 'commander';
+import { NEW_STORE_DEFAULTS } from '#libs/control/cluster';
 import { typedCommand, type Invocation } from '../invocation.js';
 import { togetherOption } from '../together-flag.js';
 import { UsageError } from '../usage-error.js';
@@ -26,6 +27,11 @@ const FLAGS: readonly (readonly [flag: string, description: string])[] = [
   ['--storage <n>', `number of storage nodes (${PRESETS.storage})`],
   ['--coordinators <n>', `number of coordinators; use 3 or 5 for fault tolerance (${PRESETS.coordinators})`],
   ['--rf <n>', `default replication factor of stores (${PRESETS.rf}, or the number of storage nodes if lower)`],
+  ['--consistency <level>', `consistency level of new stores: one, quorum or all (${NEW_STORE_DEFAULTS.consistency})`],
+  [
+    '--policy <policy>',
+    `eviction policy of new stores, such as noeviction or allkeys-lru (${NEW_STORE_DEFAULTS.policy})`,
+  ],
   ['--durable', 'make the store default durable: it refuses whatever could lose an acknowledged write'],
   ['--history <time>', 'keep earlier versions in the store default for this long, such as 24h or 7d (off)'],
   ['--resp-port <port>', `Redis port of the first gateway; others count up; 0 for free ports (${PRESETS.respPort})`],

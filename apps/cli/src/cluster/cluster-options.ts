@@ -1,5 +1,6 @@
 /** Validates the flags of `hypercache cluster` and applies their defaults. All problems are reported together. */
 import { join, resolve } from 'node:path';
+import { CONSISTENCY_LEVELS, POLICY_CHOICES } from '#libs/control/cluster';
 import { parseRetention, RETENTION_VALUES } from '#libs/server/config';
 import type { MemberOptions } from '#libs/server/launcher';
 import { togetherPrefixes } from '../together-prefixes.js';
@@ -7,6 +8,11 @@ import { parseInteger, UsageError, type IntegerRange } from '../usage-error.js';
 import { MAX_PROCESSES } from './sizing.js';
 
 export const LOG_LEVELS = ['ERROR', 'WARN', 'INFO', 'DEBUG', 'TRACE'];
+/** The flags that set the defaults of all new stores, with their allowed values. The services have the same flags. */
+const STORE_DEFAULTS: readonly (readonly [name: 'consistency' | 'policy', choices: readonly string[]])[] = [
+  ['consistency', CONSISTENCY_LEVELS],
+  ['policy', POLICY_CHOICES.filter((name) => name !== 'session')],
+];
 const MAX_PORT = 65_535;
 const CLUSTER_NAME = /^[A-Za-z0-9_-]{1,64}$/;
 const PORTS: IntegerRange = { min: 0, max: MAX_PORT };
@@ -34,6 +40,8 @@ export type ClusterFlags = { readonly [Name in keyof typeof PRESETS | 'join' | '
   readonly auto?: boolean;
   readonly durable?: boolean;
   readonly history?: string;
+  readonly consistency?: string;
+  readonly policy?: string;
   readonly together?: readonly string[];
   readonly sharedPort?: boolean;
 };
@@ -83,7 +91,7 @@ export function parseClusterOptions(flags: ClusterFlags, context: ClusterContext
   const defaultDataDir = respPort === 0 ? undefined : join(context.workingDirectory, 'data', `cluster-${respPort}`);
   const options: ClusterOptions = {
     ...context,
-    serviceFlags: [...defaultStoreFlags(flags), ...context.serviceFlags],
+    serviceFlags: [...defaultStoreFlags(flags), ...newStoreFlags(flags, problems), ...context.serviceFlags],
     gateways: given.gateways ?? PRESETS.gateways,
     storage,
     coordinators: integer('--coordinators', flags.coordinators, COORDINATORS) ?? PRESETS.coordinators,
@@ -145,6 +153,17 @@ function defaultStoreFlags({ durable, history, together }: ClusterFlags): string
     ...(history === undefined ? [] : ['--history', history]),
     ...(together === undefined ? [] : ['--together', JSON.stringify(togetherPrefixes(together))]),
   ];
+}
+
+/** Returns the service flags that set the defaults of new stores. */
+function newStoreFlags(flags: ClusterFlags, problems: string[]): string[] {
+  return STORE_DEFAULTS.flatMap(([name, choices]) => {
+    const value = flags[name]?.toLowerCase();
+    if (value === undefined) return [];
+    if (flags.join !== undefined) problems.push(`--${name} applies to a whole cluster and cannot be used with --join`);
+    if (!choices.includes(value)) problems.push(`--${name} ${flags[name]}: allowed is one of ${choices.join(', ')}`);
+    return [`--${name}`, value];
+  });
 }
 
 function durableProblems(options: ClusterOptions): string[] {

@@ -30,6 +30,19 @@ describe('parseClusterOptions', () => {
     expect(parse({ history: '24h', durable: true }).serviceFlags).toEqual(['--durable', 'true', '--history', '24h']);
   });
 
+  it('passes --consistency and --policy to the services', () => {
+    const { serviceFlags } = parse({ consistency: 'QUORUM', policy: 'allkeys-lru' });
+    expect(serviceFlags).toEqual(['--consistency', 'quorum', '--policy', 'allkeys-lru']);
+  });
+
+  it.each([
+    [{ consistency: 'most' }, '--consistency most: allowed is one of one, quorum, all'],
+    [{ policy: 'fifo' }, /^--policy fifo: allowed is one of sieve, .*noeviction/],
+    [{ policy: 'session' }, '--policy session: allowed is'],
+    [{ consistency: 'one', join: '1' }, '--consistency applies to a whole cluster'],
+    [{ policy: 'lru', join: '1' }, '--policy applies to a whole cluster'],
+  ])('rejects %j', (flags, message) => expect(() => parse(flags)).toThrow(message));
+
   it('rejects --history with an invalid time or with --join', () => {
     expect(() => parse({ history: '1dya' })).toThrow(/^--history 1dya: allowed is a time .* 24h/);
     expect(() => parse({ history: '24h', join: '1' })).toThrow('--history applies to a whole cluster');
