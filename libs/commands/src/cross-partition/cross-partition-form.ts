@@ -95,6 +95,11 @@ export class SpanningRequest {
   }
 }
 
+/** For a step with the flag `denyoom` in a command without it. */
+export function allowedWhenFull({ partition, item }: Step): Step {
+  return { partition, item: item.kind === 'command' ? { ...item, allowsOom: true } : item };
+}
+
 export function isErrorReply(reply: Uint8Array): boolean {
   return reply[0] === 0x2d;
 }

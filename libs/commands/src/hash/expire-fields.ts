@@ -15,8 +15,7 @@ export const EXPIRE_FIELDS_CONDITION: ArgumentDoc = oneOf(
   { optional: true },
 );
 
-export const EXPIRY_DIFFERENCES =
-  'Argument order and errors are those of Redis 8. A full store may refuse the command.';
+export const EXPIRY_DIFFERENCES = 'Argument order and errors are those of Redis 8.';
 
 const GRAMMAR: FieldGrammar = {
   from: 3,

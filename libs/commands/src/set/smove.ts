@@ -7,6 +7,7 @@ import { TWO_KEYS } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
 import {
+  allowedWhenFull,
   isErrorReply,
   isZeroReply,
   type SpanningRequest,
@@ -67,7 +68,7 @@ function* runAcross(request: SpanningRequest): Steps {
   if (isErrorReply(sourceSize) || isZeroReply(sourceSize)) return sourceSize;
   if (isErrorReply(destinationSize)) return destinationSize;
   if (isZeroReply(isMember)) return isMember;
-  const [added] = yield [request.movingStep(2, ['sadd', destination, member])];
+  const [added] = yield [allowedWhenFull(request.movingStep(2, ['sadd', destination, member]))];
   if (isErrorReply(added)) return added;
   const removal = ['srem', source, member];
   yield [isZeroReply(added) ? request.step(1, removal) : request.movingStep(1, removal)];

@@ -170,7 +170,7 @@ describe('a full store', () => {
     fill('s', 1200);
     fill('t', 1);
     bench.run('XREADGROUP GROUP g a COUNT 1100 STREAMS s >');
-    bench.fillStore();
+    bench.fillStoreAndExpiryReserve();
     expect(bench.run('XREADGROUP GROUP g a STREAMS s t > >')).toMatch(/^-OOM/);
     expect(run('XREADGROUP GROUP g a STREAMS t s > >')).toEqual([['t', [entry('1-0')]]]);
     expect(groupInfo('last-delivered-id')).toBe('1100-0');

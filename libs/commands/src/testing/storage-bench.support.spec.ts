@@ -96,13 +96,13 @@ export class StorageBench {
     }
   }
 
-  /** Fills the store, and then the reserve from which a full store still gives its entries an expiry. */
+  /** Fills the store, and then the overdraft for the writes that a full store allows. */
   fillStoreAndExpiryReserve(): void {
     const pairs = (): string[] => Array.from({ length: 100 }, (_, i) => [`fill${this.fillerCount + i}`, '']).flat();
     while (this.runWords(['MSET', ...pairs()]) === '+OK\r\n') this.fillerCount += 100;
     this.fillStore();
     let i = 0;
-    while (this.run(`EXPIRE fill${i} 1000`) === ':1\r\n') i++;
+    while (this.runWords(['RENAME', `fill${i}`, `fill${i}`.padEnd(200, '-')]) === '+OK\r\n') i++;
   }
 
   private withBenchContext(command: StorageCommand): Command {

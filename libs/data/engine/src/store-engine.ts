@@ -511,6 +511,11 @@ export class StoreEngine {
     return this.state.total(partition, EXPIRING);
   }
 
+  /** The number of entries in all partitions that have an expiry. */
+  get expiringEntries(): number {
+    return this.entries.expiring;
+  }
+
   /**
    * Estimates the memory of the entries without an expiry. Trees are not measured by entry, so all of them count if any
    * collection has no expiry.

@@ -93,5 +93,9 @@ export class CallSender {
 
 function flagged(step: Step, allowsOom: boolean, repliesOom: boolean): Step {
   const { partition, item } = step;
-  return item.kind === 'command' ? { partition, item: { ...item, isInScript: true, allowsOom, repliesOom } } : step;
+  if (item.kind !== 'command') return step;
+  return {
+    partition,
+    item: { ...item, isInScript: true, allowsOom: allowsOom || item.allowsOom === true, repliesOom },
+  };
 }

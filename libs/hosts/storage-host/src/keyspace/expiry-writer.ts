@@ -14,6 +14,8 @@ export class ExpiryWriter {
   constructor(
     private readonly batch: EventBatch,
     private readonly pressured: PressuredWrite,
+    /** Background work that can do without an expiry stays within the node's limit. */
+    private readonly mayExceedNode = true,
   ) {}
 
   /**
@@ -40,7 +42,7 @@ export class ExpiryWriter {
     const moved = store.engine.find(partition, database, key, keyOffset, keyLength);
     store.read(moved, this.entry);
     const bytes = Math.min(keyLength + this.entry.valueLength + ENTRY_OVERHEAD_BYTES, MAX_EXTRA_BYTES);
-    return this.pressured.applyExpiry(store, bytes, nowMs, () => {
+    return this.pressured.applyExpiry(store, bytes, nowMs, this.mayExceedNode, () => {
       // Freeing memory may have moved, demoted or evicted the entry.
       if (!store.loadNow(partition, database, key, keyOffset, keyLength)) return false;
       const found = store.engine.find(partition, database, key, keyOffset, keyLength);

@@ -254,7 +254,17 @@ export class KeyWriter {
     // The events of evictions must precede the entry's event, so withdraw it and write it again after them.
     batch.cancel();
     store.returnSequence(partition);
-    const outcome = this.pressured.set(store, partition, records, bodyAt, bodyLength, nowMs, !admission.hasChanged);
+    const mayWait = !admission.hasChanged;
+    const outcome = this.pressured.set(
+      store,
+      partition,
+      records,
+      bodyAt,
+      bodyLength,
+      nowMs,
+      mayWait,
+      scope.mayOverdraw,
+    );
     return outcome === 'made' ? this.stored(true) : admission.refuse(outcome, bodyLength, keyIndex);
   }
 

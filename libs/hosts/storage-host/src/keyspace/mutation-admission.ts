@@ -2,7 +2,7 @@
 import { ABSENT, type EntryRef } from '#libs/commands';
 import { BOUNDS } from '#libs/foundation/kernel';
 import { MIN_AWAITED_BYTES } from '../memory/memory-waiters.js';
-import type { PressuredWrite } from '../memory/pressured-write.js';
+import { isRefused, type PressuredWrite } from '../memory/pressured-write.js';
 import { editMemoryBytes, GRAIN_BYTES } from '../types/edit-memory.js';
 import type { KeyMutation } from './key-mutation.js';
 import type { OperationScope } from './operation-scope.js';
@@ -45,7 +45,8 @@ export class MutationAdmission {
     // Few writes really need their grain, so it does not make a small write wait like a large one.
     const mayWait = !admission.hasChanged && bytes - GRAIN_BYTES >= MIN_AWAITED_BYTES;
     const outcome = this.pressured.freeMemoryForAll(store, bytes, 0, nowMs, mayWait);
-    if (outcome !== 'made') return admission.refuse(outcome, bytes, first.keyIndex);
+    const isOverdrawn = isRefused(outcome) && this.scope.mayOverdraw && this.pressured.overdraw(store, bytes, nowMs);
+    if (outcome !== 'made' && !isOverdrawn) return admission.refuse(outcome, bytes, first.keyIndex);
     if (this.elementCounts(first).every((count, nth) => count === counts[nth])) return true;
     // A collection was evicted for its own change. The command has decided on stale elements, so it runs again.
     return admission.refuse(admission.hasChanged ? 'none' : 'later', bytes, first.keyIndex);

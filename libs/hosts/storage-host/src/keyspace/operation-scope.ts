@@ -1,4 +1,4 @@
-import { type Request, requestOfWords } from '#libs/commands';
+import { type Request, requestOfWords, type StorageCommand } from '#libs/commands';
 import { type EntryRef, EntryView } from '#libs/data/engine';
 import { assert, errorText } from '#libs/foundation/kernel';
 import type { PartitionOwnership } from '../context/partition-ownership.js';
@@ -15,6 +15,8 @@ const INITIAL_PARTITION_CAPACITY = 16;
 export class OperationScope {
   store!: StoreShards;
   request!: Request;
+  /** The command whose handler has run last. */
+  command: StorageCommand | undefined = undefined;
   database = 0;
   nowMs = 0;
   /** The operation's only partition. Negative if it has several. */
@@ -46,6 +48,11 @@ export class OperationScope {
   private hashedPartition = 0;
 
   constructor(public ownership: PartitionOwnership) {}
+
+  /** Whether a full store allows the command. See overdraft.ts. */
+  get mayOverdraw(): boolean {
+    return this.command?.flags.includes('denyoom') === false;
+  }
 
   /** Starts an operation on one partition. {@link addPartition} adds more. */
   bind(store: StoreShards, request: Request, database: number, partition: number, nowMs: number): void {

@@ -64,18 +64,16 @@ describe('a store that fills up', () => {
   });
 
   it.each([
-    [10, 0.7],
-    [100, 0],
-    [2_000, 0],
-  ])('accepts expiries for entries of %i bytes in a full store without eviction', (bytes, refusedShare) => {
+    [10, 1 / 3],
+    [100, 1 / 16],
+    [2_000, 1 / 16],
+  ])('accepts expiries for entries of %i bytes in a full store without eviction', (bytes, overdrawnShare) => {
     const rig = new MemoryRig([storeOf('general', { memoryLimitBytes: MIB, policy: 'noeviction' })]);
     rig.fill(Math.ceil((1.2 * MIB) / bytes), bytes);
     const { entries } = rig.store().engine.stats();
     const replies = rig.runAll(Array.from({ length: entries }, (_, i) => ['expire', `fill${i}`, '100']));
-    const refused = replies.filter((reply) => reply.startsWith('-OOM'));
-    expect(refused.length).toBeLessThanOrEqual(refusedShare * entries);
-    for (const reply of refused) expect(reply).toContain('keeps for expiries is used up');
-    expect(rig.store().engine.usedBytes).toBeLessThanOrEqual(MIB * (1 + 1 / 16));
+    expect(replies.filter((reply) => reply.startsWith('-'))).toEqual([]);
+    expect(rig.store().engine.usedBytes).toBeLessThanOrEqual(MIB * (1 + overdrawnShare));
     expect(rig.run('set', 'more', 'x'.repeat(bytes))).toBe(OOM);
     rig.wait(101_000);
     expect(rig.fill(entries / 5, bytes, 'more')).toEqual([]);

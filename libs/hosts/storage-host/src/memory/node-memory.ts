@@ -5,6 +5,7 @@ import type { EntryRemover } from '../stores/entry-remover.js';
 import { Evictor } from './evictor.js';
 import { checkLevels, type PressureLevels } from '../context/pressure-levels.js';
 import { canOthersEvict, evictsEarly, largestNow, mayOvercommit, planEviction } from './eviction-plan.js';
+import { DECIDED_SHARE, nodeOverdraft, PRIMARY_SHARE } from './overdraft.js';
 import { REPACKING_SHARE, type StoreShards } from '../stores/store-shards.js';
 import type { EvictionCause } from '../stats/store-statistics.js';
 
@@ -35,11 +36,6 @@ const SWEEP_PAGES = 4;
 /** The memory that index, pages and segments need in a store with one entry: a share plus a constant. */
 const OVERHEAD_SHARE = 1 / 256;
 const OVERHEAD_BYTES = 16 * 1024;
-/**
- * The share by which a full store without eviction may exceed its limit to add expiries. It suffices to give every
- * entry an expiry if entries have at least 100 bytes.
- */
-const EXPIRY_RESERVE_SHARE = 1 / 16;
 /** Sweeps after a replicated record was refused until transfers are retried, and until the shortage counts as over. */
 const SWEEPS_UNTIL_RETRY = 200;
 const SWEEPS_UNTIL_RECOVERED = 800;
@@ -50,7 +46,7 @@ const SWEEPS_UNTIL_RECOVERED = 800;
  * itself. A node evicts only in partitions that it serves, with one event per entry.
  *
  * Invariant: the sum of max(limit, used) over all stores is at most the node's limit. If it is already higher, it does
- * not grow. An engine stores nothing beyond its limit.
+ * not grow. An engine stores nothing beyond its limit. The only exception is the bounded overdraft (overdraft.ts).
  *
  * A store's own limit bounds only the writes that this node accepts as a primary. Replicated records may overcommit it
  * ({@link overcommit}), up to what their primaries may hold together and never beyond the node's limit. If they leave
@@ -273,26 +269,39 @@ export class NodeMemory {
    * Returns false if the node still lacks the memory.
    */
   overcommit(store: StoreShards, bytes: number, nowMs: number): boolean {
-    if (this.grant(store, bytes, nowMs)) return true;
+    if (this.grant(store, bytes, nowMs, nodeOverdraft(this.stores, this.limitBytes, DECIDED_SHARE))) return true;
     this.refusedRecords++;
     this.sweepsSinceRefusal = 0;
     return false;
   }
 
-  /** Like {@link overcommit}, for adding an expiry to an entry. It draws on a small reserve. */
-  overcommitForExpiry(store: StoreShards, bytes: number, nowMs: number): boolean {
-    const mostBytes = this.budget.mostOf(store.share) * (1 + EXPIRY_RESERVE_SHARE);
-    return store.engine.usedBytes + bytes <= mostBytes && this.grant(store, bytes, nowMs);
+  /** Like {@link overcommit}, for a primary's write that a full store allows. See overdraft.ts. */
+  overdraw(store: StoreShards, bytes: number, nowMs: number, mayExceedNode = true): boolean {
+    if (!store.overdraft.allows(store.heldBytes, this.budget.mostOf(store.share))) return false;
+    return this.grant(
+      store,
+      bytes,
+      nowMs,
+      mayExceedNode ? nodeOverdraft(this.stores, this.limitBytes, PRIMARY_SHARE) : 0,
+    );
   }
 
-  private grant(store: StoreShards, bytes: number, nowMs: number): boolean {
+  /** Whether a store without eviction has used up its overdraft or the node's. For transactions, which lift the limit. */
+  isOverdrawn(store: StoreShards): boolean {
+    if (!store.overdraft.allows(store.heldBytes, this.budget.mostOf(store.share))) return true;
+    let keptBytes = 0;
+    for (const each of this.stores) if (each.keepsAllInMemory) keptBytes += each.heldBytes;
+    return keptBytes > this.limitBytes + nodeOverdraft(this.stores, this.limitBytes, PRIMARY_SHARE);
+  }
+
+  private grant(store: StoreShards, bytes: number, nowMs: number, overdraftBytes = 0): boolean {
     const work = MIN_WRITE_WORK + Math.ceil(bytes / BYTES_PER_WORK);
     for (const each of this.stores) {
       const missing = this.usedBytes + bytes - this.limitBytes;
       if (missing <= 0) break;
       if (each.share.canShrink) this.evictTo(each, Math.max(0, each.engine.usedBytes - missing), work, nowMs);
     }
-    if (this.usedBytes + bytes > this.limitBytes) return false;
+    if (this.usedBytes + bytes > this.limitBytes + overdraftBytes) return false;
     store.share.copiedBytes = bytes;
     this.balance();
     store.share.copiedBytes = 0;

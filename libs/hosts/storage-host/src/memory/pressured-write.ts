@@ -11,8 +11,8 @@ import type { StoreShards } from '../stores/store-shards.js';
  */
 const MAX_ROUNDS = 4;
 const GRAIN_BYTES = 16 * 1024;
-/** An expiry asks for memory in smaller steps, because its reserve is small. */
-const EXPIRY_GRAIN_BYTES = 2 * 1024;
+/** An overdraft is taken in smaller steps, because it is small. */
+const OVERDRAFT_GRAIN_BYTES = 2 * 1024;
 /** The buffer for a longer body is released after use. */
 const KEPT_BYTES = 1024 * 1024;
 
@@ -45,14 +45,15 @@ export class PressuredWrite {
     bodyLength: number,
     nowMs: number,
     mayWait = false,
+    mayOverdraw = false,
   ): AwaitableMemory {
     this.body.reset();
     this.body.bytes(body, bodyOffset, bodyLength);
     if (store.observers.length > 0) this.notifyObservers(store, partition);
     const awaited = mayWait ? this.awaited.make(store, bodyLength, nowMs) : 'made';
-    const outcome = isPostponed(awaited)
-      ? awaited
-      : this.freeMemoryAndApply(store, bodyLength, nowMs, () => this.apply(store, partition, nowMs), mayWait);
+    const apply = (): boolean => this.apply(store, partition, nowMs);
+    let outcome = isPostponed(awaited) ? awaited : this.freeMemoryAndApply(store, bodyLength, nowMs, apply, mayWait);
+    if (mayOverdraw && isRefused(outcome) && this.overdrawAndApply(store, bodyLength, nowMs, apply)) outcome = 'made';
     if (bodyLength > KEPT_BYTES) this.body = new ByteWriter();
     return outcome;
   }
@@ -93,10 +94,19 @@ export class PressuredWrite {
    * Like {@link freeMemoryAndApply}, for an expiry, which makes an entry slightly longer. Even a full store accepts it,
    * because it frees memory later.
    */
-  applyExpiry(store: StoreShards, bytes: number, nowMs: number, apply: () => boolean): boolean {
+  applyExpiry(store: StoreShards, bytes: number, nowMs: number, mayExceedNode: boolean, apply: () => boolean): boolean {
     const isApplied = this.freeMemoryAndApply(store, bytes, nowMs, apply) === 'made';
-    const overcommit = (overcommitted: number): boolean => this.memory.overcommitForExpiry(store, overcommitted, nowMs);
-    return isApplied || overcommitAndApply(bytes, EXPIRY_GRAIN_BYTES, apply, overcommit);
+    const overdraw = (more: number): boolean => this.memory.overdraw(store, more, nowMs, mayExceedNode);
+    return isApplied || overcommitAndApply(bytes, OVERDRAFT_GRAIN_BYTES, apply, overdraw);
+  }
+
+  /** Lets a full store grow by `bytes` for a write that it allows. Returns false if its overdraft is used up. */
+  overdraw(store: StoreShards, bytes: number, nowMs: number): boolean {
+    return this.memory.overdraw(store, bytes, nowMs);
+  }
+
+  private overdrawAndApply(store: StoreShards, bytes: number, nowMs: number, apply: () => boolean): boolean {
+    return overcommitAndApply(bytes, OVERDRAFT_GRAIN_BYTES, apply, (more) => this.overdraw(store, more, nowMs));
   }
 
   /** Like {@link freeMemory}, for a replicated or replayed record. */
@@ -183,6 +193,10 @@ function overcommitAndApply(
     if (apply()) return true;
   }
   return false;
+}
+
+export function isRefused(outcome: AwaitableMemory): boolean {
+  return outcome === 'none' || outcome === 'too large';
 }
 
 function isPostponed(grant: AwaitableMemory): grant is 'later' | 'busy' {

@@ -62,7 +62,7 @@ export class NodeStores {
     this.remover = new EntryRemover(events, statistics);
     this.memory = new NodeMemory(options.nodeMemoryBytes, options.pressureLevels, this.remover);
     this.pressured = new PressuredWrite(events, this.memory);
-    this.lifetimes = new LifetimeWalk(this.remover, new ExpiryWriter(events, this.pressured), events);
+    this.lifetimes = new LifetimeWalk(this.remover, new ExpiryWriter(events, this.pressured, false), events);
   }
 
   /** Call this before adding a store. `wake` resumes the operations that wait for keys. */

@@ -143,7 +143,7 @@ describe('a node that starts with too little memory for the data in its log', ()
 
     it('serves the data that fit of a store configured with replicas, and has the rest again with enough memory', () => {
       const { bench, restart } = alone('noeviction', 2);
-      const replies = bench.gateway('s1', 2, 'g2').call(['del', ...KEYS.slice(0, 100)], ['set', 'new', '1']);
+      const replies = bench.gateway('s1', 2, 'g2').call(['del', ...KEYS.slice(0, 2_000)], ['set', 'new', '1']);
       expect(replies).toEqual([expect.stringMatching(/^:[1-9]/), '+OK\r\n']);
       for (let passed = 0; passed < 5_000; passed += 50) bench.time.advance(50);
       restart(64 * MIB);

@@ -2,6 +2,7 @@
 import { PRESSURE_LEVELS } from '../context/pressure-levels.js';
 import { MIB } from '../storage-bench.support.spec.js';
 import { storeOf } from '../memory/memory-rig.support.spec.js';
+import { DECIDED_SHARE } from '../memory/overdraft.js';
 import type { StorageOptions } from '../context/options.js';
 import { NODES, ReplicatedBench } from './replicated-bench.support.spec.js';
 
@@ -174,7 +175,7 @@ describe('a node whose memory is used up', () => {
     const [first, second, last] = entriesOf(rig, 0);
     expect([first, second]).toEqual([6_000, 6_000]);
     expect(last).toBeLessThan(4_000);
-    expect(third?.nodeStores.memory.usedBytes).toBeLessThanOrEqual(MIB);
+    expect(third?.nodeStores.memory.usedBytes).toBeLessThanOrEqual(MIB * (1 + DECIDED_SHARE));
     expect(third?.nodeStores.memory.refusedRecords).toBeGreaterThan(0);
     expect(third?.notices()).toContainEqual(expect.stringContaining('memory.node_limit'));
     expect(bench.logger.matching(/no room for copies/)).toHaveLength(1);

@@ -559,6 +559,7 @@ export class OperationExecutor implements StorageContext {
     const { keyspace } = this;
     const { keyspaceEvents } = this.nodeStores;
     this.events.signer.commandId = command.id;
+    keyspace.scope.command = command;
     keyspace.reportMutationsTo(isSilent ? undefined : keyspaceEvents);
     if (keyspaceEvents === undefined) return command.execute(this);
     if (!isSilent) return keyspaceEvents.execute(command, this, keyspace.scope.store);

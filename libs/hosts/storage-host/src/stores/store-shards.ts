@@ -22,6 +22,7 @@ import { OwnPart } from './own-part.js';
 import { PressureMarks, type Pressure } from './pressure-marks.js';
 import { ShardCopies } from './shard-copies.js';
 import { ShardTransactions } from './shard-transactions.js';
+import { StoreOverdraft } from './store-overdraft.js';
 import { StoreStatistics } from '../stats/store-statistics.js';
 import { StoreTier } from '../tier/store-tier.js';
 import type { ValueDisk } from '../tier/value-disk.js';
@@ -68,6 +69,7 @@ export class StoreShards {
   readonly share = new BudgetShare();
   readonly marks = new PressureMarks();
   readonly growth = new OwnGrowth();
+  readonly overdraft = new StoreOverdraft();
   readonly ownPart: OwnPart;
   /** By partition, 1 if this node holds a replica of the store. */
   readonly heldPartitions: Uint8Array;

@@ -352,9 +352,12 @@ export class ItemRunner implements ScriptEnvironment {
     keyspace.scope.isInDraft = this.run.step !== undefined;
     keyspace.scope.spareBytes = workspace.isReversible ? options.maxBytes - workspace.recordBytes : Infinity;
     if (this.run.step !== undefined) workspace.signAs(item?.pair, item?.change);
+    const { heldBytes } = store;
     const outcome = handlers.runInTransaction(command, item);
     keyspace.scope.hasImports = false;
     if (keyspace.scope.isTooLarge) return withError('TRANSACTION_TOO_LARGE');
+    if (store.heldBytes > heldBytes && workspace.isOverdrawn && keyspace.scope.mayOverdraw)
+      return withError('OUT_OF_MEMORY');
     if (outcome === 'done' && !keyspace.awaitsMemory) return undefined;
     const names = this.namesOf(store.definition.id, command, request, database);
     return { kind: 'wait', outcome: outcome === 'done' ? 'wait-memory' : outcome, names };

@@ -29,6 +29,7 @@ export class Workspace {
   private isSerial = false;
   private nowMs = 0;
   private limitBytes = 0;
+  private heldBytes = 0;
   private eventsAt = 0;
   private eventCount = 0;
   /** The offset of the first record that does not repeat a draft's, and the length of that draft's records. */
@@ -61,6 +62,13 @@ export class Workspace {
     return { recordBytes: events.length - this.changesAt, notifications: stores.keyspaceEvents?.heldCount ?? 0 };
   }
 
+  /** Whether the changes must be undone, because they have taken a store without eviction beyond its overdraft. */
+  get isOverdrawn(): boolean {
+    const store = this.store as StoreShards;
+    const hasGrown = store.keepsAllInMemory && store.heldBytes > Math.max(this.heldBytes, store.share.targetBytes);
+    return hasGrown && this.isReversible && this.parts.stores.memory.isOverdrawn(store);
+  }
+
   get journalBytes(): number {
     return this.journal.bytes;
   }
@@ -91,6 +99,7 @@ export class Workspace {
     this.draftBytes = 0;
     this.eventCount = events.count;
     this.limitBytes = store.engine.limitBytes;
+    this.heldBytes = store.heldBytes;
     this.journal.isRecording = isReversible;
     store.journal = this.journal;
     store.engine.setLimit(Infinity);

@@ -68,7 +68,10 @@ export class LargeCopier {
     const { expiresAtMs } = entry;
     const { count, bytes } = this.measure(store, entry);
     const neededBytes = Math.ceil(bytes * MEMORY_PER_BYTE) + GRAIN_BYTES;
-    if (!this.pressured.freeMemory(store, neededBytes, nowMs)) return ['none', neededBytes];
+    const hasMemory =
+      this.pressured.freeMemory(store, neededBytes, nowMs) ||
+      (isMove && this.pressured.overdraw(store, neededBytes, nowMs));
+    if (!hasMemory) return ['none', neededBytes];
     bind(entry, source);
     // Freeing memory may have evicted the collection itself.
     if (!entry.isPresent) return ['none', neededBytes];

@@ -1,0 +1,16 @@
+/** The share of its limit by which a store may grow. It suffices to give entries of 16 bytes an expiry. */
+const STORE_SHARE = 1 / 2;
+
+/** One store's overdraft (see memory/overdraft.ts). If its limit is lowered, the overdraft begins at what the store holds then. */
+export class StoreOverdraft {
+  private limitBytes = 0;
+  private baseBytes = 0;
+
+  /** Whether the store may grow further. The write that uses up the overdraft may exceed it. */
+  allows(heldBytes: number, limitBytes: number): boolean {
+    const baseBytes = Math.max(heldBytes, limitBytes);
+    this.baseBytes = limitBytes === this.limitBytes ? Math.min(this.baseBytes, baseBytes) : baseBytes;
+    this.limitBytes = limitBytes;
+    return heldBytes < this.baseBytes * (1 + STORE_SHARE);
+  }
+}
