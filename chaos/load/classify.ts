@@ -26,7 +26,7 @@ const CODES = (Object.keys(ERRORS) as ErrorCode[])
 /** Refusals: nothing was executed, but a retry may not help. */
 const REFUSALS: ReadonlySet<ErrorCode> = new Set(['ENTRY_TOO_LARGE', 'NO_AUTH', 'UNKNOWN_STORE']);
 /** Errors that state that the outcome is unknown. They are expected during faults. */
-const UNKNOWN: ReadonlySet<ErrorCode> = new Set(['TIMEOUT', 'LOG_FAILED', 'NO_REPLICAS']);
+const UNKNOWN: ReadonlySet<ErrorCode> = new Set(['TIMEOUT', 'LOG_FAILED', 'REPLICA_TIMEOUT']);
 
 export function classifyReply(operation: Operation, kind: ReplyKind, text: string): Classified {
   if (kind === REPLY_KINDS.error) return classifyError(text);

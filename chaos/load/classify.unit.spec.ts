@@ -36,7 +36,7 @@ describe('classifyReply', () => {
     },
   );
 
-  it.each(['TIMEOUT', 'LOG_FAILED', 'NO_REPLICAS'] as const)('classifies %s as an unknown outcome', (code) => {
+  it.each(['TIMEOUT', 'LOG_FAILED', 'REPLICA_TIMEOUT'] as const)('classifies %s as an unknown outcome', (code) => {
     const reply = classifyReply(write, error, errorText(code));
     expect(reply.outcome).toBe('unknown');
     expect(reply.defect).toBeUndefined();

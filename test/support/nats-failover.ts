@@ -63,7 +63,7 @@ export class NatsFailover {
           const value = Number(reply);
           if (Number.isNaN(value)) {
             (isWrite ? result.failedWrites : result.failedReads).push(String(reply).split(' ')[0]);
-            if (isWrite && /^-(?:TIMEOUT|NOREPLICAS)/.test(String(reply))) most++;
+            if (isWrite && String(reply).startsWith('-TIMEOUT')) most++;
           } else {
             const step = isWrite ? 1 : 0;
             if (value < least + step || value > most + step) result.wrongReplies.push(`${value} after ${least}`);

@@ -20,7 +20,7 @@ export class AdminError extends Error {
 export class OldServerError extends AdminError {}
 
 const DENIED = /^(NOAUTH|WRONGPASS|NOPERM|DENIED|ERR AUTH)\b/;
-const TRANSIENT = /^(CLUSTERDOWN|TIMEOUT|TRYAGAIN|LOADING|BUSY)\b/;
+const TRANSIENT = /^(CLUSTERDOWN|TIMEOUT|NOREPLICAS|TRYAGAIN|LOADING|BUSY)\b/;
 
 /** Classifies an expected failure. Rethrows any other error, which is a bug. */
 export function failureOf(error: unknown): AdminError {

@@ -9,7 +9,7 @@ import { loadClient } from './load-client.js';
 export type RespClient = IoRedis.Redis | IoRedis.Cluster;
 export type Word = string | number | Buffer;
 
-const UNAVAILABLE = /^(?:CLUSTERDOWN|TRYAGAIN|TIMEOUT|LOADING|MASTERDOWN|BUSY)\b/;
+const UNAVAILABLE = /^(?:CLUSTERDOWN|TRYAGAIN|TIMEOUT|NOREPLICAS|LOADING|MASTERDOWN|BUSY)\b/;
 const TOO_LARGE = /exceeds maximum allowed size|too large|invalid bulk length/;
 const NO_RECONNECT = (): null => null;
 

@@ -8,7 +8,7 @@ export interface ErrorClass {
   readonly isTransient: boolean;
 }
 
-const UNKNOWN = new Set<ErrorCode>(['TIMEOUT', 'PARTLY_EXECUTED', 'NO_REPLICAS', 'LOG_FAILED', 'INTERNAL']);
+const UNKNOWN = new Set<ErrorCode>(['TIMEOUT', 'PARTLY_EXECUTED', 'REPLICA_TIMEOUT', 'LOG_FAILED', 'INTERNAL']);
 const TRANSIENT = new Set<ErrorCode>(['CLUSTER_DOWN', 'COPIES_AWAY', 'NO_REPLICAS']);
 const TRANSIENT_PREFIXES = new Set(['TRYAGAIN', 'TIMEOUT', 'BUSY']);
 /** Redis sends these while it loads its data, or has lost its primary. */

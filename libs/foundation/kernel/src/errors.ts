@@ -192,7 +192,14 @@ export const ERRORS = {
     httpStatus: 503,
     retriable: true,
   },
-  NO_REPLICAS: { prefix: 'NOREPLICAS', text: 'Not enough good replicas', httpStatus: 503, retriable: false },
+  REPLICA_TIMEOUT: {
+    prefix: 'TIMEOUT',
+    text: 'the write was not confirmed by enough replicas',
+    httpStatus: 504,
+    retriable: false,
+  },
+  /** A storage node also sends this for a write that it has executed. The gateway turns that into REPLICA_TIMEOUT. */
+  NO_REPLICAS: { prefix: 'NOREPLICAS', text: 'Not enough good replicas', httpStatus: 503, retriable: true },
   SOLE_REPLICA: {
     prefix: 'NOREPLICAS',
     text: 'A durable store accepts no write while it has only one replica; nothing was changed',

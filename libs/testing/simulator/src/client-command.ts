@@ -64,8 +64,8 @@ export function encode(command: ClientCommand): Uint8Array {
 }
 
 /** Errors that guarantee that nothing was executed, and errors that leave the outcome unknown. */
-const WITHOUT_EFFECT = new Set(['CLUSTERDOWN', 'TRYAGAIN', 'BUSY', 'OOM']);
-const OUTCOME_UNKNOWN = new Set(['TIMEOUT', 'NOREPLICAS', 'MISCONF']);
+const WITHOUT_EFFECT = new Set(['CLUSTERDOWN', 'TRYAGAIN', 'BUSY', 'OOM', 'NOREPLICAS']);
+const OUTCOME_UNKNOWN = new Set(['TIMEOUT', 'MISCONF']);
 
 export interface CommandResult {
   readonly outcome: OperationOutcome;

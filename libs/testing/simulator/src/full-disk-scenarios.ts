@@ -69,7 +69,7 @@ export const FULL_DISK_SCENARIOS: readonly Scenario[] = [
       stage.demand(play.run('CLUSTER', 'FORGET', 'st2') !== 'OK', 'a node was forgotten beside an exhausted one');
       play.demandReads('ONE');
       const reply = play.run('CONSISTENCY', 'QUORUM', 'SET', 'other', 'v');
-      stage.demand(reply === 'MISCONF' || reply === 'NOREPLICAS', `a write that one node has got ${reply}`);
+      stage.demand(reply === 'MISCONF' || reply === 'TIMEOUT', `a write that one node has got ${reply}`);
       play.demandRecovery();
     },
   })),

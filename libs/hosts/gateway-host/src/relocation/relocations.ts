@@ -23,7 +23,7 @@ import {
   relocationObstacle,
   type RoutingTable,
 } from '#libs/control/cluster';
-import { allTasks, backoffMs, latin1Bytes, startTask, type Task, waitFor } from '#libs/foundation/kernel';
+import { allTasks, backoffMs, errorText, latin1Bytes, startTask, type Task, waitFor } from '#libs/foundation/kernel';
 import { RespError } from '#libs/protocol/resp';
 import type { ChangeCluster, GatewayBase } from '../context/gateway-base.js';
 import type { GatewayQueries, Query } from '../diagnostics/gateway-queries.js';
@@ -347,9 +347,8 @@ function changeOf({ id: storeId }: TableStore, action: Relocate['action'], reloc
 }
 
 function unchanged({ code, message }: RespError): RespError {
-  return new RespError(
-    `${UNCHANGED} ${code === 'NOREPLICAS' ? 'a replica is down or behind' : message.replace(/^ERR /, '')}`,
-  );
+  const lacksReplica = code === 'NOREPLICAS' || message.startsWith(errorText('REPLICA_TIMEOUT'));
+  return new RespError(`${UNCHANGED} ${lacksReplica ? 'a replica is down or behind' : message.replace(/^ERR /, '')}`);
 }
 
 function switchError(outcome: Exclude<ChangeOutcome, { ok: true }>): RespError {

@@ -277,7 +277,7 @@ export class OperationRepeats {
     return flow === undefined ? ++this.lastOwner : (flow.laneOwner ||= ++this.lastOwner);
   }
 
-  private isRead(slot: number): boolean {
+  isRead(slot: number): boolean {
     const { sinks, commandIds } = this.router.operations;
     return this.events.isRead(commandIds[slot]) || sinks[slot]?.isRead === true;
   }

@@ -2,6 +2,7 @@ import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
 import {
   BOUNDS,
   ByteWriter,
+  concatBytes,
   ERRORS,
   errorText,
   type ErrorCode,
@@ -54,6 +55,7 @@ import type { GatewayStatistics } from '../context/statistics.js';
 
 const MINUS = 0x2d;
 const NO_REPLICAS = latin1Bytes(`-${errorText('NO_REPLICAS')}`);
+const REPLICA_TIMEOUT = latin1Bytes(`-${errorText('REPLICA_TIMEOUT')}`);
 /** How often the operations of a partition without a reachable primary are checked. A new table ends the wait at once. */
 const NO_PRIMARY_CHECK_MS = 50;
 
@@ -427,24 +429,31 @@ export class OperationRouter {
   }
 
   /**
-   * Returns true if the client does not get the current error reply. After NOREPLICAS, the operation is repeated if possible.
-   * "Not executed" says nothing about the earlier attempts of a repeated write.
+   * Returns true if the client does not get the current error reply. "Not executed" says nothing about the earlier attempts of a
+   * repeated write.
    */
   private replacesError(slot: number, nowMs: number): boolean {
     const { buffer, replyOffset, replyLength } = this.replies;
-    if (
-      this.repeats.mayHaveWritten(slot) &&
-      meansNotExecuted(buffer.subarray(replyOffset, replyOffset + replyLength))
-    ) {
-      this.abandon(slot, nowMs);
-      return true;
-    }
-    if (!this.failover.isOn || !NO_REPLICAS.every((byte, i) => buffer[replyOffset + i] === byte)) return false;
+    const error = buffer.subarray(replyOffset, replyOffset + replyLength);
+    if (NO_REPLICAS.every((byte, i) => error[i] === byte)) return this.replacesNoReplicas(slot, error, nowMs);
+    if (!this.repeats.mayHaveWritten(slot) || !meansNotExecuted(error)) return false;
+    this.abandon(slot, nowMs);
+    return true;
+  }
+
+  /**
+   * The node has executed the operation, but has not reached its level. It is repeated if possible. Otherwise a write gets
+   * TIMEOUT with the node's details, because clients take NOREPLICAS to mean "not executed" and send the write again.
+   */
+  private replacesNoReplicas(slot: number, error: Uint8Array, nowMs: number): boolean {
     const { storeId, flags } = this.records.headerOf(slot);
-    return (
-      this.failover.expectsQuorum(storeId, this.operations.partitions[slot], flags) &&
-      this.repeat(slot, 'no-reply', nowMs)
-    );
+    const mayRepeat =
+      this.failover.isOn && this.failover.expectsQuorum(storeId, this.operations.partitions[slot], flags);
+    if (mayRepeat && this.repeat(slot, 'no-reply', nowMs)) return true;
+    if (this.repeats.isRead(slot)) return false;
+    const line = concatBytes([REPLICA_TIMEOUT, error.subarray(NO_REPLICAS.length)]);
+    this.complete(slot, line, 0, line.length, nowMs);
+    return true;
   }
 
   /** Fails a sent operation that may have been executed. */
@@ -518,9 +527,9 @@ export class OperationRouter {
       const first = operations.firstCalls[slot];
       if (status === REPLY_STATUS.executedRun) countedBytes += this.completeRun(slot, sentIn, nowMs);
       else if (first === NO_CALL || sentIn.calls?.runEndOf(first) === first + 1)
-        this.complete(slot, replyOffset, replyLength, nowMs);
+        this.complete(slot, frame, replyOffset, replyLength, nowMs);
       // One error stands for all calls of a run if the log has failed.
-      else for (const each of this.runs.dissolve(slot)) this.complete(each, replyOffset, replyLength, nowMs);
+      else for (const each of this.runs.dissolve(slot)) this.complete(each, frame, replyOffset, replyLength, nowMs);
     }
     link.onReplies(startedMs, nowMs);
     if (this.extensionMs > 0 && nowMs - succeededFromMs > this.options.requestTimeoutMs) {
@@ -531,10 +540,15 @@ export class OperationRouter {
     if (isReceiptDue && this.links.markDirty(link)) this.events.onDirty();
   };
 
-  /** Ends an operation with a reply from the current frame. */
-  private readonly complete = (slot: number, offset: number, length: number, nowMs: number): void => {
+  /** Ends an operation with its node's reply. */
+  private readonly complete = (
+    slot: number,
+    buffer: Uint8Array,
+    offset: number,
+    length: number,
+    nowMs: number,
+  ): void => {
     const { operations, completions } = this;
-    const { buffer } = this.replies;
     const sink = operations.sinks[slot] as ReplySink;
     completions.onAnswered(sink, operations.commandIds[slot], operations.startedMs[slot]);
     completions.endOperation(this, slot, buffer, offset, length);
@@ -588,7 +602,7 @@ export class OperationRouter {
     let offset = this.replies.replyOffset;
     for (const slot of slots) {
       const length = calls.replyLengthOf(this.operations.firstCalls[slot]);
-      this.complete(slot, offset, length, nowMs);
+      this.complete(slot, this.replies.buffer, offset, length, nowMs);
       offset += length;
     }
   }

@@ -83,8 +83,8 @@ describe('a sampled request', () => {
     pause(slow);
     client.call('CONSISTENCY ALL SET k v');
     cluster.advance(16_000);
-    expect(client.socket.take()).toMatch(/^-NOREPLICAS/);
-    expect(named('SET').attributes['error.type']).toBe('NOREPLICAS');
+    expect(client.socket.take()).toMatch(/^-TIMEOUT the write was not confirmed/);
+    expect(named('SET').attributes['error.type']).toBe('TIMEOUT');
     expect([named('storage.quorum_wait').error, named(`replicate ${slow}`).error]).toEqual([
       'error reply',
       'not finished',

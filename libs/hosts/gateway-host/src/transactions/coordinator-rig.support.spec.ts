@@ -131,7 +131,7 @@ export function withoutPauses(rig: ReturnType<typeof coordinatorRig>) {
 }
 
 export const COMMITTED = '*3\r\n:1\r\n:1\r\n$-1\r\n';
-export const UNKNOWN = expect.stringMatching(/^-(TIMEOUT|NOREPLICAS) .*unknown/);
+export const UNKNOWN = expect.stringMatching(/^-TIMEOUT .*unknown/);
 export const ONCE = ['1', '1'];
 export const NEVER = [null, null];
 

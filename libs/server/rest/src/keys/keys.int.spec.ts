@@ -1,4 +1,4 @@
-import { noReplicasText } from '#libs/foundation/kernel';
+import { errorText } from '#libs/foundation/kernel';
 import { RestFixture } from '../testing/rest-fixture.js';
 
 const KEYS = '/api/v1/stores/default/keys';
@@ -57,13 +57,13 @@ describe('entries over REST', () => {
   });
 
   it('reports that a level was not reached, and that the request is not retriable', async () => {
-    rest.gateway.failures.push(noReplicasText(1, 2));
+    rest.gateway.failures.push(`${errorText('REPLICA_TIMEOUT')}: 1 of 2 copies have it`);
     const failed = await put('k', 'v');
-    expect([failed.status, failed.headers.get('retry-after')]).toEqual([503, null]);
+    expect([failed.status, failed.headers.get('retry-after')]).toEqual([504, null]);
     expect(await failed.json()).toMatchObject({
-      code: 'NO_REPLICAS',
+      code: 'REPLICA_TIMEOUT',
       retriable: false,
-      detail: 'Not enough good replicas: 1 of 2 copies have it; whether it stays is unknown',
+      detail: 'the write was not confirmed by enough replicas: 1 of 2 copies have it',
     });
   });
 

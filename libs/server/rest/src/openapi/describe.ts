@@ -95,7 +95,11 @@ export const DATA_PROBLEMS = [
   ['CLUSTER_DOWN', 'The cluster is down'],
   ['TRY_AGAIN', 'The partition has no primary that answers yet, try again'],
   ['BUSY', 'too many operations in flight'],
-  ['NO_REPLICAS', 'Not enough good replicas: 1 of 2 copies have it; whether it stays is unknown'],
+  ['NO_REPLICAS', 'Not enough good replicas: too few owners say that this is the primary'],
+  [
+    'REPLICA_TIMEOUT',
+    'the write was not confirmed by enough replicas: 1 of 2 copies have it; whether it stays is unknown',
+  ],
   ['TIMEOUT', 'no answer from the storage node within the deadline; the outcome is unknown'],
 ] as const satisfies readonly ProblemExample[];
 

@@ -31,7 +31,7 @@ local replies = {}
 for i, words in ipairs(cjson.decode(ARGV[1])) do replies[i] = redis.call(unpack(words)) end
 return replies`;
 
-const UNKNOWN_OUTCOMES: ReadonlySet<ErrorCode> = new Set(['TIMEOUT', 'NO_REPLICAS', 'LOG_FAILED']);
+const UNKNOWN_OUTCOMES: ReadonlySet<ErrorCode> = new Set(['TIMEOUT', 'REPLICA_TIMEOUT', 'LOG_FAILED']);
 
 export class TransactionClient {
   /** True from WATCH until EXEC has been sent. Another transaction in between would end the watch. */
