@@ -9,6 +9,7 @@ import { DRAIN_SCENARIOS } from './drain-scenarios.js';
 import { FEWER_REPLICAS_SCENARIOS } from './fewer-replicas-scenarios.js';
 import { FOLDER_SCENARIOS } from './folder-scenarios.js';
 import { FULL_DISK_SCENARIOS } from './full-disk-scenarios.js';
+import { ISOLATION_SCENARIOS } from './isolation-scenarios.js';
 import { LOST_MAJORITY_SCENARIOS } from './lost-majority-scenarios.js';
 import { MEMBERSHIP_SCENARIOS } from './membership-scenarios.js';
 import { MEMORY_SCENARIOS } from './memory-scenarios.js';
@@ -307,6 +308,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...UPGRADE_SCENARIOS,
   ...TRANSACTION_SCENARIOS,
   ...RELOCATION_SCENARIOS,
+  ...ISOLATION_SCENARIOS,
 ];
 
 function ownedBy({ cluster }: Stage, node: string): number {

@@ -34,7 +34,8 @@ export function decodePingRequest(bytes: Uint8Array): Ping {
 
 export function encodePingReply({ incarnation, wallMs, turnMs, lag }: PingReply): Uint8Array {
   const times = { wallMs: BigInt(wallMs), turnMs: BigInt(turnMs) };
-  return encodeVersioned(PingReplySchema, { incarnation: BigInt(incarnation), ...times, lag });
+  const wireLag = lag && { ...lag, tableVersion: BigInt(lag.tableVersion) };
+  return encodeVersioned(PingReplySchema, { incarnation: BigInt(incarnation), ...times, lag: wireLag });
 }
 
 export function decodePingReply(bytes: Uint8Array): PingReply {
@@ -44,7 +45,15 @@ export function decodePingReply(bytes: Uint8Array): PingReply {
     incarnation: toIncarnation(message.incarnation),
     wallMs: toNumber(message.wallMs, 'time'),
     turnMs: toNumber(message.turnMs, 'time of changes'),
-    ...(lag === undefined ? {} : { lag: { isLeader: lag.isLeader, partitions: lag.partitions } }),
+    ...(lag === undefined
+      ? {}
+      : {
+          lag: {
+            isLeader: lag.isLeader,
+            partitions: lag.partitions,
+            tableVersion: toNumber(lag.tableVersion, 'table version'),
+          },
+        }),
   };
 }
 

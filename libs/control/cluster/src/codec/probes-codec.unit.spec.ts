@@ -15,7 +15,7 @@ import {
 const PING = { incarnation: 2 ** 53 - 1 };
 const PONG = { ...PING, wallMs: 1_766_000_000_000, turnMs: 1_800_000_000_001 };
 const LAG_PING = { ...PING, lagOf: 's'.repeat(64) };
-const LAG_PONG = { ...PONG, lag: { isLeader: false, partitions: 0 } };
+const LAG_PONG = { ...PONG, lag: { isLeader: false, partitions: 0, tableVersion: 7 } };
 const REQUEST = { target: 's1', incarnation: 7, timeoutMs: 300 };
 const REPLY = { heard: true, millis: 12 };
 

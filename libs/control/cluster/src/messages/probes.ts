@@ -11,6 +11,8 @@ export interface NodeLag {
   readonly isLeader: boolean;
   /** The node's partitions that are not served, or in which it is not known to be in sync with the primary. */
   readonly partitions: number;
+  /** The version of the coordinator's committed table. 0 if its release does not report it. */
+  readonly tableVersion: number;
 }
 
 export interface PingReply {

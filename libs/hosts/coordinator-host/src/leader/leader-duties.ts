@@ -141,8 +141,9 @@ export class LeaderDuties {
 
   /** Reports how far a storage node is behind, from the heartbeats of its primaries. */
   lagOf(nodeId: string): NodeLag {
-    const isLeader = this.parts.stateManager.isLeading;
-    return { isLeader, partitions: isLeader ? this.replicaLags.laggingPartitionsOf(nodeId) : 0 };
+    const { isLeading: isLeader, replicated } = this.parts.stateManager;
+    const tableVersion = replicated.cluster.table?.tableVersion ?? 0;
+    return { isLeader, partitions: isLeader ? this.replicaLags.laggingPartitionsOf(nodeId) : 0, tableVersion };
   }
 
   /** See {@link FailureWatch.lostNodes}. */

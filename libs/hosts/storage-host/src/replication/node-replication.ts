@@ -23,6 +23,7 @@ import {
   RecordRuns,
 } from '#libs/durability/replication';
 import { asLongWork, type BusSubscription } from '#libs/foundation/ports';
+import { Prober } from '#libs/hosts/cluster-member';
 import type { Subjects } from '#libs/protocol/wire';
 import type { NodeState } from '../context/node-state.js';
 import { EventApplier } from '../keyspace/event-applier.js';
@@ -43,6 +44,7 @@ import { GroupLeadership } from './group-leadership.js';
 import { GroupRecords } from './group-records.js';
 import { canMoveWait, isHandover, isShared, isToLead } from './group-roles.js';
 import { GrowthRounds } from './growth-rounds.js';
+import { IsolationWatch } from './isolation-watch.js';
 import { Learners } from './learners.js';
 import { NodeLinks, type NodeLinksParts } from './node-links.js';
 import { OwnProgress } from './own-progress.js';
@@ -111,6 +113,7 @@ export class NodeReplication {
   /** The latest cluster table that lists this process. Only {@link follow} changes it. */
   routing: RoutingTable | undefined;
   private readonly fullOwners: FullOwners;
+  private readonly isolation: IsolationWatch;
   private readonly partialCopies: PartialCopies;
   private readonly learners: Learners;
   private readonly reporter: EpochReporter;
@@ -161,10 +164,13 @@ export class NodeReplication {
     this.tracing = new ReplicationTracing({ ports, leadership: this.leadership, send });
     this.replies.traces = this.tracing.heldReplies;
     this.turns = new TurnCommits({ tracker, runs: this.runs, durability, nowMs, extensionMs: () => this.extensionMs });
+    const prober = new Prober(ports.control, options.cluster);
+    this.isolation = new IsolationWatch({ state, leadership: this.leadership, prober, logger: ports.logger });
     this.gate = new ReplyGate(this.leadership, positions, this.replies, {
       clock: ports.clock,
       traces: parts.traces,
       fullOwners: this.fullOwners,
+      isolation: this.isolation,
     });
     this.links = new NodeLinks({
       bus: ports.data,
@@ -350,6 +356,7 @@ export class NodeReplication {
   tick(nowMs: number): void {
     this.fullOwners.tick(nowMs);
     this.leadership.tick();
+    this.isolation.tick(nowMs);
     this.links.tick(nowMs, this.extensionMs);
     this.own.tick(this.onOwnDurable);
     for (const intake of this.links.intakes.values()) intake.tick(this.onDurable);
@@ -495,6 +502,7 @@ export class NodeReplication {
 
   private onStart(group: number, epoch: number, members: ReadonlySet<string>): void {
     this.transfers.end(group);
+    this.isolation.onStart(group, this.nowMs);
     this.log.lead();
     this.links.leave(group);
     for (const member of members) this.links.to(member).link.add(group, epoch, 'epoch-start');

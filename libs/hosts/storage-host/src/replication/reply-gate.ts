@@ -18,6 +18,7 @@ import type { OperationTraces } from '../tracing/operation-traces.js';
 import type { CommittedReplies } from './committed-replies.js';
 import type { FullOwners } from './full-owners.js';
 import type { GroupLeadership } from './group-leadership.js';
+import type { IsolationWatch } from './isolation-watch.js';
 import { ObservedGroups } from './observed-groups.js';
 import type { WaitingReply } from './waiting-reply.js';
 
@@ -48,6 +49,7 @@ export class ReplyGate {
       readonly clock: Clock;
       readonly traces: Pick<OperationTraces, 'current'>;
       readonly fullOwners: FullOwners;
+      readonly isolation: IsolationWatch;
     },
   ) {}
 
@@ -84,6 +86,15 @@ export class ReplyGate {
    */
   reliesOnLog(reader: OperationsReader, store: StoreShards): boolean {
     return levelOf(reader, store) !== CONSISTENCY.one && this.observedBy(reader, store).count <= reader.routeCount;
+  }
+
+  /** Whether the reply would be sent at once, although this node is cut off in one of the operation's partitions. */
+  isCutOff(reader: OperationsReader, store: StoreShards, nowMs: number): boolean {
+    if (levelOf(reader, store) !== CONSISTENCY.one) return false;
+    const { isolation } = this.parts;
+    for (let i = 0; i < reader.routeCount; i++)
+      if (isolation.isCutOff(store.groupIn(reader.routePartition(i)), nowMs)) return true;
+    return isolation.isCutOff(store.groupIn(reader.partition), nowMs);
   }
 
   /** Whether the reply to an operation of one partition may have to wait for replicas. */

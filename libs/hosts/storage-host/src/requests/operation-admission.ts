@@ -38,14 +38,14 @@ export class OperationAdmission {
     return durability.isFull || (bytes >= BOUNDS.largeBytes && !durability.hasCapacityFor(bytes));
   }
 
-  /** Checks the operation's route, then the log's backpressure. */
-  admit(link: GatewayLink, call: Call, isLogFull: boolean): boolean {
+  /** Checks the operation's route, that this node is not cut off, and the log's backpressure. */
+  admit(link: GatewayLink, call: Call, isLogFull: boolean, nowMs: number): boolean {
     const { table } = this.parts;
     const verdict =
       table.allows(call) && !predatesSwitch(call)
         ? link.check(call, table.ownership, (call.store?.factor ?? 1) > 1)
         : 'stale';
-    if (verdict !== 'serve') {
+    if (verdict !== 'serve' || this.isCutOff(call, nowMs)) {
       this.rejectRoute(link, call, verdict);
       return false;
     }
@@ -65,6 +65,12 @@ export class OperationAdmission {
     if (!this.parts.durability.lacksChanges || !this.readReliesOnLog(call)) return true;
     this.parts.executor.refuse(call, 'NO_REPLICAS', ONLY_REPLICA_LACKS_CHANGES);
     return false;
+  }
+
+  private isCutOff(call: Call, nowMs: number): boolean {
+    const { store } = call;
+    if (store === undefined || store.factor === 1) return false;
+    return this.gate?.isCutOff(call, store, nowMs) === true && call.command?.ignoresEntries !== true;
   }
 
   /** Whether a repeated write cannot be committed until a disk works again. Its gateway would repeat it for a whole pause. */

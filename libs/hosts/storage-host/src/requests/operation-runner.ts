@@ -69,6 +69,8 @@ export class OperationRunner {
   private isLogFull = false;
   /** When the current frame arrived. */
   private receivedAtMs = 0;
+  /** When the current turn began. */
+  private beginMs = 0;
 
   constructor(private readonly parts: OperationRunnerParts) {}
 
@@ -83,7 +85,7 @@ export class OperationRunner {
   readonly runFrame = (link: GatewayLink, frame: OperationsReader, receivedAtMs = link.lastSeenMs): void => {
     const { clock, shardClock, admission, calls, held, reply } = this.parts;
     const nowMs = shardClock.nowMs();
-    const beginMs = clock.monotonicMs();
+    const beginMs = (this.beginMs = clock.monotonicMs());
     const { incarnation } = frame;
     this.receivedAtMs = receivedAtMs;
     this.parts.executor.log.readLevel();
@@ -127,7 +129,7 @@ export class OperationRunner {
   private runResumed(operations: readonly WaitingOperation[]): void {
     const { clock, shardClock, admission, waiting, reply } = this.parts;
     const nowMs = shardClock.nowMs();
-    const beginMs = clock.monotonicMs();
+    const beginMs = (this.beginMs = clock.monotonicMs());
     this.receivedAtMs = beginMs;
     this.parts.executor.log.readLevel();
     let count = 0;
@@ -161,7 +163,7 @@ export class OperationRunner {
   private runHeldOf({ link, incarnation }: HeldOperation): void {
     const { clock, shardClock, admission, held, reply } = this.parts;
     const nowMs = shardClock.nowMs();
-    const beginMs = clock.monotonicMs();
+    const beginMs = (this.beginMs = clock.monotonicMs());
     this.receivedAtMs = beginMs;
     link.budget.beginFrame();
     beginRepliesFrame(reply);
@@ -198,7 +200,7 @@ export class OperationRunner {
       return this.parts.replicaReads.handle(call, nowMs, budget) || this.defer(link, call);
     }
     const { admission, waiting, reply, events } = this.parts;
-    if (!admission.admit(link, call, this.isLogFull)) return true;
+    if (!admission.admit(link, call, this.isLogFull, this.beginMs)) return true;
     if (!admission.admitConsistency(call)) return true;
     if (resumed === undefined && waiting.wouldOvertake(link, call)) return this.defer(link, call, false);
     const replyAt = reply.length;
