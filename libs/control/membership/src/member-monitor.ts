@@ -2,7 +2,7 @@
  * Detects failed members from heartbeats, probes and time alone. The monitor suspects a member whose silence is
  * improbable (phi accrual) and probes it through peers (SWIM). It declares the member down if the peers cannot reach it
  * either, or if it has replied to no one for a long time. Silence does not count if heartbeats could not have been
- * received: it is reset after a pause of this process, and when most members go silent at once.
+ * received: it is reset after a pause of this process, when most members go silent at once, and while the bus is stalled.
  */
 import { assert } from '#libs/foundation/kernel';
 import { FlapDamping, type Flap } from './flap-damping.js';
@@ -88,6 +88,11 @@ export class MemberMonitor {
     this.detector.onHeartbeat(nodeId, nowMs);
     this.busy.delete(nodeId);
     if (this.suspicions.delete(nodeId)) this.rounds.cancel(nodeId);
+  }
+
+  /** Records that the bus has returned a heartbeat of this process, which shows that it works. */
+  onEcho(nowMs: number): void {
+    this.guard.onEcho(nowMs);
   }
 
   /** Records a member's report that it is alive but busy. */
@@ -207,7 +212,7 @@ export class MemberMonitor {
     const silentIds = new Set(silent.map(({ nodeId }) => nodeId));
     const seen = inUse.filter(({ nodeId }) => this.detector.isSeen(nodeId) && !silentIds.has(nodeId));
     const silentSinceMs = silent.map(({ nodeId }) => nowMs - this.detector.silentMs(nodeId, nowMs));
-    return this.guard.isOutage(inUse.length, seen.length, silentSinceMs);
+    return this.guard.isOutage(inUse.length, seen.length, silentSinceMs) || this.guard.isStalled(seen.length, nowMs);
   }
 
   private isSuspicious(nodeId: string, nowMs: number): boolean {

@@ -394,6 +394,7 @@ export class CoordinatorHost {
 
   private onHeartbeat(heartbeat: Heartbeat, nowMs: number): void {
     const { levels, leaderWatch, group, stateManager, admission, registry, loss } = this.parts;
+    if (heartbeat.nodeId === this.options.nodeId) this.parts.monitor.onEcho(nowMs);
     if (loss.isFencedBy(heartbeat)) return this.fail(new Error(FENCED_TEXT));
     const obstacle = this.parts.oldCluster.onHeartbeat(heartbeat);
     if (obstacle !== undefined) return this.fail(new Error(obstacle));
