@@ -6,24 +6,16 @@ x-environment: &three
 
 x-nats: &nats
   image: nats:2.14-alpine
-  command: &command
-    - --config
-    - /etc/nats/hypercache.conf
-    - --cluster_name
-    - hypercache
-    - --cluster
-    - nats://0.0.0.0:6222
-    - --no_advertise
-    - --routes
-    - nats://nats:6222,nats://nats-2:6222,nats://nats-3:6222
+  command: ['--config', '/etc/nats/hypercache.conf']
   environment: { GOGC: '800', GOMEMLIMIT: 1GiB, GODEBUG: madvdontneed=0 }
   restart: unless-stopped
   logging:
     driver: json-file
     options: { max-size: 20m, max-file: '5' }
-  volumes:
+  volumes: &volumes
     - ./infra/docker/watch-health.sh:/watch-health.sh:ro
-    - ./infra/nats/nats.conf:/etc/nats/hypercache.conf:ro
+    - ./infra/nats/nats.conf:/etc/nats/nats.conf:ro
+    - ./infra/nats/nats3.conf:/etc/nats/hypercache.conf:ro
   healthcheck:
     test: ['CMD', 'sh', '/watch-health.sh', 'wget', '-q', '-T', '2', '-O', '/dev/null', 'http://127.0.0.1:8222/healthz']
     interval: 2s
@@ -32,7 +24,7 @@ x-nats: &nats
 
 services:
   nats:
-    command: *command
+    volumes: *volumes
   nats-2: *nats
   nats-3: *nats
   # All other services depend on this one, so `down` stops the NATS servers last.
