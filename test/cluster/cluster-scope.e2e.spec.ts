@@ -190,13 +190,16 @@ describe('a new cluster with two gateways', () => {
     expect(cluster.nats.log()).not.toContain('Violation');
   });
 
-  it('counts a subscription that was made while NATS was down', async () => {
-    await subscriber('before');
+  it('closes the subscribers when NATS stops and when it returns, and refuses to publish meanwhile', async () => {
+    const before = await subscriber('before');
     await cluster.nats.stop();
-    await subscriber('during');
+    await before.untilEnd();
+    expect(await withRaw(portOf(1), (raw) => raw.run('PUBLISH', 'before', 'm'))).toMatch(/^-CLUSTERDOWN/);
+    const during = await subscriber('during');
     await cluster.nats.restart();
-    await untilCounted('during', 1);
-    await untilCounted('before', 1);
+    await during.untilEnd();
+    await untilCounted('during', 0);
+    await untilCounted('before', 0);
   }, 90_000);
 
   it('forgets the subscribers of a killed gateway, and counts those of its next process', async () => {

@@ -52,7 +52,7 @@ export class DirectBus extends ForwardingBus {
   /** Offers from processes that this node's table does not list as running yet, by subject. */
   private readonly earlyOffers = new Map<string, { readonly offer: Signal; waitedMs: number }>();
   private readonly subscriptions = new LocalSubscriptions((subject, error) => this.report(subject, error));
-  private readonly listeners = new Set<(status: BusStatus) => void>();
+  private readonly listeners = new Set<(status: BusStatus, isDirect: boolean) => void>();
   private readonly gate: Gate;
   private readonly parts: PeerParts;
   private readonly signals: BusSubscription;
@@ -159,7 +159,7 @@ export class DirectBus extends ForwardingBus {
     return { subject, unsubscribe };
   }
 
-  override onStatus(listener: (status: BusStatus) => void): () => void {
+  override onStatus(listener: (status: BusStatus, isDirect?: boolean) => void): () => void {
     this.listeners.add(listener);
     return () => this.listeners.delete(listener);
   }
@@ -250,14 +250,14 @@ export class DirectBus extends ForwardingBus {
     this.isLossPending = true;
     queueMicrotask(() => {
       this.isLossPending = false;
-      if (this.bus.status === 'connected' && this.closing === undefined) this.notify('connected');
+      if (this.bus.status === 'connected' && this.closing === undefined) this.notify('connected', true);
     });
   }
 
-  private notify(status: BusStatus): void {
+  private notify(status: BusStatus, isDirect = false): void {
     for (const listener of this.listeners) {
       try {
-        listener(status);
+        listener(status, isDirect);
       } catch (error) {
         this.report('', error);
       }

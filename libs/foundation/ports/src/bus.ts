@@ -84,8 +84,9 @@ export interface Bus {
   /**
    * Registers a listener for status changes. Returns a function that removes it. `connected` follows every reconnect,
    * even one so quick that `disconnected` was not reported, and means that messages may have been lost.
+   * `isDirect` is true if only a direct connection has failed, which carries neither requests nor Pub/Sub messages.
    */
-  onStatus(listener: (status: BusStatus) => void): () => void;
+  onStatus(listener: (status: BusStatus, isDirect?: boolean) => void): () => void;
   /** The address of a server that has recently replied slowly to this process, on any of its buses. */
   readonly slowServer?: string | undefined;
   /** On a control bus whose link has been slow or lossy for several seconds, the longest ping of the last second. Otherwise 0. */

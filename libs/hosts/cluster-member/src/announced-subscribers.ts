@@ -103,7 +103,8 @@ export class AnnouncedSubscribers {
     }
   }
 
-  private remove(gatewayId: string): void {
+  /** Forgets a gateway's counts. Its next frame is refused, so it announces them again. */
+  remove(gatewayId: string): void {
     const announcer = this.announcers.get(gatewayId);
     const { work = NO_LONG_WORK } = this.parts;
     if (announcer?.latest.isShared === true) asLongWork(work, 'expiry', () => this.shared.subtract(announcer.counts));

@@ -4,6 +4,7 @@ export { eventPublisher, type PublishEvent } from './event-publisher.js';
 export { drawIncarnation } from './incarnation.js';
 export { type ExtensionLimits, DeadlineExtensions, requestWithExtensions } from './deadline-extensions.js';
 export { DELIVERY_TIMEOUT_MS, MessageDeliveries } from './message-deliveries.js';
+export { DeliveryWatch } from './delivery-watch.js';
 export { ProbeResponder } from './probe-responder.js';
 export { Prober } from './prober.js';
 export { SHARED_WORK_BYTES, SharedWork } from './shared-work.js';

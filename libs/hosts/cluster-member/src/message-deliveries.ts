@@ -16,6 +16,8 @@ export class MessageDeliveries {
   constructor(
     private readonly bus: Bus,
     private readonly subjects: Subjects,
+    /** Called for a delivery that has certainly not arrived. */
+    private readonly onUndelivered?: (gatewayId: string) => void,
   ) {}
 
   /** The size limit of the commands in one delivery, and therefore of a message that can be relayed. */
@@ -36,6 +38,7 @@ export class MessageDeliveries {
       bus.request(subjects.relayedMessages(gatewayId), delivery, DELIVERY_TIMEOUT_MS, (outcome) => {
         if (!outcome.ok && outcome.reason === 'timeout') lagging.add(gatewayId);
         else lagging.delete(gatewayId);
+        if (!outcome.ok && outcome.reason !== 'timeout') this.onUndelivered?.(gatewayId);
         if (isAwaited && --left === 0) done();
       });
     }

@@ -214,7 +214,8 @@ export class GatewayHost {
       control.subscribe(subjects.heartbeat, (message) => this.onHeartbeat(message)),
       ...this.parts.diagnostics.subscribe(),
     );
-    data.onStatus((status) => {
+    data.onStatus((status, isDirect) => {
+      if (isDirect !== true) this.pubsub.onBusStatus(status);
       if (status === 'connected') router.failover.onReconnect(clock.monotonicMs());
       if (status === 'connected') router.lost.onReconnect(clock.monotonicMs());
       else router.onDisconnect();

@@ -219,7 +219,11 @@ function wireDataPath(base: Base): DataPath {
   const { options, commands, subjects, statistics, turn, member, scanner, stores } = base;
   const { data, clock, timers, rng, logger } = base;
   const { mode } = options;
-  const pubsub = new PubSub(base);
+  const pubsub: PubSub = new PubSub({
+    ...base,
+    sessions: () => connections.sessions(),
+    close: (session) => connections.close(session),
+  });
   const diagnostics = new GatewayDiagnostics({
     ...base,
     observe: (store, words, onValue) => base.nested.add(store, words, onValue, { isObserver: true }),

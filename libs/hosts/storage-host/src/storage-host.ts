@@ -179,9 +179,9 @@ export class StorageHost {
 
   /** Selects the keyspace notifications to publish, in the letters of Redis's `notify-keyspace-events`. */
   notifyKeyspaceEvents(classes: string, bus: Bus): void {
-    const { events, subjects } = this.parts;
-    const subject = subjects.keyspaceEvents;
-    this.nodeStores.keyspaceEvents = keyspaceEventsFor(classes, { events, stores: this.stores, bus, subject });
+    const { events, subjects, watches } = this.parts;
+    const sender = { bus, subject: subjects.keyspaceEvents, watch: watches.notifications };
+    this.nodeStores.keyspaceEvents = keyspaceEventsFor(classes, { events, stores: this.stores, ...sender });
   }
 
   /** Restores the node's data from disk. Call {@link start} once the callback reports no error. */
@@ -220,7 +220,9 @@ export class StorageHost {
         pipeline.endTurn();
       }),
     );
-    this.handles.push(changes.start(), { cancel: data.onStatus((status) => this.onBusStatus(status)) });
+    this.handles.push(changes.start(), {
+      cancel: data.onStatus((status, isDirect) => this.onBusStatus(status, isDirect)),
+    });
     this.timers.start(
       { intervalMs: TICK_MS, run: (nowMs, intervalMs) => this.tick(nowMs, intervalMs) },
       { intervalMs: options.expirySweepMs, run: () => asLongWork(state.work, 'expiry', () => this.sweep()) },
@@ -280,9 +282,11 @@ export class StorageHost {
     return this.replication?.hasWork === true;
   }
 
-  private onBusStatus(status: BusStatus): void {
+  private onBusStatus(status: BusStatus, isDirect = false): void {
     const { missed, links } = this.parts.intake;
-    if (status === 'connected') missed.onReconnect(links.all());
+    if (status !== 'connected') return;
+    missed.onReconnect(links.all());
+    if (!isDirect) for (const watch of Object.values(this.parts.watches)) watch.onReconnect();
   }
 
   private applyTable(routing: RoutingTable): void {
@@ -347,6 +351,10 @@ export class StorageHost {
     intake.relocations.tick(ports.clock.wallMs());
     intake.tick(nowMs, this.member.extensions.extensionMs(nowMs));
     this.parts.subscribers.sweep(nowMs, this.member.extensions);
+    if (!this.parts.options.isStandalone) {
+      this.parts.watches.messages.sweep(nowMs);
+      this.parts.watches.notifications.sweep(nowMs);
+    }
     if (this.replicated !== undefined) this.tickReplication(this.replicated);
     this.parts.readiness.tick();
     this.tickHealth(nowMs, intervalMs);

@@ -7,12 +7,13 @@ import type { ClusterTable, RoutingTable } from '#libs/control/cluster';
 import { EventBatch } from '#libs/data/events';
 import {
   AnnouncedSubscribers,
+  DeliveryWatch,
   type ClusterMember,
   type ClusterMemberHost,
   drawIncarnation,
   eventPublisher,
 } from '#libs/hosts/cluster-member';
-import { type Subjects, subjectsOf } from '#libs/protocol/wire';
+import { type MissedKind, type Subjects, subjectsOf } from '#libs/protocol/wire';
 import { RelocationRequests } from './relocation/relocation-requests.js';
 import { NodeCuts } from './backup/node-cuts.js';
 import { NodeConflicts } from './conflicts/node-conflicts.js';
@@ -111,6 +112,7 @@ interface InputParts {
   readonly relocationRequests: RelocationRequests;
   readonly indexes: NodeIndexes;
   readonly subscribers: AnnouncedSubscribers;
+  readonly watches: Readonly<Record<MissedKind, DeliveryWatch>>;
   readonly traces: OperationTraces;
   readonly moveEndpoint: MoveEndpoint;
   readonly history: NodeHistory | undefined;
@@ -282,7 +284,12 @@ function wireInputs(
   const { data, clock } = ports;
   const routing = (): RoutingTable | undefined => state.routing;
   const subscribers = new AnnouncedSubscribers({ data, clock, work: state.work, routing });
-  const relay = new MessageRelay({ nodeId: options.nodeId, data, clock, subjects, subscribers, routing });
+  const sender = { nodeId: options.nodeId, data, subjects, subscribers, routing };
+  const watches = {
+    messages: new DeliveryWatch('messages', sender),
+    notifications: new DeliveryWatch('notifications', sender),
+  };
+  const relay = new MessageRelay({ ...sender, clock, watch: watches.messages });
   const cuts = new NodeCuts(parts);
   const indexes = new NodeIndexes(parts);
   const latestMs = (): number => Math.ceil(Math.max(parts.hybridClock.wallMs, shardTimeMs()));
@@ -327,6 +334,7 @@ function wireInputs(
       latestMs,
     }),
     indexes,
+    watches,
     subscribers,
     traces,
     history,

@@ -99,6 +99,9 @@ export {
   encodeAwaitedMessages,
   encodeDelivery,
   type MessageReceipt,
+  lossHeaders,
+  type MissedKind,
+  reportedLoss,
 } from './relayed-messages.js';
 export {
   addReceipt,

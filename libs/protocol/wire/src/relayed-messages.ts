@@ -5,12 +5,28 @@
  * |---|---|---|
  * | delivery, to a gateway | table version u64, length u8 and node id, then PUBLISH and SPUBLISH commands; or nothing | the clients have the messages |
  * | receipts, to the node | a number u64 and a flag u8 for each | the gateways have the messages, or the node has dropped them |
+ *
+ * An empty delivery with the header `hc-missed` reports a loss. The value is the kind, a space and the receiver's incarnation.
  */
 import { ByteReader, ByteWriter } from '#libs/foundation/kernel';
 import { readText, writeText } from './transaction-requests.js';
 
 /** More than the fields of a delivery before its commands. */
 export const DELIVERY_HEADER_BYTES = 80;
+
+const MISSED_HEADER = 'hc-missed';
+/** `notifications` are keyspace notifications, and `messages` may be anything. */
+const MISSED_KINDS = ['messages', 'notifications'] as const;
+export type MissedKind = (typeof MISSED_KINDS)[number];
+
+export function lossHeaders(kind: MissedKind, incarnation: number): Readonly<Record<string, string>> {
+  return { [MISSED_HEADER]: `${kind} ${incarnation}` };
+}
+
+/** Returns the loss that the headers of a delivery report to this incarnation, if any. */
+export function reportedLoss(headers: Readonly<Record<string, string>>, incarnation: number): MissedKind | undefined {
+  return MISSED_KINDS.find((kind) => headers[MISSED_HEADER] === `${kind} ${incarnation}`);
+}
 
 export interface DeliverySender {
   readonly nodeId: string;

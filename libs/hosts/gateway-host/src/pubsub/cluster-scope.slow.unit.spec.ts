@@ -22,17 +22,23 @@ describe('the cluster scope', () => {
     const { cluster, client, one, published } = scopeRig();
     const rng = new SeededRng();
     const below = (bound: number) => rng.nextU32() % bound;
-    const subscribers = ['g1', 'g2', 'g2'].map((id) => ({ ...client(id), channels: new Set<string>() }));
+    const subscribers = ['g1', 'g2', 'g2'].map((id) => ({ id, ...client(id), channels: new Set<string>() }));
+    // A gateway closes its subscribers when it loses or regains the bus, so they connect again.
+    const cutOff = (nodeId: string, isCut: boolean): void => {
+      cluster.cutOff(nodeId, isCut);
+      for (const each of subscribers.filter(({ id, channels }) => id === nodeId && channels.size > 0))
+        Object.assign(each, client(nodeId)).call(['subscribe', ...each.channels]);
+    };
     for (let round = 0; round < 10; round++) {
       const nodeId = ['g1', 'g2', 's1'][below(3)];
-      cluster.cutOff(nodeId, true);
+      cutOff(nodeId, true);
       for (let step = 0; step < 20; step++) {
         const { call, channels } = subscribers[below(3)];
         const some = names(below(6_000), 1 + below(3_000));
         const isAdded = below(2) === 0;
         call([isAdded ? 'subscribe' : 'unsubscribe', ...some]);
         for (const name of some) channels[isAdded ? 'add' : 'delete'](name);
-        if (step === 10) cluster.cutOff(nodeId, false);
+        if (step === 10) cutOff(nodeId, false);
         cluster.advance(below(40));
       }
       cluster.advance(2_000);
@@ -40,6 +46,8 @@ describe('the cluster scope', () => {
       const expected = all.flatMap((name) => [name, subscribers.filter(({ channels }) => channels.has(name)).length]);
       expect(one.ask(['pubsub', 'numsub', ...all])).toEqual(expected);
       expect(published(all[4_000])).toEqual(Array(4).fill(expected[8_001]));
+      // A sender that reconnects before its messages are confirmed would close the other gateway's subscribers.
+      cluster.advance(600);
     }
   }, 120_000);
 });

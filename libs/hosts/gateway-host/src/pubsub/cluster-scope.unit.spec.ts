@@ -134,7 +134,11 @@ describe('in the cluster scope', () => {
     far.call('unsubscribe dropped', 'subscribe added');
     cluster.advance(durationMs);
     cluster.cutOff(nodeId, false);
+    // A gateway that reconnects has closed its subscribers.
+    const isClosed = nodeId === 'g2';
+    if (isClosed) client('g2').call('subscribe kept added');
     cluster.advance(5_000);
+    expect(far.socket.isEnded || far.socket.isDestroyed).toBe(isClosed);
     expect(['kept', 'dropped', 'added'].map((channel) => published(channel))).toEqual([1, 0, 1].map(everywhere));
   });
 

@@ -16,6 +16,8 @@ interface Assembly {
 export class PublicationAssemblies {
   /** The number of unfinished messages that were discarded. */
   discarded = 0;
+  /** Called when a message is discarded to make room. The sender reports those that it has abandoned. */
+  onOverflow = (): void => undefined;
   /** By sender, least recently active first. */
   private readonly assemblies = new Map<number, Assembly>();
 
@@ -39,6 +41,7 @@ export class PublicationAssemblies {
     for (const oldest of this.assemblies.keys()) {
       if (this.assemblies.size < MAX_ASSEMBLIES && this.heldBytes + assembler.heldBytes <= this.maxHeldBytes) break;
       this.discard(oldest);
+      this.onOverflow();
     }
     this.assemblies.set(senderId, { assembler, expiry: this.timers.after(IDLE_MS, () => this.discard(senderId)) });
     return undefined;

@@ -10,6 +10,7 @@ import {
   type RequestOutcome,
   type TraceContext,
 } from '#libs/foundation/ports';
+import type { DeliveryWatch } from '#libs/hosts/cluster-member';
 import {
   beginPublicationsFrame,
   decodePartAck,
@@ -34,6 +35,7 @@ export interface PublicationSenderParts {
   /** Identifies this sender in its parts. */
   readonly senderId: number;
   readonly maxFrameBytes: number;
+  readonly watch: DeliveryWatch;
   guard(action: () => void): void;
 }
 
@@ -107,12 +109,18 @@ export class PublicationSender {
   private send(frame: Uint8Array): boolean {
     const isTaken = this.sender.send(frame);
     if (isTaken) this.totalBytes += frame.length;
+    else this.parts.watch.onLost();
     return isTaken;
   }
 
   private transmit(message: Uint8Array, frame: Frame): boolean {
-    const { bus, subject, guard } = this.parts;
-    if (message === frame) return bus.publish(subject, message, this.options);
+    const { bus, subject, guard, watch } = this.parts;
+    watch.onSent();
+    if (message === frame) {
+      const isTaken = bus.publish(subject, message, this.options);
+      if (!isTaken) watch.onLost();
+      return isTaken;
+    }
     this.current = frame;
     bus.request(subject, message, BOUNDS.largePartAckMs, (outcome) => guard(() => this.onOutcome(frame, outcome)));
     return true;
@@ -125,7 +133,10 @@ export class PublicationSender {
       this.sender.onAck(incarnation, messageId, index);
     } else {
       // Without responders, no gateway has a subscriber that could miss the message.
-      if (outcome.reason !== 'no-responders') this.abandoned++;
+      if (outcome.reason !== 'no-responders') {
+        this.abandoned++;
+        this.parts.watch.onLost();
+      }
       this.current = undefined;
       this.sender.abandon(frame);
     }

@@ -1,11 +1,18 @@
 /**
  * The pub/sub state of a gateway. A message is delivered to local subscribers immediately, and to other gateways over
- * the bus in one batch per turn. Messages are not stored.
+ * the bus in one batch per turn. Messages are not stored, so a subscriber that may have missed one is disconnected.
  */
 import type { SubscriptionKind } from '#libs/commands';
 import { BOUNDS, ByteWriter, DecodeError, errorText, latin1Text, NO_BYTES } from '#libs/foundation/kernel';
-import { AnnouncedSubscribers, drawIncarnation } from '#libs/hosts/cluster-member';
-import { asLongWork, type BusMessage, parseTraceparent, SPANS, startAsync } from '#libs/foundation/ports';
+import { AnnouncedSubscribers, DeliveryWatch, drawIncarnation } from '#libs/hosts/cluster-member';
+import {
+  asLongWork,
+  type BusMessage,
+  type BusStatus,
+  parseTraceparent,
+  SPANS,
+  startAsync,
+} from '#libs/foundation/ports';
 import { isReachable } from '#libs/control/cluster';
 import { channelKindOf } from '#libs/hosts/script-host';
 import { GlobSet, RequestScanner } from '#libs/protocol/resp';
@@ -16,14 +23,17 @@ import {
   encodePartAck,
   finishPublicationsFrame,
   FRAME_TYPES,
+  type MissedKind,
   PublicationBatch,
   PublicationsReader,
   readFrameType,
+  reportedLoss,
 } from '#libs/protocol/wire';
 import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { ClusterPort } from '../cluster-port/cluster-port.js';
 import type { LocalTraces } from '../tracing/local-traces.js';
+import { isAffected } from './affected-subscribers.js';
 import { BusInterest } from './bus-interest.js';
 import { shardGroupOf, subjectsFor } from './channel-subjects.js';
 import { isNotificationFor, mayReceive } from './key-notifications.js';
@@ -42,6 +52,8 @@ export interface PubSubParts extends GatewayBase {
   readonly localTraces: LocalTraces;
   /** A cluster port reports only its own subscribers, and only the keyspace events of its partitions. */
   readonly port?: ClusterPort | undefined;
+  sessions(): Iterable<GatewaySession>;
+  close(session: GatewaySession): void;
 }
 
 export class PubSub {
@@ -51,6 +63,7 @@ export class PubSub {
   readonly announced: AnnouncedSubscribers;
   readonly view: SubscriberView;
   readonly order: MessageOrder;
+  private readonly watch: DeliveryWatch;
   /** The number of messages written to clients. */
   delivered = 0;
   /** By node, the version of the last table in which it was down. What it has sent under that table or an earlier one is stale. */
@@ -76,6 +89,7 @@ export class PubSub {
     this.announcer = new SubscriberAnnouncer(parts, this.listeners);
     this.order = new MessageOrder({ ...parts, whenSent: (done) => this.whenAllSent(done) });
     this.announced = new AnnouncedSubscribers({ ...parts, work: parts.member.work });
+    this.watch = new DeliveryWatch('messages', { ...parts, nodeId: parts.options.nodeId, subscribers: this.announced });
     this.view = new SubscriberView(
       this.listeners,
       this.announced,
@@ -84,6 +98,7 @@ export class PubSub {
     this.maxFrameBytes = Math.min(data.maxPayloadBytes, BOUNDS.maxFrameBytes);
     const maxAssembledBytes = parts.options.maxValueBytes + BOUNDS.maxChannelBytes + FRAME_OVERHEAD_BYTES;
     this.assemblies = new PublicationAssemblies(timers, maxAssembledBytes);
+    this.assemblies.onOverflow = () => this.closeSubscribers('messages');
     const sendProbe = (subject: string): boolean => data.publish(subject, emptyFrame(this.self));
     this.interest = new BusInterest(data, timers, sendProbe, (message) => guard(() => this.receive(message)));
   }
@@ -107,6 +122,7 @@ export class PubSub {
 
   /** Returns the error for a message that cannot be published now. */
   publishRefusal(publication: Publication): string | undefined {
+    if (this.parts.data.status !== 'connected' && this.isShared) return errorText('CLUSTER_DOWN');
     if (!this.needsParts(publication)) return undefined;
     if (this.parts.routing() === undefined) return errorText('CLUSTER_DOWN');
     let queuedBytes = 0;
@@ -170,6 +186,13 @@ export class PubSub {
     return receivers + this.view.remote.receivers(kind, buffer, channelOffset, channelLength);
   }
 
+  /** Publishes a message whose transaction has committed. It is too late for an error, so a refusal is a loss. */
+  publishCommitted(kind: 'channels' | 'shardChannels', publication: Publication): void {
+    if (this.publishRefusal(publication) === undefined) return void this.publish(kind, publication);
+    this.deliver(kind, publication);
+    this.watch.onLost();
+  }
+
   /** Returns the number of subscriptions in the gateway's scope that a message to the channel would reach. */
   receivers(kind: 'channels' | 'shardChannels', channel: Uint8Array): number {
     const { listeners } = this;
@@ -186,10 +209,19 @@ export class PubSub {
   }
 
   /** Delivers the messages that a storage node relays, and acknowledges them. Throws DecodeError. */
-  onRelayed({ payload, replyTo }: BusMessage): void {
+  onRelayed({ payload, replyTo, headers }: BusMessage): void {
     if (replyTo === undefined || this.parts.member.isAwaitingOwnCluster) return;
     if (payload.length > 0) this.deliverRelayed(payload);
+    const missed = headers && reportedLoss(headers, this.parts.member.incarnation);
+    if (missed !== undefined) this.closeSubscribers(missed);
     this.parts.data.publish(replyTo, NO_BYTES);
+  }
+
+  /** Clients that subscribe during an outage are closed at its end, because other gateways may have reconnected earlier. */
+  onBusStatus(status: BusStatus): void {
+    if (!this.isShared || status === 'closed') return;
+    if (status === 'connected') this.watch.onReconnect();
+    this.closeSubscribers('messages');
   }
 
   /** Sends the messages that were published during this turn, the receipts, and the changed subscriber counts. */
@@ -211,6 +243,7 @@ export class PubSub {
   /** Call this periodically. */
   sweep(nowMs: number): void {
     this.moved.sweep(nowMs);
+    this.watch.sweep(nowMs);
     this.announcer.sweep(nowMs);
     this.announced.sweep(nowMs, this.parts.extensions);
   }
@@ -218,6 +251,20 @@ export class PubSub {
   /** In standalone mode there are no other gateways. A gateway that awaits its own cluster exchanges no messages. */
   private get isShared(): boolean {
     return this.parts.options.mode !== 'standalone' && !this.parts.member.isAwaitingOwnCluster;
+  }
+
+  /** A client first gets the replies to its commands in flight, unless it is blocked. */
+  private closeSubscribers(missed: MissedKind): void {
+    const { parts } = this;
+    const affected = [...parts.sessions()].filter((session) => isAffected(session, missed, parts.subjects));
+    if (affected.length === 0) return;
+    for (const session of affected) {
+      this.unsubscribeAll(session);
+      if (session.wait !== undefined) parts.close(session);
+      else if (!session.isClosing) session.closeAfterReplies();
+    }
+    const details = { count: affected.length, missed };
+    parts.logger.log('WARN', 'GATEWAY', 'subscribers were disconnected: they may have missed messages', { details });
   }
 
   /** A node that returns after a failover would send its messages behind those of its successor, so they are dropped. */
@@ -254,9 +301,9 @@ export class PubSub {
       : subjects.publications;
     const known = this.senders.get(subject);
     if (known !== undefined) return known;
-    const { self: incarnation, maxFrameBytes } = this;
+    const { self: incarnation, maxFrameBytes, watch } = this;
     const senderId = rng.nextU32();
-    const sender = new PublicationSender({ bus, subject, incarnation, senderId, maxFrameBytes, guard });
+    const sender = new PublicationSender({ bus, subject, incarnation, senderId, maxFrameBytes, watch, guard });
     this.senders.set(subject, sender);
     this.senderIds.add(senderId);
     return sender;

@@ -569,9 +569,9 @@ export class Submitter {
       }
       const kind = channelKindOf(scanner);
       const publication = publicationOf(scanner);
-      if (kind === undefined || pubsub.publishRefusal(publication) !== undefined) continue;
+      if (kind === undefined) continue;
       pubsub.order.notePublisher(session);
-      pubsub.publish(kind, publication);
+      pubsub.publishCommitted(kind, publication);
     }
   }
 

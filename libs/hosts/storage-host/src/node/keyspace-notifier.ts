@@ -16,5 +16,5 @@ export interface KeyspaceNotifier extends MutationListener {
   /** Reports nothing about the events so far. */
   skipEvents(): void;
   /** Publishes the turn's notifications once its events are durable. Call it before the events are discarded. */
-  endTurn(durability: { whenDurable(done: () => void): void }): void;
+  endTurn(durability: { whenDurable(done: () => void, onDropped: () => void): void }): void;
 }

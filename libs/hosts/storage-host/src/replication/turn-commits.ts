@@ -13,6 +13,7 @@ interface Turn {
   readonly needs: readonly { readonly group: number; readonly sequence: number }[];
   readonly deadlineMs: number;
   readonly done: () => void;
+  readonly onDropped: (() => void) | undefined;
 }
 
 export interface TurnCommitsParts {
@@ -32,15 +33,15 @@ export class TurnCommits implements Pick<Durability, 'whenDurable'> {
   constructor(private readonly parts: TurnCommitsParts) {}
 
   /**
-   * Calls back once the turn's events are in the local log, and committed if they are replicated. Never calls back if
-   * they are lost.
+   * Calls back once the turn's events are in the local log, and committed if they are replicated. Calls `onDropped`
+   * instead if they are not committed in time.
    */
-  whenDurable(done: () => void): void {
+  whenDurable(done: () => void, onDropped?: () => void): void {
     const { durability } = this.parts;
     const needs = this.needsOfTurn();
     durability.whenDurable(() => {
-      if (this.turns.length >= MAX_TURNS) return;
-      this.turns.push({ needs, deadlineMs: this.parts.nowMs() + COMMIT_TIMEOUT_MS, done });
+      if (this.turns.length >= MAX_TURNS) return onDropped?.();
+      this.turns.push({ needs, deadlineMs: this.parts.nowMs() + COMMIT_TIMEOUT_MS, done, onDropped });
       this.settle();
     });
   }
@@ -49,13 +50,14 @@ export class TurnCommits implements Pick<Durability, 'whenDurable'> {
   settle(): void {
     const { turns, parts } = this;
     while (turns.length > 0) {
-      const [{ needs, deadlineMs, done }] = turns;
+      const [{ needs, deadlineMs, done, onDropped }] = turns;
       const { tracker } = parts;
       const isLost =
         needs.some(({ group }) => !tracker.leads(group)) || parts.nowMs() >= deadlineMs + parts.extensionMs();
       if (!isLost && needs.some(({ group, sequence }) => tracker.committed[group] < sequence)) return;
       turns.shift();
-      if (!isLost) done();
+      if (isLost) onDropped?.();
+      else done();
     }
   }
 

@@ -9,7 +9,12 @@
 import type { RoutingTable } from '#libs/control/cluster';
 import { BOUNDS, NO_BYTES } from '#libs/foundation/kernel';
 import type { Bus, BusMessage, Clock } from '#libs/foundation/ports';
-import { type AnnouncedSubscribers, DELIVERY_TIMEOUT_MS, MessageDeliveries } from '#libs/hosts/cluster-member';
+import {
+  type AnnouncedSubscribers,
+  DELIVERY_TIMEOUT_MS,
+  type DeliveryWatch,
+  MessageDeliveries,
+} from '#libs/hosts/cluster-member';
 import { channelKindOf, splitMessages } from '#libs/hosts/script-host';
 import { RequestScanner } from '#libs/protocol/resp';
 import { decodeAwaitedMessages, encodeDelivery, type MessageReceipt, type Subjects } from '#libs/protocol/wire';
@@ -51,6 +56,7 @@ export interface MessageRelayParts {
   readonly clock: Clock;
   readonly subjects: Subjects;
   readonly subscribers: AnnouncedSubscribers;
+  readonly watch: DeliveryWatch;
   routing(): RoutingTable | undefined;
 }
 
@@ -70,7 +76,7 @@ export class MessageRelay {
   private checkedRouting: RoutingTable | undefined;
 
   constructor(private readonly parts: MessageRelayParts) {
-    this.deliveries = new MessageDeliveries(parts.data, parts.subjects);
+    this.deliveries = new MessageDeliveries(parts.data, parts.subjects, (gatewayId) => parts.watch.onLost(gatewayId));
     this.lastNumber = Math.floor(parts.clock.wallMs()) * NUMBERS_PER_MS;
   }
 
@@ -157,10 +163,15 @@ export class MessageRelay {
         ? 0
         : Math.min(entry.awaitedSinceMs + DELIVERY_TIMEOUT_MS - deadlineMs, MAX_OVERDUE_MS);
       if (entry.stage !== 'undecided' || nowMs < deadlineMs + Math.max(graceMs, 0) + extensionMs) continue;
-      entry.messages = [];
-      this.release(entry);
+      this.drop(entry);
     }
     this.send();
+  }
+
+  private drop(entry: Entry): void {
+    if (entry.messages.length > 0) this.parts.watch.onLost();
+    entry.messages = [];
+    this.release(entry);
   }
 
   private release(entry: Entry): void {
@@ -183,8 +194,7 @@ export class MessageRelay {
     const self = routing.nodeIndexOf(this.parts.nodeId);
     for (const entry of this.entries.values()) {
       if (routing.primaryOf[entry.partition] === self || routing.servingOf[entry.partition] === self) continue;
-      entry.messages = [];
-      this.release(entry);
+      this.drop(entry);
     }
   }
 
@@ -195,6 +205,7 @@ export class MessageRelay {
       const sender = { nodeId: this.parts.nodeId, tableVersion: this.parts.routing()?.tableVersion ?? 0 };
       let isInFlight = false;
       this.isSending = true;
+      this.parts.watch.onSent();
       this.deliveries.send(this.receiversOf(messages), encodeDelivery(sender, messages), () => {
         this.isSending = false;
         for (const entry of finished) this.end(entry);

@@ -16,9 +16,9 @@ import {
 import { type EventBatch } from '#libs/data/events';
 import { latin1Text } from '#libs/foundation/kernel';
 import type { Bus } from '#libs/foundation/ports';
+import type { DeliveryWatch } from '#libs/hosts/cluster-member';
 import type { KeyMutation } from '../../keyspace/key-mutation.js';
 import type { OperationScope } from '../../keyspace/operation-scope.js';
-import type { Durability } from '../../persistence/durability.js';
 import type { HeldNotification } from '../../stores/shard-transactions.js';
 import type { StoreShards } from '../../stores/store-shards.js';
 import { EventNotifier } from './event-notifier.js';
@@ -28,6 +28,7 @@ export interface KeyspaceEventsParts {
   readonly events: EventBatch;
   readonly bus: Bus;
   readonly subject: string;
+  readonly watch: DeliveryWatch;
   readonly stores: ReadonlyMap<number, StoreShards>;
 }
 
@@ -111,16 +112,19 @@ export class KeyspaceEvents {
   }
 
   /** Call after the turn's events have been passed to the log and before the batch is reset. */
-  endTurn(durability: Pick<Durability, 'whenDurable'>): void {
+  endTurn(durability: { whenDurable(done: () => void, onDropped: () => void): void }): void {
     this.readEvents();
     this.readTo = 0;
     const frames = this.writer.take();
     if (frames.length === 0) return;
-    const { bus, subject } = this.parts;
+    const { bus, subject, watch } = this.parts;
     durability.whenDurable(() => {
-      for (const frame of frames) bus.publish(subject, frame);
-    });
+      watch.onSent();
+      for (const frame of frames) if (!bus.publish(subject, frame)) watch.onLost();
+    }, this.onDropped);
   }
+
+  private readonly onDropped = (): void => this.parts.watch.onLost();
 
   /** Reports the misses and events since the last call. */
   private report(store: StoreShards): void {

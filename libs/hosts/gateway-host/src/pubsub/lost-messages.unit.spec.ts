@@ -1,0 +1,109 @@
+// A subscriber either gets a message or is disconnected, whichever connection of the bus fails.
+import { coordinatorRig, multi } from '../transactions/coordinator-rig.support.spec.js';
+import { Cluster } from '../whole-stack.support.spec.js';
+
+const SUBSCRIPTIONS = ['SUBSCRIBE c', 'PSUBSCRIBE c*', 'SSUBSCRIBE c', 'PSUBSCRIBE __key*'];
+const SCRIPT = ['EVAL', "redis.call('INCR', KEYS[1]) return redis.call('PUBLISH', 'c', 'm')", '1', 'k'];
+const [NONE, ALL] = [false, true].map((isClosed) => SUBSCRIPTIONS.map(() => isClosed));
+const isMessage = ({ subject }): boolean => subject.includes('.ps.') || subject.includes('.~messages:g2');
+
+/** The publisher is at g1, and the subscribers are at g2. */
+function start() {
+  const { cluster, primaryOf } = coordinatorRig({ store: { consistency: 'quorum' } });
+  const subscribe = (commands = SUBSCRIPTIONS) => {
+    const clients = commands.map(() => cluster.client('g2'));
+    clients.forEach((client, i) => client.call(commands[i]));
+    return (): boolean[] => clients.map(({ socket }) => socket.isDestroyed || socket.isEnded);
+  };
+  const treat = (fate, isHit = isMessage): void =>
+    void (cluster.network.rule = (message) => (isHit(message) ? fate : 'deliver'));
+  const reconnect = (nodeId: string): void => [true, false].forEach((isCut) => cluster.cutOff(nodeId, isCut));
+  return { cluster, primaryOf, subscribe, treat, reconnect, closed: subscribe(), publisher: cluster.client('g1') };
+}
+
+describe('subscribers', () => {
+  it('are closed when their gateway loses the bus, and when it returns, unless they only get invalidations', () => {
+    const { cluster, subscribe, closed } = start();
+    const others = subscribe(['SUBSCRIBE __redis__:invalidate', 'PING']);
+    cluster.cutOff('g2', true);
+    cluster.advance(100);
+    const meanwhile = subscribe();
+    expect([closed(), meanwhile()]).toEqual([ALL, NONE]);
+    cluster.cutOff('g2', false);
+    cluster.advance(100);
+    const later = subscribe();
+    cluster.advance(1_500);
+    expect([meanwhile(), later(), others()]).toEqual([ALL, NONE, [false, false]]);
+  });
+
+  it('get nothing from a gateway without the bus, which refuses to publish', () => {
+    const { cluster, closed, publisher } = start();
+    cluster.cutOff('g1', true);
+    const replies = publisher.call('PUBLISH c m', 'SPUBLISH c m', ...multi('PUBLISH c m'));
+    expect(replies.match(/-CLUSTERDOWN/g)).toHaveLength(3);
+    cluster.cutOff('g1', false);
+    cluster.advance(1_500);
+    expect([closed(), publisher.call('PUBLISH c m')]).toEqual([NONE, ':2\r\n']);
+  });
+
+  it.each([
+    ['PUBLISH', ['PUBLISH c m'], false],
+    ['SPUBLISH', ['SPUBLISH c m'], false],
+    ['MULTI', multi('INCR k', 'PUBLISH c m'), true],
+    ['a script', [SCRIPT], true],
+  ])('are closed if a message of %s is lost with the connection of its sender', (_, commands, isRelayed) => {
+    const { cluster, primaryOf, treat, reconnect, closed, publisher } = start();
+    treat('drop');
+    publisher.call(...commands);
+    treat('deliver');
+    reconnect(isRelayed ? primaryOf('k') : 'g1');
+    cluster.advance(100);
+    expect(closed()).toEqual(ALL);
+  });
+
+  it.each(['drop', 'no-responders'])('are closed once after a route between NATS servers has failed (%s)', (fate) => {
+    const { cluster, subscribe, treat, closed, publisher } = start();
+    treat(fate);
+    publisher.call('PUBLISH c m');
+    cluster.advance(700);
+    treat('deliver');
+    cluster.advance(1_100);
+    const later = subscribe();
+    cluster.advance(1_100);
+    expect([closed(), later()]).toEqual([ALL, NONE]);
+  });
+
+  it('stay connected if messages are only late, or if their sender reconnects after they have arrived', () => {
+    const { cluster, treat, reconnect, closed, publisher } = start();
+    treat('keep');
+    publisher.call('PUBLISH c m', SCRIPT);
+    cluster.advance(3_000);
+    cluster.network.release();
+    cluster.advance(1_100);
+    for (const nodeId of ['g1', 's1', 's2', 's3']) reconnect(nodeId);
+    cluster.advance(1_100);
+    expect(closed()).toEqual(NONE);
+  });
+
+  it.each(['lost', 'not committed in time'])('of keyspace notifications are closed if one is %s', (cause) => {
+    const { cluster, primaryOf, treat, reconnect, closed, publisher } = start();
+    for (const { host, buses } of cluster.storage.values()) host.notifyKeyspaceEvents('KEA', buses[1]);
+    if (cause === 'lost') treat('drop');
+    else treat('keep', ({ subject }) => subject.includes('.rep.'));
+    publisher.call('SET k v');
+    if (cause === 'lost') reconnect(primaryOf('k'));
+    else cluster.advance(1_200);
+    cluster.network.release();
+    cluster.advance(600);
+    expect(closed()).toEqual([false, false, false, true]);
+  });
+
+  it('of a standalone server do not depend on the bus', () => {
+    const cluster = new Cluster({ nodes: 1 });
+    cluster.addGateway('g1', { mode: 'standalone' });
+    cluster.advance(2_000);
+    cluster.client().call('SUBSCRIBE c');
+    cluster.cutOff('g1', true);
+    expect(cluster.client().call('PUBLISH c m')).toBe(':1\r\n');
+  });
+});
