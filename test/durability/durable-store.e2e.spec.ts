@@ -138,7 +138,7 @@ describe('a launcher cluster that restarts with too little memory', () => {
   const FREE_PORTS = ['--resp-port', '0', '--http-port', '0', '--nats-port', '0'];
   const VALUE = 'x'.repeat(50_000);
   const KEYS = Array.from({ length: 400 }, (_, i) => `key${i}`);
-  const REASON = 'Storage nodes restarted with too little memory';
+  let neededMemory = '';
   let script = new ClusterScript();
   afterAll(() => script.remove());
 
@@ -157,23 +157,18 @@ describe('a launcher cluster that restarts with too little memory', () => {
     expect(KEYS.filter((_, i) => values[i] !== VALUE)).toEqual([]);
   }
 
-  timed('gives the reason to clients, in doctor and in its own output', async () => {
+  timed('does not start, and names the memory that it needs', async () => {
     await restart('128mb');
     expect(await firstServed(() => run('STORE ALTER default POLICY noeviction'), PATIENCE_MS)).toBe('OK');
     for (const key of KEYS) await firstServed(() => run(`CONSISTENCY ALL SET ${key} ${VALUE}`), PATIENCE_MS);
-    await restart('4mb');
-    expect(script.output).toMatch(new RegExp(`but cannot serve all keys.*\nReason: CLUSTERDOWN ${REASON}`));
+    await expect(restart('4mb')).rejects.toThrow(/store .*default.* does not fit/);
     expect(script.output).not.toContain('Cluster ready');
-    for (const command of ['GET a', 'SET a 1', 'MGET a b', 'DBSIZE', 'BLPOP a 0', `${SET_BOTH} a a`, `${SET_BOTH} a b`])
-      expect(await run(command)).toMatch(`-CLUSTERDOWN ${REASON}`);
-    expect(await cli(port(), script.folder, 'doctor')).toMatchObject({
-      code: 1,
-      stdout: expect.stringContaining(REASON),
-    });
+    neededMemory = /node_limit to at least (\d+mb)/.exec(script.output)?.[1] ?? '';
+    expect(neededMemory).toMatch(/^2\dmb$/);
   });
 
-  timed('has all keys again with enough memory, and becomes durable with --durable', async () => {
-    await restart('128mb', '--durable');
+  timed('has all keys with that memory, and becomes durable with --durable', async () => {
+    await restart(neededMemory, '--durable');
     await expectAllKeys();
     expect(await run('CONSISTENCY ONE GET a')).toMatch(/durable store/);
     expect(await firstServed(() => run('SET durable 1'), PATIENCE_MS)).toBe('OK');
@@ -181,7 +176,7 @@ describe('a launcher cluster that restarts with too little memory', () => {
 
   timed('then refuses to start, until the configured limit is enough', async () => {
     expect(await run('CONFIG SET memory.node_limit 4mb')).toBe('OK');
-    await expect(restart('4mb')).rejects.toThrow(/durable store .*default.* does not fit/);
+    await expect(restart('4mb')).rejects.toThrow(/store .*default.* does not fit/);
     await restart('128mb');
     expect(await firstServed(() => run('CONFIG SET memory.node_limit default'), PATIENCE_MS)).toBe('OK');
     await expectAllKeys();

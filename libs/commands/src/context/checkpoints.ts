@@ -6,9 +6,8 @@
  * - `in progress`: one is already being written.
  * - `off`: the node has no persistence.
  * - `refused`: the disk is failing.
- * - `lacks entries`: the log holds entries that did not fit in memory, and a checkpoint would lose them.
  */
-export type CheckpointAnswer = 'begun' | 'in progress' | 'off' | 'refused' | 'lacks entries';
+export type CheckpointAnswer = 'begun' | 'in progress' | 'off' | 'refused';
 
 /** The progress of a SAVE on one node. The refusals are those of {@link CheckpointAnswer}. */
 export type SaveProgress = 'pending' | 'saved' | 'failed' | Exclude<CheckpointAnswer, 'begun' | 'in progress'>;

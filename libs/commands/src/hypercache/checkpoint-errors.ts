@@ -4,7 +4,5 @@ import { errorText } from '#libs/foundation/kernel';
 export const CHECKPOINT_ERRORS = {
   off: 'ERR nothing is kept on disk: persistence.enabled is false',
   refused: errorText('LOG_REFUSES'),
-  'lacks entries':
-    'ERR a checkpoint would lose entries that found no room in memory: raise memory.node_limit, and restart the storage node',
   failed: 'ERR a storage node could not write its checkpoint: see its log',
 } as const;

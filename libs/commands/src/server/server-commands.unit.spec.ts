@@ -131,7 +131,6 @@ describe('BGSAVE, BGREWRITEAOF and LASTSAVE', () => {
     ['in progress', ':0\r\n'],
     ['off', '-ERR nothing is kept on disk: persistence.enabled is false\r\n'],
     ['refused', `-${errorText('LOG_REFUSES')}\r\n`],
-    ['lacks entries', expect.stringMatching(/^-ERR .*would lose entries.*memory\.node_limit/)],
   ] as const)('a storage node replies when a checkpoint is %s', (answer, reply) => {
     const storage = new StorageBench();
     storage.checkpointAnswer = answer;

@@ -16,6 +16,8 @@ export type EventLogErrorCode =
   | 'overrun'
   /** The log lost data while a checkpoint was being written, or the checkpoint missed some. The next checkpoint will contain that data. */
   | 'incomplete'
+  /** The visitor declined what recovery had read. */
+  | 'declined'
   /** The log was closed while the operation was in progress. */
   | 'closed';
 
@@ -30,6 +32,7 @@ const ADVICE: Readonly<Record<EventLogErrorCode, string>> = {
   unsupported: 'Nothing was changed here.',
   overrun: 'The disk is too slow for what is written.',
   incomplete: 'The next checkpoint will have it.',
+  declined: 'Nothing was changed here.',
   closed: 'Nothing has to be done.',
 };
 

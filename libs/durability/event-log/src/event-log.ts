@@ -169,11 +169,6 @@ export class EventLog {
     return this.phase === 'open' && this.opened.checkpointManager.isDue;
   }
 
-  /** Whether a checkpoint is due because the log is incomplete without it, not just because of the log's size. */
-  get checkpointIsNeeded(): boolean {
-    return this.checkpointIsDue && this.opened.checkpointManager.isNeeded;
-  }
-
   /**
    * Starts a checkpoint. Returns undefined if one is in progress or no segment is currently writable. `onCapacity` is
    * called when the writer accepts records again. `done` is called when the checkpoint has become the current one, or

@@ -104,7 +104,7 @@ export class CheckpointManager {
   }
 
   /** Whether the log is incomplete without a new checkpoint. */
-  get isNeeded(): boolean {
+  private get isNeeded(): boolean {
     return this.parts.writer.isRefusing || this.isOutdated;
   }
 

@@ -26,6 +26,8 @@ export interface RecoveryVisitor {
   /** Receives one batch as it was appended: whole event records of any shards. Do not keep the buffer. */
   onLogRecords(buffer: Uint8Array, offset: number, length: number, wallMs: number, logical: number): void;
   onProgress(doneBytes: number, totalBytes: number): void;
+  /** Called after the last record. If it returns false, recovery fails as `declined`, and the folder stays unchanged. */
+  onEnd?(): boolean;
 }
 
 /**

@@ -233,6 +233,8 @@ export class Recovery {
     summary: ReplaySummary,
   ): void {
     const { disk, names, found, logId, passedOver, isBlank, isRetaining } = this;
+    if (this.visitor.onEnd?.() === false)
+      return this.refuse(new EventLogError('declined', names.logFolder, 0, 'its records were not accepted'));
     const retained = isRetaining ? segmentsBefore(table, found.segments, summary.durable) : [];
     const read = { ...summary, found, logId, isBlank, table, checkpoint, end, passedOver, retained };
     this.done(undefined, recoveredLog(disk, names, read));

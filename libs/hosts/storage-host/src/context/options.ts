@@ -100,6 +100,8 @@ export interface PersistenceOptions {
   readonly healsDamage?: boolean;
   /** Whether the node may rejoin with an empty data folder or with the rest of a damaged WAL. Defaults to false. */
   readonly acceptsLoss?: boolean;
+  /** The memory that the stores may use during replay, if that exceeds the node's limit. Defaults to 0. */
+  readonly replayBytes?: number;
   /** Whether the node trusts a data folder that is older than what it had acknowledged. Defaults to false. */
   readonly acceptsRollback?: boolean;
   /** Identifies the current boot of the machine, below 2^53. Without it, only the loss of synced data is detected. */

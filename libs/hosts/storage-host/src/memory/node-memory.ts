@@ -107,6 +107,12 @@ export class NodeMemory {
     return this.sweepsSinceRefusal < SWEEPS_UNTIL_RECOVERED;
   }
 
+  /** Ends {@link isPressed} and {@link lacksReplicas}. */
+  forgetRefusals(): void {
+    this.refusedRecords = 0;
+    this.sweepsSinceRefusal = Infinity;
+  }
+
   /** The memory allocated from the process, of which {@link usedBytes} are in use. */
   get takenBytes(): number {
     let sum = 0;

@@ -1,20 +1,21 @@
 /** A node that starts with less memory than the data in its log needs. */
+import type { TableStore } from '#libs/control/cluster';
 import { MemoryDisk } from '#libs/testing/disk-memory';
-import type { StorageOptions } from '../context/options.js';
+import type { PersistenceOptions } from '../context/options.js';
 import { PRESSURE_LEVELS } from '../context/pressure-levels.js';
 import { NODES, ReplicatedBench } from '../replication/replicated-bench.support.spec.js';
 import { DEFAULT_STORE, MIB, StorageBench } from '../storage-bench.support.spec.js';
 
 const PERSISTENCE = { sync: 'everysec', segmentBytes: MIB, checkpointBytes: 64 * MIB } as const;
-const VALUE = 'x'.repeat(1_000);
-const KEYS = Array.from({ length: 4_000 }, (_, i) => `key${i}`);
+const VALUE = 'x'.repeat(10_000);
+const KEYS = Array.from({ length: 400 }, (_, i) => `key${i}`);
 
 /** A checkpoint is due with the first record. */
 const EAGER = { ...PERSISTENCE, checkpointBytes: 1 };
 
 /** Restarts the second of three owners with half the memory. */
-function restarted(policy: 'noeviction' | 'sieve'): ReplicatedBench {
-  const rig = new ReplicatedBench({ persistence: PERSISTENCE }, { memoryLimitBytes: 0, policy });
+function restarted(policy: 'noeviction' | 'sieve', acceptsLoss = false): ReplicatedBench {
+  const rig = new ReplicatedBench({ persistence: { ...PERSISTENCE, acceptsLoss } }, { memoryLimitBytes: 0, policy });
   rig.bench.gateway('s1', 3, 'first').post(...KEYS.map((key) => ['set', key, VALUE]));
   rig.wait(1_000);
   expect(NODES.map((node) => rig.entries(node))).toEqual([KEYS.length, KEYS.length, KEYS.length]);
@@ -34,10 +35,26 @@ const sequences = (rig: ReplicatedBench, node: string): readonly number[] => [
   ...(rig.bench.hosts.get(node)?.nodeStores.positions.sequences ?? []),
 ];
 
+/** Takes the error of the last start, and returns the limit that it names. */
+function neededBytes(bench: StorageBench): number {
+  const message = bench.startErrors.pop()?.message ?? '';
+  expect(message).toMatch(/"default" does not fit.*memory\.node_limit to at least \d+mb/);
+  return Number(/(\d+)mb/.exec(message)?.[1]) * MIB;
+}
+
 describe('a node that starts with too little memory for the data in its log', () => {
-  it('resyncs the partitions that it could not load completely, once it has memory', () => {
+  it('exits although other owners have the data, and starts with the limit that it names', () => {
     const rig = restarted('noeviction');
-    expect(errors(rig.bench)).toEqual([expect.stringMatching(/found no room.*memory\.node_limit.*copied anew/)]);
+    const limitBytes = neededBytes(rig.bench);
+    for (const node of NODES) rig.bench.kill(node);
+    rig.bench.onProcess = (host) => host.nodeStores.memory.configure(limitBytes, PRESSURE_LEVELS);
+    rig.start('s2');
+    expect([rig.bench.startErrors, rig.entries('s2')]).toEqual([[], KEYS.length]);
+  });
+
+  it('resyncs the partitions that it could not load if the loss is accepted, once it has memory', () => {
+    const rig = restarted('noeviction', true);
+    expect(errors(rig.bench)).toEqual([expect.stringMatching(/did not fit.*accept_loss/)]);
     rig.wait(3_000);
     expect(rig.entries('s2')).toBeLessThan(KEYS.length);
     rig.bench.hosts.get('s2')?.nodeStores.memory.configure(64 * MIB, PRESSURE_LEVELS);
@@ -57,107 +74,123 @@ describe('a node that starts with too little memory for the data in its log', ()
     expect(rig.entries('s2')).toBe(before + 100);
   });
 
-  it('leaves leadership to the other of two owners, which continues alone', () => {
-    const rig = new ReplicatedBench({ persistence: PERSISTENCE }, { memoryLimitBytes: 0, policy: 'noeviction' });
-    rig.own(['s1', 's2']);
-    rig.bench.gateway('s1', 3, 'first').post(...KEYS.map((key) => ['set', key, VALUE]));
-    rig.wait(1_000);
-    rig.bench.kill('s2');
-    rig.bench.onProcess = (host) => host.nodeStores.memory.configure(2 * MIB, PRESSURE_LEVELS);
-    rig.start('s2');
-    rig.own(['s1', 's2']);
-    rig.wait(5_000);
-    expect(rig.bench.gateway('s1', 4, 'then').call(['get', KEYS[0]])).toEqual([`$1000\r\n${VALUE}\r\n`]);
-  });
-
-  it('leads nothing if no owner has enough memory, and all data returns once they do', () => {
-    const options: { persistence: typeof PERSISTENCE | typeof EAGER } = { persistence: PERSISTENCE };
-    const rig = new ReplicatedBench(options, { memoryLimitBytes: 0, policy: 'noeviction' });
-    rig.bench.gateway('s1', 3, 'first').post(...KEYS.map((key) => ['set', key, VALUE]));
-    rig.wait(1_000);
-    options.persistence = EAGER;
-    const restartAll = (limitBytes: number): void => {
-      for (const node of NODES) rig.bench.kill(node);
-      rig.bench.onProcess = (host) => host.nodeStores.memory.configure(limitBytes, PRESSURE_LEVELS);
-      for (const node of NODES) rig.start(node);
-      rig.lead('s1');
-      rig.wait(5_000);
-    };
-    restartAll(2 * MIB);
-    expect(rig.bench.gateway('s1', 4, 'short').call(['get', KEYS[0]])).not.toEqual([`$1000\r\n${VALUE}\r\n`]);
-    restartAll(64 * MIB);
-    expect(NODES.map((node) => rig.entries(node))).toEqual([KEYS.length, KEYS.length, KEYS.length]);
-    expect(rig.bench.gateway('s1', 5, 'then').call(['get', KEYS[0]])).toEqual([`$1000\r\n${VALUE}\r\n`]);
-  });
-
   describe('and is the only node', () => {
-    interface Alone {
-      readonly bench: StorageBench;
-      /** Starts another process with this much memory. */
-      restart(nodeMemoryBytes: number, persistence?: StorageOptions['persistence']): void;
-    }
+    const SETS = KEYS.map((key) => ['set', key, VALUE]);
+    const EXPIRING = SETS.map((set) => [...set, 'ex', '9000']);
+    const VOLATILE = { policy: 'lru', evictionScope: 'volatile' } as const;
 
-    function alone(policy: 'noeviction' | 'sieve', replicas = 1): Alone {
-      const bench = new StorageBench();
-      const disk = new MemoryDisk({ runLater: (turn) => bench.time.endOfTurn(turn) });
-      const restart = (nodeMemoryBytes: number, persistence: StorageOptions['persistence'] = PERSISTENCE): void => {
+    class Alone {
+      readonly bench = new StorageBench();
+      private readonly disk = new MemoryDisk({ runLater: (turn) => this.bench.time.endOfTurn(turn) });
+      private gateways = 0;
+
+      constructor(store: Partial<TableStore>, commands: readonly string[][], nodeMemoryBytes = 64 * MIB) {
+        const first = { ...DEFAULT_STORE, memoryLimitBytes: 0, policy: 'noeviction', ...store } as const;
+        this.bench.stores = [first, { ...first, id: 1, name: 'cache', policy: 'sieve', evictionScope: 'all' }];
+        this.restart(nodeMemoryBytes, PERSISTENCE);
+        this.call(...commands);
+      }
+
+      get entries(): number {
+        return this.bench.hosts.get('s1')?.stores.get(0)?.engine.stats().entries ?? -1;
+      }
+
+      call(...commands: Parameters<ReturnType<StorageBench['gateway']>['call']>): string[] {
+        return this.bench.gateway('s1', ++this.gateways, `g${this.gateways}`).call(...commands);
+      }
+
+      restart(nodeMemoryBytes: number, persistence: PersistenceOptions = EAGER): void {
+        const { bench } = this;
         bench.kill('s1');
-        bench.node('s1', { persistence, nodeMemoryBytes }, disk);
+        bench.node('s1', { persistence, nodeMemoryBytes }, this.disk);
         bench.partitions.forEach((each) => each.epoch++);
         bench.publishTable();
-      };
-      bench.stores = [{ ...DEFAULT_STORE, memoryLimitBytes: 0, policy, replicas }];
-      restart(64 * MIB);
-      bench.gateway().call(...KEYS.map((key) => ['set', key, VALUE]));
-      restart(2 * MIB, EAGER);
-      return { bench, restart };
+      }
+
+      expectStart(nodeMemoryBytes: number, persistence?: PersistenceOptions): void {
+        this.restart(nodeMemoryBytes, persistence);
+        expect([this.bench.startErrors, errors(this.bench)]).toEqual([[], []]);
+      }
     }
 
-    const entries = (bench: StorageBench): number | undefined =>
-      bench.hosts.get('s1')?.stores.get(0)?.engine.stats().entries;
+    describe.each([
+      ['can hold all data', { ...EAGER, replayBytes: 64 * MIB }, 6],
+      ['cannot hold all data', EAGER, 12],
+    ])('on a machine that %s', (_, persistence, mostMib) => {
+      it.each([
+        ['strings', {}, SETS, KEYS.length],
+        ['keys without a lifetime under a volatile policy', VOLATILE, SETS, KEYS.length],
+        ['a single list', {}, KEYS.map(() => ['rpush', 'list', VALUE]), 1],
+        ['overwritten keys', {}, [...SETS, ...SETS, ...SETS], KEYS.length],
+      ])('exits, and names a limit that is enough for %s', (_name, store, commands, entries) => {
+        const node = new Alone(store, commands);
+        node.call(...SETS.map((command) => ({ command, store: 1 })));
+        node.restart(MIB, persistence);
+        const limitBytes = neededBytes(node.bench);
+        expect(limitBytes).toBeLessThanOrEqual(mostMib * MIB);
+        node.expectStart(limitBytes, persistence);
+        expect(node.entries).toBe(entries);
+        expect(node.call(['llen', 'list'])).toEqual([`:${entries === 1 ? KEYS.length : 0}\r\n`]);
+      });
+    });
 
-    it('names the setting if data did not fit, and has the data again with enough memory', () => {
-      const { bench, restart } = alone('noeviction');
-      expect(errors(bench)).toEqual([expect.stringMatching(/found no room.*memory\.node_limit/)]);
-      expect(entries(bench)).toBeLessThan(KEYS.length);
-      expect(bench.hosts.get('s1')?.notices()).toContainEqual(
-        expect.stringMatching(/only in the log.*memory\.node_limit/),
-      );
-      expect(bench.gateway('s1', 2, 'g2').call(['hc.checkpoint'])).toEqual([
-        expect.stringMatching(/^-ERR .*would lose/),
-      ]);
-      for (let passed = 0; passed < 5_000; passed += 50) bench.time.advance(50);
-      restart(64 * MIB);
-      expect(entries(bench)).toBe(KEYS.length);
+    it.each([{}, VOLATILE])('keeps all entries if only the limit of the store was lowered: %j', (store) => {
+      const node = new Alone(store, [...EXPIRING, ...KEYS.map((key) => ['persist', key])]);
+      node.bench.stores = node.bench.stores.map((each) => ({ ...each, memoryLimitBytes: MIB }));
+      node.bench.publishTable();
+      node.expectStart(64 * MIB);
+      expect(node.entries).toBe(KEYS.length);
+    });
+
+    it('evicts keys with a lifetime, but none that lost it later', () => {
+      const kept = KEYS.slice(0, 50);
+      const node = new Alone(VOLATILE, [...EXPIRING, ...kept.map((key) => ['persist', key])]);
+      node.expectStart(2 * MIB, { ...EAGER, replayBytes: 64 * MIB });
+      expect(node.entries * VALUE.length).toBeLessThan(2 * MIB);
+      expect(node.call(...kept.map((key) => ['exists', key]))).toEqual(kept.map(() => ':1\r\n'));
+    });
+
+    it('starts if the data fits at the end of the log', () => {
+      const node = new Alone({}, [...SETS, ...KEYS.slice(10).map((key) => ['del', key])]);
+      node.expectStart(MIB, { ...EAGER, replayBytes: 64 * MIB });
+      expect([node.entries, node.bench.hosts.get('s1')?.notices()]).toEqual([10, []]);
+    });
+
+    it('starts again with the limit at which it was full', () => {
+      const small = Array.from({ length: 5_000 }, (_, i) => `k${i}`);
+      const commands = [...small.map((key) => ['set', key, 'v']), ...small.map((key) => ['expire', key, '9000'])];
+      const node = new Alone({}, commands, MIB / 16);
+      const { entries } = node;
+      expect(entries).toBeLessThan(small.length);
+      node.expectStart(MIB / 16);
+      expect(node.entries).toBe(entries);
     });
 
     it('continues with the data that fit if the loss is accepted', () => {
-      const { bench, restart } = alone('noeviction');
-      restart(2 * MIB, { ...EAGER, acceptsLoss: true });
-      const left = entries(bench);
-      expect(bench.gateway('s1', 2, 'g2').call(['hc.checkpoint'])).toEqual([expect.stringMatching(/^:[01]/)]);
-      for (let passed = 0; passed < 5_000; passed += 50) bench.time.advance(50);
-      restart(64 * MIB);
-      expect(entries(bench)).toBe(left);
-    });
-
-    it('serves the data that fit of a store configured with replicas, and has the rest again with enough memory', () => {
-      const { bench, restart } = alone('noeviction', 2);
-      const replies = bench.gateway('s1', 2, 'g2').call(['del', ...KEYS.slice(0, 2_000)], ['set', 'new', '1']);
-      expect(replies).toEqual([expect.stringMatching(/^:[1-9]/), '+OK\r\n']);
-      for (let passed = 0; passed < 5_000; passed += 50) bench.time.advance(50);
-      restart(64 * MIB);
-      expect(entries(bench)).toBe(KEYS.length - Number(replies[0].slice(1)) + 1);
+      const node = new Alone({}, SETS);
+      node.restart(2 * MIB, { ...EAGER, acceptsLoss: true });
+      const left = node.entries;
+      expect(left).toBeLessThan(KEYS.length);
+      node.bench.time.advance(5_000);
+      node.restart(2 * MIB);
+      expect([node.bench.startErrors, node.entries]).toEqual([[], left]);
     });
 
     it('serves the remaining data if the rest could be evicted, and evicted entries do not return', () => {
-      const { bench, restart } = alone('sieve');
-      expect(errors(bench)).toEqual([]);
-      const left = entries(bench);
-      expect(bench.gateway('s1', 2, 'g2').call(['set', 'a', '1'], ['get', 'a'])).toEqual(['+OK\r\n', '$1\r\n1\r\n']);
-      bench.time.advance(1_000);
-      restart(64 * MIB);
-      expect(entries(bench)).toBeLessThanOrEqual((left ?? 0) + 1);
+      const node = new Alone({ policy: 'sieve' }, SETS);
+      node.expectStart(2 * MIB);
+      const left = node.entries;
+      expect(node.call(['set', 'a', '1'], ['get', 'a'])).toEqual(['+OK\r\n', '$1\r\n1\r\n']);
+      node.bench.time.advance(1_000);
+      node.restart(64 * MIB);
+      expect(node.entries).toBeLessThanOrEqual(left + 1);
+    });
+
+    it('does not bring back the old value of a cached key whose new value does not fit', () => {
+      const node = new Alone({ policy: 'sieve' }, [['set', 'a', 'old']]);
+      node.call(['set', 'a', 'x'.repeat(900_000)]);
+      node.expectStart(MIB / 2);
+      expect(node.call(['get', 'a'])).toEqual(['$-1\r\n']);
     });
   });
 });

@@ -19,8 +19,8 @@ import { PARTITION_STATES, type PartitionOwnership } from '../context/partition-
 import { openSeals } from './seals.js';
 import type { DamageMark } from './damage-mark.js';
 import type { HybridClock } from './hybrid-clock.js';
-import { LeftOutGroups } from './left-out.js';
 import type { NodeLog } from './node-log.js';
+import { isCache, ReplayMemory } from './replay-memory.js';
 import { Restorer, type RestorerParts } from './restorer.js';
 import type { SavedTable } from './saved-table.js';
 import type { PersistenceOptions } from '../context/options.js';
@@ -30,6 +30,11 @@ import type { ShardClock } from '../stores/shard-clock.js';
 const REPORT_EVERY_MS = 2_000;
 /** After this time the lines are warnings, so that the log level WARN does not hide them. */
 const SLOW_RECOVERY_MS = 30_000;
+const MIB = 1024 * 1024;
+
+const NOT_APPLIED =
+  'some changes in the log could not be applied: the system refused memory, or a value of a tiered store is unreadable. ' +
+  'Fix that and start the node again, or start it once with HC_PERSISTENCE_ACCEPT_LOSS=yes to give those entries up.';
 
 export interface LogOpeningParts {
   readonly disk: Disk;
@@ -85,9 +90,15 @@ export class LogOpening {
 
   private open(table: ClusterTable | undefined, onDamage: OnDamage, done: (error: Error | undefined) => void): void {
     const { disk, logOptions, nodeLog, mark, savedTable, stores } = this.parts;
-    const { acceptsLoss = false } = this.parts.settings;
+    const { acceptsLoss = false, replayBytes = 0 } = this.parts.settings;
     const ownership = table === undefined ? undefined : this.parts.prepare(table);
-    const restorer = this.restorerFor(ownership, (resume) => {
+    const savedBytes = stores.memory.limitBytes;
+    // A node that does not start gets no new table, so a limit that was lowered at run time could never be raised.
+    const keepsEntries = [...stores.byId.values()].some((store) => !isCache(store));
+    const limitBytes = keepsEntries ? Math.max(savedBytes, this.ownLimitBytes) : savedBytes;
+    if (limitBytes > savedBytes) this.limitMemory(limitBytes);
+    const memory = new ReplayMemory(stores, { replayBytes, acceptsLoss });
+    const restorer = this.restorerFor(ownership, memory, (resume) => {
       if (table === undefined) resume();
       else this.noteGone(table, (error) => (error === undefined ? resume() : done(error)));
     });
@@ -95,24 +106,16 @@ export class LogOpening {
     // Entry histories may not have read the whole log yet.
     const retainsAtStart = table?.stores.some(({ historyMs }) => historyMs > 0) ?? false;
     const log = new EventLog(disk, { ...logOptions, retainsAtStart }, nodeLog);
-    const { limitBytes } = stores.memory;
-    // A node that does not start gets no new table, so a limit that was lowered at run time could never be raised.
-    const hasDurable = table?.stores.some(({ durable }) => durable) === true;
-    const replayBytes = hasDurable ? Math.max(limitBytes, this.ownLimitBytes) : limitBytes;
-    if (replayBytes > limitBytes) this.limitMemory(replayBytes);
     stores.remover.isReadingLog = true;
     log.open(restorer, onDamage, (error, report) => {
+      if (error?.code === 'declined') return this.explain(restorer, memory, onDamage, done);
       stores.remover.isReadingLog = false;
-      if (replayBytes > limitBytes) this.limitMemory(limitBytes);
+      if (limitBytes > savedBytes) this.limitMemory(savedBytes);
       if (error !== undefined) {
         if (restorer.lacksTable) return done(savedTable.missing());
         if (onDamage === 'refuse' && table !== undefined) return this.refused(table, error, done);
         return done(error);
       }
-      // Another store's missing entries count too, because they make the whole group incomplete.
-      const durable = [...restorer.short].flatMap((group) => stores.ofGroup(group)).find(({ isDurable }) => isDurable);
-      if (durable !== undefined && !acceptsLoss)
-        return log.close(() => done(tooLittleMemory(durable.definition.name, replayBytes)));
       // A checkpoint may have a later time than the remaining log.
       this.parts.hybridClock.witness(report.latest.wallMs, report.latest.logical);
       nodeLog.use(log);
@@ -122,13 +125,31 @@ export class LogOpening {
       this.end = isEarlyCopy ? report.end : table && endOf(report);
       this.lacksChanges ||= mark.isRollback || report.lost !== undefined || (report.cut?.setAside.length ?? 0) > 0;
       if (restorer.damaged.size > 0) this.loseDamaged(restorer);
-      if (restorer.short.size > 0) this.spareShort(restorer);
+      if (restorer.short.size > 0) this.giveUp(restorer);
       // Without a checkpoint, the entries evicted during replay would return at the next start.
-      else if (stores.remover.unrecorded > 0) nodeLog.checkpoints.request();
+      if (stores.remover.unrecorded > 0 && !lacksReplicas(restorer)) nodeLog.checkpoints.request();
       if (mark.problem !== undefined && !mark.isRollback && ownership !== undefined)
         this.distrust(ownership, mark.problem);
       done(undefined);
     });
+  }
+
+  /** Fails the start. Reads the log again as often as it takes to measure the groups that did not fit. */
+  private explain(restorer: Restorer, memory: ReplayMemory, onDamage: OnDamage, done: (error: Error) => void): void {
+    const { disk, logOptions, nodeLog, stores, logger, nodeId } = this.parts;
+    if (memory.fits) return done(new Error(NOT_APPLIED));
+    const problem =
+      `the store "${memory.largest.definition.name}" does not fit in this node's memory limit of ` +
+      `${stores.memory.limitBytes} bytes, and cannot evict enough`;
+    const measure = (): void => {
+      if (memory.deferred.size === 0) return done(tooLittleMemory(problem, memory.neededBytes));
+      logger.log('WARN', 'PERSISTENCE', `${problem}: the log is read again to measure its data`, { nodeId });
+      memory.beginNextPass();
+      new EventLog(disk, logOptions, nodeLog).open(restorer, onDamage, (error) =>
+        error === undefined || error.code === 'declined' ? measure() : done(error),
+      );
+    };
+    measure();
   }
 
   private limitMemory(bytes: number): void {
@@ -189,25 +210,16 @@ export class LogOpening {
   }
 
   /**
-   * Handles records that did not fit in memory. Only the log has them, so no checkpoint may replace it. Replicated
-   * groups count as lost here, so that other owners lead them. If they kept the log's end position instead, the other
-   * of two owners would wait for this one to be complete too. If too few other owners are complete, no node leads until
-   * one starts with enough memory.
+   * Accepts the loss of records that did not fit. Replicated groups count as lost here, so that other owners lead them.
+   * If they kept the log's end position instead, the other of two owners would wait for this one to be complete too.
    */
-  private spareShort({ refused, short }: Restorer): void {
-    const { stores, nodeLog, logger, nodeId } = this.parts;
-    const { acceptsLoss = false } = this.parts.settings;
-    const { positions } = stores;
+  private giveUp({ short }: Restorer): void {
+    const { stores, logger, nodeId } = this.parts;
     const copied = [...short].filter((group) => factorOf(group) > 1);
-    for (const group of copied) positions.lose(group);
-    if (!acceptsLoss) nodeLog.checkpoints.leftOut = new LeftOutGroups(positions, short);
-    const advice = acceptsLoss
-      ? 'they are given up, as persistence.accept_loss permits'
-      : 'raise memory.node_limit, and start this node again. Until then its log keeps them, and grows';
-    const consequence =
-      copied.length > 0 ? '; partitions that have copies are led, and copied anew, by owners that have them whole' : '';
-    const message = `some entries that the log holds found no room in memory: ${advice}${consequence}`;
-    const details = { refused, limitBytes: stores.memory.limitBytes, copiedAnew: copied.length };
+    for (const group of copied) stores.positions.lose(group);
+    const message =
+      'some entries of the log did not fit in memory: they are given up, as persistence.accept_loss permits';
+    const details = { limitBytes: stores.memory.limitBytes, copiedAnew: copied.length };
     logger.log('ERROR', 'PERSISTENCE', message, { nodeId, details });
   }
 
@@ -219,16 +231,26 @@ export class LogOpening {
   }
 
   /** Without a table there must be no log, because the stores of its records would be unknown. */
-  private restorerFor(ownership: PartitionOwnership | undefined, onBlank: RestorerParts['onBlank']): Restorer {
-    const { stores, hybridClock, shardClock } = this.parts;
-    return new Restorer({
+  private restorerFor(
+    ownership: PartitionOwnership | undefined,
+    memory: ReplayMemory,
+    onBlank: RestorerParts['onBlank'],
+  ): Restorer {
+    const { stores, hybridClock, shardClock, settings } = this.parts;
+    const restorer: Restorer = new Restorer({
       stores,
+      memory,
       ownership,
       clock: hybridClock,
       nowMs: shardClock.nowMs(),
       onBlank,
+      onEnd: () => {
+        memory.shrink(shardClock.nowMs());
+        return memory.fits && (restorer.short.size === 0 || settings.acceptsLoss === true);
+      },
       onProgress: (doneBytes, totalBytes) => this.report(doneBytes, totalBytes),
     });
+    return restorer;
   }
 
   private report(doneBytes: number, totalBytes: number): void {
@@ -275,11 +297,16 @@ export class LogOpening {
   }
 }
 
-function tooLittleMemory(store: string, limitBytes: number): Error {
+function tooLittleMemory(problem: string, neededBytes: number): Error {
   return new Error(
-    `the durable store "${store}" does not fit in this node's memory limit of ${limitBytes} bytes. ` +
-      'Raise memory.node_limit and start the node again: its log still has every entry.',
+    `${problem}. Raise memory.node_limit to at least ${Math.ceil(neededBytes / MIB)}mb and start the node again: ` +
+      'its log still has every entry.',
   );
+}
+
+/** If no other owner has these groups either, only this log can bring them back, so no checkpoint is hurried. */
+function lacksReplicas({ short }: Restorer): boolean {
+  return [...short].some((group) => factorOf(group) > 1);
 }
 
 /** If no batch follows the checkpoint, the log ends at the start of the checkpoint's first segment. */

@@ -5,15 +5,10 @@ import type { EventLog } from '#libs/durability/event-log';
 import type { Clock, Logger, Timers } from '#libs/foundation/ports';
 import type { NodeStores } from '../node/node-stores.js';
 import { CheckpointWalk } from './checkpoint-walk.js';
-import type { LeftOutGroups } from './left-out.js';
 
 /** The number of SAVE tokens that a node remembers. A gateway uses one at a time, so this exceeds the number in use. */
 const MAX_SAVE_TOKENS = 1_024;
 
-const NO_MEMORY_AT_START =
-  'entries that found no room in memory are only in the log, which grows: raise memory.node_limit, and restart this node';
-const LOST_BY_CHECKPOINT =
-  'the log had failed, and a checkpoint made it whole: entries that had found no room in memory at the start are lost here';
 const STALE_RDB_FILE =
   'the RDB file in the data folder is not kept current: a save writes only checkpoints. Back up with redis-cli --rdb or hypercache backup';
 
@@ -28,11 +23,6 @@ export interface NodeCheckpointsParts {
 
 export class NodeCheckpoints implements Checkpoints {
   savedAtMs = 0;
-  /**
-   * The groups that a checkpoint would lack. While there are any, no checkpoint is written unless the log needs one to
-   * recover.
-   */
-  leftOut: LeftOutGroups | undefined;
   /** Replaces the default bound on a checkpoint's copies of relinked collections. Tests lower it. */
   maxRelinkedBytes: number | undefined;
   private log: EventLog | undefined;
@@ -61,11 +51,6 @@ export class NodeCheckpoints implements Checkpoints {
     return this.isWanted || this.walk !== undefined;
   }
 
-  /** A warning for operators, if any. */
-  get notice(): string | undefined {
-    return this.leftOut?.isAny === true ? NO_MEMORY_AT_START : undefined;
-  }
-
   /** Requests a checkpoint. The next tick begins it, between two turns. */
   request(): CheckpointAnswer {
     const { log } = this;
@@ -73,7 +58,6 @@ export class NodeCheckpoints implements Checkpoints {
     this.warnOfRdbFile();
     if (log.state === 'refusing') return 'refused';
     if (this.isRunning) return 'in progress';
-    if (this.leftOut?.isAny === true) return 'lacks entries';
     this.isWanted = true;
     return 'begun';
   }
@@ -85,7 +69,6 @@ export class NodeCheckpoints implements Checkpoints {
     if (number !== undefined && number <= this.lastEnded) return number <= this.lastSaved ? 'saved' : 'failed';
     if (log.state === 'refusing') return 'refused';
     if (number !== undefined) return 'pending';
-    if (this.leftOut?.isAny === true) return 'lacks entries';
     this.warnOfRdbFile();
     // A checkpoint that is being written may lack the caller's writes, so wait for the next one.
     this.isWanted = true;
@@ -130,8 +113,7 @@ export class NodeCheckpoints implements Checkpoints {
   }
 
   private isDue(log: EventLog): boolean {
-    const isDue = log.checkpointIsDue || this.parts.stores.tier?.disk.retention.wantsCheckpoint === true;
-    return isDue && (log.checkpointIsNeeded || this.leftOut?.isAny !== true);
+    return log.checkpointIsDue || this.parts.stores.tier?.disk.retention.wantsCheckpoint === true;
   }
 
   private begin(log: EventLog): void {
@@ -151,7 +133,6 @@ export class NodeCheckpoints implements Checkpoints {
         this.savedEvents = events;
         this.lastSaveMs = wallClock.monotonicMs() - beganAtMs;
         this.savedAtMs = wallClock.wallMs();
-        this.endLeftOut();
         this.logLine('INFO', 'a checkpoint is complete', { details: { ...log.checkpoint } });
       },
     );
@@ -162,13 +143,7 @@ export class NodeCheckpoints implements Checkpoints {
     this.walk = new CheckpointWalk(writer, stores, timers, this.maxRelinkedBytes);
   }
 
-  /** The log needed a checkpoint to recover, so the data that only the log had is now lost. */
-  private endLeftOut(): void {
-    if (this.leftOut?.isAny === true) this.logLine('ERROR', LOST_BY_CHECKPOINT, {});
-    this.leftOut = undefined;
-  }
-
-  private logLine(level: 'INFO' | 'WARN' | 'ERROR', message: string, fields: Record<string, unknown>): void {
+  private logLine(level: 'INFO' | 'WARN', message: string, fields: Record<string, unknown>): void {
     const { logger, nodeId } = this.parts;
     logger.log(level, 'PERSISTENCE', message, { nodeId, ...fields });
   }

@@ -198,8 +198,7 @@ export class NodePersistence {
     const resync = isRollback
       ? `catching up from other owners, since ${detail}`
       : `copied anew from other owners, since the log was damaged: ${problem}`;
-    const { notice } = this.log.checkpoints;
-    return [...(problem === undefined ? [] : [resync]), ...(notice === undefined ? [] : [notice])];
+    return problem === undefined ? [] : [resync];
   }
 
   /** Call this several times a second. */

@@ -1,10 +1,19 @@
 /**
  * Rebuilds a node's stores from its own log before it joins its cluster. Replay repeats earlier decisions and makes no
- * new ones, except that it evicts if the stores have less memory than before.
+ * new ones, except that caches evict if they have less memory than before.
  */
 import { factorInEpoch } from '#libs/control/cluster';
+import { ABSENT, EntryHeader, parseEntryBody } from '#libs/data/engine';
 import { type RecoveryVisitor, ReplayFilter, type ShardStart } from '#libs/durability/event-log';
-import { EventReader, isPartialSnapshot, readRaisedEpoch, roleOfKind, STUB_RECORD_KIND } from '#libs/data/events';
+import {
+  EVENT_KINDS,
+  EventReader,
+  isPartialSnapshot,
+  readKeyedBody,
+  readRaisedEpoch,
+  roleOfKind,
+  STUB_RECORD_KIND,
+} from '#libs/data/events';
 import { assertNever, DecodeError } from '#libs/foundation/kernel';
 import { groupOf, GROUPS_PER_PARTITION } from '#libs/durability/replication';
 import { EventApplier } from '../keyspace/event-applier.js';
@@ -12,15 +21,19 @@ import type { NodeStores } from '../node/node-stores.js';
 import { PARTITION_STATES, type PartitionOwnership } from '../context/partition-ownership.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { HybridClock } from './hybrid-clock.js';
+import { isCache, type ReplayMemory } from './replay-memory.js';
 
 export interface RestorerParts {
   readonly stores: NodeStores;
+  readonly memory: ReplayMemory;
   /** Undefined if the stores and partitions are unknown, in which case the log must be empty. */
   readonly ownership: PartitionOwnership | undefined;
   readonly clock: HybridClock;
   readonly nowMs: number;
   /** See {@link RecoveryVisitor.onBlank}. */
   onBlank(resume: () => void): void;
+  /** See {@link RecoveryVisitor.onEnd}. */
+  onEnd(): boolean;
   /** Reports the bytes read so far and the total. */
   onProgress(doneBytes: number, totalBytes: number): void;
 }
@@ -30,9 +43,7 @@ export class Restorer implements RecoveryVisitor {
   records = 0;
   /** The number of records of dropped stores. */
   orphans = 0;
-  /** The number of records that did not fit in memory. */
-  refused = 0;
-  /** The groups that lack refused records. */
+  /** The groups that lack records of a store that is no cache, because they could not be applied. */
   readonly short = new Set<number>();
   /** The replicated groups that lack records because a value of a tiered store is unreadable. */
   readonly damaged = new Set<number>();
@@ -43,7 +54,7 @@ export class Restorer implements RecoveryVisitor {
   private readonly filter = new ReplayFilter();
 
   constructor(private readonly parts: RestorerParts) {
-    this.applier = new EventApplier(parts.stores.pressured);
+    this.applier = new EventApplier(parts.memory);
   }
 
   onBlank(resume: () => void): void {
@@ -55,8 +66,11 @@ export class Restorer implements RecoveryVisitor {
     this.filter.clear();
     this.records = 0;
     this.orphans = 0;
-    this.refused = 0;
     this.short.clear();
+  }
+
+  onEnd(): boolean {
+    return this.parts.onEnd();
   }
 
   onShard(shard: ShardStart): void {
@@ -131,18 +145,34 @@ export class Restorer implements RecoveryVisitor {
     this.setState(reader.partition, PARTITION_STATES.restored);
     const store = this.parts.stores.byId.get(reader.storeId);
     if (store === undefined) return void this.orphans++;
+    const { memory } = this.parts;
+    if (memory.skips(store, reader.partition)) return;
+    const { usedBytes } = store.engine;
     const failedReads = store.tier?.disk.failedReads;
     const isApplied =
       reader.kind === STUB_RECORD_KIND ? store.tier?.restore(reader) : this.applier.apply(store, reader, timeMs);
+    if (store.engine.usedBytes > usedBytes) memory.onGrown(store, reader.partition);
     if (isApplied === true) return;
     if (store.factor > 1 && store.tier?.disk.failedReads !== failedReads)
       this.damaged.add(store.groupIn(reader.partition));
     else this.refuse(store);
   }
 
+  /** Evicts the key of the record, whose earlier value would be stale. */
   private refuse(store: StoreShards): void {
-    this.refused++;
-    this.short.add(store.groupIn(this.reader.partition));
+    const { reader } = this;
+    const { partition, buffer } = reader;
+    const keyed = { database: 0, timeMs: 0, keyOffset: 0, keyLength: 0 };
+    const header = new EntryHeader();
+    const isKeyed = reader.kind === EVENT_KINDS.entryExpirySet;
+    if (isKeyed) readKeyedBody(reader, keyed);
+    else parseEntryBody(buffer, reader.bodyOffset, reader.bodyLength, header);
+    const { database, keyOffset, keyLength } = isKeyed ? keyed : header;
+    const ref = store.engine.find(partition, database, buffer, keyOffset, keyLength);
+    if (ref !== ABSENT) store.entries.remove(partition, ref, database, buffer, keyOffset, keyLength);
+    else store.tier?.forgetKey(partition, database, buffer, keyOffset, keyLength);
+    this.parts.stores.remover.unrecorded++;
+    if (!isCache(store)) this.short.add(store.groupIn(partition));
   }
 
   /**
@@ -167,8 +197,14 @@ export class Restorer implements RecoveryVisitor {
     this.setState(partition, PARTITION_STATES.restored);
     positions.set(group, 0, 0);
     positions.void(group, epoch, sequence);
+    this.forgetGaps(group);
+  }
+
+  /** The records that the group lacked so far no longer matter. */
+  private forgetGaps(group: number): void {
     this.short.delete(group);
     this.damaged.delete(group);
+    this.parts.memory.deferred.delete(group);
   }
 
   /** As {@link drop}, for the stores that had this replication factor when the record was written. */
@@ -195,10 +231,7 @@ export class Restorer implements RecoveryVisitor {
       this.filter.remove(storeId, partition);
     }
     stores.positions.forget(partition);
-    for (const group of stores.groupsIn(partition)) {
-      this.short.delete(group);
-      this.damaged.delete(group);
-    }
+    for (const group of stores.groupsIn(partition)) this.forgetGaps(group);
     this.setState(partition, PARTITION_STATES.none);
   }
 

@@ -160,7 +160,7 @@ describe('a node with a store that is above its limit', () => {
     rig.start('s3');
     rig.wait(3_000);
     expect(entriesOf(rig, 1)).toEqual(before);
-    expect(rig.bench.logger.matching(/the log holds found no room/)).toEqual([]);
+    expect(rig.bench.startErrors).toEqual([]);
     expect(lagging(rig).slice(0, 2)).toEqual([0, 0]);
   });
 });

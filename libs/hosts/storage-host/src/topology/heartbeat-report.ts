@@ -83,7 +83,7 @@ export class HeartbeatReport {
   }
 
   private gaps(): GapReport | undefined {
-    const { stores, persistence } = this.parts;
+    const { stores } = this.parts;
     const { positions } = stores;
     if (!positions.incomplete.includes(1) || !stores.hasLostGroups) return undefined;
     const factors = new Uint8Array(positions.partitionCount);
@@ -91,10 +91,7 @@ export class HeartbeatReport {
       for (let partition = 0; partition < factors.length; partition++)
         if (positions.isLost(groupOf(partition, factor))) factors[partition] |= 1 << (factor - 1);
     }
-    return {
-      lacksMemory: persistence?.log.checkpoints.leftOut?.isAny === true || stores.memory.lacksReplicas,
-      factors,
-    };
+    return { lacksMemory: stores.memory.lacksReplicas, factors };
   }
 
   /** Describes what the data folder held at startup. */

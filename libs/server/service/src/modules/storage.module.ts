@@ -146,7 +146,8 @@ function repairOf({ repair }: HyperCacheConfig): RepairOptions {
   return { isEnabled, intervalMs, bytesPerSecond };
 }
 
-function persistenceOf({ persistence }: HyperCacheConfig): PersistenceOptions {
+function persistenceOf(config: HyperCacheConfig): PersistenceOptions {
+  const { persistence } = config;
   const { appendfsync, segmentBytes, checkpointBytes, retentionBytes, onDamage, acceptLoss } = persistence;
   const healsDamage = onDamage === 'heal';
   return {
@@ -156,6 +157,8 @@ function persistenceOf({ persistence }: HyperCacheConfig): PersistenceOptions {
     retentionBytes,
     healsDamage,
     acceptsLoss: acceptLoss,
+    // The default limit is what the machine can spare.
+    replayBytes: nodeMemoryBytes({ ...config, memory: { ...config.memory, nodeLimit: 0 } }),
     acceptsRollback: persistence.acceptRollback,
     bootId: readBootId(),
   };
