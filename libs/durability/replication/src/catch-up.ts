@@ -184,8 +184,13 @@ export class CatchUp {
   private nextSnapshot(): number | undefined {
     const { outdated } = this.groups;
     if (outdated.size === 0 || this.snapshots.size >= this.bounds.maxSnapshots) return undefined;
-    for (const group of outdated) if (this.host.canWait?.(group) !== true) return group;
-    return this.snapshots.size === 0 ? outdated.values().next().value : undefined;
+    let waiting: number | undefined;
+    for (const group of outdated) {
+      if (this.host.withholdsSnapshot?.(group) === true) continue;
+      if (this.host.canWait?.(group) !== true) return group;
+      waiting ??= group;
+    }
+    return this.snapshots.size === 0 ? waiting : undefined;
   }
 
   private beginTails(): void {

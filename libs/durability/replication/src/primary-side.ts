@@ -55,6 +55,8 @@ export interface PrimaryHost {
   send(frame: Frame): void;
   /** Starts a tail read. The host calls `onTailRecords` any number of times, then `onTailEnd`, after this returns. */
   readTail(read: TailRead): void;
+  /** Whether no snapshot of the group may begin yet. The link asks again in later turns. */
+  withholdsSnapshot?(group: number): boolean;
   /** Starts a snapshot of the group, from its first entry. */
   beginSnapshot(group: number): void;
   /**

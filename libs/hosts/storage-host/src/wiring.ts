@@ -172,6 +172,7 @@ export function wireReplication(parts: StorageParts, seals: Seals): ReplicationP
     durability: parts.durability,
     shardTimeMs: parts.shardTimeMs,
     isUnverified: () => parts.persistence?.rollback.isAdmitted === false,
+    isDistrusted: (group) => parts.persistence?.damage.isDistrusted(group) === true,
     budget: parts.snapshotBudget,
     replyFrames: intake.links.frames,
     traces: parts.traces,

@@ -1,5 +1,6 @@
 /** Storage nodes that restart with a data folder that is older than what they had acknowledged. */
 import { type ClusterChange, storeFromPreset } from '#libs/control/cluster';
+import { groupOf, REPLICATE_KINDS } from '#libs/durability/replication';
 import { get, select, set } from './client-command.js';
 import type { ClusterSettings } from './cluster-settings.js';
 import type { FolderCopy } from './sim-disk.js';
@@ -19,6 +20,9 @@ const REPLICATED: Partial<ClusterSettings> = {
 const WAIT_MS = 2_500;
 /** Long enough for the logs to be synced and reported, and for the coordinators to save the reports. */
 const SETTLE_MS = 1_700;
+const REPLICATE_SUBJECT = /\.v1\.rep\./;
+/** The offset of the kind in a REPLICATE frame. */
+const KIND_AT = 11;
 const WARNING = 'is older than what the node had acknowledged';
 
 /** Prepares a fault of st1's folder before the writes, and returns what st1 restarts with after them. */
@@ -197,6 +201,80 @@ export const ROLLBACK_SCENARIOS: readonly Scenario[] = [
     },
   },
 ];
+
+/** A node with a damaged log that has copied only some of its replicas again. */
+export const RECOPY_SCENARIOS: readonly Scenario[] = [
+  {
+    name: 'damaged-node-crashes-while-it-sends-snapshots',
+    promise: 'a replica that was copied again after damage stays valid, although the node still lacks others',
+    seeds: 1,
+    settings: REPLICATED,
+    run: (stage) => {
+      const { cluster } = stage;
+      const keys = recopySome(stage);
+      const incompleteAt = (name: string): Uint8Array | undefined =>
+        cluster.machine(name).storageNode?.nodeStores.positions.incomplete;
+      const isReplacingBoth = (): boolean =>
+        incompleteAt('st2')?.some((flag, group) => flag === 1 && incompleteAt('st3')?.[group] === 1) === true;
+      // st3 gets a record that no other node has, and st2 is behind the start of st1's log. Both need a snapshot.
+      cluster.network.interfere = ({ from, subject, payload }) => {
+        const isHeld = from === 'st1' ? payload[KIND_AT] === REPLICATE_KINDS.copyEnd : true;
+        const isAnswered = from === 'st1' && payload[KIND_AT] === REPLICATE_KINDS.poke;
+        return REPLICATE_SUBJECT.test(subject) && isHeld && !isAnswered ? { drop: true } : undefined;
+      };
+      for (const key of keys) stage.submit(stage.client(), set(key, 'acknowledged'));
+      cluster.queue.runFor(100);
+      cluster.crash('st3');
+      start(stage, 'st2');
+      cluster.queue.runFor(WAIT_MS);
+      start(stage, 'st3');
+      stage.demand(cluster.runUntil(isReplacingBoth), 'st1 does not send snapshots to both other owners');
+      stage.demand(cluster.machine('st1').storageNode?.nodeStores.hasLostGroups === true, 'st1 has all replicas');
+      cluster.queue.runFor(20);
+      cluster.crash('st1');
+      cluster.network.interfere = undefined;
+      start(stage, 'st1');
+      demandValues(stage, 'acknowledged');
+      demandCaughtUp(stage, 'st1');
+    },
+  },
+  {
+    name: 'old-copy-of-a-partly-recopied-folder',
+    promise: 'the replicas that a damaged node has copied again do not count if its folder is rolled back',
+    seeds: 1,
+    settings: REPLICATED,
+    run: (stage) => {
+      recopySome(stage);
+      const copy = folderOf(stage, 'st1');
+      start(stage, 'st2');
+      demandCaughtUp(stage, 'st1');
+      write(stage, 'all owners');
+      loseMajority(stage, () => () => copy, {});
+    },
+  },
+];
+
+/**
+ * Damages the log of st1 while st2 is down. st1 can then copy only the partitions that st3 still leads. Returns their
+ * keys.
+ */
+function recopySome(stage: Stage): readonly string[] {
+  const { cluster } = stage;
+  form(stage);
+  cluster.crash('st2');
+  write(stage, 'acknowledged');
+  cluster.queue.runFor(SETTLE_MS);
+  write(stage, 'acknowledged');
+  const keys = KEYS.filter((key) => cluster.primaryOf(key) === 'st3');
+  cluster.crash('st1');
+  cluster.machine('st1').storage.rot(0.5, '.log');
+  start(stage, 'st1');
+  cluster.queue.runFor(WAIT_MS);
+  const stores = cluster.machine('st1').storageNode?.nodeStores;
+  const isCopied = stores?.positions.incomplete[groupOf(cluster.partitionOf(keys[0]), 3)] === 0;
+  stage.demand(isCopied && stores.hasLostGroups, 'st1 has not copied just a part of its replicas');
+  return keys;
+}
 
 /** Only st1 and st2 get the writes. Then st2 is cut off, and st1 returns without them, together with st3. */
 function loseMajority(stage: Stage, fault: Fault, { beforeRestart, afterRestart }: Variation, store?: string): void {

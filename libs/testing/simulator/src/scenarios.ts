@@ -20,7 +20,7 @@ import { RELOCATION_SCENARIOS } from './relocation/relocation-scenarios.js';
 import { REPAIR_SCENARIOS } from './repair-scenarios.js';
 import { REPLICA_READ_SCENARIOS } from './replica-read-scenarios.js';
 import type { Scenario, Stage } from './stage.js';
-import { ROLLBACK_SCENARIOS } from './rollback-scenarios.js';
+import { RECOPY_SCENARIOS, ROLLBACK_SCENARIOS } from './rollback-scenarios.js';
 import { TRANSACTION_SCENARIOS } from './transactions/transaction-scenarios.js';
 import { UPGRADE_SCENARIOS } from './upgrade-scenarios.js';
 
@@ -309,6 +309,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...TRANSACTION_SCENARIOS,
   ...RELOCATION_SCENARIOS,
   ...ISOLATION_SCENARIOS,
+  ...RECOPY_SCENARIOS,
 ];
 
 function ownedBy({ cluster }: Stage, node: string): number {

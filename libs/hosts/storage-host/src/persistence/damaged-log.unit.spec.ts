@@ -3,6 +3,8 @@ import { FIRST_ID } from '#libs/data/change-feed';
 import { decodeHeartbeat, type TableStore } from '#libs/control/cluster';
 import { MemoryDisk } from '#libs/testing/disk-memory';
 import { EVENT_FORMAT_VERSION, EventBatch } from '#libs/data/events';
+import { groupOf } from '#libs/durability/replication';
+import { utf8Bytes } from '#libs/foundation/kernel';
 import type { Disk } from '#libs/foundation/ports';
 import { CONSISTENCY, consistencyFlags } from '#libs/protocol/wire';
 import { DEFAULT_STORE, MIB, StorageBench, SUBJECTS } from '../storage-bench.support.spec.js';
@@ -116,6 +118,60 @@ describe('a node whose log was damaged while it was down', () => {
     rig.wait(3_000);
     expect(rig.bench.gateway('s1', 9, 'late').call(['get', 'key3'])).toEqual(['$3\r\nnew\r\n']);
     expect(NODES.map((node) => rig.entries(node))).toEqual([200, 200, 200]);
+  });
+
+  describe('and that has copied only the first partition again', () => {
+    const MARK = 'damaged.log.txt';
+
+    function partlyCopied(): Rig {
+      const rig = new Rig();
+      rig.set('s1', KEYS, 'old');
+      for (const node of ['s2', 's3']) rig.bench.kill(node);
+      for (const partition of [1, 2, 3]) rig.bench.plan(partition, { owner: 's3', epoch: 9 });
+      rig.damage('s2');
+      rig.start('s2');
+      return rig;
+    }
+
+    function lostAfterRestart(rig: Rig): boolean[] {
+      rig.bench.kill('s1');
+      rig.bench.kill('s2');
+      rig.start('s2');
+      rig.wait(500);
+      const { positions } = rig.bench.hosts.get('s2')!.nodeStores;
+      return [0, 1].map((partition) => positions.isLost(groupOf(partition, 3)));
+    }
+
+    it('keeps that partition across restarts, until the log is damaged again', () => {
+      const rig = partlyCopied();
+      rig.wait(2_000);
+      expect([...lostAfterRestart(rig), ...lostAfterRestart(rig)]).toEqual([false, true, false, true]);
+      rig.damage('s2', FIRST_CHECKPOINT);
+      expect(lostAfterRestart(rig)).toEqual([true, true]);
+    });
+
+    it('distrusts it after a process that ignored the list has used the folder', () => {
+      const rig = partlyCopied();
+      rig.wait(2_000);
+      change(rig.bench, rig.disks.get('s2')!, 'generation.txt', () => utf8Bytes('999\n'));
+      expect(lostAfterRestart(rig)).toEqual([true, true]);
+    });
+
+    it('replaces no other replica of it before the mark lists it', () => {
+      const rig = partlyCopied();
+      rig.fault = (node, _, path) => (node === 's2' && path.includes(MARK) ? 'io' : undefined);
+      rig.wait(2_000);
+      rig.removeLog('s3');
+      rig.bench.plan(0, { owner: 's2', epoch: 10 });
+      rig.start('s3');
+      const snapshots = (): number => {
+        rig.wait(3_000);
+        return rig.bench.hosts.get('s2')!.replication!.links.links.get('s3')!.link.snapshotsBegun;
+      };
+      expect(snapshots()).toBe(0);
+      rig.fault = () => undefined;
+      expect(snapshots()).toBe(1);
+    });
   });
 
   it('lets the other of two owners, which has all committed records, begin an epoch', () => {

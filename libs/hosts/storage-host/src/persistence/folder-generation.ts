@@ -13,7 +13,8 @@ const RETRY_MS = 1_000;
 export class FolderGeneration {
   /** The generation that is durable. 0 if the file is missing or damaged, so that the folder counts as old. */
   saved = 0;
-  private wanted: number | undefined;
+  /** The generation of this process. Undefined until it is admitted. */
+  wanted: number | undefined;
   private isSaving = false;
   private retryAtMs = 0;
 
@@ -28,10 +29,9 @@ export class FolderGeneration {
     });
   }
 
-  /** Begins this process's generation. Later calls do nothing. */
-  advance(tableVersion: number, nowMs: number): void {
+  /** Begins this process's generation. Later calls do nothing. {@link tick} saves it. */
+  advance(tableVersion: number): void {
     this.wanted ??= Math.max(this.saved + 1, tableVersion);
-    this.tick(nowMs);
   }
 
   tick(nowMs: number): void {

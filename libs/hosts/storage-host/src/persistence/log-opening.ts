@@ -74,7 +74,7 @@ export class LogOpening {
     return `the storage node reads its log: ${this.percent} %`;
   }
 
-  run(done: (error: Error | undefined) => void): void {
+  run(folderGeneration: number, done: (error: Error | undefined) => void): void {
     this.beganAtMs = this.parts.clock.monotonicMs();
     this.reportAtMs = this.beganAtMs + REPORT_EVERY_MS;
     const { savedTable, mark, settings } = this.parts;
@@ -82,7 +82,7 @@ export class LogOpening {
       if (error !== undefined) return done(error);
       const open = (markError: Error | undefined): void =>
         markError === undefined ? this.open(table, 'refuse', done) : done(markError);
-      mark.load((markError) =>
+      mark.load(folderGeneration, (markError) =>
         markError === undefined && settings.acceptsRollback === true ? mark.acceptRollback(open) : open(markError),
       );
     });
@@ -123,6 +123,8 @@ export class LogOpening {
       // A folder that was copied before its first table was saved passes for that of the known process.
       const isEarlyCopy = table === undefined && savedTable.predecessors.length > 0 && !acceptsLoss;
       this.end = isEarlyCopy ? report.end : table && endOf(report);
+      // Without an end, nothing shows that this log still has the groups that were copied again.
+      if (this.end === undefined) mark.distrustAll();
       this.lacksChanges ||= mark.isRollback || report.lost !== undefined || (report.cut?.setAside.length ?? 0) > 0;
       if (restorer.damaged.size > 0) this.loseDamaged(restorer);
       if (restorer.short.size > 0) this.giveUp(restorer);
@@ -195,18 +197,18 @@ export class LogOpening {
   }
 
   /**
-   * Marks all groups as lost. The restored data is an earlier state, and may lack writes that this node acknowledged
-   * later.
+   * Marks the groups as lost that have not been copied again. Their restored data is an earlier state, and may lack
+   * writes that this node acknowledged later.
    */
   private distrust(ownership: PartitionOwnership, problem: string): void {
-    const { stores, logger, nodeId } = this.parts;
+    const { stores, mark, logger, nodeId } = this.parts;
     for (let partition = 0; partition < ownership.partitionCount; partition++) {
-      for (const group of stores.groupsIn(partition)) stores.positions.lose(group);
+      for (const group of stores.groupsIn(partition)) if (!mark.copied.has(group)) stores.positions.lose(group);
       ownership.states[partition] = PARTITION_STATES.restored;
     }
     const message =
       'the log is damaged: what it held up to there was read, and everything is copied anew from other owners';
-    logger.log('ERROR', 'PERSISTENCE', message, { nodeId, details: { problem } });
+    logger.log('ERROR', 'PERSISTENCE', message, { nodeId, details: { problem, alreadyCopied: mark.copied.size } });
   }
 
   /**

@@ -17,6 +17,7 @@ import type { HybridClock } from './hybrid-clock.js';
 import { KeptTime } from './kept-time.js';
 import { LogOpening } from './log-opening.js';
 import { LogReporter } from './log-reporter.js';
+import { MarkUpkeep } from './mark-upkeep.js';
 import { NodeLog } from './node-log.js';
 import { RollbackGuard } from './rollback-guard.js';
 import { SavedTable } from './saved-table.js';
@@ -61,6 +62,7 @@ export class NodePersistence {
   /** Records which changes in the log were made by other nodes. */
   readonly foreign: KeptSpans;
   readonly rollback: RollbackGuard;
+  readonly damage: MarkUpkeep;
   private readonly generation: FolderGeneration;
   private readonly reporter: LogReporter;
   private readonly savedTable: SavedTable;
@@ -68,7 +70,6 @@ export class NodePersistence {
   private readonly mark: DamageMark;
   private readonly time: KeptTime;
   private opening: LogOpening | undefined;
-  private isClearingMark = false;
 
   constructor(private readonly parts: NodePersistenceParts) {
     const { ports, nodeId, stores, hybridClock } = parts;
@@ -93,6 +94,7 @@ export class NodePersistence {
     });
     this.generation = new FolderGeneration(ports.disk);
     const { log, mark, generation } = this;
+    this.damage = new MarkUpkeep({ mark, generation, log, stores, logger, nodeId });
     const { state } = parts;
     const subject = parts.subjects.logReports;
     const { bootId = 0, acceptsRollback = false } = parts.settings;
@@ -170,7 +172,7 @@ export class NodePersistence {
         });
       });
     };
-    this.generation.load((error) => (error === undefined ? opening.run(onOpened) : done(error)));
+    this.generation.load((error) => (error === undefined ? opening.run(this.generation.saved, onOpened) : done(error)));
   }
 
   /**
@@ -180,7 +182,8 @@ export class NodePersistence {
   follow(table: ClusterTable, isMember: boolean): boolean {
     const { rollback } = this;
     if (!isMember) return false;
-    this.generation.advance(table.tableVersion, this.parts.ports.clock.monotonicMs());
+    this.generation.advance(table.tableVersion);
+    this.saveGeneration(this.parts.ports.clock.monotonicMs());
     this.reporter.start(table.clusterId);
     return !rollback.isAdmitted && rollback.onAdmitted(table);
   }
@@ -208,26 +211,15 @@ export class NodePersistence {
     if (rollback.position === undefined) log.tick(nowMs);
     // A node that is never admitted must leave a folder that the release which wrote it can still open.
     if (rollback.isAdmitted) log.checkpoints.tick();
-    this.generation.tick(nowMs);
+    this.saveGeneration(nowMs);
     this.reporter.report();
     this.tables.tick(nowMs);
     this.foreign.tick();
     this.time.tick(parts.shardClock.nowMs(), parts.hybridClock.wallMs);
-    if (this.mark.problem !== undefined && rollback.isAdmitted && !parts.stores.hasLostGroups) this.clearMark();
+    this.damage.tick();
   }
 
-  /** The copied replicas are synced first. Otherwise a power loss could bring the old ones back, without the mark. */
-  private clearMark(): void {
-    const { mark, log, parts } = this;
-    if (this.isClearingMark || log.events?.state !== 'writing') return;
-    this.isClearingMark = true;
-    const message = mark.isRollback
-      ? 'this node has caught up after the rollback of its data folder'
-      : 'all that a damaged log held has been copied anew';
-    log.events.whenSynced((error) => {
-      this.isClearingMark = false;
-      if (error === undefined)
-        mark.clear(() => parts.ports.logger.log('INFO', 'PERSISTENCE', message, { nodeId: parts.nodeId }));
-    });
+  private saveGeneration(nowMs: number): void {
+    if (!this.damage.holdsGeneration) this.generation.tick(nowMs);
   }
 }

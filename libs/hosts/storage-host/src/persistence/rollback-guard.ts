@@ -50,7 +50,9 @@ export class RollbackGuard {
   onRecovered({ generation, end }: RecoveredFolder): void {
     const { mark, bootId } = this.parts;
     if (mark.isRollback) this.distrust();
-    else if (mark.problem === undefined && end !== undefined) this.position = { generation, bootId, end };
+    // A folder needs the check as soon as the node would vouch for any of its groups.
+    const isTrusted = mark.problem === undefined || mark.copied.size > 0;
+    if (isTrusted && end !== undefined) this.position = { generation, bootId, end };
   }
 
   /** Handles the coordinators' refusal. Calls `onSettled` once the node can be admitted. */
@@ -106,7 +108,8 @@ export class RollbackGuard {
     const { ownership } = this.parts.state;
     for (const factor of new Set(factors)) {
       for (let partition = 0; factor > 1 && partition < ownership.partitionCount; partition++) {
-        this.parts.stores.positions.lose(groupOf(partition, factor));
+        const group = groupOf(partition, factor);
+        if (!this.parts.mark.copied.has(group)) this.parts.stores.positions.lose(group);
         ownership.states[partition] = PARTITION_STATES.restored;
       }
     }

@@ -80,6 +80,8 @@ export interface NodeReplicationParts {
   shardTimeMs(): number;
   /** Whether the data folder may still turn out to be an old copy. */
   isUnverified(): boolean;
+  /** Whether a restart would take the group for lost, after damage to the log. */
+  isDistrusted(group: number): boolean;
   /** Runs an action that decodes a message from another node. A malformed message is dropped and counted. */
   guard(action: () => void): void;
   /** Called when this node starts or stops serving a group of the partition. */
@@ -630,6 +632,7 @@ export class NodeReplication {
       onAcknowledged: (group, peer, sequence) => this.onAcknowledged(group, peer, sequence),
       onForgotten: (group, peer) => leadership.tracker.forget(group, leadership.numbers.of(peer)),
       mayReplace: (group, peer, last) => this.mayReplace(group, peer, last),
+      isDistrusted: (group) => this.parts.isDistrusted(group),
       canWait: (group, peer) => this.canWait(partitionOf(group), peer),
       nowMs: () => this.nowMs,
     };

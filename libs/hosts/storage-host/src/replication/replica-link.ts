@@ -38,6 +38,8 @@ export interface ReplicaLinkParts {
   mayReplace(group: number, peer: string, last: Position): boolean;
   /** See {@link PrimaryHost.canWait}. */
   canWait(group: number, peer: string): boolean;
+  /** Whether a restart of this node would take the group for lost. */
+  isDistrusted(group: number): boolean;
   readonly scheduleTurn: () => void;
   nowMs(): number;
 }
@@ -116,6 +118,11 @@ export class ReplicaLink implements PrimaryHost {
   /** Shows the turn's events to the snapshots in progress. Call it before the link sends them. */
   follow(events: EventBatch): void {
     if (this.snapshots.size > 0) for (const { position } of this.snapshots.values()) position.follow(events);
+  }
+
+  /** A snapshot clears the other replica. If this one did not survive a crash, no complete replica might be left. */
+  withholdsSnapshot(group: number): boolean {
+    return this.parts.isDistrusted(group);
   }
 
   beginSnapshot(group: number): void {
