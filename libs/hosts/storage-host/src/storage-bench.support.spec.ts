@@ -2,6 +2,7 @@
 import {
   type ClusterTable,
   encodeClusterTable,
+  encodePingReply,
   FEATURE_LEVEL,
   NO_NODE,
   settledPartition,
@@ -212,6 +213,17 @@ export class StorageBench {
   /** By how much a node's clock is ahead. */
   readonly aheadMs = new Map<string, number>();
 
+  private readonly coordinatorIds: string[] = [];
+
+  /** Lists a leading coordinator in later tables. It answers pings, so a primary without its replicas is not cut off. */
+  listCoordinator(): void {
+    this.coordinatorIds.push('c1');
+    this.coordinator.subscribe(SUBJECTS.ping('c1'), ({ replyTo }) => {
+      const lag = { isLeader: true, partitions: 0, tableVersion: this.tableVersion };
+      this.coordinator.publish(replyTo!, encodePingReply({ incarnation: 1, wallMs: 0, turnMs: 0, lag }));
+    });
+  }
+
   makeTable(incarnationOf = (nodeId: string) => this.hosts.get(nodeId)?.incarnation ?? 1): ClusterTable {
     const ids = [...this.hosts.keys()];
     return {
@@ -232,9 +244,9 @@ export class StorageBench {
         const movingFrom = owners.length > 0 ? place : partition.primary;
         return { ...partition, movingTo: ids.indexOf(movingTo), movingFrom, moveId };
       }),
-      nodes: ids.map((nodeId) => ({
+      nodes: [...ids, ...this.coordinatorIds].map((nodeId) => ({
         nodeId,
-        role: 'storage-node',
+        role: ids.includes(nodeId) ? 'storage-node' : 'coordinator',
         incarnation: incarnationOf(nodeId),
         softwareVersion: '0',
         endpoints: { host: 'h', respPort: 0, httpPort: 0, adminPort: 0 },

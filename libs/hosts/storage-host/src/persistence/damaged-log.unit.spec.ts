@@ -385,6 +385,7 @@ describe('a node whose log was removed while it was down', () => {
 
     it('leads with nothing if no other owner returns', () => {
       const rig = withOnlyCopyDown();
+      rig.bench.listCoordinator();
       rig.bench.kill('s3');
       rig.bench.down.add('s3');
       rig.lead('s2');
