@@ -1,6 +1,6 @@
 /**
  * Notices that this primary is cut off, so that it stops executing operations at ONE, which a failover would lose. It may
- * continue in a group while it hears a majority of the owners, or a leading coordinator that has no later table. Replies at
+ * continue in a group while a majority of the owners responds, or a leading coordinator that has no later table. Replies at
  * higher levels wait for a majority anyway. See "Cut-off primaries" in docs/internals/ownership.md.
  */
 import { LEASE_MARGIN, OWNERSHIP_TIMES } from '#libs/durability/ownership';
