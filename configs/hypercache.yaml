@@ -18,7 +18,7 @@ cluster: # Node identity, cluster formation and membership
   formation_delay_ms: 1500 # Time from the first ready storage node until a new cluster forms with the nodes present.
   partitions: 256 # Number of partitions, a power of two. Fixed when the cluster forms.
   replication_factor: 1 # Default number of replicas of each entry, primary included, each on a different storage node.
-  consistency: one # Consistency level of new stores that name none. At one, a failover can lose acknowledged writes.
+  consistency: quorum # Consistency level of new stores that name none. At one, a failover can lose acknowledged writes.
   durable: false # Whether the coordinators make the store default durable, also in an existing cluster. Turning it off changes no store.
   history: 0 # How long the store default keeps entry history, also in standalone mode. In an existing store, it turns history on or extends it, but never shortens it or turns it off.
   # max_history: # The MAXHISTORY of the store default. In an existing store, it raises the limit but never lowers it. Default: the store’s own.
@@ -180,7 +180,7 @@ tls: # TLS for clients of the gateway
 
 stores: # The stores. A store named default is added if it is not listed.
   - name: default # Name for SELECT <name> and REST. The store default holds the numbered databases.
-    # type: # Preset that supplies the default eviction policy and lifetimes. Default: general, but with memory.default_policy.
+    # type: # Preset of a cache, which supplies the default eviction policy and lifetimes. Default: general, but with memory.default_policy.
     # memory_limit: # Memory limit on each storage node; 0 for only the node’s limit. Default: memory.default_limit.
     # policy: # Eviction policy. Redis’s maxmemory-policy names are also accepted. Default: memory.default_policy without a type, otherwise by type: general sieve, session session, ttl-only ttl-only.
     # eviction_scope: # Which entries may be evicted: all, or volatile for those with an expiry. Default: by type: general all, session all, ttl-only volatile.
@@ -196,7 +196,7 @@ stores: # The stores. A store named default is added if it is not listed.
     history_ms: 0 # How long entry history is kept for HISTORY, GETAT and RESTORE-TO; 0 to disable.
     max_history: 1gb # Disk limit for the history on each storage node, current values included.
     # consistency: # Default consistency level: how many replicas must have a write before it is acknowledged. Default: cluster.consistency; one with failover available, replica reads or near filters.
-    # failover: # Behaviour when replicas are down. safe waits for a majority; available serves from the remaining ones and may lose writes. Default: available; safe with consistency quorum and all.
+    # failover: # Behaviour when replicas are down. safe waits for a majority; available serves from the remaining ones and may lose writes. Default: safe; available with consistency one.
     conflicts: last-writer-wins # Which change wins when two nodes changed a key independently. merge adds up integer changes.
     replica_staleness_ms: 0 # Maximum lag of a replica that serves reads at ONE; 0 to read only from the primary.
     # ttl_prefixes: [] # Default TTLs by key prefix, each with prefix and ttl_ms. The longest match applies. Default: none.
@@ -209,7 +209,7 @@ stores: # The stores. A store named default is added if it is not listed.
 memory: # Memory limits
   node_limit: 0 # Memory limit of all stores on one storage node; 0 for 60 % of the machine’s or container’s memory.
   default_limit: 0 # Default memory limit of a store on each storage node; 0 for only the node’s limit.
-  default_policy: sieve # Eviction policy of new stores that name neither a policy nor a type. With noeviction, a full store refuses writes.
+  default_policy: noeviction # Eviction policy of new stores that name neither a policy nor a type. With noeviction, a full store refuses writes.
   pressure: # Memory pressure thresholds, in percent of a store’s limit and in ascending order
     clean_percent: 85 # Usage at which the space of removed entries is reclaimed eagerly.
     evict_percent: 90 # Usage at which background eviction starts.

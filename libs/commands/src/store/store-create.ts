@@ -18,7 +18,7 @@ export const storeCreate = defineGatewayCommand({
   since: 'hypercache',
   uses: namedStore(2),
   summary:
-    'Creates a store. Its type supplies the defaults of omitted options. Keys with the same TOGETHER prefix share a partition, which holds about 8 GiB of short entries.',
+    'Creates a store. By default it acknowledges writes at QUORUM, and evicts only if it has a TYPE or a POLICY. Keys with the same TOGETHER prefix share a partition, which holds about 8 GiB of short entries.',
   complexity: 'O(1)',
   arguments: [{ name: 'name', type: 'string' }, ...STORE_OPTION_DOCS],
   run,

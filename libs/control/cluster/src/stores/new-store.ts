@@ -1,4 +1,4 @@
-/** The definition of a new store, however it is created. */
+/** The definition of a new store, however it is created. It keeps every acknowledged write unless an option says otherwise. */
 import type { ConsistencyLevel } from './store-consistency.js';
 import {
   DEFAULT_REPLICATION_FACTOR,
@@ -22,8 +22,8 @@ export interface NewStoreDefaults {
 
 export const NEW_STORE_DEFAULTS: NewStoreDefaults = {
   replicas: DEFAULT_REPLICATION_FACTOR,
-  consistency: 'one',
-  policy: 'sieve',
+  consistency: 'quorum',
+  policy: 'noeviction',
 };
 
 export type NewStoreOptions = Omit<StoreOverrides, 'filter'> & {

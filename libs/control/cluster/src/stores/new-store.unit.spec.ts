@@ -10,10 +10,7 @@ import { storeFaults } from './store-faults.js';
 const SAFE = { consistency: 'quorum', failover: 'safe' };
 const FAST = { consistency: 'one', failover: 'available' };
 
-const KEEPING = { ...NEW_STORE_DEFAULTS, consistency: 'quorum', policy: 'noeviction' };
-const kept = (options) => newStore(options, KEEPING);
-
-describe('a new store, if the defaults are quorum and noeviction', () => {
+describe('a new store', () => {
   it.each([
     [{}, { ...SAFE, type: 'general', policy: 'noeviction' }],
     [
@@ -42,13 +39,11 @@ describe('a new store, if the defaults are quorum and noeviction', () => {
       { ...SAFE, policy: 'noeviction', replicas: 3 },
     ],
   ])('with %j has %j', (options, expected) => {
-    const store = kept({ name: 's', ...options });
+    const store = newStore({ name: 's', ...options });
     expect(store).toMatchObject(expected);
     expect(storeFaults(store)).toEqual([]);
   });
-});
 
-describe('a new store', () => {
   it('has the preset of its type with one and sieve, unless it is durable', () => {
     const defaults = { ...NEW_STORE_DEFAULTS, consistency: 'one', policy: 'sieve' };
     expect(newStore({ name: 's' }, defaults)).toEqual(storeFromPreset('general', { name: 's' }));
@@ -70,7 +65,7 @@ it('warns only of stores that have the same factor above 1, and another failover
     { name: 'single' },
     { name: 'lone', ...FAST },
     { name: 'cache', replicas: 3, ...FAST },
-  ].map((options) => kept(options));
+  ].map((options) => newStore(options));
   expect(stores.map((store) => sharedFailoverWarning(store, stores))).toEqual([
     expect.stringMatching(/fail over with jobs .*: cache$/),
     expect.stringMatching(/fail over with safe .*: cache$/),
@@ -92,9 +87,9 @@ describe('the store of consumer groups', () => {
     after(EMPTY_CLUSTER_STATE, {
       ...{ type: 'FormCluster', clusterId: 'id', clusterName: 'name', hashSeed: 1, owners: [[0]] },
       nodes: [{ ...node, nodeId: 'a', endpoints }],
-      stores: [{ id: 0, ...kept({ name: 'default', replicas: 3, ...options }) }],
+      stores: [{ id: 0, ...newStore({ name: 'default', replicas: 3, ...options }) }],
     });
-  const create = (options) => ({ type: 'CreateStore', definition: kept(options) });
+  const create = (options) => ({ type: 'CreateStore', definition: newStore(options) });
   const alter = (name, changes) => ({ type: 'AlterStore', name, changes });
   const groups = (replicas) => create({ name: GROUP_STORE, type: 'ttl-only', replicas, ...FAST });
   const wide = (options) => create({ name: 'wide', replicas: 5, ...options });

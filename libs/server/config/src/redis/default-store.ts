@@ -2,7 +2,6 @@
 import { DEFAULT_STORE_NAME, isRandom, type StoreChanges } from '#libs/control/cluster';
 import { storeDefaults, type HyperCacheConfig } from '../sections/hypercache-config.js';
 import { storeDefinition } from '../sections/stores-config.js';
-import { parseBytes } from '../schema/values.js';
 import { isTree } from '../sources/yaml-values.js';
 import type { Merge } from './merge.js';
 
@@ -46,10 +45,4 @@ export function applyDefaultStore(merge: Merge): void {
   }
   const origin = listed?.origin ?? given[0].directive.origin;
   merge.layer.set('stores', { value: list.toSpliced(at, 1, store), origin, innerOrigins });
-  const hasPolicy = store['policy'] !== undefined || merge.layer.has('memory.default_policy');
-  if (!hasPolicy && (parseBytes(store['memory_limit']) ?? 0) > 0) {
-    merge.warnings.push(
-      'maxmemory: keys are evicted at the limit; for the Redis default, set maxmemory-policy noeviction',
-    );
-  }
 }

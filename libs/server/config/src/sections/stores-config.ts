@@ -98,7 +98,7 @@ export class StoreConfig {
   name: string = DEFAULT_STORE_NAME;
 
   @ChoiceSetting({
-    doc: 'Preset that supplies the default eviction policy and lifetimes.',
+    doc: 'Preset of a cache, which supplies the default eviction policy and lifetimes.',
     defaultText: '`general`, but with `memory.default_policy`',
     choices: STORE_TYPES,
     omittable: true,
@@ -221,7 +221,7 @@ export class StoreConfig {
     doc:
       'Behaviour when replicas are down. `safe` waits for a majority; `available` serves from the remaining ones ' +
       'and may lose writes.',
-    defaultText: '`available`; `safe` with consistency `quorum` and `all`',
+    defaultText: '`safe`; `available` with consistency `one`',
     choices: FAILOVER_MODES,
     omittable: true,
   })
