@@ -253,39 +253,40 @@ async function endGathering(): Promise<void> {
   await addBallast();
 }
 
-describe('without a command', () => {
-  afterEach(endGathering, TIMEOUT_MS);
+const gathering = (title: string, test: () => Promise<void>): void =>
+  describe('without a command', () => {
+    afterEach(endGathering, TIMEOUT_MS);
+    timed(title, test);
+  });
 
-  inTurn('target', timed)('BullMQ is gathered, although a storage node is killed', () => gatherWithKill(queuePrimary));
+inTurn('target', gathering)('BullMQ is gathered, although a storage node is killed', () =>
+  gatherWithKill(queuePrimary),
+);
 
-  inTurn('gateway', timed)('BullMQ is gathered, although the leading gateway is killed', () =>
-    gatherWithKill(async () => driver),
-  );
+inTurn('gateway', gathering)('BullMQ is gathered, although the leading gateway is killed', () =>
+  gatherWithKill(async () => driver),
+);
 
-  describeWith(PROGRAM_PREREQUISITES, 'programs in other languages', () => {
-    inTurn('source and leader', timed)('RQ, Sidekiq and Celery are gathered, and django-redis is not', async () => {
-      const start = (...words: string[]) =>
-        new Program([PYTHON, ...words], { REDIS_URL: `redis://127.0.0.1:${driver.ports.respPort}` });
-      await startWith(GATHERED);
-      await gatherAtDriver('yes');
-      const programs = [
-        start('-m', 'celery', '--app', 'celery_app', 'worker', '--pool', 'solo'),
-        start('queues_app.py'),
-      ];
-      try {
-        await until(
-          'three prefixes are gathered',
-          async () => {
-            for (const { isRunning, output } of programs) expect(isRunning || output).toBe(true);
-            await sleep(500);
-            return (await gathered()).length >= 3;
-          },
-          2 * PATIENCE_MS,
-        );
-      } finally {
-        await Promise.all(programs.map((program) => program.stop()));
-      }
-      expect(await gathered()).toEqual(['queue', 'rq:', 'unacked']);
-    });
+describeWith(PROGRAM_PREREQUISITES, 'programs in other languages', () => {
+  inTurn('source and leader', gathering)('RQ, Sidekiq and Celery are gathered, and django-redis is not', async () => {
+    const start = (...words: string[]) =>
+      new Program([PYTHON, ...words], { REDIS_URL: `redis://127.0.0.1:${driver.ports.respPort}` });
+    await startWith(GATHERED);
+    await gatherAtDriver('yes');
+    const programs = [start('-m', 'celery', '--app', 'celery_app', 'worker', '--pool', 'solo'), start('queues_app.py')];
+    try {
+      await until(
+        'three prefixes are gathered',
+        async () => {
+          for (const { isRunning, output } of programs) expect(isRunning || output).toBe(true);
+          await sleep(500);
+          return (await gathered()).length >= 3;
+        },
+        2 * PATIENCE_MS,
+      );
+    } finally {
+      await Promise.all(programs.map((program) => program.stop()));
+    }
+    expect(await gathered()).toEqual(['queue', 'rq:', 'unacked']);
   });
 });
