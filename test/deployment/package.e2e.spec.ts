@@ -306,7 +306,6 @@ inTurn('without LevelDB', describe)('on a platform without a binary of LevelDB',
     for (const [folder, words] of Object.entries(STORES)) {
       const server = await installed.launch(startIn(folder));
       expect(await installed.redisCli(server.respPort, ...words)).toBe('OK');
-      // A new history removes its first database and creates another, so a stop in between would leave none.
       if (folder === 'history')
         await until('the history has begun', async () =>
           /^history_since_ms\n[1-9]/m.test(await installed.redisCli(server.respPort, 'STORE', 'INFO', 'default')),
@@ -340,6 +339,15 @@ inTurn('without LevelDB', describe)('on a platform without a binary of LevelDB',
       const before = contentsOf(folder);
       await expect(installed.run(startIn(folder))).rejects.toThrow(REASON);
       expect(contentsOf(folder)).toEqual(before);
+    },
+    RUN_LIMIT_MS,
+  );
+
+  it(
+    'a data folder is refused if its server stopped before it had created the database of a history',
+    async () => {
+      rmSync(join(project, 'history/history'), { recursive: true, force: true });
+      await expect(installed.run(startIn('history'))).rejects.toThrow(REASON);
     },
     RUN_LIMIT_MS,
   );

@@ -35,7 +35,7 @@ export function orderedPortsOf(
     orderedFault = (error as Error).message;
   }
   const reason = `needs LevelDB, which cannot be loaded: ${orderedFault}`;
-  const saved = savedStoreInLevel(dataDir);
+  const saved = savedStoreInLevel(dataDir, role);
   if (saved !== undefined) throw new StartError(`persistence.data_dir: the store '${saved}' in ${dataDir} ${reason}`);
   const configured = role === 'standalone' ? stores.find(needsOrderedStore) : undefined;
   if (configured !== undefined) throw new StartError(`stores: the store '${configured.name}' ${reason}`);
@@ -45,11 +45,15 @@ export function orderedPortsOf(
   return { orderedFault };
 }
 
-/** A node that never had the library has no database, even if its cluster has such a store. */
-function savedStoreInLevel(folder: string): string | undefined {
+/**
+ * A node that never had the library has no database, even if its cluster has such a store. A standalone server had the library
+ * when it created the store, but may have stopped before it had created the database.
+ */
+function savedStoreInLevel(folder: string, role: Role): string | undefined {
   const tableFile = join(folder, TABLE_FILE);
   const isDatabase = (name: string): boolean => existsSync(join(folder, name, 'CURRENT'));
-  if (!existsSync(tableFile) || !readdirSync(folder).some(isDatabase)) return undefined;
+  if (!existsSync(tableFile)) return undefined;
+  if (role !== 'standalone' && !readdirSync(folder).some(isDatabase)) return undefined;
   // The recovery refuses a malformed file, with advice.
   return unlessMalformed(() => decodeSavedTable(readFileSync(tableFile)))?.stores.find(needsOrderedStore)?.name;
 }
