@@ -79,7 +79,9 @@ describe('a store with little memory', () => {
       const errors = await fill(ledger, 'row', 8_000, async () => {
         expect(await used('ledger')).toBeLessThanOrEqual(MIB);
       });
-      expect(new Set(errors)).toEqual(new Set([OOM]));
+      expect(new Set(errors)).toEqual(
+        new Set([`${OOM} To make the store a cache that evicts: STORE ALTER ledger POLICY sieve`]),
+      );
       expect(await metric('memory_refusals_total', 'store="ledger"')).toBe(errors.length);
       expect(await ledger.get('row:0')).toBe(VALUE);
       expect(await metric('evictions_total', 'store="ledger",cause="pressure"')).toBe(0);

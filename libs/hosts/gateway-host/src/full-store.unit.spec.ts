@@ -3,25 +3,30 @@ import { coordinatorRig, multi } from './transactions/coordinator-rig.support.sp
 
 const LIMIT_BYTES = 2 ** 20;
 
+/** Returns a function that runs commands on three replicas at QUORUM, and two hash tags with different primaries. */
+function clusterWith(store: object, storage: object = {}) {
+  const rig = coordinatorRig({
+    store: { policy: 'noeviction', consistency: 'quorum', ...store },
+    storage,
+    isKept: true,
+  });
+  const client = rig.cluster.client();
+  const run = (...commands: (string | string[])[]): string => {
+    client.post(...commands);
+    let replies = '';
+    rig.until(() => (replies += client.socket.take()) !== '' && client.session.awaitedReplies === 0);
+    return replies;
+  };
+  const [a, b] = rig.keys.map((key) => `{${key}}`);
+  return { cluster: rig.cluster, run, a, b };
+}
+
 describe.each([
   ['its own limit', { memoryLimitBytes: LIMIT_BYTES }, {}],
   ["the node's limit", {}, { nodeMemoryBytes: LIMIT_BYTES }],
 ])('a store without eviction at %s', (_limit, store, storage) => {
   it('accepts the ways out at QUORUM, within a bound, and keeps them on every replica and after a restart', () => {
-    const rig = coordinatorRig({
-      store: { ...store, policy: 'noeviction', consistency: 'quorum' },
-      storage,
-      isKept: true,
-    });
-    const { cluster } = rig;
-    const [a, b] = rig.keys.map((key) => `{${key}}`);
-    const client = cluster.client();
-    const run = (...commands: (string | string[])[]): string => {
-      client.post(...commands);
-      let replies = '';
-      rig.until(() => (replies += client.socket.take()) !== '' && client.session.awaitedReplies === 0);
-      return replies;
-    };
+    const { cluster, run, a, b } = clusterWith(store, storage);
     run(['SET', `${a}0`, 'x'.repeat(3_000)], `SADD ${a}s 1 2 3`, `HSET ${a}h f v g v`);
     const keys: string[] = [];
     for (let isFull = false; !isFull;) {
@@ -55,5 +60,30 @@ describe.each([
     cluster.cutOff('s3', true);
     cluster.addStorage('s3', storage);
     expect(stateOf('s3')).toEqual(state);
+  });
+});
+
+describe('the error of a full store', () => {
+  const OOM = "OOM command not allowed when used memory > 'maxmemory'.";
+  const VALUE = 'x'.repeat(20_000);
+
+  it.each([
+    [{}, `${OOM} To make the store a cache that evicts: STORE ALTER default POLICY sieve`],
+    [{ durable: true }, OOM],
+    [{ policy: 'lru', evictionScope: 'volatile' }, OOM],
+  ])('names the command that makes it a cache only if that applies: %j', (store, text) => {
+    const { run, a, b } = clusterWith({ ...store, memoryLimitBytes: LIMIT_BYTES });
+    for (let i = 0; i < 60; i++) run(['SET', `${a}${i}`, VALUE]);
+    run(...Array.from({ length: 200 }, (_, i) => ['SET', `fill:${i}`, 'x'.repeat(1_000)]));
+    const set = "return redis.pcall('SET', KEYS[#KEYS], ARGV[1])";
+    for (const commands of [
+      [['SET', a, VALUE]],
+      [['RPUSH', a, VALUE]],
+      multi(['SET', a, VALUE]),
+      multi(['SET', a, VALUE], ['SET', b, VALUE]),
+      [['EVAL', set, '1', a, VALUE]],
+      [['EVAL', `redis.call('GET', KEYS[1]) ${set}`, '2', b, a, VALUE]],
+    ])
+      expect([commands.flat()[0], run(...commands).match(/OOM.*/g)]).toEqual([commands.flat()[0], [text]]);
   });
 });

@@ -1,6 +1,6 @@
 /** A store's maximum TTL also applies to entries that were written before it was set. */
 import { MemoryDisk } from '#libs/testing/disk-memory';
-import { MemoryRig, OOM, storeOf } from '../memory/memory-rig.support.spec.js';
+import { MemoryRig, OOM_WITH_ADVICE, storeOf } from '../memory/memory-rig.support.spec.js';
 import { ReplicatedBench } from '../replication/replicated-bench.support.spec.js';
 import { DEFAULT_STORE, MIB, StorageBench } from '../storage-bench.support.spec.js';
 
@@ -26,7 +26,7 @@ describe('a lowered maximum TTL', () => {
   it('frees memory in a full store without eviction', () => {
     const full = { policy: 'noeviction', timestamps: true, memoryLimitBytes: MIB } as const;
     const rig = new MemoryRig([storeOf('general', full)]);
-    expect(rig.fill(10_000)).toContain(OOM);
+    expect(rig.fill(10_000)).toContain(OOM_WITH_ADVICE);
     rig.wait(2_000);
     rig.define(storeOf('general', { ...full, maxTtlMs: 1_000 }));
     rig.wait(1_000);
@@ -36,7 +36,7 @@ describe('a lowered maximum TTL', () => {
   it('keeps entries for exactly that TTL in a store that is too full for creation times', () => {
     const full = { policy: 'noeviction', memoryLimitBytes: MIB } as const;
     const rig = new MemoryRig([storeOf('general', full)]);
-    expect(rig.fill(10_000)).toContain(OOM);
+    expect(rig.fill(10_000)).toContain(OOM_WITH_ADVICE);
     const count = entriesOf(rig);
     rig.define(storeOf('general', { ...full, maxTtlMs: 3_000 }));
     rig.wait(2_000);
@@ -48,7 +48,7 @@ describe('a lowered maximum TTL', () => {
   it('removes entries on time even without memory for expiries', () => {
     const full = { policy: 'noeviction', memoryLimitBytes: MIB } as const;
     const rig = new MemoryRig([storeOf('general', full)], { nodeMemoryBytes: MIB });
-    expect(rig.fill(60_000, 1)).toContain(OOM);
+    expect(rig.fill(60_000, 1)).toContain(OOM_WITH_ADVICE);
     const count = entriesOf(rig);
     rig.define(storeOf('general', { ...full, maxTtlMs: 5_000 }));
     rig.wait(3_000);

@@ -115,8 +115,10 @@ export class WriteAdmission {
       statistics.refusals++;
       const maxBytes = Math.max(0, this.pressured.largestNow(store) - ENTRY_OVERHEAD_BYTES);
       const details = `${bytes} bytes, and store '${definition.name}' takes up to ${maxBytes} on this node`;
-      const full = store.engine.isFull(scope.partitionOf(keyIndex)) ? 'PARTITION_FULL' : 'OUT_OF_MEMORY';
-      reply.error(outcome === 'too large' ? `${errorText(tooLarge)}: ${details}` : errorText(full));
+      const full = store.engine.isFull(scope.partitionOf(keyIndex))
+        ? errorText('PARTITION_FULL')
+        : store.outOfMemoryText;
+      reply.error(outcome === 'too large' ? `${errorText(tooLarge)}: ${details}` : full);
     }
     return false;
   }

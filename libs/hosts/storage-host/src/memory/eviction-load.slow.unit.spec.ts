@@ -1,7 +1,7 @@
 /** Eviction and memory limits, as clients of a storage node see them. */
 import fc from 'fast-check';
 import { POLICY_NAMES } from '#libs/data/engine';
-import { MemoryRig, OK, OOM, storeOf } from './memory-rig.support.spec.js';
+import { MemoryRig, OK, OOM, OOM_WITH_ADVICE, storeOf } from './memory-rig.support.spec.js';
 import { explorationSize } from '../../../../../test/support/long-run.js';
 import { MIB } from '../storage-bench.support.spec.js';
 
@@ -48,7 +48,7 @@ describe('a store that fills up', () => {
   it('replies OOM if nothing may be evicted, and accepts writes again once memory is free', () => {
     const rig = new MemoryRig([storeOf('general', { memoryLimitBytes: MIB, policy: 'noeviction' })]);
     const bad = rig.fill(20_000);
-    expect(new Set(bad)).toEqual(new Set([OOM]));
+    expect(new Set(bad)).toEqual(new Set([OOM_WITH_ADVICE]));
     expect(rig.evicted).toEqual([]);
     expect(rig.store().statistics.refusals).toBe(bad.length);
     expect(rig.store().engine.usedBytes).toBeGreaterThan(0.97 * MIB);
@@ -74,7 +74,7 @@ describe('a store that fills up', () => {
     const replies = rig.runAll(Array.from({ length: entries }, (_, i) => ['expire', `fill${i}`, '100']));
     expect(replies.filter((reply) => reply.startsWith('-'))).toEqual([]);
     expect(rig.store().engine.usedBytes).toBeLessThanOrEqual(MIB * (1 + overdrawnShare));
-    expect(rig.run('set', 'more', 'x'.repeat(bytes))).toBe(OOM);
+    expect(rig.run('set', 'more', 'x'.repeat(bytes))).toBe(OOM_WITH_ADVICE);
     rig.wait(101_000);
     expect(rig.fill(entries / 5, bytes, 'more')).toEqual([]);
   });
@@ -95,7 +95,7 @@ describe('a store that fills up', () => {
     ['noeviction', 'all', 's3-fifo'],
   ] as const)('accepts every write after its policy changes from %s (%s) to %s', (before, evictionScope, policy) => {
     const rig = new MemoryRig([storeOf('general', { memoryLimitBytes: MIB, policy: before, evictionScope })], {}, 64);
-    expect(rig.fill(9_500).at(-1)).toBe(OOM);
+    expect(rig.fill(9_500).at(-1)).toBe(before === 'noeviction' ? OOM_WITH_ADVICE : OOM);
     rig.define(storeOf('general', { memoryLimitBytes: MIB, policy }));
     expect(rig.fill(300, 100, 'next')).toEqual([]);
   });
@@ -194,7 +194,7 @@ describe('a limit that is lowered', () => {
     rig.fill(10_000);
     rig.define(storeOf('general', { memoryLimitBytes: MIB, policy: 'noeviction' }));
     rig.wait(500);
-    expect(rig.run('set', 'more', 'x'.repeat(1000))).toBe(OOM);
+    expect(rig.run('set', 'more', 'x'.repeat(1000))).toBe(OOM_WITH_ADVICE);
     expect(rig.run('get', 'fill9999')).toContain('xxx');
     rig.define(storeOf('general', { memoryLimitBytes: MIB }));
     for (let i = 0; i < 20; i++) rig.wait(100);

@@ -1,6 +1,6 @@
 /** Writes that need much room at once: large values, and several entries that are stored together or not at all. */
 import fc from 'fast-check';
-import { MemoryRig, OK, OOM, storeOf } from '../memory/memory-rig.support.spec.js';
+import { MemoryRig, OK, OOM_WITH_ADVICE, storeOf } from '../memory/memory-rig.support.spec.js';
 import { MIB } from '../storage-bench.support.spec.js';
 
 /** What a call of a few milliseconds evicts. */
@@ -108,7 +108,7 @@ describe('several entries that are set together', () => {
         const keys = lengths.map((_, i) => `m${group}-${i}`);
         rig.run('del', ...keys);
         const reply = rig.run('mset', ...lengths.flatMap((length, i) => [keys[i], 'x'.repeat(length)]));
-        expect([OK, OOM]).toContain(reply);
+        expect([OK, OOM_WITH_ADVICE]).toContain(reply);
         expect(present(rig, keys)).toBe(reply === OK ? keys.length : 0);
         if (reply === OK) stored++;
         else refused++;

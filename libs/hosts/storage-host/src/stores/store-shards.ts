@@ -17,6 +17,7 @@ import type { ChangeObserver } from './change-observer.js';
 import { FilteredEngine } from './filtered-engine.js';
 import { KeptReplies } from './kept-replies.js';
 import { KeyHomes } from './key-homes.js';
+import { outOfMemoryText } from './out-of-memory-text.js';
 import { OwnGrowth } from './own-growth.js';
 import { OwnPart } from './own-part.js';
 import { PressureMarks, type Pressure } from './pressure-marks.js';
@@ -85,6 +86,8 @@ export class StoreShards {
   consistency: Consistency;
   /** A copy of the definition's field, for the request path. */
   isDurable: boolean;
+  /** The error line for a write that does not fit. */
+  outOfMemoryText: string;
   /** Whether the store is durable, and this node leads a partition in which it has no second replica. */
   refusesWrites = false;
   /** Whether writes are deferred, because the store's history cannot keep up. */
@@ -128,6 +131,7 @@ export class StoreShards {
     this.ownPart = new OwnPart(this.engine, this.entries.storedAtMs, this.heldPartitions, this.sharesEviction);
     this.consistency = CONSISTENCY[definition.consistency];
     this.isDurable = definition.durable;
+    this.outOfMemoryText = outOfMemoryText(definition);
     this.entries.configure(definition.filter);
     this.isMerged = isMerged(definition);
     this.isNoted = this.isMerged || definition.changes !== 'off';
@@ -172,6 +176,7 @@ export class StoreShards {
     this.definition = definition;
     this.followPlacement();
     this.isDurable = definition.durable;
+    this.outOfMemoryText = outOfMemoryText(definition);
     if (definition.raises !== undefined) this.factor = definition.replicas;
     this.ownPart.hasOtherPrimaries = this.sharesEviction;
     this.isMerged = isMerged(definition);

@@ -27,7 +27,7 @@ import type { Durability } from '../persistence/durability.js';
 import { keyName, keyNameOfText, lockName } from '../stores/key-name.js';
 import type { LockHolder } from '../stores/shard-transactions.js';
 import type { StoreShards } from '../stores/store-shards.js';
-import { CROWDED, type Interruption, withError, withStatus } from './interruption.js';
+import { CROWDED, type Interruption, outOfMemory, withError, withStatus } from './interruption.js';
 import type { Workspace } from './workspace.js';
 
 const MGET = latin1Bytes('MGET');
@@ -125,7 +125,7 @@ export class CallAdmission {
     if (this.writesFullGroup(store, command, request, count)) return FULL_REPLICAS;
     if (store.tier?.refusesGrowth === true && command.flags.includes('denyoom')) {
       store.statistics.refusals++;
-      return withError('OUT_OF_MEMORY');
+      return outOfMemory(store);
     }
     const loaded: Uint8Array[] | undefined = kind === 'transaction' && store.tier !== undefined ? [] : undefined;
     for (let i = 0; i < count; i++) {

@@ -1,6 +1,7 @@
 import type { Outcome } from '#libs/commands';
 import { type ErrorCode, errorText } from '#libs/foundation/kernel';
 import type { TransactionStatus } from '#libs/protocol/wire';
+import type { StoreShards } from '../stores/store-shards.js';
 
 /** Why a command or a transaction request ends without a change. */
 export type Interruption =
@@ -15,6 +16,10 @@ export function withStatus(status: Exclude<TransactionStatus, 'done'>): Interrup
 
 export function withError(code: ErrorCode): Interruption {
   return { kind: 'error', text: errorText(code) };
+}
+
+export function outOfMemory({ outOfMemoryText }: StoreShards): Interruption {
+  return { kind: 'error', text: outOfMemoryText };
 }
 
 /** Too many values are being read from disk. An operation of a client is deferred instead of refused. */

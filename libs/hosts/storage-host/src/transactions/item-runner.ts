@@ -15,7 +15,7 @@ import {
   requestOfWords,
   type StorageCommand,
 } from '#libs/commands';
-import { assertNever, ByteWriter, DATABASE_COUNT, DecodeError, errorText, latin1Text } from '#libs/foundation/kernel';
+import { assertNever, ByteWriter, DATABASE_COUNT, DecodeError, latin1Text } from '#libs/foundation/kernel';
 import type { Clock, ScriptReply } from '#libs/foundation/ports';
 import {
   allowsOom,
@@ -38,7 +38,7 @@ import type { TransactionOptions } from '../context/options.js';
 import type { StorageKeyspace } from '../keyspace/keyspace.js';
 import { keyName } from '../stores/key-name.js';
 import type { DraftApplier } from './draft-applier.js';
-import { type Interruption, withError, withStatus } from './interruption.js';
+import { type Interruption, outOfMemory, withError, withStatus } from './interruption.js';
 import { type CallAdmission, partitionRefusal, type TransactionSite } from './call-admission.js';
 import type { Workspace } from './workspace.js';
 
@@ -215,7 +215,7 @@ export class ItemRunner implements ScriptEnvironment {
     const { scriptReplyAt } = this;
     reply.truncate(scriptReplyAt);
     if (this.refusesForMemory(command) && !this.beginsElsewhere(command, request))
-      reply.error(errorText('OUT_OF_MEMORY'));
+      reply.error(this.run.store.outOfMemoryText);
     else {
       reply.version = version;
       this.interruption =
@@ -273,7 +273,7 @@ export class ItemRunner implements ScriptEnvironment {
       case 'command':
         this.parts.reply.version = item.isResp3 ? 3 : 2;
         if (item.repliesOom === true && this.refusesItem(this.run, item))
-          return void this.parts.reply.error(errorText('OUT_OF_MEMORY'));
+          return void this.parts.reply.error(this.run.store.outOfMemoryText);
         return this.import(item) ?? this.runCommand(this.open(item), this.parts.scanner, item.database, item);
       case 'script':
         return this.runScript(item);
@@ -356,8 +356,7 @@ export class ItemRunner implements ScriptEnvironment {
     const outcome = handlers.runInTransaction(command, item);
     keyspace.scope.hasImports = false;
     if (keyspace.scope.isTooLarge) return withError('TRANSACTION_TOO_LARGE');
-    if (store.heldBytes > heldBytes && workspace.isOverdrawn && keyspace.scope.mayOverdraw)
-      return withError('OUT_OF_MEMORY');
+    if (store.heldBytes > heldBytes && workspace.isOverdrawn && keyspace.scope.mayOverdraw) return outOfMemory(store);
     if (outcome === 'done' && !keyspace.awaitsMemory) return undefined;
     const names = this.namesOf(store.definition.id, command, request, database);
     return { kind: 'wait', outcome: outcome === 'done' ? 'wait-memory' : outcome, names };

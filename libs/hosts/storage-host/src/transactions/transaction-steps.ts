@@ -22,7 +22,7 @@ import { type ChangeMark, DraftChanges, type UndoneChanges } from '../stores/dra
 import type { Draft } from '../stores/shard-transactions.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { DraftApplier } from './draft-applier.js';
-import { AWAITS_REPLICATION, type Interruption, withError, withStatus } from './interruption.js';
+import { AWAITS_REPLICATION, type Interruption, outOfMemory, withError, withStatus } from './interruption.js';
 import type { ItemExecution, ItemRunner } from './item-runner.js';
 import type { MessageRelay } from './message-relay.js';
 import type { CallAdmission, TransactionSite } from './call-admission.js';
@@ -160,7 +160,7 @@ export class TransactionSteps {
     if (run.store.awaitsReplication(totalBytes(items))) return AWAITS_REPLICATION;
     if (!this.parts.items.failsForMemory(run, items)) return undefined;
     run.store.statistics.refusals++;
-    return withError('OUT_OF_MEMORY');
+    return outOfMemory(run.store);
   }
 
   private checkWatches(run: ItemExecution, items: readonly ReceivedItem[]): Interruption | undefined {
@@ -241,7 +241,7 @@ export class TransactionSteps {
       const taken = workspace.takeChanges();
       const changes = hasImports(step) ? withoutImportedKeys(run, taken) : taken;
       const grownBytes = numbers.some(Boolean) ? Math.max(changes.records.length, allocated - ALLOCATION_BYTES) : 0;
-      if (grownBytes > 0 && !this.fitsSharedCommit(store, grownBytes)) return withError('OUT_OF_MEMORY');
+      if (grownBytes > 0 && !this.fitsSharedCommit(store, grownBytes)) return outOfMemory(store);
       const draft = earlier ?? this.beginDraft(run, step);
       const { length: before } = draft.changes.records;
       if (hasImports(step)) draft.changes.append(changes, []);
