@@ -26,10 +26,10 @@ x-service: &service
     HC_MEMORY_LIMIT: ${HC_MEMORY_LIMIT:-1gb}
     # The default number of replicas of each entry.
     HC_REPLICATION_FACTOR: ${HC_REPLICATION_FACTOR:-3}
-    # The consistency level and the eviction policy of new stores, such as quorum and noeviction. See docs/guides/stores.md.
+    # The consistency level and the eviction policy of new stores; quorum and noeviction if empty. For a cache, use HC_POLICY=sieve.
     HC_CONSISTENCY: ${HC_CONSISTENCY:-}
     HC_POLICY: ${HC_POLICY:-}
-    # Whether the store `default` is durable: see docs/guides/consistency.md.
+    # Whether the store `default` refuses weaker options and unreplicated writes: see docs/guides/consistency.md#durable-stores.
     HC_DURABLE: ${HC_DURABLE:-false}
     # How long the store `default` keeps earlier versions, such as 24h; off if empty. See docs/guides/history.md.
     HC_HISTORY: ${HC_HISTORY:-}

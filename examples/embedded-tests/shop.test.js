@@ -5,8 +5,7 @@ import { Queue, Worker } from 'bullmq';
 import { startServer } from 'hypercache';
 import { Redis } from 'ioredis';
 
-// BullMQ asks for a server that never evicts keys.
-const server = await startServer({ settings: { stores: [{ name: 'default', policy: 'noeviction' }] } });
+const server = await startServer();
 const redis = new Redis(server.url, { maxRetriesPerRequest: null });
 
 after(async () => {

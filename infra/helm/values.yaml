@@ -15,7 +15,7 @@ cluster:
   name: hypercache
   # The default number of replicas. An existing store keeps its own.
   replicationFactor: 3
-  # The consistency level and the eviction policy of new stores, such as quorum and noeviction. Empty for the release's defaults.
+  # The consistency level and the eviction policy of new stores; quorum and noeviction if empty. For a cache, use the policy sieve.
   consistency: ''
   policy: ''
   # Makes the store `default` durable, also in an existing cluster. It needs three storage nodes.

@@ -181,7 +181,7 @@ tests:
           - exp_labels: { severity: warning, node: s1, store: default }
             exp_annotations:
               summary: Store default on s1 uses 98% of its memory
-              description: Writes to the store must evict entries first, or are refused if it cannot evict.
+              description: At its limit, the store refuses writes, unless its policy evicts.
               runbook_url: docs/operations/runbooks.md#hypercachememoryfull
 
   - interval: 15s
@@ -198,7 +198,7 @@ tests:
           - exp_labels: { severity: warning, node: s1 }
             exp_annotations:
               summary: The stores on s1 use 98% of its memory
-              description: The stores together are near memory.node_limit, so a store may evict before it reaches its own limit.
+              description: The stores together are near memory.node_limit, so a store may refuse writes, or evict, below its own limit.
               runbook_url: docs/operations/runbooks.md#hypercachenodememoryfull
 
   - interval: 15s
@@ -213,7 +213,7 @@ tests:
           - exp_labels: { severity: warning, node: s1, store: default }
             exp_annotations:
               summary: s1 refuses writes to store default for lack of memory
-              description: The store is full and has nothing that it may evict.
+              description: The store is full and may evict nothing. Raise its limit, or give a cache an eviction policy.
               runbook_url: docs/operations/runbooks.md#hypercachewritesrefused
 
   - interval: 15s

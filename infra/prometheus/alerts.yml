@@ -115,7 +115,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Store {{ $labels.store }} on {{ $labels.node }} uses {{ $value | humanizePercentage }} of its memory'
-          description: Writes to the store must evict entries first, or are refused if it cannot evict.
+          description: At its limit, the store refuses writes, unless its policy evicts.
           runbook_url: docs/operations/runbooks.md#hypercachememoryfull
 
       - alert: HyperCacheNodeMemoryFull
@@ -124,7 +124,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The stores on {{ $labels.node }} use {{ $value | humanizePercentage }} of its memory'
-          description: The stores together are near memory.node_limit, so a store may evict before it reaches its own limit.
+          description: The stores together are near memory.node_limit, so a store may refuse writes, or evict, below its own limit.
           runbook_url: docs/operations/runbooks.md#hypercachenodememoryfull
 
       - alert: HyperCacheWritesRefused
@@ -133,7 +133,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.node }} refuses writes to store {{ $labels.store }} for lack of memory'
-          description: The store is full and has nothing that it may evict.
+          description: The store is full and may evict nothing. Raise its limit, or give a cache an eviction policy.
           runbook_url: docs/operations/runbooks.md#hypercachewritesrefused
 
       - alert: HyperCacheReplicaOutOfMemory

@@ -249,7 +249,8 @@ describe('the examples', () => {
   it(
     'Nest serves from L1, and an update invalidates tags in another instance',
     async () => {
-      await command(hypercache.service.ports.respPort, 'store', 'alter', 'default', 'changes', 'keys');
+      const [, alter] = /^redis-cli STORE (ALTER .*)$/m.exec(readText('examples/nest-tiers/README.md'))!;
+      await command(hypercache.service.ports.respPort, 'STORE', ...alter.split(' '));
       const project = example('nest-tiers');
       await run(project, [process.execPath, TSC]);
       const [writer, reader] = await Promise.all([1, 2].map(() => serve(project, 'dist/main.js', hypercacheUrl())));

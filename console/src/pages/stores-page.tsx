@@ -219,8 +219,8 @@ function StoreActions({ store, onChange }: { readonly store: Store; readonly onC
         <DialogButton label="Edit" title={`Edit ${store.name}`} confirm="Save" action={save}>
           <SettingFields store={store} />
           <p className="notice">
-            0 means none. A lower memory limit evicts entries, a lower maximum TTL expires them, and a shorter history
-            discards versions. These cannot be undone.
+            0 means none. A full store refuses writes, unless its policy evicts entries. A lower maximum TTL expires
+            entries, and a shorter history discards versions. Those removals cannot be undone.
           </p>
         </DialogButton>
       </Allowed>
