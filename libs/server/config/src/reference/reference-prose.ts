@@ -36,7 +36,7 @@ A redis.conf is recognized by its content and follows Redis's quoting rules. Eac
 | unixsocket, unixsocketperm | Set \`network.unix_socket\` and its permissions. A relative path starts at \`dir\`. With \`port 0\`, no Redis TCP port is opened |
 | databases | There are always 16. A connection that selects a higher one below this number cannot read or write until a successful \`SELECT\` or \`RESET\` |
 | requirepass | Sets \`security.password\` |
-| maxmemory, maxmemory-policy | Set the limit and the policy of the store \`default\`: at every start in standalone mode, and in a cluster when the coordinators create it. Without a policy, the store evicts, unlike Redis |
+| maxmemory, maxmemory-policy | Set the limit and the policy of the store \`default\`: at every start in standalone mode, and in a cluster when the coordinators create it. Without a policy, a new store refuses writes at the limit, as Redis does |
 | appendonly, save | Persistence is on with \`appendonly yes\` or any save point, and off with \`save ""\` otherwise. \`appendonly no\` alone changes nothing. The save intervals are not used |
 | appendfsync, maxclients, timeout, tcp-keepalive, loglevel, notify-keyspace-events | As in \`CONFIG SET\` |
 | tls-port | Replaces \`port\`, and turns on TLS for both RESP and REST |
