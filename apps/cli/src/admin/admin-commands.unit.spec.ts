@@ -52,7 +52,16 @@ function rig({ isJson = false, terminal = {} } = {}) {
     },
     info: { copies_wanted: 2, copies_possible: 2 },
     leader: { id: 'c1' },
-    store: { name: 'default', health: 'ok', items: 40, hits: 1, hit_ratio: '0.2500', ttl_prefixes: ['a:', 5] },
+    store: {
+      name: 'default',
+      policy: 'noeviction',
+      consistency: 'quorum',
+      health: 'ok',
+      items: 40,
+      hits: 1,
+      hit_ratio: '0.2500',
+      ttl_prefixes: ['a:', 5],
+    },
   };
   const replies = {
     'CLUSTER RING': () => flat(cluster.ring),
@@ -103,6 +112,44 @@ describe('doctor', () => {
     expect(printed.stdout).toMatch(new RegExp(`"shop:" together .*KiB in 7 keys.* 90.*\\n.*Run ${command}\\n`));
     replies['STORE ADVICE'] = () => refusal('NOPERM no access');
     expect(await runDoctor(context)).toBe(0);
+  });
+
+  it.each([
+    [{}, /^Run STORE ALTER default CONSISTENCY quorum, unless ONE is intended.$/],
+    [{ replica_staleness_ms: 500 }, /CONSISTENCY quorum.* Replica reads and near filters/],
+    [{ filter_near_staleness_ms: 500 }, /CONSISTENCY quorum.* Replica reads and near filters/],
+  ])('gives a store at ONE the command to change that, and does not fail: %j', async (fields, action) => {
+    const { cluster, context, json } = rig({ isJson: true });
+    Object.assign(cluster.store, { consistency: 'one', ...fields });
+    expect(await runDoctor(context)).toBe(0);
+    expect(json().findings).toMatchObject([{ code: 'store-at-one', action: expect.stringMatching(action) }]);
+  });
+
+  it.each([
+    [{ policy: 'sieve' }, 900, ['STORE ALTER default POLICY noeviction']],
+    [{ policy: 'session', idle_ttl_ms: 5 }, 900, ['STORE ALTER default POLICY noeviction IDLE 0']],
+    [{ policy: 'lru', gathered: ['rq:'] }, 0, ['STORE ALTER default POLICY noeviction']],
+    [{ policy: 'sieve' }, 0, []],
+    [{ policy: 'sieve' }, 'TIMEOUT', []],
+    [{ policy: 'noeviction', gathered: ['rq:'] }, 900, []],
+  ])(
+    'says how a job queue is kept in a store with %j, whose bytes under bull: are %s',
+    async (fields, bytes, commands) => {
+      const { cluster, replies, context, json } = rig({ isJson: true });
+      Object.assign(cluster.store, fields);
+      replies['SELECT default'] = () => 'OK';
+      replies['MEMORY PREFIXES'] = (_, prefix) =>
+        typeof bytes === 'string' ? refusal(bytes) : flat({ bytes: prefix === 'bull:' ? bytes : 1 });
+      expect(await runDoctor(context)).toBe(0);
+      expect(json().findings.map(({ action }) => /STORE ALTER[^,]*/.exec(action)?.[0])).toEqual(commands);
+    },
+  );
+
+  it('says that a full node refuses writes', async () => {
+    const { cluster, context, json } = rig({ isJson: true });
+    cluster.members.s1.used_bytes = 2 ** 20;
+    await runDoctor(context);
+    expect(json().findings).toMatchObject([{ code: 'node-memory-full', problem: expect.stringContaining('refuse') }]);
   });
 
   it.each([
@@ -170,6 +217,7 @@ describe('doctor', () => {
     const { replies, context, json } = rig({ isJson: true });
     const store = {
       name: 'default',
+      policy: 'noeviction',
       health: 'ok',
       nodes: 3,
       replicas: 3,

@@ -7,6 +7,7 @@ import { type AdminError, OldServerError } from './failures.js';
 import { type Finding, SEVERITIES } from './finding.js';
 import { percentText, plural, sizeText } from './format.js';
 import { historyFindings, withoutHistorySymptoms } from './history-findings.js';
+import { levelFindings } from './loss-findings.js';
 import { doubtfulRetentions } from './retention-findings.js';
 import { RUNBOOKS, type Runbook } from './runbooks.js';
 import { sicknessFindings } from './sickness-findings.js';
@@ -42,6 +43,7 @@ export function diagnose(state: ClusterState, stores: readonly Store[] = [], now
     ...volatileReplicas(state, stores),
     ...unreplicatedTiers(stores),
     ...failoverFindings(state, stores),
+    ...levelFindings(state, stores),
     ...historyFindings(stores, nowMs),
     ...doubtfulRetentions(stores),
     ...maintenance(state),
@@ -239,8 +241,8 @@ function* storageNode(member: Member, { info }: ClusterState): Iterable<Finding>
   }
   const usage = member.limit_bytes ? (member.used_bytes ?? 0) / member.limit_bytes : 0;
   if (usage >= NODE_MEMORY_WARNING_RATIO) {
-    const action = 'If evictions are not intended, raise memory.node_limit or add storage nodes.';
-    const problem = `uses ${percentText(usage)} of its memory limit`;
+    const action = 'Raise memory.node_limit, delete entries or add storage nodes, unless evictions are intended.';
+    const problem = `uses ${percentText(usage)} of its memory limit. At the limit, its stores refuse writes unless their policy evicts`;
     yield { ...warning('node-memory-full', problem, action, RUNBOOKS.nodeMemory), severity: 'notice' };
   }
 }

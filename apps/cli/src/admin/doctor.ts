@@ -8,6 +8,7 @@ import { EXIT_CODES, failureOf } from './failures.js';
 import { plural } from './format.js';
 import { withNodeReports } from './history-findings.js';
 import { readImportFindings } from './import-findings.js';
+import { readQueueFindings } from './loss-findings.js';
 import type { Output } from './output.js';
 import { readLargePrefixFindings, readPlacementFindings, relocationFindings } from './placement-findings.js';
 import { mayStallRequests } from './sickness-findings.js';
@@ -26,6 +27,7 @@ export async function runDoctor({ gateway, output, interrupt }: AdminContext): P
       findings.push(
         ...(await readPlacementFindings(gateway)),
         ...(await readLargePrefixFindings(gateway, stores)),
+        ...(await readQueueFindings(gateway, stores)),
         ...(await readImportFindings(gateway)),
       );
     findings = bySeverity([

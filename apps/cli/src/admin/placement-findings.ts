@@ -42,7 +42,8 @@ export async function readLargePrefixFindings(gateway: Gateway, stores: readonly
   return findings;
 }
 
-async function readPrefixBytes(gateway: Gateway, store: string, prefix: string): Promise<number> {
+/** Returns 0 if the user may not measure it. */
+export async function readPrefixBytes(gateway: Gateway, store: string, prefix: string): Promise<number> {
   const read = async (): Promise<Reply> => {
     await gateway.run('SELECT', store);
     return gateway.run('MEMORY', 'PREFIXES', 'PREFIX', prefix, 'COUNT', '1');

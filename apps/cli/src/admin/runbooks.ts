@@ -45,6 +45,8 @@ export const RUNBOOKS = {
   historyDisk: section('runbooks', 'HyperCacheHistoryDiskFailing'),
   durability: section('durability', 'What survives'),
   failover: section('consistency', 'Failover', 'guides'),
+  levels: section('consistency', 'Levels', 'guides'),
+  policies: section('stores', 'Policies', 'guides'),
   lostCoordinatorFolders: section('durability', 'Lost coordinator folders'),
   historyRetention: section('history', 'Retention', 'guides'),
   users: section('security', 'Users'),

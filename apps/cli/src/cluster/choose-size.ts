@@ -84,7 +84,7 @@ function fitToMachine(options: ClusterOptions, facts: SizeFacts): ChosenSize {
       `--auto: ${counted(gateways, 'gateway')} and ${counted(storage, 'storage node')} with ` +
         `${mebibytes(sizing.size.nodeMemoryBytes)} each${reason} need ${mebibytes(sizing.neededBytes)} of memory, ` +
         `but ${mebibytes(machine.memoryBytes)} are available. To start anyway, set a limit with ` +
-        '"-- --node-memory-limit <size>"; entries that do not fit may be evicted',
+        '"-- --node-memory-limit <size>". A node does not start with entries that do not fit, unless their store evicts them',
     );
   }
   const nodeMemoryBytes = keepsLimit ? undefined : sizing.size.nodeMemoryBytes;
@@ -94,7 +94,7 @@ function fitToMachine(options: ClusterOptions, facts: SizeFacts): ChosenSize {
   if (stored !== undefined && given.storage === undefined) notes.push(keptNodesNote(stored));
   if (keepsLimit) {
     notes.push(
-      'No memory limit was chosen, because the data was written without one and could be evicted. ' +
+      'No memory limit was chosen, because the data was written without one and might not fit. ' +
         'Set a limit with "-- --node-memory-limit <size>"',
     );
   }

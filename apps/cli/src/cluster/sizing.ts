@@ -42,7 +42,7 @@ export interface SizeConstraints {
   readonly coordinators: number;
   /** The replication factor, if the user gave one. */
   readonly minStorage?: number | undefined;
-  /** The memory limit under which the existing data was written. A lower limit could evict entries. */
+  /** The memory limit under which the existing data was written. The data might not fit a lower one. */
   readonly minNodeMemoryBytes?: number | undefined;
   /** False for a data folder of a release up to 0.5.0, which keeps its size. */
   readonly reservesPeak?: boolean;
