@@ -12,6 +12,7 @@ import { parseArgs } from 'node:util';
 
 const USAGE = `usage: node scale-down.mjs --url GATEWAY_URL --keep ID,ID,... [--timeout SECONDS] [--allow-eviction]
          [--cacert FILE] [--cert FILE --key FILE] [--sni NAME]
+--allow-eviction leaves the stores that may evict any entry out of the memory check.
 --keep names all storage nodes and coordinators that stay. HC_PASSWORD is the password of the user "default".
 Without it, the first of HC_REST_TOKENS is used.`;
 const PASSWORD_ADVICE =
@@ -122,30 +123,39 @@ function checkReplicas({ replicas, staying }) {
   );
 }
 
-function checkFit(what, usedBytes, limitBytes) {
+/** Whether the store's policy may evict any of its entries. The statistics do not say how much a volatile store must keep. */
+const isCache = ({ policy, eviction_scope: scope }) => policy !== 'noeviction' && scope === 'all';
+
+function checkFit(what, usedBytes, limitBytes, hasCache) {
   if (limitBytes === 0 || usedBytes <= limitBytes * MAX_MEMORY_SHARE) return;
+  const advice = hasCache
+    ? 'so entries could be evicted: raise the memory limit, or pass --allow-eviction (scaleDown.allowEviction in the chart)'
+    : 'and cannot all be evicted: raise the memory limit, or delete entries';
   throw new Refusal(
-    `the ${usedBytes} bytes of ${what} exceed ${MAX_MEMORY_SHARE * 100} % of the ${limitBytes} bytes that would remain, ` +
-      'so entries could be evicted: raise the memory limit, or pass --allow-eviction (scaleDown.allowEviction in the chart)',
+    `the ${usedBytes} bytes of ${what} exceed ${MAX_MEMORY_SHARE * 100} % of the ${limitBytes} bytes that would remain, ${advice}`,
   );
 }
 
 async function checkMemory(options, { staying, holders }) {
   if (staying.some((node) => node.capacity_bytes === undefined)) throw new Error('a memory limit is not known yet');
   const { stores } = await call(options, 'GET', 'stores');
-  let totalBytes = 0;
-  for (const { name, engine, memory_limit_bytes: limitBytes } of stores) {
+  let [keptBytes, cachedBytes] = [0, 0];
+  for (const store of stores) {
+    const { name, engine, memory_limit_bytes: limitBytes } = store;
     // A tiered store moves values to disk instead of evicting them.
-    if (engine === 'tiered') continue;
+    if (engine === 'tiered' || (options.allowsEviction && isCache(store))) continue;
     const statistics = await call(options, 'GET', `stores/${encodeURIComponent(name)}/stats`);
     if (statistics.nodes === 0) throw new Error(`no storage node has reported on the store "${name}"`);
     // The statistics can leave out a node, which is then assumed to hold as much as the others.
     const factor = Math.max(1, holders / statistics.nodes);
     const usedBytes = Math.round((statistics.used_bytes - statistics.reclaimable_bytes) * factor);
-    checkFit(`the store "${name}"`, usedBytes, limitBytes * staying.length);
-    totalBytes += usedBytes;
+    checkFit(`the store "${name}"`, usedBytes, limitBytes * staying.length, isCache(store));
+    if (isCache(store)) cachedBytes += usedBytes;
+    else keptBytes += usedBytes;
   }
-  checkFit('all stores', totalBytes, sum(staying.map((node) => node.capacity_bytes)));
+  const capacityBytes = sum(staying.map((node) => node.capacity_bytes));
+  checkFit('the stores that are not caches', keptBytes, capacityBytes, false);
+  checkFit('all stores', keptBytes + cachedBytes, capacityBytes, true);
 }
 
 /** Counts the replicas that still wait for their history. */
@@ -165,11 +175,11 @@ class ScaleDown {
   /** The nodes that this run has told to drain. */
   started = new Set();
   isInterrupted = false;
+  needsMemoryCheck = true;
   progress = '';
 
   constructor(options) {
     this.options = options;
-    this.needsMemoryCheck = !options.allowsEviction;
   }
 
   async run() {

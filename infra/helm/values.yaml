@@ -83,7 +83,7 @@ scaleDown:
   enabled: true
   # Give Helm a longer --timeout than this.
   timeoutSeconds: 1500
-  # Proceed even if the entries may not fit into the remaining nodes.
+  # Proceed even if the entries of caches may not fit into the remaining nodes. Those of other stores must fit.
   allowEviction: false
 
 # Scheduled backups of all stores to a volume.
