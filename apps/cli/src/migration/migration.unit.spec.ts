@@ -283,7 +283,7 @@ describe('import', () => {
 
   it('fails when a full store evicts, and keeps keys free of the default TTL', async () => {
     const target = new Rig();
-    target.call('STORE CREATE small MAXMEMORY 1mb TTL 60000');
+    target.call('STORE CREATE small POLICY sieve MAXMEMORY 1mb TTL 60000');
     const path = rdbFile(Array.from({ length: 12 }, (_, i) => [3, `key${i}`, LONG] as const));
     await expect(importFile(target, path, { store: 'small' })).rejects.toThrow(
       'the store small is full and has evicted',

@@ -33,12 +33,15 @@ function fieldsOf(reply: string): Map<unknown, unknown> {
 }
 
 describe('STORE CREATE', () => {
-  it('uses the preset of the type for options that are not given', () => {
+  it('keeps acknowledged writes, and evicts only if a type is given', () => {
+    const safe = { consistency: 'quorum', failover: 'safe' };
     expect(bench.run('STORE CREATE plain')).toBe(OK);
-    expect(definitionOf(bench.changes)).toEqual(storeFromPreset('general', { name: 'plain' }));
+    expect(definitionOf(bench.changes)).toEqual(
+      storeFromPreset('general', { name: 'plain', policy: 'noeviction', ...safe }),
+    );
     bench.changes.length = 0;
     expect(bench.run('STORE CREATE web TYPE session')).toBe(OK);
-    expect(definitionOf(bench.changes)).toEqual(storeFromPreset('session', { name: 'web' }));
+    expect(definitionOf(bench.changes)).toEqual(storeFromPreset('session', { name: 'web', ...safe }));
   });
 
   it('reads every option, in any order and case', () => {
@@ -91,7 +94,7 @@ describe('STORE CREATE', () => {
     ['CHANGES values', { changes: 'values' }],
     ['CONSISTENCY quorum', { consistency: 'quorum', failover: 'safe' }],
     ['REPLICA-STALENESS-MS 500', { replicaStalenessMs: 500 }],
-    ['FAILOVER Safe', { consistency: 'one', failover: 'safe' }],
+    ['CONSISTENCY one FAILOVER Safe', { consistency: 'one', failover: 'safe' }],
     ['FILTER OFF', { filter: { enabled: false, falsePositiveRate: 0.01, nearStalenessMs: 0 } }],
     ['FILTER on', { filter: { enabled: true, falsePositiveRate: 0.01, nearStalenessMs: 0 } }],
     [

@@ -72,6 +72,9 @@ describe('layers', () => {
         name: 'default',
         memoryLimitBytes: config.memory.defaultLimit,
         together: ['bull:'],
+        consistency: 'quorum',
+        failover: 'safe',
+        policy: 'noeviction',
       }),
     ]);
   });

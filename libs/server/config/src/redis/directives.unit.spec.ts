@@ -261,7 +261,6 @@ describe('Redis directives', () => {
     folder.write('dump.rdb', '');
     expect(folder.warnings(conf(`appendonly no\nmaxmemory 8mb\ndir ${folder.path}`))).toEqual([
       expect.stringContaining('does not turn persistence off'),
-      expect.stringContaining('keys are evicted'),
       expect.stringContaining('(dump.rdb) is not loaded'),
     ]);
   });

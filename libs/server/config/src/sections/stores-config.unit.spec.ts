@@ -30,7 +30,10 @@ function faults(yaml: string): readonly string[] {
 
 describe('stores', () => {
   it('take omitted settings from the preset of their type', () => {
-    const found = stores('  - {name: a}\n  - {name: b, type: session}\n  - {name: c, type: ttl-only}\n');
+    const found = stores(
+      '  - {name: a, type: general}\n  - {name: b, type: session}\n  - {name: c, type: ttl-only}\n  - {name: d}\n',
+    );
+    expect(found.get('d')).toMatchObject({ type: 'general', policy: 'noeviction' });
     expect(found.get('a')).toMatchObject({ policy: 'sieve', evictionScope: 'all', defaultTtlMs: 0 });
     expect(found.get('b')).toMatchObject({ policy: 'session', idleTtlMs: 1_800_000, maxTtlMs: 86_400_000 });
     expect(found.get('c')).toMatchObject({ policy: 'ttl-only', evictionScope: 'volatile', defaultTtlMs: 3_600_000 });
