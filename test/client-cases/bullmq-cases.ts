@@ -18,8 +18,8 @@ export function bullmqCases(target: AskTarget): void {
     const errors = [];
     let warn;
     beforeEach(() => {
-      // Each connection warns that the store `default` evicts keys. Any other warning fails the test.
-      warn = mock.method(console, 'warn', (text) => /Eviction policy/.test(text) || errors.push(text));
+      // BullMQ would warn of a store that evicts.
+      warn = mock.method(console, 'warn', (text) => errors.push(text));
     });
     afterEach(async () => {
       await Promise.all(opened.splice(0).map((each) => each.close())).finally(() => warn.mock.restore());

@@ -35,8 +35,7 @@ export function longScriptCases(ports: () => number[]): void {
   const open = (instance) => (opened.push(instance), instance.on('error', (error) => errors.push(error)));
   let warn;
   beforeEach(async () => {
-    // BullMQ warns that the store `default` evicts keys.
-    warn = mock.method(console, 'warn', (text) => /Eviction policy/.test(text) || errors.push(text));
+    warn = mock.method(console, 'warn', (text) => errors.push(text));
     await slowly(ports()[0], 'FLUSHALL');
   });
   afterEach(async () => {

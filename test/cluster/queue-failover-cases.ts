@@ -37,8 +37,7 @@ export function queueFailoverCases(cluster: () => HyperCacheCluster, gateways: (
     async ({ queueName, cause }) => {
       await eventually('writes reach a majority', async () => expect(await run('SET', COUNTER, '0')).toBe('OK'));
       const errors: unknown[] = [];
-      // BullMQ warns that the store `default` evicts keys.
-      const warn = mock.method(console, 'warn', (text) => /Eviction policy/.test(text) || errors.push(text));
+      const warn = mock.method(console, 'warn', (text) => errors.push(text));
       const at = (gateway: number) => ({ prefix: PREFIX, connection: { host: '127.0.0.1', port: port(gateway) } });
       const [processed, counts]: unknown[][] = [[], []];
       const queue = new Queue(queueName, at(0)).on('error', (error) => errors.push(error));

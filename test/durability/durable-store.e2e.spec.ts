@@ -159,7 +159,6 @@ describe('a launcher cluster that restarts with too little memory', () => {
 
   timed('does not start, and names the memory that it needs', async () => {
     await restart('128mb');
-    expect(await firstServed(() => run('STORE ALTER default POLICY noeviction'), PATIENCE_MS)).toBe('OK');
     for (const key of KEYS) await firstServed(() => run(`CONSISTENCY ALL SET ${key} ${VALUE}`), PATIENCE_MS);
     await expect(restart('4mb')).rejects.toThrow(/store .*default.* does not fit/);
     expect(script.output).not.toContain('Cluster ready');

@@ -57,13 +57,12 @@ describeWithVolumes('three equal volumes', () => {
 
   async function start(consistency: string): Promise<void> {
     ensureBuilt();
-    const environment = { HC_REPLICATION_FACTOR: '3', HC_PARTITIONS: '32' };
+    const environment = { HC_REPLICATION_FACTOR: '3', HC_PARTITIONS: '32', HC_CONSISTENCY: consistency };
     cluster = new HyperCacheCluster(await startNatsServer(), temporaryFolder(), { environment });
     for (const { dataFolder } of cluster.storageNodes) volumes.push(new SmallVolume(dataFolder, 32 * MIB));
     await cluster.start();
     await cluster.whenReady();
     port = cluster.gateways[0].ports.respPort;
-    expect(await withRaw(port, (raw) => raw.run('STORE', 'ALTER', 'default', 'CONSISTENCY', consistency))).toBe('OK');
     await untilWritesGet('OK', '');
   }
 
@@ -76,7 +75,7 @@ describeWithVolumes('three equal volumes', () => {
   inTurn('all at once', it)(
     'that clients fill warn, refuse writes, serve QUORUM reads through failovers, and resume',
     async () => {
-      await start('QUORUM');
+      await start('quorum');
       const [first, second] = cluster.storageNodes;
       const ids = cluster.storageNodes.map(({ id }) => id);
       for (const volume of volumes) volume.fill(5 * MIB);
@@ -105,7 +104,7 @@ describeWithVolumes('three equal volumes', () => {
   inTurn('one early', it)(
     'serve reads after the loss of a node, although another was full long before',
     async () => {
-      await start('ONE');
+      await start('one');
       const [early, lost] = cluster.storageNodes;
       volumes[0].fill();
       for (let round = 0; round < 10; round++) await untilWritesGet('OK', `bulk${round}:`, BULK);

@@ -57,11 +57,12 @@ describe.each(LEVELS.filter(({ level }) => setups.some((setup) => setup.level ==
     beforeAll(async () => {
       const environment = {
         HC_CLUSTER_REPLICATION_FACTOR: '3',
+        HC_CONSISTENCY: level,
         HC_CLUSTER_REPLACE_AFTER_MS: '600000',
         HC_CLUSTER_FAILURE_DETECTOR_FLAP_HALF_LIFE_MS: '0',
       };
       rig = await NatsFailover.start({ storageNodes: 3, gateways: 2, environment });
-      expect(await run('STORE', 'ALTER', 'default', 'CONSISTENCY', level, ...options)).toBe('OK');
+      expect(await run('STORE', 'ALTER', 'default', ...options)).toBe('OK');
     }, LIMIT_MS);
     afterAll(() => rig?.stop());
 

@@ -45,7 +45,7 @@ describe('the memory of dropped stores', () => {
       const { service } = standalone;
       await withRaw(service.ports.respPort, async (raw) => {
         for (let i = 0; i < STORES; i++) {
-          expect(await raw.run('STORE', 'CREATE', `store${i}`)).toBe('OK');
+          expect(await raw.run('STORE', 'CREATE', `store${i}`, 'POLICY', 'sieve')).toBe('OK');
           expect(await raw.run('SELECT', `store${i}`)).toBe('OK');
           await fill(raw, sizes);
           await until(

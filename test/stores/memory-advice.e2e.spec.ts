@@ -75,6 +75,7 @@ describe('the peak memory of a storage node', () => {
         ...NODE_TUNABLES,
         ...LONG_DEADLINES,
         HC_REPLICATION_FACTOR: '3',
+        HC_POLICY: 'sieve',
         HC_CLUSTER_REPLACE_AFTER_MS: '600000',
         HC_NODE_MEMORY_LIMIT: String(NODE_LIMIT_BYTES),
         HC_PERSISTENCE_CHECKPOINT_BYTES: '64mb',

@@ -13,7 +13,7 @@ let standalone: Standalone;
 let redis: Redis;
 
 beforeAll(async () => {
-  standalone = await startStandalone({ HC_MEMORY_LIMIT: '2mb', HC_NODE_MEMORY_LIMIT: '8mb' });
+  standalone = await startStandalone({ HC_POLICY: 'sieve', HC_MEMORY_LIMIT: '2mb', HC_NODE_MEMORY_LIMIT: '8mb' });
   redis = new Redis(standalone.service.ports.respPort);
 }, 120_000);
 

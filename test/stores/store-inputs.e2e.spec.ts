@@ -186,8 +186,8 @@ describe('entries and limits that do not fit', () => {
   });
 
   it('shrink a store in steps if its limit is set below its usage, and leave other stores alone', async () => {
-    expect(await run('STORE', 'CREATE', 'shrinking', 'MAXMEMORY', '16mb')).toBe('OK');
-    expect(await run('STORE', 'CREATE', 'beside', 'MAXMEMORY', '16mb')).toBe('OK');
+    expect(await run('STORE', 'CREATE', 'shrinking', 'POLICY', 'sieve', 'MAXMEMORY', '16mb')).toBe('OK');
+    expect(await run('STORE', 'CREATE', 'beside', 'POLICY', 'sieve', 'MAXMEMORY', '16mb')).toBe('OK');
     const value = (i: number): string => `${i}:`.padEnd(1_000, 'x');
     for (const store of ['shrinking', 'beside']) {
       await inStore(store, async (raw) => {

@@ -108,7 +108,7 @@ describe('a store that receives three times its limit', () => {
       await withRaw(standalone.service.ports.respPort, async (raw) => {
         const create = ['STORE', 'CREATE', 'pressed', 'TYPE', type, 'POLICY', policy, 'MAXMEMORY', '32mb'];
         expect(await raw.run(...create)).toBe('OK');
-        expect(await raw.run('STORE', 'CREATE', 'warm', 'MAXMEMORY', '1mb')).toBe('OK');
+        expect(await raw.run('STORE', 'CREATE', 'warm', 'POLICY', 'sieve', 'MAXMEMORY', '1mb')).toBe('OK');
         expect(await raw.run('SELECT', 'warm')).toBe('OK');
         await fill(standalone, raw, WARM_UP_BYTES);
         expect(await raw.run('SELECT', 'pressed')).toBe('OK');
