@@ -59,7 +59,7 @@ describe.each([
     expect([state[2], stateOf('s2'), stateOf('s3')]).toEqual([0, state, state]);
     cluster.cutOff('s3', true);
     cluster.addStorage('s3', storage);
-    expect(stateOf('s3')).toEqual(state);
+    expect([cluster.startErrors, stateOf('s3')]).toEqual([[], state]);
   });
 });
 
@@ -86,4 +86,48 @@ describe('the error of a full store', () => {
     ])
       expect([commands.flat()[0], run(...commands).match(/OOM.*/g)]).toEqual([commands.flat()[0], [text]]);
   });
+});
+
+describe('a script that may write to a full store', () => {
+  const storage = { nodeMemoryBytes: LIMIT_BYTES };
+  const ALLOW_OOM = '#!lua flags=allow-oom\n';
+  const SET = "redis.call('SET', key .. ARGV[1] .. i, string.rep('x', 10000))";
+  const SETBIT = "redis.call('SETBIT', key .. ARGV[1] .. i, 1600000, 1)";
+
+  it.each([
+    ['one partition, with allow-oom', 1, 1, ALLOW_OOM, SET, 3],
+    ['one partition, after its first write', 1, 1, '', SET, 200],
+    ['several partitions, with allow-oom', 3, 2, ALLOW_OOM, SET, 3],
+    ['several partitions, after its first write', 3, 2, '', `${SET} redis.call('STRLEN', key .. 'kept')`, 65],
+    ['bitmaps in several partitions', 3, 2, '', SETBIT, 8],
+  ])('stops where the node can still start: %s', (_, replicas, keyCount, shebang, write, count) => {
+    const { cluster, run, a, b } = clusterWith({ replicas }, storage);
+    const keys = [a, b].slice(0, keyCount);
+    const source = `${shebang}for i = 1, ${count} do for _, key in ipairs(KEYS) do ${write} end end return 1`;
+    run(`SET ${a}kept v`);
+    let [reply, rounds] = [':1\r\n', 0];
+    while (reply === ':1\r\n' && rounds < 50) reply = run(['EVAL', source, String(keyCount), ...keys, `${rounds++}:`]);
+
+    cluster.advance(1_100);
+    let entries = 0;
+    for (const nodeId of ['s1', 's2', 's3']) {
+      cluster.cutOff(nodeId, true);
+      cluster.addStorage(nodeId, storage);
+      entries += cluster.storage.get(nodeId)!.host.stores.get(0)!.engine.stats().entries;
+    }
+    expect(cluster.startErrors).toEqual([]);
+    expect([reply.slice(0, 4), entries]).toEqual(['-OOM', replicas * (1 + (rounds - 1) * count * keyCount)]);
+  });
+});
+
+it('moves a member between partitions far above a lowered limit, and lets scripts add only a bounded amount', () => {
+  const transactions = { maxBytes: LIMIT_BYTES / 4, maxWatchedKeys: 100, maxRunMs: 0, lockTimeoutMs: 1_000 };
+  const { run, a, b } = clusterWith({}, { transactions });
+  const value = 'x'.repeat(100_000);
+  for (let i = 0; i < 20; i++) run(['SET', `${a}${i}`, value]);
+  expect(run(`SADD ${a}s 1 2`, 'STORE ALTER default MAXMEMORY 1mb')).toBe(':2\r\n+OK\r\n');
+  expect(run(`SMOVE ${a}s ${b}t 1`, `SADD ${b}t 3`)).toMatch(/^:1\r\n-OOM/);
+  const set = "#!lua flags=allow-oom\nreturn redis.call('SET', KEYS[1], ARGV[1])";
+  const replies = Array.from({ length: 5 }, (_, i) => run(['EVAL', set, '1', `${b}${i}`, value]).slice(0, 3));
+  expect(replies).toEqual(['+OK', '+OK', '+OK', '-OO', '-OO']);
 });

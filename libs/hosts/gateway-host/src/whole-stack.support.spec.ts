@@ -60,6 +60,7 @@ export class Cluster {
   private readonly gatewayAnswers = new GatewayAnswers();
   private readonly isStandalone: boolean;
   private readonly sharedCalls: SharedCalls | undefined;
+  readonly startErrors: string[] = [];
   private readonly storageScripts: typeof SHARED_SCRIPTS;
   private readonly connect: (bus: ManualBus) => Bus;
 
@@ -167,7 +168,10 @@ export class Cluster {
       TABLE,
     );
     this.storage.set(nodeId, { host, buses });
-    host.recover(() => host.start());
+    host.recover((error) => {
+      if (error !== undefined) this.startErrors.push(error.message);
+      host.start();
+    });
     if (this.isKept) this.network.settle();
     return host;
   }

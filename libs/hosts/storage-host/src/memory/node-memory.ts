@@ -292,10 +292,19 @@ export class NodeMemory {
     );
   }
 
-  /** Whether a store without eviction has used up its overdraft or the node's. For transactions, which lift the limit. */
+  /** Returns the usage at which a store's overdraft begins. That is its target, unless its limit has been lowered. */
+  overdraftBase({ share, overdraft, heldBytes, keepsAllInMemory }: StoreShards): number {
+    return share.targetBytes + (keepsAllInMemory ? overdraft.excessBytes(heldBytes, this.budget.mostOf(share)) : 0);
+  }
+
+  /** Whether a store without eviction has used up its overdraft. For transactions, which lift the limit. */
   isOverdrawn(store: StoreShards): boolean {
-    if (!store.overdraft.allows(store.heldBytes, this.budget.mostOf(store.share))) return true;
-    let keptBytes = 0;
+    return !store.overdraft.allows(store.heldBytes, this.budget.mostOf(store.share));
+  }
+
+  /** Whether the stores without eviction and `pendingBytes` exceed the node's overdraft. */
+  isNodeOverdrawn(pendingBytes = 0): boolean {
+    let keptBytes = pendingBytes;
     for (const each of this.stores) if (each.keepsAllInMemory) keptBytes += each.heldBytes;
     return keptBytes > this.limitBytes + nodeOverdraft(this.stores, this.limitBytes, PRIMARY_SHARE);
   }

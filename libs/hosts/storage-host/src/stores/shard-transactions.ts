@@ -40,7 +40,7 @@ export interface Draft {
   readonly watches: WatchItem[];
   /** The length of the records that {@link ShardTransactions.bytes} includes. */
   countedBytes: number;
-  /** For a shared commit: the memory that its changes will take. */
+  /** The memory that its changes will take. Unless it is a shared commit, only the part beyond their records. */
   grownBytes: number;
 }
 
@@ -133,6 +133,14 @@ export class ShardTransactions {
       this.bytes += key.length + LOCK_BYTES;
       draft.keys.push(key);
     }
+  }
+
+  /** Estimates the memory that a transaction's drafts in all partitions will take once they are committed. */
+  draftedBytes(id: Draft['id']): number {
+    let bytes = 0;
+    for (const holder of this.holders.values())
+      if (holder.id === id && holder.stage === 'draft') bytes += holder.countedBytes + holder.grownBytes;
+    return bytes;
   }
 
   private endDraft(draft: Draft): void {

@@ -8,9 +8,14 @@ export class StoreOverdraft {
 
   /** Whether the store may grow further. The write that uses up the overdraft may exceed it. */
   allows(heldBytes: number, limitBytes: number): boolean {
+    return heldBytes < (limitBytes + this.excessBytes(heldBytes, limitBytes)) * (1 + STORE_SHARE);
+  }
+
+  /** Returns how far above the limit the overdraft begins. */
+  excessBytes(heldBytes: number, limitBytes: number): number {
     const baseBytes = Math.max(heldBytes, limitBytes);
     this.baseBytes = limitBytes === this.limitBytes ? Math.min(this.baseBytes, baseBytes) : baseBytes;
     this.limitBytes = limitBytes;
-    return heldBytes < this.baseBytes * (1 + STORE_SHARE);
+    return this.baseBytes - limitBytes;
   }
 }

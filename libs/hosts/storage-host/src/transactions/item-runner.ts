@@ -36,6 +36,7 @@ import {
 } from '#libs/protocol/wire';
 import type { TransactionOptions } from '../context/options.js';
 import type { StorageKeyspace } from '../keyspace/keyspace.js';
+import type { NodeStores } from '../node/node-stores.js';
 import { keyName } from '../stores/key-name.js';
 import type { DraftApplier } from './draft-applier.js';
 import { type Interruption, outOfMemory, withError, withStatus } from './interruption.js';
@@ -65,6 +66,7 @@ export interface ItemRunnerParts {
   readonly reply: ReplyWriter;
   readonly clock: Clock;
   readonly options: TransactionOptions;
+  readonly stores: NodeStores;
   readonly workspace: Workspace;
   readonly admission: CallAdmission;
   readonly drafts: DraftApplier;
@@ -334,7 +336,8 @@ export class ItemRunner implements ScriptEnvironment {
   }
 
   private isOverHardLimit({ store }: ItemExecution): boolean {
-    return store.engine.usedBytes > store.share.targetBytes + this.parts.options.maxBytes;
+    const { stores, options } = this.parts;
+    return store.engine.usedBytes > stores.memory.overdraftBase(store) + options.maxBytes;
   }
 
   private runCommand(
@@ -356,7 +359,7 @@ export class ItemRunner implements ScriptEnvironment {
     const outcome = handlers.runInTransaction(command, item);
     keyspace.scope.hasImports = false;
     if (keyspace.scope.isTooLarge) return withError('TRANSACTION_TOO_LARGE');
-    if (store.heldBytes > heldBytes && workspace.isOverdrawn && keyspace.scope.mayOverdraw) return outOfMemory(store);
+    if (store.heldBytes > heldBytes && workspace.isOverdrawn(keyspace.scope.mayOverdraw)) return outOfMemory(store);
     if (outcome === 'done' && !keyspace.awaitsMemory) return undefined;
     const names = this.namesOf(store.definition.id, command, request, database);
     return { kind: 'wait', outcome: outcome === 'done' ? 'wait-memory' : outcome, names };

@@ -240,8 +240,12 @@ export class TransactionSteps {
       const allocated = store.engine.usedBytes - usedBytes;
       const taken = workspace.takeChanges();
       const changes = hasImports(step) ? withoutImportedKeys(run, taken) : taken;
-      const grownBytes = numbers.some(Boolean) ? Math.max(changes.records.length, allocated - ALLOCATION_BYTES) : 0;
-      if (grownBytes > 0 && !this.fitsSharedCommit(store, grownBytes)) return outOfMemory(store);
+      const isShared = numbers.some(Boolean);
+      const recordBytes = changes.records.length;
+      // Imports are allocated only during the step.
+      const bytes = isShared || !hasImports(step) ? Math.max(recordBytes, allocated - ALLOCATION_BYTES) : recordBytes;
+      if (bytes > 0 && !(isShared ? this.fitsSharedCommit(store, bytes) : this.fitsNode(store, step, bytes)))
+        return outOfMemory(store);
       const draft = earlier ?? this.beginDraft(run, step);
       const { length: before } = draft.changes.records;
       if (hasImports(step)) draft.changes.append(changes, []);
@@ -253,7 +257,7 @@ export class TransactionSteps {
       draft.steps++;
       draft.usedAtMs = clock.monotonicMs();
       for (const watch of copyWatches(step.items)) draft.watches.push(watch);
-      store.transactions.extend(draft, admission.locked, grownBytes);
+      store.transactions.extend(draft, admission.locked, isShared ? bytes : bytes - recordBytes);
       const { records } = draft.changes;
       const hasIds = store.definition.historyMs > 0 && hasChangeIds(records);
       endTransactionReply(reply, at, records.length > 0, hasIds);
@@ -271,6 +275,19 @@ export class TransactionSteps {
   private fitsSharedCommit(store: StoreShards, bytes: number): boolean {
     const roomBytes = Math.min(this.parts.stores.memory.roomOf(store), store.share.targetBytes * SHARED_COMMIT_SHARE);
     return (store.transactions.grownBytes + bytes) * store.factor <= roomBytes;
+  }
+
+  /**
+   * Whether a transaction's drafts and a step of `bytes` stay within the node's overdraft. Each step is undone, so the usage
+   * does not show them. A script may write to a full store, so the other primaries are assumed to have as much of it.
+   */
+  private fitsNode(store: StoreShards, { id, items }: RunRequest<ReceivedItem>, bytes: number): boolean {
+    const { transactions, share } = store;
+    const mostBytes = (transactions.bytes + transactions.grownBytes + bytes) * store.factor;
+    if (!store.keepsAllInMemory || store.heldBytes + mostBytes <= share.targetBytes) return true;
+    const factor = items.some((item) => item.kind === 'command' && item.isInScript === true) ? store.factor : 1;
+    const pendingBytes = (transactions.draftedBytes(id) + bytes) * factor;
+    return !this.parts.stores.memory.isNodeOverdrawn(pendingBytes) || !this.parts.items.needsMemory(items);
   }
 
   private applyDraft(

@@ -62,11 +62,16 @@ export class Workspace {
     return { recordBytes: events.length - this.changesAt, notifications: stores.keyspaceEvents?.heldCount ?? 0 };
   }
 
-  /** Whether the changes must be undone, because they have taken a store without eviction beyond its overdraft. */
-  get isOverdrawn(): boolean {
+  /**
+   * Whether the changes must be undone, because they have taken a store without eviction beyond the node's overdraft, or
+   * beyond its own if they use that.
+   */
+  isOverdrawn(usesStoreOverdraft: boolean): boolean {
     const store = this.store as StoreShards;
+    const { memory } = this.parts.stores;
     const hasGrown = store.keepsAllInMemory && store.heldBytes > Math.max(this.heldBytes, store.share.targetBytes);
-    return hasGrown && this.isReversible && this.parts.stores.memory.isOverdrawn(store);
+    if (!hasGrown || !this.isReversible) return false;
+    return (usesStoreOverdraft && memory.isOverdrawn(store)) || memory.isNodeOverdrawn();
   }
 
   get journalBytes(): number {
