@@ -21,6 +21,18 @@ function clusterWith(store: object, storage: object = {}) {
   return { cluster: rig.cluster, run, a, b };
 }
 
+/** Returns the number of entries that the nodes have afterwards. */
+function restartAll(cluster: ReturnType<typeof coordinatorRig>['cluster'], storage: object): number {
+  cluster.advance(1_100);
+  let entries = 0;
+  for (const nodeId of ['s1', 's2', 's3']) {
+    cluster.cutOff(nodeId, true);
+    entries += cluster.addStorage(nodeId, storage).stores.get(0)!.engine.stats().entries;
+  }
+  expect(cluster.startErrors).toEqual([]);
+  return entries;
+}
+
 describe.each([
   ['its own limit', { memoryLimitBytes: LIMIT_BYTES }, {}],
   ["the node's limit", {}, { nodeMemoryBytes: LIMIT_BYTES }],
@@ -107,17 +119,20 @@ describe('a script that may write to a full store', () => {
     run(`SET ${a}kept v`);
     let [reply, rounds] = [':1\r\n', 0];
     while (reply === ':1\r\n' && rounds < 50) reply = run(['EVAL', source, String(keyCount), ...keys, `${rounds++}:`]);
-
-    cluster.advance(1_100);
-    let entries = 0;
-    for (const nodeId of ['s1', 's2', 's3']) {
-      cluster.cutOff(nodeId, true);
-      cluster.addStorage(nodeId, storage);
-      entries += cluster.storage.get(nodeId)!.host.stores.get(0)!.engine.stats().entries;
-    }
-    expect(cluster.startErrors).toEqual([]);
+    const entries = restartAll(cluster, storage);
     expect([reply.slice(0, 4), entries]).toEqual(['-OOM', replicas * (1 + (rounds - 1) * count * keyCount)]);
   });
+});
+
+it.each([1, 3])('renames across partitions only what the nodes can hold twice, with %i replicas', (replicas) => {
+  const storage = { nodeMemoryBytes: LIMIT_BYTES };
+  const { cluster, run, a, b } = clusterWith({ replicas }, storage);
+  run(['SET', `${b}huge`, 'x'.repeat(350_000)], ['SET', `${b}small`, 'x'.repeat(30_000)]);
+  for (let i = 0; i < 27; i++) run(['SET', `${a}${i}`, 'x'.repeat(40_000)]);
+  expect(run(`RENAME ${b}huge ${a}huge`)).toMatch(/^-OOM/);
+  expect(run(`RENAME ${b}small ${a}small`, `STRLEN ${b}huge`)).toBe('+OK\r\n:350000\r\n');
+  const keys = Number(run('DBSIZE').slice(1));
+  expect(restartAll(cluster, storage)).toBe(replicas * keys);
 });
 
 it('moves a member between partitions far above a lowered limit, and lets scripts add only a bounded amount', () => {

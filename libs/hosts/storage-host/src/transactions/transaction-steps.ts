@@ -287,7 +287,10 @@ export class TransactionSteps {
     if (!store.keepsAllInMemory || store.heldBytes + mostBytes <= share.targetBytes) return true;
     const factor = items.some((item) => item.kind === 'command' && item.isInScript === true) ? store.factor : 1;
     const pendingBytes = (transactions.draftedBytes(id) + bytes) * factor;
-    return !this.parts.stores.memory.isNodeOverdrawn(pendingBytes) || !this.parts.items.needsMemory(items);
+    if (!this.parts.stores.memory.isNodeOverdrawn(pendingBytes)) return true;
+    // RENAME lacks the flag `denyoom`, but it stores the value that it imports.
+    const storesImports = items.some((item) => item.kind === 'command' && (item.imports?.length ?? 0) > 0);
+    return !storesImports && !this.parts.items.needsMemory(items);
   }
 
   private applyDraft(
