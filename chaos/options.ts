@@ -2,9 +2,10 @@
 import { randomInt } from 'node:crypto';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import type { Level } from '#libs/testing/linearizability';
+import { DURABLE_REPLICAS } from '#libs/control/cluster';
 import { choicesFlag, integerFlag, UsageError } from '../bench/lib/flags.js';
 import { inRoot } from '../bench/lib/root.js';
+import { STORE_KINDS, type StoreKind } from './cluster/checked-store.js';
 import { CARRIER_KINDS, DEFAULT_KINDS, FAULT_KINDS, type FaultKind, PRESSURE_KINDS } from './nemesis/fault.js';
 import { ILLNESS_STEPS, needsSlowDisks, STEP_NAMES, type StepName } from './production/plan.js';
 
@@ -32,6 +33,8 @@ export interface ChaosOptions {
   readonly transfers: number;
   /** The number of replicas of each entry. */
   readonly copies: number;
+  /** The kind of store that holds the checked keys. */
+  readonly store: StoreKind;
   /** Whether the nodes use the direct carrier. */
   readonly carrier: boolean;
   /** Whether the checked keys are in a tiered store. */
@@ -79,13 +82,15 @@ Transfers between accounts in different partitions must keep their sum in every 
   --keys <n>           keys, a quarter of them counters (${PRESET.keys})
   --clients <n>        connections, spread over the gateways (${PRESET.clients})
   --transfers <n>      further connections that run transfers; 0 for none (${PRESET.transfers})
-  --copies <n>         replication factor; above 1, or with disk, io or raise faults, all operations use QUORUM (${PRESET.copies})
+  --copies <n>         replication factor (${PRESET.copies})
+  --store <kind>       the store of the checked keys: default is created with no option; durable needs ${DURABLE_REPLICAS} copies;
+                       one is at ONE and available, and needs one copy and no disk, io or raise faults (default)
   --results <folder>   for the history, the faults, the report and the logs (data/chaos/<time>-<seed>)
   --help               this text
 
   --production         measure the availability of the recommended setup: three NATS servers, logins, and a durable store
                        with history and an archive. Faults come one at a time. It needs Linux. The defaults become
-                       ${PRODUCTION_PRESET.minutes} minutes and ${PRODUCTION_PRESET.keys} keys, and --faults selects among
+                       ${PRODUCTION_PRESET.minutes} minutes and ${PRODUCTION_PRESET.keys} keys, --store default checks a store that is not durable, and --faults selects among
                        ${STEP_NAMES.slice(0, 8).join(', ')},
                        ${STEP_NAMES.slice(8, -ILLNESS_STEPS.length).join(', ')},
                        ${ILLNESS_STEPS.join(', ')}
@@ -118,6 +123,7 @@ export function parseChaosOptions(args: string[], now = new Date()): ChaosOption
       seed: text,
       faults: text,
       results: text,
+      store: text,
       carrier: { type: 'boolean' },
       tiered: { type: 'boolean' },
       production: { type: 'boolean' },
@@ -141,18 +147,21 @@ export function parseChaosOptions(args: string[], now = new Date()): ChaosOption
     throw new UsageError('--tiered: the memory fault cannot fill a tiered store');
   const seed = integerFlag('seed', values.seed, randomInt(MAX_SEED), { min: 0, max: MAX_SEED });
   const minutes = values.minutes === undefined ? preset.minutes : minutesOf(values.minutes);
+  const faults = isProduction ? [] : faultsOf(values.faults, values.carrier === true);
+  const copies = count('copies', 1, MAX_REPLICAS);
   return {
     minutes,
     once: values.once === true,
     seed,
-    faults: isProduction ? [] : faultsOf(values.faults, values.carrier === true),
+    faults,
     storage: count('storage', 1, MAX_PROCESSES),
     coordinators,
     gateways: count('gateways', 1, MAX_PROCESSES),
     keys: count('keys', 4, 10_000),
     clients: count('clients', 1, 1_000),
     transfers: count('transfers', 0, 1_000),
-    copies: count('copies', 1, MAX_REPLICAS),
+    copies,
+    store: storeOf(values.store ?? presetStore(isProduction), copies, faults),
     carrier: values.carrier === true,
     tiered: values.tiered === true,
     results: values.results === undefined ? defaultFolder(seed, now) : resolve(values.results),
@@ -192,12 +201,17 @@ export function withoutSlowDisks(options: ChaosOptions): ChaosOptions {
   return { ...options, production: { ...production, steps: production.steps.filter((step) => !needsSlowDisks(step)) } };
 }
 
-/**
- * Returns the lowest level at which keys are linearizable in such a run. If disks fail, reads at ONE may return data
- * that a kill then loses.
- */
-export function levelFor({ copies, faults }: Pick<ChaosOptions, 'copies' | 'faults'>): Level {
-  return copies > 1 || faults.some((kind) => kind === 'disk' || kind === 'io' || kind === 'raise') ? 'QUORUM' : 'ONE';
+const presetStore = (isProduction: boolean): StoreKind => (isProduction ? 'durable' : 'default');
+
+/** At ONE, keys are not linearizable with replicas. If disks fail, a read may also return data that a kill then loses. */
+function storeOf(text: string, copies: number, faults: readonly FaultKind[]): StoreKind {
+  const store = STORE_KINDS.find((kind) => kind === text);
+  if (store === undefined) throw new UsageError(`--store ${text}: allowed are ${STORE_KINDS.join(', ')}`);
+  if (store === 'durable' && copies < DURABLE_REPLICAS)
+    throw new UsageError(`--store durable: needs --copies ${DURABLE_REPLICAS} or more`);
+  if (store === 'one' && (copies > 1 || faults.some((kind) => kind === 'disk' || kind === 'io' || kind === 'raise')))
+    throw new UsageError('--store one: keys are linearizable only with one copy, and without disk, io or raise faults');
+  return store;
 }
 
 /** Returns the command that repeats the run, without the results folder. */
@@ -208,7 +222,8 @@ export function repetitionOf(options: ChaosOptions): string {
     .filter((name) => options[name] !== preset[name])
     .map((name) => ` --${name} ${options[name]}`);
   const kinds = production === undefined ? faultsFlag(faults, DEFAULT_KINDS) : productionFlags(production);
-  return `npm run chaos -- --seed ${seed} --minutes ${minutes}${kinds}${options.once ? ' --once' : ''}${counts.join('')}${options.carrier ? ' --carrier' : ''}${options.tiered ? ' --tiered' : ''}`;
+  const store = options.store === presetStore(production !== undefined) ? '' : ` --store ${options.store}`;
+  return `npm run chaos -- --seed ${seed} --minutes ${minutes}${kinds}${options.once ? ' --once' : ''}${counts.join('')}${store}${options.carrier ? ' --carrier' : ''}${options.tiered ? ' --tiered' : ''}`;
 }
 
 const faultsFlag = (chosen: readonly string[], preset: readonly string[]): string =>

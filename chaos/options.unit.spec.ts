@@ -19,6 +19,7 @@ describe('the flags of chaos', () => {
       clients: 16,
       transfers: 4,
       copies: 1,
+      store: 'default',
       carrier: false,
       tiered: false,
       results: inRoot('data', 'chaos', '2026-01-31T12-00-00-17'),
@@ -41,6 +42,11 @@ describe('the flags of chaos', () => {
     [['--rate', '100'], /--rate needs --production/],
     [['--production', '--copies', '1'], /--copies cannot be combined with --production/],
     [['--production', '--faults', 'disk'], /--faults disk: allowed are kill-storage,/],
+    [['--store', 'safe'], /--store safe: allowed are default, durable, one/],
+    [['--store', 'durable'], /--store durable: needs --copies 3/],
+    [['--store', 'one', '--copies', '2'], /--store one: keys are linearizable only/],
+    [['--store', 'one', '--faults', 'kill,io'], /--store one: keys are linearizable only/],
+    [['--store', 'one', '--production'], /--store one: keys are linearizable only/],
     [['--seed', '0x7'], /--seed 0x7/],
   ])('refuse %j', (args, message) => {
     expect(() => parseChaosOptions(args)).toThrow(UsageError);
@@ -49,7 +55,13 @@ describe('the flags of chaos', () => {
 
   it('default to an hour with three replicas in a production run', () => {
     const options = parseChaosOptions(['--production', '--seed', '3', '--faults', 'roll', '--once']);
-    expect(options).toMatchObject({ minutes: 60, copies: 3, once: true, production: { steps: ['roll'] } });
+    expect(options).toMatchObject({
+      minutes: 60,
+      copies: 3,
+      store: 'durable',
+      once: true,
+      production: { steps: ['roll'] },
+    });
     expect(repetitionOf(options)).toBe(
       'npm run chaos -- --seed 3 --minutes 60 --production --rate 300 --fault-every 120 --faults roll --once',
     );
@@ -79,5 +91,7 @@ describe('the flags of chaos', () => {
     );
     expect(repetitionOf(parseChaosOptions(['--seed', '3']))).toBe('npm run chaos -- --seed 3 --minutes 5');
     expect(repetitionOf(parseChaosOptions(['--seed', '3', '--carrier']))).toMatch(/ --carrier$/);
+    expect(repetitionOf(parseChaosOptions(['--store', 'one']))).toMatch(/ --store one$/);
+    expect(repetitionOf(parseChaosOptions(['--production', '--store', 'default']))).toMatch(/ --store default$/);
   });
 });

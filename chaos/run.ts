@@ -9,6 +9,7 @@ import type { Resources } from '../bench/lib/resources.js';
 import { progress } from '../bench/lib/suite.js';
 import { checkCarrier } from './cluster/carrier-check.js';
 import { ChaosCluster } from './cluster/chaos-cluster.js';
+import { levelOf } from './cluster/checked-store.js';
 import { whenHistoryBegun, whenSettled } from './cluster/settled.js';
 import { whenWhole } from './cluster/whole.js';
 import { verify } from './verify/verify.js';
@@ -26,7 +27,7 @@ import { PRESSURE_KINDS } from './nemesis/fault.js';
 import { describeEntry, Journal, missedFaults } from './nemesis/journal.js';
 import { Nemesis } from './nemesis/nemesis.js';
 import { createWideStore } from './nemesis/raise.js';
-import { type ChaosOptions, levelFor, repetitionOf } from './options.js';
+import { type ChaosOptions, repetitionOf } from './options.js';
 import { whenWritable } from './pressure/recovery.js';
 import { createPressureStores } from './pressure/setup.js';
 import { TierChurn } from './pressure/tier-churn.js';
@@ -59,9 +60,8 @@ export async function runChaos(options: ChaosOptions, isPrivileged: boolean, res
   process.once('exit', () => cluster.endAtOnce());
   const length = options.once ? 'once each' : `${minutes} minutes`;
   progress(`seed ${seed}, ${(options.production?.steps ?? faults).join(', ')}, ${length}; results in ${results}`);
-  const level = levelFor(options);
   const beginProduction = options.production && (await ProductionRun.prepare(options, options.production, resources));
-  await cluster.start(level, exposuresOf(options.production?.steps ?? [], cluster.cast));
+  await cluster.start(exposuresOf(options.production?.steps ?? [], cluster.cast));
   await createPressureStores(cluster.addressOf(cluster.cast.gateways[0]), faults);
   if (faults.includes('raise')) await createWideStore(cluster);
   if (cluster.isProduction) {
@@ -70,9 +70,10 @@ export async function runChaos(options: ChaosOptions, isPrivileged: boolean, res
     cluster.archiver.start();
     await cluster.archiver.pointAfter(0);
   }
-  progress('the cluster is ready');
+  const { consistency, failover, policy } = await cluster.ask((view) => view.store('default'));
+  progress(`the cluster is ready; its store is ${consistency}, ${failover} and ${policy}`);
 
-  const recorder = new Recorder(level);
+  const recorder = new Recorder(levelOf(options.store));
   const journal = new Journal(() => recorder.nowMs());
   const nemesis = new Nemesis(cluster, world, journal, progress);
   resources.add(() => keep(results, recorder, journal));

@@ -2,6 +2,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LOOPBACK } from './ports.js';
 
+interface StoreReply {
+  readonly replicas: number;
+  readonly consistency: string;
+  readonly failover: string;
+  readonly policy: string;
+  readonly raise_status?: string;
+}
+
 export interface RingReply {
   readonly moves: { readonly active: number; readonly pending: number };
   readonly nodes: readonly {
@@ -48,11 +56,11 @@ export class ClusterView {
     this.base = `http://${host}:${httpPort}/api/v1/cluster`;
   }
 
-  async store(name: string): Promise<{ readonly replicas: number; readonly raise_status?: string }> {
+  async store(name: string): Promise<StoreReply> {
     const signal = AbortSignal.timeout(ANSWER_LIMIT_MS);
     const response = await fetch(`${this.stores}/${name}`, { headers: this.login, signal });
     if (!response.ok) throw new Error(`store ${name}: ${response.status} ${await response.text()}`);
-    return (await response.json()) as { replicas: number };
+    return (await response.json()) as StoreReply;
   }
 
   async alterStore(name: string, changes: Readonly<Record<string, string | number | boolean>>): Promise<void> {

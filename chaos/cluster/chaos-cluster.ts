@@ -6,7 +6,6 @@ import { randomBytes } from 'node:crypto';
 import { appendFileSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Level } from '#libs/testing/linearizability';
 import { ClusterView, type RingReply } from '../../bench/lib/cluster-view.js';
 import { metricOf } from '../../bench/lib/metrics.js';
 import { ROOT } from '../../bench/lib/root.js';
@@ -30,6 +29,7 @@ import {
   serviceMembers,
 } from '#libs/server/launcher';
 import { bodyOf } from './body-of.js';
+import { STORE_FLAGS, type StoreKind } from './checked-store.js';
 import { NatsCluster, natsUrlsOf } from './nats-cluster.js';
 import { Starts } from './starts.js';
 
@@ -39,6 +39,8 @@ export interface ClusterSize {
   readonly gateways: number;
   /** The number of replicas of each entry. */
   readonly copies: number;
+  /** Without it, the store `default` is created with no option. */
+  readonly store?: StoreKind;
   readonly faults: readonly FaultKind[];
   /** Whether the nodes use the direct carrier. */
   readonly carrier: boolean;
@@ -53,7 +55,7 @@ export interface ClusterSize {
 const STOP_LIMIT_MS = 60_000;
 /** Small files, so that a run rotates segments and takes checkpoints all the time. */
 const SERVICE_FLAGS = ['--persistence-segment-bytes', '256kb', '--persistence-checkpoint-bytes', '256kb'];
-export const PRODUCTION_FLAGS = ['--durable', 'true', '--history', '24h'];
+export const PRODUCTION_FLAGS = ['--history', '24h'];
 
 export class ChaosCluster {
   readonly isProduction: boolean;
@@ -106,6 +108,7 @@ export class ChaosCluster {
       workingDirectory: ROOT,
       serviceFlags: [
         ...(size.serviceFlags ?? (this.isProduction ? PRODUCTION_FLAGS : SERVICE_FLAGS)),
+        ...STORE_FLAGS[size.store ?? 'default'],
         ...pressureFlags(size.faults),
         ...(size.tiered === true ? tierFlags(copies) : []),
         '--replication-factor',
@@ -137,7 +140,7 @@ export class ChaosCluster {
   }
 
   /** Resolves once all services except the newcomer are ready. Only the production setup supports `exposures`. */
-  async start(level: Level, exposures: readonly Exposure[] = []): Promise<void> {
+  async start(exposures: readonly Exposure[] = []): Promise<void> {
     const program = findNatsServer(process.env);
     if (this.isProduction) {
       this.natsCluster = await NatsCluster.plan(this.folders);
@@ -158,8 +161,6 @@ export class ChaosCluster {
     await Promise.all(
       this.services.filter((id) => id !== this.cast.newcomer).map((id) => this.starts.start(this.of(id))),
     );
-    if (level === 'QUORUM' && !this.isProduction)
-      await this.ask((view) => view.alterStore('default', { consistency: 'quorum' }));
   }
 
   of(id: string): ClusterProcess {

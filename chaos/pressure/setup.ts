@@ -8,6 +8,8 @@ export const FLOOD_STORE = 'flood';
 export const EVICTING_STORE = 'evicting';
 const NODE_MEMORY_LIMIT = '32mb';
 const FLOOD_STORE_LIMIT = '32mb';
+/** At ONE, writes do not wait for replicas, so they press hardest. The checked store has the same factor and decides the failover. */
+const CACHE = ['POLICY', 'sieve', 'CONSISTENCY', 'ONE'];
 
 export function pressureFlags(faults: readonly FaultKind[]): string[] {
   return faults.includes('memory') ? ['--node-memory-limit', NODE_MEMORY_LIMIT] : [];
@@ -16,11 +18,9 @@ export function pressureFlags(faults: readonly FaultKind[]): string[] {
 export async function createPressureStores(gateway: Endpoint, faults: readonly FaultKind[]): Promise<void> {
   const client = await CommandClient.connect(gateway);
   try {
-    if (faults.includes('overload')) await client.call('STORE', 'CREATE', FLOOD_STORE, 'MAXMEMORY', FLOOD_STORE_LIMIT);
-    if (!faults.includes('memory')) return;
-    // The checked keys are in this store. An eviction would look like a lost write.
-    await client.call('STORE', 'ALTER', 'default', 'POLICY', 'noeviction');
-    await client.call('STORE', 'CREATE', EVICTING_STORE);
+    if (faults.includes('overload'))
+      await client.call('STORE', 'CREATE', FLOOD_STORE, 'MAXMEMORY', FLOOD_STORE_LIMIT, ...CACHE);
+    if (faults.includes('memory')) await client.call('STORE', 'CREATE', EVICTING_STORE, ...CACHE);
   } finally {
     client.close();
   }

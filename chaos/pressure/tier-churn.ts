@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandClient, type Endpoint } from '../../bench/lib/command-client.js';
 
-const STORE = { name: 'default', engine: 'tiered', policy: 'lru', memory_limit: '4mb' };
+const STORE = { name: 'default', engine: 'tiered', memory_limit: '4mb' };
 const VALUE = 't'.repeat(50_000);
 const WRITES = Array.from({ length: 100 }, (_, i) => ['SET', `churn:${i}`, VALUE]);
 const PAUSE_MS = 2_000;

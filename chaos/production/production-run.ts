@@ -11,6 +11,7 @@ import { preloadProbe, type Subject } from '../../bench/soak/deployment.js';
 import { samplesOf } from '../../bench/soak/sample.js';
 import { type ArchiveFigures, checkArchive } from '../archive/check-archive.js';
 import { type ChaosCluster, PRODUCTION_FLAGS } from '../cluster/chaos-cluster.js';
+import { STORE_FLAGS } from '../cluster/checked-store.js';
 import { HistoryCheck } from '../history/history-check.js';
 import { HistoryLoad } from '../history/history-load.js';
 import type { Client } from '../load/client.js';
@@ -169,7 +170,8 @@ export class ProductionRun {
     const figures = figuresOf({ seconds, availability, journal, readings, historyReads, archive }, verdict);
     const { results, faults: _faults, ...chosen } = options;
     const store = await cluster.ask((view) => view.store('default')).catch(() => undefined);
-    const settings = { ...chosen, natsServers: cluster.bus.length, serviceFlags: PRODUCTION_FLAGS, store };
+    const serviceFlags = [...STORE_FLAGS[options.store], ...PRODUCTION_FLAGS];
+    const settings = { ...chosen, natsServers: cluster.bus.length, serviceFlags, store };
     const head = { suite: 'availability', startedAt, machine, command: repetitionOf(options), settings };
     const result = { ...head, demands: demandsOf(figures), ...figures, longestStallMs };
     const files = [writeResult(result, results), ...(production.save ? [writeResult(result)] : [])];

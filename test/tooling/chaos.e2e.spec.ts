@@ -12,7 +12,7 @@ import { fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('nats-server');
 
-const inTurn = takeTurns('turns of the chaos run under pressure', ['run', 'rest', 'more rest']);
+const inTurn = takeTurns('further chaos runs', ['pressure', 'ONE', 'rest']);
 
 const LIMIT_MS = 240_000;
 /** The total of calm periods, faults and their delays, excluding the time that restarts take. */
@@ -75,6 +75,7 @@ describe('npm run chaos', () => {
     const results = resultsFolder();
     const run = await chaos(['--minutes', '0.4', '--seed', `${seed}`, '--faults', 'kill,pause', ...size, '--results', results]); // oxfmt-ignore
     expect(run.output).toMatch(/PASS: 64 keys are linearizable/);
+    expect(run.output).toMatch(/its store is quorum, safe and noeviction/);
     expect(run.output).toMatch(/^transfers: [1-9]/m);
     expect(run.code).toBe(0);
     const history = linesOf(results, 'history.jsonl');
@@ -82,11 +83,21 @@ describe('npm run chaos', () => {
     expect(linesOf(results, 'faults.jsonl').join()).toMatch(/storage-1/);
   }, LIMIT_MS); // oxfmt-ignore
 
-  inTurn('run', it)('has no findings under overload and memory pressure, and counts their effects', async () => {
+  inTurn('pressure', it)('has no findings under overload and memory pressure, and counts their effects', async () => {
     const size = ['--storage', '2', '--coordinators', '1', '--gateways', '1', '--clients', '8'];
     const run = await chaos(['--minutes', '2', '--once', '--seed', '1', '--faults', 'overload,memory', ...size, '--results', resultsFolder()]); // oxfmt-ignore
     expect(run.output).toMatch(/^overload, done .*clients paused at the output limit [1-9]/m);
     expect(run.output).toMatch(/^memory, done .*evictions [1-9].*writes refused with OOM [1-9]/m);
+    expect(run.output).toMatch(/PASS: 64 keys are linearizable/);
+    expect(run.code).toBe(0);
+  }, LIMIT_MS); // oxfmt-ignore
+
+  inTurn('ONE', it)('has no findings when the storage nodes of a store at ONE are killed and paused', async () => {
+    const cast = { storage: ['storage-1', 'storage-2'], coordinators: ['coordinator-1'], gateways: ['gateway-1'], newcomer: 'storage-3' }; // oxfmt-ignore
+    const size = ['--storage', '2', '--coordinators', '1', '--gateways', '1', '--clients', '8', '--store', 'one'];
+    const seed = seedThat(['kill', 'pause'], cast);
+    const run = await chaos(['--minutes', '0.4', '--once', '--seed', `${seed}`, '--faults', 'kill,pause', ...size, '--results', resultsFolder()]); // oxfmt-ignore
+    expect(run.output).toMatch(/its store is one, available and/);
     expect(run.output).toMatch(/PASS: 64 keys are linearizable/);
     expect(run.code).toBe(0);
   }, LIMIT_MS); // oxfmt-ignore

@@ -47,7 +47,7 @@ export class IllnessRun {
       illness,
       targets: candidatesOf(cluster, target, illness),
     }));
-    await cluster.start('QUORUM', exposures);
+    await cluster.start(exposures);
     await whenSettled(cluster);
     const addresses = cluster.cast.gateways.map((id) => cluster.addressOf(id));
     const settings = {
