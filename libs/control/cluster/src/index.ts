@@ -300,7 +300,7 @@ export {
 export { LIBRARY_POLICIES, type LoadLibraries, type ScriptChange } from './messages/cluster-change.js';
 export { librariesBytes, type TableLibrary } from './scripts/library.js';
 export { DURABLE_NEEDS_CLUSTER } from './stores/durable-stores.js';
-export { NEW_STORE_DEFAULTS, newStore, type NewStoreDefaults } from './stores/new-store.js';
+export { NEW_STORE_DEFAULTS, newStore, type NewStoreDefaults, type NewStoreOptions } from './stores/new-store.js';
 export { sharedFailoverWarning } from './stores/shared-failover.js';
 export { decodeDiskReport, encodeDiskReport } from './codec/disk-report-codec.js';
 export { type DiskStats, diskStatsOf } from './messages/disk-report.js';

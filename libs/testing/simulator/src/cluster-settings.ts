@@ -2,7 +2,7 @@
  * The size of a simulated cluster and the settings of its hosts. Production timings are shortened, so that a run of a
  * few seconds exercises everything.
  */
-import { type StoreDefinition, storeFromPreset } from '#libs/control/cluster';
+import { newStore, type NewStoreOptions, type StoreDefinition } from '#libs/control/cluster';
 import type { BusyReporterOptions, ExtensionLimits } from '#libs/hosts/cluster-member';
 import { DEFAULT_RAFT_OPTIONS, type CoordinatorIdentity, type CoordinatorOptions } from '#libs/hosts/coordinator-host';
 import { GATEWAY_DEFAULTS, type GatewayOptions } from '#libs/hosts/gateway-host';
@@ -42,7 +42,7 @@ export interface ClusterSettings {
   readonly hasWideStore?: boolean;
   /** Whether there is a second store, {@link SINGLE_STORE}, with one replica. If so, not every owner has all stores. */
   readonly hasSingleStore: boolean;
-  /** The consistency level at which clients read and write the store `default`. */
+  /** The consistency level at which clients read and write the store `default`. At QUORUM, it has the product's defaults. */
   readonly consistency: Level;
   /** Whether the store needs a majority for a failover even at the level ONE. */
   readonly isSafe?: boolean;
@@ -136,7 +136,6 @@ const FAST_STORAGE_TIMING = {
   drainTimeoutMs: 2_000,
   repair: { isEnabled: true, intervalMs: REPAIR_EVERY_MS, bytesPerSecond: 1e9 },
 } as const;
-const CONSISTENCY = { ONE: 'one', QUORUM: 'quorum', ALL: 'all' } as const;
 
 /** Whether some entries are persisted on only one node. The cluster waits for such a node while it is down. */
 export function hasSingles({ hasSingleStore, replicas, storageSync }: ClusterSettings): boolean {
@@ -194,13 +193,12 @@ export function coordinatorSettings(
     partitionCount: settings.partitionCount,
     ...(settings.hasProductionTiming !== true && fastCoordinatorTiming(settings)),
     stores: [
-      storeFromPreset('general', {
+      newStore({
         name: 'default',
         memoryLimitBytes: STORE_BYTES,
         replicas: settings.firstReplicas ?? settings.replicas,
         replicaStalenessMs: settings.replicaStalenessMs,
-        consistency: CONSISTENCY[settings.consistency],
-        ...(settings.isSafe === true && { failover: 'safe' }),
+        ...guaranteesOf(settings),
         changes: settings.hasChanges ? 'keys' : 'off',
         ...(settings.isTiered === true && { engine: 'tiered' }),
         filter: {
@@ -209,14 +207,26 @@ export function coordinatorSettings(
           nearStalenessMs: settings.nearStalenessMs,
         },
       }),
-      ...(settings.hasSingleStore ? [quorumStore(SINGLE_STORE, 1)] : []),
-      ...(settings.hasWideStore === true ? [quorumStore(WIDE_STORE, settings.replicas)] : []),
+      ...(settings.hasSingleStore ? [plainStore(SINGLE_STORE, 1)] : []),
+      ...(settings.hasWideStore === true ? [plainStore(WIDE_STORE, settings.replicas)] : []),
     ],
   };
 }
 
-function quorumStore(name: string, replicas: number): StoreDefinition {
-  return storeFromPreset('general', { name, memoryLimitBytes: STORE_BYTES, replicas, consistency: 'quorum' });
+/** A store at QUORUM names no option, so that the checks apply to the product's defaults. At ONE, it is a cache. */
+function guaranteesOf({ consistency, isSafe }: ClusterSettings): Omit<NewStoreOptions, 'name'> {
+  switch (consistency) {
+    case 'ONE':
+      return { consistency: 'one', failover: isSafe === true ? 'safe' : 'available', policy: 'sieve' };
+    case 'QUORUM':
+      return {};
+    case 'ALL':
+      return { consistency: 'all' };
+  }
+}
+
+function plainStore(name: string, replicas: number): StoreDefinition {
+  return newStore({ name, memoryLimitBytes: STORE_BYTES, replicas });
 }
 
 function fastCoordinatorTiming(settings: ClusterSettings): Partial<CoordinatorOptions> {

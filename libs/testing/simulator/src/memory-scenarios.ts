@@ -3,6 +3,7 @@ import { append, type CommandResult, get, increment, set } from './client-comman
 import type { Scenario, Stage } from './stage.js';
 
 const FILLERS = 1_500;
+const RETURN_MS = 1_500;
 const VALUE = 'x'.repeat(300);
 
 export const MEMORY_SCENARIOS: readonly Scenario[] = [
@@ -16,6 +17,43 @@ export const MEMORY_SCENARIOS: readonly Scenario[] = [
       stage.form();
       fill(stage, 0);
       stage.demand(stage.cluster.evictions > FILLERS / 4, `${stage.cluster.evictions} evictions`);
+    },
+  },
+  {
+    name: 'full-default-store-keeps-its-keys',
+    promise:
+      'a full store that was created with no option refuses writes, and loses none when its nodes restart in turn',
+    seeds: 2,
+    settings: {
+      nodeBytes: 256 * 1024,
+      lateStorageNodes: 0,
+      replicas: 3,
+      consistency: 'QUORUM',
+      storageSync: 'everysec',
+    },
+    run: (stage) => {
+      const { cluster } = stage;
+      stage.form();
+      const client = stage.client();
+      let stored = 0;
+      while (
+        stored < FILLERS &&
+        stage.submit(client, set(`filler${stored}`, `${VALUE}${stored}`)).wait().outcome === 'ok'
+      )
+        stored++;
+      stage.demand(stored > FILLERS / 10 && stored < FILLERS, `${stored} writes were accepted`);
+      for (const machine of cluster.of('storage-node')) {
+        cluster.drainAndStop(machine.name);
+        stage.demand(
+          cluster.runUntil(() => !machine.isUp),
+          `${machine.name} did not stop`,
+        );
+        machine.start();
+        cluster.queue.runFor(RETURN_MS);
+      }
+      for (let i = 0; i <= stored; i++) stage.demandOk(stage.submit(client, get(`filler${i}`)).wait(), 'a read');
+      stage.demand(cluster.evictions === 0, `${cluster.evictions} evictions`);
+      stage.demand(cluster.history.losses.size === 0, 'a loss was excused');
     },
   },
   {

@@ -271,7 +271,7 @@ export class SimCluster {
     return verifyHistory(this.history, maxSteps);
   }
 
-  /** Records the key and time of each eviction event, which explains why a client may find the key missing. */
+  /** At ONE, an eviction event explains why a client finds a key of the store `default` missing. No other store may evict a checked key. */
   private noteEvictions(records: Uint8Array, length: number): void {
     const { events } = this;
     events.open(records, 0, length);
@@ -279,8 +279,8 @@ export class SimCluster {
       if (events.kind !== EVENT_KINDS.entryRemoved || events.detail !== REMOVAL_CAUSES.evicted) continue;
       this.evictions++;
       const key = latin1Text(records, events.bodyOffset + 1, events.bodyLength - 1);
-      const isClients = events.storeId === DEFAULT_STORE_ID || this.singleKeys.has(key);
-      if (isClients && this.keys.has(key)) this.history.lose(key, this.queue.nowMs);
+      const mayEvict = events.storeId === DEFAULT_STORE_ID && this.settings.consistency === 'ONE';
+      if (mayEvict && this.keys.has(key)) this.history.lose(key, this.queue.nowMs);
     }
   }
 

@@ -14,4 +14,22 @@ describe('the checker', () => {
     };
     expect(runScenario(deaf).join('\n')).toMatch(/"filler\d+" is not linearizable/);
   });
+
+  it('accepts no eviction as the reason for a missing key at QUORUM', () => {
+    const scenario = MEMORY_SCENARIOS[0];
+    const evicting: Scenario = {
+      ...scenario,
+      seeds: 1,
+      settings: { ...scenario.settings, consistency: 'QUORUM' },
+      run: (stage) => {
+        stage.form();
+        stage.demandOk(
+          stage.ask(stage.client(), { words: ['STORE', 'ALTER', 'default', 'POLICY', 'sieve'], steps: [] }),
+          'the change',
+        );
+        scenario.run(stage);
+      },
+    };
+    expect(runScenario(evicting).join('\n')).toMatch(/"filler\d+" is not linearizable/);
+  });
 });
