@@ -6,12 +6,11 @@ import { serviceReady, spawnService } from './lib/hypercache.js';
 import { busyWarning, machineFacts, machineText } from './lib/machine.js';
 import { findProgram, outputOf } from './lib/programs.js';
 import { startRedis } from './lib/redis-server.js';
-import { redisCli } from './lib/redis-tools.js';
 import type { Resources } from './lib/resources.js';
 import { writeResult } from './lib/result-file.js';
 import { runSuite } from './lib/suite.js';
 import { formatCount, formatFixed, formatRatio, formatTable, left, right } from './lib/table.js';
-import { startReplicatedValkey } from './peers/subjects.js';
+import { AT_ONE, startReplicatedValkey } from './peers/subjects.js';
 import { measureLatencies } from './transactions/measure-latencies.js';
 import { type Effort, measureRates, measureReplicatedRates, type RateRow } from './transactions/measure-rates.js';
 
@@ -34,8 +33,6 @@ async function compareWithPeer(peerProgram: string, effort: Effort, resources: R
   const folder = resources.temporaryFolder('transactions');
   const service = spawnService('standalone', 'standalone', folder, [], resources);
   const { respPort } = await serviceReady(service, folder);
-  // This is the peer's default, and BullMQ warns about any other policy.
-  await redisCli(respPort, 'config', 'set', 'maxmemory-policy', 'noeviction');
   const peer = await startRedis(resources, [], peerProgram);
   const rates = await measureRates({ hypercache: respPort, peer: peer.port }, effort);
   await Promise.all([service.stop(), peer.process.stop()]);
@@ -63,10 +60,10 @@ await runSuite(USAGE, async (args, resources) => {
     '3',
     '--cluster-gather-queues',
     'no',
+    ...AT_ONE,
   ]);
   const { respPort } = cluster.of('gateway-1');
   const latencies = await measureLatencies(respPort, options.samples);
-  await redisCli(respPort, 'config', 'set', 'maxmemory-policy', 'noeviction');
   const peer = await startReplicatedValkey(peerProgram, resources);
   rates.push(...(await measureReplicatedRates({ hypercache: respPort, peer: peer.port }, options)));
 
