@@ -6,7 +6,7 @@
 import type { RoutingTable } from '#libs/control/cluster';
 import { NO_BYTES } from '#libs/foundation/kernel';
 import type { Bus } from '#libs/foundation/ports';
-import { lossHeaders, type MissedKind, type Subjects } from '#libs/protocol/wire';
+import { lossHeaders, type MissedKind, senderHeaders, type Subjects } from '#libs/protocol/wire';
 import type { AnnouncedSubscribers } from './announced-subscribers.js';
 
 /** Shorter than the second after which NATS restores a broken route, so that a check falls into the gap. */
@@ -40,6 +40,8 @@ export class DeliveryWatch {
   private receivers: readonly Receiver[] = [];
   private followed: RoutingTable | undefined;
   private sends = 0;
+  /** Every check names this process, so that the gateways notice its crash. */
+  private ownHeaders: Readonly<Record<string, string>> | undefined;
 
   constructor(
     private readonly kind: MissedKind,
@@ -82,7 +84,7 @@ export class DeliveryWatch {
   private check(receiver: Receiver, nowMs: number): void {
     const { data, subjects, subscribers } = this.parts;
     const { nodeId, incarnation } = receiver;
-    const headers = receiver.hasMissed ? lossHeaders(this.kind, incarnation) : undefined;
+    const headers = { ...this.ownHeaders, ...(receiver.hasMissed && lossHeaders(this.kind, incarnation)) };
     const number = ++receiver.issued;
     receiver.hasMissed = false;
     receiver.checkedSends = this.sends;
@@ -106,6 +108,8 @@ export class DeliveryWatch {
     const routing = this.parts.routing();
     if (routing === undefined || routing === this.followed) return;
     this.followed = routing;
+    const self = routing.nodes.find(({ nodeId }) => nodeId === this.parts.nodeId);
+    this.ownHeaders = self && senderHeaders(this.kind, self.incarnation);
     const known = new Map(this.receivers.map((each) => [each.nodeId, each]));
     this.receivers = routing.nodes
       .filter(({ role, status, nodeId }) => role === 'gateway' && status !== 'left' && nodeId !== this.parts.nodeId)

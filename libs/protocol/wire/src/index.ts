@@ -100,8 +100,12 @@ export {
   encodeDelivery,
   type MessageReceipt,
   lossHeaders,
+  MISSED_KINDS,
   type MissedKind,
   reportedLoss,
+  reportedSender,
+  senderHeaders,
+  senderName,
 } from './relayed-messages.js';
 export {
   addReceipt,

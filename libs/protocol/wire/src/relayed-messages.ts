@@ -7,6 +7,7 @@
  * | receipts, to the node | a number u64 and a flag u8 for each | the gateways have the messages, or the node has dropped them |
  *
  * An empty delivery with the header `hc-missed` reports a loss. The value is the kind, a space and the receiver's incarnation.
+ * Every empty delivery has the header `hc-sender`, with the kind that the sender publishes and its own incarnation.
  */
 import { ByteReader, ByteWriter } from '#libs/foundation/kernel';
 import { readText, writeText } from './transaction-requests.js';
@@ -15,8 +16,9 @@ import { readText, writeText } from './transaction-requests.js';
 export const DELIVERY_HEADER_BYTES = 80;
 
 const MISSED_HEADER = 'hc-missed';
+const SENDER_HEADER = 'hc-sender';
 /** `notifications` are keyspace notifications, and `messages` may be anything. */
-const MISSED_KINDS = ['messages', 'notifications'] as const;
+export const MISSED_KINDS = ['messages', 'notifications'] as const;
 export type MissedKind = (typeof MISSED_KINDS)[number];
 
 export function lossHeaders(kind: MissedKind, incarnation: number): Readonly<Record<string, string>> {
@@ -26,6 +28,18 @@ export function lossHeaders(kind: MissedKind, incarnation: number): Readonly<Rec
 /** Returns the loss that the headers of a delivery report to this incarnation, if any. */
 export function reportedLoss(headers: Readonly<Record<string, string>>, incarnation: number): MissedKind | undefined {
   return MISSED_KINDS.find((kind) => headers[MISSED_HEADER] === `${kind} ${incarnation}`);
+}
+
+/** Identifies a process as the sender of one kind. */
+export const senderName = (kind: MissedKind, incarnation: number): string => `${kind} ${incarnation}`;
+
+export function senderHeaders(kind: MissedKind, incarnation: number): Readonly<Record<string, string>> {
+  return { [SENDER_HEADER]: senderName(kind, incarnation) };
+}
+
+/** Returns the {@link senderName} in the headers of a delivery, if any. */
+export function reportedSender(headers: Readonly<Record<string, string>>): string | undefined {
+  return headers[SENDER_HEADER];
 }
 
 export interface DeliverySender {

@@ -1,10 +1,11 @@
-// A subscriber either gets a message or is disconnected, whichever connection of the bus fails.
+// A subscriber either gets a message or is disconnected, whichever connection of the bus or sender fails.
 import { coordinatorRig, multi } from '../transactions/coordinator-rig.support.spec.js';
 import { Cluster } from '../whole-stack.support.spec.js';
 
 const SUBSCRIPTIONS = ['SUBSCRIBE c', 'PSUBSCRIBE c*', 'SSUBSCRIBE c', 'PSUBSCRIBE __key*'];
 const SCRIPT = ['EVAL', "redis.call('INCR', KEYS[1]) return redis.call('PUBLISH', 'c', 'm')", '1', 'k'];
 const [NONE, ALL] = [false, true].map((isClosed) => SUBSCRIPTIONS.map(() => isClosed));
+const DOWN_MS = 6_000;
 const isMessage = ({ subject }): boolean => subject.includes('.ps.') || subject.includes('.~messages:g2');
 
 /** The publisher is at g1, and the subscribers are at g2. */
@@ -96,6 +97,54 @@ describe('subscribers', () => {
     cluster.network.release();
     cluster.advance(600);
     expect(closed()).toEqual([false, false, false, true]);
+  });
+
+  it.each([
+    ['a gateway', 'PUBLISH c m', ALL],
+    ['a storage node', SCRIPT, ALL],
+    ['a storage node that sends notifications', 'SET k v', [false, false, false, true]],
+  ])('are closed once if %s crashes with an acknowledged message', (sender, command, expected) => {
+    const { cluster, primaryOf, subscribe, treat, closed, publisher } = start();
+    if (command === 'SET k v')
+      for (const { host, buses } of cluster.storage.values()) host.notifyKeyspaceEvents('KEA', buses[1]);
+    publisher.call(command);
+    cluster.advance(1_100);
+    treat('drop');
+    const reply = publisher.call(command);
+    cluster.cutOff(sender === 'a gateway' ? 'g1' : primaryOf('k'), true);
+    treat('deliver');
+    cluster.advance(DOWN_MS);
+    expect(reply + publisher.socket.take()).toMatch(/^(:2|\+OK)\r\n$/);
+    const later = subscribe();
+    cluster.addGateway('g3');
+    cluster.advance(1_100);
+    expect([closed(), later()]).toEqual([expected, NONE]);
+  });
+
+  it.each([
+    ['crashes', ALL],
+    ['stops', NONE],
+  ])('notice whether a sender %s before its next process joins', (end, expected) => {
+    const { cluster, closed, publisher } = start();
+    publisher.call('PUBLISH c m');
+    cluster.advance(1_100);
+    if (end === 'stops') cluster.gateways.get('g1').stop(() => undefined);
+    cluster.network.settle();
+    cluster.cutOff('g1', true);
+    cluster.addGateway('g1');
+    cluster.advance(DOWN_MS);
+    expect(closed()).toEqual(expected);
+  });
+
+  it('stay connected if members crash that have never published', () => {
+    const { cluster, primaryOf, closed, publisher } = start();
+    publisher.call('SET k v');
+    cluster.client('g2').call('PUBLISH c m');
+    cluster.advance(1_100);
+    for (const nodeId of ['g1', primaryOf('k')]) cluster.cutOff(nodeId, true);
+    cluster.advance(DOWN_MS);
+    const down = cluster.gateways.get('g2').routing.nodes.filter(({ status }) => status === 'down');
+    expect([down.length, closed()]).toEqual([2, NONE]);
   });
 
   it('of a standalone server do not depend on the bus', () => {

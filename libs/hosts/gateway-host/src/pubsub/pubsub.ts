@@ -28,6 +28,7 @@ import {
   PublicationsReader,
   readFrameType,
   reportedLoss,
+  reportedSender,
 } from '#libs/protocol/wire';
 import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
@@ -37,6 +38,7 @@ import { isAffected } from './affected-subscribers.js';
 import { BusInterest } from './bus-interest.js';
 import { shardGroupOf, subjectsFor } from './channel-subjects.js';
 import { isNotificationFor, mayReceive } from './key-notifications.js';
+import { KnownSenders } from './known-senders.js';
 import { createListeners } from './listener-index.js';
 import { MessageOrder } from './message-order.js';
 import { MessageWriter, type Publication, publicationOf } from './message-writer.js';
@@ -64,6 +66,7 @@ export class PubSub {
   readonly view: SubscriberView;
   readonly order: MessageOrder;
   private readonly watch: DeliveryWatch;
+  private readonly knownSenders = new KnownSenders();
   /** The number of messages written to clients. */
   delivered = 0;
   /** By node, the version of the last table in which it was down. What it has sent under that table or an earlier one is stale. */
@@ -212,6 +215,8 @@ export class PubSub {
   onRelayed({ payload, replyTo, headers }: BusMessage): void {
     if (replyTo === undefined || this.parts.member.isAwaitingOwnCluster) return;
     if (payload.length > 0) this.deliverRelayed(payload);
+    const sender = headers && reportedSender(headers);
+    if (sender !== undefined) this.knownSenders.add(sender);
     const missed = headers && reportedLoss(headers, this.parts.member.incarnation);
     if (missed !== undefined) this.closeSubscribers(missed);
     this.parts.data.publish(replyTo, NO_BYTES);
@@ -236,6 +241,8 @@ export class PubSub {
     const { downUntil } = this;
     for (const nodeId of downUntil.keys()) if (!nodes.some((node) => node.nodeId === nodeId)) downUntil.delete(nodeId);
     for (const { nodeId, status } of nodes) if (!isReachable(status)) downUntil.set(nodeId, tableVersion);
+    const missed = this.knownSenders.onTable(nodes);
+    if (missed !== undefined) this.closeSubscribers(missed);
     const map = this.parts.port?.map;
     if (map !== undefined) this.moved.onMap(map, this.parts.clock.monotonicMs());
   }
