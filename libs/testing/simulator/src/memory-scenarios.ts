@@ -20,43 +20,6 @@ export const MEMORY_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
-    name: 'full-default-store-keeps-its-keys',
-    promise:
-      'a full store that was created with no option refuses writes, and loses none when its nodes restart in turn',
-    seeds: 2,
-    settings: {
-      nodeBytes: 256 * 1024,
-      lateStorageNodes: 0,
-      replicas: 3,
-      consistency: 'QUORUM',
-      storageSync: 'everysec',
-    },
-    run: (stage) => {
-      const { cluster } = stage;
-      stage.form();
-      const client = stage.client();
-      let stored = 0;
-      while (
-        stored < FILLERS &&
-        stage.submit(client, set(`filler${stored}`, `${VALUE}${stored}`)).wait().outcome === 'ok'
-      )
-        stored++;
-      stage.demand(stored > FILLERS / 10 && stored < FILLERS, `${stored} writes were accepted`);
-      for (const machine of cluster.of('storage-node')) {
-        cluster.drainAndStop(machine.name);
-        stage.demand(
-          cluster.runUntil(() => !machine.isUp),
-          `${machine.name} did not stop`,
-        );
-        machine.start();
-        cluster.queue.runFor(RETURN_MS);
-      }
-      for (let i = 0; i <= stored; i++) stage.demandOk(stage.submit(client, get(`filler${i}`)).wait(), 'a read');
-      stage.demand(cluster.evictions === 0, `${cluster.evictions} evictions`);
-      stage.demand(cluster.history.losses.size === 0, 'a loss was excused');
-    },
-  },
-  {
     name: 'full-nodes-hand-over-partitions',
     promise: 'a node that joins full nodes takes over partitions, and eviction continues',
     seeds: 3,
@@ -76,6 +39,43 @@ export const MEMORY_SCENARIOS: readonly Scenario[] = [
     },
   },
 ];
+
+export const FULL_DEFAULT_STORE: Scenario = {
+  name: 'full-default-store-keeps-its-keys',
+  promise: 'a full store that was created with no option refuses writes, and loses none when its nodes restart in turn',
+  seeds: 2,
+  settings: {
+    nodeBytes: 256 * 1024,
+    lateStorageNodes: 0,
+    replicas: 3,
+    consistency: 'QUORUM',
+    storageSync: 'everysec',
+  },
+  run: (stage) => {
+    const { cluster } = stage;
+    stage.form();
+    const client = stage.client();
+    let stored = 0;
+    while (
+      stored < FILLERS &&
+      stage.submit(client, set(`filler${stored}`, `${VALUE}${stored}`)).wait().outcome === 'ok'
+    )
+      stored++;
+    stage.demand(stored > FILLERS / 10 && stored < FILLERS, `${stored} writes were accepted`);
+    for (const machine of cluster.of('storage-node')) {
+      cluster.drainAndStop(machine.name);
+      stage.demand(
+        cluster.runUntil(() => !machine.isUp),
+        `${machine.name} did not stop`,
+      );
+      machine.start();
+      cluster.queue.runFor(RETURN_MS);
+    }
+    for (let i = 0; i <= stored; i++) stage.demandOk(stage.submit(client, get(`filler${i}`)).wait(), 'a read');
+    stage.demand(cluster.evictions === 0, `${cluster.evictions} evictions`);
+    stage.demand(cluster.history.losses.size === 0, 'a loss was excused');
+  },
+};
 
 /** Writes more data than fits, in pipelines, while a few keys are used constantly. */
 function fill(stage: Stage, from: number): void {

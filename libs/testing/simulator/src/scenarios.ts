@@ -12,7 +12,7 @@ import { FULL_DISK_SCENARIOS } from './full-disk-scenarios.js';
 import { ISOLATION_SCENARIOS } from './isolation-scenarios.js';
 import { LOST_MAJORITY_SCENARIOS } from './lost-majority-scenarios.js';
 import { MEMBERSHIP_SCENARIOS } from './membership-scenarios.js';
-import { MEMORY_SCENARIOS } from './memory-scenarios.js';
+import { FULL_DEFAULT_STORE, MEMORY_SCENARIOS } from './memory-scenarios.js';
 import { MINORITY_SCENARIOS } from './minority-scenarios.js';
 import { NEAR_SCENARIOS } from './near-scenarios.js';
 import { TRACKING_SCENARIOS } from './tracking-scenarios.js';
@@ -310,6 +310,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...RELOCATION_SCENARIOS,
   ...ISOLATION_SCENARIOS,
   ...RECOPY_SCENARIOS,
+  FULL_DEFAULT_STORE,
 ];
 
 function ownedBy({ cluster }: Stage, node: string): number {
