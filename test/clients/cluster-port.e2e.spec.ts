@@ -239,8 +239,17 @@ describe('cluster ports', () => {
         await check(0, 1, 2);
         joined = await cluster.join(1);
         await check(0, 1, 2, 3);
-        expect(await joined.stop('SIGTERM')).toBe(0);
+        expect(await at(FIRST_PORT, 'CLUSTER DRAIN storage-4')).toBe('OK');
         await check(0, 1, 2);
+        await eventually(
+          'the node has no replica left',
+          async () => {
+            const { nodes } = JSON.parse((await rest(row('gateway-1').ports.http, 'GET', 'cluster/ring')).body);
+            expect(nodes.find(({ id }) => id === 'storage-4').partitions).toBe(0);
+          },
+          LIMIT_MS,
+        );
+        expect(await joined.stop('SIGTERM')).toBe(0);
         process.kill(row('storage-3').pid!, 'SIGKILL');
         await check(0, 1);
         writeFileSync(stopFile, '');
