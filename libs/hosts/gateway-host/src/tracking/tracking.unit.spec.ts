@@ -67,7 +67,7 @@ describe('a tracking client', () => {
   });
 
   it('is notified of evictions that its own writes cause, even with NOLOOP', () => {
-    const { reader } = tracked('BCAST NOLOOP', { nodes: 1 }, 'MAXMEMORY 4mb');
+    const { reader } = tracked('BCAST NOLOOP', { nodes: 1 }, 'MAXMEMORY 4mb POLICY sieve');
     const output = manyKeys(200).map((key) => reader.call(['SET', key, 'x'.repeat(32_000)]));
     const invalidated = output.join('').match(/key:\d+/g) ?? [];
     expect(invalidated.length).toBeGreaterThan(50);
