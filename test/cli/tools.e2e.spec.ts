@@ -1,4 +1,5 @@
-// `hypercache profile`, `frames` and `inspect` as processes, against the cluster of `npm run cluster`.
+// `hypercache profile`, `frames` and `inspect` as processes, against the cluster of `npm run cluster`. The cases of a second
+// cluster with the same name share it.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -8,6 +9,7 @@ import { ClusterScript } from '../support/cluster-script.js';
 import { ROOT } from '../support/source-tree.js';
 import { eventually, until } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
+import { describeSecondCluster } from './same-name-cases.js';
 
 fileNeeds('nats-server');
 
@@ -110,6 +112,8 @@ describe('the developer tools on a running cluster', () => {
     const raft = await hypercache('inspect', 'raft', join(cluster.folder, 'coordinator-1'));
     expect(raft).toMatchObject({ code: 0, stdout: expect.stringContaining('kind=ClusterFormed') });
   }, 90_000);
+
+  describeSecondCluster(cluster);
 
   it('refuses to profile a storage node that is short of CPU', async () => {
     const { pid } = cluster.state().processes.find(({ id }) => id === 'storage-1')!;
