@@ -85,6 +85,48 @@ export const DRAIN_SCENARIOS: readonly Scenario[] = [
     },
   },
   {
+    name: 'two-nodes-restart-in-turn',
+    promise: 'two nodes with two replicas at QUORUM are stopped and started in turn, and no request fails',
+    seeds: 8,
+    settings: {
+      lateStorageNodes: 0,
+      replicas: 2,
+      consistency: 'QUORUM',
+      storageSync: 'everysec',
+      hasProductionTiming: true,
+    },
+    run: (stage) => {
+      const { cluster } = stage;
+      stage.form();
+      const clients = KEYS.slice(0, 8).map(() => stage.client());
+      const values = new Map(writeKeys(stage).map((key) => [key, key]));
+      let round = 0;
+      const loadUntil = (what: string, isDone: () => boolean): void => {
+        const endMs = cluster.queue.nowMs + 60_000;
+        for (; !isDone() && cluster.queue.nowMs < endMs; round++) {
+          const keys = clients.map((_, i) => KEYS[(round * clients.length + i) % KEYS.length]);
+          const reads = keys.map((key, i) => stage.submit(clients[i], get(key)));
+          keys.forEach((key, i) => stage.demandOk(reads[i].wait(), `read of ${key} until ${what}`, values.get(key)));
+          const writes = keys.map((key, i) => stage.submit(clients[i], set(key, `${round}`)));
+          keys.forEach((key, i) => stage.demandOk(writes[i].wait(), `write of ${key} until ${what}`));
+          for (const key of keys) values.set(key, `${round}`);
+          cluster.queue.runFor(100);
+        }
+        stage.demand(isDone(), `not in time: ${what}`);
+      };
+      const hasTwoOwners = (): boolean =>
+        cluster.invariants.durableTable?.partitions.every(({ owners }) => owners.length === 2) === true;
+      for (const name of ['st1', 'st2']) {
+        cluster.drainAndStop(name);
+        loadUntil(`${name} has stopped`, () => !cluster.machine(name).isUp);
+        const restartAtMs = cluster.queue.nowMs + 3_000;
+        loadUntil(`${name} starts`, () => cluster.queue.nowMs >= restartAtMs);
+        cluster.machine(name).start();
+        loadUntil(`${name} is back`, () => hasTwoOwners() && ownedBy(stage, name) > 0);
+      }
+    },
+  },
+  {
     name: 'stopping-all-at-once-does-not-wait',
     promise: 'if all storage nodes are stopped together, none waits for another',
     seeds: 10,
