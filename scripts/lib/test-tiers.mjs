@@ -33,7 +33,7 @@ const WITH_FAULTS = [
   'clients/(cluster-port|sentinel|shared-port|workloads)',
   'cluster/',
   'console/console.e2e',
-  'deployment/(compose-engine|kubernetes|runbooks|scale-down|three-hosts)',
+  'deployment/(compose-engine|kept-writes|kubernetes|network-split|runbooks|scale-down|three-hosts)',
   'durability/',
   'failover/',
   'history/change-feed',

@@ -4,11 +4,13 @@ import { readFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
+import { SAFE_STORE } from '../deployment/shipped-settings.js';
 import { crashes } from '../../scripts/lib/test-faults.mjs';
 import { ClusterScript, runClusterScript, type ProcessRow } from '../support/cluster-script.js';
 import { rest } from '../support/rest-client.js';
 import { takeTurns } from '../support/rotation.js';
 import { areAllThreadsStopped } from '../support/stopped-threads.js';
+import { fieldsOf, type Printable } from '../support/raw-connection.js';
 import { eventually, until } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
 
@@ -68,6 +70,11 @@ describe('a cluster of three storage nodes', () => {
     expect(cluster.output).toContain(`NATS ${natsUrl};`);
     expect(cluster.output).toContain(`\nConsole: http://127.0.0.1:${row('gateway-1').ports.http}/console\n`);
     expect(cluster.output).toContain(`Try: redis-cli -p ${first} SET greeting hello`);
+  });
+
+  it('gives the store `default` three replicas that keep acknowledged writes', async () => {
+    const info = await eventually('the store is described', () => clients[0].call('STORE', 'INFO', 'default'));
+    expect(fieldsOf(info as Printable)).toMatchObject(SAFE_STORE);
   });
 
   it('serves every key at every gateway', async () => {

@@ -2,12 +2,14 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
+import { loadConfig, storeDefaults, storeDefinition } from '#libs/server/config';
 import { ensureBuilt, temporaryFolder } from '../support/hypercache.js';
 import { runProgram } from '../support/programs.js';
 import { rotated } from '../support/rotation.js';
 import { readText, ROOT } from '../support/source-tree.js';
 import { helm, preparePod, render, userSecrets, workload, type Manifest } from './helm-chart.js';
 import { DATABASE_TERM, PLATFORM_VALUES, REQUIRED } from './platform-values.js';
+import { chartServices, SAFE_STORE } from './shipped-settings.js';
 import { fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('helm', 'openssl');
@@ -103,6 +105,13 @@ describe('the Helm chart', () => {
     },
     120_000,
   );
+
+  it('gives the store `default` three replicas that keep acknowledged writes', async () => {
+    const [{ role, environment }] = await chartServices();
+    const config = loadConfig({ argv: [], env: environment, role });
+    const stores = config.stores.map((store) => storeDefinition(store, storeDefaults(config)));
+    expect([role, ...stores]).toMatchObject(['coordinator', { name: 'default', ...SAFE_STORE }]);
+  }, 60_000);
 
   it('gives storage nodes with a cluster port the logins and certificate of a gateway, and opens the port', async () => {
     const values = {

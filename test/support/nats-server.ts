@@ -214,7 +214,7 @@ export async function rejoin(server: NatsServer, cluster: readonly NatsServer[],
   await whenRouted(server, others.length);
 }
 
-function routeOf(server: NatsServer): string | undefined {
+export function routeOf(server: NatsServer): string | undefined {
   return /Listening for route connections on (\S+)/.exec(server.log())?.[1];
 }
 
@@ -224,7 +224,7 @@ function clusterConfig(config: string, [seed]: readonly NatsServer[]): string {
   return `${config}\ncluster { name: test, listen: "127.0.0.1:-1", ${routes} }`;
 }
 
-function whenRouted(server: NatsServer, routes: number): Promise<void> {
+export function whenRouted(server: NatsServer, routes: number): Promise<void> {
   const created = (): number => server.log().split('Route connection created').length - 1;
   return until('the routes exist', () => routeOf(server) !== undefined && created() >= routes);
 }

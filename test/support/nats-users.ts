@@ -7,10 +7,12 @@ const ROLES = ['gateway', 'storage-node', 'coordinator', 'operator'] as const;
 
 export const passwordOf = (role: string): string => `secret-of-${role}`;
 
+export const withoutPorts = (config: string): string => config.replace(/^(?:listen|http):.*$/gm, '');
+
 /** The text of infra/nats/nats-users.conf with its passwords, and without its fixed ports. */
 export function usersConfig(): string {
   const variables = ROLES.map((role) => `${role.toUpperCase().replace('-', '_')}_NATS_PASSWORD: "${passwordOf(role)}"`);
-  const base = readText('infra/nats/nats.conf').replace(/^(?:listen|http):.*$/gm, '');
+  const base = withoutPorts(readText('infra/nats/nats.conf'));
   return [...variables, readText('infra/nats/nats-users.conf').replace(/^include nats.conf$/m, base)].join('\n');
 }
 
