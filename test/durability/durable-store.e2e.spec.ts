@@ -86,7 +86,7 @@ inTurn('growth', describe)('a durable store in a cluster that grows from one sto
   });
 
   timed('names the stores that fail over with it', async () => {
-    expect(await run('STORE CREATE cache REPLICAS 3 TOGETHER a: durable b:')).toBe('OK');
+    expect(await run('STORE CREATE cache REPLICAS 3 CONSISTENCY one TOGETHER a: durable b:')).toBe('OK');
     expect(await json('GET', 'stores/cache')).toMatchObject({ durable: false, together: ['a:', 'durable', 'b:'] });
     expect(await run('STORE CREATE jobs TOGETHER a: DURABLE yes')).toMatch(/^OK Warning: .*: cache$/);
     const warning = expect.stringMatching(/: cache$/);
