@@ -17,6 +17,7 @@ import { startNatsServer } from '../support/nats-server.js';
 import { logIn, passwordOf, rejections, usersConfig } from '../support/nats-users.js';
 import { fileNeeds, findProgram } from '../support/prerequisites.js';
 import { RawConnection } from '../support/raw-connection.js';
+import { rest } from '../support/rest-client.js';
 import { takeTurns } from '../support/rotation.js';
 import { eventually, until } from '../support/until.js';
 
