@@ -10,6 +10,7 @@
 import { assert } from '#libs/foundation/kernel';
 import { REPLICATION_BOUNDS, type ReplicationBounds } from './bounds.js';
 import type { CommitTracker } from './commit-tracker.js';
+import { denseIndex, denseLength } from './group.js';
 import { grown } from './grown.js';
 
 const NONE = -1;
@@ -58,6 +59,8 @@ export class WaitList {
   private readonly tails: Int32Array;
   /** By group, one bit for each level that has waiting replies. */
   private readonly waiting: Uint16Array;
+  /** The distance between the lists of a group. Nearly all replies wait at one level, whose lists are adjacent. */
+  private readonly stride: number;
   /** The list of slots that were freed. */
   private free = NONE;
   /** Slots from this one on have never been used, and are not scanned. */
@@ -75,9 +78,10 @@ export class WaitList {
   ) {
     this.capacity = maxWaiting;
     this.maxBytes = maxWaitingBytes;
-    this.heads = new Int32Array(groupCount * LEVELS).fill(NONE);
-    this.tails = new Int32Array(groupCount * LEVELS).fill(NONE);
-    this.waiting = new Uint16Array(groupCount);
+    this.stride = denseLength(groupCount);
+    this.heads = new Int32Array(this.stride * LEVELS).fill(NONE);
+    this.tails = new Int32Array(this.stride * LEVELS).fill(NONE);
+    this.waiting = new Uint16Array(this.stride);
   }
 
   /** Whether the record has already reached this level, so that no wait is needed. */
@@ -87,7 +91,7 @@ export class WaitList {
 
   /** Whether any reply in the group waits at the `quorum` or `all` level. */
   isAwaited(group: number): boolean {
-    return (this.waiting[group] & ((1 << WAIT_LEVELS.quorum) | (1 << WAIT_LEVELS.all))) !== 0;
+    return (this.waiting[denseIndex(group)] & ((1 << WAIT_LEVELS.quorum) | (1 << WAIT_LEVELS.all))) !== 0;
   }
 
   /**
@@ -104,8 +108,8 @@ export class WaitList {
     this.deadlinesMs[slot] = deadlineMs;
     this.sizes[slot] = bytes;
     this.tokens[slot] = token;
-    this.insert(slot, group * LEVELS + level);
-    this.waiting[group] |= 1 << level;
+    this.insert(slot, this.listOf(group, level));
+    this.waiting[denseIndex(group)] |= 1 << level;
     this.count++;
     this.bytes += bytes;
     if (deadlineMs < this.earliestMs) this.earliestMs = deadlineMs;
@@ -114,10 +118,10 @@ export class WaitList {
 
   /** Releases the group's replies whose level has been reached. */
   release(group: number): void {
-    for (let level = 0, left = this.waiting[group]; left !== 0; level++, left >>>= 1) {
+    for (let level = 0, left = this.waiting[denseIndex(group)]; left !== 0; level++, left >>>= 1) {
       if ((left & 1) === 0) continue;
       const reached = this.reachedBy(group, level);
-      const list = group * LEVELS + level;
+      const list = this.listOf(group, level);
       for (let slot = this.heads[list]; slot !== NONE && this.sequences[slot] <= reached; slot = this.heads[list]) {
         this.listener.onReached(this.remove(slot));
       }
@@ -141,8 +145,8 @@ export class WaitList {
 
   /** Releases all of the group's replies as abandoned. */
   abandon(group: number): void {
-    for (let level = 0; level < LEVELS && this.waiting[group] !== 0; level++) {
-      const list = group * LEVELS + level;
+    for (let level = 0; level < LEVELS && this.waiting[denseIndex(group)] !== 0; level++) {
+      const list = this.listOf(group, level);
       while (this.heads[list] !== NONE) this.listener.onAbandoned(this.remove(this.heads[list]));
     }
   }
@@ -163,6 +167,10 @@ export class WaitList {
     if (level === WAIT_LEVELS.quorum) return this.tracker.committed[group];
     if (level === WAIT_LEVELS.all) return this.tracker.atAll(group);
     return this.tracker.atReplicas(group, level - 1);
+  }
+
+  private listOf(group: number, level: number): number {
+    return level * this.stride + denseIndex(group);
   }
 
   private takeSlot(): number {
@@ -205,13 +213,13 @@ export class WaitList {
   private remove(slot: number): number {
     const { next, previous, heads, tails } = this;
     const group = this.groups[slot];
-    const list = group * LEVELS + this.levels[slot];
+    const list = this.listOf(group, this.levels[slot]);
     const [before, after] = [previous[slot], next[slot]];
     if (before === NONE) heads[list] = after;
     else next[before] = after;
     if (after === NONE) tails[list] = before;
     else previous[after] = before;
-    if (heads[list] === NONE) this.waiting[group] &= ~(1 << this.levels[slot]);
+    if (heads[list] === NONE) this.waiting[denseIndex(group)] &= ~(1 << this.levels[slot]);
     this.deadlinesMs[slot] = Infinity;
     this.next[slot] = this.free;
     this.free = slot;

@@ -13,7 +13,7 @@ import type { GatewayLink } from '../gateways/gateway-link.js';
 import type { ReplyFrames } from '../gateways/reply-frames.js';
 import type { HeldReplyTraces } from './held-reply-traces.js';
 import type { ObservedGroups } from './observed-groups.js';
-import { type WaitingReply, WaitingReplyPool } from './waiting-reply.js';
+import { WaitingReplies, type WaitingReply } from './waiting-reply.js';
 
 interface Outgoing {
   readonly writer: ReplyWriter;
@@ -31,11 +31,11 @@ const FRAME_BYTES = 256 * 1024;
 export class CommittedReplies implements WaitListener {
   traces: HeldReplyTraces | undefined;
   private readonly waits: WaitList;
-  private readonly pool = new WaitingReplyPool();
-  /** Committed replies for which no lease proves yet that this node was the primary at execution time. */
-  private readonly unleased = new Set<WaitingReply>();
+  private readonly waiting = new WaitingReplies();
+  /** The tokens of committed replies for which no lease proves yet that this node was the primary at execution time. */
+  private readonly unleased = new Set<number>();
   /** Used only during {@link abandon}. */
-  private readonly abandoned = new Set<WaitingReply>();
+  private readonly abandoned = new Set<number>();
   private readonly outgoing = new Map<GatewayLink, Outgoing>();
   /** At most one for each gateway that got replies in the same turn. */
   private readonly spareWriters: ReplyWriter[] = [];
@@ -52,7 +52,7 @@ export class CommittedReplies implements WaitListener {
   }
 
   get isEmpty(): boolean {
-    return this.pool.isUnused && this.outgoing.size === 0;
+    return this.waiting.isEmpty && this.outgoing.size === 0;
   }
 
   /** Whether this node was certainly the group's primary at that time. */
@@ -70,28 +70,28 @@ export class CommittedReplies implements WaitListener {
   /** Whether clients wait for records of the group. */
   isAwaited(group: number): boolean {
     if (this.waits.isAwaited(group)) return true;
-    for (const { observed } of this.unleased) if (observed.has(group)) return true;
+    for (const token of this.unleased) if (this.waiting.at(token).observed.has(group)) return true;
     return false;
   }
 
-  /** Returns a reply for the caller to fill in and pass to {@link add}. */
-  begin(link: GatewayLink, operationId: number): WaitingReply {
-    return this.pool.take(link, operationId);
-  }
-
-  /** Holds a reply until a WaitList level is reached. Returns false if too many replies are waiting. */
-  add(reply: WaitingReply, level: number): boolean {
-    const { waits } = this;
+  /**
+   * Takes the record that begins at `at` out of the writer, and holds it until a WaitList level is reached. Returns false
+   * if too many replies are waiting.
+   */
+  add(reply: WaitingReply, level: number, from: ReplyWriter, at: number): boolean {
+    const { waits, waiting } = this;
     const { groups, sequences, count } = reply.observed;
+    const recordBytes = from.length - at;
+    const token = waiting.add(reply, from, at);
     for (let i = 0; i < count; i++) {
       if (waits.isReached(groups[i], sequences[i], level)) continue;
-      if (!waits.add(groups[i], sequences[i], level, reply.deadlineMs, reply.recordBytes, reply.token)) {
-        this.finish(reply);
+      if (!waits.add(groups[i], sequences[i], level, reply.deadlineMs, recordBytes, token)) {
+        waiting.finish(token);
         return false;
       }
-      reply.waits++;
+      waiting.addWait(token);
     }
-    if (reply.waits === 0) this.unleased.add(reply);
+    if (!waiting.isWaiting(token)) this.unleased.add(token);
     return true;
   }
 
@@ -107,12 +107,12 @@ export class CommittedReplies implements WaitListener {
    */
   abandon(group: number, last: number): void {
     this.waits.abandon(group);
-    for (const reply of this.unleased) if (reply.observed.has(group)) this.abandoned.add(reply);
-    for (const reply of this.abandoned) {
-      const { isCount, hasChanged, observed } = reply;
+    for (const token of this.unleased) if (this.waiting.at(token).observed.has(group)) this.abandoned.add(token);
+    for (const token of this.abandoned) {
+      const { isCount, hasChanged, observed } = this.waiting.at(token);
       const isLast = observed.count === 1 && observed.sequences[0] === last;
-      if (isLast && !isCount && !hasChanged) this.passOn(reply);
-      else this.refuse(reply, OTHER_PRIMARY);
+      if (isLast && !isCount && !hasChanged) this.passOn(token);
+      else this.refuse(token, OTHER_PRIMARY);
     }
     this.abandoned.clear();
   }
@@ -127,35 +127,24 @@ export class CommittedReplies implements WaitListener {
   }
 
   private settleUnleased(nowMs: number): void {
-    for (const reply of this.unleased) {
-      if (!this.answerIfLeased(reply) && reply.deadlineMs <= nowMs) this.refuse(reply, NO_LEASE);
+    for (const token of this.unleased) {
+      if (!this.answerIfLeased(token) && this.waiting.at(token).deadlineMs <= nowMs) this.refuse(token, NO_LEASE);
     }
   }
 
   onReached(token: number): void {
-    const reply = this.endWait(token);
-    if (reply?.waits === 0 && !this.answerIfLeased(reply)) this.unleased.add(reply);
+    const { waiting } = this;
+    if (waiting.endWait(token) && !waiting.isWaiting(token) && !this.answerIfLeased(token)) this.unleased.add(token);
   }
 
   onOverdue(token: number, reached: number, required: number): void {
-    const reply = this.endWait(token);
-    if (reply === undefined) return;
-    if (reply.isCount) this.answerCount(reply);
-    else this.refuse(reply, noReplicasText(reached, required));
+    if (!this.waiting.endWait(token)) return;
+    if (this.waiting.at(token).isCount) this.answerCount(token);
+    else this.refuse(token, noReplicasText(reached, required));
   }
 
   onAbandoned(token: number): void {
-    const reply = this.endWait(token);
-    if (reply !== undefined) this.abandoned.add(reply);
-  }
-
-  /** Ends the reply's wait for one group. Returns undefined if it was already answered because of another group. */
-  private endWait(token: number): WaitingReply | undefined {
-    const reply = this.pool.at(token);
-    reply.waits--;
-    if (!reply.isAnswered) return reply;
-    if (reply.waits === 0) this.pool.giveBack(reply);
-    return undefined;
+    if (this.waiting.endWait(token)) this.abandoned.add(token);
   }
 
   private wasPrimary({ groups, count }: ObservedGroups, executedAtMs: number): boolean {
@@ -169,55 +158,49 @@ export class CommittedReplies implements WaitListener {
     return false;
   }
 
-  /** A count of replicas needs no lease. */
-  private answerIfLeased(reply: WaitingReply): boolean {
-    if (reply.isCount) this.answerCount(reply);
-    else if (reply.needsReplica && this.isSoleOwner(reply.observed)) this.refuse(reply, noReplicasText(1, 2));
-    else if (this.wasPrimary(reply.observed, reply.executedAtMs)) this.answer(reply);
-    return reply.isAnswered;
+  /** Returns whether the reply was answered. A count of replicas needs no lease. */
+  private answerIfLeased(token: number): boolean {
+    const reply = this.waiting.at(token);
+    if (reply.isCount) this.answerCount(token);
+    else if (reply.needsReplica && this.isSoleOwner(reply.observed)) this.refuse(token, noReplicasText(1, 2));
+    else if (this.wasPrimary(reply.observed, reply.executedAtMs)) this.answer(token, reply);
+    else return false;
+    return true;
   }
 
-  private answer(reply: WaitingReply): void {
+  private answer(token: number, reply: WaitingReply): void {
     const outgoing = this.frameFor(reply);
     const at = outgoing.writer.length;
-    reply.writeRecord(outgoing.writer);
-    this.written(reply, outgoing, at);
+    this.waiting.writeRecord(token, outgoing.writer);
+    this.written(token, reply, outgoing, at);
   }
 
-  private answerCount(reply: WaitingReply): void {
-    const { groups, sequences, count } = reply.observed;
+  private answerCount(token: number): void {
+    const { observed, ignored } = this.waiting.at(token);
+    const { groups, sequences, count } = observed;
     const replicas = groups
       .slice(0, count)
-      .map((group, i) => this.tracker.ownersWith(group, sequences[i], false, reply.ignored));
-    this.write(reply, (writer) => writer.integer(Math.min(...replicas)));
+      .map((group, i) => this.tracker.ownersWith(group, sequences[i], false, ignored));
+    this.write(token, (writer) => writer.integer(Math.min(...replicas)));
   }
 
-  private refuse(reply: WaitingReply, text: string): void {
-    this.write(reply, (writer) => writer.error(text));
+  private refuse(token: number, text: string): void {
+    this.write(token, (writer) => writer.error(text));
   }
 
   /** Replies as if the operation had not been executed, so that its gateway retries at the current primary. */
-  private passOn(reply: WaitingReply): void {
-    this.write(reply, () => undefined, REPLY_STATUS.stale);
+  private passOn(token: number): void {
+    this.write(token, () => undefined, REPLY_STATUS.stale);
   }
 
-  private finish(reply: WaitingReply): void {
-    if (this.unleased.size > 0) this.unleased.delete(reply);
-    reply.finish();
-    if (reply.waits === 0) this.pool.giveBack(reply);
-  }
-
-  private write(
-    reply: WaitingReply,
-    body: (writer: ReplyWriter) => void,
-    status: number = REPLY_STATUS.executed,
-  ): void {
+  private write(token: number, body: (writer: ReplyWriter) => void, status: number = REPLY_STATUS.executed): void {
+    const reply = this.waiting.at(token);
     const outgoing = this.frameFor(reply);
     const { writer } = outgoing;
     const at = beginReply(writer);
     body(writer);
     endReply(writer, at, reply.operationId, status);
-    this.written(reply, outgoing, at);
+    this.written(token, reply, outgoing, at);
   }
 
   private frameFor({ link, incarnation }: WaitingReply): Outgoing {
@@ -230,10 +213,11 @@ export class CommittedReplies implements WaitListener {
     return outgoing;
   }
 
-  private written(reply: WaitingReply, outgoing: Outgoing, at: number): void {
+  private written(token: number, reply: WaitingReply, outgoing: Outgoing, at: number): void {
     const { link } = reply;
     this.traces?.onWritten(reply, outgoing.writer.buffer, at);
-    this.finish(reply);
+    if (this.unleased.size > 0) this.unleased.delete(token);
+    this.waiting.finish(token);
     outgoing.count++;
     if (outgoing.writer.length + outgoing.writer.zeroCopyBytes < FRAME_BYTES) return;
     this.send(link, outgoing);

@@ -7,13 +7,14 @@ import { beginReply, endReply, RepliesReader, REPLY_STATUS } from '#libs/protoco
 import { GatewayLink } from '../gateways/gateway-link.js';
 import { ReplyFrames } from '../gateways/reply-frames.js';
 import { CommittedReplies } from './committed-replies.js';
+import { WaitingReply } from './waiting-reply.js';
 
 const GROUPS = [0, 1, 2];
 const OWNERS = [0, 1, 2];
 const TIMEOUT_MS = 100;
 
 /** Mixes short and long replies. */
-const textOf = (id: number): string => `${id};`.repeat(id % 3 === 0 ? 40 : 1);
+const textOf = (id: number): string => `${id};`.repeat(id % 3 === 0 ? 140 : 1);
 
 /** A primary with valid leases, and the replies that its gateway receives. */
 class Primary {
@@ -36,13 +37,12 @@ class Primary {
     const at = beginReply(writer);
     writer.error(textOf(id));
     endReply(writer, at, id, REPLY_STATUS.executed);
-    const reply = this.replies.begin(this.link, id);
-    reply.observed.count = 0;
+    const { link } = this;
+    const reply = Object.assign(new WaitingReply(), { link, incarnation: link.incarnation, operationId: id });
     for (const group of groups) reply.observed.add(group, ++this.sequences[group]);
     reply.hasChanged = true;
     reply.deadlineMs = this.nowMs + TIMEOUT_MS;
-    reply.takeRecord(writer, at);
-    return this.replies.add(reply, WAIT_LEVELS.quorum);
+    return this.replies.add(reply, WAIT_LEVELS.quorum, writer, at);
   }
 
   commit(group: number): void {

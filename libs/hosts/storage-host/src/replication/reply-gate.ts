@@ -19,8 +19,8 @@ import type { CommittedReplies } from './committed-replies.js';
 import type { FullOwners } from './full-owners.js';
 import type { GroupLeadership } from './group-leadership.js';
 import type { IsolationWatch } from './isolation-watch.js';
-import { ObservedGroups } from './observed-groups.js';
-import type { WaitingReply } from './waiting-reply.js';
+import type { ObservedGroups } from './observed-groups.js';
+import { WaitingReply } from './waiting-reply.js';
 
 /**
  * The share of the gateway's timeout that an operation waits here. The rest leaves time for the error reply to arrive.
@@ -38,8 +38,8 @@ export interface AwaitedReplicas {
 }
 
 export class ReplyGate {
-  /** The groups of the current operation. */
-  private readonly observed = new ObservedGroups();
+  /** The reply of the current operation. */
+  private readonly waiting = new WaitingReply();
 
   constructor(
     private readonly leadership: GroupLeadership,
@@ -126,8 +126,10 @@ export class ReplyGate {
 
   /** Prepares a waiting reply for the groups just observed, as for a read. */
   private begin(reader: OperationsReader, link: GatewayLink, executedAtMs: number, waitMs: number): WaitingReply {
-    const waiting = this.replies.begin(link, reader.operationId);
-    waiting.observed.copyFrom(this.observed);
+    const { waiting } = this;
+    waiting.link = link;
+    waiting.incarnation = link.incarnation;
+    waiting.operationId = reader.operationId;
     waiting.trace = this.parts.traces.current;
     waiting.isCount = waiting.hasChanged = waiting.needsReplica = false;
     waiting.executedAtMs = executedAtMs;
@@ -136,12 +138,10 @@ export class ReplyGate {
   }
 
   private hold(waiting: WaitingReply, level: number, reply: ReplyWriter, at: number): boolean {
-    const { operationId } = waiting;
-    waiting.takeRecord(reply, at);
-    if (this.replies.add(waiting, level)) return true;
+    if (this.replies.add(waiting, level, reply, at)) return true;
     const refusedAt = beginReply(reply);
     reply.error(`${errorText('NO_REPLICAS')}: too many replies wait for replicas`);
-    endReply(reply, refusedAt, operationId, REPLY_STATUS.executed);
+    endReply(reply, refusedAt, waiting.operationId, REPLY_STATUS.executed);
     return false;
   }
 
@@ -149,15 +149,15 @@ export class ReplyGate {
    * Returns the positions of the operation's groups that this node leads with other owners. Valid until the next call.
    */
   private observedBy(reader: OperationsReader, store: StoreShards): ObservedGroups {
-    this.observed.count = 0;
+    this.waiting.observed.count = 0;
     this.observe(reader.partition, store);
     for (let i = 0; i < reader.routeCount; i++) this.observe(reader.routePartition(i), store);
-    return this.observed;
+    return this.waiting.observed;
   }
 
   private observe(partition: number, store: StoreShards): void {
     const group = store.groupIn(partition);
-    if (this.leadership.tracker.leads(group)) this.observed.add(group, this.positions.sequences[group]);
+    if (this.leadership.tracker.leads(group)) this.waiting.observed.add(group, this.positions.sequences[group]);
   }
 }
 
