@@ -128,6 +128,8 @@ export interface Mutation {
   setHint(hint: number): void;
   /** Declares that the collection does not grow, although elements are stored. A full store then accepts the mutation. */
   assumeNoGrowth(): void;
+  /** Lets a full store accept the growth even if its overdraft is used up. The node's overdraft still bounds it. */
+  ignoreStoreLimit(): void;
   /** Keeps the mutation from failing a WATCH of the key, unless it creates or removes the key. */
   hideFromWatch(): void;
   /** Declares the mutation to be bookkeeping, which UNDO neither selects nor counts as a conflict. */

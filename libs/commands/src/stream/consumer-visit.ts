@@ -53,7 +53,8 @@ export class ConsumerVisit {
     changes.setConsumer(group, { name, seenAtMs: nowMs, activeAtMs: this.isActive ? nowMs : known?.activeAtMs });
     if (!changes.changesDeliveries) changes.hideFromUndo();
     const grows = known === undefined || this.addsPending;
-    if (!grows || stream.section(groupSection(group)).count < RESERVED_GROUP_ELEMENTS) changes.allowWhenFull();
+    if (!grows) changes.allowWhenFull();
+    else if (stream.section(groupSection(group)).count < RESERVED_GROUP_ELEMENTS) changes.growWhenFull();
     return changes.commit(known === undefined ? ['xgroup-createconsumer'] : []);
   }
 }

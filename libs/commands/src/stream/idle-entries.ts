@@ -52,7 +52,7 @@ export function indexGroup(context: StorageContext, stream: Stream, keyIndex: nu
   for (let from = 0; from < list.count; from += BATCH_ENTRIES) {
     for (const pending of list.slice(from, BATCH_ENTRIES)) changes.indexDelivery(indexed, pending);
   }
-  changes.allowWhenFull();
+  changes.growWhenFull();
   changes.hideFromUndo();
   return changes.commit([]);
 }

@@ -194,6 +194,11 @@ export class StreamChanges {
     this.mutation.assumeNoGrowth();
   }
 
+  /** Like {@link allowWhenFull}, for changes that add elements. They are refused if the node cannot hold them. */
+  growWhenFull(): void {
+    this.mutation.ignoreStoreLimit();
+  }
+
   /**
    * Applies all changes or none, and sends the named keyspace notifications. Returns false as `Keyspace.setString` does:
    * the command must then return without replying.

@@ -146,3 +146,15 @@ it('moves a member between partitions far above a lowered limit, and lets script
   const replies = Array.from({ length: 5 }, (_, i) => run(['EVAL', set, '1', `${b}${i}`, value]).slice(0, 3));
   expect(replies).toEqual(['+OK', '+OK', '+OK', '-OO', '-OO']);
 });
+
+it.each([1, 3])('delivers to many groups only as far as a full node can start again, with %i replicas', (replicas) => {
+  const storage = { nodeMemoryBytes: LIMIT_BYTES };
+  const { cluster, run, a } = clusterWith({ replicas }, storage);
+  const groups = Array.from({ length: 20 }, (_, i) => `g${i}`);
+  run(...Array(300).fill(`XADD ${a} * f v`), ...groups.map((group) => `XGROUP CREATE ${a} ${group} 0`));
+  for (let i = 0; !run(['SET', `${a}${i}`, 'x'.repeat(5_000)]).startsWith('-OOM');) i++;
+  const replies = groups.map((group) => run(`XREADGROUP GROUP ${group} c STREAMS ${a} >`).slice(0, 4));
+  expect([...new Set(replies)]).toEqual(['*1\r\n', '-OOM']);
+  const keys = Number(run('DBSIZE').slice(1));
+  expect(restartAll(cluster, storage)).toBe(replicas * keys);
+});

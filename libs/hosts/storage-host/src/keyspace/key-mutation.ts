@@ -22,6 +22,8 @@ export class KeyMutation implements Mutation {
   /** The class of each name, or 0 for that of the type. */
   readonly classes: number[] = [];
   mayGrow = true;
+  /** Whether the mutation grows the collection, although the store's limit does not apply. */
+  exceedsStoreLimit = false;
   staysLarge = false;
   isWatched = true;
   isIncidental = false;
@@ -44,6 +46,7 @@ export class KeyMutation implements Mutation {
     this.isReplacing = isReplacing;
     this.expiresAtMs = expiresAtMs;
     this.mayGrow = true;
+    this.exceedsStoreLimit = false;
     this.staysLarge = false;
     this.isWatched = true;
     this.isIncidental = false;
@@ -135,6 +138,11 @@ export class KeyMutation implements Mutation {
 
   assumeNoGrowth(): void {
     this.mayGrow = false;
+  }
+
+  ignoreStoreLimit(): void {
+    this.mayGrow = false;
+    this.exceedsStoreLimit = true;
   }
 
   hideFromUndo(): void {

@@ -30,10 +30,20 @@ export class MutationAdmission {
     return mostBytes === 0 || this.scope.store.hasCapacityFor(mostBytes) || this.freeMemory(first);
   }
 
-  private isAllowed({ operations, keyIndex }: KeyMutation): boolean {
+  private isAllowed(mutation: KeyMutation): boolean {
     const { admission } = this;
+    const { operations, keyIndex } = mutation;
     const { length } = operations.out;
     if (length > MAX_OPERATIONS_BYTES) return admission.refuse('too large', length, keyIndex);
+    if (mutation.exceedsStoreLimit) {
+      const bytes = editMemoryBytes(
+        mutation.type,
+        operations.storeCount,
+        operations.storeBytes,
+        this.elementCount(mutation),
+      );
+      if (this.pressured.overdrawsNode(this.scope.store, bytes)) return admission.refuse('none', bytes, keyIndex);
+    }
     return operations.storeCount === 0 || !admission.isKeyTooLong(keyIndex);
   }
 

@@ -105,6 +105,11 @@ export class PressuredWrite {
     return this.memory.overdraw(store, bytes, nowMs);
   }
 
+  /** Whether a node could not start again if the store, which does not evict, grew by `bytes`. */
+  overdrawsNode(store: StoreShards, bytes: number): boolean {
+    return store.keepsAllInMemory && this.memory.isNodeOverdrawn(bytes);
+  }
+
   private overdrawAndApply(store: StoreShards, bytes: number, nowMs: number, apply: () => boolean): boolean {
     return overcommitAndApply(bytes, OVERDRAFT_GRAIN_BYTES, apply, (more) => this.overdraw(store, more, nowMs));
   }
