@@ -1,4 +1,4 @@
-import { BOUNDS, FormerIncarnations } from '#libs/foundation/kernel';
+import { BOUNDS, FormerIncarnations, SLOT_COUNT } from '#libs/foundation/kernel';
 import { type Frame, type OperationsReader, PartAssembler, frameRouteOf, PartSender } from '#libs/protocol/wire';
 import type { PartitionOwnership, RouteVerdict } from '../context/partition-ownership.js';
 import { ReplyBudget } from './reply-budget.js';
@@ -78,8 +78,9 @@ export class GatewayLink {
     return this.fence !== undefined && generation < this.fence[partition];
   }
 
-  raiseFence(partition: number, generation: number, partitionCount: number): void {
-    this.fence ??= new Uint32Array(partitionCount);
+  raiseFence(partition: number, generation: number): void {
+    // The number of partitions is unknown before the first table.
+    this.fence ??= new Uint32Array(SLOT_COUNT);
     if (this.fence[partition] > generation) return;
     this.fence[partition] = generation + 1;
     if (this.gaps !== undefined) this.gaps[partition] = 0;
@@ -98,12 +99,9 @@ export class GatewayLink {
   }
 
   /** Fences the partitions of an operation that is sent back, so that later operations are sent back too. */
-  raiseFences(reader: OperationsReader, partitionCount: number): void {
-    if (reader.partition < partitionCount) this.raiseFence(reader.partition, reader.generation, partitionCount);
-    for (let i = 0; i < reader.routeCount; i++) {
-      const partition = reader.routePartition(i);
-      if (partition < partitionCount) this.raiseFence(partition, reader.routeGeneration(i), partitionCount);
-    }
+  raiseFences(reader: OperationsReader): void {
+    this.raiseFence(reader.partition, reader.generation);
+    for (let i = 0; i < reader.routeCount; i++) this.raiseFence(reader.routePartition(i), reader.routeGeneration(i));
   }
 
   /**

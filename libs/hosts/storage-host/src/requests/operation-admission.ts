@@ -87,10 +87,10 @@ export class OperationAdmission {
 
   /** Also fences the route, so that later operations cannot overtake the rejected one. */
   private rejectRoute(link: GatewayLink, call: Call, verdict: RouteVerdict): void {
-    const { table, reply, statistics } = this.parts;
+    const { reply, statistics } = this.parts;
     statistics.rejected++;
     call.leaveRun();
-    link.raiseFences(call, table.ownership.partitionCount);
+    link.raiseFences(call);
     const status = verdict === 'moving' ? REPLY_STATUS.moving : REPLY_STATUS.stale;
     endReply(reply, beginReply(reply), call.operationId, status);
   }

@@ -93,6 +93,17 @@ describe('routes', () => {
     expect(bench.gateway('s1', 2).call(['get', key])).toEqual(['$1\r\n1\r\n']);
   });
 
+  it('are fenced in every partition, also if an operation was sent back before the first table', () => {
+    const bench = new StorageBench();
+    bench.node('s1');
+    const gateway = bench.gateway();
+    gateway.tableVersion = 0;
+    expect(gateway.call({ command: ['get', 'a'], partition: 0, epoch: 1 })).toEqual(['stale']);
+    bench.publishTable();
+    const key = bench.keyIn(2);
+    expect(gateway.call({ command: ['get', key], epoch: 9 }, ['set', key, '1'])).toEqual(['stale', 'stale']);
+  });
+
   it('of several partitions are sent back whole, and fence every one', () => {
     const bench = new StorageBench();
     bench.node('s1');
@@ -213,8 +224,8 @@ describe('GatewayLinks', () => {
     const link = new GatewayLink('r', 1, 1000, () => true);
     link.accept(1, 1);
     expect(link.isFenced(0, 0)).toBe(false);
-    link.raiseFence(0, 5, 4);
-    link.raiseFence(0, 3, 4);
+    link.raiseFence(0, 5);
+    link.raiseFence(0, 3);
     expect([link.isFenced(0, 5), link.isFenced(0, 6), link.isFenced(1, 0)]).toEqual([true, false, false]);
     link.accept(2, 9);
     expect(link.isFenced(0, 5)).toBe(false);
