@@ -32,8 +32,8 @@ export class PartitionOwnership {
    */
   readonly places: Uint8Array;
   /**
-   * For partitions that this node is to lead, the index of the first available owner. Stores with a larger replication
-   * factor have a reachable replica, possibly on another node.
+   * For partitions that this node is to lead, the index of the first owner that can lead now. Stores with a larger
+   * replication factor can be served, possibly by another node.
    */
   readonly firstPlaces: Uint8Array;
   /**

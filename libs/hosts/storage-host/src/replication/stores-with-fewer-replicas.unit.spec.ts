@@ -100,6 +100,20 @@ describe('a store with fewer replicas than others', () => {
     expect(second.replies.map(({ text }) => text)).toEqual([NOT_LEADING]);
   });
 
+  it('reports that its nodes are away while a new holder must wait for the previous one', () => {
+    const rig = filled();
+    const { bench } = rig;
+    bench.stores = bench.stores.map((store) => ({ ...store, failover: 'safe' }));
+    bench.down.add('s1');
+    const change = { owner: 's2', owners: ['s3', 's2', 's1'], outgoing: NODES, epoch: 10 };
+    for (const partition of PARTITIONS) bench.plan(partition, change);
+    bench.publishTable();
+    rig.wait(1_000);
+    const second = bench.gateway('s2');
+    expect(second.call(['get', 'key1'])).toEqual(['$1\r\nv\r\n']);
+    expect(second.call({ command: ['get', 'key1'], store: 1 })).toEqual([AWAY]);
+  });
+
   it('does not keep its node out of sync, since no other node could send it anything', () => {
     const rig = filled();
     rig.lead('s2');

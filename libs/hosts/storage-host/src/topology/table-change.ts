@@ -1,10 +1,12 @@
 import {
+  canBegin,
   type ClusterTable,
   isPlannedChange,
   isReachable,
   lastRaise,
   NO_NODE,
   type RoutingTable,
+  safeFactors,
 } from '#libs/control/cluster';
 import type { MoveSource } from '../migration/move-source.js';
 import type { MoveTarget } from '../migration/move-target.js';
@@ -47,7 +49,7 @@ export function applyTable(routing: RoutingTable, self: number, parts: NodeParts
     ownership.places[partition] = place;
     if (routing.primaryOf[partition] === self && place > 0) {
       ownership.lastPlace = Math.max(ownership.lastPlace, place);
-      ownership.firstPlaces[partition] = owners.findIndex((owner) => isReachable(routing.nodes[owner].status));
+      ownership.firstPlaces[partition] = firstPlaceToLead(routing.table, partition);
     }
     if (unchanged[partition] === routing.table.partitions[partition] && isAtRest(ownership, partition)) continue;
     changed.push(partition);
@@ -212,4 +214,13 @@ function sealOrOpen(partition: number, routing: RoutingTable, ownership: Partiti
 function guardDurableStores({ table }: RoutingTable, self: number, stores: NodeStores): void {
   const leadsAlone = table.partitions.some(({ primary, owners }) => primary === self && owners.length === 1);
   for (const store of stores.byId.values()) store.refusesWrites = store.isDurable && (leadsAlone || store.factor === 1);
+}
+
+/** Returns the position of the first owner that is reachable and need not wait for absent ones, or -1. */
+function firstPlaceToLead(table: ClusterTable, partition: number): number {
+  const current = table.partitions[partition];
+  const factors = safeFactors(table);
+  return current.owners.findIndex(
+    (owner) => isReachable(table.nodes[owner].status) && canBegin(table, current, owner, factors),
+  );
 }
