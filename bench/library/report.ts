@@ -22,12 +22,11 @@ function ratio(rates: Rates[string], subject: string, peer: string): number {
   return median(rates[subject].map((rate, round) => rate / rates[peer][round]));
 }
 
-/** Writes are judged with `values: 'reference'`, which stores the object itself, as lru-cache does. */
+/** Memory is judged with `values: 'reference'`, which stores and returns the object itself, as lru-cache does. */
 export function demandsOf({ memory, l1, staleness }: Measurement): Demand[] {
   const memoryDemands = Object.entries(memory).map(([workload, rates]) => {
-    const [subject, mode] = workload === 'get' ? [OURS, ''] : [OURS_BY_REFERENCE, ', by reference'];
-    const what = `memory ${workload}${mode} / lru-cache`;
-    return atLeast(what, ratio(rates, subject, 'lru-cache'), MEMORY_RATIO, formatRatio);
+    const what = `memory ${workload}, by reference / lru-cache`;
+    return atLeast(what, ratio(rates, OURS_BY_REFERENCE, 'lru-cache'), MEMORY_RATIO, formatRatio);
   });
   const l1Demands = Object.entries(l1).flatMap(([workload, rates]) =>
     ['bentocache', 'cache-manager'].map((peer): Demand => {

@@ -1,5 +1,5 @@
 /**
- * The caches that the suite compares. All have the same capacity and TTL, and return a shared object on a hit. A
+ * The caches that the suite compares. All have the same capacity and TTL. Only ours copies a hit by default. A
  * subject imports its library when it is opened, so each worker loads only its own.
  */
 import { LOOPBACK } from '../lib/ports.js';
@@ -20,7 +20,7 @@ export const OURS_BY_REFERENCE = "hypercache, values: 'reference'";
 
 export const SUBJECTS = {
   memory: {
-    [OURS]: () => openMemory('snapshot'),
+    [OURS]: () => openMemory('copy'),
     [OURS_BY_REFERENCE]: () => openMemory('reference'),
     'lru-cache': openLruCache,
   },
@@ -29,7 +29,7 @@ export const SUBJECTS = {
 
 export type Group = keyof typeof SUBJECTS;
 
-async function openMemory(values: 'snapshot' | 'reference'): Promise<Subject> {
+async function openMemory(values: 'copy' | 'reference'): Promise<Subject> {
   const { createCache } = await import('#libs/cache');
   const cache = createCache('memory', { maxItems: CAPACITY, ttl: TTL_MS, values });
   return { get: (key) => cache.get(key), set: (key, value) => cache.set(key, value) };

@@ -75,29 +75,46 @@ function entries(open: Open): void {
     const writing = cache.set('k', value);
     value.list.push(2);
     await writing;
-    expect(await cache.get('k')).toEqual({ at: '1970-01-01T00:00:00.000Z', list: [1] });
+    expect(await cache.get('k')).toEqual({ at: new Date(0), list: [1] });
   });
 
-  it('warns once of a value that JSON changes, unless the codec was chosen', async () => {
-    await open({ codec: 'json' }).set('chosen', new Map());
+  it('stores the data of class instances, and warns once unless the codec is JSON', async () => {
+    class User {
+      joined = new Date(5);
+    }
+    await open({ codec: 'json' }).set('chosen', new User());
     const cache = open();
     await cache.set('plain', { list: [1, 'a', null], absent: undefined });
     expect(warnings).toEqual([]);
-    await cache.getOrSet('k', () => ({ rows: [new Map([[1, 2]])] }));
-    await cache.namespace('nested').set('k', NaN);
-    expect(warnings).toMatchObject([
-      { message: expect.stringContaining('Map at ["rows"][0]'), detail: expect.stringContaining("codec: 'lossless'") },
-    ]);
+    await cache.getOrSet('k', () => ({ rows: [new User()] }));
+    await cache.namespace('nested').set('k', { call() {} });
+    expect(await cache.get('k')).toStrictEqual({ rows: [{ joined: new Date(5) }] });
+    expect(warnings).toMatchObject([{ message: expect.stringContaining('class User in "rows"') }]);
   });
 
-  it('keeps what JSON changes with the lossless codec', async () => {
-    const cache = open({ codec: 'lossless' });
-    const value = { map: new Map([[1, new Date(5)]]), bytes: Buffer.of(0, 255), nan: NaN, big: 2n ** 70n };
+  it('keeps what JSON changes', async () => {
+    const cache = open();
+    const value = { map: new Map([[1, new Date(5)]]), set: new Set([1]), bytes: Buffer.of(0, 255), big: 2n ** 70n };
     await cache.getOrSet('loaded', () => value);
     await cache.set('nan', NaN);
     expect([await cache.getOrSet('loaded', fail), await cache.get('nan')]).toStrictEqual([value, NaN]);
-    await expect(cache.set('k', { call() {} })).rejects.toThrow(CodecError);
     expect(warnings).toEqual([]);
+  });
+
+  it.each([
+    ['a list', () => [1], (list) => list.push(2)],
+    ['a date', () => new Date(5), (date) => date.setTime(6)],
+    ['a set', () => new Set([1]), (set) => set.add(2)],
+  ])('gives each caller its own copy of %s', async (_, make, change) => {
+    const cache = open();
+    const use = async (reading) => {
+      const value = await reading;
+      expect(value).toStrictEqual({ rows: [make()] });
+      change(value.rows[0]);
+    };
+    for (const loader of [() => ({ rows: [make()] }), fail])
+      await Promise.all([1, 2, 3].map(() => use(cache.getOrSet('k', loader))));
+    for (let i = 0; i < 2; i++) await use(cache.get('k'));
   });
 
   it('takes durations as text', async () => {
@@ -216,7 +233,7 @@ function entries(open: Open): void {
     await expect(
       cache.setMany([
         ['k', 1],
-        ['n', 1n],
+        ['n', Symbol()],
       ]),
     ).rejects.toThrow(CodecError);
     await expect(cache.set('k', () => 1)).rejects.toThrow(CodecError);
@@ -293,7 +310,8 @@ function loading(open: Open): void {
   it('returns a result that cannot be stored, and reports why', async () => {
     const errors: unknown[] = [];
     const cache = open({ onError: (error) => errors.push(error) });
-    expect(await cache.getOrSet('k', () => 1n)).toBe(1n);
+    const result = Symbol();
+    expect(await cache.getOrSet('k', () => result)).toBe(result);
     expect([errors, await cache.has('k')]).toEqual([[expect.any(CodecError)], false]);
   });
 
@@ -455,8 +473,8 @@ function lifecycle(open: Open): void {
 }
 
 function processes(open: Open): void {
-  it('shares JSON entries between the default and the lossless codec', async () => {
-    const [json, lossless] = [open(), open({ codec: 'lossless' })];
+  it('shares JSON entries between the JSON and the default codec', async () => {
+    const [json, lossless] = [open({ codec: 'json' }), open()];
     await json.set('old', [['Date', 1], '#devalue\n']);
     await lossless.set('new', { a: [1] });
     expect([await lossless.get('old'), await json.get('new')]).toEqual([[['Date', 1], '#devalue\n'], { a: [1] }]);

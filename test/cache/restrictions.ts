@@ -50,7 +50,7 @@ export function restrictionSuite(open: Open, port: () => number, backend: 'redis
 
   it('warns once per cause', async () => {
     const cache = open({ ...USER, namespace: 'other', onError: undefined });
-    for (let call = 0; call < 3; call++) await cache.getOrSet(`k${call}`, () => (call === 0 ? 0 : BigInt(call)));
+    for (let call = 0; call < 3; call++) await cache.getOrSet(`k${call}`, () => (call === 0 ? 0 : Symbol(call)));
     expect(warnings.map(({ code }) => code)).toEqual(['HYPERCACHE_BACKEND', 'HYPERCACHE_CODEC']);
   });
 

@@ -1,9 +1,10 @@
 /** The public interface of the cache. It validates calls, serves memory hits, and passes the rest to its store. */
 import type { Duration } from './duration.js';
 import { CacheClosedError, InvalidArgumentError } from './errors.js';
+import { Encoded, Tree } from './held-value.js';
 import type { Loading } from './loading.js';
 import { isPast } from './memory/clock.js';
-import { Encoded, type MemoryEntry } from './memory/entry.js';
+import type { MemoryEntry } from './memory/entry.js';
 import { type Lru, NO_ENTRIES } from './memory/lru.js';
 import { MemoryStore } from './memory/memory-store.js';
 import { Namespace } from './namespace.js';
@@ -124,7 +125,7 @@ export class Cache<V = unknown> {
 
   /**
    * Returns the cached value, or calls `loader` and stores its result. Concurrent callers of a key in this process share
-   * one loader call, which uses the options of the first. They all get the loader's own result or error. A caller that
+   * one loader call, which uses the options of the first. That caller gets the loader's own result, and the others get copies, as from a hit. A caller that
    * joined a running loader reads or loads again if another process changed the key during that load.
    *
    * The result is returned but not stored if a `set`, `delete`, `deleteByTag` or `clear` of any process affected the key
@@ -281,7 +282,9 @@ export class Cache<V = unknown> {
     if (entry.promise === undefined && entry.value instanceof Encoded) return undefined;
     this.#parts.lru!.touch(entry);
     this.#monitor.memoryHits++;
-    return (entry.promise ??= Promise.resolve(entry.value));
+    if (entry.promise !== undefined) return entry.promise;
+    const { value } = entry;
+    return value instanceof Tree ? Promise.resolve(value.copy()) : (entry.promise = Promise.resolve(value));
   }
 
   /** Memory discards the map of a namespace when it becomes empty, and creates another on the next write. */

@@ -183,7 +183,7 @@ describe('memory', () => {
   });
 
   it('continues its cleanup past entries that were used, replaced or removed between two steps', () => {
-    const lru = new Lru({ maxItems: Infinity }, new Serializer(jsonCodec, Infinity, false));
+    const lru = new Lru({ maxItems: Infinity }, new Serializer(jsonCodec, Infinity));
     const put = (key: number, keepUntil: number): void =>
       lru.put('p', new MemoryEntry(`${key}`, lru.pack(1), { refreshAt: 0, expiresAt: 0, keepUntil }, []));
     for (let key = 0; key < 10_010; key++) put(key, key < 5 ? 0 : Infinity);
@@ -221,7 +221,8 @@ describe('memory', () => {
   });
 
   it.each([
-    ['snapshot', false, true],
+    [undefined, false, false],
+    ['snapshot', false, false],
     ['copy', false, false],
     ['reference', true, true],
   ] as const)('shares objects as values: %s says', async (values, isOriginal, isShared) => {
@@ -230,6 +231,8 @@ describe('memory', () => {
     await cache.set('k', value);
     const [first, second] = [await cache.get('k'), await cache.get('k')];
     expect([first, first === value, first === second]).toEqual([value, isOriginal, isShared]);
+    const loaded = await Promise.all([1, 2].map(() => cache.getOrSet('loaded', () => value)));
+    expect([loaded[0] === value, loaded[1] === value]).toEqual([true, isShared]);
     await expect(cache.set('k', undefined)).rejects.toThrow(InvalidArgumentError);
   });
 });
@@ -287,7 +290,8 @@ describe('observers', () => {
 
   it('cannot fail a call through onError', async () => {
     const cache = createCache('memory', { onError: () => Promise.reject(new Error('ignored')) });
-    expect(await cache.getOrSet('k', () => 1n)).toBe(1n);
+    const refused = Symbol();
+    expect(await cache.getOrSet('k', () => refused)).toBe(refused);
   });
 });
 

@@ -1,8 +1,8 @@
 /** Codecs convert values to the bytes that a backend stores. */
 import { CodecError, InvalidArgumentError, ValueTooLargeError } from './errors.js';
-import { findJsonLoss } from './json-loss.js';
-import { losslessCodec } from './lossless-codec.js';
-import { warnOfJsonLoss } from './warnings.js';
+import { decodeLossless, encodeLossless, losslessCodec } from './lossless-codec.js';
+import type { OnLoss } from './storable-value.js';
+import { warnOfLoss } from './warnings.js';
 
 /** Both methods are synchronous. An error that they throw becomes the `cause` of a {@link CodecError}. */
 export interface Codec<V = unknown> {
@@ -11,7 +11,7 @@ export interface Codec<V = unknown> {
   decode(bytes: Buffer): V;
 }
 
-/** The default codec. It follows `JSON.stringify`: a `Date` comes back as a string, and a `BigInt` or a cycle fails. */
+/** Follows `JSON.stringify`: a `Date` comes back as a string, and a `BigInt` or a cycle fails. */
 export const jsonCodec: Codec = {
   encode: (value) => JSON.stringify(value),
   decode: (bytes) => JSON.parse(bytes.toString()),
@@ -28,34 +28,41 @@ export const bytesCodec: Codec<Uint8Array> = {
 
 /** Applies a codec with the size limit and the typed errors of the cache. */
 export class Serializer {
+  /** Whether the codec is JSON or the lossless one, which decode only to data. */
+  readonly isBuiltIn: boolean;
   private readonly keepsScalars: boolean;
+  /** Warns of the first value that the lossless codec changes. */
+  private onLoss: OnLoss | undefined = (kind, property) => {
+    if (this.onLoss !== undefined) warnOfLoss(kind, property);
+    this.onLoss = undefined;
+  };
 
   constructor(
     private readonly codec: Codec,
     readonly maxValueBytes: number,
-    /** Whether to warn of the next value that JSON changes. */
-    private warnsOfLoss: boolean,
   ) {
-    this.keepsScalars = (codec === jsonCodec || codec === losslessCodec) && maxValueBytes === Infinity;
+    this.isBuiltIn = codec === jsonCodec || codec === losslessCodec;
+    this.keepsScalars = this.isBuiltIn && maxValueBytes === Infinity;
   }
 
-  /** Returns a string or a private copy, so later changes to `value` do not affect the result. */
-  encode(value: unknown): string | Buffer {
-    const encoded = this.encodeQuietly(value);
-    const loss = this.warnsOfLoss ? findJsonLoss(value, false) : undefined;
-    if (loss !== undefined) {
-      this.warnsOfLoss = false;
-      warnOfJsonLoss(loss);
-    }
+  /**
+   * Returns a string or a private copy, so later changes to `value` do not affect the result. `isQuiet` omits the warning, for a
+   * value that is kept by reference and encoded only for its size.
+   */
+  encode(value: unknown, isQuiet = false): string | Buffer {
+    const encoded = this.encodeAnySize(value, isQuiet);
+    if (this.maxValueBytes !== Infinity) this.checkSize(Buffer.byteLength(encoded));
     return encoded;
   }
 
-  /** Encodes without a warning, for a value that is kept by reference and encoded only for its size. */
-  encodeQuietly(value: unknown): string | Buffer {
+  encodeAnySize(value: unknown, isQuiet: boolean): string | Buffer {
     if (value === undefined) throw new InvalidArgumentError('undefined cannot be stored; store null or delete the key');
     let encoded: unknown;
     try {
-      encoded = this.codec.encode(value);
+      encoded =
+        this.codec === losslessCodec
+          ? encodeLossless(value, isQuiet ? undefined : this.onLoss)
+          : this.codec.encode(value);
     } catch (cause) {
       if (cause instanceof CodecError) throw cause;
       const hint = this.codec === jsonCodec ? " as JSON; codec: 'lossless' keeps a BigInt or a cycle" : '';
@@ -64,13 +71,13 @@ export class Serializer {
     if (typeof encoded !== 'string' && !(encoded instanceof Uint8Array)) {
       throw new CodecError('The value cannot be encoded: the codec returned neither a string nor bytes');
     }
-    if (this.maxValueBytes !== Infinity) this.checkSize(Buffer.byteLength(encoded));
     return typeof encoded === 'string' ? encoded : Buffer.from(encoded);
   }
 
   decode(encoded: string | Buffer): unknown {
     try {
       if (this.codec === jsonCodec) return JSON.parse(encoded.toString());
+      if (this.codec === losslessCodec) return decodeLossless(encoded.toString());
       // A custom codec may return views of its input, so it gets a copy of the stored bytes.
       return this.codec.decode(
         this.codec === bytesCodec && typeof encoded !== 'string' ? encoded : Buffer.from(encoded),

@@ -57,7 +57,7 @@ export function createCache(target: string | Backend, options?: unknown): Cache 
     type === 'custom' || type === 'memory' ? undefined : new BACKENDS[type](config, timeoutMs, traceSource);
   const backend = type === 'custom' ? (target as Backend) : builtIn;
   const namespace = new Namespace(config.namespace ?? 'cache');
-  const serializer = new Serializer(codecOf(config), config.maxValueBytes ?? Infinity, config.codec === undefined);
+  const serializer = new Serializer(codecOf(config), config.maxValueBytes ?? Infinity);
   const watches = new Watches();
   const monitor = new Monitor(backend?.name ?? type);
   if (config.onError !== undefined) monitor.observe({ onError: config.onError });
@@ -88,11 +88,11 @@ export function createCache(target: string | Backend, options?: unknown): Cache 
   }
   // The backend applies the default consistency. In a policy, a level means that the call named it and skips L1.
   const policy = mergePolicy(DEFAULT_POLICY, { ...config, consistency: undefined });
-  const loading = new Loading(store, watches, monitor);
+  const loading = new Loading(store, watches, monitor, lru?.keepsReferences === true ? undefined : serializer);
   const throwsReadErrors = config.readErrors === 'throw';
   return new Cache({ store, lru, loading, monitor, policy, throwsReadErrors, closing: undefined }, namespace);
 }
 
-function codecOf({ codec = 'json' }: Config): Codec {
+function codecOf({ codec = 'lossless' }: Config): Codec {
   return typeof codec === 'string' ? CODECS[codec] : codec;
 }

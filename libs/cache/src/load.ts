@@ -1,5 +1,7 @@
 /** One run of a loader: it claims the key, calls the loader and stores the result. */
+import type { Serializer } from './codecs.js';
 import { LoaderTimeoutError } from './errors.js';
+import { hold, readHeld } from './held-value.js';
 import type { Namespace } from './namespace.js';
 import type { Monitor } from './observer.js';
 import type { Loader } from './options.js';
@@ -20,6 +22,7 @@ export interface LoadCall {
 export interface LoadParts {
   readonly store: Store;
   readonly monitor: Monitor;
+  readonly serializer: Serializer | undefined;
   readonly watch: Watch;
   /** Called before the callers get the result or the error. */
   onEnd(): void;
@@ -34,13 +37,17 @@ export class Load {
   hasBegun = false;
   /** The entry changed during the load, so the backend did not accept the result. */
   isRefused = false;
+  /** Further callers have joined the first. */
+  isShared = false;
+  /** The result for those callers, as it was before the first could change it. */
+  private held: unknown;
   private readonly controller = new AbortController();
   private readonly timeout: Timeout;
   private waiters = 0;
 
   constructor(
     private readonly parts: LoadParts,
-    call: LoadCall,
+    private readonly call: LoadCall,
     lookup: Lookup,
   ) {
     const { hardTimeout } = call.policy;
@@ -49,14 +56,20 @@ export class Load {
       this.abort(new LoaderTimeoutError(`The loader did not finish within ${hardTimeout} ms`)),
     );
     this.timeout.keepAlive(false);
-    this.result = this.run(call, lookup).finally(parts.onEnd);
+    this.result = this.run(call, lookup)
+      .finally(parts.onEnd)
+      .then((value) => {
+        this.held = this.isShared ? this.copyable(value) : value;
+        return value;
+      });
   }
 
   /** Returns the result, or `NO_RESULT` after `ms`. The load keeps the process alive only while a caller waits. */
-  async wait(ms = Infinity): Promise<unknown> {
+  async wait(caller: LoadCall, ms = Infinity): Promise<unknown> {
     this.timeout.keepAlive(++this.waiters > 0);
     try {
-      return await (ms === Infinity ? this.result : withTimeout(this.result, ms, () => NO_RESULT));
+      const value = await (ms === Infinity ? this.result : withTimeout(this.result, ms, () => NO_RESULT));
+      return value === NO_RESULT || caller === this.call ? value : readHeld(this.held);
     } finally {
       this.timeout.keepAlive(--this.waiters > 0);
     }
@@ -64,6 +77,17 @@ export class Load {
 
   abort(reason: Error): void {
     this.controller.abort(reason);
+  }
+
+  private copyable(value: unknown): unknown {
+    const { serializer } = this.parts;
+    if (serializer === undefined || typeof value !== 'object') return value;
+    try {
+      return hold(serializer.encodeAnySize(value, false), serializer);
+    } catch {
+      // A result that the codec refuses is still returned. Its commit has reported the error.
+      return value;
+    }
   }
 
   /** The hard timeout covers the claim and the loader. Storing the result is bounded by the backend's own timeout. */

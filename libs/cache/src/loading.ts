@@ -1,4 +1,5 @@
 /** `getOrSet` after the short path: concurrent callers of a key share one read and one load. */
+import type { Serializer } from './codecs.js';
 import { CacheClosedError } from './errors.js';
 import { Load, type LoadCall, NO_RESULT } from './load.js';
 import type { Monitor, Operation } from './observer.js';
@@ -20,6 +21,8 @@ export class Loading {
     private readonly store: Store,
     private readonly watches: Watches,
     private readonly monitor: Monitor,
+    /** Copies a result for the callers that share its load. Undefined if values are kept by reference. */
+    private readonly serializer: Serializer | undefined,
   ) {}
 
   async getOrSet(call: LoadCall, operation: Operation): Promise<unknown> {
@@ -51,12 +54,12 @@ export class Loading {
 
   /** A caller that joined late may have started after the change that outdated the load, so it tries once more. */
   private async resultOf(call: LoadCall, load: Load, isLate: boolean): Promise<unknown> {
-    const value = await load.wait();
+    const value = await load.wait(call);
     if (!isLate || !load.isRefused) return value;
     if (this.isClosed) throw new CacheClosedError();
     const lookup = await this.read(call);
     const { found } = lookup;
-    return found !== undefined && Date.now() < found.expiresAt ? found.read() : this.load(call, lookup).wait();
+    return found !== undefined && Date.now() < found.expiresAt ? found.read() : this.load(call, lookup).wait(call);
   }
 
   /** Waits for the load, and serves the stale entry if the load is slow or fails. */
@@ -64,7 +67,7 @@ export class Loading {
     const isLate = load.hasBegun;
     const watch = this.watches.open(call.namespace, call.key);
     try {
-      const value = await load.wait(call.policy.softTimeout).catch(() => NO_RESULT);
+      const value = await load.wait(call, call.policy.softTimeout).catch(() => NO_RESULT);
       const stale = value === NO_RESULT ? await this.fallback(call, lookup, watch) : undefined;
       if (stale !== undefined) return this.serve(stale, operation);
     } finally {
@@ -103,14 +106,17 @@ export class Loading {
   private load(call: LoadCall, lookup: Lookup): Load {
     if (this.isClosed) throw new CacheClosedError();
     const shared = this.loads.get(call.namespace.entryKey(call.key));
-    if (shared !== undefined && !shared.watch.isDetached) return shared;
-    const { store, monitor } = this;
+    if (shared !== undefined && !shared.watch.isDetached) {
+      shared.isShared = true;
+      return shared;
+    }
+    const { store, monitor, serializer } = this;
     const watch = this.watches.open(call.namespace, call.key, call.policy.tags);
     const onEnd = (): void => {
       this.running.delete(load);
       this.land(this.loads, watch);
     };
-    const load: Load = new Load({ store, monitor, watch, onEnd }, call, lookup);
+    const load: Load = new Load({ store, monitor, serializer, watch, onEnd }, call, lookup);
     this.loads.set(watch.id, load);
     this.running.add(load);
     load.result.catch((error: unknown) => {

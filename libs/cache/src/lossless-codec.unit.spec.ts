@@ -42,12 +42,38 @@ describe('the lossless codec', () => {
     expect(roundTrip([new URL('http://a/b'), /a/gi])).toStrictEqual([new URL('http://a/b'), /a/gi]);
   });
 
-  it('ignores a toJSON that is not enumerable', () => {
-    expect(roundTrip(Object.defineProperty({ a: 1 }, 'toJSON', { value: () => 5 }))).toEqual({ a: 1 });
+  it.each([
+    new User(),
+    Object.assign(new User(), { call() {}, list: [() => {}, Symbol()], [Symbol()]: 1 }),
+    Object.defineProperty({ password: 1 }, 'toJSON', { value: (key: string) => ({ key }) }),
+    Object.assign(new Map([[1, 2]]), { toJSON: () => 'map' }),
+    { toJSON: () => undefined },
+    Object.assign(new Error('a'), { code: 1 }),
+    Promise.resolve(),
+    JSON.parse('{"__proto__":{"a":1}}'),
+  ])('stores %p as JSON does, also beside a date', (value) => {
+    const expected = JSON.parse(JSON.stringify({ value }));
+    expect(losslessCodec.encode({ value })).toBe(JSON.stringify({ value }));
+    expect(isDeepStrictEqual(roundTrip({ value, at: new Date(1) }), { ...expected, at: new Date(1) })).toBe(true);
   });
 
-  it.each([[new User()], [() => {}], [Symbol()], [{ [Symbol()]: 1 }], [new Error('a')]])('refuses %p', (value) => {
-    expect(() => losslessCodec.encode({ value })).toThrow(CodecError);
+  it('keeps the cycles of class instances, and their instances in collections', () => {
+    const user = new User();
+    const copy = roundTrip(Object.assign(user, { friends: new Map([[user, new Set([user])]]) }));
+    expect([copy.name, copy.friends.get(copy).has(copy)]).toEqual(['Ada', true]);
+  });
+
+  it('stores only the bytes of a view', () => {
+    const { buffer } = Uint8Array.of(1, 2, 3, 4);
+    const copies = roundTrip([new Uint8Array(buffer, 1, 2), new DataView(buffer, 1, 2)]);
+    expect(copies.map((view) => [...new Uint8Array(view.buffer)])).toEqual([
+      [2, 3],
+      [2, 3],
+    ]);
+  });
+
+  it.each([[() => {}], [Symbol()]])('refuses %p', (value) => {
+    expect(() => losslessCodec.encode(value)).toThrow(CodecError);
   });
 });
 
@@ -55,17 +81,26 @@ describe('the default codec', () => {
   const warnings = useWarnings();
 
   it.each([
-    ['Date', new Date()],
-    ['Buffer', Buffer.of(1)],
-    ['Set', new Set()],
-    ['User', new User()],
-    ['NaN', NaN],
-    ['-0', -0],
-    ['undefined at [0]', [undefined]],
-    ['function at ["call"]', { call() {} }],
+    ['class User', new User()],
+    ['function in "call"', { call() {} }],
   ])('warns of %s', async (kind, value) => {
     await createCache('memory').set('k', value);
     expect(warnings).toMatchObject([{ code: 'HYPERCACHE_LOSSY_VALUE', message: expect.stringContaining(kind) }]);
+  });
+
+  it('copies shared parts, cycles and the property __proto__ for each hit', async () => {
+    const cache = createCache('memory');
+    const [part, cycle] = [{ a: 1 }, { self: {} }];
+    cycle.self = cycle;
+    await cache.setMany([
+      ['shared', [part, part, new Date(1)]],
+      ['cycle', cycle],
+      ['own', JSON.parse('{"__proto__":{"a":1}}')],
+    ]);
+    const [shared, copy, own] = await cache.getMany(['shared', 'cycle', 'own']);
+    expect([shared[0] === shared[1], copy.self === copy, own.a]).toEqual([true, true, undefined]);
+    own['__proto__'].a = 2;
+    expect(JSON.stringify(await cache.get('own'))).toBe('{"__proto__":{"a":1}}');
   });
 
   it('does not search a cycle that toJSON hides from JSON', async () => {
@@ -80,11 +115,11 @@ describe('the default codec', () => {
     const cache = createCache('memory');
     await cache.set('k', { children });
     expect(await cache.get('k')).toEqual({ children: 2 });
-    expect(warnings).toMatchObject([{ message: expect.stringContaining('toJSON at ["children"]') }]);
+    expect(warnings).toMatchObject([{ message: expect.stringContaining('toJSON in "children"') }]);
   });
 
   it('does not warn of a value that is kept by reference', async () => {
-    await createCache('memory', { values: 'reference', maxBytes: 1000 }).set('k', new Map());
+    await createCache('memory', { values: 'reference', maxBytes: 1000 }).set('k', new User());
     expect(warnings).toEqual([]);
   });
 });

@@ -97,11 +97,9 @@ export interface MemoryLimits {
 
 export interface MemoryOptions extends MemoryLimits {
   /**
-   * What a hit returns. Default: `'snapshot'`.
-   * - `'snapshot'`: a write passes the value through the codec once, so it reads back as from any other backend. All
-   *   hits share that one object, and must not modify it.
-   * - `'copy'`: every hit decodes its own copy.
-   * - `'reference'`: hits return the very object that was written. Writes are fastest, because the memory backend runs
+   * What a hit returns. Default: `'copy'`.
+   * - `'copy'`: every hit is the caller's own, and reads back as from any other backend. `'snapshot'` means the same.
+   * - `'reference'`: hits share the very object that was written, and must not modify it. This is fastest, because the memory backend runs
    *   the codec only if `maxBytes` or `maxValueBytes` needs the size. Otherwise the value counts as 0 bytes.
    */
   values?: 'snapshot' | 'copy' | 'reference' | undefined;
@@ -135,8 +133,8 @@ export interface CacheOptions<V = unknown> extends LifetimeOptions, LoadOptions 
   /** Separates this cache from others on the same server. Keys are stored as `hc:<namespace>::<key>`. Default: `'cache'`. */
   namespace?: string | undefined;
   /**
-   * How values are stored. `'lossless'` keeps dates, maps, buffers and more, and also reads the entries of `'json'`.
-   * Default: JSON, with a process warning for the first value that would not come back equal. `'json'` does not warn.
+   * How values are stored. The default, `'lossless'`, keeps dates, maps, buffers and more, and also reads the entries of
+   * `'json'`. It stores only the data of a class instance, with a process warning for the first one. `'json'` does not warn.
    */
   codec?: 'json' | 'lossless' | 'bytes' | Codec<V> | undefined;
   /** A larger encoded value fails with `ValueTooLargeError`. Default: only the backend's own limit. */

@@ -1,10 +1,9 @@
 /** Process warnings for problems that would otherwise go unnoticed. A cache warns once per cause. */
 import { BackendError, CacheClosedError, CacheError, CircuitOpenError, messageOf } from './errors.js';
-import type { JsonLoss } from './json-loss.js';
 
 const WARNING_NAME = 'HyperCacheWarning';
 const MAX_CAUSES = 32;
-const MAX_PATH_CHARACTERS = 200;
+const MAX_PROPERTY_CHARACTERS = 200;
 /** The parts of a server's error that differ between occurrences: a quoted key, and numbers. */
 const VARYING = /'hc:.*'|\d+/gs;
 
@@ -34,12 +33,11 @@ function causeOf(error: unknown): string {
   return hasSeveralCauses ? error.message.replace(VARYING, '') : error.code;
 }
 
-export function warnOfJsonLoss({ kind, path }: JsonLoss): void {
-  const steps = path.map((step) => `[${JSON.stringify(step)}]`).join('');
-  const place = path.length === 0 ? '' : ` at ${steps.slice(0, MAX_PATH_CHARACTERS)}`;
-  process.emitWarning(`A cached value will not come back equal, because JSON does not keep its ${kind}${place}`, {
+export function warnOfLoss(kind: string, property: string): void {
+  const place = property === '' ? '' : ` in ${JSON.stringify(property.slice(0, MAX_PROPERTY_CHARACTERS))}`;
+  process.emitWarning(`A cached value will not come back equal, because the codec does not keep its ${kind}${place}`, {
     type: WARNING_NAME,
     code: 'HYPERCACHE_LOSSY_VALUE',
-    detail: "Pass codec: 'lossless' to createCache to keep such values, or codec: 'json' to accept the change.",
+    detail: 'A hit has only the data. Cache plain objects, or pass createCache a codec that revives your classes.',
   });
 }

@@ -43,7 +43,7 @@ const prefixOwners = new WeakMap<Cache, Map<string, unknown>>();
 
 /**
  * Runs an async method of a provider or controller through `cache.getOrSet`. A hit returns the result as the codec
- * decodes it: with JSON, a class instance becomes a plain object. Errors and `undefined` are not cached.
+ * decodes it: by default, a class instance becomes a plain object. Errors and `undefined` are not cached.
  *
  * The call rejects with `InvalidArgumentError` if no `key` is given and an argument has no faithful text form, such as a
  * function, a request or an instance of a class with getters, methods or private fields and no `toJSON`.

@@ -1,15 +1,7 @@
 /** One entry in memory. */
-import type { Serializer } from '../codecs.js';
+import { readHeld } from '../held-value.js';
 import type { Lifetime } from '../policy.js';
 import type { Found } from '../store.js';
-
-/** A value that every hit decodes again. */
-export class Encoded {
-  constructor(
-    readonly data: string | Buffer,
-    readonly serializer: Serializer,
-  ) {}
-}
 
 export class MemoryEntry implements Found {
   value: unknown = undefined;
@@ -17,7 +9,7 @@ export class MemoryEntry implements Found {
   bytes = 0;
   /** Entries that were written together share this object. In L1, `keepUntil` can be earlier than the other times. */
   lifetime!: Lifetime;
-  /** A promise of `value` that all hits share. */
+  /** A promise of `value` that all hits share, unless each needs a copy. */
   promise: Promise<unknown> | undefined = undefined;
   /** A read that is still in progress may hold the entry, so it must never be reused for another key. */
   isPinned = false;
@@ -59,8 +51,7 @@ export class MemoryEntry implements Found {
   }
 
   read(): unknown {
-    const { value } = this;
-    return value instanceof Encoded ? value.serializer.decode(value.data) : value;
+    return readHeld(this.value);
   }
 
   dropAt(time: number): void {

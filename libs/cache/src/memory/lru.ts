@@ -4,10 +4,11 @@
  */
 import type { Serializer } from '../codecs.js';
 import type { InMilliseconds } from '../duration.js';
+import { hold } from '../held-value.js';
 import type { Change } from '../namespace.js';
 import type { MemoryLimits, MemoryOptions } from '../options.js';
 import type { Lifetime } from '../policy.js';
-import { Encoded, type MemoryEntry, type Packed, type Space } from './entry.js';
+import type { MemoryEntry, Packed, Space } from './entry.js';
 
 const DEFAULT_MAX_ITEMS = 10_000;
 const DEFAULT_CLEANUP_INTERVAL_MS = 1000;
@@ -25,7 +26,7 @@ export class Lru {
   expirations = 0;
   maxBytes = Infinity;
   private maxItems = DEFAULT_MAX_ITEMS;
-  private readonly values: MemoryOptions['values'];
+  readonly keepsReferences: boolean;
   /** Values are kept by reference, and no limit needs their size. */
   private skipsCodec = false;
   private readonly spaces = new Map<string, Space>();
@@ -42,7 +43,7 @@ export class Lru {
     options: InMilliseconds<MemoryOptions>,
     private readonly serializer: Serializer,
   ) {
-    this.values = options.values ?? 'snapshot';
+    this.keepsReferences = options.values === 'reference';
     this.resize(options);
     this.timer = startCleanup(new WeakRef(this), options.cleanupInterval ?? DEFAULT_CLEANUP_INTERVAL_MS);
   }
@@ -58,18 +59,15 @@ export class Lru {
     if (serializer.preserves(value)) {
       return { value, bytes: typeof value === 'string' ? Buffer.byteLength(value) : SCALAR_BYTES };
     }
-    if (this.values !== 'reference') return this.unpack(encoded ?? serializer.encode(value));
+    if (!this.keepsReferences) return this.unpack(encoded ?? serializer.encode(value));
     if (encoded === undefined && value !== undefined && this.skipsCodec) return { value, bytes: 0 };
-    return { value, bytes: Buffer.byteLength(encoded ?? serializer.encodeQuietly(value)) };
+    return { value, bytes: Buffer.byteLength(encoded ?? serializer.encode(value, true)) };
   }
 
-  /** Prepares an encoded value. It is decoded in any case, so that a later hit cannot fail. */
+  /** Prepares an encoded value. */
   unpack(encoded: string | Buffer): Packed {
-    const value = this.serializer.decode(encoded);
-    const bytes = Buffer.byteLength(encoded);
-    if (this.values !== 'copy') return { value, bytes };
-    // A Buffer from a socket can be a view that keeps a much larger one alive.
-    return { value: new Encoded(typeof encoded === 'string' ? encoded : Buffer.from(encoded), this.serializer), bytes };
+    const value = this.keepsReferences ? this.serializer.decode(encoded) : hold(encoded, this.serializer);
+    return { value, bytes: Buffer.byteLength(encoded) };
   }
 
   entriesOf(prefix: string): ReadonlyMap<string, MemoryEntry> {
@@ -151,8 +149,7 @@ export class Lru {
   resize({ maxItems = this.maxItems, maxBytes = this.maxBytes }: MemoryLimits): void {
     this.maxItems = maxItems;
     this.maxBytes = maxBytes;
-    this.skipsCodec =
-      this.values === 'reference' && maxBytes === Infinity && this.serializer.maxValueBytes === Infinity;
+    this.skipsCodec = this.keepsReferences && maxBytes === Infinity && this.serializer.maxValueBytes === Infinity;
     this.evict();
   }
 

@@ -80,8 +80,9 @@ function open({ tier, serializer }: RemoteParts, { key, watch }: Slot, record: E
   const { refreshAt, expiresAt, keepUntil, tags, payload } = record;
   const found = { refreshAt, expiresAt, keepUntil, isInMemory: false };
   if (tier.lru === undefined) {
-    const value = serializer.decode(payload);
-    return { ...found, read: () => value };
+    // Concurrent callers of `getOrSet` share a read, and only the first may have the value that is decoded here.
+    const unread = [serializer.decode(payload)];
+    return { ...found, read: () => (unread.length > 0 ? unread.pop() : serializer.decode(payload)) };
   }
   const entry = new MemoryEntry(key, tier.lru.unpack(payload), { refreshAt, expiresAt, keepUntil }, tags);
   tier.fill(watch, entry);
