@@ -101,9 +101,13 @@ inTurn('growth', describe)('a durable store in a cluster that grows from one sto
     expect(await tool('backup', 'durable.backup')).toMatchObject({ code: 0 });
     expect(await tool('restore', 'plain.backup', '--overwrite')).toMatchObject({
       code: 0,
-      output: expect.stringContaining('stays durable'),
+      output: expect.stringContaining('DURABLE yes instead of no'),
     });
-    expect(await run('STORE DROP jobs', 'STORE ALTER default DURABLE no')).toBe('OK');
+    expect(await json('GET', 'stores/default')).toMatchObject({ durable: true, replicas: 3 });
+    const { output } = await tool('restore', 'plain.backup', '--overwrite', '--allow-weaker');
+    expect(output).toContain('DURABLE from yes to no');
+    expect(await json('GET', 'stores/default')).toMatchObject({ durable: false });
+    expect(await run('STORE DROP jobs')).toBe('OK');
     expect(await tool('restore', 'durable.backup', '--overwrite')).toMatchObject({ code: 0 });
     for (const name of ['default', 'jobs'])
       expect(await json('GET', `stores/${name}`)).toMatchObject({ durable: true });

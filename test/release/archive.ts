@@ -77,14 +77,19 @@ export async function writeEarlierPoints(gateway: ServiceProcess, folder: string
 }
 
 /** Verifies the archive, and restores each of its points with the gateway's own build. */
-export async function expectPointsRestored(gateway: ServiceProcess, folder: string, expected: Expected): Promise<void> {
+export async function expectPointsRestored(
+  gateway: ServiceProcess,
+  folder: string,
+  expected: Expected,
+  ...flags: string[]
+): Promise<void> {
   const points = expected.earlierPoints!;
   const report = await hypercache(gateway.release, 'restore', folder, '--check');
   expect(report).toMatch(new RegExp(`has ${points.length + 1} points from [^]*is intact`));
   for (const { time, checks } of points) {
-    await restoreBackup(gateway, folder, '--overwrite', '--to', time);
+    await restoreBackup(gateway, folder, '--overwrite', '--to', time, ...flags);
     await expectChecks(gateway, checks);
   }
-  await restoreBackup(gateway, folder, '--overwrite');
+  await restoreBackup(gateway, folder, '--overwrite', ...flags);
   await expectContents(gateway, expected);
 }

@@ -1,4 +1,4 @@
-// The current build restores the backups and archives of each release.
+// The current build restores the backups and archives of each release, with the settings that their stores had.
 import { join } from 'node:path';
 import { ensureBuilt } from '../support/hypercache.js';
 import { ROOT } from '../support/source-tree.js';
@@ -16,7 +16,7 @@ it.each(fixturesNamed(BACKUP_ARCHIVE))(
     const deployment = await deploy(ROOT, folder, { clustered: false, environment: RESTORE_TARGET });
     try {
       await deployment.start();
-      await restoreBackup(deployment.gateway, join(folder, BACKUP_FILE));
+      await restoreBackup(deployment.gateway, join(folder, BACKUP_FILE), '--allow-weaker');
       await expectContents(deployment.gateway, expected);
     } finally {
       await deployment.stop();
@@ -32,7 +32,7 @@ it.each(fixturesNamed(ARCHIVE_FIXTURE))(
     const deployment = await deploy(ROOT, folder, { clustered: false, environment: RESTORE_TARGET });
     try {
       await deployment.start();
-      await expectPointsRestored(deployment.gateway, join(folder, ARCHIVE_FOLDER), expected);
+      await expectPointsRestored(deployment.gateway, join(folder, ARCHIVE_FOLDER), expected, '--allow-weaker');
     } finally {
       await deployment.stop();
     }

@@ -35,7 +35,9 @@ export type BackupFlags = JobFlags &
 export type ExportFlags = JobFlags & ExportOptions;
 
 export type RestoreFlags = JobFlags &
-  Switches<'check' | 'overwrite' | 'replaceUsers' | 'verify' | 'allowEviction' | 'single' | 'keepSettings'> & {
+  Switches<
+    'check' | 'overwrite' | 'replaceUsers' | 'verify' | 'allowEviction' | 'single' | 'keepSettings' | 'allowWeaker'
+  > & {
     readonly [Name in 'replicas' | 'to' | 'clusterId']?: string;
   };
 

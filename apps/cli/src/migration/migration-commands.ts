@@ -133,6 +133,7 @@ export function addMigrationCommands(program: Command, { setExitCode }: Invocati
     .option('--replicas <store=n,...>', 'replication factors in place of those in the backup')
     .option('--overwrite', "delete the target's keys in the restored stores, and its functions")
     .option('--keep-settings', "keep the settings of the target's stores, such as MAXMEMORY")
+    .option('--allow-weaker', "also apply settings that are less safe than the target's")
     .option('--single', 'take the single backup, if an archive has the same address')
     .option('--replace-users', 'also replace users that exist, such as "default"')
     .option('--verify', 'afterwards, compare every key with the backup')

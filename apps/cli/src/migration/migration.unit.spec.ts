@@ -460,7 +460,8 @@ describe('backup and restore', () => {
     await restore(rig, path);
     expect(rig.output).toContain('The empty store cat was dropped and recreated');
     expect(rig.call('STORE ALTER cat HISTORY 60000')).toBe('+OK\r\n');
-    await expect(restore(rig, path)).rejects.toThrow(/cat keeps a history.*Nothing was changed/);
+    await expect(restore(rig, path, { allowWeaker: true })).rejects.toThrow(/cat keeps a history.*Nothing was changed/);
+    rig.call('STORE ALTER cat HISTORY OFF');
 
     const overwriteAs = (rules: string) => {
       rig.call(`ACL SETUSER loader reset on >secret ${rules}`);
@@ -590,18 +591,20 @@ describe('backup and restore', () => {
   });
 
   it.each([
-    ['+hc.backup', 'Clients were paused'],
-    ['-hc.backup', 'one moment needs the rights'],
-    ['+hc.backup -hc.cutread', 'one moment needs the rights'],
-  ])('need only the documented rights (%s), and do not renew the idle time of sessions', async (rights, text) => {
+    ['+hc.backup', false],
+    ['-hc.backup', true],
+    ['+hc.backup -hc.cutread', true],
+  ])('need only the documented rights (%s), and do not renew the idle time of sessions', async (rights, isKeyByKey) => {
     const rig = new Rig();
     rig.call('STORE CREATE web TYPE session IDLE 10000', 'SELECT web', 'SET session 1');
     rig.call('ACL SETUSER saver on >secret ~* +@read +@connection +store|list +acl|list +acl|whoami +function|list');
     rig.call(`ACL SETUSER saver ${rights}`);
     rig.advance(6_000);
     const server = { ...rig.server, user: 'saver', password: 'secret' };
-    await runBackup({ ...rig.job, server }, join(folder, 'all'), []);
-    expect(rig.output).toContain(text);
+    const backUp = (byKey: boolean) => runBackup({ ...rig.job, server }, join(folder, 'all'), [], byKey);
+    if (isKeyByKey) await expect(backUp(false)).rejects.toThrow(/one moment needs the rights.*--key-by-key.*No file/);
+    await backUp(isKeyByKey);
+    expect(rig.output.includes('Clients were paused')).toBe(!isKeyByKey);
     rig.advance(6_000);
     expect([rig.output.includes('Backed up 1 key'), rig.call('SELECT web', 'EXISTS session')]).toEqual([
       true,

@@ -158,6 +158,8 @@ function resultsOf(path: string): Writable {
 }
 
 export function startRestore(path: string, flags: RestoreFlags): Promise<number> {
+  if (flags.keepSettings === true && flags.allowWeaker === true)
+    throw new UsageError(['--allow-weaker: cannot be used with --keep-settings']);
   const to = flags.to === undefined ? undefined : timeFlag('--to', flags.to);
   const options = {
     ...flags,

@@ -63,7 +63,7 @@ export interface Point {
   /** The archiver's retention. Release 0.6.0 does not record it. */
   readonly keepMs?: number;
   readonly full: FullBackup;
-  readonly definitions: Pick<Manifest, 'stores' | 'users' | 'libraries'>;
+  readonly definitions: Pick<Manifest, 'stores' | 'users' | 'libraries' | 'isStandalone'>;
   readonly stores: readonly StorePoint[];
 }
 

@@ -56,7 +56,8 @@ export async function takePoint(task: PointTask): Promise<TakenPoint> {
   for (const { name } of before) starts.push(await positionOf(connection, name));
   const cut = await openCut(task, before);
   try {
-    const { stores, users, libraries } = await readManifest(connection, []);
+    const { startedAt: _, ...definitions } = await readManifest(connection, []);
+    const { stores } = definitions;
     // A flush just after the cut would otherwise take the search indexes from a point that still has their keys.
     if (!isDeepStrictEqual(stores, before)) throw new CutLost('the definition of a store changed during the cut');
     const end = await positionOf(connection, 'default');
@@ -78,7 +79,7 @@ export async function takePoint(task: PointTask): Promise<TakenPoint> {
       coveredMs: starts[0].closed.ms,
       brokenLogs,
       atMs: end.latest.ms + 1,
-      definitions: { stores, users, libraries },
+      definitions,
       stores: points,
     };
   } finally {

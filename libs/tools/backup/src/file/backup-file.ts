@@ -30,6 +30,8 @@ export interface Manifest {
   readonly startedAt: string;
   /** Whether the keys are those of one moment. Backups of release 0.2.0 lack the field. */
   readonly isOneMoment?: boolean;
+  /** Missing in backups of releases up to 0.7.0, and if the user had no right to CLUSTER INFO. */
+  readonly isStandalone?: boolean;
   readonly stores: readonly StoreFields[];
   /** The lines of ACL LIST and the code of the function libraries, as Latin-1 text of their bytes. */
   readonly users: readonly string[];

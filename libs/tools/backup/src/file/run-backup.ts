@@ -26,6 +26,7 @@ import { isBucketUrl, openBucket } from '../objects/open-objects.js';
 import { partBytesFor } from '../objects/upload-parts.js';
 import { awaitRebalance } from './await-rebalance.js';
 import { type BackupKeys, encodeBackup, type Manifest } from './backup-file.js';
+import { clusterReportOf } from './cluster-report.js';
 
 /** How often a backup is begun if it keeps losing its cut. */
 const MAX_ATTEMPTS = 4;
@@ -132,15 +133,16 @@ export function contentsText(keys: number, { stores, users, libraries }: Omit<Ma
 }
 
 export async function readManifest(connection: Connection, storeNames: readonly string[]): Promise<Manifest> {
-  const startedAt = new Date().toISOString();
+  const report = await clusterReportOf(connection);
+  const origin = { startedAt: new Date().toISOString(), ...(report !== '' && { isStandalone: report === undefined }) };
   const stores = await listStores(connection);
   checkStoreNames(storeNames, stores, connection.server.name);
   if (storeNames.length > 0) {
-    return { startedAt, stores: stores.filter(({ name }) => storeNames.includes(name)), users: [], libraries: [] };
+    return { ...origin, stores: stores.filter(({ name }) => storeNames.includes(name)), users: [], libraries: [] };
   }
   const users = listOf(await connection.call(['ACL', 'LIST'])).map(textOf);
   await checkSeesAllStores(connection, users);
-  return { startedAt, stores, users, libraries: (await librariesOf(connection)).map(textOf) };
+  return { ...origin, stores, users, libraries: (await librariesOf(connection)).map(textOf) };
 }
 
 /** STORE LIST silently omits the stores that the user may not use. */

@@ -1,11 +1,5 @@
 /** Gives a target the stores, search indexes and users of a backup. */
-import {
-  DURABLE_REPLICAS,
-  INDEX_EXISTS,
-  isSamePlacement,
-  type TableIndex,
-  togetherCommand,
-} from '#libs/control/cluster';
+import { INDEX_EXISTS, isSamePlacement, type TableIndex, togetherCommand } from '#libs/control/cluster';
 import { listOf, textOf } from '#libs/protocol/rdb';
 import { RespError } from '#libs/protocol/resp';
 import { type Connection, withSentence } from '#libs/tools/client';
@@ -17,41 +11,21 @@ import {
   type Reporter,
   type StoreFields,
 } from '#libs/tools/keys';
+import { isRestoredInPlace } from './restore-settings.js';
 
 /** Unlike `reset`, these add no flag to the user's line. */
 const CLEARING_RULES = ['resetpass', 'resetkeys', 'resetchannels', 'allstores', '-@all', 'clearselectors'];
 
-/** The fields that a durable store restricts. */
-const DURABLE_FIELDS = [
-  'policy',
-  'idle_ttl_ms',
-  'consistency',
-  'failover',
-  'replica_staleness_ms',
-  'filter_near_staleness_ms',
-];
-
-/**
- * Leaves the store empty. An existing store is dropped and created again, except for `default`, which cannot be
- * dropped.
- */
+/** Leaves the store empty, with the wanted settings. */
 export async function restoreStore(
   target: Connection,
   wanted: StoreFields,
   existing: StoreFields | undefined,
   reporter: Reporter,
-  /** Whether the user chose the replication factor, so that it applies to the store `default` too. */
-  setsReplicas: boolean,
 ): Promise<void> {
   const { name } = wanted;
-  const staysDurable = name === 'default' && existing?.durable === 1 && wanted.durable !== 1;
-  if (staysDurable) reporter.warn('The store default stays durable. In the backup, it is not.');
-  const settings = staysDurable
-    ? { ...wanted, ...Object.fromEntries(DURABLE_FIELDS.map((field) => [field, existing[field]])) }
-    : wanted;
-  const options = [...changeableOptions(settings), ...prefixOptions(wanted)];
-  if (existing !== undefined) warnOfChanges(existing, settings, reporter);
-  if (name !== 'default' || existing === undefined) {
+  const options = [...changeableOptions(wanted), ...prefixOptions(wanted)];
+  if (existing === undefined || !isRestoredInPlace(existing, wanted)) {
     if (existing !== undefined) await change(target, ['STORE', 'DROP', name], false);
     return change(target, ['STORE', 'CREATE', name, ...options, ...fixedOptions(wanted)], true).catch(
       (error: unknown) => {
@@ -64,38 +38,12 @@ export async function restoreStore(
   // The backup's history or added replicas would prevent this later. Too many keys prevent it until the flush.
   const isPlaced = (await restorePrefixes(target, wanted, existing, reporter)) === undefined;
   if (existing.ttl_prefixes.length > 0) await alter(prefixOptions(existing, true));
-  const replicas = setsReplicas
-    ? wanted.replicas
-    : Math.max(existing.replicas, wanted.durable === 1 ? DURABLE_REPLICAS : 1);
-  await alter([...options, 'REPLICAS', String(replicas)]);
-  await target.call(['FLUSHALL']);
+  if (existing.durable === 1 && wanted.durable !== 1) options.push('DURABLE', 'no');
+  await alter([...options, 'REPLICAS', String(wanted.replicas)]);
+  await target.call(['FLUSHALL'], { store: name, database: 0 });
   const refusal = isPlaced ? undefined : await restorePrefixes(target, wanted, existing, reporter);
   if (refusal !== undefined)
-    reporter.warn(`The store default keeps its prefixes. ${prefixCommand(wanted)} failed: ${refusal}`);
-  const [kept, backedUp] = [{ ...existing, replicas }, wanted].map((store) =>
-    fixedOptions({ ...store, together: [] }).join(' '),
-  );
-  if (kept !== backedUp) reporter.warn(`The store default keeps "${kept}". In the backup, it has "${backedUp}".`);
-}
-
-function warnOfChanges(existing: StoreFields, wanted: StoreFields, reporter: Reporter): void {
-  const [before, after] = [existing, wanted].map(settingsOf);
-  const changes = [...new Set([...after.keys(), ...before.keys()])]
-    .filter((option) => before.get(option) !== after.get(option))
-    .map((option) => `${option} from ${before.get(option) ?? 'none'} to ${after.get(option) ?? 'none'}`);
-  if (changes.length === 0) return;
-  reporter.warn(
-    `The store ${wanted.name} gets the settings of the backup: ${changes.join(', ')}. --keep-settings prevents that.`,
-  );
-}
-
-/** The fixed options of the store `default` have their own warnings. */
-function settingsOf(store: StoreFields): Map<string, string> {
-  const { name, replicas, engine, together, ttl_prefixes: ttlPrefixes } = store;
-  const words = [...changeableOptions(store), 'TTLPREFIX', JSON.stringify(ttlPrefixes)];
-  if (name !== 'default')
-    words.push('REPLICAS', String(replicas), 'ENGINE', engine, 'TOGETHER', JSON.stringify(together));
-  return new Map(words.flatMap((word, i) => (i % 2 === 0 ? [[word, words[i + 1]]] : [])));
+    reporter.warn(`The store ${name} keeps its prefixes. ${prefixCommand(wanted)} failed: ${refusal}`);
 }
 
 /** Returns the reason if the target refuses, as it does if the change would end a history. */

@@ -3,6 +3,7 @@ import { textOf } from '#libs/protocol/rdb';
 import type { Connection } from '#libs/tools/client';
 import type { StoreFields } from '#libs/tools/keys';
 import type { Manifest } from '../file/backup-file.js';
+import { isRestoredInPlace } from './restore-settings.js';
 
 /** The commands that write most keys. Their arguments are placeholders, so only a denial of the command itself counts. */
 const KEY_COMMANDS = ['SET key value', 'RESTORE key 0 payload'];
@@ -19,10 +20,12 @@ export async function checkRights(target: Connection, existing: readonly StoreFi
 }
 
 function* definitionCommands(existing: readonly StoreFields[], plan: Manifest): Generator<string> {
-  for (const { name } of plan.stores) {
-    if (name === 'default') yield* ['STORE ALTER default TTL 0', 'FLUSHALL'];
-    else if (existing.some((store) => store.name === name)) yield* [`STORE DROP ${name}`, `STORE CREATE ${name}`];
-    else yield `STORE CREATE ${name}`;
+  for (const wanted of plan.stores) {
+    const { name } = wanted;
+    const found = existing.find((store) => store.name === name);
+    if (found === undefined) yield `STORE CREATE ${name}`;
+    else if (isRestoredInPlace(found, wanted)) yield* [`STORE ALTER ${name} TTL 0`, 'FLUSHALL'];
+    else yield* [`STORE DROP ${name}`, `STORE CREATE ${name}`];
   }
   if (plan.stores.some(({ indexes }) => indexes !== undefined))
     yield* ['FT.CREATE name SCHEMA field TAG', 'FT.ALIASUPDATE alias name'];

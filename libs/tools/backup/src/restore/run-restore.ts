@@ -21,7 +21,9 @@ import type { Manifest } from '../file/backup-file.js';
 import { type BackupInput, openInput } from '../file/backup-input.js';
 import { type Backup, openBackup } from '../file/backup-source.js';
 import { type ObjectStore, Refusal } from '../objects/object-store.js';
-import { checkDurableStores, warnOfFewReplicas, withReplicas } from './restore-replicas.js';
+import { clusterReportOf } from '../file/cluster-report.js';
+import { checkDurableStores, clusterDefaults, warnOfFewReplicas } from './restore-replicas.js';
+import { isRestoredInPlace, restoredSettings, settingsWarnings } from './restore-settings.js';
 import { checkRights } from './restore-rights.js';
 import { restoreIndexes, restoreStore, restoreUsers } from './restore-definitions.js';
 import { contentsText } from '../file/run-backup.js';
@@ -38,6 +40,8 @@ export interface RestoreOptions extends PointChoice {
   readonly overwrite?: boolean;
   /** Stores that exist in the target keep their settings. */
   readonly keepSettings?: boolean;
+  /** Stores that exist get the backup's settings even where those are weaker. */
+  readonly allowWeaker?: boolean;
   readonly replaceUsers?: boolean;
   readonly allowEviction?: boolean;
   readonly verify?: boolean;
@@ -59,16 +63,16 @@ export async function runRestore(job: Job, path: string, options: RestoreOptions
       backup = await openBackup(input, includes, job);
     } else if (options.check === true && options.toMs === undefined) return await checkArchives(job, input, options);
     else backup = await openPoint(job, input, options, includes);
-    let plan = planOf(backup.manifest, options, job);
+    const chosen = chosenPart(backup.manifest, options);
     if (options.check === true) {
-      const moment = plan.isOneMoment === true ? 'are those of one moment' : 'were read one by one';
+      const moment = chosen.isOneMoment === true ? 'are those of one moment' : 'were read one by one';
       return job.reporter.result(
-        `${backup.name} is intact. It holds ${contentsText(totalKeys(backup), plan)} from ${plan.startedAt}. The keys ${moment}.`,
+        `${backup.name} is intact. It holds ${contentsText(totalKeys(backup), chosen)} from ${chosen.startedAt}. The keys ${moment}.`,
       );
     }
     target = await Connection.open(job.server, { ...job, clientName: RESTORE_CLIENT_NAME });
     const existing = await listStores(target);
-    if (options.keepSettings === true) plan = withSettingsOf(existing, plan, options, job);
+    const { plan, warnings } = await planOf(target, existing, chosen, options);
     checkDefaultReplicas(existing, options);
     await checkRights(target, existing, plan);
     await checkDurableStores(target, plan.stores);
@@ -77,6 +81,7 @@ export async function runRestore(job: Job, path: string, options: RestoreOptions
       checkKeepsHistories(target, existing, plan);
     }
     isChanging = true;
+    for (const warning of warnings) job.reporter.warn(warning);
     await restore(job, { backup, plan, target, existing }, options);
   } catch (error) {
     throw isChanging ? error : withSentence(error, 'Nothing was changed.');
@@ -105,28 +110,36 @@ async function checkKind(input: BackupInput | ObjectStore, { single = false }: R
   );
 }
 
-/** Returns the part of the backup to restore, with the chosen replication factors. */
-function planOf(manifest: Manifest, { stores: names, replicas }: RestoreOptions, { reporter }: Job): Manifest {
+function chosenPart(manifest: Manifest, { stores: names, replicas }: RestoreOptions): Manifest {
   checkStoreNames([...names, ...replicas.keys()], manifest.stores, 'the backup');
-  const stores = manifest.stores.map((store) => withReplicas(store, replicas.get(store.name), reporter));
-  if (names.length === 0) return { ...manifest, stores };
-  return { ...manifest, stores: stores.filter(({ name }) => names.includes(name)), users: [], libraries: [] };
+  // A backup that does not name its origin counts as a standalone server's if it has no replicated store.
+  const { stores, isStandalone = stores.every((store) => store.replicas === 1) } = manifest;
+  const part = names.length > 0 && {
+    stores: stores.filter(({ name }) => names.includes(name)),
+    users: [],
+    libraries: [],
+  };
+  return { ...manifest, isStandalone, ...part };
 }
 
-/** Takes only the search indexes from the backup's definition of a store that exists. */
-function withSettingsOf(
+/** Returns the backup with the settings that its stores get, and the warnings about those. */
+async function planOf(
+  target: Connection,
   existing: readonly StoreFields[],
-  plan: Manifest,
-  { replicas }: RestoreOptions,
-  { reporter }: Job,
-): Manifest {
-  const stores = plan.stores.map((store) => {
+  manifest: Manifest,
+  { replicas, keepSettings = false, allowWeaker = false }: RestoreOptions,
+): Promise<{ readonly plan: Manifest; readonly warnings: readonly string[] }> {
+  const entersCluster = manifest.isStandalone === true && (await clusterReportOf(target)) !== undefined;
+  const cluster = entersCluster ? await clusterDefaults(target, existing) : undefined;
+  const warnings: string[] = [];
+  const stores = manifest.stores.map((store) => {
     const found = existing.find(({ name }) => name === store.name);
-    if (found === undefined) return store;
-    const { indexes: _, ...settings } = withReplicas(found, replicas.get(store.name), reporter);
-    return { ...settings, ...(store.indexes && { indexes: store.indexes }) } as StoreFields;
+    const choice = { existing: found, cluster, replicas: replicas.get(store.name), keepSettings, allowWeaker };
+    const wanted = restoredSettings(store, choice);
+    warnings.push(...settingsWarnings(store, wanted, choice));
+    return wanted;
   });
-  return { ...plan, stores };
+  return { plan: { ...manifest, stores }, warnings };
 }
 
 function checkDefaultReplicas(existing: readonly StoreFields[], { replicas }: RestoreOptions): void {
@@ -153,9 +166,10 @@ async function checkEmpty(target: Connection, existing: readonly StoreFields[], 
 
 /** A store without keys can still have a history. Dropping the store deletes it, and so does a shorter HISTORY. */
 function checkKeepsHistories(target: Connection, existing: readonly StoreFields[], plan: Manifest): void {
-  for (const { name, history_ms: historyMs } of existing) {
-    const wanted = plan.stores.find((store) => store.name === name);
-    if (wanted === undefined || historyMs <= (name === 'default' ? wanted.history_ms : 0)) continue;
+  for (const store of existing) {
+    const { name, history_ms: historyMs } = store;
+    const wanted = plan.stores.find((each) => each.name === name);
+    if (wanted === undefined || historyMs <= (isRestoredInPlace(store, wanted) ? wanted.history_ms : 0)) continue;
     throw target.failure(`the store ${name} keeps a history, which the restore would delete; --overwrite allows that`);
   }
 }
@@ -175,12 +189,9 @@ async function restore(job: Job, { backup, plan, target, existing }: Restore, op
     for (const store of plan.stores) {
       job.signal.throwIfAborted();
       const previous = existing.find(({ name }) => name === store.name);
-      await restoreStore(target, store, previous, reporter, options.replicas.has(store.name));
-      if (previous !== undefined && store.name !== 'default' && options.overwrite !== true) {
-        reporter.warn(
-          `The empty store ${store.name} was dropped and recreated with ${options.keepSettings === true ? 'its own settings' : 'the settings in the backup'}.`,
-        );
-      }
+      await restoreStore(target, store, previous, reporter);
+      if (previous !== undefined && !isRestoredInPlace(previous, store) && options.overwrite !== true)
+        reporter.warn(`The empty store ${store.name} was dropped and recreated.`);
     }
     if (plan.libraries.length > 0) {
       await target.call(['FUNCTION', 'FLUSH']);

@@ -40,10 +40,7 @@ export interface Cut {
   readonly pauseMs: number;
 }
 
-/**
- * Reads stores at one moment, once. If the user's rights do not allow that, it warns and reads key by key.
- * The caller closes the source and the connection.
- */
+/** Reads stores once: at one moment, unless the selection says otherwise. The caller closes the source and the connection. */
 export async function openStores(job: Job, connection: Connection, selection: StoreSelection): Promise<StoresSource> {
   const { stores, idleStores, isKeyByKey } = selection;
   const live = await hyperCacheSource(connection, stores.flatMap(placesOf), idleStores);
@@ -54,11 +51,6 @@ export async function openStores(job: Job, connection: Connection, selection: St
     control.close();
     throw error;
   });
-  if (typeof cut === 'string') {
-    control.close();
-    job.reporter.warn(`The keys are read one by one, so the file can hold a part of a transaction: ${cut}.`);
-    return { ...live, pauseMs: undefined };
-  }
   if (job.consistency === 'one') {
     job.reporter.warn(
       'With --consistency one, a failover can go unnoticed and leave a part of a transaction in the file.',
@@ -97,14 +89,11 @@ export async function beginCut(connection: Connection, stores: readonly string[]
   return denied;
 }
 
-async function beginCutBetweenFlushes(
-  job: Job,
-  connection: Connection,
-  stores: readonly string[],
-): Promise<Cut | string> {
+async function beginCutBetweenFlushes(job: Job, connection: Connection, stores: readonly string[]): Promise<Cut> {
   for (let repeats = 0; ; repeats++) {
     const cut = await beginCut(connection, stores);
-    if (typeof cut === 'string') return cut;
+    if (typeof cut === 'string')
+      throw connection.failure(`${cut}; --key-by-key needs neither, but can read a part of a transaction`);
     const store = await storeWithSplitFlush(connection, cut, stores);
     if (store === undefined) return cut;
     if (repeats === MAX_FLUSH_REPEATS) {
