@@ -25,7 +25,7 @@ export async function runDoctor({ gateway, output, interrupt }: AdminContext): P
     // Reading a key would wait for a node that is busy or unavailable, and for a change of prefixes.
     if (!isAnyBusy && !isAnyMoving && healthOf(findings) !== 'critical')
       findings.push(
-        ...(await readPlacementFindings(gateway)),
+        ...(await readPlacementFindings(gateway, stores)),
         ...(await readLargePrefixFindings(gateway, stores)),
         ...(await readQueueFindings(gateway, stores)),
         ...(await readImportFindings(gateway)),

@@ -13,6 +13,9 @@ const PARTITION_BYTES = 8 * 1024 ** 3;
 /** Shares of the store's limit on a node. Spreading needs as much memory again as the keys take. */
 const LARGE_SHARE = 0.3;
 const UNBALANCING_SHARE = 0.05;
+const HISTORY_PRICE =
+  'After this change, the earlier versions of those keys cannot be read, restored or undone; later ones are recorded as usual. ' +
+  'DRYRUN in place of FORCE shows how long their clients would wait.';
 
 export function relocationFindings(stores: readonly Store[]): Finding[] {
   return stores
@@ -82,11 +85,13 @@ function largePrefixFinding(store: Store, prefix: string, bytes: number, storeBy
 }
 
 /** A user who may not run STORE ADVICE gets none of these findings. */
-export async function readPlacementFindings(gateway: Gateway): Promise<Finding[]> {
-  return listOf(await unlessRefused(gateway.run('STORE', 'ADVICE'), /^NOPERM/)).map(findingOf);
+export async function readPlacementFindings(gateway: Gateway, stores: readonly Store[]): Promise<Finding[]> {
+  return listOf(await unlessRefused(gateway.run('STORE', 'ADVICE'), /^NOPERM/)).map((reply) =>
+    findingOf(reply, stores),
+  );
 }
 
-function findingOf(reply: Reply): Finding {
+function findingOf(reply: Reply, stores: readonly Store[]): Finding {
   const {
     store,
     prefixes,
@@ -100,6 +105,8 @@ function findingOf(reply: Reply): Finding {
   const isWholeStore = listOf(prefixes).includes('');
   const names = listOf(prefixes).map((prefix) => JSON.stringify(prefix));
   const size = `about ${sizeText(Number(bytes))} in ${plural(Number(keys), 'key')}`;
+  const endsHistory = stores.some(({ name, history_ms: historyMs }) => name === store && Number(historyMs) > 0);
+  const advice = `${isWholeStore ? "If one node can serve all of the store's requests, run" : 'Run'} ${String(command)}`;
   return {
     severity: 'warning',
     code: 'keys-not-together',
@@ -108,7 +115,7 @@ function findingOf(reply: Reply): Finding {
       `Keeping ${isWholeStore ? 'the whole store' : names.join(', ')} together (${size}) ` +
       `would run ${percentText(Number(transactions) / Number(crossing))} of them on one node.` +
       (reason === undefined ? '' : ` It was not done automatically: ${String(reason)}.`),
-    action: `${isWholeStore ? "If one node can serve all of the store's requests, run" : 'Run'} ${String(command)}`,
+    action: endsHistory ? `${HISTORY_PRICE} ${advice} FORCE` : advice,
     runbook: RUNBOOKS.keysNotTogether,
   };
 }

@@ -1,7 +1,6 @@
 /** Gathers the prefixes of job queues without an operator. It collects the facts, and `decideGathering` decides. */
 import { type NodeMemory, type Procedure, settled } from '#libs/commands';
 import {
-  DEFAULT_STORE_NAME,
   type GatheredPrefix,
   gatheringOf,
   gatheringReason,
@@ -12,8 +11,7 @@ import {
   type TableStore,
   withGathered,
 } from '#libs/control/cluster';
-import { backoffMs, DATABASE_COUNT, startTask, type Task, waitFor } from '#libs/foundation/kernel';
-import { fieldsOf, listOf, textOf } from '#libs/protocol/rdb';
+import { backoffMs, startTask, type Task, waitFor } from '#libs/foundation/kernel';
 import { RespError } from '#libs/protocol/resp';
 import type { GatewayBase } from '../context/gateway-base.js';
 import { placementOf } from '../diagnostics/advice/crossing-samples.js';
@@ -27,7 +25,6 @@ import {
   REFUSALS,
 } from '../diagnostics/advice/queue-choice.js';
 import type { GatewayQueries, Query } from '../diagnostics/gateway-queries.js';
-import { patternOfKey } from '../history/restore-steps.js';
 import { PAUSE_COST, type Relocations } from './relocations.js';
 
 /** A review follows once queues were used in this many different seconds, so a single burst starts none. */
@@ -37,7 +34,6 @@ const REST_MS = 10_000;
 const MAX_REST_MS = 3_600_000;
 /** A measurement passes over all keys of the store, so its result is reused for this long. A failed one is repeated sooner. */
 const MEASUREMENT_MS = { result: 300_000, error: 30_000 } as const;
-const OLD_VERSIONS = '-5m';
 const SHORT_MEMORY_SHARE = 0.85;
 
 export interface QueueGathererParts extends GatewayBase {
@@ -118,7 +114,7 @@ export class QueueGatherer {
     if (ports.clock.monotonicMs() < this.restsUntilMs) return;
     // The coordinators refuse these lists if the store's have changed since the decision.
     const lists = withGathered(store, added);
-    const request = { edit: () => lists, isDryRun: false, isForced: store.historyMs > 0, isAutomatic: true };
+    const request = { edit: () => lists, isDryRun: false, isForced: false, isAutomatic: true };
     const result = yield* settled(relocations.run(procedureIn(store), request));
     for (const each of added) {
       const { prefix } = each;
@@ -149,6 +145,7 @@ export class QueueGatherer {
     const facts = {
       traffic,
       obstacles: {
+        history: store.historyMs > 0,
         off: !this.parts.options.gathersQueues,
         clusterPorts: storageNodes.some(({ endpoints }) => endpoints.respPort > 0),
         resting: ports.clock.monotonicMs() < this.restsUntilMs,
@@ -193,10 +190,6 @@ export class QueueGatherer {
 
   private *measure(store: TableStore, prefix: string): Task<Measurement> {
     const procedure = this.parts.procedureIn(store);
-    // A prefix also places the keys whose hash tag begins with it.
-    for (const start of store.historyMs > 0 ? ['', '*{'] : [])
-      if (yield* hasOldVersions(procedure, `${start}${patternOfKey(prefix)}*`))
-        return { copyMs: 0, hasOldVersions: true };
     const edit = (): ReturnType<typeof withGathered> =>
       withGathered(store, [{ prefix: validPrefix(prefix) as string, transactions: 0 }]);
     const { pauseMs } = yield* this.parts.relocations.run(procedure, {
@@ -205,7 +198,7 @@ export class QueueGatherer {
       isForced: false,
       isAutomatic: true,
     });
-    return { copyMs: pauseMs - PAUSE_COST.fixedMs, hasOldVersions: false };
+    return { copyMs: pauseMs - PAUSE_COST.fixedMs };
   }
 }
 
@@ -213,26 +206,4 @@ function isShort(node: NodeMemory, { name }: TableStore): boolean {
   return [node, ...node.stores.filter((store) => store.name === name)].some(
     ({ usedBytes, limitBytes }) => limitBytes > 0 && usedBytes >= SHORT_MEMORY_SHARE * limitBytes,
   );
-}
-
-/** Whether a matching key existed five minutes ago, or had been changed by then. */
-function* hasOldVersions(procedure: Procedure, pattern: string): Task<boolean> {
-  const match = ['MATCH', pattern];
-  for (let database = 0; database < (procedure.store.name === DEFAULT_STORE_NAME ? DATABASE_COUNT : 1); database++) {
-    const rules = { repeats: 'never', database } as const;
-    const preview = yield* settled(procedure.run(['RESTORE-TO', OLD_VERSIONS, ...match, 'DRYRUN'], rules));
-    if (preview instanceof RespError && preview.code !== 'TRIMMED') throw preview;
-    if (!(preview instanceof RespError) && ['set', 'left'].some((name) => Number(fieldsOf(preview).get(name)) > 0))
-      return true;
-    let cursor = '0';
-    do {
-      const [next, changes] = listOf(
-        yield* procedure.run(['HISTORY-SCAN', cursor, ...match, 'UNTIL', OLD_VERSIONS], rules),
-      );
-      // A flush has no key.
-      if (listOf(changes).some((change) => fieldsOf(change).get('key') !== null)) return true;
-      cursor = textOf(next);
-    } while (cursor !== '0');
-  }
-  return false;
 }

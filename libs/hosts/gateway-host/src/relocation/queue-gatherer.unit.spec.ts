@@ -59,18 +59,16 @@ it('leaves a gathered prefix to the operator who names it, and lets no change ov
   expect([other.reply(), cluster.operator.reply(), info().never_gathered]).toEqual(['OK', 'OK', ['a:', 'b:']]);
 });
 
-it('gathers a new queue in a store with a history, and says why it leaves an old one alone', () => {
+it('leaves a queue in a store with a history to the operator, so that deleted jobs can be restored', () => {
   const { cluster, info, work, advice } = rig({ store: { historyMs: 3_600_000 } });
-  cluster.operator.run('mset old:meta 1 x{tagged:1} 1');
-  const { time } = cluster.network;
-  const wallMs = time.wallMs.bind(time);
-  time.wallMs = () => wallMs() + 301_000;
-  cluster.advance(1_000);
-  work(5, ['old:', 'tagged:', 'new:'].flatMap(enqueue));
-  expect(info()).toMatchObject({ together: ['new:'], history_ended_ms: [expect.any(Number), 'new:'] });
-  cluster.advance(10_000);
-  work(2, Array(7).fill(enqueue('old:')).flat());
-  expect(advice()).toEqual(['its history has versions older than five minutes']);
+  cluster.operator.run('set shop:job:1 data');
+  const before = cluster.mark();
+  cluster.operator.run('del shop:job:1');
+  work(4, Array(4).fill(enqueue('shop:')).flat());
+  expect([info().together, advice()]).toEqual([[], ['it would end the history of those keys, which needs FORCE']]);
+  expect(cluster.operator.undo(`from ${before} match shop:job:*`)).toMatchObject({ set: 1, skipped: 0 });
+  const { command } = fields(cluster.operator.run('store advice')[0]);
+  expect(cluster.operator.all(command, `${command} FORCE`)).toEqual([expect.stringMatching(/history would end/), 'OK']);
 });
 
 it('waits for a backup and a restore', () => {

@@ -10,7 +10,7 @@ const ADVICE = {
   keys: 110,
   bytes: 48_000,
   command: 'STORE ALTER default TOGETHER bull: TOGETHER shop:',
-  not_automatic: 'its history has versions older than five minutes',
+  not_automatic: 'it would end the history of those keys, which needs FORCE',
 };
 
 export function describeAdvice(): void {

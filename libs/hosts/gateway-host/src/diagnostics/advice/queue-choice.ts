@@ -34,15 +34,15 @@ export const REFUSALS = {
   otherTraffic: 'it has other requests beside those of queues',
   declined: 'an operator has removed it',
   full: 'the store has too many prefixes',
-  history: 'its history has versions older than five minutes',
+  history: 'it would end the history of those keys, which needs FORCE',
   pause: `its clients would wait for ${MAX_AUTOMATIC_PAUSE_MS} ms or longer`,
 } as const;
 
-/** The conditions of the cluster that rule out any change, in the order in which they are reported. */
-const OBSTACLES = ['off', 'clusterPorts', 'pressure', 'restore', 'backup', 'resting'] as const;
+/** The conditions of the store and the cluster that rule out any change, in the order in which they are reported. */
+const OBSTACLES = ['history', 'off', 'clusterPorts', 'pressure', 'restore', 'backup', 'resting'] as const;
 
 /** What gathering one prefix would cost, or why it cannot be gathered. */
-export type Measurement = { readonly copyMs: number; readonly hasOldVersions: boolean } | string;
+export type Measurement = { readonly copyMs: number } | string;
 
 export interface GatheringFacts {
   readonly traffic: Traffic;
@@ -78,14 +78,13 @@ export function decideGathering(facts: GatheringFacts): GatheringDecision {
     if ([...chosen.keys()].some((each) => overlaps(each, prefix))) continue;
     const added = 1 - gathered.filter((each) => each.startsWith(prefix)).length;
     const refusal =
-      (obstacle === 'off' ? undefined : whyNoQueue(prefix, facts)) ??
+      (obstacle === 'history' || obstacle === 'off' ? undefined : whyNoQueue(prefix, facts)) ??
       (obstacle && REFUSALS[obstacle]) ??
       facts.ownerFault ??
       (added > freePrefixes || ++measured > MAX_MEASUREMENTS ? REFUSALS.full : undefined);
     const cost = refusal ?? measurements.get(prefix);
     if (cost === undefined) return { toMeasure: prefix, chosen, refused };
     if (typeof cost === 'string') refused.set(prefix, cost);
-    else if (cost.hasOldVersions) refused.set(prefix, REFUSALS.history);
     else if (pauseMs + cost.copyMs >= MAX_AUTOMATIC_PAUSE_MS) refused.set(prefix, REFUSALS.pause);
     else {
       chosen.set(prefix, totalOf(trafficUnder(traffic, prefix).crossings));

@@ -17,7 +17,7 @@ function decide({ crossings = SHOP, plain = [], costs = {}, ...more }) {
   for (;;) {
     const { toMeasure, chosen, refused } = decideGathering(facts);
     if (toMeasure === undefined) return chosen.size > 0 ? [...chosen.keys()] : [...refused.values()].at(0);
-    measurements.set(toMeasure, costs[toMeasure] ?? { copyMs: 10, hasOldVersions: false });
+    measurements.set(toMeasure, costs[toMeasure] ?? { copyMs: 10 });
   }
 }
 
@@ -41,8 +41,8 @@ it.each([
     ['app:jobs:'],
   ],
   [
-    'siblings of which one is old',
-    { crossings: SIBLINGS, costs: { 'app:': { hasOldVersions: true }, 'app:mail:': { hasOldVersions: true } } },
+    'siblings of which one is large',
+    { crossings: SIBLINGS, costs: { 'app:': { copyMs: 300 }, 'app:mail:': { copyMs: 300 } } },
     ['app:video:'],
   ],
   ['siblings of which one was removed', { crossings: SIBLINGS, declined: ['app:mail:'] }, ['app:video:']],
@@ -70,10 +70,9 @@ it.each([
   ['a removed parent', { declined: ['shop:'] }, REFUSALS.declined],
   ['a store without a free prefix', { freePrefixes: 0 }, REFUSALS.full],
   ['a large queue', { costs: { 'shop:mail:': { copyMs: 300 } } }, REFUSALS.pause],
-  ['an old queue', { costs: { 'shop:mail:': { copyMs: 0, hasOldVersions: true } } }, REFUSALS.history],
   ['copies that do not fit', { costs: { 'shop:mail:': 'the keys do not fit' } }, 'the keys do not fit'],
   ['an owner that is down', { ownerFault: 's1 is down' }, 's1 is down'],
-  ...['off', 'clusterPorts', 'pressure', 'restore', 'backup', 'resting'].map((name) => [
+  ...['history', 'off', 'clusterPorts', 'pressure', 'restore', 'backup', 'resting'].map((name) => [
     `the obstacle ${name}`,
     { obstacles: { [name]: true } },
     REFUSALS[name],
