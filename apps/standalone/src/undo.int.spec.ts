@@ -161,8 +161,9 @@ it('erases the versions of a pattern that the caller may write, and names only r
 it('keeps a transaction with a conflict whole, unless it is forced', async () => {
   const lines = ['CLIENT SETNAME pair', 'MULTI', 'SET t1 1', 'SET t2 1', 'EXEC', 'CLIENT SETNAME other', 'SET t2 2'];
   for (const line of lines) await run(line);
-  const undo = (more = {}) => send('POST default/undo', { from, name: 'pair', match: 't?', whole: true, ...more });
+  const undo = (more = {}) => send('POST default/undo', { from, name: 'pair', match: 't?', ...more });
   expect((await undo()).body.kept_groups).toEqual([{ reason: 'conflict', keys: expect.arrayContaining(['t1', 't2']) }]);
+  expect((await undo({ whole: false, dry_run: true })).body).toMatchObject({ deleted: 1, splits: 1 });
   expect((await undo({ force: 'yes' })).status).toBe(400);
   expect((await undo({ force: true })).body).toMatchObject({ deleted: 2, groups_undone: 1, splits: 0 });
 });

@@ -56,6 +56,8 @@ export interface KeyLinks {
   /** Unlike the effect, this is also set if other changes have happened to give the key its target state. */
   readonly isContested: boolean;
   readonly isOverfull: boolean;
+  /** Whether the key does not exist now. */
+  readonly isAbsent: boolean;
 }
 
 export interface ShardFacts {

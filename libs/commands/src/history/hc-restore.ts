@@ -168,8 +168,8 @@ function writeNamed(reply: ReplyWriter, { effect, key, partners, links }: NamedK
     reply.bulk(partner.key);
   }
   if (links === undefined) return;
-  reply.arrayHeader(5);
+  reply.arrayHeader(6);
   reply.bulk(links.changeIds);
-  for (const number of [links.bytes, links.isContested, links.isOverfull, links.growthBytes])
+  for (const number of [links.bytes, links.isContested, links.isOverfull, links.growthBytes, links.isAbsent])
     reply.integer(Number(number));
 }

@@ -55,7 +55,7 @@ export interface GroupsOutcome {
   readonly splits: number;
   /** The time of the last selected change that was recorded before changes had ids, or 0. */
   readonly ungroupedMs: number;
-  /** Set for UNDO WHOLE. The list is cut at a size limit. */
+  /** Undefined with KEY-BY-KEY. The list is cut at a size limit. */
   readonly whole: { readonly undone: number; readonly kept: number; readonly listed: readonly KeptGroup[] } | undefined;
 }
 

@@ -3,7 +3,7 @@ import type { Request } from '../arguments/request.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
 import { patternArgument } from '../generic/pattern-argument.js';
-import { word } from '../table/argument-docs.js';
+import { oneOf, word } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { Use } from '../table/request-uses.js';
 import { AUTHOR_ARGUMENTS, ChangeOptions, FILTER_OPTIONS } from './change-options.js';
@@ -11,8 +11,9 @@ import { NO_TIME } from './no-history.js';
 import { pastTime, replyOutcome, type RestoreRequest, type RestoreTimes } from './restore-request.js';
 
 /**
- * UNDO FROM time [UNTIL time] [USER name] [ADDR ip[:port]] [NAME client] MATCH pattern [WHOLE] [FORCE] [DRYRUN]: gives each matching key of the
- * connection's database its state before the first selected change, unless another change has followed that.
+ * UNDO FROM time [UNTIL time] [USER name] [ADDR ip[:port]] [NAME client] MATCH pattern [WHOLE | KEY-BY-KEY] [FORCE] [DRYRUN]: gives
+ * each matching key of the connection's database its state before the first selected change, unless another change has
+ * followed that. By default, the keys of a transaction, script or move are undone together or not at all.
  */
 export const undo = defineGatewayCommand({
   id: 979,
@@ -30,7 +31,7 @@ export const undo = defineGatewayCommand({
     { name: 'until-time', type: 'string', token: 'UNTIL', optional: true },
     ...AUTHOR_ARGUMENTS,
     { name: 'pattern', type: 'pattern', token: 'MATCH' },
-    word('WHOLE', { optional: true }),
+    oneOf('grouping', [word('WHOLE'), word('KEY-BY-KEY')], { optional: true }),
     word('FORCE', { optional: true }),
     word('DRYRUN', { optional: true }),
   ],
@@ -38,7 +39,7 @@ export const undo = defineGatewayCommand({
 });
 
 function optionsOf(request: Request): ChangeOptions {
-  return new ChangeOptions(request, 1, [...FILTER_OPTIONS, 'match', 'whole', 'force', 'dryrun']);
+  return new ChangeOptions(request, 1, [...FILTER_OPTIONS, 'match', 'whole', 'key-by-key', 'force', 'dryrun']);
 }
 
 function uses(request: Request, name: string): readonly Use[] {
@@ -55,11 +56,13 @@ function run(context: GatewayContext<'restores'>): void {
   const error = options.error(context);
   if (error !== undefined || from === undefined || match === undefined)
     return void failWith(context, error ?? 'ERR UNDO needs FROM and MATCH');
+  const isWhole = !options.has('key-by-key');
+  if (!isWhole && options.has('whole')) return void failWith(context, 'ERR UNDO takes WHOLE or KEY-BY-KEY, not both');
   const asked: RestoreRequest = {
     times: (nowMs) => period(from, options.get('until'), nowMs),
     pattern: patternArgument(request, match),
     isDryRun: options.has('dryrun'),
-    undo: { authors: options.words(), isWhole: options.has('whole'), isForced: options.has('force') },
+    undo: { authors: options.words(), isWhole, isForced: options.has('force') },
   };
   context.proceed('store', function* (procedure) {
     const outcome = yield* context.services.restores.run(procedure, asked);

@@ -6,7 +6,7 @@ const SUCCEEDS = /^(?!"-)/;
 
 /** A command that writes removes all keys. `isOneStep` commands have no point at which they could stop. */
 const COMMANDS = [
-  { words: 'undo from TIME match k:*', writes: true },
+  { words: 'undo from TIME match k:* key-by-key', writes: true },
   { words: 'undo from TIME match k:* whole', writes: true },
   { words: 'restore-to TIME match k:*', writes: true },
   { words: 'unlink-match k:*', writes: true },

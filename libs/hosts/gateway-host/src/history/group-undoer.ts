@@ -6,7 +6,7 @@ import type { Words } from '#libs/protocol/rdb';
 import { RespError } from '#libs/protocol/resp';
 import { failedItemOf } from '#libs/protocol/wire';
 import { patternOfKey, type RestoreSteps } from './restore-steps.js';
-import { type KeyGroup, type Member, reasonOf } from './undo-groups.js';
+import { allowsSteps, type KeyGroup, type Member, reasonOf } from './undo-groups.js';
 import type { UndoRoom } from './undo-room.js';
 
 const PARALLEL = 64;
@@ -24,16 +24,20 @@ const MAX_STAGING_MS = 120_000;
 export interface GroupUndoerParts {
   readonly steps: RestoreSteps;
   readonly atMs: number;
-  /** Set for UNDO WHOLE: the name under which it stages keys. */
+  /** Set for an undo of whole changes: the name under which it stages keys. */
   readonly whole: string | undefined;
   readonly isDryRun: boolean;
   /** The limits of one transaction. */
   readonly limits: { readonly maxBytes: number; readonly maxQueuedCommands: number };
   readonly room: UndoRoom;
-  optionsFor(partition: number): readonly string[];
+  /** With `isByKey`, the node changes a key without waiting for the other keys of its transactions. */
+  optionsFor(partition: number, isByKey?: boolean): readonly string[];
 }
 
 export class GroupUndoer {
+  /** The groups that exceed the limits of a transaction. */
+  private readonly oversized = new Set<KeyGroup>();
+
   constructor(private readonly parts: GroupUndoerParts) {}
 
   /** Gives a reason to each group that stays as it is. */
@@ -45,7 +49,10 @@ export class GroupUndoer {
       const { members } = group;
       const size = members.reduce((sum, { key, bytes }) => sum + KEY_OVERHEAD_BYTES + key.length + bytes, 0);
       const commandCount = whole === undefined ? 0 : this.commandsFor(members, whole).length;
-      if (size > maxBytes || commandCount > limits.maxQueuedCommands) group.reason = 'too-large';
+      if (size > maxBytes || commandCount > limits.maxQueuedCommands) {
+        this.oversized.add(group);
+        if (!allowsSteps(members)) group.reason = 'too-large';
+      }
       if (whole !== undefined && group.reason === undefined && !room.take(members)) group.reason = 'no-memory';
       if (isDryRun || group.reason !== undefined || members.every(({ effect }) => effect === 'left')) continue;
       const isLarge = whole !== undefined && (members.length > SMALL_GROUP_KEYS || size > maxBytes / PARALLEL);
@@ -57,10 +64,13 @@ export class GroupUndoer {
 
   private *undo(group: KeyGroup, width: number): Task {
     const { whole, steps } = this.parts;
-    // After a commit whose outcome is unknown, staging finds nothing left to do, or the next commit fails.
-    group.reason = yield* whole === undefined
-      ? this.byKey(group.members)
-      : steps.procedure.step({ repeats: 'always' }, () => this.atOnce(group.members, whole, width));
+    const { members } = group;
+    if (whole !== undefined && !this.oversized.has(group)) {
+      // After a commit whose outcome is unknown, staging finds nothing left to do, or the next commit fails.
+      group.reason = yield* steps.procedure.step({ repeats: 'always' }, () => this.atOnce(members, whole, width));
+      if (group.reason !== 'too-large' || !allowsSteps(members)) return;
+    }
+    group.reason = yield* this.byKey(members, width);
   }
 
   private *atOnce(members: readonly Member[], name: string, width: number): Task<KeptReason | undefined> {
@@ -120,22 +130,31 @@ export class GroupUndoer {
    * Keys are stored before any is deleted, so that an interruption loses no value. If a write gets ahead of one key's undo,
    * the others are changed back. Unlike a transaction, this has no size limit.
    */
-  private *byKey(members: readonly Member[]): Task<KeptReason | undefined> {
-    const changed = (['set', 'deleted'] as const).flatMap((wanted) =>
-      members.filter(({ effect }) => effect === wanted),
-    );
+  private *byKey(members: readonly Member[], width: number): Task<KeptReason | undefined> {
+    const { atMs, optionsFor } = this.parts;
+    const [stored, deleted] = ['set', 'deleted'].map((wanted) => members.filter(({ effect }) => effect === wanted));
+    const changed = [...stored, ...deleted];
     const undo = (i: number, filter: readonly string[]): Task<NamedKey | undefined> => {
       // Each change names its neighbours in a ring, so that these changes too are undone together.
       const pair = encodePair(changed.at(i - 1) as Member, changed[(i + 1) % changed.length]);
       return this.ask('apply', changed[i], [...filter, 'PAIRS', latin1Text(pair, 0, pair.length), 'NAMED']);
     };
-    for (let count = 0; count < changed.length; count++) {
-      const named = yield* undo(count, this.parts.optionsFor(changed[count].partition));
-      if (named === undefined || reasonOf(named, false) === undefined) continue;
-      while (count > 0) yield* undo(--count, ['FROM', String(this.parts.atMs), 'OWN']);
-      return 'conflict';
+    const undone: number[] = [];
+    let hasConflict = false;
+    function* undoUnlessConflict(i: number): Task {
+      if (hasConflict) return;
+      const named = yield* undo(i, optionsFor(changed[i].partition, true));
+      if (named === undefined || reasonOf(named, false) === undefined) undone.push(i);
+      else hasConflict = true;
     }
-    return undefined;
+    yield* inParallel(stored.length, width, undoUnlessConflict);
+    yield* inParallel(deleted.length, width, (i) => undoUnlessConflict(stored.length + i));
+    if (!hasConflict) return undefined;
+    for (const phase of [undone.filter((i) => i >= stored.length), undone.filter((i) => i < stored.length)])
+      yield* inParallel(phase.length, width, function* (at) {
+        yield* undo(phase[at], ['FROM', String(atMs), 'OWN']);
+      });
+    return 'conflict';
   }
 
   private *ask(

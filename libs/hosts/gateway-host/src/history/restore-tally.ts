@@ -45,8 +45,15 @@ function readNamedKey(value: RespValue): NamedKey {
 }
 
 function readLinks(value: RespValue): KeyLinks {
-  const [changeIds, bytes, isContested, isOverfull, growthBytes] = value as [Uint8Array, ...number[]];
-  return { changeIds, bytes, growthBytes, isContested: isContested === 1, isOverfull: isOverfull === 1 };
+  const [changeIds, bytes, isContested, isOverfull, growthBytes, isAbsent] = value as [Uint8Array, ...number[]];
+  return {
+    changeIds,
+    bytes,
+    growthBytes,
+    isContested: isContested === 1,
+    isOverfull: isOverfull === 1,
+    isAbsent: isAbsent === 1,
+  };
 }
 
 export class RestoreTally {

@@ -48,7 +48,7 @@ class RestoreJob {
   private readonly steps: RestoreSteps;
   private readonly groups: UndoGroups;
   private readonly room: UndoRoom;
-  /** Set for UNDO WHOLE: the name under which it stages keys. */
+  /** Set for an undo of whole changes: the name under which it stages keys. */
   private readonly whole: string | undefined;
   /** By partition, as of the check. */
   private readonly facts: (ShardFacts | undefined)[] = [];
@@ -172,7 +172,7 @@ class RestoreJob {
     );
   }
 
-  private readonly optionsFor = (partition: number): string[] => {
+  private readonly optionsFor = (partition: number, isByKey = false): string[] => {
     const { undo } = this.request;
     const options = this.tally.namesChanges ? ['NAMED'] : [];
     if (undo === undefined) return options;
@@ -180,7 +180,7 @@ class RestoreJob {
     options.push('FROM', String(this.times.atMs), 'UNTIL', String(this.times.untilMs), ...undo.authors, 'DETAILS');
     if (began !== undefined) options.push('BEGAN', `${began.ms}-${began.sequence}`);
     if (undo.isForced) options.push('FORCE');
-    if (this.whole !== undefined) options.push('GROUP', this.whole);
+    if (this.whole !== undefined && !isByKey) options.push('GROUP', this.whole);
     return options;
   };
 }

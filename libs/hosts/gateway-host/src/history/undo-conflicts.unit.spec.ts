@@ -7,7 +7,7 @@ const SET_ALL = `mset kept 1 ${KEYS.join(' 1 ')} 1`;
 const POLL = 'xreadgroup group g old streams s >';
 const pairs = (count: number) => Array.from({ length: count }, (_, i) => `f${i} value`).join(' ');
 
-describe.each(['', 'whole'])('the conflicts of UNDO %s', (mode) => {
+describe.each(['key-by-key', 'whole'])('the conflicts of UNDO %s', (mode) => {
   let cluster, app, bad, from;
   const undo = () => app.undo(`from ${from} user bad match * ${mode}`.trim());
   const start = () => {

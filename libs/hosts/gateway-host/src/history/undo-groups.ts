@@ -19,6 +19,7 @@ export interface Member extends DatabaseKey {
   readonly bytes: number;
   readonly growthBytes: number;
   readonly idBytes: number;
+  readonly isAbsent: boolean;
   /** Without WHOLE, the changes that it is a part of. */
   readonly changes: Change[];
   reason: KeptReason | undefined;
@@ -67,6 +68,7 @@ export class UndoGroups {
       bytes: links?.bytes ?? 0,
       growthBytes: links?.growthBytes ?? 0,
       idBytes: links?.changeIds.length ?? 0,
+      isAbsent: links?.isAbsent === true,
       changes: [],
       reason: reasonOf(named, this.isWhole),
       parent: undefined,
@@ -150,6 +152,18 @@ export function reasonOf({ effect, links }: NamedKey, isWhole: boolean): KeptRea
   if (isWhole && links?.isOverfull === true) return 'too-large';
   if (effect === 'skipped' || effect === 'conflict') return effect;
   return isWhole && links?.isContested === true ? 'conflict' : undefined;
+}
+
+/**
+ * Whether a group that is too large for a transaction may be undone in steps. That holds if moves alone join its keys, and if
+ * they have all been removed, as by a flush. In any other group, a concurrent write could leave a transfer half undone.
+ */
+export function allowsSteps(members: readonly Member[]): boolean {
+  if (members.every(({ isAbsent }) => isAbsent)) return true;
+  const byName = new Map(members.map((member) => [nameOfKey(member), member]));
+  const joined = new Set([nameOfKey(members[0])]);
+  for (const name of joined) for (const partner of byName.get(name)?.partners ?? []) joined.add(nameOfKey(partner));
+  return joined.size === members.length;
 }
 
 function note(change: Change, effect: KeyEffect): void {

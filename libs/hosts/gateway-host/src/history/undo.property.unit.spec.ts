@@ -97,7 +97,7 @@ function explore(seed: number, replicas: number): number {
       const expected = model.undo(
         (change) => change.afterMs >= from && change.afterMs < until && (author ?? change.user) === change.user,
       );
-      const result = undo(`from ${from} until ${until} match *${author ? ` user ${author}` : ''}`);
+      const result = undo(`from ${from} until ${until} match * key-by-key${author ? ` user ${author}` : ''}`);
       expect([result['set'] + result['deleted'], result['conflict_keys'] ?? []]).toEqual([
         expected.targets.length,
         expected.conflicts,

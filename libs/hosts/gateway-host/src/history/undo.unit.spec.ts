@@ -172,7 +172,7 @@ describe('UNDO of RENAME, MOVE and SWAPDB', () => {
         cluster.network.time.endOfTurn(() => good.post('set x new'));
       return 'deliver';
     };
-    expect(fields(admin.run(`undo from ${from} user bad match *`))).toMatchObject({
+    expect(fields(admin.run(`undo from ${from} user bad match * key-by-key`))).toMatchObject({
       set: 0,
       conflict_keys: ['a', 'x'],
     });

@@ -10,7 +10,7 @@ describe.each([
   { name: 'standalone', options: { nodes: 1, isStandalone: true, store: { replicas: 1 } }, a: 'a', b: 'b' },
 ])('UNDO of atomic changes, $name', ({ options, a, b }) => {
   let cluster, admin, bad, from;
-  const undo = (more = 'whole', pattern = '*') => admin.undo(`from ${from} user bad match ${pattern} ${more}`.trim());
+  const undo = (more = '', pattern = '*') => admin.undo(`from ${from} user bad match ${pattern} ${more}`.trim());
   const transfer = () => bad.all('multi', `decrby ${a} 30`, `incrby ${b} 30`, 'exec');
   const values = () => admin.run(`mget ${a} ${b}`);
   const kept = (result) => result.kept_groups.map(fields);
@@ -28,11 +28,11 @@ describe.each([
   it.each([
     ['transaction', transfer],
     ['script', () => bad.run(['eval', TRANSFER, '2', a, b])],
-  ])('keeps a %s with a conflict, which plain UNDO splits', (_, change) => {
+  ])('keeps a %s with a conflict, which KEY-BY-KEY splits', (_, change) => {
     change();
     admin.run(`incr ${a}`);
     expect(kept(undo())).toEqual([{ reason: 'conflict', keys: [a, b] }]);
-    expect(undo('dryrun')).toMatchObject({ set: 1, conflicts: 1, splits: 1 });
+    expect(undo('key-by-key dryrun')).toMatchObject({ set: 1, conflicts: 1, splits: 1 });
     expect(values()).toEqual(['71', '130']);
     expect(undo('whole force')).toMatchObject({ set: 2, conflicts: 0, splits: 0, groups_undone: 1, groups_kept: 0 });
     expect(values()).toEqual(['100', '100']);
@@ -54,7 +54,7 @@ describe.each([
   it('neither changes nor names a key outside the pattern, even with FORCE', () => {
     transfer();
     expect(kept(undo('whole force', a))).toEqual([{ reason: 'outside', keys: [a] }]);
-    expect(undo('dryrun', a).splits).toBe(1);
+    expect(undo('key-by-key dryrun', a).splits).toBe(1);
     expect(values()).toEqual(['70', '130']);
   });
 
@@ -77,7 +77,7 @@ describe.each([
     bad.run(move);
     expect(undo('dryrun')).toMatchObject({ set: 1, deleted: 1 });
     admin.run(`${add} ${a} y`);
-    for (const more of ['', 'whole']) expect(undo(more)).toMatchObject({ conflict_keys: [a, b], splits: 0 });
+    for (const more of ['key-by-key', 'whole']) expect(undo(more)).toMatchObject({ conflict_keys: [a, b], splits: 0 });
   });
 
   it('undoes an SMOVE whose destination had the member', () => {
@@ -97,7 +97,7 @@ describe.each([
     expect(admin.all(`llen ${a}`, `scard ${b}`)).toEqual([1, 10_000]);
   });
 
-  it.each(['', 'whole'])('goes further back after an earlier undo, but not forward: %s', (more) => {
+  it.each(['key-by-key', 'whole'])('goes further back after an earlier undo, but not forward: %s', (more) => {
     const first = from;
     transfer();
     const second = (from = cluster.mark());
@@ -132,7 +132,7 @@ describe.each([
   });
 
   it('previews that a group needs more commands than a transaction may queue', () => {
-    bad.run(`move ${a} 3`);
+    bad.all('multi', `incr ${a}`, 'select 3', `incr ${b}`, 'select 0', 'exec');
     const { options: settings } = cluster.gateways.get('g1').parts;
     const { transactions } = settings;
     const undone = [2, 3].map((maxQueuedCommands) => {
@@ -143,13 +143,70 @@ describe.each([
     expect(undone.flat()).toEqual([0, 0, 1, 1]);
   });
 
-  it('keeps a group that exceeds the limit of a transaction', () => {
-    begin(`set ${a} ${'x'.repeat(5_000)}`);
-    bad.run(`rename ${a} ${b}`);
-    const { options: settings } = cluster.gateways.get('g1').parts;
-    settings.transactions = { ...settings.transactions, maxBytes: 4_096 };
-    expect(kept(undo())).toEqual([{ reason: 'too-large', keys: [a, b] }]);
+  describe('above the size limit of a transaction', () => {
+    const LARGE = 'x'.repeat(5_000);
+    const limited = (action) => {
+      const { options: settings } = cluster.gateways.get('g1').parts;
+      const { transactions } = settings;
+      settings.transactions = { ...transactions, maxBytes: 4_096 };
+      try {
+        return action();
+      } finally {
+        settings.transactions = transactions;
+      }
+    };
+    const contents = () =>
+      admin
+        .run('keys *')
+        .toSorted()
+        .map((key) => [key, admin.run(`dump ${key}`)]);
+    beforeEach(() => begin(`mset ${a} ${LARGE} ${b} 1`, `rpush ${a}:list ${LARGE} x`, `rpush ${b}:list y`));
+
+    it('keeps a transaction', () => {
+      bad.all('multi', `set ${a} 1`, `incr ${b}`, 'exec');
+      expect([kept(limited(undo)), values()]).toEqual([[{ reason: 'too-large', keys: [a, b] }], ['1', '2']]);
+    });
+
+    it.each([
+      [['flushall']],
+      [['multi', 'flushall', 'exec']],
+      [['multi', `append ${a} x`, `incr ${b}`, 'exec', 'flushall']],
+      [[`mset ${a} 1 ${b} 2`]],
+      [[`del ${a} ${b}`]],
+      [[`copy ${b}:list ${a}:list replace`]],
+      [['multi', `set ${a} 1`, `expire ${a} 100`, 'exec']],
+      [[`rename ${a} ${b}`]],
+      [[`move ${a} 3`]],
+      [[`lmove ${a}:list ${b}:list right left`]],
+    ])('undoes %j', (commands) => {
+      const before = contents();
+      expect(String(bad.all(...commands))).not.toContain('ERR');
+      expect(contents()).not.toEqual(before);
+      const preview = limited(() => undo('dryrun'));
+      expect(limited(undo)).toMatchObject({ set: preview.set, deleted: preview.deleted, conflicts: 0 });
+      expect(contents()).toEqual(before);
+    });
+
+    it('keeps a move with a conflict', () => {
+      bad.run(`rename ${a} ${b}`);
+      admin.run(`set ${b} later`);
+      expect([kept(limited(undo)), values()]).toEqual([[{ reason: 'conflict', keys: [a, b] }], [null, 'later']]);
+    });
   });
+});
+
+it('keeps the total of 100 transfers whose accounts were used since, unless it undoes key by key', () => {
+  const cluster = new AuthoredCluster({ partitionCount: 4 });
+  const [app, bad] = [cluster.login(), cluster.login('bad', { gateway: 'g2' })];
+  const pairs = Array.from({ length: 100 }, (_, i) => [`from:${i}`, `to:${i}`]);
+  app.run(['mset', ...pairs.flat().flatMap((key) => [key, '100'])]);
+  const selection = `from ${cluster.mark()} user bad match *`;
+  for (const [from, to] of pairs) bad.run(['eval', TRANSFER, '2', from, to]);
+  for (const [from] of pairs) app.run(`incr ${from}`);
+  const total = () => app.run(['mget', ...pairs.flat()]).reduce((sum, amount) => sum + Number(amount), 0);
+  expect([app.undo(selection), total()]).toMatchObject([{ set: 0, splits: 0, groups_kept: 100 }, 20_100]);
+  expect(app.run(`undo ${selection} whole key-by-key`)).toMatch(/^-ERR .*not both/);
+  expect([app.undo(`${selection} key-by-key`), total()]).toMatchObject([{ set: 100, splits: 100 }, 17_100]);
 });
 
 it('says up to when changes have no ids', () => {

@@ -98,7 +98,7 @@ describe.each(['switch', 'abort'])('across a relocation that ends with its %s', 
     client.undo(`from ${beforeMs} user default match * whole`);
     expect(fields(client.run(`restore-to ${earlyMs} match *`))).toMatchObject(counts);
     for (const command of [
-      'undo from @ user default match *',
+      'undo from @ user default match * key-by-key',
       'undo from @ user default match * whole',
       'restore-to @ match *',
     ]) {

@@ -118,7 +118,7 @@ function describeRestore(): void {
 }
 
 function describeUndo(): void {
-  const request = { from: '-1h', user: 'deploy', match: 'user:*', whole: true, dry_run: true };
+  const request = { from: '-1h', user: 'deploy', match: 'user:*', dry_run: true };
   describe(
     HistoryController,
     'undo',

@@ -69,8 +69,8 @@ const OPTIONAL_OUTCOME_FIELDS = ['set_keys', 'deleted_keys', 'skipped_keys'];
 
 const OPTIONAL_UNDO_FIELDS = {
   splits: count('Transactions and scripts of which only a part is undone.'),
-  groups_undone: count('With `whole`, the groups of keys that were undone.'),
-  groups_kept: count('With `whole`, the groups that stay as they are.'),
+  groups_undone: count('Unless `whole` is false, the groups of keys that were undone.'),
+  groups_kept: count('Unless `whole` is false, the groups that stay as they are.'),
   kept_groups: list(schemaRef('KeptGroup'), 'The kept groups, if there are any. Up to 1 MiB of names.'),
   ungrouped_until_ms: count(
     'The time of the last selected change that was recorded without its transaction, as before release 0.6.0.',
@@ -131,7 +131,9 @@ export const HISTORY_SCHEMAS = {
       name: text(AUTHOR_FILTERS.name),
       match: MATCH,
       dry_run: DRY_RUN,
-      whole: flag('Undo each transaction, script and move whole or not at all.'),
+      whole: flag(
+        'Undo each transaction, script and move whole or not at all. Defaults to true; false undoes key by key.',
+      ),
       force: flag('Also revert keys that have later changes.'),
     },
     ['until', 'user', 'addr', 'name', 'dry_run', 'whole', 'force'],

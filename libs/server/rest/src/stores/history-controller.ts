@@ -147,7 +147,7 @@ export class HistoryController {
     const json = await this.bodies.readJson(request, REST_BOUNDS.maxStoreBodyBytes);
     const { from, until, user, addr, name, match, whole, force, dry_run: isDryRun } = validated(UndoBody, json);
     const words = ['UNDO', ...optionWords({ from, until, user, addr, name, match })];
-    if (whole === true) words.push('WHOLE');
+    if (whole === false) words.push('KEY-BY-KEY');
     if (force === true) words.push('FORCE');
     if (isDryRun === true) words.push('DRYRUN');
     authorize(request, words, store);

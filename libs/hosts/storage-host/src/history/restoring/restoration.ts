@@ -292,13 +292,15 @@ function leadsToWrites({ mode }: RestoreStep): boolean {
 function linksOf(target: RestorationTarget, piece: OpenPiece, effect: Effect): KeyLinks | undefined {
   const { key, plan } = piece.current as PieceEntry;
   const pastBytes = effect === 'set' ? ENTRY_OVERHEAD_BYTES + key.length + piece.valueBytes : 0;
+  const nowBytes = presentBytes(target, key);
   return (
     plan && {
       changeIds: plan.changeIds ?? NO_IDS,
       bytes: piece.valueBytes,
-      growthBytes: effect === 'set' || effect === 'deleted' ? pastBytes - presentBytes(target, key) : 0,
+      growthBytes: effect === 'set' || effect === 'deleted' ? pastBytes - nowBytes : 0,
       isContested: plan.isContested,
       isOverfull: plan.isOverfull,
+      isAbsent: nowBytes === 0,
     }
   );
 }
