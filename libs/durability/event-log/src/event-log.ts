@@ -115,7 +115,7 @@ export class EventLog {
 
   /** Like {@link append}, but the batch waits for the next append, {@link write} or tick, and shares its write. */
   enqueue(records: Uint8Array, offset: number, length: number, wallMs: number, logical: number): Ticket {
-    assert(length >= MIN_BATCH_BODY_BYTES, `${length} bytes are no records`);
+    assert(length >= MIN_BATCH_BODY_BYTES, 'these few bytes are no records');
     assert(wallMs >= 0 && wallMs < 2 ** 48 && logical >= 0 && logical < 2 ** 16, 'the time does not fit its field');
     if (wallMs > this.latestWallMs) this.latestLogical = 0;
     if (wallMs >= this.latestWallMs) {

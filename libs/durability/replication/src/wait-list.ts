@@ -1,19 +1,16 @@
 /**
  * Replies that wait for replication: until a record is committed (QUORUM), on all owners (ALL), or on a number of
- * replicas (WAIT). Replies are released in record order, per group and level. An overdue reply is released with the
- * number of nodes reached.
+ * replicas (WAIT). Replies are released in the order of their arrival. An overdue reply is released with the number of
+ * nodes reached.
  *
- * The state is a struct of arrays. Slots form a linked list per group and level, sorted by sequence, which is almost
- * always their arrival order. A heap per level could find overdue replies too, but at a logarithmic cost per reply
- * instead of one scan per tick.
+ * The waits are adjacent in one array, which each acknowledgement scans. One acknowledgement covers many groups, and a scan
+ * is faster than following a list for each of them through memory that is no longer in the CPU's cache.
  */
 import { assert } from '#libs/foundation/kernel';
 import { REPLICATION_BOUNDS, type ReplicationBounds } from './bounds.js';
 import type { CommitTracker } from './commit-tracker.js';
-import { denseIndex, denseLength } from './group.js';
 import { grown } from './grown.js';
 
-const NONE = -1;
 const { maxFactor } = REPLICATION_BOUNDS;
 
 /** The levels for {@link WaitList.add}. `replicas(n)` waits for n replicas besides the primary. */
@@ -25,8 +22,17 @@ export const WAIT_LEVELS = {
 } as const;
 
 const LEVELS = 2 + maxFactor;
-/** The slots double on demand, because on most nodes nothing ever waits. */
-const FIRST_SLOTS = 4;
+
+/** The numbers of a wait. */
+const GROUP = 0;
+const LEVEL = 1;
+const SEQUENCE = 2;
+const DEADLINE_MS = 3;
+const BYTES = 4;
+const TOKEN = 5;
+const WAIT_NUMBERS = 6;
+/** The array doubles on demand, because on most nodes nothing ever waits. */
+const FIRST_WAITS = 4;
 
 /** Receives exactly one call per token. It must not call back into the list before it returns. */
 export interface WaitListener {
@@ -43,55 +49,32 @@ export class WaitList {
   count = 0;
   /** The total size of the waiting replies, as passed to {@link add}. */
   bytes = 0;
-  private readonly capacity: number;
-  private readonly maxBytes: number;
-  private groups = new Uint32Array(FIRST_SLOTS);
-  private levels = new Uint8Array(FIRST_SLOTS);
-  private sequences = new Float64Array(FIRST_SLOTS);
-  /** Infinity in free slots. */
-  private deadlinesMs = new Float64Array(FIRST_SLOTS);
-  private sizes = new Float64Array(FIRST_SLOTS);
-  private tokens = new Float64Array(FIRST_SLOTS);
-  private next = new Int32Array(FIRST_SLOTS);
-  private previous = new Int32Array(FIRST_SLOTS);
-  /** By group and level. */
-  private readonly heads: Int32Array;
-  private readonly tails: Int32Array;
-  /** By group, one bit for each level that has waiting replies. */
-  private readonly waiting: Uint16Array;
-  /** The distance between the lists of a group. Nearly all replies wait at one level, whose lists are adjacent. */
-  private readonly stride: number;
-  /** The list of slots that were freed. */
-  private free = NONE;
-  /** Slots from this one on have never been used, and are not scanned. */
-  private used = 0;
+  private waits = new Float64Array(FIRST_WAITS * WAIT_NUMBERS);
   /** A lower bound on all deadlines. */
   private earliestMs = Infinity;
   /** The extension that `earliestMs` includes. */
   private extensionMs = 0;
 
   constructor(
-    groupCount: number,
     private readonly tracker: CommitTracker,
     private readonly listener: WaitListener,
-    { maxWaiting, maxWaitingBytes }: ReplicationBounds = REPLICATION_BOUNDS,
-  ) {
-    this.capacity = maxWaiting;
-    this.maxBytes = maxWaitingBytes;
-    this.stride = denseLength(groupCount);
-    this.heads = new Int32Array(this.stride * LEVELS).fill(NONE);
-    this.tails = new Int32Array(this.stride * LEVELS).fill(NONE);
-    this.waiting = new Uint16Array(this.stride);
-  }
+    private readonly bounds: ReplicationBounds = REPLICATION_BOUNDS,
+  ) {}
 
   /** Whether the record has already reached this level, so that no wait is needed. */
   isReached(group: number, sequence: number, level: number): boolean {
-    return this.reachedBy(group, level) >= sequence;
+    if (level === WAIT_LEVELS.quorum) return this.tracker.committed[group] >= sequence;
+    if (level === WAIT_LEVELS.all) return this.tracker.atAll(group) >= sequence;
+    return this.tracker.atReplicas(group, level - 1) >= sequence;
   }
 
   /** Whether any reply in the group waits at the `quorum` or `all` level. */
   isAwaited(group: number): boolean {
-    return (this.waiting[denseIndex(group)] & ((1 << WAIT_LEVELS.quorum) | (1 << WAIT_LEVELS.all))) !== 0;
+    const { waits } = this;
+    for (let at = 0; at < this.count * WAIT_NUMBERS; at += WAIT_NUMBERS) {
+      if (waits[at + GROUP] === group && waits[at + LEVEL] <= WAIT_LEVELS.all) return true;
+    }
+    return false;
   }
 
   /**
@@ -99,32 +82,32 @@ export class WaitList {
    * reports it.
    */
   add(group: number, sequence: number, level: number, deadlineMs: number, bytes: number, token: number): boolean {
-    assert(level >= 0 && level < LEVELS, `level ${level}`);
-    if (this.count === this.capacity || (this.count > 0 && this.bytes + bytes > this.maxBytes)) return false;
-    const slot = this.takeSlot();
-    this.groups[slot] = group;
-    this.levels[slot] = level;
-    this.sequences[slot] = sequence;
-    this.deadlinesMs[slot] = deadlineMs;
-    this.sizes[slot] = bytes;
-    this.tokens[slot] = token;
-    this.insert(slot, this.listOf(group, level));
-    this.waiting[denseIndex(group)] |= 1 << level;
+    assert(level >= 0 && level < LEVELS, 'unknown level');
+    const { count, bounds } = this;
+    if (count === bounds.maxWaiting || (count > 0 && this.bytes + bytes > bounds.maxWaitingBytes)) return false;
+    const at = count * WAIT_NUMBERS;
+    if (at === this.waits.length) this.waits = grown(this.waits, new Float64Array(2 * at));
+    const { waits } = this;
+    waits[at + GROUP] = group;
+    waits[at + LEVEL] = level;
+    waits[at + SEQUENCE] = sequence;
+    waits[at + DEADLINE_MS] = deadlineMs;
+    waits[at + BYTES] = bytes;
+    waits[at + TOKEN] = token;
     this.count++;
     this.bytes += bytes;
     if (deadlineMs < this.earliestMs) this.earliestMs = deadlineMs;
     return true;
   }
 
-  /** Releases the group's replies whose level has been reached. */
-  release(group: number): void {
-    for (let level = 0, left = this.waiting[denseIndex(group)]; left !== 0; level++, left >>>= 1) {
-      if ((left & 1) === 0) continue;
-      const reached = this.reachedBy(group, level);
-      const list = this.listOf(group, level);
-      for (let slot = this.heads[list]; slot !== NONE && this.sequences[slot] <= reached; slot = this.heads[list]) {
-        this.listener.onReached(this.remove(slot));
-      }
+  /** Releases the replies whose level has been reached. */
+  release(): void {
+    const { waits } = this;
+    let kept = 0;
+    for (let at = 0, end = this.count * WAIT_NUMBERS; at < end; at += WAIT_NUMBERS) {
+      const isReached = this.isReached(waits[at + GROUP] | 0, waits[at + SEQUENCE], waits[at + LEVEL] | 0);
+      if (isReached) this.listener.onReached(this.remove(at));
+      else kept = this.keep(at, kept);
     }
   }
 
@@ -136,25 +119,32 @@ export class WaitList {
     if (nowMs < this.earliestMs && extensionMs >= this.extensionMs) return;
     this.extensionMs = extensionMs;
     this.earliestMs = Infinity;
-    for (let slot = 0; slot < this.used; slot++) {
-      const deadlineMs = this.deadlinesMs[slot] + (this.levels[slot] <= WAIT_LEVELS.all ? extensionMs : 0);
-      if (deadlineMs <= nowMs) this.overdue(slot);
-      else if (deadlineMs < this.earliestMs) this.earliestMs = deadlineMs;
+    const { waits } = this;
+    let kept = 0;
+    for (let at = 0, end = this.count * WAIT_NUMBERS; at < end; at += WAIT_NUMBERS) {
+      const deadlineMs = waits[at + DEADLINE_MS] + (waits[at + LEVEL] <= WAIT_LEVELS.all ? extensionMs : 0);
+      if (deadlineMs <= nowMs) this.overdue(at);
+      else {
+        this.earliestMs = Math.min(this.earliestMs, deadlineMs);
+        kept = this.keep(at, kept);
+      }
     }
   }
 
   /** Releases all of the group's replies as abandoned. */
   abandon(group: number): void {
-    for (let level = 0; level < LEVELS && this.waiting[denseIndex(group)] !== 0; level++) {
-      const list = this.listOf(group, level);
-      while (this.heads[list] !== NONE) this.listener.onAbandoned(this.remove(this.heads[list]));
+    const { waits } = this;
+    let kept = 0;
+    for (let at = 0, end = this.count * WAIT_NUMBERS; at < end; at += WAIT_NUMBERS) {
+      if (waits[at + GROUP] === group) this.listener.onAbandoned(this.remove(at));
+      else kept = this.keep(at, kept);
     }
   }
 
-  private overdue(slot: number): void {
-    const { tracker, groups, levels, sequences } = this;
-    const [group, level, sequence] = [groups[slot], levels[slot], sequences[slot]];
-    const token = this.remove(slot);
+  private overdue(at: number): void {
+    const { tracker, waits } = this;
+    const [group, level, sequence] = [waits[at + GROUP], waits[at + LEVEL], waits[at + SEQUENCE]];
+    const token = this.remove(at);
     const owners = tracker.ownerCount(group);
     if (level === WAIT_LEVELS.quorum) {
       this.listener.onOverdue(token, tracker.ownersWith(group, sequence, true), (owners >>> 1) + 1);
@@ -163,68 +153,17 @@ export class WaitList {
     } else this.listener.onOverdue(token, tracker.ownersWith(group, sequence, false), level - 1);
   }
 
-  private reachedBy(group: number, level: number): number {
-    if (level === WAIT_LEVELS.quorum) return this.tracker.committed[group];
-    if (level === WAIT_LEVELS.all) return this.tracker.atAll(group);
-    return this.tracker.atReplicas(group, level - 1);
+  /** During a scan, moves a wait to the end of those that stay. Returns their new end. */
+  private keep(at: number, end: number): number {
+    const { waits } = this;
+    if (at !== end) for (let i = 0; i < WAIT_NUMBERS; i++) waits[end + i] = waits[at + i];
+    return end + WAIT_NUMBERS;
   }
 
-  private listOf(group: number, level: number): number {
-    return level * this.stride + denseIndex(group);
-  }
-
-  private takeSlot(): number {
-    const slot = this.free;
-    if (slot === NONE) return this.newSlot();
-    this.free = this.next[slot];
-    return slot;
-  }
-
-  private newSlot(): number {
-    if (this.used === this.groups.length) this.grow(Math.min(2 * this.used, this.capacity));
-    return this.used++;
-  }
-
-  private grow(slots: number): void {
-    this.groups = grown(this.groups, new Uint32Array(slots));
-    this.levels = grown(this.levels, new Uint8Array(slots));
-    this.sequences = grown(this.sequences, new Float64Array(slots));
-    this.deadlinesMs = grown(this.deadlinesMs, new Float64Array(slots));
-    this.sizes = grown(this.sizes, new Float64Array(slots));
-    this.tokens = grown(this.tokens, new Float64Array(slots));
-    this.next = grown(this.next, new Int32Array(slots));
-    this.previous = grown(this.previous, new Int32Array(slots));
-  }
-
-  private insert(slot: number, list: number): void {
-    const { next, previous, sequences, heads, tails } = this;
-    let before = tails[list];
-    while (before !== NONE && sequences[before] > sequences[slot]) before = previous[before];
-    const after = before === NONE ? heads[list] : next[before];
-    previous[slot] = before;
-    next[slot] = after;
-    if (before === NONE) heads[list] = slot;
-    else next[before] = slot;
-    if (after === NONE) tails[list] = slot;
-    else previous[after] = slot;
-  }
-
-  /** Frees the slot and returns its token. */
-  private remove(slot: number): number {
-    const { next, previous, heads, tails } = this;
-    const group = this.groups[slot];
-    const list = this.listOf(group, this.levels[slot]);
-    const [before, after] = [previous[slot], next[slot]];
-    if (before === NONE) heads[list] = after;
-    else next[before] = after;
-    if (after === NONE) tails[list] = before;
-    else previous[after] = before;
-    if (heads[list] === NONE) this.waiting[denseIndex(group)] &= ~(1 << this.levels[slot]);
-    this.deadlinesMs[slot] = Infinity;
-    this.next[slot] = this.free;
-    this.free = slot;
+  /** During a scan, removes a wait and returns its token. */
+  private remove(at: number): number {
     this.count--;
-    this.bytes -= this.sizes[slot];
-    return this.tokens[slot];
+    this.bytes -= this.waits[at + BYTES];
+    return this.waits[at + TOKEN] | 0;
   }
 }

@@ -74,16 +74,14 @@ describe('WaitList', () => {
       fc.property(fc.array(fc.tuple(fc.nat(GROUPS - 1), OPERATION), { maxLength: 80 }), (operations) => {
         const tracker = new CommitTracker(GROUPS, SELF);
         const listener = new RecordingListener();
-        const list = new WaitList(GROUPS, tracker, listener, BOUNDS);
+        const list = new WaitList(tracker, listener, BOUNDS);
         for (let group = 0; group < GROUPS; group++) tracker.lead(group, 1, [1, 2, 3], []);
         let model: Waiting[] = [];
         let nowMs = 0;
         let token = 0;
-        /** Removes the matching waits from the model, in record order. */
+        /** Removes the matching waits from the model, in the order of their arrival. */
         const leave = (matches: (waiting: Waiting) => boolean): Waiting[] => {
-          const leaving = model
-            .filter(matches)
-            .sort((a, b) => a.level - b.level || a.sequence - b.sequence || a.token - b.token);
+          const leaving = model.filter(matches);
           model = model.filter((waiting) => !matches(waiting));
           return leaving;
         };
@@ -97,10 +95,8 @@ describe('WaitList', () => {
             if (hasCapacity) model.push(waiting);
           } else if (kind === 'acknowledge') {
             tracker.acknowledge(group, b, a);
-            list.release(group);
-            const reached = leave(
-              (waiting) => waiting.group === group && waiting.sequence <= reachedBy(tracker, waiting),
-            );
+            list.release();
+            const reached = leave((waiting) => waiting.sequence <= reachedBy(tracker, waiting));
             expect(listener.take()).toEqual([reached.map((waiting) => waiting.token), [], []]);
           } else if (kind === 'expire') {
             nowMs += a;
@@ -125,7 +121,7 @@ describe('WaitList', () => {
 
   it('accepts one reply of any size, and then no more', () => {
     const listener = new RecordingListener();
-    const list = new WaitList(GROUPS, new CommitTracker(GROUPS, SELF), listener, BOUNDS);
+    const list = new WaitList(new CommitTracker(GROUPS, SELF), listener, BOUNDS);
     expect(list.add(0, 1, WAIT_LEVELS.quorum, 10, 1_000, 1)).toBe(true);
     expect(list.add(0, 1, WAIT_LEVELS.quorum, 10, 1, 2)).toBe(false);
   });
@@ -133,12 +129,12 @@ describe('WaitList', () => {
   it('reports the reached and required counts', () => {
     const tracker = new CommitTracker(GROUPS, SELF);
     const listener = new RecordingListener();
-    const list = new WaitList(GROUPS, tracker, listener, BOUNDS);
+    const list = new WaitList(tracker, listener, BOUNDS);
     tracker.lead(1, 1, [1, 2, 3], []);
     tracker.acknowledge(1, SELF, 5);
     list.add(1, 5, WAIT_LEVELS.quorum, 100, 1, 7);
     list.add(1, 5, WAIT_LEVELS.replicas(2), 100, 1, 8);
-    list.release(1);
+    list.release();
     list.expire(99);
     expect(listener.take()).toEqual([[], [], []]);
     list.expire(100);
@@ -153,7 +149,7 @@ describe('WaitList', () => {
   });
 
   it('rejects unknown levels', () => {
-    const list = new WaitList(GROUPS, new CommitTracker(GROUPS, SELF), new RecordingListener(), BOUNDS);
-    expect(() => list.add(0, 1, WAIT_LEVELS.replicas(8) + 1, 1, 1, 1)).toThrow('level 10');
+    const list = new WaitList(new CommitTracker(GROUPS, SELF), new RecordingListener(), BOUNDS);
+    expect(() => list.add(0, 1, WAIT_LEVELS.replicas(8) + 1, 1, 1, 1)).toThrow('unknown level');
   });
 });

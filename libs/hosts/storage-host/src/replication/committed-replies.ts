@@ -41,14 +41,13 @@ export class CommittedReplies implements WaitListener {
   private readonly spareWriters: ReplyWriter[] = [];
 
   constructor(
-    groupCount: number,
     private readonly tracker: CommitTracker,
     /** By group, the time until which a majority's leases are valid. */
     private readonly validUntilMs: Float64Array,
     private readonly tableVersion: () => number,
     private readonly frames: ReplyFrames,
   ) {
-    this.waits = new WaitList(groupCount, tracker, this);
+    this.waits = new WaitList(tracker, this);
   }
 
   get isEmpty(): boolean {
@@ -95,9 +94,9 @@ export class CommittedReplies implements WaitListener {
     return true;
   }
 
-  /** Call this when the group's commit position or a replica has advanced. */
-  release(group: number): void {
-    this.waits.release(group);
+  /** Call this when a commit position or a replica has advanced. */
+  release(): void {
+    this.waits.release();
   }
 
   /**

@@ -24,7 +24,7 @@ class Primary {
   private readonly tracker = new CommitTracker(GROUPS.length, 0);
   private readonly leases = new Float64Array(GROUPS.length).fill(Infinity);
   private readonly frames = new ReplyFrames({ isDrained: false } as Bus);
-  readonly replies = new CommittedReplies(GROUPS.length, this.tracker, this.leases, () => 1, this.frames);
+  readonly replies = new CommittedReplies(this.tracker, this.leases, () => 1, this.frames);
   private readonly link = new GatewayLink('replies', 1, 2 ** 20, (frame) => this.receive(frame));
   private readonly writer = new ReplyWriter(0);
 
@@ -47,7 +47,7 @@ class Primary {
 
   commit(group: number): void {
     for (const owner of OWNERS) this.tracker.acknowledge(group, owner, this.sequences[group]);
-    this.replies.release(group);
+    this.replies.release();
   }
 
   takeAnswers(): [number, string][] {

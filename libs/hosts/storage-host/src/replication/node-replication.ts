@@ -161,7 +161,7 @@ export class NodeReplication {
     this.leadership = this.makeLeadership();
     const { node, tracker } = this.leadership;
     const version = (): number => this.routing?.tableVersion ?? 0;
-    this.replies = new CommittedReplies(positions.groupCount, tracker, node.validUntilMs, version, parts.replyFrames);
+    this.replies = new CommittedReplies(tracker, node.validUntilMs, version, parts.replyFrames);
     const send = (replica: string, frame: Uint8Array): void => this.links.links.get(replica)?.send(frame);
     this.tracing = new ReplicationTracing({ ports, leadership: this.leadership, send });
     this.replies.traces = this.tracing.heldReplies;
@@ -422,10 +422,9 @@ export class NodeReplication {
     const { heldReplies } = this.tracing;
     heldReplies.releasedAtMs = nowMs;
     for (let round = 0; round < 2 && leadership.isDue; round++) {
-      for (const group of leadership.advance()) {
-        replies.release(group);
-        this.parts.onCommitted(group);
-      }
+      const advanced = leadership.advance();
+      if (advanced.length > 0) replies.release();
+      for (const group of advanced) this.parts.onCommitted(group);
     }
     if (!transfers.isEmpty) this.advanceTransfers();
     replies.settle(nowMs, this.parts.state.extensions.extensionMs(nowMs));
