@@ -90,7 +90,7 @@ describeWith(['valkey-server'], 'Valkey', () => {
     await follower.prints('Loaded 1 key');
     await write('small', 1);
     expect(await follower.stop()).toContain('Verified 2 keys');
-    expect(await succeed(port, 'import', url, '--verify')).toContain('Verified 2 keys');
+    expect(await succeed(port, 'import', url, '--overwrite', '--verify')).toContain('Verified 2 keys');
   });
 
   timed('passes on CLUSTER FLUSHSLOT', async () => {
@@ -532,6 +532,6 @@ describeWith(['redis-server-8'], 'Redis 8', () => {
     await succeed(port, 'import', url, '--restore-expiries');
     expect(await target.pexpiretime('session')).toBe(expiry);
     expect(await target.info('keyspace')).not.toContain('db15');
-    expect(await start(port, 'import', url, '--overwrite').result).toMatchObject({ code: 2 });
+    expect(await start(port, 'import', url, '--overwrite', '--merge').result).toMatchObject({ code: 2 });
   });
 });

@@ -132,34 +132,66 @@ for (const program of rotated('peers of import and export', PEERS, { turns: 3 })
     });
 
     timed(
-      'loads an export with field expiries, and stream values of the sizes at which a back length grows',
+      'gets field expiries from an export, MIGRATE and redis-cli --rdb, and stream values of the sizes at which a back length grows',
       async () => {
         const port = await standalone();
         const source = clientOf(port);
         const lengths = [63, 125, 4095, 16_378, 2_097_146].flatMap((length) => [length - 1, length, length + 1]);
         for (const length of lengths) await source.xadd('s', '*', 'f', 'x'.repeat(length), 'y'.repeat(length), 'v');
-        const warning = 'export with --stream-format 8.8';
         await source.call('JSON.SET', 'document', '$', '{}');
         await source.hset('h', 'a', 1, 'b', 2, 'c', 3);
         await source.call('HPEXPIREAT', 'h', LATER_MS + 2 ** 40, 'FIELDS', 1, 'a');
         await source.call('HPEXPIREAT', 'h', LATER_MS, 'FIELDS', 1, 'c');
-        expect(await succeed(port, 'export', 'streams.rdb', '--skip-json')).toContain(warning);
-        if (program !== 'redis-server') {
-          const flags = ['--skip-json', '--stream-format', '8.8', '--field-expiries', program.split('-')[0]];
-          expect(await succeed(port, 'export', 'streams.rdb', ...flags)).not.toContain(warning);
-        }
-        const settings = ['--dir', folder, '--dbfilename', 'streams.rdb', '--sanitize-dump-payload', 'yes'];
-        const { client } = await startRedis(findProgram(program).path, ...settings);
+        expect(await start(port, 'export', 'streams.rdb').result).toEqual({
+          code: 1,
+          output: expect.stringMatching(/--field-expiries redis.*--stream-format 8\.8/),
+        });
+        const isOld = program === 'redis-server';
+        const formats = [
+          '--stream-format',
+          isOld ? '7.0' : '8.8',
+          '--field-expiries',
+          isOld ? 'none' : program.split('-')[0],
+        ];
+        await succeed(port, 'export', 'streams.rdb', '--skip-json', ...formats);
+        const load = (file: string) =>
+          startRedis(
+            findProgram(program).path,
+            '--dir',
+            folder,
+            '--dbfilename',
+            file,
+            '--sanitize-dump-payload',
+            'yes',
+          );
+        const { client, port: peerPort } = await load('streams.rdb');
         const entries = await source.xrange('s', '-', '+');
-        expect(await client.xrange('s', '-', '+')).toEqual(entries);
-        expect(await client.xrevrange('s', '+', '-')).toEqual(entries.toReversed());
+        const expectStream = async () => {
+          expect(await client.xrange('s', '-', '+')).toEqual(entries);
+          expect(await client.xrevrange('s', '+', '-')).toEqual(entries.toReversed());
+        };
+        const expectExpiries = async (peer: Redis) =>
+          expect(await peer.call('HPEXPIRETIME', 'h', 'FIELDS', 3, 'a', 'b', 'c')).toEqual([
+            LATER_MS + 2 ** 40,
+            -1,
+            LATER_MS,
+          ]);
+        await expectStream();
         expect([await client.exists('document'), await client.hgetall('h')]).toEqual([0, { a: '1', b: '2', c: '3' }]);
-        if (program === 'redis-server') return;
-        expect(await client.call('HPEXPIRETIME', 'h', 'FIELDS', 3, 'a', 'b', 'c')).toEqual([
-          LATER_MS + 2 ** 40,
-          -1,
-          LATER_MS,
-        ]);
+        if (!isOld) await expectExpiries(client);
+
+        await client.flushall();
+        const migrate = (key: string) => source.call('MIGRATE', '127.0.0.1', peerPort, key, 0, 60_000);
+        await migrate('s');
+        await expectStream();
+        if (program === 'redis-server-8') {
+          await source.del('document');
+          await launch('redis-cli', ['-p', String(port), '--rdb', 'fields.rdb']).result;
+          await expectExpiries((await load('fields.rdb')).client);
+        }
+        if (isOld) await expect(migrate('h')).rejects.toThrow('which the target cannot keep');
+        else await migrate('h');
+        await expectExpiries(isOld ? source : client);
       },
     );
   });
@@ -183,7 +215,7 @@ timed('imports all primaries of a Redis Cluster', async () => {
   const port = await standalone();
   await succeed(port, 'import', first.url, '--verify');
   expect(await clientOf(port).mget('b', 'a')).toEqual(['1', '2']);
-  expect(await succeed(port, 'import', second.file)).toContain('Imported 1 key ');
+  expect(await succeed(port, 'import', second.file, '--merge')).toContain('Imported 1 key ');
 });
 
 timed('resumes after an interruption, and reports a source that dies', async () => {
@@ -201,7 +233,7 @@ timed('resumes after an interruption, and reports a source that dies', async () 
   expect(await succeed(port, 'import', source.url, '--resume')).toMatch(/^Importing: [1-9][^]*Imported 60,000 keys/);
   expect([await target.dbsize(), existsSync(stateFile)]).toEqual([60_000, false]);
 
-  const orphaned = start(port, 'import', source.url, '--retry-seconds', '1');
+  const orphaned = start(port, 'import', source.url, '--overwrite', '--retry-seconds', '1');
   await until('a position is saved', () => existsSync(stateFile), 60_000);
   source.child.kill('SIGKILL');
   const output = expect.stringMatching(new RegExp(`import: 127.0.0.1:${source.port}: .*Imported [\\d,]+ keys before`));

@@ -1,6 +1,7 @@
 // A coordinator, a storage node and a gateway in memory, and connections to them that can inject faults.
 import { Duplex } from 'node:stream';
 import { ALL_COMMANDS, CommandTable } from '#libs/commands';
+import { storeFromPreset } from '#libs/control/cluster';
 import { CoordinatorHost } from '#libs/hosts/coordinator-host';
 import { GATEWAY_DEFAULTS, GatewayHost } from '#libs/hosts/gateway-host';
 import { STORAGE_DEFAULTS, StorageHost } from '#libs/hosts/storage-host';
@@ -12,6 +13,8 @@ import type { Job } from '#libs/tools/keys';
 import { SHARED_SCRIPTS } from '../support/shared-scripts.js';
 
 const TABLE = new CommandTable(ALL_COMMANDS);
+/** As on a real server, it does not evict. */
+const DEFAULT_STORE = storeFromPreset('general', { name: 'default', policy: 'noeviction', memoryLimitBytes: 2 ** 30 });
 
 export class Rig {
   /** Everything that the jobs have printed. */
@@ -39,7 +42,7 @@ export class Rig {
       ...shared,
       bus: network.bus(),
       disk: new MemoryDisk({ runLater: (callback) => time.endOfTurn(callback) }),
-      options: { cluster: 't', nodeId: 'c1', expectedStorageNodes: 1, partitionCount: 4 },
+      options: { cluster: 't', nodeId: 'c1', expectedStorageNodes: 1, partitionCount: 4, stores: [DEFAULT_STORE] },
     });
     coordinator.bindToBus();
     coordinator.start((error) => expect(error).toBeUndefined());

@@ -7,9 +7,9 @@ import { DEFAULT_PORTS, parseServerUrl } from '../connection/server-url.js';
 import { UsageError } from '../usage-error.js';
 import { type ExportFlags, refuseFlags } from './flags.js';
 
-const SWITCHES = ['fromCutover', 'overwrite', 'verify', 'restoreExpiries', 'skipFunctions'] as const;
+const SWITCHES = ['fromCutover', 'overwrite', 'verify', 'restoreExpiries', 'skipFunctions', 'allowEviction'] as const;
 const TLS_FLAGS = ['targetCacert', 'targetCert', 'targetKey', 'targetSni'] as const;
-const FILE_FLAGS = ['keyByKey', 'streamFormat', 'fieldExpiries'] as const;
+const FILE_FLAGS = ['keyByKey', 'streamFormat'] as const;
 const SCHEME = /^(?:redis|valkey)s?:\/\//;
 const TLS_ADVICE = 'use rediss://, and --target-cacert if a private CA signs its certificate';
 
@@ -28,6 +28,8 @@ export function parseFollowFlags(
     return void refuseFlags(flags, [...SWITCHES, ...TLS_FLAGS], 'without --follow');
   }
   refuseFlags(flags, FILE_FLAGS, 'with --follow');
+  if ((flags.fieldExpiries ?? 'none') !== 'none')
+    throw new UsageError(['--field-expiries: with --follow, use only none']);
   if (flags.fromCutover === true) refuseFlags(flags, ['overwrite'], 'with --from-cutover');
   const url = parseServerUrl(text, 'the target');
   if (url?.kind !== 'redis') {
@@ -42,7 +44,14 @@ export function parseFollowFlags(
   const serverAt: ServerAt = (host, port) =>
     tcpServer({ ...login, gateways: [{ host: host ?? url.host, port }] }, TLS_ADVICE);
   const target = serverAt(undefined, url.port ?? DEFAULT_PORTS.redis);
-  return { ...flags, store, serverAt, target, place: placeOf(url.path, store) };
+  return {
+    ...flags,
+    store,
+    needsOnlyStore: flags.store === undefined,
+    serverAt,
+    target,
+    place: placeOf(url.path, store),
+  };
 }
 
 function placeOf(path: string, store: string): Place | undefined {

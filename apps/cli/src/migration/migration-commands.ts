@@ -6,10 +6,10 @@ import { togetherOption } from '../together-flag.js';
 import type { BackupFlags, ExportFlags, ImportFlags, RestoreFlags } from './flags.js';
 
 const IMPORT = `Copies keys with their types, databases and expiries, and function libraries,
-into HyperCache. A key that exists is replaced. The source is one of:
+into an empty store of HyperCache. The source is one of:
 
   dump.rdb                         an RDB file of Redis or Valkey
-  appendonlydir, appendonly.aof    an append-only file; the target must be empty
+  appendonlydir, appendonly.aof    an append-only file
   redis://[user:password@]host     Redis, Valkey or any node of a cluster
   rediss://[user:password@]host    the same with TLS
   memcached://host                 Memcached 1.6
@@ -19,13 +19,13 @@ An address can end with :port. HC_SOURCE_PASSWORD replaces the password in it.
 Writes that reach the source during the import may be missed.
 
 With --follow, the command attaches to Redis or Valkey as a replica. It copies
-all keys into an empty target, and applies later writes until you stop it with
-Ctrl-C. Copied keys expire only when the source says so, until it has stopped.
+all keys, and applies later writes until you stop it with Ctrl-C.
+Copied keys expire only when the source says so, until it has stopped.
 After a crash, the same command continues from its position in the target.`;
 
 const EXPORT = `Writes one store and the function libraries as an RDB file that Redis 7.0 and
-later versions load. The keys are those of one moment. Hash fields keep their
-expiries only with --field-expiries. The file - is standard output.`;
+later versions load. The keys are those of one moment. If something would be
+lost, the command fails and names the flag to pass. The file - is standard output.`;
 
 const EXPORT_FOLLOW = `With --follow, the target is redis://[user:password@]host[:port] or rediss://...:
 Redis 7.0 or later, Valkey, any node of a cluster, or another HyperCache. The
@@ -52,8 +52,8 @@ The source can also be s3://bucket/name, or the archive of backup --follow. An
 archive is restored to its latest point, or to the latest one up to --to. After
 the cluster has lost data, --to is required. A time without a zone is UTC.`;
 
-const STREAM_FORMAT = '8.8 for Redis 8.8, Valkey 9.1 and later; 7.0 (the default) for earlier servers';
-const FIELD_EXPIRIES = 'keep the expiries of hash fields, in the format of Redis 7.4 or of Valkey 9';
+const STREAM_FORMAT = '8.8 for Redis 8.8, Valkey 9.1 and later; 7.0 for earlier servers';
+const FIELD_EXPIRIES = 'write the expiries of hash fields for Redis 7.4 or Valkey 9, or drop them';
 const KEY_BY_KEY = 'read without a cut: outlasts failovers, but is not one moment';
 const ALLOW_EVICTION = 'continue when a full store evicts keys';
 
@@ -72,7 +72,8 @@ export function addMigrationCommands(program: Command, { setExitCode }: Invocati
     .addOption(togetherOption('create that store with key prefixes that each share a partition; "" for all keys'))
     .option('--database <n>', 'import only this database of the source')
     .option('--follow', 'keep applying the writes of the source, until interrupted')
-    .option('--overwrite', "with --follow or an append-only file, delete the target's keys first")
+    .option('--overwrite', "delete the target's keys first")
+    .option('--merge', "keep the target's keys, but replace those that the source has too")
     .option('--restore-expiries', 'only let keys expire again, after such an import was killed')
     .option('--resume', 'continue an interrupted import')
     .option('--state-file <file>', 'where to record the position for --resume', 'hypercache-import.json')
@@ -81,7 +82,7 @@ export function addMigrationCommands(program: Command, { setExitCode }: Invocati
     .option('--skip-unsupported', 'leave out keys that cannot be read, such as module types')
     .option('--allow-aof-base', 'import the base of an append-only file without its later writes')
     .option('--skip-functions', 'leave out function libraries')
-    .option('--allow-eviction', ALLOW_EVICTION)
+    .option('--allow-eviction', 'import into a store that evicts, also when it is full')
     .option('--source-cacert <file>', "CAs that sign the source's certificates (Node's own)")
     .option('--source-cert <file>', 'client certificate for the source')
     .option('--source-key <file>', 'key of that certificate')
@@ -96,20 +97,22 @@ export function addMigrationCommands(program: Command, { setExitCode }: Invocati
     `${EXPORT}\n\n${EXPORT_FOLLOW}`,
   )
     .argument('<file>', 'the file, or with --follow the address of the target')
-    .option('--store <name>', 'store to export', 'default')
+    .option('--store <name>', 'store to export; needed unless only the store default has keys')
     .option('--follow', 'copy to a server and keep applying the changes, until interrupted')
     .option('--from-cutover', 'with --follow, start where import --follow ended, without a copy')
     .option('--overwrite', "with --follow, delete the target's keys first")
     .option('--verify', 'with --follow, compare every key with the target')
     .option('--restore-expiries', 'with --follow, only let keys expire again after a failed export')
     .option('--skip-functions', 'with --follow, leave out function libraries')
+    .option('--allow-eviction', 'with --follow, accept a target that evicts keys')
     .option('--target-cacert <file>', "CAs that sign the target's certificates (Node's own)")
     .option('--target-cert <file>', 'client certificate for the target')
     .option('--target-key <file>', 'key of that certificate')
     .option('--target-sni <name>', "name to expect in the target's certificates (the host)")
     .option('--key-by-key', KEY_BY_KEY)
     .addOption(new Option('--stream-format <version>', STREAM_FORMAT).choices(['7.0', '8.8']))
-    .addOption(new Option('--field-expiries <server>', FIELD_EXPIRIES).choices(['redis', 'valkey']))
+    .addOption(new Option('--field-expiries <server>', FIELD_EXPIRIES).choices(['redis', 'valkey', 'none']))
+    .option('--skip-unsupported', 'leave out Bloom filters, which no other server can load')
     .option('--skip-json', 'leave out JSON keys, for a server without that module')
     .action(async (path: string, flags: ExportFlags) => setExitCode(await (await jobs()).startExport(path, flags)));
   jobCommand(program, 'backup', 'write a backup of a running cluster or server', BACKUP)

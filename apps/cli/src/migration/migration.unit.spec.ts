@@ -109,9 +109,10 @@ describe('import', () => {
   it('loads an export with every type, which loses only the expiries of fields', async () => {
     const [source, target] = [withEveryType(), new Rig()];
     const path = join(folder, 'export.rdb');
-    await runExport(source.job, path, 'default');
-    expect(source.output).toContain('the fields of 1 hash will not expire');
+    await runExport(source.job, path, 'default', { fieldExpiries: 'none' });
+    expect(source.output).toContain('The fields of 1 hash will not expire');
     await importFile(target, path, { verify: true });
+    expect(target.call('HPEXPIRETIME hash FIELDS 1 f6')).toBe('*1\r\n:-1\r\n');
     expect(target.output).toContain('Imported 6 keys and 1 function library.');
     expect(contentOf(target)).toEqual(contentOf(source));
 
@@ -162,7 +163,7 @@ describe('import', () => {
     expect(target.call('HPEXPIRETIME hash FIELDS 2 f5 f6')).toBe(`*2\r\n:-1\r\n:${LATER_MS}\r\n`);
 
     target.fault = (request, replies) => (request.includes('SCARD') ? ':5\r\n' : replies);
-    await expect(importLive(target, source)).rejects.toThrow(
+    await expect(importLive(target, source, { overwrite: true })).rejects.toThrow(
       'key "set" in database 0: it lacks some of its 6 elements',
     );
     expect(target.call('EXISTS set')).toBe(':0\r\n');
@@ -182,7 +183,10 @@ describe('import', () => {
     await expect(importFile(target, path, { database: 2 })).rejects.toThrow('state.json belongs to the import of');
     target.fault = (_, replies) => replies;
     target.call('SET first changed');
-    await importFile(target, path, { resume: true });
+    await expect(importFile(target, path)).rejects.toThrow(
+      'an earlier run of this import has not finished; --resume continues that run, --overwrite deletes',
+    );
+    await importFile(target, path, { resume: true, overwrite: true });
     expect(target.output).toContain('Imported 2 keys');
     expect([target.call('GET first'), existsSync(stateFile)]).toEqual(['$7\r\nchanged\r\n', false]);
   });
@@ -212,8 +216,8 @@ describe('import', () => {
     await importFile(target, path, {}, true);
     expect([target.output, target.call('DBSIZE')]).toEqual([expect.stringContaining(missing), ':1\r\n']);
     writeFileSync(join(folder, 'appendonly.aof.2.incr.aof'), '');
-    await importFile(target, path);
-    await importFile(target, rawFile('dump.rdb', '\xfa\x08aof-base\xc0\x00'));
+    await importFile(target, path, { overwrite: true });
+    await importFile(target, rawFile('dump.rdb', '\xfa\x08aof-base\xc0\x00'), { overwrite: true });
   });
 
   it('leaves out an invalid key on request, but not the keys of a damaged file', async () => {
@@ -258,6 +262,59 @@ describe('import', () => {
     }
   });
 
+  it('refuses a target with keys, unless it may delete them or merge with them', async () => {
+    const target = new Rig();
+    const path = rdbFile([[0, 'a', 'old']]);
+    const values = () => target.call('MGET a b').match(/old|new/g);
+    target.call('MSET a new b new');
+    await expect(importFile(target, path)).rejects.toThrow(/default has 2 keys; --overwrite deletes.*No keys were/);
+    await expect(importFile(target, rawFile('bad', '\x28\x01k'), { overwrite: true })).rejects.toThrow(
+      'RDB type 40 is not supported; import from a running server instead',
+    );
+    expect(values()).toEqual(['new', 'new']);
+    await importFile(target, path, { merge: true });
+    expect(values()).toEqual(['old', 'new']);
+    await importFile(target, rdbFile([[1, 'a', 'old']]), { database: 1, overwrite: true });
+    expect(values()).toEqual(['old', 'new']);
+    await importFile(target, rdbFile([[0, 'a', 'old']]), { overwrite: true });
+    expect([values(), target.call('SELECT 1', 'DBSIZE')]).toEqual([['old'], ':0\r\n']);
+  });
+
+  it('replaces other code of a function library only on request', async () => {
+    const [source, target] = [new Rig(), new Rig()];
+    source.call(['FUNCTION', 'LOAD', LIBRARY]);
+    target.call(['FUNCTION', 'LOAD', LIBRARY.replace('return 1', 'return 2')]);
+    await expect(importLive(target, source)).rejects.toThrow('the function library one has other code');
+    expect(target.call('FCALL one 0')).toBe(':2\r\n');
+    await importLive(target, source, { overwrite: true });
+    await importLive(target, source);
+    expect(target.call('FCALL one 0')).toBe(':1\r\n');
+  });
+
+  it.each([
+    ['noeviction', 'lru', 'POLICY noeviction'],
+    ['noeviction', 'lru SCOPE volatile', 'POLICY noeviction'],
+    ['lru SCOPE volatile', 'sieve', 'SCOPE volatile'],
+  ])('refuses a source with %s for a store with %s, and names the fix', async (own, other, fix) => {
+    const [source, target] = [new Rig(), new Rig()];
+    source.call(`STORE ALTER default POLICY ${own}`, 'SET job 1');
+    target.call(`STORE ALTER default POLICY ${other}`);
+    await expect(importLive(target, source)).rejects.toThrow(
+      `run STORE ALTER default ${fix}, or pass --allow-eviction`,
+    );
+    expect(target.call('DBSIZE')).toBe(':0\r\n');
+    await importLive(target, source, { allowEviction: true });
+    target.call(`STORE ALTER default ${fix}`);
+    await importLive(target, source, { overwrite: true, verify: true });
+  });
+
+  it('takes a file for that of a cache only if it has the usage of its keys', async () => {
+    const target = new Rig();
+    target.call('STORE ALTER default POLICY lru');
+    await expect(importFile(target, rdbFile([[0, 'a', '1']]))).rejects.toThrow('is not known to be a cache');
+    await importFile(target, rawFile('lru.rdb', '\xf8\x05\x00\x01k\x01v'), { verify: true });
+  });
+
   it('warns if the source lacks the chosen database', async () => {
     const target = new Rig();
     await importFile(target, rdbFile([[0, 'a', '1']]), { database: 7, verifyOnly: true });
@@ -284,11 +341,12 @@ describe('import', () => {
   it('fails when a full store evicts, and keeps keys free of the default TTL', async () => {
     const target = new Rig();
     target.call('STORE CREATE small POLICY sieve MAXMEMORY 1mb TTL 60000');
-    const path = rdbFile(Array.from({ length: 12 }, (_, i) => [3, `key${i}`, LONG] as const));
-    await expect(importFile(target, path, { store: 'small' })).rejects.toThrow(
-      'the store small is full and has evicted',
+    const source = new Rig();
+    source.call('STORE ALTER default POLICY lru', ...Array.from({ length: 12 }, (_, i) => `SET key${i} ${LONG}`));
+    await expect(importLive(target, source, { store: 'small' })).rejects.toThrow(
+      /the store small is full and has evicted.*with --overwrite to start again/,
     );
-    await importFile(target, rdbFile([[3, 'plain', '1']]), { store: 'small', allowEviction: true });
+    await importFile(target, rdbFile([[3, 'plain', '1']]), { store: 'small', allowEviction: true, merge: true });
     expect(target.call('SELECT small', 'TTL plain')).toBe(':-1\r\n');
   });
 
@@ -334,6 +392,34 @@ describe('import', () => {
     await runImport(target.job, { sourceName: 'memcached', openSource, store: 'default', stateFile });
     expect(target.call(['GET', 'a b'])).toBe('$3\r\n1\r\n\r\n');
     expect(warnings).toEqual([expect.stringContaining('1 listed key'), expect.stringContaining('client flags')]);
+  });
+});
+
+describe('export', () => {
+  it('writes no file until flags decide all that the format would lose', async () => {
+    const source = new Rig();
+    const path = join(folder, 'dump.rdb');
+    source.call('HSET h f v', 'HEXPIRE h 100000 FIELDS 1 f', 'BF.ADD seen a', `XADD s * f ${'x'.repeat(16_378)}`);
+    const flags = { fieldExpiries: 'redis', streamFormat: '8.8', skipUnsupported: true } as const;
+    await expect(runExport(source.job, path, undefined)).rejects.toThrow(
+      /--field-expiries redis.*--stream-format 8\.8.*--skip-unsupported.*No file was written/,
+    );
+    for (const name of Object.keys(flags)) {
+      const others = { ...flags, [name]: undefined };
+      await expect(runExport(source.job, path, undefined, others)).rejects.toThrow('No file was written');
+    }
+    expect(readdirSync(folder)).toEqual([]);
+    await runExport(source.job, path, undefined, flags);
+    expect(source.output).toContain('Exported 2 keys');
+  });
+
+  it('leaves out other stores with keys only if a store is chosen', async () => {
+    const source = new Rig();
+    const path = join(folder, 'dump.rdb');
+    source.call('SET a 1', 'STORE CREATE empty', 'STORE CREATE jobs', 'SELECT jobs', 'MSET b 1 c 1');
+    await expect(runExport(source.job, path, undefined)).rejects.toThrow(/others with keys: jobs; .*--store default/);
+    await runExport(source.job, path, 'default');
+    expect(source.output).toContain('Exported 1 key');
   });
 });
 
@@ -551,7 +637,7 @@ describe('backup and restore', () => {
     expect(source.output + target.output).toMatch(/paused for at most [^]*The keys are those of one moment/);
 
     source.call('DEL later');
-    await runExport(source.job, join(folder, 'dump.rdb'), 'default');
+    await runExport(source.job, join(folder, 'dump.rdb'), 'default', { fieldExpiries: 'redis' });
     await importFile(exported, join(folder, 'dump.rdb'));
     expect([exported.call('LLEN list'), exported.call('EXISTS later')]).toEqual([':5\r\n', ':0\r\n']);
   });
@@ -668,10 +754,10 @@ describe('Bloom filters', () => {
     },
   );
 
-  it('are left out of an export, because Redis could not load it', async () => {
+  it('are left out of an export on request, because Redis could not load it', async () => {
     const source = new Rig();
     source.call('SET plain 1', 'BF.ADD small a');
-    await runExport(source.job, join(folder, 'dump.rdb'), 'default');
+    await runExport(source.job, join(folder, 'dump.rdb'), 'default', { skipUnsupported: true });
     expect(source.output).toContain('Exported 1 key');
     expect(source.output).toContain('Left out 1 key of the type MBbloom--');
   });

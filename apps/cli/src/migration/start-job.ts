@@ -64,6 +64,7 @@ export function startImport(texts: readonly string[], flags: ImportFlags): Promi
   const prepare = async (job: Job): Promise<void> => {
     if (together !== undefined && flags.verifyOnly !== true) await createStore(job, options.store, together);
   };
+  if (flags.merge === true) refuseFlags(flags, ['overwrite', 'follow'], 'with --merge');
   if (flags.restoreExpiries === true) return start('import', flags, (job) => runRestoreExpiries(job, options));
   if (flags.follow === true) {
     if (address.kind !== 'redis') throw new UsageError(['--follow: the source must be redis:// or rediss://']);
@@ -77,11 +78,10 @@ export function startImport(texts: readonly string[], flags: ImportFlags): Promi
   const sourceName = address.kind === 'file' ? address.path : addressText(address);
   return start('import', flags, async (job) => {
     if (paths.length > 1 || (paths.length === 1 && (await isAppendOnly(paths[0])))) {
-      refuseFlags(flags, ['resume', 'verify', 'verifyOnly'], 'with an append-only file');
+      refuseFlags(flags, ['resume', 'merge', 'verify', 'verifyOnly'], 'with an append-only file');
       await prepare(job);
       return runAofImport(job, paths, options);
     }
-    refuseFlags(flags, ['overwrite'], 'without --follow or an append-only file');
     await prepare(job);
     return runImport(job, { ...options, sourceName, openSource: () => openAt(address, job, flags, database) });
   });
@@ -115,7 +115,7 @@ export function startExport(path: string, flags: ExportFollowFlags): Promise<num
   const following = parseFollowFlags(path, flags, process.env);
   const follow = flags.restoreExpiries === true ? runReleaseTarget : runExportFollow;
   if (following !== undefined) return start('export', flags, (job) => follow(job, following));
-  return start('export', flags, (job) => runExport(job, path, flags.store ?? 'default', flags), resultsOf(path));
+  return start('export', flags, (job) => runExport(job, path, flags.store, flags), resultsOf(path));
 }
 
 export function startBackup(path: string, flags: BackupFlags): Promise<number> {

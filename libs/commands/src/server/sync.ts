@@ -15,7 +15,7 @@ export const sync = defineGatewayCommand({
   summary: 'Sends the selected store and the function libraries as an RDB file, and closes the connection.',
   differences:
     'It serves `redis-cli --rdb` and `--cluster backup`, and refuses replicas. A cluster port sends only its own keys. ' +
-    'The file has no expiries of hash fields.',
+    'A hash with field expiries has the encoding of Redis 7.4, which Valkey and earlier versions refuse.',
   complexity: 'O(N) where N is the size of the store.',
   run,
 });

@@ -3,9 +3,12 @@
  * depends on the largest value. An incomplete record is decoded again once the input has doubled, which keeps the work linear.
  */
 import { concatBytes, MAX_EXPIRES_AT_MS } from '#libs/foundation/kernel';
+import type { ByteStrings } from './byte-strings.js';
 import { crc64 } from './crc64.js';
 import { textOf } from './fetch-replies.js';
-import { check, MAX_REDIS_VERSION, OPCODES, RdbError, VALKEY_VERSION } from './format.js';
+import { check, isKnownVersion, OPCODES, RdbError, unknownType, VALKEY_VERSION } from './format.js';
+import { readTemplate } from './hash-templates.js';
+import type { Int64 } from './int64.js';
 import { RdbReader, TRANSFER_LIMITS } from './rdb-reader.js';
 import { readValueOrEmpty } from './read-value.js';
 import { skipKeyMetadata, skipModuleData, skipValue } from './skip-value.js';
@@ -32,6 +35,10 @@ const TRANSFER_MARK = /^[0-9a-f]{40}$/;
 const TRAILER_BYTES = 41;
 /** The start of a command or a timestamp in an append-only file. */
 const AOF_START = /^(?:\*\d|#TS:)/;
+/** The start of a file that Valkey has compressed as a whole. */
+const COMPRESSED_START = 'VCS';
+/** Types count up from 0, and opcodes down from 255. No key follows an unknown byte above this one. */
+const MAX_KEY_TYPE = 63;
 
 export class RdbFileReader {
   /** The key of the record that is being read, once it is known. For error messages. */
@@ -42,6 +49,8 @@ export class RdbFileReader {
   hasSlotImport = false;
   /** True if the file has the section of a search module, which holds its indexes, if any. */
   hasSearchData = false;
+  /** True if keys have their idle time or frequency, which only a server with an LRU or LFU policy saves. */
+  hasUsage = false;
   /** The database that is selected where the replication stream continues after this snapshot. */
   streamDatabase = 0;
   /** The server that has written the file, if the file names it. */
@@ -59,6 +68,7 @@ export class RdbFileReader {
   private database = 0;
   private expiresAtMs = 0;
   private hasKeyMetadata = false;
+  private readonly templates = new Map<Int64, ByteStrings>();
 
   /**
    * The size of the file lets the reader refuse a damaged length without collecting the bytes for it. If commands may
@@ -114,7 +124,7 @@ export class RdbFileReader {
     const joined = concatBytes([buffer.subarray(this.recordStart), ...this.chunks]);
     this.checksum = crc64(buffer.subarray(0, this.recordStart), this.checksum);
     this.inputOffset += this.recordStart;
-    this.input = new RdbReader(joined, { ...TRANSFER_LIMITS, modules: this.modules });
+    this.input = new RdbReader(joined, { ...TRANSFER_LIMITS, modules: this.modules, templates: this.templates });
     this.chunks = [];
     this.recordStart = this.chunkBytes = this.wantedBytes = 0;
   }
@@ -122,10 +132,11 @@ export class RdbFileReader {
   private readHeader(): undefined {
     const text = textOf(this.input.bytes(HEADER_BYTES));
     check(!AOF_START.test(text), 'this is not an RDB file, but an append-only file');
+    if (text.startsWith(COMPRESSED_START)) throw new RdbError('unsupported', 'compressed RDB files are not supported');
     const header = /^(?:REDIS(\d{4})|VALKEY(\d{3}))$/.exec(text);
     check(header !== null, 'this is not an RDB file');
     const version = Number(header[1] ?? header[2]);
-    if (version === 0 || (version > MAX_REDIS_VERSION && version !== VALKEY_VERSION)) {
+    if (version === 0 || !isKnownVersion(version)) {
       throw new RdbError('unsupported', `RDB version ${version} is not supported`);
     }
     this.version = version;
@@ -154,17 +165,19 @@ export class RdbFileReader {
       case OPCODES.slotInfo:
         return void [input.unsigned(), input.unsigned(), input.unsigned()];
       case OPCODES.idleTime:
-        return void input.unsigned();
       case OPCODES.frequency:
-        return void input.u8();
+        this.hasUsage = true;
+        return void (opcode === OPCODES.idleTime ? input.unsigned() : input.u8());
+      case OPCODES.hashTemplate:
+        if (this.version >= VALKEY_VERSION) throw unknownType(opcode);
+        return void this.templates.set(...readTemplate(input));
       case OPCODES.moduleData:
         if (SEARCH_MODULES.includes(skipModuleData(input))) this.hasSearchData = true;
         return undefined;
       case OPCODES.keyMetadata:
-        return this.version === VALKEY_VERSION ? this.readSlotImport() : this.readKeyMetadata();
-      case OPCODES.previewFunction:
-        throw new RdbError('unsupported', `RDB opcode ${opcode} is not supported`);
+        return this.version >= VALKEY_VERSION ? this.readSlotImport() : this.readKeyMetadata();
       default:
+        if (opcode > MAX_KEY_TYPE) throw unknownType(opcode);
         return this.readKey(opcode);
     }
   }

@@ -120,6 +120,32 @@ describe('an RDB file', () => {
     for (const chunkBytes of [1, 100]) expect(read(file, chunkBytes).map(summaryOf)).toEqual(['0 z string 0']);
   });
 
+  it('may be of Valkey 9.2, whose path hashes are passed over', () => {
+    const pathHash = '\x17\x01p\x02\x01a\x01\x01f\x01v\x01b\x02\x01f\x01v\x01g\x01w';
+    const file = latin1Bytes(`VALKEY081\xf3\x03job\x01\x01\x02${pathHash}\x00\x01z\x01v\xff${'\0'.repeat(8)}`);
+    for (const chunkBytes of [1, 100])
+      expect(read(file, chunkBytes).map(summaryOf)).toEqual(['RDB type 23 is not supported', '0 z string 0']);
+  });
+
+  it('may have the hash templates of Redis 8.10', () => {
+    const templates = '\xf2\x00\x01\x01c\xf2\x05\x02\x01a\x01b';
+    const listpack = '\x0e\x0e\0\0\0\x03\0\x05\x01\x81x\x02\x07\x01\xff';
+    const keys = `\xfe\x00\x1e\x01k${listpack}\x20\x01l\x05\x01y\x01z\x20\x01m\x00\x01w`;
+    const plain = '\x04\x01k\x02\x01a\x01x\x01b\x017\x04\x01l\x02\x01a\x01y\x01b\x01z\x04\x01m\x01\x01c\x01w';
+    const fileOf = (records: string) => latin1Bytes(`REDIS0015${records}\xff${'\0'.repeat(8)}`);
+    for (const chunkBytes of [1, 100]) expect(read(fileOf(templates + keys), chunkBytes)).toEqual(read(fileOf(plain)));
+  });
+
+  it.each([
+    'REDIS0015\x28\x01k',
+    'REDIS0015\x6b\xbf',
+    'REDIS0015\xf1\xfe',
+    'VALKEY081\xf2\x01',
+    'VCS\x01\x01\0\x01\x04\x22',
+  ])('is unsupported, and not damaged, if it starts with %j', (start) => {
+    expect(() => read(latin1Bytes(`${start}\xff`))).toThrow(expect.objectContaining({ fault: 'unsupported' }));
+  });
+
   it.each([
     ['<html></html>', 'not an RDB file'],
     ['*1\r\n$4\r\nPING\r\n', 'but an append-only file'],

@@ -1,21 +1,27 @@
 /** Writes an RDB file in chunks. Redis refuses a file in which a key occurs twice in one database. */
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { crc64 } from './crc64.js';
-import { FIELD_EXPIRY_VERSION, OPCODES, VALKEY_VERSION, WRITTEN_VERSION } from './format.js';
+import { OPCODES, VALKEY_VERSION, WRITTEN_VERSION } from './format.js';
 import type { ListpackFormat } from './listpack.js';
 import { RdbWriter } from './rdb-writer.js';
 import type { RdbKey } from './value.js';
-import { type FieldExpiryFormat, writeExpiringHash } from './write-expiring-hash.js';
+import {
+  FIELD_EXPIRY_VERSIONS,
+  type FieldExpiryFormat,
+  hasFieldExpiries,
+  writeExpiringHash,
+} from './write-expiring-hash.js';
 import { writeValue } from './write-value.js';
 
 export class RdbFileWriter {
-  /** The number of hashes that were written without the expiries of their fields, for which the format has no place. */
-  hashesWithoutExpiries = 0;
   private readonly out = new RdbWriter();
   private checksum = 0n;
   private database: number | undefined;
 
-  /** Without a format for field expiries, the file is that of Redis 7.0. */
+  /**
+   * Without a format for field expiries, the file is that of Redis 7.0, except that a hash which has any gets the encoding of
+   * Redis 7.4. Redis reads its encodings under any version, and a server that lacks this one refuses the file.
+   */
   constructor(
     listpackFormat: ListpackFormat = '7.0',
     private readonly fieldExpiries?: FieldExpiryFormat,
@@ -40,11 +46,9 @@ export class RdbFileWriter {
       out.u8(OPCODES.expiryMs);
       out.i64(expiresAtMs);
     }
-    if (value.type === 'hash' && value.expiries.some((timeMs) => timeMs !== 0)) {
-      if (this.fieldExpiries !== undefined) return writeExpiringHash(out, key, value, this.fieldExpiries);
-      this.hashesWithoutExpiries++;
-    }
-    writeValue(out, value, key);
+    if (value.type === 'hash' && hasFieldExpiries(value))
+      writeExpiringHash(out, value, this.fieldExpiries ?? 'redis', key);
+    else writeValue(out, value, key);
   }
 
   /** Returns the bytes that were added since the last call. */
@@ -64,6 +68,6 @@ export class RdbFileWriter {
 }
 
 function headerOf(format: FieldExpiryFormat | undefined): string {
-  if (format === 'valkey') return `VALKEY${String(VALKEY_VERSION).padStart(3, '0')}`;
-  return `REDIS${String(format === 'redis' ? FIELD_EXPIRY_VERSION : WRITTEN_VERSION).padStart(4, '0')}`;
+  const version = format === undefined ? WRITTEN_VERSION : FIELD_EXPIRY_VERSIONS[format];
+  return version >= VALKEY_VERSION ? `VALKEY0${version}` : `REDIS00${version}`;
 }

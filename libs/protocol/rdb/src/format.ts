@@ -25,6 +25,7 @@ export const TYPES = {
   streamV3: 21,
   /** Only from version {@link VALKEY_VERSION} on. Redis and Valkey number their types independently above 21. */
   valkeyHashExpiring: 22,
+  valkeyPathHash: 23,
   /** Written by the release candidates of Redis 7.4. */
   hashExpiringPreview: 22,
   hashListpackExpiringPreview: 23,
@@ -33,6 +34,12 @@ export const TYPES = {
   streamV4: 26,
   streamV5: 27,
   array: 28,
+  /** Redis 8.10 writes these two in payloads, with the fields of the template. */
+  hashTemplateListpack: 29,
+  hashTemplateArray: 31,
+  /** It writes these two in files, with the id of the template. */
+  hashTemplateListpackById: 30,
+  hashTemplateArrayById: 32,
   /** Not a type: it precedes the type of a key to which a module has attached data. */
   moduleMetadata: 243,
   /** Not the type of a key: it precedes the code of a function library. */
@@ -41,11 +48,12 @@ export const TYPES = {
 
 /** The bytes that take the place of a type in a file, and start something other than a key. */
 export const OPCODES = {
+  /** Only in a file of Redis. */
+  hashTemplate: 242,
   /** In a file of Valkey, it starts a slot import instead. */
   keyMetadata: TYPES.moduleMetadata,
   slotInfo: 244,
   library: TYPES.library,
-  previewFunction: 246,
   moduleData: 247,
   idleTime: 248,
   frequency: 249,
@@ -62,9 +70,15 @@ export const WRITTEN_VERSION = 10;
 /** The version of Redis 7.4, the first with field expiry. */
 export const FIELD_EXPIRY_VERSION = 12;
 /** The latest version of Redis 8. A new version adds types and leaves the existing ones unchanged. */
-export const MAX_REDIS_VERSION = 17;
+const MAX_REDIS_VERSION = 17;
 /** The version of Valkey 9. Earlier releases of Valkey write version 11, like Redis 7.2. */
 export const VALKEY_VERSION = 80;
+/** Valkey 9.2 writes version 81, and Valkey 10 writes 82. Each adds one type. */
+const MAX_VALKEY_VERSION = 82;
+
+export function isKnownVersion(version: number): boolean {
+  return version <= (version < VALKEY_VERSION ? MAX_REDIS_VERSION : MAX_VALKEY_VERSION);
+}
 
 /** The first byte of a length above 14 bits, or of a string that is not stored as a length and its bytes. */
 export const PREFIXES = { length32: 0x80, length64: 0x81, int8: 0xc0, int16: 0xc1, int32: 0xc2, lzf: 0xc3 } as const;
@@ -92,6 +106,11 @@ export class RdbError extends Error {
   ) {
     super(message);
   }
+}
+
+/** A newer server may have added the type, so it is no sign of damage. */
+export function unknownType(type: number): RdbError {
+  return new RdbError('unsupported', `RDB type ${type} is not supported`);
 }
 
 /** Throws an {@link RdbError} for corrupt input unless the condition holds. */

@@ -19,6 +19,8 @@ export {
   encodeFunctions,
   encodePayload,
   mayHaveFieldExpiries,
+  type ServerFormats,
+  valueNeedingFormats,
   withChecksum,
 } from './payload.js';
 export { RdbReader, type ReadOptions, TRANSFER_LIMITS } from './rdb-reader.js';
@@ -40,4 +42,4 @@ export type {
 } from './value.js';
 export { needsMatchingFormat } from './write-stream.js';
 export { writeValue } from './write-value.js';
-export type { FieldExpiryFormat } from './write-expiring-hash.js';
+export { type FieldExpiryFormat, hasFieldExpiries } from './write-expiring-hash.js';

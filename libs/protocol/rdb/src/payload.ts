@@ -10,14 +10,23 @@
  */
 import { equalBytes, latin1Bytes } from '#libs/foundation/kernel';
 import { crc64 } from './crc64.js';
-import { check, MAX_REDIS_VERSION, RdbError, TYPES, VALKEY_VERSION, WRITTEN_VERSION } from './format.js';
+import { check, isKnownVersion, RdbError, TYPES, WRITTEN_VERSION } from './format.js';
+import type { ListpackFormat } from './listpack.js';
 import { readProducers, writeProducers } from './producers.js';
-import { RdbReader, type ReadOptions } from './rdb-reader.js';
+import { RdbReader, type ReadOptions, TRANSFER_LIMITS } from './rdb-reader.js';
 import { RdbWriter } from './rdb-writer.js';
 import { NEVER_ACTIVE, readActiveTime } from './read-groups.js';
 import { checkedExpiry } from './read-hash.js';
 import { readValue } from './read-value.js';
+import { skipValue } from './skip-value.js';
 import type { RdbConsumer, RdbStream, RdbValue } from './value.js';
+import {
+  FIELD_EXPIRY_VERSIONS,
+  type FieldExpiryFormat,
+  hasFieldExpiries,
+  writeExpiringHash,
+} from './write-expiring-hash.js';
+import { needsMatchingFormat } from './write-stream.js';
 import { writeValue } from './write-value.js';
 
 const CHECKSUM_BYTES = 8;
@@ -25,8 +34,21 @@ const FOOTER_BYTES = 2 + CHECKSUM_BYTES;
 const TIMES_MARK = latin1Bytes('HCT1');
 const PRODUCERS_MARK = latin1Bytes('HCP1');
 
-export function encodePayload(value: RdbValue): Uint8Array {
+/** The encodings that one server reads. */
+export interface ServerFormats {
+  readonly listpacks: ListpackFormat;
+  /** Undefined if the server has no field expiry. */
+  readonly fieldExpiries: FieldExpiryFormat | undefined;
+}
+
+/** Without `formats`, the payload is that of DUMP. */
+export function encodePayload(value: RdbValue, formats?: ServerFormats): Uint8Array {
   const out = new RdbWriter();
+  if (formats?.fieldExpiries !== undefined && value.type === 'hash' && hasFieldExpiries(value)) {
+    writeExpiringHash(out, value, formats.fieldExpiries);
+    return withFooter(out, FIELD_EXPIRY_VERSIONS[formats.fieldExpiries]);
+  }
+  if (formats !== undefined) out.listpackFormat = formats.listpacks;
   writeValue(out, value);
   const times = appendixTimes(value);
   if (times.length > 0) out.bytes(TIMES_MARK);
@@ -36,6 +58,16 @@ export function encodePayload(value: RdbValue): Uint8Array {
     writeProducers(out, value.producers);
   }
   return withFooter(out);
+}
+
+/** Takes a payload of DUMP. Returns its value if some servers need another payload to read it correctly. */
+export function valueNeedingFormats(payload: Uint8Array): RdbValue | undefined {
+  const input = new RdbReader(payload.subarray(0, -FOOTER_BYTES), TRANSFER_LIMITS);
+  const type = input.u8();
+  const hasTimes = type === TYPES.hash && skipValue(input, type, WRITTEN_VERSION) && input.remaining > 0;
+  if (!hasTimes && type !== TYPES.streamV2) return undefined;
+  const value = decodePayload(payload, TRANSFER_LIMITS);
+  return value.type !== 'stream' || needsMatchingFormat(value) ? value : undefined;
 }
 
 /** Returns the payload of FUNCTION DUMP for libraries with this code. */
@@ -65,8 +97,8 @@ export function decodeFunctions(
   return sources;
 }
 
-function withFooter(out: RdbWriter): Uint8Array {
-  out.u16(WRITTEN_VERSION);
+function withFooter(out: RdbWriter, version: number = WRITTEN_VERSION): Uint8Array {
+  out.u16(version);
   out.i64(crc64(out.written()));
   return out.written();
 }
@@ -100,7 +132,7 @@ function verifiedVersion(payload: Uint8Array): number {
   if (payload.length < FOOTER_BYTES) throw new RdbError('footer', 'the payload is too short');
   const footer = new DataView(payload.buffer, payload.byteOffset + payload.length - FOOTER_BYTES, FOOTER_BYTES);
   const version = footer.getUint16(0, true);
-  if (version > MAX_REDIS_VERSION && version !== VALKEY_VERSION) throw new RdbError('footer', 'the version is unknown');
+  if (!isKnownVersion(version)) throw new RdbError('footer', `RDB version ${version} is not supported`);
   if (footer.getBigUint64(2, true) !== crc64(payload.subarray(0, -CHECKSUM_BYTES))) {
     throw new RdbError('footer', 'the checksum is wrong');
   }
@@ -109,7 +141,7 @@ function verifiedVersion(payload: Uint8Array): number {
 
 /** Returns no times if a reader's defaults are right: no expiry, and an active time that equals the seen time. */
 function appendixTimes(value: RdbValue): readonly number[] {
-  if (value.type === 'hash') return value.expiries.some((timeMs) => timeMs !== 0) ? value.expiries : [];
+  if (value.type === 'hash') return hasFieldExpiries(value) ? value.expiries : [];
   if (value.type !== 'stream') return [];
   const consumers = consumersOf(value);
   if (consumers.every(({ seenAtMs, activeAtMs }) => activeAtMs === seenAtMs)) return [];

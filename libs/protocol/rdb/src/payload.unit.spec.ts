@@ -72,6 +72,27 @@ it.each([
 });
 
 it.each([
+  ['29, fields in a listpack', `\x1d\x00${listpack('a', 7)}${listpack(300, 'x', 5)}`],
+  ['29, fields as strings', `\x1d\x01\x02\x01a\xc0\x07${listpack(300, 'x', 5)}`],
+  ['31, fields in a listpack', `\x1f\x00${listpack('a', 7)}\x01x\xc0\x05`],
+  ['31, fields as strings', '\x1f\x01\x02\x01a\x017\x01x\x015'],
+])('reads a hash with a template in type %s', (_, bytes) => {
+  expect(text(encodePayload(read(bytes)))).toBe(text(encodePayload(read('\x04\x02\x01a\x01x\x017\x015'))));
+});
+
+it.each([80, 81, 82])('reads a payload of Valkey in version %i', (version) => {
+  const bytes = Buffer.from(
+    `\x16\x01\x01f\x01v\x05${'\0'.repeat(7)}${String.fromCharCode(version)}${'\0'.repeat(9)}`,
+    'latin1',
+  );
+  bytes.writeBigUInt64LE(crc64(bytes.subarray(0, -8)), bytes.length - 8);
+  expect(decodePayload(new Uint8Array(bytes), OPTIONS)).toMatchObject({ type: 'hash', expiries: [5] });
+});
+
+it.each([
+  ['than its template has fields', `\x1d\x00${listpack('a', 'b')}${listpack(0, 'x')}`],
+  ['occurs twice', '\x1f\x01\x02\x01a\x01a\x01x\x01y'],
+  ['template that is not defined', '\x20\x00\x01x'],
   ['a count exceeds the data', '\x01\x81\x7f\xff\xff\xff\xff\xff\xff\xff'],
   ['a count exceeds the data', '\x00\x80\xff\xff\xff\xffabc'],
   ['another length than it declares', '\x00\xc3\x02\x80\x7f\xff\xff\xff\x00a'],

@@ -24,6 +24,8 @@ export interface ReadOptions {
   readonly hashSeed: number;
   /** The module types to read. Others are unsupported. */
   readonly modules?: readonly ModuleFormat[];
+  /** The fields of the hash templates that a file has defined, by id. */
+  readonly templates?: ReadonlyMap<Int64, ByteStrings>;
 }
 
 /** The limits of tools that copy whole data sets. A target applies its own when it stores a value. */

@@ -1,7 +1,8 @@
 /** Reads one value of any type. A collection is returned only if none of its elements occurs twice. */
 import { parseDouble } from '#libs/protocol/resp';
 import { ByteStrings } from './byte-strings.js';
-import { check, RdbError, TYPES, VALKEY_VERSION } from './format.js';
+import { check, RdbError, TYPES, unknownType, VALKEY_VERSION } from './format.js';
+import { readArrayTemplateHash, readListpackTemplateHash } from './hash-templates.js';
 import { intsetItems } from './intset.js';
 import { countedItems, type Item, type Items } from './items.js';
 import { ListpackItems } from './listpack.js';
@@ -44,12 +45,14 @@ const REDIS_READERS: ReadonlyMap<number, Read> = new Map<number, Read>([
   [TYPES.hashListpackExpiring, readExpiringListpackHash],
   [TYPES.streamV4, (input) => readStream(input, 4)],
   [TYPES.streamV5, (input) => readStream(input, 5)],
+  [TYPES.hashTemplateListpack, (input) => readListpackTemplateHash(input, true)],
+  [TYPES.hashTemplateListpackById, (input) => readListpackTemplateHash(input, false)],
+  [TYPES.hashTemplateArray, (input) => readArrayTemplateHash(input, true)],
+  [TYPES.hashTemplateArrayById, (input) => readArrayTemplateHash(input, false)],
 ]);
 const VALKEY_READERS: ReadonlyMap<number, Read> = new Map([[TYPES.valkeyHashExpiring, readValkeyHash]]);
 
 const MODULE_TYPES: ReadonlySet<number> = new Set([TYPES.moduleV1, TYPES.moduleMetadata]);
-/** An unknown type up to this number is probably that of an older or newer server. A higher one is corrupt. */
-const MAX_PLAUSIBLE_TYPE = 40;
 const PLAIN_NODE = 1;
 const PACKED_NODE = 2;
 /** In place of the length of a score's text. */
@@ -74,8 +77,7 @@ export function readValueOrEmpty(input: RdbReader, type: number, version: number
   const read = READERS.get(type) ?? (version >= VALKEY_VERSION ? VALKEY_READERS : REDIS_READERS).get(type);
   if (read === undefined) {
     if (MODULE_TYPES.has(type)) throw new RdbError('unsupported', 'module types are not supported');
-    check(type <= MAX_PLAUSIBLE_TYPE, 'the type is unknown');
-    throw new RdbError('unsupported', `RDB type ${type} is not supported`);
+    throw unknownType(type);
   }
   input.beginValue();
   const value = read(input);

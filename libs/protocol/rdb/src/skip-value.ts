@@ -54,9 +54,11 @@ const REDIS_LAYOUTS: ReadonlyMap<number, Skip> = new Map([
   [TYPES.streamV4, stream(4)],
   [TYPES.streamV5, stream(5)],
   [TYPES.array, skipArray],
+  [TYPES.hashTemplateListpackById, string],
 ]);
 const VALKEY_LAYOUTS: ReadonlyMap<number, Skip> = new Map([
   [TYPES.valkeyHashExpiring, repeated(string, string, eightBytes)],
+  [TYPES.valkeyPathHash, repeated(string, repeated(string, string))],
 ]);
 
 /** Leaves the reader at the end of the value. Returns false if the type is unknown. Throws an `RdbError`. */

@@ -1,18 +1,26 @@
 /** Writes a hash with the expiries of its fields. read-hash.ts describes the two encodings. */
-import { TYPES } from './format.js';
+import { FIELD_EXPIRY_VERSION, TYPES, VALKEY_VERSION } from './format.js';
 import type { RdbWriter } from './rdb-writer.js';
 import { VALKEY_NO_EXPIRY } from './read-hash.js';
-import type { RdbHash } from './value.js';
+import type { RdbHash, RdbValue } from './value.js';
 
 /** Redis 7.4 and Valkey 9 each read only their own encoding. */
 export type FieldExpiryFormat = 'redis' | 'valkey';
 
-export function writeExpiringHash(out: RdbWriter, key: Uint8Array, hash: RdbHash, format: FieldExpiryFormat): void {
+/** The first RDB version with each encoding. */
+export const FIELD_EXPIRY_VERSIONS = { redis: FIELD_EXPIRY_VERSION, valkey: VALKEY_VERSION } as const;
+
+export function hasFieldExpiries(value: RdbValue): boolean {
+  return value.type === 'hash' && value.expiries.some((timeMs) => timeMs !== 0);
+}
+
+/** Writes the type byte and the value. In a file, the key is between them. */
+export function writeExpiringHash(out: RdbWriter, hash: RdbHash, format: FieldExpiryFormat, key?: Uint8Array): void {
   const { fields, values, expiries } = hash;
   const isRedis = format === 'redis';
   const earliestMs = expiries.reduce((least, timeMs) => Math.min(least, timeMs || Infinity), Infinity);
   out.u8(isRedis ? TYPES.hashExpiring : TYPES.valkeyHashExpiring);
-  out.string(key);
+  if (key !== undefined) out.string(key);
   if (isRedis) out.i64(earliestMs);
   out.unsigned(fields.count);
   for (const [index, timeMs] of expiries.entries()) {

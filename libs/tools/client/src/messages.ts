@@ -22,7 +22,9 @@ export function counted(count: number, noun: string, plural = `${noun}s`): strin
 
 /** Adds a sentence to an expected failure or a failed system call. Any other error is a bug, and is returned unchanged. */
 export function withSentence(error: unknown, sentence: string): unknown {
-  return isExpected(error) ? new ToolError(`${error.message.replace(/\.$/, '')}. ${sentence}`) : error;
+  return isExpected(error)
+    ? new ToolError(`${error.message.replace(/\.$/, '')}. ${sentence}`, { cause: error })
+    : error;
 }
 
 export function isExpected(error: unknown): error is Error {

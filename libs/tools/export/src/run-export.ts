@@ -1,12 +1,6 @@
 /** `hypercache export`: writes one store and the function libraries as an RDB file. */
-import {
-  type FieldExpiryFormat,
-  type ListpackFormat,
-  needsMatchingFormat,
-  type RdbKey,
-  RdbFileWriter,
-} from '#libs/protocol/rdb';
-import { Connection, counted, keyAt, type Place, withSentence } from '#libs/tools/client';
+import { RdbFileWriter } from '#libs/protocol/rdb';
+import { Connection, counted, withSentence } from '#libs/tools/client';
 import {
   checkPlacements,
   checkSeesAllKeys,
@@ -22,26 +16,26 @@ import {
   type StoreFields,
   type StoresSource,
 } from '#libs/tools/keys';
+import { checkOnlyDefaultStore, type OmissionFlags, Omissions } from './omissions.js';
 
-const JSON_TYPE = 'ReJSON-RL';
-
-export interface ExportOptions {
-  readonly streamFormat?: ListpackFormat;
-  readonly fieldExpiries?: FieldExpiryFormat;
-  readonly skipJson?: boolean;
+export interface ExportOptions extends OmissionFlags {
   readonly keyByKey?: boolean;
 }
 
-export async function runExport(job: Job, path: string, store: string, options: ExportOptions = {}): Promise<void> {
-  const { streamFormat: format, keyByKey: isKeyByKey = false } = options;
+/** Without a chosen store, it exports the store `default`, and no other one may have keys. */
+export async function runExport(
+  job: Job,
+  path: string,
+  chosen: string | undefined,
+  options: ExportOptions = {},
+): Promise<void> {
+  const { streamFormat, fieldExpiries, keyByKey: isKeyByKey = false } = options;
+  const store = chosen ?? 'default';
   const output = outputAt(path, job.signal);
   const { server, reporter } = job;
-  const writer = new RdbFileWriter(format, options.fieldExpiries);
-  let formatWarning: string | undefined;
+  const writer = new RdbFileWriter(streamFormat, fieldExpiries === 'none' ? undefined : fieldExpiries);
+  const omissions = new Omissions(options);
   let count = 0;
-  let documents = 0;
-  /** The number of keys of each type that Redis could not load. */
-  const leftOut = new Map<string, number>();
   async function* chunks(
     connection: Connection,
     source: StoresSource,
@@ -50,21 +44,14 @@ export async function runExport(job: Job, path: string, store: string, options: 
     for (const code of await librariesIfAny(connection, (text) => reporter.warn(text))) writer.addLibrary(code);
     for await (const { place, keys } of readKeys(source, 'Exporting', job)) {
       for (const key of keys) {
-        const { value } = key;
-        if (value.type === 'module' && !value.format.isRedisFormat) {
-          leftOut.set(value.format.typeName, (leftOut.get(value.format.typeName) ?? 0) + 1);
-          continue;
-        }
-        if (value.type === 'module' && value.format.typeName === JSON_TYPE) {
-          documents++;
-          if (options.skipJson === true) continue;
-        }
-        writer.addKey(place.database, key);
+        const admitted = omissions.admit(key, place);
+        if (admitted === undefined) continue;
+        writer.addKey(place.database, admitted);
         count++;
       }
-      if (format === undefined) formatWarning ??= formatWarningFor(keys, place);
       yield writer.take();
     }
+    omissions.check();
     // A scan begins again after a change of prefixes, and Redis refuses a file that has a key twice.
     if (source.pauseMs === undefined) await checkPlacements(connection, definitions);
     yield writer.finish();
@@ -76,6 +63,7 @@ export async function runExport(job: Job, path: string, store: string, options: 
     const definitions = (await listStores(connection)).filter(({ name }) => name === store);
     checkStoreNames([store], definitions, server.name);
     await checkSeesAllKeys(connection, placesOf(store));
+    if (chosen === undefined) await checkOnlyDefaultStore(connection);
     source = await openStores(job, connection, { stores: [store], idleStores: [], isKeyByKey });
     const bytes = await output.write(chunks(connection, source, definitions));
     reporter.result(
@@ -87,28 +75,5 @@ export async function runExport(job: Job, path: string, store: string, options: 
     await source?.close();
     connection?.close();
   }
-  for (const [type, keys] of leftOut) {
-    reporter.warn(`Left out ${counted(keys, 'key')} of the type ${type}, which Redis stores in another format.`);
-  }
-  if (documents > 0) reporter.warn(jsonWarning(documents, options));
-  if (formatWarning !== undefined) reporter.warn(formatWarning);
-  if (writer.hashesWithoutExpiries === 0) return;
-  const hashes = counted(writer.hashesWithoutExpiries, 'hash', 'hashes');
-  const advice = 'For Redis 7.4, Valkey 9 and later, export with --field-expiries redis or valkey.';
-  reporter.warn(`The format of Redis 7.0 has no field expiry, so the fields of ${hashes} will not expire. ${advice}`);
-}
-
-function jsonWarning(documents: number, { skipJson }: ExportOptions): string {
-  const keys = counted(documents, 'JSON key');
-  if (skipJson === true) return `Left out ${keys}.`;
-  return `The file has ${keys}. A server without a JSON module aborts when it loads the file; for such a server, export with --skip-json.`;
-}
-
-function formatWarningFor(keys: readonly RdbKey[], place: Place): string | undefined {
-  const found = keys.find(({ value }) => value.type === 'stream' && needsMatchingFormat(value));
-  if (found === undefined) return undefined;
-  return (
-    `Do not load this file into Redis 8.8, Valkey 9.1 or later: they abort when they read the ${keyAt(found.key, place)}, ` +
-    'because of the length of one of its values. For those servers, export with --stream-format 8.8.'
-  );
+  for (const warning of omissions.warnings()) reporter.warn(warning);
 }

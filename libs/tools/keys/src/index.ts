@@ -35,13 +35,14 @@ export {
   librariesIfAny,
   librariesOf,
   openRedisSource,
+  policyOf,
   RELATIVE_EXPIRY_PRECISION_MS,
 } from './sources/server-source.js';
 export { type Batch, MAX_BATCH_BYTES, MAX_BATCH_KEYS, type Source, totalKeys } from './sources/source.js';
 export { positionOf, type StorePosition } from './sources/store-position.js';
-export { hasExpired, KeyCopy, loadLibraries } from './target/copy-keys.js';
+export { checkLibraries, hasExpired, KeyCopy, loadLibraries } from './target/copy-keys.js';
 export { createStore } from './target/create-store.js';
-export { EvictionWatch, StoreEvicts } from './target/eviction-watch.js';
+export { checkPolicy, EvictionWatch, evictsMore, StoreEvicts } from './target/eviction-watch.js';
 export { ExpiryHold, held, isHeld, released, releasedKey } from './target/held-expiry.js';
 export { type Collection, elementCount, isLarge, piecesOf } from './target/pieces.js';
 export { hasLostKeys } from './target/sample-keys.js';

@@ -56,6 +56,17 @@ describe('SYNC', () => {
     expect(cluster.client().call('CLUSTER NODES', 'REPLCONF capa eof', 'SYNC')).toContain('replicas are not supported');
   });
 
+  it('keeps the expiries of hash fields', () => {
+    const cluster = formed({ nodes: 1 });
+    const client = cluster.client();
+    client.post('HSET h f v', 'HPEXPIREAT h 4000000000000 FIELDS 1 f', ...REQUEST);
+    cluster.advance(500);
+    const [, , file] = /\$EOF:(\w{40})\r\n([^]*)\1$/.exec(client.socket.text)!;
+    const reader = new RdbFileReader(file.length);
+    reader.push(latin1Bytes(file));
+    expect(reader.next()).toMatchObject({ value: { expiries: [4_000_000_000_000] } });
+  });
+
   it('pauses while its client is behind, and limits the transfers', () => {
     const cluster = formed({ nodes: 1 });
     cluster.client().call('SET a 1');

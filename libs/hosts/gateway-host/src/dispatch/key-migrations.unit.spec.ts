@@ -118,6 +118,23 @@ describe('MIGRATE', () => {
     expect([client.call(), client.call('exists k'), links.size]).toEqual([expect.stringMatching(error), ':1\r\n', 0]);
   });
 
+  it('keeps the expiries of fields at another HyperCache', () => {
+    const { run, client, target } = rig();
+    client.call('hset h f v', 'hpexpireat h 4000000000000 fields 1 f');
+    expect([run(`${MIGRATE} h 0 0`), target.call('hpexpiretime h fields 1 f')]).toEqual([
+      OK,
+      '*1\r\n:4000000000000\r\n',
+    ]);
+  });
+
+  it('keeps a hash with field expiries if the target does not name its version, and moves the other keys', () => {
+    const { run, client, target } = rig();
+    client.call('hset h f v', 'hexpire h 100 fields 1 f', 'hset plain f v');
+    target.call('acl setuser default -info');
+    expect(run([...ALL_OF, 'h', 'plain'])).toMatch(/^-ERR .*INFO failed there: NOPERM/);
+    expect([client.call('keys *'), target.call('keys *')]).toEqual(['*1\r\n$1\r\nh\r\n', '*1\r\n$5\r\nplain\r\n']);
+  });
+
   it('connects only for a key that exists', () => {
     const { cluster, client } = standalone();
     client.post(`${MIGRATE} k 0 0`, 'set k v', `${MIGRATE} k 0 0`);

@@ -4,14 +4,19 @@
  */
 import type { Conversation, KeyMigration, MigrationOutcome, Procedure } from '#libs/commands';
 import type { Task } from '#libs/foundation/kernel';
-import type { Words } from '#libs/protocol/rdb';
+import { encodePayload, textOf, valueNeedingFormats, type Words } from '#libs/protocol/rdb';
 import { RespError, type RespValue } from '#libs/protocol/resp';
+import { formatsOfServer } from './migration-formats.js';
 
 /** How often a key is sent if it changes each time. */
 const MAX_ATTEMPTS = 8;
 const NO_SUCH_KEY = -2;
 const NO_EXPIRY = -1;
 const KEEPS_CHANGING = { error: 'TRYAGAIN a key kept changing during MIGRATE, and was not moved' };
+const NO_FIELD_EXPIRY = {
+  error:
+    'ERR a hash has fields with an expiry, which the target cannot keep; it needs Redis 7.4 or Valkey 9, or run HPERSIST first',
+};
 
 type Failure = Exclude<MigrationOutcome, string>;
 
@@ -25,6 +30,8 @@ export class MigrationPlan {
   private isLoggedIn = false;
   /** Set if the target has refused the login or the database, which ends the command. */
   private refusal: Failure | undefined;
+  /** The target's reply to INFO, once a value has needed it. */
+  private targetInfo: RespValue | undefined;
 
   constructor(
     private readonly migration: KeyMigration,
@@ -66,7 +73,7 @@ export class MigrationPlan {
     return yield* this.withdraw(key, KEEPS_CHANGING);
   }
 
-  private *restore(key: Uint8Array, { payload, ttlMs }: Dump, replaces: boolean): Task<Failure | undefined> {
+  private *restore(key: Uint8Array, dump: Dump, replaces: boolean): Task<Failure | undefined> {
     if (!this.isLoggedIn) {
       const { login, database } = this.migration;
       const select = ['select', String(database)];
@@ -74,7 +81,27 @@ export class MigrationPlan {
       if (this.refusal !== undefined) return this.refusal;
       this.isLoggedIn = true;
     }
-    return yield* askTarget(this.target, [['restore', key, String(ttlMs), payload, ...(replaces ? ['replace'] : [])]]);
+    const payload = yield* this.payloadForTarget(dump.payload);
+    if ('error' in payload) return payload;
+    return yield* askTarget(this.target, [
+      ['restore', key, String(dump.ttlMs), payload, ...(replaces ? ['replace'] : [])],
+    ]);
+  }
+
+  /** Servers differ in the encodings of field expiries and of some streams, and accept the wrong one without an error. */
+  private *payloadForTarget(payload: Uint8Array): Task<Uint8Array | Failure> {
+    const value = valueNeedingFormats(payload);
+    if (value === undefined) return payload;
+    const info = (this.targetInfo ??= (yield* this.target.send([['info', 'server']]))[0]);
+    if (!(info instanceof Uint8Array)) {
+      const reason = failureIn([info])?.error ?? 'its reply is not text';
+      return { error: `ERR the encoding of a key depends on the target's version, but INFO failed there: ${reason}` };
+    }
+    const formats = formatsOfServer(textOf(info));
+    if (formats === undefined) return payload;
+    return value.type === 'hash' && formats.fieldExpiries === undefined
+      ? NO_FIELD_EXPIRY
+      : encodePayload(value, formats);
   }
 
   /** Removes the outdated copy that an earlier attempt has left at the target. */

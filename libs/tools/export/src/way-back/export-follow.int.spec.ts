@@ -302,11 +302,25 @@ describeBesideRedis('export --follow to Redis', () => {
     expect(await run('PEXPIRETIME soon', 'DBSIZE')).toEqual([`:${soonMs}\r\n`, ':1\r\n']);
   });
 
+  it('loses no store, no expiry of a field and no key to eviction without a flag', async () => {
+    const source = new Rig();
+    source.call('HSET h f v', `HPEXPIREAT h ${LATER_MS} FIELDS 1 f`, 'STORE CREATE jobs', 'SELECT jobs', 'SET job 1');
+    await run('CONFIG SET maxmemory-policy allkeys-lru');
+    expect(await follow(source, { needsOnlyStore: true }).result).toContain('others with keys: jobs');
+    expect(await follow(source).result).toContain('set its maxmemory-policy to noeviction, or pass --allow-eviction');
+    expect(await follow(source, { allowEviction: true }).result).toContain('--field-expiries none');
+    const follower = follow(source, { allowEviction: true, fieldExpiries: 'none', verify: false });
+    await follower.prints('Copied 1 key');
+    await follower.stop();
+    expect(await run('HGET h f')).toEqual(['$1\r\nv\r\n']);
+  });
+
   it('names Bloom filters, refuses JSON that the target lacks, and copies libraries', async () => {
     const source = new Rig();
     source.call('BF.ADD seen a', 'JSON.SET document $ 1', 'SET plain 1');
-    expect(await follow(source).result).toContain('--skip-json');
-    const follower = follow(source, { skipJson: true });
+    expect(await follow(source, { skipUnsupported: true }).result).toContain('--skip-json');
+    expect(await follow(source, { skipJson: true }).result).toContain('--skip-unsupported');
+    const follower = follow(source, { skipJson: true, skipUnsupported: true });
     await follower.prints('Copied 1 key');
     source.call('BF.ADD later a', [
       'FUNCTION',

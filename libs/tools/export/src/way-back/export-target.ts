@@ -2,7 +2,7 @@
 import { listOf, textOf } from '#libs/protocol/rdb';
 import { Connection, isExpected, type Place, type Server } from '#libs/tools/client';
 import { KeySpace, oneServer, type ServerAt, type Side, slotOf, Topology } from '#libs/tools/import';
-import { checkStoreNames, type Job, listStores, placesOf } from '#libs/tools/keys';
+import { checkStoreNames, type Job, listStores, placesOf, policyOf } from '#libs/tools/keys';
 import { Refusal } from './failures.js';
 import { probeSlots, type SlotOf } from './hidden-shards.js';
 
@@ -32,6 +32,8 @@ export interface ExportTarget extends Side {
   readonly clusterId: string | undefined;
   readonly hasFieldExpiries: boolean;
   readonly hasJson: boolean;
+  /** Its `maxmemory-policy`, if it reports one. */
+  readonly policy: string | undefined;
 }
 
 /** If the server in the options does not answer, the other nodes of `previous` are asked. */
@@ -89,6 +91,7 @@ function inspect(job: Job, { store, place, serverAt }: TargetOptions, seed: Serv
       isHyperCache,
       hasFieldExpiries,
       hasJson,
+      policy: await policyOf(connection, first),
     };
   });
 }

@@ -6,7 +6,8 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Backoff, counted, isExpected, withSentence } from '#libs/tools/client';
 import { ExpiryMissed, releasePage } from '#libs/tools/import';
-import { type Job, listStores } from '#libs/tools/keys';
+import { evictsMore, type Job, listStores, type StoreFields } from '#libs/tools/keys';
+import { checkOnlyDefaultStore } from '../omissions.js';
 import { ExportSession, type SessionOptions } from './export-session.js';
 import { discoverTarget, type ExportTarget, type TargetOptions, withKeys } from './export-target.js';
 import { CopyNeeded, Refusal } from './failures.js';
@@ -24,7 +25,13 @@ const ADVICE = {
   finishing: 'Some keys do not expire until you repeat the command with --restore-expiries.',
 } as const;
 
-export type ExportFollowOptions = TargetOptions & StartOptions & SessionOptions;
+export type ExportFollowOptions = TargetOptions &
+  StartOptions &
+  SessionOptions & {
+    /** True if the user has not chosen a store, so that no other one may have keys. */
+    readonly needsOnlyStore?: boolean;
+    readonly allowEviction?: boolean;
+  };
 
 /** The job's signal asks for the cutover. It succeeds if the target then has all changes up to that moment. */
 export function runExportFollow(job: Job, options: ExportFollowOptions): Promise<void> {
@@ -122,6 +129,7 @@ class ExportRun {
       const source = await StoreReader.open({ ...job, signal: ending.signal }, options.store);
       if (options.needsCopy === true) await source.awaitSlowClocks();
       const definition = (await source.use(listStores)).find(({ name }) => name === options.store)!;
+      if (this.stage === 'untouched') await this.checkLosses(source, definition, ledger.target);
       await ledger.open();
       this.checkOwner(ledger);
       const start = await findStart(job, source, ledger, options);
@@ -153,6 +161,14 @@ class ExportRun {
       job.reporter.status('Waiting until the target has finished moving slots', 'waiting');
       this.backoff?.noteProgress();
     }
+  }
+
+  private async checkLosses(source: StoreReader, store: StoreFields, { name, policy }: ExportTarget): Promise<void> {
+    if (this.options.needsOnlyStore === true) await source.use(checkOnlyDefaultStore);
+    const own = String(store['maxmemory_policy']);
+    if (this.options.allowEviction === true || !evictsMore(policy, own)) return;
+    const advice = `set its maxmemory-policy to ${own}, or pass --allow-eviction`;
+    throw new Refusal(`${name}: the target evicts keys (${policy}) that the store ${store.name} keeps; ${advice}`);
   }
 
   private checkOwner({ found, target }: Ledger): void {

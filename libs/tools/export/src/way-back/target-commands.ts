@@ -4,12 +4,12 @@ import { encodePayload, needsMatchingFormat, type RdbValue, type Words } from '#
 import { keyAt, type Place } from '#libs/tools/client';
 import { KeySet } from '#libs/tools/import';
 import { type Collection, type ExpiryHold, isLarge, MAX_LISTED_KEYS, piecesOf, type Reporter } from '#libs/tools/keys';
+import { JSON_TYPE, type OmissionFlags } from '../omissions.js';
 import type { ExportTarget } from './export-target.js';
 import { Refusal } from './failures.js';
 
-export interface CommandOptions {
+export interface CommandOptions extends OmissionFlags {
   readonly store: string;
-  readonly skipJson?: boolean;
 }
 
 export class TargetCommands {
@@ -71,6 +71,11 @@ export class TargetCommands {
   ofSkipped(subject: WantedKey, typeName: string): Words[] {
     const { named, reporter } = this;
     const place = this.placeOf(subject);
+    if (typeName !== JSON_TYPE && this.options.skipUnsupported !== true) {
+      throw new Refusal(
+        `cannot copy the ${this.nameOf(subject)}: it has the type ${typeName}; --skip-unsupported leaves such keys out`,
+      );
+    }
     if (named.size <= MAX_LISTED_KEYS && !named.has(place, subject.key)) {
       named.add(place, subject.key);
       if (named.size > MAX_LISTED_KEYS) reporter.warn('More keys are left out.');
@@ -95,6 +100,11 @@ export class TargetCommands {
 
   private ofField(subject: WantedKey, words: Words): Words[] {
     if (this.target.hasFieldExpiries) return [words.with(2, String(this.hold.ofField(Number(words[2]))))];
+    if (this.options.fieldExpiries !== 'none') {
+      throw new Refusal(
+        `cannot copy the ${this.nameOf(subject)}: the target has no field expiry; --field-expiries none drops those expiries`,
+      );
+    }
     if (!this.hasWarnedOfFields) {
       this.reporter.warn(
         `The target has no field expiry, so fields will not expire after the cutover, as in the ${this.nameOf(subject)}.`,

@@ -52,6 +52,13 @@ const load = (path: string, options: Partial<ReplayOptions> = {}) =>
 const replay = (commands: (string | Words)[], options: Partial<ReplayOptions> = {}) =>
   load(file('appendonly.aof', resp(...commands)), options);
 
+it('refuses a store that evicts, unless that is allowed', async () => {
+  target.call('STORE ALTER default POLICY lru');
+  await expect(replay(['SET job 1'])).rejects.toThrow('run STORE ALTER default POLICY noeviction');
+  await replay(['SET job 1'], { allowEviction: true });
+  expect(get('job')).toBe('1');
+});
+
 describe('the files', () => {
   it('are read in the order of the manifest, without its history', async () => {
     file('my log.2.base.rdb', snapshot());

@@ -43,6 +43,7 @@ export async function runAofImport(job: Job, paths: readonly string[], options: 
 async function importAll(job: Job, target: ReplayTarget, histories: readonly History[]): Promise<string[]> {
   const checked: CheckedHistory[] = [];
   for (const [index, history] of histories.entries()) checked.push(await check(job, target, history, index));
+  for (const { snapshot } of checked) target.checkPolicy(snapshot?.policy);
   const summaries: string[] = [];
   for (const history of checked) {
     const { path, share } = history;

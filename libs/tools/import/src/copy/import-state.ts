@@ -1,5 +1,5 @@
 /** The file in which an import records its position, so that `--resume` can continue it. It holds no keys or credentials. */
-import { readFile, rename, writeFile } from 'node:fs/promises';
+import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { ToolError } from '#libs/tools/client';
 
 export interface ImportState {
@@ -12,7 +12,8 @@ export interface ImportState {
 }
 
 /** Returns undefined if the file does not exist. */
-export async function readState(path: string): Promise<ImportState | undefined> {
+export async function readState(path: string | undefined): Promise<ImportState | undefined> {
+  if (path === undefined) return undefined;
   let state: Partial<ImportState> | null;
   try {
     state = JSON.parse(await readFile(path, 'utf8')) as typeof state;
@@ -28,7 +29,10 @@ export async function readState(path: string): Promise<ImportState | undefined> 
   return { subject, identity, position: position!, keys };
 }
 
-export async function writeState(path: string, state: ImportState): Promise<void> {
+/** Removes the file if there is no state. */
+export async function writeState(path: string | undefined, state: ImportState | undefined): Promise<void> {
+  if (path === undefined) return;
+  if (state === undefined) return rm(path, { force: true });
   await writeFile(`${path}.new`, `${JSON.stringify(state)}\n`, { flush: true });
   await rename(`${path}.new`, path);
 }

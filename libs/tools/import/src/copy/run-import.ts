@@ -1,8 +1,9 @@
 /** `hypercache import`: copies a source into HyperCache, records its position, and verifies the result on request. */
-import { rm } from 'node:fs/promises';
 import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import { Connection, counted, type Place, ToolError, withSentence } from '#libs/tools/client';
 import {
+  checkLibraries,
+  checkPolicy,
   checkStoreNames,
   hasLostKeys,
   type Job,
@@ -15,6 +16,8 @@ import {
   totalKeys,
   verifyKeys,
 } from '#libs/tools/keys';
+import { Scope } from '../replay/scope.js';
+import { countKeys } from '../replay/target-keys.js';
 import { type ImportState, readState, writeState } from './import-state.js';
 
 const STATE_INTERVAL_MS = 1_000;
@@ -26,8 +29,13 @@ export interface ImportOptions {
   /** Imports only this database. */
   readonly database?: number | undefined;
   readonly store: string;
-  readonly stateFile: string;
+  /** Without it, the import cannot resume. */
+  readonly stateFile?: string;
   readonly resume?: boolean;
+  /** Deletes the target's keys first, unless the import resumes. */
+  readonly overwrite?: boolean;
+  /** Keeps the target's keys, except those that the source has too. */
+  readonly merge?: boolean;
   readonly verify?: boolean;
   readonly verifyOnly?: boolean;
   readonly skipUnsupported?: boolean;
@@ -55,9 +63,13 @@ export async function runImport(job: Job, options: ImportOptions): Promise<void>
       job.reporter.warn(`The source has no keys in database ${options.database}.`);
     }
     if (options.verifyOnly !== true) {
+      const store = stores.find(({ name }) => name === options.store)!;
+      if (options.allowEviction !== true) checkPolicy(store, source.policy);
       const start = await startOf(job, ends, options);
       if (options.skipFunctions !== true) await loadLibraries(target, source.libraries);
       isWriting = true;
+      if (options.overwrite === true && start.position === undefined)
+        for (const place of new Scope(store.name, options.database).places) await target.call(['FLUSHDB'], place);
       await importKeys(job, ends, start, options);
     }
     if (options.verify === true || options.verifyOnly === true) await verifyKeys(ends.source, target, stores, job);
@@ -113,10 +125,25 @@ async function startOf({ server, reporter }: Job, { source, target }: Ends, opti
     else if (saved.identity !== identity) reason = 'The source has changed or restarted';
     else if (await hasLostKeys(source, target, saved.keys)) reason = 'The target lacks keys that were imported earlier';
     else return saved;
-    reporter.warn(`${reason}, so the import starts from the beginning.`);
+    reporter.warn(`${reason}, so the import must start from the beginning.`);
   }
-  await rm(stateFile, { force: true });
+  if (options.overwrite !== true && options.merge !== true) {
+    await checkEmpty(target, options, saved !== undefined);
+    if (options.skipFunctions !== true) await checkLibraries(target, source.libraries);
+  }
+  await writeState(stateFile, undefined);
   return { subject, identity, keys: 0 };
+}
+
+/** The target's keys may be newer than the source's. */
+async function checkEmpty(target: Connection, options: ImportOptions, isRepeated: boolean): Promise<void> {
+  const scope = new Scope(options.store, options.database);
+  const keys = await countKeys(target, scope.places);
+  if (keys === 0) return;
+  const origin = isRepeated ? ', and an earlier run of this import has not finished' : '';
+  const resume = isRepeated && options.resume !== true ? '--resume continues that run, ' : '';
+  const choices = '--overwrite deletes the keys, and --merge replaces only those that the source has too';
+  throw target.failure(`${scope.describeKeys(keys)}${origin}; ${resume}${choices}`);
 }
 
 async function importKeys(
@@ -145,12 +172,14 @@ async function importKeys(
   } catch (error) {
     // Evicted keys can be anywhere before the position.
     if (error instanceof StoreEvicts) state = undefined;
-    const saving = state === undefined ? rm(stateFile, { force: true }) : writeState(stateFile, state);
-    const isResumable = await saving.then(() => state !== undefined).catch(() => false);
-    const advice = isResumable ? 'Repeat the command with --resume to continue' : 'Repeat the command to start again';
+    const isResumable = await writeState(stateFile, state)
+      .then(() => state !== undefined)
+      .catch(() => false);
+    const restart = `Repeat the command with ${options.merge === true ? '--merge' : '--overwrite'} to start again`;
+    const advice = isResumable ? 'Repeat the command with --resume to continue' : restart;
     throw withSentence(error, `${imported()} before that. ${advice}.`);
   }
-  await rm(stateFile, { force: true });
+  await writeState(stateFile, undefined);
   const libraries = options.skipFunctions === true ? 0 : source.libraries.length;
   job.reporter.result(
     `${imported()} and ${counted(libraries, 'function library', 'function libraries')}.${copy.leftOut}`,

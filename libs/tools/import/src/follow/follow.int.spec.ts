@@ -73,6 +73,21 @@ describeBesideRedis('import --follow', () => {
     await expect(verifyCopy(job, options)).rejects.toThrow('verification failed for 2 of 5 keys');
   });
 
+  it('refuses to evict what the source keeps, and to replace a library', async () => {
+    const target = new Rig();
+    const library = (result: number) => `#!lua name=l\nredis.register_function('f', function() return ${result} end)`;
+    target.call('STORE ALTER default POLICY lru', ['FUNCTION', 'LOAD', library(2)]);
+    expect(await follow(target).result).toContain(
+      'has the policy noeviction; run STORE ALTER default POLICY noeviction',
+    );
+    await redis.run([
+      ['CONFIG', 'SET', 'maxmemory-policy', 'allkeys-lru'],
+      ['FUNCTION', 'LOAD', library(1)],
+    ]);
+    expect(await follow(target).result).toContain('the function library l has other code');
+    expect([target.call('DBSIZE'), target.call('FCALL f 0')]).toEqual([':0\r\n', ':2\r\n']);
+  });
+
   describe('under the rules of Windows', () => {
     useWindowsFiles();
 

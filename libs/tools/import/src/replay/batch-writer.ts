@@ -60,6 +60,8 @@ const [MULTI, EXEC] = [encodeCommand(['MULTI']), encodeCommand(['EXEC'])];
 const ABORT_ON_ERROR = encodeCommand(['CLIENT', 'CAPA', 'ABORT-ON-ERROR']);
 
 export class BatchWriter {
+  /** Whether a unit that exceeds the target's limits is applied in parts. */
+  dividesUnits = false;
   private readonly run = randomUUID();
   private valueCount = 0;
   /** The value that the last applied batch gave the marker. */
@@ -109,6 +111,10 @@ export class BatchWriter {
       return this.write(units.slice(units.length >> 1), note);
     }
     const [unit = []] = units;
+    if (this.dividesUnits && unit.length > 1 && refusal.message.includes('transactions.max_')) {
+      await this.write([unit.slice(0, unit.length >> 1)]);
+      return this.write([unit.slice(unit.length >> 1)], note);
+    }
     // The empty transaction rules out that an earlier attempt still commits.
     if (unit.length !== 1 || (await this.commit([])) !== undefined) throw refusal;
     await this.writeAlone(unit[0]);

@@ -4,8 +4,8 @@ import { loadDigests } from '#libs/adapters/digests-wasm';
 import { latin1Text } from '#libs/foundation/kernel';
 import type { Digests } from '#libs/foundation/ports';
 import { RespError } from '#libs/protocol/resp';
-import { Connection, counted, isExpected, ToolError, withSentence } from '#libs/tools/client';
-import { checkStoreNames, ExpiryHold, type Job, listStores, type StoreFields } from '#libs/tools/keys';
+import { Connection, isExpected, ToolError, withSentence } from '#libs/tools/client';
+import { checkPolicy, checkStoreNames, ExpiryHold, type Job, listStores, type StoreFields } from '#libs/tools/keys';
 import { MARKER_PREFIX, TakenOver } from './batch-writer.js';
 import { FIRST_MARKER, importClientName } from './import-traces.js';
 import { Scope } from './scope.js';
@@ -83,12 +83,17 @@ export class ReplayTarget {
       }
       const keys = await countKeys(connection, scope.places);
       if (keys > 0 && options.overwrite !== true && options.continues !== true) {
-        const where = scope.store === 'default' && scope.database !== undefined ? `database ${scope.database} of ` : '';
-        const problem = `${where}the store ${store.name} has ${counted(keys, 'key')}, and commands need an empty target`;
+        const problem = `${scope.describeKeys(keys)}, and commands need an empty target`;
         throw connection.failure(`${problem}; --overwrite deletes the keys`);
       }
       return new ReplayTarget(options, await loadDigests(), stores, keys > 0);
     });
+  }
+
+  /** Throws if the store may evict keys that a source with this policy keeps. */
+  checkPolicy(sourcePolicy: string | undefined): void {
+    const store = this.stores.find(({ name }) => name === this.scope.store)!;
+    if (this.options.allowEviction !== true) checkPolicy(store, sourcePolicy);
   }
 
   /** Whether the import itself needs the key, so that no flush of a share may remove it. */

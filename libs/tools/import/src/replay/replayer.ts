@@ -2,7 +2,16 @@
 import { assertNever, SLOT_COUNT } from '#libs/foundation/kernel';
 import { type CommandStreamReader, RdbError } from '#libs/protocol/rdb';
 import { Connection, counted, type Place, ToolError } from '#libs/tools/client';
-import { type Batch, EvictionWatch, type Job, KeyCopy, type RdbSource, type Source, totalKeys } from '#libs/tools/keys';
+import {
+  type Batch,
+  checkLibraries,
+  EvictionWatch,
+  type Job,
+  KeyCopy,
+  type RdbSource,
+  type Source,
+  totalKeys,
+} from '#libs/tools/keys';
 import { BatchWriter, MARKER_PREFIX, type Write, type WriteUnit } from './batch-writer.js';
 import { type EmptiedDocuments, ruleOfServer } from './emptied-documents.js';
 import { FIRST_MARKER, importClientName } from './import-traces.js';
@@ -46,6 +55,8 @@ export class Replayer {
     private readonly cutover: ReplayObserver | undefined,
   ) {
     this.writer = new BatchWriter(connection, job, `${MARKER_PREFIX}${share.index}`, target.scope.markerPlace);
+    // Of an append-only file, only the final state counts.
+    this.writer.dividesUnits = cutover === undefined;
     this.translator = new Translator(target, share, (text) => job.reporter.warn(text));
     this.evictions = new EvictionWatch(connection);
     const hasLibraries = share.index === 0 && target.options.skipFunctions !== true;
@@ -87,6 +98,9 @@ export class Replayer {
     const { scope, options, markers } = target;
     const sizes = (snapshot?.sizes ?? []).filter(({ place }) => scope.placeOf(place.database) !== undefined);
     const hasKeys = target.mayHaveKeys || markers.has(writer.marker);
+    const mayReplace = options.overwrite === true || options.continues === true;
+    if (this.libraries !== undefined && !mayReplace && target.libraryNames.size === 0)
+      await checkLibraries(connection, snapshot?.libraries ?? []);
     await this.libraries?.replaceAll(snapshot?.libraries ?? []);
     markers.add(writer.marker);
     this.cutover?.invalidate();

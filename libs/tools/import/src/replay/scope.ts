@@ -1,6 +1,6 @@
 /** Which databases of the source are replayed, and where they are in the target. */
 import { DATABASE_COUNT } from '#libs/foundation/kernel';
-import { type Place, ToolError } from '#libs/tools/client';
+import { counted, type Place, ToolError } from '#libs/tools/client';
 import { placesOf } from '#libs/tools/keys';
 
 export class Scope {
@@ -20,6 +20,12 @@ export class Scope {
   /** The place of the keys that record the position. The last database is the one least likely to be in use. */
   get markerPlace(): Place {
     return this.places.at(-1)!;
+  }
+
+  /** Says that the places have this many keys. */
+  describeKeys(keys: number): string {
+    const where = this.store === 'default' && this.database !== undefined ? `database ${this.database} of ` : '';
+    return `${where}the store ${this.store} has ${counted(keys, 'key')}`;
   }
 
   /** Returns undefined for a database that is left out. Throws for one that the target cannot hold. */

@@ -50,6 +50,7 @@ export async function openMemcachedSource(server: Server, options: MemcachedOpti
       identity: randomUUID(),
       sizes: [{ place: PLACE, keys }],
       libraries: [],
+      policy: 'allkeys-lru',
       expiryPrecisionMs: EXPIRY_PRECISION_MS,
       batches: () => batchesOf(client, file, options),
       close,

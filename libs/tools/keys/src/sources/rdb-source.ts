@@ -7,6 +7,9 @@ import { describeMissingWrites } from './aof-base.js';
 import { type Batch, MAX_BATCH_BYTES, MAX_BATCH_KEYS, type Source } from './source.js';
 
 const CHUNK_BYTES = 256 * 1024;
+/** A file cannot be read past a record of an unknown length, but a server sends each key by itself. */
+const UNREADABLE_ADVICE =
+  'import from a running server instead, without --follow; --skip-unsupported then leaves out the keys of unknown types';
 
 export interface OpenFile {
   readonly path: string;
@@ -89,6 +92,7 @@ export async function rdbSourceOf(file: OpenFile, options: SurveyOptions): Promi
     identity: file.path,
     sizes: [...counts].map(([database, keys]) => ({ place: { store: 'default', database }, keys })),
     libraries,
+    policy: reader.hasUsage ? 'allkeys-lru' : undefined,
     expiryPrecisionMs: 0,
     streamDatabase: reader.streamDatabase,
     server: reader.server,
@@ -154,6 +158,7 @@ function nextRecord(reader: RdbFileReader, path: string): RdbRecord | undefined 
   } catch (error) {
     if (!(error instanceof RdbError)) throw error;
     const key = reader.key === undefined ? '' : `, key ${keyText(reader.key)}`;
-    throw new ToolError(`${path}: at offset ${reader.offset}${key}: ${error.message}`);
+    const advice = error.fault === 'unsupported' ? `; ${UNREADABLE_ADVICE}` : '';
+    throw new ToolError(`${path}: at offset ${reader.offset}${key}: ${error.message}${advice}`);
   }
 }

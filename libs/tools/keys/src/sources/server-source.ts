@@ -86,6 +86,7 @@ export async function openRedisSource(server: Server, options: RedisSourceOption
       identity: JSON.stringify([layoutAtStart, parts.map(({ place }) => place.database)]),
       sizes: parts,
       libraries: await librariesIfAny(nodes[0], options.warn),
+      policy: await policyOf(nodes[0]),
       expiryPrecisionMs: hasExpireTime ? 0 : RELATIVE_EXPIRY_PRECISION_MS,
       async *batches(position) {
         yield* scanParts(parts, () => ({ ...HYPERCACHE_FETCH, readsPieces: isHyperCache, hasExpireTime }), position);
@@ -98,6 +99,12 @@ export async function openRedisSource(server: Server, options: RedisSourceOption
     close();
     throw error;
   }
+}
+
+/** Returns the server's `maxmemory-policy`, or undefined if it does not report one. */
+export async function policyOf(connection: Connection, place?: Place): Promise<string | undefined> {
+  const info = await connection.reply(['INFO', 'memory'], place);
+  return info instanceof RespError ? undefined : /^maxmemory_policy:(\S+)/m.exec(textOf(info))?.[1];
 }
 
 export async function librariesOf(connection: Connection): Promise<Uint8Array[]> {

@@ -16,6 +16,8 @@ export interface Source {
   readonly sizes: readonly { readonly place: Place; readonly keys: number }[];
   /** The code of each function library. */
   readonly libraries: readonly Uint8Array[];
+  /** Which keys the source may evict, as the name of a policy of Redis. Undefined if that is not known. */
+  readonly policy?: string | undefined;
   /** How far the expiries of two reads of an unchanged key can differ. */
   readonly expiryPrecisionMs: number;
   batches(position?: string): AsyncIterable<Batch>;

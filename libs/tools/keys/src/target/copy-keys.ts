@@ -1,8 +1,10 @@
 /** Copies batches to HyperCache. The next batch is read while the previous one is written, so at most two are in memory. */
+import { parseLibraryShebang } from '#libs/foundation/kernel';
 import type { RdbKey } from '#libs/protocol/rdb';
 import { type Connection, counted, keyAt, ToolError } from '#libs/tools/client';
 import type { Job } from '../job/job.js';
 import { MAX_LISTED_KEYS } from '../job/reporter.js';
+import { librariesIfAny } from '../sources/server-source.js';
 import type { Batch } from '../sources/source.js';
 import type { StoreFields } from '../job/store-definitions.js';
 import { EvictionWatch } from './eviction-watch.js';
@@ -85,6 +87,20 @@ export class KeyCopy {
 export function hasExpired({ expiresAtMs, value }: RdbKey, nowMs: number): boolean {
   const isOver = (timeMs: number): boolean => timeMs !== 0 && timeMs <= nowMs;
   return isOver(expiresAtMs) || (value.type === 'hash' && value.expiries.every(isOver));
+}
+
+/** Throws if one of the libraries would replace other code of the target. */
+export async function checkLibraries(target: Connection, libraries: readonly Uint8Array[]): Promise<void> {
+  if (libraries.length === 0) return;
+  const nameOf = (code: Uint8Array): string | undefined => {
+    const header = parseLibraryShebang(code);
+    return typeof header === 'string' ? undefined : header.name;
+  };
+  const existing = new Map((await librariesIfAny(target, () => undefined)).map((code) => [nameOf(code), code]));
+  const changed = libraries.find((code) => Buffer.compare(code, existing.get(nameOf(code)) ?? code) !== 0);
+  if (changed === undefined) return;
+  const advice = '--overwrite replaces it, and --skip-functions keeps it';
+  throw target.failure(`the function library ${nameOf(changed)} has other code than that of the source; ${advice}`);
 }
 
 export async function loadLibraries(target: Connection, libraries: readonly Uint8Array[]): Promise<void> {

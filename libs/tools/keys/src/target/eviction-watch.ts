@@ -1,11 +1,29 @@
-/** Detects evictions during a copy. A full store that may evict acknowledges every write, and drops other keys instead. */
+/** Guards a copy against evictions. A full store that may evict acknowledges every write, and drops other keys instead. */
 import { fieldsOf } from '#libs/protocol/rdb';
 import { type Connection, counted, ToolError } from '#libs/tools/client';
+import type { StoreFields } from '../job/store-definitions.js';
 
 const CHECK_INTERVAL_MS = 1_000;
 
 /** Keys that were written earlier may be gone. */
 export class StoreEvicts extends ToolError {}
+
+/** Whether one of Redis's policies evicts keys that another one keeps. An unknown policy counts as Redis's default. */
+export function evictsMore(policy = 'noeviction', than = 'noeviction'): boolean {
+  const reachOf = (name: string): number => ['volatile', 'allkeys'].indexOf(name.split('-')[0]);
+  return reachOf(policy) > reachOf(than);
+}
+
+/** Throws if the store may later evict keys that were safe in the source. */
+export function checkPolicy(store: StoreFields, sourcePolicy: string | undefined): void {
+  const policy = String(store['maxmemory_policy']);
+  if (!evictsMore(policy, sourcePolicy)) return;
+  const source = sourcePolicy === undefined ? 'is not known to be a cache' : `has the policy ${sourcePolicy}`;
+  const change = evictsMore(sourcePolicy) ? 'SCOPE volatile' : 'POLICY noeviction';
+  throw new ToolError(
+    `the store ${store.name} evicts keys (${policy}), but the source ${source}; run STORE ALTER ${store.name} ${change}, or pass --allow-eviction`,
+  );
+}
 
 export class EvictionWatch {
   /** The eviction count of each store before the first write to it. */
