@@ -111,6 +111,8 @@ export interface GatewayServices {
   };
   /** Writes checkpoints that include the client's earlier writes, and returns once they are durable. */
   readonly saves: { run(procedure: Procedure): Task };
+  /** Returns the name of Redis's RDB file, while the data folder of a standalone server has it. */
+  readonly staleRdbFile: (() => string | undefined) | undefined;
   /** Takes the cut of a backup, of all stores if none is given. */
   takeCut(caller: ProcedureCaller, storeIds: readonly number[]): Task<TakenCut>;
   /** Returns the reply to SYNC, or throws. The procedure's store then follows as an RDB file, and the connection is closed. */

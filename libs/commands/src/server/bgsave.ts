@@ -4,6 +4,7 @@ import type { GatewayContext } from '../context/gateway-context.js';
 import { fail } from '../context/replies.js';
 import { argumentIs } from '../arguments/request.js';
 import { beginCheckpoints } from './begin-checkpoints.js';
+import { checkNoStaleRdbFile, STALE_RDB_DIFFERENCE } from './stale-rdb-file.js';
 
 /**
  * BGSAVE [SCHEDULE]. In Redis, SCHEDULE waits for a log rewrite to end. In HyperCache, a rewrite and a save are the
@@ -17,16 +18,20 @@ export const bgsave = defineGatewayCommand({
   group: 'server',
   since: '1.0.0',
   summary: 'Starts a background checkpoint on every storage node.',
+  differences: STALE_RDB_DIFFERENCE,
   complexity: 'O(N) where N is the number of storage nodes.',
   arguments: [word('SCHEDULE', { optional: true, since: '3.2.2' })],
   run,
 });
 
-function run(context: GatewayContext): void {
+function run(context: GatewayContext<'staleRdbFile'>): void {
   const { request } = context;
   if (request.count > 2 || (request.count === 2 && !argumentIs(request, 1, 'schedule'))) {
     fail(context, 'SYNTAX');
     return;
   }
-  beginCheckpoints(context, 'Background saving started', 'ERR Background save already in progress');
+  const { services } = context;
+  beginCheckpoints(context, 'Background saving started', 'ERR Background save already in progress', () =>
+    checkNoStaleRdbFile(services),
+  );
 }

@@ -529,7 +529,7 @@ function wireServices(
   { questions, info, nodeStats, reports, scripts, clientPause }: Admin,
   { feeds, restores, relocations, keyMigrations }: LongRunning,
 ): GatewayServices {
-  const { rng, stopProcess } = base.ports;
+  const { rng, staleRdbFile, stopProcess } = base.ports;
   const { queries } = diagnostics;
   const clients = new ClientQueries({ ...base, queries, connections });
   const fetchStats = (waitsWhileBusy: boolean): Task<NodeStats> =>
@@ -562,6 +562,7 @@ function wireServices(
     replicaWaits: waits,
     logWaits: new LogWaits({ ...base, waits, logging: () => reports.logging() }),
     saves: new Saves(rng),
+    staleRdbFile,
     takeCut: (caller, storeIds) => takeCut(rng, caller, storeIds),
     rdbTransfers: new RdbTransfers({ ...base, connections, scope: () => base.port?.map?.advertised }),
     keyMigrations,

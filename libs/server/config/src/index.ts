@@ -40,3 +40,4 @@ export { clientAuthOf, TlsConfig, type TlsFilesConfig } from './sections/tls-con
 export { isMissingAddress, usableAddresses } from './machine/usable-addresses.js';
 export { configuredRules } from './sections/user-rules.js';
 export { clientsNeedLogin, needsTokenOrCertificate } from './sections/client-logins.js';
+export { DEFAULT_REDIS_FILES, type RedisFiles } from './redis/redis-files.js';

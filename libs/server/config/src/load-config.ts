@@ -17,6 +17,7 @@ import { usesTls } from './sections/nats-config.js';
 import { memoryWarnings, processMemoryWarnings } from './machine/machine-memory.js';
 import { combineSources } from './redis/combine.js';
 import type { RedisSource } from './redis/directives.js';
+import { redisFilesOf } from './redis/redis-files.js';
 import { reasonOf } from './sources/system-error.js';
 import { readTreeSource } from './sources/yaml-source.js';
 import { durableSettings } from './relations/store-relations.js';
@@ -47,7 +48,11 @@ export function loadConfig({ argv, env, role, commandName }: ConfigSources): Hyp
   const { enabled, dataDir } = config.persistence;
   // A folder from an earlier run may hold users and passwords, which must stay in force.
   const hasFolder = sources.layer.has(DATA_DIR) || existsSync(dataDir);
-  config.origin = { ...config.origin, isDiskless: role === 'standalone' && !enabled && !hasFolder };
+  config.origin = {
+    ...config.origin,
+    isDiskless: role === 'standalone' && !enabled && !hasFolder,
+    redisFiles: redisFilesOf(sources),
+  };
   return config;
 }
 

@@ -247,7 +247,7 @@ function lockWhileRunning({ lifecycle, config, timers }: ServiceContext, reserve
   const { dataDir } = config.persistence;
   let unlock = (): void => undefined;
   let watch: TimerHandle | undefined;
-  lifecycle.onStart('recover', 'data folder', async () => {
+  lifecycle.onStart('open-folder', 'data folder', async () => {
     unlock = lockDataFolder(dataDir);
     watch = reserve.start(timers);
   });

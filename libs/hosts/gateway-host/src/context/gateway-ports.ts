@@ -43,6 +43,8 @@ export interface GatewayPorts {
   /** Only in a standalone server, whose gateway and storage node must have the same object. */
   /** Only in a standalone server. */
   readonly gatewayAnswers?: GatewayAnswers | undefined;
+  /** Returns the name of Redis's RDB file, while the data folder of a standalone server has it. */
+  readonly staleRdbFile?: (() => string | undefined) | undefined;
   /** Connects to the target of MIGRATE. */
   readonly dialer?: Dialer | undefined;
   /** Begins the graceful stop of the process, for SHUTDOWN. */

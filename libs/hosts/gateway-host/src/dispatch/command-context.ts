@@ -88,7 +88,8 @@ export class CommandContext implements GatewayContext<ServiceName> {
   }
 
   get hasConnection(): boolean {
-    return !(this.session.socket instanceof InternalClient);
+    const { socket } = this.session;
+    return !(socket instanceof InternalClient) || socket.options.isConnection === true;
   }
 
   get isQueued(): boolean {

@@ -25,6 +25,8 @@ export interface ExecuteOptions {
   readonly isObserver?: boolean | undefined;
   /** The command is a step of another one that has begun, so CLIENT PAUSE holds it only if it writes. */
   readonly isNested?: boolean;
+  /** The caller keeps its session as a RESP client does, so it may use commands such as WATCH. */
+  readonly isConnection?: boolean;
   /** Returns the author of the command's changes. The same object should stand for the same client. */
   readonly client?: (() => ClientIdentity) | undefined;
   /** Limits the keys that HOTKEYS and HISTORY-SCAN list. The caller has checked all other rights itself. */

@@ -6,6 +6,7 @@ import { applyDefaultStore } from './default-store.js';
 import { Merge, type Sources } from './merge.js';
 import { isIgnored } from './names.js';
 import { checkProtectedMode } from './protected-mode.js';
+import { redisFilesOf } from './redis-files.js';
 import { directiveVerdict } from './run-time-directives.js';
 import { applySocket } from './socket.js';
 import { applyTls } from './tls.js';
@@ -81,7 +82,10 @@ function noteDatabases(merge: Merge): void {
 function warnOfRedisData(merge: Merge): void {
   const dir = merge.last('dir');
   if (dir === undefined) return;
-  const names = [merge.last('dbfilename')?.words[0] ?? 'dump.rdb', 'appendonlydir', 'appendonly.aof'];
-  const found = names.filter((name) => existsSync(join(dir.words[0], name)));
-  if (found.length > 0) merge.warnings.push(`dir: Redis's data (${found.join(', ')}) is not loaded (${dir.origin})`);
+  const { rdbFile, aofFolder, aofFile } = redisFilesOf(merge);
+  const found = [rdbFile, aofFolder, aofFile].filter((name) => existsSync(join(dir.words[0], name)));
+  if (found.length > 0)
+    merge.warnings.push(
+      `dir: Redis's data (${found.join(', ')}) is loaded only at the first start of a standalone server (${dir.origin})`,
+    );
 }

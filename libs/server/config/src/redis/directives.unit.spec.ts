@@ -261,7 +261,7 @@ describe('Redis directives', () => {
     folder.write('dump.rdb', '');
     expect(folder.warnings(conf(`appendonly no\nmaxmemory 8mb\ndir ${folder.path}`))).toEqual([
       expect.stringContaining('does not turn persistence off'),
-      expect.stringContaining('(dump.rdb) is not loaded'),
+      expect.stringContaining('(dump.rdb) is loaded only at the first start'),
     ]);
   });
 

@@ -32,7 +32,7 @@ A redis.conf is recognized by its content and follows Redis's quoting rules. Eac
 |---|---|
 | port | Sets \`network.resp_port\`; 0 picks a free port. Port 6380 needs another \`network.admin_port\` |
 | bind | Sets \`network.host\` |
-| dir | Sets \`persistence.data_dir\`. RDB and AOF files are not loaded |
+| dir | Sets \`persistence.data_dir\`. The first start of a standalone server [imports the RDB or AOF file](../guides/migration.md#start-in-rediss-folder) there |
 | unixsocket, unixsocketperm | Set \`network.unix_socket\` and its permissions. A relative path starts at \`dir\`. With \`port 0\`, no Redis TCP port is opened |
 | databases | There are always 16. A connection that selects a higher one below this number cannot read or write until a successful \`SELECT\` or \`RESET\` |
 | requirepass | Sets \`security.password\` |

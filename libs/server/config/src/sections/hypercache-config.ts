@@ -11,6 +11,7 @@ import { MemoryConfig } from './memory-config.js';
 import { LoggingConfig, PersistenceConfig } from './operations-config.js';
 import { RebalanceConfig } from './rebalance-config.js';
 import { RaftConfig } from './raft-config.js';
+import type { RedisFiles } from '../redis/redis-files.js';
 import { RepairConfig } from './repair-config.js';
 import { TransactionsConfig } from './transactions-config.js';
 import { ScriptsConfig } from './scripts-config.js';
@@ -125,6 +126,8 @@ export interface ConfigOrigin {
   readonly ignoredDirectives?: ReadonlyMap<string, string> | undefined;
   /** The number of databases that a Redis directive asks for, if it is more than there are. */
   readonly promisedDatabases?: number | undefined;
+  /** Where Redis would keep its data. Undefined for an embedded server, which has no directives. */
+  readonly redisFiles?: RedisFiles;
   /** Whether the server uses no data folder, and keeps even its stores' definitions, users and settings only in memory. */
   readonly isDiskless?: boolean;
   /** Warnings to log, such as an environment variable that looks like a setting but is not one. */

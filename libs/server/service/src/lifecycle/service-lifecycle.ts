@@ -6,9 +6,9 @@ import type { Logger } from '#libs/foundation/ports';
 
 /**
  * The startup order. Persisted state is recovered before other nodes expect heartbeats from this process, and hosts
- * subscribe before the first client can connect.
+ * subscribe, and have imported Redis's files, before the first client can connect.
  */
-export const START_PHASES = ['recover', 'start-hosts', 'open-listeners'] as const;
+export const START_PHASES = ['open-folder', 'recover', 'start-hosts', 'import', 'open-listeners'] as const;
 export type StartPhase = (typeof START_PHASES)[number];
 
 /**

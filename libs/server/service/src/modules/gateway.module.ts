@@ -15,6 +15,7 @@ import { addArchiveMetrics, addBackupAgeMetric } from '../metrics/backup-metrics
 import { addGatewayMetrics } from '../metrics/gateway-metrics.js';
 import { watchBufferGarbage } from '../memory/buffer-garbage.js';
 import { capabilitiesOf } from '../bus/compression.js';
+import { staleRdbFile } from '../data-folder/rdb-file.js';
 import { endWithoutId } from '../lifecycle/end-without-id.js';
 import { memberId } from '../bus/member-id.js';
 import { RespServer } from '../listeners/resp-server.js';
@@ -35,7 +36,11 @@ export class GatewayModule {}
 function makeGateway(context: ServiceContext): GatewayHost {
   const { lifecycle, health, metrics } = context;
   const commands = new CommandTable(ALL_COMMANDS);
-  const host = new GatewayHost(context, gatewayOptions(context), commands);
+  const host = new GatewayHost(
+    { ...context, staleRdbFile: () => staleRdbFile(context) },
+    gatewayOptions(context),
+    commands,
+  );
   host.onNewTable = (table) => {
     context.settings.follow(table.settings);
     context.compression?.follow(table);
