@@ -9,7 +9,8 @@ x-logging: &logging
   driver: json-file
   options: { max-size: 20m, max-file: '5' }
 
-x-service: &service
+x-service: &service # The images are not published, so a registry must not supply them. Compose builds a missing one.
+  pull_policy: never
   logging: *logging
   restart: unless-stopped
   stop_grace_period: 20s
@@ -76,11 +77,10 @@ x-coordinator: &coordinator
     HC_PARTITIONS: ${HC_PARTITIONS:-}
     HC_STORES: ${HC_STORES:-}
 
-# Only one service builds each image, because parallel builds of one tag can fail. The others must not look for it in a
-# registry, and docker-compose 1.29 builds in the order of the dependencies.
+# Only one service builds each image, because parallel builds of one tag can fail. docker-compose 1.29 builds in the
+# order of the dependencies.
 x-further-coordinator: &further-coordinator
   <<: *coordinator
-  pull_policy: never
   depends_on:
     <<: *needs-nats
     coordinator-1: { condition: service_started }
@@ -122,9 +122,23 @@ services:
     volumes:
       - ./infra/docker/watch-health.sh:/watch-health.sh:ro
       - ./infra/nats/nats.conf:/etc/nats/hypercache.conf:ro
+    # Docker passes the user's proxy to every container, and BusyBox's wget ignores no_proxy. `-Y off` turns the proxy off.
     healthcheck:
       test:
-        ['CMD', 'sh', '/watch-health.sh', 'wget', '-q', '-T', '2', '-O', '/dev/null', 'http://127.0.0.1:8222/healthz']
+        [
+          'CMD',
+          'sh',
+          '/watch-health.sh',
+          'wget',
+          '-Y',
+          'off',
+          '-q',
+          '-T',
+          '2',
+          '-O',
+          '/dev/null',
+          'http://127.0.0.1:8222/healthz',
+        ]
       interval: 2s
       timeout: 100s
       retries: 15
@@ -187,7 +201,6 @@ services:
 
   gateway-2:
     <<: *gateway
-    pull_policy: never
     depends_on:
       gateway: { condition: service_started }
     environment:
@@ -203,7 +216,6 @@ services:
   archiver:
     <<: *service
     image: hypercache/gateway
-    pull_policy: never
     init: true
     entrypoint:
       - sh
@@ -268,6 +280,7 @@ services:
     restart: unless-stopped
     logging: *logging
     environment:
+      NO_PROXY: prometheus,jaeger
       GF_AUTH_ANONYMOUS_ENABLED: 'true'
       GF_AUTH_ANONYMOUS_ORG_ROLE: Viewer
       GF_SECURITY_ADMIN_PASSWORD: ${GRAFANA_PASSWORD:-admin}

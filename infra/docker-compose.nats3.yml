@@ -17,7 +17,21 @@ x-nats: &nats
     - ./infra/nats/nats.conf:/etc/nats/nats.conf:ro
     - ./infra/nats/nats3.conf:/etc/nats/hypercache.conf:ro
   healthcheck:
-    test: ['CMD', 'sh', '/watch-health.sh', 'wget', '-q', '-T', '2', '-O', '/dev/null', 'http://127.0.0.1:8222/healthz']
+    test:
+      [
+        'CMD',
+        'sh',
+        '/watch-health.sh',
+        'wget',
+        '-Y',
+        'off',
+        '-q',
+        '-T',
+        '2',
+        '-O',
+        '/dev/null',
+        'http://127.0.0.1:8222/healthz',
+      ]
     interval: 2s
     timeout: 100s
     retries: 15

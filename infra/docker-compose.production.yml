@@ -61,7 +61,21 @@ x-nats: &nats
     - ./infra/docker/watch-health.sh:/watch-health.sh:ro
     - ./infra/nats:/etc/nats/cluster:ro
   healthcheck:
-    test: ['CMD', 'sh', '/watch-health.sh', 'wget', '-q', '-T', '2', '-O', '/dev/null', 'http://127.0.0.1:8222/healthz']
+    test:
+      [
+        'CMD',
+        'sh',
+        '/watch-health.sh',
+        'wget',
+        '-Y',
+        'off',
+        '-q',
+        '-T',
+        '2',
+        '-O',
+        '/dev/null',
+        'http://127.0.0.1:8222/healthz',
+      ]
     interval: 2s
     timeout: 100s
     retries: 15

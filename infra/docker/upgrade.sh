@@ -26,7 +26,7 @@ check_nats_logins() {
   done
 }
 
-wait_for_nats_server() { wait_until "$1" wget -q -O /dev/null http://127.0.0.1:8222/healthz; }
+wait_for_nats_server() { wait_until "$1" wget -Y off -q -O /dev/null http://127.0.0.1:8222/healthz; }
 
 # Compose leaves a container alone if its image and settings are current.
 update_service() { compose up -d --no-deps "$(label_of "$1" service)"; }

@@ -1,8 +1,8 @@
 # See docs/operations/kubernetes.md. values.schema.json lists the allowed values.
 
 image:
-  # The images are <repository>/coordinator, <repository>/storage-node and <repository>/gateway.
-  repository: hypercache
+  # Required: where you have pushed <repository>/coordinator, <repository>/storage-node and <repository>/gateway.
+  repository: ''
   # The chart's appVersion if empty. A role's imageTag overrides it.
   tag: ''
   # Each role has its own image. A digest (sha256:...) replaces its tag. For NATS, put the digest into nats.image.

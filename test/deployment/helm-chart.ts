@@ -14,8 +14,9 @@ type Texts = Record<string, string>;
 /** Helm 3.14 or newer. */
 const HELM = findProgram('helm').path;
 
-export function helm(folder: string, command: readonly string[], values: object): Program['exited'] {
-  writeFileSync(join(folder, 'values.json'), JSON.stringify(values));
+export function helm(folder: string, command: readonly string[], values: Manifest): Program['exited'] {
+  const image = { repository: 'hypercache', ...values['image'] };
+  writeFileSync(join(folder, 'values.json'), JSON.stringify({ ...values, image }));
   const args = [...command, join(ROOT, 'infra/helm'), '--namespace', 'cache', '--values', 'values.json'];
   return runProgram([HELM, ...args], folder, { KUBECONFIG: '/dev/null' });
 }

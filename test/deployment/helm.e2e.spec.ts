@@ -282,6 +282,7 @@ describe('the Helm chart', () => {
 
   it.each([
     [{ podLabels: { 'app.kubernetes.io/name': 'other' } }, 'app.kubernetes.io/name'],
+    [{ image: { repository: undefined } }, 'set image.repository'],
     [{ image: { digest: { gateway: 'latest' } } }, 'digest'],
     [{ image: PLATFORM_VALUES.image, gateway: { imageTag: 'next' } }, 'change or remove the digest'],
     [{ gateway: { service: { loadBalancerSourceRanges: ['10.0.0.0/8'] } } }, 'type: LoadBalancer'],

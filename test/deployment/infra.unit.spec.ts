@@ -1,5 +1,6 @@
 // Checks that the container, Prometheus and Grafana files agree with the code on the names of settings, metrics and
 // files.
+import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { subjectsOf } from '#libs/protocol/wire';
 import { join } from 'node:path';
@@ -81,9 +82,21 @@ describe('containers', () => {
     expect(programs.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
   });
 
-  it('never pull an image that another service builds', () => {
-    const users = services.filter((service) => roleOf(service) !== undefined && service.build === undefined);
-    expect(users.map((service) => service.pull_policy)).toEqual(['never', 'never', 'never', 'never']);
+  it('never pull an image of this project', () => {
+    const own = services.filter((service) => roleOf(service) !== undefined);
+    expect(own.map((service) => service.pull_policy)).toEqual(Array(7).fill('never'));
+  });
+
+  it("check the health of NATS without the user's proxy", () => {
+    const checks = services.map(({ healthcheck }) => [healthcheck?.test].flat().join(' '));
+    const calls = [...checks, readText('infra/docker/upgrade.sh')].flatMap((text) => text.match(/wget .*/g) ?? []);
+    expect(calls.length).toBeGreaterThanOrEqual(4);
+    expect(calls.filter((call) => !call.startsWith('wget -Y off '))).toEqual([]);
+  });
+
+  it('get scripts with LF from a checkout that prefers CRLF', () => {
+    const args = ['-c', 'core.autocrlf=true', 'cat-file', '--filters', 'HEAD:infra/docker/watch-health.sh'];
+    expect(execFileSync('git', args, { cwd: ROOT, encoding: 'utf8' })).toMatch(/^#![^\r]+$/);
   });
 
   it('rotate their logs', () => {

@@ -124,6 +124,7 @@ describe('the chart on Kubernetes', () => {
       });
       execFileSync('tar', ['-xf', 'chart.tar'], { cwd: folder });
       await helm('install', join(folder, 'infra/helm'), ['--create-namespace'], {
+        image: { repository: 'hypercache' },
         storage: { minReadySeconds: MIN_READY_SECONDS },
       });
       await waitFor('all pods are ready', () => expect(readyPods()).toHaveLength(11));

@@ -1,5 +1,8 @@
 {{- /* Constraints between values, which the schema cannot express. */}}
 {{- $nats := .Values.nats }}
+{{- if not .Values.image.repository }}
+{{- fail "set image.repository: the images are not published, so push them with scripts/deploy.sh images" }}
+{{- end }}
 {{- /* Kubernetes cannot create the pods of a StatefulSet whose name exceeds 52 characters. */}}
 {{- if gt (len (include "hypercache.roleName" (list . "coordinator"))) 52 }}
 {{- fail "the release name is too long: use at most 29 characters" }}
