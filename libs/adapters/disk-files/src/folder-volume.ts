@@ -1,7 +1,7 @@
 /** The file system of a data folder, and the folder's ballast file. */
 import { appendFileSync, statfsSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Volume, VolumeSize } from '#libs/foundation/ports';
+import { type Volume, type VolumeSize, volumeSizeOf } from '#libs/foundation/ports';
 
 export class FolderVolume implements Volume {
   private readonly ballastPath: string;
@@ -12,8 +12,8 @@ export class FolderVolume implements Volume {
 
   measure(): VolumeSize | undefined {
     try {
-      const { bavail, blocks, bsize } = statfsSync(this.folder);
-      return blocks === 0 ? undefined : { freeBytes: bavail * bsize, capacityBytes: blocks * bsize };
+      const size = volumeSizeOf(statfsSync(this.folder));
+      return size.capacityBytes === 0 ? undefined : size;
     } catch {
       return undefined;
     }

@@ -26,7 +26,7 @@ export {
   type DiskOpenOptions,
   failWith,
 } from './disk.js';
-export type { DiskSpace, Volume, VolumeSize } from './volume.js';
+export { type DiskSpace, type Volume, type VolumeSize, volumeSizeOf } from './volume.js';
 export { checkDiskPath } from './disk-path.js';
 export { inTurn, type DiskStep } from './disk-steps.js';
 export { ForwardingBus } from './forwarding-bus.js';

@@ -13,6 +13,20 @@ export interface VolumeSize {
   readonly capacityBytes: number;
 }
 
+/** The result of `statfs`. Only recent versions of Node report `frsize`. */
+interface BlockCounts {
+  readonly bavail: number;
+  readonly blocks: number;
+  readonly bsize: number;
+  readonly frsize?: number;
+}
+
+/** Blocks are counted in `frsize`. `bsize` is the preferred size of a transfer, which on virtiofs is 256 times as large. */
+export function volumeSizeOf({ bavail, blocks, bsize, frsize }: BlockCounts): VolumeSize {
+  const blockBytes = frsize || bsize;
+  return { freeBytes: bavail * blockBytes, capacityBytes: blocks * blockBytes };
+}
+
 /** The space of a data folder, as hosts see it. Both sizes are 0 while they are unknown. */
 export interface DiskSpace extends VolumeSize {
   /** Whether files that are kept only for convenience should be deleted. */

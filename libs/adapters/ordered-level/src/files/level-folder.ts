@@ -2,6 +2,7 @@
 import { mkdir, open, readdir, readFile, rename, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { unlessMalformed } from '#libs/foundation/kernel';
+import { volumeSizeOf } from '#libs/foundation/ports';
 import { decodeManifest, encodeManifest, type Manifest } from './manifest-file.js';
 
 /** LevelDB deletes a file of this name when it opens. */
@@ -27,8 +28,7 @@ export class LevelFolder {
 
   async freeBytes(): Promise<number> {
     await mkdir(this.path, { recursive: true });
-    const { bavail, bsize } = await statfs(this.path);
-    return bavail * bsize;
+    return volumeSizeOf(await statfs(this.path)).freeBytes;
   }
 
   read(name: string): Promise<Buffer | undefined> {
