@@ -11,6 +11,8 @@ import type { NatsConnection } from '@nats-io/transport-node';
 
 export interface ClientInternals {
   readonly connected: boolean;
+  /** The server's latest INFO. */
+  readonly info: { readonly max_payload: number } | undefined;
   /** Encoded and not yet handed to the socket. */
   outbound: { size(): number; fill(bytes: Uint8Array): void; reset(): void };
   /** The numbers of received and published messages. */
@@ -21,7 +23,13 @@ export interface ClientInternals {
   /** With `isStale`, too many pings are unanswered, and `cancel` also disconnects. */
   readonly heartbeats: { interval: number; start(): void; cancel(isStale?: boolean): void };
   /** `resolves` has the addresses of an entry that is a host name. */
-  readonly servers: { length(): number; getCurrentServer(): { readonly resolves?: readonly ServerAddress[] } };
+  readonly servers: {
+    /** The host name of the last server that was reached by name with TLS, or an empty string. */
+    tlsName: string;
+    length(): number;
+    getServers(): readonly ListedServer[];
+    getCurrentServer(): { readonly resolves?: readonly ServerAddress[] };
+  };
   /** Each `dial` reads its timeout from here. */
   readonly options: { timeout: number };
   /** Resolves one entry of the server list, and calls `dial` for its addresses until one succeeds. */
@@ -43,10 +51,19 @@ interface ServerAddress {
   readonly port: number;
 }
 
+interface ListedServer extends ServerAddress {
+  readonly listen: string;
+  /** Whether another server has announced this one. */
+  readonly gossiped: boolean;
+  /** The name that the certificate must cover, if `hostname` is an IP address. */
+  tlsName: string;
+}
+
 export function clientInternals(connection: NatsConnection): ClientInternals {
   const internals = (connection as unknown as { protocol?: Partial<ClientInternals> }).protocol;
   if (
     typeof internals?.connected !== 'boolean' ||
+    typeof internals.info?.max_payload !== 'number' ||
     typeof internals.outbound?.size !== 'function' ||
     typeof internals.outbound.reset !== 'function' ||
     typeof internals.outbound.fill !== 'function' ||
@@ -54,6 +71,8 @@ export function clientInternals(connection: NatsConnection): ClientInternals {
     typeof internals.heartbeats.cancel !== 'function' ||
     typeof internals.heartbeats.interval !== 'number' ||
     typeof internals.servers?.length !== 'function' ||
+    typeof internals.servers.tlsName !== 'string' ||
+    typeof internals.servers.getServers !== 'function' ||
     typeof internals.servers.getCurrentServer !== 'function' ||
     typeof internals.options?.timeout !== 'number' ||
     typeof internals._doDial !== 'function' ||
@@ -76,4 +95,9 @@ export function clientInternals(connection: NatsConnection): ClientInternals {
 /** Returns the published bytes that the operating system has not accepted yet. */
 export function pendingBytes(internals: ClientInternals): number {
   return internals.outbound.size() + (internals.transport.socket?.writableLength ?? 0);
+}
+
+/** Returns the list of servers. Unlike {@link clientInternals}, it also works while the connection is down. */
+export function serverList(connection: NatsConnection): ClientInternals['servers'] {
+  return (connection as unknown as { protocol: ClientInternals }).protocol.servers;
 }

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer, type Socket } from 'node:net';
+import { connect as connectSocket, createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { mock } from 'node:test';
@@ -151,6 +151,41 @@ describe('nats bus: a server outage', () => {
     await until(() => bus.status === 'connected' && bus.maxPayloadBytes === 200_000, 'the new limit');
     expect(bus.publish('x', new Uint8Array(150_000))).toBe(true);
     await bus.flush();
+  });
+
+  it("adopts an account's lower limit, which arrives after the handshake", async () => {
+    const server = await start(
+      'accounts { A { users: [{ user: u, password: p }], limits { max_payload: 50000 } } }\nno_auth_user: u',
+    );
+    let release: (() => void) | undefined;
+    // The proxy holds back everything behind the first PONG.
+    const proxy = createServer((client) => {
+      const upstream = connectSocket(server.port, '127.0.0.1');
+      for (const socket of [client, upstream]) socket.on('error', () => undefined);
+      client.pipe(upstream);
+      upstream.on('data', function forward(chunk: Buffer) {
+        const end = chunk.indexOf('PONG\r\n') + 6;
+        client.write(end < 6 ? chunk : chunk.subarray(0, end));
+        if (end < 6) return;
+        upstream.off('data', forward).pause();
+        release = () => {
+          client.write(chunk.subarray(end));
+          upstream.pipe(client);
+        };
+      });
+    });
+    await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve));
+    cleanups.push(async () => void proxy.close());
+    const { port } = proxy.address() as { port: number };
+    const { bus, changes } = await open(server, { servers: [`127.0.0.1:${port}`], maxSplitBytes: 100_000 });
+    release?.();
+    await bus.flush();
+    expect(bus.maxPayloadBytes).toBe(50_000);
+    const sizes: number[] = [];
+    bus.subscribe('large', ({ payload }) => sizes.push(payload.length));
+    expect(bus.publish('large', new Uint8Array(80_000))).toBe(true);
+    await until(() => sizes.length > 0, 'the message');
+    expect([sizes, changes]).toEqual([[80_000], []]);
   });
 
   it('moves to another server of its list', async () => {

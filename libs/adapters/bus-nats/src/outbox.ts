@@ -30,8 +30,7 @@ interface HeldMessage {
 }
 
 export class Outbox {
-  /** The limit announced by the current server, or by the last server while disconnected. */
-  maxPayloadBytes = 0;
+  private lastMaxPayloadBytes = 0;
   private internals: ClientInternals;
   /** Undefined while messages are sent directly. */
   private held: HeldMessage[] | undefined;
@@ -45,6 +44,16 @@ export class Outbox {
   ) {
     this.internals = clientInternals(connection);
     this.resume();
+  }
+
+  /**
+   * The limit announced by the current server, or by the last server while disconnected. It is read at each use, because an
+   * account's lower limit arrives in a second INFO after the handshake.
+   */
+  get maxPayloadBytes(): number {
+    const { connected, info } = this.internals;
+    if (connected && info !== undefined) this.lastMaxPayloadBytes = info.max_payload;
+    return this.lastMaxPayloadBytes;
   }
 
   get isConnected(): boolean {
@@ -92,7 +101,7 @@ export class Outbox {
     if (connection !== this.connection) this.internals = clientInternals(connection);
     this.connection = connection;
     if (!this.isConnected) return;
-    this.maxPayloadBytes = connection.info?.max_payload ?? this.maxPayloadBytes;
+    this.lastMaxPayloadBytes = this.maxPayloadBytes;
     for (const { subject, payload, replyTo, headers } of this.takeHeld()) {
       if (this.accept(subject, payload, replyTo, headers) !== undefined) this.parts.traffic.dropped++;
     }

@@ -3,8 +3,9 @@
  * drops the messages in flight, so the bus opens a second connection and uses both for a moment.
  */
 import { setTimeout as wait } from 'node:timers/promises';
-import { connect, type NatsConnection, type NodeConnectionOptions } from '@nats-io/transport-node';
+import type { NatsConnection, NodeConnectionOptions } from '@nats-io/transport-node';
 import { isOpen, type LastingSubscriptions } from './lasting-subscriptions.js';
+import { connectToListed, inheritServers } from './listed-servers.js';
 import type { Outbox } from './outbox.js';
 
 const MOVE_TIMES = {
@@ -88,23 +89,33 @@ export class ServerMove {
   }
 
   private async run(): Promise<void> {
-    const { client, outbox, subscriptions } = this.parts;
+    const { outbox, subscriptions } = this.parts;
     while (this.isToLeave(outbox.connection)) {
       const old = outbox.connection;
       const { times, preferred } = this.leaving.get(old) as Departure;
       subscriptions.expectOverlap();
       await this.pause(times.recordMs);
       if (!this.isToLeave(old)) return subscriptions.stopFiltering();
-      // The old server stays in the list for later. It is either tried after the preferred one, or accepts no connections.
-      const servers = old.getServers().map(({ listen }) => listen);
-      const order =
-        preferred === undefined ? { servers } : { servers: [...new Set([preferred, ...servers])], noRandomize: true };
-      const next = await connect({ ...client, ...order }).catch(() => undefined);
+      const next = await this.connectElsewhere(old, preferred);
       if (next === undefined) await this.pause(times.retryMs);
       else if (this.isToLeave(old)) await this.replace(old, next, times);
       else await next.close();
       subscriptions.stopFiltering();
     }
+  }
+
+  /** The old server is tried last. It is slow or accepts no connections, but stays in the list for later. */
+  private async connectElsewhere(old: NatsConnection, preferred?: string): Promise<NatsConnection | undefined> {
+    const own = old.getServer();
+    const others = old.getServers().flatMap(({ listen }) => (listen === own ? [] : [listen]));
+    for (const address of new Set([preferred ?? others[0] ?? own, ...others, own])) {
+      if (!this.isToLeave(old)) return undefined;
+      const next = await connectToListed(old, address, this.parts.client);
+      if (next === undefined) continue;
+      inheritServers(next, old);
+      return next;
+    }
+    return undefined;
   }
 
   private async replace(old: NatsConnection, next: NatsConnection, times: MoveTimes): Promise<void> {

@@ -4,7 +4,8 @@
  * current server and to others, at the same time.
  */
 import { setTimeout as wait } from 'node:timers/promises';
-import { connect, type NatsConnection, type NodeConnectionOptions } from '@nats-io/transport-node';
+import type { NatsConnection, NodeConnectionOptions } from '@nats-io/transport-node';
+import { connectToListed } from './listed-servers.js';
 import { within } from './server-move.js';
 
 export const SLOW_PING_MS = 100;
@@ -77,13 +78,12 @@ export class SlowServerWatch {
       .filter((server) => server !== own)
       .slice(0, MAX_COMPARED_OTHERS);
     const open = (server: string): Promise<NatsConnection | undefined> =>
-      connect({
+      connectToListed(connection(), server, {
         ...client,
-        servers: [server],
         name: `${client.name}-probe`,
         reconnect: false,
         ignoreClusterUpdates: true,
-      }).catch(() => undefined);
+      });
     const probes = await Promise.all([own, ...others].map(open));
     const [ownMs, ...othersMs] = await Promise.all(probes.map(timeLostMs));
     if (this.isStopped || connection().getServer() !== own || ownMs < MIN_LOST_MS) return;

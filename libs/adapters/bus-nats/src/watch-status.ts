@@ -1,6 +1,7 @@
 import { errors, type NatsConnection } from '@nats-io/transport-node';
 import type { BusStatus } from '#libs/foundation/ports';
 import { clientInternals } from './client-internals.js';
+import { nameAnnouncedServers } from './listed-servers.js';
 import type { NatsErrorKind, NatsOptions } from './nats-options.js';
 import { takeOverStaleCheck } from './silent-server.js';
 
@@ -28,6 +29,7 @@ async function follow(connection: NatsConnection, failoverPingMs: number, listen
     if (internals.connected) heartbeats.start();
   };
   choosePingInterval();
+  nameAnnouncedServers(connection);
   let messagesAtPing = 0;
   // The reply to a ping can wait behind a backlog in either direction. Arriving messages also prove that the server is alive.
   const isAlive = (): boolean => connection.stats().inMsgs > messagesAtPing && internals.connected;
@@ -44,6 +46,7 @@ async function follow(connection: NatsConnection, failoverPingMs: number, listen
         listener.onLameDuck(status.server);
         break;
       case 'update':
+        nameAnnouncedServers(connection);
         choosePingInterval();
         break;
       case 'ping':
