@@ -138,6 +138,7 @@ security: # Authentication at the gateway
   # users: [] # Additional users, each with name, password or login, and optional rules. Default: none.
   # rest_tokens: [] # Bearer tokens that REST accepts, each with all rights. If there are any, every REST request needs a login. Default: none.
   rest_open: false # Serves REST requests without credentials as the user default, even if that user needs a password. Cannot be combined with security.rest_tokens.
+  # protected_mode: false # Refuses Redis and REST clients from other machines while the user default needs no password. Default: on if the directive bind is given and HC_HOST, which the images set, is not.
 
 sentinel: # Discovery for clients that are configured for Redis Sentinel
   # master_names: [] # Master names that clients may ask for, such as mymaster. All name the same gateway. Setting one opens the Sentinel port. Default: none: no Sentinel port.
@@ -150,7 +151,7 @@ sentinel: # Discovery for clients that are configured for Redis Sentinel
 
 http: # Browser access to the HTTP ports
   # allowed_origins: [] # Origins of web pages that may call REST. They get CORS headers; other origins are refused. Default: none.
-  # allowed_hosts: [] # Additional names that the Host header may have where no login is required, or * for any. The header is checked when listening on loopback; if this is set, REST checks it on every address. Default: none: only addresses, localhost and the names of this node.
+  # allowed_hosts: [] # Additional names that the Host header may have where no login is required, or * for any. Default: none: only addresses, the names of this node, names without a dot, and names that end in .localhost, .local, .internal or .svc.
   console: true # Serves the web console at /console.
   # trace_url: '' # Where the web console links to for a trace, such as http://localhost:16686/trace/{trace_id} for Jaeger. Default: none: the console shows trace ids without links.
 
@@ -226,13 +227,13 @@ tracing: # OpenTelemetry tracing
   # samples_per_second: 10 # Maximum operations traced per second. Default: 10; 500 if tracing.sampler is set.
   # service_name: '' # Service name in traces. It overrides service.name in the resource attributes. Default: hypercache-<role>.
   # resource_attributes: [] # Attributes that describe this process in traces. Default: none.
-  include_keys: false # Adds a request's first key to its span. Keys often hold personal data. The log lines of a sampled request have the key unless logging.include_keys is off.
+  include_keys: false # Adds a request's first key to its span. Keys often hold personal data.
   slow_per_second: 10 # Maximum traces per second and gateway of requests that enter the slow log without having been sampled.
 
 logging: # Log levels
   # level: INFO # Minimum level that is logged. Default: INFO; WARN in standalone.
   # components: {} # Levels of individual components, such as RAFT: DEBUG. Default: none.
-  include_keys: true # Adds a request's first key to its log lines, which a sampled request has at INFO. Keys often hold personal data.
+  # include_keys: false # Adds a request's first key to its log lines, which a sampled request has at INFO. Keys often hold personal data. Default: only while debug.enabled is on.
 
 debug: # Extra logging for troubleshooting
   enabled: false # Whether debug.components log at debug.level.

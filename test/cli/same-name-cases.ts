@@ -19,7 +19,7 @@ export function describeSecondCluster(first: ClusterScript): void {
     afterAll(() => gateway?.kill());
 
     it('is refused by the script, with the reason', async () => {
-      const { code, stderr } = await runClusterScript(SIZES, { NATS_URL: natsUrl });
+      const { code, stderr } = await runClusterScript(SIZES, { NATS_URL: natsUrl, ...first.natsLogin });
       expect(code).toBe(1);
       expect(stderr).toContain('there is another cluster with this name');
       expect(stderr).toContain('(cluster.name is --name of npm run cluster)');
@@ -28,6 +28,7 @@ export function describeSecondCluster(first: ClusterScript): void {
     it('has gateways that write nothing into the first', async () => {
       const environment = {
         NATS_URL: natsUrl,
+        ...first.natsLogin,
         HC_CLUSTER_ID: randomBytes(16).toString('hex'),
         HC_NODE_ID: 'gateway-1',
       };

@@ -77,7 +77,7 @@ describe('the developer tools on a running cluster', () => {
   }, 120_000);
 
   it('decodes the traffic of writes without their values', async () => {
-    const frames = start('frames', '>', '--nats-servers', cluster.state().natsUrl!);
+    const frames = start('frames', '>', '--data-dir', cluster.folder);
     await until('the watch is active', () => frames.result.stderr.includes('Watching'), 30_000);
     await write('watched');
     await write('large', VALUE.repeat(200_000));

@@ -43,6 +43,7 @@ describe('two gateways on one port', () => {
     const common = ['--nats-servers', String(cluster.state().natsUrl), '--data-dir', join(cluster.folder, 'extra')];
     const ports = ['--resp-port', String(port()), '--http-port', '0', '--admin-port', '0'];
     const child = spawn(process.execPath, serviceArguments('gateway', [...common, ...ports, ...flags]), {
+      env: { ...process.env, ...cluster.natsLogin },
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
     });
     watchForCrashes(child);

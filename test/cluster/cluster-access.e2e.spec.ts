@@ -20,7 +20,7 @@ const STREAM = 'HC_hypercache_changes';
 let cluster = new ClusterScript();
 const fileOf = (name: string) => join(cluster.folder, name);
 const passwordOf = (user: string) => readFileSync(fileOf(`nats-${user}.password`), 'utf8').trim();
-const port = () => cluster.state().processes.find(({ id }) => id === 'gateway-1')!.ports.resp;
+const port = (gateway = 'gateway-1') => cluster.state().processes.find(({ id }) => id === gateway)!.ports.resp;
 const nats = (login = {}) => connect({ servers: cluster.state().natsUrl!, reconnect: false, ...login });
 const redis = (password: string, ...words: string[]) =>
   withRaw(port(), async (raw) => {
@@ -46,12 +46,13 @@ describe('a cluster without a configured password', () => {
   afterAll(() => cluster.stop('SIGTERM'), LIMIT_MS);
 
   it(
-    'leaves NATS open, which doctor reports once clients need a login',
+    'requires a NATS login, so that a password that is set later protects the entries',
     async () => {
-      await (await nats()).close();
-      expect(await redis('any', 'INFO', 'hypercache')).toContain('nats_bypasses_login:0');
-      expect(await redis('any', 'ACL', 'SETUSER', 'default', '>old')).toBe('OK');
-      expect(await accessFindings('old')).toMatchObject([{ code: 'nats-open', severity: 'warning' }]);
+      expect(await redis('any', 'CONFIG', 'SET', 'requirepass', 'old')).toBe('OK');
+      await expect(nats()).rejects.toThrow(/authorization/i);
+      const frames = ['frames', '--values', '--count', '1', '--nats-servers', cluster.state().natsUrl!];
+      expect(await hypercache(...frames)).toContain('refused the credentials');
+      expect(await accessFindings('old')).toEqual([]);
     },
     LIMIT_MS,
   );
@@ -67,8 +68,18 @@ describe('the same cluster with a password in its file', () => {
       sentinel: { master_names: ['main'], port: sentinelPort },
     };
     writeFileSync(fileOf('settings.json'), JSON.stringify(settings));
+    writeFileSync(fileOf('users.acl'), 'user app on >one ~* +get\nuser gone on >one\n');
     cluster = new ClusterScript(cluster.folder);
-    await cluster.start([...FLAGS, '--gateways', '2', '--', '--config', fileOf('settings.json')]);
+    await cluster.start([
+      ...FLAGS,
+      '--gateways',
+      '2',
+      '--',
+      '--config',
+      fileOf('settings.json'),
+      '--aclfile',
+      fileOf('users.acl'),
+    ]);
   }, LIMIT_MS);
 
   it(
@@ -84,15 +95,46 @@ describe('the same cluster with a password in its file', () => {
   );
 
   it(
-    'names the command that applies the overridden password',
+    'prefers that password to the earlier one, and names the command that ends a later override',
     async () => {
+      expect(String(await redis('old', 'PING'))).toContain('NOAUTH');
+      expect(await redis('new', 'CONFIG', 'SET', 'requirepass', 'later')).toBe('OK');
       const command = 'ACL SETUSER default resetpass >PASSWORD';
-      expect(await accessFindings('old')).toMatchObject([
+      expect(await accessFindings('later')).toMatchObject([
         { code: 'user-overridden', action: expect.stringContaining(command) },
       ]);
-      expect(cluster.logOf('gateway-1')).toContain(command);
-      expect(await redis('old', ...command.replace('PASSWORD', 'new').split(' '))).toBe('OK');
+      expect(await redis('later', ...command.replace('PASSWORD', 'new').split(' '))).toBe('OK');
       expect(await accessFindings('new')).toEqual([]);
+    },
+    LIMIT_MS,
+  );
+
+  it(
+    'applies ACL LOAD and ACL DELUSER at the other gateway too',
+    async () => {
+      const expectLogins = (expected: string[]) =>
+        eventually('the other gateway follows', () =>
+          withRaw(port('gateway-2'), async (raw) => {
+            const accepted: string[] = [];
+            for (const login of ['app one', 'app two', 'app three', 'gone one', 'extra one'])
+              if ((await raw.run('AUTH', ...login.split(' '))) === 'OK') accepted.push(login);
+            expect(accepted).toEqual(expected);
+          }),
+        );
+      const acl = (line: string) => redis('new', 'ACL', ...line.split(' '));
+      expect([await acl('SETUSER app resetpass >two'), await acl('SETUSER extra on >one')]).toEqual(['OK', 'OK']);
+      await expectLogins(['app two', 'gone one', 'extra one']);
+      writeFileSync(fileOf('users.acl'), 'user app on >three ~* +get\n');
+      expect(await acl('LOAD')).toBe('OK');
+      await expectLogins(['app three']);
+      expect([await acl('SETUSER extra on >one'), await acl('SAVE'), await acl('DELUSER app extra')]).toEqual([
+        'OK',
+        'OK',
+        2,
+      ]);
+      await expectLogins([]);
+      expect(await acl('LOAD')).toBe('OK');
+      await expectLogins(['app three', 'extra one']);
     },
     LIMIT_MS,
   );

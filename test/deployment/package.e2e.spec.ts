@@ -537,7 +537,7 @@ describe('the installed cluster', () => {
     async () => {
       const url = ['--url', `http://127.0.0.1:${state().processes.find(({ role }) => role === 'gateway').ports.http}`];
       expect(await redis('CONFIG', 'SET', 'debug.performance_profiling', 'yes')).toBe('OK');
-      expect(await hypercache('frames', '>', '--count', '5', '--nats-servers', state().natsUrl)).toContain('subject=');
+      expect(await hypercache('frames', '>', '--count', '5', '--data-dir', 'cluster')).toContain('subject=');
       await expect(hypercache('recover', '--data-dir', 'cluster')).rejects.toThrow('have a quorum');
       await hypercache('profile', 'cpu', '--seconds', '1', '--output', 'profile.json', ...url);
       expect(readJson('profile.json').nodes[0].callFrame.functionName).toBe('(root)');

@@ -254,6 +254,7 @@ describe('the trace of a replicated write', () => {
         expect(await raw.run('ACL', 'SETUSER', 'ada', 'on', '>hunter2', '~*', '+@all')).toBe('OK');
         expect(await raw.run('CONFIG', 'SET', 'requirepass', 'hunter2')).toBe('OK');
         expect(await raw.run('AUTH', 'hunter2')).toBe('OK');
+        expect(await raw.run('INFO', 'hypercache')).toContain('nats_bypasses_login:1');
         const headers = { authorization: `Basic ${btoa('ada:hunter2')}` };
         await rest(gateway().ports.httpPort, 'PUT', keyPath('k'), { body: 'hunter2', headers });
         await rest(gateway().ports.httpPort, 'GET', keyPath('k'), { headers: { authorization: 'Bearer hunter2' } });

@@ -59,6 +59,11 @@ export class ClusterScript {
 
   constructor(readonly folder = temporaryFolder()) {}
 
+  /** The variables with which another process logs in to this cluster's NATS. */
+  get natsLogin(): Record<string, string> {
+    return { HC_NATS_USER: 'services', HC_NATS_PASSWORD_FILE: join(this.folder, 'nats-services.password') };
+  }
+
   /** Returns once the cluster is ready. */
   async start(args: readonly string[]): Promise<void> {
     await this.run(args, /^Try: /m);

@@ -105,7 +105,11 @@ export type {
   KnownUser,
   RuntimeSettings,
   SettingsPlan,
+  UserChange,
+  UserFilePlan,
+  UserStorage,
 } from './context/gateway-context.js';
+export { aclLine } from './acl/acl-list.js';
 export type {
   GatewayServices,
   NearFilterFigures,

@@ -10,7 +10,7 @@ const NATS_OPEN: Finding = {
   severity: 'warning',
   code: 'nats-open',
   problem: 'Clients need a login and NATS does not, so anyone who reaches NATS can read and change all data.',
-  action: 'Give NATS a login. "hypercache cluster" generates one when it starts with a configured password.',
+  action: 'Give NATS a login, such as the users in infra/nats/nats-users.conf.',
   runbook: RUNBOOKS.natsLogin,
 };
 

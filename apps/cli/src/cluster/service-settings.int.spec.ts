@@ -24,9 +24,9 @@ const user = (fields: object) => ({ HC_SECURITY_USERS: JSON.stringify([fields]) 
 
 describe("the login of the launcher's nats-server", () => {
   it.each([
-    [false, [], {}],
-    [false, [], { HC_ADMIN_PORT: '6379' }],
-    [false, [], user({ name: 'default', login: 'on nopass' })],
+    [true, [], {}],
+    [true, [], { HC_ADMIN_PORT: '6379' }],
+    [true, [], user({ name: 'default', login: 'on nopass' })],
     [false, ['--nats-servers', 'nats://127.0.0.1:1'], { HC_PASSWORD: 'secret' }],
     [true, [], { HC_PASSWORD: 'secret' }],
     [true, [], { HC_PASSWORD: 'secret', HC_NATS_TOKEN: 'other' }],

@@ -1,6 +1,6 @@
-/** Applies the settings of the services that also concern the launcher: ports that must differ, and the need for a NATS login. */
+/** Applies the settings of the services that also concern the launcher: ports that must differ, and the NATS login. */
 import { chmodSync, statSync } from 'node:fs';
-import { clientsNeedLogin, ConfigError, HelpRequested, type HyperCacheConfig, loadConfig } from '#libs/server/config';
+import { ConfigError, HelpRequested, type HyperCacheConfig, loadConfig } from '#libs/server/config';
 import {
   ensureNatsPassword,
   memberFlags,
@@ -44,16 +44,16 @@ export function withConfiguredPorts(options: ClusterOptions, env = process.env):
   });
 }
 
-/** Protects the nats-server and the data folder if clients need a login. Throws if the services would use other credentials there. */
+/** Protects the nats-server and the data folder, because clients can get a password at any time. Throws if the services would use other credentials. */
 export function withNatsLogin(options: ClusterOptions, dataDir: string, env = process.env): ClusterOptions {
   if (options.natsUrl !== undefined) return options;
   const settings = serviceSettings('gateway', options, env);
-  if (settings !== undefined && (!clientsNeedLogin(settings) || settings.nats.servers[0] !== OWN_NATS)) return options;
+  if (settings !== undefined && settings.nats.servers[0] !== OWN_NATS) return options;
   const password = ensureNatsPassword(dataDir, 'services');
   const nats = serviceSettings('gateway', options, { ...env, ...natsLoginEnvironment(dataDir) })?.nats;
   if (settings !== undefined && (nats?.user !== 'services' || nats.password !== password)) {
     throw new Error(
-      'clients need a login, so the nats-server gets a generated one: remove the NATS credentials from the flags ' +
+      'the nats-server gets a generated login: remove the NATS credentials from the flags ' +
         'and the configuration file, or set NATS_URL to the server that they are for',
     );
   }

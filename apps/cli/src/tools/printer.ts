@@ -12,7 +12,7 @@ export interface Line {
 }
 
 /** Fields of decoded messages that are never printed: password hashes, edits that hold them, and the key hash's seed. */
-const SECRET_FIELDS: ReadonlySet<string> = new Set(['passwordHashes', 'edits', 'hashSeed']);
+const SECRET_FIELDS: ReadonlySet<string> = new Set(['passwordHashes', 'basis', 'newBasis', 'edits', 'hashSeed']);
 const PLAIN_TEXT = /^[\w.:/@*>|~,+-]+$/;
 
 export class Printer {

@@ -30,6 +30,8 @@ export interface RespListenerOptions<Session> {
    * Returns whether the session is waiting for published messages. Such a connection is exempt from the idle timeout.
    */
   readonly isListening?: (session: Session) => boolean;
+  /** Returns the error line with which a new TCP connection from this address is refused, if it is. */
+  readonly refusalOf?: (remoteAddress: string) => string | undefined;
   /** Called when a handler throws, which is a bug. Only that connection is closed. If unset, the error is rethrown. */
   readonly onHandlerError?: (error: unknown, remoteAddress: string) => void;
 }
@@ -42,7 +44,7 @@ export interface ListenerTraffic {
   bytesIn: number;
   bytesOut: number;
   accepted: number;
-  /** Connections rejected because of `maxClients`. */
+  /** Connections rejected because of `maxClients` or `refusalOf`. */
   refused: number;
   /** Closed because of `idleTimeoutMs`. */
   timedOut: number;

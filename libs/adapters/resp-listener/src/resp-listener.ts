@@ -7,7 +7,7 @@ import { SocketServer, type TlsCredentials } from './socket-server.js';
 import { type ListenerState, TcpClientSocket } from './tcp-client-socket.js';
 import type { UnixSocket } from './unix-socket.js';
 
-const REFUSAL = Buffer.from('-ERR max number of clients reached\r\n');
+const TOO_MANY_CLIENTS = 'ERR max number of clients reached';
 /**
  * The most connections beyond `maxClients` that are sent a refusal at once. Further ones are closed without a reply.
  */
@@ -95,7 +95,7 @@ export class RespListener<Session> {
   /** Also accepts clients on a Unix socket. They share the limits of the others. */
   startUnix(address: UnixSocket): Promise<void> {
     this.state.unixPath = address.path;
-    return this.server.startUnix(address, this.acceptPlain);
+    return this.server.startUnix(address, (socket) => this.acceptPlain(socket, true));
   }
 
   /** Stops accepting and drops all connections, as a crash would. The listener can then start again. */
@@ -143,19 +143,22 @@ export class RespListener<Session> {
     socket.on('close', () => this.sockets.delete(socket));
   };
 
-  private readonly acceptPlain = (accepted: net.Socket): void => {
+  private readonly acceptPlain = (accepted: net.Socket, isUnix = false): void => {
     const reader = new SharedReader();
     const socket = withSharedReads(accepted, reader);
-    if (socket === undefined) return this.accept(accepted);
+    if (socket === undefined) return this.accept(accepted, undefined, isUnix);
     this.track(socket);
-    this.accept(socket, reader);
+    this.accept(socket, reader, isUnix);
   };
 
-  private readonly accept = (socket: net.Socket, reader?: SharedReader): void => {
+  private readonly accept = (socket: net.Socket, reader?: SharedReader, isUnix = false): void => {
     socket.on('error', ignoreBecauseCloseFollows);
     // A handshake can finish after `close`.
     if (!this.server.isListening) return void socket.destroy();
-    if (this.connections.size + this.server.pendingHandshakes >= this.options.maxClients) return this.refuse(socket);
+    if (this.connections.size + this.server.pendingHandshakes >= this.options.maxClients)
+      return this.refuse(socket, TOO_MANY_CLIENTS);
+    const refusal = isUnix ? undefined : this.options.refusalOf?.(socket.remoteAddress ?? '');
+    if (refusal !== undefined) return this.refuse(socket, refusal);
     if (this.isTuned) socket.setKeepAlive(this.options.keepAliveMs > 0, this.options.keepAliveMs);
     this.traffic.accepted++;
     try {
@@ -167,10 +170,10 @@ export class RespListener<Session> {
     }
   };
 
-  private refuse(socket: net.Socket): void {
+  private refuse(socket: net.Socket, error: string): void {
     this.traffic.refused++;
     const client = new TcpClientSocket(socket, this.state, () => undefined);
-    client.write(REFUSAL);
+    client.write(Buffer.from(`-${error}\r\n`));
     client.end();
   }
 

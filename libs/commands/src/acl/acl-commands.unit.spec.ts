@@ -75,12 +75,8 @@ describe('ACL DELUSER', () => {
     expect(bench.run('ACL DELUSER eve')).toBe('-CLUSTERDOWN nobody is there\r\n');
   });
 
-  it('cannot remove configured users', () => {
-    bench.users = [{ ...ANN, isConfigured: true }, DEFAULT];
+  it('cannot remove the user default', () => {
     expect(bench.run('ACL DELUSER default')).toBe("-ERR The 'default' user cannot be removed\r\n");
-    expect(bench.run('ACL DELUSER ann')).toMatch(
-      /^-ERR User 'ann' is in this gateway's configuration: .* SETUSER ann off/,
-    );
   });
 });
 

@@ -16,7 +16,7 @@ export const aclDeluser = defineGatewayCommand({
   flags: ['admin', 'noscript', 'loading', 'stale'],
   group: 'server',
   since: '6.0.0',
-  summary: 'Removes users that were made at run time, and closes their connections.',
+  summary: 'Removes users, and closes their connections.',
   complexity: 'O(N) where N is the number of users.',
   arguments: [{ name: 'username', type: 'string', multiple: true }],
   run,
@@ -28,15 +28,12 @@ function run(context: GatewayContext): void {
   for (let i = 2; i < request.count; i++) asked.add(argumentText(request, i));
   if (asked.has('default')) return void failWith(context, "ERR The 'default' user cannot be removed");
   const known = context.users().filter(({ name }) => asked.has(name));
-  const configured = known.find(({ isConfigured }) => isConfigured);
-  if (configured !== undefined) {
-    const advice = `remove it from security.users there, or use ACL SETUSER ${configured.name} off`;
-    return void failWith(context, `ERR User '${configured.name}' is in this gateway's configuration: ${advice}`);
-  }
+  const fault = known.map(({ name }) => userFault(newUser(name))).find((each) => each !== undefined);
+  if (fault !== undefined) return void failWith(context, `ERR ${fault}`);
   // Include users that this gateway does not know. Its table may be out of date, and a removal must not be skipped
   // silently.
   const names = [...asked].filter((name) => userFault(newUser(name)) === undefined);
-  if (names.length === 0) return reply.integer(0);
-  const changes = names.map((name) => ({ type: 'RemoveUser', name }) as const);
+  const changes = names.flatMap((name) => context.userStorage.removal(name));
+  if (changes.length === 0) return reply.integer(0);
   changeCluster(context, changes, (later) => later.integer(known.length));
 }

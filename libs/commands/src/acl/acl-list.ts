@@ -16,11 +16,12 @@ export const aclList = defineGatewayCommand({
     const { reply } = context;
     const all = context.users();
     reply.arrayHeader(all.length);
-    for (const user of all) reply.bulk(latin1Bytes(lineOf(user)));
+    for (const user of all) reply.bulk(latin1Bytes(aclLine(user)));
   },
 });
 
-function lineOf({ name, isEnabled, isOpen, passwordHashes, rules = ALL_RIGHTS }: ClusterUser): string {
+/** Has one character per byte. */
+export function aclLine({ name, isEnabled, isOpen, passwordHashes, rules = ALL_RIGHTS }: ClusterUser): string {
   const { payloadFlag, ...rights } = rules;
   const flags = [isEnabled ? 'on' : 'off', ...(isOpen ? ['nopass'] : []), ...(payloadFlag ? [payloadFlag] : [])];
   return ['user', name, ...flags, ...passwordHashes.map((hash) => `#${hash}`), ...ruleList(rights)].join(' ');

@@ -4,7 +4,7 @@
  */
 
 const COMMANDS = `
-  acl|load acl|save arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset
+  arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset
   arnext arop arring arscan arseek arset client|import-source clusterscan cluster|addslots cluster|addslotsrange
   cluster|bumpepoch cluster|cancelslotmigrations cluster|count-failure-reports
   cluster|delslots cluster|delslotsrange cluster|flushslot cluster|flushslots

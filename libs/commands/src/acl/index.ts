@@ -2,6 +2,7 @@ import type { Command } from '../table/command.js';
 import { aclCat } from './acl-cat.js';
 import { aclDeluser } from './acl-deluser.js';
 import { aclDryrun } from './acl-dryrun.js';
+import { aclLoad, aclSave } from './acl-file.js';
 import { aclGenpass } from './acl-genpass.js';
 import { aclGetuser } from './acl-getuser.js';
 import { aclHelp } from './acl-help.js';
@@ -25,5 +26,7 @@ export const ACL_COMMANDS: readonly Command[] = [
   aclLog,
   aclDryrun,
   aclGenpass,
+  aclLoad,
+  aclSave,
   aclHelp,
 ];

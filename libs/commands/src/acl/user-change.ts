@@ -16,5 +16,5 @@ export function userChange(context: GatewayContext, name: string, words: readonl
   const initial = known?.isConfigured === true ? start : { ...newUser(name), rules: NO_RIGHTS };
   // The cluster may hold this user without rules, and then the edits must start from the configured rules.
   const base = known?.hasConfiguredRules === true ? [...CLEARING_RULES, ...ruleList(start.rules ?? NO_RIGHTS)] : [];
-  return { type: 'ChangeUser', initial, edits: [...base, ...read.edits] };
+  return context.userStorage.edit({ type: 'ChangeUser', initial, edits: [...base, ...read.edits] });
 }

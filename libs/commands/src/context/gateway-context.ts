@@ -57,6 +57,25 @@ export interface KnownUser extends ClusterUser {
   readonly isConfiguredOpen?: boolean;
 }
 
+export type UserChange = Extract<ClusterChange, { readonly type: 'ChangeUser' }>;
+
+/** The changes that complete ACL LOAD or ACL SAVE. `undo` restores the gateway's users if they fail. */
+export interface UserFilePlan {
+  readonly changes: readonly ClusterChange[];
+  undo?(): void;
+}
+
+/** Relates the users in the cluster table to those of this gateway's configuration. */
+export interface UserStorage {
+  /** Completes a change, so that it applies to the user as this gateway knows it, and lasts until its configuration changes. */
+  edit(change: UserChange): ClusterChange;
+  /** Returns the changes that delete a user, even a configured one. */
+  removal(name: string): readonly ClusterChange[];
+  /** These read and write the ACL file. They return the reason if that fails. */
+  load(): UserFilePlan | string;
+  save(): UserFilePlan | string;
+}
+
 /**
  * The input of a gateway command. A command must not retain any part of it but the services. While its reply is deferred,
  * the order of its row decides whether other commands of the connection run.
@@ -95,6 +114,7 @@ export interface GatewayContext<Needs extends ServiceName = never> {
   selectStore(name: string): boolean;
   /** The users of this gateway, ordered by name. */
   users(): readonly KnownUser[];
+  readonly userStorage: UserStorage;
   readonly aclLog: AclLog;
   /** Returns random bytes that are fit for a password. */
   secretBytes(count: number): Uint8Array;

@@ -340,6 +340,12 @@ export class GatewayBench {
         return true;
       },
       users: () => this.users,
+      userStorage: {
+        edit: (change) => change,
+        removal: (name) => [{ type: 'RemoveUser', name }],
+        load: () => 'there is no ACL file',
+        save: () => 'there is no ACL file',
+      },
       aclLog: this.aclLog,
       secretBytes: (count) => new Uint8Array(count).fill(0xab),
       verifyPassword: (user, password) => this.passwords.get(user) === password,

@@ -158,9 +158,16 @@ export {
   switchObstacle,
   switchTimeMs,
 } from './stores/factor-raises.js';
-export { type ClusterUser, isPasswordHash, passwordHash, userFault } from './users/user.js';
-export { editedUser, isLoginEdit, newUser, type UserEdit } from './users/user-edits.js';
-export { type OverriddenPart, overriddenParts, overrideAdvice } from './users/user-override.js';
+export { type ClusterUser, isPasswordHash, isSameUser, passwordHash, userFault } from './users/user.js';
+export { editedUser, isLoginEdit, newUser, replacingEdits, type UserEdit } from './users/user-edits.js';
+export {
+  basisOf,
+  NOT_CONFIGURED,
+  type OverriddenPart,
+  overriddenParts,
+  overrideAdvice,
+  SUPERSEDED,
+} from './users/user-override.js';
 export {
   ALL_RIGHTS,
   CLEARING_RULES,

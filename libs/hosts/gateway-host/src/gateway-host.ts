@@ -90,6 +90,7 @@ export class GatewayHost {
       events: {
         onEndOfTurn: () => this.declared(this.endTurn, undefined, undefined),
         onTable: (routing) => this.onTable(routing),
+        onUsers: () => this.routing && this.checkWaitingClients(this.routing),
         onIdLost: (to) => this.onIdLost(to),
         sentinel: () => this.view.sentinels.report,
       },
@@ -440,14 +441,20 @@ export class GatewayHost {
     }
     for (const part of [view, router, nearFilters, connections, this.parts.relocations, this.parts.gatherer])
       part.onTable(routing);
-    const { blocked, context, ports } = this.parts;
-    blocked.onTable(routing, ({ session, command, request }) =>
-      context.refusalOf(session, command, request, ports.clock.wallMs()),
-    );
+    this.checkWaitingClients(routing);
     this.pubsub.onTable();
     this.parts.tracking.onTable(routing);
     this.parts.scripts.onTable(routing.table);
-    this.parts.cursors.closeOrphans((name) => connections.users.has(name));
     changes.onTable(routing.tableVersion);
+    this.parts.userStorage.onTable();
+  }
+
+  /** Ends the blocking commands and search cursors that the table or the users no longer allow. */
+  private checkWaitingClients(routing: RoutingTable): void {
+    const { blocked, context, cursors, connections, ports } = this.parts;
+    blocked.onTable(routing, ({ session, command, request }) =>
+      context.refusalOf(session, command, request, ports.clock.wallMs()),
+    );
+    cursors.closeOrphans((name) => connections.users.has(name));
   }
 }

@@ -306,7 +306,7 @@ export const EXEMPT = {
   'It ends the connection, or turns it into a stream of messages.':
     'quit reset shutdown monitor sync replconf subscribe unsubscribe psubscribe punsubscribe ssubscribe sunsubscribe',
   'It holds back the commands of all clients.': 'client|pause',
-  'It needs a second server, or a file.': 'migrate config|rewrite',
+  'It needs a second server, or a file.': 'migrate config|rewrite acl|load acl|save',
   'It takes a payload or an id that only another command can produce.': 'bf.loadchunk function|restore ft.cursor',
   'It starts work in the background whose progress the next call reports.':
     'save bgsave bgrewriteaof hfilter hset_filter',

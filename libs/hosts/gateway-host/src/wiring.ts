@@ -31,6 +31,7 @@ import { Restores } from './history/restores.js';
 import { takeCut } from './admin/cut-taker.js';
 import { Saves } from './admin/saves.js';
 import { type NodeStats, StorageReports } from './admin/storage-reports.js';
+import { GatewayUserStorage } from './admin/user-storage.js';
 import { BlockedClients } from './blocking/blocked-clients.js';
 import { GatewayFeeds } from './change-feed/gateway-feeds.js';
 import { ClusterPort } from './cluster-port/cluster-port.js';
@@ -93,6 +94,8 @@ const INITIAL_STORES: readonly TableStore[] = [
 /** The events that the components report to the host. None fires during construction. */
 export interface GatewayEvents extends Pick<ClusterMemberHost, 'onTable' | 'onIdLost' | 'sentinel'> {
   onEndOfTurn(): void;
+  /** The users have changed without a new table. */
+  onUsers(): void;
 }
 
 export interface GatewayInputs extends Pick<GatewayBase, 'ports' | 'options' | 'commands' | 'lifecycle'> {
@@ -101,6 +104,7 @@ export interface GatewayInputs extends Pick<GatewayBase, 'ports' | 'options' | '
 
 /** The components that most others depend on. */
 interface Base extends GatewayBase {
+  readonly events: GatewayEvents;
   readonly answers: GatewayAnswers;
   readonly scanner: RequestScanner;
   readonly reply: ReplyWriter;
@@ -137,6 +141,7 @@ interface Admin {
   readonly info: GatewayInfo;
   readonly nodeStats: NodeStatsRequests;
   readonly reports: StorageReports;
+  readonly userStorage: GatewayUserStorage;
   readonly changes: ClusterChanges;
   readonly questions: ClusterQuestions;
   readonly scripts: GatewayScripts;
@@ -426,7 +431,31 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
       }),
       requester,
     );
-  return { view, settings, info, nodeStats, reports, changes, questions, scripts, scriptCalls, change, ...pausing };
+  const userStorage = new GatewayUserStorage({
+    users: connections.users,
+    options,
+    file: source.aclFile,
+    logger,
+    change,
+    onConfigured: () => {
+      connections.applyUsers();
+      timers.after(0, () => base.events.onUsers());
+    },
+  });
+  return {
+    view,
+    settings,
+    userStorage,
+    info,
+    nodeStats,
+    reports,
+    changes,
+    questions,
+    scripts,
+    scriptCalls,
+    change,
+    ...pausing,
+  };
 }
 
 function wirePause(base: Base, dataPath: DataPath, scriptCalls: ScriptItems): Pick<Admin, 'pauseGate' | 'clientPause'> {
@@ -485,6 +514,7 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
     table,
     cluster: admin.view,
     settings: admin.settings,
+    userStorage: admin.userStorage,
     services: wireServices(base, dataPath, admin, longRunning),
     options,
     registry: connections,

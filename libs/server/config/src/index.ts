@@ -31,7 +31,7 @@ export { renderConfigurationReference, renderDefaultFile } from './reference/ref
 export { changeOf, rewriteText } from './runtime/rewrite.js';
 export { SettingsFile } from './runtime/settings-file.js';
 export { RuntimeConfig } from './runtime/runtime-config.js';
-export { configuredLogins } from './sections/user-logins.js';
+export { configuredLogins, configuredUsers } from './sections/user-logins.js';
 export { defaultStore, storeDefinition } from './sections/stores-config.js';
 export { usageMessage } from './sources/usage-message.js';
 export { parseRetention, RETENTION_VALUES } from './schema/values.js';
@@ -39,5 +39,5 @@ export { errorCode, reasonOf } from './sources/system-error.js';
 export { clientAuthOf, TlsConfig, type TlsFilesConfig } from './sections/tls-config.js';
 export { isMissingAddress, usableAddresses } from './machine/usable-addresses.js';
 export { configuredRules } from './sections/user-rules.js';
-export { clientsNeedLogin, needsTokenOrCertificate } from './sections/client-logins.js';
+export { needsTokenOrCertificate } from './sections/client-logins.js';
 export { DEFAULT_REDIS_FILES, type RedisFiles } from './redis/redis-files.js';

@@ -12,9 +12,11 @@ import { readEnvironment, type Environment } from './sources/environment-source.
 import { formatOf } from './sources/file-format.js';
 import { readFileText } from './sources/file-text.js';
 import type { ConfigOrigin, HyperCacheConfig, Role } from './sections/hypercache-config.js';
+import type { SecurityConfig } from './sections/security-config.js';
 import { SourceBuilder, type Layer, type LayerValue, type Source } from './sources/layer.js';
 import { usesTls } from './sections/nats-config.js';
 import { memoryWarnings, processMemoryWarnings } from './machine/machine-memory.js';
+import { withAclText } from './redis/acl-text.js';
 import { combineSources } from './redis/combine.js';
 import type { RedisSource } from './redis/directives.js';
 import { redisFilesOf } from './redis/redis-files.js';
@@ -53,6 +55,11 @@ export function loadConfig({ argv, env, role, commandName }: ConfigSources): Hyp
     isDiskless: role === 'standalone' && !enabled && !hasFolder,
     redisFiles: redisFilesOf(sources),
   };
+  const path = sources.last('aclfile')?.aclFile;
+  if (path === undefined) return config;
+  const securityWith = (text: string): SecurityConfig =>
+    configOf(combineSources(withAclText(sources.sources, path, text)), role, file).security;
+  config.origin = { ...config.origin, aclFile: { path, securityWith } };
   return config;
 }
 

@@ -17,6 +17,8 @@ export interface RestOptions {
   /** The version that the documentation shows. */
   readonly softwareVersion: string;
   readonly browsers: BrowserPolicy;
+  /** Whether protected mode refuses a client with this address at the moment. */
+  readonly isProtectedFrom?: (address: string) => boolean;
   /** The folder of the built web console. Undefined turns the console off. */
   readonly consoleFolder?: string | undefined;
   /** The address of a trace viewer, with the placeholder `{trace_id}` (`http.trace_url`). */

@@ -26,7 +26,7 @@ export function setUpRest(app: NestExpressApplication): void {
   app.use(inPipelineOrder);
   app.use(helmet(SECURITY_HEADERS));
   app.use(requestContext(options));
-  app.use(browserGuard(options.browsers, () => requiresLogin(options)));
+  app.use(browserGuard(options.browsers, () => requiresLogin(options), options.isProtectedFrom));
   app.use(app.get(UpstashApi, { strict: false }).middleware);
   app.use(documentation(app, options.softwareVersion));
   if (options.consoleFolder !== undefined) app.use(consoleFiles(options.consoleFolder));

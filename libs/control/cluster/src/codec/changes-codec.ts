@@ -109,7 +109,12 @@ function fromChange(change: ClusterChange): MessageInitShape<typeof ChangeSchema
     case 'ResetSetting':
       return { change: { case: 'resetSetting', value: { path: change.path } } };
     case 'ChangeUser':
-      return { change: { case: 'changeUser', value: { initial: fromUser(change.initial), edits: [...change.edits] } } };
+      return {
+        change: {
+          case: 'changeUser',
+          value: { initial: fromUser(change.initial), edits: [...change.edits], newBasis: change.newBasis ?? 0 },
+        },
+      };
     case 'RemoveUser':
       return { change: { case: 'removeUser', value: { name: change.name } } };
     case 'LoadLibraries':
@@ -193,10 +198,10 @@ function toChange({ change }: ChangeMessage): ClusterChange {
     case 'resetSetting':
       return { type: 'ResetSetting', path: change.value.path };
     case 'changeUser': {
-      const { initial, edits } = change.value;
+      const { initial, edits, newBasis } = change.value;
       check(initial !== undefined, 'a change of a user: without the user');
       check(edits.every(isUserEdit), 'a change of a user: unknown edit');
-      return { type: 'ChangeUser', initial: toUser(initial), edits };
+      return { type: 'ChangeUser', initial: toUser(initial), edits, ...(newBasis !== 0 && { newBasis }) };
     }
     case 'removeUser':
       return { type: 'RemoveUser', name: change.value.name };

@@ -17,11 +17,20 @@ export function fromUser(user: ClusterUser) {
 }
 
 /** Throws DecodeError. */
-export function toUser({ name, isEnabled, isOpen, passwordHashes, rules: text }: UserMessage): ClusterUser {
+export function toUser(message: UserMessage): ClusterUser {
+  const { name, isEnabled, isOpen, passwordHashes, rules: text, basis, isRemoved } = message;
   check(text.length <= CLUSTER_LIMITS.maxUserRulesBytes, 'a user: the rules are too long');
   const rules = text.length === 0 ? undefined : parseRulesText(latin1Text(text, 0, text.length));
   check(text.length === 0 || rules !== undefined, 'a user: unknown rule');
-  const user = { name, isEnabled, isOpen, passwordHashes: passwordHashes.map(hexText), ...(rules && { rules }) };
+  const user = {
+    name,
+    isEnabled,
+    isOpen,
+    passwordHashes: passwordHashes.map(hexText),
+    ...(rules && { rules }),
+    ...(basis !== 0 && { basis }),
+    ...(isRemoved && { isRemoved }),
+  };
   const fault = userFault(user);
   check(fault === undefined, `a user: ${fault}`);
   return user;

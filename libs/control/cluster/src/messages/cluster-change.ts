@@ -13,8 +13,16 @@ export type ClusterChange =
   /** The coordinator does not validate settings: the requester must have checked the path and value. */
   | { readonly type: 'ChangeSetting'; readonly path: string; readonly value: string }
   | { readonly type: 'ResetSetting'; readonly path: string }
-  /** Edits the cluster's user with that name, or `initial` if the cluster has none. */
-  | { readonly type: 'ChangeUser'; readonly initial: ClusterUser; readonly edits: readonly UserEdit[] }
+  /**
+   * Edits the cluster's user with that name, or `initial` if the cluster has none. The result has the `basis` and
+   * `isRemoved` of `initial`. With `newBasis`, only the basis changes, and only if the cluster's user still equals `initial`.
+   */
+  | {
+      readonly type: 'ChangeUser';
+      readonly initial: ClusterUser;
+      readonly edits: readonly UserEdit[];
+      readonly newBasis?: number;
+    }
   /** Removes the user. A user with that name in a gateway's configuration applies again. */
   | { readonly type: 'RemoveUser'; readonly name: string }
   | ChangeIndex

@@ -6,7 +6,7 @@ import type { ClusterTable } from '../table/cluster-table.js';
 import { refusedAs as refused } from './decide-parts.js';
 import { CLUSTER_LIMITS } from '../limits.js';
 import { editedUser } from '../users/user-edits.js';
-import { type ClusterUser, storedRules, userFault } from '../users/user.js';
+import { type ClusterUser, isSameUser, storedRules, userFault } from '../users/user.js';
 
 type UserChange = Extract<ClusterChange, { readonly type: 'ChangeUser' | 'RemoveUser' }>;
 
@@ -20,9 +20,16 @@ export function decideUserChange(
     const { name } = change;
     return users.some((user) => user.name === name) ? { type: 'UserRemoved', name, requestId } : undefined;
   }
-  const { initial, edits } = change;
+  const { initial, edits, newBasis } = change;
   const before = users.find(({ name }) => name === initial.name);
-  const user = edits.reduce(editedUser, before ?? initial);
+  const equalsStored = (other: ClusterUser): boolean =>
+    before !== undefined && isSameUser(before, other) && before.basis === other.basis;
+  if (newBasis !== undefined) {
+    return equalsStored(initial)
+      ? { type: 'UserChanged', user: { ...initial, basis: newBasis }, requestId }
+      : undefined;
+  }
+  const user = withMarksOf(initial, edits.reduce(editedUser, before ?? initial));
   const fault = userFault(user);
   if (fault !== undefined) return refused('invalid', fault);
   if (before === undefined && users.length >= CLUSTER_LIMITS.maxUsers) {
@@ -33,10 +40,10 @@ export function decideUserChange(
   if (after.reduce((bytes, each) => bytes + storedRules(each).length, 0) > maxUserRulesBytesInAll) {
     return refused('full', `the rules of all users together have at most ${maxUserRulesBytesInAll} bytes`);
   }
-  return before !== undefined && isSame(before, user) ? undefined : { type: 'UserChanged', user, requestId };
+  return equalsStored(user) ? undefined : { type: 'UserChanged', user, requestId };
 }
 
-function isSame(a: ClusterUser, b: ClusterUser): boolean {
-  const isAlike = a.isEnabled === b.isEnabled && a.isOpen === b.isOpen && storedRules(a) === storedRules(b);
-  return isAlike && a.passwordHashes.join() === b.passwordHashes.join();
+function withMarksOf({ basis, isRemoved }: ClusterUser, user: ClusterUser): ClusterUser {
+  const { basis: _basis, isRemoved: _isRemoved, ...plain } = user;
+  return { ...plain, ...(basis !== undefined && { basis }), ...(isRemoved === true && { isRemoved }) };
 }

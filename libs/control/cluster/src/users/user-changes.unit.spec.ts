@@ -107,3 +107,17 @@ describe('the rules of users', () => {
     expect(decide(STATE, ...large)).toMatchObject({ ok: false, code: 'full' });
   });
 });
+
+describe('a new basis', () => {
+  const rebase: ClusterChange = { type: 'ChangeUser', initial: ANN, edits: [], newBasis: 7 };
+
+  it.each<[string, ClusterChange[], ClusterUser[]]>([
+    ['is given to an unchanged user', [change(ANN)], [{ ...ANN, basis: 7 }]],
+    ['is not given to a user that has changed meanwhile', [change(ANN, 'off')], [{ ...ANN, isEnabled: false }]],
+    ['does not bring back a removed user', [change(ANN), remove('ann')], []],
+  ])('%s', (_what, earlier, expected) => {
+    const decision = decide(STATE, ...earlier, rebase);
+    const { table } = evolveAll(STATE, decision.ok ? decision.events : []);
+    expect(decodeClusterTable(encodeClusterTable(table!)).users ?? []).toEqual(expected);
+  });
+});

@@ -1,5 +1,5 @@
 /** Edits to a user. Coordinators apply them to the user's current state, so that concurrent changes all take effect. */
-import { ALL_RIGHTS, NO_RIGHTS, withRule } from './user-rules.js';
+import { ALL_RIGHTS, CLEARING_RULES, NO_RIGHTS, ruleList, withRule } from './user-rules.js';
 import { type ClusterUser, isPasswordHash } from './user.js';
 
 const LOGIN_WORDS: ReadonlySet<string> = new Set(['on', 'off', 'nopass', 'resetpass', 'reset']);
@@ -22,6 +22,12 @@ export function isUserEdit(text: string): boolean {
 /** Returns a disabled user without a password and without rules. */
 export function newUser(name: string): ClusterUser {
   return { name, isEnabled: false, isOpen: false, passwordHashes: [] };
+}
+
+/** Returns the edits that turn any user into this one. */
+export function replacingEdits({ isEnabled, isOpen, passwordHashes, rules = ALL_RIGHTS }: ClusterUser): UserEdit[] {
+  const passwords = isOpen ? ['nopass'] : passwordHashes.map((hash) => `#${hash}`);
+  return ['reset', isEnabled ? 'on' : 'off', ...passwords, ...CLEARING_RULES, ...ruleList(rules)];
 }
 
 export function editedUser(user: ClusterUser, edit: UserEdit): ClusterUser {

@@ -1,6 +1,19 @@
 /** How a user that was changed at run time overrides its configuration, and how an operator resolves that. */
+import { utf8Bytes } from '#libs/foundation/kernel';
 import { CLEARING_RULES } from './user-rules.js';
-import { type ClusterUser, storedRules } from './user.js';
+import { type ClusterUser, passwordHash, storedRules } from './user.js';
+
+/** The basis of a stored user that overrides nothing. */
+export const NOT_CONFIGURED = 1;
+/** The basis of a stored user whose configuration has changed. It matches no configuration, not even the earlier one. */
+export const SUPERSEDED = 2;
+
+/** Returns a 32-bit fingerprint of a configured user. */
+export function basisOf(configured: ClusterUser | undefined): number {
+  if (configured === undefined) return NOT_CONFIGURED;
+  const text = [configured.isEnabled, configured.isOpen, hashesOf(configured), storedRules(configured)].join(' ');
+  return Math.max(SUPERSEDED + 1, Number.parseInt(passwordHash(utf8Bytes(text)).slice(0, 8), 16));
+}
 
 export type OverriddenPart = 'state' | 'password' | 'rules';
 

@@ -1,6 +1,6 @@
 /**
- * Gateway users as stored in the cluster table. A user in a gateway's configuration applies only if the cluster has no
- * user with that name.
+ * Gateway users as stored in the cluster table. A user in a gateway's configuration applies if the cluster has no
+ * user with that name, or if it has changed since that user was stored.
  */
 import { sha256 } from '@noble/hashes/sha2.js';
 import { hexText } from '#libs/foundation/kernel';
@@ -17,6 +17,10 @@ export interface ClusterUser {
   readonly passwordHashes: readonly string[];
   /** Omitted for a user that has never been given rules. Such a user has all rights. */
   readonly rules?: UserRules;
+  /** Identifies the configured user that a stored one overrides. Releases up to 0.7.0 stored none. */
+  readonly basis?: number;
+  /** Marks a stored user that only hides a deleted, configured one. */
+  readonly isRemoved?: boolean;
 }
 
 const HASH = /^[0-9a-f]{64}$/;
@@ -33,6 +37,12 @@ export function isPasswordHash(text: string): boolean {
 /** Returns the user's rules in their stored form, with one character per byte. Empty for a user without rules. */
 export function storedRules({ rules }: ClusterUser): string {
   return rules === undefined ? '' : rulesText(rules);
+}
+
+/** Compares everything but the basis. */
+export function isSameUser(a: ClusterUser, b: ClusterUser): boolean {
+  const isAlike = a.isEnabled === b.isEnabled && a.isOpen === b.isOpen && a.isRemoved === b.isRemoved;
+  return isAlike && storedRules(a) === storedRules(b) && a.passwordHashes.join() === b.passwordHashes.join();
 }
 
 /** Returns a human-readable reason why a user is invalid, or undefined if it is valid. */

@@ -96,6 +96,15 @@ const SLOWLOG_THRESHOLD: AliasRow = {
 const SLOWLOG_LENGTH: AliasRow = { path: 'diagnostics.slowlog_max_len', toRedis: same, fromRedis: whole };
 
 export const REDIS_ALIASES: ReadonlyMap<string, AliasRow> = new Map<string, AliasRow>([
+  [
+    'protected-mode',
+    {
+      path: 'security.protected_mode',
+      toRedis: (value) => (value === 'true' ? 'yes' : 'no'),
+      fromRedis: (value) =>
+        /^(?:yes|no)$/i.test(value) ? value : new SettingRefusal("argument must be 'yes' or 'no'"),
+    },
+  ],
   ['maxclients', { path: 'limits.max_clients', toRedis: same, fromRedis: whole }],
   ['availability-zone', { path: 'cluster.zone', toRedis: same, fromRedis: same }],
   ['tracking-table-max-keys', { path: 'limits.tracking_table_max_keys', toRedis: same, fromRedis: whole }],

@@ -113,6 +113,8 @@ export interface GatewayOptions {
   readonly scripts: ScriptOptions;
 }
 
+export type ConfiguredUsers = Pick<GatewayOptions, 'users' | 'userLogins' | 'userRules'>;
+
 /** The mode that INFO, HELLO, CONFIG and CLUSTER report. */
 export function shownMode({ mode, redisMode, sentinel }: GatewayOptions): GatewayOptions['mode'] {
   return redisMode ?? (sentinel?.emulateReplication === true ? 'standalone' : mode);

@@ -1,7 +1,16 @@
 import type { DirectiveVerdict, SettingChange, SettingFault, SettingView } from '#libs/foundation/ports';
+import type { ClusterUser } from '#libs/control/cluster';
+import type { ConfiguredUsers } from './options.js';
+
+/** Both methods return all configured users as they are with the file's new content, or the reason why they fail. */
+export interface AclFile {
+  load(): ConfiguredUsers | string;
+  save(users: readonly ClusterUser[]): ConfiguredUsers | string;
+}
 
 /** The gateway's view of the configuration. The service that starts the gateway implements it. */
 export interface SettingsSource {
+  readonly aclFile?: AclFile | undefined;
   /** Returns every setting with its current value. */
   views(): readonly SettingView[];
   /** Decides about a Redis directive that the gateway has no setting for. Returns undefined for an unknown name. */

@@ -100,10 +100,15 @@ export class ClientConnections implements ClientRegistry {
     this.hasTable = true;
     if (!this.users.follow(table.users)) return;
     if (isFirst) this.warnOfOverriddenUsers();
+    this.applyUsers(isFirst);
+  }
+
+  /** Applies the current users to the open connections. */
+  applyUsers(checksLogins = false): void {
     for (const session of this.open.values()) {
       if (hasNoUser(session.socket)) continue;
       session.permissions = this.users.permissionsOf(session.user);
-      const isRefused = isFirst && session.login !== undefined && !this.users.admits(session.login);
+      const isRefused = checksLogins && session.login !== undefined && !this.users.admits(session.login);
       if (isRefused) this.close(session);
       else if (session.authenticated && !this.users.has(session.user)) this.dismiss(session);
       else if (hasLostChannel(session)) this.dismiss(session);

@@ -17,6 +17,7 @@ import {
   type Request,
   requestOfWords,
   type RuntimeSettings,
+  type UserStorage,
   type ServiceName,
   type VisibleKeys,
   type WriteReply,
@@ -50,6 +51,7 @@ export interface CommandContextParts {
   readonly table: CommandTable;
   readonly cluster: ClusterView;
   readonly settings: RuntimeSettings;
+  readonly userStorage: UserStorage;
   readonly services: GatewayServices;
   readonly options: GatewayOptions;
   readonly registry: ClientRegistry;
@@ -106,6 +108,10 @@ export class CommandContext implements GatewayContext<ServiceName> {
 
   get passwordRequired(): boolean {
     return !this.registry.users.isOpen;
+  }
+
+  get userStorage(): UserStorage {
+    return this.parts.userStorage;
   }
 
   get aclLog(): AclLog {

@@ -253,9 +253,14 @@ describe('requirepass', () => {
     expect(codes).toEqual(['NOAUTH', 'OK', 'OK', 'WRONGPASS', 'OK', 'WRONGPASS']);
   });
 
-  it('is reported if it lifts a configured password', () => {
+  it('yields to a password that is configured later, and is reported if it lifts that', () => {
     const { cluster } = withUser('', 'acl setuser default nopass');
-    cluster.addGateway('g3', { users: new Map([['default', 'configured']]) });
+    const users = new Map([['default', 'configured']]);
+    cluster.addGateway('g3', { users });
+    cluster.advance(1000);
+    const replies = cluster.client('g3').call('ping', 'auth configured', 'acl setuser default nopass');
+    expect(replies).toMatch(/^-NOAUTH /);
+    cluster.addGateway('g4', { users });
     cluster.advance(1000);
     expect(cluster.logger.matching(/the user "default" needs no password/)).toHaveLength(1);
   });

@@ -1,19 +1,23 @@
 /**
  * The users of this gateway and their permissions. A user that was changed at run time is in the cluster table and
- * overrides a configured user of the same name.
+ * overrides a configured user of the same name, unless the gateway starts with another configuration of that user.
  */
 import {
+  basisOf,
   type ClusterUser,
+  isSameUser,
   isUnrestricted,
   NO_RIGHTS,
+  NOT_CONFIGURED,
   type OverriddenPart,
   overriddenParts,
   passwordHash,
+  SUPERSEDED,
   type UserRules,
 } from '#libs/control/cluster';
 import { AclLog, type CommandDirectory, type KnownUser, Permissions } from '#libs/commands';
 import { latin1Bytes, utf8Bytes } from '#libs/foundation/kernel';
-import type { GatewayOptions } from '../context/options.js';
+import type { ConfiguredUsers, GatewayOptions } from '../context/options.js';
 
 export const DEFAULT_USER = 'default';
 
@@ -33,30 +37,59 @@ export function loginOf(name: string, password: string): Login {
   return { name, hash: passwordHash(latin1Bytes(password)) };
 }
 
+/** The configured users. Without any, every client is `default`. */
+export class UserConfiguration {
+  readonly users: ReadonlyMap<string, ClusterUser>;
+  private readonly named: ReadonlyMap<string, ClusterUser>;
+
+  constructor({ users: passwords, userLogins, userRules }: ConfiguredUsers) {
+    const withPasswords = Array.from(passwords, ([name, password]) => {
+      return { name, isEnabled: true, isOpen: false, passwordHashes: [passwordHash(utf8Bytes(password))] };
+    });
+    const named = [...withPasswords, ...(userLogins?.values() ?? [])];
+    this.named = new Map(named.map((user) => [user.name, withRestrictions(user, userRules?.get(user.name))]));
+    const everybody = { name: DEFAULT_USER, isEnabled: this.isEmpty, isOpen: this.isEmpty, passwordHashes: [] };
+    this.users = new Map([[DEFAULT_USER, everybody], ...this.named]);
+  }
+
+  get isEmpty(): boolean {
+    return this.named.size === 0;
+  }
+
+  /** Whether `default` has all rights without a password, as if nothing were configured. */
+  get isOpen(): boolean {
+    const user = this.users.get(DEFAULT_USER);
+    return user?.isEnabled === true && user.isOpen && user.rules === undefined;
+  }
+
+  /** An open `default` counts as not configured, because ACL SAVE may add its line without changing it. */
+  basisOf(name: string): number {
+    return name === DEFAULT_USER && this.isOpen ? NOT_CONFIGURED : basisOf(this.named.get(name));
+  }
+}
+
 export class UserDirectory {
   readonly log = new AclLog();
-  private readonly configured: ReadonlyMap<string, ClusterUser>;
+  configuration: UserConfiguration;
+  /** The users in the cluster table. */
+  stored = NO_USERS;
   private users: ReadonlyMap<string, ClusterUser>;
-  private changed = NO_USERS;
+  /** The stored users of the first table that were made for another configuration. Undefined until that table arrives. */
+  private outdated: ReadonlyMap<string, ClusterUser> | undefined;
   /** The permissions of the users that have connected since the last change, by name. */
   private readonly permissions = new Map<string, Permissions | undefined>();
   private readonly watchers = new Set<() => void>();
 
-  /** Without configured users, every client is `default`. */
   constructor(
-    { users: passwords, userLogins, userRules }: Pick<GatewayOptions, 'users' | 'userLogins' | 'userRules'>,
+    private readonly options: ConfiguredUsers & Pick<GatewayOptions, 'storageNodeId'>,
     private readonly commands: CommandDirectory,
   ) {
-    const withPasswords = Array.from(passwords, ([name, password]) => {
-      return { name, isEnabled: true, isOpen: false, passwordHashes: [passwordHash(utf8Bytes(password))] };
-    });
-    const named = [...withPasswords, ...(userLogins?.values() ?? [])].map((user) =>
-      withRestrictions(user, userRules?.get(user.name)),
-    );
-    const isOpen = named.length === 0;
-    const everybody = { name: DEFAULT_USER, isEnabled: isOpen, isOpen, passwordHashes: [] };
-    this.configured = new Map([everybody, ...named].map((user) => [user.name, user]));
+    this.configuration = new UserConfiguration(options);
     this.users = this.configured;
+  }
+
+  private get configured(): ReadonlyMap<string, ClusterUser> {
+    return this.configuration.users;
   }
 
   /** Whether a new connection is the user `default` without a password. */
@@ -86,6 +119,10 @@ export class UserDirectory {
     return [...this.users.values()].some(({ name, isEnabled }) => isEnabled && this.permissionsOf(name) !== undefined);
   }
 
+  get(name: string): ClusterUser | undefined {
+    return this.users.get(name);
+  }
+
   has(name: string): boolean {
     return this.users.has(name);
   }
@@ -105,16 +142,63 @@ export class UserDirectory {
 
   /** Applies the users of a cluster table. Returns false if they are the same as in the previous table. */
   follow(changed = NO_USERS): boolean {
-    if (changed === this.changed) return false;
-    this.changed = changed;
-    // A user that was stored before rules existed must not lift the rules in the configuration.
-    const stored = changed.map((user) =>
-      user.rules ? user : withRestrictions(user, this.configured.get(user.name)?.rules),
-    );
-    this.users = new Map([...this.configured, ...stored.map((user) => [user.name, user] as const)]);
+    this.outdated ??= this.outdatedAmong(changed);
+    if (changed === this.stored) return false;
+    this.stored = changed;
+    this.configure(this.configuration);
+    return true;
+  }
+
+  /** Replaces the configured users. The stored ones still apply. */
+  configure(configuration: UserConfiguration): void {
+    this.configuration = configuration;
+    const users = new Map(this.configured);
+    for (const stored of this.stored) {
+      const user = this.inEffect(stored, this.configured.get(stored.name));
+      if (user === undefined) users.delete(stored.name);
+      else users.set(stored.name, user);
+    }
+    this.users = users;
     this.permissions.clear();
     for (const watcher of this.watchers) watcher();
-    return true;
+  }
+
+  /** Whether the configuration wins over a stored user. A change that arrives while the gateway runs is newer than that. */
+  isOutdated(stored: ClusterUser): boolean {
+    const atStart = this.outdated?.get(stored.name);
+    return (
+      atStart !== undefined && isSameUser(atStart, stored) && stored.basis !== this.configuration.basisOf(stored.name)
+    );
+  }
+
+  wasOutdatedAtStart(name: string): boolean {
+    return this.outdated?.has(name) === true;
+  }
+
+  private outdatedAmong(stored: readonly ClusterUser[]): ReadonlyMap<string, ClusterUser> {
+    // A cluster port that was given no users must not drop the passwords that the gateways have stored.
+    if (this.options.storageNodeId !== undefined && this.configuration.isEmpty) return new Map();
+    const others = stored.filter(
+      ({ name, basis }) => basis !== undefined && basis !== this.configuration.basisOf(name),
+    );
+    return new Map(others.filter((user) => !this.keepsPassword(user)).map((user) => [user.name, user]));
+  }
+
+  /** A start without any password must not open a server whose password was changed at run time. ACL SAVE ends such a change. */
+  private keepsPassword(stored: ClusterUser): boolean {
+    const { name, isOpen, isEnabled, passwordHashes, basis, rules } = stored;
+    if (name !== DEFAULT_USER || isOpen || basis === SUPERSEDED || !this.configuration.isOpen) return false;
+    return basis !== basisOf(withRestrictions({ name, isEnabled, isOpen, passwordHashes }, rules));
+  }
+
+  private inEffect(stored: ClusterUser, configured: ClusterUser | undefined): ClusterUser | undefined {
+    if (this.isOutdated(stored)) {
+      const staysOff = !stored.isEnabled && stored.isRemoved !== true;
+      return configured !== undefined && staysOff ? { ...configured, isEnabled: false } : configured;
+    }
+    if (stored.isRemoved === true) return undefined;
+    // A user that was stored before rules existed must not lift the rules in the configuration.
+    return stored.rules ? stored : withRestrictions(stored, configured?.rules);
   }
 
   /** Calls `onChange` whenever users may have changed, until the returned function is called. */
@@ -125,9 +209,9 @@ export class UserDirectory {
 
   /** The configured users whose restrictions a change at run time has replaced. */
   overridden(): readonly { readonly name: string; readonly parts: readonly OverriddenPart[] }[] {
-    return this.changed.flatMap((stored) => {
+    return this.stored.flatMap((stored) => {
       const configured = this.configured.get(stored.name);
-      const parts = configured === undefined ? [] : overriddenParts(configured, stored);
+      const parts = configured === undefined || this.isOutdated(stored) ? [] : overriddenParts(configured, stored);
       return parts.length === 0 ? [] : [{ name: stored.name, parts }];
     });
   }

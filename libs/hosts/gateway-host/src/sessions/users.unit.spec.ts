@@ -1,5 +1,6 @@
 /** Users of a gateway's configuration and those of the cluster, together. */
-import { NO_RIGHTS, withRule } from '#libs/control/cluster';
+import { newUser, NO_RIGHTS, passwordHash, withRule } from '#libs/control/cluster';
+import { utf8Bytes } from '#libs/foundation/kernel';
 import { formed } from '../whole-stack.support.spec.js';
 
 const BOB = new Map([['bob', 'old']]);
@@ -13,36 +14,133 @@ describe('a configured user', () => {
     expect(call('auth bob old', 'acl setuser bob >new', 'auth bob old', 'auth bob new')).toBe('+OK\r\n'.repeat(4));
   });
 
-  it('cannot be removed after a change either, which would bring its old password back', () => {
-    const cluster = formed();
-    cluster.addGateway('g2', { users: BOB });
+  it('can be removed at all gateways, without its configured password coming back', () => {
+    const { at } = withBob('old');
+    expect(at('g2', 'acl setuser bob >new', 'acl deluser bob', 'acl deluser bob')).toBe('+OK\r\n:1\r\n:0\r\n');
+    expect(at('g3', 'acl users')).not.toContain('bob');
+    expect(at('g3', 'auth bob old')).toMatch(/^-WRONGPASS /);
+    expect(at('g3', 'acl setuser bob on >again', 'auth bob old')).toMatch(/^\+OK\r\n-WRONGPASS /);
+  });
+});
+
+/** Two gateways, g2 and g3, that are configured with bob and admin. */
+function withBob(password: string, rules?: string) {
+  const cluster = formed();
+  const usersWith = (bob?: string) => new Map(Object.entries({ admin: 'pw', ...(bob && { bob }) }));
+  const userRules = rules === undefined ? undefined : new Map([['bob', withRule(NO_RIGHTS, rules)]]);
+  const start = (id: string, bob?: string, more = {}): void => {
+    cluster.addGateway(id, { users: usersWith(bob), userRules, ...more });
     cluster.advance(1000);
-    const { call } = cluster.client('g2');
-    expect(call('auth bob old', 'acl setuser bob off resetpass')).toBe('+OK\r\n+OK\r\n');
-    expect(call('acl deluser bob')).toMatch(/^-ERR User 'bob' is in this gateway's configuration/);
-    expect(call('auth bob old')).toMatch(/^-WRONGPASS /);
+  };
+  const at = (id: string, ...commands: string[]): string => {
+    const { call } = cluster.client(id);
+    call('auth admin pw');
+    const replies = commands.map((command) => call(command)).join('');
+    cluster.advance(100);
+    return replies;
+  };
+  const accepted = (id: string): string[] =>
+    ['old', 'changed', 'new', 'later'].filter((each) => cluster.client(id).call(`auth bob ${each}`) === '+OK\r\n');
+  for (const id of ['g2', 'g3']) start(id, password);
+  return { cluster, start, at, accepted };
+}
+
+describe('a user that was changed at run time', () => {
+  it('yields to a changed configuration, one gateway at a time, and does not return with the earlier one', () => {
+    const { cluster, start, at, accepted } = withBob('old');
+    at('g2', 'acl setuser bob resetpass >changed');
+    start('g4', 'old');
+    start('g5', 'new');
+    expect(['g2', 'g4', 'g5'].map(accepted)).toEqual([['changed'], ['changed'], ['new']]);
+    expect(cluster.logger.lines.map(({ message }) => message)).toContain(
+      'the configuration of the user "bob" replaces its changes at run time',
+    );
+    start('g6', 'old');
+    expect(accepted('g6')).toEqual(['old']);
+  });
+
+  it('is changed again from the new configuration, for all gateways', () => {
+    const { start, at, accepted } = withBob('old');
+    at('g2', 'acl setuser bob resetpass >changed');
+    start('g4', 'new');
+    at('g4', 'acl setuser bob >later');
+    start('g5', 'new');
+    expect(['g2', 'g4', 'g5'].map(accepted)).toEqual(Array(3).fill(['new', 'later']));
+  });
+
+  it('keeps a change that follows one at a gateway which has not restarted yet', () => {
+    const { start, at, accepted } = withBob('old');
+    at('g2', 'acl setuser bob resetpass >changed');
+    start('g4', 'new');
+    at('g2', 'acl setuser bob +get >old');
+    at('g4', 'acl setuser bob resetpass >later');
+    start('g5', 'new');
+    expect(accepted('g5')).toEqual(['later']);
+  });
+
+  it('yields to changed rules', () => {
+    const { start, at } = withBob('old', '+get');
+    at('g2', 'acl setuser bob +set');
+    start('g4', 'old', { userRules: new Map([['bob', withRule(NO_RIGHTS, '+ping')]]) });
+    expect(at('g4', 'acl list')).toMatch(/user bob on #\w+ resetchannels -@all \+ping\r/);
+  });
+
+  it('stays off until it is turned on', () => {
+    const { start, at, accepted } = withBob('old');
+    at('g2', 'acl setuser bob off');
+    start('g4', 'new');
+    expect(accepted('g4')).toEqual([]);
+    at('g4', 'acl setuser bob on');
+    expect(accepted('g4')).toEqual(['new']);
+  });
+
+  it('is gone where the configuration no longer has it, but not at a cluster port without users', () => {
+    const { start, at, accepted } = withBob('old');
+    at('g2', 'acl setuser bob resetpass >changed');
+    start('g4');
+    start('g5', undefined, { users: new Map(), storageNodeId: 's1' });
+    start('g6', 'old');
+    expect(['g4', 'g5', 'g6'].map(accepted)).toEqual([[], ['changed'], ['changed']]);
+  });
+
+  it('keeps the password of default if a gateway starts without any', () => {
+    const { cluster, start } = withBob('old');
+    start('g4', undefined, { users: new Map([['default', 'old']]) });
+    cluster.client('g4').call('auth old', 'config set requirepass changed');
+    start('g5', undefined, { users: new Map() });
+    expect(cluster.client('g5').call('ping', 'auth changed')).toMatch(/^-NOAUTH .*\r\n\+OK\r\n$/);
+  });
+
+  it('that release 0.7.0 has stored stays until the configuration next changes', () => {
+    const { cluster, start, accepted } = withBob('old');
+    // A change without a basis is what that release sends.
+    const initial = { ...newUser('bob'), isEnabled: true, passwordHashes: [passwordHash(utf8Bytes('changed'))] };
+    cluster.cutOff('g1', true);
+    cluster.gateways.get('g2').change([{ type: 'ChangeUser', initial, edits: [] }], () => undefined);
+    cluster.advance(1000);
+    start('g4', 'old');
+    start('g5', 'new');
+    expect(['g4', 'g5'].map(accepted)).toEqual([['changed'], ['new']]);
   });
 });
 
 describe('a stored user that is also configured', () => {
   function startAfter(change: string) {
-    const cluster = formed();
-    cluster.client('g1').call(`acl setuser ${change}`);
-    const userRules = new Map([['bob', withRule(NO_RIGHTS, '+get')]]);
-    cluster.addGateway('g2', { users: new Map([...BOB, ['admin', 'pw']]), userRules });
-    cluster.advance(1000);
-    const { call } = cluster.client('g2');
+    const { cluster, start, at } = withBob('old', '+get');
+    at('g2', `acl setuser ${change}`);
+    start('g4', 'old');
+    const { call } = cluster.client('g4');
     call('auth admin pw');
     const warning = cluster.logger.lines.find(({ message }) => message.includes('overrides'))?.message;
     return { call, warning, overridden: () => /overridden_users:(.*)/.exec(call('info hypercache'))[1] };
   }
 
   it.each([
-    ['bob on >other +get', 'bob=password'],
-    ['bob on >old >other +get', 'bob=password'],
-    ['bob on nopass +get', 'bob=password'],
-    ['bob on >other ~* +@all', 'bob=password+rules'],
-    ['default >other', 'default=state'],
+    ['bob resetpass >other', 'bob=password'],
+    ['bob >other', 'bob=password'],
+    ['bob nopass', 'bob=password'],
+    ['bob resetpass >other ~* +@all', 'bob=password+rules'],
+    ['default on >other', 'default=state'],
   ])('is reported after %s, until the logged command is run', (change, expected) => {
     const { call, warning, overridden } = startAfter(change);
     expect(overridden()).toBe(expected);

@@ -2,10 +2,11 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { DATABASE_COUNT, OUTPUT_LIMIT_PATHS, parseClassLimits } from '#libs/foundation/kernel';
+import type { Directive } from './conf-lines.js';
 import { applyDefaultStore } from './default-store.js';
 import { Merge, type Sources } from './merge.js';
 import { isIgnored } from './names.js';
-import { checkProtectedMode } from './protected-mode.js';
+import { applyProtectedMode } from './protected-mode.js';
 import { redisFilesOf } from './redis-files.js';
 import { directiveVerdict } from './run-time-directives.js';
 import { applySocket } from './socket.js';
@@ -18,13 +19,26 @@ export function combineSources(sources: Sources): Merge {
   applyDefaultStore(merge);
   applyTls(merge);
   applyUsers(merge);
-  checkProtectedMode(merge);
+  applyProtectedMode(merge);
+  checkWriteGuard(merge);
   applySocket(merge);
   noteDatabases(merge);
   warnOfRedisData(merge);
   applyOutputLimits(merge);
   noteIgnored(merge);
   return merge;
+}
+
+/** The directive promises that a write needs replicas. A store's consistency decides that here, and can change at any time. */
+function checkWriteGuard(merge: Merge): void {
+  const valueOf = (option: string): Directive | undefined =>
+    merge.directives.findLast(({ name }) => name === `min-replicas-${option}` || name === `min-slaves-${option}`);
+  const guard = valueOf('to-write');
+  // Redis turns the check off if the lag is 0.
+  if (guard === undefined || valueOf('max-lag')?.words[0] === '0') return;
+  const verdict = directiveVerdict(guard.name, guard.words.join(' '));
+  if (verdict?.kind === 'refused')
+    merge.errors.push(`${guard.name}: ${verdict.reason}; then remove the directive (${guard.origin})`);
 }
 
 function noteIgnored(merge: Merge): void {

@@ -12,6 +12,8 @@ export interface Directive {
   readonly words: readonly string[];
   /** `<file>:<line>` or the flag. */
   readonly origin: string;
+  /** For `aclfile` and the users in that file, its resolved path. */
+  readonly aclFile?: string;
 }
 
 /** Also ends a file that includes itself. */
@@ -51,15 +53,17 @@ export function withNamedFiles(given: readonly Directive[], errors: string[]): D
   given.forEach(add);
   const aclFile = all.findLast(({ name }) => name === 'aclfile');
   if (aclFile?.words.length !== 1 || aclFile.words[0] === '') return all;
-  return [...all, ...usersIn(pathOf(aclFile, all), aclFile, errors)];
+  const file = pathOf(aclFile, all);
+  const named = all.map((directive) => (directive === aclFile ? { ...directive, aclFile: file } : directive));
+  return [...named, ...usersIn(textOf(file, aclFile, errors), file, errors)];
 }
 
 /** An ACL file has only `user` lines, and no quoting. */
-function usersIn(file: string, directive: Directive, errors: string[]): Directive[] {
-  const lines = splitDirectives(textOf(file, directive, errors), file, errors, (line) => line.trimEnd().split(/ +/));
+export function usersIn(text: string, file: string, errors: string[]): Directive[] {
+  const lines = splitDirectives(text, file, errors, (line) => line.trimEnd().split(/[ \t]+/));
   for (const { name, origin } of lines)
     if (name !== 'user') errors.push(`aclfile: a line must start with "user" (${origin})`);
-  return lines.filter(({ name }) => name === 'user');
+  return lines.filter(({ name }) => name === 'user').map((line) => ({ ...line, aclFile: file }));
 }
 
 /** Redis changes to the folder of a `dir` as soon as it reads that directive. */

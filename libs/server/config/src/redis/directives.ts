@@ -6,6 +6,7 @@ import { addText } from '../sources/text-value.js';
 import { type Directive, withNamedFiles } from './conf-lines.js';
 import { ALIASES, COMBINED, DIRECTIVE_NAMES, isIgnored, MULTI_WORD, REFUSED } from './names.js';
 import { withNearestValue } from './nearest-values.js';
+import { hasInvalidBytes } from './words.js';
 
 /** socket.ts and combine.ts check these. */
 const CHECKED_LATER: readonly string[] = ['unixsocket', 'unixsocketperm', 'client-output-buffer-limit'];
@@ -40,7 +41,7 @@ export function settingOf(name: string): SettingRow | undefined {
 }
 
 /** Never quotes a value or an unknown name, because either may be a password. */
-function problemOf({ name, words }: Directive): string | undefined {
+function problemOf({ name, words, origin }: Directive): string | undefined {
   const refusal = REFUSED.get(name);
   if (refusal !== undefined) {
     const isOff = /^(?:no one)?$/i.test(words.join(' '));
@@ -51,7 +52,10 @@ function problemOf({ name, words }: Directive): string | undefined {
     return `unknown directive${suggestionText(name, [...DIRECTIVE_NAMES, ...SETTINGS_BY_PATH.keys()])}`;
   }
   // An escape such as \xff can give any bytes, and decoding them would change a password.
-  if (words.some((word) => word.includes('\uFFFD'))) return `${name}: is not valid UTF-8; check its \\x escapes`;
+  // In a flag, Node has already replaced such bytes with U+FFFD.
+  const isInvalid = (word: string): boolean =>
+    hasInvalidBytes(word) || (origin.startsWith('--') && word.includes('\uFFFD'));
+  if (words.some(isInvalid)) return `${name}: is not valid UTF-8; check its \\x escapes`;
   if (CHECKED_LATER.includes(name)) return undefined;
   if (name === 'save') {
     return /^(?:\d+ +\d+(?: +|$))*$/.test(words.join(' '))

@@ -48,6 +48,8 @@ describe('Redis directives', () => {
     ['REQUIREPASS "a b\\x41\\n\\""', 'a bA\n"'],
     ["  requirepass\t'it\\'s \\n'", "it's \\n"],
     ['requirepass a\nrequirepass pä55', 'pä55'],
+    ['requirepass a\uFFFDb', 'a\uFFFDb'],
+    ['requirepass "\\xef\\xbf\\xbd😀"', '\uFFFD😀'],
   ])('follow the quoting rules in %j', (text, password) => {
     expect(folder.load(conf(text)).security.password).toBe(password);
   });
@@ -189,8 +191,6 @@ describe('Redis directives', () => {
     ['primaryauth', 'x', 'secret'],
     ['min-replicas-to-write', '0', 'ignored'],
     ['min-replicas-to-write', '1', 'refused'],
-    ['protected-mode', 'No', 'ignored'],
-    ['protected-mode', 'yes', 'refused'],
     ['tls-replication', 'yes', 'refused'],
     ['replicaof', 'primary 6379', 'refused'],
     ['dir', '/tmp', 'refused'],
@@ -207,6 +207,26 @@ describe('Redis directives', () => {
       ['"volatile-lru"', '"KEA"', '"512mb"'].map((text) => expect.stringContaining(text)),
     );
   });
+
+  it.each<[string, Record<string, string>, boolean, boolean]>([
+    ['bind 0.0.0.0', {}, true, true],
+    ['bind * -::*\nuser default on nopass ~* +@read', {}, true, true],
+    ['bind 0.0.0.0\nrequirepass a', {}, true, false],
+    ['bind 127.0.0.1', {}, true, false],
+    ['bind 0.0.0.0\nprotected-mode no', {}, false, false],
+    ['bind 0.0.0.0', { HC_HOST: '0.0.0.0' }, false, false],
+    ['protected-mode Yes', { HC_HOST: '0.0.0.0' }, true, true],
+  ])('%j with %j: protected mode is %s, and a warning %s', (text, env, isOn, warns) => {
+    const argv = text.split('\n').flatMap((line) => flags(`--${line}`));
+    for (const { security, origin } of [folder.load(conf(text, { env })), folder.load({ argv, env })]) {
+      expect(security.protectedMode).toBe(isOn);
+      expect(origin.warnings.some((line) => line.includes('other machines are refused'))).toBe(warns);
+    }
+  });
+
+  it.each(['min-replicas-to-write 0', 'min-replicas-to-write 1\nmin-replicas-max-lag 0'])('accept %j', (text) =>
+    expect(folder.warnings(conf(text))).toEqual([expect.stringContaining('are ignored')]),
+  );
 
   it('turn on TLS for RESP and REST', () => {
     const text = 'tls-port 7000\ntls-cert-file c\ntls-key-file k\ntls-ca-cert-file ca\ntls-protocols "TLSv1.3"';
@@ -274,12 +294,13 @@ describe('Redis directives', () => {
     ['include absent.conf', 'absent.conf cannot be read'],
     ['replicaof primary 6379', 'cannot be ignored safely'],
     ['tls-port 7000\ntls-auth-clients-user CN', 'cannot be ignored safely'],
-    ['protected-mode yes\nbind *\nuser default on nopass ~* +@read', 'without a password'],
+    ['min-replicas-to-write 1', 'cannot be ignored safely'],
+    ['min-replicas-to-write 0\nmin-slaves-to-write 2', 'QUORUM'],
     ['tls-port 7000\ntls-ciphers HIGH', 'cannot be ignored safely'],
     ['tls-port 7000', 'needs tls-cert-file'],
     ['tls-cert-file c', 'no effect without a tls-port'],
     ['unixsocket /s\nport 0\nunixsocketperm 789', 'octal digits'],
-    ['protected-mode yes\nbind * -::*', 'without a password'],
+    ['protected-mode maybe', 'use yes or no'],
     ['save 60', 'pairs of seconds and changes'],
     ['cluster-nme main', 'unknown'],
     ['appendonly maybe', 'use yes or no'],

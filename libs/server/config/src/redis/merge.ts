@@ -16,7 +16,7 @@ export class Merge extends SourceBuilder {
   readonly ignoredDirectives = new Map<string, string>();
   promisedDatabases: number | undefined;
 
-  constructor(private readonly sources: Sources) {
+  constructor(readonly sources: Sources) {
     super();
     const { file, environment, flags } = sources;
     this.directives = [...file.directives, ...flags.directives];

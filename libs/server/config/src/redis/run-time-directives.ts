@@ -15,9 +15,8 @@ const GUARDS: ReadonlyMap<string, Guard> = new Map<string, Guard>([
   ['replica-read-only', ['no', 'every gateway accepts writes; deny them with ACL rules']],
   ['slave-read-only', ['no', 'every gateway accepts writes; deny them with ACL rules']],
   ['acl-pubsub-default', ['resetchannels', 'give each user the rule allchannels']],
-  ['hide-user-data-from-log', ['no', 'log lines can name keys']],
+  ['hide-user-data-from-log', ['no', 'set logging.include_keys to no, which also applies in debug mode']],
   ['import-mode', ['no', 'keys would still expire and be evicted']],
-  ['protected-mode', ['no', 'it is checked only at start; set requirepass']],
   ...[...REFUSED].map(([name, instead]) => [name, ['', instead]] as const),
   ...[...TLS_RESTRICTIONS].map(
     ([name, off]) => [name, [off, 'the settings under tls have no such restriction']] as const,

@@ -14,7 +14,7 @@ const USERS = 'security.users';
 const PASSWORD = 'security.password';
 const OPEN_LOGIN = 'on nopass';
 /** Other words are not passed on, because they may be part of a password with a space, and errors quote rules. */
-const RULE = /^(?:[~%&+(-]|(?:all|reset)(?:keys|channels)\)?$|(?:all|no)commands\)?$|clearselectors$)/i;
+const RULE = /^(?:[~%&+(-]|store=|(?:all|reset)(?:keys|channels|stores)\)?$|(?:all|no)commands\)?$|clearselectors$)/i;
 /** These have no effect here. Redis and Valkey add them when they rewrite their files. */
 const NO_EFFECT = /^(\(?)(?:(?:skip-)?sanitize-payload|alldbs)(\)?)$/i;
 const ALL_RIGHTS = [/^(?:~\*|allkeys)$/i, /^(?:&\*|allchannels)$/i, /^(?:\+@all|allcommands)$/i];
@@ -62,6 +62,7 @@ function overrideRequirepass(merge: Merge, { login = OPEN_LOGIN }: User, directi
 
 /** Returns the user, or why it is refused. */
 function userOf({ words: [name, ...all] }: Directive): User | string {
+  if (name === undefined) return 'needs a name';
   const words = all
     .slice(all.findLastIndex((word) => word.toLowerCase() === 'reset') + 1)
     .map((word) => word.replace(NO_EFFECT, '$1$2'))

@@ -41,14 +41,14 @@ A redis.conf is recognized by its content and follows Redis's quoting rules. Eac
 | appendfsync, maxclients, timeout, tcp-keepalive, loglevel, notify-keyspace-events | As in \`CONFIG SET\` |
 | tls-port | Replaces \`port\`, and turns on TLS for both RESP and REST |
 | tls-cert-file, tls-key-file, tls-key-file-pass, tls-ca-cert-file, tls-auth-clients, tls-protocols | Set \`tls.resp\` and \`tls.rest\`; need \`tls-port\` |
-| protected-mode | With \`yes\`, the service refuses to start on a non-loopback address without a password |
-| user, aclfile | Add to \`security.users\`. The login of \`default\` overrides \`requirepass\` if it is off or has hashes. If there are other users, \`default\` needs a password; only a line of its own, in a file without plain passwords, keeps it open. \`ACL SETUSER\` does not change the files |
+| protected-mode | Sets \`security.protected_mode\`. With \`bind\` it is on by default, except in the images |
+| user, aclfile | Add to \`security.users\`. The login of \`default\` overrides \`requirepass\` if it is off or has hashes. If there are other users, \`default\` needs a password; only a line of its own, in a file without plain passwords, keeps it open. \`ACL LOAD\` and \`ACL SAVE\` read and write the ACL file |
 | include | Reads the named files at that place. A relative path starts at the preceding \`dir\` |
 | proto-max-bulk-len | Sets \`limits.max_value_bytes\`, up to 512mb |
 | client-output-buffer-limit | Sets \`limits.normal_output_limit\` and \`limits.pubsub_output_limit\` |
 | availability-zone | Sets \`cluster.zone\` |
 | slowlog-log-slower-than, slowlog-max-len, their commandlog names, latency-monitor-threshold, tracking-table-max-keys, and the listpack, ziplist and intset limits | Set the matching settings |
-| rename-command, loadmodule, replicaof, slaveof; with TLS, tls-ciphers, tls-ciphersuites, tls-ca-cert-dir and tls-auth-clients-user | Refused unless they are empty or off, because ignoring them would be unsafe |
+| rename-command, loadmodule, replicaof, slaveof, min-replicas-to-write; with TLS, tls-ciphers, tls-ciphersuites, tls-ca-cert-dir and tls-auth-clients-user | Refused unless they are empty or off, because ignoring them would be unsafe |
 | Other Redis directives | Ignored, and named in one warning |
 
 An unknown directive is an error. The \`lrm\` policies become \`lru\`, and the keyspace event classes that Redis 8 added are left out,

@@ -27,7 +27,7 @@ export function checkRelations(config: HyperCacheConfig, originOf: OriginOf): re
     ...replicationRelations(config, fault),
     ...duplicates('security.users', config.security.users, fault),
     ...loginErrors(config.security.users),
-    ...configuredRules(config.security.users).errors,
+    ...configuredRules(config.security.users, originOf).errors,
     ...(config.security.restOpen && config.security.restTokens.length > 0
       ? ['security.rest_open and security.rest_tokens: set only one, because tokens require a login']
       : []),

@@ -15,6 +15,7 @@ import type { DirectiveVerdict, SettingChange, SettingFault, SettingView } from 
 import { ConfigError, notAllowed, withoutCredentials } from '../schema/config-error.js';
 import type { HyperCacheConfig } from '../sections/hypercache-config.js';
 import { DEFAULT_CONFIG_FILE } from '../load-config.js';
+import { AclFile } from './acl-file.js';
 import { overriddenConfig } from './overridden-config.js';
 import { directiveVerdict } from '../redis/run-time-directives.js';
 import { SETTINGS, SETTINGS_BY_PATH, type SettingRow } from '../schema/schema.js';
@@ -34,6 +35,7 @@ export class RuntimeConfig {
   rejected: readonly string[] = [];
   /** The settings that were changed cluster-wide. */
   overrides: readonly TableSetting[] = [];
+  readonly aclFile: AclFile | undefined;
   private config: HyperCacheConfig;
   private readonly file: SettingsFile | SettingsCopy | undefined;
   private readonly listeners: ((config: HyperCacheConfig) => void)[] = [];
@@ -41,6 +43,7 @@ export class RuntimeConfig {
   constructor(private readonly base: HyperCacheConfig) {
     this.config = base;
     this.file = fileFor(base);
+    this.aclFile = base.origin.aclFile && new AclFile(base.origin.aclFile);
   }
 
   get current(): HyperCacheConfig {

@@ -70,7 +70,7 @@ function edited(format: FileFormat, text: string, changes: readonly FileChange[]
 }
 
 /** Writes a temporary file, syncs it and renames it, so that a crash leaves either the old file or the new one. */
-function replaceFile(file: string, bytes: Buffer, mode: number): void {
+export function replaceFile(file: string, bytes: Buffer, mode: number): void {
   const temporary = `${file}.${process.pid}.tmp`;
   try {
     writeFileSync(temporary, bytes, { mode, flush: true });

@@ -14,10 +14,9 @@ export class HttpConfig {
   allowedOrigins: readonly string[] = [];
 
   @TextListSetting({
-    doc:
-      'Additional names that the `Host` header may have where no login is required, or `*` for any. The header is ' +
-      'checked when listening on loopback; if this is set, REST checks it on every address.',
-    defaultText: 'none: only addresses, `localhost` and the names of this node',
+    doc: 'Additional names that the `Host` header may have where no login is required, or `*` for any.',
+    defaultText:
+      'none: only addresses, the names of this node, names without a dot, and names that end in `.localhost`, `.local`, `.internal` or `.svc`',
     pattern: /^(?:\*|[\w.-]{1,255})$/,
     allowed: 'a list of host names without a port, or *',
   })

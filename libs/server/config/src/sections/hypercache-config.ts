@@ -124,6 +124,8 @@ export interface ConfigOrigin {
   readonly storeDirectives?: readonly string[];
   /** The values of the Redis directives that have no effect, for CONFIG GET. None is a secret or promises a protection. */
   readonly ignoredDirectives?: ReadonlyMap<string, string> | undefined;
+  /** The `aclfile`. `securityWith` returns the settings as they are if the file has another text, or throws ConfigError. */
+  readonly aclFile?: { readonly path: string; securityWith(text: string): SecurityConfig };
   /** The number of databases that a Redis directive asks for, if it is more than there are. */
   readonly promisedDatabases?: number | undefined;
   /** Where Redis would keep its data. Undefined for an embedded server, which has no directives. */

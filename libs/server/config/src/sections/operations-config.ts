@@ -34,9 +34,10 @@ export class LoggingConfig {
 
   @BooleanSetting({
     doc: "Adds a request's first key to its log lines, which a sampled request has at INFO. Keys often hold personal data.",
+    defaultText: 'only while `debug.enabled` is on',
     runtime: true,
   })
-  includeKeys = true;
+  includeKeys = false;
 }
 
 export class PersistenceConfig {

@@ -71,4 +71,11 @@ export class SecurityConfig {
     flag: 'rest-open',
   })
   restOpen = false;
+
+  @BooleanSetting({
+    doc: 'Refuses Redis and REST clients from other machines while the user `default` needs no password.',
+    defaultText: 'on if the directive `bind` is given and `HC_HOST`, which the images set, is not',
+    runtime: true,
+  })
+  protectedMode = false;
 }

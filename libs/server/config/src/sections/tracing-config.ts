@@ -111,7 +111,7 @@ export class TracingConfig {
   resourceAttributes: readonly string[] = [];
 
   @BooleanSetting({
-    doc: "Adds a request's first key to its span. Keys often hold personal data. The log lines of a sampled request have the key unless `logging.include_keys` is off.",
+    doc: "Adds a request's first key to its span. Keys often hold personal data.",
     runtime: true,
   })
   includeKeys = false;

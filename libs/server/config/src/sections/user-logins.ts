@@ -1,12 +1,21 @@
 /** How the configured users log in. */
-import type { ClusterUser } from '#libs/control/cluster';
+import type { ClusterUser, UserRules } from '#libs/control/cluster';
 import type { SecurityConfig, UserConfig } from './security-config.js';
+import { configuredRules } from './user-rules.js';
 
 export interface ConfiguredLogins {
   /** The users with one password, by name. */
   readonly users: ReadonlyMap<string, string>;
   /** The other users, by name. */
   readonly userLogins: ReadonlyMap<string, ClusterUser>;
+}
+
+export interface ConfiguredUsers extends ConfiguredLogins {
+  readonly userRules: ReadonlyMap<string, UserRules>;
+}
+
+export function configuredUsers(security: SecurityConfig): ConfiguredUsers {
+  return { ...configuredLogins(security), userRules: configuredRules(security.users).rules };
 }
 
 /** `security.password` replaces the login of `default`, which is the user of plain AUTH. */

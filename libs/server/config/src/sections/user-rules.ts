@@ -9,15 +9,20 @@ export interface ConfiguredRules {
   readonly errors: readonly string[];
 }
 
-export function configuredRules(users: readonly UserConfig[]): ConfiguredRules {
+export function configuredRules(
+  users: readonly UserConfig[],
+  originOf?: (path: string) => string | undefined,
+): ConfiguredRules {
   const rules = new Map<string, UserRules>();
   const errors: string[] = [];
   let table: CommandTable | undefined;
   users.forEach((user, index) => {
     if (user.rules === '') return;
     const parsed = parseConfiguredRules(user.rules, (table ??= new CommandTable(ALL_COMMANDS)));
-    if ('fault' in parsed) errors.push(`security.users[${index}].rules: ${parsed.fault}`);
-    else rules.set(user.name, parsed);
+    if (!('fault' in parsed)) return void rules.set(user.name, parsed);
+    const path = `security.users[${index}].rules`;
+    const origin = originOf?.(path);
+    errors.push(`${path}: ${parsed.fault}${origin === undefined ? '' : ` (${origin})`}`);
   });
   return { rules, errors };
 }

@@ -7,7 +7,7 @@ const BATCH_SET = `${STORES}/default/batch/set`;
 const APP = 'https://app.example';
 const BROWSERS = {
   allowedOrigins: ['HTTPS://App.Example:443/'],
-  knownHosts: ['Cache.Internal'],
+  knownHosts: ['Cache.Example'],
   checksHostOn: () => true,
 };
 
@@ -87,7 +87,14 @@ describe('the Host header', () => {
     ['app.localhost', 200],
     ['[::1]:8080', 200],
     ['10.0.0.7', 200],
-    ['cache.INTERNAL.:80', 200],
+    ['cache.EXAMPLE.:80', 200],
+    ['gateway-2:8080', 200],
+    ['hypercache.cache.svc:8080', 200],
+    ['hypercache.cache.svc.cluster.local.', 200],
+    ['host.docker.internal', 200],
+    ['example.', 403],
+    ['cache.local.rebound.example', 403],
+    ['rebound.example:80:80', 403],
     ['rebound.example:8080', 403],
     ['localhost.rebound.example', 403],
     ['127.0.0.1.rebound.example', 403],

@@ -27,10 +27,19 @@ const EXPOSED_HEADERS = [
 const PREFLIGHT_CACHE_SECONDS = 600;
 /** Load balancers send any Host with their probes. */
 const HEALTH_PATHS = ['/healthz', '/health', '/readyz'];
+/** Nobody can register a public name under these. */
+const PRIVATE_SUFFIX = /\.(?:localhost|local|internal|svc)$/;
 const HOST_HEADER = /^(?:\[([^\]]+)\]|([^:]+))(?::\d*)?$/;
 
-/** `requiresLogin` is asked for each request. A rebound page has no credentials, so a login replaces the Host check. */
-export function browserGuard(policy: BrowserPolicy, requiresLogin: () => boolean): RequestHandler {
+/**
+ * `requiresLogin` is asked for each request. A rebound page has no credentials, so a login replaces the Host check.
+ * `isProtectedFrom` applies protected mode to the client's address.
+ */
+export function browserGuard(
+  policy: BrowserPolicy,
+  requiresLogin: () => boolean,
+  isProtectedFrom?: (address: string) => boolean,
+): RequestHandler {
   const origins = new Set(policy.allowedOrigins.map(normalizedOrigin));
   const hosts = new Set(policy.knownHosts.map(normalizedHost));
   const addCorsHeaders = cors({
@@ -51,6 +60,9 @@ export function browserGuard(policy: BrowserPolicy, requiresLogin: () => boolean
         // Upstash's clients show only this field.
         ...(isUpstashUrl(request.url) && { error: `NOPERM ${reason.detail}` }),
       });
+    if (isProtectedFrom?.(request.socket.remoteAddress ?? '') === true && !HEALTH_PATHS.includes(request.path)) {
+      return refuse(problem('PROTECTED_MODE', 'give the user default a password, or turn off security.protected_mode'));
+    }
     const { host, origin } = request.headers;
     if (host !== undefined && !isKnownHost(host, hosts) && checksHost(request)) {
       return refuse(problem('HOST_NOT_ALLOWED', `the host ${shortened(host)} is not in http.allowed_hosts`));
@@ -78,7 +90,9 @@ function isCrossOrigin({ headers, method, protocol }: Request): boolean {
 function isKnownHost(header: string, hosts: ReadonlySet<string>): boolean {
   const [, address, name = ''] = HOST_HEADER.exec(header) ?? [];
   const host = normalizedHost(address ?? name);
-  return isIP(host) !== 0 || host === 'localhost' || host.endsWith('.localhost') || hosts.has(host);
+  // With a final dot, a single label is a top-level domain, which can have a public address.
+  const isShortName = /^[\w-]+$/.test(name) || host === 'localhost';
+  return isIP(host) !== 0 || isShortName || PRIVATE_SUFFIX.test(host) || hosts.has(host);
 }
 
 function normalizedHost(host: string): string {

@@ -38,6 +38,7 @@ const HTTP_PROBLEMS = {
   },
   ORIGIN_NOT_ALLOWED: { status: 403, title: 'Requests from this origin are not allowed', retriable: false },
   HOST_NOT_ALLOWED: { status: 403, title: 'Requests for this host are not allowed', retriable: false },
+  PROTECTED_MODE: { status: 403, title: 'Only clients on this machine are accepted', retriable: false },
   HTTP_ERROR: { status: 400, title: 'The request failed', retriable: false },
 } as const satisfies Record<string, HttpProblemRow>;
 

@@ -7,8 +7,8 @@ describe('the policy for browsers', () => {
   it.each<[Record<string, string>, 'rest' | 'admin', string, boolean]>([
     [{}, 'rest', '127.0.0.1', true],
     [{ HC_HOST: '::1,10.0.0.7' }, 'admin', '::1', true],
-    [{ HC_HOST: '::1,10.0.0.7' }, 'rest', '10.0.0.7', false],
-    [{ HC_HOST: '*' }, 'rest', '127.0.0.1', false],
+    [{ HC_HOST: '::1,10.0.0.7' }, 'rest', '10.0.0.7', true],
+    [{ HC_HOST: '0.0.0.0' }, 'rest', '172.18.0.2', true],
     [{ HC_HOST: '*', HC_HTTP_ALLOWED_HOSTS: 'cache' }, 'rest', '10.0.0.7', true],
     [{ HC_HOST: '*', HC_HTTP_ALLOWED_HOSTS: 'cache' }, 'admin', '10.0.0.7', false],
     [{ HC_HTTP_ALLOWED_HOSTS: '*' }, 'rest', '127.0.0.1', false],

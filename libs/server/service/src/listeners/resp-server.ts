@@ -4,6 +4,7 @@ import { GatewayHost, type GatewaySession } from '#libs/hosts/gateway-host';
 import { METRICS, type MetricsRegistry } from '#libs/adapters/metrics-prom';
 import { RespListener, type ListenerTraffic, type ListenerTuning } from '#libs/adapters/resp-listener';
 import { listenError } from './ports.js';
+import { isProtectedFrom, PROTECTED_MODE_ERROR } from './protected-mode.js';
 import { addSentinelListener } from './sentinel-listener.js';
 import { hasUnixSocket, openUnixSocket } from './socket-file.js';
 import { SERVICE_CONTEXT, type ServiceContext } from '../service-context.js';
@@ -42,7 +43,7 @@ export class RespServer {
   }
 
   private makeListener(gateway: GatewayHost): RespListener<GatewaySession> {
-    const { config, addresses, endpoints, faults, logger, tls } = this.context;
+    const { config, addresses, endpoints, faults, logger, settings, tls } = this.context;
     return new RespListener({
       addresses: endpoints.respPort === 0 ? [] : addresses,
       port: endpoints.respPort,
@@ -53,6 +54,8 @@ export class RespServer {
       highWaterBytes: HIGH_WATER_BYTES,
       isIdle: (session) => gateway.isIdle(session) && faults?.delays.holds(session.socket) !== true,
       isListening: (session) => session.subscriptions !== undefined || session.isMonitor,
+      refusalOf: (address) =>
+        isProtectedFrom(address, settings.current, gateway.requiresLogin) ? PROTECTED_MODE_ERROR : undefined,
       onHandlerError: (error, remoteAddress) => {
         logger.log('ERROR', 'RESP_SERVER', 'a connection was closed by a defect', {
           error,

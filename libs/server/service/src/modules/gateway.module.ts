@@ -3,8 +3,7 @@ import { Module } from '@nestjs/common';
 import { ALL_COMMANDS, CommandTable } from '#libs/commands';
 import {
   clientOutputBytes,
-  configuredLogins,
-  configuredRules,
+  configuredUsers,
   type HyperCacheConfig,
   needsTokenOrCertificate,
   storeDefaults,
@@ -98,8 +97,7 @@ export function gatewayOptions(context: ServiceContext): GatewayOptions {
     maxArguments: BOUNDS.maxArguments,
     maxInlineBytes: BOUNDS.maxInlineBytes,
     clientIdBase: context.role === 'standalone' ? 0 : drawClientIdBase(),
-    ...configuredLogins(security),
-    userRules: configuredRules(security.users).rules,
+    ...configuredUsers(security),
     needsTokenOrCertificate: needsTokenOrCertificate(context.config),
     transactions: context.config.transactions,
     scripts: context.config.scripts,

@@ -5,20 +5,24 @@ import type { RuntimeConfig } from '#libs/server/config';
 import { GatewayHost } from '#libs/hosts/gateway-host';
 import { RestModule, type RestGateway } from '#libs/server/rest';
 import { browserPolicy } from '../listeners/browser-policy.js';
+import { isProtectedFrom } from '../listeners/protected-mode.js';
 import type { ServiceContext } from '../service-context.js';
 import { runTool } from '../tools/tool-client.js';
 
 /** Creates the REST module for the gateway host of `app`. */
 export function makeRest(context: ServiceContext, app: INestApplicationContext): DynamicModule {
   const { config, settings, clock, telemetry, logger, softwareVersion } = context;
+  const host = app.get<GatewayHost>(GatewayHost, { strict: false });
+  const hasTokens = config.security.restTokens.length > 0;
   return RestModule.register({
-    gateway: restGateway(app.get<GatewayHost>(GatewayHost, { strict: false }), settings),
+    gateway: restGateway(host, settings),
     runTool: (nodeId, request) => runTool(context, nodeId, request),
     tokens: config.security.restTokens,
     isOpen: config.security.restOpen,
     maxValueBytes: config.limits.maxValueBytes,
     softwareVersion,
     browsers: browserPolicy(config, 'rest'),
+    isProtectedFrom: (address) => isProtectedFrom(address, settings.current, hasTokens || host.requiresLogin),
     consoleFolder: config.http.console ? consoleFolder() : undefined,
     traceUrl: config.http.traceUrl,
     clock,
