@@ -18,6 +18,7 @@ export const hcStorereport = defineStorageCommand({
   merge: 'nodes',
   ignoresEntries: true,
   failsFast: true,
+  includesReplicaNodes: true,
   flags: ['readonly', 'noscript'],
   group: 'store',
   since: 'hypercache',

@@ -249,6 +249,8 @@ export interface CommandRow {
   readonly ignoresEntries?: true;
   /** For the route `all`: the command waits for no failover, because operators need its answer most during an outage. */
   readonly failsFast?: true;
+  /** For a read with the route `all` that {@link ignoresEntries}: it also runs on the nodes that hold only replicas. */
+  readonly includesReplicaNodes?: true;
   /** The read returns metadata that replicas lack, so it always runs on the primary. */
   readonly needsPrimary?: true;
   /** The reply depends on whether the client may see the authors of changes, so the operation names its author although it is a read. */

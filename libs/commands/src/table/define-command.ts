@@ -43,6 +43,7 @@ const FIELDS: object = {
   needsPrimary: undefined,
   showsAuthors: undefined,
   failsFast: undefined,
+  includesReplicaNodes: undefined,
   absentReply: undefined,
   allowedWhileSubscribed: undefined,
   crossPartition: undefined,

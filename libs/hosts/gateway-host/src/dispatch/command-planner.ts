@@ -193,6 +193,7 @@ export class CommandPlanner {
       return this.router.sendMulti(sink, position, groups[0], startedMs);
     const gather = new Gather(command, version, sink, position, 0, this.rng.nextU32(), this.router.fields.flow);
     for (const partitions of groups) this.router.sendMulti(gather, gather.addPart(), partitions, startedMs);
+    if (command.includesReplicaNodes && among === undefined) this.router.reads.askReplicaNodes(gather, startedMs);
     gather.seal();
   }
 

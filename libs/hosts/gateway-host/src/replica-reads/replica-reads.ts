@@ -18,6 +18,8 @@ import { SessionReads } from '../sessions/session-reads.js';
 const PRIMARY_ONLY_MS = 100;
 /** A node that has not replied for this long may be down. Its pending replica reads are then sent to the primaries. */
 const SILENT_MS = 100;
+/** A node without primaries that has not sent its report within this time is left out. */
+const MAX_REPORT_WAIT_MS = 500;
 
 /** The router's common functions, and those for rerouting an operation. */
 export interface ReadRoutes extends OperationRoutes {
@@ -33,6 +35,8 @@ export class ReplicaReads {
   private stores = new Map<number, TableStore>();
   private primaryOnlyUntilMs = new Float64Array(0);
   private avoided: ReadonlySet<string> = new Set();
+  /** The operations of {@link askReplicaNodes} within the last {@link MAX_REPORT_WAIT_MS}, oldest first. */
+  private readonly reports: { readonly id: number; readonly dueMs: number }[] = [];
   private readonly partition = [0];
   private readonly candidates = new Int16Array(CLUSTER_LIMITS.maxOwners);
 
@@ -78,6 +82,25 @@ export class ReplicaReads {
     reads.noteRead(partition, position);
     this.place(link, sink, position, partition, startedMs);
     return true;
+  }
+
+  /**
+   * Sends the command in `router.fields` to each node that holds replicas but is no primary. If such a node rejects the
+   * command or is silent, a primary replies a second time in its place.
+   */
+  askReplicaNodes(gather: ReplySink & { addPart(): number }, startedMs: number): void {
+    const { router } = this;
+    const routing = router.routing as RoutingTable;
+    const dueMs = this.clock.monotonicMs() + MAX_REPORT_WAIT_MS;
+    for (let node = 0; node < routing.nodes.length; node++) {
+      const link = router.links.at(node);
+      if (link === undefined || routing.reachable[node] !== 1 || routing.partitionsOf(node).length > 0) continue;
+      const partition = routing.table.partitions.findIndex(
+        ({ owners }, each) => owners.includes(node) && !router.routes.isHeld(each),
+      );
+      if (partition < 0 || router.operations.count === router.operations.capacity) continue;
+      this.reports.push({ id: this.place(link, gather, gather.addPart(), partition, startedMs), dueMs });
+    }
   }
 
   /** Whether a node holds a replica of the partition from which the session may read. */
@@ -139,8 +162,13 @@ export class ReplicaReads {
 
   /** Redirects the unanswered reads of silent replicas to the primaries. */
   sweep(nowMs: number): void {
-    if (!this.isActive) return;
     const { operations, links, records } = this.router;
+    while (this.reports.length > 0 && this.reports[0].dueMs <= nowMs) {
+      const slot = operations.slotOf(this.reports[0].id);
+      this.reports.shift();
+      if (slot >= 0) this.retryAtPrimary(slot);
+    }
+    if (!this.isActive) return;
     const isOverdue = (slot: number): boolean => nowMs - operations.startedMs[slot] >= SILENT_MS;
     for (const link of links.all()) {
       if (link.frames.size === 0 || nowMs - link.lastReplyAtMs < SILENT_MS) continue;
@@ -162,7 +190,8 @@ export class ReplicaReads {
     return level === CONSISTENCY.one || (level === CONSISTENCY.store && consistency === 'one');
   }
 
-  private place(link: NodeLink, sink: ReplySink, position: number, partition: number, startedMs: number): void {
+  /** Returns the operation's id. */
+  private place(link: NodeLink, sink: ReplySink, position: number, partition: number, startedMs: number): number {
     const { router } = this;
     const { operations, fields, routes, options } = router;
     const ordinal = operations.nextOrdinal();
@@ -177,6 +206,7 @@ export class ReplicaReads {
     const at = appendOperation(link.writer, fields, id, partition, epoch, generation, options.requestTimeoutMs);
     routes.outstanding[partition]++;
     router.placed(slot, link, at);
+    return id;
   }
 
   /**

@@ -269,3 +269,35 @@ describe('reads by replicas', () => {
     expect(byNode[3]).toBeGreaterThan(60);
   });
 });
+
+describe('the statistics of a store', () => {
+  function failedOver() {
+    const { cluster, connect } = replicated('');
+    const client = connect();
+    client.call(...manyKeys(30).map((key) => ['set', key, key]));
+    const figures = (): number[] => {
+      client.post('STORE INFO web');
+      cluster.advance(1000);
+      const reply = client.socket.take();
+      return ['nodes', 'items'].map((name) => Number(new RegExp(`\n${name}\r\n:(\\d+)`).exec(reply)?.[1]));
+    };
+    for (const command of ['STORE ALTER default REPLICAS 3', 'CLUSTER FAILOVER s1']) {
+      client.post(command);
+      cluster.advance(10_000);
+      expect(client.socket.take()).toBe('+OK\r\n');
+    }
+    return { cluster, figures };
+  }
+
+  it('include a node without primaries', () => {
+    const { cluster, figures } = failedOver();
+    expect(figures()).toEqual([3, 90]);
+    expect(replicaReads(cluster)).toEqual([0, 0, 0]);
+  });
+
+  it('leave such a node out if it does not reply', () => {
+    const { cluster, figures } = failedOver();
+    cluster.network.rule = ({ subject }) => (subject.startsWith('hc.t.v1.op.s1') ? 'drop' : 'deliver');
+    expect(figures()).toEqual([2, 60]);
+  });
+});

@@ -40,7 +40,7 @@ export class ReplicaReadHandler {
       const outcome = executor.run(call, nowMs, budget);
       if (outcome === 'deferred') return false;
       if (outcome === 'done' && !scope.hasMetExpired) {
-        statistics.replicaReads++;
+        if (call.command?.includesReplicaNodes !== true) statistics.replicaReads++;
         return true;
       }
       reply.truncate(replyAt);
@@ -54,6 +54,7 @@ export class ReplicaReadHandler {
   private mayServe(call: Call, store: StoreShards): boolean {
     const { command, partition, routeCount } = call;
     const { table } = this.parts;
+    if (command?.includesReplicaNodes === true) return true;
     if (routeCount > 0 || command?.flags.includes('readonly') !== true || isFenced(call, command, store)) return false;
     return table.ownership.places[partition] < store.factor && this.reads?.mayAnswer(store, partition) === true;
   }
