@@ -79,3 +79,46 @@ it("needs the rights for the route's command and key", async () => {
     await status('DELETE', 'shared', undefined, headers),
   ]).toEqual([200, 403, 403, 403, 403]);
 });
+
+it('writes a document only while it has the tag of a read, and with a TTL', async () => {
+  expect(await status('PUT', 'tagged?ttl_ms=3600000', '{"a":1,"b":1}', { 'If-None-Match': '*' })).toBe(204);
+  const headers = { 'If-Match': (await send('GET', 'tagged?path=a')).headers.get('etag')! };
+  await redis('JSON.SET', 'tagged', 'b', '2');
+  expect([
+    await status('PUT', 'tagged?path=a', '{', headers),
+    await status('PUT', 'tagged?path=a', '2', headers),
+    await status('PUT', 'tagged?path=a', '3', headers),
+    await status('PUT', 'tagged?path=c', '3', headers),
+    await status('PUT', 'missing', '3', headers),
+    await status('PUT', 'tagged?ttl_ms=1', '3', { 'If-None-Match': '*' }),
+    await status('PUT', 'tagged?ttl_ms=0', '3'),
+  ]).toEqual([400, 204, 412, 412, 412, 412, 400]);
+  expect(await text('tagged')).toBe('{"a":2,"b":2}');
+  expect(await redis('TTL', 'tagged')).toBeGreaterThan(3000);
+});
+
+it('edits an element of a collection only on its conditions', async () => {
+  const edit = (key: string, line: string, conditions: object) => {
+    const [command, ...words] = line.split(' ');
+    return status('POST', `../collections/${key}`, JSON.stringify({ command, arguments: words, ...conditions }));
+  };
+  await redis('HSET', 'hash', 'f', 'old');
+  await redis('ZADD', 'zset', 'inf', 'top', '0.0000001', 'low');
+  expect([
+    await edit('hash', 'HSET f new', { expected: 'other' }),
+    await edit('hash', 'HSET f new g new', { expected: 'old' }),
+    await edit('hash', 'HSET f new', { exists: false }),
+    await edit('hash', 'HSET f new', { expected: 'old', exists: true }),
+    await edit('gone', 'HSET f new', { exists: true }),
+    await edit('zset', 'ZADD 1 top 2 low', { expected: 'inf' }),
+    await edit('zset', 'ZADD x top', { expected: 'inf' }),
+    await edit('zset', 'ZADD 1 top', { expected: 'inf' }),
+    await edit('zset', 'ZREM none', { expected: 'x' }),
+    await edit('zset', 'ZREM low', { expected: '1e-7' }),
+  ]).toEqual([412, 400, 412, 200, 404, 400, 400, 200, 412, 200]);
+  expect([await redis('HGETALL', 'hash'), await redis('ZRANGE', 'zset', '0', '-1', 'WITHSCORES')]).toEqual([
+    ['f', 'new'],
+    ['top', '1'],
+  ]);
+  expect(await redis('EXISTS', 'gone')).toBe(0);
+});

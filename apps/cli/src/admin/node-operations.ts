@@ -1,4 +1,5 @@
 /** `hypercache drain` and `hypercache failover`: each requests one change, and then waits until it has taken effect. */
+import { drainWarning } from '#libs/control/cluster';
 import { poll, type AdminContext } from './admin-context.js';
 import {
   isRetired,
@@ -42,15 +43,8 @@ export async function drain(context: AdminContext, node: string, options: WaitOp
     context.output.result({ ...subject, state: 'done' }, [`${node} is already drained and stopped.`]);
     return EXIT_CODES.ok;
   }
-  const others = state.members.filter(
-    (each) => each !== member && each.role === member.role && ['up', 'suspect'].includes(each.state),
-  );
-  const wanted = Number(state.info['copies_wanted']);
-  if (others.length > 0 && others.length < wanted) {
-    context.output.note(
-      `Warning: stores require ${wanted} replicas, and only ${plural(others.length, 'storage node')} will remain.`,
-    );
-  }
+  const warning = drainWarning(state.members, node, Number(state.info['copies_wanted']));
+  if (warning !== undefined) context.output.note(warning);
   const whenServed = servedCheck();
   let hasBegun = false;
   return perform(context, options, {

@@ -137,6 +137,7 @@ export {
   wantedOwners,
   type ReplicationReport,
 } from './table/replication.js';
+export { drainWarning } from './table/drain-warning.js';
 export { canSpare } from './table/spared-owner.js';
 export {
   canBegin,

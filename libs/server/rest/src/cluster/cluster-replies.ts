@@ -24,6 +24,8 @@ export interface NodeReply {
   readonly state: string;
   /** Only for flapping nodes: how many more milliseconds they stay `down`, even if they are running. */
   readonly held_back_ms?: number;
+  /** Only for a draining node that no partition needs any longer. */
+  readonly drained?: true;
   /** The node that answers this request. */
   readonly self: boolean;
   /** A port is null if the node does not listen on it, or if it is unknown. */
@@ -227,6 +229,7 @@ export function partitionReplies(routing: RoutingTable): PartitionReply[] {
 function tableNode(index: number, routing: RoutingTable, view: ClusterView): NodeReply {
   const node = routing.nodes[index];
   const owned = routing.table.partitions.filter(({ owners }) => owners.includes(index));
+  const isNeeded = owned.length > 0 || routing.table.partitions.some(({ outgoing }) => outgoing.includes(index));
   const { host, respPort, httpPort, adminPort } = node.endpoints;
   const held = view.heldBack().find(({ nodeId }) => nodeId === node.nodeId);
   return {
@@ -234,6 +237,7 @@ function tableNode(index: number, routing: RoutingTable, view: ClusterView): Nod
     role: node.role,
     state: stateOf(node, view),
     ...(held === undefined ? {} : { held_back_ms: held.forMs }),
+    ...(node.status === 'draining' && !isNeeded && { drained: true }),
     self: node.nodeId === view.self.id,
     address: { host, resp_port: portOf(respPort), http_port: portOf(httpPort), admin_port: portOf(adminPort) },
     partitions: routing.partitionsOf(index).length,

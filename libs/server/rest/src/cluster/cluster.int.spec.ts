@@ -28,6 +28,7 @@ describe('stores and cluster over REST', () => {
       stores: [
         {
           name: 'default',
+          outage: 'unavailable',
           type: 'general',
           policy: 'sieve',
           eviction_scope: 'all',

@@ -3,7 +3,7 @@ import type { RespValue } from '#libs/protocol/resp';
 import { IsIn, IsInt, IsOptional, Max, Min } from '#libs/server/validation';
 import { textOfBytes } from '../batch/batch-text.js';
 import { ArgumentsBody } from '../commands/arguments-body.js';
-import { OptionalText } from '../http/optional-fields.js';
+import { OptionalBoolean, OptionalText } from '../http/optional-fields.js';
 
 /** Each of these has exactly one key, as its first argument, and replies with a single value. */
 export const EDIT_COMMANDS = 'HSET HSETEX HDEL LPUSH RPUSH LSET LREM SADD SREM ZADD ZREM XADD XDEL'.split(' ');
@@ -15,7 +15,11 @@ export class CollectionEditBody extends ArgumentsBody {
   @IsIn(EDIT_COMMANDS, { message: EDIT_COMMANDS.join(', ') })
   command!: string;
 
-  /** For LSET: the value that the element must have. */
+  /** Whether the key must exist, or must not. */
+  @OptionalBoolean()
+  exists?: boolean | null;
+
+  /** The value or score that the element must have. */
   @OptionalText({ message: 'a text' })
   expected?: string | null;
 

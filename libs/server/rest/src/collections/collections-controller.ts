@@ -13,10 +13,11 @@ import {
   REVERSIBLE_TYPES,
   withFieldTtls,
 } from './collection-pages.js';
-import { conditionalListEdit } from './list-edits.js';
+import { elementCondition } from './element-conditions.js';
 import { decodedArguments } from '../commands/arguments-body.js';
 import { CommandRunner } from '../commands/command-runner.js';
-import { CollectionQuery, KeyQuery } from '../keys/key-queries.js';
+import { runWrite } from '../conditional/scripted-write.js';
+import { CollectionEditQuery, CollectionQuery } from '../keys/key-queries.js';
 import { keyRequestOf } from '../keys/key-request.js';
 import { failure, invalidField, noSuchKey } from '../problems/problem.js';
 import { BodyReader } from '../http/request-body.js';
@@ -68,16 +69,13 @@ export class CollectionsController {
     @Param('store') store: string,
     @Req() request: RestRequest,
   ): Promise<{ readonly result: string | number | null }> {
-    const { target, key } = keyRequestOf(this.commands, store, request, KeyQuery);
+    const { target, key, query } = keyRequestOf(this.commands, store, request, CollectionEditQuery);
     const body = validated(CollectionEditBody, await this.bodies.readJson(request, REST_BOUNDS.maxBatchBodyBytes));
-    const words = [body.command, key, ...decodedArguments(body)];
+    const given = decodedArguments(body);
+    const words = [body.command, key, ...given];
     authorize(request, words, store);
-    const conditional = conditionalListEdit(key, body);
-    if (conditional === undefined) return { result: editResult(await this.commands.run(target, words)) };
-    // The outcome reveals the element.
-    authorize(request, ['LRANGE', key], store);
-    const result = editResult(await this.commands.run(target, conditional));
-    if (result === null) throw failure('PRECONDITION_FAILED', 'the list has another element at this index, or none');
-    return { result };
+    const condition = elementCondition(body, given);
+    const write = { target, words, condition, exists: body.exists ?? undefined, ttlMs: query.ttl_ms };
+    return { result: editResult(await runWrite(this.commands, request, write)) };
   }
 }

@@ -25,7 +25,7 @@ export function decodedArguments(body: ArgumentsBody): Uint8Array[] {
   return body.arguments.map((text, index) => decodedField(`arguments[${index}]`, text, body));
 }
 
-export function decodedField(field: string, text: string, body: ArgumentsBody): Uint8Array {
+export function decodedField(field: string, text: string, body: Pick<ArgumentsBody, 'encoding'>): Uint8Array {
   const encoding = body.encoding ?? 'utf8';
   const bytes = bytesOf(text, encoding);
   if (bytes === undefined) throw invalidField(field, text, `valid ${encoding}`);

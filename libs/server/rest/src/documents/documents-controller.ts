@@ -1,15 +1,22 @@
+import { createHash } from 'node:crypto';
 import { Controller, Delete, Get, HttpCode, Inject, Param, Patch, Put, Req, Res } from '@nestjs/common';
 import { CommandRunner } from '../commands/command-runner.js';
+import { quotedTag } from '../conditional/entity-tags.js';
 import { preconditionFailed } from '../conditional/preconditions.js';
+import { runWrite } from '../conditional/scripted-write.js';
 import { BodyReader } from '../http/request-body.js';
 import type { RestRequest, RestResponse } from '../http/request-context.js';
-import { DocumentQuery } from '../keys/key-queries.js';
+import { DocumentPutQuery, DocumentQuery } from '../keys/key-queries.js';
 import { keyRequestOf } from '../keys/key-request.js';
 import { failure, invalidField, noSuchKey } from '../problems/problem.js';
 import { API_PREFIX, REST_OPTIONS, type RestOptions } from '../rest-options.js';
 
 /** The legacy path of the root, for which JSON.GET returns the document itself instead of an array of matches. */
 const ROOT = '.';
+/** An entity tag is the SHA-1 of the text at a path, which a script can compute too. */
+const TAG = /^"([\da-f]{40})"$/;
+const HAS_TAG = `local text = redis.pcall('JSON.GET', key, part)
+holds = type(text) == 'string' and redis.sha1hex(text) == expected`;
 
 /** A JSON document. The gateway never parses the text, so the order of members and large integers survive. */
 @Controller(`${API_PREFIX}/stores/:store/documents/:key`)
@@ -27,6 +34,7 @@ export class DocumentsController {
     if (!(text instanceof Uint8Array)) throw noSuchKey();
     response.setHeader('Content-Type', 'application/json');
     response.setHeader('Content-Length', text.length);
+    response.setHeader('ETag', quotedTag(createHash('sha1').update(text).digest('hex')));
     response.setHeader('Cache-Control', 'private, no-cache');
     response.end(text);
   }
@@ -34,14 +42,26 @@ export class DocumentsController {
   @Put()
   @HttpCode(204)
   async put(@Param('store') store: string, @Req() request: RestRequest): Promise<void> {
-    await this.write('JSON.SET', store, request, conditionOf(request));
+    const tag = TAG.exec(request.headers['if-match'] ?? '')?.[1];
+    if (tag !== undefined) refuseConditions(request, CONDITION_HEADERS.slice(1));
+    const option = tag === undefined ? conditionOf(request) : [];
+    const { target, key, query } = keyRequestOf(this.commands, store, request, DocumentPutQuery);
+    const { path = ROOT, ttl_ms: ttlMs } = query;
+    const text = await this.bodies.readJsonText(request, this.options.maxValueBytes);
+    const words = ['JSON.SET', key, path, text, ...option];
+    const condition =
+      tag === undefined ? undefined : { lua: HAS_TAG, reader: 'JSON.GET', part: readPath(path), expected: tag };
+    if ((await runWrite(this.commands, request, { target, words, condition, ttlMs })) !== null) return;
+    throw option.length > 0 ? preconditionFailed('the condition does not hold for the value at the path') : noParent();
   }
 
   @Patch()
   @HttpCode(204)
   async merge(@Param('store') store: string, @Req() request: RestRequest): Promise<void> {
     refuseConditions(request, CONDITION_HEADERS);
-    await this.write('JSON.MERGE', store, request, []);
+    const { target, key, query } = keyRequestOf(this.commands, store, request, DocumentQuery);
+    const text = await this.bodies.readJsonText(request, this.options.maxValueBytes);
+    if ((await this.commands.run(target, ['JSON.MERGE', key, query.path ?? ROOT, text])) === null) throw noParent();
   }
 
   @Delete()
@@ -52,14 +72,10 @@ export class DocumentsController {
     const removed = await this.commands.run(target, ['JSON.DEL', key, query.path ?? ROOT]);
     if (removed === 0) throw failure('NO_SUCH_KEY', 'the key does not exist, or the path matches nothing');
   }
+}
 
-  private async write(command: string, store: string, request: RestRequest, condition: string[]): Promise<void> {
-    const { target, key, query } = keyRequestOf(this.commands, store, request, DocumentQuery);
-    const text = await this.bodies.readJsonText(request, this.options.maxValueBytes);
-    if ((await this.commands.run(target, [command, key, query.path ?? ROOT, text, ...condition])) !== null) return;
-    if (condition.length > 0) throw preconditionFailed('the condition does not hold for the value at the path');
-    throw failure('NO_SUCH_KEY', 'the document has no object to which the member could be added');
-  }
+function noParent(): Error {
+  return failure('NO_SUCH_KEY', 'the document has no object to which the member could be added');
 }
 
 /** JSON.GET would take this member's name for its option NOESCAPE, and return the whole document. */
@@ -79,10 +95,11 @@ function conditionOf(request: RestRequest): string[] {
   return header === undefined ? [] : [header === 'if-match' ? 'XX' : 'NX'];
 }
 
-/** Documents have no entity tags. Ignoring a condition would overwrite what the client wants to protect. */
+/** Ignoring a condition would overwrite what the client wants to protect. */
 function refuseConditions({ headers }: RestRequest, names: readonly (typeof CONDITION_HEADERS)[number][]): void {
   for (const name of names) {
     const value = headers[name];
-    if (value !== undefined) throw invalidField(name, value, 'for a document, only one * in a PUT');
+    if (value !== undefined)
+      throw invalidField(name, value, 'for a document, only in a PUT: one *, or If-Match with its ETag');
   }
 }

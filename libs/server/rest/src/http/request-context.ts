@@ -23,6 +23,8 @@ export interface RequestOrigin {
   /** Set only if the id can appear in a log, because carrying it has a cost on every node. */
   readonly correlationId?: string;
   readonly client?: () => RestClient;
+  /** Set for the reads of a tool such as the console, which must not displace the application in the diagnostics. */
+  readonly isObserver?: true;
 }
 
 export interface RequestContext {
@@ -64,7 +66,8 @@ export function requestContext(options: RestOptions) {
     const span = sampledSpan(options, request);
     const correlationId = correlationIdOf(request.headers) ?? (span ? traceIdOf(span.context) : randomUUID());
     const client = (): RestClient => requestClient(request.socket, request.caller);
-    const origin = { ...originOf(options, span, correlationId), client };
+    const isObserver = request.method === 'GET' && request.headers['x-observer'] === 'true';
+    const origin = { ...originOf(options, span, correlationId), client, ...(isObserver && { isObserver }) };
     request.rest = { correlationId, origin, encodedKey: key?.[2] };
     response.setHeader(CORRELATION_HEADER, correlationId);
     if (span || options.logsEveryRequest()) finishWithResponse(options, span, request, response, correlationId);

@@ -28,7 +28,7 @@ export function expiryArguments(query: PutQuery, header: string | undefined): st
   return ['PX', String(ttlOf(field, value, unitMs))];
 }
 
-function ttlOf(field: string, value: string, unitMs: number): number {
+export function ttlOf(field: string, value: string, unitMs: number): number {
   const ttlMs = /^[0-9]{1,13}$/.test(value) ? Number(value) * unitMs : 0;
   if (ttlMs >= 1 && ttlMs <= REST_BOUNDS.maxTtlMs) return ttlMs;
   throw invalidField(field, value, `an integer from 1 to ${REST_BOUNDS.maxTtlMs / unitMs}`);

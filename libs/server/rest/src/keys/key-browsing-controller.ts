@@ -7,6 +7,7 @@ import type { Words } from '../access/route-commands.js';
 import type { TextEncoding } from '../batch/batch-entries.js';
 import { textOfBytes } from '../batch/batch-text.js';
 import { DEFAULT_PAGE_ELEMENTS } from '../collections/collection-pages.js';
+import { decodedField } from '../commands/arguments-body.js';
 import { CommandRunner } from '../commands/command-runner.js';
 import { databaseOf } from '../commands/database.js';
 import { type KeyDetails, keyDetails } from './key-details.js';
@@ -61,9 +62,10 @@ export class KeyBrowsingController {
   @Get('scan')
   async scan(@Param('store') store: string, @Req() request: RestRequest): Promise<KeyPageReply> {
     this.commands.store(store);
-    const { cursor = '0', count, match, type, database } = validated(ScanQuery, request.query);
-    const words = ['SCAN', cursor, 'COUNT', count ?? String(DEFAULT_PAGE_ELEMENTS)];
-    if (match !== undefined) words.push('MATCH', match);
+    const { cursor = '0', count, match, type, database, ...query } = validated(ScanQuery, request.query);
+    const words: (string | Uint8Array)[] = ['SCAN', cursor, 'COUNT', count ?? String(DEFAULT_PAGE_ELEMENTS)];
+    if (match !== undefined)
+      words.push('MATCH', decodedField('match', match, { encoding: query.match_encoding ?? null }));
     if (type !== undefined) words.push('TYPE', type);
     const target = { store, database: databaseOf(store, database), origin: contextOf(request).origin };
     const [next, keys] = (await this.commands.run(target, words)) as [Uint8Array, Uint8Array[]];

@@ -20,6 +20,7 @@ export const USER_NAME = { message: 'the name of a user' };
 export const ADDRESS = { message: 'the address of a client, as ip or ip:port' };
 export const CLIENT_NAME = { message: 'the name of a client' };
 const EVENT_TYPES = new RegExp(`^(?:${EVENT_KINDS.join('|')})(?:,(?:${EVENT_KINDS.join('|')})){0,9}$`);
+const TTL_MS = { message: 'milliseconds, an integer from 1' };
 const WHOLE_NUMBER = /^[0-9]{1,13}$/;
 
 /** Query of a request for one key. Values are the texts from the URL. */
@@ -41,6 +42,18 @@ export class GetQuery extends KeyQuery {
 export class DocumentQuery extends KeyQuery {
   @OptionalText({ message: 'a JSON path such as $.name' })
   path?: string;
+}
+
+/** Query of a PUT of a JSON document. */
+export class DocumentPutQuery extends DocumentQuery {
+  @OptionalMatch(WHOLE_NUMBER, TTL_MS)
+  ttl_ms?: string;
+}
+
+/** Query of an edit of a collection. */
+export class CollectionEditQuery extends KeyQuery {
+  @OptionalMatch(WHOLE_NUMBER, TTL_MS)
+  ttl_ms?: string;
 }
 
 /** Query of a key's history. */
@@ -96,6 +109,9 @@ export class ScanQuery extends CountQuery {
   @OptionalText({ message: 'a pattern such as user:*' })
   match?: string;
 
+  @OptionalChoice(TEXT_ENCODINGS)
+  match_encoding?: TextEncoding;
+
   @IsOptional()
   @IsIn([...TYPE_NAMES.values()], { message: [...TYPE_NAMES.values()].join(', ') })
   type?: string;
@@ -145,7 +161,7 @@ export class PutQuery extends KeyQuery {
   @OptionalMatch(WHOLE_NUMBER, { message: 'seconds, an integer from 1' })
   ttl?: string;
 
-  @OptionalMatch(WHOLE_NUMBER, { message: 'milliseconds, an integer from 1' })
+  @OptionalMatch(WHOLE_NUMBER, TTL_MS)
   ttl_ms?: string;
 
   @QueryFlag()

@@ -58,8 +58,13 @@ export function describeDocuments(): void {
     DocumentsController,
     'put',
     ApiOperation({ operationId: 'putDocument', summary: 'Write a JSON document, or the values at a path' }),
-    requestHeader('If-Match', 'With `*`, 412 unless the path has a match.', '*'),
+    requestHeader(
+      'If-Match',
+      'With `*`, 412 unless the path has a match. With the ETag of a GET of the same path, 412 if its reply has changed.',
+      '*',
+    ),
     requestHeader('If-None-Match', 'With `*`, 412 if the path has a match.', '*'),
+    query('ttl_ms', 'Also set the TTL of the key, atomically.', { type: 'integer', minimum: 1 }, 60_000),
     ...writing('application/json', ['PRECONDITION_FAILED', 'the condition does not hold for the value at the path']),
   );
   describe(

@@ -19,6 +19,7 @@ import {
   storeParameter,
 } from './describe.js';
 import { keyInputs } from './keys-api.js';
+import { encoding } from './schema-parts.js';
 
 const NO_SUCH_KEY = ['NO_SUCH_KEY', 'the store has no entry under this key'] as const;
 
@@ -69,11 +70,13 @@ export function describeKeyBrowsing(): void {
       description: 'Runs one Redis command on the key. The user needs the rights for that command.',
     }),
     ...keyInputs(),
+    query('ttl_ms', 'Also set the TTL of the key, atomically.', { type: 'integer', minimum: 1 }, 60_000),
     ...jsonBody('CollectionEdit', { command: 'HSET', arguments: ['name', 'Ada'] }),
     jsonResponse(200, 'The reply of the command', 'CollectionEditResult', { result: 1 }),
     ...problemResponses(
       ['INVALID_REQUEST', 'command is "GET"; allowed: HSET, HDEL, …'],
-      ['PRECONDITION_FAILED', 'the list has another element at this index, or none'],
+      ['PRECONDITION_FAILED', 'the element has another value, or is gone'],
+      NO_SUCH_KEY,
       ['WRONG_TYPE', 'Operation against a key holding the wrong kind of value'],
       ...DATA_PROBLEMS,
     ),
@@ -93,6 +96,7 @@ function describeScan(): void {
     }),
     storeParameter(),
     query('match', 'A glob pattern.', { type: 'string' }, 'user:*'),
+    query('match_encoding', 'The encoding of `match`.', encoding('An encoding.'), 'utf8'),
     query('type', 'Only keys of this type.', { type: 'string', enum: [...TYPE_NAMES.values()] }, 'hash'),
     query('cursor', 'The `next_cursor` of the previous page.', { type: 'string' }, '0'),
     countQuery('count', 'About how many keys to examine.', MAX_PAGE_ELEMENTS, DEFAULT_PAGE_ELEMENTS),

@@ -3,7 +3,7 @@ import { EDIT_COMMANDS } from '../collections/collection-edits.js';
 import { MAX_ARGUMENTS } from '../commands/arguments-body.js';
 import { WRITE_COMMANDS } from '../keys/key-details.js';
 import { REST_BOUNDS } from '../rest-options.js';
-import { choice, count, encoding, KEY_FIELDS, list, nullable, object, text, TTL_LEFT } from './schema-parts.js';
+import { choice, count, encoding, flag, KEY_FIELDS, list, nullable, object, text, TTL_LEFT } from './schema-parts.js';
 
 /** The bodies of the routes that list keys, describe one, and change its TTL or elements. */
 export const KEY_BROWSING_SCHEMAS = {
@@ -41,11 +41,12 @@ export const KEY_BROWSING_SCHEMAS = {
         minItems: 1,
         maxItems: MAX_ARGUMENTS,
       },
-      expected: text('With LSET: the element is changed only if it has this value.'),
+      expected: text('The value or score that the one element to change or remove must have.'),
+      exists: flag('Whether the key must exist, or must not.'),
       index: count('With LREM and the count 1: the element at this index is removed, only if it has the given value.'),
       encoding: encoding('The encoding of all arguments and of `expected`.'),
     },
-    ['expected', 'index', 'encoding'],
+    ['expected', 'exists', 'index', 'encoding'],
   ),
   CollectionEditResult: object('The outcome of an edit.', {
     result: { type: ['number', 'string', 'null'], description: 'The reply of the command.' },

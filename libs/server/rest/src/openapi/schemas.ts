@@ -25,6 +25,7 @@ import { LOSS_CAUSES } from '#libs/data/history';
 import { KEY_PATH_ENCODINGS } from '../keys/key-queries.js';
 import { REST_BOUNDS } from '../rest-options.js';
 import { filterStatisticsReply } from '../stores/store-replies.js';
+import { STORE_OUTAGES } from '../stores/store-outage.js';
 import { COLLECTION_SCHEMAS } from './collection-schemas.js';
 import { COMMAND_LINE_SCHEMAS } from './command-line-schemas.js';
 import { DIAGNOSTICS_SCHEMAS } from './diagnostics-schemas.js';
@@ -334,6 +335,10 @@ export const SCHEMAS = {
     {
       ...STORE_FIELDS,
       ...STATE_FIELDS,
+      outage: choice(
+        STORE_OUTAGES,
+        'Only in the list of stores, while some partition refuses all commands or all writes.',
+      ),
       warning: text('After a request that makes the store durable: the stores that now fail over with it.'),
       plan: object('After a dry run: what the change of `together` would do.', {
         keys: count('The keys that would move.'),
@@ -343,7 +348,7 @@ export const SCHEMAS = {
         needs_force: flag('Whether the change needs `force`.'),
       }),
     },
-    [...Object.keys(STATE_FIELDS), 'warning', 'plan'],
+    [...Object.keys(STATE_FIELDS), 'outage', 'warning', 'plan'],
   ),
   Stores: object('The stores.', { stores: list(schemaRef('Store'), 'All stores.') }),
   StoreDetail: object(
@@ -377,6 +382,7 @@ export const SCHEMAS = {
       role: choice(['gateway', 'storage-node', 'coordinator'], 'Its role.'),
       state: choice(NODE_STATES, 'Its liveness and membership state.'),
       held_back_ms: count('How much longer a flapping node is kept down, even if it is reachable.'),
+      drained: flag('Present once a draining node holds no partition, and can be stopped.'),
       self: flag('The node that answers this request.'),
       address: object('Its address. A port that the node does not have is null.', {
         host: text('Host name or address.'),
@@ -392,7 +398,7 @@ export const SCHEMAS = {
       capacity_bytes: count('Memory that its stores may use together; 0 if it holds no data.'),
       capabilities: list({ type: 'string' }, 'Features that its release supports beyond the cluster’s feature level.'),
     },
-    ['held_back_ms', 'copies', 'zone', 'weight', 'version', 'capacity_bytes', 'capabilities'],
+    ['held_back_ms', 'drained', 'copies', 'zone', 'weight', 'version', 'capacity_bytes', 'capabilities'],
   ),
   Leader: object('The leader of the coordinators.', {
     id: nullable('string', 'Its name; null if there is no leader.'),

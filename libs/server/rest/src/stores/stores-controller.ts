@@ -15,6 +15,7 @@ import { contextOf, type RequestOrigin, type RestRequest, type RestResponse } fr
 import { API_PREFIX, REST_BOUNDS, REST_OPTIONS, type RestOptions } from '../rest-options.js';
 import { changePrefixes, changesPrefixes, type PlanReply } from './prefix-change.js';
 import { changesOf, FilterBody, filterOf, StoreBody, type StoreChangesBody, StoreUpdateBody } from './store-body.js';
+import { outageOf, type StoreOutage } from './store-outage.js';
 import {
   filterReply,
   filterStatisticsReply,
@@ -49,8 +50,14 @@ export class StoresController {
   ) {}
 
   @Get()
-  list(@Req() request: RestRequest): { readonly stores: readonly StoreReply[] } {
-    return { stores: this.visibleStores(request).map((store) => this.reply(store, request)) };
+  list(@Req() request: RestRequest): { readonly stores: readonly (StoreReply & { readonly outage?: StoreOutage })[] } {
+    const { view, routing } = this.options.gateway;
+    const faults = { refusedStores: view.coverage().refusedStores, refusingDisks: view.health().refusingDisks };
+    const stores = this.visibleStores(request).map((store) => {
+      const outage = routing && outageOf(store, routing.table, faults);
+      return { ...this.reply(store, request), ...(outage && { outage }) };
+    });
+    return { stores };
   }
 
   @Post()
