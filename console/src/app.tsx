@@ -15,11 +15,11 @@ import { LoginPage } from './pages/login-page.js';
 import { MemoryPage } from './pages/memory/memory-page.js';
 import { OverviewPage } from './pages/overview/overview-page.js';
 import { SearchPage } from './pages/search-page.js';
-import { StoresPage } from './pages/stores-page.js';
+import { StoresPage } from './pages/stores/stores-page.js';
 import { Empty, Loaded } from './parts/feedback.js';
 import { PageBoundary } from './parts/page-boundary.js';
 import { ThemeSelect } from './parts/theme-select.js';
-import { useRoute } from './route.js';
+import { pageLink, routeOf, useRoute } from './route.js';
 
 interface PageRow {
   readonly path: string;
@@ -64,7 +64,12 @@ export function App(): ReactNode {
     setState((old) => (old === 'admitted' ? next : old));
   };
   useEffect(() => watchUnauthorized(() => leave(hasAuthorization() ? 'expired' : 'logged-out')), []);
-  if (state === 'admitted') return <Pages onLeave={() => leave('logged-out')} />;
+  const logOut = (): void => {
+    // The next user may have no right to the selected store or database.
+    if (hasAuthorization()) location.replace(`#/${routeOf(location.hash).page}`);
+    leave('logged-out');
+  };
+  if (state === 'admitted') return <Pages onLeave={logOut} />;
   return (
     <Frame title="Log in">
       <LoginPage hasExpired={state === 'expired'} onLogin={() => setState('admitted')} />
@@ -73,7 +78,8 @@ export function App(): ReactNode {
 }
 
 function Pages({ onLeave }: { readonly onLeave: () => void }): ReactNode {
-  const { page } = useRoute();
+  const route = useRoute();
+  const { page } = route;
   // Rights and stores can change, so they are read again for each page.
   const resource = useResource('session', () => get<Session>('session'), { revision: page });
   const session = resource.data;
@@ -84,10 +90,10 @@ function Pages({ onLeave }: { readonly onLeave: () => void }): ReactNode {
       </Frame>
     );
   }
-  const pages = PAGES.filter(({ routes }) => routes.some((route) => session.routes.includes(route)));
+  const pages = PAGES.filter(({ routes }) => routes.some((each) => session.routes.includes(each)));
   const current = pages.find(({ path }) => path === page) ?? pages.at(0);
   const links = pages.map((each) => (
-    <a key={each.path} href={`#/${each.path}`} aria-current={each === current ? 'page' : undefined}>
+    <a key={each.path} href={pageLink(each.path, route)} aria-current={each === current ? 'page' : undefined}>
       {each.title}
     </a>
   ));

@@ -10,6 +10,12 @@ const SOURCES = inRoot('console');
 const OUTPUT = inRoot('dist', 'console');
 const STAMP = inRoot('dist', '.console-stamp');
 const VITE = inRoot('node_modules', 'vite', 'bin', 'vite.js');
+/** The files of the server that the console imports in `console/src/data/shared.ts`. */
+const SHARED = [
+  'libs/control/cluster/src/table/drain-warning.ts',
+  'libs/data/history/src/times.ts',
+  'libs/foundation/kernel/src/byte-size.ts',
+];
 /** The packages whose code is in the output, or that produce it. */
 const PACKAGES = ['react', 'react-dom', 'uplot', 'vite'];
 
@@ -25,6 +31,7 @@ function sourcesHash() {
     const path = join(SOURCES, name);
     if (!name.endsWith('.spec.ts') && statSync(path).isFile()) hash.update(`${name}\0`).update(readFileSync(path));
   }
+  for (const path of SHARED) hash.update(readFileSync(inRoot(path)));
   for (const name of PACKAGES) hash.update(readFileSync(inRoot('node_modules', name, 'package.json')));
   return hash.digest('hex');
 }

@@ -67,6 +67,9 @@ it(
       .waitFor({ timeout: LIMIT_MS });
     expect(await keys().locator('.key-row').count()).toBeLessThan(500);
     await button(`${formatted(KEYS / 4 - SHOWN)} more: show as a list`).waitFor();
+    await keys()
+      .getByText(`The tree leaves out ${formatted(KEYS / 4 - SHOWN)} of these`)
+      .waitFor();
     await button('user:').click();
     await button('rare:').click();
     await keys().getByText('hash', { exact: true }).last().waitFor();

@@ -62,6 +62,32 @@ async function showKey(key: string): Promise<void> {
   await card('Selected key').getByRole('heading', { name: key, exact: true }).waitFor();
 }
 
+const visit = (route: string) => page.evaluate(`location.hash = ${JSON.stringify(`#/${route}`)}`);
+const listedKeys = (names: string[]) =>
+  eventually(
+    'the keys are listed',
+    async () => expect(await card('Keys').locator('a code').allTextContents()).toEqual(names),
+    60_000,
+  );
+
+async function search(label: string, text: string): Promise<void> {
+  await page.getByLabel(label, { exact: true }).fill(text);
+  await button('Search').click();
+}
+
+/** Submits the open dialog, expects a refusal, and closes it. */
+async function refused(label: string, reason: string, fields?: Record<string, string>): Promise<void> {
+  await submit(label, fields);
+  await dialog().getByRole('alert').getByText(reason).waitFor();
+  await confirm('Cancel');
+}
+
+async function atWidth(width: number, check: () => Promise<void>): Promise<void> {
+  const before = page.viewportSize()!;
+  await page.setViewportSize({ width, height: 720 });
+  await check().finally(() => page.setViewportSize(before));
+}
+
 const commandInput = () => page.getByRole('combobox', { name: 'Command' });
 const namesIn = (title: string) => card(title).getByRole('listitem').allTextContents();
 const keyRow = (text: string) => card('Keys').locator('.key-row').filter({ hasText: text });
@@ -523,6 +549,213 @@ describe('the console of a standalone server', () => {
     },
   );
 
+  scenario('counts a TTL down, and does not extend it when it is saved unchanged', async () => {
+    await run('SET ticking v EX 50');
+    const expiry = await run('PEXPIRETIME ticking');
+    await showKey('ticking');
+    const shown = await card('Selected key')
+      .getByText(/^Expires in \d+ s$/)
+      .textContent();
+    await button('Set TTL').click();
+    await card('Selected key').getByText(shown!, { exact: true }).first().waitFor({ state: 'detached' });
+    await confirm('Save');
+    expect(await run('PEXPIRETIME ticking')).toBe(expiry);
+    await button('Set TTL').click();
+    await confirm('Save', { 'Seconds from now': '2h' });
+    expect(await run('TTL ticking')).toBeGreaterThan(7000);
+    await run('DEL ticking');
+  });
+
+  scenario('keeps the database across pages and in an open dialog, and runs each pasted line by itself', async () => {
+    await run('MSET tmp 0 keep 0');
+    await goTo('Command line');
+    await enter('SELECT 3');
+    await page.getByText('default[3]>').waitFor();
+    for (const name of ['Keys', 'Memory', 'Stores', 'Overview', 'Command line']) await goTo(name);
+    await commandInput().focus();
+    await page.keyboard.insertText('MSET tmp 3 keep 3\r\nDEL tmp\r\nGET keep\r\nSELECT nowhere\r\nDEL keep\r\n');
+    await screenshot(page, 'pasted');
+    await page.keyboard.press('Enter');
+    await page.getByRole('log').getByText('Not run, because').waitFor();
+    expect((await page.getByRole('log').locator('pre').allTextContents()).slice(1, 4)).toEqual([
+      'OK',
+      '(integer) 1',
+      '"3"',
+    ]);
+    await button('Clear').click();
+    await visit('keys?store=default&database=0');
+    await page.getByLabel('Database').selectOption('3');
+    await listedKeys(['keep']);
+    await button('New key').click();
+    await page.goBack();
+    await card('Keys').getByRole('link', { name: 'tmp' }).waitFor();
+    await dialog().getByText('Store default, database 3').waitFor();
+    await confirm('Create', { Key: 'made', Value: '3' });
+    expect(await run('MGET tmp keep made')).toEqual(['0', '0', null]);
+    await run('DEL tmp keep');
+    await run('SELECT 3');
+    const values = await run('MGET tmp keep made');
+    for (const line of ['FLUSHDB', 'SELECT 0']) await run(line);
+    expect(values).toEqual([null, '3', '3']);
+  });
+
+  scenario('creates keys of any type with a TTL, and adds no newline to their names', async () => {
+    await visit('keys?store=default&database=0');
+    for (const [type, fields] of [
+      ['JSON', { Document: '{"a":1}' }],
+      ['set', { Member: 'm' }],
+      ['string', { Value: 'v' }],
+    ] as const) {
+      await button('New key').click();
+      await dialog().getByRole('combobox').selectOption(type);
+      await dialog().getByLabel('Key', { exact: true }).pressSequentially(`made:${type}\n`);
+      await screenshot(page, `new-${type}`);
+      await confirm('Create', { ...fields, TTL: '1h' });
+      expect(await run(`TTL made:${type}`)).toBeGreaterThan(3000);
+    }
+    await button('New key').click();
+    await dialog().getByRole('combobox').selectOption('set');
+    await refused('Create', 'exists already', { Key: 'made:set', Member: 'other' });
+    expect([await run('JSON.GET made:JSON'), await run('SMEMBERS made:set')]).toEqual(['{"a":1}', ['m']]);
+    await run('UNLINK-MATCH made:*');
+  });
+
+  scenario('shows names legibly, and finds each as it is shown', async () => {
+    const names = { 'n:a\n': 'n:a\\x0a', 'n:👩\u200d💻': '', 'n:می\u200cخواهم': '', 'n:c[1]': '', 'n:d\\e': '' };
+    await redis.run('MSET', ...Object.keys(names).flatMap((name) => [Buffer.from(name), 'v']));
+    for (const [name, escaped] of Object.entries(names)) {
+      await search('Pattern', escaped || name);
+      await listedKeys([escaped || name]);
+    }
+    await search('Pattern', '\\xff\\x00*');
+    await listedKeys(['\\xff\\x00/']);
+    await run('UNLINK-MATCH n:*');
+  });
+
+  scenario(
+    'keeps a search across Back, a reload and the list of a large folder, and reveals a key on a phone',
+    async () => {
+      const names = Array.from({ length: 230 }, (_, index) => `big:${index}:x`);
+      await redis.run('MSET', ...[...names, 'big:1:y', 'out:x'].flatMap((name) => [name, 'v']));
+      await search('Pattern', '*:x');
+      await button('Tree').click();
+      await button('big:').click();
+      await page.getByText('The tree leaves out 30 of these 230 keys.').waitFor();
+      await screenshot(page, 'large-folder');
+      await button('List all').click();
+      await page.getByText('Only in the folder').waitFor();
+      await listedKeys(names);
+      await atWidth(390, async () => {
+        await card('Keys').getByRole('link', { name: 'big:2:x' }).click();
+        const value = card('Selected key').locator('pre');
+        await until('the value is in view', async () => (await value.boundingBox())!.y < 680, 60_000);
+        await screenshot(page, 'phone-key');
+      });
+      await goTo('Events');
+      await page.goBack();
+      await page.reload();
+      await listedKeys(names);
+      expect(await page.getByLabel('Pattern').inputValue()).toBe('*:x');
+      for (const line of ['UNLINK-MATCH big:*', 'DEL out:x']) await run(line);
+    },
+  );
+
+  scenario('keeps a query across a reload, and shows the results of the chosen index', async () => {
+    for (const name of ['cups', 'pots']) {
+      await run(`FT.CREATE ${name} PREFIX 1 ${name}: SCHEMA name TEXT`);
+      await run(`HSET ${name}:1 name blue`);
+    }
+    await goTo('Search');
+    await page.getByLabel('Index', { exact: true }).selectOption('cups');
+    await search('Query', 'blue');
+    await row('Search indexes', 'cups:1').waitFor();
+    await page.getByLabel('Index', { exact: true }).selectOption('pots');
+    await row('Search indexes', 'pots:1').waitFor();
+    await page.reload();
+    await row('Search indexes', 'pots:1').waitFor();
+    expect(await page.getByLabel('Query').inputValue()).toBe('blue');
+    for (const name of ['cups', 'pots']) await run(`FT.DROPINDEX ${name} DD`);
+  });
+
+  scenario('says why a filter of changes is invalid, and includes the whole day of Until', async () => {
+    await run('SET today 1');
+    for (const [filter, reason] of [
+      ['from=2026-02-30', 'From is not a valid time'],
+      ['addr=10.0.0', 'Address is not valid'],
+      ['until=2020-01-01', 'later than Until'],
+    ]) {
+      await visit(`changes?${filter}`);
+      await page.getByRole('alert').getByText(reason).waitFor();
+    }
+    await visit(`changes?match=today&until=${new Date().toLocaleDateString('sv')}`);
+    await row('Changes', 'today').waitFor();
+    await run('DEL today');
+  });
+
+  scenario(
+    'reads the units of settings, warns before it removes entries, and notices the changes of others',
+    async () => {
+      const setting = async (name: string) => {
+        const info = await run('STORE INFO units');
+        return info[info.indexOf(name) + 1];
+      };
+      await visit('stores?store=units');
+      await page.getByRole('alert').getByText('There is no store units').waitFor();
+      expect(await button('Edit').count()).toBe(0);
+      await button('New store').click();
+      await dialog().getByLabel('When the store is full').selectOption('lru');
+      await confirm('Create', { Name: 'units', 'Memory limit per node': '16mb' });
+      await button('Edit').click();
+      await submit('Save', { 'Maximum TTL': '24 hourz' });
+      await dialog().getByRole('alert').getByText('Maximum TTL: use a value such as').waitFor();
+      await submit('Save', { 'Maximum TTL': '24h', 'History limit per node': '2gb' });
+      await dialog().getByText('Every entry expires 1 d after its creation').waitFor();
+      await dialog().getByText('= 1 d').waitFor();
+      await screenshot(page, 'store-warning');
+      await atWidth(390, async () => {
+        await dialog().getByLabel('Default TTL').fill('1h');
+        await page.keyboard.press('Enter');
+        const warning = dialog().getByText('written without a TTL');
+        await until('the warning is in view', async () => (await warning.boundingBox())!.y < 680, 60_000);
+        await screenshot(page, 'phone-store-warning');
+      });
+      expect(await setting('max_ttl_ms')).toBe(0);
+      await confirm('Save anyway');
+      const settings = [];
+      for (const name of ['policy', 'memory_limit_bytes', 'max_ttl_ms', 'max_history_bytes'])
+        settings.push(await setting(name));
+      expect(settings).toEqual(['lru', 2 ** 24, 86_400_000, 2 ** 31]);
+      await run('STORE ALTER units MAXTTL 7200000');
+      await card('Settings of units').getByText('Maximum TTL2 h').waitFor();
+      await button('Edit').click();
+      await run('STORE ALTER units MAXTTL 3600000');
+      await submit('Save');
+      await dialog().getByText('Maximum TTL is now 1 h').waitFor();
+      await confirm('Save', { 'Maximum TTL': '2h' });
+      expect(await setting('max_ttl_ms')).toBe(7_200_000);
+      await run('STORE DROP units');
+      await visit('stores');
+    },
+  );
+
+  scenario('shows no health while the gateway hangs, and lets the user leave a save', async () => {
+    await row('Stores', 'default').getByText('ok', { exact: true }).waitFor();
+    await button('Edit').click();
+    const held: (() => Promise<void>)[] = [];
+    await page.route(/\/api\//, (route) => void held.push(() => route.continue()));
+    try {
+      await submit('Save');
+      await dialog().getByText('There is no reply yet').waitFor();
+      await confirm('Cancel');
+      await row('Stores', 'default').getByText('unknown').waitFor({ timeout: 25_000 });
+    } finally {
+      await page.route(/\/api\//, (route) => route.continue());
+      for (const release of held) await release();
+      await page.unrouteAll();
+    }
+    await row('Stores', 'default').getByText('ok', { exact: true }).waitFor();
+  });
+
   scenario('creates, edits and drops a store', async () => {
     await goTo('Stores');
     const create = async (name: string, choices: Record<string, string> = {}): Promise<unknown> => {
@@ -541,10 +774,10 @@ describe('the console of a standalone server', () => {
     expect(await create('web')).toEqual({ name: 'web', policy: 'noeviction' });
     for (const name of ['pages', 'visits']) expect(await run(`STORE DROP ${name}`)).toBe('OK');
     await button('Edit', card('Settings of web')).click();
-    await submit('Save', { 'Memory limit per node (bytes)': '5' });
+    await submit('Save', { 'Memory limit per node': '5' });
     await dialog().getByRole('alert').waitFor();
     await screenshot(page, 'store-edit');
-    await confirm('Save', { 'Memory limit per node (bytes)': '8388608' });
+    await confirm('Save', { 'Memory limit per node': '8mb' });
     await card('Settings of web').getByText('Memory limit per node8 MiB').waitFor();
     expect((await card('Settings of web').locator('dt').allTextContents()).join()).not.toContain('_');
     await screenshot(page, 'stores');
@@ -663,16 +896,19 @@ describe('the console of a standalone server', () => {
     await logIn('default', PASSWORD);
   });
 
-  scenario('keeps its own polling out of the slow log', async () => {
-    await goTo('Stores');
+  scenario('keeps its own reads out of the slow log', async () => {
+    await visit('stores');
     await run('CONFIG SET slowlog-log-slower-than 0');
     await run('SLOWLOG RESET');
     for (const [name, path] of [
+      ['Changes', 'history'],
+      ['Keys', 'scan'],
+      ['Memory', 'memory'],
       ['Overview', 'latency'],
       ['Stores', 'stats'],
       ['Diagnostics', 'hotkeys'],
     ]) {
-      await Promise.all([page.waitForResponse(new RegExp(`cluster/${path}`)), goTo(name)]);
+      await Promise.all([page.waitForResponse(new RegExp(`/api/.*/${path}`)), goTo(name)]);
     }
     await row('Slow log', 'SLOWLOG RESET').waitFor();
     const entries = await run('SLOWLOG GET 100');
@@ -736,6 +972,7 @@ describe('the console of a standalone server', () => {
     const [request] = await Promise.all([page.waitForRequest(/metadata/), button('Trace a read', hot).click()]);
     const traceId = request.headers().traceparent.split('-')[1];
     await hot.locator(`a[href="http://traces.example/trace/${traceId}"]`).waitFor();
+    await hot.getByText(/^≈ \d+$/).waitFor();
     expect(await page.locator('main img').count()).toBe(0);
     await screenshot(page, 'diagnostics');
   });
@@ -766,6 +1003,8 @@ describe('the console of a standalone server', () => {
       await page.getByLabel('User').fill('default');
       await button('Search').click();
       await page.getByRole('alert').getByText('no permissions').waitFor();
+      await visit('changes?command=set');
+      await page.getByRole('alert').getByText('may not filter by command').waitFor();
       await openKey('user:1');
       await row('History', 'Grace').waitFor();
       const edits = page.getByRole('button', {
@@ -803,19 +1042,12 @@ describe('the console of a standalone server', () => {
   });
 });
 
-inTurn('cluster', describe)('the console of a cluster', () => {
-  let cluster: HyperCacheCluster;
+let cluster: HyperCacheCluster;
+
+function onNewCluster(environment: Record<string, string> = {}): void {
   beforeAll(async () => {
-    cluster = await startCluster({
-      environment: {
-        HC_REPLICATION_FACTOR: '3',
-        // Slow moves stay in progress until the page has polled.
-        HC_REBALANCE_MAX_CONCURRENT_MOVES: '1',
-        HC_REBALANCE_MAX_BYTES_PER_SECOND: '16kb',
-        // Chromium competes for the CPU, and only the killed node may be marked down.
-        ...downAfter(),
-      },
-    });
+    // Chromium competes for the CPU, and only a killed node may be marked down.
+    cluster = await startCluster({ environment: { HC_REPLICATION_FACTOR: '3', ...environment, ...downAfter() } });
     await cluster.whenReady();
     redis = await RawConnection.open(cluster.gateways[0].ports.respPort);
     tab = await openConsole(browser, cluster.gateways[0].ports.httpPort);
@@ -826,6 +1058,99 @@ inTurn('cluster', describe)('the console of a cluster', () => {
     await page?.close();
     await cluster?.stop();
   }, LIMIT_MS);
+}
+
+describe('the safeguards of the console on a cluster', () => {
+  onNewCluster();
+
+  scenario('refuses every edit of a value that has changed or is gone', async () => {
+    const long = 'x'.repeat(300_000);
+    for (const line of ['HSET race:h f old', 'ZADD race:z 1.5 m', `SET race:s ${long}`, 'JSON.SET race:j $ [1]'])
+      await run(line);
+    for (const [key, action, label, change, fields] of [
+      ['race:h', 'Edit', 'Save', 'HSET race:h f second', { Value: 'mine' }],
+      ['race:z', 'Edit', 'Save', 'ZADD race:z 2 m', { Score: '9' }],
+      ['race:h', 'Remove', 'Remove', 'HSET race:h f third', {}],
+      ['race:z', 'Remove', 'Remove', 'ZADD race:z 3 m', {}],
+      ['race:j', 'Edit', 'Save', 'JSON.SET race:j $ [2]', { JSON: '[9]' }],
+      ['race:s', 'Upload', 'Replace', 'APPEND race:s y', {}],
+    ] as const) {
+      await showKey(key);
+      await button(action).click();
+      if (action === 'Upload')
+        await dialog()
+          .getByLabel('File')
+          .setInputFiles({ name: 'a', mimeType: 'text/plain', buffer: Buffer.from('mine') });
+      // The other change comes at the last moment, when the page has sent its write.
+      const isWrite = (method: string) => method === 'PUT' || method === 'POST';
+      await page.route(/\/(collections|documents|keys)\//, async (route) => {
+        if (isWrite(route.request().method())) await run(change);
+        await route.continue();
+      });
+      await refused(label, 'has changed since it was loaded', fields).finally(() => page.unrouteAll());
+    }
+    await showKey('race:h');
+    await button('Add element').click();
+    await refused('Add', 'exists already', { Field: 'f', Value: 'mine' });
+    const values = [];
+    for (const line of ['HGET race:h f', 'ZSCORE race:z m', 'JSON.GET race:j', 'STRLEN race:s'])
+      values.push(await run(line));
+    expect(values).toEqual(['third', '3', '[2]', long.length + 1]);
+    await button('Add element').click();
+    await run('PEXPIREAT race:h 1');
+    await refused('Add', 'The key is gone', { Field: 'g', Value: 'mine' });
+    expect(await run('DEL race:h race:z race:j race:s')).toBe(3);
+  });
+
+  scenario('counts all replicas after a failover, warns of drains, and shows what they leave', async () => {
+    const act = async (action: string, node: string, warning?: string) => {
+      await button(action, row('Nodes', node)).click();
+      if (warning !== undefined) await dialog().getByText(warning).waitFor();
+      await confirm(action);
+    };
+    const owns = (node: string, primaries: RegExp) =>
+      row('Nodes', node).locator('> :nth-child(4)').getByText(primaries).waitFor();
+    await run('STORE CREATE jobs DURABLE yes');
+    await run('SELECT jobs');
+    await eventually(
+      'the store is served',
+      async () => expect(await run(`SET job ${'x'.repeat(1000)}`)).toBe('OK'),
+      60_000,
+    );
+    await goTo('Overview');
+    await act('Fail over', 'storage-1');
+    await owns('storage-1', /^0$/);
+    await eventually(
+      'all nodes report',
+      async () => expect(String(await run('STORE INFO jobs'))).toContain('nodes,3,items,3,'),
+      60_000,
+    );
+    await act('Drain', 'storage-3', 'stores require 3 replicas, and only 2 storage nodes will remain');
+    await act('Drain', 'storage-2', 'only 1 storage node will remain');
+    for (const node of ['storage-3', 'storage-2']) await row('Nodes', node).getByText('drained').waitFor();
+    await page.getByText('Stores that refuse writes: jobs.').waitFor();
+    await eventually(
+      'the store refuses writes',
+      async () => expect(await run('SET job 2')).toMatch(/^-NOREPLICAS/),
+      60_000,
+    );
+    await atWidth(1280, async () => {
+      const [table, undrain] = await Promise.all([
+        card('Nodes').boundingBox(),
+        button('Undrain').first().boundingBox(),
+      ]);
+      expect(undrain!.x + undrain!.width).toBeLessThan(table!.x + table!.width);
+      await screenshot(page, 'drained');
+    });
+    await goTo('Stores');
+    await row('Stores', 'jobs').getByText('read-only').waitFor();
+    await screenshot(page, 'read-only');
+  });
+});
+
+inTurn('cluster', describe)('the console of a cluster', () => {
+  // Slow moves stay in progress until the page has polled.
+  onNewCluster({ HC_REBALANCE_MAX_CONCURRENT_MOVES: '1', HC_REBALANCE_MAX_BYTES_PER_SECOND: '16kb' });
 
   scenario('needs no login if REST needs none, and charts the traffic', async () => {
     const figures = async () => (await page.locator('.figure').allTextContents()).join(' | ');
@@ -861,10 +1186,6 @@ inTurn('cluster', describe)('the console of a cluster', () => {
     expect(await enter('LRANGE twins 0 -1')).toBe('1) "a"\n2) "b"\n3) "c"');
     expect(await enter('MGET a b')).toBe('1) "1"\n2) (nil)');
     await run('CONFIG SET slowlog-log-slower-than 0');
-    await eventually('the scan of the page Keys has ended', async () => {
-      for (const line of ['SLOWLOG RESET', 'DBSIZE', 'DBSIZE']) await run(line);
-      expect((await run('SLOWLOG GET 100')).map((entry) => entry[3][0])).not.toContain('SCAN');
-    });
     await run('SLOWLOG RESET');
     await Promise.all([
       page.waitForResponse(/cluster\/stats/),
@@ -1002,6 +1323,7 @@ inTurn('cluster', describe)('the console of a cluster', () => {
     } finally {
       await run('SELECT default');
       await run('STORE DROP outgrown');
+      await visit('stores');
     }
   });
 
@@ -1020,13 +1342,14 @@ inTurn('cluster', describe)('the console of a cluster', () => {
       .getByText(/^\d+ % done$/)
       .waitFor();
     await screenshot(page, 'moves');
-    await button('Undrain').click();
+    await button('Undrain', row('Nodes', 'storage-3')).click();
     await confirm('Undrain');
     await row('Nodes', 'storage-3').getByText('up', { exact: true }).waitFor();
   });
 
   inTopic('administration', scenario)('shows a killed node as down, and lists the event', async () => {
     await row('Nodes', 'storage-2').getByText('up', { exact: true }).waitFor();
+    await run('STORE CREATE single REPLICAS 1');
     await cluster.storageNodes[1].kill();
     await row('Nodes', 'storage-2').getByText('down', { exact: true }).waitFor();
     await page
@@ -1039,5 +1362,8 @@ inTurn('cluster', describe)('the console of a cluster', () => {
     await goTo('Events');
     await row('Latest events', 'NodeDown').filter({ hasText: 'storage-2' }).first().waitFor();
     await screenshot(page, 'events');
+    await goTo('Stores');
+    await row('Stores', 'single').getByText('unavailable').waitFor();
+    await row('Stores', 'single').getByText('at least 0').waitFor();
   });
 });

@@ -1,6 +1,7 @@
 /** The requests that list the changes in a database's history, and undo them. */
+import { patternText } from '../data/bytes.js';
 import { timeArgument } from '../data/times.js';
-import { ApiError, get, post, storePath } from './client.js';
+import { ApiError, explain, get, post, storePath } from './client.js';
 import type { Database } from './keys.js';
 import type { ChangePage, Undone } from './replies.js';
 
@@ -23,8 +24,19 @@ export interface Selection extends Database {
   readonly filter: ChangeFilter;
 }
 
-function fieldsOf({ from, until, command: _, ...others }: ChangeFilter): Record<string, string | undefined> {
-  return { ...others, from: from && timeArgument(from), until: until && timeArgument(until) };
+function fieldsOf({ match, from, until, command: _, ...others }: ChangeFilter): Record<string, string | undefined> {
+  const period = { from: from && timeArgument(from), until: until && timeArgument(until, true) };
+  return { ...others, ...period, match: match && patternText(match) };
+}
+
+/**
+ * Rejects if the user may not see the commands of changes. The gateway only omits them, but it refuses a filter by author
+ * for the same users, so this sends one with a pattern that is cheap to read.
+ */
+export async function checkAuthorRights({ store, database }: Database): Promise<void> {
+  await get(`${storePath(store)}/history`, { database, match: '-', name: '-', from: 'now' }).catch(
+    explain({ NO_PERMISSION: 'Your user may not filter by command: that needs the right to CLIENT LIST.' }),
+  );
 }
 
 /** A page can be empty although more follow. */
@@ -41,8 +53,8 @@ export async function readChanges(
 }
 
 export function undo({ store, database, filter }: Selection, isForced: boolean, isDryRun: boolean): Promise<Undone> {
-  const json = { ...fieldsOf(filter), match: filter.match ?? '*', whole: true, force: isForced, dry_run: isDryRun };
-  return post(`${storePath(store)}/undo`, json, { database });
+  const json = { ...fieldsOf({ match: '*', ...filter }), whole: true, force: isForced, dry_run: isDryRun };
+  return post(`${storePath(store)}/undo`, json, { query: { database }, isLong: true });
 }
 
 /** Where a history begins, and why if it has lost the earlier versions. */

@@ -4,7 +4,7 @@ import { keepAcrossReload } from './kept-login.js';
 
 /** Relative to the page, so that the console also works below a proxy's path prefix. */
 const API_URL = '../api/v1/';
-const READ_TIMEOUT_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 /** A larger JSON reply would make the page unresponsive. */
 const MAX_JSON_BYTES = 8 * 1024 * 1024;
 
@@ -26,7 +26,8 @@ export interface RequestOptions {
   readonly headers?: Readonly<Record<string, string>>;
   readonly json?: unknown;
   readonly body?: BodyInit;
-  readonly signal?: AbortSignal;
+  /** The request has no time limit, because its work or its transfer can take any time. */
+  readonly isLong?: boolean;
 }
 
 let authorization: string | undefined = keepAcrossReload((): string | undefined => authorization);
@@ -55,11 +56,12 @@ export async function send(method: string, path: string, options: RequestOptions
   for (const [name, value] of Object.entries(options.query ?? {})) {
     if (value !== undefined) url.searchParams.set(name, String(value));
   }
-  const headers = new Headers({ 'X-Requested-With': 'login-form', ...options.headers });
+  const headers = new Headers({ 'X-Requested-With': 'login-form', 'X-Observer': 'true', ...options.headers });
   if (authorization !== undefined) headers.set('Authorization', authorization);
   if (options.json !== undefined) headers.set('Content-Type', 'application/json');
   const body = options.json === undefined ? options.body : JSON.stringify(options.json);
-  const response = await fetch(url, { method, headers, body, cache: 'no-store', signal: options.signal }).catch(() => {
+  const signal = options.isLong ? undefined : AbortSignal.timeout(TIMEOUT_MS);
+  const response = await fetch(url, { method, headers, body, cache: 'no-store', signal }).catch(() => {
     const outcome = method === 'GET' ? '' : ' The change may or may not have been made.';
     throw new ApiError(`The gateway did not reply.${outcome}`, 0, 'UNREACHABLE');
   });
@@ -69,7 +71,7 @@ export async function send(method: string, path: string, options: RequestOptions
 }
 
 export async function get<T>(path: string, query?: RequestOptions['query']): Promise<T> {
-  const response = await send('GET', path, { query, signal: AbortSignal.timeout(READ_TIMEOUT_MS) });
+  const response = await send('GET', path, { query });
   if (Number(response.headers.get('Content-Length')) > MAX_JSON_BYTES) {
     await response.body?.cancel();
     throw new ApiError('The reply is too large to show. Use a Redis client to read it.', 0, 'TOO_LARGE');
@@ -78,8 +80,8 @@ export async function get<T>(path: string, query?: RequestOptions['query']): Pro
 }
 
 /** For a POST that replies with JSON. */
-export async function post<T>(path: string, json: unknown, query?: RequestOptions['query']): Promise<T> {
-  return (await (await send('POST', path, { json, query })).json()) as T;
+export async function post<T>(path: string, json: unknown, options?: RequestOptions): Promise<T> {
+  return (await (await send('POST', path, { ...options, json })).json()) as T;
 }
 
 export function storePath(store: string): string {
@@ -88,6 +90,13 @@ export function storePath(store: string): string {
 
 export function hasCode(error: unknown, code: string): boolean {
   return error instanceof ApiError && error.code === code;
+}
+
+/** Returns a handler for `catch` that replaces the message of a failure with one of these codes. */
+export function explain(messages: Readonly<Record<string, string>>): (error: unknown) => never {
+  return (error) => {
+    throw error instanceof ApiError && error.code in messages ? new Error(messages[error.code]) : error;
+  };
 }
 
 /** Returns a handler for `catch` that turns a failure with this code into null. */

@@ -15,6 +15,12 @@ export interface KeyAddress extends Database {
 /** A longer key, in base64, would leave too little of the 16 KiB that the gateway allows for the path and headers. */
 export const MAX_KEY_BYTES = 8192;
 
+/** The message for a write that was refused because of another client's change. */
+export const changedMeanwhile = (subject: string): string =>
+  `${subject} has changed since it was loaded, so nothing was saved. Cancel, refresh and try again.`;
+
+export const KEY_GONE = 'The key is gone: it has expired or was deleted. Nothing was saved.';
+
 type Resource = 'keys' | 'metadata' | 'collections' | 'documents' | 'groups' | 'ttl' | 'history';
 
 const pathOf = (resource: Resource, { store, key }: KeyAddress): string =>
@@ -37,24 +43,35 @@ export function sendForKey(
 export interface CollectionEdit {
   readonly command: string;
   readonly arguments: readonly Bytes[];
-  /** For LSET: the value that the element must still have. */
+  /** Whether the key must exist, or must not. */
+  readonly exists?: boolean;
+  /** The value or score that the element must still have. */
   readonly expected?: Bytes;
   /** For LREM: the only element that may be removed. */
   readonly index?: number;
 }
 
 /** Returns the reply of the command. */
-export async function editCollection(address: KeyAddress, edit: CollectionEdit): Promise<unknown> {
+export async function editCollection(address: KeyAddress, edit: CollectionEdit, ttlMs?: number): Promise<unknown> {
   const expected = edit.expected && base64Of(edit.expected);
   const json = { ...edit, arguments: edit.arguments.map(base64Of), expected, encoding: 'base64' };
-  return ((await (await sendForKey('POST', 'collections', address, { json })).json()) as { result: unknown }).result;
+  return (
+    (await (await sendForKey('POST', 'collections', address, { json, query: { ttl_ms: ttlMs } })).json()) as {
+      result: unknown;
+    }
+  ).result;
 }
 
 /** Returns a description of each key, in their order. */
 export async function describeKeys({ store, database }: Database, keys: readonly Bytes[]): Promise<KeyDescription[]> {
   const entries = keys.map((key) => ({ key: base64Of(key), key_encoding: 'base64' }));
-  return (await post<{ results: KeyDescription[] }>(`${storePath(store)}/batch/describe`, { entries }, { database }))
-    .results;
+  return (
+    await post<{ results: KeyDescription[] }>(
+      `${storePath(store)}/batch/describe`,
+      { entries },
+      { query: { database } },
+    )
+  ).results;
 }
 
 export interface RestoreRequest {
@@ -64,5 +81,5 @@ export interface RestoreRequest {
 }
 
 export function restore({ store, database }: Database, json: RestoreRequest): Promise<Restored> {
-  return post(`${storePath(store)}/restore`, json, { database });
+  return post(`${storePath(store)}/restore`, json, { query: { database }, isLong: true });
 }

@@ -21,5 +21,5 @@ export function readMemory({ store, database, prefix }: PrefixAddress, count: nu
 /** Returns the number of keys that were deleted, or would be. */
 export async function unlinkMatch({ store, database }: Database, pattern: Bytes, isDryRun: boolean): Promise<number> {
   const json = { match: base64Of(pattern), encoding: 'base64', dry_run: isDryRun };
-  return (await post<{ keys: number }>(`${storePath(store)}/unlink`, json, { database })).keys;
+  return (await post<{ keys: number }>(`${storePath(store)}/unlink`, json, { query: { database }, isLong: true })).keys;
 }

@@ -5,6 +5,7 @@ export interface ClusterNode {
   readonly id: string;
   readonly role: string;
   readonly state: string;
+  readonly drained?: true;
   readonly self: boolean;
   readonly address: { readonly host: string };
   readonly partitions: number;
@@ -38,6 +39,7 @@ export interface Cluster {
   };
   readonly leader: { readonly id: string | null };
   readonly partitions: { readonly total: number; readonly served: number; readonly under_replicated: number };
+  readonly copies: { readonly wanted: number };
   readonly nodes: readonly ClusterNode[];
   readonly absent: readonly string[];
 }
@@ -104,6 +106,7 @@ export interface Store {
   readonly history_ms: number;
   readonly max_history_bytes: number;
   readonly filter: { readonly enabled: boolean };
+  readonly outage?: 'unavailable' | 'read-only';
   readonly gathered?: readonly string[];
   readonly history_ended?: readonly { readonly prefix: string; readonly at_ms: number }[];
   readonly [setting: string]: unknown;

@@ -13,6 +13,11 @@ export const COMMAND_ROUTE = 'POST stores/{store}/command';
 
 export const SessionContext = createContext<Session>({ user: null, restricted: true, stores: [], routes: [] });
 
+/** Returns the text for an empty result. The gateway silently leaves out the keys that a user may not read. */
+export function useNoneFound(noun: string): string {
+  return `No ${noun} found${use(SessionContext).restricted ? ' among those that your user may read' : ''}.`;
+}
+
 export function useMay(route: string): boolean {
   return use(SessionContext).routes.includes(route);
 }

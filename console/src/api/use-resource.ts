@@ -4,6 +4,8 @@ import { ApiError, get, type RequestOptions } from './client.js';
 import { SessionContext } from './session.js';
 
 export const POLL_MS = 2000;
+/** Polled data is reported as out of date once its request has taken this long. The request continues. */
+const OVERDUE_MS = 5000;
 
 export interface Resource<T> {
   /** The latest data. It is kept after a failed poll. */
@@ -45,13 +47,19 @@ export function useResource<T>(
     const schedule = (): void => {
       if (isCurrent && pollMs !== undefined) timer = setTimeout(() => (document.hidden ? schedule() : run()), pollMs);
     };
+    const fail = (error: Error): void => {
+      if (isCurrent) setState((old) => ({ id, data: old.id === id ? old.data : undefined, error }));
+    };
     const run = async (): Promise<void> => {
+      const overdue = pollMs && setTimeout(() => fail(new Error('The gateway has not replied yet.')), OVERDUE_MS);
       try {
         const data = await loadLatest(() => isCurrent);
         if (isCurrent) setState({ id, data });
       } catch (error) {
-        if (isCurrent) setState((old) => ({ id, data: old.id === id ? old.data : undefined, error: error as Error }));
+        fail(error as Error);
         if (error instanceof ApiError && error.status === 403) return;
+      } finally {
+        clearTimeout(overdue);
       }
       schedule();
     };

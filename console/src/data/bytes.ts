@@ -8,10 +8,19 @@ export interface Shown {
   readonly isEscaped: boolean;
 }
 
+/** The scripts in whose spelling the zero-width joiner and non-joiner are ordinary characters. */
+const JOINING_LETTER = `[${'Arab Syrc Mong Deva Beng Guru Gujr Orya Taml Telu Knda Mlym Sinh Khmr Mymr'.replace(/(\w+) ?/g, '\\p{scx=$1}')}]`;
+/** Format characters with a visible effect: in an emoji sequence, in a regional flag, and next to such a letter. */
+const VISIBLE_FORMAT = [
+  String.raw`(?<=\p{Extended_Pictographic}[\ufe0f\p{Emoji_Modifier}]?)\u200d\p{Extended_Pictographic}`,
+  String.raw`(?<=\u{1f3f4}[\u{e0030}-\u{e007a}]{0,6})[\u{e0030}-\u{e007a}]{0,6}\u{e007f}`,
+  String.raw`(?<=${JOINING_LETTER})[\u200c\u200d]|[\u200c\u200d]${JOINING_LETTER}`,
+].join('|');
 /** Characters that are invisible, reorder text, or are changed by a text field (carriage returns). */
-const HIDDEN = /[^\P{Cc}\n\t]|[\p{Cf}\p{Zl}\p{Zp}]/u;
-const EVERY_HIDDEN = new RegExp(HIDDEN, 'gu');
-const HIDDEN_OR_BACKSLASH = new RegExp(`${HIDDEN.source}|\\\\`, 'gu');
+const HIDDEN = String.raw`[^\P{Cc}\n\t]|[\p{Zl}\p{Zp}]|(?=\p{Cf})(?!${VISIBLE_FORMAT})\p{Cf}`;
+const HIDDEN_IN_TEXT = new RegExp(HIDDEN, 'gu');
+/** A name is one line, so white space other than inner spaces is invisible too. */
+const HIDDEN_IN_NAME = new RegExp(String.raw`${HIDDEN}|[\n\t]|^ | $`, 'gu');
 const ESCAPE = /(\\x[\da-fA-F]{2}|\\\\)/;
 
 export const utf8 = (text: string): Bytes => new TextEncoder().encode(text);
@@ -62,24 +71,28 @@ export function textOf(bytes: Bytes, isCut = false): string | undefined {
   }
 }
 
-export function shown(bytes: Bytes, isCut = false): Shown {
+export const shown = (bytes: Bytes, isCut = false): Shown => escaped(bytes, isCut, HIDDEN_IN_TEXT);
+export const shownName = (bytes: Bytes, isCut = false): Shown => escaped(bytes, isCut, HIDDEN_IN_NAME);
+
+function escaped(bytes: Bytes, isCut: boolean, hidden: RegExp): Shown {
   const text = textOf(bytes, isCut);
   if (text === undefined) return { text: escapedBytes(bytes), isEscaped: true };
-  if (!HIDDEN.test(text)) return { text, isEscaped: false };
-  return { text: text.replace(HIDDEN_OR_BACKSLASH, (character) => escapedBytes(utf8(character))), isEscaped: true };
+  if (text.search(hidden) < 0) return { text, isEscaped: false };
+  const escapes = (character: string): string => Array.from(utf8(character), hexEscape).join('');
+  return { text: text.replaceAll('\\', '\\\\').replace(hidden, escapes), isEscaped: true };
 }
 
 /** Shows hidden characters as JSON's own escapes, so that the text still means the same value. */
 export function shownJson(bytes: Bytes, isCut = false): string {
   const text = textOf(bytes, isCut);
-  return text === undefined ? escapedBytes(bytes) : text.replace(EVERY_HIDDEN, jsonEscapes);
+  return text === undefined ? escapedBytes(bytes) : text.replace(HIDDEN_IN_TEXT, jsonEscapes);
 }
 
 /** Whether the bytes contain the text in any case, either as they are stored or as they are shown. */
 export function containsText(bytes: Bytes, text: string): boolean {
   const isIn = (whole: string): boolean => whole.toLowerCase().includes(text.toLowerCase());
-  const visible = shown(bytes);
-  return isIn(visible.text) || (visible.isEscaped && isIn(new TextDecoder().decode(bytes)));
+  const name = shownName(bytes);
+  return isIn(name.text) || (name.isEscaped && (isIn(shown(bytes).text) || isIn(new TextDecoder().decode(bytes))));
 }
 
 /** The inverse of {@link shown}. Throws on a backslash that starts no escape. */
@@ -98,21 +111,35 @@ export function literalPattern(text: string): string {
   return text.replace(/[\\*?[\]]/g, '\\$&');
 }
 
-/** Returns a glob pattern for the keys with a prefix. A pattern is text, so other bytes become wildcards. */
-export function prefixPattern(prefix: Bytes): string {
-  const text = textOf(prefix);
-  return `${text === undefined ? literalPattern(latin1Of(prefix)).replace(/[\x80-\xff]/g, '?') : literalPattern(text)}*`;
+/** Reads a typed glob pattern, in which `\xNN` is one byte, as in the names that the page shows. */
+export function patternBytes(typed: string): Bytes {
+  const pattern = latin1Of(utf8(typed)).replace(/\\(?:x([\da-f]{2})|.)/gis, (escape, hex: string | undefined) =>
+    hex === undefined ? escape : literalPattern(String.fromCharCode(parseInt(hex, 16))),
+  );
+  return fromLatin1(pattern);
 }
 
-/** Like {@link prefixPattern}, but matches no other keys, whatever the bytes are. */
-export function exactPrefixPattern(prefix: Bytes): Bytes {
-  return fromLatin1(`${literalPattern(latin1Of(prefix))}*`);
+/** Like {@link patternBytes}, for the requests that take only text. Throws if the pattern is not UTF-8. */
+export function patternText(typed: string): string {
+  const text = textOf(patternBytes(typed));
+  if (text === undefined) throw new Error('This pattern must be UTF-8. Use ? in place of another byte.');
+  return text;
 }
+
+/** Returns a pattern, as a user would type it, for the keys with a prefix. */
+export function prefixPattern(prefix: Bytes): string {
+  const { text, isEscaped } = shownName(prefix);
+  return `${isEscaped ? text.replace(/[*?[\]]/g, '\\$&') : literalPattern(text)}*`;
+}
+
+export const exactPrefixPattern = (prefix: Bytes): Bytes => patternBytes(prefixPattern(prefix));
+
+const hexEscape = (byte: number): string => `\\x${byte.toString(16).padStart(2, '0')}`;
 
 function escapedBytes(bytes: Bytes): string {
   return Array.from(bytes, (byte) => {
     if (byte === 0x5c) return '\\\\';
-    return byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : `\\x${byte.toString(16).padStart(2, '0')}`;
+    return byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : hexEscape(byte);
   }).join('');
 }
 

@@ -17,6 +17,22 @@ export function commandWords(line: string): Bytes[] {
   return words;
 }
 
+/**
+ * Splits a pasted text into its commands, at the line breaks outside quotes. A text with a broken quote stays whole, so
+ * that none of it runs.
+ */
+export function commandLines(pasted: string): string[] {
+  const text = pasted.trim();
+  const lines = [''];
+  for (WORD.lastIndex = 0; WORD.lastIndex < text.length;) {
+    const word = WORD.exec(text)?.[0];
+    if (word === undefined) return [text];
+    lines[lines.length - 1] += word;
+    if (/[\r\n][ \t]*$/.test(word)) lines.push('');
+  }
+  return lines.map((line) => line.trim()).filter(Boolean);
+}
+
 function unescaped(text: string): string {
   return text.replace(/\\(?:x([\da-fA-F]{2})|(.))/gs, (_, hex: string | undefined, other: string) =>
     hex === undefined ? (ESCAPES[other] ?? other) : String.fromCharCode(parseInt(hex, 16)),

@@ -6,13 +6,15 @@ import {
   exactPrefixPattern,
   fromBase64,
   literalPattern,
+  patternBytes,
   prefixPattern,
   shown,
   shownJson,
+  shownName,
   textOf,
   utf8,
 } from './bytes.js';
-import { commandWords } from './command-words.js';
+import { commandLines, commandWords } from './command-words.js';
 import { helpText } from './help.js';
 import { commandOf, completionsOf } from './completion.js';
 import { formatBytes, formatExactTime, formatMs } from './format.js';
@@ -20,6 +22,9 @@ import { formattedJson } from './json.js';
 import { KeyTree, MAX_FOLDER_ENTRIES } from './key-tree.js';
 import { hitRatioBetween, trafficBetween } from './rates.js';
 import { replyText } from './reply-text.js';
+import { filterProblem } from './filter-problem.js';
+import { amountOf, DURATION, SIZE, TTL } from './quantities.js';
+import { removalWarnings } from './store-removals.js';
 import { timeArgument } from './times.js';
 
 describe('bytes as text', () => {
@@ -30,6 +35,7 @@ describe('bytes as text', () => {
     fc.assert(
       fc.property(anyBytes, (bytes) => {
         expect([...bytesOf(shown(bytes))]).toEqual([...bytes]);
+        expect([...bytesOf(shownName(bytes))]).toEqual([...bytes]);
         expect([...fromBase64(base64UrlOf(bytes))]).toEqual([...bytes]);
       }),
     );
@@ -40,6 +46,16 @@ describe('bytes as text', () => {
     expect(shown(utf8('é\u001b[2J\r\u202e\\')).text).toBe('é\\x1b[2J\\x0d\\xe2\\x80\\xae\\\\');
     expect(shown(Uint8Array.of(0xff, 0x41, 0)).text).toBe('\\xffA\\x00');
     expect(shown(utf8('aé').subarray(0, 2), true)).toEqual({ text: 'a', isEscaped: false });
+  });
+
+  it('keep the joiners of emoji and of joining scripts, and show the white space of a name', () => {
+    const flag = '🏴\u{e0067}\u{e0062}\u{e0073}\u{e0063}\u{e0074}\u{e007f}';
+    for (const text of ['👩🏽\u200d💻', '❤\ufe0f\u200d🔥', 'می\u200cخواهم', 'क्\u200dष', flag, 'a b'])
+      expect(shownName(utf8(text))).toEqual({ text, isEscaped: false });
+    for (const text of ['a\u200db', '😀\u200d', 'a\u{e0067}\u{e007f}', 'می\u202e'])
+      expect(shown(utf8(text)).isEscaped).toBe(true);
+    expect(shownName(utf8(' a\tb\n')).text).toBe('\\x20a\\x09b\\x0a');
+    expect(textOf(patternBytes('é\\x0a\\x2a\\\\x41\\**'))).toBe('é\n\\*\\\\x41\\**');
   });
 
   it('are found by their stored text and by their escapes', () => {
@@ -60,7 +76,7 @@ describe('bytes as text', () => {
 
   it('become a pattern without wildcards', () => {
     expect(literalPattern('a*[b]?\\')).toBe('a\\*\\[b\\]\\?\\\\');
-    expect([utf8('é*:'), Uint8Array.of(0xff, 0x3f, 0x3a)].map(prefixPattern)).toEqual(['é\\*:*', '?\\?:*']);
+    expect([utf8('é*:'), Uint8Array.of(0xff, 0x3f, 0x3a)].map(prefixPattern)).toEqual(['é\\*:*', '\\xff\\?:*']);
   });
 });
 
@@ -212,4 +228,67 @@ it('reads a typed time without a zone as the local time that it shows, and passe
   expect(timeArgument(' 2026-01-31 ')).toBe(String(new Date(2026, 0, 31).getTime()));
   for (const text of ['-10m', '1767322800123', '2026-01-31T14:30Z', '2026-13-01 10:00', 'soon'])
     expect(timeArgument(text)).toBe(text);
+});
+
+it('reads a date as Until up to the end of its day', () => {
+  expect(timeArgument('2026-01-31', true)).toBe(String(new Date(2026, 1, 1).getTime() - 1));
+  expect(timeArgument('2999-01-31', true)).toBe('now');
+});
+
+it('refuses a filter of changes that can select nothing', () => {
+  const problem = (filter: object) => filterProblem({ from: '-1h', ...filter }, Date.UTC(2026, 5));
+  for (const addr of ['10.0.0.7', '10.0.0.7:6000', '::1', '[::ffff:10.0.0.1]:80', '/run/a.sock:0', 'internal:0'])
+    expect(problem({ addr })).toBeUndefined();
+  for (const addr of ['10.0.0', '10.0.0.256', 'localhost', 'host:80']) expect(problem({ addr })).toMatch(/^Address/);
+  expect(problem({ from: '2026-02-30 10:00' })).toMatch(/^From is not/);
+  expect(problem({ from: '2027-01-01' })).toMatch(/in the future/);
+  expect(problem({ until: '2026-01-01' })).toMatch(/later than Until/);
+});
+
+it('splits a pasted text at the line breaks outside quotes, unless a quote is broken', () => {
+  expect(commandLines('DEL tmp \r\n\r\n GET keep\n')).toEqual(['DEL tmp', 'GET keep']);
+  expect(commandLines("SET a '{\n}'\nGET a")).toEqual(["SET a '{\n}'", 'GET a']);
+  expect(commandLines('DEL a\nSET b "open\nDEL c')).toHaveLength(1);
+  expect(commandLines(' \n')).toEqual([]);
+});
+
+it('reads durations and sizes with their units, and writes them so that they read the same', () => {
+  expect(['24h', ' 1h 30m ', '24', '', 'off', '24x', '-1'].map((text) => amountOf(DURATION, text))).toEqual([
+    86_400_000,
+    5_400_000,
+    24,
+    0,
+    0,
+    undefined,
+    undefined,
+  ]);
+  expect([amountOf(TTL, '24'), amountOf(SIZE, '8 MiB'), amountOf(SIZE, '1.5k')]).toEqual([24_000, 8_388_608, 1500]);
+  for (const quantity of [DURATION, SIZE])
+    for (const value of [1, 1001, 90_000, 2 ** 30, 86_400_000])
+      expect(amountOf(quantity, quantity.typed(value))).toBe(value);
+});
+
+it('warns of the changes of a store that remove data, and of no others', () => {
+  const cache = {
+    policy: 'lru',
+    eviction_scope: 'volatile',
+    max_ttl_ms: 1000,
+    history_ms: 1000,
+    max_history_bytes: 9,
+    changes: 'keys',
+  };
+  const removing = [
+    { max_ttl_ms: 999 },
+    { idle_ttl_ms: 5 },
+    { default_ttl_ms: 5 },
+    { memory_limit_bytes: 5 },
+    { eviction_scope: 'all' },
+    { history_ms: 0 },
+    { max_history_bytes: 8 },
+    { changes: 'off' },
+  ];
+  for (const change of removing) expect(removalWarnings(cache, change)).toHaveLength(1);
+  for (const change of [{}, { max_ttl_ms: 0 }, { max_ttl_ms: 1001 }, { policy: 'noeviction', memory_limit_bytes: 5 }])
+    expect(removalWarnings(cache, change)).toEqual([]);
+  expect(removalWarnings({ policy: 'noeviction' }, { policy: 'lru' })).toHaveLength(1);
 });

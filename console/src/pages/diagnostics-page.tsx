@@ -5,7 +5,7 @@ import { sendForKey } from '../api/keys.js';
 import type { HotKey, SlowLog, SlowRequest } from '../api/replies.js';
 import { usePolled } from '../api/use-resource.js';
 import { decoded } from '../data/bytes.js';
-import { formatCompact, formatCount, formatMs, formatTime } from '../data/format.js';
+import { formatCompact, formatMs, formatTime } from '../data/format.js';
 import { BytesText } from '../parts/bytes-text.js';
 import { Failure, Loaded } from '../parts/feedback.js';
 import { useSubmission } from '../parts/form.js';
@@ -25,7 +25,10 @@ export function DiagnosticsPage(): ReactNode {
     <>
       <PlacementAdvice />
       {hotKeys.isAllowed && (
-        <Card title="Hot keys">
+        <Card
+          title="Hot keys"
+          aside={<span className="muted">Under load, the figures are estimated from samples.</span>}
+        >
           <Loaded resource={hotKeys}>
             {({ keys }) => (
               <Table
@@ -108,8 +111,8 @@ function HotKeyRow({ hot, slowLog }: { readonly hot: HotKey; readonly slowLog: S
       </td>
       <td className="nowrap">{hot.database === 0 ? hot.store : `${hot.store} (${hot.database})`}</td>
       <td className="nowrap">{hot.node}</td>
-      <td>{formatCount(hot.requests)}</td>
-      <td className="nowrap">{formatCompact(hot.requests_per_second)}/s</td>
+      <td className="nowrap">≈ {formatCompact(hot.requests)}</td>
+      <td className="nowrap">≈ {formatCompact(hot.requests_per_second)}/s</td>
       <td className="nowrap">
         <form className="inline" onSubmit={onSubmit}>
           {url !== null && <button aria-disabled={isBusy}>Trace a read</button>}{' '}

@@ -1,10 +1,11 @@
 /** The timeline of cluster events, newest first. */
-import { type ReactNode, useState } from 'react';
+import { type ReactNode } from 'react';
 import type { ClusterEvent } from '../api/replies.js';
 import { usePolled } from '../api/use-resource.js';
 import { formatTime } from '../data/format.js';
 import { Loaded } from '../parts/feedback.js';
 import { Card, Table } from '../parts/layout.js';
+import { setParameters, useRoute } from '../route.js';
 
 const MAX_EVENTS = 200;
 const TYPES = ['cluster', 'node', 'partition', 'store', 'setting', 'user', 'script'];
@@ -21,10 +22,10 @@ const TONES: Readonly<Record<string, string>> = {
 };
 
 export function EventsPage(): ReactNode {
-  const [type, setType] = useState(WITHOUT_PARTITIONS);
+  const type = useRoute().parameters.get('type') ?? WITHOUT_PARTITIONS;
   const events = usePolled<{ events: ClusterEvent[] }>('cluster/events', { type, limit: MAX_EVENTS });
   const filter = (
-    <select aria-label="Event type" value={type} onChange={(event) => setType(event.target.value)}>
+    <select aria-label="Event type" value={type} onChange={(event) => setParameters({ type: event.target.value })}>
       <option value={WITHOUT_PARTITIONS}>All except partitions</option>
       <option value={TYPES.join(',')}>All</option>
       {TYPES.map((each) => (

@@ -1,15 +1,16 @@
 /** Lists the search indexes of a store, and runs a query on one. */
-import { type ReactNode, use, useState } from 'react';
+import { type ReactNode, use } from 'react';
 import { get, post, storePath } from '../api/client.js';
 import { SessionContext } from '../api/session.js';
 import { useResource } from '../api/use-resource.js';
 import { decoded, type Encoding } from '../data/bytes.js';
+import { AddressInput } from '../parts/address-input.js';
 import { BytesText } from '../parts/bytes-text.js';
-import { Empty, Failure, Loaded } from '../parts/feedback.js';
-import { fieldText, useSubmission } from '../parts/form.js';
+import { Empty, Loaded } from '../parts/feedback.js';
+import { fieldText, withFields } from '../parts/form.js';
 import { Card, Table } from '../parts/layout.js';
 import { usePlace } from '../parts/place-select.js';
-import { keysLink } from '../route.js';
+import { keysLink, setParameters, useRoute } from '../route.js';
 
 const SHOWN_RESULTS = 50;
 const SHOWN_FIELDS = 20;
@@ -51,30 +52,29 @@ export function SearchPage(): ReactNode {
   );
 }
 
+/** The index and the query are in the page's address, so the results are always theirs. */
 function QueryForm({ store, indexes }: { readonly store: string; readonly indexes: readonly string[] }): ReactNode {
-  const [found, setFound] = useState<Found>();
-  const { isBusy, error, onSubmit } = useSubmission(async (fields) => {
-    setFound(undefined);
-    const body = { index: fieldText(fields, 'index'), query: fieldText(fields, 'query'), limit: SHOWN_RESULTS };
-    setFound(await post<Found>(`${storePath(store)}/search`, body));
-  });
+  const { parameters } = useRoute();
+  const index = parameters.get('index') ?? indexes[0];
+  const query = parameters.get('query');
+  const found = useResource(JSON.stringify([index, query]), async () =>
+    query === null ? null : post<Found>(`${storePath(store)}/search`, { index, query, limit: SHOWN_RESULTS }),
+  );
+  const search = withFields((fields) => setParameters({ index, query: fieldText(fields, 'query') }) || found.reload());
   return (
     <>
-      <form className="row" onSubmit={onSubmit}>
-        <select name="index" aria-label="Index">
-          {indexes.map((name) => (
+      <form className="row" onSubmit={search}>
+        <select aria-label="Index" value={index} onChange={(event) => setParameters({ index: event.target.value })}>
+          {[...new Set([...indexes, index])].map((name) => (
             <option key={name} value={name}>
               {name}
             </option>
           ))}
         </select>
-        <input name="query" aria-label="Query" defaultValue="*" size={60} spellCheck={false} required />
-        <button className="primary" aria-disabled={isBusy}>
-          Search
-        </button>
+        <AddressInput name="query" aria-label="Query" value={query ?? '*'} size={60} required />
+        <button className="primary">Search</button>
       </form>
-      <Failure error={error} />
-      {found && <Results store={store} {...found} />}
+      <Loaded resource={found}>{(data) => data && <Results store={store} {...data} />}</Loaded>
     </>
   );
 }
@@ -97,7 +97,7 @@ function Results({ store, total, results }: Found & { readonly store: string }):
             <td className="wide">
               {fields.slice(0, SHOWN_FIELDS).map(({ name, value, encoding }) => (
                 <span key={name} className="pair">
-                  <span className="muted">{name}</span> <BytesText bytes={decoded(value, encoding)} />{' '}
+                  <span className="muted">{name}</span> <BytesText bytes={decoded(value, encoding)} isValue />{' '}
                 </span>
               ))}
               {fields.length > SHOWN_FIELDS && `and ${fields.length - SHOWN_FIELDS} more`}

@@ -1,6 +1,6 @@
 /** Shows and edits keys and values. They only ever become text nodes and field values, never markup. */
-import { type ReactNode, useMemo, useState } from 'react';
-import { type Bytes, bytesOf, shown } from '../data/bytes.js';
+import { type KeyboardEvent, type ReactNode, useMemo, useState } from 'react';
+import { type Bytes, bytesOf, shown, shownName } from '../data/bytes.js';
 import { formatBytes } from '../data/format.js';
 import { formattedJson } from '../data/json.js';
 import { fieldText } from './form.js';
@@ -14,12 +14,14 @@ const MAX_INLINE_BYTES = 256;
 interface BytesTextProps {
   readonly bytes: Bytes;
   readonly maxBytes?: number;
+  /** A value keeps its lines. A name shows a line break as an escape. */
+  readonly isValue?: boolean;
 }
 
-export function BytesText({ bytes, maxBytes = MAX_INLINE_BYTES }: BytesTextProps): ReactNode {
+export function BytesText({ bytes, maxBytes = MAX_INLINE_BYTES, isValue }: BytesTextProps): ReactNode {
   if (bytes.length === 0) return <span className="muted">(empty)</span>;
   const isCut = bytes.length > maxBytes;
-  const { text, isEscaped } = shown(bytes.subarray(0, maxBytes), isCut);
+  const { text, isEscaped } = (isValue ? shown : shownName)(bytes.subarray(0, maxBytes), isCut);
   return (
     <>
       <code dir="ltr">{text}</code>
@@ -30,16 +32,20 @@ export function BytesText({ bytes, maxBytes = MAX_INLINE_BYTES }: BytesTextProps
 }
 
 /** Expanding shows more of long bytes, and formats JSON. */
-export function ExpandableBytes({ bytes }: { readonly bytes: Bytes }): ReactNode {
+export function ExpandableBytes({ bytes, isValue }: Omit<BytesTextProps, 'maxBytes'>): ReactNode {
   const [isExpanded, setExpanded] = useState(false);
   const json = useMemo(() => (bytes.length <= PREVIEW_BYTES ? formattedJson(bytes) : undefined), [bytes]);
   const [expand, collapse] = json === undefined ? ['More', 'Less'] : ['Format', 'Raw'];
   return (
     <>
       {isExpanded ? (
-        <BytesText bytes={json ?? bytes} maxBytes={json?.length ?? PREVIEW_BYTES} />
+        <BytesText
+          bytes={json ?? bytes}
+          maxBytes={json?.length ?? PREVIEW_BYTES}
+          isValue={isValue || json !== undefined}
+        />
       ) : (
-        <BytesText bytes={bytes} />
+        <BytesText bytes={bytes} isValue={isValue} />
       )}
       {(json !== undefined || bytes.length > MAX_INLINE_BYTES) && (
         <button className="small" aria-expanded={isExpanded} onClick={() => setExpanded(!isExpanded)}>
@@ -56,20 +62,35 @@ interface BytesFieldProps {
   readonly rows?: number;
 }
 
-/** `name` is also the label. {@link fieldBytes} reads the result. */
+/** `name` is also the label. Only a `Value` has several lines, so Enter adds none to a name. {@link fieldBytes} reads the result. */
 export function BytesField({ name, initial = new Uint8Array(), rows = 2 }: BytesFieldProps): ReactNode {
-  const { text, isEscaped } = shown(initial);
+  const isValue = name === 'Value';
+  const { text, isEscaped } = (isValue ? shown : shownName)(initial);
+  const field = { name, 'aria-label': name, defaultValue: text, spellCheck: false, autoCapitalize: 'off' };
   return (
     <div>
       <label>
         {name}
-        <textarea name={name} aria-label={name} defaultValue={text} rows={rows} spellCheck={false} />
+        {isValue ? (
+          <textarea {...field} rows={rows} />
+        ) : (
+          <input {...field} autoComplete="off" onKeyDown={skipToNextField} />
+        )}
       </label>
       <label className="check">
         <input type="checkbox" name={`${name} escapes`} defaultChecked={isEscaped} /> Read \xNN as one byte
       </label>
     </div>
   );
+}
+
+/** Enter after a name continues with the next text field, if there is one, instead of submitting it empty. */
+function skipToNextField(event: KeyboardEvent<HTMLInputElement>): void {
+  const fields = [...(event.currentTarget.form?.querySelectorAll<HTMLElement>('textarea, input:not([type])') ?? [])];
+  const next = fields.at(fields.indexOf(event.currentTarget) + 1);
+  if (event.key !== 'Enter' || event.nativeEvent.isComposing || next === undefined) return;
+  event.preventDefault();
+  next.focus();
 }
 
 export function fieldBytes(fields: FormData, name: string): Bytes {

@@ -9,6 +9,9 @@ const TONES: Readonly<Record<string, string>> = {
   fail: 'bad',
   full: 'bad',
   'no-quorum': 'bad',
+  unavailable: 'bad',
+  'read-only': 'bad',
+  drained: 'plain',
   left: 'plain',
 };
 

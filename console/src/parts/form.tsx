@@ -1,6 +1,10 @@
 /** Forms that send a request, and the dialog that every change goes through. */
 import { type ReactNode, type SubmitEvent, useEffect, useId, useRef, useState } from 'react';
-import { Failure } from './feedback.js';
+import type { Database } from '../api/keys.js';
+import { Failure, Notices } from './feedback.js';
+
+/** A dialog says that its request is overdue after this time. */
+const OVERDUE_MS = 2000;
 
 export const fieldText = (fields: FormData, name: string): string => String(fields.get(name) ?? '');
 
@@ -35,6 +39,8 @@ export function useSubmission(action: (fields: FormData) => Promise<unknown>): S
 
 interface DialogProps {
   readonly title: string;
+  /** The store and the database that the action changes. */
+  readonly place?: Database;
   /** The label of the button that confirms. */
   readonly confirm: string;
   readonly isDestructive?: boolean;
@@ -42,27 +48,43 @@ interface DialogProps {
   readonly isDisabled?: boolean;
   /** The dialog closes when the promise resolves, unless its value is `'keep-open'`. It shows a rejection as an error. */
   readonly action: (fields: FormData) => Promise<unknown>;
-  readonly onClose?: () => void;
+  readonly onClose: () => void;
   readonly children: ReactNode;
 }
 
-/** A button that opens a modal dialog. Without fields, Cancel has the focus, so pressing Enter twice changes nothing. */
-export function DialogButton({ label, ...dialog }: DialogProps & { readonly label: string }): ReactNode {
-  const [isOpen, setOpen] = useState(false);
-  const close = (): void => {
-    setOpen(false);
-    dialog.onClose?.();
-  };
+interface DialogOpenerProps<T> {
+  readonly label: string;
+  /** The dialog keeps the subject that it was opened with, whatever the page loads or its address becomes meanwhile. */
+  readonly subject: T;
+  readonly children: (subject: T, close: () => void) => ReactNode;
+}
+
+/** A button that opens a modal dialog. */
+export function DialogOpener<T>({ label, subject, children }: DialogOpenerProps<T>): ReactNode {
+  const [opened, setOpened] = useState<{ readonly subject: T }>();
   return (
     <>
-      <button type="button" aria-haspopup="dialog" onClick={() => setOpen(true)}>
+      <button type="button" aria-haspopup="dialog" onClick={() => setOpened({ subject })}>
         {label}
       </button>
-      {isOpen && <Dialog {...dialog} onClose={close} />}
+      {opened && children(opened.subject, () => setOpened(undefined))}
     </>
   );
 }
 
+/** A {@link DialogOpener} for a dialog whose content and action stay as they were when it opened. */
+export function DialogButton({
+  label,
+  ...dialog
+}: Omit<DialogProps, 'onClose'> & { readonly label: string }): ReactNode {
+  return (
+    <DialogOpener label={label} subject={dialog}>
+      {(opened, close) => <Dialog {...opened} onClose={close} />}
+    </DialogOpener>
+  );
+}
+
+/** Without fields, Cancel has the focus, so pressing Enter twice changes nothing. */
 export function Dialog(props: DialogProps): ReactNode {
   const dialog = useRef<HTMLDialogElement>(null);
   const titleId = useId();
@@ -70,19 +92,23 @@ export function Dialog(props: DialogProps): ReactNode {
     if ((await props.action(fields)) !== 'keep-open') dialog.current?.close();
   });
   useEffect(() => dialog.current?.showModal(), []);
+  // The outcome of a submission appears above the buttons, which are out of sight in a tall dialog.
+  useEffect(() => (isBusy ? () => dialog.current?.scrollTo(0, dialog.current.scrollHeight) : undefined), [isBusy]);
   return (
-    <dialog
-      ref={dialog}
-      aria-labelledby={titleId}
-      onClose={props.onClose}
-      onCancel={(event) => isBusy && event.preventDefault()}
-    >
+    <dialog ref={dialog} aria-labelledby={titleId} onClose={props.onClose}>
       <form onSubmit={onSubmit}>
         <h2 id={titleId}>{props.title}</h2>
+        {props.place && (
+          <p className="muted">
+            Store {props.place.store}
+            {props.place.store === 'default' && `, database ${props.place.database}`}
+          </p>
+        )}
         {props.children}
         <Failure error={error} />
+        {isBusy && <Overdue />}
         <div className="row end">
-          <button type="button" disabled={isBusy} onClick={() => dialog.current?.close()}>
+          <button type="button" onClick={() => dialog.current?.close()}>
             Cancel
           </button>
           <button
@@ -95,5 +121,16 @@ export function Dialog(props: DialogProps): ReactNode {
         </div>
       </form>
     </dialog>
+  );
+}
+
+function Overdue(): ReactNode {
+  const [isOverdue, setOverdue] = useState(false);
+  useEffect(() => {
+    const timer = setTimeout(() => setOverdue(true), OVERDUE_MS);
+    return () => clearTimeout(timer);
+  }, []);
+  return (
+    isOverdue && <Notices texts={['There is no reply yet. Cancel stops the wait, but the change may still be made.']} />
   );
 }

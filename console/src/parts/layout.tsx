@@ -1,17 +1,18 @@
 /** Cards and tables. */
-import type { ReactNode } from 'react';
+import type { ReactNode, Ref } from 'react';
 import { Empty } from './feedback.js';
 
 interface CardProps {
   readonly title: string;
   /** Shown to the right of the title. */
   readonly aside?: ReactNode;
+  readonly ref?: Ref<HTMLElement>;
   readonly children: ReactNode;
 }
 
-export function Card({ title, aside, children }: CardProps): ReactNode {
+export function Card({ title, aside, ref, children }: CardProps): ReactNode {
   return (
-    <section className="card" aria-label={title}>
+    <section ref={ref} className="card" aria-label={title}>
       <header>
         <h2>{title}</h2>
         <div className="row">{aside}</div>

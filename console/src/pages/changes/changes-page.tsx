@@ -3,7 +3,7 @@ import { type ReactNode, useState } from 'react';
 import { type ChangeFilter, type HistoryStart, type Selection, UNDO_ROUTE } from '../../api/changes.js';
 import { hasCode } from '../../api/client.js';
 import type { StoreStatistics, Undone } from '../../api/replies.js';
-import { useMay } from '../../api/session.js';
+import { useMay, useNoneFound } from '../../api/session.js';
 import { usePolled } from '../../api/use-resource.js';
 import { decoded } from '../../data/bytes.js';
 import { counted, formatExactTime } from '../../data/format.js';
@@ -34,7 +34,9 @@ const FIELDS: readonly (readonly [name: keyof ChangeFilter, label: string, place
 
 /** An empty field selects everything, except for `from`. */
 function filterOf(valueOf: (name: string) => string | null): ChangeFilter {
-  const given = FIELDS.map(([name]) => [name, valueOf(name)]).filter(([, value]) => value);
+  const given = FIELDS.map(([name]) => [name, name === 'match' ? valueOf(name) : valueOf(name)?.trim()]).filter(
+    ([, value]) => value,
+  );
   return { from: DEFAULT_FROM, ...Object.fromEntries(given) };
 }
 
@@ -172,7 +174,7 @@ function Progress({ data, list }: { readonly data: ChangeList; readonly list: Ch
 
 function ChangeTable({ selection, data }: { readonly selection: Selection; readonly data: ChangeList }): ReactNode {
   const { changes, cursor, loss } = data;
-  const none = loss === undefined ? 'No changes found.' : 'No changes found after the loss.';
+  const none = useNoneFound(loss === undefined ? 'changes' : 'later changes');
   const showsAuthors = hasAuthors(changes);
   return (
     <>

@@ -22,7 +22,7 @@ interface UndoDialogProps {
 }
 
 export function UndoDialog({ selection, onUndo, onClose }: UndoDialogProps): ReactNode {
-  const { store, database, filter } = selection;
+  const { filter } = selection;
   const [isForced, setForced] = useState(false);
   const preview = useResource(`preview ${isForced}`, (isWanted) => previewUndo(selection, isForced, isWanted));
   const data = preview.data?.outcome;
@@ -34,7 +34,8 @@ export function UndoDialog({ selection, onUndo, onClose }: UndoDialogProps): Rea
   };
   return (
     <Dialog
-      title={`Undo changes in ${store}${database > 0 ? `, database ${database}` : ''}?`}
+      title="Undo these changes?"
+      place={selection}
       confirm="Undo"
       isDestructive
       isDisabled={data === undefined || data.set + data.deleted === 0}

@@ -1,10 +1,17 @@
 /** Loads the selected changes in bounded portions. The gateway returns them by key, so they are sorted here. */
 import { useState } from 'react';
-import { type HistoryStart, historyStartOf, readChanges, type Selection } from '../../api/changes.js';
+import {
+  checkAuthorRights,
+  type HistoryStart,
+  historyStartOf,
+  readChanges,
+  type Selection,
+} from '../../api/changes.js';
 import { get, storePath } from '../../api/client.js';
 import type { Change, StoreStatistics } from '../../api/replies.js';
 import { useMay } from '../../api/session.js';
 import { type Resource, useResource } from '../../api/use-resource.js';
+import { filterProblem } from '../../data/filter-problem.js';
 
 const PAGE_CHANGES = 500;
 /** A load ends once it has added this many changes, or has made this many requests. */
@@ -54,6 +61,9 @@ async function extended(
   isWanted: () => boolean,
   mayReadStatistics: boolean,
 ): Promise<ChangeList> {
+  const problem = filterProblem(selection.filter, Date.now());
+  if (problem !== undefined) throw new Error(problem);
+  if (selection.filter.command !== undefined && previous === NOTHING) await checkAuthorRights(selection);
   let changes = [...previous.changes];
   let nextId = changes.reduce((next, { id }) => Math.max(next, id + 1), 0);
   const wanted = changes.length + CHANGES_PER_LOAD;

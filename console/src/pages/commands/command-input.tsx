@@ -1,8 +1,11 @@
 /** The input of the command line, with its history, completions and syntax hint. */
 import { type KeyboardEvent, type ReactNode, useId, useState } from 'react';
 import type { CommandDescription } from '../../api/replies.js';
+import { commandLines } from '../../data/command-words.js';
 import { commandOf, completionsOf } from '../../data/completion.js';
 import { addToHistory, historyLines } from './transcript.js';
+
+const MAX_ROWS = 8;
 
 interface CommandInputProps {
   readonly prompt: string;
@@ -21,7 +24,8 @@ interface Editing {
 export function CommandInput({ prompt, commands, onRun }: CommandInputProps): ReactNode {
   const [{ line, active, recalled }, setEditing] = useState<Editing>({ line: '' });
   const id = useId();
-  const completions = active === undefined ? [] : completionsOf(line, commands);
+  const rows = line.split('\n').length;
+  const completions = active === undefined || rows > 1 ? [] : completionsOf(line, commands);
   const chosen = completions[active ?? 0] as (typeof completions)[number] | undefined;
 
   /** A positive step goes up: to an earlier completion, or to an older line. */
@@ -34,16 +38,16 @@ export function CommandInput({ prompt, commands, onRun }: CommandInputProps): Re
     setEditing({ line: steps === 0 ? draft : history[history.length - steps], recalled: { steps, draft } });
   };
   const run = (): void => {
-    if (line.trim() === '') return;
-    addToHistory(line);
     setEditing({ line: '' });
-    onRun(line);
+    for (const each of commandLines(line)) {
+      addToHistory(each);
+      onRun(each);
+    }
   };
   const onKeyDown = (event: KeyboardEvent): void => {
     const actions: Partial<Record<string, () => void>> = {
-      Enter: run,
-      ArrowUp: () => move(1),
-      ArrowDown: () => move(-1),
+      Enter: event.shiftKey ? undefined : run,
+      ...((rows === 1 || recalled) && { ArrowUp: () => move(1), ArrowDown: () => move(-1) }),
       Escape: () => setEditing({ line }),
       // Without a completion, Tab moves the focus as usual.
       Tab: chosen === undefined || event.shiftKey ? undefined : () => setEditing({ line: chosen.line }),
@@ -76,7 +80,9 @@ export function CommandInput({ prompt, commands, onRun }: CommandInputProps): Re
       )}
       <label>
         <code className="prompt">{prompt}</code>
-        <input
+        <textarea
+          rows={Math.min(rows, MAX_ROWS)}
+          enterKeyHint="send"
           role="combobox"
           aria-label="Command"
           aria-autocomplete="list"
@@ -95,7 +101,11 @@ export function CommandInput({ prompt, commands, onRun }: CommandInputProps): Re
         />
       </label>
       <div id={`${id}-hint`} role="note" className="hint">
-        <Hint command={commandOf(line, commands)} />
+        {rows > 1 ? (
+          <p className="muted">Enter runs each line as one command.</p>
+        ) : (
+          <Hint command={commandOf(line, commands)} />
+        )}
       </div>
     </div>
   );

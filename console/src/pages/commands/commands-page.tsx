@@ -20,6 +20,7 @@ import { beginEntry, clearTranscript, type Entry, type Outcome, useTranscript } 
 
 const HELP = /^(help|\?)$/i;
 const NOT_RUN: Outcome = { text: '', note: 'Cancelled. Nothing was run.' };
+const SKIPPED: Outcome = { text: '', note: 'Not run, because an earlier line was cancelled or its SELECT failed.' };
 
 interface Question {
   readonly line: string;
@@ -62,11 +63,14 @@ function useLineRunner(
   const { stores } = use(SessionContext);
   // After a SELECT, the next line can arrive before the page has been rendered for the new address.
   const currentPlace = (): Database => placeOf(routeOf(location.hash), stores);
-  const queue = useRef({ last: Promise.resolve(currentPlace()), waiting: 0, isClosed: false });
+  const queue = useRef({ last: Promise.resolve<Database | undefined>(undefined), waiting: 0, isClosed: false });
   useEffect(() => () => void (queue.current.isClosed = true), []);
-  const run = async (line: string, at: Database): Promise<Database> => {
-    const finish = beginEntry(promptOf(at), line);
+  /** Resolves with the place of the waiting lines, or with undefined if they might no longer do what was meant. */
+  const run = async (line: string, at: Database | undefined): Promise<Database | undefined> => {
+    const finish = beginEntry(promptOf(at ?? currentPlace()), line);
+    const isSelect = /^["']?select\b/i.test(line);
     try {
+      if (at === undefined) return void finish(SKIPPED);
       const words = commandWords(line);
       if (HELP.test(latin1Of(words[0]))) {
         finish({ text: helpText(words.slice(1).map(latin1Of), commands ?? (await readCommands()).commands) });
@@ -80,13 +84,14 @@ function useLineRunner(
         return isConfirmed ? send(words, at, true) : NOT_RUN;
       });
       finish(outcome);
-      if (outcome.text !== 'OK' || latin1Of(words[0]).toUpperCase() !== 'SELECT' || queue.current.isClosed) return at;
+      if (outcome === NOT_RUN || (isSelect && outcome.text !== 'OK')) return undefined;
+      if (!isSelect || queue.current.isClosed) return at;
       const selected = selectedPlace(latin1Of(words[1]));
       location.assign(commandsLink(selected));
       return selected;
     } catch (error) {
       finish({ text: shown(utf8((error as Error).message)).text, isError: true });
-      return at;
+      return isSelect ? undefined : at;
     } finally {
       queue.current.waiting--;
     }
@@ -105,7 +110,10 @@ function selectedPlace(name: string): Database {
 
 async function send(words: readonly Bytes[], { store, database }: Database, confirmed: boolean): Promise<Outcome> {
   const json = { arguments: words.map(base64Of), encoding: 'base64', confirmed };
-  const { resp, encoding, length } = await post<CommandReply>(`${storePath(store)}/command`, json, { database });
+  const { resp, encoding, length } = await post<CommandReply>(`${storePath(store)}/command`, json, {
+    query: { database },
+    isLong: true,
+  });
   const reply = decoded(resp, encoding);
   const note =
     reply.length < length
@@ -122,6 +130,7 @@ function Confirmation({ question, onClose }: { readonly question: Question; read
   return (
     <Dialog
       title="Run this dangerous command?"
+      place={place}
       confirm="Run"
       isDestructive
       action={async () => (isConfirmed.current = true)}
@@ -158,7 +167,7 @@ function EntryLines({ entry: { prompt, line, outcome } }: { readonly entry: Entr
   return (
     <div>
       <p>
-        <code className="prompt">{prompt}</code> <BytesText bytes={utf8(line)} maxBytes={PREVIEW_BYTES} />
+        <code className="prompt">{prompt}</code> <BytesText bytes={utf8(line)} maxBytes={PREVIEW_BYTES} isValue />
       </p>
       {outcome && <pre className={outcome.isError ? 'bad' : undefined}>{outcome.text}</pre>}
       {note && <p className="muted">{note}</p>}

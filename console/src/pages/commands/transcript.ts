@@ -57,7 +57,9 @@ export const historyLines = (): readonly string[] => history;
 
 export function addToHistory(line: string): void {
   history = [...history.filter((each) => each !== line), line].slice(-MAX_HISTORY_LINES);
-  const stored = history.filter((each) => each.length <= MAX_STORED_LINE_CHARS && !SECRET.test(each));
+  const stored = history.filter(
+    (each) => each.length <= MAX_STORED_LINE_CHARS && !each.includes('\n') && !SECRET.test(each),
+  );
   browserStorage('session')?.setItem(STORAGE_KEY, stored.join('\n'));
 }
 

@@ -1,4 +1,5 @@
 /** Reads a page of a collection in either order. A search reads on until it has a page of matches. */
+import type { ReactNode } from 'react';
 import { hasCode } from '../../api/client.js';
 import { getForKey, type KeyAddress } from '../../api/keys.js';
 import type { CollectionPage, CollectionType, KeyMetadata } from '../../api/replies.js';
@@ -19,7 +20,7 @@ export interface Selection {
 }
 
 interface Page {
-  readonly elements: { readonly row: Row; readonly note: string | undefined }[];
+  readonly elements: { readonly row: Row; readonly note: ReactNode }[];
   readonly next: string | null;
 }
 

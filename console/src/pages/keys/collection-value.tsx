@@ -1,23 +1,24 @@
 /** Shows a hash, list, set, sorted set or stream one page at a time, and edits its elements. */
 import { type ReactNode, useState } from 'react';
-import { hasCode } from '../../api/client.js';
-import { type CollectionEdit, editCollection, type KeyAddress } from '../../api/keys.js';
+import { explain } from '../../api/client.js';
+import { changedMeanwhile, type CollectionEdit, editCollection, KEY_GONE, type KeyAddress } from '../../api/keys.js';
 import type { CollectionType } from '../../api/replies.js';
 import { useResource } from '../../api/use-resource.js';
 import { base64Of } from '../../data/bytes.js';
 import { counted } from '../../data/format.js';
+import { AddressInput } from '../../parts/address-input.js';
 import { BytesField, BytesText, ExpandableBytes, fieldBytes, MAX_EDITED_BYTES } from '../../parts/bytes-text.js';
 import { Choice } from '../../parts/choice.js';
 import { Loaded } from '../../parts/feedback.js';
 import { DialogButton, fieldText, withFields } from '../../parts/form.js';
 import { Table } from '../../parts/layout.js';
+import { setParameters, useRoute } from '../../route.js';
 import { COLLECTION_KINDS, type CollectionKind, type Row } from './collection-kinds.js';
 import { readPage, type Selection } from './collection-pages.js';
 import { MayWrite } from './may-write.js';
 import { Pager } from './pager.js';
 
 const MAX_SHOWN_FIELDS = 20;
-const RETRY = 'Nothing was changed. Cancel, refresh and try again.';
 
 interface CollectionValueProps {
   readonly address: KeyAddress;
@@ -29,29 +30,35 @@ interface CollectionValueProps {
 
 export function CollectionValue({ address, type, revision, onChange }: CollectionValueProps): ReactNode {
   const kind = COLLECTION_KINDS[type];
-  const [cursors, setCursors] = useState<readonly string[]>([]);
-  const [view, setView] = useState({ search: '', isReversed: type === 'stream' });
-  const changeView = (change: Partial<typeof view>): void => {
-    setView({ ...view, ...change });
-    setCursors([]);
+  const { parameters } = useRoute();
+  const order = parameters.get('order');
+  const view = {
+    search: parameters.get('find') ?? '',
+    isReversed: order === null ? type === 'stream' : order === 'reversed',
   };
+  // The cursors of one view mean nothing in another.
+  const viewId = JSON.stringify(view);
+  const [paging, setPaging] = useState<{ readonly viewId: string; readonly cursors: readonly string[] }>();
+  const cursors = paging?.viewId === viewId ? paging.cursors : [];
+  const setCursors = (next: readonly string[]): void => setPaging({ viewId, cursors: next });
   const load = (isWanted: () => boolean) => readPage({ address, type, ...view }, cursors.at(-1), isWanted);
   const page = useResource(JSON.stringify([view, cursors]), load, { revision });
   const noteColumns = kind.note && page.data?.elements.some(({ note }) => note) ? [kind.note.column] : [];
-  const apply = async (edit: CollectionEdit, mustChange = false): Promise<void> => {
-    const result = await editCollection(address, edit).catch((error: unknown) => {
-      throw hasCode(error, 'PRECONDITION_FAILED')
-        ? new Error(`The list has changed since it was loaded. ${RETRY}`)
-        : error;
-    });
-    if (mustChange && result === 0) throw new Error(`The element is gone, or has this value already. ${RETRY}`);
+  const apply = async (edit: CollectionEdit): Promise<unknown> => {
+    const changed = changedMeanwhile(type === 'list' ? 'The list' : 'The element is gone or');
+    const result = await editCollection(address, edit).catch(
+      explain({ PRECONDITION_FAILED: changed, NO_SUCH_KEY: KEY_GONE }),
+    );
     onChange();
+    return result;
   };
-  const add = async (fields: FormData): Promise<void> =>
-    apply(kind.add(kind.inputs.map((name) => fieldBytes(fields, name))));
+  const add = async (fields: FormData): Promise<void> => {
+    const result = await apply({ ...kind.add(kind.inputs.map((name) => fieldBytes(fields, name))), exists: true });
+    if (result === 0) throw new Error('This element exists already, so nothing was saved.');
+  };
   return (
     <>
-      <ViewControls kind={kind} isReversed={view.isReversed} onChange={changeView} />
+      <ViewControls kind={kind} {...view} />
       <Loaded resource={page}>
         {({ elements }) => (
           <Table
@@ -65,12 +72,16 @@ export function CollectionValue({ address, type, revision, onChange }: Collectio
                 </td>
                 {row.length > 1 && (
                   <td className="wide">
-                    {type === 'stream' ? <StreamFields words={row.slice(1)} /> : <ExpandableBytes bytes={row[1]} />}
+                    {type === 'stream' ? (
+                      <StreamFields words={row.slice(1)} />
+                    ) : (
+                      <ExpandableBytes bytes={row[1]} isValue />
+                    )}
                   </td>
                 )}
                 {noteColumns.length > 0 && <td className="nowrap">{note}</td>}
                 <td className="actions">
-                  <ElementActions kind={kind} row={row} apply={apply} />
+                  <ElementActions address={address} kind={kind} row={row} apply={apply} />
                 </td>
               </tr>
             ))}
@@ -85,7 +96,7 @@ export function CollectionValue({ address, type, revision, onChange }: Collectio
       )}
       <div className="row between">
         <MayWrite command={kind.add([]).command}>
-          <DialogButton label="Add element" title="Add an element" confirm="Add" action={add}>
+          <DialogButton label="Add element" title="Add an element" place={address} confirm="Add" action={add}>
             {kind.inputs.map((name) => (
               <BytesField key={name} name={name} />
             ))}
@@ -98,23 +109,21 @@ export function CollectionValue({ address, type, revision, onChange }: Collectio
   );
 }
 
-interface ViewControlsProps {
+interface ViewControlsProps extends Pick<Selection, 'search' | 'isReversed'> {
   readonly kind: CollectionKind;
-  readonly isReversed: boolean;
-  readonly onChange: (change: Partial<Pick<Selection, 'search' | 'isReversed'>>) => void;
 }
 
-function ViewControls({ kind: { orders }, isReversed, onChange }: ViewControlsProps): ReactNode {
+function ViewControls({ kind: { orders }, search, isReversed }: ViewControlsProps): ReactNode {
   return (
-    <form className="row" onSubmit={withFields((fields) => onChange({ search: fieldText(fields, 'text') }))}>
-      <input name="text" aria-label="Text in an element" placeholder="Text in an element" spellCheck={false} />
+    <form className="row" onSubmit={withFields((fields) => setParameters({ find: fieldText(fields, 'text') }))}>
+      <AddressInput name="text" aria-label="Text in an element" placeholder="Text in an element" value={search} />
       <button>Find</button>
       {orders && (
         <Choice
           label="Order"
           options={orders}
           value={orders[Number(isReversed)]}
-          onChange={(order) => onChange({ isReversed: order === orders[1] })}
+          onChange={(order) => setParameters({ order: order === orders[1] ? 'reversed' : 'forward' })}
         />
       )}
     </form>
@@ -128,7 +137,7 @@ function StreamFields({ words }: { readonly words: Row }): ReactNode {
       {Array.from({ length: Math.min(count, MAX_SHOWN_FIELDS) }, (_, index) => (
         <div key={index}>
           <BytesText bytes={words[2 * index]} /> <span className="muted">=</span>{' '}
-          <ExpandableBytes bytes={words[2 * index + 1]} />
+          <ExpandableBytes bytes={words[2 * index + 1]} isValue />
         </div>
       ))}
       {count > MAX_SHOWN_FIELDS && <span className="muted">and {count - MAX_SHOWN_FIELDS} more</span>}
@@ -137,12 +146,13 @@ function StreamFields({ words }: { readonly words: Row }): ReactNode {
 }
 
 interface ElementActionsProps {
+  readonly address: KeyAddress;
   readonly kind: CollectionKind;
   readonly row: Row;
-  readonly apply: (edit: CollectionEdit, mustChange?: boolean) => Promise<void>;
+  readonly apply: (edit: CollectionEdit) => Promise<unknown>;
 }
 
-function ElementActions({ kind, row, apply }: ElementActionsProps): ReactNode {
+function ElementActions({ address, kind, row, apply }: ElementActionsProps): ReactNode {
   const { change, columns } = kind;
   const element = (
     <p>
@@ -156,8 +166,9 @@ function ElementActions({ kind, row, apply }: ElementActionsProps): ReactNode {
           <DialogButton
             label="Edit"
             title="Edit the element"
+            place={address}
             confirm="Save"
-            action={async (fields) => apply(change(row, fieldBytes(fields, columns[1])), true)}
+            action={async (fields) => apply(change(row, fieldBytes(fields, columns[1])))}
           >
             {element}
             <BytesField name={columns[1]} initial={row[1]} rows={6} />
@@ -168,6 +179,7 @@ function ElementActions({ kind, row, apply }: ElementActionsProps): ReactNode {
         <DialogButton
           label="Remove"
           title="Remove this element?"
+          place={address}
           confirm="Remove"
           isDestructive
           action={() => apply(kind.remove(row))}

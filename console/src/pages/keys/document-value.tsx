@@ -1,13 +1,16 @@
 /** Shows and edits a JSON document, or the values at a path. A large document is loaded only by path. */
-import { type ReactNode, useState } from 'react';
-import { type KeyAddress, sendForKey } from '../../api/keys.js';
+import { type ReactNode } from 'react';
+import { explain, type RequestOptions } from '../../api/client.js';
+import { changedMeanwhile, type KeyAddress, sendForKey } from '../../api/keys.js';
 import { useResource } from '../../api/use-resource.js';
 import { type Bytes, shownJson, textOf, utf8 } from '../../data/bytes.js';
 import { formatBytes } from '../../data/format.js';
 import { formattedJson } from '../../data/json.js';
+import { AddressInput } from '../../parts/address-input.js';
 import { MAX_EDITED_BYTES, PREVIEW_BYTES } from '../../parts/bytes-text.js';
 import { Empty, Loaded } from '../../parts/feedback.js';
 import { DialogButton, fieldText, withFields } from '../../parts/form.js';
+import { setParameters, useRoute } from '../../route.js';
 import { MayWrite } from './may-write.js';
 
 export const DOCUMENT_TYPE = 'ReJSON-RL';
@@ -21,11 +24,14 @@ interface DocumentValueProps {
 }
 
 export function DocumentValue({ address, bytes, revision, onChange }: DocumentValueProps): ReactNode {
-  const [path, setPath] = useState('');
+  const path = useRoute().parameters.get('path') ?? '';
   return (
     <>
-      <form className="row" onSubmit={withFields((fields) => setPath(fieldText(fields, 'path').trim()))}>
-        <input name="path" aria-label="JSON path" placeholder="$.path" spellCheck={false} />
+      <form
+        className="row"
+        onSubmit={withFields((fields) => setParameters({ path: fieldText(fields, 'path').trim() }))}
+      >
+        <AddressInput name="path" aria-label="JSON path" placeholder="$.path" value={path} />
         <button>Show</button>
       </form>
       {path === '' && bytes > MAX_EDITED_BYTES ? (
@@ -52,13 +58,13 @@ function DocumentText(part: DocumentPart): ReactNode {
   const document = useResource('document', () => readDocument(part));
   return (
     <Loaded resource={document}>
-      {({ text, isCut, value }) => (
+      {({ text, isCut, value, etag }) => (
         <>
           <pre tabIndex={0}>{text}</pre>
           {isCut && <p className="muted">Only the first {formatBytes(PREVIEW_BYTES)} are shown.</p>}
           {value !== undefined && (
             <MayWrite command="JSON.SET">
-              <DocumentEditor part={part} value={value} />
+              <DocumentEditor part={part} value={value} etag={etag} />
             </MayWrite>
           )}
         </>
@@ -67,22 +73,33 @@ function DocumentText(part: DocumentPart): ReactNode {
   );
 }
 
-/** The text is sent as typed, because parsing would round large integers. */
-function DocumentEditor({ part, value }: { readonly part: DocumentPart; readonly value: string }): ReactNode {
+/** The text is sent as typed, because parsing would round large integers. Throws if it is not JSON. */
+export function putDocument(address: KeyAddress, body: string, { query, headers }: RequestOptions): Promise<Response> {
+  try {
+    JSON.parse(body);
+  } catch (error) {
+    throw new Error(`This is not valid JSON. ${(error as Error).message}`, { cause: error });
+  }
+  return sendForKey('PUT', 'documents', address, {
+    query,
+    body,
+    headers: { 'Content-Type': 'application/json', ...headers },
+  });
+}
+
+interface DocumentEditorProps {
+  readonly part: DocumentPart;
+  readonly value: string;
+  /** The version of the value that was read. */
+  readonly etag: string;
+}
+
+function DocumentEditor({ part, value, etag }: DocumentEditorProps): ReactNode {
   const save = async (fields: FormData): Promise<void> => {
-    const body = fieldText(fields, 'json');
-    try {
-      JSON.parse(body);
-    } catch (error) {
-      throw new Error(`This is not valid JSON. ${(error as Error).message}`, { cause: error });
-    }
-    if ((await readDocument(part)).value !== value) {
-      throw new Error(
-        'The value has changed since it was loaded, so nothing was saved. Cancel, refresh and try again.',
-      );
-    }
-    const headers = { 'Content-Type': 'application/json', 'If-Match': '*' };
-    await sendForKey('PUT', 'documents', part.address, { query: { path: part.path }, body, headers });
+    const options = { query: { path: part.path }, headers: { 'If-Match': etag } };
+    await putDocument(part.address, fieldText(fields, 'json'), options).catch(
+      explain({ PRECONDITION_FAILED: changedMeanwhile('The value') }),
+    );
     part.onChange();
   };
   const indented = formattedJson(utf8(value));
@@ -91,6 +108,7 @@ function DocumentEditor({ part, value }: { readonly part: DocumentPart; readonly
       <DialogButton
         label="Edit"
         title={part.path === '.' ? 'Edit the document' : `Edit ${part.path}`}
+        place={part.address}
         confirm="Save"
         action={save}
       >
@@ -112,12 +130,13 @@ function DocumentEditor({ part, value }: { readonly part: DocumentPart; readonly
 async function readDocument({
   address,
   path,
-}: DocumentPart): Promise<{ text: string; isCut: boolean; value?: string }> {
+}: DocumentPart): Promise<{ text: string; isCut: boolean; value?: string; etag: string }> {
   const response = await sendForKey('GET', 'documents', address, { query: { path } });
   const bytes: Bytes = new Uint8Array(await response.arrayBuffer());
   const isCut = bytes.length > MAX_EDITED_BYTES;
   const visible = isCut ? bytes.slice(0, PREVIEW_BYTES) : (formattedJson(bytes) ?? bytes);
-  return { text: shownJson(visible, isCut), isCut, value: isCut ? undefined : onlyMatch(path, textOf(bytes)) };
+  const etag = response.headers.get('ETag') ?? '*';
+  return { text: shownJson(visible, isCut), isCut, etag, value: isCut ? undefined : onlyMatch(path, textOf(bytes)) };
 }
 
 /**

@@ -1,14 +1,18 @@
 /** One key: its type, TTL, value and history. */
-import { type ReactNode, useState } from 'react';
-import { nullIf } from '../../api/client.js';
-import { getForKey, type KeyAddress, MAX_KEY_BYTES, sendForKey } from '../../api/keys.js';
+import { type ReactNode, useEffect, useRef, useState } from 'react';
+import { explain, nullIf } from '../../api/client.js';
+import { getForKey, KEY_GONE, type KeyAddress, MAX_KEY_BYTES, sendForKey } from '../../api/keys.js';
 import type { KeyMetadata } from '../../api/replies.js';
 import { useResource } from '../../api/use-resource.js';
-import { counted, formatBytes, formatMs } from '../../data/format.js';
+import { counted, formatBytes } from '../../data/format.js';
+import { TTL } from '../../data/quantities.js';
 import { Allowed } from '../../parts/allowed.js';
-import { BytesText, PREVIEW_BYTES } from '../../parts/bytes-text.js';
+import { BytesText } from '../../parts/bytes-text.js';
+import { Countdown, expiryOf } from '../../parts/countdown.js';
 import { Empty, Loaded } from '../../parts/feedback.js';
-import { DialogButton, fieldText } from '../../parts/form.js';
+import { Dialog, DialogButton, DialogOpener, fieldText } from '../../parts/form.js';
+import { fieldTtl, QuantityField } from '../../parts/quantity-field.js';
+import { reveal } from '../../parts/reveal.js';
 import { BloomValue } from './bloom-value.js';
 import { isCollectionType } from './collection-kinds.js';
 import { CollectionValue } from './collection-value.js';
@@ -19,7 +23,10 @@ import { AllowedWrites, MayWrite } from './may-write.js';
 import { StreamGroups } from './stream-groups.js';
 import { readString, type StringEntry, StringValue } from './string-value.js';
 
+const TTL_FIELD = 'Seconds from now';
+
 interface Entry extends KeyMetadata {
+  readonly expiryMs: number | null;
   readonly string?: StringEntry;
 }
 
@@ -29,8 +36,9 @@ async function readEntry(address: KeyAddress): Promise<Entry> {
       `The console opens keys of 1 byte to ${formatBytes(MAX_KEY_BYTES)}. Use a Redis client for this one.`,
     );
   }
-  const metadata = await getForKey<KeyMetadata>('metadata', address, { preview: PREVIEW_BYTES, details: 'true' });
-  return metadata.type === 'string' ? { ...metadata, string: await readString(address, metadata) } : metadata;
+  const metadata = await getForKey<KeyMetadata>('metadata', address, { details: 'true' });
+  const entry = { ...metadata, expiryMs: expiryOf(metadata.ttl_ms) };
+  return entry.type === 'string' ? { ...entry, string: await readString(address, metadata) } : entry;
 }
 
 interface KeyDetailProps {
@@ -53,9 +61,12 @@ export function KeyDetail({ address, onListChange, onChange }: KeyDetailProps): 
     reload();
     onListChange();
   };
+  const stack = useRef<HTMLDivElement>(null);
+  const isLoaded = entry.data !== undefined || entry.error !== undefined;
+  useEffect(() => reveal(stack.current), [isLoaded]);
   return (
     <AllowedWrites value={entry.data?.allowed_writes ?? []}>
-      <div className="stack">
+      <div ref={stack} className="stack">
         <section className="card" aria-label="Selected key">
           <header>
             <h2>
@@ -64,7 +75,7 @@ export function KeyDetail({ address, onListChange, onChange }: KeyDetailProps): 
             <div className="row">
               <button onClick={reload}>Refresh</button>
               {entry.data && (
-                <KeyActions address={address} ttlMs={entry.data.ttl_ms} onChange={reload} onDelete={reloadAll} />
+                <KeyActions address={address} expiryMs={entry.data.expiryMs} onChange={reload} onDelete={reloadAll} />
               )}
             </div>
           </header>
@@ -80,7 +91,7 @@ export function KeyDetail({ address, onListChange, onChange }: KeyDetailProps): 
                       {isCollectionType(data.type) ? counted(data.length, 'element') : formatBytes(data.length)}
                     </span>
                     <span className="muted">
-                      {data.ttl_ms === null ? 'No TTL' : `Expires in ${formatMs(data.ttl_ms)}`}
+                      <Expiry expiryMs={data.expiryMs} />
                     </span>
                   </p>
                   {data.string && <StringValue address={address} entry={data.string} onChange={reload} />}
@@ -115,42 +126,63 @@ export function KeyDetail({ address, onListChange, onChange }: KeyDetailProps): 
 
 interface KeyActionsProps {
   readonly address: KeyAddress;
-  readonly ttlMs: number | null;
+  readonly expiryMs: number | null;
   readonly onChange: () => void;
   readonly onDelete: () => void;
 }
 
-function KeyActions({ address, ttlMs, onChange, onDelete }: KeyActionsProps): ReactNode {
-  const setTtl = async (fields: FormData): Promise<void> => {
-    const seconds = fieldText(fields, 'seconds');
-    if (seconds === '') await sendForKey('DELETE', 'ttl', address);
-    else await sendForKey('PUT', 'ttl', address, { json: { ttl_ms: Number(seconds) * 1000 } });
-    onChange();
-  };
+function KeyActions({ address, expiryMs, onChange, onDelete }: KeyActionsProps): ReactNode {
   return (
     <>
       <MayWrite command="PEXPIRE">
-        <DialogButton label="Set TTL" title="Set the TTL" confirm="Save" action={setTtl}>
-          <p>The key is deleted when the time is up. Leave the field empty to remove the TTL.</p>
-          <label>
-            Seconds from now
-            <input name="seconds" type="number" min={1} defaultValue={ttlMs === null ? '' : Math.ceil(ttlMs / 1000)} />
-          </label>
-        </DialogButton>
+        <DialogOpener label="Set TTL" subject={{ address, expiryMs, onChange }}>
+          {(opened, close) => <TtlDialog {...opened} onClose={close} />}
+        </DialogOpener>
       </MayWrite>
       <MayWrite command="DEL">
         <DialogButton
           label="Delete"
           title="Delete this key?"
+          place={address}
           confirm="Delete key"
           isDestructive
           action={() => sendForKey('DELETE', 'keys', address).then(onDelete)}
         >
           <p>
-            <BytesText bytes={address.key} /> is deleted from the store {address.store}.
+            <BytesText bytes={address.key} /> is deleted.
           </p>
         </DialogButton>
       </MayWrite>
     </>
+  );
+}
+
+function Expiry({ expiryMs }: { readonly expiryMs: number | null }): ReactNode {
+  return expiryMs === null ? 'No TTL' : <Countdown expiryMs={expiryMs} label="Expires in " />;
+}
+
+function TtlDialog({
+  address,
+  expiryMs,
+  onChange,
+  onClose,
+}: Omit<KeyActionsProps, 'onDelete'> & { readonly onClose: () => void }): ReactNode {
+  const [initialMs] = useState(() => (expiryMs === null ? 0 : Math.max(1, expiryMs - Date.now())));
+  const save = async (fields: FormData): Promise<void> => {
+    const text = fieldText(fields, TTL_FIELD).trim();
+    // The figure in the field ages while the dialog is open, so sending it would extend the key's life.
+    if (initialMs > 0 && text === TTL.typed(initialMs)) return onChange();
+    const ttlMs = fieldTtl(fields, TTL_FIELD);
+    if (ttlMs === undefined) await sendForKey('DELETE', 'ttl', address);
+    else await sendForKey('PUT', 'ttl', address, { json: { ttl_ms: ttlMs } }).catch(explain({ NO_SUCH_KEY: KEY_GONE }));
+    onChange();
+  };
+  return (
+    <Dialog title="Set the TTL" place={address} confirm="Save" action={save} onClose={onClose}>
+      <p>
+        <Expiry expiryMs={expiryMs} />. The key is deleted when the time is up. Leave the field empty to remove the TTL.
+      </p>
+      <QuantityField name={TTL_FIELD} quantity={TTL} initial={initialMs} />
+    </Dialog>
   );
 }

@@ -2,7 +2,7 @@
 import { type ReactNode, useState } from 'react';
 import { MEMORY_ROUTE, readMemory } from '../../api/prefixes.js';
 import { useResource } from '../../api/use-resource.js';
-import { decoded, fromLatin1, latin1Of, prefixPattern } from '../../data/bytes.js';
+import { type Bytes, decoded, fromLatin1, latin1Of } from '../../data/bytes.js';
 import { counted, formatBytes, formatCount } from '../../data/format.js';
 import { type Folder, KeyTree } from '../../data/key-tree.js';
 import { BytesText } from '../../parts/bytes-text.js';
@@ -16,7 +16,7 @@ const SIZED_FOLDERS = 1000;
 
 interface KeyFoldersProps extends KeyListProps {
   /** Lists the keys of a folder that has too many for the tree. */
-  readonly onList: (pattern: string) => void;
+  readonly onList: (prefix: Bytes) => void;
 }
 
 export function KeyFolders({ rows, filter, revision, onList }: KeyFoldersProps): ReactNode {
@@ -25,7 +25,7 @@ export function KeyFolders({ rows, filter, revision, onList }: KeyFoldersProps):
   const onToggle = (prefix: string): void =>
     setOpen(open.includes(prefix) ? open.filter((each) => each !== prefix) : [...open, prefix]);
   const { root } = scan.found;
-  const isFiltered = filter.type !== undefined || (filter.match ?? '*') !== '*';
+  const isFiltered = filter.type !== undefined || filter.folder !== undefined || (filter.match ?? '*') !== '*';
   const summary = (
     <span className="row">
       <span className="muted">
@@ -60,6 +60,14 @@ function FolderRows({ folder, depth, tree }: FolderProps): ReactNode {
   const sizes = useSubfolderSizes(folder, tree);
   return (
     <>
+      {unlisted > 0 && (
+        <p className="notice" style={{ marginLeft: indented(depth).paddingLeft }}>
+          The tree leaves out {formatCount(unlisted)} of these {formatCount(folder.count)} keys.{' '}
+          <button className="small" onClick={() => tree.onList(fromLatin1(prefix))}>
+            List all
+          </button>
+        </p>
+      )}
       {sortedNames(folders.keys()).map((name) => (
         <Subfolder
           key={name}
@@ -77,7 +85,7 @@ function FolderRows({ folder, depth, tree }: FolderProps): ReactNode {
             className="more"
             tabIndex={-1}
             style={indented(depth)}
-            onClick={() => tree.onList(prefixPattern(fromLatin1(prefix)))}
+            onClick={() => tree.onList(fromLatin1(prefix))}
           >
             {formatCount(unlisted)} more: show as a list
           </button>

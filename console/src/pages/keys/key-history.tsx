@@ -84,6 +84,7 @@ export function KeyHistory({ address, revision, onRestore }: KeyHistoryProps): R
                           label="Restore"
                           title="Restore this version?"
                           confirm="Restore"
+                          place={address}
                           isDestructive
                           action={() => restoreTo(atMs)}
                         >
@@ -106,6 +107,6 @@ export function KeyHistory({ address, revision, onRestore }: KeyHistoryProps): R
 }
 
 function VersionValue({ version: { type, value, value_bytes: length } }: { readonly version: Version }): ReactNode {
-  if (value != null) return <BytesText bytes={fromBase64(value)} />;
+  if (value != null) return <BytesText bytes={fromBase64(value)} isValue />;
   return <span className="muted">{length == null ? type : `${type}, ${formatBytes(length)}`}</span>;
 }

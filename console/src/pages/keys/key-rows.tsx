@@ -4,10 +4,11 @@ import { type Database, describeKeys } from '../../api/keys.js';
 import type { KeyDescription } from '../../api/replies.js';
 import { useMay } from '../../api/session.js';
 import { base64UrlOf, fromLatin1 } from '../../data/bytes.js';
-import { formatBytes, formatMs } from '../../data/format.js';
+import { formatBytes } from '../../data/format.js';
 import { BytesText } from '../../parts/bytes-text.js';
+import { Countdown, expiryOf } from '../../parts/countdown.js';
 import { Failure } from '../../parts/feedback.js';
-import { keysLink } from '../../route.js';
+import { keysLink, type Route } from '../../route.js';
 
 /** A batch of this many of the longest keys stays below the gateway's limit on a body. */
 const DESCRIBED_AT_ONCE = 80;
@@ -19,6 +20,8 @@ export const indented = (depth: number): CSSProperties => ({ paddingLeft: `${dep
 /** What all rows of a search have in common. */
 export interface RowContext {
   readonly place: Database;
+  /** A link to a key keeps the search of this route. */
+  readonly route: Route;
   /** The selected key in base64url. */
   readonly selected: string | null;
   /** The keys are described again when this changes. */
@@ -38,11 +41,11 @@ export function KeyRows({ context, names, prefix = '', depth = 0 }: KeyRowsProps
   const { descriptions, error } = useDescriptions(context, names);
   const rows = names.map((name) => {
     const key = fromLatin1(name);
-    const { status, type, ttl_ms: ttlMs, memory_bytes: bytes } = descriptions.get(name) ?? {};
+    const { status, type, ttl_ms: ttlMs, expiryMs, memory_bytes: bytes } = descriptions.get(name) ?? {};
     return (
       <div key={name} className="key-row">
         <a
-          href={keysLink(context.place, key)}
+          href={keysLink(context.place, key, context.route)}
           aria-current={base64UrlOf(key) === context.selected}
           tabIndex={-1}
           style={indented(depth)}
@@ -50,7 +53,7 @@ export function KeyRows({ context, names, prefix = '', depth = 0 }: KeyRowsProps
           <BytesText bytes={key.subarray(prefix.length)} />
         </a>
         <span>{status === 404 ? 'gone' : type && <TypeBadge type={type} />}</span>
-        <span>{ttlMs === null ? '–' : ttlMs !== undefined && formatMs(ttlMs)}</span>
+        <span>{ttlMs === null ? '–' : expiryMs != null && <Countdown expiryMs={expiryMs} />}</span>
         <span>{bytes !== undefined && formatBytes(bytes)}</span>
       </div>
     );
@@ -74,7 +77,9 @@ export function TypeBadge({ type }: { readonly type: string }): ReactNode {
 /** Describes each name once per revision. A search adds names while it runs. */
 function useDescriptions({ place, revision }: RowContext, names: readonly string[]) {
   const isAllowed = useMay('POST stores/{store}/batch/describe');
-  const [descriptions, setDescriptions] = useState<ReadonlyMap<string, KeyDescription>>(new Map());
+  const [descriptions, setDescriptions] = useState<
+    ReadonlyMap<string, KeyDescription & { readonly expiryMs: number | null }>
+  >(new Map());
   const [error, setError] = useState<Error>();
   const asked = useRef(new Set<string>());
   const describeMissing = useEffectEvent(async () => {
@@ -83,7 +88,8 @@ function useDescriptions({ place, revision }: RowContext, names: readonly string
     for (const name of missing) round.add(name);
     for (let at = 0; at < missing.length && asked.current === round; at += DESCRIBED_AT_ONCE) {
       const part = missing.slice(at, at + DESCRIBED_AT_ONCE);
-      const results = await describeKeys(place, part.map(fromLatin1));
+      const described = await describeKeys(place, part.map(fromLatin1));
+      const results = described.map((each) => ({ ...each, expiryMs: expiryOf(each.ttl_ms) }));
       if (asked.current !== round) return;
       setDescriptions((old) => new Map([...old, ...part.map((name, index) => [name, results[index]] as const)]));
       setError(undefined);

@@ -1,8 +1,12 @@
-/** Searches keys by pattern and type, and shows them as a list or as a tree. */
+/** Searches keys by pattern and type, and shows them as a list or as a tree. The search is part of the page's address. */
 import { type ReactNode, useState } from 'react';
+import { base64UrlOf, type Bytes, parsedBase64, prefixPattern } from '../../data/bytes.js';
+import { AddressInput } from '../../parts/address-input.js';
+import { BytesText } from '../../parts/bytes-text.js';
 import { Choice } from '../../parts/choice.js';
 import { fieldText, withFields } from '../../parts/form.js';
 import { Card } from '../../parts/layout.js';
+import { setParameters } from '../../route.js';
 import { KEY_TYPES } from './collection-kinds.js';
 import { DOCUMENT_TYPE } from './document-value.js';
 import { KeyFolders } from './key-folders.js';
@@ -11,40 +15,44 @@ import type { RowContext } from './key-rows.js';
 import type { Filter } from './use-scan.js';
 
 const VIEWS = ['List', 'Tree'] as const;
-export type View = (typeof VIEWS)[number];
 
 interface KeySearchProps {
   readonly rows: RowContext;
   readonly revision: number;
-  readonly view: View;
-  readonly onView: (view: View) => void;
 }
 
-export function KeySearch({ rows, revision, view, onView }: KeySearchProps): ReactNode {
-  const [pattern, setPattern] = useState('');
-  // Each search has a number, so that repeating one starts it again.
-  const [{ filter, number }, setSearch] = useState<{ filter: Filter; number: number }>({ filter: {}, number: 0 });
-  const search = (next: Filter): void => setSearch({ filter: next, number: number + 1 });
-  const submit = withFields((fields) =>
-    search({ match: pattern || undefined, type: fieldText(fields, 'type') || undefined }),
+export function KeySearch({ rows, revision }: KeySearchProps): ReactNode {
+  const [match, type, folder, viewName] = ['match', 'type', 'folder', 'view'].map(
+    (name) => rows.route.parameters.get(name) ?? undefined,
   );
-  const list = (match: string): void => {
-    setPattern(match);
-    search({ ...filter, match });
-    onView('List');
+  const filter: Filter = { match, type, folder: folder === undefined ? undefined : parsedBase64(folder) };
+  const view = viewName === 'Tree' ? 'Tree' : 'List';
+  const [repeats, setRepeats] = useState(0);
+  const search = (fields: FormData, chosenType = type): void => {
+    if (!setParameters({ match: fieldText(fields, 'match'), type: chosenType })) setRepeats(repeats + 1);
   };
+  // One pattern cannot express both the user's and a folder.
+  const list = (prefix: Bytes): void =>
+    void setParameters({
+      view: undefined,
+      ...(match === undefined ? { match: prefixPattern(prefix) } : { folder: base64UrlOf(prefix) }),
+    });
   const results = { rows, filter, revision };
+  const id = JSON.stringify([match, type, folder, repeats]);
   return (
-    <Card title="Keys" aside={<Choice label="View" options={VIEWS} value={view} onChange={onView} />}>
-      <form role="search" className="row search" onSubmit={submit}>
-        <input
-          aria-label="Pattern"
-          placeholder="user:*"
-          spellCheck={false}
-          value={pattern}
-          onChange={(event) => setPattern(event.target.value)}
-        />
-        <select name="type" aria-label="Type" onChange={(event) => event.target.form?.requestSubmit()}>
+    <Card
+      title="Keys"
+      aside={
+        <Choice label="View" options={VIEWS} value={view} onChange={(chosen) => setParameters({ view: chosen })} />
+      }
+    >
+      <form role="search" className="row search" onSubmit={withFields(search)}>
+        <AddressInput name="match" aria-label="Pattern" placeholder="user:*" value={match ?? ''} />
+        <select
+          aria-label="Type"
+          value={type ?? ''}
+          onChange={({ target }) => search(new FormData(target.form!), target.value)}
+        >
           <option value="">Any type</option>
           {[...KEY_TYPES, DOCUMENT_TYPE].map((type) => (
             <option key={type}>{type}</option>
@@ -52,7 +60,15 @@ export function KeySearch({ rows, revision, view, onView }: KeySearchProps): Rea
         </select>
         <button>Search</button>
       </form>
-      {view === 'List' ? <KeyList key={number} {...results} /> : <KeyFolders key={number} {...results} onList={list} />}
+      {filter.folder !== undefined && filter.folder.length > 0 && (
+        <p>
+          Only in the folder <BytesText bytes={filter.folder} />
+          <button className="small" onClick={() => setParameters({ folder: undefined })}>
+            Search everywhere
+          </button>
+        </p>
+      )}
+      {view === 'List' ? <KeyList key={id} {...results} /> : <KeyFolders key={id} {...results} onList={list} />}
     </Card>
   );
 }

@@ -1,5 +1,6 @@
 /** The key browser: a list of keys beside the selected key. */
 import { type ReactNode, useState } from 'react';
+import type { Database } from '../../api/keys.js';
 import { useMay } from '../../api/session.js';
 import { type Bytes, parsedBase64 } from '../../data/bytes.js';
 import { Allowed } from '../../parts/allowed.js';
@@ -9,15 +10,14 @@ import { DialogButton } from '../../parts/form.js';
 import { PlaceSelect, usePlace } from '../../parts/place-select.js';
 import { keysLink, useRoute } from '../../route.js';
 import { KeyDetail } from './key-detail.js';
-import { KeySearch, type View } from './key-search.js';
+import { KeySearch } from './key-search.js';
 import { NewKey } from './new-key.js';
 import { RestoreKeys } from './restore-keys.js';
 
 export function KeysPage(): ReactNode {
-  const { parameters } = useRoute();
+  const route = useRoute();
   const place = usePlace();
-  const [view, setView] = useState<View>('List');
-  const encodedKey = parameters.get('key');
+  const encodedKey = route.parameters.get('key');
   const key = encodedKey === null ? undefined : parsedBase64(encodedKey);
   const mayScan = useMay('GET stores/{store}/scan');
   // The list, the details in its rows and the selected key are loaded again when their revision changes.
@@ -31,23 +31,24 @@ export function KeysPage(): ReactNode {
     reloadDetails();
     setKeyRevision((revision) => revision + 1);
   };
-  const open = (opened: Bytes): void => location.assign(keysLink(place, opened));
+  const open = (at: Database, opened: Bytes): void => location.assign(keysLink(at, opened, route));
   return (
     <>
       <div className="row toolbar">
-        <PlaceSelect linkTo={keysLink} />
+        <PlaceSelect linkTo={(chosen) => keysLink(chosen, undefined, route)} />
         <NewKey
           place={place}
           onCreate={(created) => {
-            open(created);
+            open(created, created.key);
             reloadAll();
           }}
         />
         <DialogButton
           label="Open key"
           title="Open a key by name"
+          place={place}
           confirm="Open"
-          action={async (fields) => open(fieldBytes(fields, 'Key'))}
+          action={async (fields) => open(place, fieldBytes(fields, 'Key'))}
         >
           <p>A deleted key can be opened too, to restore it from its history.</p>
           <BytesField name="Key" />
@@ -60,10 +61,8 @@ export function KeysPage(): ReactNode {
         {mayScan && (
           <KeySearch
             key={keysLink(place)}
-            rows={{ place, selected: encodedKey, revision: detailsRevision }}
+            rows={{ place, route, selected: encodedKey, revision: detailsRevision }}
             revision={listRevision}
-            view={view}
-            onView={setView}
           />
         )}
         {key === undefined ? (

@@ -1,53 +1,82 @@
 /** Creates a key of any type with its first value. */
 import { type ReactNode, useState } from 'react';
-import { get, nullIf } from '../../api/client.js';
-import { type Database, editCollection, getForKey, sendForKey } from '../../api/keys.js';
+import { explain, get } from '../../api/client.js';
+import { type Database, editCollection, type KeyAddress, sendForKey } from '../../api/keys.js';
 import type { CollectionType, CommandDescription } from '../../api/replies.js';
 import { useMay } from '../../api/session.js';
 import { useResource } from '../../api/use-resource.js';
-import type { Bytes } from '../../data/bytes.js';
+import { TTL } from '../../data/quantities.js';
 import { BytesField, fieldBytes } from '../../parts/bytes-text.js';
-import { DialogButton } from '../../parts/form.js';
+import { Dialog, DialogOpener, fieldText } from '../../parts/form.js';
+import { fieldTtl, QuantityField } from '../../parts/quantity-field.js';
 import { COLLECTION_KINDS, KEY_TYPES } from './collection-kinds.js';
+import { putDocument } from './document-value.js';
+
+type NewType = 'string' | 'JSON' | CollectionType;
+
+const IF_ABSENT = { 'If-None-Match': '*' };
 
 interface NewKeyProps {
   readonly place: Database;
-  readonly onCreate: (key: Bytes) => void;
+  readonly onCreate: (address: KeyAddress) => void;
 }
 
 export function NewKey({ place, onCreate }: NewKeyProps): ReactNode {
-  const [type, setType] = useState<'string' | CollectionType>('string');
   const maySet = useMay('PUT stores/{store}/keys/{key}');
-  const mayCreate = useResource('rights', async () => maySet || mayCreateCollection());
+  const mayPutDocument = useMay('PUT stores/{store}/documents/{key}');
+  const mayCreate = useResource('rights', async () => maySet || mayPutDocument || mayCreateCollection());
   if (!maySet && !mayCreate.data) return null;
-  const inputs = type === 'string' ? ['Value'] : COLLECTION_KINDS[type].inputs;
-  const create = async (fields: FormData): Promise<void> => {
+  return (
+    <DialogOpener label="New key" subject={place}>
+      {(opened, close) => <NewKeyDialog place={opened} onCreate={onCreate} onClose={close} />}
+    </DialogOpener>
+  );
+}
+
+function NewKeyDialog({ place, onCreate, onClose }: NewKeyProps & { readonly onClose: () => void }): ReactNode {
+  const [type, setType] = useState<NewType>('string');
+  const submit = async (fields: FormData): Promise<void> => {
     const address = { ...place, key: fieldBytes(fields, 'Key') };
-    const values = inputs.map((name) => fieldBytes(fields, name));
     if (address.key.length === 0) throw new Error('Enter a key.');
-    const existing = await getForKey('metadata', address).catch(nullIf('NO_SUCH_KEY'));
-    if (existing !== null) throw new Error('This key exists already.');
-    if (type === 'string')
-      await sendForKey('PUT', 'keys', address, { body: values[0], headers: { 'If-None-Match': '*' } });
-    else await editCollection(address, COLLECTION_KINDS[type].add(values));
-    onCreate(address.key);
+    const exists = 'This key exists already.';
+    await create(address, type, fields).catch(explain({ PRECONDITION_FAILED: exists, WRONG_TYPE: exists }));
+    onCreate(address);
   };
   return (
-    <DialogButton label="New key" title="New key" confirm="Create" action={create}>
-      <BytesField name="Key" rows={1} />
+    <Dialog title="New key" place={place} confirm="Create" action={submit} onClose={onClose}>
+      <BytesField name="Key" />
       <label>
         Type
-        <select value={type} onChange={(event) => setType(event.target.value as 'string' | CollectionType)}>
-          {KEY_TYPES.map((each) => (
+        <select value={type} onChange={(event) => setType(event.target.value as NewType)}>
+          {[...KEY_TYPES, 'JSON'].map((each) => (
             <option key={each}>{each}</option>
           ))}
         </select>
       </label>
-      {inputs.map((name) => (
-        <BytesField key={name} name={name} />
-      ))}
-    </DialogButton>
+      {type === 'JSON' ? (
+        <label>
+          Document
+          <textarea name="json" aria-label="Document" rows={6} spellCheck={false} required />
+        </label>
+      ) : (
+        inputsOf(type).map((name) => <BytesField key={name} name={name} />)
+      )}
+      <QuantityField name="TTL" quantity={TTL} />
+    </Dialog>
   );
+}
+
+const inputsOf = (type: Exclude<NewType, 'JSON'>): readonly string[] =>
+  type === 'string' ? ['Value'] : COLLECTION_KINDS[type].inputs;
+
+/** One request checks that the key is absent, and writes it with its TTL. */
+async function create(address: KeyAddress, type: NewType, fields: FormData): Promise<unknown> {
+  const ttlMs = fieldTtl(fields, 'TTL');
+  const options = { query: { ttl_ms: ttlMs }, headers: IF_ABSENT };
+  if (type === 'JSON') return putDocument(address, fieldText(fields, 'json'), options);
+  const values = inputsOf(type).map((name) => fieldBytes(fields, name));
+  if (type === 'string') return sendForKey('PUT', 'keys', address, { ...options, body: values[0] });
+  return editCollection(address, { ...COLLECTION_KINDS[type].add(values), exists: false }, ttlMs);
 }
 
 async function mayCreateCollection(): Promise<boolean> {

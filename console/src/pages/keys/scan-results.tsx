@@ -1,5 +1,6 @@
 /** The frame of the key list and of the tree: the progress of the search, the column headings and keyboard movement. */
 import { type KeyboardEvent, type ReactNode, useEffect, useRef } from 'react';
+import { useNoneFound } from '../../api/session.js';
 import { counted } from '../../data/format.js';
 import { Empty, Failure } from '../../parts/feedback.js';
 import type { Scan } from './use-scan.js';
@@ -16,6 +17,7 @@ interface ScanResultsProps {
 
 export function ScanResults({ scan, summary, pager, children }: ScanResultsProps): ReactNode {
   const rows = useRef<HTMLDivElement>(null);
+  const none = useNoneFound('keys');
   useEffect(() => keepOneTabStop(rows.current!));
   return (
     <>
@@ -30,7 +32,7 @@ export function ScanResults({ scan, summary, pager, children }: ScanResultsProps
           <span>Size</span>
         </div>
         {children}
-        {scan.count === 0 && scan.next === null && <Empty>No keys found.</Empty>}
+        {scan.count === 0 && scan.next === null && <Empty>{none}</Empty>}
       </div>
       <div className="row between progress">
         {scan.isRunning ? (

@@ -1,7 +1,7 @@
 /** Shows, edits, downloads and replaces a string. Only the start of a large one is loaded. */
 import { type ReactNode, useMemo, useState } from 'react';
-import { hasCode } from '../../api/client.js';
-import { type KeyAddress, sendForKey } from '../../api/keys.js';
+import { explain } from '../../api/client.js';
+import { changedMeanwhile, getForKey, type KeyAddress, sendForKey } from '../../api/keys.js';
 import type { KeyMetadata } from '../../api/replies.js';
 import { type Bytes, fromBase64, shown } from '../../data/bytes.js';
 import { formatBytes } from '../../data/format.js';
@@ -16,17 +16,27 @@ const DOWNLOAD_URL_LIFETIME_MS = 60_000;
 
 export interface StringEntry {
   readonly bytes: Bytes;
-  /** The version that was read. Undefined if `bytes` is only the start of the value. */
-  readonly etag?: string;
+  /** Whether `bytes` is only the start of the value. */
+  readonly isCut: boolean;
+  /** The version that was read. */
+  readonly etag: string;
 }
 
-export async function readString(address: KeyAddress, { length, preview = '' }: KeyMetadata): Promise<StringEntry> {
-  if (length > MAX_EDITED_BYTES) return { bytes: fromBase64(preview) };
+export async function readString(
+  address: KeyAddress,
+  { length, allowed_writes: writes }: KeyMetadata,
+): Promise<StringEntry> {
+  if (length > MAX_EDITED_BYTES) {
+    // The tag is read first, so it is never that of a later version than the one that is shown.
+    const head = writes?.includes('SET') ? await sendForKey('HEAD', 'keys', address) : undefined;
+    const { preview = '' } = await getForKey<KeyMetadata>('metadata', address, { preview: PREVIEW_BYTES });
+    return { bytes: fromBase64(preview), isCut: true, etag: head?.headers.get('ETag') ?? '*' };
+  }
   const response = await sendForKey('GET', 'keys', address);
   const bytes = new Uint8Array(await response.arrayBuffer());
   // The value can have grown since its length was read.
-  if (bytes.length > MAX_EDITED_BYTES) return { bytes: bytes.slice(0, PREVIEW_BYTES) };
-  return { bytes, etag: response.headers.get('ETag') ?? '*' };
+  const isCut = bytes.length > MAX_EDITED_BYTES;
+  return { bytes: isCut ? bytes.slice(0, PREVIEW_BYTES) : bytes, isCut, etag: response.headers.get('ETag') ?? '*' };
 }
 
 interface StringValueProps {
@@ -35,18 +45,16 @@ interface StringValueProps {
   readonly onChange: () => void;
 }
 
-export function StringValue({ address, entry: { bytes, etag }, onChange }: StringValueProps): ReactNode {
-  const isCut = etag === undefined;
+export function StringValue({ address, entry: { bytes, isCut, etag }, onChange }: StringValueProps): ReactNode {
   const json = useMemo(() => (isCut ? undefined : formattedJson(bytes)), [bytes, isCut]);
   const [format, setFormat] = useState<'JSON' | 'Raw'>('JSON');
   const { text, isEscaped } = shown(format === 'JSON' ? (json ?? bytes) : bytes, isCut);
   const download = useSubmission(() => save(address));
   const replace = async (body: BodyInit): Promise<void> => {
-    const options = { body, query: { keep_ttl: 'true' }, headers: { 'If-Match': etag ?? '*' } };
-    await sendForKey('PUT', 'keys', address, options).catch((error: unknown) => {
-      if (!hasCode(error, 'PRECONDITION_FAILED')) throw error;
-      throw new Error('The key has changed since it was loaded, so nothing was saved. Cancel, refresh and try again.');
-    });
+    const options = { body, query: { keep_ttl: 'true' }, headers: { 'If-Match': etag }, isLong: body instanceof File };
+    await sendForKey('PUT', 'keys', address, options).catch(
+      explain({ PRECONDITION_FAILED: changedMeanwhile('The key') }),
+    );
     onChange();
   };
   return (
@@ -64,6 +72,7 @@ export function StringValue({ address, entry: { bytes, etag }, onChange }: Strin
             <DialogButton
               label="Edit"
               title="Edit the value"
+              place={address}
               confirm="Save"
               action={async (fields) => replace(fieldBytes(fields, 'Value'))}
             >
@@ -75,6 +84,7 @@ export function StringValue({ address, entry: { bytes, etag }, onChange }: Strin
           <DialogButton
             label="Upload"
             title="Replace the value with a file?"
+            place={address}
             confirm="Replace"
             isDestructive
             action={(fields) => replace(fields.get('file') as File)}
@@ -97,7 +107,7 @@ export function StringValue({ address, entry: { bytes, etag }, onChange }: Strin
 
 /** A plain link cannot be used, because it would not carry the credentials. */
 async function save(address: KeyAddress): Promise<void> {
-  const url = URL.createObjectURL(await (await sendForKey('GET', 'keys', address)).blob());
+  const url = URL.createObjectURL(await (await sendForKey('GET', 'keys', address, { isLong: true })).blob());
   const name = shown(address.key)
     .text.replace(/[^\w-]+/g, '_')
     .slice(0, 100);

@@ -1,9 +1,9 @@
 /** Runs SCAN step by step, and hands the keys to a collector. The page stays usable, and the search can be stopped. */
 import { useEffect, useEffectEvent, useRef, useState } from 'react';
 import { get, storePath } from '../../api/client.js';
-import type { Database } from '../../api/keys.js';
-import type { EncodedKey, KeyPage } from '../../api/replies.js';
-import { decoded, latin1Of } from '../../data/bytes.js';
+import { type Database, getForKey } from '../../api/keys.js';
+import type { EncodedKey, KeyMetadata, KeyPage } from '../../api/replies.js';
+import { base64Of, type Bytes, bytesOf, decoded, latin1Of, patternBytes } from '../../data/bytes.js';
 
 const MAX_SCAN_COUNT = 1000;
 /** The search pauses after this many requests, so that a forgotten tab does not walk a huge keyspace. */
@@ -11,8 +11,11 @@ const MAX_SCAN_STEPS = 2000;
 const RENDER_INTERVAL_MS = 250;
 
 export interface Filter {
+  /** As it was typed. */
   readonly match?: string;
   readonly type?: string;
+  /** The prefix of all names. */
+  readonly folder?: Bytes;
 }
 
 /** Receives names with one character per byte. */
@@ -78,6 +81,19 @@ export function useScan<T extends Collector>(search: Search<T>): Scan<T> {
   };
 }
 
+/** A name such as `cart[1]` or `a\b` does not match itself as a pattern, so it is looked up. */
+async function literalMatch(place: Database, { match = '', type }: Filter): Promise<string[]> {
+  if (!/[[\\]/.test(match)) return [];
+  const lookUp = async (isEscaped: boolean): Promise<string[]> => {
+    const key = bytesOf({ text: match, isEscaped });
+    const metadata = await getForKey<KeyMetadata>('metadata', { ...place, key });
+    return metadata.type === (type ?? metadata.type) ? [latin1Of(key)] : [];
+  };
+  // A missing key or a text that is no valid name adds nothing, and the scan reports any other failure.
+  const readings = /\\x/.test(match) ? [false, true] : [false];
+  return (await Promise.all(readings.map((isEscaped) => lookUp(isEscaped).catch(() => [])))).flat();
+}
+
 /** `signal` ends the walk after the current request. */
 async function walk<T extends Collector>(
   { place, filter, wanted = Infinity }: Search<T>,
@@ -89,16 +105,21 @@ async function walk<T extends Collector>(
   const isFiltered = filter.match !== undefined || filter.type !== undefined;
   let examined = isFiltered ? MAX_SCAN_COUNT : Math.min(wanted, MAX_SCAN_COUNT);
   let reportedAtMs = -Infinity;
+  const { match, type, folder } = filter;
+  const selection = { type, match: match && base64Of(patternBytes(match)), match_encoding: 'base64' };
+  const prefix = folder === undefined ? '' : latin1Of(folder);
   try {
     for (let step = 0; step < MAX_SCAN_STEPS && next !== null && count < wanted && !signal.aborted; step++) {
       if (step > 0 && performance.now() - reportedAtMs >= RENDER_INTERVAL_MS) {
         reportedAtMs = performance.now();
         report({ found, count, next, isRunning: true });
       }
-      const query = { ...filter, database: place.database, count: examined, cursor: next };
+      const query = { ...selection, database: place.database, count: examined, cursor: next };
       const page: KeyPage = await get(`${storePath(place.store)}/scan`, query);
-      for (const key of page.keys) found.add(nameOf(key));
-      count += page.keys.length;
+      const literal = next === '0' ? await literalMatch(place, filter) : [];
+      const names = [...literal, ...page.keys.map(nameOf)].filter((name) => name.startsWith(prefix));
+      for (const name of names) found.add(name);
+      count += names.length;
       next = page.next_cursor;
       if (page.keys.length < examined / 10) examined = MAX_SCAN_COUNT;
     }

@@ -20,12 +20,12 @@ interface DeletePrefixProps {
 }
 
 export function DeletePrefix({ deletion, onDelete, onClose }: DeletePrefixProps): ReactNode {
-  const { store, database, prefix } = deletion;
-  const pattern = exactPrefixPattern(prefix);
+  const pattern = exactPrefixPattern(deletion.prefix);
   const preview = useResource('preview', () => unlinkMatch(deletion, pattern, true));
   return (
     <Dialog
-      title={`Delete keys of ${store}${database > 0 ? `, database ${database}` : ''}?`}
+      title="Delete these keys?"
+      place={deletion}
       confirm="Delete"
       isDestructive
       isDisabled={!preview.data}

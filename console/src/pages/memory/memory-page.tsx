@@ -22,7 +22,8 @@ export function MemoryPage(): ReactNode {
   const { store, database } = usePlace();
   const prefix = parsedBase64(parameters.get('prefix') ?? '');
   if (prefix === undefined) return <Empty>The prefix in this link is malformed.</Empty>;
-  const address = { store, database: parameters.has('database') ? database : undefined, prefix };
+  // The top level covers all databases. The address keeps the selected one for the other pages.
+  const address = { store, database: prefix.length > 0 && parameters.has('database') ? database : undefined, prefix };
   return <Report key={memoryLink(address)} address={address} />;
 }
 
@@ -67,7 +68,7 @@ function Path({ address }: { readonly address: PrefixAddress }): ReactNode {
   const parts = latin1Of(prefix).split(/(?<=:)/);
   return (
     <>
-      <a href={memoryLink({ store, prefix: NO_PREFIX })}>All keys</a>
+      <a href={memoryLink({ store, database, prefix: NO_PREFIX })}>All keys</a>
       {database !== undefined && database > 0 && <span className="muted">› database {database}</span>}
       {parts.map((part, index) => (
         <Fragment key={index}>

@@ -2,6 +2,7 @@
 import type { ReactNode } from 'react';
 import { type PrefixAddress, UNLINK_ROUTE } from '../../api/prefixes.js';
 import type { MemoryReport, PrefixMemory } from '../../api/replies.js';
+import { useNoneFound } from '../../api/session.js';
 import { decoded } from '../../data/bytes.js';
 import { formatBytes, formatCount, formatPercent } from '../../data/format.js';
 import { Allowed } from '../../parts/allowed.js';
@@ -32,13 +33,11 @@ export function PrefixTable(props: PrefixTableProps): ReactNode {
     'Types',
     '',
   ];
+  const none = useNoneFound('keys');
   const restBytes = prefixes.reduce((rest, row) => rest - row.bytes, bytes);
   return (
     <>
-      <Table
-        columns={columns}
-        empty={bytes === 0 ? 'No keys found.' : 'No prefix is large enough to stand out in the sample.'}
-      >
+      <Table columns={columns} empty={bytes === 0 ? none : 'No prefix is large enough to stand out in the sample.'}>
         {prefixes.map((row) => (
           <PrefixRow key={`${row.database} ${row.prefix_encoding} ${row.prefix}`} row={row} {...props} />
         ))}

@@ -3,9 +3,10 @@ import type { ReactNode } from 'react';
 import { send } from '../../api/client.js';
 import type { Cluster, ClusterNode } from '../../api/replies.js';
 import { useMay } from '../../api/session.js';
+import { drainWarning } from '../../data/shared.js';
 import { Allowed } from '../../parts/allowed.js';
-import { Badge } from '../../parts/feedback.js';
-import { DialogButton } from '../../parts/form.js';
+import { Badge, Notices } from '../../parts/feedback.js';
+import { Dialog, DialogOpener } from '../../parts/form.js';
 import { Table } from '../../parts/layout.js';
 import { NODE_STATE_ROUTE, NodeUsage } from './node-usage.js';
 import type { NodeColors } from './ring.js';
@@ -37,11 +38,13 @@ const ACTIONS = [
 
 interface NodeTableProps {
   readonly cluster: Cluster;
+  /** Whether the gateway has stopped replying, so that the states may be out of date. */
+  readonly isStale: boolean;
   readonly colors: NodeColors;
   readonly onChange: () => void;
 }
 
-export function NodeTable({ cluster, colors, onChange }: NodeTableProps): ReactNode {
+export function NodeTable({ cluster, isStale, colors, onChange }: NodeTableProps): ReactNode {
   const showsUsage = useMay(NODE_STATE_ROUTE);
   const nodes = cluster.nodes.toSorted(
     (a, b) => b.role.localeCompare(a.role) || a.id.localeCompare(b.id, 'en', { numeric: true }),
@@ -72,7 +75,7 @@ export function NodeTable({ cluster, colors, onChange }: NodeTableProps): ReactN
             {node.role === 'coordinator' && node.id === cluster.leader.id && <span className="muted"> (leader)</span>}
           </td>
           <td>
-            <Badge state={node.state} />
+            <Badge state={isStale ? 'unknown' : node.drained ? 'drained' : node.state} />
           </td>
           <td>{colors.has(node.id) && node.partitions}</td>
           <td>{colors.has(node.id) && (node.copies ?? node.partitions) - node.partitions}</td>
@@ -82,7 +85,9 @@ export function NodeTable({ cluster, colors, onChange }: NodeTableProps): ReactN
           </td>
           <td>{node.version}</td>
           <td className="actions">
-            {cluster.mode === 'cluster' && colors.has(node.id) && <NodeActions node={node} onChange={onChange} />}
+            {cluster.mode === 'cluster' && colors.has(node.id) && (
+              <NodeActions cluster={cluster} node={node} onChange={onChange} />
+            )}
           </td>
         </tr>
       ))}
@@ -90,18 +95,28 @@ export function NodeTable({ cluster, colors, onChange }: NodeTableProps): ReactN
   );
 }
 
-function NodeActions({ node, onChange }: { readonly node: ClusterNode; readonly onChange: () => void }): ReactNode {
+function NodeActions({
+  cluster,
+  node,
+  onChange,
+}: Pick<NodeTableProps, 'cluster' | 'onChange'> & { readonly node: ClusterNode }): ReactNode {
+  const warning = drainWarning(cluster.nodes, node.id, cluster.copies.wanted);
   return ACTIONS.filter(({ states }) => states.includes(node.state)).map(({ label, method, path, effect }) => (
     <Allowed key={label} route={`${method} cluster/nodes/{node}/${path}`}>
-      <DialogButton
-        label={label}
-        title={`${label} ${node.id}?`}
-        confirm={label}
-        isDestructive
-        action={() => send(method, `cluster/nodes/${encodeURIComponent(node.id)}/${path}`).then(onChange)}
-      >
-        <p>{effect}</p>
-      </DialogButton>
+      <DialogOpener label={label} subject={node.id}>
+        {(id, close) => (
+          <Dialog
+            title={`${label} ${id}?`}
+            confirm={label}
+            isDestructive
+            action={() => send(method, `cluster/nodes/${encodeURIComponent(id)}/${path}`).then(onChange)}
+            onClose={close}
+          >
+            <p>{effect}</p>
+            {label === 'Drain' && warning !== undefined && <Notices texts={[warning]} />}
+          </Dialog>
+        )}
+      </DialogOpener>
     </Allowed>
   ));
 }

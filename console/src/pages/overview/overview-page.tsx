@@ -1,6 +1,6 @@
 /** The cluster at a glance: its problems, live metrics, the ring, the nodes and the moves in progress. */
 import { type ReactNode, useState } from 'react';
-import type { Cluster, Move, Partition } from '../../api/replies.js';
+import type { Cluster, Move, Partition, Store } from '../../api/replies.js';
 import { usePolled } from '../../api/use-resource.js';
 import { counted, formatBytes, formatTime } from '../../data/format.js';
 import { Badge, Loaded } from '../../parts/feedback.js';
@@ -13,11 +13,12 @@ export function OverviewPage(): ReactNode {
   const cluster = usePolled<Cluster>('cluster');
   const partitions = usePolled<{ partitions: Partition[] }>('cluster/partitions');
   const moves = usePolled<{ moves: Move[]; done_percent?: number }>('cluster/moves');
+  const outages = usePolled<{ stores: Store[] }>('stores').data?.stores.filter(({ outage }) => outage) ?? [];
   const donePercent = moves.data?.done_percent;
   const colors = nodeColors(cluster.data?.nodes ?? []);
   return (
     <>
-      {cluster.data && <Problems cluster={cluster.data} />}
+      {cluster.data && <Problems cluster={cluster.data} outages={outages} />}
       <Metrics />
       <div className="split">
         {partitions.isAllowed && (
@@ -26,9 +27,19 @@ export function OverviewPage(): ReactNode {
           </Card>
         )}
         {cluster.isAllowed && (
-          <Card title="Nodes" aside={cluster.data && !cluster.error && <Badge state={stateOf(cluster.data)} />}>
+          <Card
+            title="Nodes"
+            aside={cluster.data && !cluster.error && <Badge state={stateOf(cluster.data, outages)} />}
+          >
             <Loaded resource={cluster}>
-              {(data) => <NodeTable cluster={data} colors={colors} onChange={cluster.reload} />}
+              {(data) => (
+                <NodeTable
+                  cluster={data}
+                  isStale={cluster.error !== undefined}
+                  colors={colors}
+                  onChange={cluster.reload}
+                />
+              )}
             </Loaded>
           </Card>
         )}
@@ -43,16 +54,22 @@ export function OverviewPage(): ReactNode {
   );
 }
 
-const stateOf = ({ state, health }: Cluster): string => (state === 'ok' ? health.state : state);
+function stateOf({ state, health, refused_stores: refused }: Cluster, outages: readonly Store[]): string {
+  if (state !== 'ok') return state;
+  return health.state === 'ok' && refused.length + outages.length > 0 ? 'degraded' : health.state;
+}
 
-function Problems({ cluster }: { readonly cluster: Cluster }): ReactNode {
+function Problems({ cluster, outages }: { readonly cluster: Cluster; readonly outages: readonly Store[] }): ReactNode {
+  const storesThatAre = (state: Store['outage']) =>
+    outages.filter(({ outage }) => outage === state).map(({ name }) => name);
   const { health, partitions } = cluster;
   const named = (label: string, names: readonly string[]) => names.length > 0 && `${label}: ${names.join(', ')}.`;
   const partly = (label: string, count: number) => count > 0 && `${label}: ${counted(count, 'partition')}.`;
   const problems = [
     health.split && 'This gateway cannot reach a quorum of coordinators.',
     partly('Not served', partitions.total - partitions.served),
-    named('Unavailable stores', cluster.refused_stores),
+    named('Unavailable stores', [...new Set([...cluster.refused_stores, ...storesThatAre('unavailable')])]),
+    named('Stores that refuse writes', storesThatAre('read-only')),
     named('Down', health.down_nodes),
     named('Missing coordinators', health.missing_coordinators),
     named('Cannot write their log', health.refusing_disks),

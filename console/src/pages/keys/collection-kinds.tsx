@@ -1,8 +1,10 @@
 /** For each type of collection: how an element becomes a table row, and the commands that edit it. */
+import type { ReactNode } from 'react';
 import type { CollectionEdit } from '../../api/keys.js';
 import type { CollectionType } from '../../api/replies.js';
 import { type Bytes, fromBase64, textOf, utf8 } from '../../data/bytes.js';
-import { formatMs, formatTime } from '../../data/format.js';
+import { formatTime } from '../../data/format.js';
+import { Countdown, expiryOf } from '../../parts/countdown.js';
 
 export type Row = readonly Bytes[];
 
@@ -12,15 +14,16 @@ export interface CollectionKind {
   readonly row: (element: never, index: number) => Row;
   /** The fields of the form that adds an element. */
   readonly inputs: readonly string[];
+  /** It must not replace an element. Its reply is 0 if the element exists. */
   readonly add: (inputs: Row) => CollectionEdit;
-  /** Replaces the second column of a row. It must not change another element, or bring back a removed one. */
+  /** Replaces the second column of a row. Like `remove`, it must fail if the element is no longer as the row shows it. */
   readonly change?: (row: Row, value: Bytes) => CollectionEdit;
   readonly remove: (row: Row) => CollectionEdit;
   readonly addNote?: string;
   /** The names of the two orders, if the elements have one. */
   readonly orders?: readonly [forward: string, reversed: string];
   /** A column that is shown if an element of the page has a text for it. */
-  readonly note?: { readonly column: string; readonly text: (element: never) => string | undefined };
+  readonly note?: { readonly column: string; readonly text: (element: never) => ReactNode };
 }
 
 interface Field {
@@ -30,6 +33,7 @@ interface Field {
 }
 
 const edit = (command: string, ...words: Row): CollectionEdit => ({ command, arguments: words });
+const options = (words: string): Row => words.split(' ').map(utf8);
 const fieldRow = ({ field, value }: Field): Row => [fromBase64(field), fromBase64(value)];
 
 /** A client can choose any id, so one outside these years is not taken for a time. */
@@ -42,12 +46,17 @@ export const COLLECTION_KINDS: Readonly<Record<CollectionType, CollectionKind>> 
   hash: {
     columns: ['Field', 'Value'],
     row: fieldRow,
-    note: { column: 'Expires in', text: ({ ttl_ms: ttlMs }: Field) => (ttlMs == null ? undefined : formatMs(ttlMs)) },
+    note: {
+      column: 'Expires in',
+      text: ({ ttl_ms: ttlMs }: Field) => ttlMs != null && <Countdown expiryMs={expiryOf(ttlMs)!} />,
+    },
     inputs: ['Field', 'Value'],
-    add: (inputs) => edit('HSET', ...inputs),
-    change: ([field], value) => edit('HSETEX', utf8('FXX'), utf8('KEEPTTL'), utf8('FIELDS'), utf8('1'), field, value),
-    remove: ([field]) => edit('HDEL', field),
-    addNote: 'If the field exists, its value is replaced and its expiry is removed.',
+    add: (inputs) => edit('HSETEX', ...options('FNX FIELDS 1'), ...inputs),
+    change: ([field, expected], value) => ({
+      ...edit('HSETEX', ...options('KEEPTTL FIELDS 1'), field, value),
+      expected,
+    }),
+    remove: ([field, expected]) => ({ ...edit('HDEL', field), expected }),
   },
   list: {
     columns: ['Index', 'Value'],
@@ -71,10 +80,9 @@ export const COLLECTION_KINDS: Readonly<Record<CollectionType, CollectionKind>> 
     orders: ['Lowest first', 'Highest first'],
     row: ({ member, score }: { member: string; score: number | string }) => [fromBase64(member), utf8(String(score))],
     inputs: ['Member', 'Score'],
-    add: ([member, score]) => edit('ZADD', score, member),
-    change: ([member], score) => edit('ZADD', utf8('XX'), utf8('CH'), score, member),
-    remove: ([member]) => edit('ZREM', member),
-    addNote: 'If the member exists, its score is replaced.',
+    add: ([member, score]) => edit('ZADD', utf8('NX'), score, member),
+    change: ([member, expected], score) => ({ ...edit('ZADD', score, member), expected }),
+    remove: ([member, expected]) => ({ ...edit('ZREM', member), expected }),
   },
   stream: {
     columns: ['Id', 'Fields'],

@@ -1,17 +1,21 @@
 /** Lists the stores with their statistics, and creates, changes and drops them. */
-import { type ReactNode, use, useState } from 'react';
-import { get, send, storePath } from '../api/client.js';
-import type { Store, StoreStatistics } from '../api/replies.js';
-import { SessionContext } from '../api/session.js';
-import { usePolled, useResource } from '../api/use-resource.js';
-import { formatBytes, formatCount, formatPercent, formatTime } from '../data/format.js';
-import { historyProblems } from '../data/history-problems.js';
-import { Allowed } from '../parts/allowed.js';
-import { Badge, Failure, Loaded, Notices } from '../parts/feedback.js';
-import { DialogButton, fieldText } from '../parts/form.js';
-import { Card, Table } from '../parts/layout.js';
-import { keysLink, useRoute } from '../route.js';
-import { editedSettings, SettingFields, SettingList } from './store-settings.js';
+import { type ReactNode, use, useEffect, useRef, useState } from 'react';
+import { send, storePath } from '../../api/client.js';
+import type { Store, StoreStatistics } from '../../api/replies.js';
+import { SessionContext } from '../../api/session.js';
+import { usePolled } from '../../api/use-resource.js';
+import { formatBytes, formatCount, formatPercent, formatTime } from '../../data/format.js';
+import { historyProblems } from '../../data/history-problems.js';
+import { SIZE } from '../../data/quantities.js';
+import { Allowed } from '../../parts/allowed.js';
+import { Badge, Failure, Loaded, Notices } from '../../parts/feedback.js';
+import { DialogButton, DialogOpener, fieldText } from '../../parts/form.js';
+import { Card, Table } from '../../parts/layout.js';
+import { fieldAmount, QuantityField } from '../../parts/quantity-field.js';
+import { reveal } from '../../parts/reveal.js';
+import { keysLink, pageLink, useRoute } from '../../route.js';
+import { EditStore } from './edit-store.js';
+import { labelOf, SettingList } from './store-settings.js';
 
 const COLUMNS = [
   'Store',
@@ -26,12 +30,18 @@ const COLUMNS = [
   '',
 ];
 
+const MEMORY_LIMIT = labelOf('memory_limit_bytes');
+
 export function StoresPage(): ReactNode {
-  // The definitions are not polled, so they cannot change under an open form.
-  const stores = useResource('stores', () => get<{ stores: Store[] }>('stores'));
+  const stores = usePolled<{ stores: Store[] }>('stores');
   const statistics = usePolled<{ stores: StoreStatistics[] }>('cluster/stats');
   const name = useRoute().parameters.get('store');
-  const selected = stores.data?.stores.find((store) => store.name === name) ?? stores.data?.stores[0];
+  const selected = stores.data?.stores.find((store) => name === null || store.name === name);
+  // Figures from before a failure would pass for the current ones.
+  const figuresOf = (store: Store): StoreStatistics | undefined =>
+    statistics.error ? undefined : statistics.data?.stores.find((each) => each.store === store.name);
+  const settings = useRef<HTMLElement>(null);
+  useEffect(() => reveal(settings.current), [name]);
   return (
     <>
       <Card
@@ -51,32 +61,32 @@ export function StoresPage(): ReactNode {
                   key={store.name}
                   store={store}
                   isSelected={store === selected}
-                  statistics={statistics.data?.stores.find((each) => each.store === store.name)}
+                  statistics={figuresOf(store)}
+                  isStale={(stores.error ?? statistics.error) !== undefined}
                 />
               ))}
             </Table>
           )}
         </Loaded>
       </Card>
+      {stores.data && !selected && name !== null && (
+        <Failure error={new Error(`There is no store ${name} that you may use.`)} />
+      )}
       {selected && (
         <Card
+          ref={settings}
           title={`Settings of ${selected.name}`}
           aside={<StoreActions key={selected.name} store={selected} onChange={stores.reload} />}
         >
           <SettingList store={selected} />
-          {selected.history_ms > 0 && (
-            <HistoryState
-              store={selected}
-              statistics={statistics.data?.stores.find(({ store }) => store === selected.name)}
-            />
-          )}
+          {selected.history_ms > 0 && <HistoryState store={selected} statistics={figuresOf(selected)} />}
         </Card>
       )}
     </>
   );
 }
 
-function HistoryState({ store, statistics }: Omit<StoreRowProps, 'isSelected'>): ReactNode {
+function HistoryState({ store, statistics }: Pick<StoreRowProps, 'store' | 'statistics'>): ReactNode {
   if (statistics === undefined) return undefined;
   const {
     history_since_ms: sinceMs,
@@ -107,17 +117,25 @@ function HistoryState({ store, statistics }: Omit<StoreRowProps, 'isSelected'>):
 interface StoreRowProps {
   readonly store: Store;
   readonly isSelected: boolean;
+  /** Whether the latest poll has failed. */
+  readonly isStale: boolean;
   readonly statistics: StoreStatistics | undefined;
 }
 
-function StoreRow({ store, isSelected, statistics: figures }: StoreRowProps): ReactNode {
+function StoreRow({ store, isSelected, isStale, statistics: figures }: StoreRowProps): ReactNode {
   const { routes, stores } = use(SessionContext);
   const mayBrowse = routes.includes('GET stores/{store}/scan') && stores.includes(store.name);
+  const route = useRoute();
+  const health = store.outage ?? (isStale ? 'unknown' : figures?.health);
+  const atLeast = store.outage === 'unavailable' && 'at least ';
   const reads = figures === undefined ? 0 : figures.hits + figures.misses;
   return (
     <tr>
       <th scope="row">
-        <a href={`#/stores?store=${encodeURIComponent(store.name)}`} aria-current={isSelected}>
+        <a
+          href={isSelected ? pageLink('stores', route) : `#/stores?store=${encodeURIComponent(store.name)}`}
+          aria-current={isSelected}
+        >
           {store.name}
         </a>
       </th>
@@ -128,7 +146,7 @@ function StoreRow({ store, isSelected, statistics: figures }: StoreRowProps): Re
         {figures && figures.replicas < store.replicas && <span className="muted"> rising to {store.replicas}</span>}
       </td>
       <td>
-        {figures && <Badge state={figures.health} />}
+        {health && <Badge state={health} />}
         {figures && historyProblems(figures, store.max_history_bytes).length > 0 && (
           <>
             {' '}
@@ -136,7 +154,10 @@ function StoreRow({ store, isSelected, statistics: figures }: StoreRowProps): Re
           </>
         )}
       </td>
-      <td>{figures && formatCount(figures.keys)}</td>
+      <td>
+        {figures && atLeast}
+        {figures && formatCount(figures.keys)}
+      </td>
       <td>
         {figures && formatBytes(figures.used_bytes)}
         {figures && figures.limit_bytes > 0 && <span className="muted"> of {formatBytes(figures.limit_bytes)}</span>}
@@ -154,7 +175,9 @@ function NewStore({ onChange }: { readonly onChange: () => void }): ReactNode {
     const [type, policy, replicas] = ['type', 'policy', 'replicas'].map(
       (field) => fieldText(fields, field) || undefined,
     );
-    await send('POST', 'stores', { json: { name, type, policy, replicas: replicas && Number(replicas) } });
+    const limitBytes = fieldAmount(fields, MEMORY_LIMIT, SIZE) || undefined;
+    const json = { name, type, policy, replicas: replicas && Number(replicas), memory_limit_bytes: limitBytes };
+    await send('POST', 'stores', { json });
     location.hash = `#/stores?store=${encodeURIComponent(name)}`;
     onChange();
   };
@@ -165,9 +188,10 @@ function NewStore({ onChange }: { readonly onChange: () => void }): ReactNode {
         <input name="name" required />
       </label>
       <TypeFields />
+      <QuantityField name={MEMORY_LIMIT} quantity={SIZE} />
       <label>
         Replicas (can be raised later)
-        <input name="replicas" type="number" min={1} placeholder="The cluster's default" />
+        <input name="replicas" inputMode="numeric" pattern="[0-9]+" placeholder="The cluster's default" />
       </label>
     </DialogButton>
   );
@@ -192,6 +216,9 @@ function TypeFields(): ReactNode {
           <select name="policy">
             <option value="noeviction">Refuse writes</option>
             <option value="sieve">Evict entries, as a cache does</option>
+            <option value="lru">Evict the least recently used (lru)</option>
+            <option value="w-tinylfu">Evict the least frequently used (w-tinylfu)</option>
+            <option value="s3-fifo">Evict new entries that stay unused first (s3-fifo)</option>
           </select>
         </label>
       ) : (
@@ -202,27 +229,18 @@ function TypeFields(): ReactNode {
 }
 
 function StoreActions({ store, onChange }: { readonly store: Store; readonly onChange: () => void }): ReactNode {
-  const path = storePath(store.name);
-  const save = async (fields: FormData): Promise<void> => {
-    const json = editedSettings(store, fields);
-    if (Object.keys(json).length > 0) await send('PATCH', path, { json });
-    onChange();
-  };
   const drop = async (fields: FormData): Promise<void> => {
     if (fieldText(fields, 'name') !== store.name) throw new Error(`Type ${store.name} to confirm.`);
-    await send('DELETE', path);
+    await send('DELETE', storePath(store.name));
+    location.replace('#/stores');
     onChange();
   };
   return (
     <>
       <Allowed route="PATCH stores/{store}">
-        <DialogButton label="Edit" title={`Edit ${store.name}`} confirm="Save" action={save}>
-          <SettingFields store={store} />
-          <p className="notice">
-            0 means none. A full store refuses writes, unless its policy evicts entries. A lower maximum TTL expires
-            entries, and a shorter history discards versions. Those removals cannot be undone.
-          </p>
-        </DialogButton>
+        <DialogOpener label="Edit" subject={store}>
+          {(opened, close) => <EditStore store={opened} onChange={onChange} onClose={close} />}
+        </DialogOpener>
       </Allowed>
       {store.name !== 'default' && (
         <Allowed route="DELETE stores/{store}">
