@@ -14,7 +14,7 @@ const PARTITION_BYTES = 8 * 1024 ** 3;
 const LARGE_SHARE = 0.3;
 const UNBALANCING_SHARE = 0.05;
 const HISTORY_PRICE =
-  'After this change, the earlier versions of those keys cannot be read, restored or undone; later ones are recorded as usual. ' +
+  'The change has a price: the earlier versions of those keys cannot be read, restored or undone afterwards. ' +
   'DRYRUN in place of FORCE shows how long their clients would wait.';
 
 export function relocationFindings(stores: readonly Store[]): Finding[] {
