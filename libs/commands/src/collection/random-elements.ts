@@ -1,5 +1,6 @@
 /** Chooses random elements for SPOP, SRANDMEMBER, ZRANDMEMBER and HRANDFIELD. */
 import { errorText } from '#libs/foundation/kernel';
+import type { ReplyWriter } from '#libs/protocol/resp';
 import { integerArgument } from '../arguments/number-arguments.js';
 import type { Request } from '../arguments/request.js';
 import type { Collection, Element } from '../context/collections.js';
@@ -23,6 +24,15 @@ export function sampleCountArgument(request: Request): number | string {
 /** The number of elements that {@link visitSample} visits. */
 export function sampleSize(collection: Collection, count: number): number {
   return count < 0 && collection.count > 0 ? -count : Math.min(Math.abs(count), collection.count);
+}
+
+/** Reserves the expected length of a sample that is larger than its collection, so that a reply that is too long is refused before it is built. */
+export function reserveForSample(reply: ReplyWriter, collection: Collection, count: number, withValues = false): void {
+  if (collection.count === 0 || -count <= collection.count) return;
+  let bytes = 0;
+  for (let element = collection.at(0); element !== undefined; element = collection.next())
+    bytes += element.keyLength + (withValues ? element.valueLength : 0);
+  reply.reserve(Math.floor((bytes * -count) / collection.count));
 }
 
 /** Returns undefined if the collection is empty. */

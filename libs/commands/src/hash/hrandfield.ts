@@ -2,6 +2,7 @@ import { argumentIs } from '../arguments/request.js';
 import { beginPair, pairsHeader, replyKey, replyValue } from '../collection/element-replies.js';
 import {
   REPEATED_ELEMENTS_DIFFERENCE,
+  reserveForSample,
   sampleCountArgument,
   sampleSize,
   visitSample,
@@ -52,6 +53,7 @@ function execute(context: StorageContext): Outcome {
   if (withValues) pairsHeader(reply, sampleSize(hash, count));
   else if (request.count > 2) reply.arrayHeader(sampleSize(hash, count));
   else if (hash.count === 0) reply.nullBulk();
+  reserveForSample(reply, hash, count, withValues);
   visitSample(keyspace, hash, count, (field) => {
     if (withValues) beginPair(reply);
     replyKey(reply, field);

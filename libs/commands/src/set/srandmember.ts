@@ -3,6 +3,7 @@ import { replyKey } from '../collection/element-replies.js';
 import {
   randomElement,
   REPEATED_ELEMENTS_DIFFERENCE,
+  reserveForSample,
   sampleCountArgument,
   sampleSize,
   visitSample,
@@ -43,6 +44,7 @@ function execute(context: StorageContext): Outcome {
   if (set === undefined) return fail(context, 'WRONG_TYPE');
   if (request.count === 3) {
     reply.arrayHeader(sampleSize(set, count));
+    reserveForSample(reply, set, count);
     visitSample(keyspace, set, count, (member) => replyKey(reply, member));
   } else if (set.count === 0) reply.nullBulk();
   else replyKey(reply, randomElement(keyspace, set)!);

@@ -1,5 +1,5 @@
 /** A BY or GET pattern of SORT: `#` for the element itself, or a key with `*` for the element and an optional `->field`. */
-import { BOUNDS, ByteWriter } from '#libs/foundation/kernel';
+import { BOUNDS, ByteWriter, latin1Text } from '#libs/foundation/kernel';
 import { argumentBytes, type Request } from '../arguments/request.js';
 import { WORKING_SET_ERROR, WorkingSet } from '../collection/working-set.js';
 import { HASH_TYPE } from '../context/collections.js';
@@ -25,6 +25,11 @@ export class KeyPattern {
     this.field = arrow >= 0 && arrow + 2 < pattern.length ? pattern.subarray(arrow + 2) : undefined;
     this.star = star;
     this.keyEnd = this.field === undefined ? pattern.length : arrow;
+  }
+
+  /** The pattern without its field. */
+  get keyText(): string {
+    return latin1Text(this.pattern, 0, this.keyEnd);
   }
 
   /** Returns the key for an element, valid until the next call, or undefined if the pattern names no valid key. */

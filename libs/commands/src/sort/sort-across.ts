@@ -1,10 +1,12 @@
 /** SORT and SORT_RO in a cluster. The keys that BY and GET patterns name are derived from the elements and imported. */
+import { latin1Text } from '#libs/foundation/kernel';
 import { ReplyReader } from '#libs/protocol/resp';
 import type { Words } from '../blocking/blocking-form.js';
+import { WORKING_SET_ERROR } from '../collection/working-set.js';
 import { errorReply, isErrorReply, type SpanningRequest, type Steps } from '../cross-partition/cross-partition-form.js';
 import { computeAndStore, Imports } from '../cross-partition/import-keys.js';
 import { KeyPattern } from './key-pattern.js';
-import { parseSort, sortReadsOtherKeys, type SortRequest } from './sort-request.js';
+import { MAX_RESULT_VALUES, parseSort, sortReadsOtherKeys, type SortRequest } from './sort-request.js';
 
 export function* sortAcross(spanning: SpanningRequest, canStore: boolean): Steps {
   const options = parseSort(spanning.request, canStore);
@@ -23,11 +25,12 @@ function* importPatternKeys(
   imports: Imports,
 ): Steps<Uint8Array | undefined> {
   const { words } = spanning;
-  const keysOf = (patterns: readonly number[], elements: Uint8Array): Iterable<Uint8Array> =>
-    patternKeys(
-      patterns.map((index) => new KeyPattern(words[index])),
-      elements,
-    );
+  function* importKeys(patterns: readonly number[], list: Uint8Array, gets: number): Steps<Uint8Array | undefined> {
+    const elements = elementsOf(list);
+    if (gets * elements.length > MAX_RESULT_VALUES) return errorReply(WORKING_SET_ERROR);
+    const keyPatterns = patterns.map((index) => new KeyPattern(words[index]));
+    return yield* imports.add(patternKeys(keyPatterns, elements));
+  }
   const hasWeights = options.by > 0 && options.isSorted;
   // With LIMIT, only the chosen elements need their GET keys.
   const hasLimit = options.count >= 0 || options.offset > 0;
@@ -36,13 +39,13 @@ function* importPatternKeys(
     const [elements] = yield [spanning.silentStep(1, ['sort_ro', words[1], 'by', 'nosort'])];
     if (isErrorReply(elements)) return elements;
     const patterns = [...(hasWeights ? [options.by] : []), ...(isPage ? [] : options.gets)];
-    const error = yield* imports.add(keysOf(patterns, elements));
+    const error = yield* importKeys(patterns, elements, isPage ? 0 : options.gets.length);
     if (error !== undefined || !isPage) return error;
   }
   // A set is sorted for a script as it is for STORE.
   const flags = { isSilent: true, isInScript: options.store > 0, imports: [...imports.entries] };
   const [page] = yield [spanning.step(1, pageRequest(words, options), flags)];
-  return isErrorReply(page) ? page : yield* imports.add(keysOf(options.gets, page));
+  return isErrorReply(page) ? page : yield* importKeys(options.gets, page, options.gets.length);
 }
 
 /** The request without its GET patterns and its destination. */
@@ -53,14 +56,28 @@ function pageRequest(words: readonly Uint8Array[], options: SortRequest): Words 
   return ['sort_ro', words[1], ...order, isDescending ? 'desc' : 'asc', 'limit', ...limit];
 }
 
-function* patternKeys(patterns: readonly KeyPattern[], elements: Uint8Array): Iterable<Uint8Array> {
+function elementsOf(reply: Uint8Array): Uint8Array[] {
   const list = new ReplyReader();
   const element = new ReplyReader();
-  list.open(elements, 0, elements.length);
+  const elements: Uint8Array[] = [];
+  list.open(reply, 0, reply.length);
   while (list.next()) {
-    element.open(elements, list.elementOffset, list.elementOffset + list.elementLength);
-    for (const pattern of patterns) {
-      const key = pattern.keyFor(elements, element.contentOffset, element.contentLength);
+    element.open(reply, list.elementOffset, list.elementOffset + list.elementLength);
+    elements.push(reply.subarray(element.contentOffset, element.contentOffset + element.contentLength));
+  }
+  return elements;
+}
+
+/** Skips repeated patterns and elements. Their keys would not count towards the limit of imports, which ends the work. */
+function* patternKeys(patterns: readonly KeyPattern[], elements: readonly Uint8Array[]): Iterable<Uint8Array> {
+  const distinct = new Map(patterns.map((pattern) => [pattern.keyText, pattern]));
+  const seen = new Set<string>();
+  for (const element of elements) {
+    const text = latin1Text(element, 0, element.length);
+    if (seen.has(text)) continue;
+    seen.add(text);
+    for (const pattern of distinct.values()) {
+      const key = pattern.keyFor(element, 0, element.length);
       if (key !== undefined) yield key.slice();
     }
   }

@@ -10,10 +10,8 @@ import { KEY, word } from '../table/argument-docs.js';
 import type { ArgumentDoc } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { PatternValues } from './key-pattern.js';
-import { parseSort, type SortRequest } from './sort-request.js';
+import { MAX_RESULT_VALUES, parseSort, type SortRequest } from './sort-request.js';
 
-/** Every GET pattern is read for every element of the result. */
-const MAX_RESULT_VALUES = 4 * 1024 * 1024;
 const MAX_RESULT_BYTES = 256 * 1024 * 1024;
 
 type Page = Pick<SortRequest, 'offset' | 'count' | 'isDescending'>;

@@ -5,6 +5,8 @@ import { argumentIs, type Request } from '../arguments/request.js';
 import { READS_ALL_KEYS, type RequestUses } from '../table/request-uses.js';
 
 const STAR = 0x2a;
+/** Every GET pattern is read for every element of the result. */
+export const MAX_RESULT_VALUES = 4 * 1024 * 1024;
 
 /** Patterns and the destination are given as argument indexes, and are 0 if absent. */
 export interface SortRequest {

@@ -3,6 +3,7 @@ import { WITHSCORES } from '../collection/collection-docs.js';
 import { beginPair, pairsHeader, replyKey } from '../collection/element-replies.js';
 import {
   REPEATED_ELEMENTS_DIFFERENCE,
+  reserveForSample,
   sampleCountArgument,
   sampleSize,
   visitSample,
@@ -48,6 +49,7 @@ function execute(context: StorageContext): Outcome {
   if (withScores) pairsHeader(reply, sampleSize(set, count));
   else if (request.count > 2) reply.arrayHeader(sampleSize(set, count));
   else if (set.count === 0) reply.nullBulk();
+  reserveForSample(reply, set, count);
   visitSample(keyspace, set, count, (member) => {
     if (withScores) beginPair(reply);
     replyKey(reply, member);

@@ -1,3 +1,5 @@
+import { mock } from 'node:test';
+import { ReplyWriter } from '#libs/protocol/resp';
 import { FRAME_TYPES, readFrameType, RepliesReader, REPLY_STATUS } from '#libs/protocol/wire';
 import type { BusMessage } from '#libs/foundation/ports';
 import { bulk } from './gateway-bench.support.spec.js';
@@ -340,6 +342,19 @@ describe('one reply above the limit', () => {
     expect(cluster.client().call('keys *')).toBe(OVER_LIMIT);
     expect(other.call('keys big')).toBe(`*1\r\n${bulk('big')}`);
   });
+});
+
+it.each([
+  [['sadd', 'k', VALUE], 'srandmember k -1000'],
+  [['zadd', 'k', '1', VALUE], 'zrandmember k -1000'],
+  [['hset', 'k', 'f', VALUE], 'hrandfield k -1000 withvalues'],
+])('refuses a sample that repeats a large element before it builds the reply: %#', (fill, read) => {
+  const { other } = setUp({ maxClientOutputBytes: 10 * MIB }, 1);
+  other.call(fill);
+  const bulks = mock.method(ReplyWriter.prototype, 'bulk').mock;
+  const outcome = [other.call(read), bulks.callCount()];
+  bulks.restore();
+  expect(outcome).toEqual([OVER_LIMIT, 0]);
 });
 
 it('ends the reply of a stream write that repeats a large entry at the output limit', () => {

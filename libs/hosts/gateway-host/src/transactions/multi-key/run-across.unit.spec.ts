@@ -1,5 +1,7 @@
 // Commands across partitions: their bounds, and the routes that use every partition.
+import { mock } from 'node:test';
 import { decodeReply } from '#libs/protocol/resp';
+import { KeyPattern } from '../../../../../commands/src/sort/key-pattern.js';
 import { resp } from '../../blocking/blocking-rig.support.spec.js';
 import { GATEWAY_DEFAULTS } from '../../index.js';
 import { Cluster, formed, manyKeys } from '../../whole-stack.support.spec.js';
@@ -45,6 +47,25 @@ describe('the limit on copied values', () => {
     client.call(['SADD', 'a', ...members], ['SADD', 'b', ...members], ['RPUSH', 'c', ...members], 'SET w_key:1 x');
     expect(limited.call('SMOVE a b key:1', 'SORT c BY nosort LIMIT 1 1 GET w_*')).toBe(`:1\r\n${resp(['x'])}`);
     expect(limited.call('LMOVE c d LEFT LEFT', 'LMPOP 2 e c LEFT')).toBe(resp('key:0') + resp(['c', ['key:1']]));
+  });
+});
+
+describe('SORT with many GET patterns', () => {
+  let keyFor;
+  const gets = (count: number) => Array.from({ length: count }, (_, i) => ['GET', `w*->f${i}`]).flat();
+  beforeEach(() => void (keyFor = mock.method(KeyPattern.prototype, 'keyFor').mock));
+  afterEach(() => keyFor.restore());
+
+  it('is refused before it builds a name if its result would be too large', () => {
+    client.call(['RPUSH', 'a', ...manyKeys(1_500)]);
+    expect(client.call(['SORT', 'a', 'ALPHA', ...gets(3_000)])).toMatch(/^-ERR the command would hold more than/);
+    expect(keyFor.callCount()).toBe(0);
+  });
+
+  it('builds each name once before it imports the keys', () => {
+    client.call(['RPUSH', 'a', ...Array(10).fill('x')], 'HSET wx f0 v');
+    expect(client.call(['SORT', 'a', 'ALPHA', ...gets(2)])).toBe(`*20\r\n${'$1\r\nv\r\n$-1\r\n'.repeat(10)}`);
+    expect(keyFor.callCount()).toBe(1 + 20);
   });
 });
 
