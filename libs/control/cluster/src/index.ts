@@ -341,4 +341,3 @@ export {
   withoutPrefixes,
 } from './stores/gathered-prefixes.js';
 export type { GatheredPrefix } from './table/cluster-table.js';
-export { CHANGED_MEANWHILE } from './state-machine/decide-relocation.js';

@@ -11,8 +11,6 @@ import type { ClusterEvent } from './cluster-event.js';
 import { refusedAs as refused } from './decide-parts.js';
 import type { Refusal } from './cluster-command.js';
 
-export const CHANGED_MEANWHILE = 'they were changed by someone else meanwhile';
-
 export function decideRelocation(
   table: ClusterTable,
   requestId: string,
@@ -30,7 +28,7 @@ export function decideRelocation(
     return refused('conflict', 'another change of prefixes is in progress');
   const { gathering } = relocation;
   if (action !== 'switch' && (gathering?.revision ?? 1) !== gatheringOf(store).revision + 1)
-    return refused('conflict', CHANGED_MEANWHILE);
+    return refused('conflict', 'they were changed by someone else meanwhile');
   if (action === 'mark') {
     const marked = { ...store, placement: { ...settled, ...(gathering && { gathering }) } };
     return refusedSize(table, marked) ?? altered(marked);

@@ -25,7 +25,7 @@ import {
   REFUSALS,
 } from '../diagnostics/advice/queue-choice.js';
 import type { GatewayQueries, Query } from '../diagnostics/gateway-queries.js';
-import { PAUSE_COST, type Relocations } from './relocations.js';
+import { NotChanged, PAUSE_COST, type Relocations } from './relocations.js';
 
 /** A review follows once queues were used in this many different seconds, so a single burst starts none. */
 const ACTIVE_SECONDS = 3;
@@ -182,7 +182,7 @@ export class QueueGatherer {
     const known = measurements.get(placementOf(store) + prefix);
     if (known !== undefined) return known.value;
     const result = yield* settled(this.measure(store, prefix));
-    const value = result instanceof RespError ? result.message.replace(/^[A-Z]+ (?:.*not changed: )?/, '') : result;
+    const value = result instanceof RespError ? reasonOf(result) : result;
     const untilMs = clock.monotonicMs() + MEASUREMENT_MS[result instanceof RespError ? 'error' : 'result'];
     measurements.set(placementOf(store) + prefix, { value, untilMs });
     return value;
@@ -200,6 +200,10 @@ export class QueueGatherer {
     });
     return { copyMs: pauseMs - PAUSE_COST.fixedMs };
   }
+}
+
+function reasonOf(error: RespError): string {
+  return error instanceof NotChanged ? error.reason : error.message.slice(error.code.length + 1);
 }
 
 function isShort(node: NodeMemory, { name }: TableStore): boolean {

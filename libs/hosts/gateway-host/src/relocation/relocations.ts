@@ -9,7 +9,6 @@ import {
   settled,
 } from '#libs/commands';
 import {
-  CHANGED_MEANWHILE,
   changedPrefixes,
   isSamePlacement,
   hasLists,
@@ -23,7 +22,7 @@ import {
   relocationObstacle,
   type RoutingTable,
 } from '#libs/control/cluster';
-import { allTasks, backoffMs, errorText, latin1Bytes, startTask, type Task, waitFor } from '#libs/foundation/kernel';
+import { allTasks, backoffMs, errorCodeOf, latin1Bytes, startTask, type Task, waitFor } from '#libs/foundation/kernel';
 import { RespError } from '#libs/protocol/resp';
 import type { ChangeCluster, GatewayBase } from '../context/gateway-base.js';
 import type { GatewayQueries, Query } from '../diagnostics/gateway-queries.js';
@@ -49,13 +48,22 @@ const ABORT_INTERVAL_MS = 500;
 const MAX_ATTEMPTS = 3;
 /** Copies are packed less densely than the entries that the survey has measured, and may be larger by the time of the copy. */
 const COPY_ROOM_FACTOR = 2;
-const UNCHANGED = 'ERR the prefixes were not changed:';
 const UNKNOWN =
   'no coordinator has confirmed the change, so its outcome is unknown; STORE INFO shows which prefixes are in effect';
 const NO_COORDINATOR = 'the coordinators do not answer';
 const ABORTED = 'a member of the cluster has failed or changed';
 
 type Relocate = Extract<ClusterChange, { type: 'Relocate' }>;
+
+/** A change that has definitely had no effect. With `isConflict`, the coordinators have refused its plan as outdated. */
+export class NotChanged extends RespError {
+  constructor(
+    readonly reason: string,
+    readonly isConflict = false,
+  ) {
+    super(`ERR the prefixes were not changed: ${reason}`);
+  }
+}
 
 export interface RelocationsParts extends GatewayBase {
   readonly gate: RelocationGate;
@@ -143,10 +151,10 @@ export class Relocations {
       const result = yield* settled(this.attempt(procedure, routing, request));
       if (!(result instanceof RespError)) return result;
       const isOvertaken =
-        result.message.endsWith(CHANGED_MEANWHILE) ||
-        (result.message.startsWith(UNCHANGED) &&
-          (this.pending?.relocation.isAutomatic === true ||
-            this.parts.routing()?.switchesOf(procedure.store.id) !== switches));
+        result instanceof NotChanged &&
+        (result.isConflict ||
+          this.pending?.relocation.isAutomatic === true ||
+          this.parts.routing()?.switchesOf(procedure.store.id) !== switches);
       if (!isOvertaken || request.isAutomatic === true || attempt === MAX_ATTEMPTS) throw result;
     }
   }
@@ -177,7 +185,7 @@ export class Relocations {
     if (isSamePlacement(store.together, lists.together)) {
       const outcome = yield* caller.change(changeOf(store, 'mark', relocation));
       if (outcome.ok) return plan;
-      throw switchError(outcome);
+      throw switchError(outcome, outcome.code === 'conflict');
     }
     const beganAtMs = caller.monotonicMs();
     this.running.add(relocation.id);
@@ -213,7 +221,7 @@ export class Relocations {
           this.copying.set(id, { endMs, limitMs, end });
           startTask(settled(this.copy(procedure, routing, relocation, isForced || store.historyMs > 0)), end);
         })
-      : new RespError(begun.code === 'timeout' ? NO_COORDINATOR : begun.reason);
+      : new NotChanged(begun.code === 'timeout' ? NO_COORDINATOR : begun.reason, begun.code === 'conflict');
     this.copying.delete(id);
     if (copied instanceof RespError) {
       if (begun.ok || begun.code === 'timeout') this.abandon(id);
@@ -240,7 +248,7 @@ export class Relocations {
       const isOver = caller.monotonicMs() >= endMs;
       const hasJoined = routing?.reachable[routing.nodeIndexOf(this.parts.options.nodeId)] === 1;
       if (hasJoined && (isOver || !isPatient || this.pending?.relocation.isAutomatic !== true)) return routing;
-      if (isOver) throw new RespError(`${UNCHANGED} the gateway has not joined the cluster yet`);
+      if (isOver) throw new NotChanged('the gateway has not joined the cluster yet');
       yield* caller.pause(JOINING.pollMs);
     }
   }
@@ -346,14 +354,16 @@ function changeOf({ id: storeId }: TableStore, action: Relocate['action'], reloc
   return { type: 'Relocate', storeId, action, relocation, atMs };
 }
 
-function unchanged({ code, message }: RespError): RespError {
-  const lacksReplica = code === 'NOREPLICAS' || message.startsWith(errorText('REPLICA_TIMEOUT'));
-  return new RespError(`${UNCHANGED} ${lacksReplica ? 'a replica is down or behind' : message.replace(/^ERR /, '')}`);
+function unchanged(error: RespError): NotChanged {
+  if (error instanceof NotChanged) return error;
+  const { code, message } = error;
+  const lacksReplica = code === 'NOREPLICAS' || errorCodeOf(message) === 'REPLICA_TIMEOUT';
+  return new NotChanged(
+    lacksReplica ? 'a replica is down or behind' : code === 'ERR' ? message.slice(code.length + 1) : message,
+  );
 }
 
-function switchError(outcome: Exclude<ChangeOutcome, { ok: true }>): RespError {
-  const text = changeErrorText(outcome);
-  return text.startsWith('ERR ')
-    ? unchanged(new RespError(text))
-    : new RespError(`${text.split(' ', 1)[0]} ${UNKNOWN}`);
+function switchError(outcome: Exclude<ChangeOutcome, { ok: true }>, isConflict = false): RespError {
+  const { code } = new RespError(changeErrorText(outcome));
+  return code === 'ERR' ? new NotChanged(outcome.reason, isConflict) : new RespError(`${code} ${UNKNOWN}`);
 }
