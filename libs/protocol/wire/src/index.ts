@@ -108,7 +108,9 @@ export {
   senderName,
 } from './relayed-messages.js';
 export {
+  addDraftSize,
   addReceipt,
+  type DraftSize,
   beginTransactionReply,
   endTransactionReply,
   isDoneWithRepliesOnly,
@@ -120,23 +122,24 @@ export {
   type TransactionStatus,
   writeTransactionStatus,
 } from './transaction-replies.js';
+export { ExecuteReader, ExecuteWriter } from './execute-requests.js';
+export type {
+  CommandItem,
+  ExportItem,
+  ReceivedCommand,
+  ReceivedItem,
+  ScriptItem,
+  TransactionItem,
+  WatchItem,
+} from './transaction-items.js';
 export {
-  type CommandItem,
+  type CommitRequest,
   type DraftStep,
   type ExecuteRequest,
-  type ExportItem,
-  type CommitRequest,
-  ExecuteReader,
-  ExecuteWriter,
-  readTransactionRequest,
-  type ReceivedCommand,
-  type ReceivedItem,
   type RunRequest,
-  type ScriptItem,
+  type StepRequest,
   TRANSACTION_COMMAND,
-  type TransactionItem,
   type TransactionRequest,
-  type WatchItem,
   writeTransactionRequest,
 } from './transaction-requests.js';
 export { decodeUnresolved, encodeUnresolved, type UnresolvedTransaction } from './unresolved-frame.js';

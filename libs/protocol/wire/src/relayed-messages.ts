@@ -10,7 +10,7 @@
  * Every empty delivery has the header `hc-sender`, with the kind that the sender publishes and its own incarnation.
  */
 import { ByteReader, ByteWriter } from '#libs/foundation/kernel';
-import { readText, writeText } from './transaction-requests.js';
+import { readText, writeText } from './transaction-items.js';
 
 /** More than the fields of a delivery before its commands. */
 export const DELIVERY_HEADER_BYTES = 80;

@@ -3,6 +3,7 @@
  * replies, and the commands that scripts have left for the gateway to run after the commit (PUBLISH), as RESP arrays.
  * In place of those commands, a `run` of a shared commit lists the changes u8 for which it has added records with change ids.
  * A flag marks a receipt directly after the replies: a number u64, a length u8 and a node id.
+ * From feature level 9 on, another flag marks the size of a draft in that place: its bytes u64 and the node's room u64.
  *
  * | status | requests | meaning |
  * |---|---|---|
@@ -18,7 +19,7 @@
  */
 import { ByteReader, type ByteWriter, DecodeError, NO_BYTES } from '#libs/foundation/kernel';
 import type { MessageReceipt } from './relayed-messages.js';
-import { readText, writeText } from './transaction-requests.js';
+import { readText, writeText } from './transaction-items.js';
 
 /** The position of a name is its code. All codes are below the first byte of a RESP error. */
 const STATUSES = [
@@ -37,9 +38,17 @@ const MINUS = 0x2d;
 const HAS_CHANGES = 1;
 const HAS_CHANGE_IDS = 2;
 const HAS_RECEIPT = 4;
+const HAS_SIZE = 8;
 export const TRANSACTION_REPLY_HEADER_BYTES = 6;
 const HEADER_BYTES = TRANSACTION_REPLY_HEADER_BYTES;
 const PARTITION_BYTES = 2;
+
+export interface DraftSize {
+  /** The memory that the draft's changes will take at each owner. */
+  readonly bytes: number;
+  /** The memory that the whole transaction may take on this node. */
+  readonly roomBytes: number;
+}
 
 export interface TransactionReply {
   readonly status: TransactionStatus | 'error';
@@ -54,6 +63,8 @@ export interface TransactionReply {
   readonly afterCommit: Uint8Array;
   /** For `execute` and `commit`: the messages that the node relays. For `prepare`: earlier messages that are still in flight. */
   readonly receipt?: MessageReceipt | undefined;
+  /** For a `run` that a full store would refuse. */
+  readonly size?: DraftSize | undefined;
 }
 
 /** Begins a reply and returns its offset. Write the RESP replies, then call {@link endTransactionReply}. */
@@ -77,6 +88,13 @@ export function addReceipt(out: ByteWriter, at: number, { number, nodeId }: Mess
   out.buffer[at + 1] |= HAS_RECEIPT;
   out.u53(number);
   writeText(out, nodeId);
+}
+
+/** Like {@link addReceipt}. */
+export function addDraftSize(out: ByteWriter, at: number, { bytes, roomBytes }: DraftSize): void {
+  out.buffer[at + 1] |= HAS_SIZE;
+  out.u53(bytes);
+  out.u53(roomBytes);
 }
 
 /** Writes a reply that consists of a status. */
@@ -114,9 +132,11 @@ export function readTransactionReply(buffer: Uint8Array, offset: number, length:
   }
   const rest = new ByteReader(buffer, repliesEnd, end - repliesEnd);
   const receipt = (buffer[offset + 1] & HAS_RECEIPT) === 0 ? undefined : { number: rest.u53(), nodeId: readText(rest) };
+  const size = (buffer[offset + 1] & HAS_SIZE) === 0 ? undefined : { bytes: rest.u53(), roomBytes: rest.u53() };
   return {
     status,
     receipt,
+    size,
     hasChanges: (buffer[offset + 1] & HAS_CHANGES) !== 0,
     hasChangeIds: (buffer[offset + 1] & HAS_CHANGE_IDS) !== 0 || undefined,
     replies: buffer.subarray(offset + HEADER_BYTES, repliesEnd),

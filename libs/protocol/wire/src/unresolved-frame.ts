@@ -1,6 +1,7 @@
 import { FRAME_TYPES } from './frame.js';
 import { beginMessage, endMessage, expectEnd, openMessage } from './message-frame.js';
-import { readPartitions, readText, writePartitions, writeText } from './transaction-requests.js';
+import { readText, writeText } from './transaction-items.js';
+import { readPartitions, writePartitions } from './transaction-requests.js';
 
 /**
  * An UNRESOLVED frame asks a gateway to finish a transaction whose own gateway has not. The primary of a prepared

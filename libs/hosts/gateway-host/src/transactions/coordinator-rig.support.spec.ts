@@ -4,10 +4,10 @@ import { storeFromPreset } from '#libs/control/cluster';
 import {
   CONSISTENCY,
   consistencyOf,
+  ExecuteReader,
   FRAME_TYPES,
   OperationsReader,
   readFrameType,
-  readTransactionRequest,
   RepliesReader,
   type RunRequest,
   TRANSACTION_COMMAND,
@@ -167,7 +167,12 @@ export function decoder() {
         sent.delete(`${incarnation} ${operationId}`);
         if (commandId !== hcTx.id) continue;
         const skipped = TRANSACTION_COMMAND.length;
-        const request = readTransactionRequest(payload, commandOffset + skipped, commandLength - skipped);
+        const request = new ExecuteReader().read(
+          payload,
+          reader.view,
+          commandOffset + skipped,
+          commandLength - skipped,
+        );
         found.push({ kind: request.kind, partition, level: levels[consistencyOf(flags)], gateway, request });
         sent.set(`${incarnation} ${operationId}`, found.at(-1)!);
       }

@@ -5,11 +5,12 @@
  */
 import type { Clock } from '#libs/foundation/ports';
 import type {
+  DraftSize,
   DraftStep,
   MessageReceipt,
+  StepRequest,
   TransactionItem,
   TransactionReply,
-  TransactionRequest,
 } from '#libs/protocol/wire';
 import { isTransient, outcomeOf } from './outcomes.js';
 import type { OnTransactionReply, TransactionFields, TransactionSender } from './transaction-sender.js';
@@ -51,6 +52,8 @@ export class Draft {
   step = 0;
   hasChanges = false;
   hasChangeIds = false;
+  /** As of the last step that needed memory. */
+  size: DraftSize | undefined;
   /** In a shared commit, the changes that have records with ids in this draft. */
   readonly signedChanges = new Set<number>();
   isBusy = false;
@@ -152,7 +155,7 @@ export class Drafts {
     this.parts.sender.send(fields, draft.partition, this.complete(request, draft), onReply);
   }
 
-  private complete(request: DraftRequest, { step }: Draft): TransactionRequest {
+  private complete(request: DraftRequest, { step }: Draft): StepRequest {
     const { id, startedAtMs } = this.parts;
     return request.kind === 'run' ? { ...request, id, step, startedAtMs } : { ...request, id, step };
   }
@@ -182,6 +185,7 @@ export class Drafts {
       if (request !== KEEP_ALIVE) this.progressedAtMs = draft.idleSinceMs;
       this.itemCount += request.items.length;
       draft.hasChanges = reply.hasChanges;
+      draft.size = reply.size ?? draft.size;
       draft.hasChangeIds = reply.hasChangeIds === true;
       for (const change of reply.afterCommit) draft.signedChanges.add(change);
       this.hasChanges ||= reply.hasChanges;

@@ -4,7 +4,7 @@
  */
 import { backoffMs } from '#libs/foundation/kernel';
 import type { Clock, Timers } from '#libs/foundation/ports';
-import { CONSISTENCY, consistencyFlags, type TransactionReply, type TransactionRequest } from '#libs/protocol/wire';
+import { CONSISTENCY, consistencyFlags, type StepRequest, type TransactionReply } from '#libs/protocol/wire';
 import type { GatewayOptions } from '../context/options.js';
 import { isTransient } from './outcomes.js';
 import type { TransactionFields, TransactionSender } from './transaction-sender.js';
@@ -78,7 +78,7 @@ export class Resolver {
     { storeId, trace, tracker }: AttemptName,
     levelFlags: number,
     partition: number,
-    request: TransactionRequest,
+    request: StepRequest,
     onStatus?: (status: TransactionReply['status']) => void,
   ): void {
     const { sender, clock, timers, options, turn } = this.parts;

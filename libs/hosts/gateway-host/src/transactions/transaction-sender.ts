@@ -5,9 +5,9 @@ import {
   type Introduction,
   readTransactionReply,
   setTracker,
+  type StepRequest,
   type Tracker,
   type TransactionReply,
-  type TransactionRequest,
   writeTransactionRequest,
 } from '#libs/protocol/wire';
 import { UNKNOWN_OUTCOME } from '../in-flight/reply-tickets.js';
@@ -48,7 +48,7 @@ export class TransactionSender {
    * Calls back exactly once, possibly before it returns. The request is copied at once. A full router gives BUSY. This
    * overwrites `router.fields`.
    */
-  send(fields: TransactionFields, partition: number, request: TransactionRequest, onReply: OnTransactionReply): void {
+  send(fields: TransactionFields, partition: number, request: StepRequest, onReply: OnTransactionReply): void {
     const { router, writer } = this;
     if (router.routing === undefined) return onReply(errorReply(errorText('CLUSTER_DOWN')));
     if (!router.hasCapacity(1)) return onReply(errorReply(errorText('BUSY')));

@@ -5,6 +5,7 @@ import { ByteWriter, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { encodeCommand } from '#libs/protocol/resp';
 import {
   type CommandItem,
+  ExecuteWriter,
   readTransactionReply,
   type TransactionItem,
   type TransactionRequest,
@@ -19,8 +20,12 @@ export function item(...words: string[]): CommandItem {
 }
 
 export function operation(partition: number, request: TransactionRequest): TestOperation {
-  const writer = new ByteWriter();
-  writeTransactionRequest(writer, request);
+  let writer = new ByteWriter();
+  if (request.kind === 'execute') {
+    const items = new ExecuteWriter(0);
+    for (const each of request.items) items.add(each);
+    writer = items.finish(request.spansAll, request.ticket, request.abortsOnError, request.messages);
+  } else writeTransactionRequest(writer, request);
   return { command: [], commandId: hcTx.id, partition, bytes: writer.toBytes() };
 }
 
