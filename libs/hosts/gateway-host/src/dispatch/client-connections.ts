@@ -227,7 +227,8 @@ export class ClientConnections implements ClientRegistry {
   /** Called when the client's socket has sent everything. */
   onDrain(session: GatewaySession): void {
     this.parts.budget.update(session);
-    if (session.flow.isDeferring) this.parts.turn.open();
+    // Deferred operations and the members of a failed shared commit wait for room.
+    if (session.awaitedReplies > 0 || session.flow.isDeferring) this.parts.turn.open();
     this.resume(session);
   }
 

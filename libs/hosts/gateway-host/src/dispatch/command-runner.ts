@@ -51,7 +51,8 @@ import type { TurnTasks } from './turn-tasks.js';
 import type { RequestTracer } from './request-tracer.js';
 import { RunExtender } from './run-extender.js';
 import type { ScriptCalls, ScriptFetch, ScriptLookup } from '../transactions/script-calls.js';
-import type { SubmittedRequest, Submitter } from '../transactions/submitter.js';
+import type { SubmittedRequest } from '../transactions/single-item.js';
+import type { Submitter } from '../transactions/submitter.js';
 import { withVisibleKeys } from './visible-keys.js';
 
 /** Redis closes a connection that sends one of these, because it is an HTTP request. */

@@ -33,7 +33,8 @@ import type { ClientTransactions } from '../transactions/client-transactions.js'
 import { Footprint, KEY_TOO_LONG } from '../sessions/footprint.js';
 import type { ScriptCalls, ScriptLookup } from '../transactions/script-calls.js';
 import type { Submission } from '../transactions/submission.js';
-import type { SubmittedRequest, Submitter } from '../transactions/submitter.js';
+import type { SubmittedRequest } from '../transactions/single-item.js';
+import type { Submitter } from '../transactions/submitter.js';
 import { acknowledge } from './acknowledgements.js';
 import type { CommandContext } from './command-context.js';
 import type { LocalCommands } from './local-commands.js';

@@ -1,10 +1,11 @@
 /**
  * Lets a client's consecutive transactions across partitions share one two-phase commit. They are gathered while one chunk
  * of its input is executed. Together they are atomic, so no other client sees a later one before an earlier one. If the
- * commit definitely fails, they run singly, and each gets the reply that it would have had alone.
+ * commit definitely fails, they run singly: each takes the way that it would have taken alone, when the client has room for its reply.
  */
 import type { Tracker } from '#libs/protocol/wire';
 import type { GatewaySession } from '../sessions/gateway-session.js';
+import type { Target } from './job.js';
 import { levelFlagsOf, type Submission } from './submission.js';
 
 /** One commit has at most this many transactions, and takes no more once their commands have this many bytes. */
@@ -14,7 +15,7 @@ const MAX_SHARED_BYTES = 256 * 1_024;
 export interface Sharer {
   readonly submission: Submission;
   readonly tracker: Tracker | undefined;
-  readonly isAcross: boolean;
+  readonly target: Target;
 }
 
 export interface SharedCommitsParts<Job> {
@@ -22,14 +23,18 @@ export interface SharedCommitsParts<Job> {
   mayStart(session: GatewaySession, count: number): boolean;
   /** Runs the jobs in one commit and ends them. If there are several and nothing has changed, it ends none and reports false. */
   commit(jobs: readonly Job[], onEnd: (hasEnded: boolean) => void): void;
+  /** Starts a member of a failed commit. The client's earlier commands have ended. */
+  startSingly(job: Job, onEnded: () => void): void;
   /** Starts a job that shares nothing, once the earlier ones have ended. */
   startAlone(job: Job): void;
 }
 
 interface Group<Job> {
   readonly session: GatewaySession;
+  /** Those that have not started singly. */
   readonly members: Job[];
   bytes: number;
+  hasFailed: boolean;
   /** The client's next transaction, if it could not join. No further command runs before it. */
   next: Job | undefined;
 }
@@ -39,7 +44,7 @@ export class SharedCommits<Job extends Sharer> {
   private reading: GatewaySession | undefined = undefined;
   private gathering: Group<Job> | undefined = undefined;
   private readonly groups = new Map<GatewaySession, Group<Job>>();
-  /** The groups that wait for their clients' earlier commands. */
+  /** The groups that wait for their clients' earlier commands, or for them to read. */
   private readonly waiting = new Set<Group<Job>>();
 
   constructor(private readonly parts: SharedCommitsParts<Job>) {}
@@ -65,12 +70,13 @@ export class SharedCommits<Job extends Sharer> {
 
   /** Returns false if the job is not a part of a group, and need not wait for one. */
   take(job: Job): boolean {
-    if (!job.isAcross && this.groups.size === 0) return false;
+    const isAcross = job.target === 'across';
+    if (!isAcross && this.groups.size === 0) return false;
     const { session } = job.submission.origin;
     let group = this.groups.get(session);
     if (group === undefined) {
-      if (!job.isAcross || session !== this.reading || !mayShare(job, job)) return false;
-      this.gathering = group = { session, members: [], bytes: 0, next: undefined };
+      if (!isAcross || session !== this.reading || !mayShare(job, job)) return false;
+      this.gathering = group = { session, members: [], bytes: 0, hasFailed: false, next: undefined };
       this.groups.set(session, group);
     }
     if (group === this.gathering && mayShare(job, group.members.at(0) ?? job)) {
@@ -90,6 +96,11 @@ export class SharedCommits<Job extends Sharer> {
   private close(group: Group<Job>): void {
     this.gathering = undefined;
     group.session.holdLaterCommands();
+    this.continue(group);
+  }
+
+  private continue(group: Group<Job>): void {
+    if (group.members.length === 0) return this.end(group);
     this.waiting.add(group);
     this.startIfDue(group);
   }
@@ -97,13 +108,17 @@ export class SharedCommits<Job extends Sharer> {
   private startIfDue(group: Group<Job>): void {
     const { session, members, next } = group;
     if (!this.parts.mayStart(session, members.length + (next === undefined ? 0 : 1))) return;
+    if (group.hasFailed && session.replyCapacity === 0) return;
     this.waiting.delete(group);
-    this.parts.commit(members, (hasEnded) => this.runSingly(group, hasEnded ? members.length : 0));
+    if (group.hasFailed) return this.parts.startSingly(members.shift() as Job, () => this.continue(group));
+    this.parts.commit(members, (hasEnded) => {
+      group.hasFailed = !hasEnded;
+      if (hasEnded) this.end(group);
+      else this.continue(group);
+    });
   }
 
-  private runSingly(group: Group<Job>, from: number): void {
-    if (from < group.members.length)
-      return this.parts.commit([group.members[from]], () => this.runSingly(group, from + 1));
+  private end(group: Group<Job>): void {
     this.groups.delete(group.session);
     if (group.next !== undefined) this.parts.startAlone(group.next);
   }
