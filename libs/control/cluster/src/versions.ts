@@ -15,6 +15,8 @@ export const OLDEST_FEATURE_LEVEL = 8;
 const FEATURES = {
   /** The start of a store's feed in the table, and the notes that describe JSON edits and copied collections. */
   completeFeeds: 9,
+  /** The size of a draft in the reply to `run`. */
+  draftSizes: 9,
 } as const satisfies Record<string, number>;
 export type Feature = keyof typeof FEATURES;
 

@@ -124,6 +124,43 @@ describe('a script that may write to a full store', () => {
   });
 });
 
+describe('a transaction whose bitmaps take more memory than its records', () => {
+  const storage = { nodeMemoryBytes: LIMIT_BYTES };
+  const bitmaps = (tags: string[], name = 'seen') =>
+    multi(...tags.map((tag, i) => `SETBIT ${tag}${name}${i} 2400000 1`));
+
+  it('is refused if it fits each primary, but not together with the parts that they get as replicas', () => {
+    const { cluster, run, a, b } = clusterWith({}, storage);
+    expect(run(...bitmaps([a, a, a, b, b, b]))).toContain('-OOM');
+    expect(run(...bitmaps([a, b]))).toContain('*2\r\n:0\r\n:0');
+    expect(restartAll(cluster, storage)).toBe(3 * 2);
+  });
+
+  it('is not refused for the parts that other nodes hold', () => {
+    const { run, a, b } = clusterWith({ replicas: 1 }, storage);
+    expect(run(...bitmaps([a, a, a, b, b, b]))).toContain('*6');
+  });
+
+  it('does not share the free memory with concurrent ones', () => {
+    const { cluster, a, b } = clusterWith({}, storage);
+    const clients = Array.from({ length: 6 }, (_, i) => cluster.client(`g${1 + (i % 2)}`));
+    clients.forEach((client, i) => client.post(...bitmaps([a, b], `c${i}:`)));
+    cluster.advance(3_000);
+    const replies = clients.map(({ socket }) => /\*2|-OOM/.exec(socket.take())?.[0]);
+    expect(replies.toSorted()).toEqual(['*2', ...Array(5).fill('-OOM')]);
+    expect(restartAll(cluster, storage)).toBe(3 * 2);
+  });
+
+  it.each([1, 2])('takes a store that evicts only max_bytes above its limit, in %i partitions', (count) => {
+    const transactions = { maxBytes: LIMIT_BYTES, maxWatchedKeys: 100, maxRunMs: 0, lockTimeoutMs: 1_000 };
+    const { run, a, b } = clusterWith({ policy: 'sieve', memoryLimitBytes: 16 * LIMIT_BYTES }, { transactions });
+    const writes = Array.from({ length: 5 }, (_, i) => `SETBIT ${[a, b][i % count]}${i} 35000000 1`);
+    expect(run(...multi(...writes))).toContain('-OOM');
+    expect(run('DBSIZE')).toBe(':0\r\n');
+    expect(run(...multi(...writes.slice(3)))).toContain('*2');
+  });
+});
+
 it.each([1, 3])('renames across partitions only what the nodes can hold twice, with %i replicas', (replicas) => {
   const storage = { nodeMemoryBytes: LIMIT_BYTES };
   const { cluster, run, a, b } = clusterWith({ replicas }, storage);

@@ -1,6 +1,6 @@
 /** One attempt of a transaction across partitions. It has its own id, drafts and script runs, and commits at most once. */
 import type { CommandTable } from '#libs/commands';
-import type { RoutingTable, TableStore } from '#libs/control/cluster';
+import { outOfMemoryText, type RoutingTable, type TableStore } from '#libs/control/cluster';
 import { concatBytes, errorText, NO_BYTES } from '#libs/foundation/kernel';
 import type { Clock, Rng, ScriptKind } from '#libs/foundation/ports';
 import { KILLED, kindOf, type ExecutionLimits, type ScriptRunner, splitMessages } from '#libs/hosts/script-host';
@@ -11,6 +11,7 @@ import type { GatewayOptions } from '../context/options.js';
 import type { CrossingSamples } from '../diagnostics/advice/crossing-samples.js';
 import type { MessageOrder } from '../pubsub/message-order.js';
 import { AttemptSample } from './attempt-sample.js';
+import { fitsOwners } from './draft-sizes.js';
 import { Drafts } from './drafts.js';
 import { Execution } from './execution.js';
 import type { Phase, Phases } from './phases.js';
@@ -242,6 +243,8 @@ export class Attempt {
       drafts.fail({ status: 'error', hasChanges: false, replies: error, afterCommit: NO_BYTES });
     const failed = drafts.failure === undefined && request.abortsOnError === true ? program.failedItem() : undefined;
     if (failed !== undefined) drafts.fail(errorReply(failed));
+    const refusal = drafts.failure === undefined ? this.sizeRefusal() : undefined;
+    if (refusal !== undefined) drafts.fail(errorReply(refusal));
     if (drafts.failure !== undefined) return this.onResult({ outcome: 'aborted' });
     const { storeId, levelFlags, trace, tracker, awaitsParticipants = false } = request;
     new TwoPhaseCommit({
@@ -258,6 +261,16 @@ export class Attempt {
       beginPhase,
       onResult: (result) => this.onResult(result),
     }).start();
+  }
+
+  /** A shared commit gives the client all replies at once, so they must not exceed what it may have queued. */
+  private sizeRefusal(): string | undefined {
+    const { store, drafts, program } = this;
+    const { request, routing } = this.plan;
+    if (request.members !== undefined && program.replies.length > this.parts.options.pauseClientOutputBytes)
+      return errorText('TRANSACTION_TOO_LARGE');
+    const lacksMemory = store !== undefined && !fitsOwners([...drafts.byPartition.values()], routing, store.replicas);
+    return lacksMemory ? outOfMemoryText(store) : undefined;
   }
 
   /** Returns the messages for the home to relay, and keeps the other commands. An attempt without a draft has no home. */

@@ -82,6 +82,40 @@ describe('a pipeline across partitions', () => {
     expect([replies, commitsOf(rig)]).toEqual(['+OK\r\n+OK\r\n:3000\r\n', 2]);
   });
 
+  it('gives a client that reads late no more replies than it has room for', () => {
+    const rig = coordinatorRig({ gateway: { pauseClientOutputBytes: 50_000 } });
+    const [a, b] = rig.keys;
+    const { socket, session, post, call } = rig.cluster.client();
+    call(['SET', a, 'x'.repeat(30_000)]);
+    let received = 0;
+    socket.write = (_buffer, length) => {
+      socket.queuedBytes += length;
+      received += length;
+      return true;
+    };
+    post(...times(20, (i) => multi(`INCR {${b}}${i}`, `GET ${a}`)));
+    rig.cluster.advance(100);
+    expect(rig.valuesOf(`{${b}}2`, `{${b}}3`)).toEqual(['1', null]);
+    for (let round = 0; round < 10; round++) {
+      expect(session.queuedReplyBytes).toBeLessThan(80_000);
+      socket.queuedBytes = 0;
+      rig.gateways[0].sockets.onDrain(session);
+      rig.cluster.network.settle();
+    }
+    expect([Math.floor(received / 30_000), rig.valuesOf(`{${b}}20`)]).toEqual([20, ['1']]);
+  });
+
+  it('lets a member in one partition relink a collection that it could not copy', () => {
+    const rig = fresh();
+    const [a, b] = rig.keys;
+    const client = rig.cluster.client();
+    client.call(`SET ${a} x`, ['RPUSH', `{${a}}new`, ...Array(300).fill('x'.repeat(4_000))]);
+    rig.seen.length = 0;
+    const replies = client.call(`RENAME ${a} ${b}`, `RENAME {${a}}new {${a}}live`, `LLEN {${a}}live`);
+    expect(replies).toBe('+OK\r\n+OK\r\n:300\r\n');
+    expect([commitsOf(rig), rig.seen.filter(({ kind }) => kind === 'execute').length]).toEqual([1, 1]);
+  });
+
   it('takes a store without eviction no further than its transactions would one by one', () => {
     const limitBytes = 8 * 2 ** 20;
     const rig = coordinatorRig({ store: { policy: 'noeviction', memoryLimitBytes: limitBytes } });

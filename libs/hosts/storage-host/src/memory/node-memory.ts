@@ -302,11 +302,11 @@ export class NodeMemory {
     return !store.overdraft.allows(store.heldBytes, this.budget.mostOf(store.share));
   }
 
-  /** Whether the stores without eviction and `pendingBytes` exceed the node's overdraft. */
-  isNodeOverdrawn(pendingBytes = 0): boolean {
-    let keptBytes = pendingBytes;
+  /** Returns by how much the stores without eviction may grow within the node's overdraft. It can be negative. */
+  overdraftRoom(): number {
+    let keptBytes = 0;
     for (const each of this.stores) if (each.keepsAllInMemory) keptBytes += each.heldBytes;
-    return keptBytes > this.limitBytes + nodeOverdraft(this.stores, this.limitBytes, PRIMARY_SHARE);
+    return this.limitBytes + nodeOverdraft(this.stores, this.limitBytes, PRIMARY_SHARE) - keptBytes;
   }
 
   private grant(store: StoreShards, bytes: number, nowMs: number, overdraftBytes = 0): boolean {

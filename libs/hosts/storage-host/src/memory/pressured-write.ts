@@ -107,7 +107,7 @@ export class PressuredWrite {
 
   /** Whether a node could not start again if the store, which does not evict, grew by `bytes`. */
   overdrawsNode(store: StoreShards, bytes: number): boolean {
-    return store.keepsAllInMemory && this.memory.isNodeOverdrawn(bytes);
+    return store.keepsAllInMemory && bytes > this.memory.overdraftRoom();
   }
 
   private overdrawAndApply(store: StoreShards, bytes: number, nowMs: number, apply: () => boolean): boolean {

@@ -40,7 +40,7 @@ export interface Draft {
   readonly watches: WatchItem[];
   /** The length of the records that {@link ShardTransactions.bytes} includes. */
   countedBytes: number;
-  /** The memory that its changes will take. Unless it is a shared commit, only the part beyond their records. */
+  /** The memory that its changes will take beyond the length of their records. */
   grownBytes: number;
 }
 
@@ -51,8 +51,9 @@ export class ShardTransactions {
   readonly locks = new Map<string, LockHolder>();
   /** The memory of drafts and prepared transactions. */
   bytes = 0;
-  /** The sum of {@link Draft.grownBytes}. */
-  grownBytes = 0;
+  /** The memory that the changes of this node's drafts will take, also once they are prepared, and each one's part of it. */
+  pendingBytes = 0;
+  private readonly pending = new Map<string, number>();
   private readonly holders = new Map<string, LockHolder>();
   private readonly decisions = new Map<string, DecidedTransaction>();
   /** The locked keys for which operations wait, and those of them that have been unlocked. */
@@ -114,7 +115,7 @@ export class ShardTransactions {
   hold(holder: LockHolder): void {
     const name = nameOf(holder);
     const earlier = this.holders.get(name);
-    if (earlier?.stage === 'draft') this.endDraft(earlier);
+    if (earlier?.stage === 'draft') earlier.changes.release();
     this.bytes += bytesOf(holder) - bytesOf(earlier);
     this.holders.set(name, holder);
     for (const key of holder.keys) this.locks.set(key, holder);
@@ -123,8 +124,10 @@ export class ShardTransactions {
   /** Locks further keys for a draft that is held, and counts its current changes. */
   extend(draft: Draft, keys: Iterable<string>, grownBytes = 0): void {
     draft.grownBytes += grownBytes;
-    this.grownBytes += grownBytes;
     const { length } = draft.changes.records;
+    const name = nameOf(draft);
+    this.pendingBytes += length + draft.grownBytes - (this.pending.get(name) ?? 0);
+    this.pending.set(name, length + draft.grownBytes);
     this.bytes += length - draft.countedBytes;
     draft.countedBytes = length;
     for (const key of keys) {
@@ -143,11 +146,6 @@ export class ShardTransactions {
     return bytes;
   }
 
-  private endDraft(draft: Draft): void {
-    draft.changes.release();
-    this.grownBytes -= draft.grownBytes;
-  }
-
   /** Removes a draft or prepared transaction, and unlocks its keys. */
   release(transaction: Pick<LockHolder, 'partition' | 'id'>): void {
     const name = nameOf(transaction);
@@ -155,7 +153,9 @@ export class ShardTransactions {
     if (holder === undefined) return;
     this.holders.delete(name);
     this.bytes -= bytesOf(holder);
-    if (holder.stage === 'draft') this.endDraft(holder);
+    this.pendingBytes -= this.pending.get(name) ?? 0;
+    this.pending.delete(name);
+    if (holder.stage === 'draft') holder.changes.release();
     for (const key of holder.keys) {
       // A former primary can receive a prepared transaction for a key before it discards its own draft.
       if (this.locks.get(key) !== holder) continue;

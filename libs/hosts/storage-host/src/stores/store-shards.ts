@@ -1,4 +1,4 @@
-import { slotPrefixesOf, type TableStore } from '#libs/control/cluster';
+import { outOfMemoryText, slotPrefixesOf, type TableStore } from '#libs/control/cluster';
 import {
   ABSENT,
   BudgetShare,
@@ -17,7 +17,6 @@ import type { ChangeObserver } from './change-observer.js';
 import { FilteredEngine } from './filtered-engine.js';
 import { KeptReplies } from './kept-replies.js';
 import { KeyHomes } from './key-homes.js';
-import { outOfMemoryText } from './out-of-memory-text.js';
 import { OwnGrowth } from './own-growth.js';
 import { OwnPart } from './own-part.js';
 import { PressureMarks, type Pressure } from './pressure-marks.js';

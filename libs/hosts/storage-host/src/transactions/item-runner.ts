@@ -45,6 +45,8 @@ import type { Workspace } from './workspace.js';
 
 /** The journal may hold this many times `maxBytes`, because deleting an entry logs less than it saves. */
 const JOURNAL_FACTOR = 4;
+/** The size limit of a shared commit in one partition. Beyond it, its members run singly, and may then need no copies. */
+const MAX_SHARED_BYTES = 1024 * 1024;
 const MINUS = 0x2d;
 const ALL_DATABASE_NUMBERS = Array.from({ length: DATABASE_COUNT }, (_, database) => database);
 /** The replies of a transaction that cannot be undone replace an interruption with this error. */
@@ -91,6 +93,7 @@ export class ItemRunner implements ScriptEnvironment {
   private readonly deadline: ExecutionDeadline;
   private items: readonly ReceivedItem[] = [];
   private repliesAt = 0;
+  private maxBytes = 0;
   private readonly keys = new KeyIndexes();
   /** The current script, and what has made it stop. */
   private script: ScriptItem | undefined;
@@ -123,6 +126,8 @@ export class ItemRunner implements ScriptEnvironment {
     const { options, workspace } = this.parts;
     this.begin(run);
     this.items = items;
+    const isShared = run.step !== undefined && sharesCommit(items);
+    this.maxBytes = isShared ? Math.min(options.maxBytes, MAX_SHARED_BYTES) : options.maxBytes;
     this.deadline.begin(runLimits(options).runMs, run.startedMs);
     this.repliesAt = this.parts.reply.length;
     if (this.afterCommitBytes > 0) this.commandsAfterCommit.reset();
@@ -346,23 +351,31 @@ export class ItemRunner implements ScriptEnvironment {
     database: number,
     item: ReceivedCommand | undefined,
   ): Interruption | undefined {
-    const { keyspace, workspace, options } = this.parts;
+    const { keyspace, workspace } = this.parts;
     const { store, handlers } = this.run;
     const hasImports = item?.imports !== undefined;
     const interruption = this.admit(command, request, database, hasImports) ?? this.widen(command, request, hasImports);
     if (interruption !== undefined) return interruption;
     keyspace.scope.hasImports = hasImports;
     keyspace.scope.isInDraft = this.run.step !== undefined;
-    keyspace.scope.spareBytes = workspace.isReversible ? options.maxBytes - workspace.recordBytes : Infinity;
+    keyspace.scope.spareBytes = workspace.isReversible ? this.maxBytes - workspace.recordBytes : Infinity;
     if (this.run.step !== undefined) workspace.signAs(item?.pair, item?.change);
     const { heldBytes } = store;
     const outcome = handlers.runInTransaction(command, item);
     keyspace.scope.hasImports = false;
     if (keyspace.scope.isTooLarge) return withError('TRANSACTION_TOO_LARGE');
-    if (store.heldBytes > heldBytes && workspace.isOverdrawn(keyspace.scope.mayOverdraw)) return outOfMemory(store);
+    if (store.heldBytes > heldBytes && this.lacksMemory(hasImports)) return outOfMemory(store);
     if (outcome === 'done' && !keyspace.awaitsMemory) return undefined;
     const names = this.namesOf(store.definition.id, command, request, database);
     return { kind: 'wait', outcome: outcome === 'done' ? 'wait-memory' : outcome, names };
+  }
+
+  /** The records do not bound the memory of a change, because they leave out zeros. Imports are allocated only during their step. */
+  private lacksMemory(hasImports: boolean): boolean {
+    const { workspace, keyspace, options } = this.parts;
+    return (
+      workspace.isOverdrawn(keyspace.scope.mayOverdraw) || (!hasImports && workspace.excessBytes > options.maxBytes)
+    );
   }
 
   /** Also binds the keyspace to the partitions of the keys. */
@@ -480,7 +493,7 @@ export class ItemRunner implements ScriptEnvironment {
   }
 
   private checkSize(): Interruption | undefined {
-    const { workspace, options, reply } = this.parts;
+    const { workspace, reply } = this.parts;
     const bytes = Math.max(
       // A gateway accepts no more than `maxBytes` of replies from its drafts.
       this.run.step === undefined ? 0 : (reply.length - this.repliesAt) / JOURNAL_FACTOR,
@@ -488,7 +501,7 @@ export class ItemRunner implements ScriptEnvironment {
       workspace.journalBytes / JOURNAL_FACTOR,
       this.commandsAfterCommit.length,
     );
-    return bytes > options.maxBytes && workspace.isReversible ? withError('TRANSACTION_TOO_LARGE') : undefined;
+    return bytes > this.maxBytes && workspace.isReversible ? withError('TRANSACTION_TOO_LARGE') : undefined;
   }
 
   private keysOf(item: ReceivedItem): Uint8Array[] {
@@ -504,6 +517,10 @@ export class ItemRunner implements ScriptEnvironment {
   private namesOf(storeId: number, command: StorageCommand, request: Request, database: number): string[] {
     return this.keyArguments(command, request).map((key) => keyName(storeId, database, key, 0, key.length));
   }
+}
+
+export function sharesCommit(items: readonly ReceivedItem[]): boolean {
+  return items.some((item) => item.kind === 'command' && item.change !== undefined);
 }
 
 function isShardWide({ route }: StorageCommand): boolean {

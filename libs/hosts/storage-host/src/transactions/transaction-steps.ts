@@ -3,10 +3,12 @@
  * registrations of WATCH, which both of them check.
  */
 import { ABSENT, requestOfWords } from '#libs/commands';
+import { isUsed } from '#libs/control/cluster';
 import { hasChangeIds, numberedChanges, withoutKeys } from '#libs/data/events';
 import type { Clock } from '#libs/foundation/ports';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import {
+  addDraftSize,
   addReceipt,
   beginTransactionReply,
   endTransactionReply,
@@ -23,7 +25,7 @@ import type { Draft } from '../stores/shard-transactions.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { DraftApplier } from './draft-applier.js';
 import { AWAITS_REPLICATION, type Interruption, outOfMemory, withError, withStatus } from './interruption.js';
-import type { ItemExecution, ItemRunner } from './item-runner.js';
+import { type ItemExecution, type ItemRunner, sharesCommit } from './item-runner.js';
 import type { MessageRelay } from './message-relay.js';
 import type { CallAdmission, TransactionSite } from './call-admission.js';
 import type { TicketedReplies } from './ticketed-replies.js';
@@ -240,12 +242,14 @@ export class TransactionSteps {
       const allocated = store.engine.usedBytes - usedBytes;
       const taken = workspace.takeChanges();
       const changes = hasImports(step) ? withoutImportedKeys(run, taken) : taken;
-      const isShared = numbers.some(Boolean);
+      const isShared = sharesCommit(step.items);
       const recordBytes = changes.records.length;
       // Imports are allocated only during the step.
       const bytes = isShared || !hasImports(step) ? Math.max(recordBytes, allocated - ALLOCATION_BYTES) : recordBytes;
-      if (bytes > 0 && !(isShared ? this.fitsSharedCommit(store, bytes) : this.fitsNode(store, step, bytes)))
-        return outOfMemory(store);
+      if (bytes > 0 && isShared && !this.fitsSharedCommit(store, bytes)) return outOfMemory(store);
+      const roomBytes = bytes > 0 && !isShared && this.needsMemory(step) ? this.roomOf(store) : undefined;
+      const refusal = roomBytes === undefined ? undefined : this.checkRoom(store, step.id, bytes, roomBytes);
+      if (refusal !== undefined) return refusal;
       const draft = earlier ?? this.beginDraft(run, step);
       const { length: before } = draft.changes.records;
       if (hasImports(step)) draft.changes.append(changes, []);
@@ -257,10 +261,12 @@ export class TransactionSteps {
       draft.steps++;
       draft.usedAtMs = clock.monotonicMs();
       for (const watch of copyWatches(step.items)) draft.watches.push(watch);
-      store.transactions.extend(draft, admission.locked, isShared ? bytes : bytes - recordBytes);
+      store.transactions.extend(draft, admission.locked, bytes - recordBytes);
       const { records } = draft.changes;
       const hasIds = store.definition.historyMs > 0 && hasChangeIds(records);
       endTransactionReply(reply, at, records.length > 0, hasIds);
+      if (roomBytes !== undefined && this.reportsSizes)
+        addDraftSize(reply, at, { bytes: records.length + draft.grownBytes, roomBytes });
       if (hasIds) for (const change of numberedChanges(changes.records)) reply.u8(change);
       return undefined;
     } finally {
@@ -274,23 +280,35 @@ export class TransactionSteps {
    */
   private fitsSharedCommit(store: StoreShards, bytes: number): boolean {
     const roomBytes = Math.min(this.parts.stores.memory.roomOf(store), store.share.targetBytes * SHARED_COMMIT_SHARE);
-    return (store.transactions.grownBytes + bytes) * store.factor <= roomBytes;
+    return (store.transactions.pendingBytes + bytes) * store.factor <= roomBytes;
+  }
+
+  /** Returns how much a transaction may add to the store: `transactions.max_bytes` beyond its limit, within the node's overdraft. */
+  private roomOf({ share, heldBytes, keepsAllInMemory }: StoreShards): number {
+    const roomBytes = Math.max(0, share.targetBytes - heldBytes) + this.parts.options.maxBytes;
+    const nodeBytes = keepsAllInMemory ? this.parts.stores.memory.overdraftRoom() : Infinity;
+    return Math.max(0, Math.floor(Math.min(roomBytes, nodeBytes)));
   }
 
   /**
-   * Whether a transaction's drafts and a step of `bytes` stay within the node's overdraft. Each step is undone, so the usage
-   * does not show them. A script may write to a full store, so the other primaries are assumed to have as much of it.
+   * Checks a step of `bytes` together with the other drafts, which the usage does not show because each step is undone. The other
+   * primaries are assumed to have as much of other transactions. The gateway adds up their drafts of this one.
    */
-  private fitsNode(store: StoreShards, { id, items }: RunRequest<ReceivedItem>, bytes: number): boolean {
-    const { transactions, share } = store;
-    const mostBytes = (transactions.bytes + transactions.grownBytes + bytes) * store.factor;
-    if (!store.keepsAllInMemory || store.heldBytes + mostBytes <= share.targetBytes) return true;
-    const factor = items.some((item) => item.kind === 'command' && item.isInScript === true) ? store.factor : 1;
-    const pendingBytes = (transactions.draftedBytes(id) + bytes) * factor;
-    if (!this.parts.stores.memory.isNodeOverdrawn(pendingBytes)) return true;
-    // RENAME lacks the flag `denyoom`, but it stores the value that it imports.
+  private checkRoom(store: StoreShards, id: string, bytes: number, roomBytes: number): Interruption | undefined {
+    const { transactions, factor } = store;
+    const pendingBytes = transactions.pendingBytes + bytes;
+    if (pendingBytes * factor <= roomBytes) return undefined;
+    const ownBytes = transactions.draftedBytes(id) + bytes;
+    if (ownBytes > roomBytes) return outOfMemory(store);
+    const allBytes = ownBytes + (pendingBytes - ownBytes) * factor;
+    const mustWait = store.keepsAllInMemory && allBytes > this.parts.stores.memory.overdraftRoom();
+    return mustWait ? withError('NODE_BUSY') : undefined;
+  }
+
+  /** RENAME lacks the flag `denyoom`, but it stores the value that it imports. */
+  private needsMemory({ items }: RunRequest<ReceivedItem>): boolean {
     const storesImports = items.some((item) => item.kind === 'command' && (item.imports?.length ?? 0) > 0);
-    return !storesImports && !this.parts.items.needsMemory(items);
+    return storesImports || this.parts.items.needsMemory(items);
   }
 
   private applyDraft(
@@ -349,6 +367,10 @@ export class TransactionSteps {
     const partition = store.partitionOf(key, 0, key.length);
     const { id: storeId, placement } = store.definition;
     return { storeId, partition, epoch: this.epochOf(partition), switches: placement?.switches ?? 0, database, key };
+  }
+
+  private get reportsSizes(): boolean {
+    return isUsed('draftSizes', this.parts.keyspace.scope.ownership.applied?.featureLevel ?? 0);
   }
 
   private epochOf(partition: number): number {

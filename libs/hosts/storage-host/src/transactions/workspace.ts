@@ -69,9 +69,14 @@ export class Workspace {
   isOverdrawn(usesStoreOverdraft: boolean): boolean {
     const store = this.store as StoreShards;
     const { memory } = this.parts.stores;
-    const hasGrown = store.keepsAllInMemory && store.heldBytes > Math.max(this.heldBytes, store.share.targetBytes);
-    if (!hasGrown || !this.isReversible) return false;
-    return (usesStoreOverdraft && memory.isOverdrawn(store)) || memory.isNodeOverdrawn();
+    if (!store.keepsAllInMemory || this.excessBytes <= 0) return false;
+    return (usesStoreOverdraft && memory.isOverdrawn(store)) || memory.overdraftRoom() < 0;
+  }
+
+  /** By how much the changes have taken the store above its target, or above its earlier usage if that was higher. */
+  get excessBytes(): number {
+    const { heldBytes, share } = this.store as StoreShards;
+    return this.isReversible ? heldBytes - Math.max(this.heldBytes, share.targetBytes) : 0;
   }
 
   get journalBytes(): number {

@@ -1,5 +1,5 @@
-import type { TableStore } from '#libs/control/cluster';
 import { errorText } from '#libs/foundation/kernel';
+import type { TableStore } from '../table/cluster-table.js';
 
 /** Returns a full store's error line. It begins with Redis's text, which clients match. A durable store cannot evict. */
 export function outOfMemoryText({ name, policy, durable }: TableStore): string {
