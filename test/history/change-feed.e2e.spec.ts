@@ -1,4 +1,7 @@
 // A change feed delivers every change over RESP, HTTP and JetStream, even if processes are killed.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
 import { connect } from '@nats-io/transport-node';
 import { withRaw } from '../client-cases/target.js';
 import {
@@ -14,6 +17,7 @@ import type { Printable } from '../support/raw-connection.js';
 import { takeTurns } from '../support/rotation.js';
 import { eventually } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
+import { ROOT } from '../support/source-tree.js';
 
 fileNeeds('nats-server');
 
@@ -143,6 +147,49 @@ describe('a change feed', () => {
       const response = await fetch(url, { headers: { 'last-event-id': later.at(-3)![0] } });
       expect(response.status).toBe(200);
       expect(await eventIds(response, 2, () => service.terminate())).toEqual(later.slice(-2).map(([id]) => id));
+    },
+    TIMEOUT_MS,
+  );
+
+  it(
+    'keeps the read model of the example, which starts from existing data and resumes after kill -9',
+    async () => {
+      standalone = await startStandalone(LONG_DEADLINES);
+      const { ports, dataFolder } = standalone.service;
+      const run = (command: string) => withRaw(ports.respPort, (raw) => raw.run(...command.split(' ')));
+      const env = { REDIS_URL: `redis://127.0.0.1:${ports.respPort}`, MODEL_FILE: `${dataFolder}-orders.json` };
+      /** Runs the example, and each command once it has printed the line before it. */
+      const follow = async (...dialogue: string[]): Promise<void> => {
+        const child = spawn(process.execPath, [join(ROOT, 'examples/read-model/main.js')], { env });
+        let output = '';
+        child.stdout.on('data', (chunk) => (output += chunk));
+        try {
+          for (const [at, text] of dialogue.entries()) {
+            if (at % 2 === 1) await run(text);
+            else await eventually(text, async () => expect(output.split('\n').at(-2)).toBe(text), PATIENCE_MS);
+          }
+        } finally {
+          if (child.kill('SIGKILL')) await once(child, 'exit');
+        }
+      };
+      await run('HSET order:1 status open');
+      await enableFeed(ports.respPort, 'values');
+      await follow('open=1', 'HSET order:2 status open', 'open=2', 'HSET order:1 status paid', 'open=1 paid=1');
+      for (const command of ['DEL order:2', 'HSET order:3 status paid']) await run(command);
+      await run('CONFIG RESETSTAT');
+      await follow('paid=2');
+      expect(await run('INFO commandstats')).not.toMatch(/scan|hgetall/);
+
+      const [[id, fields]] = (await read(ports.respPort, '0', 4))
+        .slice(-3)
+        .filter((entry) => keyOf(entry) === 'order:1');
+      const events = await fetch(`http://127.0.0.1:${ports.httpPort}/api/v1/stores/default/changes?after=0`);
+      const expected = `"type":"hash","commands":[["HSET","order:1","status","paid"]]`;
+      expect(fields.slice(-4)).toEqual(['type', 'hash', 'commands', '[["HSET","order:1","status","paid"]]']);
+      let text = '';
+      for await (const chunk of events.body!.pipeThrough(new TextDecoderStream()))
+        if ((text += chunk).includes(id) && text.endsWith('\n\n')) break;
+      expect(text).toContain(expected);
     },
     TIMEOUT_MS,
   );

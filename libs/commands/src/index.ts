@@ -2,7 +2,17 @@
  * The commands: one row of metadata and one handler each, in a folder per family. `table/` defines rows and finds them,
  * `context/` declares what hosts provide to a handler, and `arguments/` parses requests.
  */
-export type { GroupOutcome, GroupRequest } from './feed/group-request.js';
+export { readableChange, type ReadableChange } from './feed/change-json.js';
+export { changeLine } from './feed/change-line.js';
+export type { GroupClaim, GroupOutcome, GroupRequest } from './feed/group-request.js';
+export {
+  type GroupState,
+  groupText,
+  parseGroup,
+  type PendingChange,
+  withConsumer,
+  withPending,
+} from './feed/group-state.js';
 export type { FeedOutcome, FeedPart, FeedRange, FeedRequest } from './feed/feed-request.js';
 export { absentReplyBytes } from './table/absent-replies.js';
 export { aclCategories } from './table/acl-categories.js';

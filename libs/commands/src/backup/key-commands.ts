@@ -19,6 +19,12 @@ export class KeyCommands {
     this.commands.push([name, this.key, ...rest]);
   }
 
+  /** Sets a field of a hash. An expiry of 0 is none. */
+  putField(name: Uint8Array, value: Uint8Array, expiresAtMs: number): void {
+    this.extend('HSET', name, value);
+    if (expiresAtMs !== 0) this.add('HPEXPIREAT', String(Math.ceil(expiresAtMs)), 'FIELDS', '1', name);
+  }
+
   /** Like {@link add}, but appends the arguments to the previous command if that has the same name. */
   extend(name: string, ...rest: Word[]): void {
     const last = this.commands.at(-1);

@@ -1,12 +1,14 @@
-/** The client's side of a replay feed: what another server must do to repeat a write. The caller sets the key's expiry. */
+/** What another server must do to repeat a write, for exports and feeds of values. The caller sets the key's expiry. */
 import { CHANGE_FLAGS, type ChangeReader, REPLAY_FORMS, type ReplayForm } from '#libs/data/change-feed';
 import { ElementView, EntryHeader, OPERATION, OperationReader, PackedReader } from '#libs/data/engine';
 import { readRangeChange, readRelinkSource } from '#libs/data/events';
-import { ByteWriter, DecodeError } from '#libs/foundation/kernel';
+import { ByteWriter, DecodeError, latin1Text } from '#libs/foundation/kernel';
 import type { RdbValue, Words } from '#libs/protocol/rdb';
 import { formatDouble } from '#libs/protocol/resp';
-import { HASH_TYPE, LIST_TYPE, SET_TYPE, STREAM_TYPE, ZSET_TYPE } from '../context/collections.js';
+import { type Element, HASH_TYPE, LIST_TYPE, SET_TYPE, STREAM_TYPE, ZSET_TYPE } from '../context/collections.js';
 import { STRING_TYPE } from '../context/storage-context.js';
+import { readEdits } from '../json/document/edit-log.js';
+import { JSON_TYPE } from '../json/json-type.js';
 import { moduleTypeOf } from '../module-types/registry.js';
 import { valueOf } from './cut-reader.js';
 import { writeCutElement } from './cut-records.js';
@@ -19,7 +21,7 @@ export type Replay =
   /** Commands that must run exactly once. HPEXPIREAT has one field. */
   | { readonly kind: 'commands'; readonly commands: readonly Words[] }
   /** The key takes the value of this other key, whose removal follows. */
-  | { readonly kind: 'renamed'; readonly database: number; readonly key: Uint8Array }
+  | { readonly kind: 'renamed'; readonly isModule: boolean; readonly database: number; readonly key: Uint8Array }
   /** The key now has a type that Redis stores in another format. */
   | { readonly kind: 'foreign'; readonly typeName: string }
   /** The change does not say enough, so the key must be read again. */
@@ -38,34 +40,38 @@ export function replayOf(change: ChangeReader, key: Uint8Array, placeholder: str
   const format = moduleTypeOf(type)?.format;
   if (format?.isRedisFormat === false) return { kind: 'foreign', typeName: format.typeName };
   switch (form) {
-    case REPLAY_FORMS.whole: {
-      const value = valueOf(type, type === STRING_TYPE ? content : unpacked(type, content));
-      return value === undefined ? UNKNOWN : { kind: 'value', value };
-    }
+    case REPLAY_FORMS.whole:
+      return replayValue(type, type === STRING_TYPE ? content : unpacked(type, content));
     case REPLAY_FORMS.changed: {
       const { flags, oldOffset, oldLength } = change;
-      const context =
-        (flags & CHANGE_FLAGS.oldValue) === 0 ? undefined : buffer.subarray(oldOffset, oldOffset + oldLength);
+      const hasContext = (flags & (CHANGE_FLAGS.oldValue | CHANGE_FLAGS.context)) !== 0;
+      const context = hasContext ? buffer.subarray(oldOffset, oldOffset + oldLength) : undefined;
+      if (type === JSON_TYPE && context !== undefined) return { kind: 'commands', commands: readEdits(context, key) };
       return replayOperations(new KeyCommands(key, placeholder), type, content, context);
     }
     case REPLAY_FORMS.created: {
+      if (type === STREAM_TYPE || type === JSON_TYPE) return replayValue(type, orderedElements(type, content));
       const out = new KeyCommands(key, placeholder);
       out.add('DEL');
       return replayOperations(out, type, content, type === LIST_TYPE ? NEW_LIST_CONTEXT : undefined);
     }
     case REPLAY_FORMS.range: {
-      const { start, bytes } = readRangeChange(content, headerOf(type, content));
-      return bytes.length === 0 ? UNKNOWN : { kind: 'commands', commands: [['SETRANGE', key, String(start), bytes]] };
+      const { start, bytes, previousLength } = readRangeChange(content, headerOf(type, content));
+      if (bytes.length > 0) return { kind: 'commands', commands: [['SETRANGE', key, String(start), bytes]] };
+      return { kind: 'commands', commands: start > previousLength ? [['SETRANGE', key, String(start - 1), '\0']] : [] };
     }
     case REPLAY_FORMS.relinked:
-      return format === undefined
-        ? { kind: 'renamed', ...readRelinkSource(content, headerOf(type, content)) }
-        : UNKNOWN;
+      return { kind: 'renamed', isModule: format !== undefined, ...readRelinkSource(content, headerOf(type, content)) };
     case REPLAY_FORMS.omitted:
       return UNKNOWN;
     default:
       throw new DecodeError(`change of the unknown form ${String(form satisfies never)}`);
   }
+}
+
+function replayValue(type: number, content: Uint8Array | undefined): Replay {
+  const value = content && valueOf(type, content);
+  return value === undefined ? UNKNOWN : { kind: 'value', value };
 }
 
 function replayOperations(
@@ -93,10 +99,7 @@ function replayKeyed(out: KeyCommands, operation: OperationReader, type: number)
     } else if (code !== OPERATION.PUT) return false;
     else if (type === SET_TYPE) out.extend('SADD', name);
     else if (type === ZSET_TYPE) out.extend('ZADD', formatDouble(element.score), name);
-    else {
-      out.extend('HSET', name, valueOfElement(element));
-      if (element.score !== 0) out.add('HPEXPIREAT', String(Math.ceil(element.score)), 'FIELDS', '1', name);
-    }
+    else out.putField(name, valueOfElement(element), element.score);
   }
   return true;
 }
@@ -108,6 +111,21 @@ function unpacked(type: number, packed: Uint8Array): Uint8Array {
     reader.fill(element);
     writeCutElement(out, type, element, element.score);
   }
+  return out.written();
+}
+
+/** Like {@link unpacked}, for the operations that create a stream or a document. */
+function orderedElements(type: number, operations: Uint8Array): Uint8Array | undefined {
+  const [reader, out] = [new OperationReader(), new ByteWriter(2 * operations.length)];
+  const elements = new Map<string, Element>();
+  for (reader.open(operations, 0, operations.length); reader.advance();) {
+    const { code, element } = reader;
+    const key = latin1Text(operations, element.keyOffset, element.keyLength);
+    if (code === OPERATION.PUT) elements.set(key, { ...element });
+    else if (code === OPERATION.REMOVE) elements.delete(key);
+    else return undefined;
+  }
+  for (const key of [...elements.keys()].sort()) writeCutElement(out, type, elements.get(key)!, 0);
   return out.written();
 }
 

@@ -6,13 +6,18 @@ import { OPERATION, type OperationReader } from '#libs/data/engine';
 import { ByteReader } from '#libs/foundation/kernel';
 import { type KeyCommands, valueOfElement } from './key-commands.js';
 
+/** Each element that is removed from the middle needs a command. */
+const MAX_REMOVED_IN_MIDDLE = 65_536;
+
 /** Returns false if the operations cannot be translated. */
 export function replayList(out: KeyCommands, operation: OperationReader, context: Uint8Array): boolean {
   const removals = new Removals(out);
   let length = new ByteReader(context).u32();
+  let removedInMiddle = 0;
   for (let isFirst = true; operation.advance(); isFirst = false) {
     const { code, index, count } = operation;
     if (code === OPERATION.REMOVE_RANGE) {
+      if (index > 0 && index + count < length && (removedInMiddle += count) > MAX_REMOVED_IN_MIDDLE) return false;
       removals.add(index, count, length);
       length -= count;
       continue;

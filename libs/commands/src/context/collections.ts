@@ -90,6 +90,8 @@ export interface Mutation {
   readonly removed: number;
   /** The number of existing elements that `mutate()` overwrote. An equal score or set member does not count. */
   readonly replaced: number;
+  /** For a JSON document in a store with a complete feed: the edits that the operations result from. */
+  edits: ByteWriter | undefined;
   /** Sets a field of a hash or an element of a stream. A field expires at `expiresAtMs`, by default never. */
   put(
     key: Uint8Array,
@@ -145,6 +147,8 @@ export interface Mutation {
 
 /** The part of `Keyspace` that serves collections. */
 export interface CollectionAccess {
+  /** Whether the store's change feed shows what changes in its collections. */
+  hasCompleteFeed(): boolean;
   /** Opens a key for a read, as `lookup` does. A hash shows no expired fields. Returns undefined if the key has another type. */
   readCollection(keyIndex: number, type: CollectionType): Collection | undefined;
   /** Opens a key for a write, as `lookupForWrite` does. Returns undefined if the key has another type. */

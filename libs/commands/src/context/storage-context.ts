@@ -84,6 +84,8 @@ export const NO_EXPIRY = 0;
 export interface Keyspace extends CollectionAccess {
   /** Undefined unless the store has had a relocation. */
   placement(): TableStore['placement'];
+  /** Returns the key's partition, and the epoch and sequence of the last record in its log. */
+  logPositionOf(keyIndex: number): readonly [partition: number, epoch: number, sequence: number];
   /** The number of partitions in the cluster. */
   partitionCount(): number;
   /**

@@ -1,8 +1,11 @@
 /** Writes changes as stream entries: an id, followed by alternating field names and values. */
-import { CHANGE_FLAGS, type ChangeId, ChangeReader, compareIds, idText } from '#libs/data/change-feed';
-import { ALL_DATABASES, hexText, TRACE_ID_BYTES } from '#libs/foundation/kernel';
+import { CHANGE_FLAGS, type ChangeId, ChangeReader, compareIds, FIRST_ID, idText } from '#libs/data/change-feed';
+import { ALL_DATABASES, hexText, NO_BYTES, TRACE_ID_BYTES, utf8Bytes } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
+import { detailsOf } from './change-details.js';
 import type { FeedOutcome, FeedPart } from './feed-request.js';
+
+export const NO_CHANGES: FeedPart = { upTo: FIRST_ID, changes: NO_BYTES, count: 0 };
 
 const reader = new ChangeReader();
 
@@ -39,9 +42,9 @@ function replyChange(reply: ReplyWriter, change: ChangeReader): void {
   const hasKey = change.cause !== 'cleared';
   const hasValue = (flags & CHANGE_FLAGS.value) !== 0;
   const hasOldValue = (flags & CHANGE_FLAGS.oldValue) !== 0;
-  const isLeftOut = (flags & CHANGE_FLAGS.leftOut) !== 0;
-  const optional = [hasKey, database !== ALL_DATABASES, expiresAtMs > 0, hasValue, hasOldValue, isLeftOut];
-  const fields = 5 + optional.filter(Boolean).length + (change.hasTrace ? 1 : 0) + (transaction === undefined ? 0 : 1);
+  const details = Object.entries(detailsOf(change));
+  const optional = [hasKey, database !== ALL_DATABASES, expiresAtMs > 0, hasValue, hasOldValue, change.hasTrace];
+  const fields = 5 + optional.filter(Boolean).length + details.length + (transaction === undefined ? 0 : 1);
   reply.arrayHeader(2);
   reply.bulkText(idText(change));
   reply.arrayHeader(fields * 2);
@@ -55,7 +58,10 @@ function replyChange(reply: ReplyWriter, change: ChangeReader): void {
   if (expiresAtMs > 0) text(reply, 'expires_at_ms', String(expiresAtMs));
   if (hasValue) bytes(reply, 'value', buffer, change.valueOffset, change.valueLength);
   if (hasOldValue) bytes(reply, 'old_value', buffer, change.oldOffset, change.oldLength);
-  if (isLeftOut) text(reply, 'values_left_out', '1');
+  for (const [name, value] of details) {
+    reply.bulkText(name);
+    reply.bulk(utf8Bytes(value === true ? '1' : typeof value === 'string' ? value : JSON.stringify(value)));
+  }
   if (transaction !== undefined) text(reply, 'transaction', transaction);
   if (!change.hasTrace) return;
   text(reply, 'trace_id', hexText(buffer.subarray(change.traceOffset, change.traceOffset + TRACE_ID_BYTES)));

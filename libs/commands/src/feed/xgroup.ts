@@ -1,42 +1,44 @@
+/** The subcommands of XGROUP on a change feed. */
 import { parseId } from '#libs/data/change-feed';
-import { utf8Text } from '#libs/foundation/kernel';
 import type { GatewayContext } from '../context/gateway-context.js';
-import { argumentBytes, argumentIs, argumentText } from '../arguments/request.js';
+import { argumentIs, argumentText } from '../arguments/request.js';
 import { INVALID_ID } from '../stream/stream-id.js';
-import { feedStore } from './feed-key.js';
-import { replyGroupFailure } from './reply-group.js';
+import { type GroupState, withConsumer } from './group-state.js';
 import { refuse } from './stream-options.js';
+import { nameArgument, updateFeedGroup, useFeedGroup } from './use-group.js';
 
 /** XGROUP CREATE __changes__:store group id|$ [MKSTREAM] */
 export function createFeedGroup(context: GatewayContext<'feeds'>): void {
   const { request } = context;
-  const store = feedStore(context, 2);
-  if (store === undefined) return;
   const isKnown = request.count === 5 || (request.count === 6 && argumentIs(request, 5, 'mkstream'));
   if (!isKnown) return refuse(context, 'ERR syntax error');
   const id = argumentText(request, 4);
   const after = id === '$' ? undefined : parseId(id);
   if (after === undefined && id !== '$') return refuse(context, INVALID_ID);
-  const group = utf8Text(argumentBytes(request, 3));
-  context.proceed('server', function* ({ caller }) {
-    const outcome = yield* context.services.feeds.useGroup(caller.session, { type: 'create', store, group, after });
-    return (reply) => {
-      if (outcome.ok) reply.ok();
-      else replyGroupFailure(reply, outcome);
-    };
-  });
+  useFeedGroup(context, 2, { type: 'create', after }, (reply) => reply.ok());
 }
 
 /** XGROUP DESTROY __changes__:store group */
 export function destroyFeedGroup(context: GatewayContext<'feeds'>): void {
-  const store = feedStore(context, 2);
-  if (store === undefined) return;
-  const group = utf8Text(argumentBytes(context.request, 3));
-  context.proceed('server', function* ({ caller }) {
-    const outcome = yield* context.services.feeds.useGroup(caller.session, { type: 'destroy', store, group });
-    return (reply) => {
-      if (outcome.ok) reply.integer(outcome.count);
-      else replyGroupFailure(reply, outcome);
-    };
+  useFeedGroup(context, 2, { type: 'destroy' }, (reply, { count }) => reply.integer(count));
+}
+
+/** XGROUP CREATECONSUMER __changes__:store group consumer */
+export function createFeedConsumer(context: GatewayContext<'feeds'>): void {
+  const { request, nowMs } = context;
+  const name = nameArgument(request, 4);
+  const isNew = ({ consumers }: GroupState): boolean => consumers.every((each) => each.name !== name);
+  const add = (state: GroupState): GroupState => (isNew(state) ? withConsumer(state, name, nowMs) : state);
+  updateFeedGroup(context, 2, add, (before) => Number(isNew(before)));
+}
+
+/** XGROUP DELCONSUMER __changes__:store group consumer */
+export function deleteFeedConsumer(context: GatewayContext<'feeds'>): void {
+  const name = nameArgument(context.request, 4);
+  const remove = ({ last, pending, consumers }: GroupState): GroupState => ({
+    last,
+    pending: pending.filter(({ consumer }) => consumer !== name),
+    consumers: consumers.filter((each) => each.name !== name),
   });
+  updateFeedGroup(context, 2, remove, (before) => before.pending.length - remove(before).pending.length);
 }

@@ -20,12 +20,17 @@ export function readFeeds(context: GatewayContext<'feeds'>): void {
 
 /**
  * Writes the streams that have changes, each with its key. The reply is a map in RESP3, and nil if there are no
- * changes.
+ * changes, unless `showsEmpty` is set.
  */
-export function replyStreams(reply: ReplyWriter, ranges: readonly FeedRange[], outcome: FeedOutcome): void {
+export function replyStreams(
+  reply: ReplyWriter,
+  ranges: readonly FeedRange[],
+  outcome: FeedOutcome,
+  showsEmpty = false,
+): void {
   if (!outcome.ok) return replyNoChanges(reply, outcome);
   const parts = outcome.parts.map((part, at) => ({ part, store: ranges[at].store }));
-  const found = parts.filter(({ part: { count, gone = [] } }) => count + gone.length > 0);
+  const found = parts.filter(({ part: { count, gone = [] } }) => showsEmpty || count + gone.length > 0);
   if (found.length === 0) return reply.nullArray();
   const isMap = reply.version === 3;
   if (isMap) reply.mapHeader(found.length);

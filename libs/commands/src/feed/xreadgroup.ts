@@ -1,8 +1,10 @@
-import { utf8Text } from '#libs/foundation/kernel';
+import type { ReplyWriter } from '#libs/protocol/resp';
 import type { GatewayContext } from '../context/gateway-context.js';
-import { argumentBytes, argumentIs } from '../arguments/request.js';
-import { replyGroupFailure } from './reply-group.js';
+import { argumentIs } from '../arguments/request.js';
+import type { GroupResult } from './group-request.js';
+import { NO_CHANGES } from './reply-changes.js';
 import { readOptions, refuse, streamRanges } from './stream-options.js';
+import { nameArgument, useFeedGroup } from './use-group.js';
 import { replyStreams } from './xread.js';
 
 /** XREADGROUP GROUP group consumer [COUNT n] [BLOCK ms] [NOACK] STREAMS __changes__:store id */
@@ -14,15 +16,11 @@ export function readFeedAsGroup(context: GatewayContext<'feeds'>): void {
   const ranges = streamRanges(context, options.streamsAt, '>');
   if (ranges === undefined) return;
   if (ranges.length > 1) return refuse(context, 'ERR XREADGROUP reads one store at a time');
-  const [{ store, after }] = ranges;
+  const [{ after }] = ranges;
   const { count, blockMs, isAcknowledged } = options;
-  const [group, consumer] = [2, 3].map((index) => utf8Text(argumentBytes(request, index)));
-  const asked = { type: 'read', store, group, consumer, after, count, blockMs, isAcknowledged } as const;
-  context.proceed('server', function* ({ caller }) {
-    const outcome = yield* context.services.feeds.useGroup(caller.session, asked);
-    return (reply) => {
-      if (!outcome.ok) return replyGroupFailure(reply, outcome);
-      replyStreams(reply, ranges, { ok: true, parts: outcome.part === undefined ? [] : [outcome.part] });
-    };
-  });
+  const asked = { type: 'read', consumer: nameArgument(request, 3), after, count, blockMs, isAcknowledged } as const;
+  // As in Redis, a consumer without pending changes gets an empty list for them.
+  const write = (reply: ReplyWriter, { part = NO_CHANGES }: GroupResult): void =>
+    replyStreams(reply, ranges, { ok: true, parts: [part] }, after !== undefined);
+  useFeedGroup(context, options.streamsAt, asked, write, { groupIndex: 2 });
 }

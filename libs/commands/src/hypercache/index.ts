@@ -8,6 +8,7 @@ import { hcGet } from './hc-get.js';
 import { hcLastcheckpoint } from './hc-lastcheckpoint.js';
 import { hcNodestats } from './hc-nodestats.js';
 import { hcPexpiretime } from './hc-pexpiretime.js';
+import { hcPosition } from './hc-position.js';
 import { hcResetstat } from './hc-resetstat.js';
 import { hcSave } from './hc-save.js';
 import { hcSet } from './hc-set.js';
@@ -23,6 +24,7 @@ export const HYPERCACHE_COMMANDS: readonly Command[] = [
   hcGet,
   hentry,
   hcPexpiretime,
+  hcPosition,
   hcSet,
   hcAwaitothers,
   hcAwaitreplicas,

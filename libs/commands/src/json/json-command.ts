@@ -1,5 +1,5 @@
 /** What all JSON commands share: their row's defaults, and how they open a document and store its changes. */
-import { errorText } from '#libs/foundation/kernel';
+import { ByteWriter, errorText } from '#libs/foundation/kernel';
 import type { Collection, Mutation } from '../context/collections.js';
 import { dropReply } from '../context/replies.js';
 import { KEEP_TTL, type StorageContext } from '../context/storage-context.js';
@@ -75,7 +75,8 @@ export function rootIn(elements: Collection): JsonNode | undefined {
 }
 
 export function openForWrite({ keyspace, limits }: StorageContext, keyIndex = 1): Pages {
-  return new Pages(checked(keyspace.writeCollection(keyIndex, JSON_TYPE)), limits.maxValueBytes);
+  const edits = keyspace.hasCompleteFeed() ? new ByteWriter() : undefined;
+  return new Pages(checked(keyspace.writeCollection(keyIndex, JSON_TYPE)), limits.maxValueBytes, edits);
 }
 
 /** Opens key 1 for a write. It must exist. */

@@ -35,7 +35,7 @@ import {
   writeSize,
   writeText,
 } from './stream-layout.js';
-import type { RankRange } from './stream.js';
+import { type RankRange, type Stream } from './stream.js';
 
 const NO_COUNTERS: readonly Int64[] = [];
 
@@ -55,6 +55,13 @@ export class StreamChanges {
   removeRange({ rank, count }: RankRange): void {
     if (count === 0) return;
     this.mutation.removeRange(rank, count);
+    this.setFirstNodeEntries(0);
+  }
+
+  /** Like {@link removeRange}. No command removes a range after the oldest entry, so a change feed needs each of its ids. */
+  removeEntries(stream: Stream, range: RankRange): void {
+    if (!this.keyspace.hasCompleteFeed() || range.rank === stream.entries().rank) return this.removeRange(range);
+    for (const id of stream.entryIds(range)) this.remove(ENTRIES, id);
     this.setFirstNodeEntries(0);
   }
 

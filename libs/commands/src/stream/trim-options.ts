@@ -138,7 +138,7 @@ export class TrimOptions {
   apply(stream: Stream, { older, firstNodeEntries }: TrimPlan, changes: StreamChanges): number {
     let removed = 0;
     for (let i = older.length - 1; i >= 0; i--) {
-      changes.removeRange(older[i]);
+      changes.removeEntries(stream, older[i]);
       removed += older[i].count;
     }
     if (this.policy === 'delref') for (const range of older) removeReferences(stream, changes, range);

@@ -4,9 +4,11 @@ import { integerArgument } from '../arguments/number-arguments.js';
 import { argumentIs, argumentText, type Request } from '../arguments/request.js';
 import { failWith } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
+import { claimIdleChanges } from '../feed/claim-changes.js';
 import { KEY } from '../table/argument-docs.js';
 import { ONE_KEY } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
+import type { ClaimScan } from './claim-options.js';
 import { ConsumerVisit, MAX_DELIVERIES } from './consumer-visit.js';
 import { defineStreamCommand } from './define-stream-command.js';
 import { incremented, type Int64, int64Argument } from './int64.js';
@@ -15,40 +17,36 @@ import { NAME_TOO_LONG, noKeyOrGroupText } from './stream-errors.js';
 import { boundArgument, MIN_ID, replyId, type StreamId } from './stream-id.js';
 import { isIdleFor, MAX_NAME_BYTES } from './stream-layout.js';
 
-export const xautoclaim = defineStreamCommand({
-  id: 828,
-  name: 'xautoclaim',
-  arity: -6,
-  flags: ['write', 'fast'],
-  keys: ONE_KEY,
-  keyAccess: [['RW', 'delete']],
-  route: 'key',
-  notifications: { stored: 'xgroup-createconsumer' },
-  group: 'stream',
-  since: '6.2.0',
-  summary:
-    'Scans the pending entries from an id on and transfers the idle ones to a consumer. Returns a cursor, the entries, and the ids of deleted entries.',
-  differences: `A COUNT above ${MAX_DELIVERIES} is treated as ${MAX_DELIVERIES}.`,
-  complexity: 'O(log N) per pending entry examined, where N is the size of the stream.',
-  arguments: [
-    KEY,
-    { name: 'group', type: 'string' },
-    { name: 'consumer', type: 'string' },
-    { name: 'min-idle-time', type: 'string' },
-    { name: 'start', type: 'string' },
-    { name: 'count', type: 'integer', token: 'COUNT', optional: true },
-    { name: 'justid', type: 'pure-token', token: 'JUSTID', optional: true },
-  ],
-  tips: ['nondeterministic_output'],
-  execute,
-});
-
-interface Scan {
-  readonly minIdleMs: number;
-  readonly start: StreamId;
-  readonly count: number;
-  readonly isIdOnly: boolean;
-}
+export const xautoclaim = defineStreamCommand(
+  {
+    id: 828,
+    name: 'xautoclaim',
+    arity: -6,
+    flags: ['write', 'fast'],
+    keys: ONE_KEY,
+    keyAccess: [['RW', 'delete']],
+    route: 'key',
+    notifications: { stored: 'xgroup-createconsumer' },
+    group: 'stream',
+    since: '6.2.0',
+    summary:
+      'Scans the pending entries from an id on and transfers the idle ones to a consumer. Returns a cursor, the entries, and the ids of deleted entries.',
+    differences: `A COUNT above ${MAX_DELIVERIES} is treated as ${MAX_DELIVERIES}.`,
+    complexity: 'O(log N) per pending entry examined, where N is the size of the stream.',
+    arguments: [
+      KEY,
+      { name: 'group', type: 'string' },
+      { name: 'consumer', type: 'string' },
+      { name: 'min-idle-time', type: 'string' },
+      { name: 'start', type: 'string' },
+      { name: 'count', type: 'integer', token: 'COUNT', optional: true },
+      { name: 'justid', type: 'pure-token', token: 'JUSTID', optional: true },
+    ],
+    tips: ['nondeterministic_output'],
+    execute,
+  },
+  (context) => claimIdleChanges(context, parse(context.request)),
+);
 
 const DEFAULT_COUNT = 100;
 /** Redis rejects a greater COUNT. */
@@ -94,7 +92,7 @@ function execute(context: StorageContext): Outcome {
   return 'done';
 }
 
-function parse(request: Request): Scan | string {
+function parse(request: Request): ClaimScan | string {
   const minIdleMs = integerArgument(request, 4);
   if (minIdleMs === undefined) return 'ERR Invalid min-idle-time argument for XAUTOCLAIM';
   const start = boundArgument(request, 5, 'start');

@@ -3,57 +3,51 @@ import { integerArgument } from '../arguments/number-arguments.js';
 import { argumentIs, argumentText, quotedText, type Request } from '../arguments/request.js';
 import { failWith } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
+import { claimChanges } from '../feed/claim-changes.js';
 import { KEY } from '../table/argument-docs.js';
 import { ONE_KEY } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
+import type { Claim } from './claim-options.js';
 import { ConsumerVisit } from './consumer-visit.js';
 import { defineStreamCommand } from './define-stream-command.js';
-import { incremented, type Int64, int64Argument } from './int64.js';
+import { incremented, int64Argument } from './int64.js';
 import { readStreamForWrite, reopenStream } from './open-stream.js';
 import { NAME_TOO_LONG, noKeyOrGroupText } from './stream-errors.js';
 import { compareIds, idArgument, idText, INVALID_ID, MIN_ID, type StreamId } from './stream-id.js';
 import { isIdleFor, MAX_NAME_BYTES, type Pending } from './stream-layout.js';
 
-export const xclaim = defineStreamCommand({
-  id: 827,
-  name: 'xclaim',
-  arity: -6,
-  flags: ['write', 'fast'],
-  keys: ONE_KEY,
-  keyAccess: [['RW', 'update']],
-  route: 'key',
-  notifications: { stored: 'xgroup-createconsumer' },
-  group: 'stream',
-  since: '5.0.0',
-  summary: 'Transfers pending entries that have been idle long enough to a consumer, and returns them.',
-  complexity: 'O(log N) per id, where N is the size of the stream.',
-  arguments: [
-    KEY,
-    { name: 'group', type: 'string' },
-    { name: 'consumer', type: 'string' },
-    { name: 'min-idle-time', type: 'string' },
-    { name: 'id', type: 'string', multiple: true },
-    { name: 'ms', type: 'integer', token: 'IDLE', optional: true },
-    { name: 'unix-time-milliseconds', type: 'unix-time', token: 'TIME', optional: true },
-    { name: 'count', type: 'integer', token: 'RETRYCOUNT', optional: true },
-    { name: 'force', type: 'pure-token', token: 'FORCE', optional: true },
-    { name: 'justid', type: 'pure-token', token: 'JUSTID', optional: true },
-    { name: 'id', type: 'string', token: 'LASTID', optional: true },
-  ],
-  tips: ['nondeterministic_output'],
-  execute,
-});
-
-interface Claim {
-  readonly minIdleMs: number;
-  readonly ids: StreamId[];
-  deliveredAtMs: number;
-  /** The delivery count to set. If it is negative, the claim counts as one more delivery, except with JUSTID. */
-  deliveries: Int64;
-  isForced: boolean;
-  isIdOnly: boolean;
-  lastId: StreamId;
-}
+export const xclaim = defineStreamCommand(
+  {
+    id: 827,
+    name: 'xclaim',
+    arity: -6,
+    flags: ['write', 'fast'],
+    keys: ONE_KEY,
+    keyAccess: [['RW', 'update']],
+    route: 'key',
+    notifications: { stored: 'xgroup-createconsumer' },
+    group: 'stream',
+    since: '5.0.0',
+    summary: 'Transfers pending entries that have been idle long enough to a consumer, and returns them.',
+    complexity: 'O(log N) per id, where N is the size of the stream.',
+    arguments: [
+      KEY,
+      { name: 'group', type: 'string' },
+      { name: 'consumer', type: 'string' },
+      { name: 'min-idle-time', type: 'string' },
+      { name: 'id', type: 'string', multiple: true },
+      { name: 'ms', type: 'integer', token: 'IDLE', optional: true },
+      { name: 'unix-time-milliseconds', type: 'unix-time', token: 'TIME', optional: true },
+      { name: 'count', type: 'integer', token: 'RETRYCOUNT', optional: true },
+      { name: 'force', type: 'pure-token', token: 'FORCE', optional: true },
+      { name: 'justid', type: 'pure-token', token: 'JUSTID', optional: true },
+      { name: 'id', type: 'string', token: 'LASTID', optional: true },
+    ],
+    tips: ['nondeterministic_output'],
+    execute,
+  },
+  (context) => claimChanges(context, parse(context.request, context.nowMs)),
+);
 
 function execute(context: StorageContext): Outcome {
   const { request, reply, nowMs } = context;

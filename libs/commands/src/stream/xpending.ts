@@ -5,56 +5,53 @@ import { integerArgument } from '../arguments/number-arguments.js';
 import { argumentIs, argumentText, type Request } from '../arguments/request.js';
 import { failWith, moveHeaderBefore } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
+import { listFeedPending } from '../feed/inspect-groups.js';
 import { KEY } from '../table/argument-docs.js';
 import { ONE_KEY } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
+import type { PendingFilter } from './claim-options.js';
 import { defineStreamCommand } from './define-stream-command.js';
 import { readStream } from './open-stream.js';
 import { noKeyOrGroupText } from './stream-errors.js';
-import { boundArgument, replyId, type StreamId } from './stream-id.js';
+import { boundArgument, replyId } from './stream-id.js';
 import { isIdleFor } from './stream-layout.js';
 import type { PendingList, Stream } from './stream.js';
 
-export const xpending = defineStreamCommand({
-  id: 826,
-  name: 'xpending',
-  arity: -3,
-  flags: ['readonly'],
-  keys: ONE_KEY,
-  keyAccess: [['RO', 'access']],
-  route: 'key',
-  group: 'stream',
-  since: '5.0.0',
-  summary: 'Summarizes or lists the entries that a consumer group has delivered and that are not acknowledged.',
-  complexity:
-    'O(log N) per consumer for the summary. Otherwise O(M) where M is the number of pending entries examined.',
-  arguments: [
-    KEY,
-    { name: 'group', type: 'string' },
-    {
-      name: 'filters',
-      type: 'block',
-      optional: true,
-      arguments: [
-        { name: 'min-idle-time', type: 'integer', token: 'IDLE', since: '6.2.0', optional: true },
-        { name: 'start', type: 'string' },
-        { name: 'end', type: 'string' },
-        { name: 'count', type: 'integer' },
-        { name: 'consumer', type: 'string', optional: true },
-      ],
-    },
-  ],
-  tips: ['nondeterministic_output'],
-  execute,
-});
-
-interface Filter {
-  readonly minIdleMs: number;
-  readonly start: StreamId;
-  readonly end: StreamId;
-  readonly count: number;
-  readonly consumer: string | undefined;
-}
+export const xpending = defineStreamCommand(
+  {
+    id: 826,
+    name: 'xpending',
+    arity: -3,
+    flags: ['readonly'],
+    keys: ONE_KEY,
+    keyAccess: [['RO', 'access']],
+    route: 'key',
+    group: 'stream',
+    since: '5.0.0',
+    summary: 'Summarizes or lists the entries that a consumer group has delivered and that are not acknowledged.',
+    complexity:
+      'O(log N) per consumer for the summary. Otherwise O(M) where M is the number of pending entries examined.',
+    arguments: [
+      KEY,
+      { name: 'group', type: 'string' },
+      {
+        name: 'filters',
+        type: 'block',
+        optional: true,
+        arguments: [
+          { name: 'min-idle-time', type: 'integer', token: 'IDLE', since: '6.2.0', optional: true },
+          { name: 'start', type: 'string' },
+          { name: 'end', type: 'string' },
+          { name: 'count', type: 'integer' },
+          { name: 'consumer', type: 'string', optional: true },
+        ],
+      },
+    ],
+    tips: ['nondeterministic_output'],
+    execute,
+  },
+  (context) => listFeedPending(context, parseFilter(context.request)),
+);
 
 /** How many pending entries are read at a time while the filter is applied. */
 const BATCH_ENTRIES = 256;
@@ -63,7 +60,7 @@ const RELEASED_IDLE_MS = -1;
 
 function execute(context: StorageContext): Outcome {
   const { request } = context;
-  const filter = request.count === 3 ? undefined : parseFilter(request);
+  const filter = parseFilter(request);
   if (typeof filter === 'string') return failWith(context, filter);
   const stream = readStream(context, 1);
   if (stream === undefined) return 'done';
@@ -74,7 +71,9 @@ function execute(context: StorageContext): Outcome {
   return 'done';
 }
 
-function parseFilter(request: Request): Filter | string {
+/** Returns undefined for the summary. */
+function parseFilter(request: Request): PendingFilter | string | undefined {
+  if (request.count === 3) return undefined;
   if (request.count < 6 || request.count > 9) return errorText('SYNTAX');
   const hasIdle = argumentIs(request, 3, 'idle');
   const minIdleMs = hasIdle ? integerArgument(request, 4) : 0;
@@ -111,7 +110,7 @@ function replySummary(reply: ReplyWriter, stream: Stream, group: string): void {
   }
 }
 
-function replyMatches({ reply, nowMs }: StorageContext, list: PendingList, { minIdleMs, count }: Filter): void {
+function replyMatches({ reply, nowMs }: StorageContext, list: PendingList, { minIdleMs, count }: PendingFilter): void {
   const start = reply.length;
   let matches = 0;
   for (let from = 0; from < list.count && matches < count; from += BATCH_ENTRIES) {

@@ -159,6 +159,7 @@ export {
   switchObstacle,
   switchTimeMs,
 } from './stores/factor-raises.js';
+export { feedSwitchMsOf } from './stores/feed-times.js';
 export { type ClusterUser, isPasswordHash, isSameUser, passwordHash, userFault } from './users/user.js';
 export { editedUser, isLoginEdit, newUser, replacingEdits, type UserEdit } from './users/user-edits.js';
 export {

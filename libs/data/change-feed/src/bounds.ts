@@ -1,7 +1,7 @@
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** Longer values are omitted from a change, which is flagged. Two values and a key must fit in one bus message. */
+/** Longer values and lists of operations are omitted from a change, which is flagged. Two values and a key must fit in one bus message. */
 export const MAX_CHANGE_VALUE_BYTES = 128 * KIB;
 /** The memory in which a node keeps its latest committed changes. Older changes are read from its log. */
 export const TAIL_BYTES = 16 * MIB;

@@ -1,4 +1,3 @@
-import { VALUE_TYPE } from '#libs/data/engine';
 import {
   type EntryBodyReader,
   type EventRecord,
@@ -11,14 +10,13 @@ import {
   type NoteBodyReader,
   removalCauseOf,
 } from '#libs/data/events';
-import { MAX_CHANGE_VALUE_BYTES } from './bounds.js';
 import { CHANGE_CAUSES, CHANGE_FLAGS, ChangeFields } from './change-record.js';
 
 /**
  * Defines what each event kind means for the change feed. Each method fills in {@link fields} and returns whether the record is a
- * change that the feed publishes. The context says whether the store's feed includes values.
+ * change that the feed publishes. This class serves feeds of keys, and its subclasses add the contents.
  */
-export class ChangeBuilder implements EventVisitor<boolean, boolean> {
+export class ChangeBuilder implements EventVisitor<boolean, void> {
   readonly fields = new ChangeFields();
 
   /** Resets {@link fields} for the record, which gets the given id. Call it before decoding the record. */
@@ -39,7 +37,7 @@ export class ChangeBuilder implements EventVisitor<boolean, boolean> {
     fields.expiresAtMs = 0;
   }
 
-  onEntrySet(_record: EventRecord, body: EntryBodyReader, hasValues: boolean): boolean {
+  onEntrySet(_record: EventRecord, body: EntryBodyReader): boolean {
     const { fields } = this;
     const entry = body.readEntry();
     fields.cause = CHANGE_CAUSES.set;
@@ -47,31 +45,20 @@ export class ChangeBuilder implements EventVisitor<boolean, boolean> {
     fields.expiresAtMs = entry.expiresAtMs;
     fields.keyOffset = entry.keyOffset;
     fields.keyLength = entry.keyLength;
-    if (!hasValues) return true;
-    if (entry.type !== VALUE_TYPE.STRING || entry.valueLength > MAX_CHANGE_VALUE_BYTES) {
-      fields.flags |= CHANGE_FLAGS.leftOut;
-    } else {
-      fields.flags |= CHANGE_FLAGS.value;
-      fields.valueOffset = entry.valueOffset;
-      fields.valueLength = entry.valueLength;
-    }
     return true;
   }
 
-  /** A change of a collection's elements is reported like a write of a packed collection: without the value. */
-  onElementsChanged(record: EventRecord, body: EntryBodyReader, hasValues: boolean): boolean {
-    return this.onEntrySet(record, body, hasValues);
+  onElementsChanged(record: EventRecord, body: EntryBodyReader): boolean {
+    return this.onEntrySet(record, body);
   }
 
   /** The removal of the source is reported by its own record. */
-  onCollectionRelinked(record: EventRecord, body: EntryBodyReader, hasValues: boolean): boolean {
-    return this.onEntrySet(record, body, hasValues);
+  onCollectionRelinked(record: EventRecord, body: EntryBodyReader): boolean {
+    return this.onEntrySet(record, body);
   }
 
-  /** The record lacks the whole value. In a feed with values, only strings that are too long for it get such records. */
-  onEntryRangeSet(record: EventRecord, body: EntryBodyReader, hasValues: boolean): boolean {
-    if (hasValues) this.fields.flags |= CHANGE_FLAGS.leftOut;
-    return this.onEntrySet(record, body, false);
+  onEntryRangeSet(record: EventRecord, body: EntryBodyReader): boolean {
+    return this.onEntrySet(record, body);
   }
 
   onEntryRemoved({ detail }: EventRecord, body: KeyedBodyReader): boolean {
@@ -102,28 +89,15 @@ export class ChangeBuilder implements EventVisitor<boolean, boolean> {
     return false;
   }
 
-  /** Adds the trace id and the previous value to the change in {@link fields}. The note is not a change itself. */
-  onChangeNoted(_record: EventRecord, body: NoteBodyReader, hasValues: boolean): boolean {
-    const { fields } = this;
-    const note = body.readNote();
-    if (note.hasTrace) {
-      fields.flags |= CHANGE_FLAGS.trace;
-      fields.traceOffset = note.traceOffset;
-    }
-    if (!hasValues) return false;
-    if (note.isLeftOut || note.valueLength > MAX_CHANGE_VALUE_BYTES) {
-      fields.flags |= CHANGE_FLAGS.leftOut;
-    } else if (note.hasValue) {
-      fields.flags |= CHANGE_FLAGS.oldValue;
-      fields.oldOffset = note.valueOffset;
-      fields.oldLength = note.valueLength;
-    }
+  /** Adds the trace id to the change in {@link fields}. The note is not a change itself. */
+  onChangeNoted(_record: EventRecord, body: NoteBodyReader): boolean {
+    this.addTrace(body);
     return false;
   }
 
   /** COPY, RENAME and repair write a large collection in units. It is reported once, at the first of them. */
-  onCollectionUnit(record: EventRecord, body: EntryBodyReader, hasValues: boolean): boolean {
-    return record.detail === FIRST_UNIT && this.onEntrySet(record, body, hasValues);
+  onCollectionUnit(record: EventRecord, body: EntryBodyReader): boolean {
+    return record.detail === FIRST_UNIT && this.onEntrySet(record, body);
   }
 
   /** A snapshot's timestamp does not change the entry. */
@@ -169,6 +143,12 @@ export class ChangeBuilder implements EventVisitor<boolean, boolean> {
   /** Unknown kinds are skipped; rejecting them is the applier's job. */
   onUnknownKind(): boolean {
     return false;
+  }
+
+  protected addTrace(body: NoteBodyReader): void {
+    const { hasTrace, traceOffset } = body.readNote();
+    if (hasTrace) this.fields.flags |= CHANGE_FLAGS.trace;
+    this.fields.traceOffset = traceOffset;
   }
 
   private setKeyed(cause: number, { database, timeMs, keyOffset, keyLength }: KeyedBody): void {

@@ -2,12 +2,21 @@
  * Turns event records into changes for the stores that have a feed. Records arrive in their original batches, each with its hybrid
  * logical time. A change therefore gets the same id whether it is read from memory, from the log or from another node.
  */
-import { EventDecoder, EventReader, isRelocationRecord, isStagingKey, roleOfKind } from '#libs/data/events';
+import {
+  EVENT_KINDS,
+  EventDecoder,
+  EventReader,
+  FIRST_UNIT,
+  isRelocationRecord,
+  isStagingKey,
+  roleOfKind,
+} from '#libs/data/events';
 import { type ByteWriter, MAX_REPLICATION_FACTOR } from '#libs/foundation/kernel';
 import { ChangeBuilder } from './change-builder.js';
 import { type ChangeId, placeInTime, sequenceOf } from './change-id.js';
 import { writeChange } from './change-record.js';
 import { ReplayBuilder } from './replay-builder.js';
+import { ValuesBuilder } from './values-builder.js';
 
 /** The levels of a store's feed: nothing, keys only, or keys and values. A reader can also ask any store for a replay feed. */
 export const FEED_LEVELS = { off: 0, keys: 1, values: 2, replay: 3 } as const;
@@ -19,20 +28,21 @@ export type IsForeign = (partition: number, wallMs: number, logical: number) => 
 interface Candidate {
   /** The rank among the records with the same hybrid time. */
   readonly place: number;
-  /** The offsets at which the record starts and ends. */
+  /** The offsets at which the record starts, and at which it or the last unit of its collection ends. */
   readonly record: number;
-  readonly end: number;
-  /** Whether a note directly follows the record. */
+  end: number;
+  /** Whether a note starts at `end`. */
   hasNote: boolean;
 }
 
 /** Assigns ids to the changes in batches of event records and encodes them as change records. */
 export class ChangeExtractor {
   private readonly reader = new EventReader();
-  private readonly builder = new ChangeBuilder();
-  private readonly decoder = new EventDecoder<boolean, boolean>(this.builder);
-  private readonly replayBuilder = new ReplayBuilder();
-  private readonly replayDecoder = new EventDecoder<boolean, boolean>(this.replayBuilder);
+  /** By feed level, from `keys` on. */
+  private readonly builders = [new ChangeBuilder(), new ValuesBuilder(), new ReplayBuilder()].map((builder) => ({
+    builder,
+    decoder: new EventDecoder<boolean, void>(builder),
+  }));
   /** For each group: the hybrid time of its last record, and how many records it has had at that time. */
   private readonly places: Uint32Array;
   private readonly timesMs: Float64Array;
@@ -120,9 +130,11 @@ export class ChangeExtractor {
       this.lastSequence = reader.sequence;
       this.lastPlace = place;
       if (levels[reader.storeId] === FEED_LEVELS.off || isRelocationRecord(reader)) continue;
+      const last = candidates.at(-1);
       if (role === 'note') {
-        const last = candidates.at(-1);
-        if (last !== undefined && last.end === recordOffset) last.hasNote = true;
+        if (last?.end === recordOffset) last.hasNote = true;
+      } else if (reader.kind === EVENT_KINDS.collectionUnit && reader.detail !== FIRST_UNIT) {
+        if (last?.end === recordOffset) last.end += reader.recordLength;
       } else if (!this.isForeign(partition, this.wallMs, this.logical)) {
         candidates.push({ place, record: recordOffset, end: recordOffset + reader.recordLength, hasNote: false });
       }
@@ -142,19 +154,18 @@ export class ChangeExtractor {
   }
 
   /** Returns false, and writes nothing, if the record is not a change. */
-  private write(records: Uint8Array, end: number, { place, record, hasNote }: Candidate, into: ByteWriter): boolean {
+  private write(records: Uint8Array, batchEnd: number, candidate: Candidate, into: ByteWriter): boolean {
     const { reader } = this;
-    reader.open(records, record, end - record);
+    const { place, record, end, hasNote } = candidate;
+    reader.open(records, record, batchEnd - record);
     reader.advance();
-    const hasValues = this.levels[reader.storeId] === FEED_LEVELS.values;
-    const isReplay = this.levels[reader.storeId] === FEED_LEVELS.replay;
-    const builder = isReplay ? this.replayBuilder : this.builder;
-    const decoder = isReplay ? this.replayDecoder : this.decoder;
+    const { builder, decoder } = this.builders[this.levels[reader.storeId] - FEED_LEVELS.keys];
     builder.begin(reader, this.wallMs, sequenceOf(this.logical, place));
-    if (!decoder.decode(reader, hasValues) || isStagingKey(records, builder.fields)) return false;
+    if (!decoder.decode(reader) || isStagingKey(records, builder.fields)) return false;
     if (hasNote) {
+      reader.open(records, end, batchEnd - end);
       reader.advance();
-      decoder.decode(reader, hasValues);
+      decoder.decode(reader);
     }
     writeChange(into, builder.fields);
     return true;

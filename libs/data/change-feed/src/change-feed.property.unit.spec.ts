@@ -1,3 +1,4 @@
+import { readableChange } from '#libs/commands';
 import fc from 'fast-check';
 import { encodeEntryBody, VALUE_TYPE } from '#libs/data/engine';
 import { EVENT_KINDS, EventBatch, writeChangeNote } from '#libs/data/events';
@@ -13,7 +14,6 @@ import {
   FIRST_ID,
   mergeAnswers,
   parseId,
-  readableChange,
 } from './index.js';
 
 const PARTITIONS = 8;
@@ -70,7 +70,7 @@ class Node {
       events.begin(EVENT_KINDS.entrySet, 0, store, partition, sequence);
       encodeEntryBody(events.writer, 0, VALUE_TYPE.STRING, 0, key, 0, key.length, key, 0, key.length);
       events.end();
-      writeChangeNote(events, store, partition, ++this.sequences[partition], new Uint8Array(16).fill(7), key, false);
+      writeChangeNote(events, store, partition, ++this.sequences[partition], new Uint8Array(16).fill(7), key);
     } else if (cause === 'cleared') events.shardCleared(store, partition, sequence, 255);
     else if (cause === 'expire') events.entryExpirySet(store, partition, sequence, 0, 5, key, 0, key.length);
     else events.entryRemoved(store, partition, sequence, cause, 0, key, 0, key.length);

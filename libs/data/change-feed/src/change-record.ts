@@ -47,12 +47,16 @@ export const CHANGE_FLAGS = {
   /** The entry's previous value. */
   oldValue: 2,
   trace: 4,
-  /** A value was omitted because it is too long or not a string. */
+  /** A value was omitted because it is too long or not a string. The translation of a described write overrides this. */
   leftOut: 8,
   /** A transaction or script made the change. */
   transaction: 16,
   /** The change is its transaction's last one in the partition. */
   lastInTransaction: 32,
+  /** In a feed of values: the place of the value has what a replay feed has there; see replay-builder.ts. */
+  described: 64,
+  /** The same for the place of the previous value. */
+  context: 128,
 } as const;
 
 export type TransactionMark = 'continues' | 'ends';
@@ -85,7 +89,7 @@ export class ChangeFields {
   oldOffset = 0;
   oldLength = 0;
   traceOffset = 0;
-  /** In a replay feed, the two bytes that precede the value. They are left out if the form is 0. */
+  /** In a replay feed and a described change, the two bytes that precede the value. They are left out if the form is 0. */
   form = 0;
   valueType = 0;
 }
@@ -268,6 +272,14 @@ export function changesAfter(changes: Uint8Array, after: ChangeId): Uint8Array {
   reader.open(changes);
   while (reader.advance()) if (compareIds(reader, after) > 0) return changes.subarray(reader.offset);
   return NO_BYTES;
+}
+
+/** Reduces the changes up to a millisecond to those of a feed of keys, in place. */
+export function hideValuesUpTo(changes: Uint8Array, ms: number): void {
+  const { value, oldValue, leftOut, described, context } = CHANGE_FLAGS;
+  const reader = new ChangeReader();
+  for (reader.open(changes); reader.advance() && reader.ms <= ms;)
+    changes[reader.offset + 6] &= ~(value | oldValue | leftOut | described | context);
 }
 
 export function readU53(view: DataView, at: number): number {

@@ -21,9 +21,15 @@ export {
   writeId,
   type ChangeId,
 } from './change-id.js';
-export { changeLine } from './change-line.js';
-export { readableChange, type ReadableChange } from './change-json.js';
-export { CHANGE_FLAGS, ChangeFields, ChangeReader, changesAfter, writeChange } from './change-record.js';
+export {
+  CHANGE_FLAGS,
+  ChangeFields,
+  ChangeReader,
+  changesAfter,
+  hideValuesUpTo,
+  type TransactionMark,
+  writeChange,
+} from './change-record.js';
 export { ChangeTail } from './change-tail.js';
 export {
   decodeChangesAnswer,
@@ -34,5 +40,6 @@ export {
   type ChangesAsked,
   type EarlierOwner,
 } from './feed-messages.js';
+export { feedStartOf } from './feed-start.js';
 export { latestOf, mergeAnswers, type MergedChanges } from './merge-answers.js';
 export { REPLAY_FORMS, type ReplayForm } from './replay-builder.js';

@@ -3,7 +3,7 @@
  * cause `set` is a form (u8), the entry's type (u8) and the form's content. The place of the previous value has the context of
  * element operations, if the primary has described them.
  */
-import type { EntryHeader } from '#libs/data/engine';
+import { type EntryHeader, isExtendedType } from '#libs/data/engine';
 import {
   ElementChange,
   type EntryBodyReader,
@@ -34,7 +34,10 @@ export const REPLAY_FORMS = {
 export type ReplayForm = (typeof REPLAY_FORMS)[keyof typeof REPLAY_FORMS];
 
 export class ReplayBuilder extends ChangeBuilder {
+  protected readonly maxContentBytes: number = MAX_REPLAY_BYTES;
   private readonly elements = new ElementChange();
+  /** Whether the record gives the key a large collection without listing its elements. */
+  private isCopy = false;
 
   override onEntrySet(record: EventRecord, body: EntryBodyReader): boolean {
     return this.setEntry(REPLAY_FORMS.whole, record, body);
@@ -57,6 +60,7 @@ export class ReplayBuilder extends ChangeBuilder {
     elements.read(record.buffer, this.setKey(record, body));
     // A base is the packed value that the key had before.
     const isNew = elements.follows === REPLACES_KEY && elements.baseLength === 0;
+    this.isCopy = false;
     this.setContent(
       isNew ? REPLAY_FORMS.created : REPLAY_FORMS.changed,
       elements.operationsOffset,
@@ -65,28 +69,38 @@ export class ReplayBuilder extends ChangeBuilder {
     return true;
   }
 
-  override onChangeNoted({ buffer }: EventRecord, body: NoteBodyReader): boolean {
+  /** An export writes JSON documents whole, because its target may interpret paths differently. */
+  override onChangeNoted(record: EventRecord, body: NoteBodyReader): boolean {
+    if (!isExtendedType(this.fields.valueType)) this.describe(record, body, CHANGE_FLAGS.oldValue);
+    return false;
+  }
+
+  /** Adds the note's description, if it has one. `flag` marks the presence of its context. */
+  protected describe({ buffer }: EventRecord, body: NoteBodyReader, flag: number): void {
     const { fields } = this;
     const { hasDescription, valueOffset, valueLength } = body.readNote();
-    if (!hasDescription || fields.valueLength + valueLength > MAX_REPLAY_BYTES) return false;
+    if (!hasDescription) return;
     const description = new ByteReader(buffer, valueOffset, valueLength);
-    fields.flags |= CHANGE_FLAGS.oldValue;
-    fields.oldLength = description.u32();
-    fields.oldOffset = description.skip(fields.oldLength);
-    if (fields.form === REPLAY_FORMS.whole) {
-      this.setContent(REPLAY_FORMS.changed, fields.oldOffset + fields.oldLength, description.remaining);
-    }
-    return false;
+    const contextLength = description.u32();
+    const contextAt = description.skip(contextLength);
+    const replacesContent = this.isCopy || fields.form === REPLAY_FORMS.whole || isExtendedType(fields.valueType);
+    if (contextLength + (replacesContent ? description.remaining : fields.valueLength) > this.maxContentBytes) return;
+    const form = this.isCopy ? REPLAY_FORMS.created : REPLAY_FORMS.changed;
+    if (replacesContent) this.setContent(form, contextAt + contextLength, description.remaining);
+    fields.flags |= flag;
+    fields.oldOffset = contextAt;
+    fields.oldLength = contextLength;
   }
 
   private setEntry(form: ReplayForm, record: EventRecord, body: EntryBodyReader): true {
     const { valueOffset, valueLength } = this.setKey(record, body);
+    this.isCopy = form === REPLAY_FORMS.relinked || form === REPLAY_FORMS.omitted;
     this.setContent(form, valueOffset, valueLength);
     return true;
   }
 
-  private setKey(record: EventRecord, body: EntryBodyReader): EntryHeader {
-    super.onEntrySet(record, body, false);
+  protected setKey(record: EventRecord, body: EntryBodyReader): EntryHeader {
+    super.onEntrySet(record, body);
     const entry = body.readEntry();
     this.fields.valueType = entry.type;
     return entry;
@@ -94,7 +108,7 @@ export class ReplayBuilder extends ChangeBuilder {
 
   private setContent(form: ReplayForm, offset: number, length: number): void {
     const { fields } = this;
-    fields.form = length > MAX_REPLAY_BYTES ? REPLAY_FORMS.omitted : form;
+    fields.form = length > this.maxContentBytes ? REPLAY_FORMS.omitted : form;
     fields.valueOffset = offset;
     fields.valueLength = fields.form === REPLAY_FORMS.omitted ? 0 : length;
   }

@@ -2,8 +2,9 @@
  * A changeNoted record that adds two things to the event directly before it: the entry's previous value and the trace id of the
  * operation. The change feed and conflict resolution read it; it changes no entry.
  *
- * Body: flags u8, the trace id (16 bytes) if there is one, then the previous value. In a followed store, the note of a change to
- * an existing collection has a description in place of that value; see the storage host's change-describer.ts.
+ * Body: flags u8, the trace id (16 bytes) if there is one, then the previous value. The note of a change to a collection can have a
+ * description in place of that value; see the storage host's change-describer.ts. If the value is left out, the record's detail is
+ * its type plus one. Releases up to 0.7.0 wrote 0.
  */
 import { type ByteWriter, DecodeError, TRACE_ID_BYTES } from '#libs/foundation/kernel';
 import { EVENT_KINDS } from './event-kinds.js';
@@ -18,6 +19,8 @@ export class ChangeNote {
   hasValue = false;
   /** The entry had a value, which was omitted because of its length or type. */
   isLeftOut = false;
+  /** The type of that value, or -1 if it is unknown. */
+  leftOutType = -1;
   /** The value's offset and length are those of a description. */
   hasDescription = false;
   traceOffset = 0;
@@ -25,23 +28,23 @@ export class ChangeNote {
   valueLength = 0;
 }
 
-/**
- * Appends a note for the batch's last event. `trace` is a trace id, if there is one. `value` is undefined if the entry did not exist.
- * `isLeftOut` records that it had a value without storing that value. A description requires that.
- */
+/** An entry's previous string, or only the type of a value that is left out. Undefined if the entry did not exist. */
+export type OldValue = Uint8Array | number | undefined;
+
+/** Appends a note for the batch's last event. `trace` is a trace id, if there is one. A description requires a type as `old`. */
 export function writeChangeNote(
   batch: EventBatch,
   storeId: number,
   partition: number,
   sequence: number,
   trace: Uint8Array | undefined,
-  value: Uint8Array | undefined,
-  isLeftOut: boolean,
+  old: OldValue,
   description?: ByteWriter,
 ): void {
-  batch.begin(EVENT_KINDS.changeNoted, 0, storeId, partition, sequence);
+  const isLeftOut = typeof old === 'number';
+  batch.begin(EVENT_KINDS.changeNoted, isLeftOut ? old + 1 : 0, storeId, partition, sequence);
   const { writer } = batch;
-  const kept = isLeftOut ? undefined : value;
+  const kept = isLeftOut ? undefined : old;
   writer.u8(
     (trace === undefined ? 0 : FLAGS.trace) |
       (kept === undefined ? 0 : FLAGS.value) |
@@ -59,7 +62,7 @@ export function writeChangeNote(
 const NOTE = new ChangeNote();
 
 /** Parses a changeNoted record. The result is valid until the next call. Throws DecodeError. */
-export function readChangeNote({ buffer, bodyOffset, bodyLength }: EventRecord): ChangeNote {
+export function readChangeNote({ buffer, detail, bodyOffset, bodyLength }: EventRecord): ChangeNote {
   const flags = bodyLength === 0 ? 0 : buffer[bodyOffset];
   const hasTrace = (flags & FLAGS.trace) !== 0;
   const headBytes = 1 + (hasTrace ? TRACE_ID_BYTES : 0);
@@ -67,6 +70,7 @@ export function readChangeNote({ buffer, bodyOffset, bodyLength }: EventRecord):
   NOTE.hasTrace = hasTrace;
   NOTE.hasValue = (flags & FLAGS.value) !== 0;
   NOTE.isLeftOut = (flags & FLAGS.leftOut) !== 0;
+  NOTE.leftOutType = detail - 1;
   NOTE.hasDescription = (flags & FLAGS.description) !== 0;
   NOTE.traceOffset = bodyOffset + 1;
   NOTE.valueOffset = bodyOffset + headBytes;

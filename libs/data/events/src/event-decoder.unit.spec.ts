@@ -117,7 +117,7 @@ describe('EventDecoder', () => {
     const moment = { wallMs: 10, logical: 1, epoch: 2, sequence: 3 };
     const origin = { first: moment, last: { ...moment, sequence: 4 }, contains: new Map([[2, 4]]) };
     const batch = new EventBatch();
-    writeChangeNote(batch, 1, 2, 3, new Uint8Array(TRACE_ID_BYTES), Uint8Array.of(5, 6), false);
+    writeChangeNote(batch, 1, 2, 3, new Uint8Array(TRACE_ID_BYTES), Uint8Array.of(5, 6));
     writeChangeOrigin(batch, 1, 2, 4, origin);
     const decoded = decodeAll(batch, (_, { buffer }, body) => {
       const { hasTrace, hasValue, valueOffset, valueLength } = body.readNote();

@@ -16,7 +16,7 @@
  * | partitionDropped | | none | The node discards the partition in all stores. |
  * | snapshotBegun | replication factor | none, or in format 5 the epoch u32 of the latest raise of a factor | The node discards the group's data, and a snapshot follows. A log that reaches the header's position contains all discarded data. |
  * | snapshotEnded | replication factor | none, or in format 5 a u8 that is 1 if stores were left out | The snapshot is complete up to the header's position. Without this record the node has only part of the group. |
- * | changeNoted | | see change-note.ts and change-origin.ts | Adds information to the previous event. |
+ * | changeNoted | see change-note.ts | see change-note.ts and change-origin.ts | Adds information to the previous event. |
  * | replyKept | | see kept-reply.ts | Keeps the reply of a command or transaction, usually of the one that caused the previous event. Snapshots contain it too. |
  * | transactionAdvanced | the stage | see transaction-record.ts | Changes the shard's state in a two-phase commit. Snapshots contain it too. |
  * | deletionMissed | | database u8, key | A DEL or UNLINK found nothing soon after a flush. Only histories read it. |

@@ -25,7 +25,7 @@ export {
 } from './signature.js';
 export type { Author } from './signer.js';
 export { isAwaited, markAwaited } from './awaited-records.js';
-export { readChangeNote, writeChangeNote } from './change-note.js';
+export { type OldValue, readChangeNote, writeChangeNote } from './change-note.js';
 export { type ChangeOrigin, type Moment, writeChangeOrigin } from './change-origin.js';
 export { joinCommandRecords } from './command-records.js';
 export {

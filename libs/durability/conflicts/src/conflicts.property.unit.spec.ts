@@ -87,7 +87,7 @@ class Side {
     encodeEntryBody(batch.writer, 0, VALUE_TYPE.STRING, 0, name, 0, name.length, bytes, 0, bytes.length);
     batch.end();
     const before = old === undefined ? undefined : latin1Bytes(old);
-    writeChangeNote(batch, 0, 0, ++this.sequence, undefined, before, false);
+    writeChangeNote(batch, 0, 0, ++this.sequence, undefined, before);
     this.entries.set(key, value);
   }
 

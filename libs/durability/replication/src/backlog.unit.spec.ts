@@ -124,7 +124,7 @@ describe('Backlog', () => {
     const key = new Uint8Array(50);
     for (let sequence = 1; sequence <= 5; sequence += 2) {
       events.entryRemoved(1, 0, sequence, 'deleted', 0, key, 0, key.length);
-      writeChangeNote(events, 1, 0, sequence + 1, undefined, key, false);
+      writeChangeNote(events, 1, 0, sequence + 1, undefined, key);
     }
     backlog.begin(2, 1, 0, 0);
     backlog.append(events.writer.buffer, 0, events.length, 1_000, 0);

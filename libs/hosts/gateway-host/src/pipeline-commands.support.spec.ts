@@ -301,6 +301,7 @@ export const VARYING = {
 
 /** The commands that are not drawn, by reason. */
 export const EXEMPT = {
+  'Its reply depends on how many records other commands have logged.': 'hc.position',
   'It removes a random member.': 'spop',
   'It lets replicas answer reads, which may be stale.': 'readonly',
   'It ends the connection, or turns it into a stream of messages.':

@@ -4,6 +4,7 @@ import { get, set } from './client-command.js';
 import { ClusterLoad } from './cluster/cluster-load.js';
 import type { MachineRole, SimMachine } from './sim-machine.js';
 import type { Scenario, Stage } from './stage.js';
+import { drive, repeat, type Steps } from './transactions/stepped-client.js';
 
 const NEXT_LEVEL = OLDEST_FEATURE_LEVEL + 1;
 const ROLES: readonly MachineRole[] = ['coordinator', 'storage-node', 'gateway'];
@@ -38,6 +39,8 @@ export const UPGRADE_SCENARIOS: readonly Scenario[] = [
       const writer = stage.client();
       for (const key of KEYS)
         until(stage, `${key} can be written`, () => stage.ask(writer, set(key, key)).outcome === 'ok');
+      drive(cluster, cluster.rng.fork('feed'), turnOnFeed());
+      until(stage, 'the feed is on', () => cluster.invariants.durableTable?.stores[0].changes === 'values');
       const load = new ClusterLoad(cluster, cluster.rng.fork('load'));
       load.start(CLIENTS);
       for (const machine of machines) upgrade(stage, machine);
@@ -56,6 +59,10 @@ export const UPGRADE_SCENARIOS: readonly Scenario[] = [
   },
 ];
 
+function* turnOnFeed(): Steps<void> {
+  yield* repeat([['STORE', 'ALTER', 'default', 'CHANGES', 'values']]);
+}
+
 /** Crashes the machine's process, and starts one of the next level on the same disk. */
 function upgrade(stage: Stage, machine: SimMachine): void {
   const { cluster } = stage;
@@ -63,6 +70,10 @@ function upgrade(stage: Stage, machine: SimMachine): void {
   cluster.queue.runFor(STEP_MS);
   const level = cluster.invariants.durableTable?.featureLevel;
   stage.demand(level === OLDEST_FEATURE_LEVEL, `the level is ${level} before the upgrade of ${machine.name}`);
+  const isAhead =
+    cluster.invariants.durableTable?.stores[0].changesAfterMs !== undefined ||
+    cluster.of('storage-node').some(({ storageNode }) => storageNode?.stores.get(0)?.hasCompleteFeed);
+  stage.demand(!isAhead, `a feed uses level ${NEXT_LEVEL} before the upgrade of ${machine.name}`);
   machine.featureLevel = NEXT_LEVEL;
   machine.start();
   until(stage, `${machine.name} is back`, () => {

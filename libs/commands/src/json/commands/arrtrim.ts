@@ -2,6 +2,7 @@
 import type { StorageContext } from '../../context/storage-context.js';
 import { KEY } from '../../table/argument-docs.js';
 import { childCount, current } from '../document/children.js';
+import { logEdit } from '../document/edit-log.js';
 import { removeElements } from '../document/edits.js';
 import { indexArgument, PATH, pathArgument } from '../json-arguments.js';
 import { commit, defineJsonWrite, rootForWrite } from '../json-command.js';
@@ -28,6 +29,7 @@ function run(context: StorageContext): void {
     const length = childCount(array);
     const first = start < 0 ? Math.max(length + start, 0) : start;
     const end = Math.min((stop < 0 ? Math.max(length + stop, 0) : stop) + 1, length);
+    logEdit('JSON.ARRTRIM', array, { numbers: first < end ? [first, end - 1] : [1, 0] });
     removeElements(array, end, length);
     removeElements(current(array)!, 0, first);
     return Math.max(end - first, 0);

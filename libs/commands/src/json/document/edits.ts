@@ -4,6 +4,7 @@
  */
 import {
   COUNT_BYTES,
+  encodeItem,
   encodeName,
   encodeReference,
   itemEnd,
@@ -18,6 +19,7 @@ import type { ParsedValue } from '../value/parse-json.js';
 import { EMPTY, joined, lengthOf, type Span, spanOf, spliced } from '../value/span.js';
 import { spend } from '../value/steps.js';
 import { childCount, current, elementOf, leafFor, nextOrdinal } from './children.js';
+import { logEdit } from './edit-log.js';
 import { hasReferences, type Holder, type JsonNode, Page } from './node.js';
 import { PAGE_BYTES, type Pages, ROOT_PAGE } from './pages.js';
 import { encodeValue, forEachPage, paginate, SMALL_PAGE_BYTES, storeItems, writeObjectPrefix } from './paging.js';
@@ -46,6 +48,7 @@ export function replaceValue(node: JsonNode, value: Span): void {
   const { pages, item } = node;
   const mayHavePages = node.tag > TAG.STRING;
   if (mayHavePages && node.parent === undefined) return setRoot(pages, value);
+  if (pages.edits !== undefined) logEdit('JSON.SET', node, { values: value });
   pages.resize(textSize(pages, value) - textSize(pages, item));
   if (mayHavePages) removePages(pages, item);
   putValue(node, storeItems(pages, value));
@@ -54,6 +57,7 @@ export function replaceValue(node: JsonNode, value: Span): void {
 /** The object must not have the name yet. */
 export function addMember(object: JsonNode, name: Span, value: Span): void {
   const { pages } = object;
+  if (pages.edits !== undefined) logEdit('JSON.SET', object, { member: name, values: value });
   const leaf = leafFor(object, name);
   const encodedName = encodeName(name, object.tag === TAG.PAGED_OBJECT ? nextOrdinal(object) : undefined);
   pages.resize(textSize(pages, encodedName) + textSize(pages, value));
@@ -61,12 +65,15 @@ export function addMember(object: JsonNode, name: Span, value: Span): void {
 }
 
 /** Removes an element or member from its container. */
-export function removeValue({ holder, nameAt, end }: JsonNode): void {
+export function removeValue(node: JsonNode): void {
+  const { holder, nameAt, end, pages } = node;
+  if (pages.edits !== undefined) logRemoval(node, node.parent!);
   removeItems(holder!, nameAt, end, 1);
 }
 
 /** Inserts `count` values so that the first has the index, which is at most the array's length. */
 export function insertElements(array: JsonNode, index: number, values: Span, count: number): void {
+  if (array.pages.edits !== undefined) logEdit('JSON.ARRINSERT', array, { numbers: [index], values });
   const previous = elementOf(array, index - 1);
   const next = previous === undefined ? elementOf(array, 0) : undefined;
   const at = previous?.end ?? next?.at ?? array.start;
@@ -74,7 +81,7 @@ export function insertElements(array: JsonNode, index: number, values: Span, cou
   rewrite((previous ?? next)?.holder ?? array, at, at, storeItems(array.pages, values), count);
 }
 
-/** Removes the elements from `first` up to `end`, one leaf at a time. */
+/** Removes the elements from `first` up to `end`, one leaf at a time. The caller must log the edit. */
 export function removeElements(array: JsonNode, first: number, end: number): void {
   for (let left = Math.min(end, childCount(array)) - first; left > 0;) {
     const { holder, buffer, at } = elementOf(current(array)!, first)!;
@@ -84,6 +91,12 @@ export function removeElements(array: JsonNode, first: number, end: number): voi
     removeItems(holder!, at, to, count);
     left -= count;
   }
+}
+
+/** A JSON.DEL that empties the root would delete the key. */
+function logRemoval(node: JsonNode, parent: JsonNode): void {
+  if (node.depth > 1 || childCount(parent) > 1) logEdit('JSON.DEL', node);
+  else logEdit('JSON.SET', parent, { values: encodeItem(parent.isArray ? TAG.ARRAY : TAG.OBJECT, EMPTY) });
 }
 
 function removeItems(holder: Holder, from: number, to: number, count: number): void {

@@ -2,7 +2,7 @@
  * The pages of one document during one command. Each page is an element of the key's ordered map. Changes are staged
  * here, where later reads of the command see them, until the command passes them to a mutation.
  */
-import { assert } from '#libs/foundation/kernel';
+import { assert, type ByteWriter } from '#libs/foundation/kernel';
 import type { Collection, Mutation } from '../../context/collections.js';
 import { PAGE_ID_BYTES, readUint, writeUint } from '../value/encoding.js';
 import { JsonError } from '../value/json-error.js';
@@ -43,6 +43,8 @@ export class Pages {
   constructor(
     private stored: Collection | undefined,
     private readonly maxTextBytes: number,
+    /** See edit-log.ts. Undefined if no feed needs the edits. */
+    readonly edits?: ByteWriter,
   ) {}
 
   get exists(): boolean {
@@ -114,6 +116,7 @@ export class Pages {
   }
 
   writeTo(mutation: Mutation): void {
+    mutation.edits = this.edits;
     this.staged?.forEach((page, id) => {
       const keyLength = encodeKey(id);
       if (page === undefined) mutation.remove(key, 0, keyLength);

@@ -50,6 +50,8 @@ export function fromStores(
       // Defaults are encoded as absent fields.
       replicas: store.replicas === 1 ? 0 : store.replicas,
       changes: store.changes === 'off' ? '' : store.changes,
+      changesAfterMs: BigInt(store.changesAfterMs ?? 0),
+      valuesAfterMs: BigInt(store.valuesAfterMs ?? 0),
       isTiered: store.engine === 'tiered',
       maxDiskBytes: BigInt(store.maxDiskBytes),
       historyMs: BigInt(store.historyMs),
@@ -95,6 +97,8 @@ export function toStores({ stores: messages, ttlPrefixes: prefixMessages, togeth
     ...toFlushedIndexes(message),
     ...toMarkers(message),
     ...toGrace(message),
+    ...(message.changesAfterMs > 0n && { changesAfterMs: toNumber(message.changesAfterMs, 'start of a feed') }),
+    ...(message.valuesAfterMs > 0n && { valuesAfterMs: toNumber(message.valuesAfterMs, 'start of values') }),
     ...(message.placement && { placement: toPlacement(message.placement) }),
     ...(message.isHistoryAmbiguous && { isHistoryAmbiguous: true }),
     together: toTogether(together.filter(({ storeId }) => storeId === message.id).map(({ prefix }) => prefix)),

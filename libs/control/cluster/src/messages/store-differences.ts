@@ -45,6 +45,8 @@ function settingsOf(store: TableStore): Map<string, string> {
     placement,
     raises: _raises,
     raisingTo: _raisingTo,
+    changesAfterMs: _changesAfterMs,
+    valuesAfterMs: _valuesAfterMs,
     filter,
     ...rest
   } = store;

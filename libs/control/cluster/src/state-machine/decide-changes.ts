@@ -16,6 +16,7 @@ import { CLUSTER_LIMITS } from '../limits.js';
 import { listedNames } from '../listed-names.js';
 import { replicasObstacle } from '../table/replication.js';
 import { requestedFactor } from '../stores/factor-raises.js';
+import { feedTimesOf } from '../stores/feed-times.js';
 import { withRetention } from '../stores/history-retention.js';
 import { followingGroupStore } from '../stores/shared-failover.js';
 import { laterStoreId, nextStoreId } from '../stores/store-ids.js';
@@ -31,6 +32,7 @@ import {
 import { storeFaults } from '../stores/store-faults.js';
 import { isSamePlacement } from '../stores/store-placement.js';
 import { ownPrefixes } from '../stores/gathered-prefixes.js';
+import { isUsed } from '../versions.js';
 import { decideRelocation } from './decide-relocation.js';
 import { decideIndexChange } from './decide-index-changes.js';
 
@@ -174,7 +176,8 @@ function alterStore(
   const refusal =
     refusedDefinition(table, altered, requested.replicas) ?? refusedFactor(table, current, altered.replicas);
   if (refusal !== undefined) return refusal;
-  const store = withRequestedFactor({ ...altered, replicas: current.replicas }, altered.replicas);
+  const start = isUsed('completeFeeds', table.featureLevel) && feedTimesOf(current, altered, wallMs);
+  const store = withRequestedFactor({ ...altered, ...start, replicas: current.replicas }, altered.replicas);
   return [{ type: 'StoreAltered', store, requestId }, ...raiseOfGroups(table, store, requestId)];
 }
 

@@ -14,6 +14,7 @@ import {
   encodeClusterTable,
   evolveAll,
   FEATURE_LEVEL,
+  OLDEST_FEATURE_LEVEL,
   numberedStores,
   RoutingTable,
   settledPartition,
@@ -176,7 +177,7 @@ describe('decisions', () => {
     } as const;
     const decision = decide(EMPTY_CLUSTER_STATE, form);
     expect(evolveAll(EMPTY_CLUSTER_STATE, decision.ok ? decision.events : []).table).toMatchObject({
-      featureLevel: FEATURE_LEVEL,
+      featureLevel: OLDEST_FEATURE_LEVEL,
       stores,
     });
   });

@@ -94,6 +94,9 @@ export interface TableStore extends StoreDefinition {
   readonly raisingTo?: number;
   /** The completed raises of the replication factor, oldest first. Omitted if there are none. */
   readonly raises?: readonly FactorRaise[];
+  /** When the feed was turned on, and when it got values. Each is omitted if the feed has that of all time. */
+  readonly changesAfterMs?: number;
+  readonly valuesAfterMs?: number;
   /** Omitted if there are none. */
   readonly indexes?: readonly TableIndex[];
   /** Oldest first. Omitted if there are none. */

@@ -2,7 +2,7 @@
  * Serves change feed reads for this gateway's clients. A read returns batches of changes from one or more stores, and
  * may block until there are any.
  */
-import type { ChangeId } from '#libs/data/change-feed';
+import { type ChangeId, feedStartOf, laterId } from '#libs/data/change-feed';
 import type { FeedOutcome, FeedPart, FeedRequest } from '#libs/commands';
 import { FeedTips } from './feed-tips.js';
 import { type RangeOutcome, type ReadingPorts, readRange } from './range-reading.js';
@@ -130,8 +130,8 @@ export class ChangeFeeds {
     const resolve = (): void => {
       const range = ranges[positions.length];
       if (range === undefined) done(positions);
-      else if (range.after === undefined) this.ports.nodeClient.closed(range.store.id, next);
-      else next(range.after);
+      else if (range.after !== undefined) next(range.after);
+      else this.ports.nodeClient.closed(range.store.id, (id) => next(id && laterId(id, feedStartOf(range.store))));
     };
     resolve();
   }

@@ -1,6 +1,7 @@
 import { decodeChangesAsked, encodeChangesAnswer, FIRST_ID } from '#libs/data/change-feed';
 import { subjectsOf } from '#libs/protocol/wire';
 import { Cluster, formed, manyKeys } from '../whole-stack.support.spec.js';
+import { changesOf, connect } from './read-model.support.spec.js';
 
 const FEED = '__changes__:default';
 
@@ -406,6 +407,10 @@ describe('consumer groups', () => {
     const again = after(cluster, 1_000, read('a', '0'));
     expect(again.slice(0, 200)).toContain(`*2\r\n*2\r\n$${gone.length}\r\n${gone}\r\n*-1\r\n`);
     expect(keysOf(again)).toEqual(['b']);
+    const run = connect(cluster);
+    const [, [claimed], deleted] = run(`XAUTOCLAIM ${FEED} g b 0 0 JUSTID`);
+    expect(deleted).toEqual([gone]);
+    expect(run(`XPENDING ${FEED} g`)).toEqual([1, claimed, claimed, [['b', '1']]]);
   });
 
   it.each([
@@ -474,6 +479,87 @@ describe('consumer groups', () => {
     const replies = waiting.map((socket) => socket.take());
     expect(replies.filter((reply) => reply.startsWith('-'))).toEqual([]);
     expect(replies.flatMap(keysOf).toSorted()).toEqual(keys.toSorted());
+  });
+
+  it('list their pending changes and consumers', () => {
+    const cluster = withGroup();
+    const run = connect(cluster);
+    expect(run(`XPENDING ${FEED} g`)).toEqual([0, null, null, null]);
+    expect(run(read('b', '0'))).toEqual([[FEED, []]]);
+    const ids = ['b', 'a'].flatMap((consumer) => changesOf(run(read(consumer))[0][1]).map(({ id }) => id));
+    cluster.advance(5_000);
+    run(read('a', ids[2]), `XGROUP CREATE ${FEED} idle $`, `XREADGROUP GROUP idle c STREAMS ${FEED} >`);
+    expect(run(`XPENDING ${FEED} g`)).toEqual([
+      4,
+      ids[0],
+      ids[3],
+      [
+        ['a', '2'],
+        ['b', '2'],
+      ],
+    ]);
+    const rows = (filter: string): unknown[] =>
+      run(`XPENDING ${FEED} g ${filter}`).map(([id, name, , count]) => [id, name, count]);
+    expect(rows('- + 10 a')).toEqual([
+      [ids[2], 'a', 1],
+      [ids[3], 'a', 2],
+    ]);
+    expect(rows(`IDLE 4000 (${ids[0]} + 10`)).toEqual([
+      [ids[1], 'b', 1],
+      [ids[2], 'a', 1],
+    ]);
+    expect(rows('- + 1')).toEqual([[ids[0], 'b', 1]]);
+    const described = (command: string): unknown[] => changesOf(run(command).map((fields) => ['', fields]));
+    expect(described(`XINFO GROUPS ${FEED}`)).toMatchObject([
+      { name: 'g', consumers: 2, pending: 4, 'last-delivered-id': ids[3], lag: null },
+      { name: 'idle', consumers: 1, pending: 0 },
+    ]);
+    expect([1, 2].map(() => run(`XGROUP CREATECONSUMER ${FEED} g c`))).toEqual([1, 0]);
+    expect(run(`XGROUP DELCONSUMER ${FEED} g b`)).toBe(2);
+    expect(described(`XINFO CONSUMERS ${FEED} g`)).toMatchObject([
+      { name: 'a', pending: 2 },
+      { name: 'c', inactive: -1 },
+    ]);
+    for (const command of [
+      'XPENDING @ none',
+      'XCLAIM @ none a 0 1-1',
+      'XAUTOCLAIM @ none a 0 0',
+      'XINFO CONSUMERS @ none',
+    ])
+      expect(run(command.replace('@', FEED))).toMatch(/^-NOGROUP /);
+    expect(run(`XAUTOCLAIM ${FEED} g a soon 0`)).toMatch(/^-ERR Invalid min-idle-time/);
+  });
+
+  it('let one consumer take over each idle change of a dead one', () => {
+    const cluster = withGroup();
+    const run = connect(cluster);
+    const [[, entries]] = run(`XREADGROUP GROUP g dead STREAMS ${FEED} >`);
+    const ids = entries.map(([id]) => id);
+    expect(run(`XAUTOCLAIM ${FEED} g a 5000 0`)).toEqual(['0-0', [], []]);
+    cluster.advance(5_000);
+    expect(run(`XAUTOCLAIM ${FEED} g a 5000 0 COUNT 2`)).toEqual([ids[2], entries.slice(0, 2), []]);
+    expect(run(`XCLAIM ${FEED} g b 5000 ${ids[0]} ${ids[2]} ${ids[2]} 1-1`)).toEqual([entries[2]]);
+    const rivals = ['c', 'd'].map((consumer) => {
+      const { post, socket } = cluster.client();
+      post(`XAUTOCLAIM ${FEED} g ${consumer} 5000 ${ids[2]} JUSTID`);
+      return socket;
+    });
+    cluster.advance(100);
+    expect(rivals.flatMap((socket) => idsOf(socket.take()))).toEqual(ids.slice(3));
+    expect(run(`XPENDING ${FEED} g - + 10`).map(([, , , count]) => count)).toEqual([2, 2, 2, 1, 1]);
+    expect(run(`XACK ${FEED} g ${ids.join(' ')}`)).toBe(5);
+    expect(run(`XCLAIM ${FEED} g a 0 ${ids[0]} ${ids[1]}0 RETRYCOUNT 7 IDLE 60000 FORCE JUSTID`)).toEqual([ids[0]]);
+    expect(run(`XPENDING ${FEED} g IDLE 60000 - + 10`)).toEqual([[ids[0], 'a', expect.any(Number), 7]]);
+  });
+
+  it('take over the pending changes that release 0.7.0 has stored', () => {
+    const cluster = withGroup();
+    const run = connect(cluster);
+    const [entry] = run(`XRANGE ${FEED} - +`);
+    const stored = JSON.stringify({ last: entry[0], pending: [[entry[0], 'old']] });
+    expect(connect(cluster)('SELECT __groups__', ['SET', '0:g', stored])).toBe('OK');
+    expect(run(`XPENDING ${FEED} g`)).toEqual([1, entry[0], entry[0], [['old', '1']]]);
+    expect(run(`XAUTOCLAIM ${FEED} g a 1 0`)).toEqual(['0-0', [entry], []]);
   });
 
   it('are created only once, and can be destroyed', () => {

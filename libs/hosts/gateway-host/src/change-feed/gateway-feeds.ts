@@ -32,7 +32,7 @@ export class GatewayFeeds {
     this.replays = new ChangeFeeds({ nodeClient: new NodeClient(parts, true), clock, timers });
     const read = (request: FeedRequest): Task<FeedOutcome> =>
       waitFor((done) => this.feeds.read(request, localTraces.keep(done)));
-    this.groups = new ConsumerGroups(new GroupEntries(parts), read, () => clock.monotonicMs());
+    this.groups = new ConsumerGroups(new GroupEntries(parts), read, clock);
   }
 
   /** Reads changes. Calls back once; a blocking request can take much longer than the request timeout. */

@@ -2,12 +2,11 @@
  * Stores consumer groups as entries of a dedicated store, so that they outlive any gateway and are usable at all of
  * them. A state is written by compare-and-set: if two consumers take the same changes, one of them has to read again.
  */
-import { accepted } from '#libs/commands';
+import { accepted, type GroupState, groupText, parseGroup } from '#libs/commands';
 import { type ChangeOutcome, GROUP_STORE, requestedFactor, storeFromPreset } from '#libs/control/cluster';
 import { type Task, utf8Text, waitFor } from '#libs/foundation/kernel';
 import { RespError, type RespValue } from '#libs/protocol/resp';
 import type { ChangeCluster, GatewayBase } from '../context/gateway-base.js';
-import { type GroupState, groupText, parseGroup } from './group-state.js';
 
 export interface GroupEntryPorts extends GatewayBase {
   /** Runs a command in a store. */
@@ -54,6 +53,12 @@ export class GroupEntries {
     );
     if (value instanceof RespError && value.code !== 'PRECONDITION') throw value;
     return !(value instanceof RespError);
+  }
+
+  /** The prefix must have no special characters of a glob. */
+  *keysWith(prefix: string): Task<string[]> {
+    const keys = this.hasStore ? accepted(yield* this.run('KEYS', `${prefix}*`)) : [];
+    return (keys as readonly RespValue[]).map(textOf);
   }
 
   *remove(key: string): Task<number> {

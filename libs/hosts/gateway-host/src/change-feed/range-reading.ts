@@ -1,6 +1,7 @@
 /** Reads one range of a store's changes in rounds, until it has enough or has caught up. */
 import { type ChangeId, ChangeReader, compareIds, FIRST_ID, type MergedChanges } from '#libs/data/change-feed';
 import type { FeedPart, FeedRange } from '#libs/commands';
+import { feedSwitchMsOf } from '#libs/control/cluster';
 import { ByteWriter } from '#libs/foundation/kernel';
 import type { Clock, Timers } from '#libs/foundation/ports';
 import type { NodeClient } from './node-client.js';
@@ -46,7 +47,10 @@ export function readRange(
 ): void {
   const found = new ByteWriter();
   const reader = new ChangeReader();
-  const wantedMs = Math.min(Math.floor(clock.wallMs()), until?.ms ?? Infinity);
+  const nowMs = Math.floor(clock.wallMs());
+  // The first changes are dated in the millisecond after a feed's start, which can be ahead of the clock.
+  const latestMs = Math.max(nowMs, Math.min(feedSwitchMsOf(store) + 2, nowMs + SETTLE_MS));
+  const wantedMs = Math.min(latestMs, until?.ms ?? Infinity);
   /**
    * True if the whole range is in the past. An empty round then means that the nodes are still searching, so it must
    * not end the read.

@@ -1,9 +1,14 @@
 /** Resolves a conflict with another node's change on the primary, and records the result as ordinary events. */
 import { type EntryContent, type KeyChange, settle, settleWrites, type SideOfKey } from '#libs/durability/conflicts';
 import { ABSENT, encodeEntryBody, type EntryRef, EntryView, type ValueType } from '#libs/data/engine';
-import { type ChangeOrigin, type EventBatch, joinCommandRecords, writeChangeOrigin } from '#libs/data/events';
+import {
+  type ChangeOrigin,
+  type EventBatch,
+  joinCommandRecords,
+  type OldValue,
+  writeChangeOrigin,
+} from '#libs/data/events';
 import { ByteWriter } from '#libs/foundation/kernel';
-import type { OldValue } from '../stores/change-notes.js';
 import type { NodeStores } from '../node/node-stores.js';
 import type { SettledOutcome } from '../stats/store-statistics.js';
 import type { StoreShards } from '../stores/store-shards.js';

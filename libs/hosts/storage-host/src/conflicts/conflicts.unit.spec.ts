@@ -1,11 +1,6 @@
 /** Primaries that are cut off or killed while accepting writes at ONE, and rejoin under a new primary. */
-import {
-  ChangeExtractor,
-  ChangeReader,
-  FEED_LEVELS,
-  readableChange,
-  type ReadableChange,
-} from '#libs/data/change-feed';
+import { readableChange, type ReadableChange } from '#libs/commands';
+import { ChangeExtractor, ChangeReader, FEED_LEVELS } from '#libs/data/change-feed';
 import { decodeEventNotice, type TableStore } from '#libs/control/cluster';
 import { ABSENT, EntryView } from '#libs/data/engine';
 import { joinRecords } from '#libs/data/events';

@@ -93,7 +93,7 @@ export class CollectionWriter {
   /** `isOpen` means that nothing has changed since the command read the entry into {@link old}. */
   private edit(mutation: KeyMutation, ref: EntryRef, isOpen: boolean): boolean {
     const { old } = this;
-    const { engine, ttlRules, describer } = this.scope.store;
+    const { engine, ttlRules, describer, isFollowed, hasCompleteFeed } = this.scope.store;
     const { collections } = engine;
     const { editor } = collections;
     const isContinued = ref !== ABSENT && !mutation.isReplacing;
@@ -105,7 +105,8 @@ export class CollectionWriter {
     const isInPlace = this.follows !== REPLACES_KEY;
 
     const { buffer: operations, length } = mutation.operations.out;
-    this.isDescribed = describer !== undefined && isContinued && describer.begin(old, mutation.operations.out);
+    this.isDescribed =
+      (isFollowed || hasCompleteFeed) && isContinued && describer.begin(old, mutation.operations.out, mutation.edits);
     const mayRepack = mutation.operations.hasRemoval && !mutation.staysLarge && !engine.isFull(this.partition);
     // The entry may be changed before it is stored only if that cannot fail, so its expiry and form must be settled.
     if (isContinued && !ttlRules.needCreation && (isInPlace || !mutation.staysLarge))
@@ -113,7 +114,7 @@ export class CollectionWriter {
     else editor.begin(old.buffer, old.valueOffset, old.valueLength, mayRepack);
     engine.expiringHashes.track(this.partition, old.buffer, old, -1);
     // A description may have searched the collection since the command did.
-    const mayResume = isOpen && !this.isDescribed;
+    const mayResume = isOpen && !(this.isDescribed && describer.hasContext);
     const appliedBytes = editor.apply(collections.dataTypeOf(mutation.type), operations, 0, length, mayResume);
     engine.expiringHashes.track(this.partition, old.buffer, old, 1);
     const isWhole = appliedBytes === length;
@@ -160,7 +161,9 @@ export class CollectionWriter {
     const { keyIndex } = mutation;
     const { isLarge } = editor;
     const expiresAtMs = this.expiryOf(mutation);
-    const oldValue = store.isNoted ? this.remover.notes.valueOf(store, ref) : undefined;
+    // A feed has no use for the previous type of a collection that continues.
+    const needsOldValue = store.isMerged || (store.isNoted && old.valueLength === 0);
+    const oldValue = needsOldValue ? this.remover.notes.valueOf(store, ref) : undefined;
     const sequence = store.nextSequence(partition);
     const kind = isLarge ? EVENT_KINDS.elementsChanged : EVENT_KINDS.entrySet;
     const isUnwatched = !mutation.isWatched && ref !== ABSENT;
@@ -182,9 +185,9 @@ export class CollectionWriter {
     }
     batch.end();
     const description = this.isDescribed
-      ? store.describer?.end(mutation.operations.out.buffer, appliedBytes, isLarge)
+      ? store.describer.end(mutation.operations.out.buffer, appliedBytes, isLarge)
       : undefined;
-    if (description !== undefined) this.remover.notes.addDescription(store, partition, description);
+    if (description !== undefined) this.remover.notes.addDescription(store, partition, mutation.type, description);
     else if (store.isNoted) this.remover.notes.add(store, partition, oldValue);
     if (ref === ABSENT && store.definition.timestamps) this.creationTimes.recordIfNew(partition, keyIndex, database);
     store.statistics.sets++;

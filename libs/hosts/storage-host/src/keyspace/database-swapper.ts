@@ -226,5 +226,6 @@ export class DatabaseSwapper {
     // Replay gives the entry the version of its last unit.
     const ref = engine.find(partition, database, body, keyOffset, keyLength);
     engine.applyExpiry(partition, ref, store.sequenceIn(partition) & 0xffff, expiresAtMs);
+    this.parts.remover.notes.addCopy(store, partition, database, body.subarray(keyOffset, keyOffset + keyLength));
   }
 }

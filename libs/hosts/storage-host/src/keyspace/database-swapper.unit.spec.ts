@@ -1,4 +1,5 @@
-import { ChangeExtractor, ChangeReader, FEED_LEVELS, readableChange } from '#libs/data/change-feed';
+import { readableChange } from '#libs/commands';
+import { ChangeExtractor, ChangeReader, FEED_LEVELS } from '#libs/data/change-feed';
 import { ByteWriter } from '#libs/foundation/kernel';
 import { HistoryRig, NIL, text } from '../history/history-rig.support.spec.js';
 import { entries, tieredStore, TierRig } from '../tier/tier-rig.support.spec.js';

@@ -31,6 +31,7 @@ export class KeyMutation implements Mutation {
   hint: number = KEEP_HINT;
   /** Whether the mutation removes expired fields, which no client has asked for. */
   isExpiry = false;
+  edits: ByteWriter | undefined = undefined;
   added = 0;
   removed = 0;
   replaced = 0;
@@ -52,6 +53,7 @@ export class KeyMutation implements Mutation {
     this.isIncidental = false;
     this.hint = KEEP_HINT;
     this.isExpiry = false;
+    this.edits = undefined;
     this.isNamed = false;
     this.nameCount = 0;
     this.added = 0;

@@ -1,4 +1,4 @@
-import { ABSENT, type EntryRef, type RemovalCause } from '#libs/commands';
+import { ABSENT, argumentBytes, type EntryRef, type RemovalCause } from '#libs/commands';
 import { encodeEntryBody, EntryView, isCollectionRoot, VALUE_TYPE, type ValueType } from '#libs/data/engine';
 import { EVENT_KINDS, type EventBatch } from '#libs/data/events';
 import { ALL_DATABASES, BOUNDS } from '#libs/foundation/kernel';
@@ -166,6 +166,7 @@ export class KeyWriter {
     scope.beforeChange(target.partition, targetDatabase, targetIndex);
     const [outcome, bytes] = largeCopier.copy(store, { source, target, isMove }, nowMs);
     if (outcome !== 'made') return this.admission.refuse(outcome, bytes, targetIndex);
+    this.remover.notes.addCopy(store, target.partition, targetDatabase, argumentBytes(request, targetIndex));
     this.admission.hasChanged = true;
     store.statistics.sets++;
     return true;

@@ -201,6 +201,16 @@ export class StorageKeyspace implements Keyspace {
     return this.scope.store.definition.placement;
   }
 
+  hasCompleteFeed(): boolean {
+    return this.scope.store.hasCompleteFeed;
+  }
+
+  logPositionOf(keyIndex: number): ReturnType<Keyspace['logPositionOf']> {
+    const { store } = this.scope;
+    const partition = this.scope.partitionOf(keyIndex);
+    return [partition, store.logEpochIn(partition), store.sequenceIn(partition)];
+  }
+
   partitionCount(): number {
     return this.scope.ownership.partitionCount;
   }

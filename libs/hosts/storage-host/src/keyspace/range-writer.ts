@@ -4,7 +4,7 @@
  */
 import { ABSENT, type EntryRef, KEEP_TTL, NO_EXPIRY } from '#libs/commands';
 import { MAX_CHANGE_VALUE_BYTES } from '#libs/data/change-feed';
-import { EntryView } from '#libs/data/engine';
+import { EntryView, VALUE_TYPE } from '#libs/data/engine';
 import { bodyWithRange, EVENT_KINDS, type RangeChange, writeRangeChange } from '#libs/data/events';
 import { BOUNDS } from '#libs/foundation/kernel';
 import type { AwaitableMemory } from '../memory/memory-waiters.js';
@@ -134,7 +134,7 @@ export class RangeWriter {
     events.end();
     if (store.isNoted) {
       const needsOldValue = store.isMerged || store.definition.changes === 'values';
-      remover.notes.add(store, partition, needsOldValue ? 'left out' : undefined);
+      remover.notes.add(store, partition, needsOldValue ? VALUE_TYPE.STRING : undefined);
     }
     store.statistics.sets++;
     admission.hasChanged = true;

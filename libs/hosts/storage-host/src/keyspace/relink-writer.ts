@@ -2,6 +2,7 @@
 import { argumentBytes, type EntryRef } from '#libs/commands';
 import { encodeEntryBody, EntryHeader, isCollectionRoot, parseEntryBody, type ValueType } from '#libs/data/engine';
 import { encodeRelinkSource, type EventBatch } from '#libs/data/events';
+import type { ChangeNotes } from '../stores/change-notes.js';
 import { relink } from '../types/relinker.js';
 import { CreationTimes } from './creation-times.js';
 import type { KeyWriterParts } from './key-writer.js';
@@ -12,13 +13,15 @@ export class RelinkWriter {
   private readonly scope: OperationScope;
   private readonly admission: WriteAdmission;
   private readonly batch: EventBatch;
+  private readonly notes: ChangeNotes;
   private readonly creationTimes: CreationTimes;
   private readonly header = new EntryHeader();
 
-  constructor({ scope, admission, events }: KeyWriterParts) {
+  constructor({ scope, admission, events, remover }: KeyWriterParts) {
     this.scope = scope;
     this.admission = admission;
     this.batch = events;
+    this.notes = remover.notes;
     this.creationTimes = new CreationTimes(scope, events);
   }
 
@@ -73,6 +76,7 @@ export class RelinkWriter {
       return admission.refuse('none', length, targetIndex);
     }
     batch.end();
+    this.notes.addCopy(store, partition, targetDatabase, key);
     admission.hasChanged = true;
     store.statistics.sets++;
     // Renaming a key does not extend its maximum TTL.

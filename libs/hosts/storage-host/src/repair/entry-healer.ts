@@ -52,6 +52,7 @@ export class EntryHealer {
       return this.put(store, partition, buffer.slice(bodyOffset, bodyOffset + bodyLength));
     }
     this.signed(store, () => logUnits(this.stores.events, store, partition, entry));
+    this.stores.remover.notes.addCopy(store, partition, database, key);
     return true;
   }
 

@@ -1,16 +1,13 @@
 import { MAX_CHANGE_VALUE_BYTES } from '#libs/data/change-feed';
 import { ABSENT, type EntryRef, EntryView, VALUE_TYPE } from '#libs/data/engine';
-import { type EventBatch, writeChangeNote } from '#libs/data/events';
+import { type EventBatch, type OldValue, writeChangeNote } from '#libs/data/events';
 import { contentOf, type KeyChange } from '#libs/durability/conflicts';
 import type { ByteWriter } from '#libs/foundation/kernel';
 import type { StoreShards } from './store-shards.js';
 
-/** An entry's previous value, or `left out` if that is too long or not a string. */
-export type OldValue = Uint8Array | 'left out' | undefined;
-
 /**
  * Adds notes to events with information that would otherwise be lost: an entry's previous value, if the store's feed
- * has values or it merges conflicts, and the trace id of a sampled operation.
+ * has values or it merges conflicts, the description of a change to a collection, and the trace id of a sampled operation.
  */
 export class ChangeNotes {
   /** The trace id of the operation that is being executed, if it has one. */
@@ -25,7 +22,7 @@ export class ChangeNotes {
     const { entry } = this;
     store.engine.read(ref, entry);
     const { type, buffer, valueOffset, valueLength } = entry;
-    if (type !== VALUE_TYPE.STRING || valueLength > MAX_CHANGE_VALUE_BYTES) return 'left out';
+    if (type !== VALUE_TYPE.STRING || valueLength > MAX_CHANGE_VALUE_BYTES) return type;
     return buffer.slice(valueOffset, valueOffset + valueLength);
   }
 
@@ -35,7 +32,7 @@ export class ChangeNotes {
     const content = contentOf(change, undefined);
     if (content === undefined) return undefined;
     return content.type !== VALUE_TYPE.STRING || content.value.length > MAX_CHANGE_VALUE_BYTES
-      ? 'left out'
+      ? content.type
       : content.value;
   }
 
@@ -43,14 +40,21 @@ export class ChangeNotes {
   add(store: StoreShards, partition: number, old: OldValue): void {
     const { trace, batch } = this;
     if (trace === undefined && old === undefined && !store.isMerged) return;
-    const isLeftOut = old === 'left out';
-    const value = isLeftOut ? undefined : old;
-    writeChangeNote(batch, store.definition.id, partition, store.nextSequence(partition), trace, value, isLeftOut);
+    writeChangeNote(batch, store.definition.id, partition, store.nextSequence(partition), trace, old);
   }
 
-  /** Like {@link add}, for a change to an existing collection. */
-  addDescription(store: StoreShards, partition: number, description: ByteWriter): void {
+  /** Like {@link add}, for a change to a collection of this type. */
+  addDescription(store: StoreShards, partition: number, type: number, description: ByteWriter): void {
     const sequence = store.nextSequence(partition);
-    writeChangeNote(this.batch, store.definition.id, partition, sequence, this.trace, undefined, true, description);
+    writeChangeNote(this.batch, store.definition.id, partition, sequence, this.trace, type, description);
+  }
+
+  /** Call this directly after the units or the relink of a large collection, from which a feed cannot read its elements. */
+  addCopy(store: StoreShards, partition: number, database: number, key: Uint8Array): void {
+    if (!store.hasCompleteFeed) return;
+    const { entry } = this;
+    store.engine.read(store.engine.find(partition, database, key, 0, key.length), entry);
+    const description = store.describer.ofCopy(entry);
+    if (description !== undefined) this.addDescription(store, partition, entry.type, description);
   }
 }

@@ -119,14 +119,14 @@ export class EntryRemover {
 
   /** Removes an entry whose value is on disk. */
   removeFromDisk(store: StoreShards, tier: StoreTier, partition: number, ref: EntryRef, cause: RemovalCause): void {
-    tier.keys.read(ref, this.entry);
-    const { database, buffer, keyOffset, keyLength } = this.entry;
+    store.read(-ref, this.entry);
+    const { database, type, buffer, keyOffset, keyLength } = this.entry;
     store.notifyObservers(partition, database, buffer, keyOffset, keyLength);
     if (this.isReadingLog) this.unrecorded++;
     else {
       const sequence = store.nextSequence(partition);
       this.batch.entryRemoved(store.definition.id, partition, sequence, cause, database, buffer, keyOffset, keyLength);
-      const before = store.definition.changes === 'values' || store.isMerged ? 'left out' : undefined;
+      const before = store.definition.changes === 'values' || store.isMerged ? type : undefined;
       if (store.isNoted) this.notes.add(store, partition, before);
     }
     tier.forget(partition, ref);

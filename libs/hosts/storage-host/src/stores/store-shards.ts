@@ -12,7 +12,7 @@ import { type EventBatch, type KeptReplyHead, writeKeptReply } from '#libs/data/
 import { groupOf, GroupPositions } from '#libs/durability/replication';
 import { ALL_DATABASES, partitionShift, slotOfKey, type SlotPrefixes } from '#libs/foundation/kernel';
 import { CONSISTENCY, type Consistency } from '#libs/protocol/wire';
-import type { ChangeDescriber } from './change-describer.js';
+import { ChangeDescriber } from './change-describer.js';
 import type { ChangeObserver } from './change-observer.js';
 import { FilteredEngine } from './filtered-engine.js';
 import { KeptReplies } from './kept-replies.js';
@@ -75,8 +75,11 @@ export class StoreShards {
   readonly heldPartitions: Uint8Array;
   /** Whether change notes follow events. Change feeds and conflict merging need them. */
   isNoted: boolean;
-  /** Set while a client reads the store's replay feed. */
-  describer: ChangeDescriber | undefined = undefined;
+  /** Whether a client reads the store's replay feed. */
+  isFollowed = false;
+  /** Whether the store has a feed of values, and the feature level allows all that it needs in the log. */
+  hasCompleteFeed = false;
+  readonly describer: ChangeDescriber;
   /** Whether conflicts are merged. A note then also records that a key had no previous entry. */
   isMerged: boolean;
   /** The replication factor in effect. Only a raise changes it. */
@@ -123,6 +126,7 @@ export class StoreShards {
     });
     this.tier = definition.engine === 'tiered' && disk !== undefined ? new StoreTier(this, hashSeed, disk) : undefined;
     this.entries = new FilteredEngine(this.engine);
+    this.describer = new ChangeDescriber(this.engine.collections);
     this.factor = definition.replicas;
     this.prefixes = slotPrefixesOf(definition);
     this.partitionShift = partitionShift(partitionCount);

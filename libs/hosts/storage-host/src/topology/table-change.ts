@@ -3,6 +3,7 @@ import {
   type ClusterTable,
   isPlannedChange,
   isReachable,
+  isUsed,
   lastRaise,
   NO_NODE,
   type RoutingTable,
@@ -135,11 +136,10 @@ export function applyStores(table: ClusterTable, nodeStores: NodeStores): void {
   }
   for (const definition of table.stores) {
     const known = stores.get(definition.id);
-    if (known !== undefined) {
-      nodeStores.redefine(known, definition);
-      continue;
-    }
-    nodeStores.add(definition, table.hashSeed);
+    if (known === undefined) nodeStores.add(definition, table.hashSeed);
+    else nodeStores.redefine(known, definition);
+    stores.get(definition.id)!.hasCompleteFeed =
+      definition.changes === 'values' && isUsed('completeFeeds', table.featureLevel);
   }
 }
 

@@ -1,5 +1,6 @@
 /** Collections in the change feed and the history. */
-import { ChangeExtractor, ChangeReader, FEED_LEVELS, readableChange } from '#libs/data/change-feed';
+import { readableChange } from '#libs/commands';
+import { ChangeExtractor, ChangeReader, FEED_LEVELS } from '#libs/data/change-feed';
 import { ByteWriter } from '#libs/foundation/kernel';
 import { StorageBench } from '../storage-bench.support.spec.js';
 import { HistoryRig } from '../history/history-rig.support.spec.js';

@@ -1,8 +1,8 @@
 /** Streams a store's changes as server-sent events, for EventSource in browsers and `curl -N`. */
 import { Controller, Get, Inject, Param, Query, Req, Res } from '@nestjs/common';
-import { type ChangeId, ChangeReader, idText, parseId, readableChange } from '#libs/data/change-feed';
+import { type ChangeId, ChangeReader, idText, parseId } from '#libs/data/change-feed';
 import type { TableStore } from '#libs/control/cluster';
-import type { FeedOutcome } from '#libs/commands';
+import { type FeedOutcome, readableChange } from '#libs/commands';
 import { authorize, forbidden } from '../access/authorize.js';
 import { feedCommand } from '../access/route-commands.js';
 import { CommandRunner } from '../commands/command-runner.js';

@@ -69,6 +69,8 @@ export class ChangePlanner {
       case 'foreign':
         return commands.ofSkipped(subject, replay.typeName);
       case 'renamed':
+        // The target may not have been given a value of a module's type.
+        if (replay.isModule) return undefined;
         if (!this.canRename({ ...subject, database: replay.database, key: replay.key }, subject)) return undefined;
         return [['RENAME', replay.key, subject.key], commands.ofExpiry(subject, expiresAtMs)];
       case 'unknown':

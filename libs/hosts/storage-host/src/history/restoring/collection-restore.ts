@@ -7,7 +7,6 @@ import {
   ABSENT,
   beginEntryBody,
   type CollectionCursor,
-  type ElementView,
   EntryView,
   isCollectionRoot,
   OperationWriter,
@@ -28,6 +27,7 @@ import { ByteWriter, equalBytes, NO_BYTES } from '#libs/foundation/kernel';
 import type { Rng } from '#libs/foundation/ports';
 import { EventApplier } from '../../keyspace/event-applier.js';
 import type { NodeStores } from '../../node/node-stores.js';
+import { putElement } from '../../stores/change-describer.js';
 import type { StoreShards } from '../../stores/store-shards.js';
 import { editMemoryBytes } from '../../types/edit-memory.js';
 
@@ -96,8 +96,8 @@ export class CollectionRestore {
       const [skipsThen, skipsNow] = [hasThen && this.isExpired(then, site), hasNow && this.isExpired(now, site)];
       if (!skipsThen && !skipsNow) {
         if (hasThen !== hasNow) return 'different';
-        put(a, past.type, then.element);
-        put(b, past.type, now.element);
+        putElement(a, past.type, then.element);
+        putElement(b, past.type, now.element);
       }
       if (skipsThen || !skipsNow) [hasThen, ranks.past] = [then.forward(), ranks.past + 1];
       if (skipsNow || !skipsThen) [hasNow, ranks.present] = [now.forward(), ranks.present + 1];
@@ -140,7 +140,7 @@ export class CollectionRestore {
     const cursor = collections.cursor();
     let isMore = cursor.open(slot, this.copied);
     for (let i = 0; isMore && i < limits.elements && operations.out.length < limits.bytes; i++, this.copied++) {
-      if (!this.isExpired(cursor, site)) put(operations, type, cursor.element);
+      if (!this.isExpired(cursor, site)) putElement(operations, type, cursor.element);
       isMore = cursor.forward();
     }
     return operations;
@@ -212,7 +212,8 @@ export class CollectionRestore {
         store.returnSequence(partition);
       }
     }
-    if (isApplied && store.isNoted) remover.notes.add(store, partition, old);
+    if (isApplied && kind === 'relink' && store.hasCompleteFeed) remover.notes.addCopy(store, partition, database, key);
+    else if (isApplied && store.isNoted) remover.notes.add(store, partition, old);
     return isApplied;
   }
 
@@ -257,20 +258,4 @@ export class CollectionRestore {
   private isExpired({ element: { score } }: CollectionCursor, { nowMs }: RestoreSite): boolean {
     return this.past.type === VALUE_TYPE.HASH && score !== 0 && score <= nowMs;
   }
-}
-
-/** Appends the operation that adds an element, with only the fields that its type has. */
-function put(operations: OperationWriter, type: number, element: ElementView): void {
-  const keyLength = type === VALUE_TYPE.LIST ? 0 : element.keyLength;
-  const valueLength = type === VALUE_TYPE.SET || type === VALUE_TYPE.ZSET ? 0 : element.valueLength;
-  const score = type === VALUE_TYPE.HASH || type === VALUE_TYPE.ZSET ? element.score : 0;
-  operations.put(
-    element.keyBuffer,
-    element.keyOffset,
-    keyLength,
-    element.valueBuffer,
-    element.valueOffset,
-    valueLength,
-    score,
-  );
 }

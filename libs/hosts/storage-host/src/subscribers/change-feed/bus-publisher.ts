@@ -1,4 +1,5 @@
-import { type ChangeId, changeLine, ChangeReader } from '#libs/data/change-feed';
+import { changeLine } from '#libs/commands';
+import { type ChangeId, ChangeReader } from '#libs/data/change-feed';
 import type { Bus } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
 import type { ChangeSink } from './group-outlet.js';

@@ -1,10 +1,12 @@
 /** Publishes the committed changes of replicated stores to the bus, for each partition that this node leads. */
-import { ChangeExtractor, FEED_LEVELS, FIRST_ID, lastIdIn } from '#libs/data/change-feed';
+import { ChangeExtractor, FEED_LEVELS, feedStartOf, FIRST_ID, lastIdIn, laterId } from '#libs/data/change-feed';
 import type { TableStore } from '#libs/control/cluster';
 import type { Timers } from '#libs/foundation/ports';
 import { partitionOf } from '#libs/durability/replication';
 import { type ChangeSink, GroupOutlet } from './group-outlet.js';
 import type { LedGroups } from './led-groups.js';
+
+const FEED_FIELDS = ['changes', 'changesAfterMs', 'valuesAfterMs', 'replicas'] as const;
 
 export interface CommittedOutletsParts {
   readonly groups: LedGroups;
@@ -33,7 +35,7 @@ export class CommittedOutlets {
     const wanted = new Map(stores.map((store) => [store.id, store]));
     for (const [id, { store, open }] of this.stores) {
       const next = wanted.get(id);
-      if (next?.changes === store.changes && next.replicas === store.replicas) continue;
+      if (next !== undefined && FEED_FIELDS.every((field) => next[field] === store[field])) continue;
       for (const { outlet } of open.values()) outlet.stop();
       this.stores.delete(id);
     }
@@ -71,7 +73,8 @@ export class CommittedOutlets {
 
   private adjust({ store, extractor, open }: StoreOutlets): void {
     const { groups, timers, sinkOf } = this.parts;
-    const from = store.raises === undefined ? FIRST_ID : lastIdIn(store.raises[store.raises.length - 1].atMs);
+    const raised = store.raises === undefined ? FIRST_ID : lastIdIn(store.raises[store.raises.length - 1].atMs);
+    const from = laterId(raised, feedStartOf(store));
     const led = new Set(groups.of(store.replicas));
     for (const [group, { outlet, generation }] of open) {
       if (led.has(group) && groups.generationOf(group) === generation) continue;
@@ -81,7 +84,15 @@ export class CommittedOutlets {
     for (const group of led) {
       if (open.has(group)) continue;
       const sink = sinkOf(store, partitionOf(group));
-      const outlet = new GroupOutlet({ group, groups, extractor, sink, timers, from });
+      const outlet = new GroupOutlet({
+        group,
+        groups,
+        extractor,
+        sink,
+        timers,
+        from,
+        valuesAfterMs: store.valuesAfterMs ?? 0,
+      });
       open.set(group, { outlet, generation: groups.generationOf(group) });
     }
   }

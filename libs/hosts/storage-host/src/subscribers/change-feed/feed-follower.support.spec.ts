@@ -1,4 +1,5 @@
 /** Reads a store's changes from several storage nodes, as gateways do for their clients. */
+import { readableChange, type ReadableChange } from '#libs/commands';
 import {
   type ChangeId,
   ChangeReader,
@@ -8,8 +9,6 @@ import {
   encodeChangesAsked,
   FIRST_ID,
   mergeAnswers,
-  type ReadableChange,
-  readableChange,
 } from '#libs/data/change-feed';
 import { SUBJECTS, type StorageBench } from '../../storage-bench.support.spec.js';
 

@@ -13,7 +13,6 @@ import {
 } from '#libs/data/change-feed';
 import type { EventBatch } from '#libs/data/events';
 import { ByteWriter } from '#libs/foundation/kernel';
-import { ChangeDescriber } from '../../stores/change-describer.js';
 import type { StoreShards } from '../../stores/store-shards.js';
 
 /** Long enough for a client to restart, or for an export to start after an import. */
@@ -59,9 +58,9 @@ export class FollowedStores {
     if (this.all.length === 0) return;
     for (const { shards, askedAtMs } of this.all) {
       const isDropped = this.stores.get(shards.definition.id) !== shards;
-      if (isDropped || nowMs - askedAtMs >= FOLLOW_LEASE_MS) shards.describer = undefined;
+      if (isDropped || nowMs - askedAtMs >= FOLLOW_LEASE_MS) shards.isFollowed = false;
     }
-    this.all = this.all.filter(({ shards }) => shards.describer !== undefined);
+    this.all = this.all.filter(({ shards }) => shards.isFollowed);
   }
 
   onLogged({ writer, length }: EventBatch, wallMs: number, logical: number, ticket: number): void {
@@ -96,7 +95,7 @@ export class FollowedStores {
       startTicket: this.loggedTicket,
       askedAtMs: 0,
     };
-    shards.describer = new ChangeDescriber(engine.collections);
+    shards.isFollowed = true;
     this.all = [...this.all, followed];
     return followed;
   }

@@ -1,5 +1,13 @@
 /** Publishes the changes of one group that this node leads, in order, each as soon as it is committed. */
-import { type ChangeExtractor, type ChangeId, FIRST_ID, LAST_ID, lastIdIn, laterId } from '#libs/data/change-feed';
+import {
+  type ChangeExtractor,
+  type ChangeId,
+  FIRST_ID,
+  hideValuesUpTo,
+  LAST_ID,
+  lastIdIn,
+  laterId,
+} from '#libs/data/change-feed';
 import { ByteWriter } from '#libs/foundation/kernel';
 import type { Timers } from '#libs/foundation/ports';
 import type { TailStart } from '#libs/durability/replication';
@@ -25,8 +33,9 @@ export interface GroupOutletParts {
   readonly extractor: ChangeExtractor;
   readonly sink: ChangeSink;
   readonly timers: Timers;
-  /** The store's changes up to this id were in another group, and have been published. */
+  /** The store's changes up to this id precede its feed, or were published from another group. */
   readonly from: ChangeId;
+  readonly valuesAfterMs: number;
 }
 
 export class GroupOutlet {
@@ -58,6 +67,7 @@ export class GroupOutlet {
       if (!isAvailable) return this.begin();
       const changes = new ByteWriter();
       found.take(after, LAST_ID, Infinity, changes);
+      hideValuesUpTo(changes.written(), this.parts.valuesAfterMs);
       if (changes.length > 0) return this.give(changes.written());
       this.isBusy = false;
       if (!lane.isHeldUp) this.wake();

@@ -1,4 +1,5 @@
-import { ChangeReader, compareIds, FEED_LEVELS, idAtEnd, LAST_SEQUENCE, readableChange } from '#libs/data/change-feed';
+import { readableChange } from '#libs/commands';
+import { ChangeReader, compareIds, FEED_LEVELS, idAtEnd, LAST_SEQUENCE } from '#libs/data/change-feed';
 import { encodeEntryBody, VALUE_TYPE } from '#libs/data/engine';
 import type { EventLog, LogReaderVisitor } from '#libs/durability/event-log';
 import { EVENT_KINDS, EventBatch } from '#libs/data/events';

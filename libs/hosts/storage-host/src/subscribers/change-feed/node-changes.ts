@@ -13,17 +13,19 @@ import {
   ChangeTail,
   compareIds,
   decodeChangesAsked,
+  earlierId,
   encodeChangesAnswer,
   FEED_LEVELS,
-  earlierId,
+  feedStartOf,
   FIRST_ID,
   firstMsAfter,
+  hideValuesUpTo,
   lastIdIn,
   laterId,
   latestId,
   TAIL_BYTES,
 } from '#libs/data/change-feed';
-import { raiseSince, type RoutingTable, type TableStore } from '#libs/control/cluster';
+import { feedSwitchMsOf, raiseSince, type RoutingTable, type TableStore } from '#libs/control/cluster';
 import { EventLogError } from '#libs/durability/event-log';
 import type { EventBatch } from '#libs/data/events';
 import { ByteWriter, DecodeError, NO_BYTES } from '#libs/foundation/kernel';
@@ -235,6 +237,18 @@ export class NodeChanges implements LogFollower {
       return done({ ...this.nothing(after), earlier: [], upTo });
     }
     if (feed === undefined || this.parts.state.isFrozen) return done(this.nothing(after));
+    if (isReplay) return this.readChanges(feed, asked, done);
+    const start = feedStartOf(feed.store);
+    this.readChanges(feed, asked, (answer) => {
+      if (compareIds(after, start) < 0) return done({ ...this.nothing(after), first: laterId(start, answer.first) });
+      hideValuesUpTo(answer.changes, feed.store.valuesAfterMs ?? 0);
+      done(answer);
+    });
+  }
+
+  private readChanges(feed: Feed, asked: ChangesAsked, done: (answer: ChangesAnswer) => void): void {
+    const { committed } = this;
+    const { after, maxBytes } = asked;
     const { store, level } = feed;
     const bounded = { ...asked, level, maxBytes: Math.min(maxBytes, ANSWER_BYTES) };
     const raise = raiseSince(store, firstMsAfter(after));
@@ -322,6 +336,7 @@ export class NodeChanges implements LogFollower {
     const followed = table.stores.filter(({ changes }) => changes !== 'off');
     const copied = followed.filter(({ replicas }) => this.committed !== undefined && replicas > 1);
     const own = followed.filter((store) => !copied.includes(store));
+    for (const store of followed) this.passStartOf(store);
     this.stores = new Map(followed.map((store) => [store.id, store]));
     this.committed?.follow(copied);
     this.publishers?.follow(routing, own, copied.length > 0);
@@ -335,6 +350,16 @@ export class NodeChanges implements LogFollower {
     }
     this.extractor ??= new ChangeExtractor(partitionCount, this.levels, (partition) => !this.decided.has(partition));
     this.tail ??= new ChangeTail(TAIL_BYTES, this.now());
+  }
+
+  /** Dates this node's next changes after the start of the feed, which a coordinator's clock has given. */
+  private passStartOf(store: TableStore): void {
+    const { hybridClock, options } = this.parts;
+    const startMs = feedSwitchMsOf(store);
+    const aheadMs = startMs - hybridClock.nowMs();
+    if (aheadMs > options.maxClockSkewMs)
+      this.warn(`the change feed of store '${store.name}' begins only in ${aheadMs} ms, because clocks differ`);
+    else if (aheadMs >= 0) hybridClock.witness(startMs + 1, 0);
   }
 
   private makeCommitted(partitionCount: number): CommittedFeeds | undefined {
@@ -355,9 +380,9 @@ export class NodeChanges implements LogFollower {
     return latestId(wallMs, logical, hybridClock.nowMs());
   }
 
-  private warn(message: string, error: Error): void {
+  private warn(message: string, error?: Error): void {
     const { ports, options } = this.parts;
-    ports.logger.log('WARN', 'STORAGE_ENGINE', message, { nodeId: options.nodeId, error });
+    ports.logger.log('WARN', 'STORAGE_ENGINE', message, { nodeId: options.nodeId, ...(error && { error }) });
   }
 }
 

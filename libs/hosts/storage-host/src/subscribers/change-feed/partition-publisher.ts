@@ -1,9 +1,9 @@
 /**
  * Publishes one partition's changes to its JetStream subject, each once and in order, whichever node published before.
  */
+import { changeLine } from '#libs/commands';
 import {
   type ChangeId,
-  changeLine,
   ChangeReader,
   compareIds,
   earlierId,

@@ -1,9 +1,9 @@
 /** The JSON form of a change, for people and for programs that do not read the binary format. */
-import { ALL_DATABASES, hexText, latin1Text, TRACE_ID_BYTES, utf8Text } from '#libs/foundation/kernel';
-import { idText } from './change-id.js';
-import { CHANGE_FLAGS, type ChangeReader, type TransactionMark } from './change-record.js';
+import { CHANGE_FLAGS, type ChangeReader, idText, type TransactionMark } from '#libs/data/change-feed';
+import { ALL_DATABASES, hexText, TRACE_ID_BYTES } from '#libs/foundation/kernel';
+import { base64Text, type ChangeDetails, detailsOf, exactText } from './change-details.js';
 
-export interface ReadableChange {
+export interface ReadableChange extends ChangeDetails {
   readonly id: string;
   readonly store: string;
   readonly cause: string;
@@ -21,8 +21,6 @@ export interface ReadableChange {
   readonly value_base64?: string;
   readonly old_value?: string;
   readonly old_value_base64?: string;
-  /** Present if a value was omitted because it is too long or not a string. */
-  readonly values_left_out?: true;
   readonly trace_id?: string;
   /** Present if a transaction or script made the change. `ends` marks its last change in the partition. */
   readonly transaction?: TransactionMark;
@@ -44,7 +42,7 @@ export function readableChange(change: ChangeReader, store: string): ReadableCha
     ...(expiresAtMs === 0 ? {} : { expires_at_ms: expiresAtMs }),
     ...((flags & CHANGE_FLAGS.value) === 0 ? {} : textOf('value', buffer, change.valueOffset, change.valueLength)),
     ...((flags & CHANGE_FLAGS.oldValue) === 0 ? {} : textOf('old_value', buffer, change.oldOffset, change.oldLength)),
-    ...((flags & CHANGE_FLAGS.leftOut) === 0 ? {} : { values_left_out: true }),
+    ...detailsOf(change),
     ...(change.hasTrace ? { trace_id: hexText(buffer.subarray(traceOffset, traceOffset + TRACE_ID_BYTES)) } : {}),
     ...(transaction === undefined ? {} : { transaction }),
   };
@@ -52,6 +50,6 @@ export function readableChange(change: ChangeReader, store: string): ReadableCha
 
 function textOf(name: string, buffer: Uint8Array, offset: number, length: number): Record<string, string> {
   const bytes = buffer.subarray(offset, offset + length);
-  const text = utf8Text(bytes);
-  return text.includes('\uFFFD') ? { [`${name}_base64`]: btoa(latin1Text(buffer, offset, length)) } : { [name]: text };
+  const text = exactText(bytes);
+  return text === undefined ? { [`${name}_base64`]: base64Text(bytes) } : { [name]: text };
 }

@@ -1,6 +1,6 @@
+import type { ChangeReader } from '#libs/data/change-feed';
 import { latin1Text, utf8Bytes } from '#libs/foundation/kernel';
 import { type ReadableChange, readableChange } from './change-json.js';
-import type { ChangeReader } from './change-record.js';
 
 /**
  * Encodes a change as one line of JSON with a line feed. Omits the values if the line would exceed `maxBytes`. If it is
@@ -22,7 +22,8 @@ export function changeLine(change: ChangeReader, store: string, maxBytes: number
 
 function withoutValues(change: ReadableChange): ReadableChange {
   const { value: _value, value_base64: _bytes, old_value: _old, old_value_base64: _oldBytes, ...rest } = change;
-  return { ...rest, values_left_out: true };
+  const { commands: _commands, commands_base64: _encoded, ...bare } = rest;
+  return { ...bare, values_left_out: true };
 }
 
 function lineOf(change: ReadableChange): Uint8Array {
