@@ -130,7 +130,19 @@ export async function restoreBackup(gateway: ServiceProcess, path: string, ...fl
 
 export async function expectChecks(gateway: ServiceProcess, checks: readonly Check[]): Promise<void> {
   const actual = await read(gateway, checks);
-  for (const [index, check] of checks.entries()) expect(actual[index]).toEqual(check);
+  for (const [index, check] of checks.entries()) expect(actual[index]).toEqual(withTypesOfChanges(check));
+}
+
+/** Releases up to 0.7.0 recorded the changes of strings without their `type`. Every other field must be as it was. */
+function withTypesOfChanges(check: Check): Check {
+  const { command, reply } = check;
+  if (command[0] !== 'XRANGE' || !command[1].startsWith('__changes__:')) return check;
+  const typed = (reply as unknown as [string, string[]][]).map(([id, fields]) => {
+    const names = fields.filter((_, at) => at % 2 === 0);
+    const last = names.findLastIndex((name) => name === 'value' || name === 'old_value');
+    return [id, last < 0 || names.includes('type') ? fields : fields.toSpliced(2 * last + 2, 0, 'type', 'string')];
+  });
+  return { ...check, reply: typed };
 }
 
 /** Runs the fixture's RESTORE-TO and UNDO commands, if it has any. Its other checks no longer hold afterwards. */
