@@ -130,19 +130,20 @@ export async function restoreBackup(gateway: ServiceProcess, path: string, ...fl
 
 export async function expectChecks(gateway: ServiceProcess, checks: readonly Check[]): Promise<void> {
   const actual = await read(gateway, checks);
-  for (const [index, check] of checks.entries()) expect(actual[index]).toEqual(withTypesOfChanges(check));
+  for (const [index, check] of checks.entries()) expect(asRecorded(actual[index], check)).toEqual(check);
 }
 
-/** Releases up to 0.7.0 recorded the changes of strings without their `type`. Every other field must be as it was. */
-function withTypesOfChanges(check: Check): Check {
-  const { command, reply } = check;
-  if (command[0] !== 'XRANGE' || !command[1].startsWith('__changes__:')) return check;
-  const typed = (reply as unknown as [string, string[]][]).map(([id, fields]) => {
-    const names = fields.filter((_, at) => at % 2 === 0);
-    const last = names.findLastIndex((name) => name === 'value' || name === 'old_value');
-    return [id, last < 0 || names.includes('type') ? fields : fields.toSpliced(2 * last + 2, 0, 'type', 'string')];
-  });
-  return { ...check, reply: typed };
+/** The changes that releases up to 0.7.0 recorded have no `type`, and are marked as left out where they now have commands. */
+function asRecorded(actual: Check, recorded: Check): Check {
+  const { command, reply } = actual;
+  const isFeed = command[0] === 'XRANGE' && command[1].startsWith('__changes__:') && Array.isArray(reply);
+  if (!isFeed || JSON.stringify(recorded.reply).includes('"type"')) return actual;
+  const oldField = (name: string, at: number, fields: string[]): string[] => {
+    if (at % 2 === 1 || name === 'type') return [];
+    return name.startsWith('commands') ? ['values_left_out', '1'] : [name, fields[at + 1]];
+  };
+  const changes = reply as unknown as [string, string[]][];
+  return { ...actual, reply: changes.map(([id, fields]) => [id, fields.flatMap(oldField)]) };
 }
 
 /** Runs the fixture's RESTORE-TO and UNDO commands, if it has any. Its other checks no longer hold afterwards. */
