@@ -188,6 +188,12 @@ for (const program of rotated('peers of import and export', PEERS, { turns: 3 })
           await source.del('document');
           await launch('redis-cli', ['-p', String(port), '--rdb', 'fields.rdb']).result;
           await expectExpiries((await load('fields.rdb')).client);
+          const add = (peer: Redis) => peer.call('XADD', 'once', 'IDMP', 'producer', 'message', '*', 'f', 'v');
+          const id = await add(source);
+          await source.xgroup('CREATE', 'once', 'group', 0);
+          await source.xreadgroup('GROUP', 'group', 'reader', 'STREAMS', 'once', '>');
+          await migrate('once');
+          expect([await add(client), await client.xack('once', 'group', String(id))]).toEqual([id, 1]);
         }
         if (isOld) await expect(migrate('h')).rejects.toThrow('which the target cannot keep');
         else await migrate('h');

@@ -106,6 +106,13 @@ function contentOf(rig: Rig): string[] {
 }
 
 describe('import', () => {
+  it('is warned by the export that a stream lacks its idempotent producers', async () => {
+    const source = new Rig();
+    source.call('XADD plain * f v', 'XADD once IDMP producer message * f v');
+    await runExport(source.job, join(folder, 'producers.rdb'), 'default');
+    expect(source.output).toContain('lacks the idempotent producers and XCFGSET settings of 1 stream.');
+  });
+
   it('loads an export with every type, which loses only the expiries of fields', async () => {
     const [source, target] = [withEveryType(), new Rig()];
     const path = join(folder, 'export.rdb');

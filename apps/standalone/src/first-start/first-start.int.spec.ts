@@ -1,5 +1,5 @@
 // A standalone server in a folder that Redis has left.
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { mock } from 'node:test';
@@ -92,6 +92,27 @@ it('starts empty once a damaged file has been moved away', async () => {
   await expect(serve([], [])).rejects.toThrow('the file ends before this record does');
   rmSync(join(folder, 'dump.rdb'));
   expect(await serve([], ['DBSIZE'])).toEqual([0]);
+});
+
+it('does not replace keys that were written since an import failed', async () => {
+  const [marker, hidden] = [join(folder, 'redis-import.unfinished'), join(folder, 'hidden')];
+  write('dump.rdb', rdbOf({ a: '1' }).subarray(0, -3));
+  await expect(serve([], [])).rejects.toThrow('the file ends');
+  // Earlier releases ignore the marker.
+  renameSync(marker, hidden);
+  expect(await serve([], ['SET a new'])).toEqual(['OK']);
+  renameSync(hidden, marker);
+  write('dump.rdb', rdbOf({ a: '1' }));
+  await expect(serve([], [])).rejects.toThrow('To keep its keys, delete redis-import.unfinished');
+  rmSync(marker);
+  expect(await serve([], ['GET a'])).toEqual(['new']);
+});
+
+it('does not bring back old keys when the log is missing', async () => {
+  write('dump.rdb', rdbOf({ a: '1' }));
+  expect(await serve([], ['DEL a'])).toEqual([1]);
+  rmSync(join(folder, 'events'), { recursive: true });
+  expect(await serve([], ['GET a'])).toEqual([null]);
 });
 
 it('imports at every start without persistence, as Redis does', async () => {

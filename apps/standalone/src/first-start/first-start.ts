@@ -1,16 +1,17 @@
 /**
  * Imports the data that Redis has left in the data folder, before the first client can connect. It does so while the folder has
- * no log of HyperCache. A marker file exists from before that log until the imported keys are durable, so an interrupted import
- * is repeated. Redis's files are only read.
+ * never had a log of HyperCache. A marker file exists from before that log until the imported keys are durable, so an interrupted
+ * import is repeated. Redis's files are only read.
  */
-import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Inject, Injectable } from '@nestjs/common';
 import { syncFolder } from '#libs/adapters/disk-files';
 import { GatewayHost } from '#libs/hosts/gateway-host';
-import { LOG_FOLDER } from '#libs/hosts/storage-host';
+import { LOG_FOLDER, TABLE_FILE } from '#libs/hosts/storage-host';
 import { DEFAULT_REDIS_FILES } from '#libs/server/config';
-import { SERVICE_CONTEXT, type ServiceContext } from '#libs/server/service';
+import { SERVICE_CONTEXT, type ServiceContext, StartError } from '#libs/server/service';
 import { findRedisData, type RedisData } from './redis-data.js';
 
 const MARKER_FILE = 'redis-import.unfinished';
@@ -34,19 +35,42 @@ export class FirstStart {
     if (config.origin.isDiskless === true) return;
     lifecycle.onStart('open-folder', "Redis's files", async () => this.plan());
     lifecycle.onStart('import', "Redis's files", () => this.run());
+    lifecycle.onStop('flush', "Redis's files", async () => {
+      if (this.isPending) this.mark(this.fingerprint());
+    });
     health.addCheck(() => (this.isPending ? "Redis's data is being imported" : undefined));
   }
 
   private plan(): void {
     const { folder, marker } = this;
-    const { origin, persistence } = this.context.config;
+    const { origin } = this.context.config;
     const wasInterrupted = (this.wasInterrupted = existsSync(marker));
-    if (!wasInterrupted && existsSync(join(folder, LOG_FOLDER))) return;
+    // The table also shows an earlier start whose log is missing now. Redis's files are then outdated.
+    const wasUsed = [LOG_FOLDER, TABLE_FILE].some((name) => existsSync(join(folder, name)));
+    if (wasUsed && !wasInterrupted) return;
+    if (wasUsed && !['', this.fingerprint()].includes(readFileSync(marker, 'utf8'))) {
+      throw new StartError(
+        `${folder} has been used since an import of Redis's data failed. To keep its keys, delete ${MARKER_FILE}. ` +
+          "To replace them with Redis's data, empty that file",
+      );
+    }
     this.data = findRedisData(folder, origin.redisFiles ?? DEFAULT_REDIS_FILES);
     this.isPending = wasInterrupted || this.data !== undefined;
-    if (!this.isPending || wasInterrupted || !persistence.enabled) return;
-    writeFileSync(marker, '', { flush: true });
-    syncFolder(folder);
+    if (this.isPending) this.mark('');
+  }
+
+  /** The marker is empty while this process may change the folder. Afterwards it has the folder's fingerprint. */
+  private mark(content: string): void {
+    if (!this.context.config.persistence.enabled) return;
+    writeFileSync(this.marker, content, { flush: true });
+    syncFolder(this.folder);
+  }
+
+  /** Changes with each start, also of a release that ignores the marker, and if another data folder is copied in. */
+  private fingerprint(): string {
+    const table = join(this.folder, TABLE_FILE);
+    const bytes = existsSync(table) ? readFileSync(table) : '';
+    return createHash('sha256').update(bytes).digest('hex');
   }
 
   private async run(): Promise<void> {

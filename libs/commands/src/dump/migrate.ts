@@ -29,7 +29,7 @@ export const migrate = defineGatewayCommand({
   since: '2.6.0',
   summary: 'Moves or copies keys to a Redis, Valkey or HyperCache server.',
   differences:
-    'For a hash with field expiries, and for the streams that DUMP names, it asks the target for its version with `INFO`, and ' +
+    'For a hash with field expiries, a stream with idempotent producers, and the streams that DUMP names, it asks the target for its version with `INFO`, and ' +
     'uses its encoding. Such a hash stays here if the target has no field expiry. ' +
     'It sends one key at a time, while other clients keep running. A key that changes meanwhile is ' +
     'sent again; one that keeps changing stays here, and the reply is `TRYAGAIN`. It has no TLS, and does not run in a ' +

@@ -69,6 +69,8 @@ export const OPCODES = {
 export const WRITTEN_VERSION = 10;
 /** The version of Redis 7.4, the first with field expiry. */
 export const FIELD_EXPIRY_VERSION = 12;
+/** The version of Redis 8.6, the first with idempotent producers. */
+export const PRODUCERS_VERSION = 13;
 /** The latest version of Redis 8. A new version adds types and leaves the existing ones unchanged. */
 const MAX_REDIS_VERSION = 17;
 /** The version of Valkey 9. Earlier releases of Valkey write version 11, like Redis 7.2. */

@@ -10,7 +10,7 @@
  */
 import { equalBytes, latin1Bytes } from '#libs/foundation/kernel';
 import { crc64 } from './crc64.js';
-import { check, isKnownVersion, RdbError, TYPES, WRITTEN_VERSION } from './format.js';
+import { check, isKnownVersion, PRODUCERS_VERSION, RdbError, TYPES, WRITTEN_VERSION } from './format.js';
 import type { ListpackFormat } from './listpack.js';
 import { readProducers, writeProducers } from './producers.js';
 import { RdbReader, type ReadOptions, TRANSFER_LIMITS } from './rdb-reader.js';
@@ -26,7 +26,7 @@ import {
   hasFieldExpiries,
   writeExpiringHash,
 } from './write-expiring-hash.js';
-import { needsMatchingFormat } from './write-stream.js';
+import { needsMatchingFormat, writeStream } from './write-stream.js';
 import { writeValue } from './write-value.js';
 
 const CHECKSUM_BYTES = 8;
@@ -39,6 +39,7 @@ export interface ServerFormats {
   readonly listpacks: ListpackFormat;
   /** Undefined if the server has no field expiry. */
   readonly fieldExpiries: FieldExpiryFormat | undefined;
+  readonly hasProducers: boolean;
 }
 
 /** Without `formats`, the payload is that of DUMP. */
@@ -49,6 +50,11 @@ export function encodePayload(value: RdbValue, formats?: ServerFormats): Uint8Ar
     return withFooter(out, FIELD_EXPIRY_VERSIONS[formats.fieldExpiries]);
   }
   if (formats !== undefined) out.listpackFormat = formats.listpacks;
+  if (formats?.hasProducers === true && value.type === 'stream' && value.producers !== undefined) {
+    out.u8(TYPES.streamV4);
+    writeStream(out, value, value.producers);
+    return withFooter(out, PRODUCERS_VERSION);
+  }
   writeValue(out, value);
   const times = appendixTimes(value);
   if (times.length > 0) out.bytes(TIMES_MARK);
@@ -67,7 +73,7 @@ export function valueNeedingFormats(payload: Uint8Array): RdbValue | undefined {
   const hasTimes = type === TYPES.hash && skipValue(input, type, WRITTEN_VERSION) && input.remaining > 0;
   if (!hasTimes && type !== TYPES.streamV2) return undefined;
   const value = decodePayload(payload, TRANSFER_LIMITS);
-  return value.type !== 'stream' || needsMatchingFormat(value) ? value : undefined;
+  return value.type !== 'stream' || value.producers !== undefined || needsMatchingFormat(value) ? value : undefined;
 }
 
 /** Returns the payload of FUNCTION DUMP for libraries with this code. */

@@ -1,18 +1,21 @@
-/** Writes a stream in version 2 of its encoding, which read-stream.ts and read-groups.ts describe. */
+/** Writes a stream in version 2 or 4 of its encoding, which read-stream.ts and read-groups.ts describe. */
 import { latin1Bytes } from '#libs/foundation/kernel';
 import type { ByteStrings } from './byte-strings.js';
 import { ENTRY_FLAGS, ENTRY_HEAD_ITEMS } from './format.js';
 import { UINT64_MAX, wrappingDifference } from './int64.js';
 import { dependsOnFormat, type ListpackFormat, ListpackWriter } from './listpack.js';
+import { writeProducers } from './producers.js';
 import type { RdbWriter } from './rdb-writer.js';
+import { NEVER_ACTIVE } from './read-groups.js';
 import { RAW_ID_BYTES, ZERO_ID } from './stream-id.js';
-import type { RdbEntry, RdbGroup, RdbId, RdbStream } from './value.js';
+import type { RdbEntry, RdbGroup, RdbId, RdbProducers, RdbStream } from './value.js';
 
 /** Redis keeps the nodes that it reads, so they follow its default limits. A node has at least one entry. */
 const MAX_NODE_ENTRIES = 100;
 const MAX_NODE_BYTES = 4096;
 
-export function writeStream(out: RdbWriter, stream: RdbStream): void {
+/** With `producers`, it writes version 4. */
+export function writeStream(out: RdbWriter, stream: RdbStream, producers?: RdbProducers): void {
   const { entries, strings, groups } = stream;
   const nodes = splitIntoNodes(stream);
   out.unsigned(nodes.length);
@@ -27,7 +30,8 @@ export function writeStream(out: RdbWriter, stream: RdbStream): void {
   writeId(out, stream.maxDeletedId);
   out.unsigned(stream.entriesAdded);
   out.unsigned(groups.length);
-  for (const group of groups) writeGroup(out, group);
+  for (const group of groups) writeGroup(out, group, producers !== undefined);
+  if (producers !== undefined) writeProducers(out, producers);
 }
 
 /** Whether the stream can be read only by the servers that its {@link ListpackFormat} is for. */
@@ -80,7 +84,8 @@ function haveSameFields(strings: ByteStrings, a: RdbEntry, b: RdbEntry): boolean
   return true;
 }
 
-function writeGroup(out: RdbWriter, { name, lastId, entriesRead, consumers, pending }: RdbGroup): void {
+function writeGroup(out: RdbWriter, group: RdbGroup, hasActiveTimes: boolean): void {
+  const { name, lastId, entriesRead, consumers, pending } = group;
   out.string(latin1Bytes(name));
   writeId(out, lastId);
   out.unsigned(entriesRead ?? UINT64_MAX);
@@ -97,6 +102,7 @@ function writeGroup(out: RdbWriter, { name, lastId, entriesRead, consumers, pend
     const ids = owned.get(consumer.name)!;
     out.string(latin1Bytes(consumer.name));
     out.i64(consumer.seenAtMs);
+    if (hasActiveTimes) out.i64(consumer.activeAtMs ?? NEVER_ACTIVE);
     out.unsigned(ids.length);
     for (const id of ids) writeRawId(out, id);
   }

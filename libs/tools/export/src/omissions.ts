@@ -37,6 +37,7 @@ export class Omissions {
   private readonly foreign = new Map<string, number>();
   private documents = 0;
   private expiringHashes = 0;
+  private idempotentStreams = 0;
   /** The first stream whose encoding depends on the server. */
   private stream: string | undefined;
 
@@ -52,6 +53,7 @@ export class Omissions {
       if (typeName === JSON_TYPE) this.documents++;
       if (typeName === JSON_TYPE && flags.skipJson === true) return undefined;
     } else if (value.type === 'stream') {
+      if (value.producers !== undefined) this.idempotentStreams++;
       if (flags.streamFormat === undefined && needsMatchingFormat(value)) this.stream ??= keyAt(key.key, place);
     } else if (value.type === 'hash' && hasFieldExpiries(value)) {
       this.expiringHashes++;
@@ -82,6 +84,8 @@ export class Omissions {
     for (const keys of this.foreignTexts) yield `Left out ${keys}, which Redis stores in another format.`;
     if (this.expiringHashes > 0 && this.flags.fieldExpiries === 'none')
       yield `The fields of ${this.hashesText} will not expire.`;
+    if (this.idempotentStreams > 0)
+      yield `The file lacks the idempotent producers and XCFGSET settings of ${counted(this.idempotentStreams, 'stream')}. MIGRATE keeps them.`;
     if (this.documents === 0) return;
     const keys = counted(this.documents, 'JSON key');
     yield this.flags.skipJson === true

@@ -12,5 +12,6 @@ export function formatsOfServer(info: string): ServerFormats | undefined {
   return {
     listpacks: isAtLeast('redis', 8, 8) || isAtLeast('valkey', 9, 1) ? '8.8' : '7.0',
     fieldExpiries: isAtLeast('valkey', 9, 0) ? 'valkey' : isAtLeast('redis', 7, 4) ? 'redis' : undefined,
+    hasProducers: isAtLeast('redis', 8, 6),
   };
 }
