@@ -183,3 +183,14 @@ it('stores nothing new while the cluster is held at the feature level of the pre
   expect(changes.map((each) => each.values_left_out)).toEqual([undefined, '1', '1']);
   expect(cluster.gateways.get('g1')!.routing!.table.stores[0]).not.toHaveProperty('changesAfterMs');
 });
+
+it('reports a flush in the partitions that keys have left through a change of prefixes', () => {
+  const { cluster, run, changesBy } = withFeed(formed());
+  const before = changesBy(...elements(8, 0).map((name) => `SET q:${name} v`)).map(({ partition }) => partition);
+  expect(new Set(before).size).toBeGreaterThan(1);
+  expect(String(run('STORE ALTER default TOGETHER q:'))).not.toMatch(/^-/);
+  // The former partitions remove their copies in the background.
+  cluster.advance(3_000);
+  const cleared = changesBy('FLUSHALL').filter(({ cause }) => cause === 'cleared');
+  expect(cleared.map(({ partition }) => partition)).toEqual(expect.arrayContaining(before));
+});

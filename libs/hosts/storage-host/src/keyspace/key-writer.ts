@@ -98,12 +98,14 @@ export class KeyWriter {
   clear(extent: 'database' | 'store'): void {
     const { store, partitions, partitionCount } = this.scope;
     const database = extent === 'store' ? ALL_DATABASES : this.scope.database;
+    // A change of prefixes is not in the feed, so a reader may know a key in a partition that it has left.
+    const mayHaveMoved = store.definition.changes !== 'off' && (store.definition.placement?.switches ?? 0) > 0;
     for (let i = 0; i < partitionCount; i++) {
       const partition = partitions[i];
       const count = extent === 'store' ? store.count(partition) : store.count(partition, database);
       store.flushSeenAtMs.set(partition, this.scope.nowMs);
       // A prepared transaction may have keys that the shard does not show yet.
-      if (count === 0 && store.transactions.locks.size === 0) continue;
+      if (count === 0 && store.transactions.locks.size === 0 && !mayHaveMoved) continue;
       this.admission.hasChanged = true;
       store.noteFlush(partition, this.scope.nowMs);
       if (store.journal?.isRecording === true) this.removeAll(partition, database);
