@@ -583,6 +583,10 @@ describe('the console of a standalone server', () => {
       '"3"',
     ]);
     await button('Clear').click();
+    await commandInput().fill('MULTI\nDEL keep\nDISCARD');
+    await commandInput().press('Enter');
+    await page.getByRole('log').getByText('Not run, because').nth(1).waitFor();
+    await button('Clear').click();
     await visit('keys?store=default&database=0');
     await page.getByLabel('Database').selectOption('3');
     await listedKeys(['keep']);
@@ -719,6 +723,9 @@ describe('the console of a standalone server', () => {
         await until('the warning is in view', async () => (await warning.boundingBox())!.y < 680, 60_000);
         await screenshot(page, 'phone-store-warning');
       });
+      await page.keyboard.press('Enter');
+      await button('Save anyway').dispatchEvent('click', { detail: 2 });
+      expect(await button('Save anyway').count()).toBe(1);
       expect(await setting('max_ttl_ms')).toBe(0);
       await confirm('Save anyway');
       const settings = [];

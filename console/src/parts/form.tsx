@@ -89,7 +89,9 @@ export function Dialog(props: DialogProps): ReactNode {
   const dialog = useRef<HTMLDialogElement>(null);
   const titleId = useId();
   const { isBusy, error, onSubmit } = useSubmission(async (fields) => {
-    if ((await props.action(fields)) !== 'keep-open') dialog.current?.close();
+    if ((await props.action(fields)) !== 'keep-open') return dialog.current?.close();
+    // The next submission confirms a warning or a preview, so a repeated Enter or a double click must not make it.
+    dialog.current?.focus({ preventScroll: true });
   });
   useEffect(() => dialog.current?.showModal(), []);
   // The outcome of a submission appears above the buttons, which are out of sight in a tall dialog.
@@ -115,6 +117,7 @@ export function Dialog(props: DialogProps): ReactNode {
             className={props.isDestructive ? 'danger' : 'primary'}
             disabled={props.isDisabled}
             aria-disabled={isBusy}
+            onClick={(event) => event.detail > 1 && event.preventDefault()}
           >
             {isBusy ? 'Working…' : props.confirm}
           </button>

@@ -20,7 +20,10 @@ import { beginEntry, clearTranscript, type Entry, type Outcome, useTranscript } 
 
 const HELP = /^(help|\?)$/i;
 const NOT_RUN: Outcome = { text: '', note: 'Cancelled. Nothing was run.' };
-const SKIPPED: Outcome = { text: '', note: 'Not run, because an earlier line was cancelled or its SELECT failed.' };
+const SKIPPED: Outcome = {
+  text: '',
+  note: 'Not run, because an earlier line was cancelled or refused, or was a SELECT that failed.',
+};
 
 interface Question {
   readonly line: string;
@@ -91,7 +94,8 @@ function useLineRunner(
       return selected;
     } catch (error) {
       finish({ text: shown(utf8((error as Error).message)).text, isError: true });
-      return isSelect ? undefined : at;
+      // After a refused MULTI, for example, the following lines would take effect one by one.
+      return undefined;
     } finally {
       queue.current.waiting--;
     }
