@@ -1,7 +1,9 @@
 import { changeLine } from '#libs/commands';
-import { type ChangeId, ChangeReader } from '#libs/data/change-feed';
+import type { TableStore } from '#libs/control/cluster';
+import type { ChangeReader } from '#libs/data/change-feed';
 import type { Bus } from '#libs/foundation/ports';
 import type { Subjects } from '#libs/protocol/wire';
+import { BusSink, type BusSinkParts } from './bus-sink.js';
 import type { ChangeSink } from './group-outlet.js';
 
 /** Publishes each change when it is committed, to the subscribers at that moment. */
@@ -12,18 +14,11 @@ export class BusPublisher {
     private readonly storeName: (storeId: number) => string | undefined,
   ) {}
 
-  /** Returns a sink for a partition of a replicated store. A new primary publishes only the changes from then on. */
-  sink(closed: () => ChangeId): ChangeSink {
-    return {
-      begin: (done) => done(closed()),
-      take: (changes, done) => {
-        const reader = new ChangeReader();
-        reader.open(changes);
-        while (reader.advance()) this.publish(reader);
-        done(true);
-      },
-      onLost: () => undefined,
-    };
+  /** Returns a sink for a partition of a replicated store. */
+  sink({ name }: TableStore, partition: number, parts: Pick<BusSinkParts, 'clock' | 'timers' | 'closed'>): ChangeSink {
+    const { data } = this;
+    const lineOf = (change: ChangeReader): Uint8Array => changeLine(change, name, data.maxPayloadBytes);
+    return new BusSink({ ...parts, data, subject: this.subjects.changes(name, partition), lineOf });
   }
 
   publish(change: ChangeReader): void {

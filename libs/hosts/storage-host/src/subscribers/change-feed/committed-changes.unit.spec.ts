@@ -254,6 +254,22 @@ describe('the changes of a replicated store', () => {
     expect(received).toEqual(keysFrom(0, 16));
   });
 
+  it('are mostly not published while nobody subscribes, and a new subscriber misses none', () => {
+    const rig = new ReplicatedBench({ changes: { publish: true, stream: undefined } }, { changes: 'keys' });
+    const { network } = rig.bench;
+    const keys = keysFrom(0, 100).map((key) => `{a}${key}`);
+    write(rig, 's1', keys.slice(0, 50));
+    rig.wait(100);
+    expect(network.published.filter(({ subject }) => subject.startsWith('hc.t.v1.changes.'))).toHaveLength(2);
+    const received: string[] = [];
+    network.bus().subscribe(SUBJECTS.allChanges, ({ payload }) => received.push(JSON.parse(utf8Text(payload)).key));
+    write(rig, 's1', keys.slice(50, 75));
+    expect(received[0]).toBe(keys[50]);
+    rig.wait(250);
+    write(rig, 's1', keys.slice(75));
+    expect(received).toEqual(keys.slice(50));
+  });
+
   it('reach JetStream exactly once, whichever node was the primary when they were committed', () => {
     const stream = { maxBytes: 0, maxAgeMs: 0, replicas: 1 };
     const rig = new ReplicatedBench({ changes: { publish: true, stream } }, { changes: 'keys' });

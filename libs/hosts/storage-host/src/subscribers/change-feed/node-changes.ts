@@ -368,7 +368,10 @@ export class NodeChanges implements LogFollower {
     const { subjects } = parts;
     if (replication === undefined) return undefined;
     const closed = (): ChangeId => this.now();
-    const toBus = publisher && ((): ChangeSink => publisher.sink(closed));
+    const toBus =
+      publisher &&
+      ((store: TableStore, partition: number): ChangeSink =>
+        publisher.sink(store, partition, { clock, timers, closed }));
     const sinkOf = publishers?.sinkOf.bind(publishers) ?? toBus;
     return new CommittedFeeds({ replication, partitionCount, data, subjects, clock, timers, closed, sinkOf });
   }
