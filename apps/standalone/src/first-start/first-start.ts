@@ -4,7 +4,7 @@
  * import is repeated. Redis's files are only read.
  */
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Inject, Injectable } from '@nestjs/common';
 import { syncFolder } from '#libs/adapters/disk-files';
@@ -66,11 +66,15 @@ export class FirstStart {
     syncFolder(this.folder);
   }
 
-  /** Changes with each start, also of a release that ignores the marker, and if another data folder is copied in. */
+  /** Changes with each write, also by a release that ignores the marker, and if another data folder is copied in. */
   private fingerprint(): string {
-    const table = join(this.folder, TABLE_FILE);
-    const bytes = existsSync(table) ? readFileSync(table) : '';
-    return createHash('sha256').update(bytes).digest('hex');
+    const log = join(this.folder, LOG_FOLDER);
+    const names = existsSync(log) ? readdirSync(log, { recursive: true, encoding: 'utf8' }).toSorted() : [];
+    const files = names
+      .map((name) => ({ name, stats: statSync(join(log, name)) }))
+      .filter(({ stats }) => stats.isFile());
+    const list = files.map(({ name, stats }) => `${name} ${stats.size}\n`).join('');
+    return createHash('sha256').update(list).digest('hex');
   }
 
   private async run(): Promise<void> {
