@@ -68,7 +68,7 @@ describe('a cluster that began with one storage node', () => {
 
   async function keysInFeed(count: number): Promise<string[]> {
     const keys: string[] = [];
-    let after = '1-0';
+    let after = '0';
     await eventually('the feed has all changes', async () => {
       const streams = (await run('XREAD', 'STREAMS', FEED, after)) as [string, [string, string[]][]][] | null;
       for (const [id, fields] of streams?.[0][1] ?? []) {
