@@ -246,7 +246,7 @@ describe('a change feed', () => {
       const keys = await setWhileRaising(service.ports.respPort);
       await service.kill();
       await service.start();
-      expect((await read(service.ports.respPort, '1-0', keys.length)).map(keyOf).toSorted()).toEqual(keys.toSorted());
+      expect((await read(service.ports.respPort, '0', keys.length)).map(keyOf).toSorted()).toEqual(keys.toSorted());
       expect(await withRaw(service.ports.respPort, (raw) => raw.run('DBSIZE'))).toBe(keys.length);
     },
     TIMEOUT_MS,
