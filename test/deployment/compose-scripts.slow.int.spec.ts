@@ -18,6 +18,7 @@ case "$*" in
   ps*status=running*) echo gateway gateway ;;
   ps*service=*) echo "$*" | sed 's/.*service=\([^ ]*\).*/1 \1/' ;;
   ps*) printf '%s\n' nats coordinator-1 storage-node gateway ;;
+  exec*healthcheck.sh) [ ! -f starting ] || { rm starting; exec bash infra/docker/healthcheck.sh; } ;;
   exec*HC_NODE_ID*) echo storage-1 ;;
 esac
 `;
@@ -31,8 +32,9 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
+/** While the file `starting` exists, the next health check is the real one. Nothing can listen on its port. */
 async function run(command: string, natsEnvironment = '') {
-  const env = { PATH: `${folder}:${process.env['PATH']}`, NATS_ENV: natsEnvironment };
+  const env = { PATH: `${folder}:${process.env['PATH']}`, NATS_ENV: natsEnvironment, HC_ADMIN_PORT: '0' };
   const result = await runProgram(['sh', ...`infra/docker/${command}`.split(' ')], folder, env);
   return { ...result, calls: readFileSync(join(folder, 'calls'), 'utf8') };
 }
@@ -56,6 +58,14 @@ describe('upgrade.sh', () => {
 });
 
 describe('scale.sh', () => {
+  it('shows no error while a new node is starting', async () => {
+    writeFileSync(join(folder, 'starting'), '');
+    expect(await run('scale.sh 2')).toMatchObject({
+      code: 0,
+      output: expect.stringMatching(/^waiting for storage-node: the service is not listening yet\n2 storage nodes are/),
+    });
+  });
+
   it('passes on the options for a gateway with TLS', async () => {
     const options = '--url https://127.0.0.1:8080 --cacert /tls/ca.crt --sni cache.example';
     expect(await run(`scale.sh 1 ${options}`)).toMatchObject({ code: 0, calls: expect.stringContaining(options) });
