@@ -93,9 +93,9 @@ describeBesideRedis('metadata compared with redis-server 7.0', () => {
     const isStorage = bench.table.byName(name)!.route !== 'gateway' && !OTHER_TIPS.has(name);
     const [ourRow] = decoded(bench.run(`COMMAND INFO ${name}`)) as Plain[];
     const [theirRow] = decoded(theirs) as Plain[][];
-    // Since Redis 7.2, scripts may call blocking commands.
+    // Since Redis 7.2, scripts may call blocking commands and WAIT.
     const flags = theirRow[2] as string[];
-    if (flags.includes('blocking')) theirRow[2] = flags.filter((flag) => flag !== 'noscript');
+    if (flags.includes('blocking') || name === 'wait') theirRow[2] = flags.filter((flag) => flag !== 'noscript');
     expect(infoRow(ourRow, isStorage)).toEqual(infoRow(theirRow, isStorage));
   });
 

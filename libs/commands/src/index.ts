@@ -135,7 +135,7 @@ export { LATENCY_EVENTS, MAX_HOT_KEYS } from './diagnostics/diagnostics.js';
 export { loggedKey } from './diagnostics/logged-key.js';
 export { MONITOR_LIMITS, type ShownLimits, shownWords } from './diagnostics/shown-words.js';
 export { EVENT_CLASSES, eventClassesText, parseEventClasses } from './key-events/event-classes.js';
-export { removalEventName, setsExpiry, writeEventName } from './key-events/event-names.js';
+export { isExpiryFirst, removalEventName, setsExpiry, writeEventName } from './key-events/event-names.js';
 export {
   type EntryHistory,
   type HistoryAnswer,
@@ -197,6 +197,8 @@ export { automaticMessageName } from './stream/index.js';
 export { hyperLogLogRegisters } from './hyperloglog/format.js';
 export { hcNodestats } from './hypercache/hc-nodestats.js';
 export { parseScanCursor, scanCursorText, scanTagOf } from './generic/scan-cursor.js';
+export { waitArguments } from './generic/wait.js';
+export { waitaofArguments } from './generic/waitaof.js';
 export { DEFAULT_SCAN_COUNT } from './generic/scan.js';
 export {
   accepted,

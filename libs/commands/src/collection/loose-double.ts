@@ -1,6 +1,6 @@
 import { parseDouble } from '#libs/protocol/resp';
 
-/** Parses a number as Redis parses range bounds and SORT's weights: empty text is 0, and leading white space is skipped. */
+/** Parses a number as Redis parses range bounds: empty text is 0, and leading white space is skipped. */
 export function parseLooseDouble(buffer: Uint8Array, offset: number, length: number): number | undefined {
   if (length === 0) return 0;
   let skipped = 0;

@@ -182,8 +182,9 @@ export const GEO = {
 /** Each element has distinct weights, because the order of equal ones is not defined with ALPHA. */
 const SORTED_KEYS: Words[] = [
   ['SET', 'text', 'v'],
-  ['RPUSH', 'list', '3', '10', '1', '2.5', '-inf', '', ' 4'],
-  ['RPUSH', 'names', 'b', 'a', 'c', '1'],
+  ['RPUSH', 'list', '3', '10', '1', '2.5', '-inf', '4'],
+  // Redis 7.0 reads the last two as numbers, and Redis 8 does not.
+  ['RPUSH', 'names', 'b', 'a', 'c', '1', '', ' 4'],
   ['SADD', 'set', '3', '10', '1'],
   ['ZADD', 'zset', '1', '10', '2', '1', '3', '3'],
   ['RPUSH', 'long', ...Array.from({ length: 1500 }, (_, i) => String((i * 7919) % 1501))],

@@ -1,17 +1,20 @@
+import { errorText } from '#libs/foundation/kernel';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { integerArgument } from '../arguments/number-arguments.js';
-import { fail, failWith } from '../context/replies.js';
+import type { Request } from '../arguments/request.js';
+import { timeoutArgument } from '../arguments/timeout-argument.js';
 
 /** WAIT numreplicas timeout: waits until enough replicas have this connection's writes, and returns their number. */
 export const wait = defineGatewayCommand({
   id: 433,
   name: 'wait',
   arity: 3,
-  flags: ['noscript'],
+  flags: [],
   group: 'generic',
   since: '3.0.0',
   summary: 'Waits until the given number of replicas have the writes of the connection, and returns how many do.',
+  differences: 'In a script, it returns 0.',
   complexity: 'O(1)',
   arguments: [
     { name: 'numreplicas', type: 'integer' },
@@ -22,12 +25,18 @@ export const wait = defineGatewayCommand({
   run,
 });
 
+/** Returns the text of an error if the arguments are invalid. */
+export function waitArguments(request: Request, nowMs: number): { replicas: number; timeoutMs: number } | string {
+  const replicas = integerArgument(request, 1);
+  if (replicas === undefined) return errorText('NOT_AN_INTEGER');
+  const timeoutMs = timeoutArgument(request, 2, nowMs);
+  return typeof timeoutMs === 'string' ? timeoutMs : { replicas, timeoutMs };
+}
+
 function run(context: GatewayContext<'replicaWaits'>): void {
-  const replicas = integerArgument(context.request, 1);
-  if (replicas === undefined) return void fail(context, 'NOT_AN_INTEGER');
-  const timeoutMs = integerArgument(context.request, 2);
-  if (timeoutMs === undefined) return void failWith(context, 'ERR timeout is not an integer or out of range');
-  if (timeoutMs < 0) return void failWith(context, 'ERR timeout is negative');
+  const wanted = waitArguments(context.request, context.nowMs);
+  if (typeof wanted === 'string') return context.reply.error(wanted);
+  const { replicas, timeoutMs } = wanted;
   // Inside a transaction, WAIT reports the replicas without waiting for more.
   const waitMs = context.isQueued ? 1 : timeoutMs;
   context.proceed('server', function* ({ caller }) {

@@ -1,7 +1,8 @@
+import { errorText } from '#libs/foundation/kernel';
 import { integerArgument } from '../arguments/number-arguments.js';
+import type { Request } from '../arguments/request.js';
 import { timeoutArgument } from '../arguments/timeout-argument.js';
 import type { GatewayContext } from '../context/gateway-context.js';
-import { fail } from '../context/replies.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 
 /** WAITAOF numlocal numreplicas timeout: syncs the logs that have this connection's writes. */
@@ -14,7 +15,7 @@ export const waitaof = defineGatewayCommand({
   since: '7.2.0',
   summary: 'Waits until the writes of the connection are synced to disk on their primaries and replicas.',
   differences:
-    'Syncs at once, under any `appendfsync`. With `numreplicas` 0, it reports no replicas. A script cannot call it.',
+    'Syncs at once, under any `appendfsync`. With `numreplicas` 0, it reports no replicas. In a script, it returns two zeros.',
   complexity: 'O(N) where N is the number of partitions.',
   arguments: [
     { name: 'numlocal', type: 'integer' },
@@ -26,15 +27,24 @@ export const waitaof = defineGatewayCommand({
   run,
 });
 
-function run(context: GatewayContext<'logWaits'>): void {
-  const { request, reply } = context;
+/** Returns the text of an error if the arguments are invalid. */
+export function waitaofArguments(
+  request: Request,
+  nowMs: number,
+): { local: number; replicas: number; timeoutMs: number } | string {
   const local = integerArgument(request, 1);
-  if (local === undefined) return void fail(context, 'NOT_AN_INTEGER');
-  if (local !== 0 && local !== 1) return reply.error('ERR value is out of range, value must between 0 and 1');
+  if (local === undefined) return errorText('NOT_AN_INTEGER');
+  if (local !== 0 && local !== 1) return 'ERR value is out of range, value must between 0 and 1';
   const replicas = integerArgument(request, 2);
-  if (replicas === undefined || replicas < 0) return reply.error('ERR value is out of range, must be positive');
-  const timeoutMs = timeoutArgument(request, 3, context.nowMs);
-  if (typeof timeoutMs === 'string') return reply.error(timeoutMs);
+  if (replicas === undefined || replicas < 0) return 'ERR value is out of range, must be positive';
+  const timeoutMs = timeoutArgument(request, 3, nowMs);
+  return typeof timeoutMs === 'string' ? timeoutMs : { local, replicas, timeoutMs };
+}
+
+function run(context: GatewayContext<'logWaits'>): void {
+  const wanted = waitaofArguments(context.request, context.nowMs);
+  if (typeof wanted === 'string') return context.reply.error(wanted);
+  const { local, replicas, timeoutMs } = wanted;
   const waitMs = context.isQueued ? 1 : timeoutMs;
   context.proceed('server', function* (procedure) {
     const synced = yield* context.services.logWaits.run(

@@ -18,6 +18,10 @@ export function setsExpiry(command: CommandRow, request: Request): boolean {
   return holdsFor(namedNotifications(command)?.setsExpiry, request);
 }
 
+export function isExpiryFirst(command: CommandRow): boolean {
+  return namedNotifications(command)?.isExpiryFirst === true;
+}
+
 function namedNotifications(command: CommandRow | undefined): NamedNotifications | undefined {
   const notifications = command?.notifications;
   return typeof notifications === 'object' ? notifications : undefined;

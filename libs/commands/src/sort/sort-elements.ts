@@ -1,6 +1,6 @@
 /** Runs SORT and SORT_RO. */
+import { parseDouble } from '#libs/protocol/resp';
 import { LIMIT_OPTION, ORDER } from '../collection/collection-docs.js';
-import { parseLooseDouble } from '../collection/loose-double.js';
 import { storeResult } from '../collection/store-result.js';
 import { WORKING_SET_DIFFERENCE, WORKING_SET_ERROR, WorkingSet } from '../collection/working-set.js';
 import { type Collection, type CollectionType, LIST_TYPE, SET_TYPE, ZSET_TYPE } from '../context/collections.js';
@@ -75,7 +75,9 @@ function sortedOrder(context: StorageContext, elements: WorkingSet, options: Sor
     return order.toSorted((a, b) => direction * (weights.scores[a] - weights.scores[b] || weights.compare(a, b)));
   const numbers = new Float64Array(order.length);
   for (const index of order) {
-    const number = parseLooseDouble(weights.buffer, weights.offsetOf(index), weights.lengthOf(index));
+    // A missing weight counts as 0.
+    if (weights.scores[index] === 0) continue;
+    const number = parseDouble(weights.buffer, weights.offsetOf(index), weights.lengthOf(index));
     if (number === undefined) return "ERR One or more scores can't be converted into double";
     numbers[index] = number;
   }

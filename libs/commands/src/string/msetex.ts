@@ -38,13 +38,12 @@ export const msetex = defineStorageCommand({
   flags: ['write', 'denyoom', 'movablekeys'],
   keys: countedPairs(1),
   keyAccess: [['OW', 'update']],
-  notifications: { stored: 'set', setsExpiry: hasExpiryOption },
+  notifications: { stored: 'set', setsExpiry: hasExpiryOption, isExpiryFirst: true },
   group: 'string',
   since: '8.4.0',
   summary:
     'Sets the string values of several keys with one expiry. With NX or XX, it sets them only if none or all of them exist. Returns 1 if it set them.',
-  differences:
-    'The notification `set` precedes `expire`, as for SET. Keys in different partitions can expire a few milliseconds apart.',
+  differences: 'Keys in different partitions can expire a few milliseconds apart.',
   complexity: 'O(N) where N is the number of keys.',
   arguments: [
     { name: 'numkeys', type: 'integer' },

@@ -185,6 +185,8 @@ export interface NamedNotifications {
   readonly removed?: string;
   /** Whether the command stores the value with an expiry of its own. Redis then also sends `expire`. */
   readonly setsExpiry?: RequestCondition;
+  /** Whether that `expire` precedes the event of the value. */
+  readonly isExpiryFirst?: true;
 }
 
 /**

@@ -23,6 +23,18 @@ const OF_REDIS = lines(`
   client pause 1 write x; client kill id x; client list id x; client list id 0; client list id 999 x; multi; shutdown; exec
   command getkeysandflags set k v ifeq x; command getkeysandflags set k v ifne x get; command getkeysandflags delex k
   command getkeysandflags delex k ifeq v; command getkeysandflags msetex 2 a b c d ex 1`);
+const WAITS_IN_SCRIPTS = lines(`
+  'wait', 1, 0; 'wait', 0, 50; 'wait', 'x', 0; 'wait', 1, -1; 'wait', 1, 'x'; 'wait', 1, '9223372036854775807'
+  'waitaof', 0, 1, 0; 'waitaof', 2, 0, 0; 'waitaof', 0, -1, 0; 'waitaof', 0, 0, -1`).map((words) => [
+  'eval',
+  `redis.call('set', 'k', 1) return redis.pcall(${words})`,
+  '0',
+]);
+const NUMERIC_SORTS = ['""', ' 1', '1 ', '0x10', '+1', 'inf', 'nan', '1e999', '1e-999'].flatMap((text) => [
+  ['rpush', 'numbers', '2', text.replace('""', '')],
+  ['set', 'weight:2', text.replace('""', '')],
+  ...lines('sort numbers; sort numbers alpha; sort_ro numbers by weight:*; sort numbers by none:*; del numbers'),
+]);
 const FILTERS = lines(`
   id 999 998; idle x; idle 0; idle 1000; not-idle 1; not-maxage 1; not-skipme no; flags z; not-flags z; db x; db 16; not-db x
   not-db -1; not-user nosuch; not-type x; type primary; skipme x; capa x; not-capa x; name ""; lib-ver ""; name me; name Me
@@ -84,7 +96,20 @@ function compare(program: string, commands: readonly (string | string[])[], rows
 const ROWS = 'role waitaof shutdown client|pause client|unpause module module|list lolwut cluster|myshardid'.split(' ');
 
 describeBesideRedis8('the server commands beside Redis 8', (program) => {
-  compare(program, [...OF_BOTH, ...OF_REDIS], ROWS);
+  compare(program, [...OF_BOTH, ...OF_REDIS, ...WAITS_IN_SCRIPTS, ...NUMERIC_SORTS], ROWS);
+
+  it('sends the notifications of MSETEX in the same order', async () => {
+    const requests = lines(`
+      hello 3; psubscribe __keyevent*; msetex 2 a 1 b 2 ex 100; msetex 1 a 1 keepttl; msetex 1 b 1; set a 1 ex 100; ping`);
+    const real = await RealRedis.start(program);
+    await real.run([['config', 'set', 'notify-keyspace-events', 'EAn']]);
+    const theirs = await real.talk(requests.map(wordsOf)).finally(() => real.stop());
+    const { cluster, client } = standalone({ isKept: false });
+    for (const { host, buses } of cluster.storage.values()) host.notifyKeyspaceEvents('EAn', buses[1]);
+    const events = (text: string) => text.match(/@0__:\w+\r\n\$1\r\n\w/g);
+    expect(events(theirs)).toHaveLength(10);
+    expect(events(requests.map((line) => client.call(line)).join(''))).toEqual(events(theirs));
+  });
 });
 
 describeBesideValkey('the server commands beside Valkey', (program) => {

@@ -15,6 +15,8 @@ import {
   isDatabaseError,
   type Request,
   type StorageCommand,
+  waitaofArguments,
+  waitArguments,
   withoutHiddenKeys,
   wrongArityText,
 } from '#libs/commands';
@@ -301,7 +303,7 @@ export class ScriptRunner implements ScriptHost {
     else this.unreportedCalls++;
   }
 
-  /** Of the gateway's commands, a script may call only those that neither wait nor depend on a connection. */
+  /** Of the gateway's commands, a script may call only those that need not wait and depend on no connection. */
   private callWithoutKeys(command: Command, version: 2 | 3): Uint8Array | undefined {
     switch (command.name) {
       case 'ping':
@@ -313,6 +315,9 @@ export class ScriptRunner implements ScriptHost {
         return this.time();
       case 'select':
         return this.select();
+      case 'wait':
+      case 'waitaof':
+        return this.wait(command.name === 'waitaof');
       case 'publish':
       case 'spublish':
         return this.publish(command.name === 'publish' ? 'channels' : 'shardChannels');
@@ -359,6 +364,20 @@ export class ScriptRunner implements ScriptHost {
     reply.arrayHeader(2);
     reply.bulkText(String(Math.floor(nowMs / 1000)));
     reply.bulkText(String(Math.floor((nowMs % 1000) * 1000)));
+    return reply.written();
+  }
+
+  /** A script's writes reach the log and the replicas only after it ends, so every count is 0. */
+  private wait(isForLogs: boolean): Uint8Array {
+    const { reply } = this;
+    const wanted = (isForLogs ? waitaofArguments : waitArguments)(this.request, this.environment.nowMs);
+    if (typeof wanted === 'string') return this.error(wanted);
+    reply.reset();
+    if (isForLogs) {
+      reply.arrayHeader(2);
+      reply.integer(0);
+    }
+    reply.integer(0);
     return reply.written();
   }
 

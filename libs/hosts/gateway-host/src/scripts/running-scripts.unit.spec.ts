@@ -66,6 +66,13 @@ describe.each(MODES)('a script (%s)', (mode) => {
     expect(client.lua(`return ${calls}`, '0')).toBe('*2\r\n$-1\r\n$-1\r\n');
   });
 
+  it('gets 0 from WAIT and WAITAOF at once, and commits its writes', () => {
+    const writes = "redis.call('SET', 'a', 1) redis.call('SET', 'b', 2)";
+    const waits = "{redis.call('WAIT', 1, 0), redis.call('WAITAOF', 1, 1, 0)}";
+    expect(client.lua(`${writes} return ${waits}`, '0')).toBe('*2\r\n:0\r\n*2\r\n:0\r\n:0\r\n');
+    expect(client.call('MGET a b')).toBe(`*2\r\n${bulk('1')}${bulk('2')}`);
+  });
+
   it('uses the store of its connection, and no other', () => {
     client.call('STORE CREATE named', 'SELECT named');
     expect(client.lua("return redis.call('SET', 'a', 'named')", '0')).toBe('+OK\r\n');

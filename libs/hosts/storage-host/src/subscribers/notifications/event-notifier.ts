@@ -3,6 +3,7 @@ import {
   removalEventName,
   type Request,
   setsExpiry,
+  isExpiryFirst,
   type StorageCommand,
   writeEventName,
 } from '#libs/commands';
@@ -174,13 +175,15 @@ export class EventNotifier extends KeyChangeVisitor implements EventVisitor<void
       isGeneric ||
       (absentKeys.size > 0 && absentKeys.delete(latin1Text(record.buffer, entry.keyOffset, entry.keyLength)));
     if (isNew) this.publish(EVENT_CLASSES.new, 'new', record, entry);
+    const expires = setsExpiry(command, request);
+    if (expires && isExpiryFirst(command)) this.publish(EVENT_CLASSES.generic, 'expire', record, entry);
     this.publish(
       isGeneric ? EVENT_CLASSES.generic : classOf(entry.type),
       writeEventName(command, request),
       record,
       entry,
     );
-    if (setsExpiry(command, request)) this.publish(EVENT_CLASSES.generic, 'expire', record, entry);
+    if (expires && !isExpiryFirst(command)) this.publish(EVENT_CLASSES.generic, 'expire', record, entry);
   }
 
   private publish(eventClass: number, name: string, record: EventRecord, key: KeyLocation): void {
