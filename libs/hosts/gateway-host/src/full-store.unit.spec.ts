@@ -195,3 +195,14 @@ it.each([1, 3])('delivers to many groups only as far as a full node can start ag
   const keys = Number(run('DBSIZE').slice(1));
   expect(restartAll(cluster, storage)).toBe(replicas * keys);
 });
+
+it('refuses writes under a maxmemory of one byte, and keeps its entries, also through a restart', () => {
+  const { cluster, run, a, b } = clusterWith({});
+  expect(run(`MSET ${a}k v ${b}k v`, `RPUSH ${a}list x`, 'CONFIG SET maxmemory 1')).toBe('+OK\r\n:1\r\n+OK\r\n');
+  cluster.advance(1_000);
+  const writes = ['SET n v', 'INCR n', 'HSET n f v', `RPUSH ${a}list y`, `APPEND ${a}k w`, `MSET ${a}n v ${b}n v`];
+  for (const write of [...writes, ['EVAL', "return redis.call('SET', KEYS[1], 'v')", '1', 'n']])
+    expect([write, run(write)]).toEqual([write, expect.stringMatching(/^-OOM command not allowed when used memory/)]);
+  expect(run(`GET ${a}k`, `DEL ${b}k`)).toBe('$1\r\nv\r\n:1\r\n');
+  expect(restartAll(cluster, {})).toBe(2 * 3);
+});

@@ -10,7 +10,7 @@ import {
 } from './store-definition.js';
 import { CONFLICT_POLICIES, CONSISTENCY_LEVELS, FAILOVER_MODES } from './store-consistency.js';
 import { durableFaults } from './durable-stores.js';
-import { STORE_NUMBERS, type StoreNumber } from './store-numbers.js';
+import { STORE_LIMITS, STORE_NUMBERS, type StoreNumber } from './store-numbers.js';
 import { togetherFaults } from './store-placement.js';
 import { EVICTION_SCOPES, POLICY_NAMES } from './store-policies.js';
 
@@ -67,7 +67,7 @@ export function storeFaults(definition: StoreDefinition & { readonly id?: number
     choiceFault('type', type, STORE_TYPES),
     choiceFault('policy', policy, POLICY_NAMES),
     choiceFault('evictionScope', evictionScope, EVICTION_SCOPES),
-    numberFault('memoryLimitBytes', definition.memoryLimitBytes),
+    memoryFault(definition),
     numberFault('defaultTtlMs', definition.defaultTtlMs),
     numberFault('idleTtlMs', definition.idleTtlMs),
     numberFault('maxTtlMs', definition.maxTtlMs),
@@ -97,6 +97,13 @@ function choiceFault(field: string, value: string, choices: readonly string[]): 
 function numberFault(field: StoreNumber, value: number, shown: string = field): string | undefined {
   const { allows, advice } = STORE_NUMBERS[field];
   return allows(value) ? undefined : `${shown} ${value}: ${advice}`;
+}
+
+/** Redis's `maxmemory`, which is the limit of the store `default`, has no minimum. Tests set it to 1 to provoke OOM. */
+function memoryFault({ name, engine, memoryLimitBytes: bytes }: StoreDefinition): string | undefined {
+  const isSmall = Number.isInteger(bytes) && bytes > 0 && bytes < STORE_LIMITS.minMemoryBytes;
+  if (isSmall && name === DEFAULT_STORE_NAME && engine === 'memory') return undefined;
+  return numberFault('memoryLimitBytes', bytes);
 }
 
 function prefixFaults({ ttlPrefixes }: StoreDefinition): (string | undefined)[] {

@@ -1,4 +1,5 @@
 import { ABSENT } from '#libs/commands';
+import { STORE_LIMITS } from '#libs/control/cluster';
 import { EntryView } from '#libs/data/engine';
 import { BOUNDS, errorText, type ErrorCode } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
@@ -118,7 +119,9 @@ export class WriteAdmission {
       const full = store.engine.isFull(scope.partitionOf(keyIndex))
         ? errorText('PARTITION_FULL')
         : store.outOfMemoryText;
-      reply.error(outcome === 'too large' ? `${errorText(tooLarge)}: ${details}` : full);
+      // Under a limit that holds almost nothing, the size of the entry is not the cause.
+      const isTiny = definition.memoryLimitBytes > 0 && definition.memoryLimitBytes < STORE_LIMITS.minMemoryBytes;
+      reply.error(outcome === 'too large' && !isTiny ? `${errorText(tooLarge)}: ${details}` : full);
     }
     return false;
   }

@@ -1,4 +1,4 @@
-import { outOfMemoryText, slotPrefixesOf, type TableStore } from '#libs/control/cluster';
+import { STORE_LIMITS, outOfMemoryText, slotPrefixesOf, type TableStore } from '#libs/control/cluster';
 import {
   ABSENT,
   BudgetShare,
@@ -116,7 +116,8 @@ export class StoreShards {
     disk?: ValueDisk,
   ) {
     const { memoryLimitBytes } = definition;
-    const limitBytes = memoryLimitBytes === 0 ? nodeMemoryBytes : Math.min(memoryLimitBytes, nodeMemoryBytes);
+    // This limit fixes the size of the segments, which must also suit a later one. NodeMemory then sets the exact limit.
+    const limitBytes = Math.min(Math.max(memoryLimitBytes || Infinity, STORE_LIMITS.minMemoryBytes), nodeMemoryBytes);
     this.engine = new StoreEngine({
       partitionCount,
       hashSeed,
