@@ -1,11 +1,12 @@
 // The built `hypercache` command: its usage errors, and how it starts and stops a service.
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { NODE_FLAGS, NODE_TUNABLES } from '#libs/server/launcher';
 import { watchForCrashes } from '../support/crashes.js';
 import { ensureBuilt, temporaryFolder } from '../support/hypercache.js';
+import { runProgram, startProgram } from '../support/programs.js';
 import { RawConnection } from '../support/raw-connection.js';
 import { rotated, takeTurns } from '../support/rotation.js';
 import { readText, ROOT } from '../support/source-tree.js';
@@ -183,6 +184,50 @@ describe('hypercache start', () => {
       expect(readFileSync(file, 'utf8')).toContain('\nmaxmemory 8000000\n');
       const second = await session(['--maxmemory', '9m', '--maxmemory-policy', 'allkeys-random'], limits, 'GET k');
       expect(second).toEqual([['maxmemory', '9000000', 'maxmemory-policy', 'allkeys-random'], 'v']);
+    },
+    LIMIT_MS,
+  );
+
+  it(
+    'detaches with daemonize, keeps its pid file and its log file, and reports a failed start',
+    async () => {
+      writeFileSync(join(folder, 'redis.conf'), 'daemonize yes\r\npidfile a.pid\r\nlogfile a.log\r\ndir data\r\n');
+      const [pidFile, logFile] = ['a.pid', 'a.log'].map((name) => join(folder, 'data', name));
+      const command = [process.execPath, CLI, 'start', 'redis.conf', ...FREE_PORTS];
+      const started = await runProgram(command, folder);
+      const pid = Number(readFileSync(pidFile, 'utf8'));
+      try {
+        expect(started).toMatchObject({ code: 0, stdout: expect.stringContaining(`as process ${pid}\n`) });
+        expect(readFileSync(logFile, 'utf8')).toContain('"message":"ready"');
+        const client = await RawConnection.open(Number(/redis-cli -p (\d+)/.exec(started.stdout)?.[1]));
+        expect(await client.run('INFO', 'server')).toContain(`process_id:${pid}\r`);
+        client.close();
+        const second = await runProgram(command, folder);
+        expect(second).toMatchObject({ code: 1, output: expect.stringMatching(/^hypercache: .* in use/) });
+        expect(readFileSync(pidFile, 'utf8')).toBe(`${pid}\n`);
+        renameSync(logFile, `${logFile}.1`);
+      } finally {
+        process.kill(pid);
+      }
+      await until('the pid file is removed', () => !existsSync(pidFile), LIMIT_MS);
+      expect(readFileSync(logFile, 'utf8')).toContain('"message":"stopped"');
+    },
+    LIMIT_MS,
+  );
+
+  it(
+    'stays in the foreground under systemd, notifies it, and only warns of files that it cannot write',
+    async () => {
+      writeFileSync(join(folder, 'systemd-notify'), '#!/bin/sh\necho "$@" >new && mv new notified\n', { mode: 0o755 });
+      const flags = '--daemonize yes --supervised systemd --pidfile none/a.pid --logfile none/a.log'.split(' ');
+      const env = { PATH: `${folder}:${process.env['PATH']}`, NOTIFY_SOCKET: join(folder, 'notify.sock') };
+      const server = startProgram([process.execPath, CLI, 'start', ...flags, ...FREE_PORTS], folder, env);
+      await until('systemd is notified', () => existsSync(join(folder, 'notified')), LIMIT_MS);
+      expect(readFileSync(join(folder, 'notified'), 'utf8')).toBe('--ready\n');
+      expect(await server.stop('SIGTERM')).toMatchObject({
+        code: 0,
+        stdout: expect.stringMatching(/daemonize: is ignored.*logfile: .*ENOENT.*pidfile: .*ENOENT.*"stopped"/s),
+      });
     },
     LIMIT_MS,
   );

@@ -58,6 +58,10 @@ export function diagnosticsCases(target: AskTarget): void {
           ]);
           await first.config('SET', 'slowlog-log-slower-than', '-1');
           expect(await first.config('GET', 'slowlog-*')).toEqual([
+            'slowlog-entry-max-argc',
+            '32',
+            'slowlog-entry-max-string-len',
+            '128',
             'slowlog-log-slower-than',
             '-1',
             'slowlog-max-len',

@@ -133,7 +133,16 @@ describe('a standalone HyperCache', () => {
   it('reports and changes the sync mode of its log', async () => {
     standalone = await startStandalone();
     await withRaw(standalone.service.ports.respPort, async (raw) => {
-      expect(await raw.run('CONFIG', 'GET', 'append*')).toEqual(['appendfsync', 'everysec', 'appendonly', 'yes']);
+      expect(await raw.run('CONFIG', 'GET', 'append*')).toEqual([
+        'appenddirname',
+        'appendonlydir',
+        'appendfilename',
+        'appendonly.aof',
+        'appendfsync',
+        'everysec',
+        'appendonly',
+        'yes',
+      ]);
       expect(await raw.run('CONFIG', 'SET', 'appendfsync', 'always')).toBe('OK');
       expect(await raw.run('SET', 'a', '1')).toBe('OK');
       expect(await raw.run('CONFIG', 'GET', 'appendfsync')).toEqual(['appendfsync', 'always']);

@@ -54,6 +54,17 @@ describe("the login of the launcher's nats-server", () => {
   });
 });
 
+it('keeps its services attached, whatever their file and their flags say', () => {
+  const file = join(folder, 'daemon.conf');
+  writeFileSync(file, 'daemonize yes\npidfile a.pid\nlogfile a.log\n');
+  const place = { host: '127.0.0.1', natsUrl: 'nats://127.0.0.1:1' };
+  for (const flags of [['--config', file], '--daemonize yes --pidfile a.pid --logfile a.log'.split(' ')]) {
+    const argv = memberFlags({ role: 'gateway', index: 0 }, optionsOf(flags), foldersOf(folder), place);
+    const { process } = loadConfig({ argv, env: {}, role: 'gateway' }).origin;
+    expect(process).toMatchObject({ daemonizes: false, pidFile: undefined, logFile: undefined });
+  }
+});
+
 describe('configured ports', () => {
   const env = { HC_SENTINEL_MASTER_NAMES: 'main', HC_SENTINEL_PORT: '5000', HC_CLUSTER_PORT: '7000' };
 

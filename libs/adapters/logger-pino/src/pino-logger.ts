@@ -17,6 +17,8 @@ export interface LoggerOptions {
   readonly componentLevels?: Readonly<Partial<Record<LogComponent, LogLevel>>>;
   /** Default: {@link StandardOutput}. */
   readonly destination?: DestinationStream;
+  /** The file that the default destination appends to. */
+  readonly file?: string | undefined;
   readonly bindings: { readonly nodeId: string };
 }
 
@@ -111,7 +113,7 @@ export function createLogger(options: LoggerOptions): PinoLogger {
       timestamp: () => `,"timestamp":"${new Date().toISOString()}"`,
       formatters: { level: (label) => ({ level: label.toUpperCase() }) },
     },
-    options.destination ?? new StandardOutput(),
+    options.destination ?? new StandardOutput(options.file),
   );
   return new PinoLogger(sink, options.bindings.nodeId, options.level, options.componentLevels ?? {});
 }

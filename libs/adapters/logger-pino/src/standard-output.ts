@@ -1,8 +1,8 @@
 /**
- * A standard output whose failures never stop the process. pino's own destination ends the process if the output is a
- * file on a full disk, and its final flush then retries forever.
+ * A standard output, or a log file in its place, whose failures never stop the process. pino's own destination ends the
+ * process if the output is a file on a full disk, and its final flush then retries forever.
  */
-import { write, writeSync } from 'node:fs';
+import { closeSync, openSync, write, writeSync } from 'node:fs';
 import type { DestinationStream } from 'pino';
 
 const STANDARD_OUTPUT = 1;
@@ -26,8 +26,9 @@ export class StandardOutput implements DestinationStream {
   private retry: NodeJS.Timeout | undefined;
   private isClosed = false;
   private flushes: Flushed[] = [];
+  private descriptor = STANDARD_OUTPUT;
 
-  constructor() {
+  constructor(private readonly file?: string) {
     process.on('exit', () => this.end());
   }
 
@@ -48,14 +49,27 @@ export class StandardOutput implements DestinationStream {
     if (this.isWriting || this.retry !== undefined) return;
     if (this.batch.length === 0) this.takeLines();
     if (this.batch.length === 0) return this.settle();
+    this.reopen();
     this.isWriting = true;
-    write(STANDARD_OUTPUT, this.batch, 0, this.batch.length, null, (error, written) => {
+    write(this.descriptor, this.batch, 0, this.batch.length, null, (error, written) => {
       this.isWriting = false;
       if (error?.code === 'EAGAIN') return this.writeLater();
       if (error !== null) return this.settle(error);
       this.batch = this.batch.subarray(written);
       this.writeOn();
     });
+  }
+
+  /** Like Redis, opens the file for each write, because logrotate renames it without sending a signal. */
+  private reopen(): void {
+    if (this.file === undefined) return;
+    const previous = this.descriptor;
+    try {
+      this.descriptor = openSync(this.file, 'a');
+      if (previous !== STANDARD_OUTPUT) closeSync(previous);
+    } catch {
+      // The previous output stays in use.
+    }
   }
 
   private writeLater(): void {
@@ -85,7 +99,7 @@ export class StandardOutput implements DestinationStream {
       if (this.batch.length === 0) this.takeLines();
       if (this.batch.length === 0) return;
       try {
-        this.batch = this.batch.subarray(writeSync(STANDARD_OUTPUT, this.batch));
+        this.batch = this.batch.subarray(writeSync(this.descriptor, this.batch));
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') return;
       }

@@ -19,6 +19,7 @@ import { memoryWarnings, processMemoryWarnings } from './machine/machine-memory.
 import { withAclText } from './redis/acl-text.js';
 import { combineSources } from './redis/combine.js';
 import type { RedisSource } from './redis/directives.js';
+import { processDirectivesOf } from './redis/process-directives.js';
 import { redisFilesOf } from './redis/redis-files.js';
 import { reasonOf } from './sources/system-error.js';
 import { readTreeSource } from './sources/yaml-source.js';
@@ -54,6 +55,7 @@ export function loadConfig({ argv, env, role, commandName }: ConfigSources): Hyp
     ...config.origin,
     isDiskless: role === 'standalone' && !enabled && !hasFolder,
     redisFiles: redisFilesOf(sources),
+    process: processDirectivesOf(sources),
   };
   const path = sources.last('aclfile')?.aclFile;
   if (path === undefined) return config;
@@ -79,7 +81,7 @@ export function loadEmbeddedConfig(settings: Readonly<Record<string, unknown>>):
 }
 
 function configOf(
-  source: Source & Pick<ConfigOrigin, 'storeDirectives' | 'promisedDatabases' | 'ignoredDirectives'>,
+  source: Source & Pick<ConfigOrigin, 'storeDirectives' | 'promisedDatabases' | 'givenDirectives'>,
   role: Role,
   file?: string,
 ): HyperCacheConfig {
@@ -91,7 +93,7 @@ function configOf(
   config.origin = {
     ...config.origin,
     storeDirectives,
-    ignoredDirectives: source.ignoredDirectives,
+    givenDirectives: source.givenDirectives,
     promisedDatabases: source.promisedDatabases,
     warnings: [
       ...warnings,

@@ -79,6 +79,9 @@ const ID_PREFIXES: Readonly<Record<ServiceRole, string>> = {
   gateway: 'gateway',
 };
 
+/** The launcher watches its members and reads their logs, whatever a redis.conf says. */
+const ATTACHED: readonly string[] = ['--daemonize=no', '--pidfile=', '--logfile='];
+
 const serviceId = (role: ServiceRole, index: number): string => `${ID_PREFIXES[role]}-${index + 1}`;
 
 export function natsMember(program: string, options: MemberOptions, folders: ClusterFolders): MemberSettings {
@@ -144,11 +147,13 @@ export function memberFlags(
   place: Pick<Place, 'host' | 'natsUrl'>,
 ): string[] {
   const id = serviceId(role, index);
-  const flags = ['--node-id', id, '--host', place.host, '--nats-servers', place.natsUrl];
+  const flags = [...ATTACHED, '--node-id', id, '--host', place.host, '--nats-servers', place.natsUrl];
   flags.push('--data-dir', join(folders.data, id), '--admin-port', '0', ...clusterFlags(role, options));
   if (role === 'storage-node') flags.push('--binary-port', '0');
   if (role === 'gateway') flags.push(...gatewayPortFlags(index, options, ports));
   flags.push(...options.serviceFlags);
+  // They are repeated only where needed, because a last flag without a value would take one of them as its value.
+  flags.push(...ATTACHED.filter((off) => options.serviceFlags.some((flag) => flag.startsWith(off.split('=')[0]))));
   // These come last, because the user's flags may name the first port of the range.
   const { clusterPort, sentinelPort } = options;
   if (role === 'storage-node' && clusterPort) flags.push('--cluster-port', String(clusterPort + index));

@@ -14,6 +14,10 @@ import {
 } from '#libs/server/config';
 import { createLogger, type PinoLogger } from '#libs/adapters/logger-pino';
 import { collectGarbage, deprioritizeBackgroundThreads, tuneRuntime } from '#libs/adapters/runtime-node';
+import { isDaemon, releaseCaller, startDaemon } from './daemon/detach.js';
+import { isMainProcess, readAncestors } from './daemon/main-process.js';
+import { notifySystemd } from './daemon/notify-systemd.js';
+import { usableLogFile, writePidFile } from './daemon/process-files.js';
 import { IntendedEnd } from './lifecycle/intended-end.js';
 import { writeReadyFile } from './lifecycle/ready-report.js';
 import { startService, type RunningService, type ServiceDefinition } from './start-service.js';
@@ -47,12 +51,23 @@ const USAGE_EXIT_CODE = 2;
 const FLUSH_LIMIT_MS = 1_000;
 /** Ctrl-C reaches the process twice at once, from the terminal and through npm. That counts as one signal. */
 const SAME_SIGNAL_MS = 1_000;
+/** How long the caller of a daemon waits for it. A node of a cluster may need others that its caller starts next. */
+const START_WAIT_MS = { standalone: 60_000, member: 5_000 } as const;
 
 export async function runService(options: RunOptions, host: ServiceProcess = process): Promise<void> {
   tuneRuntime({ setsFlags: !options.isShortLived });
   deprioritizeBackgroundThreads();
   const config = readConfig(options, host);
   if (config === undefined) return;
+  const warnings = [...config.origin.warnings];
+  const daemonizes = config.origin.process?.daemonizes === true;
+  if (isDaemon(host.env)) {
+    if (!daemonizes)
+      return fail(host, new ConfigError(['daemonize: needs a configuration file that can be read twice']));
+  } else if (daemonizes) {
+    if (!isMainProcess(process.pid, readAncestors(), host.env)) return host.exit(await startDaemon());
+    warnings.push('daemonize: is ignored, because this is the main process of a container or a systemd service');
+  }
   let nodeId: string;
   try {
     nodeId = resolveNodeId(config, options.role);
@@ -60,9 +75,10 @@ export async function runService(options: RunOptions, host: ServiceProcess = pro
     return fail(host, error);
   }
   const { level, components } = effectiveLogLevels(config.logging, config.debug);
-  const logger = createLogger({ level, componentLevels: components, bindings: { nodeId } });
+  const file = usableLogFile(config, warnings);
+  const logger = createLogger({ level, componentLevels: components, file, bindings: { nodeId } });
   exitOnDefects(host, logger);
-  for (const warning of config.origin.warnings) logger.log('WARN', 'LIFECYCLE', warning);
+  for (const warning of warnings) logger.log('WARN', 'LIFECYCLE', warning);
   const abort = new AbortController();
   const stopProcess = (): void => {
     if (!abort.signal.aborted) stop('SHUTDOWN');
@@ -71,9 +87,11 @@ export async function runService(options: RunOptions, host: ServiceProcess = pro
   const starting = startService({ ...options, stopProcess, onRecovered }, config, logger, nodeId, abort.signal);
   const { sameSignalMs = SAME_SIGNAL_MS } = options;
   const stop = stopOnSignals(host, logger, stopLimitMs(config, options), starting, abort, sameSignalMs);
+  const reportStart = startReporter(options, host, logger, config);
   try {
-    await announce(options, host, logger, await starting);
+    await announce(options, host, logger, await starting, reportStart);
   } catch (error) {
+    if (file !== undefined && !abort.signal.aborted) logger.log('ERROR', 'LIFECYCLE', messageOf(error));
     await flush(logger);
     if (abort.signal.aborted) host.exit(0);
     else fail(host, error);
@@ -96,11 +114,43 @@ function readConfig({ role, configure }: RunOptions, host: ServiceProcess): Hype
   }
 }
 
+type StartReporter = (greeting: string) => void;
+
+/**
+ * Returns the function that writes the pid file, prints the greeting and releases the caller of a daemon. A timer calls
+ * it if the start takes long. The file is not written earlier, so that a start on a port in use leaves the pid file of
+ * the running server alone.
+ */
+function startReporter(
+  { role }: RunOptions,
+  host: ServiceProcess,
+  logger: PinoLogger,
+  config: HyperCacheConfig,
+): StartReporter {
+  const pidFile = config.origin.process?.pidFile;
+  const isDetached = isDaemon(host.env);
+  let isReported = false;
+  const report = (greeting: string): void => {
+    if (isReported && isDetached) return;
+    if (!isReported && pidFile !== undefined) host.on('exit', writePidFile(pidFile, logger));
+    isReported = true;
+    const text = isDetached ? `${greeting}Running in the background as process ${process.pid}\n` : greeting;
+    if (text !== '') host.stdout.write(text);
+    if (isDetached) void flush(logger).then(releaseCaller);
+  };
+  if (isDetached || pidFile !== undefined) {
+    const waitMs = START_WAIT_MS[role === 'standalone' ? role : 'member'];
+    setTimeout(report, waitMs, isDetached ? 'Not ready yet\n' : '').unref();
+  }
+  return report;
+}
+
 async function announce(
   options: RunOptions,
   host: ServiceProcess,
   logger: PinoLogger,
   service: RunningService,
+  reportStart: StartReporter,
 ): Promise<void> {
   const { report } = service;
   const hosts = service.context.addresses.map(({ host: address }) => address).join(', ');
@@ -110,7 +160,8 @@ async function announce(
   logger.log('INFO', 'LIFECYCLE', 'ready', { durationMs: startMs, details: { ...report } });
   const file = host.env['HC_READY_FILE'] ?? '';
   if (file !== '') writeReadyFile(file, report);
-  if (options.greeting !== undefined) host.stdout.write(options.greeting(service, startMs));
+  reportStart(options.greeting?.(service, startMs) ?? '');
+  if (service.context.config.origin.process?.isSupervised === true && host.env['NOTIFY_SOCKET']) notifySystemd(logger);
   options.onReady?.(service);
   collectStartupGarbage(options, 'ready');
 }

@@ -69,8 +69,8 @@ export class GatewaySettings implements RuntimeSettings {
   all(): ReadonlyMap<string, string> {
     const views = new Map(this.source.views().map(({ path, value }) => [path, value]));
     const store = this.defaultStore() ?? UNKNOWN_STORE;
-    const ignored = [...this.source.ignoredDirectives(), ...keptDirectives(this.table())];
-    const rows: (readonly [string, string])[] = [['save', ''], ...ignored, ...this.fixed, ...views];
+    const directives = this.source.directiveValues(keptDirectives(this.table()));
+    const rows: (readonly [string, string])[] = [['save', ''], ...directives, ...this.fixed, ...views];
     rows.push([OUTPUT_LIMIT, outputLimitValue(new Map(rows))]);
     for (const [name, { path, toRedis }] of REDIS_ALIASES) {
       const value = views.get(path);
@@ -90,7 +90,7 @@ export class GatewaySettings implements RuntimeSettings {
   plan(wanted: ReadonlyMap<string, string>): SettingsPlan {
     const draft: Draft = { settings: new Map(), store: {}, ignored: new Map() };
     for (const [name, value] of wanted) {
-      const refusal = this.add(draft, name, value);
+      const refusal = this.add(draft, name, this.source.nearestValue(name, value));
       if (refusal !== undefined) return { ok: false, name, reason: refusal.reason };
     }
     const settings = [...draft.settings.values()];
@@ -100,7 +100,10 @@ export class GatewaySettings implements RuntimeSettings {
     }
     const storeFault = this.faultOfStore(draft.store);
     if (storeFault !== undefined) return { ok: false, name: undefined, reason: storeFault };
-    const ignored = directiveChanges(this.table(), draft.ignored);
+    // A tool may set every value that it has read. Those that do not change need no entry in the table.
+    const shown = this.source.directiveValues(keptDirectives(this.table()));
+    const changed = new Map([...draft.ignored].filter(([name, value]) => shown.get(name) !== value));
+    const ignored = directiveChanges(this.table(), changed);
     if (ignored instanceof SettingRefusal) return { ok: false, name: undefined, reason: ignored.reason };
     return { ok: true, changes: [...[...settings, ...ignored].map(clusterChange), ...storeChange(draft.store)] };
   }

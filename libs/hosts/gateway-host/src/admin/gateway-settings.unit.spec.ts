@@ -44,7 +44,8 @@ const SOURCE: SettingsSource = {
     changes.filter(({ value }) => value === 'bad').map(({ path }) => ({ path, reason: 'is not good' })),
   rewrite: () => undefined,
   directiveVerdict: (name) => VERDICTS[name],
-  ignoredDirectives: () => new Map([['hz', '10']]),
+  directiveValues: (changed) => new Map([['hz', '10'], ...changed]),
+  nearestValue: (_name, value) => value,
 };
 
 function settings(
@@ -114,6 +115,8 @@ describe('directives of a redis.conf', () => {
     });
     expect(full.plan(new Map([['hz', '5']]))).toMatchObject({ reason: expect.stringContaining('at most 64') });
   });
+
+  it('take no entry for the value that they have', () => expect(changed({ hz: '10' })).toEqual([]));
 
   it('may repeat a value that is fixed', () =>
     expect(changed({ databases: '16', 'proto-max-bulk-len': '64mb', 'slave-read-only': 'NO' })).toEqual([]));
@@ -196,7 +199,7 @@ describe('planning a change of settings', () => {
     ],
     [{ maxclients: '5', 'limits.max_clients': '6' }, 'limits.max_clients', 'duplicate parameter'],
     [{ maxclients: '5', 'logging.level': 'bad' }, 'logging.level', 'is not good'],
-    [{ maxmemory: '5' }, undefined, /^maxmemory 5: use 0/],
+    [{ maxmemory: '2000000gb' }, undefined, /^maxmemory \d+: use 0/],
   ])('refuses %j', (wanted, name, reason) => {
     expect(plan(wanted)).toEqual({
       ok: false,

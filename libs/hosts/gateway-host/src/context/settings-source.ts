@@ -15,8 +15,10 @@ export interface SettingsSource {
   views(): readonly SettingView[];
   /** Decides about a Redis directive that the gateway has no setting for. Returns undefined for an unknown name. */
   directiveVerdict(name: string, value: string): DirectiveVerdict | undefined;
-  /** Returns the ignored directives that the process was started with, as far as CONFIG GET may show them. */
-  ignoredDirectives(): ReadonlyMap<string, string>;
+  /** Returns the values of those directives, as far as CONFIG GET may show them. `changed` are those of CONFIG SET. */
+  directiveValues(changed: ReadonlyMap<string, string>): ReadonlyMap<string, string>;
+  /** Replaces a directive's value that only Redis supports, as it is replaced in a file. */
+  nearestValue(name: string, value: string): string;
   /** Validates changes that are to be applied together. Returns an empty list if they are valid. */
   faultsOf(changes: readonly SettingChange[]): readonly SettingFault[];
   /**
@@ -33,7 +35,8 @@ export const NO_CONFIG_FILE = 'The server is running without a config file';
 export const NO_SETTINGS: SettingsSource = {
   views: () => [],
   directiveVerdict: () => undefined,
-  ignoredDirectives: () => new Map(),
+  directiveValues: (changed) => changed,
+  nearestValue: (_name, value) => value,
   faultsOf: (changes) => changes.map(({ path }) => ({ path, reason: 'no such setting' })),
   rewrite: () => NO_CONFIG_FILE,
 };

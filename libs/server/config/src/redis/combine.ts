@@ -5,7 +5,7 @@ import { DATABASE_COUNT, OUTPUT_LIMIT_PATHS, parseClassLimits } from '#libs/foun
 import type { Directive } from './conf-lines.js';
 import { applyDefaultStore } from './default-store.js';
 import { Merge, type Sources } from './merge.js';
-import { isIgnored } from './names.js';
+import { isIgnored, USED_AT_START } from './names.js';
 import { applyProtectedMode } from './protected-mode.js';
 import { redisFilesOf } from './redis-files.js';
 import { directiveVerdict } from './run-time-directives.js';
@@ -25,6 +25,8 @@ export function combineSources(sources: Sources): Merge {
   noteDatabases(merge);
   warnOfRedisData(merge);
   applyOutputLimits(merge);
+  applyUsedAtStart(merge);
+  noteSavePoints(merge);
   noteIgnored(merge);
   return merge;
 }
@@ -41,13 +43,42 @@ function checkWriteGuard(merge: Merge): void {
     merge.errors.push(`${guard.name}: ${verdict.reason}; then remove the directive (${guard.origin})`);
 }
 
+function applyUsedAtStart(merge: Merge): void {
+  const apply = (name: string, pattern: RegExp, path: string, value?: unknown): void => {
+    const directive = merge.last(name);
+    const text = directive?.words.join(' ') ?? '';
+    if (directive !== undefined && pattern.test(text)) merge.set(path, value ?? text, directive);
+  };
+  apply('cluster-enabled', /^yes$/i, 'protocols.redis_mode', 'cluster');
+  apply('cluster-announce-ip', /./, 'cluster.advertise_host');
+  apply('cluster-announce-port', /^[1-9]/, 'cluster.advertise_resp_port');
+  apply('hide-user-data-from-log', /^yes$/i, 'logging.include_keys', false);
+  // A standalone server is quiet by default, for the sake of the terminal.
+  if (!merge.layer.has('logging.level')) apply('logfile', /./, 'logging.level', 'INFO');
+  const daemonize = merge.last('daemonize');
+  if (daemonize !== undefined && !/^(?:yes|no)$/i.test(daemonize.words.join(' ')))
+    merge.errors.push(`daemonize: use yes or no (${daemonize.origin})`);
+}
+
+/** As in Redis, the lines of a file add up, and an empty one removes those before it. */
+function noteSavePoints(merge: Merge): void {
+  const { file, flags } = merge.sources;
+  for (const { directives } of [file, flags]) {
+    const lines = directives.filter(({ name }) => name === 'save').map(({ words }) => words.join(' ').trim());
+    if (lines.length > 0) merge.givenDirectives.set('save', lines.slice(lines.lastIndexOf('') + 1).join(' '));
+  }
+}
+
 function noteIgnored(merge: Merge): void {
-  const ignored = new Map(
+  const given = new Map(
     merge.directives.filter(({ name }) => isIgnored(name)).map(({ name, words }) => [name, words.join(' ')]),
   );
-  if (ignored.size > 0) merge.warnings.push(`these Redis directives are ignored: ${[...ignored.keys()].join(', ')}`);
-  for (const [name, value] of ignored)
-    if (directiveVerdict(name, value)?.kind === 'ignored') merge.ignoredDirectives.set(name, value);
+  const ignored = [...given.keys()].filter((name) => !USED_AT_START.includes(name));
+  if (ignored.length > 0) merge.warnings.push(`these Redis directives are ignored: ${ignored.join(', ')}`);
+  for (const [name, value] of given) {
+    if (USED_AT_START.includes(name) || directiveVerdict(name, value)?.kind === 'ignored')
+      merge.givenDirectives.set(name, value);
+  }
 }
 
 /** Earlier releases ignored this directive, so an invalid one is only a warning. */
@@ -60,7 +91,7 @@ function applyOutputLimits(merge: Merge): void {
       );
     }
     for (const [name, limit] of limits ?? []) {
-      if (name === 'slave') merge.ignoredDirectives.set(directive.name, limit);
+      if (name === 'slave') merge.givenDirectives.set(directive.name, limit);
       else merge.set(OUTPUT_LIMIT_PATHS[name], limit, directive);
     }
   }

@@ -1,5 +1,6 @@
 /** `maxmemory` and `maxmemory-policy` configure the store `default`, as they do in CONFIG SET. */
-import { DEFAULT_STORE_NAME, isRandom, type StoreChanges } from '#libs/control/cluster';
+import { DEFAULT_STORE_NAME, isRandom, STORE_LIMITS, type StoreChanges } from '#libs/control/cluster';
+import { parseBytes } from '../schema/values.js';
 import { storeDefaults, type HyperCacheConfig } from '../sections/hypercache-config.js';
 import { storeDefinition } from '../sections/stores-config.js';
 import { isTree } from '../sources/yaml-values.js';
@@ -40,6 +41,9 @@ export function applyDefaultStore(merge: Merge): void {
     store[key] = directive.words[0];
     merge.storeDirectives.push(directive.name);
     innerOrigins.set(`stores[${at}].${key}`, directive.origin);
+    const bytes = key === 'memory_limit' ? (parseBytes(directive.words[0]) ?? 0) : 0;
+    if (bytes > 0 && bytes < STORE_LIMITS.minMemoryBytes)
+      merge.warnings.push(`maxmemory: ${bytes} bytes hold almost nothing; is a unit missing? (${directive.origin})`);
     // A Redis policy includes its scope.
     if (key === 'policy') delete store['eviction_scope'];
   }

@@ -173,7 +173,7 @@ describe('Redis directives', () => {
     const lines = ['normal 1kb 0 0', 'pubsub 1 1 1', 'replica 2kb 0 0 pubsub 3kb 1kb 60', 'pubsub 1mb', ''];
     const { limits, origin } = folder.load(conf(lines.map((line) => `${limit} ${line}`).join('\n')));
     expect(limits).toMatchObject({ normalOutputLimit: '1024 0 0', pubsubOutputLimit: '3072 1024 60' });
-    expect(origin.ignoredDirectives).toEqual(new Map([[limit, '2048 0 0']]));
+    expect(origin.givenDirectives).toEqual(new Map([[limit, '2048 0 0']]));
     expect(origin.warnings).toEqual([4, 5].map((line) => expect.stringMatching(`is ignored.*:${line}`)));
   });
 
@@ -181,12 +181,61 @@ describe('Redis directives', () => {
     const text =
       'hz 5\nhz 50\nmasterauth a\ntls-client-key-file-pass b\nmin-replicas-to-write 1\nmin-slaves-to-write 0';
     const config = new RuntimeConfig(folder.load(conf(text)));
-    expect(Object.fromEntries(config.ignoredDirectives())).toEqual({ hz: '50', 'min-slaves-to-write': '0' });
+    expect(Object.fromEntries(config.current.origin.givenDirectives!)).toEqual({
+      hz: '50',
+      'min-slaves-to-write': '0',
+    });
+    const values = config.directiveValues(new Map());
+    expect(
+      ['hz', 'min-replicas-to-write', 'masterauth', 'tls-client-key-file-pass'].map((name) => values.get(name)),
+    ).toEqual(['50', '0', undefined, undefined]);
     config.follow([{ path: 'redis.hz', value: '20' }]);
     expect([config.overrides, config.rejected]).toEqual([[], []]);
   });
 
+  it('are shown with the changed value, else the given one, else the default, under both of their names', () => {
+    const text = 'dir /data\nlogfile a.log\nhz 5\nslave-priority 7\nsave 1 1\nsave ""\nsave 900 1\nsave 60 5';
+    const changed = new Map(Object.entries({ hz: '20', 'min-replicas-max-lag': '3', logfile: 'b.log' }));
+    expect(Object.fromEntries(new RuntimeConfig(folder.load(conf(text))).directiveValues(changed))).toMatchObject({
+      dir: '/data',
+      logfile: 'a.log',
+      hz: '20',
+      save: '900 1 60 5',
+      'replica-priority': '7',
+      'min-slaves-max-lag': '3',
+      'maxmemory-samples': '5',
+    });
+  });
+
+  it('describe the process, with paths that start at dir', () => {
+    const given = conf('daemonize Yes\npidfile /run/a.pid\nlogfile a.log\nsupervised auto\ndir /data');
+    expect(folder.load(given).origin).toMatchObject({
+      process: { daemonizes: true, isSupervised: true, pidFile: '/run/a.pid', logFile: '/data/a.log' },
+      warnings: [],
+    });
+    const { process } = folder.load({ ...given, argv: flags('--daemonize=no --pidfile= --logfile ""') }).origin;
+    expect(process).toMatchObject({ daemonizes: false, pidFile: undefined, logFile: undefined });
+    expect(() => folder.load(conf('daemonize true'))).toThrow('daemonize: use yes or no');
+  });
+
+  it('set what clients and the log are shown', () => {
+    const text =
+      'cluster-enabled yes\ncluster-announce-ip 10.0.0.7\ncluster-announce-port 7001\nhide-user-data-from-log yes';
+    expect(folder.load(conf(text))).toMatchObject({
+      protocols: { redisMode: 'cluster' },
+      cluster: { advertiseHost: '10.0.0.7', advertiseRespPort: 7001 },
+      logging: { includeKeys: false },
+    });
+    expect(folder.load(conf('cluster-enabled no')).protocols.redisMode).toBe('auto');
+  });
+
+  it('may limit the memory to a few bytes, with a warning', () => {
+    expect(folder.load(conf('maxmemory 1')).stores).toMatchObject([{ memoryLimit: 1 }]);
+    expect(folder.warnings(conf('maxmemory 100'))).toEqual([expect.stringContaining('is a unit missing?')]);
+  });
+
   it.each([
+    ['logfile', 'a.log', 'refused'],
     ['lazyfree-lazy-expire', 'yes', 'ignored'],
     ['primaryauth', 'x', 'secret'],
     ['min-replicas-to-write', '0', 'ignored'],
@@ -238,8 +287,8 @@ describe('Redis directives', () => {
   });
 
   it('are named in one warning if ignored', () => {
-    const given = conf('daemonize yes\nhz 10\nhz 20\nprotected-mode yes', { argv: flags('--repl-timeout 5') });
-    expect(folder.warnings(given)).toEqual(['these Redis directives are ignored: daemonize, hz, repl-timeout']);
+    const given = conf('rdbchecksum yes\nhz 10\nhz 20\nprotected-mode yes', { argv: flags('--repl-timeout 5') });
+    expect(folder.warnings(given)).toEqual(['these Redis directives are ignored: rdbchecksum, hz, repl-timeout']);
   });
 
   it('give a Unix socket, which only the directive port 0 leaves without TCP', () => {

@@ -20,6 +20,9 @@ export const REDIS_FLAG_HELP: readonly (readonly [flags: string, description: st
   ['--maxmemory-policy <policy>', 'Eviction policy of the store default.'],
   ['--appendonly <yes|no>', 'With yes, persistence is on.'],
   ['--save <seconds changes...>', 'With "" and without --appendonly yes, persistence is off.'],
+  ['--daemonize <yes|no>', 'With yes, runs in the background.'],
+  ['--pidfile <file>', 'Writes the process id to this file.'],
+  ['--logfile <file>', 'Appends the log to this file.'],
 ];
 
 /** A name in `ownFlags` keeps its HyperCache meaning and takes exactly one value. */

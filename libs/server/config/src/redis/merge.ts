@@ -13,7 +13,7 @@ export class Merge extends SourceBuilder {
   readonly directives: readonly Directive[];
   /** Those of `maxmemory` and `maxmemory-policy` that are in effect. */
   readonly storeDirectives: string[] = [];
-  readonly ignoredDirectives = new Map<string, string>();
+  readonly givenDirectives = new Map<string, string>();
   promisedDatabases: number | undefined;
 
   constructor(readonly sources: Sources) {

@@ -1,5 +1,6 @@
 /** The directives of redis.conf, grouped by how HyperCache treats them. A name that is in no group is an error. */
 import { parseBytes } from '../schema/values.js';
+import { DEFAULT_VALUES } from './default-values.js';
 
 /** A directive that is one setting under another name. */
 export interface Alias {
@@ -128,32 +129,30 @@ export const REFUSED: ReadonlyMap<string, string> = new Map([
   ['slaveof', NO_REPLICA],
 ]);
 
-/** Tuning, process management, and features that HyperCache has in another form or not at all. */
+/** Tuning, and features that HyperCache has in another form or not at all. */
 const IGNORED_PREFIXES: readonly string[] =
   `active- aof- aof_ auto-aof- crash- hash-max- io-threads latency-tracking lazyfree- lfu-
   list- max-new- min-replicas- min-slaves- oom-score- rdb- repl- replica- set-max- shutdown-on- slave- stream-node-
   syslog- tls-session- zset-max- cluster-allow- cluster-announce- cluster-replica- cluster-slave-
   array- cluster-slot- commandlog- rdma- slowlog-entry- stream-idmp- tls-client-`.split(/\s+/);
-const IGNORED: ReadonlySet<string> = new Set(
-  `acl-pubsub-default acllog-max-len activedefrag activerehashing always-show-logo appenddirname appendfilename
-  bgsave-cpulist bgsave_cpulist bind-source-addr bio-cpulist bio_cpulist
-  client-query-buffer-limit daemonize databases dbfilename disable-thp dynamic-hz enable-debug-command
-  enable-module-command enable-protected-configs hide-user-data-from-log hll-sparse-max-bytes hz ignore-warnings
-  jemalloc-bg-thread locale-collate logfile masterauth masteruser maxmemory-clients
-  maxmemory-eviction-tenacity maxmemory-samples no-appendfsync-on-rewrite pidfile proc-title-template
-  propagation-error-behavior rdbchecksum rdbcompression sanitize-dump-payload server-cpulist
-  server_cpulist set-proc-title socket-mark-id stop-writes-on-bgsave-error supervised tcp-backlog
-  tls-prefer-server-ciphers shutdown-timeout
-  cluster-config-file cluster-enabled cluster-link-sendbuf-limit cluster-migration-barrier cluster-node-timeout
-  cluster-port cluster-preferred-endpoint-type cluster-require-full-coverage
-  cluster-blacklist-ttl cluster-compatibility-sample-ratio cluster-config-save-behavior cluster-databases
-  cluster-manual-failover-timeout cluster-ping-interval dual-channel-replication-enabled enable-debug-assert
-  events-per-io-thread extended-redis-compatibility gopher-enabled hash-seed import-mode key-load-delay
-  key-memory-histograms loading-process-events-interval-bytes log-format log-timestamp-format lookahead
-  lua-replicate-commands mptcp prefetch-batch-max-size primaryauth primaryuser slot-migration-max-failover-repl-bytes
-  tls-auto-reload-interval tls-dh-params-file unixsocketgroup use-exit-on-panic vset-force-single-threaded-execution
-  watchdog-period`.split(/\s+/),
-);
+const IGNORED: ReadonlySet<string> = new Set([
+  ...DEFAULT_VALUES.keys(),
+  ...`bgsave_cpulist bio_cpulist databases masterauth masteruser server_cpulist cluster-enabled cluster-ping-interval
+  enable-debug-assert events-per-io-thread gopher-enabled key-load-delay loading-process-events-interval-bytes
+  lua-replicate-commands primaryauth primaryuser use-exit-on-panic watchdog-period`.split(/\s+/),
+]);
+
+/** They describe the process, and cannot change while it runs. */
+export const OF_PROCESS: readonly string[] = ['daemonize', 'pidfile', 'logfile', 'supervised', 'unixsocketgroup'];
+
+/** These are listed with the ignored directives, because they are no setting, but they have an effect at the start. */
+export const USED_AT_START: readonly string[] = [
+  ...OF_PROCESS,
+  'cluster-enabled',
+  'cluster-announce-ip',
+  'cluster-announce-port',
+  'hide-user-data-from-log',
+];
 
 export const DIRECTIVE_NAMES: readonly string[] = [...ALIASES.keys(), ...COMBINED, ...REFUSED.keys(), ...IGNORED];
 

@@ -14,10 +14,14 @@ const NEAREST: ReadonlyMap<string, (word: string) => string> = new Map([
   ],
 ]);
 
+export function nearestValue(name: string, word: string): string {
+  return NEAREST.get(name)?.(word) ?? word;
+}
+
 export function withNearestValue(directive: Directive, warnings: string[]): Directive {
   const { name, words, origin } = directive;
-  const nearest = NEAREST.get(name)?.(words[0]);
-  if (nearest === undefined || nearest === words[0]) return directive;
+  const nearest = nearestValue(name, words[0]);
+  if (nearest === words[0]) return directive;
   warnings.push(`${name}: the value is not supported, so "${nearest}" is used (${origin})`);
   return { name, words: [nearest], origin };
 }

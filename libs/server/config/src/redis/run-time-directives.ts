@@ -1,6 +1,6 @@
 /** How CONFIG SET treats the directives of a redis.conf that are not a run-time setting. */
 import type { DirectiveVerdict } from '#libs/foundation/ports';
-import { isDirective, isIgnored, REFUSED, TLS_BETWEEN_NODES, TLS_RESTRICTIONS } from './names.js';
+import { isDirective, isIgnored, OF_PROCESS, REFUSED, TLS_BETWEEN_NODES, TLS_RESTRICTIONS } from './names.js';
 
 const SECRET = /(?:auth|-pass|^(?:master|primary)user)$/;
 const AT_START = 'can be set at start only: in the file or by a flag, then restart the node';
@@ -32,6 +32,6 @@ export function directiveVerdict(name: string, value: string): DirectiveVerdict 
     const isOff = value.toLowerCase() === off || (REFUSED.has(name) && /^no one$/i.test(value));
     return isOff ? { kind: 'ignored' } : { kind: 'refused', reason: `it cannot be ignored safely: ${instead}` };
   }
-  if (isIgnored(name)) return { kind: SECRET.test(name) ? 'secret' : 'ignored' };
+  if (isIgnored(name) && !OF_PROCESS.includes(name)) return { kind: SECRET.test(name) ? 'secret' : 'ignored' };
   return isDirective(name) ? { kind: 'refused', reason: AT_START } : undefined;
 }

@@ -33,7 +33,7 @@ A redis.conf is recognized by its content and follows Redis's quoting rules. Eac
 | port | Sets \`network.resp_port\`; 0 picks a free port. Port 6380 needs another \`network.admin_port\` |
 | bind | Sets \`network.host\` |
 | dir | Sets \`persistence.data_dir\`. The first start of a standalone server [imports the RDB or AOF file](../guides/migration.md#start-in-rediss-folder) there |
-| unixsocket, unixsocketperm | Set \`network.unix_socket\` and its permissions. A relative path starts at \`dir\`. With \`port 0\`, no Redis TCP port is opened |
+| unixsocket, unixsocketperm, unixsocketgroup | Set \`network.unix_socket\`, its permissions and its group. A relative path starts at \`dir\`. With \`port 0\`, no Redis TCP port is opened |
 | databases | There are always 16. A connection that selects a higher one below this number cannot read or write until a successful \`SELECT\` or \`RESET\` |
 | requirepass | Sets \`security.password\` |
 | maxmemory, maxmemory-policy | Set the limit and the policy of the store \`default\`: at every start in standalone mode, and in a cluster when the coordinators create it. Without a policy, a new store refuses writes at the limit, as Redis does |
@@ -46,14 +46,20 @@ A redis.conf is recognized by its content and follows Redis's quoting rules. Eac
 | include | Reads the named files at that place. A relative path starts at the preceding \`dir\` |
 | proto-max-bulk-len | Sets \`limits.max_value_bytes\`, up to 512mb |
 | client-output-buffer-limit | Sets \`limits.normal_output_limit\` and \`limits.pubsub_output_limit\` |
+| daemonize | With \`yes\`, the server runs in the background. The command returns once the server is ready or has failed, but waits at most 60 s, or 5 s for a node of a cluster. The main process of a container or a systemd service stays in the foreground |
+| pidfile, logfile | The files for the process id and the log; there are no defaults. A relative path starts at \`dir\`. A file that cannot be written causes only a warning. The log follows a rotation, and its default level is INFO |
+| supervised | With \`systemd\` or \`auto\`, reports readiness through \`systemd-notify\`. A unit of \`Type=notify\` needs \`NotifyAccess=all\` |
+| cluster-enabled | \`yes\` sets \`protocols.redis_mode\` to \`cluster\` |
+| cluster-announce-ip, cluster-announce-port | Set \`cluster.advertise_host\` and \`cluster.advertise_resp_port\`, at the start only |
+| hide-user-data-from-log | \`yes\` turns off \`logging.include_keys\` |
 | availability-zone | Sets \`cluster.zone\` |
 | slowlog-log-slower-than, slowlog-max-len, their commandlog names, latency-monitor-threshold, tracking-table-max-keys, and the listpack, ziplist and intset limits | Set the matching settings |
 | rename-command, loadmodule, replicaof, slaveof, min-replicas-to-write; with TLS, tls-ciphers, tls-ciphersuites, tls-ca-cert-dir and tls-auth-clients-user | Refused unless they are empty or off, because ignoring them would be unsafe |
 | Other Redis directives | Ignored, and named in one warning |
 
 An unknown directive is an error. The \`lrm\` policies become \`lru\`, and the keyspace event classes that Redis 8 added are left out,
-each with a warning.
+each with a warning. \`CONFIG SET\` makes the same replacements, and \`CONFIG GET\` shows the result.
 
-\`CONFIG SET\` accepts the ignored directives too, and \`CONFIG GET\` returns up to 64 of them, except secrets. It refuses those that promise a
+\`CONFIG SET\` accepts the ignored directives too, and keeps up to 64. \`CONFIG GET\` returns their values or Redis's defaults, except secrets. \`CONFIG SET\` refuses those that promise a
 protection, such as \`min-replicas-to-write\`, unless they are off. Ports, paths, TLS and \`proto-max-bulk-len\` are set only at start.
 `;

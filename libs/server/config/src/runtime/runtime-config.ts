@@ -17,6 +17,8 @@ import type { HyperCacheConfig } from '../sections/hypercache-config.js';
 import { DEFAULT_CONFIG_FILE } from '../load-config.js';
 import { AclFile } from './acl-file.js';
 import { overriddenConfig } from './overridden-config.js';
+import { directiveValues } from '../redis/directive-values.js';
+import { nearestValue } from '../redis/nearest-values.js';
 import { directiveVerdict } from '../redis/run-time-directives.js';
 import { SETTINGS, SETTINGS_BY_PATH, type SettingRow } from '../schema/schema.js';
 import { SettingsCopy, SettingsFile } from './settings-file.js';
@@ -63,8 +65,12 @@ export class RuntimeConfig {
     return directiveVerdict(name, value);
   }
 
-  ignoredDirectives(): ReadonlyMap<string, string> {
-    return this.base.origin.ignoredDirectives ?? new Map();
+  directiveValues(changed: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+    return directiveValues(this.base, changed);
+  }
+
+  nearestValue(name: string, value: string): string {
+    return nearestValue(name, value);
   }
 
   /** Validates changes that are to be applied together. Returns an empty list if they are valid. */

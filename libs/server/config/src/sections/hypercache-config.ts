@@ -11,6 +11,7 @@ import { MemoryConfig } from './memory-config.js';
 import { LoggingConfig, PersistenceConfig } from './operations-config.js';
 import { RebalanceConfig } from './rebalance-config.js';
 import { RaftConfig } from './raft-config.js';
+import type { ProcessDirectives } from '../redis/process-directives.js';
 import type { RedisFiles } from '../redis/redis-files.js';
 import { RepairConfig } from './repair-config.js';
 import { TransactionsConfig } from './transactions-config.js';
@@ -122,14 +123,16 @@ export interface ConfigOrigin {
   readonly values: Layer;
   /** The Redis directives that set the limit or the policy of the store `default`. */
   readonly storeDirectives?: readonly string[];
-  /** The values of the Redis directives that have no effect, for CONFIG GET. None is a secret or promises a protection. */
-  readonly ignoredDirectives?: ReadonlyMap<string, string> | undefined;
+  /** The values of the Redis directives that are no setting, for CONFIG GET. None is a secret or a promise that is not kept. */
+  readonly givenDirectives?: ReadonlyMap<string, string> | undefined;
   /** The `aclfile`. `securityWith` returns the settings as they are if the file has another text, or throws ConfigError. */
   readonly aclFile?: { readonly path: string; securityWith(text: string): SecurityConfig };
   /** The number of databases that a Redis directive asks for, if it is more than there are. */
   readonly promisedDatabases?: number | undefined;
   /** Where Redis would keep its data. Undefined for an embedded server, which has no directives. */
   readonly redisFiles?: RedisFiles;
+  /** Undefined for an embedded server too. */
+  readonly process?: ProcessDirectives;
   /** Whether the server uses no data folder, and keeps even its stores' definitions, users and settings only in memory. */
   readonly isDiskless?: boolean;
   /** Warnings to log, such as an environment variable that looks like a setting but is not one. */
