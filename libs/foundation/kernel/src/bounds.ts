@@ -134,6 +134,8 @@ export const BOUNDS = {
   maxWildcardBytes: KIB,
   /** Maximum distinct patterns that the clients of one gateway subscribe to. */
   maxChannelPatterns: 256 * KIB,
+  /** Maximum cost of those patterns that no literal text tells apart, so that a message is compared with all of them. */
+  maxPatternLoad: 16 * KIB,
   /** Maximum channel and pattern subscriptions per client. */
   maxClientSubscriptions: 512 * KIB,
   /** Maximum total size of the channel and pattern names subscribed to at a gateway, counted once per client. */

@@ -9,6 +9,9 @@ const CLOSE = 0x5d;
 const CARET = 0x5e;
 const DASH = 0x2d;
 
+const SEARCH_COST = 16;
+const MAX_SEARCHED_BYTES = 64;
+
 export const NO_MATCH = -1;
 
 export function skipStars(pattern: Uint8Array, from: number): number {
@@ -49,6 +52,17 @@ function fixedPrefixBytes(pattern: Uint8Array): number {
 export function wildcardRefusal(pattern: Uint8Array): string | undefined {
   if (pattern.length - fixedPrefixBytes(pattern) <= BOUNDS.maxWildcardBytes) return undefined;
   return `ERR pattern exceeds ${BOUNDS.maxWildcardBytes} bytes from its first * or [`;
+}
+
+/**
+ * Estimates the work of trying a pattern. Whatever follows a star is tried again at each byte of the text, which counts
+ * for {@link SEARCH_COST} per byte. The automaton limits that work for a long pattern.
+ */
+export function matchCost(pattern: Uint8Array): number {
+  let at = 0;
+  while (at < pattern.length && pattern[at] !== STAR) at = elementEnd(pattern, at);
+  const searchedBytes = pattern.length - skipStars(pattern, at);
+  return pattern.length + SEARCH_COST * Math.min(searchedBytes, MAX_SEARCHED_BYTES);
 }
 
 /** Returns the bytes between the pattern's stars, question marks and classes, without their escapes. No run is empty. */

@@ -2,14 +2,16 @@
  * A set of glob patterns that finds those that match a text without trying all of them.
  *
  * Each pattern is filed under one *anchor*: a short run of its literal bytes, which every matching text must contain. The
- * anchor is the run that the fewest other patterns use, so it does not matter where the patterns differ. A lookup hashes
- * the text's substrings, and tries only the patterns of the anchors that it finds.
+ * anchor is the run with the lowest *load*, which is the cost of trying its patterns, so it does not matter where the
+ * patterns differ. A lookup hashes the text's substrings, and tries only the patterns of the anchors that it finds.
  */
 import { latin1Bytes } from '#libs/foundation/kernel';
-import { literalRuns } from './glob-elements.js';
+import { literalRuns, matchCost } from './glob-elements.js';
 import { globMatch } from './glob-match.js';
 
 const MAX_ANCHOR_BYTES = 16;
+/** A long text contains most of the shorter anchors, so these share the load of the empty one. */
+const MIN_SELECTIVE_BYTES = 3;
 /** The hash of the empty anchor, which patterns without a literal byte have. */
 const EMPTY_HASH = 1;
 const NO_PATTERNS: readonly string[] = [];
@@ -32,6 +34,8 @@ interface Member extends Anchor {
 export class GlobSet {
   private readonly members = new Map<string, Member>();
   private readonly byAnchor = new Map<number, Member[]>();
+  /** By {@link groupOf} an anchor. */
+  private readonly loads = new Map<number, number>();
   /** The number of patterns for each length of an anchor. */
   private readonly lengthCounts = new Uint32Array(MAX_ANCHOR_BYTES + 1);
   private readonly found: Member[] = [];
@@ -42,13 +46,30 @@ export class GlobSet {
   add(pattern: string): void {
     if (this.members.has(pattern)) return;
     const glob = latin1Bytes(pattern);
-    const { hash, length } = this.rarestAnchor(glob);
+    const { hash, length } = lightestAnchor(glob, (group) => this.loads.get(group) ?? 0);
     const others = this.byAnchor.get(hash);
     const member = { hash, length, pattern, glob, position: this.additions++, index: others?.length ?? 0, triedIn: 0 };
     this.members.set(pattern, member);
     this.lengthCounts[length]++;
+    addLoad(this.loads, member, matchCost(glob));
     if (others === undefined) this.byAnchor.set(hash, [member]);
     else others.push(member);
+  }
+
+  /** Returns whether adding these patterns, in this order, would keep the load of their anchors within `maxLoad`. */
+  fits(patterns: readonly string[], maxLoad: number): boolean {
+    const added = new Map<number, number>();
+    const loadOf = (group: number): number => (this.loads.get(group) ?? 0) + (added.get(group) ?? 0);
+    for (const pattern of new Set(patterns)) {
+      if (this.members.has(pattern)) continue;
+      const glob = latin1Bytes(pattern);
+      const anchor = lightestAnchor(glob, loadOf);
+      const [load, cost] = [loadOf(groupOf(anchor)), matchCost(glob)];
+      // The length of a single pattern has its own limit.
+      if (load > 0 && load + cost > maxLoad) return false;
+      addLoad(added, anchor, cost);
+    }
+    return true;
   }
 
   delete(pattern: string): void {
@@ -56,6 +77,7 @@ export class GlobSet {
     if (member === undefined) return;
     this.members.delete(pattern);
     this.lengthCounts[member.length]--;
+    addLoad(this.loads, member, -matchCost(member.glob));
     const filed = this.byAnchor.get(member.hash) as Member[];
     const last = filed.pop() as Member;
     if (filed.length === 0) this.byAnchor.delete(member.hash);
@@ -93,22 +115,34 @@ export class GlobSet {
       if (globMatch(member.glob, buffer, offset, length)) this.found.push(member);
     }
   }
+}
 
-  private rarestAnchor(glob: Uint8Array): Anchor {
-    let rarest: Anchor = { hash: EMPTY_HASH, length: 0 };
-    let fewest = Infinity;
-    // Names usually differ at their ends.
-    for (const run of literalRuns(glob).toReversed()) {
-      const length = Math.min(run.length, MAX_ANCHOR_BYTES);
-      for (let start = run.length - length; start >= 0 && fewest > 0; start--) {
-        let hash = EMPTY_HASH;
-        for (let i = 0; i < length; i++) hash = extendHash(hash, run[start + i]);
-        const users = this.byAnchor.get(hash)?.length ?? 0;
-        if (users < fewest) [rarest, fewest] = [{ hash, length }, users];
-      }
+function lightestAnchor(glob: Uint8Array, loadOf: (group: number) => number): Anchor {
+  let lightest: Anchor = { hash: EMPTY_HASH, length: 0 };
+  let lowest = Infinity;
+  // Names usually differ at their ends.
+  for (const run of literalRuns(glob).toReversed()) {
+    const length = Math.min(run.length, MAX_ANCHOR_BYTES);
+    for (let start = run.length - length; start >= 0 && lowest > 0; start--) {
+      let hash = EMPTY_HASH;
+      for (let i = 0; i < length; i++) hash = extendHash(hash, run[start + i]);
+      const anchor = { hash, length };
+      const load = loadOf(groupOf(anchor));
+      if (load < lowest) [lightest, lowest] = [anchor, load];
     }
-    return rarest;
   }
+  return lightest;
+}
+
+function groupOf({ hash, length }: Anchor): number {
+  return length < MIN_SELECTIVE_BYTES ? EMPTY_HASH : hash;
+}
+
+function addLoad(loads: Map<number, number>, anchor: Anchor, cost: number): void {
+  const group = groupOf(anchor);
+  const load = (loads.get(group) ?? 0) + cost;
+  if (load === 0) loads.delete(group);
+  else loads.set(group, load);
 }
 
 /** FNV-1a, cut to the integers that V8 does not box. A collision only costs a failed match. */

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
-import { latin1Bytes } from '#libs/foundation/kernel';
+import { BOUNDS, latin1Bytes } from '#libs/foundation/kernel';
+import { matchCost } from './glob-elements.js';
 import { globMatch } from './glob-match.js';
 import { GlobSet } from './glob-set.js';
 
@@ -28,6 +29,32 @@ it('finds what trying every pattern finds, in the order of addition', () => {
     ),
     { numRuns: 300 },
   );
+});
+
+describe('the load of an anchor', () => {
+  const many = (count: number, shape: (i: number) => string) => Array.from({ length: count }, (_, i) => shape(i));
+  const classes = (i: number) => String(i).replaceAll(/\d/g, '[$&x]');
+
+  it.each([
+    ['have no literal byte', (i) => `*${classes(i)}`, false],
+    ['have no literal byte and no star', classes, false],
+    ['have the same literal text', (i) => `news.*${classes(i)}`, false],
+    ['differ in two bytes', (i) => `*${String.fromCharCode(128 + (i % 100), 128 + i / 100)}*`, false],
+    ['differ in a number', (i) => `*:${i}:*`, true],
+    ['combine two names', (i) => `tenant:${i % 100}:*:event${Math.floor(i / 100)}`, true],
+  ])('with 5,000 patterns that %s', (_, shape, fits) => {
+    expect(new GlobSet().fits(many(5_000, shape), BOUNDS.maxPatternLoad)).toBe(fits);
+  });
+
+  it('counts a pattern once, and until it is deleted', () => {
+    const set = new GlobSet();
+    const maxLoad = matchCost(latin1Bytes('*[ab]'));
+    expect([set.fits(['*[ab]', '*[ab]'], maxLoad), set.fits(['*[ab]', '*[cd]'], maxLoad)]).toEqual([true, false]);
+    set.add('*[ab]');
+    expect([set.fits(['*[ab]'], maxLoad), set.fits(['*[cd]'], maxLoad)]).toEqual([true, false]);
+    set.delete('*[ab]');
+    expect(set.fits(['*[cd]'], maxLoad)).toBe(true);
+  });
 });
 
 it.each(['__keyspace@0__:user:#', '__keyspace@*__:user:#', '*:#', '__key*:user:#*', '?_keyspace@[0-9]__:*:#'])(

@@ -135,7 +135,8 @@ export class PubSub {
   }
 
   refusal(session: GatewaySession, kind: SubscriptionKind, names: readonly string[]): string | undefined {
-    return subscriptionRefusal(this.listeners, this.subscriptionBytes, session, kind, names);
+    const { listeners, globs, subscriptionBytes } = this;
+    return subscriptionRefusal({ listeners, globs, subscriptionBytes }, session, kind, names);
   }
 
   subscribe(session: GatewaySession, kind: SubscriptionKind, name: string): void {

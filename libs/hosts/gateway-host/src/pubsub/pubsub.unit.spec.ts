@@ -160,6 +160,21 @@ describe('channels', () => {
     expect(client.call('client info')).toContain('sub=0 psub=0');
   });
 
+  it('refuse patterns that every message would be compared with, once those of all clients cost too much', () => {
+    const cluster = formed({ nodes: 1 });
+    const [first, second] = [cluster.client(), cluster.client()];
+    const costly = (name: string) => Array.from({ length: 100 }, (_, i) => `*[${name}][${100 + i}]`);
+    for (const client of [first, second]) client.call('hello 3');
+    expect(first.call(['psubscribe', ...costly('a')])).toMatch(/:100\r\n$/);
+    expect(second.call(['psubscribe', ...costly('b')])).toMatch(
+      /^-ERR too many patterns on this gateway have no literal/,
+    );
+    expect(second.call('client info')).toContain('psub=0');
+    expect(second.call(['psubscribe', ...costly('a'), 'news.*'])).toMatch(/:101\r\n$/);
+    for (const client of [first, second]) client.call('punsubscribe');
+    expect(second.call(['psubscribe', ...costly('b')])).toMatch(/:100\r\n$/);
+  });
+
   it('close the connection of a listener that does not read', () => {
     const cluster = formed({ nodes: 1 });
     const [slow, publisher] = [cluster.client(), cluster.client()];

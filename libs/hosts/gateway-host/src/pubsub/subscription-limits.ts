@@ -1,13 +1,22 @@
 import type { SubscriptionKind } from '#libs/commands';
 import { BOUNDS, latin1Bytes } from '#libs/foundation/kernel';
-import { wildcardRefusal } from '#libs/protocol/resp';
+import { type GlobSet, wildcardRefusal } from '#libs/protocol/resp';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { Listeners } from './listener-index.js';
 
+const TOO_COSTLY =
+  'ERR too many patterns on this gateway have no literal text that tells them apart, so each message would be compared with all of them; use fewer patterns, or give each 3 or more literal bytes of its own';
+
+/** The subscriptions of all clients of a gateway. */
+export interface Subscribed {
+  readonly listeners: Listeners;
+  readonly globs: GlobSet;
+  readonly subscriptionBytes: number;
+}
+
 /** Returns the error if subscribing to all of `names` would exceed a limit. */
 export function subscriptionRefusal(
-  listeners: Listeners,
-  subscriptionBytes: number,
+  { listeners, globs, subscriptionBytes }: Subscribed,
   { subscriptions }: GatewaySession,
   kind: SubscriptionKind,
   names: readonly string[],
@@ -21,10 +30,10 @@ export function subscriptionRefusal(
   const bytes = added.reduce((sum, { length }) => sum + length + subscriptionOverheadBytes, 0);
   if (subscriptionBytes + bytes > maxSubscriptionBytes)
     return `ERR the subscriptions of all clients take too much memory: a gateway allows ${maxSubscriptionBytes} bytes`;
-  return kind === 'patterns' ? patternRefusal(listeners, added) : undefined;
+  return kind === 'patterns' ? patternRefusal(listeners, globs, added) : undefined;
 }
 
-function patternRefusal({ patterns }: Listeners, names: readonly string[]): string | undefined {
+function patternRefusal({ patterns }: Listeners, globs: GlobSet, names: readonly string[]): string | undefined {
   const unknown = names.filter((name) => patterns.countOf(name) === 0);
   if (patterns.size + unknown.length > BOUNDS.maxChannelPatterns)
     return `ERR clients of a gateway may listen to ${BOUNDS.maxChannelPatterns} different patterns`;
@@ -32,5 +41,5 @@ function patternRefusal({ patterns }: Listeners, names: readonly string[]): stri
     const refusal = name.length > BOUNDS.maxWildcardBytes ? wildcardRefusal(latin1Bytes(name)) : undefined;
     if (refusal !== undefined) return refusal;
   }
-  return undefined;
+  return globs.fits(unknown, BOUNDS.maxPatternLoad) ? undefined : TOO_COSTLY;
 }
