@@ -23,7 +23,7 @@ cluster: # Node identity, cluster formation and membership
   history: 0 # How long the store default keeps entry history, also in standalone mode. In an existing store, it turns history on or extends it, but never shortens it or turns it off.
   # max_history: # The MAXHISTORY of the store default. In an existing store, it raises the limit but never lowers it. Default: the store’s own.
   # together: # The TOGETHER prefixes of the store default in a new cluster. It changes no existing store. Default: the store’s own.
-  gather_queues: true # Whether gateways add TOGETHER prefixes for job queues by themselves.
+  gather_queues: true # Whether gateways add TOGETHER prefixes for job queues and small sets of keys by themselves.
   lost_after_ms: 15000 # When most storage nodes are down, the silence after which they count as lost. The remaining nodes then take over failover: available stores, and CLUSTER FORGET may discard data that only the lost nodes have.
   replace_after_ms: 60000 # Silence after which live nodes replace a storage node in the partitions that have other owners.
   heartbeat_interval_ms: 500 # Interval between heartbeats.

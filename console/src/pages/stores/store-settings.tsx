@@ -16,7 +16,7 @@ const LABELS: Readonly<Record<string, string>> = {
   history_ms: 'History',
   max_history_bytes: 'History limit per node',
   together: 'Prefixes kept together',
-  gathered: 'Of those, gathered for queues',
+  gathered: 'Of those, gathered automatically',
   false_positive_rate: 'Filter false positive rate',
   near_staleness_ms: 'Near filter staleness',
 };

@@ -51,13 +51,14 @@ function writeHead(out: ReplyWriter, database: number, keyCount: number, wordCou
   out.bulkText(String(keyCount));
 }
 
-/** Returns undefined if the command is not a report. Only a monitor needs the words. */
+/** Returns undefined if the command is not a report. Only a monitor needs the words after the command's name. */
 export function readCallReport(command: Request, withWords: boolean): CallReport | undefined {
   if (command.count <= FIRST_REPORTED_KEY || !argumentIs(command, 0, 'called')) return undefined;
   const firstWord = Math.min(FIRST_REPORTED_KEY + Number(argumentText(command, 2)), command.count);
   const keys: Uint8Array[] = [];
   const words: string[] = [];
   for (let i = FIRST_REPORTED_KEY; i < firstWord; i++) keys.push(argumentBytes(command, i));
-  if (withWords) for (let i = firstWord; i < command.count; i++) words.push(argumentText(command, i));
+  const end = withWords ? command.count : Math.min(firstWord + 1, command.count);
+  for (let i = firstWord; i < end; i++) words.push(argumentText(command, i));
   return { database: Number(argumentText(command, 1)), keys, words };
 }

@@ -69,7 +69,7 @@ export function namesOf(prefixes: readonly GatheredPrefix[]): string[] {
 }
 
 export function gatheringReason({ transactions }: GatheredPrefix): string {
-  return `${transactions} transactions and scripts crossed partitions to use a queue`;
+  return `${transactions} transactions and scripts crossed partitions to use the same keys`;
 }
 
 function uncovered(prefixes: readonly GatheredPrefix[], shorter: readonly string[]): GatheredPrefix[] {

@@ -128,7 +128,7 @@ export interface Gathering {
 
 export interface GatheredPrefix {
   readonly prefix: string;
-  /** The recent transactions that had crossed partitions to use a queue under it. */
+  /** The recent transactions that had crossed partitions to use keys under it. */
   readonly transactions: number;
 }
 

@@ -18,6 +18,7 @@ import type { CallReport } from '#libs/hosts/script-host';
 import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { CrossingSamples } from './advice/crossing-samples.js';
+import { POP } from './advice/key-reuse.js';
 import type { GatewayQueries, Query } from './gateway-queries.js';
 import { HeavyHitters } from './heavy-hitters.js';
 import { numberAt, type Row, textAt } from './rows.js';
@@ -33,11 +34,9 @@ const MAX_KEY_BYTES = 512;
 const MAX_SAMPLED_KEYS = 16;
 /** An item is the store id, the database and the partition, as one character each, followed by the key. */
 const KEY_AT = 3;
-/** The commands with which a queue's consumers take their work. */
-const POP = /^(?:b?[lrz]m?pop|b?lmove|xread|xack)/;
 
 export interface HotKeysParts extends GatewayBase {
-  readonly samples: Pick<CrossingSamples, 'addCommand'>;
+  readonly samples: Pick<CrossingSamples, 'addCommand' | 'reuse'>;
 }
 
 export class HotKeys {
@@ -78,7 +77,7 @@ export class HotKeys {
     // HC.RESTORE declares its cursor as a key.
     const hasNoKeys = command.route === 'gateway' || command.route === 'cursor';
     const count = hasNoKeys || session.isObserver ? 0 : this.keys.find(command, request);
-    this.addKeys(session, count, this.distance, (nth) => argumentBytes(request, this.keys.at(nth)));
+    this.addKeys(session, command.name, count, this.distance, (nth) => argumentBytes(request, this.keys.at(nth)));
     if (count > 0 && command.group !== 'scripting' && command.name !== 'watch') {
       const kind = isQueued ? 'grouped' : POP.test(command.name) ? 'pops' : 'others';
       const key = argumentBytes(request, this.keys.at(0));
@@ -97,8 +96,8 @@ export class HotKeys {
     return distance;
   }
 
-  sampleFromScript(storeId: number, { database, keys }: CallReport, weight: number): void {
-    this.addKeys({ storeId, database }, keys.length, weight, (nth) => keys[nth]);
+  sampleFromScript(storeId: number, { database, keys, words }: CallReport, weight: number): void {
+    this.addKeys({ storeId, database }, words[0], keys.length, weight, (nth) => keys[nth]);
     if (keys.length > 0) this.parts.samples.addCommand(storeId, keys[0], 1, 'grouped', weight);
     this.commands += weight;
     // The commands of scripts that were drawn before the distance grew must not make it grow again.
@@ -132,6 +131,7 @@ export class HotKeys {
 
   private addKeys(
     { storeId, database }: Pick<GatewaySession, 'storeId' | 'database'>,
+    commandName: string,
     count: number,
     weight: number,
     keyAt: (nth: number) => Uint8Array,
@@ -140,8 +140,10 @@ export class HotKeys {
     if (routing === undefined) return;
     const taken = Math.min(count, MAX_SAMPLED_KEYS);
     const first = count > taken ? this.draw(count) : 0;
+    const isPop = POP.test(commandName);
     for (let i = 0; i < taken; i++) {
       const key = keyAt((first + i) % count);
+      if (isPop) this.parts.samples.reuse.noteConsumed(storeId, key);
       const place = String.fromCharCode(storeId, database, routing.partitionOf(storeId, key, 0, key.length));
       this.current.add(place + latin1Text(key, 0, Math.min(key.length, MAX_KEY_BYTES)), (weight * count) / taken);
     }

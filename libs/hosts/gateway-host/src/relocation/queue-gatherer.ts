@@ -1,4 +1,4 @@
-/** Gathers the prefixes of job queues without an operator. It collects the facts, and `decideGathering` decides. */
+/** Gathers queues and small sets of keys without an operator. It collects the facts, and `decideGathering` decides. */
 import { type NodeMemory, type Procedure, settled } from '#libs/commands';
 import {
   type GatheredPrefix,
@@ -27,13 +27,15 @@ import {
 import type { GatewayQueries, Query } from '../diagnostics/gateway-queries.js';
 import { NotChanged, PAUSE_COST, type Relocations } from './relocations.js';
 
-/** A review follows once queues were used in this many different seconds, so a single burst starts none. */
+/** A review follows once keys were reused in this many different seconds, so a single burst starts none. */
 const ACTIVE_SECONDS = 3;
 /** The wait after a switch. That after an aborted automatic change doubles each time, up to the second number. */
 const REST_MS = 10_000;
 const MAX_REST_MS = 3_600_000;
 /** A measurement passes over all keys of the store, so its result is reused for this long. A failed one is repeated sooner. */
 const MEASUREMENT_MS = { result: 300_000, error: 30_000 } as const;
+/** A decision makes at most this many new measurements. Later decisions continue with the other prefixes. */
+const MAX_MEASUREMENTS = 8;
 const SHORT_MEMORY_SHARE = 0.85;
 
 export interface QueueGathererParts extends GatewayBase {
@@ -77,9 +79,9 @@ export class QueueGatherer {
   }
 
   tick(nowMs: number): void {
-    const { queueSamples } = this.parts.advisor.samples;
-    if (queueSamples === this.seenSamples || nowMs - this.secondAtMs < 1_000) return;
-    [this.secondAtMs, this.seenSamples] = [nowMs, queueSamples];
+    const { reusingSamples } = this.parts.advisor.samples;
+    if (reusingSamples === this.seenSamples || nowMs - this.secondAtMs < 1_000) return;
+    [this.secondAtMs, this.seenSamples] = [nowMs, reusingSamples];
     if (
       ++this.activeSeconds < ACTIVE_SECONDS ||
       this.isReviewing ||
@@ -98,7 +100,7 @@ export class QueueGatherer {
     );
     for (const store of this.parts.routing()?.table.stores ?? []) {
       const traffic = trafficOf(store);
-      if (!traffic.crossings.some(({ withSameQueue }) => withSameQueue > 0)) continue;
+      if (!traffic.crossings.some(({ withSameQueue, withSameKeys }) => withSameQueue + withSameKeys > 0)) continue;
       const { chosen } = yield* this.decide(store, traffic);
       const added = [...chosen].map(([prefix, transactions]) => ({
         prefix: validPrefix(prefix) as string,
@@ -121,7 +123,7 @@ export class QueueGatherer {
       this.measurements.delete(placementOf(store) + bytesText(prefix));
       const details = { store: store.name, prefix, reason: gatheringReason(each) };
       if (!(result instanceof RespError))
-        ports.logger.log('INFO', 'GATEWAY', 'the keys of a queue were gathered in one partition', { details });
+        ports.logger.log('INFO', 'GATEWAY', 'the keys of a prefix were gathered in one partition', { details });
     }
     this.restsUntilMs = Math.max(this.restsUntilMs, ports.clock.monotonicMs() + REST_MS);
   }
@@ -130,7 +132,7 @@ export class QueueGatherer {
     const { chosen, refused } = yield* this.decide(store, traffic);
     const reasons = prefixes.map(bytesText).map((prefix) => {
       if ([...chosen.keys()].some((each) => prefix.startsWith(each))) return 'it is about to be gathered';
-      return refused.get(prefix) ?? [...refused].find(([each]) => overlaps(each, prefix))?.[1] ?? REFUSALS.noQueue;
+      return refused.get(prefix) ?? [...refused].find(([each]) => overlaps(each, prefix))?.[1] ?? REFUSALS.noReuse;
     });
     return new Set(reasons).size === 1 ? reasons[0] : prefixes.map((prefix, i) => `${prefix} ${reasons[i]}`).join('; ');
   }
@@ -157,12 +159,15 @@ export class QueueGatherer {
       freePrefixes: Math.min(advisor.freePrefixes(store), MAX_GATHERED_PREFIXES - prefixes.length),
       fixedPauseMs: PAUSE_COST.fixedMs,
       measurements: new Map<string, Measurement>(),
+      mayMeasure: true,
     };
-    for (let decision = decideGathering(facts); ; decision = decideGathering(facts)) {
+    for (let measured = 0; ;) {
+      const decision = decideGathering(facts);
       const { toMeasure } = decision;
       if (toMeasure === undefined) return decision;
       if ('pressure' in facts.obstacles) {
         facts.measurements.set(toMeasure, yield* this.measurementOf(store, toMeasure));
+        facts.mayMeasure = ++measured < MAX_MEASUREMENTS;
         continue;
       }
       Object.assign(facts.obstacles, {
@@ -172,15 +177,24 @@ export class QueueGatherer {
         ),
         backup: yield* relocations.hasCuts(routing),
       });
+      facts.measurements = this.recentMeasurements(store);
     }
+  }
+
+  /** Returns them by prefix, and forgets the outdated ones of all stores. */
+  private recentMeasurements(store: TableStore): Map<string, Measurement> {
+    const [placement, nowMs] = [placementOf(store), this.parts.ports.clock.monotonicMs()];
+    const recent = new Map<string, Measurement>();
+    for (const [id, { value, untilMs }] of this.measurements) {
+      if (nowMs >= untilMs) this.measurements.delete(id);
+      else if (id.startsWith(placement)) recent.set(id.slice(placement.length), value);
+    }
+    return recent;
   }
 
   private *measurementOf(store: TableStore, prefix: string): Task<Measurement> {
     const { measurements } = this;
     const { clock } = this.parts.ports;
-    for (const [id, { untilMs }] of measurements) if (clock.monotonicMs() >= untilMs) measurements.delete(id);
-    const known = measurements.get(placementOf(store) + prefix);
-    if (known !== undefined) return known.value;
     const result = yield* settled(this.measure(store, prefix));
     const value = result instanceof RespError ? reasonOf(result) : result;
     const untilMs = clock.monotonicMs() + MEASUREMENT_MS[result instanceof RespError ? 'error' : 'result'];
@@ -192,13 +206,13 @@ export class QueueGatherer {
     const procedure = this.parts.procedureIn(store);
     const edit = (): ReturnType<typeof withGathered> =>
       withGathered(store, [{ prefix: validPrefix(prefix) as string, transactions: 0 }]);
-    const { pauseMs } = yield* this.parts.relocations.run(procedure, {
+    const { pauseMs, keys } = yield* this.parts.relocations.run(procedure, {
       edit,
       isDryRun: true,
       isForced: false,
       isAutomatic: true,
     });
-    return { copyMs: pauseMs - PAUSE_COST.fixedMs };
+    return { copyMs: pauseMs - PAUSE_COST.fixedMs, keys };
   }
 }
 

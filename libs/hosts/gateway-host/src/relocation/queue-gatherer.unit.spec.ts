@@ -1,19 +1,24 @@
-// Queues whose prefixes the cluster gathers by itself.
+// Queues and small sets of keys whose prefixes the cluster gathers by itself.
 import { GATEWAY_DEFAULTS } from '../context/options.js';
 import { fields } from '../history/undo.support.spec.js';
 import { RelocatingCluster } from './relocation.support.spec.js';
 
 const enqueue = (name) => ['multi', `incr ${name}id`, `sadd ${name}names x`, `lpush ${name}wait job`, 'exec'];
 
+/** Each job has a new key, so only a consumer makes this worth gathering. */
+const addJob = (name, id) => ['multi', `hset ${name}${id} data x`, `incr ${name}id`, `lpush ${name}wait ${id}`, 'exec'];
+
 function rig(options = {}) {
   const cluster = new RelocatingCluster(options);
   for (const gateway of cluster.gateways.values()) gateway.tune({ gathersQueues: GATEWAY_DEFAULTS.gathersQueues });
   const clients = [cluster.client('g1'), cluster.client('g2')];
   const info = () => fields(cluster.operator.run('store info default'));
-  /** Sends the commands four times a second through each gateway, three times in a row. */
+  let sent = 1_000;
+  /** Sends the commands four times a second through each gateway, three times in a row. A function gets a new id each time. */
   const work = (seconds, commands) => {
     for (let step = 0; step < 4 * seconds; step++) {
-      for (const client of clients) client.post(...commands, ...commands, ...commands);
+      for (const [gateway, client] of clients.entries())
+        client.post(...[1, 2, 3].flatMap(() => (Array.isArray(commands) ? commands : commands(sent++, gateway))));
       cluster.advance(250);
     }
     expect(clients.map(({ socket }) => socket.take()).join('')).not.toMatch(/^-/m);
@@ -104,20 +109,77 @@ it('aborts after one second, and then waits longer before each further try', () 
   expect(Math.max(...ages)).toBeLessThanOrEqual(1_100);
 });
 
-it('gathers Celery, but no sliding window, indexed cache or session', () => {
+it('gathers Celery, but no sliding window, indexed cache, cache with a capped list or session', () => {
   const { info, work } = rig();
-  const pairs = [
+  const pairs = (id) => [
     ['zadd unacked_index 1 t', 'hset unacked t x'],
     ['zrem unacked_index t', 'hdel unacked t'],
-    ['zremrangebyscore limit:window 0 1', 'zadd limit:window 2 x', 'incr limit:count', 'incr limit:total'],
-    ['set cache:page x', 'zadd cache:index 1 page', 'set cache:body x'],
+    ['zremrangebyscore limit:window 0 1', 'zadd limit:window 2 x', `incr limit:count:${id}`, 'incr limit:total'],
+    [`set cache:page:${id} x`, `zadd cache:index 1 ${id}`, `set cache:body:${id} x`],
+    [`set page:${id} x`, `lpush page:recent ${id}`, 'ltrim page:recent 0 9'],
     ['rpush sess:Zk2x9QpL:log x', 'set sess:Zk2x9QpL:data x', 'set sess:Zk2x9QpL:lock x'],
   ];
-  work(
-    4,
-    pairs.flatMap((commands) => ['multi', ...commands, 'exec']),
-  );
+  work(4, (id) => [...pairs(id).flatMap((commands) => ['multi', ...commands, 'exec']), 'lpop page:jobs']);
   expect(info().together).toEqual(['unacked']);
+});
+
+it('gathers a queue only once it has a consumer, which may use another gateway or a script', () => {
+  const { info, work } = rig();
+  const produce = (id) => ['mail:', 'print:', 'unread:'].flatMap((name) => addJob(name, id));
+  const consume = ['blpop urgent mail:wait 1', ['eval', "return redis.call('RPOP', KEYS[1])", '1', 'print:wait']];
+  work(4, (id, gateway) => (gateway === 0 ? produce(id) : []));
+  expect(info().together).toEqual([]);
+  work(8, (id, gateway) => (gateway === 0 ? produce(id) : consume));
+  expect(info().together.toSorted()).toEqual(['mail:', 'print:']);
+});
+
+it('gathers the few keys that scripts keep using, but not those of plain commands', () => {
+  const { info, work } = rig();
+  const limit =
+    "redis.call('HINCRBY', KEYS[1], 'running', 1) redis.call('ZADD', KEYS[2], 1, 'c') redis.call('HLEN', KEYS[3])";
+  // As in message_bus, the last of the declared keys is a channel.
+  const publish =
+    "local id = redis.call('INCR', KEYS[1]) redis.call('ZADD', KEYS[2], id, id) redis.call('ZADD', KEYS[3], id, id) redis.call('PUBLISH', KEYS[4], id)";
+  work(4, (id) => [
+    ['eval', limit, '3', 'b_api_settings', 'b_api_client_running', 'b_api_job_weights'],
+    [
+      'eval',
+      publish,
+      '4',
+      '__mb_global_id_n',
+      '__mb_global_backlog_n',
+      `__mb_backlog_n_/topic/${id % 2}`,
+      '_message_bus_0',
+    ],
+    'mset pair:left 1 pair:right 2 pair:top 3',
+    'mget pair:left pair:right pair:top',
+    'del pair:left pair:right pair:top',
+  ]);
+  expect(info().together.toSorted()).toEqual(['__mb_', 'b_api_']);
+});
+
+it('reaches a ninth queue behind eight that are too large', () => {
+  const { cluster, info, work } = rig();
+  const large = [...'stuvwxyz'].map((name) => `${name}:`);
+  for (const gateway of cluster.gateways.values()) {
+    const { relocations } = gateway['parts'];
+    const run = relocations.run.bind(relocations);
+    relocations.run = function* (procedure, request) {
+      const plan = yield* run(procedure, request);
+      return large.includes(request.edit(procedure.store).together.at(-1)) ? { ...plan, pauseMs: 900 } : plan;
+    };
+  }
+  const job = (name) => [
+    'multi',
+    `lpush ${name}wait x`,
+    `incr ${name}id`,
+    `sadd ${name}names x`,
+    `rpop ${name}wait`,
+    'exec',
+  ];
+  work(1, large.flatMap(job));
+  work(6, [...large, 'mail:'].flatMap(job));
+  expect(info().together).toEqual(['mail:']);
 });
 
 it('can be turned off', () => {

@@ -28,16 +28,20 @@ export class AttemptSample {
 
   add({ partition, request }: DraftCall): void {
     const keys = this.byPartition.get(partition) ?? [];
-    const free = MAX_KEYS_PER_PARTITION - keys.length;
-    if (request.kind !== 'run' || free === 0) return;
+    if (request.kind !== 'run' || keys.length === MAX_KEYS_PER_PARTITION) return;
     const { change } = this;
     const items = request.items.filter(
       (item) => change === undefined || (item.kind === 'command' && item.change === change),
     );
     if (items.length === 0) return;
-    const named = this.program.keysOf(items.slice(0, free), partition).slice(0, free);
-    // A view would keep the command's values in memory.
-    for (const { key, command } of named) keys.push({ key: new Uint8Array(key), command });
+    for (const item of items) {
+      if (keys.length === MAX_KEYS_PER_PARTITION) break;
+      const named = this.program.keysOf([item], partition).slice(0, MAX_KEYS_PER_PARTITION - keys.length);
+      // This step only locks keys. A script may declare some that it never uses, such as the name of a channel.
+      if (item.kind === 'command' && item.isSilent === true && named[0]?.command?.name === 'exists') continue;
+      // A view would keep the command's values in memory.
+      for (const { key, command } of named) keys.push({ key: new Uint8Array(key), command });
+    }
     this.commands += items.filter((item) => item.kind === 'command' && item.isSilent !== true).length;
     if (keys.length > 0) this.byPartition.set(partition, keys);
   }

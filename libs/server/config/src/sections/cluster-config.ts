@@ -216,7 +216,7 @@ export class ClusterConfig {
   together: readonly string[] | undefined;
 
   @BooleanSetting({
-    doc: 'Whether gateways add `TOGETHER` prefixes for job queues by themselves.',
+    doc: 'Whether gateways add `TOGETHER` prefixes for job queues and small sets of keys by themselves.',
     runtime: true,
   })
   gatherQueues = true;

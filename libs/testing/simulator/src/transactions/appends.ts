@@ -44,7 +44,13 @@ export class Appends implements TransactionWorkload {
     );
     const onOutcome = this.record(client, planned);
     if (isPlain) client.command(commands[0], onOutcome);
-    else client.atomically(rng.pick(FORMS), commands, onOutcome);
+    else client.atomically(rng.pick(FORMS), [...commands, ...this.popsOf(planned)], onOutcome);
+  }
+
+  /** Only a queue with consumers is gathered. These pops take no element, so the lists still show every append. */
+  private popsOf(planned: readonly Planned[]): Words[] {
+    if (this.prefixes !== QUEUE_PREFIXES) return [];
+    return planned.flatMap(({ key }) => (isText(key) ? [] : [['LPOP', key, '0']]));
   }
 
   readOf(key: string): Words {

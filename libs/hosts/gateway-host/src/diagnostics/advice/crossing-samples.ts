@@ -2,11 +2,11 @@
  * Samples the committed transactions and scripts that cross partitions, and counts them by their keys' common prefix. It
  * also counts the commands that HOTKEYS has sampled.
  */
-import type { CommandRow } from '#libs/commands';
 import type { TableStore } from '#libs/control/cluster';
 import type { GatewayQueries, Query } from '../gateway-queries.js';
 import { numberAt, type Row, textAt } from '../rows.js';
 import { headOf, parentOf, tagOrKey, withoutIds } from './key-names.js';
+import { KeyReuse, type KeyUse } from './key-reuse.js';
 import { bytesText, type Crossings, type PlainCommands, sharedPrefix, type Traffic } from './prefix-choice.js';
 
 /** The distance between samples grows by one after this many attempts in a window. */
@@ -18,18 +18,10 @@ const FIRST_WORD = /^.[A-Za-z\x80-\xff]*[^A-Za-z0-9\x80-\xff]?/s;
 const GOLDEN_RATIO = 0.618033988749895;
 /** A request counts for at most this many commands, so that a few large ones do not outweigh many small ones. */
 const MAX_COMMANDS = 8;
-/** A queue's key is the same one from this many samples on. The counts begin again once there are too many keys. */
-const SAME_QUEUE_SAMPLES = 4;
-const MAX_QUEUE_KEYS = 1_024;
 const KINDS = ['pops', 'others', 'grouped'] as const;
-/** A queue's consumers take members from a sorted set. An index or a sliding window only grows, and is trimmed by range. */
-const TAKES_MEMBER = /^(?:zrem$|b?zm?pop)/;
 
 export interface CrossingSample {
-  readonly uses: readonly {
-    readonly key: Uint8Array;
-    readonly command?: Pick<CommandRow, 'name' | 'group'> | undefined;
-  }[];
+  readonly uses: readonly KeyUse[];
   readonly commands: number;
 }
 
@@ -69,19 +61,22 @@ class PrefixSums {
 }
 
 export class CrossingSamples {
-  /** The samples so far that used the same queue as earlier ones. */
-  queueSamples = 0;
+  /** The samples so far that used a key of several earlier ones. */
+  reusingSamples = 0;
+  readonly reuse = new KeyReuse();
   private attempts = 0;
   private readonly crossings = new PrefixSums();
   private readonly plain = new PrefixSums();
   private readonly prefixes = new Map<string, string>();
-  private readonly queueKeys = new Map<string, number>();
-  private readonly queries: Readonly<Record<'crossings' | 'plain', Query>>;
+  private readonly queries: Readonly<Record<'crossings' | 'plain' | 'consumed', Query>>;
 
   constructor(queries: GatewayQueries) {
     this.queries = {
       crossings: queries.define('crossings', () => this.crossings.rows().map(withFlag), { waitsWhileBusy: false }),
       plain: queries.define('plain-commands', () => this.plain.rows(), { waitsWhileBusy: false }),
+      consumed: queries.define('consumed-keys', () => this.reuse.consumedHere.map((id) => [id]), {
+        waitsWhileBusy: false,
+      }),
     };
   }
 
@@ -97,21 +92,10 @@ export class CrossingSamples {
 
   add(store: TableStore, { uses, commands }: CrossingSample, weight: number): void {
     const { prefix, hasTags } = sharedPrefix(uses.map(({ key }) => key));
-    const queueUses = uses.filter(({ key, command }) => {
-      if (command?.group !== 'sorted-set') return command?.group === 'list' || command?.group === 'stream';
-      return TAKES_MEMBER.test(command.name) || this.queueKeys.has(`${store.id} ${headOf(key)}`);
-    });
-    // A key with an id belongs to one user, as in a rate limiter or a feed.
-    const names = new Set(queueUses.map(({ key }) => headOf(key)).filter((name) => withoutIds(name) === name));
-    if (this.queueKeys.size >= MAX_QUEUE_KEYS) this.queueKeys.clear();
-    let isSame = false;
-    for (const name of names) {
-      const samples = (this.queueKeys.get(`${store.id} ${name}`) ?? 0) + 1;
-      this.queueKeys.set(`${store.id} ${name}`, samples);
-      isSame ||= samples >= SAME_QUEUE_SAMPLES;
-    }
-    this.queueSamples += Number(isSame);
-    const amounts = [hasTags, 1, Math.min(commands, MAX_COMMANDS), names.size > 0, isSame];
+    const { hasQueue, hasSameQueue, hasSameKeys } = this.reuse.add(store.id, uses);
+    // Such a key may be a queue whose consumers use another gateway. The next collection shows that.
+    this.reusingSamples += Number(uses.some(({ key }) => this.reuse.isReused(store.id, key)));
+    const amounts = [hasTags, 1, Math.min(commands, MAX_COMMANDS), hasQueue, hasSameQueue, hasSameKeys];
     this.crossings.add(
       placementOf(store),
       prefix,
@@ -142,12 +126,14 @@ export class CrossingSamples {
   rotate(): void {
     this.crossings.rotate();
     this.plain.rotate();
+    this.reuse.rotate();
     this.attempts = 0;
   }
 
   /** Calls back with a function that gives the counts of all gateways for a store. */
   collect(done: (trafficOf: (store: TableStore) => Traffic) => void): void {
     const within = (rows: readonly Row[], scope: string): Row[] => rows.filter((row) => textAt(row, 0) === scope);
+    this.queries.consumed([], (rows) => (this.reuse.consumedAnywhere = new Set(rows.map((row) => numberAt(row, 0)))));
     this.queries.crossings([], (crossings) =>
       this.queries.plain([], (plain) =>
         done((store) => ({
@@ -164,8 +150,10 @@ function withFlag(row: Row): Row {
 }
 
 function crossingsOf(row: Row): Crossings {
-  const [tags, count, commands, withQueue, withSameQueue] = [2, 3, 4, 5, 6].map((at) => numberAt(row, at));
-  return { prefix: textAt(row, 1), hasTags: tags === 1, count, commands, withQueue, withSameQueue };
+  const [tags, count, commands, withQueue, withSameQueue, withSameKeys] = [2, 3, 4, 5, 6, 7].map((at) =>
+    numberAt(row, at),
+  );
+  return { prefix: textAt(row, 1), hasTags: tags === 1, count, commands, withQueue, withSameQueue, withSameKeys };
 }
 
 function plainOf(row: Row): PlainCommands {

@@ -21,7 +21,7 @@ import {
 const WINDOW_MS = 60_000;
 /** A measurement passes over all keys of the store, so its result is reused for this long. */
 const SIZE_LIFETIME_MS = 300_000;
-/** A review measures at most this many prefixes per store. */
+/** A review makes at most this many new measurements per store. */
 const MAX_MEASURED_PREFIXES = 6;
 const NO_KEYS: KeysSize = { keys: 0, bytes: 0, diskBytes: 0 };
 
@@ -99,10 +99,13 @@ export class PlacementAdvisor {
     for (const candidate of candidates) {
       const prefix = validPrefix(candidate.prefix);
       if (prefix === undefined || prefixes.some((each) => prefix.startsWith(each) || each.startsWith(prefix))) continue;
-      if (prefixes.length >= this.freePrefixes(store) || ++measured > MAX_MEASURED_PREFIXES) break;
+      if (prefixes.length >= this.freePrefixes(store)) break;
       // Keys cannot be measured by their hash tags, so the whole store is their upper bound.
       const needsWhole: boolean = isWholeStore || candidate.hasTags;
-      const own = yield* this.measure(store, needsWhole ? '' : prefix);
+      const scope = needsWhole ? '' : prefix;
+      const known = this.sizes.get(placementOf(store) + scope);
+      if (known === undefined && ++measured > MAX_MEASURED_PREFIXES) break;
+      const own = known ?? (yield* this.measure(store, scope));
       if (own === undefined) break;
       // The partitions of several prefixes can be on the same node.
       const total = needsWhole ? own : sum(size, own);
@@ -133,7 +136,6 @@ export class PlacementAdvisor {
   /** Returns undefined while a partition is unavailable. */
   private *measure(store: TableStore, prefix: string): Task<KeysSize | undefined> {
     const id = placementOf(store) + prefix;
-    if (this.sizes.has(id)) return this.sizes.get(id);
     const words = ['MEMORY', 'PREFIXES', 'PREFIX', utf8Bytes(prefix), 'COUNT', '1'];
     const reply = yield* waitFor<RespValue>((done) => this.parts.observe(store.name, words, done));
     if (reply instanceof RespError) return undefined;

@@ -116,6 +116,14 @@ describe('the advisor', () => {
     expect(review()).toEqual(['a:q:']);
   });
 
+  it('reaches a prefix behind six that are too large', () => {
+    const large = [...'abcdef'].map((name) => `${name}:`);
+    const { add, review } = rig(Object.fromEntries(large.map((prefix) => [prefix, 900])));
+    for (const prefix of large) add(`${prefix}1 ${prefix}2`, 900);
+    add('g:1 g:2');
+    expect([review(), review()]).toEqual([[], ['g:']]);
+  });
+
   it('advises nothing where plain commands dominate', () => {
     const { advisor, add, review } = rig();
     add('cache:a cache:b', 340);

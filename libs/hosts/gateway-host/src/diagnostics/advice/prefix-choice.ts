@@ -27,9 +27,11 @@ export interface Crossings {
   readonly count: number;
   /** Their commands, up to a few for each. */
   readonly commands: number;
-  /** Those that used a list, sorted set or stream, and those that used one that others had used before. */
+  /** Those that used a queue that has consumers, and those that used one that others had used before. */
   readonly withQueue: number;
   readonly withSameQueue: number;
+  /** Those that used only keys that others had used before. */
+  readonly withSameKeys: number;
 }
 
 /** The commands on keys that begin with one prefix. */

@@ -1,8 +1,13 @@
-/** Decides which prefixes the cluster gathers by itself. Prefixes have one character per byte. */
+/**
+ * Decides which prefixes the cluster gathers by itself: those of queues, and those of small sets of keys that transactions
+ * keep using. Prefixes have one character per byte.
+ */
 import { parentOf } from './key-names.js';
 import {
   candidatesOf,
+  type Crossings,
   isMostlyPlain,
+  type PlainCommands,
   sumOf,
   totalOf,
   type Traffic,
@@ -13,13 +18,14 @@ import {
 /** This many recent transactions under a prefix, and this share of them, must have used the same queues. */
 export const MIN_QUEUE_TRANSACTIONS = 40;
 const MIN_QUEUE_SHARE = 0.25;
-/** A prefix of several queues may have this share of requests that belong to none of them. */
+/** Without a queue, this share must have used no new key, and the prefix may have this many keys. A cache keeps adding keys. */
+const MIN_SET_SHARE = 0.9;
+const MAX_SET_KEYS = 1_000;
+/** A prefix of several queues or sets may have this share of requests that belong to none of them. */
 const MAX_OTHER_SHARE = 0.01;
 /** A queue that is just starting may send this many commands before its first transaction has committed. */
 const STARTING_COMMANDS = 32;
 export const MAX_AUTOMATIC_PAUSE_MS = 500;
-/** Each measurement passes over all keys of the store. */
-const MAX_MEASUREMENTS = 8;
 
 export const REFUSALS = {
   off: 'cluster.gather_queues is off',
@@ -29,9 +35,11 @@ export const REFUSALS = {
   backup: 'a backup is running',
   resting: 'the last change of prefixes was too recent',
   wholeStore: 'the whole store is never gathered',
-  noQueue: 'the transactions do not keep using the same list, sorted set or stream',
+  noReuse: 'the transactions keep using neither a queue that has consumers nor the same few keys',
+  largeSet: `it has no queue with consumers, and more than ${MAX_SET_KEYS} keys`,
+  unmeasured: 'its keys have not been measured yet',
   plain: 'most of its requests are plain commands',
-  otherTraffic: 'it has other requests beside those of queues',
+  otherTraffic: 'it has other requests beside those of the transactions',
   declined: 'an operator has removed it',
   full: 'the store has too many prefixes',
   history: 'it would end the history of those keys, which needs FORCE',
@@ -42,7 +50,9 @@ export const REFUSALS = {
 const OBSTACLES = ['history', 'off', 'clusterPorts', 'pressure', 'restore', 'backup', 'resting'] as const;
 
 /** What gathering one prefix would cost, or why it cannot be gathered. */
-export type Measurement = { readonly copyMs: number } | string;
+export type Measurement = { readonly copyMs: number; readonly keys: number } | string;
+
+type Kind = 'queue' | 'set';
 
 export interface GatheringFacts {
   readonly traffic: Traffic;
@@ -58,6 +68,8 @@ export interface GatheringFacts {
   /** The part of a pause that does not depend on the keys. */
   readonly fixedPauseMs: number;
   readonly measurements: ReadonlyMap<string, Measurement>;
+  /** Whether the decision may ask for a further one. */
+  readonly mayMeasure: boolean;
 }
 
 export interface GatheringDecision {
@@ -73,21 +85,24 @@ export function decideGathering(facts: GatheringFacts): GatheringDecision {
   const { traffic, obstacles, gathered, measurements } = facts;
   const [chosen, refused] = [new Map<string, number>(), new Map<string, string>()];
   const obstacle = OBSTACLES.find((name) => obstacles[name] === true);
-  let [pauseMs, freePrefixes, measured] = [facts.fixedPauseMs, facts.freePrefixes, 0];
+  let [pauseMs, freePrefixes] = [facts.fixedPauseMs, facts.freePrefixes];
   for (const prefix of optionsOf(facts)) {
     if ([...chosen.keys()].some((each) => overlaps(each, prefix))) continue;
     const added = 1 - gathered.filter((each) => each.startsWith(prefix)).length;
+    const under = trafficUnder(traffic, prefix);
+    const kind = kindOf(under.crossings);
     const refusal =
-      (obstacle === 'history' || obstacle === 'off' ? undefined : whyNoQueue(prefix, facts)) ??
+      (obstacle === 'history' || obstacle === 'off' ? undefined : whyUnsuited(prefix, kind, under, facts)) ??
       (obstacle && REFUSALS[obstacle]) ??
       facts.ownerFault ??
-      (added > freePrefixes || ++measured > MAX_MEASUREMENTS ? REFUSALS.full : undefined);
-    const cost = refusal ?? measurements.get(prefix);
+      (added > freePrefixes ? REFUSALS.full : undefined);
+    const cost = refusal ?? measurements.get(prefix) ?? (facts.mayMeasure ? undefined : REFUSALS.unmeasured);
     if (cost === undefined) return { toMeasure: prefix, chosen, refused };
     if (typeof cost === 'string') refused.set(prefix, cost);
+    else if (kind === 'set' && cost.keys > MAX_SET_KEYS) refused.set(prefix, REFUSALS.largeSet);
     else if (pauseMs + cost.copyMs >= MAX_AUTOMATIC_PAUSE_MS) refused.set(prefix, REFUSALS.pause);
     else {
-      chosen.set(prefix, totalOf(trafficUnder(traffic, prefix).crossings));
+      chosen.set(prefix, totalOf(under.crossings));
       pauseMs += cost.copyMs;
       freePrefixes -= added;
     }
@@ -111,29 +126,50 @@ function optionsOf({ traffic: { crossings }, gathered }: GatheringFacts): Set<st
   return new Set(options);
 }
 
-function whyNoQueue(prefix: string, { traffic: all, own, gathered, declined }: GatheringFacts): string | undefined {
+function kindOf(crossings: readonly Crossings[]): Kind | undefined {
+  const needed = (share: number): number => Math.max(MIN_QUEUE_TRANSACTIONS, share * totalOf(crossings));
+  if (sumOf(crossings, 'withSameQueue') >= needed(MIN_QUEUE_SHARE)) return 'queue';
+  return sumOf(crossings, 'withSameKeys') >= needed(MIN_SET_SHARE) ? 'set' : undefined;
+}
+
+/** `traffic` is that under the prefix. */
+function whyUnsuited(
+  prefix: string,
+  kind: Kind | undefined,
+  traffic: Traffic,
+  { own, gathered, declined }: GatheringFacts,
+): string | undefined {
   if (prefix === '') return REFUSALS.wholeStore;
   if (declined.some((each) => overlaps(each, prefix))) return REFUSALS.declined;
-  const traffic = trafficUnder(all, prefix);
+  if (validPrefix(prefix) === undefined || kind === undefined) return REFUSALS.noReuse;
   const { crossings, plain } = traffic;
-  const needed = Math.max(MIN_QUEUE_TRANSACTIONS, MIN_QUEUE_SHARE * totalOf(crossings));
-  if (validPrefix(prefix) === undefined || sumOf(crossings, 'withSameQueue') < needed) return REFUSALS.noQueue;
-  const isQueue = (name: string): boolean =>
+  const [field, share] =
+    kind === 'queue' ? (['withQueue', MIN_QUEUE_SHARE] as const) : (['withSameKeys', MIN_SET_SHARE] as const);
+  const isOfKind = (name: string): boolean =>
     sumOf(
       crossings.filter((each) => each.prefix === name),
-      'withQueue',
+      field,
     ) >=
-    (MIN_QUEUE_SHARE / 2) * totalOf(trafficUnder(traffic, name).crossings);
-  const queues = [...new Set(crossings.map((each) => each.prefix))].filter(isQueue);
+    (share / 2) * totalOf(trafficUnder(traffic, name).crossings);
+  const members = [...new Set(crossings.map((each) => each.prefix))].filter(isOfKind);
   const isBeside =
     (places: readonly string[]) =>
     (each: { readonly prefix: string }): boolean =>
       !places.some((place) => each.prefix.startsWith(place));
   // The transactions of a queue that is gathered already are no samples, so its plain commands must not count either.
   if (isMostlyPlain({ crossings, plain: plain.filter(isBeside(gathered)) })) return REFUSALS.plain;
-  const isOther = isBeside([...queues, ...gathered]);
+  const isOther = isBeside([...members, ...gathered]);
+  // The keys of a set may share no more than an application's namespace, as `app:hits` and `app:total` do.
+  const inTransactions = new Set(plain.filter(({ grouped }) => grouped > 0).map((each) => each.prefix));
+  const isNested = (each: PlainCommands): boolean =>
+    kind === 'set' &&
+    each.prefix.includes(':', prefix.length) &&
+    !inTransactions.has(each.prefix) &&
+    isBeside(gathered)(each);
   const others =
-    plain.filter(isOther).reduce((sum, each) => sum + Math.max(0, each.others + each.grouped - STARTING_COMMANDS), 0) +
+    plain
+      .filter((each) => isOther(each) || isNested(each))
+      .reduce((sum, each) => sum + Math.max(0, each.others + each.grouped - STARTING_COMMANDS), 0) +
     sumOf(crossings.filter(isOther), 'commands');
   // A shorter prefix would also move the keys that an operator has placed.
   const hasOthers =

@@ -2,9 +2,18 @@ import { decideGathering, REFUSALS } from './queue-choice.js';
 
 const crossing = (prefix, count, queueShare, commands = 4) => {
   const withQueue = count * queueShare;
-  return { prefix, hasTags: false, count, commands: commands * count, withQueue, withSameQueue: withQueue };
+  return {
+    prefix,
+    hasTags: false,
+    count,
+    commands: commands * count,
+    withQueue,
+    withSameQueue: withQueue,
+    withSameKeys: 0,
+  };
 };
 const queue = (prefix, count = 100) => crossing(prefix, count, 1);
+const set = (prefix, withSameKeys = 100) => ({ ...crossing(prefix, 100, 0), withSameKeys });
 const plain = (prefix, others, pops = 0, grouped = 0) => ({ prefix, others, pops, grouped });
 const SHOP = [queue('shop:mail:')];
 const SIBLINGS = [queue('app:mail:'), queue('app:video:')];
@@ -13,11 +22,19 @@ const SIBLINGS = [queue('app:mail:'), queue('app:video:')];
 function decide({ crossings = SHOP, plain = [], costs = {}, ...more }) {
   const measurements = new Map();
   const lists = { own: ['bull:'], gathered: [], declined: [], freePrefixes: 8 };
-  const facts = { traffic: { crossings, plain }, obstacles: {}, fixedPauseMs: 200, measurements, ...lists, ...more };
+  const facts = {
+    traffic: { crossings, plain },
+    obstacles: {},
+    fixedPauseMs: 200,
+    measurements,
+    mayMeasure: true,
+    ...lists,
+    ...more,
+  };
   for (;;) {
     const { toMeasure, chosen, refused } = decideGathering(facts);
     if (toMeasure === undefined) return chosen.size > 0 ? [...chosen.keys()] : [...refused.values()].at(0);
-    measurements.set(toMeasure, costs[toMeasure] ?? { copyMs: 10 });
+    measurements.set(toMeasure, costs[toMeasure] ?? { copyMs: 10, keys: 10 });
   }
 }
 
@@ -62,9 +79,27 @@ it.each([
     { crossings: SIBLINGS, plain: [...'abc'].map((name) => plain(`app:${name}:`, 5)) },
     ['app:'],
   ],
+  ['a small set', { crossings: [set('b_api_')] }, ['b_api_']],
+  ['sibling sets', { crossings: [set('b_api_'), set('b_mail_')] }, ['b_']],
+  ['a set beside a queue', { crossings: [queue('app:jobs:'), set('app:limit:')] }, ['app:jobs:', 'app:limit:']],
+  ['a set whose keys are also read', { crossings: [set('lim:')], plain: [plain('lim:day:', 200, 0, 400)] }, ['lim:']],
+  [
+    'a set in the namespace of a cache',
+    { crossings: [set('app:')], plain: [plain('app:page:', 200)] },
+    REFUSALS.otherTraffic,
+  ],
+  ['a set that is mostly read', { crossings: [set('app:')], plain: [plain('app:', 401)] }, REFUSALS.plain],
+  ['a set that keeps growing', { crossings: [set('app:', 89)] }, REFUSALS.noReuse],
+  [
+    'a set among many other keys',
+    { crossings: [set('app:')], costs: { 'app:': { copyMs: 30, keys: 1_001 } } },
+    REFUSALS.largeSet,
+  ],
+  ['a queue of many keys', { costs: { 'shop:mail:': { copyMs: 30, keys: 1_001 } } }, ['shop:mail:']],
+  ['a queue after the last measurement', { mayMeasure: false }, REFUSALS.unmeasured],
   ['a rare queue', { crossings: [queue('shop:mail:', 39)] }, undefined],
-  ['a cache with tag sets', { crossings: [crossing('zc:', 900, 0)] }, REFUSALS.noQueue],
-  ['a cache that sometimes logs to a list', { crossings: [crossing('zc:', 900, 0.1)] }, REFUSALS.noQueue],
+  ['a cache with tag sets', { crossings: [crossing('zc:', 900, 0)] }, REFUSALS.noReuse],
+  ['a cache that sometimes logs to a list', { crossings: [crossing('zc:', 900, 0.1)] }, REFUSALS.noReuse],
   ['unrelated keys', { crossings: [queue('')] }, REFUSALS.wholeStore],
   ['a ranking that is mostly read', { plain: [plain('shop:mail:', 401)] }, REFUSALS.plain],
   ['a removed parent', { declined: ['shop:'] }, REFUSALS.declined],
