@@ -43,7 +43,7 @@ export function describeSecondCluster(first: ClusterScript): void {
       await until('it listens', () => logged('listening') !== undefined);
       const ports = logged('listening')?.['details'] as Ports;
       await withRaw(ports.respPort, async (raw) =>
-        expect(String(await raw.run('SET', 'foreign', 'v'))).toContain('CLUSTERDOWN'),
+        expect(String(await raw.run('SET', 'foreign', 'v'))).toContain('LOADING'),
       );
       const own = first.state().processes.find(({ role }) => role === 'gateway') as ProcessRow;
       await withRaw(own.ports.resp, async (raw) =>

@@ -1,10 +1,30 @@
 // The server-wide commands that dashboards, backup scripts and cluster clients use.
+import { totalmem } from 'node:os';
 import { Cluster, Redis } from 'ioredis';
 import type { RawConnection } from '../support/raw-connection.js';
 import { eventually, until } from '../support/until.js';
 import { withRaw, type AskTarget } from './target.js';
 
 const KEYS = Array.from({ length: 100 }, (_, i) => `total:${i}`);
+const MONITORED_NUMBERS = `process_id tcp_port uptime_in_seconds connected_clients blocked_clients
+  client_recent_max_input_buffer client_recent_max_output_buffer cluster_enabled used_cpu_sys used_cpu_user
+  used_cpu_sys_children used_cpu_user_children used_memory used_memory_lua used_memory_peak used_memory_peak_perc
+  used_memory_rss used_memory_overhead used_memory_startup used_memory_dataset used_memory_dataset_perc
+  used_memory_scripts number_of_cached_scripts total_system_memory maxmemory mem_fragmentation_ratio
+  mem_fragmentation_bytes allocator_active allocator_allocated allocator_resident allocator_frag_bytes
+  allocator_frag_ratio allocator_rss_bytes allocator_rss_ratio rss_overhead_bytes rss_overhead_ratio
+  mem_not_counted_for_evict mem_replication_backlog mem_clients_normal mem_clients_slaves mem_aof_buffer
+  active_defrag_running lazyfree_pending_objects loading rdb_bgsave_in_progress rdb_changes_since_last_save
+  rdb_current_bgsave_time_sec rdb_last_bgsave_time_sec rdb_last_save_time rdb_last_cow_size aof_enabled
+  aof_current_rewrite_time_sec aof_last_rewrite_time_sec aof_rewrite_in_progress aof_rewrite_scheduled aof_current_size
+  aof_base_size aof_pending_rewrite aof_buffer_length aof_pending_bio_fsync aof_delayed_fsync aof_last_cow_size
+  connected_slaves master_repl_offset second_repl_offset repl_backlog_active repl_backlog_first_byte_offset
+  repl_backlog_histlen repl_backlog_size evicted_keys expired_keys expired_stale_perc expired_time_cap_reached_count
+  instantaneous_input_kbps instantaneous_output_kbps instantaneous_ops_per_sec keyspace_hits keyspace_misses
+  latest_fork_usec migrate_cached_sockets pubsub_channels pubsub_patterns rejected_connections sync_full
+  sync_partial_err sync_partial_ok total_commands_processed total_connections_received total_net_input_bytes
+  total_net_output_bytes slave_expires_tracked_keys active_defrag_hits active_defrag_misses active_defrag_key_hits
+  active_defrag_key_misses`.split(/\s+/);
 const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 
 async function infoOf(raw: RawConnection, ...sections: string[]): Promise<Record<string, string>> {
@@ -105,7 +125,25 @@ export function serverCases(target: AskTarget): void {
       connected(async (raw) => {
         await raw.run('SET', 'a', '1');
         await raw.run('SET', 'b', '1', 'EX', '1000');
-        expect((await infoOf(raw, 'keyspace'))['db0']).toBe('keys=2,expires=1,avg_ttl=0,subexpiry=0');
+        expect((await infoOf(raw, 'keyspace'))['db0']).toMatch(
+          /^keys=2,expires=1,avg_ttl=(9\d{5}|1000000),subexpiry=0$/,
+        );
+      }));
+
+    it("has a number in each field that Zabbix's template reads as one", () =>
+      connected(async (raw) => {
+        await raw.run('SET', 'k', 'v');
+        await raw.run('SCRIPT', 'LOAD', 'return 1');
+        const info = await infoOf(raw);
+        expect(MONITORED_NUMBERS.filter((field) => !/^-?\d+(\.\d+%?)?$/.test(info[field]))).toEqual([]);
+        const [rss, allocated, ratio] = ['used_memory_rss', 'allocator_allocated', 'mem_fragmentation_ratio'].map(
+          (field) => Number(info[field]),
+        );
+        expect(ratio).toBeCloseTo(rss / allocated, 1);
+        expect(ratio).toBeLessThan(30);
+        expect(Number(info['total_system_memory'])).toBe(totalmem());
+        expect(Number(info['used_memory_lua'])).toBeGreaterThan(0);
+        expect(info['executable']).toMatch(/node/);
       }));
 
     it('has the fields that dashboards read', () =>

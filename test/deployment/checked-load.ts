@@ -6,7 +6,7 @@ const KEYS_PER_ROUND = 20;
 const PAUSE_MS = 100;
 const MAX_ATTEMPTS = 10;
 /** A gateway restarts, or the machine is slow. Any other error, such as CLUSTERDOWN, is a failure. */
-const RETRIED = /^(TIMEOUT|TRYAGAIN|Connection is closed)|ECONNRESET|EPIPE/;
+const RETRIED = /^(LOADING|TIMEOUT|TRYAGAIN|Connection is closed)|ECONNRESET|EPIPE/;
 
 export class CheckedLoad {
   /** The keys `load:0` and up, to this count, are acknowledged. Each has its name as its value. */

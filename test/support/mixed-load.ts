@@ -13,7 +13,7 @@ const SCRIPT = `
 const TAGS = 20;
 const CONCURRENCY = 8;
 /** The errors that random commands get from a healthy server, and while a node fails over or moves slots. */
-const EXPECTED = /no such key|NOGROUP|BUSYGROUP|Connection is closed|CLUSTERDOWN|TRYAGAIN|UNBLOCKED|READONLY/;
+const EXPECTED = /no such key|NOGROUP|BUSYGROUP|Connection is closed|LOADING|CLUSTERDOWN|TRYAGAIN|UNBLOCKED|READONLY/;
 
 /** Each function returns the commands of one write. Several commands form a transaction. */
 function writesOf(random: (below: number) => number, hasFieldExpiry: boolean): (() => Command[])[] {

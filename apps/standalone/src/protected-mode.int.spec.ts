@@ -46,6 +46,7 @@ describe('protected mode', () => {
   it('refuses another machine, except for health checks and the Unix socket', async () => {
     peer = '192.0.2.7';
     expect(await ping()).toMatch(/^-DENIED .* protected mode [^\n]+\n$/);
+    expect(await local.run('INFO', 'stats')).toContain('rejected_connections:1\r\n');
     expect([await status('/api/v1/stores'), await status('/upstash/ping')]).toEqual([403, 403]);
     expect([await status('/healthz'), await ping(connect(socketPath))]).toEqual([200, '+PONG\r\n']);
   });

@@ -32,6 +32,8 @@ export interface RespListenerOptions<Session> {
   readonly isListening?: (session: Session) => boolean;
   /** Returns the error line with which a new TCP connection from this address is refused, if it is. */
   readonly refusalOf?: (remoteAddress: string) => string | undefined;
+  /** Called for each connection that is rejected because of `maxClients` or `refusalOf`. */
+  readonly onRefused?: () => void;
   /** Called when a handler throws, which is a bug. Only that connection is closed. If unset, the error is rethrown. */
   readonly onHandlerError?: (error: unknown, remoteAddress: string) => void;
 }

@@ -172,6 +172,7 @@ export class RespListener<Session> {
 
   private refuse(socket: net.Socket, error: string): void {
     this.traffic.refused++;
+    this.options.onRefused?.();
     const client = new TcpClientSocket(socket, this.state, () => undefined);
     client.write(Buffer.from(`-${error}\r\n`));
     client.end();

@@ -6,7 +6,7 @@ export class CompiledCache {
   private newest: CompiledCode | undefined = undefined;
   /** The very string with which the newest code was last asked for, because comparing two copies is slow. */
   private newestSha = '';
-  private usedBytes = 0;
+  usedBytes = 0;
 
   constructor(private readonly maxBytes: number) {}
 

@@ -58,7 +58,7 @@ export class LuaInterpreter {
   private readonly sandbox: Sandbox;
   private readonly replies: LuaToReply;
   /** The state before any code is loaded. */
-  private readonly emptyImage: MemoryImage;
+  readonly emptyImage: MemoryImage;
 
   constructor(
     private readonly options: LuaOptions,

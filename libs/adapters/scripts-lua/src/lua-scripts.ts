@@ -36,6 +36,10 @@ export class LuaScripts implements Scripts {
     this.output = new RespOutput(Math.max(this.options.maxMemoryBytes, MIN_REPLY_BYTES));
   }
 
+  get usedBytes(): number {
+    return (this.interpreter?.emptyImage.bytes ?? 0) + this.cache.usedBytes;
+  }
+
   check(code: ScriptCode): string | undefined {
     const compiled = this.compileOnly(() => this.compiled(code, false));
     return typeof compiled === 'string' ? compiled : undefined;

@@ -29,6 +29,8 @@ export interface AclLogEntry extends AclEvent {
 export class AclLog {
   private list: AclLogEntry[] = [];
   private nextId = 0;
+  /** All events by reason, for INFO. ACL LOG RESET keeps them. */
+  private readonly counts = new Map<AclEvent['reason'], number>();
 
   /** The latest entry comes first. */
   get entries(): readonly AclLogEntry[] {
@@ -37,6 +39,7 @@ export class AclLog {
 
   add(event: AclEvent, nowMs: number): void {
     const { reason, clientInfo, context = 'toplevel' } = event;
+    this.counts.set(reason, this.countOf(reason) + 1);
     const object = event.object.slice(0, MAX_TEXT_CHARS);
     const username = event.username.slice(0, MAX_TEXT_CHARS);
     const isSame = (entry: AclLogEntry): boolean =>
@@ -58,6 +61,14 @@ export class AclLog {
       updatedAtMs: nowMs,
     });
     if (this.list.length > MAX_ENTRIES) this.list.pop();
+  }
+
+  countOf(reason: AclEvent['reason']): number {
+    return this.counts.get(reason) ?? 0;
+  }
+
+  resetCounts(): void {
+    this.counts.clear();
   }
 
   clear(): void {

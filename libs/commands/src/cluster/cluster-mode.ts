@@ -1,3 +1,5 @@
+import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
+import type { ClusterView } from '../context/cluster-view.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { failWith } from '../context/replies.js';
 
@@ -18,6 +20,16 @@ export function announcesSlots(context: GatewayContext): boolean {
 /** Like {@link isClusterMode}, regardless of what clients are shown. */
 export function isRealCluster(context: GatewayContext): boolean {
   return context.cluster.mode === 'cluster' || refuse(context);
+}
+
+/**
+ * Returns the mode that INFO and HELLO report to this client. A Redis Cluster has only database 0, so a tool that saw
+ * `cluster` would leave the database or store that it has selected, and then change the wrong keys.
+ */
+export function modeShownTo({ cluster, session }: GatewayContext): ClusterView['mode'] {
+  const { database, missingDatabase, store } = session;
+  const hasLeftDefault = database !== 0 || missingDatabase !== undefined || store !== DEFAULT_STORE_NAME;
+  return hasLeftDefault && cluster.isClusterPort !== true ? 'standalone' : (cluster.shownMode ?? cluster.mode);
 }
 
 function refuse(context: GatewayContext): false {

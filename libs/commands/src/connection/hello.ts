@@ -1,4 +1,5 @@
 import { utf8Bytes } from '#libs/foundation/kernel';
+import { modeShownTo } from '../cluster/cluster-mode.js';
 import { writeData } from '../context/reply-data.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
@@ -97,13 +98,13 @@ function parseOptions(context: GatewayContext, options: HelloOptions): number {
 /** The server name is `redis`, because clients check it. */
 function writeGreeting(context: GatewayContext): void {
   const { reply, session, zone } = context;
-  const { mode, shownMode = mode, emulatedRole } = context.cluster;
+  const { emulatedRole } = context.cluster;
   writeData(reply, {
     server: 'redis',
     version: context.serverVersion,
     proto: session.protocol,
     id: session.id,
-    mode: shownMode,
+    mode: modeShownTo(context),
     role: emulatedRole?.role === 'slave' ? 'replica' : 'master',
     modules: writeModules,
     availability_zone: zone === '' ? undefined : utf8Bytes(zone),

@@ -169,6 +169,7 @@ export interface ClusterView {
   readonly chosenMode?: ClusterView['mode'];
   /** The mode that clients are shown, which `sentinel.emulate_replication` also changes. Defaults to `mode`. */
   readonly shownMode?: ClusterView['mode'];
+  readonly isClusterPort?: boolean;
   readonly clusterId: string;
   readonly tableVersion: number;
   /** The feature level that all members may use, or 0 before the first cluster table arrives. */

@@ -25,7 +25,8 @@ export interface ServerInfo {
   readonly defaultSections: readonly string[];
   /** Sections with figures from other nodes. See the service `currentInfo`. */
   readonly storageSections: readonly string[];
-  render(section: string): readonly (readonly [field: string, value: string])[];
+  /** `mode` is the one that the caller is shown. */
+  render(section: string, mode?: 'standalone' | 'cluster'): readonly (readonly [field: string, value: string])[];
 }
 
 /** Statistics of this gateway's near filter for one store. A near filter is a local copy of the store's filter. */

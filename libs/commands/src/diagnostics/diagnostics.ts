@@ -78,6 +78,8 @@ export interface NodeMemory {
   readonly usedBytes: number;
   readonly limitBytes: number;
   readonly residentBytes: number;
+  /** `usedBytes` and the objects of the runtime. */
+  readonly allocatedBytes: number;
   /** All keys on the node, and those of which it is the primary. */
   readonly keys: number;
   readonly servedKeys: number;

@@ -28,9 +28,10 @@ function run(context: GatewayContext<'nodeMemory'>): void {
 }
 
 function writeStats(reply: ReplyWriter, nodes: readonly NodeMemory[], clientBytes: number): void {
-  const sum = (field: 'usedBytes' | 'residentBytes' | 'keys' | 'servedKeys'): number =>
+  const sum = (field: 'usedBytes' | 'allocatedBytes' | 'residentBytes' | 'keys' | 'servedKeys'): number =>
     nodes.reduce((total, node) => total + node[field], 0);
   const [usedBytes, residentBytes, keys] = [sum('usedBytes'), sum('residentBytes'), sum('keys')];
+  const allocatedBytes = sum('allocatedBytes');
   const fields: Record<string, ReplyData> = {
     'total.allocated': usedBytes,
     'clients.normal': clientBytes,
@@ -38,8 +39,8 @@ function writeStats(reply: ReplyWriter, nodes: readonly NodeMemory[], clientByte
     'keys.bytes-per-key': keys === 0 ? 0 : Math.floor(usedBytes / keys),
     'dataset.bytes': usedBytes,
     'allocator.resident': residentBytes,
-    'fragmentation.bytes': residentBytes - usedBytes,
-    fragmentation: () => reply.double(formatDouble(usedBytes === 0 ? 0 : residentBytes / usedBytes)),
+    'fragmentation.bytes': residentBytes - allocatedBytes,
+    fragmentation: () => reply.double(formatDouble(allocatedBytes === 0 ? 0 : residentBytes / allocatedBytes)),
   };
   for (const node of nodes) {
     fields[`node.${node.nodeId}`] = {

@@ -49,6 +49,7 @@ export {
   type GapReport,
   type Heartbeat,
   type LaggingPartition,
+  type InfoFigures,
   type MemberStats,
   type PersistenceStats,
   type StorageDetails,

@@ -37,7 +37,7 @@ import { RecordWalk } from './records/record-walk.js';
 import { EXPIRING, SHARD_WORDS, type ShardState } from './records/shard-state.js';
 import { copyRecord, writeVersion } from './records/stored-record.js';
 import { SCAN_END, type ShardWalk } from './index/shard-walk.js';
-import { readStats, type StoreStats } from './store-stats.js';
+import { readStats, readUpkeep, type StoreStats, type UpkeepStats } from './store-stats.js';
 import type { StoredEntries } from './stored-entries.js';
 
 /** Learns of every change to the entries, whatever its cause. Of the engine, it may call only {@link StoreEngine.overcommit}. */
@@ -565,6 +565,10 @@ export class StoreEngine {
 
   stats(): StoreStats {
     return readStats(this.parts, this.attachedBytes);
+  }
+
+  upkeep(): UpkeepStats {
+    return readUpkeep(this.parts);
   }
 
   /** Stores the body that `incoming` describes. With `keepsTrees`, the new value inherits the old value's trees. */

@@ -31,6 +31,27 @@ export interface StoreStats {
   readonly fragmentation: number;
 }
 
+/** The work with which a store returns memory in the background. Counters are totals since the store was created. */
+export interface UpkeepStats {
+  readonly isCompacting: boolean;
+  readonly movedBlocks: number;
+  readonly unmovedBlocks: number;
+  readonly movedEntries: number;
+  readonly unmovedEntries: number;
+  readonly releasedTrees: number;
+}
+
+export function readUpkeep({ arena, evacuation, trees }: EngineParts): UpkeepStats {
+  return {
+    isCompacting: evacuation.isRunning,
+    movedBlocks: arena.relocations.done,
+    unmovedBlocks: arena.relocations.failed,
+    movedEntries: evacuation.movedEntries,
+    unmovedEntries: Math.max(0, evacuation.passedEntries - evacuation.movedEntries),
+    releasedTrees: trees.releasedCount,
+  };
+}
+
 /** `attachedBytes` is the memory charged from outside the engine. */
 export function readStats(parts: EngineParts, attachedBytes: number): StoreStats {
   const { budget, arena, entries, log, index, heap, activePolicy, trees, cleaner, mover } = parts;

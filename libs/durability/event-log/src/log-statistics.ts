@@ -6,6 +6,9 @@ export class LogStatistics {
   writes = 0;
   writtenBytes = 0;
   syncs = 0;
+  /** Whether a sync was in progress at the last tick, and how often one has lasted two more seconds. */
+  isSyncing = false;
+  delayedSyncs = 0;
   rotations = 0;
   failures = 0;
   /** Batches refused because too many bytes were pending. */

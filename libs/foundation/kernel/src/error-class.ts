@@ -9,10 +9,10 @@ export interface ErrorClass {
 }
 
 const UNKNOWN = new Set<ErrorCode>(['TIMEOUT', 'PARTLY_EXECUTED', 'REPLICA_TIMEOUT', 'LOG_FAILED', 'INTERNAL']);
-const TRANSIENT = new Set<ErrorCode>(['CLUSTER_DOWN', 'COPIES_AWAY', 'NO_REPLICAS']);
+const TRANSIENT = new Set<ErrorCode>(['LOADING', 'CLUSTER_DOWN', 'COPIES_AWAY', 'NO_REPLICAS']);
 const TRANSIENT_PREFIXES = new Set(['TRYAGAIN', 'TIMEOUT', 'BUSY']);
-/** Redis sends these while it loads its data, or has lost its primary. */
-const REDIS_PREFIXES = ['LOADING', 'MASTERDOWN'];
+/** Redis sends this when it has lost its primary. */
+const REDIS_PREFIXES = ['MASTERDOWN'];
 const RETRIED_PREFIXES = new Set([
   ...TRANSIENT_PREFIXES,
   ...Array.from(TRANSIENT, (code) => ERRORS[code].prefix),

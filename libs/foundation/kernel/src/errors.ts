@@ -88,6 +88,7 @@ export const ERRORS = {
     retriable: false,
   },
   UNKNOWN_STORE: { prefix: 'ERR', text: 'unknown store', httpStatus: 404, retriable: false },
+  LOADING: { prefix: 'LOADING', text: 'Redis is loading the dataset in memory', httpStatus: 503, retriable: true },
   CLUSTER_DOWN: { prefix: 'CLUSTERDOWN', text: 'The cluster is down', httpStatus: 503, retriable: true },
   COPIES_AWAY: {
     prefix: 'CLUSTERDOWN',

@@ -110,6 +110,8 @@ export interface PossibleCall {
 
 /** Errors are Latin-1 text that begins with its prefix (`ERR …`). */
 export interface Scripts {
+  /** The memory of the interpreter's state and of the compiled code. */
+  readonly usedBytes?: number;
   /** Compiles an EVAL script. Returns the error, or undefined if the script and its shebang are valid. */
   check(code: ScriptCode): string | undefined;
   /** Returns all calls that an EVAL script can make, or undefined if its code does not show them. */

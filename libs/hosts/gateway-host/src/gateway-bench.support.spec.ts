@@ -278,6 +278,8 @@ export class GatewayBench {
       advertise: { host: '10.0.0.1', respPort: 6379, httpPort: 8080, adminPort: 6380 },
       zone: '',
       users: new Map<string, string>(),
+      // The fake nodes send no heartbeats.
+      maxLoadingMs: 0,
     };
     const all = settings === undefined ? ports : { ...ports, settings };
     this.gateway = new GatewayHost(all, { ...GATEWAY_DEFAULTS, ...identity, ...options }, COMMANDS);

@@ -21,10 +21,12 @@ import type { GatewayOptions, GatewayTuning } from './context/options.js';
 import type { GatewayStatistics } from './context/statistics.js';
 import {
   InternalClient,
+  isConnection,
   type ExecuteOptions,
   type InternalConnection,
   type InternalPeer,
 } from './dispatch/internal-client.js';
+import { loadingRefusal } from './health/loading-phase.js';
 import type { NodeTraffic } from './in-flight/node-traffic.js';
 import type { NearFilters } from './near-filter/near-filters.js';
 import type { PubSub } from './pubsub/pubsub.js';
@@ -37,6 +39,7 @@ import { wireGateway, type GatewayParts } from './wiring.js';
 /** The interval at which the gateway checks deadlines and resumes paused connections. */
 const SWEEP_MS = 25;
 const IDLE_SWEEP_MS = 50;
+const NO_PRIMARY = 'some partitions have no reachable primary';
 
 /**
  * A gateway reads client commands, sends each one to the primary of its keys and writes the replies in command order.
@@ -80,6 +83,7 @@ export class GatewayHost {
   private readonly timers: QuietTimers;
   /** Set while {@link stop} waits for the requests in flight. */
   private onIdle: (() => void) | undefined;
+  private injectedError: GatewayParts['runner']['injectError'];
 
   constructor(ports: GatewayPorts, options: GatewayOptions, commands: CommandTable) {
     const parts = wireGateway({
@@ -109,6 +113,7 @@ export class GatewayHost {
     this.commands = commands;
     this.sentinel = options.sentinel && new SentinelServer(parts.view.sentinels, parts.options, options.sentinel);
     this.callers = new Callers(connections.users, commands, ports.clock);
+    this.applyRefusals();
     this.sockets = {
       onConnect: (socket) => connections.connect(socket),
       onData: (session, chunk) => this.declared(this.onData, session, chunk),
@@ -165,7 +170,7 @@ export class GatewayHost {
   /** Returns the reasons why the gateway is not ready, or an empty list if it is ready. */
   unreadyReasons(): readonly string[] {
     const hasAllPrimaries = this.routing?.servingOf.includes(NO_NODE) !== true;
-    return [...this.ownFaults(), ...(hasAllPrimaries ? [] : ['some partitions have no reachable primary'])];
+    return [...new Set([...this.ownFaults(), ...(hasAllPrimaries ? [] : [NO_PRIMARY])])];
   }
 
   /** Returns the reasons why the gateway should not serve even the partitions that have a primary. */
@@ -178,6 +183,7 @@ export class GatewayHost {
     if (whyUnknown !== undefined) reasons.push(whyUnknown);
     const { fault } = this.view.slowLink;
     if (fault !== undefined) reasons.push(fault);
+    if (this.parts.loading.isActive && this.routing !== undefined) reasons.push(NO_PRIMARY);
     return reasons;
   }
 
@@ -273,7 +279,31 @@ export class GatewayHost {
 
   /** Lets a test refuse commands with errors of its choice. Undefined ends that. */
   injectErrors(errorOf: GatewayParts['runner']['injectError']): void {
-    this.parts.runner.injectError = errorOf;
+    this.injectedError = errorOf;
+    this.applyRefusals();
+  }
+
+  /**
+   * The runner has the hook only while it is needed, because it then examines commands one by one. REST requests and the
+   * gateway's own commands have no LOADING: they wait or fail as they do later.
+   */
+  private applyRefusals(): void {
+    const { runner, loading } = this.parts;
+    const { injectedError } = this;
+    runner.injectError = loading.isActive
+      ? (command, session) =>
+          (isConnection(session.socket) ? loadingRefusal(command) : undefined) ?? injectedError?.(command, session)
+      : injectedError;
+  }
+
+  private updateLoading(): void {
+    const { loading, ports } = this.parts;
+    if (!loading.isActive || this.routing === undefined) return;
+    const hasPrimaries = this.view.hasRunningPrimaries();
+    loading.update(hasPrimaries, ports.clock.monotonicMs());
+    if (loading.isActive) return;
+    this.applyRefusals();
+    if (!hasPrimaries) ports.logger.log('WARN', 'GATEWAY', `the gateway stops replying LOADING, but ${NO_PRIMARY}`);
   }
 
   /** Executes one command, encoded as a RESP array, for a caller in this process. The reply is RESP3. */
@@ -361,6 +391,7 @@ export class GatewayHost {
     const extensionMs = member.extensions.extensionMs(nowMs, 'gateway');
     for (const [nodeId, link] of router.links.byNode) link.isNodeBusy = member.extensions.isBusy(nodeId, nowMs);
     router.sweep(nowMs, extensionMs);
+    this.updateLoading();
     this.info.tick(nowMs);
     this.parts.diagnostics.tick(nowMs, intervalMs);
     if (!isStopping) this.view.sweep(nowMs, intervalMs);
@@ -393,6 +424,7 @@ export class GatewayHost {
 
   private onHeartbeat(message: BusMessage): void {
     this.parts.guard(() => this.info.onHeartbeat(message.payload));
+    this.updateLoading();
   }
 
   /**
@@ -401,6 +433,7 @@ export class GatewayHost {
    */
   private endTurn(): void {
     const { nested, router, pubsub, connections, blocked } = this.parts;
+    if (this.timers.isQuiet) this.info.onWake(this.parts.turn.nowMs);
     this.timers.wake();
     this.statistics.localTimes.endTurn(this.parts.ports.clock, this.parts.turn.nowMs);
     this.parts.tasks.run();
@@ -447,6 +480,7 @@ export class GatewayHost {
     this.parts.scripts.onTable(routing.table);
     changes.onTable(routing.tableVersion);
     this.parts.userStorage.onTable();
+    this.updateLoading();
   }
 
   /** Ends the blocking commands and search cursors that the table or the users no longer allow. */

@@ -257,7 +257,7 @@ describe('UNLINK-MATCH', () => {
     const { cluster, ask, app, resume } = interrupted();
     // The held frames block this gateway's links to all nodes.
     cluster.addGateway('g2');
-    cluster.advance(100);
+    cluster.advance(600);
     expect(cluster.client('g2').call('set b 1')).toBe('+OK\r\n');
     cluster.cutOff('s2', true);
     resume();

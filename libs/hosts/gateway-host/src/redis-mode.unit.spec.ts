@@ -25,6 +25,33 @@ it.each([
   expect(call('wait 0 0')).toBe(':0\r\n');
 });
 
+describe('the mode that a gateway reports', () => {
+  const modesOf = (call) => [
+    /redis_mode:(\w+)/.exec(call('info server'))?.[1],
+    /cluster_enabled:1/.test(call('info')) ? 'cluster' : 'standalone',
+    /mode\r\n\$\d+\r\n(\w+)/.exec(call('hello'))?.[1],
+    /redis_mode:(\w+)/.exec(call(['eval', "return redis.call('info', 'server')", '0']))?.[1],
+  ];
+
+  it.each(['3', 'web'])('is standalone while %s is selected', (selected) => {
+    const { call } = clientOf({});
+    expect(call('store create web', `select ${selected}`)).toBe('+OK\r\n+OK\r\n');
+    expect(modesOf(call)).toEqual(new Array(4).fill('standalone'));
+    expect(call('cluster info')).toContain('cluster_state:ok');
+    expect(call('info', 'select 0')).toContain('cluster_enabled:0');
+    expect(modesOf(call)).toEqual(new Array(4).fill('cluster'));
+  });
+
+  it('is standalone after the SELECT of a promised database', () => {
+    expect(clientOf({ promisedDatabases: 64 }).call('select 20', 'info cluster')).toContain('cluster_enabled:0');
+  });
+
+  it('is always cluster at a cluster port', () => {
+    const { call } = clientOf({ storageNodeId: 's1' });
+    expect(call('select 3', 'info cluster')).toMatch(/^\+OK[^]*cluster_enabled:1/);
+  });
+});
+
 describe('a promised database that does not exist', () => {
   const MISSING = /^-ERR DB index is out of range: database 20 .*named store/;
 

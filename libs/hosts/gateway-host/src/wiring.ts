@@ -58,6 +58,7 @@ import { RequestTracer } from './dispatch/request-tracer.js';
 import { SlowTraces } from './dispatch/slow-traces.js';
 import { TurnTasks } from './dispatch/turn-tasks.js';
 import { HealthAnnouncer } from './health/health-announcer.js';
+import { LoadingPhase } from './health/loading-phase.js';
 import { NearFilters } from './near-filter/near-filters.js';
 import { ClusterPause } from './pause/cluster-pause.js';
 import { HeldCommands } from './pause/held-commands.js';
@@ -136,6 +137,7 @@ interface DataPath {
 
 /** The components behind CLUSTER, CONFIG, INFO, SCRIPT and FUNCTION. */
 interface Admin {
+  readonly loading: LoadingPhase;
   readonly view: GatewayClusterView;
   readonly settings: GatewaySettings;
   readonly info: GatewayInfo;
@@ -371,6 +373,7 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
   const onResetStatistics = (): void => {
     statistics.reset();
     info.resetCounters();
+    connections.users.log.resetCounts();
     nearFilters.resetCounters();
     diagnostics.resetStatistics();
   };
@@ -392,15 +395,18 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
   });
   const scriptCalls = new ScriptItems(scripts, ports);
   const pausing = wirePause(base, dataPath, scriptCalls);
+  const loading = new LoadingPhase(options.maxLoadingMs);
   const info = new GatewayInfo({
     ...base,
+    loading,
     pause: pausing.pauseGate,
     scripts,
     view,
     reports,
     settings,
     inFlight: () => router.operations.count,
-    blockedClients: () => [...connections.sessions()].filter(({ wait }) => wait?.isWaiting === true).length,
+    sessions: () => connections.sessions(),
+    filteredMisses: () => stores().reduce((sum, { id }) => sum + (nearFilters.figuresOf(id)?.hits ?? 0), 0),
     users: connections.users,
     listeners: pubsub.listeners,
     tracking: dataPath.tracking,
@@ -443,6 +449,7 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
     },
   });
   return {
+    loading,
     view,
     settings,
     userStorage,

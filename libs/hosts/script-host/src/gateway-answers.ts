@@ -7,8 +7,15 @@ export function isAnsweredByGateway(command: Command): command is GatewayCommand
   return ANSWERED.test(command.name) || command.name.endsWith('|help');
 }
 
+/** The state of the script's connection that a reply depends on. */
+export interface ScriptSelection {
+  readonly version: 2 | 3;
+  readonly database: number;
+  readonly usesNamedStore: boolean;
+}
+
 /** Lets scripts call a gateway in the same process. A standalone server shares one with its storage node. */
 export class GatewayAnswers {
   /** Returns the RESP reply, which is valid until the next call. Undefined until the gateway has been constructed. */
-  answer: ((command: GatewayCommand, request: Request, version: 2 | 3) => Uint8Array) | undefined;
+  answer: ((command: GatewayCommand, request: Request, selection: ScriptSelection) => Uint8Array) | undefined;
 }

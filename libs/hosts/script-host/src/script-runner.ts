@@ -330,7 +330,8 @@ export class ScriptRunner implements ScriptHost {
   private askGateway(command: GatewayCommand, version: 2 | 3): Uint8Array | undefined {
     const answer = this.parts.gateway?.answer;
     const bytes = encodeRequest(this.encoded, this.request);
-    return this.environment.askGateway(bytes, version, answer && (() => answer(command, this.request, version)));
+    const selection = { version, database: this.database, usesNamedStore: this.decoder.usesNamedStore };
+    return this.environment.askGateway(bytes, version, answer && (() => answer(command, this.request, selection)));
   }
 
   /** The message is sent after the commit, so the reply counts the subscribers at the time of the call. */

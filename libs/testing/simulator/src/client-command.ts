@@ -64,7 +64,7 @@ export function encode(command: ClientCommand): Uint8Array {
 }
 
 /** Errors that guarantee that nothing was executed, and errors that leave the outcome unknown. */
-const WITHOUT_EFFECT = new Set(['CLUSTERDOWN', 'TRYAGAIN', 'BUSY', 'OOM', 'NOREPLICAS']);
+const WITHOUT_EFFECT = new Set(['LOADING', 'CLUSTERDOWN', 'TRYAGAIN', 'BUSY', 'OOM', 'NOREPLICAS']);
 const OUTCOME_UNKNOWN = new Set(['TIMEOUT', 'MISCONF']);
 
 export interface CommandResult {

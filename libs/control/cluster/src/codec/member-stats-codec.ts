@@ -4,12 +4,13 @@ import { check, decodeMessage, toNumber } from './decode.js';
 import { encodeMessage } from './encode.js';
 import { fromDiskStats, toDiskStats } from './disk-report-codec.js';
 import {
+  type InfoFigures as FiguresMessage,
   type MemberStats as StatsMessage,
   MemberStatsSchema,
   type StorageDetails as DetailsMessage,
   type StorageDetailsSchema,
 } from '../generated/hypercache/control/v1/heartbeat_pb.js';
-import type { MemberStats, StorageDetails } from '../messages/heartbeat.js';
+import type { InfoFigures, MemberStats, StorageDetails } from '../messages/heartbeat.js';
 import { CLUSTER_LIMITS } from '../limits.js';
 
 const BOUNDS_OF_STATS = {
@@ -54,6 +55,27 @@ const DETAIL_COUNTS = {
   saves: 'saves',
   lastSaveMs: 'last save ms',
 };
+const FIGURE_COUNTS = {
+  allocatedBytes: 'allocated bytes',
+  activeBytes: 'active bytes',
+  residentBytes: 'resident bytes',
+  overheadBytes: 'overhead bytes',
+  defaultOverheadBytes: 'default overhead bytes',
+  compactingStores: 'compacting stores',
+  movedBlocks: 'moved blocks',
+  unmovedBlocks: 'unmoved blocks',
+  movedEntries: 'moved entries',
+  unmovedEntries: 'unmoved entries',
+  releasedTrees: 'released trees',
+  sampledExpiries: 'sampled expiries',
+  staleExpiries: 'stale expiries',
+  cappedExpirySlices: 'capped expiry slices',
+  savingMs: 'saving ms',
+  scheduledSaves: 'scheduled saves',
+  pendingLogBytes: 'pending log bytes',
+  pendingSyncs: 'pending syncs',
+  delayedSyncs: 'delayed syncs',
+};
 
 export function encodeMemberStats(stats: MemberStats): Uint8Array {
   return encodeMessage(MemberStatsSchema, fromStats(stats));
@@ -75,13 +97,20 @@ export function fromStats(stats: MemberStats): MessageInitShape<typeof MemberSta
   };
 }
 
-function fromDetails(details: StorageDetails): MessageInitShape<typeof StorageDetailsSchema> {
+function fromDetails({ figures, ...details }: StorageDetails): MessageInitShape<typeof StorageDetailsSchema> {
   return {
     ...details,
     ...fromCounts(details, DETAIL_COUNTS),
     served: details.served.map((store) => ({ storeId: store.storeId, ...fromCounts(store, SERVED_COUNTS) })),
     databaseExpiringKeys: details.databaseExpiringKeys.map(toCount),
     databaseExpiringHashes: details.databaseExpiringHashes.map(toCount),
+    ...(figures && {
+      figures: {
+        ...fromCounts(figures, FIGURE_COUNTS),
+        databaseTtlMs: figures.databaseTtlMs.map(toCount),
+        storeTtlMs: figures.storeTtlMs.map(toCount),
+      },
+    }),
   };
 }
 
@@ -99,6 +128,17 @@ function toDetails(message: DetailsMessage): StorageDetails {
     lastSaveFailed: message.lastSaveFailed,
     ...(message.orderedFault !== '' && { orderedFault: message.orderedFault }),
     ...(message.hasRdbFile && { hasRdbFile: true }),
+    ...(message.figures && { figures: toFigures(message.figures) }),
+  };
+}
+
+function toFigures(message: FiguresMessage): InfoFigures {
+  check(message.databaseTtlMs.length <= CLUSTER_LIMITS.maxDatabases, 'too many databases');
+  check(message.storeTtlMs.length <= CLUSTER_LIMITS.maxStores, 'times to live of too many stores');
+  return {
+    ...toCounts(message, FIGURE_COUNTS),
+    databaseTtlMs: message.databaseTtlMs.map((ms) => toNumber(ms, 'time to live')),
+    storeTtlMs: message.storeTtlMs.map((ms) => toNumber(ms, 'time to live')),
   };
 }
 

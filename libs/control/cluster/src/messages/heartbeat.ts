@@ -220,6 +220,52 @@ export interface StorageDetails extends PersistenceStats {
   readonly trackedItems: number;
   /** Why the node cannot load the library for history and tiered stores. */
   readonly orderedFault?: string;
+  readonly figures?: InfoFigures;
+}
+
+/** The figures of a storage node that only INFO shows. */
+export interface InfoFigures {
+  /** The bytes in use by the stores and by the JavaScript heap. */
+  readonly allocatedBytes: number;
+  /** The bytes of the segments and heap pages that hold them. */
+  readonly activeBytes: number;
+  /** The part of those that is in memory. */
+  readonly residentBytes: number;
+  /** The part of the stores' used bytes that holds no entries: indexes, filters and free space in pages. */
+  readonly overheadBytes: number;
+  /** The same for the store `default`. */
+  readonly defaultOverheadBytes: number;
+  /** The stores that are moving blocks to return memory. */
+  readonly compactingStores: number;
+  /** The blocks that they have moved. */
+  readonly movedBlocks: number;
+  /** The blocks for which they found no space. */
+  readonly unmovedBlocks: number;
+  /** The entries that they have moved. */
+  readonly movedEntries: number;
+  /** The entries that they have left in place. */
+  readonly unmovedEntries: number;
+  /** The parts of removed collections that wait to be freed. */
+  readonly releasedTrees: number;
+  /** The size of a sample of the entries that have an expiry. */
+  readonly sampledExpiries: number;
+  /** The entries in that sample whose expiry has passed. */
+  readonly staleExpiries: number;
+  /** How often the removal of expired entries has paused with work left. */
+  readonly cappedExpirySlices: number;
+  /** How long the current checkpoint has been written. */
+  readonly savingMs: number;
+  /** 1 if another checkpoint is to follow it. */
+  readonly scheduledSaves: number;
+  /** The bytes that wait to be written to the log. */
+  readonly pendingLogBytes: number;
+  /** 1 while the log is being synced. */
+  readonly pendingSyncs: number;
+  /** How often a sync has lasted two more seconds. */
+  readonly delayedSyncs: number;
+  /** The mean time to live in the sample, or 0: by database of the store `default`, and in the order of `served`. */
+  readonly databaseTtlMs: readonly number[];
+  readonly storeTtlMs: readonly number[];
 }
 
 /** A storage node's statistics for one store. */

@@ -60,6 +60,7 @@ class SetsInEngine {
   settle(): number {
     const { engine } = this;
     while (engine.hasReleased) expect(engine.reclaim(1)).toBe(1);
+    expect(engine.upkeep().releasedTrees).toBe(0);
     this.checkAccount();
     return engine.usedBytes;
   }
@@ -148,6 +149,7 @@ describe('collections in the entries of an engine', () => {
     end(store);
     expect(engine.collections.usedBytes).toBe(usedBytes);
     expect(engine.hasReleased).toBe(true);
+    expect(engine.upkeep().releasedTrees).toBeGreaterThan(0);
     expect(engine.reclaim(1)).toBe(1);
     expect(engine.collections.usedBytes).toBeGreaterThan(0);
     store.settle();

@@ -227,6 +227,11 @@ export class Collections {
     return this.relocator.relocate(buffer, valueOffset);
   }
 
+  /** The trees and subtrees that {@link reclaim} has yet to free. */
+  get releasedCount(): number {
+    return this.memory.droppedCount;
+  }
+
   /** Whether {@link reclaim} has something to free. */
   get hasReleased(): boolean {
     return this.memory.hasDropped;

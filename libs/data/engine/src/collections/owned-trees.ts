@@ -32,6 +32,10 @@ export class OwnedTrees {
     return this.made !== undefined && this.made.hasReleased;
   }
 
+  get releasedCount(): number {
+    return this.made?.releasedCount ?? 0;
+  }
+
   /** Frees up to `maxNodes` nodes of released trees, and returns how many. */
   reclaim(maxNodes: number): number {
     return this.made === undefined ? 0 : this.made.reclaim(maxNodes);

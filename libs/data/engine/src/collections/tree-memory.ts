@@ -35,6 +35,8 @@ export class TreeMemory {
   private supersededBytes = 0;
   /** The first node of the list of dropped ones, or 0. */
   private dropped = 0;
+  /** The length of that list. */
+  droppedCount = 0;
   private readonly node: TreeNode;
 
   constructor(readonly arena: Arena) {
@@ -183,6 +185,7 @@ export class TreeMemory {
     if (root === 0 || this.shared.release(root)) return;
     writeU32(this.bytesOf(root), this.offsetOf(root) + LINK_OFFSET, this.dropped);
     this.dropped = root;
+    this.droppedCount++;
   }
 
   get hasDropped(): boolean {
@@ -195,6 +198,7 @@ export class TreeMemory {
     for (; nodes < maxNodes && this.dropped !== 0; nodes++) {
       const node = this.node.open(this.dropped);
       this.dropped = readU32(node.bytes, node.at + LINK_OFFSET);
+      this.droppedCount--;
       for (let slot = 0, { count } = node; slot < count; slot++) {
         node.read(slot);
         if (node.isInner) this.drop(node.childOf(slot));

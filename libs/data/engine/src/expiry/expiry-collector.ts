@@ -3,6 +3,7 @@ import { type Arena, UNIT_BYTES } from '../memory/arena.js';
 import type { EntryLocator } from '../index/entry-locator.js';
 import type { ExpiryHeap } from './expiry-heap.js';
 import { EXPIRY_FLAG, readExpiry } from '../records/record.js';
+import { PageRecords } from '../records/page-records.js';
 import type { RecordLog } from '../records/record-log.js';
 import type { ShardState } from '../records/shard-state.js';
 import { expiryOffset, isHole, storedLength } from '../records/stored-record.js';
@@ -12,6 +13,10 @@ const MIN_WORK = 256;
 const WORK_PER_VISIT = 16;
 /** The delay before rechecking a page whose expired entries another node removes. */
 const OTHERS_RETRY_MS = 100;
+/** The bounds of a sample: its pages, the records that it reads, and the expiring entries among them. */
+const SAMPLE_PAGES = 128;
+const SAMPLE_RECORDS = 8192;
+const SAMPLE_ENTRIES = 512;
 
 export class ExpiryCollector {
   /** By partition, 0 if another node removes its expired entries, so they are not reported here. */
@@ -43,6 +48,21 @@ export class ExpiryCollector {
   /** Whether there are pages that {@link collect} has to look at. */
   isDue(nowMs: number): boolean {
     return this.heap.isDue(nowMs);
+  }
+
+  /** Visits a sample of the entries that have an expiry, whether it has passed or not. */
+  sample(visit: (database: number, expiresAtMs: number) => void): void {
+    const records = new PageRecords(this.arena, this.log);
+    this.heap.sample(SAMPLE_PAGES, (shard, page, pages) => {
+      records.open(shard, page);
+      let wanted = SAMPLE_ENTRIES / pages;
+      for (let left = SAMPLE_RECORDS / pages; left > 0 && wanted > 0 && records.next(); left--) {
+        const { bytes, at } = records;
+        if ((bytes[at] & EXPIRY_FLAG) === 0) continue;
+        wanted--;
+        visit(this.locator.parse(bytes, at).database, this.expiryOf(bytes, at));
+      }
+    });
   }
 
   /** See StoreEngine.collectExpired. */

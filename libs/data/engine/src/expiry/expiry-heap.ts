@@ -117,6 +117,15 @@ export class ExpiryHeap {
     if (shard === this.openShard && page === this.openPage) this.openOffset = 0;
   }
 
+  /** Visits up to `maxPages` pages, evenly spread over the heap. The visitor also learns how many it will get. */
+  sample(maxPages: number, visit: (shard: number, page: number, pages: number) => void): void {
+    const pages = Math.min(maxPages, this.size);
+    for (let i = 0; i < pages; i++) {
+      const id = this.ids[Math.floor(((i + 0.5) * this.size) / pages)];
+      visit((id >>> PAGE_BITS) * SHARD_WORDS, id & PAGE_MASK, pages);
+    }
+  }
+
   /** Whether {@link openDue} finds a page. */
   isDue(nowMs: number): boolean {
     return this.openShard >= 0 || (this.size > 0 && this.timesMs[0] <= nowMs);

@@ -43,6 +43,8 @@ const NO_WORDS = new Uint32Array(0);
 const NO_VIEW: DataView = new DataView(NO_WORDS.buffer);
 
 export class Arena {
+  /** The blocks that {@link relocate} has moved, and those for which it found no space. */
+  readonly relocations = { done: 0, failed: 0 };
   /** Per segment its memory as bytes and as 32-bit words. Number 0 is never used, so no address is 0. */
   readonly bytes: Uint8Array[] = [NO_BYTES];
   readonly words: Uint32Array[] = [NO_WORDS];
@@ -217,6 +219,7 @@ export class Arena {
    */
   relocate(address: number, units: number): number {
     const target = this.allocate(units, units * UNIT_BYTES);
+    this.relocations[target === 0 ? 'failed' : 'done']++;
     if (target === 0) return address;
     const source = this.words[address >>> this.unitShift];
     const from = (address & this.unitMask) * UNIT_WORDS;

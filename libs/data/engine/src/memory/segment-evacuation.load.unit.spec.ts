@@ -84,6 +84,9 @@ describe('SegmentEvacuation', () => {
     store.settle();
     const { usedBytes, segmentBytes } = store.engine.stats();
     expect(segmentBytes).toBeLessThanOrEqual(mostReserved(usedBytes));
+    const { isCompacting, movedBlocks, movedEntries, unmovedEntries } = store.engine.upkeep();
+    expect([isCompacting, movedBlocks > 0]).toEqual([false, true]);
+    expect(movedEntries + unmovedEntries).toBeGreaterThanOrEqual(count / 7);
     const found = Array.from({ length: count }, (__, i) => i).filter((i) => store.has(i));
     expect(found).toEqual(Array.from({ length: Math.ceil(count / 7) }, (__, i) => 7 * i));
   });

@@ -20,7 +20,7 @@ import type { PageCleaner } from '../records/page-cleaner.js';
 import { PageRecords } from '../records/page-records.js';
 import type { PageTable } from '../records/page-table.js';
 import type { RecordLog } from '../records/record-log.js';
-import { INDEX_TABLE, LOG_TABLE, SHARD_WORDS, SIDE_TABLE, type ShardState } from '../records/shard-state.js';
+import { ENTRIES, INDEX_TABLE, LOG_TABLE, SHARD_WORDS, SIDE_TABLE, type ShardState } from '../records/shard-state.js';
 import type { SlotIndex } from '../index/slot-index.js';
 import type { StoredEntries } from '../stored-entries.js';
 import { TYPE_BITS } from '../records/record.js';
@@ -45,7 +45,10 @@ const LEAST_ROWS = 16;
 const REST_CALLS = 64;
 
 export class SegmentEvacuation {
-  private isRunning = false;
+  isRunning = false;
+  /** The entries whose pages the passes have moved, and all entries of the shards that they have finished. */
+  movedEntries = 0;
+  passedEntries = 0;
   private rest = 0;
   /** The segments that this pass vacates, and how many of them have their free blocks out of the lists. */
   private leaving: number[] = [];
@@ -165,11 +168,15 @@ export class SegmentEvacuation {
     if (page < log.pageCount(shard)) {
       this.page++;
       if (log.memoryOf(shard, page) === 0) return 1 / INDEX_PAGES_PER_PAGE;
-      log.relocate(shard, page);
+      if (log.relocate(shard, page)) {
+        this.records.open(shard, page);
+        while (this.records.next()) this.movedEntries++;
+      }
       if (this.entries.outsideBytes + this.trees.usedBytes > 0) return this.relocateContents(shard, page);
       return 1;
     }
     if (this.renumbers && this.cleaner.renumber(shard)) return 4;
+    this.passedEntries += this.state.words[shard + ENTRIES];
     this.shard += SHARD_WORDS;
     this.enterShard();
     return 1;

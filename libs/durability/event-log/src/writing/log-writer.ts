@@ -26,6 +26,9 @@ import type { SegmentTable } from '../segments/segment-table.js';
 import { SyncDriver } from './sync-driver.js';
 import { SyncWaiters, type SyncedCallback } from './sync-waiters.js';
 
+/** A sync that lasts this long counts as delayed, as in Redis. */
+const DELAYED_SYNC_MS = 2_000;
+
 export interface LogWriterParts {
   readonly disk: Disk;
   readonly names: FileNames;
@@ -59,6 +62,8 @@ export class LogWriter {
   private wholeTo: LogPosition;
   private nowMs = 0;
   private lastSyncMs = -Infinity;
+  /** When no sync was last seen to be in progress, or a delay was last counted. */
+  private undelayedAtMs = 0;
   private onStarted: DiskCallback | undefined;
   private isClosing = false;
 
@@ -145,6 +150,7 @@ export class LogWriter {
     this.nowMs = nowMs;
     this.supply.tick(nowMs);
     this.pending.releaseUnusedMemory(nowMs);
+    this.observeSync(nowMs);
     const isUnsynced = this.writtenTicket > this.sync.syncedTicket && !this.sync.isRunning;
     if (this.policy === 'everysec' && isUnsynced && nowMs - this.lastSyncMs >= EVENT_LOG_BOUNDS.everysecMs) {
       this.lastSyncMs = nowMs;
@@ -256,7 +262,17 @@ export class LogWriter {
     this.pump();
   };
 
+  private observeSync(nowMs: number): void {
+    const { statistics, sync } = this;
+    if (!sync.isRunning || !statistics.isSyncing) this.undelayedAtMs = nowMs;
+    statistics.isSyncing = sync.isRunning;
+    if (nowMs - this.undelayedAtMs < DELAYED_SYNC_MS) return;
+    statistics.delayedSyncs++;
+    this.undelayedAtMs = nowMs;
+  }
+
   private synced(): void {
+    this.statistics.isSyncing = false;
     const { health, sync, active } = this;
     this.statistics.syncs = sync.syncs;
     if (health.failure !== undefined && active !== undefined && active.syncedBytes > 0) {

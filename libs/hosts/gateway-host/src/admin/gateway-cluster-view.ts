@@ -16,6 +16,7 @@ import type {
 import {
   coverageOf,
   DEFAULT_STORE_NAME,
+  NO_NODE,
   DURABLE_NEEDS_CLUSTER,
   type Heartbeat,
   type HeldBack,
@@ -93,6 +94,10 @@ export class GatewayClusterView implements ClusterView {
     return shownMode(this.options);
   }
 
+  get isClusterPort(): boolean {
+    return this.port !== undefined;
+  }
+
   get chosenMode(): ClusterView['mode'] {
     return this.options.redisMode ?? this.mode;
   }
@@ -140,6 +145,20 @@ export class GatewayClusterView implements ClusterView {
       refusedStores,
       ...cause,
     };
+  }
+
+  /**
+   * Whether every partition has a primary that is known to run. After a crash of the whole cluster, the table still lists
+   * the previous processes as up.
+   */
+  hasRunningPrimaries(): boolean {
+    const { routing, reports } = this;
+    if (routing === undefined || routing.servingOf.includes(NO_NODE)) return false;
+    if (this.mode === 'standalone') return true;
+    return routing.nodes.every(
+      ({ nodeId, incarnation }, index) =>
+        !routing.servingOf.includes(index) || reports.recentHeartbeatOf(nodeId)?.incarnation === incarnation,
+    );
   }
 
   /** Returns why some keys may be unavailable, or undefined once all primaries have reported that they serve. */

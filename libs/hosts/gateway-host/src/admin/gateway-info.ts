@@ -4,53 +4,56 @@
  */
 import type { CommandLatency, RuntimeSettings, ServerInfo } from '#libs/commands';
 import { decodeHeartbeat, type MemberStats, type TableStore } from '#libs/control/cluster';
-import type { GatewayBase } from '../context/gateway-base.js';
-import type { PubSub } from '../pubsub/pubsub.js';
-import type { UserDirectory } from '../sessions/user-directory.js';
+import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { GatewayClusterView } from './gateway-cluster-view.js';
+import { ClientMemory } from './info/client-memory.js';
 import { commandSection, errorSection, latencySection } from './info/command-sections.js';
+import { CommandTimes } from './info/command-times.js';
 import { keyCount, keyspaceSection } from './info/keyspace-section.js';
-import { MemorySection, type ScriptFigures, scriptRows } from './info/memory-section.js';
+import { MemorySection, scriptRows, withHuman } from './info/memory-section.js';
 import { modulesSection } from './info/modules-section.js';
 import { persistenceSection } from './info/persistence-section.js';
 import { replicationSection } from './info/replication-section.js';
-import { RequestRate } from './info/request-rate.js';
 import { type Rows, sumOf } from './info/rows.js';
+import { StatsSection, type StatsSectionParts } from './info/stats-section.js';
 import type { NodeStats, StorageReports } from './storage-reports.js';
 
 const SECTIONS_WITH_TOTALS = new Set(['memory', 'persistence', 'stats', 'CPU', 'keyspace']);
 
-export interface GatewayInfoParts extends GatewayBase {
+type Mode = GatewayClusterView['mode'];
+
+export interface GatewayInfoParts extends StatsSectionParts {
   readonly view: GatewayClusterView;
   readonly reports: StorageReports;
   readonly settings: Pick<RuntimeSettings, 'all'>;
-  readonly scripts: ScriptFigures;
-  readonly listeners: PubSub['listeners'];
-  readonly tracking: { readonly clientCount: number; readonly prefixCount: number };
+  readonly loading: { readonly isActive: boolean };
   readonly pause: { readonly mode: string; readonly state: { readonly endMs: number } };
-  readonly users: UserDirectory;
   inFlight(): number;
-  blockedClients(): number;
+  sessions(): Iterable<GatewaySession>;
 }
 
 export class GatewayInfo implements ServerInfo {
   /** The sections in the order in which INFO prints them. */
   private readonly renderers = new Map<
     string,
-    (nodes: readonly MemberStats[], latencies: readonly CommandLatency[]) => Rows
+    (nodes: readonly MemberStats[], latencies: readonly CommandLatency[], mode: Mode) => Rows
   >([
-    ['server', () => this.server()],
+    ['server', (_nodes, _latencies, mode) => this.server(mode)],
     ['clients', () => this.clients()],
-    ['memory', (nodes) => [...this.memory.render(nodes, this.parts.stores()), ...scriptRows(this.parts.scripts)]],
-    ['persistence', (nodes) => persistenceSection(nodes, this.parts.settings.all().get('appendonly') === 'yes')],
-    ['stats', (nodes) => this.stats(nodes)],
+    ['memory', (nodes) => [...this.memory.render(nodes, this.parts.stores()), ...this.ownMemory()]],
+    [
+      'persistence',
+      (nodes) =>
+        persistenceSection(nodes, this.parts.settings.all().get('appendonly') === 'yes', this.parts.loading.isActive),
+    ],
+    ['stats', (nodes) => this.stats.render(nodes)],
     ['replication', (nodes) => replicationSection(nodes, this.parts.view.emulatedRole)],
     ['CPU', (nodes) => this.cpu(nodes)],
     ['modules', modulesSection],
-    ['commandstats', () => commandSection(this.parts.commands, this.parts.statistics)],
+    ['commandstats', () => this.commandStats()],
     ['errorstats', () => errorSection(this.parts.statistics)],
     ['latencystats', (_, latencies) => latencySection(latencies)],
-    ['cluster', () => [['cluster_enabled', Number(this.parts.view.shownMode === 'cluster')]]],
+    ['cluster', (_nodes, _latencies, mode) => [['cluster_enabled', Number(mode === 'cluster')]]],
     ['keyspace', (nodes) => keyspaceSection(nodes, this.parts.stores())],
     ['hypercache', () => this.hypercache()],
   ]);
@@ -60,12 +63,16 @@ export class GatewayInfo implements ServerInfo {
   );
   readonly storageSections = ['memory', 'persistence', 'stats', 'replication', 'CPU', 'latencystats', 'keyspace'];
   private readonly memory = new MemorySection();
-  private readonly rate: RequestRate;
+  private readonly stats: StatsSection;
+  private readonly times: CommandTimes;
+  private readonly clientMemory: ClientMemory;
   private readonly startedAtMs: number;
 
   constructor(private readonly parts: GatewayInfoParts) {
     this.startedAtMs = parts.clock.monotonicMs();
-    this.rate = new RequestRate(parts.statistics);
+    this.stats = new StatsSection(parts);
+    this.times = new CommandTimes(parts.statistics, this.startedAtMs);
+    this.clientMemory = new ClientMemory(() => parts.sessions());
   }
 
   onHeartbeat(bytes: Uint8Array): void {
@@ -78,14 +85,22 @@ export class GatewayInfo implements ServerInfo {
   }
 
   tick(nowMs: number): void {
-    this.rate.tick(nowMs);
+    this.stats.tick(nowMs);
+    this.times.settle(nowMs, this.parts.inFlight() > 0);
+    this.clientMemory.tick(nowMs);
+  }
+
+  /** Call this when work ends a quiet time, which has few ticks, so that no command claims that time. */
+  onWake(nowMs: number): void {
+    this.times.settle(nowMs, false);
   }
 
   /** Call this after the gateway and the storage nodes have reset their statistics. */
   resetCounters(): void {
     this.parts.reports.resetCounters();
     this.memory.resetPeaks();
-    this.rate.reset();
+    this.stats.resetRates();
+    this.times.seconds.fill(0);
   }
 
   /**
@@ -99,10 +114,11 @@ export class GatewayInfo implements ServerInfo {
   /** Renders a section. By default, the figures of storage nodes are those of their last heartbeats. */
   render(
     section: string,
+    mode: Mode = this.parts.view.shownMode,
     nodes: NodeStats = this.parts.reports.current(),
     latencies: readonly CommandLatency[] = [],
   ): ReturnType<ServerInfo['render']> {
-    const rows = this.renderers.get(section)?.(this.inScope(nodes), latencies) ?? [];
+    const rows = this.renderers.get(section)?.(this.inScope(nodes), latencies, mode) ?? [];
     return rows.map(([field, value]) => [field, String(value)]);
   }
 
@@ -114,7 +130,12 @@ export class GatewayInfo implements ServerInfo {
   /** Returns the sections for the given statistics of the storage nodes. */
   withStats(nodes: NodeStats, latencies: readonly CommandLatency[] = []): ServerInfo {
     const { sections, defaultSections, storageSections } = this;
-    return { sections, defaultSections, storageSections, render: (section) => this.render(section, nodes, latencies) };
+    return {
+      sections,
+      defaultSections,
+      storageSections,
+      render: (section, mode) => this.render(section, mode, nodes, latencies),
+    };
   }
 
   /** A cluster port reports only the nodes whose partitions it advertises, because clients add up the ports. */
@@ -123,7 +144,7 @@ export class GatewayInfo implements ServerInfo {
     return [...nodes].filter(([nodeId]) => map?.covers(nodeId) !== false).map(([, stats]) => stats);
   }
 
-  private server(): Rows {
+  private server(mode: Mode): Rows {
     const { options, view, clock } = this.parts;
     const process = this.parts.ports.processUsage;
     const uptimeSeconds = Math.floor((clock.monotonicMs() - this.startedAtMs) / 1000);
@@ -131,10 +152,11 @@ export class GatewayInfo implements ServerInfo {
       ['os', process.os],
       ['arch_bits', process.archBits],
       ['process_id', process.processId],
+      ['executable', process.executable],
     ];
     return [
       ['redis_version', options.redisVersion],
-      ['redis_mode', view.shownMode],
+      ['redis_mode', mode],
       ['hypercache_version', options.softwareVersion],
       ...(ofProcess ?? []),
       ['run_id', view.self.redisId],
@@ -143,6 +165,7 @@ export class GatewayInfo implements ServerInfo {
       ['server_time_usec', Math.floor(clock.wallMs() * 1000)],
       ['uptime_in_seconds', uptimeSeconds],
       ['uptime_in_days', Math.floor(uptimeSeconds / 86_400)],
+      ['config_file', options.configFile ?? ''],
       ['availability_zone', options.zone],
     ];
   }
@@ -150,39 +173,38 @@ export class GatewayInfo implements ServerInfo {
   private clients(): Rows {
     const { mode, state } = this.parts.pause;
     const leftMs = mode === 'none' ? 0 : Math.max(0, Math.ceil(state.endMs - this.parts.clock.monotonicMs()));
+    const sessions = [...this.parts.sessions()];
     return [
       ['connected_clients', this.parts.statistics.connectionsOpen],
       ['maxclients', this.parts.options.maxClients],
-      ['blocked_clients', this.parts.blockedClients()],
+      ['client_recent_max_input_buffer', this.clientMemory.recentMaxBytes('input')],
+      ['client_recent_max_output_buffer', this.clientMemory.recentMaxBytes('output')],
+      ['blocked_clients', sumOf(sessions, ({ wait }) => Number(wait?.isWaiting === true))],
       ['tracking_clients', this.parts.tracking.clientCount],
+      ['pubsub_clients', sumOf(sessions, ({ subscriptions }) => Number(subscriptions !== undefined))],
+      ['watching_clients', sumOf(sessions, ({ watches }) => Number(watches !== undefined))],
       ['paused_reason', mode === 'none' ? 'none' : 'client_pause'],
       ['paused_actions', mode],
       ['paused_timeout_milliseconds', leftMs],
     ];
   }
 
-  private stats(nodes: readonly MemberStats[]): Rows {
-    const { statistics, listeners, clock } = this.parts;
+  /** The memory of this gateway's host, Lua runtime and clients. It does not count towards `used_memory`. */
+  private ownMemory(): Rows {
+    const { processUsage, scripts } = this.parts.ports;
     return [
-      ['total_connections_received', statistics.connectionsOpened],
-      ['total_commands_processed', statistics.totalRequests()],
-      ['instantaneous_ops_per_sec', this.rate.perSecond(clock.monotonicMs())],
-      ['total_net_input_bytes', statistics.bytesIn],
-      ['total_net_output_bytes', statistics.bytesOut],
-      ['rejected_connections', statistics.connectionsRefused],
-      ['expired_keys', sumOf(nodes, ({ expired }) => expired)],
-      ['evicted_keys', sumOf(nodes, ({ evicted }) => evicted)],
-      ['evicted_scripts', this.parts.scripts.cache.evictions],
-      ['keyspace_hits', sumOf(nodes, ({ hits }) => hits)],
-      ['keyspace_misses', sumOf(nodes, ({ misses }) => misses)],
-      ['pubsub_channels', listeners.channels.size],
-      ['pubsub_patterns', listeners.patterns.size],
-      ['pubsubshard_channels', listeners.shardChannels.size],
-      ['tracking_total_keys', sumOf(nodes, ({ details }) => details?.trackedKeys ?? 0)],
-      ['tracking_total_items', sumOf(nodes, ({ details }) => details?.trackedItems ?? 0)],
-      ['tracking_total_prefixes', this.parts.tracking.prefixCount],
-      ['total_error_replies', statistics.errorReplies.total],
+      ...(processUsage === undefined ? [] : withHuman('total_system_memory', processUsage.systemMemoryBytes)),
+      ...withHuman('used_memory_lua', scripts?.usedBytes ?? 0),
+      ...scriptRows(this.parts.scripts),
+      ['mem_clients_normal', this.clientMemory.totalBytes],
     ];
+  }
+
+  private commandStats(): Rows {
+    const { commands, statistics, clock } = this.parts;
+    // The commands of the current turn have yet to claim their time.
+    this.times.settle(clock.monotonicMs(), true);
+    return commandSection(commands, statistics, this.times.seconds);
   }
 
   private cpu(nodes: readonly MemberStats[]): Rows {

@@ -53,9 +53,30 @@ describe('INFO keyspace', () => {
     const { call } = formed().client();
     const text = call('set a 1', 'set b 1 ex 100', 'select 1', 'set c 1', 'info keyspace', 'flushall');
     expect(text).toContain(
-      'db0:keys=2,expires=1,avg_ttl=0,subexpiry=0\r\ndb1:keys=1,expires=0,avg_ttl=0,subexpiry=0\r\n',
+      'db0:keys=2,expires=1,avg_ttl=100000,subexpiry=0\r\ndb1:keys=1,expires=0,avg_ttl=0,subexpiry=0\r\n',
     );
     expect(call('info keyspace')).not.toContain('db');
+  });
+
+  it('estimates the mean time to live of each database and store', () => {
+    const cluster = formed();
+    const { call } = cluster.client();
+    call('store create web');
+    cluster.advance(3_000);
+    const fill = (seconds: (i: number) => number): string[] =>
+      manyKeys(600).map((key, i) => `set ${key} v ex ${seconds(i)}`);
+    call(
+      ...fill((i) => 100 + 200 * (i % 2)),
+      'set lasting v',
+      'select 1',
+      'set k v ex 50',
+      'select web',
+      ...fill(() => 900),
+    );
+    cluster.advance(2_000);
+    const [mixed, single, other] = Array.from(call('info keyspace').matchAll(/avg_ttl=(\d+)/g), ([, ms]) => Number(ms));
+    expect(mixed / 198_000).toBeCloseTo(1, 1);
+    expect([single, other]).toEqual([48_000, 898_000]);
   });
 
   it('counts each key of a replicated store once, also after a failover', () => {
@@ -111,7 +132,92 @@ describe('INFO memory', () => {
   });
 });
 
+describe('INFO after a mass expiry', () => {
+  it('reports the work in the background, and splits the memory into entries and overhead', () => {
+    const cluster = formed({ nodes: 1, partitionCount: 1, storage: { expirySweepEntries: 16 } });
+    const { call } = cluster.client();
+    const value = 'x'.repeat(200);
+    call(...manyKeys(1_000).map((key) => `set ${key} ${value} px 1000`));
+    const full = call('info');
+    const dataset = field(full, 'used_memory_dataset');
+    expect(dataset).toBeGreaterThan(1_000 * 200);
+    expect(field(full, 'used_memory_overhead')).toBeGreaterThan(1_000);
+    expect(dataset + field(full, 'used_memory_overhead')).toBe(field(full, 'used_memory'));
+    expect(field(full, 'expired_stale_perc')).toBe(0);
+    cluster.advance(1_001);
+    expect(field(call('info'), 'expired_stale_perc')).toBeGreaterThan(50);
+    cluster.advance(2_000);
+    const text = call('info');
+    expect(field(text, 'expired_time_cap_reached_count')).toBeGreaterThan(0);
+    expect(field(text, 'expired_stale_perc')).toBe(0);
+  });
+});
+
+describe('INFO while the disk is slow', () => {
+  it('reports the running checkpoint and the bytes that wait for the log', () => {
+    const cluster = formed({ nodes: 1, isKept: true });
+    const { call } = cluster.client();
+    expect(field(call('info'), 'rdb_current_bgsave_time_sec')).toBe(-1);
+    call('set a 1');
+    cluster.pauseDisks();
+    call('bgsave');
+    cluster.advance(4_000);
+    cluster.client().call('set k v');
+    cluster.advance(600);
+    const text = cluster.gateways
+      .get('g1')!
+      .info.render('persistence')
+      .map((row) => row.join(':'))
+      .join('\n');
+    expect(field(text, 'rdb_current_bgsave_time_sec')).toBeGreaterThanOrEqual(3);
+    for (const name of ['aof_buffer_length', 'aof_pending_bio_fsync', 'aof_delayed_fsync'])
+      expect([name, field(text, name) > 0]).toEqual([name, true]);
+  });
+});
+
+describe('INFO about clients', () => {
+  it('counts subscribers, watchers, refusals and buffers', () => {
+    const cluster = formed({ nodes: 1 });
+    const [{ call }, listener, watcher, sender] = Array.from({ length: 4 }, () => cluster.client());
+    listener.call('subscribe c');
+    watcher.call('watch k', 'auth nobody x');
+    cluster.gateways.get('g1')!.sockets.onData(sender.session, latin1Bytes(`*1\r\n$9000\r\n${'x'.repeat(5_000)}`));
+    cluster.advance(1_100);
+    const text = call('info');
+    expect(['pubsub_clients', 'watching_clients', 'acl_access_denied_auth'].map((name) => field(text, name))).toEqual([
+      1, 1, 1,
+    ]);
+    expect(field(text, 'client_recent_max_input_buffer')).toBeGreaterThanOrEqual(5_000);
+    expect(field(text, 'mem_clients_normal')).toBeGreaterThanOrEqual(5_000);
+  });
+});
+
 describe('INFO about commands', () => {
+  it('gives a pipeline no more time than has passed', () => {
+    const bench = new GatewayBench();
+    const client = bench.client();
+    bench.time.advance(5_000);
+    client.call(...manyKeys(400).map((key, i) => (i % 4 === 0 ? `incr ${key}` : `get ${key}`)));
+    bench.time.advance(200);
+    for (const node of bench.nodes.values()) for (const each of node.take()) node.reply(each, ':1\r\n');
+    bench.network.settle();
+    const text = client.call('info commandstats');
+    const [get, incr] = ['get', 'incr'].map((name) =>
+      Number(new RegExp(`_${name}:calls=\\d+,usec=(\\d+)`).exec(text)?.[1]),
+    );
+    expect(get + incr).toBeGreaterThanOrEqual(200_000);
+    expect(get + incr).toBeLessThanOrEqual(250_000);
+    expect(get / incr).toBeCloseTo(3);
+  });
+
+  it('does not count refused commands as processed, and resets the traffic', () => {
+    const { call } = formed({ nodes: 1 }).client();
+    call(...sets(50), 'config resetstat');
+    const text = call('get', 'get', 'info stats');
+    expect(field(text, 'total_commands_processed')).toBe(1);
+    expect(field(text, 'total_net_input_bytes')).toBeLessThan(100);
+  });
+
   it('counts calls, rejections, failures and time until CONFIG RESETSTAT', () => {
     const bench = new GatewayBench();
     const client = bench.client();
@@ -155,6 +261,7 @@ describe('INFO about commands', () => {
       cluster.advance(100);
     }
     expect(field(call('info stats'), 'instantaneous_ops_per_sec') / 500).toBeCloseTo(1, 1);
+    expect(field(call('info stats'), 'instantaneous_input_kbps') / ((500 * 14) / 1024)).toBeCloseTo(1, 1);
     cluster.advance(3_000);
     expect(field(call('info stats'), 'instantaneous_ops_per_sec')).toBeLessThanOrEqual(1);
   });

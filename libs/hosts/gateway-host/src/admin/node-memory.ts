@@ -12,6 +12,7 @@ export function nodeMemoryOf(nodes: NodeStats, stores: readonly TableStore[]): N
       usedBytes: stats.usedBytes,
       limitBytes: stats.limitBytes,
       residentBytes: stats.rssBytes,
+      allocatedBytes: stats.details?.figures?.allocatedBytes ?? stats.usedBytes,
       keys: stats.stores.reduce((sum, { keys }) => sum + keys, 0),
       servedKeys: (stats.details?.served ?? []).reduce((sum, { keys }) => sum + keys, 0),
       stores: stats.stores.map(({ storeId, usedBytes, limitBytes }) => ({

@@ -48,8 +48,12 @@ export interface GatewayOptions {
   /** The node ids of a statically configured cluster. Empty if any node may join. */
   readonly members: readonly string[];
   readonly storeDefaults: NewStoreDefaults;
+  /** The absolute path of the configuration file, if there is one. */
+  readonly configFile?: string | undefined;
   /** The interval between heartbeats. */
   readonly heartbeatMs: number;
+  /** The longest time after the first table for which the gateway replies LOADING. With 0, it never does. */
+  readonly maxLoadingMs: number;
   /** The timeout of a table request, and the retry interval until the first table arrives. */
   readonly tableRequestMs: number;
   /** An operation that has no reply after this time fails with an error. */
@@ -167,6 +171,7 @@ export const GATEWAY_DEFAULTS = {
   members: [],
   storeDefaults: NEW_STORE_DEFAULTS,
   heartbeatMs: 500,
+  maxLoadingMs: 10_000,
   tableRequestMs: 500,
   requestTimeoutMs: 2_000,
   transferBytesPerSecond: BOUNDS.transferBytesPerSecond,

@@ -25,7 +25,7 @@ export class GatewayStatistics {
   readonly localTimes: LocalTimes;
   /** Finer histograms of all commands, for percentiles. */
   readonly histograms: CommandHistograms;
-  /** The total duration of the commands that storage nodes executed, each counted once. */
+  /** The total duration of the commands that storage nodes executed, each counted once. INFO takes it out. */
   readonly callSumSeconds: Float64Array;
   /**
    * The latency histogram of operations, so a split command counts once per share. It has one row per command id and one
@@ -98,6 +98,11 @@ export class GatewayStatistics {
     return total;
   }
 
+  /** As in Redis, a command that was refused has not been processed. */
+  totalProcessed(): number {
+    return this.rejected.reduce((total, count) => total - count, this.totalRequests());
+  }
+
   /** Resets the per-command counters and the connection totals, for CONFIG RESETSTAT. */
   reset(): void {
     this.requests.fill(0);
@@ -110,5 +115,8 @@ export class GatewayStatistics {
     this.latencySumSeconds.fill(0);
     this.connectionsOpened = 0;
     this.connectionsRefused = 0;
+    this.slowClientsClosed = 0;
+    this.bytesIn = 0;
+    this.bytesOut = 0;
   }
 }

@@ -28,7 +28,12 @@ export class GatewayDiagnostics implements Diagnostics {
   constructor(private readonly parts: PlacementAdvisorParts) {
     this.requests = parts.statistics.requests;
     this.queries = new GatewayQueries(parts);
-    this.log = new SlowLog(parts.options, parts.clock, this.queries);
+    this.log = new SlowLog(
+      parts.options,
+      parts.clock,
+      this.queries,
+      () => `${parts.options.nodeId} ${parts.member.incarnation}`,
+    );
     this.events = new LatencyEvents(parts.options, parts.clock, this.queries);
     this.slow = new SlowRequests({ ...parts, log: this.log, events: this.events });
     this.latencies = new CommandLatencies(parts.commands, parts.statistics.histograms, this.queries);
@@ -79,6 +84,7 @@ export class GatewayDiagnostics implements Diagnostics {
   /** Call this every `intervalMs`. */
   tick(nowMs: number, intervalMs: number): void {
     this.queries.tick(nowMs);
+    this.slow.shares.tick(nowMs);
     this.events.tick(nowMs, intervalMs);
     this.hot.tick(nowMs);
     this.advisor.tick(nowMs);
@@ -89,6 +95,7 @@ export class GatewayDiagnostics implements Diagnostics {
   resetStatistics(): void {
     this.latencies.reset();
     this.hot.reset();
+    this.slow.shares.reset();
   }
 
   readonly slowLog: Diagnostics['slowLog'] = (count) => waitFor((done) => this.log.entries(count, done));

@@ -1,5 +1,10 @@
-/** This gateway's slow log, and the queries that merge the logs of all gateways. */
+/**
+ * This gateway's slow log, and the queries that merge the logs of all gateways. Monitors take the newest id for the
+ * number of slow commands, but gateways share no counter. So each counts its own entries, and the merged log is numbered
+ * downwards from their sum.
+ */
 import type { SlowLogEntry } from '#libs/commands';
+import { CLUSTER_LIMITS } from '#libs/control/cluster';
 import type { Clock } from '#libs/foundation/ports';
 import type { GatewayOptions } from '../context/options.js';
 import type { GatewayQueries, Query } from './gateway-queries.js';
@@ -9,21 +14,32 @@ import { numberAt, type Row, textAt } from './rows.js';
 const MAX_LOG_BYTES = 8 * 1024 * 1024;
 /** An estimate of the memory of a cell, apart from its text. */
 const CELL_BYTES = 32;
+/** The first cell of the row in which a gateway reports its id and its count. A query asks for it with a second parameter. */
+const COUNT_ROW = -1;
 
 export class SlowLog {
-  /** Oldest first. A row holds the id, the time, the duration, the address, the description and the words. */
+  /** Oldest first. A row holds a unique time in microseconds, the time, the duration, the address, the description and the words. */
   private rows: Row[] = [];
   private bytes = 0;
-  private nextId = 0;
+  private lastMicros = 0;
+  private added = 0;
+  /** The entries of all gateways so far, and the count that each has last reported. A restart does not lower the total. */
+  private total = 0;
+  private readonly counts = new Map<string, number>();
   private readonly queries: Readonly<Record<'get' | 'length' | 'reset', Query>>;
 
   constructor(
     private readonly options: GatewayOptions,
     private readonly clock: Clock,
     queries: GatewayQueries,
+    /** Names this process, so that a restarted gateway has a count of its own. */
+    runId: () => string,
   ) {
     this.queries = {
-      get: queries.define('slowlog-get', (parameters) => this.newest(numberAt(parameters, 0))),
+      get: queries.define('slowlog-get', (parameters) => [
+        ...(numberAt(parameters, 1) === 1 ? [[COUNT_ROW, runId(), this.added]] : []),
+        ...this.newest(numberAt(parameters, 0)),
+      ]),
       length: queries.define('slowlog-len', () => [[this.trim()]]),
       reset: queries.define('slowlog-reset', () => {
         this.rows = [];
@@ -35,10 +51,9 @@ export class SlowLog {
 
   add({ durationMicros, clientAddress, description, words }: Omit<SlowLogEntry, 'id' | 'atMs'>): void {
     const wallMs = this.clock.wallMs();
-    // Gateways share no counter. In a cluster, ids follow the clock in microseconds, which orders the merged log.
-    const id = this.options.mode === 'cluster' ? Math.max(this.nextId, Math.floor(wallMs * 1000)) : this.nextId;
-    this.nextId = id + 1;
-    const row = [id, Math.floor(wallMs), durationMicros, clientAddress, description, ...words];
+    this.lastMicros = Math.max(this.lastMicros + 1, Math.floor(wallMs * 1000));
+    this.added++;
+    const row = [this.lastMicros, Math.floor(wallMs), durationMicros, clientAddress, description, ...words];
     this.rows.push(row);
     this.bytes += bytesOf(row);
     this.trim();
@@ -46,9 +61,11 @@ export class SlowLog {
 
   entries(count: number, done: (entries: readonly SlowLogEntry[]) => void): void {
     const limit = Math.min(count, this.options.slowLogLength);
-    this.queries.get([limit], (rows) => {
-      const entries = rows.map(entryOf).toSorted((a, b) => b.id - a.id);
-      done(entries.slice(0, limit));
+    this.queries.get([limit, 1], (rows) => {
+      for (const row of rows) if (row[0] === COUNT_ROW) this.addCount(textAt(row, 1), numberAt(row, 2));
+      const newest = rows.filter((row) => row[0] !== COUNT_ROW).toSorted(byRecency);
+      const lastId = Math.max(this.total, newest.length) - 1;
+      done(newest.slice(0, limit).map((row, rank) => entryOf(row, lastId - rank)));
     });
   }
 
@@ -61,6 +78,15 @@ export class SlowLog {
 
   reset(done: (unconfirmed: readonly string[]) => void): void {
     this.queries.reset([], (_, unanswered) => done(unanswered));
+  }
+
+  private addCount(runId: string, count: number): void {
+    const { counts } = this;
+    const known = counts.get(runId) ?? 0;
+    this.total += Math.max(0, count - known);
+    counts.delete(runId);
+    counts.set(runId, Math.max(known, count));
+    if (counts.size > CLUSTER_LIMITS.maxNodes) counts.delete(counts.keys().next().value as string);
   }
 
   private newest(count: number): Row[] {
@@ -83,9 +109,14 @@ function bytesOf(row: Row): number {
   return row.reduce<number>((sum, cell) => sum + CELL_BYTES + (typeof cell === 'string' ? cell.length : 0), 0);
 }
 
-function entryOf(row: Row): SlowLogEntry {
+/** The description names the gateway, so every gateway orders entries of the same time alike. */
+function byRecency(a: Row, b: Row): number {
+  return numberAt(b, 0) - numberAt(a, 0) || (textAt(a, 4) < textAt(b, 4) ? 1 : -1);
+}
+
+function entryOf(row: Row, id: number): SlowLogEntry {
   return {
-    id: numberAt(row, 0),
+    id,
     atMs: numberAt(row, 1),
     durationMicros: numberAt(row, 2),
     clientAddress: textAt(row, 3),

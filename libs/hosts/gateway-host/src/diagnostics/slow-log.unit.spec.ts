@@ -71,6 +71,59 @@ describe('SLOWLOG', () => {
     expect(two.ask('slowlog len')).toBe(0);
   });
 
+  it('numbers the entries of all gateways from 0, also across a reset, a trim and a restart', () => {
+    const { cluster, client, one, two } = twoGateways({ slowLogLength: 3 });
+    const slowGet = (each): void => {
+      cluster.network.rule = ({ subject }) => (subject.startsWith('hc.t.v1.op.') ? 'keep' : 'deliver');
+      each.call('get k');
+      cluster.advance(20);
+      cluster.network.rule = () => 'deliver';
+      cluster.network.release();
+      each.socket.take();
+    };
+    const idsAt = (each) => each.ask('slowlog get').map(([id]) => id);
+    slowGet(two);
+    expect(idsAt(one)).toEqual([0]);
+    for (const each of [one, two, two, one]) slowGet(each);
+    for (const each of [one, two]) expect(idsAt(each)).toEqual([4, 3, 2]);
+    one.call('slowlog reset');
+    slowGet(one);
+    expect(idsAt(two)).toEqual([5]);
+    cluster.cutOff('g2', true);
+    cluster.advance(6_000);
+    cluster.addGateway('g2');
+    cluster.advance(3_000);
+    slowGet(client('g2'));
+    expect(idsAt(one)).toEqual([6, 5]);
+  });
+
+  it.each([
+    ['GETs', (key: string) => [`get ${key}`]],
+    ['range reads', (key: string) => [`lrange ${key} 0 -1`]],
+    ['transactions', (key: string) => ['multi', `incr ${key}`, 'exec']],
+    ['scripts', (key: string) => [['eval', "return redis.call('get', KEYS[1])", '1', key]]],
+  ])('does not count the time for which pipelined %s wait for each other', (_, commandsOf) => {
+    const { cluster, one, two, keyOn } = twoGateways();
+    // The first call of a script is sent alone.
+    one.call(...commandsOf(keyOn('s1')));
+    cluster.network.rule = ({ subject }) => (subject.endsWith('.s1') ? 'keep' : 'deliver');
+    one.call(...Array.from({ length: 300 }, () => commandsOf(keyOn('s1'))).flat());
+    cluster.advance(50);
+    cluster.network.rule = () => 'deliver';
+    cluster.network.release();
+    expect(one.session.unanswered).toBe(0);
+    expect(two.ask('slowlog len')).toBe(0);
+  });
+
+  it('shows a costly command among the cheap ones of a pipeline', () => {
+    const { cluster, one, two, keyOn } = stalling('s1');
+    const gets = new Array<string>(50).fill(`get ${keyOn('s1')}`);
+    one.call(...gets, `smembers ${keyOn('s1')}`, ...gets);
+    cluster.advance(50);
+    cluster.network.release();
+    expect(two.ask('slowlog get').map((entry) => [entry[3][0], entry[2]])).toEqual([['smembers', 50_000]]);
+  });
+
   it('shortens requests as Redis does', () => {
     const { one } = twoGateways({ slowLogMicros: 0 });
     one.call(['echo', '\x00'.repeat(130)], ['del', ...Array.from({ length: 40 }, () => 'k')]);
@@ -112,7 +165,7 @@ describe('SLOWLOG', () => {
   });
 
   it('records a bounded number of requests per node and second', () => {
-    const { cluster, hosts, one, two, keyOn } = twoGateways({ slowLogLength: 1000 });
+    const { cluster, hosts, one, two, keyOn } = twoGateways({ slowLogLength: 1000, slowLogMicros: 10 });
     cluster.network.rule = ({ subject }) => (subject.startsWith('hc.t.v1.op.') ? 'keep' : 'deliver');
     one.call(...Array.from({ length: 500 }, () => `get ${keyOn('s1')}`), `get ${keyOn('s2')}`);
     cluster.advance(20);
@@ -122,7 +175,7 @@ describe('SLOWLOG', () => {
   });
 
   it('records a bounded number of transactions per second, and reports the latency of the others', () => {
-    const { cluster, one, two, keyOn } = twoGateways({ slowLogLength: 1000 });
+    const { cluster, one, two, keyOn } = twoGateways({ slowLogLength: 1000, slowLogMicros: 10 });
     const stall = (ms: number, count: number) => {
       cluster.network.rule = ({ subject }) => (subject.endsWith('.s1') ? 'keep' : 'deliver');
       one.call(...Array.from({ length: count }, () => ['multi', `incr ${keyOn('s1')}`, 'exec']).flat());

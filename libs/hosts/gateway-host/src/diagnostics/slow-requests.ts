@@ -15,6 +15,7 @@ import { GatewaySession } from '../sessions/gateway-session.js';
 import { SLOW_LOG_WORDS } from '../sessions/split-command.js';
 import { clientAddress } from '../sessions/client-address.js';
 import type { LatencyEvents } from './latency-events.js';
+import { PipelineShares } from './pipeline-shares.js';
 import type { SlowLog } from './slow-log.js';
 
 /**
@@ -63,16 +64,20 @@ export interface SlowRequestsParts extends GatewayBase {
 export class SlowRequests implements SlowOperations {
   /** The slow-request hook. It is called before the request enters the slow log. */
   onSlow: (request: SlowRequest) => void = () => undefined;
+  readonly shares: PipelineShares;
   /** By command id, 1 for those whose duration counts, or 2 if they are also `fast`. */
   private readonly timed: Uint8Array;
   /** The requests recorded in the current second, by node id. */
   private readonly recorded = new Map<string, number>();
+  /** The requests in the current second that were slow only because of their pipelines, by node id. */
+  private readonly dismissed = new Map<string, number>();
   private second = 0;
   /** The node that was last found to have reached its limit in this second. */
   private fullNodeId: string | undefined = undefined;
   private readonly parsers = newParsers();
 
   constructor(private readonly parts: SlowRequestsParts) {
+    this.shares = new PipelineShares(parts.statistics.requests);
     this.timed = new Uint8Array(parts.commands.maxId + 1);
     for (const { id, name, flags } of parts.commands.all()) {
       this.timed[id] = UNTIMED.has(name) || flags.includes('blocking') ? 0 : flags.includes('fast') ? 2 : 1;
@@ -101,10 +106,10 @@ export class SlowRequests implements SlowOperations {
   ): void {
     const durationMs = nowMs - startedMs;
     this.parts.events.onRequest(durationMs);
-    if (!this.admits('', durationMs, nowMs)) return;
+    if (!this.admits('', durationMs, durationMs, nowMs)) return;
     const place = { nodeId: '', store: session.store, slot: -1, partition: -1 };
     const traceId = trace === undefined ? '' : hexText(trace.traceId);
-    this.record({ command, session, startedMs, durationMs, ...place, error, traceId }, words);
+    this.record({ command, session, startedMs, durationMs, ...place, error, traceId }, words, durationMs);
   }
 
   onSlowOperation(
@@ -126,15 +131,16 @@ export class SlowRequests implements SlowOperations {
     if (steps !== undefined) return steps.noteSlow(nodeId, durationMs);
     if (split?.isLastShare === false) return;
     this.parts.events.onRequest(durationMs);
-    if ((frame?.bytes ?? operations.records[slot]) === undefined || !this.admits(nodeId, durationMs, nowMs)) return;
     const command = this.parts.commands.byId(commandId);
-    if (command === undefined) return;
-    const { store, traceId, words } = this.readRecord(command, () => operations.records[slot] ?? records.viewOf(slot));
+    if ((frame?.bytes ?? operations.records[slot]) === undefined || command === undefined) return;
     const client = operations.flows[slot]?.client ?? operations.sinks[slot];
     const session = client instanceof GatewaySession ? client : undefined;
+    const ownMs = this.shares.ownMs(error === 'TIMEOUT' ? undefined : session, command, startedMs, nowMs);
+    if (!this.admits(nodeId, durationMs, ownMs, nowMs)) return;
+    const { store, traceId, words } = this.readRecord(command, () => operations.records[slot] ?? records.viewOf(slot));
     const request = { command, session, startedMs, durationMs, nodeId, store, slot, partition, traceId };
     const shown = shownWords(split?.head?.toRequest() ?? words, SLOW_LOG_WORDS);
-    this.record({ ...request, error: error || (split?.earlierError ?? '') }, shown);
+    this.record({ ...request, error: error || (split?.earlierError ?? '') }, shown, ownMs);
   }
 
   /**
@@ -180,12 +186,14 @@ export class SlowRequests implements SlowOperations {
     const durationMs = nowMs - startedMs;
     const nodeId = steps.slowestMs * 2 >= durationMs ? steps.slowestNodeId : '';
     this.parts.events.onRequest(durationMs);
-    if (command === undefined || !this.admits(nodeId, durationMs, nowMs)) return;
+    if (command === undefined) return;
     const session = client instanceof GatewaySession ? client : undefined;
+    const ownMs = this.shares.ownMs(error === 'TIMEOUT' ? undefined : session, command, startedMs, nowMs);
+    if (!this.admits(nodeId, durationMs, ownMs, nowMs)) return;
     const place = { nodeId, store: this.storeName(storeId), slot: -1, partition: -1 };
     const traceId = trace === undefined ? '' : sampledTraceId(trace, 0);
     const request = { command, session, startedMs, durationMs, ...place, error, traceId };
-    this.record(request, shownWords(requestOfWords(words()), SLOW_LOG_WORDS));
+    this.record(request, shownWords(requestOfWords(words()), SLOW_LOG_WORDS), ownMs);
   }
 
   private storeName(storeId: number): string {
@@ -197,37 +205,43 @@ export class SlowRequests implements SlowOperations {
     return slowLogMicros < 0 ? Infinity : slowLogMicros / 1000;
   }
 
-  /** Whether no further request of the node can be recorded in this second. */
+  /** Whether so many requests of the node were examined in this second that its batches are no longer taken apart. */
   private isFull(nodeId: string, nowMs: number): boolean {
     const isCurrent = Math.floor(nowMs / 1000) === this.second;
-    return isCurrent && this.recorded.get(nodeId) === MAX_RECORDS_PER_SECOND && this.logThresholdMs !== 0;
+    const examined = (this.recorded.get(nodeId) ?? 0) + (this.dismissed.get(nodeId) ?? 0);
+    return isCurrent && examined >= MAX_RECORDS_PER_SECOND && this.logThresholdMs !== 0;
   }
 
   /** Decides whether a request is recorded. */
-  private admits(nodeId: string, durationMs: number, nowMs: number): boolean {
-    const { logThresholdMs, recorded } = this;
+  private admits(nodeId: string, durationMs: number, ownMs: number, nowMs: number): boolean {
+    const { logThresholdMs, recorded, dismissed } = this;
     if (durationMs < logThresholdMs) return false;
     if (logThresholdMs === 0) return true;
     const second = Math.floor(nowMs / 1000);
     if (second !== this.second) {
       recorded.clear();
+      dismissed.clear();
       this.second = second;
       this.fullNodeId = undefined;
     }
     if (nodeId === this.fullNodeId) return false;
+    if (ownMs < logThresholdMs) {
+      dismissed.set(nodeId, (dismissed.get(nodeId) ?? 0) + 1);
+      return false;
+    }
     const count = recorded.get(nodeId) ?? 0;
     if (count === MAX_RECORDS_PER_SECOND) this.fullNodeId = nodeId;
     else recorded.set(nodeId, count + 1);
     return count < MAX_RECORDS_PER_SECOND;
   }
 
-  private record(request: SlowRequest, words: readonly string[]): void {
+  private record(request: SlowRequest, words: readonly string[], ownMs: number): void {
     if (request.session?.isObserver === true || request.session?.isStep === true) return;
     this.onSlow(request);
     const { session, nodeId, store, traceId, error } = request;
     const place = pair('gateway', this.parts.options.nodeId) + pair('node', nodeId) + pair('store', store);
     this.parts.log.add({
-      durationMicros: Math.round(request.durationMs * 1000),
+      durationMicros: Math.round(ownMs * 1000),
       words,
       clientAddress: clientAddress(session),
       description: `${session?.name ?? ''}${place}${pair('trace', traceId)}${pair('error', error)}`.trimStart(),

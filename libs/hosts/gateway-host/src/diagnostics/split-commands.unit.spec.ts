@@ -83,7 +83,8 @@ describe('other commands of several operations', () => {
     expect(sum(hosts[0].statistics.latencyCounts)).toBe(4);
     for (const name of ['mget', 'dbsize']) {
       expect(one.ask(`latency histogram ${name}`)[1].slice(0, 2)).toEqual(['calls', 1]);
-      expect(one.ask('info commandstats')).toContain(`cmdstat_${name}:calls=1,usec=5000,`);
+      // The two commands share the 5 ms.
+      expect(one.ask('info commandstats')).toContain(`cmdstat_${name}:calls=1,usec=2500,`);
     }
   });
 

@@ -31,7 +31,7 @@ import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { GatewayOptions } from '../context/options.js';
 import { ClientChannels } from '../pubsub/client-channels.js';
 import type { PubSub } from '../pubsub/pubsub.js';
-import { hasNoUser, InternalClient } from './internal-client.js';
+import { hasNoUser, InternalClient, isConnection } from './internal-client.js';
 import { DEFAULT_USER, loginOf, type UserDirectory, WITHOUT_PASSWORD } from '../sessions/user-directory.js';
 import type { Procedures } from './procedures.js';
 
@@ -90,8 +90,7 @@ export class CommandContext implements GatewayContext<ServiceName> {
   }
 
   get hasConnection(): boolean {
-    const { socket } = this.session;
-    return !(socket instanceof InternalClient) || socket.options.isConnection === true;
+    return isConnection(this.session.socket);
   }
 
   get isQueued(): boolean {

@@ -95,7 +95,7 @@ export class CommandRunner {
   private readonly order: PipelineOrder;
   readonly extender: RunExtender;
   readonly pipelined: PipelinedTransactions;
-  /** Set only while a test makes commands fail. Returns the error that refuses a command. */
+  /** Set only while the gateway is loading, or a test makes commands fail. Returns the error that refuses a command. */
   injectError: ((command: Command, session: GatewaySession) => string | undefined) | undefined = undefined;
 
   constructor(private readonly parts: CommandRunnerParts) {

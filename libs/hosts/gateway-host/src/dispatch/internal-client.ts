@@ -90,3 +90,8 @@ export class InternalClient implements ClientSocket {
 export function hasNoUser(socket: ClientSocket): boolean {
   return socket instanceof InternalClient && socket.options.user === undefined;
 }
+
+/** Whether the socket belongs to a RESP client, or to a caller that acts like one. */
+export function isConnection(socket: ClientSocket): boolean {
+  return !(socket instanceof InternalClient) || socket.options.isConnection === true;
+}

@@ -189,7 +189,7 @@ describe('CLIENT PAUSE across gateways', () => {
   it('reaches a gateway that starts during the pause, before its first write', () => {
     const { cluster, control } = rigOf('cluster');
     control('client pause 60000 write');
-    const gateway = cluster.addGateway('g3');
+    const gateway = cluster.addGateway('g3', { maxLoadingMs: 0 });
     const writer = cluster.client('g3');
     const follow = gateway['onTable'].bind(gateway);
     let isFirst = true;
@@ -207,7 +207,7 @@ describe('CLIENT PAUSE across gateways', () => {
   it('holds the first write of a new gateway only briefly if another gateway does not reply', () => {
     const { cluster } = rigOf('cluster');
     cluster.gateways.get('g2')!['parts'].diagnostics.queries.onRequest = () => undefined;
-    const gateway = cluster.addGateway('g3');
+    const gateway = cluster.addGateway('g3', { maxLoadingMs: 0 });
     for (let ms = 0; gateway.routing === undefined && ms < 3_000; ms++) cluster.advance(1);
     const writer = cluster.client('g3');
     expect(writer.call('set k v')).toBe('');

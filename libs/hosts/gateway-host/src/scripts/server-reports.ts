@@ -2,7 +2,9 @@
  * Answers INFO, PUBSUB, COMMAND and the other commands of `isAnsweredByGateway` for scripts. A script cannot wait, so the
  * figures of storage nodes are those of their last heartbeats.
  */
-import type { Channels, GatewayCommand, GatewayContext, Request, ServerInfo, ServiceName } from '#libs/commands';
+import type { Channels, GatewayContext, ServerInfo, ServiceName } from '#libs/commands';
+import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
+import type { GatewayAnswers } from '#libs/hosts/script-host';
 import { ReplyWriter } from '#libs/protocol/resp';
 import type { PubSub } from '../pubsub/pubsub.js';
 
@@ -16,7 +18,11 @@ export class ServerReports {
 
   constructor(private readonly parts: ServerReportsParts) {}
 
-  readonly answer = (command: GatewayCommand, request: Request, version: 2 | 3): Uint8Array => {
+  readonly answer: NonNullable<GatewayAnswers['answer']> = (
+    command,
+    request,
+    { version, database, usesNamedStore },
+  ) => {
     const { reply } = this;
     const channels: Pick<Channels, 'names' | 'count' | 'listenerCount'> = this.parts.pubsub.view;
     const { table, cluster, info } = this.parts;
@@ -27,8 +33,17 @@ export class ServerReports {
       // Without sections from storage nodes, INFO replies at once.
       const { sections, defaultSections } = info;
       const services = { info: { sections, defaultSections, storageSections: [], render: info.render.bind(info) } };
+      const session = { database, store: usesNamedStore ? '' : DEFAULT_STORE_NAME };
       // These commands use no other member of the context.
-      command.run({ table, cluster, channels, request, reply, services } as unknown as GatewayContext<ServiceName>);
+      command.run({
+        table,
+        cluster,
+        channels,
+        request,
+        reply,
+        services,
+        session,
+      } as unknown as GatewayContext<ServiceName>);
     }
     return reply.written();
   };

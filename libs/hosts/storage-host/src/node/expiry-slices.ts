@@ -57,6 +57,7 @@ export class ExpirySlices {
     this.next = undefined;
     afterSlice();
     if (!continues || this.isStopped) return;
+    this.parts.stores.statistics.cappedExpirySlices++;
     const endedAtMs = clock.monotonicMs();
     this.next = timers.after(SLICE_MS * PAUSE_PER_SLICE, () => {
       const pausedMs = clock.monotonicMs() - endedAtMs;

@@ -4,7 +4,7 @@
  * the log has the events.
  */
 import type { Checkpoints } from '#libs/commands';
-import type { DiskStats, PersistenceStats } from '#libs/control/cluster';
+import type { DiskStats, InfoFigures, PersistenceStats } from '#libs/control/cluster';
 import type { EventBatch } from '#libs/data/events';
 import type { SyncPolicy } from '#libs/durability/event-log';
 import type { ErrorCode } from '#libs/foundation/kernel';
@@ -16,9 +16,15 @@ export interface FrameTarget {
   send(frame: Frame): unknown;
 }
 
+export type LogActivity = Pick<
+  InfoFigures,
+  'savingMs' | 'scheduledSaves' | 'pendingLogBytes' | 'pendingSyncs' | 'delayedSyncs'
+>;
+
 export interface ReportedCheckpoints extends Checkpoints {
   /** `events` is the number of event records that the node has produced so far. */
   stats(events: number): PersistenceStats;
+  activity(): LogActivity;
 }
 
 export interface Durability {
@@ -76,6 +82,7 @@ const NO_CHECKPOINTS: ReportedCheckpoints = {
     isSaving: false,
     lastSaveFailed: false,
   }),
+  activity: () => ({ savingMs: 0, scheduledSaves: 0, pendingLogBytes: 0, pendingSyncs: 0, delayedSyncs: 0 }),
 };
 
 /** For a node without persistence, where nothing has to wait. */

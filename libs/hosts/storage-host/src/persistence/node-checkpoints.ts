@@ -5,6 +5,7 @@ import type { EventLog } from '#libs/durability/event-log';
 import type { Clock, Logger, Timers } from '#libs/foundation/ports';
 import type { NodeStores } from '../node/node-stores.js';
 import { CheckpointWalk } from './checkpoint-walk.js';
+import type { LogActivity } from './durability.js';
 
 /** The number of SAVE tokens that a node remembers. A gateway uses one at a time, so this exceeds the number in use. */
 const MAX_SAVE_TOKENS = 1_024;
@@ -38,6 +39,7 @@ export class NodeCheckpoints implements Checkpoints {
   /** The node's event count when the last successful checkpoint began. */
   private savedEvents = 0;
   private lastSaveMs = 0;
+  private beganAtMs = 0;
 
   constructor(private readonly parts: NodeCheckpointsParts) {}
 
@@ -93,6 +95,17 @@ export class NodeCheckpoints implements Checkpoints {
     };
   }
 
+  activity(): LogActivity {
+    const { log, walk } = this;
+    return {
+      savingMs: walk === undefined ? 0 : this.parts.wallClock.monotonicMs() - this.beganAtMs,
+      scheduledSaves: Number(walk !== undefined && this.isWanted),
+      pendingLogBytes: log?.state === 'writing' || log?.state === 'refusing' ? log.pendingBytes : 0,
+      pendingSyncs: Number(log?.statistics.isSyncing === true),
+      delayedSyncs: log?.statistics.delayedSyncs ?? 0,
+    };
+  }
+
   /** Call this several times a second. */
   tick(): void {
     const { log } = this;
@@ -118,7 +131,8 @@ export class NodeCheckpoints implements Checkpoints {
 
   private begin(log: EventLog): void {
     const { stores, timers, wallClock } = this.parts;
-    const [beganAtMs, events] = [wallClock.monotonicMs(), stores.statistics.events];
+    const { events } = stores.statistics;
+    this.beganAtMs = wallClock.monotonicMs();
     const writer = log.beginCheckpoint(
       () => this.walk?.resume(),
       (error) => {
@@ -131,7 +145,7 @@ export class NodeCheckpoints implements Checkpoints {
         stores.tier?.disk.retention.onCheckpointComplete();
         this.lastSaved = this.lastBegun;
         this.savedEvents = events;
-        this.lastSaveMs = wallClock.monotonicMs() - beganAtMs;
+        this.lastSaveMs = wallClock.monotonicMs() - this.beganAtMs;
         this.savedAtMs = wallClock.wallMs();
         this.logLine('INFO', 'a checkpoint is complete', { details: { ...log.checkpoint } });
       },

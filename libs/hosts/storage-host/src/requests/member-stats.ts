@@ -8,6 +8,7 @@ import type { NodeStores } from '../node/node-stores.js';
 import type { Durability } from '../persistence/durability.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { TrackingTable } from '../tracking/tracking-table.js';
+import { infoFigures } from './info-figures.js';
 
 export interface MemberStatsParts {
   readonly stores: NodeStores;
@@ -17,6 +18,7 @@ export interface MemberStatsParts {
   /** The number of connected gateways. */
   readonly connections: number;
   readonly tracked: TrackingTable;
+  readonly wallMs: number;
   readonly orderedFault?: string | undefined;
 }
 
@@ -27,6 +29,7 @@ export function memberStats({
   processUsage,
   connections,
   tracked,
+  wallMs,
   orderedFault,
 }: MemberStatsParts): MemberStats {
   const { statistics } = stores;
@@ -59,6 +62,7 @@ export function memberStats({
       servedSequences: servedSequences(stores, ownership),
       trackedKeys: tracked.keyCount,
       trackedItems: tracked.registrationCount,
+      figures: infoFigures(stores, durability.checkpoints.activity(), processUsage, wallMs),
       ...(orderedFault !== undefined && { orderedFault }),
     },
   };

@@ -341,6 +341,7 @@ function createExecutor(
         processUsage,
         connections: links().size,
         tracked: tracking.table,
+        wallMs: clock.wallMs(),
       }),
   });
 }

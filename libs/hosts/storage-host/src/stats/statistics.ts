@@ -11,6 +11,8 @@ export class StorageStatistics {
   misses = 0;
   expired = 0;
   evicted = 0;
+  /** How often the removal of expired entries has paused with work left. */
+  cappedExpirySlices = 0;
   /** Operations rejected without execution because of an old epoch, a fence or a partition move. */
   rejected = 0;
   /** Reads served as a replica, and reads rejected because the replica was or might have been too stale. */
@@ -41,6 +43,7 @@ export class StorageStatistics {
     this.misses = 0;
     this.expired = 0;
     this.evicted = 0;
+    this.cappedExpirySlices = 0;
   }
 
   totalOperations(): number {

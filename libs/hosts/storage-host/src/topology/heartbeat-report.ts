@@ -63,6 +63,7 @@ export class HeartbeatReport {
       processUsage: ports.processUsage,
       connections: gateways.size,
       tracked,
+      wallMs: ports.clock.wallMs(),
       orderedFault: ports.orderedFault,
     });
   }

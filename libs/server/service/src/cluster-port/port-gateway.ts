@@ -72,7 +72,8 @@ export class PortGateway {
     const context = this.contextOf(service);
     const { config, nodeId, stopSignal } = context;
     const commands = new CommandTable(ALL_COMMANDS);
-    const options = { ...gatewayOptions(context), sentinel: undefined, storageNodeId: service.nodeId };
+    // The port opens once its own node is ready, and does not wait for the others.
+    const options = { ...gatewayOptions(context), maxLoadingMs: 0, sentinel: undefined, storageNodeId: service.nodeId };
     const host = new GatewayHost(context, options, commands);
     host.onNewTable = (table) => {
       context.compression?.follow(table);

@@ -56,6 +56,7 @@ export class RespServer {
       isListening: (session) => session.subscriptions !== undefined || session.isMonitor,
       refusalOf: (address) =>
         isProtectedFrom(address, settings.current, gateway.requiresLogin) ? PROTECTED_MODE_ERROR : undefined,
+      onRefused: () => void gateway.statistics.connectionsRefused++,
       onHandlerError: (error, remoteAddress) => {
         logger.log('ERROR', 'RESP_SERVER', 'a connection was closed by a defect', {
           error,

@@ -1,4 +1,5 @@
 import { randomInt } from 'node:crypto';
+import { resolve } from 'node:path';
 import { Module } from '@nestjs/common';
 import { ALL_COMMANDS, CommandTable } from '#libs/commands';
 import {
@@ -81,6 +82,7 @@ export function gatewayOptions(context: ServiceContext): GatewayOptions {
     mode: context.role === 'standalone' ? 'standalone' : 'cluster',
     redisMode: protocols.redisMode === 'auto' || context.role === 'storage-node' ? undefined : protocols.redisMode,
     promisedDatabases: origin.promisedDatabases,
+    configFile: origin.file && resolve(origin.file),
     softwareVersion: context.softwareVersion,
     featureLevel: cluster.featureLevel,
     capabilities: capabilitiesOf(context),

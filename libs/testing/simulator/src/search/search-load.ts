@@ -18,7 +18,7 @@ const CREATE =
   'FT.CREATE docs PREFIX 1 doc: SCHEMA owner TAG version NUMERIC v VECTOR HNSW 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2';
 const SET_ALL = "for _, key in ipairs(KEYS) do redis.call('HSET', key, unpack(ARGV)) end return 1";
 /** A gateway whose table is old does not know the index yet. */
-const EXPECTED_ERROR = /^(CLUSTERDOWN|TRYAGAIN|BUSY|TIMEOUT|NOREPLICAS|MISCONF) |no such index/;
+const EXPECTED_ERROR = /^(LOADING|CLUSTERDOWN|TRYAGAIN|BUSY|TIMEOUT|NOREPLICAS|MISCONF) |no such index/;
 
 export class SearchLoad implements ExtraLoad {
   isOn = false;

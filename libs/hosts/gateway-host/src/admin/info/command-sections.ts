@@ -3,14 +3,14 @@ import type { GatewayStatistics } from '../../context/statistics.js';
 import type { Rows } from './rows.js';
 
 /** INFO commandstats: the commands that this gateway has received. */
-export function commandSection(commands: CommandDirectory, statistics: GatewayStatistics): Rows {
-  const { requests, errors, rejected, callSumSeconds, localTimes } = statistics;
+export function commandSection(commands: CommandDirectory, statistics: GatewayStatistics, seconds: Float64Array): Rows {
+  const { requests, errors, rejected } = statistics;
   const received = commands.all().filter(({ id }) => requests[id] > 0);
   return received.map(({ id, name }) => {
     const calls = requests[id] - rejected[id];
     // A command that is split over several nodes counts an error for each part.
     const failed = Math.min(calls, errors[id] - rejected[id]);
-    const usec = Math.round((callSumSeconds[id] + localTimes.sumSeconds[id]) * 1e6);
+    const usec = Math.round(seconds[id] * 1e6);
     const times = `usec=${usec},usec_per_call=${(calls === 0 ? 0 : usec / calls).toFixed(2)}`;
     return [`cmdstat_${name}`, `calls=${calls},${times},rejected_calls=${rejected[id]},failed_calls=${failed}`];
   });

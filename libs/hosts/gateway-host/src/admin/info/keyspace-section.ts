@@ -2,14 +2,18 @@ import { DEFAULT_STORE_ID, type MemberStats, type TableStore } from '#libs/contr
 import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import { type Rows, sumOf } from './rows.js';
 
-type Counts = readonly [keys: number, expiring: number, expiringHashes: number];
+type Counts = readonly [keys: number, expiring: number, expiringHashes: number, ttlMs: number];
 
 /** INFO keyspace: the databases of the store `default`, then the other stores. Each key counts once. */
 export function keyspaceSection(nodes: readonly MemberStats[], stores: readonly TableStore[]): Rows {
   const row = (name: string, count: (node: MemberStats) => Counts): Rows => {
     const counts = nodes.map(count);
     const [keys, expires, hashes] = [0, 1, 2].map((at) => sumOf(counts, (each) => each[at]));
-    return keys === 0 ? [] : [[name, `keys=${keys},expires=${expires},avg_ttl=0,subexpiry=${hashes}`]];
+    // A node whose sample has missed the database reports a time of 0.
+    const sampled = counts.filter(([, , , ttlMs]) => ttlMs > 0);
+    const weight = sumOf(sampled, ([, expiring]) => expiring);
+    const ttl = weight === 0 ? 0 : Math.round(sumOf(sampled, ([, expiring, , ttlMs]) => (expiring / weight) * ttlMs));
+    return keys === 0 ? [] : [[name, `keys=${keys},expires=${expires},avg_ttl=${ttl},subexpiry=${hashes}`]];
   };
   const others = stores.filter(({ id }) => id !== DEFAULT_STORE_ID);
   return [
@@ -29,10 +33,13 @@ function inDatabase({ databaseKeys, details }: MemberStats, database: number): C
     databaseKeys[database] ?? 0,
     details?.databaseExpiringKeys[database] ?? 0,
     details?.databaseExpiringHashes[database] ?? 0,
+    details?.figures?.databaseTtlMs[database] ?? 0,
   ];
 }
 
 function inStore({ details }: MemberStats, { id }: TableStore): Counts {
-  const served = details?.served.find(({ storeId }) => storeId === id);
-  return served === undefined ? [0, 0, 0] : [served.keys, served.expiringKeys, served.expiringHashes];
+  const at = details?.served.findIndex(({ storeId }) => storeId === id) ?? -1;
+  if (details === undefined || at < 0) return [0, 0, 0, 0];
+  const { keys, expiringKeys, expiringHashes } = details.served[at];
+  return [keys, expiringKeys, expiringHashes, details.figures?.storeTtlMs[at] ?? 0];
 }

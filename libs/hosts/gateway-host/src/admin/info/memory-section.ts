@@ -1,7 +1,8 @@
 /**
  * INFO memory. Tools divide `used_memory` by `maxmemory`, so both must have the same scope. `maxmemory` limits the store
  * `default` on each storage node; while it is set, the figures describe the node on which that store is largest.
- * Without a limit, they describe all stores on all nodes.
+ * Without a limit, they describe all stores on all nodes. `used_memory` never includes the runtime, so fragmentation is
+ * measured against `allocator_allocated`, which does.
  */
 import {
   DEFAULT_STORE_ID,
@@ -11,7 +12,7 @@ import {
   type TableLibrary,
   type TableStore,
 } from '#libs/control/cluster';
-import { type Rows, sumOf } from './rows.js';
+import { figureOf, ratio, type Rows, sumOf } from './rows.js';
 
 const UNITS = ['K', 'M', 'G', 'T', 'P'];
 
@@ -39,14 +40,35 @@ export class MemorySection {
     const used = isLimited ? sumOf(scope, ofDefault) : usedBy(scope);
     const peak = isLimited ? this.peakOfDefault : this.peakOfAll;
     const rss = sumOf(scope, ({ rssBytes }) => rssBytes);
+    const overhead = Math.min(used, figureOf(scope, isLimited ? 'defaultOverheadBytes' : 'overheadBytes'));
+    const allocated = figureOf(scope, 'allocatedBytes');
+    const active = figureOf(scope, 'activeBytes');
+    const resident = figureOf(scope, 'residentBytes');
     return [
       ...withHuman('used_memory', used),
       ...withHuman('used_memory_rss', rss),
       ...withHuman('used_memory_peak', peak),
       ['used_memory_peak_perc', `${ratio(100 * used, peak)}%`],
+      ['used_memory_overhead', overhead],
+      ['used_memory_startup', 0],
+      ['used_memory_dataset', used - overhead],
+      ['used_memory_dataset_perc', `${ratio(100 * (used - overhead), used)}%`],
+      ['allocator_allocated', allocated],
+      ['allocator_active', active],
+      ['allocator_resident', resident],
       ...withHuman('maxmemory', store.memoryLimitBytes),
       ['maxmemory_policy', redisPolicyName(store)],
-      ['mem_fragmentation_ratio', ratio(rss, usedBy(scope))],
+      ...excess('allocator_frag', active, allocated),
+      ...excess('allocator_rss', resident, active),
+      ...excess('rss_overhead', rss, resident),
+      ...excess('mem_fragmentation', rss, allocated),
+      // All of `used_memory` counts towards the limit, and no Redis replica can attach.
+      ['mem_not_counted_for_evict', 0],
+      ['mem_replication_backlog', 0],
+      ['mem_clients_slaves', 0],
+      ['mem_aof_buffer', figureOf(nodes, 'pendingLogBytes')],
+      ['active_defrag_running', Number(figureOf(nodes, 'compactingStores') > 0)],
+      ['lazyfree_pending_objects', figureOf(nodes, 'releasedTrees')],
       ['storage_memory_used', usedBy(nodes)],
       ['storage_memory_limit', sumOf(nodes, ({ limitBytes }) => limitBytes)],
       ['storage_memory_rss', sumOf(nodes, ({ rssBytes }) => rssBytes)],
@@ -83,12 +105,15 @@ function bytesOf({ stores }: MemberStats, id: number): number {
   return stores.find(({ storeId }) => storeId === id)?.usedBytes ?? 0;
 }
 
-function ratio(part: number, whole: number): string {
-  return (whole === 0 ? 0 : part / whole).toFixed(2);
+function excess(field: string, bytes: number, baseBytes: number): Rows {
+  return [
+    [`${field}_ratio`, ratio(bytes, baseBytes)],
+    [`${field}_bytes`, bytes - baseBytes],
+  ];
 }
 
 /** A byte count, followed by the same count in Redis's short form, such as `1.50M`. */
-function withHuman(field: string, bytes: number): Rows {
+export function withHuman(field: string, bytes: number): Rows {
   const power = UNITS.findLastIndex((_, index) => bytes >= 1024 ** (index + 1)) + 1;
   const human = power === 0 ? `${bytes}B` : `${(bytes / 1024 ** power).toFixed(2)}${UNITS[power - 1]}`;
   return [
