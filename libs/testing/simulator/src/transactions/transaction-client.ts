@@ -97,7 +97,10 @@ export class TransactionClient {
       if (replies.push(reply) < commands.length) return;
       this.pending--;
       const name = commands[0][0];
-      const outcome = this.outcomeOf(name, reply);
+      // A starting gateway refuses the queued commands, and then aborts the transaction, as Redis does.
+      const isAborted = reply instanceof RespError && reply.code === 'EXECABORT';
+      const loading = replies.find((each) => isAborted && each instanceof RespError && each.code === 'LOADING');
+      const outcome = this.outcomeOf(name, loading ?? reply);
       this.count(outcome);
       onOutcome(outcome, outcome === 'ok' ? replies.map((each) => this.decode(name, each ?? null)) : []);
     });
