@@ -256,7 +256,7 @@ describe('channels', () => {
     expect(cluster.client('g3').call('publish c theirs')).toBe(':1\r\n');
     expect(cluster.client('g1').call('publish c ours')).toBe(':1\r\n');
     expect([here, there].map(({ socket }) => plain(socket.take()))).toEqual(['message c ours', 'message c theirs']);
-    expect(cluster.client('g3').call('set k v')).toMatch(/^-CLUSTERDOWN/);
+    expect(cluster.client('g3').call('set k v')).toMatch(/^-LOADING/);
     expect(stranger.unreadyReasons().join()).toMatch(/^no cluster table yet, but those of another cluster/);
   });
 });

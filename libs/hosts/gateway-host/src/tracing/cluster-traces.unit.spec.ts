@@ -10,7 +10,8 @@ describe('a slow request that was not sampled', () => {
     spans.length = 0;
     pause(replicas[0]);
     client.call(...commands);
-    cluster.advance(60);
+    // Pipelined commands share their latency, and each must be slow.
+    cluster.advance(Math.max(60, 12 * commands.length));
     network.release();
     client.socket.take();
   };

@@ -26,9 +26,6 @@ export function persistenceSection(nodes: readonly MemberStats[], isLogging: boo
     ['rdb_last_bgsave_time_sec', seconds],
     ['rdb_current_bgsave_time_sec', savingSeconds],
     ['rdb_saves', saves],
-    // A checkpoint needs no fork, so no page is copied on write.
-    ['rdb_last_cow_size', 0],
-    ['aof_last_cow_size', 0],
     ['aof_enabled', Number(isLogging)],
     ['aof_last_write_status', nodes.some(({ logRefuses }) => logRefuses) ? 'err' : 'ok'],
     ['aof_rewrite_in_progress', isSaving],
@@ -37,6 +34,9 @@ export function persistenceSection(nodes: readonly MemberStats[], isLogging: boo
     ['aof_current_rewrite_time_sec', savingSeconds],
     ['aof_last_bgrewrite_status', status],
     ['aof_rewrites', saves],
+    // A checkpoint needs no fork, so no page is copied on write.
+    ['rdb_last_cow_size', 0],
+    ['aof_last_cow_size', 0],
     ['aof_current_size', checkpointBytes + sumOf(all, (node) => node.logBytes)],
     ['aof_base_size', checkpointBytes],
     ['aof_pending_rewrite', isScheduled],
