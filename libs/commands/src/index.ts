@@ -51,6 +51,7 @@ export type { Collection, CollectionType, Element, Mutation } from './context/co
 export { DEFAULT_ENCODING_THRESHOLDS, type EncodingThresholds } from './context/encoding-thresholds.js';
 export {
   errorReply,
+  isErrorReply,
   isNilReply,
   type SpanningContext,
   SpanningRequest,
@@ -59,7 +60,7 @@ export {
 } from './cross-partition/cross-partition-form.js';
 export { storeSentResult } from './collection/store-result.js';
 export { importingKeys } from './cross-partition/import-keys.js';
-export { hasOneRound, runShares } from './cross-partition/shares.js';
+export { ALWAYS_ACCEPTED_BYTES } from './cross-partition/shares.js';
 export { dropReply } from './context/replies.js';
 export { BY_KEYS, type CommandOrder, READS_HISTORY, WHOLE_CONNECTION } from './table/command-order.js';
 export { ALL_COMMANDS } from './all-commands.js';

@@ -273,6 +273,10 @@ export const METRICS = {
     name: 'hypercache_transaction_retries_total',
     help: 'Repeated attempts of transactions across partitions, by cause: conflict (a lock of an older transaction) or failure.',
   },
+  transactionFallbacks: {
+    name: 'hypercache_transaction_fallbacks_total',
+    help: 'Commands across partitions that took another way, by kind: locked_read (a read was repeated under locks), unshared (a transaction left a shared commit) or split (a command was too large to be atomic).',
+  },
   transactionsRecovered: {
     name: 'hypercache_transactions_recovered_total',
     help: 'Reports of unresolved transactions that this gateway has settled, by outcome: committed or aborted.',

@@ -3,7 +3,7 @@ import type { Words } from '../blocking/blocking-form.js';
 import { isErrorReply, type SpanningRequest, type Step, type Steps } from './cross-partition-form.js';
 
 /** The lowest possible limit on the length of values. */
-const ALWAYS_ACCEPTED_BYTES = 1024;
+export const ALWAYS_ACCEPTED_BYTES = 1024;
 
 export interface Share {
   /** The indexes of the share's keys in the request. */
@@ -33,11 +33,6 @@ export function* runShares(request: SpanningRequest, commandFor: (share: Uint8Ar
     if (replies.some(isErrorReply)) break;
   }
   return shares;
-}
-
-/** Whether {@link runShares} is certain to run all shares at once. */
-export function hasOneRound({ words, command }: SpanningRequest): boolean {
-  return command.keys.step === 1 || words.every(({ length }) => length <= ALWAYS_ACCEPTED_BYTES);
 }
 
 /** Returns a step for each partition of `keysByPartition`, which counts the keys that exist there. */

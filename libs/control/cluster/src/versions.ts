@@ -17,6 +17,8 @@ const FEATURES = {
   completeFeeds: 9,
   /** The size of a draft in the reply to `run`. */
   draftSizes: 9,
+  /** The ages of a read's keys, and the items of plain commands in a `run`. Together they make MSET and MGET atomic. */
+  atomicSplits: 9,
 } as const satisfies Record<string, number>;
 export type Feature = keyof typeof FEATURES;
 

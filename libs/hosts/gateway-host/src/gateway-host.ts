@@ -402,6 +402,7 @@ export class GatewayHost {
     if (!isStopping) this.parts.gatherer.tick(nowMs);
     this.parts.blocked.sweep(nowMs);
     this.parts.crossPartition.sweep(nowMs);
+    this.parts.submitter.shared.sweep(nowMs);
     this.parts.tracking.sweep(nowMs);
     this.parts.redirects.sweep(nowMs);
     this.pubsub.sweep(nowMs);
@@ -439,6 +440,7 @@ export class GatewayHost {
     this.parts.tasks.run();
     nested.run(this);
     blocked.endTurn();
+    this.parts.submitter.shared.startCommits();
     router.flush();
     pubsub.flush();
     this.parts.diagnostics.monitors.flush();

@@ -331,6 +331,8 @@ function wireDataPath(base: Base): DataPath {
     clock,
     crossPartition,
     scriptLinks,
+    turn,
+    sendShares: planner.sendShares,
   });
   const transactions: ClientTransactions = new ClientTransactions(router, submitter, budget, base.localTraces);
   return {

@@ -77,7 +77,7 @@ export class TurnPipeline {
     this.relay = relay;
   }
 
-  /** Adds WATCH or UNDO, which must see every change before the batch is reset. */
+  /** Adds WATCH, UNDO or the ages of keys, which must see every change before the batch is reset. */
   attachWatches(watches: Pick<WatchedKeys, 'endTurn'>): void {
     this.watches.push(watches);
   }

@@ -41,6 +41,7 @@ import { NodeReplication } from './replication/node-replication.js';
 import { OperationIntake } from './requests/operation-intake.js';
 import { SnapshotBudget } from './snapshot/snapshot-budget.js';
 import { StorageStatistics } from './stats/statistics.js';
+import { ChangeTimes } from './stores/change-times.js';
 import { ShardClock } from './stores/shard-clock.js';
 import { NodeChanges } from './subscribers/change-feed/node-changes.js';
 import { historyOf, type NodeHistory } from './history/index.js';
@@ -82,6 +83,7 @@ interface CoreParts {
   /** The events of the current turn. */
   readonly events: EventBatch;
   readonly stores: NodeStores;
+  readonly changeTimes: ChangeTimes;
   readonly shardClock: ShardClock;
   readonly hybridClock: TurnClock;
   /** Limits the rate of snapshot transfers to replicas. */
@@ -223,6 +225,7 @@ function wireCore(
     statistics,
     events,
     stores,
+    changeTimes: new ChangeTimes(events, stores.byId, ports.clock),
     shardClock,
     hybridClock,
     snapshotBudget,
@@ -230,11 +233,12 @@ function wireCore(
   };
 }
 
-function wirePartitions({ ports, options, subjects, state, events, stores, shardTimeMs }: CoreParts): PartitionParts {
+function wirePartitions(parts: CoreParts): PartitionParts {
+  const { ports, options, subjects, state, events, stores, shardTimeMs } = parts;
   const moveTraces = new MoveTraces(ports.telemetry, options.nodeId);
   const moveSource = new MoveSource({ ports, options, subjects, state, stores, moveTraces });
   const moveTarget = new MoveTarget({ state, stores, events, shardTimeMs });
-  const roles = new PartitionRoles({ state, stores, moveSource, moveTarget, dropEntries: options.dropEntries });
+  const roles = new PartitionRoles({ ...parts, moveSource, moveTarget, dropEntries: options.dropEntries });
   return { moveTraces, moveSource, moveTarget, roles };
 }
 
@@ -307,6 +311,7 @@ function wireInputs(
     durability,
     events: parts.events,
     nodeStores: stores,
+    changeTimes: parts.changeTimes,
     statistics: parts.statistics,
     shardClock: parts.shardClock,
     subjects,
@@ -317,6 +322,7 @@ function wireInputs(
   pipeline.attachRelay(relay);
   pipeline.attachTracking(intake.tracking);
   pipeline.attachWatches(intake.transactions.watches);
+  pipeline.attachWatches(parts.changeTimes);
   const fields = new FieldExpiryWalk(intake.keyspace, stores);
   const guard = (action: () => void): void => intake.guard(action);
   const history = historyOf({ ...parts, commands, wake: listener.onKeyReady, guard });

@@ -164,5 +164,6 @@ export {
   SUBSCRIPTION_KINDS,
 } from './subscriber-frames.js';
 export { DirectSubjects, directSignalPrefixOf } from './direct-subjects.js';
+export { AGE_BYTES, AGE_REQUESTS, type AgeRequest, readAgeMs, writeAge } from './key-ages.js';
 export { markTicket, readTicket, type Ticket, TICKET_BYTES, TICKET_SLOT_AT, type TicketMode } from './ticket.js';
 export { type Introduction, readIntroductions, writeIntroduction } from './introductions.js';

@@ -43,7 +43,7 @@ import { type Ticket, TICKET_BYTES, writeTicket } from './ticket.js';
  * | | if multi: count u16, then per additional partition: partition u16, epoch u32, generation u32 |
  * | | if ticketed: a ticket for each partition, see ticket.ts |
  * | | if tracked: subscription u32, client u32, options u8 (1 register reads, 2 NOLOOP) |
- * | | the command as a RESP multibulk, to the end of the record |
+ * | | the command as a RESP multibulk, to the end of the record; see key-ages.ts for a byte that may follow |
  */
 export const OPERATION_FLAGS = {
   resp3: 1,

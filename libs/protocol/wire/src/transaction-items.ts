@@ -32,6 +32,8 @@ export interface CommandItem {
   readonly result?: 'wanted' | Uint8Array | undefined;
   /** In a commit that several transactions share: the number of the item's own, from 1 to 255. */
   readonly change?: number | undefined;
+  /** A client has sent the command outside a transaction, so its changes get no change id. Only in `run`, from feature level 9 on. */
+  readonly isPlain?: boolean | undefined;
 }
 
 /** A call of a script or function, as the script host encodes it. Only in `execute`. */
@@ -93,8 +95,8 @@ export const ITEM_FLAGS = {
   pair: 64,
   extended: 128,
 } as const;
-/** An extended item ends with its change u8, one of these codes u8, and the result if it is given. */
-const RESULT_CODES = { none: 0, wanted: 1, given: 2 } as const;
+/** An extended item ends with its change u8, one of these codes u8, and the result if it is given. A plain command has no result. */
+const RESULT_CODES = { none: 0, wanted: 1, given: 2, plain: 3 } as const;
 
 export function writeItems(out: ByteWriter, items: readonly TransactionItem[]): void {
   out.u32(items.length);
@@ -115,18 +117,18 @@ export function writeItem(out: ByteWriter, item: TransactionItem): void {
   if (item.kind === 'watch') writeText(out, item.token);
 }
 
-function isExtended({ change, result }: CommandItem): boolean {
-  return change !== undefined || result !== undefined;
+function isExtended({ change, result, isPlain }: CommandItem): boolean {
+  return change !== undefined || result !== undefined || isPlain === true;
 }
 
-function writeExtension(out: ByteWriter, { change = 0, result }: CommandItem): void {
+function writeExtension(out: ByteWriter, { change = 0, result, isPlain }: CommandItem): void {
   out.u8(change);
+  if (isPlain === true) return out.u8(RESULT_CODES.plain);
   out.u8(RESULT_CODES[typeof result === 'object' ? 'given' : (result ?? 'none')]);
   if (typeof result === 'object') writeString(out, result);
 }
 
-function readResult(reader: ByteReader): CommandItem['result'] {
-  const code = reader.u8();
+function readResult(reader: ByteReader, code: number): CommandItem['result'] {
   if (code === RESULT_CODES.given) return readString(reader);
   return code === RESULT_CODES.wanted ? 'wanted' : undefined;
 }
@@ -176,7 +178,8 @@ export function readItem(reader: ByteReader): ReceivedItem {
       const imports = (flags & ITEM_FLAGS.imports) === 0 ? undefined : readStrings(reader);
       const pair = (flags & ITEM_FLAGS.pair) === 0 ? undefined : readString(reader);
       const change = (flags & ITEM_FLAGS.extended) === 0 ? undefined : reader.u8() || undefined;
-      const result = (flags & ITEM_FLAGS.extended) === 0 ? undefined : readResult(reader);
+      const code = (flags & ITEM_FLAGS.extended) === 0 ? RESULT_CODES.none : reader.u8();
+      const result = readResult(reader, code);
       const isSilent = (flags & ITEM_FLAGS.silent) !== 0;
       const allowsOom = (flags & ITEM_FLAGS.allowsOom) !== 0;
       const repliesOom = (flags & ITEM_FLAGS.repliesOom) !== 0;
@@ -196,6 +199,7 @@ export function readItem(reader: ByteReader): ReceivedItem {
         pair,
         change,
         result,
+        isPlain: code === RESULT_CODES.plain || undefined,
       };
     }
     case 'script':

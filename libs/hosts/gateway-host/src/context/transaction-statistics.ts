@@ -34,6 +34,11 @@ export class TransactionStatistics {
   };
   /** Attempts that were repeated, by cause: a lock of an older transaction, or a lost draft or reply. */
   readonly retries = { conflict: 0, failure: 0 };
+  /**
+   * Commands that took a slower or weaker way: a read that was repeated under locks, a member of a shared commit that ran
+   * singly, or a command that was too large to be atomic.
+   */
+  readonly fallbacks = { locked_read: 0, unshared: 0, split: 0 };
   /** Transactions that this gateway has finished at the request of a storage node. */
   readonly recovered = { committed: 0, aborted: 0 };
   private readonly counts = new Float64Array(

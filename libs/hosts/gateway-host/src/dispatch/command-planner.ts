@@ -3,8 +3,10 @@ import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
 import { assert, BOUNDS, CURSOR_PREFIX_SPAN, errorText, type ErrorCode, latin1Bytes } from '#libs/foundation/kernel';
 import type { Rng } from '#libs/foundation/ports';
 import { parseInteger, ReplyWriter, RequestScanner, type RespVersion } from '#libs/protocol/resp';
-import { fieldsOfRecord, OPERATION_FLAGS, OperationsReader } from '#libs/protocol/wire';
-import { Gather } from '../routing/gather.js';
+import { fieldsOfRecord, OPERATION_FLAGS, OperationsReader, setTracker } from '#libs/protocol/wire';
+import { type AgeCheck, Gather } from '../routing/gather.js';
+import { KeyGroups } from '../routing/key-groups.js';
+import { writeShare } from '../routing/share-writer.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import { PartitionSet } from '../sessions/partition-set.js';
 import type { OperationRouter } from '../routing/operation-router.js';
@@ -12,13 +14,13 @@ import type { RejectedPlan } from '../routing/router-events.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 import { RequestHead } from '../sessions/split-command.js';
 import { DistinctPartitions } from './distinct-partitions.js';
-import { KeyGroups } from './key-groups.js';
 import { ScanWalk } from './scan-walk.js';
+import type { SendShares } from '../transactions/checked-reads.js';
+import type { SubmittedRequest } from '../transactions/single-item.js';
 import type { Submitter } from '../transactions/submitter.js';
 
 /** Runs the requests of a `numkeys` command that name no key: the count is 0, or invalid and the handler rejects it. */
 const KEYLESS_PARTITION = 0;
-const CRLF_BYTES = 2;
 /** The first capacity for a node's share of a command. A smaller writer would have no registered view to copy from. */
 const SHARE_BYTES = 4_096;
 const KEY_TOO_LONG = `ERR key exceeds ${BOUNDS.maxKeyBytes} bytes`;
@@ -42,16 +44,18 @@ export type UnkeyedRequest = Omit<PlannedRequest, 'scanner' | 'session'>;
 /**
  * Decides which nodes a command of several keys, or of none, goes to: as one operation where one node can do it all, else
  * as one per node, whose replies a {@link Gather} puts together. A command that must be atomic runs as a transaction if it
- * may need several partitions of a cluster.
+ * may need several partitions of a cluster. A read such as MGET is checked instead.
  */
 export class CommandPlanner {
   private readonly keys = new KeyIndexes();
-  /** The partition of each key of the current request. */
+  /** The slot and the partition of each key of the current request. */
+  private slots = new Uint16Array(64);
   private partitions = new Uint16Array(64);
   private readonly distinct = new DistinctPartitions();
   private readonly groups = new KeyGroups();
   private readonly writer = new ReplyWriter(SHARE_BYTES);
-  private readonly rejectedScanner: RequestScanner;
+  /** For commands that have left their client's input. */
+  private readonly keptScanner: RequestScanner;
 
   constructor(
     private readonly router: OperationRouter,
@@ -60,9 +64,9 @@ export class CommandPlanner {
     /** In a standalone server, operations over several partitions are atomic. */
     private readonly isStandalone: boolean,
     limits: { readonly maxBulkBytes: number; readonly maxArguments: number },
-    private readonly submitter: () => Pick<Submitter, 'submitRequest' | 'shared'>,
+    private readonly submitter: () => Pick<Submitter, 'submitRequest' | 'shared' | 'checkedReads'>,
   ) {
-    this.rejectedScanner = new RequestScanner(limits);
+    this.keptScanner = new RequestScanner(limits);
   }
 
   /** `among` limits a command without keys to some partitions. */
@@ -80,6 +84,46 @@ export class CommandPlanner {
     }
   }
 
+  /** Whether a command of the route `split` and of this length must be made atomic if it spans partitions. */
+  makesAtomic({ levelFlags, storeId }: GatewaySession, commandLength: number): boolean {
+    const { repeats, options } = this.router;
+    return (
+      !this.isStandalone && repeats.isAtomicAt(levelFlags, storeId) && commandLength <= options.transactions.maxBytes
+    );
+  }
+
+  readonly sendShares: SendShares = ({ session, command, sink, position }, item, sent, check) => {
+    const { router, keptScanner: scanner } = this;
+    const { fields } = router;
+    const routing = router.routing as RoutingTable;
+    assert(command.route === 'split', 'only such a command has shares');
+    scanner.scan(item.command, 0, item.command.length);
+    fields.commandId = command.id;
+    fields.flags = sent.levelFlags | (item.isResp3 ? OPERATION_FLAGS.resp3 : 0);
+    fields.database = item.database;
+    fields.storeId = sent.storeId;
+    fields.trace = sent.trace;
+    setTracker(fields, sent.tracker);
+    router.setAuthor(sent.author);
+    router.deferred.join(sent.flow);
+    const writer = command.flags.includes('write') ? session : undefined;
+    const [version, startedMs] = [item.isResp3 ? 3 : 2, router.clock.monotonicMs()] as const;
+    const request = {
+      session,
+      command: command as StorageCommand,
+      scanner,
+      sink,
+      position,
+      version,
+      startedMs,
+      writer,
+    };
+    const count = this.findKeys(request.command, scanner, routing);
+    this.distinct.collect(this.partitions, count);
+    this.noteWrites(request);
+    this.split(request, routing, count, this.goesByPartition(request, this.distinct.count), check);
+  };
+
   /** Splits a rejected operation into one per partition, at the same place in the order. */
   replan(rejected: RejectedPlan): void {
     const reader = new OperationsReader();
@@ -87,11 +131,11 @@ export class CommandPlanner {
     const command = this.table.byId(rejected.commandId);
     assert(command !== undefined && command.route !== 'gateway', 'a rejected operation has a storage command');
     // The walk continues with single partitions.
-    if (command.route === 'cursor') return this.answer(rejected, 'TRY_AGAIN');
+    if (command.route === 'cursor') return answerError(rejected, 'TRY_AGAIN');
     fieldsOfRecord(reader, this.router.fields);
     this.router.deferred.join(rejected.flow);
     if (command.route === 'all') return this.replanAll(rejected, command, reader);
-    const scanner = this.rejectedScanner;
+    const scanner = this.keptScanner;
     scanner.scan(reader.buffer, reader.commandOffset, reader.commandOffset + reader.commandLength);
     this.replanKeys(rejected, command, scanner, reader.flags & OPERATION_FLAGS.resp3 ? 3 : 2);
   }
@@ -107,9 +151,13 @@ export class CommandPlanner {
     const { distinct, router } = this;
     distinct.collect(this.partitions, count);
     if (command.route === 'key' && !this.isStandalone) {
-      if (distinct.count > 1 || readsOtherKeys || this.submitter().shared.isGathering) return this.transact(request);
+      if (distinct.count > 1 || readsOtherKeys || this.submitter().shared.isGathering)
+        return this.submitter().submitRequest(this.submittedOf(request));
     }
-    for (let i = 0; request.writer !== undefined && i < distinct.count; i++) request.writer.noteWrite(distinct.list[i]);
+    if (command.route === 'split' && this.makesAtomic(session, scanner.commandLength)) {
+      if (distinct.count > 1 || this.submitter().shared.isGathering) return this.planAtomic(request, routing, count);
+    }
+    this.noteWrites(request);
     if (this.isStandalone && readsOtherKeys) distinct.collect([...routing.servingOf.keys()], routing.partitionCount);
     const isOfRun = distinct.count === 1 && sink === session;
     if (isOfRun && router.runs.send(session, position, distinct.list[0], startedMs, scanner)) return;
@@ -119,6 +167,24 @@ export class CommandPlanner {
     }
     if (command.route === 'key') return answerError(request, 'TRY_AGAIN');
     this.split(request, routing, count, isApart);
+  }
+
+  private planAtomic(request: PlannedRequest, routing: RoutingTable, count: number): void {
+    const submitter = this.submitter();
+    const { session, scanner, writer } = request;
+    const submitted = this.submittedOf(request);
+    const takesLocks = writer !== undefined || submitter.shared.isGathering;
+    const read = takesLocks ? undefined : submitter.checkedReads.begin(submitted, scanner, this.slots, count);
+    if (read !== undefined)
+      return this.split(request, routing, count, this.router.repeats.splitsRead(this.distinct.count), read, read);
+    const { database, isResp3 } = session;
+    const command = scanner.buffer.slice(scanner.commandOffset, scanner.commandOffset + scanner.commandLength);
+    submitter.submitRequest(submitted, { kind: 'command', database, isResp3, command, isPlain: true });
+  }
+
+  private noteWrites({ writer }: PlannedRequest): void {
+    const { list, count } = this.distinct;
+    for (let i = 0; writer !== undefined && i < count; i++) writer.noteWrite(list[i]);
   }
 
   /** Whether a write needs a ticket for each partition, because each fails over by itself and keeps its own reply. */
@@ -138,34 +204,42 @@ export class CommandPlanner {
     return true;
   }
 
-  private transact({ session, command, scanner, sink, position, startedMs }: PlannedRequest): void {
+  private submittedOf({ session, command, scanner, sink, position, startedMs }: PlannedRequest): SubmittedRequest {
     const { flags, trace } = this.router.fields;
-    this.submitter().submitRequest({ session, command, request: scanner, sink, position, startedMs, flags, trace });
+    return { session, command, request: scanner, sink, position, startedMs, flags, trace };
   }
 
   /**
    * Sends each node its own keys. A held partition gets a separate operation, so that only its keys wait. With `isApart`, so does
    * every partition, except those of a write that has only one key in them.
    */
-  private split(request: PlannedRequest, routing: RoutingTable, count: number, isApart: boolean): void {
-    const { command, scanner, sink, position, version, startedMs } = request;
+  private split(
+    request: PlannedRequest,
+    routing: RoutingTable,
+    count: number,
+    isApart: boolean,
+    check?: AgeCheck,
+    sink = request.sink,
+  ): void {
+    const { command, scanner, position, version, startedMs } = request;
     const { groups, distinct } = this;
     const hasShares = isApart && request.writer !== undefined && this.router.repeats.allowsShares(sink);
     groups.clear();
     for (let i = 0; i < count; i++) {
       const partition = this.partitions[i];
       const waits = this.router.mustWait(partition);
-      if (!waits && routing.servingOf[partition] === NO_NODE) return answerError(request, 'CLUSTER_DOWN');
+      if (!waits && routing.servingOf[partition] === NO_NODE) return answerError({ sink, position }, 'CLUSTER_DOWN');
       if (waits || (hasShares ? distinct.isRepeated(partition) : isApart)) groups.addToPartition(partition, i);
       else groups.addToNode(routing.servingOf[partition], i);
     }
-    if (!this.router.hasCapacity(groups.count)) return answerError(request, 'BUSY');
+    if (!this.router.hasCapacity(groups.count)) return answerError({ sink, position }, 'BUSY');
     const gather = new Gather(command, version, sink, position, count, this.rng.nextU32(), this.router.fields.flow);
     gather.head = new RequestHead(scanner);
+    gather.check = check;
     for (let group = 0; group < groups.count; group++) {
       const elements = groups.elements[group];
       distinct.collect(this.partitions, elements.length, elements);
-      this.encodeShare(command, scanner, elements);
+      this.encodeShare(command, scanner, elements, gather);
       const part = gather.addPart(elements);
       this.router.sendMulti(gather, part, distinct.list, startedMs, distinct.count, hasShares ? 'new' : undefined);
     }
@@ -229,14 +303,14 @@ export class CommandPlanner {
     const routing = this.router.routing;
     assert(routing !== undefined, 'an operation was sent without a table');
     const count = this.findKeys(command, scanner, routing);
-    if (command.route === 'key') return this.answer(rejected, 'TRY_AGAIN');
+    if (command.route === 'key') return answerError(rejected, 'TRY_AGAIN');
     const { gather, finish, elementsBefore } = this.gatherFor(rejected, command, version, count);
     gather.head ??= new RequestHead(scanner);
     const tickets = [...rejected.tickets];
     for (const partition of new Set(this.partitions.subarray(0, count))) {
       const elements: number[] = [];
       for (let i = 0; i < count; i++) if (this.partitions[i] === partition) elements.push(i);
-      this.encodeShare(command, scanner, elements);
+      this.encodeShare(command, scanner, elements, gather);
       const positions = elementsBefore === undefined ? elements : elements.map((element) => elementsBefore[element]);
       this.router.holdShare(rejected, gather, gather.addPart(positions), partition, tickets.shift());
     }
@@ -260,40 +334,35 @@ export class CommandPlanner {
     return { gather, finish: () => gather.seal(), elementsBefore: undefined };
   }
 
-  /** Fills `keys` and `partitions`. Returns the number of keys. */
+  /** Fills `keys`, `slots` and `partitions`. Returns the number of keys. */
   private findKeys(command: StorageCommand, scanner: RequestScanner, routing: RoutingTable): number {
     const count = this.keys.find(command, scanner);
-    if (count > this.partitions.length) this.partitions = new Uint16Array(count);
+    if (count > this.partitions.length)
+      [this.slots, this.partitions] = [new Uint16Array(count), new Uint16Array(count)];
     const { storeId } = this.router.fields;
     for (let i = 0; i < count; i++) {
       const key = this.keys.at(i);
-      this.partitions[i] = routing.partitionOf(storeId, scanner.buffer, scanner.offsets[key], scanner.lengths[key]);
+      this.slots[i] = routing.slotOf(storeId, scanner.buffer, scanner.offsets[key], scanner.lengths[key]);
+      this.partitions[i] = this.slots[i] >>> routing.partitionShift;
     }
     return count;
   }
 
-  /** Copies the command with some of its keys (and what follows each up to the next key) into `router.fields`. */
-  private encodeShare(command: StorageCommand, scanner: RequestScanner, elements: readonly number[]): void {
+  /** Puts the command with some of its keys into `router.fields`. */
+  private encodeShare(
+    command: StorageCommand,
+    scanner: RequestScanner,
+    elements: readonly number[],
+    { check }: Gather,
+  ): void {
     const { writer } = this;
-    const step = command.keys.step;
     writer.reset();
-    writer.arrayHeader(1 + elements.length * step);
-    const { buffer, offsets, lengths } = scanner;
-    writer.bulk(buffer, offsets[0], lengths[0]);
-    for (let i = 0; i < elements.length; i++) {
-      const before = this.keys.at(elements[i]) - 1;
-      const from = offsets[before] + lengths[before];
-      writer.bytes(buffer, from + CRLF_BYTES, offsets[before + step] + lengths[before + step] - from);
-    }
+    writeShare(writer, scanner, command.keys.step, elements);
+    if (check !== undefined) writer.u8(check.asks);
     const { fields } = this.router;
     fields.buffer = writer.buffer;
     fields.offset = 0;
     fields.length = writer.length;
-  }
-
-  private answer({ sink, position }: RejectedPlan, code: ErrorCode): void {
-    const line = latin1Bytes(`-${errorText(code)}\r\n`);
-    sink.onReply(position, line, 0, line.length);
   }
 }
 
@@ -311,11 +380,11 @@ function partitionsFor(
   return partitions;
 }
 
-function answerError(request: UnkeyedRequest, code: ErrorCode): void {
+function answerError(request: Pick<PlannedRequest, 'sink' | 'position'>, code: ErrorCode): void {
   answerText(request, errorText(code));
 }
 
-function answerText({ sink, position }: UnkeyedRequest, text: string): void {
+function answerText({ sink, position }: Pick<PlannedRequest, 'sink' | 'position'>, text: string): void {
   const line = latin1Bytes(`-${text}\r\n`);
   sink.onReply(position, line, 0, line.length);
 }

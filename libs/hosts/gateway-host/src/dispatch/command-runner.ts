@@ -100,7 +100,7 @@ export class CommandRunner {
 
   constructor(private readonly parts: CommandRunnerParts) {
     const { table } = parts;
-    this.order = new PipelineOrder(table, parts.scanner, parts.router, parts.submitter.shared);
+    this.order = new PipelineOrder(table, parts.scanner, parts.router, parts.submitter.shared, parts.planner);
     this.extender = new RunExtender(parts);
     this.pipelined = new PipelinedTransactions(parts);
     this.writes = new Uint8Array(table.maxId + 1);

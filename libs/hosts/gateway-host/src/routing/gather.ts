@@ -14,6 +14,7 @@ import {
   viewFor,
 } from '#libs/foundation/kernel';
 import { REPLIES, ReplyReader, ReplyWriter, type RespVersion } from '#libs/protocol/resp';
+import { AGE_BYTES, AGE_REQUESTS, type AgeRequest, readAgeMs } from '#libs/protocol/wire';
 import { errorWord } from '../context/error-word.js';
 import type { ClientFlow } from '../sessions/client-flow.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
@@ -60,10 +61,18 @@ class Part {
   }
 }
 
+/** Receives the ages of the keys in the parts of a read. */
+export interface AgeCheck {
+  readonly asks: AgeRequest;
+  onAge(ageMs: number, gather: Gather, part: number): void;
+}
+
 /** Combines the replies to the parts of one command, and passes the result on. */
 export class Gather implements ReplySink, SplitCommand {
   /** The gather releases it. */
   head: RequestHead | undefined = undefined;
+  /** Set if the parts ask for the ages of their keys. */
+  check: AgeCheck | undefined = undefined;
   earlierError = '';
   private readonly parts: Part[] = [];
   /** Part by part, the position of each element in the whole reply. */
@@ -99,7 +108,7 @@ export class Gather implements ReplySink, SplitCommand {
 
   /** The last reply gives the duration of the whole command. */
   get countsAsCall(): boolean {
-    return this.missing === 1;
+    return this.missing === 1 && !this.asksOnlyAges;
   }
 
   get split(): SplitCommand {
@@ -107,7 +116,11 @@ export class Gather implements ReplySink, SplitCommand {
   }
 
   get isLastShare(): boolean {
-    return this.sealed && this.missing === 1;
+    return this.sealed && this.countsAsCall;
+  }
+
+  private get asksOnlyAges(): boolean {
+    return this.check?.asks === AGE_REQUESTS.only;
   }
 
   /**
@@ -141,15 +154,18 @@ export class Gather implements ReplySink, SplitCommand {
     this.finishIfComplete();
   }
 
-  onReply(position: number, buffer: Uint8Array, offset: number, length: number): void {
+  onReply(position: number, buffer: Uint8Array, offset: number, lengthWithAge: number): void {
     const part = this.parts[position];
     if (part.buffer !== undefined) return;
+    const check = buffer[offset] === MINUS ? undefined : this.check;
+    const length = check === undefined ? lengthWithAge : lengthWithAge - AGE_BYTES;
+    check?.onAge(readAgeMs(buffer, offset + length), this, position);
     this.bytes += length;
     this.missing--;
     if (this.flow !== undefined && this.bytes > this.flow.maxReplyBytes) {
       this.flow.client.onReplyTooLarge();
       part.set(OVER_LIMIT);
-    } else if (buffer[offset] === PLUS && this.command.merge === 'ok') part.set(REPLIES.ok);
+    } else if (buffer[offset] === PLUS && (this.command.merge === 'ok' || this.asksOnlyAges)) part.set(REPLIES.ok);
     else if (length > BOUNDS.largeBytes || (this.sealed && this.missing === 0)) part.set(buffer, offset, length);
     else this.keep(part, buffer, offset, length);
     if (buffer[offset] === MINUS) this.earlierError ||= errorWord(buffer, offset, length);
@@ -180,7 +196,7 @@ export class Gather implements ReplySink, SplitCommand {
 
   private merge(parts: readonly Part[]): void {
     if (this.hasFailure) return this.answer(this.failureOf(parts.map((part) => part.view())));
-    const { merge = 'ok' } = this.command;
+    const merge = this.asksOnlyAges ? 'ok' : (this.command.merge ?? 'ok');
     switch (merge) {
       case 'ok':
         return this.answer(REPLIES.ok);

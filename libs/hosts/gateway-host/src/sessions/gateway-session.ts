@@ -2,6 +2,7 @@ import type { ClientBuffers, ClientSession, ClientWait } from '#libs/commands';
 import type { BufferPool } from '#libs/foundation/kernel';
 import type { ClientSocket } from '#libs/foundation/ports';
 import { ConnectionInput } from '#libs/protocol/resp';
+import { CheckedSlots } from './checked-slots.js';
 import { ClientFlow, type FlowClient } from './client-flow.js';
 import { ClientOutput } from './client-output.js';
 import { ClientState } from './client-state.js';
@@ -32,6 +33,7 @@ export class GatewaySession extends ClientState implements ClientSession, RunSin
   /** The input that follows {@link input}. It is empty unless the session is stalled. */
   readonly unread = new UnreadInput();
   readonly flow: ClientFlow = new ClientFlow(this);
+  readonly checkedSlots = new CheckedSlots();
   readonly pacing = new InputPacing();
   readonly output: ClientOutput;
   wait: ClientWait | undefined = undefined;

@@ -1,6 +1,6 @@
 const NO_WORDS = new Int32Array(0);
 
-/** A bit set of partitions that grows to fit the highest one. */
+/** A bit set of partitions or slots that grows to fit the highest one. */
 export class PartitionSet {
   private words = NO_WORDS;
 
@@ -16,7 +16,7 @@ export class PartitionSet {
   }
 
   clear(): void {
-    for (let word = 0; word < this.words.length; word++) this.words[word] = 0;
+    this.words.fill(0);
   }
 
   addAll(other: PartitionSet): void {

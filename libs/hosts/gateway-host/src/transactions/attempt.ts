@@ -19,6 +19,7 @@ import { type DatabaseKey, type Placement, Program } from './program.js';
 import { AT_ONE, type Resolver } from './resolver.js';
 import { Rewinds } from './rewinds.js';
 import { ScriptReplay } from './script-replay.js';
+import { PATIENCE_MS } from './shared-commits.js';
 import type { CrossPartitionReply, CrossPartitionRequest } from './transaction-request.js';
 import { errorReply, type TransactionFields, type TransactionSender } from './transaction-sender.js';
 import { type CommitResult, TwoPhaseCommit } from './two-phase-commit.js';
@@ -93,6 +94,8 @@ export class Attempt {
   private heldBytes = 0;
   private suspendedBytes = 0;
   private workingSinceMs: number;
+  private readonly startedMs: number;
+  private isCommitting = false;
 
   constructor(
     private readonly parts: AttemptParts,
@@ -102,7 +105,7 @@ export class Attempt {
     const { request, routing, limits, id, startedAtMs } = plan;
     const { storeId, trace, tracker, author } = request;
     const { maxBytes } = options.transactions;
-    this.workingSinceMs = clock.monotonicMs();
+    this.workingSinceMs = this.startedMs = clock.monotonicMs();
     const discard = (partition: number): void => resolver.discard({ storeId, id }, partition);
     this.drafts = new Drafts({
       sender,
@@ -174,6 +177,10 @@ export class Attempt {
   }
 
   keepAlive(nowMs: number): void {
+    const sinceMs = nowMs - PATIENCE_MS;
+    const isStuck = !this.isCommitting && this.startedMs < sinceMs && !this.drafts.isWorking(sinceMs);
+    if (isStuck && this.plan.request.isImpatient === true)
+      return this.drafts.abandon(errorReply(errorText('TRY_AGAIN')));
     const idleBeforeMs = nowMs - KEEP_ALIVE_SHARE * this.parts.options.transactions.lockTimeoutMs;
     this.drafts.keepAlive(this.runFields, idleBeforeMs);
   }
@@ -247,6 +254,7 @@ export class Attempt {
     if (refusal !== undefined) drafts.fail(errorReply(refusal));
     if (drafts.failure !== undefined) return this.onResult({ outcome: 'aborted' });
     const { storeId, levelFlags, trace, tracker, awaitsParticipants = false } = request;
+    this.isCommitting = true;
     new TwoPhaseCommit({
       sender: this.parts.sender,
       resolver: this.parts.resolver,

@@ -112,10 +112,10 @@ export function coordinatorRig({ store = {}, gateway = {}, ...options } = {}) {
 }
 
 /** Returns a function that gives the same rig each time, without keys or a rule. */
-export function sharedRig(): () => ReturnType<typeof coordinatorRig> {
+export function sharedRig(options = {}): () => ReturnType<typeof coordinatorRig> {
   let rig: ReturnType<typeof coordinatorRig> | undefined;
   return () => {
-    rig ??= coordinatorRig();
+    rig ??= coordinatorRig(options);
     rig.release();
     rig.cluster.client().call('FLUSHALL');
     rig.seen.length = 0;

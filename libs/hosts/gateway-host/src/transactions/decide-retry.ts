@@ -4,6 +4,7 @@ import type { TransactionReply } from '#libs/protocol/wire';
 import { UNKNOWN_OUTCOME } from '../in-flight/reply-tickets.js';
 import type { Job } from './job.js';
 import { errorCodeOfReply, isTransient, outcomeOf } from './outcomes.js';
+import { plainItemOf } from './submission.js';
 import { errorReply } from './transaction-sender.js';
 
 export type Retry =
@@ -28,6 +29,13 @@ export function decideRetry(job: Job, reply: TransactionReply): Retry {
   if (outgrowsNode(job, reply)) return { kind: 'fall-back', hasOutgrownNode: true };
   const hasFailed = !job.isRead && reply.status === 'error' && outcomeOf(reply) === 'aborted';
   return { kind: 'none', reply: hasFailed && job.ticket?.isRepeated === true ? errorReply(UNKNOWN_OUTCOME) : reply };
+}
+
+/** Whether a plain command has failed only for a limit of transactions. A full store refuses no read and no deletion. */
+export function mustSplit({ submission }: Job, reply: TransactionReply): boolean {
+  const code = plainItemOf(submission) && errorCodeOfReply(reply);
+  if (code === 'OUT_OF_MEMORY') return !submission.origin.command.flags.includes('denyoom');
+  return code === 'TRANSACTION_TOO_LARGE' || code === 'TRANSACTION_TOO_SLOW';
 }
 
 /** The transaction runs in the partition of its first key, at most once, or else across partitions. */

@@ -138,6 +138,13 @@ export class Drafts {
     for (const draft of this.byPartition.values()) this.discard(draft);
   }
 
+  /** Like {@link fail}, but does not wait for the requests in flight. Their drafts are discarded when they are answered. */
+  abandon(reply: TransactionReply): void {
+    if (this.failure?.status === 'conflict') this.failure = undefined;
+    this.fail(reply);
+    this.callBack();
+  }
+
   private enqueue(call: DraftCall): void {
     this.parts.onCall(call);
     const draft = this.byPartition.get(call.partition) ?? new Draft(call.partition);
@@ -207,7 +214,10 @@ export class Drafts {
   }
 
   private settleOne(): void {
-    if (--this.inFlight > 0) return;
+    if (--this.inFlight === 0) this.callBack();
+  }
+
+  private callBack(): void {
     const { onSettled } = this;
     this.onSettled = undefined;
     onSettled?.();

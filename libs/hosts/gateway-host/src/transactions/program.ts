@@ -6,6 +6,7 @@ import { encodeCommand, replyLength, RequestScanner } from '#libs/protocol/resp'
 import { type CommandItem, failedItemText, type ScriptItem, type TransactionItem } from '#libs/protocol/wire';
 import { CallSender } from './call-sender.js';
 import { type AcrossContext, partitionOfCommand, runAcross } from './multi-key/run-across.js';
+import { hasOneRound, splitSteps } from './multi-key/split-steps.js';
 import type { Rewinds } from './rewinds.js';
 import type { ScriptReplay } from './script-replay.js';
 import { Wave } from './wave.js';
@@ -27,6 +28,8 @@ export class Program {
   readonly afterCommit = new ByteWriter();
   /** The commands that have not run yet. */
   private wave = new Wave();
+  /** The first error of a plain write. Its other shares may have succeeded. */
+  private plainError: Uint8Array | undefined = undefined;
   private keyScanner: RequestScanner | undefined;
   private readonly calledPartitions = new Set<number>();
 
@@ -52,7 +55,7 @@ export class Program {
       if (error !== undefined) return error;
     }
     yield* this.flush();
-    return undefined;
+    return this.plainError;
   }
 
   /** After {@link run}, returns an error text that names the first item with an error reply, if there is one. */
@@ -104,19 +107,30 @@ export class Program {
 
   private *runCommand(item: CommandItem, scanner: RequestScanner): Steps<void> {
     const command = this.scan(item, scanner);
-    const context = this.contextOf(item);
-    const partition = partitionOfCommand(command, scanner, context);
-    if (partition !== undefined) {
+    const { placement } = this;
+    const partition = partitionOfCommand(command, scanner, placement);
+    if (
+      partition !== undefined ||
+      (command.route === 'split' && (item.isPlain === true || hasOneRound(command, scanner)))
+    ) {
       if (this.wave.hasForms && this.wave.uses(keyArguments(command, scanner))) yield* this.flush();
-      return this.wave.addStep({ partition, item });
+      if (partition !== undefined) return this.wave.addStep({ partition, item });
+      const steps = splitSteps(command, scanner, placement.partitionOf, item);
+      return this.wave.addRound(item.isPlain === true && command.flags.includes('write') ? this.whole(steps) : steps);
     }
     const keys = keyArguments(command, scanner);
     const usesAnyKey = keys.length === 0 || holdsFor(command.readsOtherKeys, scanner);
     if (usesAnyKey || this.wave.isFull || this.wave.uses(keys)) yield* this.flush();
     // The form keeps its request while the next commands are scanned.
     const request = new RequestScanner();
-    this.wave.addForm(runAcross(this.scan(item, request), request, context), keys, item.change);
+    this.wave.addForm(runAcross(this.scan(item, request), request, this.contextOf(item)), keys, item.change);
     if (usesAnyKey) yield* this.flush();
+  }
+
+  private *whole(steps: Steps): Steps {
+    const reply = yield* steps;
+    if (reply[0] === MINUS) this.plainError ??= reply;
+    return reply;
   }
 
   /** The declared keys are locked first, so that the script rarely has to wait or to start again. */

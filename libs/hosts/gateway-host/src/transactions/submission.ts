@@ -1,5 +1,11 @@
 import type { CommandRow } from '#libs/commands';
-import { consistencyFlags, consistencyOf, type ExecuteWriter, type TransactionItem } from '#libs/protocol/wire';
+import {
+  type CommandItem,
+  consistencyFlags,
+  consistencyOf,
+  type ExecuteWriter,
+  type TransactionItem,
+} from '#libs/protocol/wire';
 import type { TransactionKind, TransactionOutcome } from '../context/transaction-statistics.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { Footprint } from '../sessions/footprint.js';
@@ -41,4 +47,10 @@ export interface Submission {
   release(): void;
   /** Called once. The range has the replies of the items if they were committed, or else an error. It is valid during the call only. */
   onEnd(outcome: TransactionOutcome, buffer: Uint8Array, offset: number, length: number): void;
+}
+
+/** Returns the item of a command such as MSET, which would also work without a transaction. */
+export function plainItemOf(submission: Submission): CommandItem | undefined {
+  const item = submission.kind === 'command' ? submission.items[0] : undefined;
+  return item?.kind === 'command' && item.isPlain === true ? item : undefined;
 }

@@ -8,6 +8,7 @@
  * | scripts without declared keys, or with data in KEYS | one `execute` in a guessed partition, then one in that of the first key, then as below | no | all but scripts for the same partition |
  * | keys in several partitions, or `abortsOnError` in a cluster | two-phase commit | yes | all but transactions that share the commit |
  *
+ * A command such as MSET or DEL is in the last row even in one partition, because it gets here only if it may share a commit.
  * An `execute` that could overtake or be overtaken, because it is large or a partition is held, also waits and holds. So does
  * one whose messages could overtake a PUBLISH of its client.
  *
@@ -26,6 +27,7 @@ import { assertNever, BOUNDS, errorText, NO_BYTES } from '#libs/foundation/kerne
 import { channelKindOf, requestCallReports, withSources } from '#libs/hosts/script-host';
 import { replyLength, type RequestScanner } from '#libs/protocol/resp';
 import {
+  type CommandItem,
   isDoneWithRepliesOnly,
   OPERATION_FLAGS,
   TRANSACTION_REPLY_HEADER_BYTES,
@@ -36,18 +38,20 @@ import { UNKNOWN_OUTCOME } from '../in-flight/reply-tickets.js';
 import type { NearFilters } from '../near-filter/near-filters.js';
 import { Footprint, KEY_TOO_LONG } from '../sessions/footprint.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
+import type { ReplySink } from '../sessions/reply-sink.js';
+import { CheckedReads, type SendShares } from './checked-reads.js';
 import type { CrossPartition } from './cross-partition.js';
-import { decideRetry } from './decide-retry.js';
+import { decideRetry, mustSplit } from './decide-retry.js';
 import { Job } from './job.js';
 import { JobEnding, type JobEndingParts } from './job-ending.js';
 import { JobSender } from './job-sender.js';
 import type { ScriptLinks } from './script-links.js';
 import { ScriptPipelines } from './script-pipelines.js';
 import { ScriptRoutes } from './script-routes.js';
-import { SharedCommits } from './shared-commits.js';
+import { SharedCommits, type SharedCommitsParts } from './shared-commits.js';
 import { commandItem, type ScriptOwner, SingleItem, type SubmittedRequest } from './single-item.js';
-import { levelFlagsOf, type Submission } from './submission.js';
-import { decodeTransactionReply, errorReply } from './transaction-sender.js';
+import { levelFlagsOf, plainItemOf, type Submission } from './submission.js';
+import { decodeTransactionReply, errorReply, type TransactionFields } from './transaction-sender.js';
 
 const NOTHING_DONE: TransactionReply = { status: 'done', hasChanges: false, replies: NO_BYTES, afterCommit: NO_BYTES };
 
@@ -55,6 +59,8 @@ export interface SubmitterParts extends Omit<JobEndingParts, 'pipelines'> {
   readonly near: NearFilters;
   readonly crossPartition: CrossPartition;
   readonly scriptLinks: ScriptLinks;
+  readonly sendShares: SendShares;
+  readonly turn: SharedCommitsParts<Job>['turn'];
 }
 
 export class Submitter {
@@ -64,20 +70,32 @@ export class Submitter {
   private readonly routes = new ScriptRoutes();
   private readonly sender: JobSender;
   private readonly ending: JobEnding;
-
-  readonly shared = new SharedCommits<Job>({
-    mayStart: (session, count) => this.mayStart(session, count),
-    commit: (jobs, onEnd) => this.commit(jobs, onEnd),
-    startSingly: (job, onEnded) => {
-      job.onEnded = onEnded;
-      this.start(job);
-    },
-    startAlone: (job) => this.startAlone(job),
-  });
+  readonly shared: SharedCommits<Job>;
+  readonly checkedReads: CheckedReads;
 
   constructor(private readonly parts: SubmitterParts) {
-    this.sender = new JobSender(parts.router);
+    const { router, turn, sendShares } = parts;
+    const statistics = parts.statistics.transactions;
+    this.sender = new JobSender(router);
     this.ending = new JobEnding({ ...parts, pipelines: this.pipelines });
+    this.shared = new SharedCommits<Job>({
+      turn,
+      mayStart: (session, count) => this.mayStart(session, count),
+      isSaturated: () => router.isSaturated,
+      commit: (jobs, onEnd) => this.commit(jobs, onEnd),
+      startSingly: (job, onEnded) => {
+        statistics.fallbacks.unshared++;
+        job.onEnded = onEnded;
+        this.start(job);
+      },
+      startAlone: (job) => this.startAlone(job),
+    });
+    const repeat = (reads: readonly Submission[], onEnd: () => void): void =>
+      this.shared.repeat(
+        reads.map((read) => this.jobOf(read)),
+        onEnd,
+      );
+    this.checkedReads = new CheckedReads({ router, statistics, sendShares, repeat });
   }
 
   get waitingCount(): number {
@@ -116,10 +134,8 @@ export class Submitter {
     const { router, near } = this.parts;
     const { footprint, origin } = submission;
     const { session } = origin;
-    const job = new Job(submission, router.authors.of(session, footprint.storeId, origin.command), this.onExecuted);
-    if (footprint.isOpen) this.observeScripts(job);
+    const job = this.jobOf(submission);
     const { isStandalone } = this;
-    if (!isStandalone) this.route(job);
     if (this.shared.take(job)) return;
     if (this.mustWait(job)) return this.startAlone(job);
     if (job.isEmpty) return this.ending.finish(job, NOTHING_DONE);
@@ -147,6 +163,21 @@ export class Submitter {
       this.waiting.delete(job);
       this.start(job);
     }
+  }
+
+  private jobOf(submission: Submission): Job {
+    const { footprint, origin } = submission;
+    const isPlain = plainItemOf(submission) !== undefined;
+    const author = this.parts.router.authors.of(
+      origin.session,
+      footprint.storeId,
+      isPlain ? undefined : origin.command,
+    );
+    const job = new Job(submission, author, this.onExecuted);
+    if (footprint.isOpen) this.observeScripts(job);
+    if (isPlain) job.target = 'across';
+    else if (!this.isStandalone) this.route(job);
+    return job;
   }
 
   /** Makes the scripts report their commands if a monitor or the sample of hot keys needs them. */
@@ -248,15 +279,34 @@ export class Submitter {
     const trace = jobs.find((job) => job.submission.origin.trace !== undefined)?.submission.origin.trace;
     const awaitsParticipants = router.reads.isActive || near.covers(storeId) || tracker !== undefined;
     const fields = { storeId, levelFlags: levelFlagsOf(origin), trace, tracker, author };
-    crossPartition.run({ ...fields, kind, items, messages, members, awaitsParticipants, abortsOnError }, (reply) => {
-      if (members !== undefined && reply.status !== 'done' && reply.written.length === 0) return onEnd?.(false);
-      for (const partition of reply.written) origin.session.noteWrite(partition);
-      near.noteAny(storeId, reply.written);
-      if (reply.status === 'done') route?.noteRun(footprint, reply.onlyPartition);
-      for (const job of jobs) job.target = 'across';
-      repliesOf(jobs, reply).forEach((own, nth) => this.ending.finish(jobs[nth], own));
+    const isImpatient = jobs.some(({ session }) => session !== origin.session);
+    crossPartition.run(
+      { ...fields, kind, items, messages, members, awaitsParticipants, abortsOnError, isImpatient },
+      (reply) => {
+        if (members !== undefined && reply.status !== 'done' && reply.written.length === 0) return onEnd?.(false);
+        if (mustSplit(jobs[0], reply)) return this.split(jobs[0], fields, onEnd);
+        noteWrites(jobs, reply.written);
+        near.noteAny(storeId, reply.written);
+        if (reply.status === 'done') route?.noteRun(footprint, reply.onlyPartition);
+        for (const job of jobs) job.target = 'across';
+        repliesOf(jobs, reply).forEach((own, nth) => this.ending.finish(jobs[nth], own));
+        onEnd?.(true);
+      },
+    );
+  }
+
+  /** Runs a plain command that is too large for a transaction as it would run at ONE. Its operations count as its call. */
+  private split(job: Job, fields: TransactionFields, onEnd: ((hasEnded: boolean) => void) | undefined): void {
+    const { session, submission } = job;
+    const onReply: ReplySink['onReply'] = (_position, buffer, offset, length) => {
+      submission.onEnd('committed', buffer, offset, length);
+      job.onEnded?.();
       onEnd?.(true);
-    });
+    };
+    this.parts.statistics.transactions.fallbacks.split++;
+    const flow = session.flow.isDeferring ? undefined : session.flow;
+    const origin = { session, command: submission.origin.command, sink: { onReply }, position: 0 };
+    this.parts.sendShares(origin, plainItemOf(submission) as CommandItem, { ...fields, flow });
   }
 
   /** Only a node reports `done`, so the completions have the time of its frame. */
@@ -326,6 +376,16 @@ export class Submitter {
         resume();
       },
     });
+  }
+}
+
+/** The commit does not tell whose changes a partition has, so each client that may have written waits for all in WAIT. */
+function noteWrites(jobs: readonly Job[], written: readonly number[]): void {
+  let noted: GatewaySession | undefined;
+  for (const { session, isRead } of jobs) {
+    if (session === noted || (isRead && jobs.length > 1)) continue;
+    for (let i = 0; i < written.length; i++) session.noteWrite(written[i]);
+    noted = session;
   }
 }
 

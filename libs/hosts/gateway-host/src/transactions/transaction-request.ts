@@ -12,6 +12,8 @@ export interface CrossPartitionRequest extends Omit<TransactionFields, 'flow'> {
   readonly awaitsParticipants?: boolean;
   /** An item that replies with an error undoes the transaction. */
   readonly abortsOnError?: boolean;
+  /** The members belong to several clients, so the commit ends if it has to wait for long. */
+  readonly isImpatient?: boolean;
   /** The transactions that share the commit, if there are several. The items of the first have the `change` 1. */
   readonly members?: readonly Pick<CrossPartitionRequest, 'kind' | 'author'>[] | undefined;
 }

@@ -35,6 +35,11 @@ export class Wave {
     this.commands.push(step);
   }
 
+  /** Adds a command that yields once. Its steps keep their order with all others, as a single step does. */
+  addRound(steps: Steps): void {
+    this.commands.push({ steps, change: undefined });
+  }
+
   /** The form's steps become a part of `change`. */
   addForm(steps: Steps, keys: readonly Uint8Array[], change: number | undefined): void {
     this.commands.push({ steps, change });

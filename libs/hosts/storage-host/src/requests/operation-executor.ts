@@ -22,6 +22,7 @@ import { assertNever, BOUNDS, DecodeError, type ErrorCode, errorText } from '#li
 import type { Clock, Digests, Logger } from '#libs/foundation/ports';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import {
+  AGE_REQUESTS,
   type Attempt,
   beginReply,
   CONSISTENCY,
@@ -38,6 +39,7 @@ import {
   type Tracker,
   type TransactionRequest,
   type TransactionStatus,
+  writeAge,
   writeTransactionStatus,
 } from '#libs/protocol/wire';
 import type { NodeCuts } from '../backup/node-cuts.js';
@@ -47,6 +49,7 @@ import type { ReplyBudget } from '../gateways/reply-budget.js';
 import type { StorageKeyspace } from '../keyspace/keyspace.js';
 import type { NodeStores } from '../node/node-stores.js';
 import type { StorageOptions } from '../context/options.js';
+import type { ChangeTimes } from '../stores/change-times.js';
 import type { ShardClock } from '../stores/shard-clock.js';
 import type { AwaitedReplicas } from '../replication/reply-gate.js';
 import type { Durability } from '../persistence/durability.js';
@@ -101,6 +104,7 @@ export interface OperationExecutorParts {
   readonly reply: ReplyWriter;
   readonly options: StorageOptions;
   readonly nodeStores: NodeStores;
+  readonly changeTimes: ChangeTimes;
   readonly statistics: StorageStatistics;
   readonly traces: OperationTraces;
   readonly cuts: NodeCuts;
@@ -141,6 +145,7 @@ export class OperationExecutor implements StorageContext {
   private readonly events: EventBatch;
   private readonly options: StorageOptions;
   private readonly nodeStores: NodeStores;
+  private readonly changeTimes: ChangeTimes;
   private readonly statistics: StorageStatistics;
   private readonly traces: OperationTraces;
   private readonly nodeCuts: NodeCuts;
@@ -177,6 +182,7 @@ export class OperationExecutor implements StorageContext {
     this.events = parts.events;
     this.options = parts.options;
     this.nodeStores = parts.nodeStores;
+    this.changeTimes = parts.changeTimes;
     this.statistics = parts.statistics;
     this.traces = parts.traces;
     this.nodeCuts = parts.cuts;
@@ -395,7 +401,8 @@ export class OperationExecutor implements StorageContext {
     if (isTooWeak(call, store) && command.ignoresEntries !== true) return this.interrupt(withError('LEVEL_TOO_WEAK'));
     if (store.awaitsHistory && call.flowId !== 0 && command.flags.includes('write')) return 'deferred';
     if (this.transactions.workspace.isCarrying && command.flags.includes('write')) this.endSeries();
-    const attempt = hasMore ? attemptOf(call) : undefined;
+    const asksAge = hasMore && command.route === 'split';
+    const attempt = hasMore && !asksAge ? attemptOf(call) : undefined;
     if (store.homes !== undefined) {
       if (isFenced(call, command, store)) return this.refuseFenced(call, store, attempt);
       if (call.flowId !== 0 && awaitsSweep(command, store)) return 'deferred';
@@ -406,6 +413,7 @@ export class OperationExecutor implements StorageContext {
     this.request = request;
     keyspace.bind(store, request, database, call.partition, this.nowMs);
     if (call.routeCount > 0) this.addPartitions(call, command);
+    if (asksAge && call.buffer[call.commandOffset + call.scannedBytes] === AGE_REQUESTS.only) return this.replyAge(call, store);
     if (budget.mayDefer(call) && !budget.allows(call, this.estimator.estimate(command, this))) return 'deferred';
     store.engine.expectPrefetched(call.prefetchedFrom, call.prefetchedTo);
     const { length: eventsAt, count: changesBefore } = events;
@@ -413,9 +421,22 @@ export class OperationExecutor implements StorageContext {
     if (events.count > changesBefore + 1 && call.routeCount === 0) {
       joinCommandRecords(events, eventsAt, call.storeId, call.partition);
     }
-    if (!keyspace.awaitsMemory) return outcome;
+    if (!keyspace.awaitsMemory) return asksAge && outcome === 'done' ? this.addAge(call, store) : outcome;
     this.statistics.operations[call.commandId]--;
     return keyspace.awaitsReplication ? this.interrupt(AWAITS_REPLICATION) : 'wait-memory';
+  }
+
+  /** The lookups remove the keys that have expired, which counts as a change. */
+  private replyAge(call: Call, store: StoreShards): 'done' {
+    for (let i = 1; i < call.request.count; i++) this.keyspace.lookupInDatabase(i, call.database);
+    this.reply.ok();
+    return this.addAge(call, store);
+  }
+
+  private addAge({ database, request }: Call, store: StoreShards): 'done' {
+    const { reply } = this;
+    if (reply.buffer[this.bodyAt] !== MINUS) writeAge(reply, this.changeTimes.ageMs(store, database, request));
+    return 'done';
   }
 
   /** The error tells a blocked client's gateway that the attempt has never run here. */

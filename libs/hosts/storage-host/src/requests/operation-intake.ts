@@ -23,6 +23,7 @@ import type { Durability } from '../persistence/durability.js';
 import type { ReplicaReads } from '../replica-reads/replica-reads.js';
 import type { ReplyGate } from '../replication/reply-gate.js';
 import type { StorageStatistics } from '../stats/statistics.js';
+import type { ChangeTimes } from '../stores/change-times.js';
 import type { ShardClock } from '../stores/shard-clock.js';
 import type { OperationTraces } from '../tracing/operation-traces.js';
 import { KeyTracking } from '../tracking/key-tracking.js';
@@ -50,6 +51,7 @@ export interface OperationIntakeParts {
   readonly commands: CommandTable;
   readonly events: EventBatch;
   readonly nodeStores: NodeStores;
+  readonly changeTimes: ChangeTimes;
   readonly statistics: StorageStatistics;
   readonly shardClock: ShardClock;
   readonly durability: Durability;
@@ -324,6 +326,7 @@ function createExecutor(
     nodeStores,
     statistics,
     events: parts.events,
+    changeTimes: parts.changeTimes,
     traces: parts.traces,
     cuts: parts.cuts,
     indexes: parts.indexes,

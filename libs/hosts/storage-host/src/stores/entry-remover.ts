@@ -22,6 +22,8 @@ export class EntryRemover {
   unrecorded = 0;
   /** Set while a transaction runs. No store then evicts or expires entries that a command has not asked for. */
   isPaused = false;
+  /** Set while a draft's last command deletes keys. The entries stay, so that no value has to be saved or loaded for the undo. */
+  onlyRecords = false;
   private readonly entry = new EntryView();
   /** The arguments of {@link collectExpired}, kept in fields so that a call allocates no closure. */
   private store!: StoreShards;
@@ -53,12 +55,13 @@ export class EntryRemover {
     keyLength: number,
   ): void {
     store.notifyObservers(partition, database, key, keyOffset, keyLength, cause === 'evicted');
-    store.journal?.save(store, partition, database, key, keyOffset, keyLength);
+    const stays = this.onlyRecords && cause === 'deleted';
+    if (!stays) store.journal?.save(store, partition, database, key, keyOffset, keyLength);
     const old = store.isNoted ? this.notes.valueOf(store, ref) : undefined;
     const sequence = store.nextSequence(partition);
     this.batch.entryRemoved(store.definition.id, partition, sequence, cause, database, key, keyOffset, keyLength);
     if (store.isNoted) this.notes.add(store, partition, old);
-    store.entries.remove(partition, ref, database, key, keyOffset, keyLength);
+    if (!stays) store.entries.remove(partition, ref, database, key, keyOffset, keyLength);
     if (cause === 'deleted') store.statistics.deletes++;
     else if (cause === 'expired') this.countExpired(store);
   }
@@ -129,7 +132,7 @@ export class EntryRemover {
       const before = store.definition.changes === 'values' || store.isMerged ? type : undefined;
       if (store.isNoted) this.notes.add(store, partition, before);
     }
-    tier.forget(partition, ref);
+    if (!this.onlyRecords) tier.forget(partition, ref);
     if (cause === 'deleted') store.statistics.deletes++;
     else if (cause === 'expired') this.countExpired(store);
     else this.countEvicted(store, 'limit');

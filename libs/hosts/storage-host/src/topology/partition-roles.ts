@@ -6,11 +6,13 @@ import type { MoveSource } from '../migration/move-source.js';
 import type { MoveTarget } from '../migration/move-target.js';
 import type { NodeStores } from '../node/node-stores.js';
 import type { NodeReplication } from '../replication/node-replication.js';
+import type { ChangeTimes } from '../stores/change-times.js';
 import { applyStores, applyTable, dropReleased, type NodeParts, settleRole } from './table-change.js';
 
 export interface PartitionRolesParts {
   readonly state: NodeState;
   readonly stores: NodeStores;
+  readonly changeTimes: ChangeTimes;
   readonly moveSource: MoveSource;
   readonly moveTarget: MoveTarget;
   readonly dropEntries: number;
@@ -53,6 +55,7 @@ export class PartitionRoles {
   apply(routing: RoutingTable): void {
     const { state } = this.parts;
     const changed = applyTable(routing, state.nodeIndex, this.nodeParts);
+    this.parts.changeTimes.reset();
     if (state.isMember) this.replication?.follow(routing);
     for (const partition of changed) this.update(partition);
     this.dropSome();
@@ -75,6 +78,7 @@ export class PartitionRoles {
   /** Recomputes the role in one partition, for example after its owners have agreed on a primary. */
   update(partition: number): void {
     const { routing, nodeIndex } = this.parts.state;
+    this.parts.changeTimes.reset();
     if (routing !== undefined) settleRole(routing, nodeIndex, partition, this.nodeParts);
   }
 

@@ -107,13 +107,17 @@ export class CallAdmission {
     return engine.find(partition, database, request.buffer, request.offsets[1], request.lengths[1]) !== ABSENT;
   }
 
-  /** Returns undefined if the command may run. With `ownPartition`, its keys in other partitions are imports, and are skipped. */
+  /**
+   * Returns undefined if the command may run. With `ownPartition`, its keys in other partitions are imports, and are skipped.
+   * Without `usesValues`, a transaction loads only the values that the command would load alone.
+   */
   admit(
     site: CallSite,
     command: StorageCommand,
     request: Request,
     database: number,
     ownPartition?: number,
+    usesValues = true,
   ): Interruption | undefined {
     const { store, kind } = site;
     const refusal = store.refusesWrites ? 'SOLE_REPLICA' : this.parts.durability.refusal;
@@ -127,7 +131,8 @@ export class CallAdmission {
       store.statistics.refusals++;
       return outOfMemory(store);
     }
-    const loaded: Uint8Array[] | undefined = kind === 'transaction' && store.tier !== undefined ? [] : undefined;
+    const loaded: Uint8Array[] | undefined =
+      kind === 'transaction' && usesValues && store.tier !== undefined ? [] : undefined;
     for (let i = 0; i < count; i++) {
       const key = this.keys.at(i);
       if (ownPartition !== undefined && store.partitionOf(buffer, offsets[key], lengths[key]) !== ownPartition)
@@ -137,7 +142,11 @@ export class CallAdmission {
       loaded?.push(argumentBytes(request, key));
     }
     if (loaded !== undefined) return this.loadAll(site, database, loaded, command.crossesDatabases === true);
-    return store.tier === undefined ? undefined : this.passTier(site, command, request, database);
+    if (store.tier === undefined) return undefined;
+    const interruption = this.passTier(site, command, request, database);
+    if (interruption?.kind !== 'wait' || kind !== 'transaction') return interruption;
+    const keys = Array.from({ length: count }, (_, i) => argumentBytes(request, this.keys.at(i)));
+    return { ...interruption, names: namesOf(store, database, keys) };
   }
 
   /** As {@link admit}, for a key that is watched or exported. */
@@ -265,17 +274,10 @@ export class CallAdmission {
 
   /** Brings a value back from disk even if it is only overwritten, because the journal saves entries from memory. */
   private load(site: CallSite, database: number, keys: readonly Uint8Array[]): Interruption | undefined {
-    const { events, workspace } = this.parts;
     if (site.store.tier === undefined || this.mget === undefined) return undefined;
-    const eventsAt = events.length;
     const interruption = this.passTier(site, this.mget, requestOfWords([MGET, ...keys]), database);
-    // The gate removes an expired entry from disk, which cannot be undone.
-    workspace.makePermanent(eventsAt);
     if (interruption?.kind !== 'wait') return interruption;
-    return {
-      ...interruption,
-      names: keys.map((key) => keyName(site.store.definition.id, database, key, 0, key.length)),
-    };
+    return { ...interruption, names: namesOf(site.store, database, keys) };
   }
 
   private passTier(
@@ -284,11 +286,19 @@ export class CallAdmission {
     request: Request,
     database: number,
   ): Interruption | undefined {
-    const outcome = this.parts.stores.tier?.gate.admit(site, command, request, database);
+    const { events, workspace, stores } = this.parts;
+    const eventsAt = events.length;
+    const outcome = stores.tier?.gate.admit(site, command, request, database);
+    // The gate removes an expired entry from disk, which cannot be undone.
+    workspace.makePermanent(eventsAt);
     if (outcome === undefined || outcome === 'done') return undefined;
     if (outcome === 'NODE_BUSY') return CROWDED;
     return outcome === 'wait-disk' ? AWAITS_DISK : withError(outcome);
   }
+}
+
+function namesOf({ definition }: StoreShards, database: number, keys: readonly Uint8Array[]): string[] {
+  return keys.map((key) => keyName(definition.id, database, key, 0, key.length));
 }
 
 /** Returns undefined if the transaction may use keys of this partition. */

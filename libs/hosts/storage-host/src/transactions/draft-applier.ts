@@ -223,7 +223,8 @@ function save(store: StoreShards, record: EventRecord): boolean {
   const key = keyOfRecord(record);
   if (key === undefined) return false;
   // A key may have been demoted before this node learnt of its lock.
-  store.loadNow(record.partition, key.database, record.buffer, key.keyOffset, key.keyLength);
+  if (record.kind !== EVENT_KINDS.entryRemoved || store.journal?.isRecording === true)
+    store.loadNow(record.partition, key.database, record.buffer, key.keyOffset, key.keyLength);
   store.beforeChange(record.partition, key.database, record.buffer, key.keyOffset, key.keyLength);
   return true;
 }

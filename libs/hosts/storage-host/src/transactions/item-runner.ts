@@ -175,6 +175,12 @@ export class ItemRunner implements ScriptEnvironment {
     );
   }
 
+  hasPlainWrite(items: readonly ReceivedItem[]): boolean {
+    return items.some(
+      (item) => item.kind === 'command' && item.isPlain === true && this.open(item).flags.includes('write'),
+    );
+  }
+
   /** Whether a full store refuses the whole request. */
   failsForMemory(run: ItemExecution, items: readonly ReceivedItem[]): boolean {
     return items.some((item) => item.kind === 'command' && item.repliesOom !== true && this.refusesItem(run, item));
@@ -212,8 +218,15 @@ export class ItemRunner implements ScriptEnvironment {
   preload(run: ItemExecution, items: readonly ReceivedItem[]): Interruption | undefined {
     if (run.store.tier === undefined || items.length === 0) return undefined;
     const [{ database }] = items;
-    const keys = items.filter((item) => item.database === database).flatMap((item) => this.keysOf(item));
+    const keys = items
+      .filter((item) => item.database === database && this.loads(item))
+      .flatMap((item) => this.keysOf(item));
     return this.parts.admission.preload(run, database, keys);
+  }
+
+  private loads(item: ReceivedItem): boolean {
+    const command = item.kind === 'command' && item.isPlain === true ? this.open(item) : undefined;
+    return command === undefined || !(command.ignoresValue === true || deletesKeys(command));
   }
 
   /** Runs a command of the current script. */
@@ -354,13 +367,17 @@ export class ItemRunner implements ScriptEnvironment {
     const { keyspace, workspace } = this.parts;
     const { store, handlers } = this.run;
     const hasImports = item?.imports !== undefined;
-    const interruption = this.admit(command, request, database, hasImports) ?? this.widen(command, request, hasImports);
+    const onlyRecords = item?.isPlain === true && item === this.items.at(-1) && this.deletesEachOnce(command, request);
+    const usesValues = item?.isPlain !== true || !(onlyRecords || command.ignoresValue === true);
+    const interruption =
+      this.admit(command, request, database, hasImports, usesValues) ?? this.widen(command, request, hasImports);
     if (interruption !== undefined) return interruption;
     keyspace.scope.hasImports = hasImports;
     keyspace.scope.isInDraft = this.run.step !== undefined;
     keyspace.scope.spareBytes = workspace.isReversible ? this.maxBytes - workspace.recordBytes : Infinity;
-    if (this.run.step !== undefined) workspace.signAs(item?.pair, item?.change);
+    if (this.run.step !== undefined) workspace.signAs(item);
     const { heldBytes } = store;
+    this.parts.stores.remover.onlyRecords = onlyRecords;
     const outcome = handlers.runInTransaction(command, item);
     keyspace.scope.hasImports = false;
     if (keyspace.scope.isTooLarge) return withError('TRANSACTION_TOO_LARGE');
@@ -368,6 +385,14 @@ export class ItemRunner implements ScriptEnvironment {
     if (outcome === 'done' && !keyspace.awaitsMemory) return undefined;
     const names = this.namesOf(store.definition.id, command, request, database);
     return { kind: 'wait', outcome: outcome === 'done' ? 'wait-memory' : outcome, names };
+  }
+
+  /** Whether the command only deletes its keys, and names none twice. */
+  private deletesEachOnce(command: StorageCommand, { buffer, offsets, lengths, count }: Request): boolean {
+    if (!deletesKeys(command)) return false;
+    const names = new Set<string>();
+    for (let i = 1; count > 2 && i < count; i++) names.add(latin1Text(buffer, offsets[i], lengths[i]));
+    return count === 2 || names.size === count - 1;
   }
 
   /** The records do not bound the memory of a change, because they leave out zeros. Imports are allocated only during their step. */
@@ -384,6 +409,7 @@ export class ItemRunner implements ScriptEnvironment {
     request: Request,
     database: number,
     hasImports: boolean,
+    usesValues = true,
   ): Interruption | undefined {
     const { run, keys } = this;
     const { admission, keyspace } = this.parts;
@@ -400,7 +426,7 @@ export class ItemRunner implements ScriptEnvironment {
       else if (partition !== keyspace.scope.partition) keyspace.addPartition(partition);
     }
     if (this.isClear) return undefined;
-    return admission.admit(run, command, request, database, hasImports ? run.partition : undefined);
+    return admission.admit(run, command, request, database, hasImports ? run.partition : undefined, usesValues);
   }
 
   /** Names the partition at which the gateway can try a script that has used no key here. */
@@ -521,6 +547,11 @@ export class ItemRunner implements ScriptEnvironment {
 
 export function sharesCommit(items: readonly ReceivedItem[]): boolean {
   return items.some((item) => item.kind === 'command' && item.change !== undefined);
+}
+
+/** For a plain command: whether it is DEL or UNLINK. */
+function deletesKeys({ flags, keys }: StorageCommand): boolean {
+  return keys.step === 1 && flags.includes('write');
 }
 
 function isShardWide({ route }: StorageCommand): boolean {

@@ -86,6 +86,9 @@ export class TransactionSteps {
     const isKnown = store.transactions.holder(call.partition, step.id) !== undefined;
     if (step.step === 0 ? isKnown : draft?.steps !== step.step) return withStatus('lost');
     if (draft === undefined && store.transactions.bytes > HELD_FACTOR * options.maxBytes) return withError('NODE_BUSY');
+    // A client's own operations are deferred instead.
+    if (draft === undefined && store.awaitsHistory && this.parts.items.hasPlainWrite(step.items))
+      return withError('NODE_BUSY');
     if (step.keptCommands !== undefined && draft?.changes.rewind(step.keptCommands) !== true) return withStatus('lost');
     if (draft !== undefined) call.nowMs = draft.nowMs;
     call.abortsOnError = false;

@@ -7,6 +7,7 @@
  */
 import { blankChangeId, type EventBatch, EventReader, joinRecords, nameLocalChange } from '#libs/data/events';
 import { assert } from '#libs/foundation/kernel';
+import type { ReceivedCommand } from '#libs/protocol/wire';
 import type { NodeStores } from '../node/node-stores.js';
 import type { ChangeMark, HeldNotification, UndoneChanges } from '../stores/draft-changes.js';
 import type { StoreShards } from '../stores/store-shards.js';
@@ -124,11 +125,12 @@ export class Workspace {
     this.draftBytes = draftBytes;
   }
 
-  /** Signs the following records with an encoded pair of keys, and with the number of their change in a shared commit. */
-  signAs(pair: Uint8Array | undefined, change = 0): void {
+  /** Signs the following records with an item's pair of keys, and with the number of its change in a shared commit. */
+  signAs(item: ReceivedCommand | undefined): void {
     const { signer } = this.parts.events;
-    signer.pair = pair;
-    if (signer.changeId !== undefined) signer.changeId = blankChangeId(change);
+    signer.pair = item?.pair;
+    if (signer.author !== undefined)
+      signer.changeId = item?.isPlain === true ? undefined : blankChangeId(item?.change ?? 0);
   }
 
   /** Makes the records from this offset on survive an undo. */
@@ -189,7 +191,7 @@ export class Workspace {
     this.parts.events.tentativeAt = -1;
     store.engine.setLimit(this.limitBytes);
     store.marks.resume();
-    this.parts.stores.remover.isPaused = false;
+    this.parts.stores.remover.isPaused = this.parts.stores.remover.onlyRecords = false;
     this.store = undefined;
     if (this.permanent.length > 0) this.permanent = [];
   }

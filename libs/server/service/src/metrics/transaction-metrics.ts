@@ -33,6 +33,7 @@ export function addGatewayTransactionMetrics(registry: MetricsRegistry, host: Ga
     sums: () => Float64Array.from(durations, ({ sumSeconds }) => sumSeconds),
   });
   registry.counterBy(METRICS.transactionRetries, 'cause', () => transactions.retries);
+  registry.counterBy(METRICS.transactionFallbacks, 'kind', () => transactions.fallbacks);
   registry.counterBy(METRICS.transactionsRecovered, 'outcome', () => transactions.recovered);
 }
 

@@ -15,6 +15,8 @@ export interface ListTransaction extends RequestSpan {
   readonly id: number;
   readonly connection: number;
   readonly operations: readonly ListOperation[];
+  /** A plain MGET. Like two GETs of different keys, it and another read of its pipeline may take effect in either order. */
+  readonly isMget?: boolean;
 }
 
 /** The final elements of each key. */
@@ -64,6 +66,8 @@ export function findAnomaly(history: readonly ListTransaction[], lists: Lists): 
     const misread = findMisread(transaction, lists);
     if (misread !== undefined) return `${misread}\n${describe(transaction)}`;
   }
+  const older = findOlderRead(committed);
+  if (older !== undefined) return `a read is older than an earlier one of its connection\n${describe(older)}`;
   const graph = new DependencyGraph<ListTransaction>();
   addDataEdges(graph, committed, lists);
   addConnectionEdges(graph, committed);
@@ -111,15 +115,33 @@ function addDataEdges(
 
 /** The pipelined requests of a connection keep their order on each key. */
 function addConnectionEdges(graph: DependencyGraph<ListTransaction>, committed: readonly ListTransaction[]): void {
-  const latest = new Map<string, ListTransaction>();
+  const uses = new Map<string, { latest?: ListTransaction; writer?: ListTransaction; mgets: ListTransaction[] }>();
   for (const transaction of committed) {
     if (transaction.outcome !== 'ok') continue;
-    for (const { key } of transaction.operations) {
-      const earlier = latest.get(`${transaction.connection} ${key}`);
-      if (earlier !== undefined) graph.add(earlier, transaction, 'it was sent before on the same connection');
-      latest.set(`${transaction.connection} ${key}`, transaction);
+    for (const operation of transaction.operations) {
+      const name = `${transaction.connection} ${operation.key}`;
+      const use = uses.get(name) ?? { mgets: [] };
+      uses.set(name, use);
+      const passed = 'append' in operation ? use.mgets.splice(0) : [];
+      for (const earlier of [transaction.isMget === true ? use.writer : use.latest, ...passed])
+        if (earlier !== undefined) graph.add(earlier, transaction, 'it was sent before on the same connection');
+      if (transaction.isMget === true) use.mgets.push(transaction);
+      else use.latest = transaction;
+      if ('append' in operation) use.writer = transaction;
     }
   }
+}
+
+function findOlderRead(committed: readonly ListTransaction[]): ListTransaction | undefined {
+  const lengths = new Map<string, number>();
+  return committed.find(({ connection, operations }) =>
+    operations.some((operation) => {
+      if (!('read' in operation)) return false;
+      const earlier = lengths.get(`${connection} ${operation.key}`) ?? 0;
+      lengths.set(`${connection} ${operation.key}`, operation.read.length);
+      return operation.read.length < earlier;
+    }),
+  );
 }
 
 function appendsOf({ operations }: ListTransaction): Extract<ListOperation, { append: string }>[] {

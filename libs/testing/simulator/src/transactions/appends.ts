@@ -6,6 +6,8 @@ import type { TransactionWorkload, WorkloadParts } from './workload.js';
 
 /** The prefixes of the keys that are in use at one time. Those with a hash tag share a partition. */
 const PREFIXES = ['{log}list:', '{log}text:', 'list:', 'text:', 'large:', 'large-text:'];
+/** MSET writes these keys once, which equals an append. */
+const ONCE_PREFIXES = ['once-text:a', 'once-text:b', 'once-text:c'];
 /** Keys that look like those of a job queue. */
 export const QUEUE_PREFIXES = ['jobs:wait', 'jobs:active', 'jobs:done', 'jobs:text'];
 /** A key is replaced after this many appends, which keeps the reads short. */
@@ -15,6 +17,8 @@ const LARGE_ELEMENT_BYTES = 250;
 const MAX_OPERATIONS = 4;
 const PLAIN_SHARE = 0.25;
 const READ_SHARE = 0.4;
+const MGET_SHARE = 0.3;
+const MSET_SHARE = 0.1;
 
 interface Planned {
   readonly key: string;
@@ -27,6 +31,7 @@ export class Appends implements TransactionWorkload {
   private readonly appendCounts: number[];
   private readonly history: ListTransaction[] = [];
   private elements = 0;
+  private msets = 0;
 
   constructor(
     private readonly parts: WorkloadParts,
@@ -36,6 +41,9 @@ export class Appends implements TransactionWorkload {
   }
 
   send(client: TransactionClient, rng: SimRng): void {
+    const choice = this.parts.isStrict && this.prefixes === PREFIXES ? rng.fraction() : 1;
+    if (choice < MSET_SHARE) return this.sendMset(client);
+    if (choice < MSET_SHARE + MGET_SHARE) return this.sendMget(client, rng);
     // At ONE, conflict resolution may let the plain write of a former primary overwrite a part of a later transaction.
     const isPlain = rng.chance(PLAIN_SHARE) && this.parts.isStrict;
     const planned = Array.from({ length: isPlain ? 1 : 1 + rng.below(MAX_OPERATIONS) }, () => this.plan(rng));
@@ -64,16 +72,49 @@ export class Appends implements TransactionWorkload {
     if (finding !== undefined) this.parts.report(finding);
   }
 
+  private sendMset(client: TransactionClient): void {
+    this.msets++;
+    const planned = ONCE_PREFIXES.map((prefix) => ({
+      key: this.use(prefix, this.msets),
+      append: `a${++this.elements}`,
+    }));
+    client.command(['MSET', ...planned.flatMap(({ key, append }) => [key, append])], this.record(client, planned));
+  }
+
+  /** Reads some of the strings that are being appended to, and of those that the last or the next MSET writes. */
+  private sendMget(client: TransactionClient, rng: SimRng): void {
+    const generation = this.msets + rng.below(2);
+    const keys = [
+      ...ONCE_PREFIXES.map((prefix) => this.use(prefix, generation)),
+      ...this.prefixes.map((_, index) => this.currentKey(index)).filter(isText),
+    ].filter((_, i) => i === 0 || rng.chance(0.6));
+    const onOutcome = this.record(
+      client,
+      keys.map((key) => ({ key, append: undefined })),
+      true,
+    );
+    client.command(['MGET', ...keys], (outcome, [values = []]) => onOutcome(outcome, values as readonly Reply[]));
+  }
+
+  private currentKey(index: number): string {
+    return this.use(this.prefixes[index], Math.floor(this.appendCounts[index] / APPENDS_PER_KEY));
+  }
+
+  private use(prefix: string, generation: number): string {
+    const key = `${prefix}${generation}`;
+    if (!this.keys.includes(key)) this.keys.push(key);
+    return key;
+  }
+
   private plan(rng: SimRng): Planned {
     const index = rng.below(this.prefixes.length);
-    const key = `${this.prefixes[index]}${Math.floor(this.appendCounts[index] / APPENDS_PER_KEY)}`;
-    if (!this.keys.includes(key)) this.keys.push(key);
+    const key = this.currentKey(index);
     if (rng.chance(READ_SHARE)) return { key, append: undefined };
     this.appendCounts[index]++;
     return { key, append: `a${++this.elements}` };
   }
 
-  private record(client: TransactionClient, planned: readonly Planned[]): OnOutcome {
+  private record(client: TransactionClient, planned: readonly Planned[], isMget = false): OnOutcome {
     const { history, parts } = this;
     const operationsOf = (replies: readonly Reply[]): ListOperation[] =>
       planned.flatMap(({ key, append }, i): ListOperation[] => {
@@ -81,7 +122,7 @@ export class Appends implements TransactionWorkload {
         return i < replies.length ? [{ key, read: elementsOf(replies[i]) }] : [];
       });
     const id = history.length;
-    const sent = { id, connection: client.connection.id, invokeMs: parts.nowMs() };
+    const sent = { id, connection: client.connection.id, invokeMs: parts.nowMs(), isMget };
     history.push({ ...sent, returnMs: Infinity, outcome: 'unknown', operations: operationsOf([]) });
     return (outcome, replies) => {
       history[id] = { ...sent, returnMs: parts.nowMs(), outcome, operations: operationsOf(replies) };

@@ -11,6 +11,7 @@ import { findLeftover } from './leftovers.js';
 import { MinorityTakeovers } from './minority-takeovers.js';
 import { MOVED_TYPES, Moves } from './moves.js';
 import { replyConnectionOf } from './reply-connection.js';
+import { Stamps } from './stamps.js';
 import { type Reply, TransactionClient, type Words } from './transaction-client.js';
 import { Transfers } from './transfers.js';
 import type { TransactionWorkload } from './workload.js';
@@ -45,7 +46,7 @@ export class TransactionLoad implements ExtraLoad {
     const isStrict = cluster.settings.consistency !== 'ONE';
     this.takeovers = new MinorityTakeovers(cluster);
     const parts = { isStrict, rng, tears: this.takeovers, nowMs: () => cluster.queue.nowMs, report: this.report };
-    const frequent = [new Transfers(parts), new Appends(parts)];
+    const frequent = [new Transfers(parts), new Appends(parts), ...(isStrict ? [new Stamps(parts)] : [])];
     const queues = cluster.settings.gathersQueues === true ? [new Appends(parts, QUEUE_PREFIXES)] : [];
     this.workloads = [...frequent, ...MOVED_TYPES.map((type) => new Moves(parts, type)), ...queues];
     this.weighted = [

@@ -61,7 +61,18 @@ export const TRANSACTION_MUTANTS: readonly TransactionMutant[] = [
     finding: /the transfer was ok and moved 14/,
     make: () => ({ storageNode: forgetsReplies }),
   },
+  {
+    name: 'skips-read-check',
+    description: 'accepts the shares of an MGET whatever the ages of their keys',
+    scenario: 'an-mget-sees-no-part-of-a-transaction',
+    finding: /the sum of the accounts/,
+    make: () => ({ gateway: skipsReadCheck }),
+  },
 ];
+
+function skipsReadCheck(host: GatewayHost): void {
+  host['parts'].submitter.checkedReads.reachesBack = () => true;
+}
 
 function forgetsReplies(host: StorageHost): void {
   host['parts'].intake.transactions['replies'].recall = () => true;

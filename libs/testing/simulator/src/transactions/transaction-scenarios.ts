@@ -1,6 +1,8 @@
 /** One transfer, with a fault at a chosen step of its commit. */
 import type { ClusterSettings } from '../cluster-settings.js';
 import type { Scenario } from '../stage.js';
+import type { Reply } from './transaction-client.js';
+import { sumOf } from './transfers.js';
 import { isReplication, type TransactionStage, TransferStage } from './transfer-stage.js';
 
 const LOCK_TIMEOUT_MS = 200;
@@ -38,6 +40,26 @@ export const TRANSACTION_SCENARIOS: readonly Scenario[] = [
       if (stage.seed > STAGES.length * VICTIMS.length) cluster.queue.runFor(1);
       cluster.crash(victim === 'gateway' ? 'gw1' : cluster.primaryOf(transfer[victim]), 'lost');
       cluster.queue.runFor(2_000);
+      transfer.verify();
+    },
+  },
+  {
+    name: 'an-mget-sees-no-part-of-a-transaction',
+    promise: 'an MGET that reads one account before a transfer and the other after it is repeated',
+    seeds: 2,
+    settings: REPLICATED,
+    run: (stage) => {
+      const transfer = new TransferStage(stage);
+      const { cluster, home, participant } = transfer;
+      const late = cluster.primaryOf(stage.seed % 2 === 0 ? home : participant);
+      cluster.queue.runFor(200);
+      cluster.network.interfere = ({ from, to }) => (from === 'gw2' && to === late ? { delayMs: 50 } : undefined);
+      const { outcome, replies } = transfer.ask((onOutcome) => {
+        transfer.client('gw2').command(['MGET', home, participant], onOutcome);
+        cluster.queue.after(10, () => transfer.begin());
+      });
+      const sum = sumOf(replies.flat() as Reply[]);
+      stage.demand(outcome === 'ok' && sum === 0, `the sum of the accounts is ${sum} in an MGET that was ${outcome}`);
       transfer.verify();
     },
   },

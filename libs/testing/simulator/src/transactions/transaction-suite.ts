@@ -38,7 +38,7 @@ export const TRANSACTION_SUITE: RunSuite<ClusterPlan> = {
   ...CLUSTER_SUITE,
   name: 'transactions',
   description: 'whole clusters whose clients run transactions and scripts across partitions',
-  version: 6,
+  version: 7,
   defaultSeconds: CLUSTER_SUITE.leastSeconds,
   mutants: TRANSACTION_MUTANTS,
   counts: {

@@ -87,11 +87,13 @@ export class Transfers implements TransactionWorkload {
   }
 
   private audit(client: TransactionClient, rng: SimRng): void {
-    const form = rng.pick(FORMS);
-    const commands = rng.chance(0.5) ? [['MGET', ...ACCOUNTS]] : ACCOUNTS.map((account) => this.readOf(account));
-    client.atomically(form, commands, (outcome, replies) => {
+    const form = rng.pick([...FORMS, 'MGET'] as const);
+    const onOutcome: OnOutcome = (outcome, replies) => {
       if (outcome === 'ok' && this.parts.isStrict) this.checkSum(replies.flat(), `in a read by ${form}`);
-    });
+    };
+    if (form === 'MGET') return client.command([form, ...ACCOUNTS], onOutcome);
+    const commands = rng.chance(0.5) ? [['MGET', ...ACCOUNTS]] : ACCOUNTS.map((account) => this.readOf(account));
+    client.atomically(form, commands, onOutcome);
   }
 
   private checkSum(balances: readonly Reply[], when: string): void {

@@ -4,11 +4,10 @@
  */
 import {
   errorReply,
-  hasOneRound,
   holdsFor,
   importingKeys,
+  KeyIndexes,
   type Request,
-  runShares,
   type SpanningContext,
   SpanningRequest,
   type Step,
@@ -17,8 +16,8 @@ import {
 } from '#libs/commands';
 import { assertNever, BOUNDS, errorText } from '#libs/foundation/kernel';
 import { encodeCommand } from '#libs/protocol/resp';
-import { Gather } from '../../routing/gather.js';
 import { scanAcross } from './scan-across.js';
+import { hasOneRound, MergedReply, splitSteps } from './split-steps.js';
 
 export type { Step, Steps };
 
@@ -30,6 +29,7 @@ export interface AcrossContext extends SpanningContext {
 
 /** Runs the requests that name no key, whose handlers only report an error. */
 const KEYLESS_PARTITION = 0;
+const KEYS = new KeyIndexes();
 
 /**
  * Accepts any storage command with a valid arity. One whose keys share a partition is a single step. `request` and the
@@ -40,25 +40,22 @@ export function* runAcross(command: StorageCommand, request: Request, context: A
   const { keys, words } = spanning;
   if (keys.some((index) => words[index].length > BOUNDS.maxKeyBytes))
     return errorReply(`ERR key exceeds ${BOUNDS.maxKeyBytes} bytes`);
-  const partition = solePartition(command, spanning);
+  const partition = partitionOfCommand(command, request, context);
   if (partition !== undefined) return (yield stepsOn([partition], spanning))[0];
   switch (command.route) {
     case 'key': {
       const form = command.crossPartition ?? (command.flags.includes('write') ? undefined : importingKeys);
       return form === undefined ? errorReply(errorText('CROSS_SLOT')) : yield* form(spanning);
     }
-    case 'split': {
-      const { first, step } = command.keys;
-      const shares = yield* runShares(spanning, (share) => [words[0], ...share]);
-      const parts = shares.map((share) => ({ ...share, elements: share.keys.map((index) => (index - first) / step) }));
-      return merge(command, context, parts, keys.length);
-    }
+    case 'split':
+      return yield* splitSteps(command, request, context.partitionOf, context);
     case 'all': {
       if (command.needsStandalone)
         return errorReply(`ERR ${command.name.toUpperCase()} is not allowed in cluster mode`);
       const partitions = Array.from({ length: context.partitionCount }, (_, each) => each);
-      const parts = (yield stepsOn(partitions, spanning)).map((reply) => ({ reply }));
-      return merge(command, context, parts, 0);
+      const merged = new MergedReply(command, context.isResp3, 0, context.randomU32);
+      for (let i = 0; i < partitions.length; i++) merged.gather.addPart();
+      return merged.of(yield stepsOn(partitions, spanning));
     }
     case 'cursor':
       return yield* scanAcross(spanning, context.partitionCount, command.listsKeys === 'page');
@@ -71,42 +68,26 @@ export function* runAcross(command: StorageCommand, request: Request, context: A
 export function partitionOfCommand(
   command: StorageCommand,
   request: Request,
-  context: SpanningContext,
+  { partitionOf }: Pick<SpanningContext, 'partitionOf'>,
 ): number | undefined {
-  return solePartition(command, new SpanningRequest(command, request, context));
+  const { route, readsOtherKeys } = command;
+  if (route === 'all' || route === 'cursor' || holdsFor(readsOtherKeys, request)) return undefined;
+  const { buffer, offsets, lengths } = request;
+  const count = KEYS.find(command, request);
+  const partition = count === 0 ? KEYLESS_PARTITION : partitionOf(buffer, offsets[KEYS.at(0)], lengths[KEYS.at(0)]);
+  for (let i = 1; i < count; i++)
+    if (partitionOf(buffer, offsets[KEYS.at(i)], lengths[KEYS.at(i)]) !== partition) return undefined;
+  return partition;
 }
 
 /** Whether {@link runAcross} yields at most once for the command. */
 export function isOneGroup(command: StorageCommand, request: Request, context: SpanningContext): boolean {
-  const spanning = new SpanningRequest(command, request, context);
-  return solePartition(command, spanning) !== undefined || (command.route === 'split' && hasOneRound(spanning));
-}
-
-function solePartition({ route, readsOtherKeys }: StorageCommand, spanning: SpanningRequest): number | undefined {
-  if (route === 'all' || route === 'cursor' || holdsFor(readsOtherKeys, spanning.request)) return undefined;
-  const partitions = [...spanning.keysByPartition().keys()];
-  return partitions.length > 1 ? undefined : (partitions.at(0) ?? KEYLESS_PARTITION);
+  if (command.route === 'split' && hasOneRound(command, request)) return true;
+  return partitionOfCommand(command, request, context) !== undefined;
 }
 
 function stepsOn(partitions: readonly number[], { words, context }: SpanningRequest): Step[] {
   const { database, isResp3 } = context;
   const item = { kind: 'command', database, isResp3, command: encodeCommand(words) } as const;
   return partitions.map((partition) => ({ partition, item }));
-}
-
-function merge(
-  command: StorageCommand,
-  { isResp3, randomU32 }: AcrossContext,
-  parts: readonly { readonly reply: Uint8Array; readonly elements?: readonly number[] }[],
-  elementCount: number,
-): Uint8Array {
-  let whole: Uint8Array | undefined;
-  const onReply = (_position: number, buffer: Uint8Array, offset: number, length: number): void => {
-    whole =
-      length > BOUNDS.largeBytes ? buffer.subarray(offset, offset + length) : buffer.slice(offset, offset + length);
-  };
-  const gather = new Gather(command, isResp3 ? 3 : 2, { onReply }, 0, elementCount, randomU32);
-  for (const { reply, elements } of parts) gather.onReply(gather.addPart(elements), reply, 0, reply.length);
-  gather.seal();
-  return whole!;
 }

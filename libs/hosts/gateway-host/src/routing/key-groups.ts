@@ -8,7 +8,8 @@ export class KeyGroups {
   count = 0;
   /** The indexes of each group's keys. The lists are reused. */
   readonly elements: number[][] = [];
-  private readonly ids: number[] = [];
+  /** For a group of a single partition, that partition. */
+  readonly ids: number[] = [];
   /** By id, the index of its group. It may be left over from an earlier request. */
   private readonly indexes = new Uint16Array(2 * SLOT_COUNT);
 
