@@ -9,7 +9,14 @@
  * | 3 | decided | count u16, participating partitions u16 each | The home has committed the transaction. |
  * | 4 | forgotten | | All participants have resolved the transaction, so the decision is removed. |
  */
-import { assertNever, ByteReader, DecodeError, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import {
+  assertNever,
+  ByteReader,
+  DecodeError,
+  latin1Text,
+  repeatedLatin1Text,
+  shortLivedCopy,
+} from '#libs/foundation/kernel';
 import { EVENT_KINDS } from './event-kinds.js';
 import type { EventBatch, EventRecord } from './event-record.js';
 
@@ -49,14 +56,14 @@ export function writeTransactionRecord(
   batch.begin(EVENT_KINDS.transactionAdvanced, STAGES[record.stage], storeId, record.partition, sequence);
   const { writer } = batch;
   writer.u8(record.id.length);
-  writer.bytes(latin1Bytes(record.id));
+  writer.latin1(record.id);
   switch (record.stage) {
     case 'prepared':
       writer.u16(record.home);
       writer.u32(record.keys.length);
       for (const key of record.keys) {
         writer.u32(key.length);
-        writer.bytes(latin1Bytes(key));
+        writer.latin1(key);
       }
       writer.bytes(record.records);
       break;
@@ -77,13 +84,14 @@ export function writeTransactionRecord(
 export function readTransactionRecord(record: EventRecord): TransactionRecord {
   const { buffer, bodyOffset, bodyLength, partition, detail } = record;
   const reader = new ByteReader(buffer, bodyOffset, bodyLength);
-  const id = readText(reader, reader.u8());
+  const idLength = reader.u8();
+  const id = repeatedLatin1Text(buffer, reader.skip(idLength), idLength);
   switch (detail) {
     case STAGES.prepared: {
       const home = reader.u16();
       const keys: string[] = [];
       for (let left = reader.u32(); left > 0; left--) keys.push(readText(reader, reader.u32()));
-      const records = new Uint8Array(buffer.subarray(reader.offset, bodyOffset + bodyLength));
+      const records = shortLivedCopy(buffer, reader.offset, reader.remaining);
       return { stage: 'prepared', partition, id, home, keys, records };
     }
     case STAGES.decided:

@@ -90,6 +90,14 @@ export class ByteWriter {
     this.length += length;
   }
 
+  /** The text must have no characters above 255. */
+  latin1(text: string): void {
+    this.reserve(text.length);
+    const { buffer, length } = this;
+    for (let i = 0; i < text.length; i++) buffer[length + i] = text.charCodeAt(i);
+    this.length += text.length;
+  }
+
   /** Returns a view of the written bytes, valid until the next write or reset. */
   written(): Uint8Array {
     return this.buffer.subarray(0, this.length);

@@ -86,6 +86,7 @@ const decoder = new TextDecoder('utf-8', { fatal: false });
 
 /** Up to this many characters, a loop converts text faster than a call to the platform. */
 const LOOP_TEXT_CHARS = 64;
+const CODES_BY_LENGTH = Array.from({ length: LOOP_TEXT_CHARS + 1 }, (_, length) => Array.from({ length }, () => 0));
 /** The most arguments that are passed to `String.fromCharCode` in one call. */
 const MAX_CHAR_CODES = 8192;
 
@@ -105,12 +106,22 @@ export function utf8Text(bytes: Uint8Array): string {
 /** Decodes one character per byte, which is lossless and correct for ASCII. */
 export function latin1Text(buffer: Uint8Array, offset: number, length: number): string {
   if (length > LOOP_TEXT_CHARS) return flatLatin1Text(buffer, offset, length);
-  let text = '';
-  for (let i = 0; i < length; i++) text += String.fromCharCode(buffer[offset + i]);
-  return text;
+  const codes = CODES_BY_LENGTH[Math.max(0, length)];
+  for (let i = 0; i < length; i++) codes[i] = buffer[offset + i];
+  return Reflect.apply(String.fromCharCode, undefined, codes) as string;
 }
 
-/** As {@link latin1Text}, for text that is retained. V8 keeps one object per appended character; this creates none. */
+let lastRepeated = '';
+
+/** As {@link latin1Text}, for text that is usually the same as in the last call. V8 then has its hash already. */
+export function repeatedLatin1Text(buffer: Uint8Array, offset: number, length: number): string {
+  let same = 0;
+  while (same < length && lastRepeated.charCodeAt(same) === buffer[offset + same]) same++;
+  if (same < length || length !== lastRepeated.length) lastRepeated = latin1Text(buffer, offset, length);
+  return lastRepeated;
+}
+
+/** As {@link latin1Text}, for long text. */
 export function flatLatin1Text(buffer: Uint8Array, offset: number, length: number): string {
   let text = '';
   const end = offset + length;

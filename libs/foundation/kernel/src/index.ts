@@ -27,6 +27,7 @@ export {
   flatLatin1Text,
   latin1Bytes,
   latin1Text,
+  repeatedLatin1Text,
   NO_BYTES,
   useCopy,
   utf8Bytes,
@@ -80,3 +81,4 @@ export {
 } from './view-copy.js';
 export { classifyError, isTransientError, type ErrorClass } from './error-class.js';
 export { allTasks, startTask, type Task, TaskLock, waitFor } from './task.js';
+export { shortLivedCopy } from './short-lived.js';

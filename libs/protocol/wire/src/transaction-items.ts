@@ -2,7 +2,7 @@
  * The items of transaction requests. They are a count u32, then for each a kind u8, a database u8, flags u8 and its byte
  * strings. A byte string is a length u32 and the bytes.
  */
-import { type ByteReader, type ByteWriter, DecodeError, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { type ByteReader, type ByteWriter, DecodeError, repeatedLatin1Text } from '#libs/foundation/kernel';
 
 /** A storage command, as a RESP array. */
 export interface CommandItem {
@@ -238,10 +238,10 @@ export function readStrings(reader: ByteReader): Uint8Array[] {
 /** Writes a length u8 and Latin-1 text. */
 export function writeText(out: ByteWriter, text: string): void {
   out.u8(text.length);
-  out.bytes(latin1Bytes(text));
+  out.latin1(text);
 }
 
 export function readText(reader: ByteReader): string {
   const length = reader.u8();
-  return latin1Text(reader.buffer, reader.skip(length), length);
+  return repeatedLatin1Text(reader.buffer, reader.skip(length), length);
 }

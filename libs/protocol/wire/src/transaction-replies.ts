@@ -139,7 +139,7 @@ export function readTransactionReply(buffer: Uint8Array, offset: number, length:
     size,
     hasChanges: (buffer[offset + 1] & HAS_CHANGES) !== 0,
     hasChangeIds: (buffer[offset + 1] & HAS_CHANGE_IDS) !== 0 || undefined,
-    replies: buffer.subarray(offset + HEADER_BYTES, repliesEnd),
+    replies: repliesEnd === offset + HEADER_BYTES ? NO_BYTES : buffer.subarray(offset + HEADER_BYTES, repliesEnd),
     afterCommit: rest.remaining === 0 ? NO_BYTES : buffer.subarray(end - rest.remaining, end),
   };
 }

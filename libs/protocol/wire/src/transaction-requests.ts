@@ -176,12 +176,16 @@ function readRequest(reader: ByteReader): StepRequest<ReceivedItem> {
   const kind: TransactionRequest['kind'] | undefined = REQUEST_KINDS[code & ~(SHARED_COMMIT | PUBLISHING_COMMIT)];
   switch (kind) {
     case 'run': {
-      const head = { id: readText(reader), startedAtMs: reader.u53(), step: reader.u32() };
+      const id = readText(reader);
+      const startedAtMs = reader.u53();
+      const step = reader.u32();
       const flags = reader.u8();
       const keptCommands = (flags & RUN_FLAGS.rewinds) === 0 ? undefined : reader.u32();
       return {
         kind,
-        ...head,
+        id,
+        startedAtMs,
+        step,
         holdsNoLocks: (flags & RUN_FLAGS.holdsNoLocks) !== 0,
         keptCommands,
         items: readItems(reader),
@@ -222,12 +226,13 @@ function readRequest(reader: ByteReader): StepRequest<ReceivedItem> {
   }
 }
 
-function isShared({ signedParts = [] }: DraftStep): boolean {
-  return signedParts.length > 1;
+function isShared({ signedParts }: DraftStep): boolean {
+  return signedParts !== undefined && signedParts.length > 1;
 }
 
 function writeSignedParts(out: ByteWriter, step: DraftStep): void {
-  const { signedParts = [] } = step;
+  const { signedParts } = step;
+  if (signedParts === undefined) return;
   if (isShared(step)) out.u16(signedParts.length);
   for (const count of signedParts) out.u16(count);
 }

@@ -1,6 +1,14 @@
-import { type CommandTable, holdsFor, KeyIndexes, parseScanCursor, type StorageCommand } from '#libs/commands';
+import { type CommandTable, holdsFor, parseScanCursor, type StorageCommand } from '#libs/commands';
 import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
-import { assert, BOUNDS, CURSOR_PREFIX_SPAN, errorText, type ErrorCode, latin1Bytes } from '#libs/foundation/kernel';
+import {
+  assert,
+  BOUNDS,
+  CURSOR_PREFIX_SPAN,
+  errorText,
+  type ErrorCode,
+  latin1Bytes,
+  shortLivedCopy,
+} from '#libs/foundation/kernel';
 import type { Rng } from '#libs/foundation/ports';
 import { parseInteger, ReplyWriter, RequestScanner, type RespVersion } from '#libs/protocol/resp';
 import { fieldsOfRecord, OPERATION_FLAGS, OperationsReader, setTracker } from '#libs/protocol/wire';
@@ -14,6 +22,7 @@ import type { RejectedPlan } from '../routing/router-events.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 import { RequestHead } from '../sessions/split-command.js';
 import { DistinctPartitions } from './distinct-partitions.js';
+import { RequestSlots } from './request-slots.js';
 import { ScanWalk } from './scan-walk.js';
 import type { SendShares } from '../transactions/checked-reads.js';
 import type { SubmittedRequest } from '../transactions/single-item.js';
@@ -47,10 +56,7 @@ export type UnkeyedRequest = Omit<PlannedRequest, 'scanner' | 'session'>;
  * may need several partitions of a cluster. A read such as MGET is checked instead.
  */
 export class CommandPlanner {
-  private readonly keys = new KeyIndexes();
-  /** The slot and the partition of each key of the current request. */
-  private slots = new Uint16Array(64);
-  private partitions = new Uint16Array(64);
+  private readonly found = new RequestSlots();
   private readonly distinct = new DistinctPartitions();
   private readonly groups = new KeyGroups();
   private readonly writer = new ReplyWriter(SHARE_BYTES);
@@ -119,7 +125,7 @@ export class CommandPlanner {
       writer,
     };
     const count = this.findKeys(request.command, scanner, routing);
-    this.distinct.collect(this.partitions, count);
+    this.distinct.collect(this.found.partitions, count);
     this.noteWrites(request);
     this.split(request, routing, count, this.goesByPartition(request, this.distinct.count), check);
   };
@@ -145,11 +151,11 @@ export class CommandPlanner {
     const count = this.findKeys(command, scanner, routing);
     if (count === 0) return this.router.send(sink, position, KEYLESS_PARTITION, startedMs);
     for (let i = 0; i < count; i++) {
-      if (scanner.lengths[this.keys.at(i)] > BOUNDS.maxKeyBytes) return answerText(request, KEY_TOO_LONG);
+      if (scanner.lengths[this.found.keys.at(i)] > BOUNDS.maxKeyBytes) return answerText(request, KEY_TOO_LONG);
     }
     const readsOtherKeys = holdsFor(command.readsOtherKeys, scanner);
     const { distinct, router } = this;
-    distinct.collect(this.partitions, count);
+    distinct.collect(this.found.partitions, count);
     if (command.route === 'key' && !this.isStandalone) {
       if (distinct.count > 1 || readsOtherKeys || this.submitter().shared.isGathering)
         return this.submitter().submitRequest(this.submittedOf(request));
@@ -174,11 +180,11 @@ export class CommandPlanner {
     const { session, scanner, writer } = request;
     const submitted = this.submittedOf(request);
     const takesLocks = writer !== undefined || submitter.shared.isGathering;
-    const read = takesLocks ? undefined : submitter.checkedReads.begin(submitted, scanner, this.slots, count);
+    const read = takesLocks ? undefined : submitter.checkedReads.begin(submitted, scanner, this.found);
     if (read !== undefined)
       return this.split(request, routing, count, this.router.repeats.splitsRead(this.distinct.count), read, read);
     const { database, isResp3 } = session;
-    const command = scanner.buffer.slice(scanner.commandOffset, scanner.commandOffset + scanner.commandLength);
+    const command = shortLivedCopy(scanner.buffer, scanner.commandOffset, scanner.commandLength);
     submitter.submitRequest(submitted, { kind: 'command', database, isResp3, command, isPlain: true });
   }
 
@@ -226,7 +232,7 @@ export class CommandPlanner {
     const hasShares = isApart && request.writer !== undefined && this.router.repeats.allowsShares(sink);
     groups.clear();
     for (let i = 0; i < count; i++) {
-      const partition = this.partitions[i];
+      const partition = this.found.partitions[i];
       const waits = this.router.mustWait(partition);
       if (!waits && routing.servingOf[partition] === NO_NODE) return answerError({ sink, position }, 'CLUSTER_DOWN');
       if (waits || (hasShares ? distinct.isRepeated(partition) : isApart)) groups.addToPartition(partition, i);
@@ -238,7 +244,7 @@ export class CommandPlanner {
     gather.check = check;
     for (let group = 0; group < groups.count; group++) {
       const elements = groups.elements[group];
-      distinct.collect(this.partitions, elements.length, elements);
+      distinct.collect(this.found.partitions, elements.length, elements);
       this.encodeShare(command, scanner, elements, gather);
       const part = gather.addPart(elements);
       this.router.sendMulti(gather, part, distinct.list, startedMs, distinct.count, hasShares ? 'new' : undefined);
@@ -307,9 +313,9 @@ export class CommandPlanner {
     const { gather, finish, elementsBefore } = this.gatherFor(rejected, command, version, count);
     gather.head ??= new RequestHead(scanner);
     const tickets = [...rejected.tickets];
-    for (const partition of new Set(this.partitions.subarray(0, count))) {
+    for (const partition of new Set(this.found.partitions.subarray(0, count))) {
       const elements: number[] = [];
-      for (let i = 0; i < count; i++) if (this.partitions[i] === partition) elements.push(i);
+      for (let i = 0; i < count; i++) if (this.found.partitions[i] === partition) elements.push(i);
       this.encodeShare(command, scanner, elements, gather);
       const positions = elementsBefore === undefined ? elements : elements.map((element) => elementsBefore[element]);
       this.router.holdShare(rejected, gather, gather.addPart(positions), partition, tickets.shift());
@@ -334,18 +340,9 @@ export class CommandPlanner {
     return { gather, finish: () => gather.seal(), elementsBefore: undefined };
   }
 
-  /** Fills `keys`, `slots` and `partitions`. Returns the number of keys. */
+  /** Fills `found`. Returns the number of keys. */
   private findKeys(command: StorageCommand, scanner: RequestScanner, routing: RoutingTable): number {
-    const count = this.keys.find(command, scanner);
-    if (count > this.partitions.length)
-      [this.slots, this.partitions] = [new Uint16Array(count), new Uint16Array(count)];
-    const { storeId } = this.router.fields;
-    for (let i = 0; i < count; i++) {
-      const key = this.keys.at(i);
-      this.slots[i] = routing.slotOf(storeId, scanner.buffer, scanner.offsets[key], scanner.lengths[key]);
-      this.partitions[i] = this.slots[i] >>> routing.partitionShift;
-    }
-    return count;
+    return this.found.find(routing, this.router.fields.storeId, command, scanner).count;
   }
 
   /** Puts the command with some of its keys into `router.fields`. */

@@ -460,6 +460,7 @@ export class CommandRunner {
       else if (mayAskReplica && router.reads.send(session, sink, position, partition, turnMs)) return;
       else if (sink !== session || !router.runs.send(session, position, partition, turnMs, scanner))
         router.send(sink, position, partition, turnMs);
+      else if (session.overlap !== undefined || session.checkedSlots.hasAny) return;
       else if (command.order === BY_KEYS && this.mayBatch(session, isWrapped)) this.extender.open(session, isWrite);
       return;
     }

@@ -13,7 +13,6 @@ import {
   holdsFor,
   isQueued,
   isScriptCall,
-  KeyIndexes,
   multi,
   type Request,
   WHOLE_CONNECTION,
@@ -22,7 +21,9 @@ import { NO_BYTES } from '#libs/foundation/kernel';
 import type { RequestScanner } from '#libs/protocol/resp';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
+import { Overlap } from '../sessions/slot-set.js';
 import type { CommandPlanner } from './command-planner.js';
+import { RequestSlots } from './request-slots.js';
 
 /** The most consecutive calls of one command that are in flight, if they overlap only each other. */
 export const MAX_SERIES_COMMANDS = 64;
@@ -32,7 +33,7 @@ const MAX_WRAPPERS = 3;
 export class PipelineOrder {
   /** The wrapped command's part of the scanner's request. */
   private readonly wrapped = { buffer: NO_BYTES, count: 0, offsets: new Int32Array(16), lengths: new Int32Array(16) };
-  private readonly keys = new KeyIndexes();
+  private readonly found = new RequestSlots();
 
   constructor(
     private readonly table: CommandTable,
@@ -44,13 +45,11 @@ export class PipelineOrder {
 
   /** Returns false if the scanner's command must wait. It is then scanned again once the earlier commands have ended. */
   admit(session: GatewaySession, command: Command | undefined): boolean {
-    const { pacing, flow } = session;
+    const { flow, overlap } = session;
     if (flow.reads.hasAny && flow.inFlight === 0) flow.reads.clear();
-    const isPlain =
-      command?.order === BY_KEYS && pacing.series === undefined && !flow.isOrdered && !this.shared.isGathering;
-    if (isPlain && !this.followsAnyRead(session, command, this.scanner)) return true;
-    if (session.isSettled) pacing.series = undefined;
-    if (session.isSettled || this.mayOverlap(session, command, this.scanner, 0, false)) return true;
+    if (overlap === undefined ? this.mayStart(session, command) : this.mayStartBeside(session, overlap, command))
+      return true;
+    if (this.shared.isGathering) session.overlap ??= new Overlap();
     session.input.putBack(this.scanner);
     session.holdLaterCommands();
     return false;
@@ -60,6 +59,47 @@ export class PipelineOrder {
   onStarted(session: GatewaySession, command: Command, order: CommandOrder): void {
     if (order.against === 'other-commands') session.pacing.series = command;
     else if (order.against === 'connection') session.holdLaterCommands();
+  }
+
+  private mayStart(session: GatewaySession, command: Command | undefined): boolean {
+    const { pacing, flow } = session;
+    const isPlain =
+      command?.order === BY_KEYS && pacing.series === undefined && !flow.isOrdered && !this.shared.isGathering;
+    if (isPlain && !this.followsRead(session, command, this.scanner, false)) return true;
+    if (session.isSettled) pacing.series = undefined;
+    return session.isSettled || this.mayOverlap(session, command, this.scanner, 0, false);
+  }
+
+  /**
+   * Lets the commit of writes such as DEL run beside the connection's earlier plain commands and its later reads, if they have
+   * other keys. Later writes wait, because they often announce the data, as an LPUSH after an MSET does.
+   */
+  private mayStartBeside(session: GatewaySession, overlap: Overlap, command: Command | undefined): boolean {
+    const { scanner, shared } = this;
+    const { used, written } = overlap;
+    if (session.isSettled) overlap.clear();
+    const isPlain = command?.order === BY_KEYS && command.route !== 'gateway' && command.blocking === undefined;
+    const keys = isPlain && session.transaction === undefined ? this.keysOf(session, command, scanner) : undefined;
+    const isRead = command?.flags.includes('readonly') === true;
+    const isAtomic = command?.route === 'split' && this.planner.makesAtomic(session, scanner.commandLength);
+    const joins = written.hasAny
+      ? shared.isGathering
+      : !shared.isGathering && !overlap.hasOthers && !isRead && keys?.spans;
+    if (keys !== undefined && isAtomic && joins === true && !used.meets(keys)) {
+      written.add(keys);
+      return true;
+    }
+    if (keys !== undefined && written.hasAny && isRead && command?.route === 'key' && command.keys.isSingleKey) {
+      if (written.meets(keys) || session.checkedSlots.meets(keys)) return false;
+    } else {
+      if (written.hasAny && (used.hasAny || !shared.isGathering)) return false;
+      // The commit has no commands beside it yet, so it can still hold all later ones.
+      written.clear();
+      if (!this.mayStart(session, command)) return false;
+    }
+    if (keys === undefined) overlap.hasOthers = true;
+    else used.add(keys);
+    return true;
   }
 
   private mayOverlap(
@@ -72,13 +112,7 @@ export class PipelineOrder {
     if (this.shared.isGathering) return command !== undefined && this.becomesTransaction(session, command, request);
     // A script's messages must not pass an earlier PUBLISH.
     if (session.hasCommandInTurn && command !== undefined && isScriptCall(command)) return false;
-    if (command !== undefined && (hasOwnLevel || !this.ordersItself(session, command, request))) {
-      if (this.followsCheckedRead(session, command, request)) return false;
-      if (this.followsRead(session, command, request)) {
-        session.flow.reads.onWriteBehind();
-        return false;
-      }
-    }
+    if (command !== undefined && this.followsRead(session, command, request, hasOwnLevel)) return false;
     // Only a script may follow scripts that could use undeclared keys. See ScriptPipelines.
     if (session.flow.isOrdered) return command !== undefined && isScriptCall(command);
     const { series } = session.pacing;
@@ -100,38 +134,6 @@ export class PipelineOrder {
     return order.against === 'earlier-commands' && order.runsInTurn === true && !session.suppressesReplies;
   }
 
-  private followsAnyRead(session: GatewaySession, command: Command, request: Request): boolean {
-    if (this.ordersItself(session, command, request)) return false;
-    return this.followsRead(session, command, request) || this.followsCheckedRead(session, command, request);
-  }
-
-  /** Whether the command becomes a checked read, or a transaction that waits for all earlier commands. */
-  private ordersItself(session: GatewaySession, command: Command, request: Request): boolean {
-    const { routing } = this.router;
-    if (command.route !== 'split' || routing === undefined || !arityMatches(command, request.count)) return false;
-    if (!this.planner.makesAtomic(session, this.scanner.commandLength)) return false;
-    const { buffer, offsets, lengths, count } = request;
-    const first = routing.partitionOf(session.storeId, buffer, offsets[1], lengths[1]);
-    for (let i = 1 + command.keys.step; i < count; i += command.keys.step)
-      if (routing.partitionOf(session.storeId, buffer, offsets[i], lengths[i]) !== first) return true;
-    return false;
-  }
-
-  /** Whether the command may use a key of a read that may be repeated. */
-  private followsCheckedRead({ checkedSlots, storeId }: GatewaySession, command: Command, request: Request): boolean {
-    const { routing } = this.router;
-    if (!checkedSlots.hasAny || routing === undefined) return false;
-    if (command.route === 'gateway') return command === multi || isScriptCall(command);
-    if (!arityMatches(command, request.count)) return false;
-    const { keys } = this;
-    const { buffer, offsets, lengths } = request;
-    const count = keys.find(command, request);
-    for (let i = 0; i < count; i++)
-      if (checkedSlots.has(routing, routing.slotOf(storeId, buffer, offsets[keys.at(i)], lengths[keys.at(i)])))
-        return true;
-    return count === 0 || holdsFor(command.readsOtherKeys, request);
-  }
-
   /** Whether the command does nothing but take part in a transaction, which may share the commit that is being gathered. */
   private becomesTransaction(session: GatewaySession, command: Command, request: Request): boolean {
     if (session.transaction !== undefined) return command === exec || isQueued(command, request);
@@ -140,19 +142,49 @@ export class PipelineOrder {
     return !command.keys.isSingleKey && command.order === BY_KEYS && command.blocking === undefined;
   }
 
-  /** Whether the command may write to the partition of an unanswered read that has no ticket. */
-  private followsRead({ flow: { reads }, storeId }: GatewaySession, command: Command, request: Request): boolean {
-    if (!reads.hasAny) return false;
-    if (command.route === 'gateway') return command === multi || isScriptCall(command);
-    if (command.flags.includes('readonly') || !arityMatches(command, request.count)) return false;
-    const { keys } = this;
-    const { routing } = this.router;
-    const { buffer, offsets, lengths } = request;
-    const count = keys.find(command, request);
-    for (let i = 0; i < count && routing !== undefined; i++) {
-      if (reads.has(routing.partitionOf(storeId, buffer, offsets[keys.at(i)], lengths[keys.at(i)]))) return true;
+  /**
+   * Whether the command may use a key of a checked read, or write to the partition of an unanswered read that has no ticket.
+   * A command that becomes a checked read or a transaction across partitions keeps that order by itself.
+   */
+  private followsRead(session: GatewaySession, command: Command, request: Request, hasOwnLevel: boolean): boolean {
+    const { checkedSlots, flow } = session;
+    const mayPassRead = flow.reads.hasAny && (command.route === 'gateway' || !command.flags.includes('readonly'));
+    const isAtomic =
+      command.route === 'split' && !hasOwnLevel && this.planner.makesAtomic(session, this.scanner.commandLength);
+    if (!mayPassRead && !checkedSlots.hasAny) return false;
+    if (
+      command.route === 'gateway' ? command !== multi && !isScriptCall(command) : !arityMatches(command, request.count)
+    )
+      return false;
+    if (isAtomic && this.spansPartitions(session, command, request)) {
+      if (mayPassRead) session.overlap ??= new Overlap();
+      return false;
     }
-    return count === 0;
+    const keys = command.route === 'gateway' ? undefined : this.keysOf(session, command, request);
+    if (keys === undefined ? checkedSlots.hasAny : checkedSlots.meets(keys)) return true;
+    let passesRead = mayPassRead && keys === undefined;
+    for (let i = 0; mayPassRead && keys !== undefined && i < keys.count; i++)
+      passesRead ||= flow.reads.has(keys.partitions[i]);
+    if (passesRead) flow.reads.onWriteBehind();
+    return passesRead;
+  }
+
+  /** For a command of the route `split`. It usually hashes only two keys. */
+  private spansPartitions({ storeId }: GatewaySession, { keys: { step } }: Command, request: Request): boolean {
+    const { routing } = this.router;
+    const { buffer, offsets, lengths, count } = request;
+    const first = routing?.partitionOf(storeId, buffer, offsets[1], lengths[1]);
+    for (let i = 1 + step; i < count; i += step)
+      if (routing?.partitionOf(storeId, buffer, offsets[i], lengths[i]) !== first) return true;
+    return false;
+  }
+
+  /** Returns undefined if the command may use keys that it does not name. The result is valid until the next call. */
+  private keysOf({ storeId }: GatewaySession, command: Command, request: Request): RequestSlots | undefined {
+    const { routing } = this.router;
+    if (routing === undefined || !arityMatches(command, request.count) || holdsFor(command.readsOtherKeys, request))
+      return undefined;
+    return this.found.find(routing, storeId, command, request).count > 0 ? this.found : undefined;
   }
 
   private unwrap({ buffer, count, offsets, lengths }: Request, at: number): Request {

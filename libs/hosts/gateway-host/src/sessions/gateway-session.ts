@@ -2,13 +2,13 @@ import type { ClientBuffers, ClientSession, ClientWait } from '#libs/commands';
 import type { BufferPool } from '#libs/foundation/kernel';
 import type { ClientSocket } from '#libs/foundation/ports';
 import { ConnectionInput } from '#libs/protocol/resp';
-import { CheckedSlots } from './checked-slots.js';
 import { ClientFlow, type FlowClient } from './client-flow.js';
 import { ClientOutput } from './client-output.js';
 import { ClientState } from './client-state.js';
 import { EarlyReplies, type LateCommand } from './early-replies.js';
 import { InputPacing } from './input-pacing.js';
 import { type ReplySink, type RunSink, UnwantedReplies } from './reply-sink.js';
+import { type Overlap, SlotSet } from './slot-set.js';
 import { UnreadInput } from './unread-input.js';
 import { WrittenPartitions } from './written-partitions.js';
 
@@ -33,7 +33,9 @@ export class GatewaySession extends ClientState implements ClientSession, RunSin
   /** The input that follows {@link input}. It is empty unless the session is stalled. */
   readonly unread = new UnreadInput();
   readonly flow: ClientFlow = new ClientFlow(this);
-  readonly checkedSlots = new CheckedSlots();
+  /** The keys of the reads that may be repeated under locks. See checked-reads.ts. */
+  readonly checkedSlots = new SlotSet();
+  overlap: Overlap | undefined = undefined;
   readonly pacing = new InputPacing();
   readonly output: ClientOutput;
   wait: ClientWait | undefined = undefined;

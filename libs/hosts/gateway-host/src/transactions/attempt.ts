@@ -94,7 +94,6 @@ export class Attempt {
   private heldBytes = 0;
   private suspendedBytes = 0;
   private workingSinceMs: number;
-  private readonly startedMs: number;
   private isCommitting = false;
 
   constructor(
@@ -105,7 +104,7 @@ export class Attempt {
     const { request, routing, limits, id, startedAtMs } = plan;
     const { storeId, trace, tracker, author } = request;
     const { maxBytes } = options.transactions;
-    this.workingSinceMs = this.startedMs = clock.monotonicMs();
+    this.workingSinceMs = clock.monotonicMs();
     const discard = (partition: number): void => resolver.discard({ storeId, id }, partition);
     this.drafts = new Drafts({
       sender,
@@ -162,6 +161,7 @@ export class Attempt {
       rewinds,
       fields: this.runFields,
       members: request.members,
+      keepsReplies: request.items.some(({ kind }) => kind === 'script'),
       watches: this.watches(),
       hold,
       awaitLua,
@@ -178,7 +178,7 @@ export class Attempt {
 
   keepAlive(nowMs: number): void {
     const sinceMs = nowMs - PATIENCE_MS;
-    const isStuck = !this.isCommitting && this.startedMs < sinceMs && !this.drafts.isWorking(sinceMs);
+    const isStuck = !this.isCommitting && this.drafts.beganAtMs < sinceMs && !this.drafts.isWorking(sinceMs);
     if (isStuck && this.plan.request.isImpatient === true)
       return this.drafts.abandon(errorReply(errorText('TRY_AGAIN')));
     const idleBeforeMs = nowMs - KEEP_ALIVE_SHARE * this.parts.options.transactions.lockTimeoutMs;

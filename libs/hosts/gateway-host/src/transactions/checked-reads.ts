@@ -20,6 +20,7 @@ import { writeShare } from '../routing/share-writer.js';
 import { Footprint } from '../sessions/footprint.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
+import type { KeySlots } from '../sessions/slot-set.js';
 import { SingleItem, type SubmittedRequest } from './single-item.js';
 import { levelFlagsOf, type Submission } from './submission.js';
 import type { TransactionFields } from './transaction-sender.js';
@@ -143,14 +144,15 @@ export class CheckedReads {
 
   constructor(private readonly parts: CheckedReadsParts) {}
 
-  /** Returns undefined if the read should take locks at once. The request must be a scanner. */
-  begin(origin: SubmittedRequest, request: RequestScanner, slots: Uint16Array, count: number): CheckedRead | undefined {
+  /** Returns undefined if the read should take locks at once. */
+  begin(origin: SubmittedRequest, request: RequestScanner, keys: KeySlots): CheckedRead | undefined {
     const { session } = origin;
     let line = this.lines.get(session);
     if (line === undefined) this.lines.set(session, (line = new Line(session)));
     if (line.lockedReadsLeft > 0) return void line.lockedReadsLeft--;
     const read = new CheckedRead(this, line, origin, request);
-    read.isDependent = session.checkedSlots.add(this.parts.router.routing as RoutingTable, slots, count);
+    read.isDependent = session.checkedSlots.meets(keys);
+    session.checkedSlots.add(keys);
     if (line.first === undefined) line.first = read;
     else (line.last as CheckedRead).next = read;
     return (line.last = read);

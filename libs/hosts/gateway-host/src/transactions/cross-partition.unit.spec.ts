@@ -154,7 +154,8 @@ describe('the bounds of the coordinator', () => {
     const { cluster, keys, seen, intercept, release, statistics } = coordinatorRig({ store: { replicas: 1 } });
     const count = MAX_RUNNING_TRANSACTIONS + 5;
     intercept(() => 'keep');
-    for (let i = 0; i < count; i++) cluster.client().post('CLIENT CAPA ABORT-ON-ERROR', ...multi(`GET {${keys[0]}}${i}`, `GET {${keys[1]}}${i}`));
+    for (let i = 0; i < count; i++)
+      cluster.client().post('CLIENT CAPA ABORT-ON-ERROR', ...multi(`GET {${keys[0]}}${i}`, `GET {${keys[1]}}${i}`));
     cluster.network.settle();
     expect(new Set(seen.map(({ request }) => request.id)).size).toBe(MAX_RUNNING_TRANSACTIONS);
     release();

@@ -55,7 +55,7 @@ export class Draft {
   /** As of the last step that needed memory. */
   size: DraftSize | undefined;
   /** In a shared commit, the changes that have records with ids in this draft. */
-  readonly signedChanges = new Set<number>();
+  signedChanges: Set<number> | undefined = undefined;
   isBusy = false;
   /** True once the draft has been released or discarded. */
   isEnded = false;
@@ -85,11 +85,14 @@ export class Drafts {
   itemCount = 0;
   /** When a step other than a renewal last succeeded. */
   private progressedAtMs = -Infinity;
+  readonly beganAtMs: number;
   private inFlight = 0;
   private isSuspended = false;
   private onSettled: (() => void) | undefined;
 
-  constructor(private readonly parts: DraftsParts) {}
+  constructor(private readonly parts: DraftsParts) {
+    this.beganAtMs = parts.clock.monotonicMs();
+  }
 
   /** Whether the attempt has locks and waits only for its own work: a recent step has succeeded, or its script is due. */
   isWorking(sinceMs: number): boolean {
@@ -118,11 +121,12 @@ export class Drafts {
 
   /** Renews the drafts that have been idle since `idleBeforeMs`, while the attempt is suspended or waits for another partition. */
   keepAlive(fields: TransactionFields, idleBeforeMs: number): void {
-    const drafts = [...this.byPartition.values()];
     const { onSettled } = this;
+    if (onSettled === undefined || this.beganAtMs > idleBeforeMs) return;
+    const drafts = [...this.byPartition.values()];
     const isWaiting =
       this.isSuspended || drafts.some(({ queue }) => queue.length > 0 && queue[0].request !== KEEP_ALIVE);
-    if (onSettled === undefined || !isWaiting) return;
+    if (!isWaiting) return;
     const idle = drafts.filter((draft) => isOpen(draft) && draft.idleSinceMs <= idleBeforeMs);
     this.send(
       idle.map(({ partition }) => ({ partition, fields, request: KEEP_ALIVE })),
@@ -164,7 +168,11 @@ export class Drafts {
 
   private complete(request: DraftRequest, { step }: Draft): StepRequest {
     const { id, startedAtMs } = this.parts;
-    return request.kind === 'run' ? { ...request, id, step, startedAtMs } : { ...request, id, step };
+    if (request.kind === 'release') return { kind: 'release', id, step };
+    if (request.kind === 'prepare')
+      return { kind: 'prepare', id, step, home: request.home, signedParts: request.signedParts };
+    const { holdsNoLocks, items, keptCommands } = request;
+    return { kind: 'run', id, step, startedAtMs, holdsNoLocks, items, keptCommands };
   }
 
   private onReply(draft: Draft, reply: TransactionReply): void {
@@ -194,7 +202,7 @@ export class Drafts {
       draft.hasChanges = reply.hasChanges;
       draft.size = reply.size ?? draft.size;
       draft.hasChangeIds = reply.hasChangeIds === true;
-      for (const change of reply.afterCommit) draft.signedChanges.add(change);
+      for (let i = 0; i < reply.afterCommit.length; i++) (draft.signedChanges ??= new Set()).add(reply.afterCommit[i]);
       this.hasChanges ||= reply.hasChanges;
     }
     return this.failure === undefined ? onDone?.(reply) : undefined;

@@ -1,6 +1,6 @@
 /** The first phase of an attempt: runs groups of steps on the drafts of their partitions, which locks their keys. */
 import type { Step, Steps } from '#libs/commands';
-import { errorText } from '#libs/foundation/kernel';
+import { errorText, shortLivedCopy } from '#libs/foundation/kernel';
 import { replyLength } from '#libs/protocol/resp';
 import type { TransactionItem, TransactionReply, WatchItem } from '#libs/protocol/wire';
 import type { DraftCall, Drafts } from './drafts.js';
@@ -17,6 +17,8 @@ export interface ExecutionParts {
   readonly rewinds: Rewinds;
   readonly fields: TransactionFields;
   readonly members: CrossPartitionRequest['members'];
+  /** True if a script may keep the replies for long. */
+  readonly keepsReplies: boolean;
   /** The watch items that have not been checked, by partition. The execution removes them. */
   readonly watches: Map<number, WatchItem[]>;
   /** Counts bytes that are kept until the attempt ends. */
@@ -55,7 +57,7 @@ export class Execution {
         if (next.value === AWAIT_LUA) return drafts.suspend(this.parts.awaitLua, () => resume([]));
         const batches = this.withWatches(this.batchesOf(next.value));
         if (batches.length === 0) continue;
-        const received = Array.from<Uint8Array>({ length: next.value.length });
+        const received = new Array<Uint8Array>(next.value.length).fill(undefined as never);
         return this.send(batches, received, rewinds.isGuessed(next.value), () => resume(received));
       }
       onEnd(undefined);
@@ -152,18 +154,18 @@ export class Execution {
       this.guessedReplyBytes += bytes.length;
       if (this.guessedReplyBytes > MAX_GUESSED_REPLY_BYTES) return undefined;
     } else hold(bytes.length);
-    return distribute(bytes, positions, out) ? refusal() : errorReply(errorText('INTERNAL'));
+    const copy = this.parts.keepsReplies ? new Uint8Array(bytes) : shortLivedCopy(bytes, 0, bytes.length);
+    return distribute(copy, positions, out) ? refusal() : errorReply(errorText('INTERNAL'));
   }
 }
 
-/** Copies the replies of a `run` to their positions. Returns false if one is missing. */
-function distribute(bytes: Uint8Array, positions: readonly number[], out: Uint8Array[]): boolean {
-  const copy = new Uint8Array(bytes);
+/** Puts the replies of a `run` at their positions. Returns false if one is missing. */
+function distribute(copy: Uint8Array, positions: readonly number[], out: Uint8Array[]): boolean {
   let at = 0;
   for (const position of positions) {
     const length = replyLength(copy, at, copy.length);
     if (length <= 0) return false;
-    out[position] = copy.subarray(at, at + length);
+    out[position] = length === copy.length ? copy : copy.subarray(at, at + length);
     at += length;
   }
   return true;

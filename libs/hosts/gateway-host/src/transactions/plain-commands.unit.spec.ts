@@ -182,6 +182,45 @@ describe('a write to several partitions', () => {
   });
 });
 
+describe('a pipeline with a DEL of several partitions', () => {
+  /** Sends the commands while the DEL's commit is kept. Returns what the other gateway reads meanwhile, and the replies. */
+  function withKeptCommit(commandsOf) {
+    const { rig, client, other } = settled();
+    const [a, b, c] = rig.keys;
+    client.call(`DEL {${a}}x {${b}}x`, `GET ${c}`);
+    rig.interceptOnce('run', 'keep');
+    client.call(`GET ${c}`, `DEL ${a} ${b}`, ...commandsOf(rig.keys));
+    const meanwhile = rig.valuesOf(c);
+    other.call(`SET ${c} other`);
+    rig.release();
+    return [meanwhile, client.socket.take().replace(':2\r\n', '')];
+  }
+
+  it('lets a later read of another key pass', () => {
+    expect(withKeptCommit(([, , c]) => [`GET ${c}`])).toEqual([['old'], bulk('old')]);
+  });
+
+  it('keeps a later read of its own key behind it', () => {
+    expect(withKeptCommit(([, b]) => [`GET ${b}`])).toEqual([['old'], bulk(null)]);
+  });
+
+  it('keeps a later write behind it', () => {
+    expect(withKeptCommit(([, , c]) => [`SET ${c} later`, `GET ${c}`])).toEqual([['old'], `+OK\r\n${bulk('later')}`]);
+  });
+
+  it('waits for an earlier command on its own key', () => {
+    const { rig, client } = settled();
+    const [a, b, c] = rig.keys;
+    client.call(`DEL {${a}}x {${b}}x`, `GET ${c}`);
+    rig.seen.length = 0;
+    delayNextFrame(rig, a);
+    client.call(`GET ${a}`, `DEL ${a} ${b}`);
+    expect(rig.requests()).toEqual([]);
+    rig.release();
+    expect(client.socket.take()).toBe(`${bulk('old')}:2\r\n`);
+  });
+});
+
 describe('the connections of a gateway', () => {
   const write = (rig, i) => [
     'MSET',

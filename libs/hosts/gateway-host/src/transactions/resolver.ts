@@ -85,9 +85,10 @@ export class Resolver {
     const deadlineMs = clock.monotonicMs() + options.transactions.lockTimeoutMs;
     const send = (retries: number): void =>
       sender.send({ storeId, levelFlags, trace, tracker }, partition, request, (reply) => {
-        const delayMs = backoffMs(retries, MIN_DELAY_MS, MAX_DELAY_MS);
-        const mayRepeat = clock.monotonicMs() + delayMs < deadlineMs && this.count <= MAX_PENDING_REQUESTS;
-        if (mayRepeat && isTransient(reply)) return void timers.after(delayMs, () => send(retries + 1));
+        if (reply.status !== 'done' && isTransient(reply) && this.count <= MAX_PENDING_REQUESTS) {
+          const delayMs = backoffMs(retries, MIN_DELAY_MS, MAX_DELAY_MS);
+          if (clock.monotonicMs() + delayMs < deadlineMs) return void timers.after(delayMs, () => send(retries + 1));
+        }
         this.count--;
         onStatus?.(reply.status);
         if (this.count === 0) turn.open();

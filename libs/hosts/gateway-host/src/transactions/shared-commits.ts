@@ -49,11 +49,16 @@ class Group<Job extends Sharer> {
   /** The client's next transaction, if it could not join. No further command runs before it. */
   next: Job | undefined = undefined;
 
-  /** `onRepeated` is set for reads that are repeated. They are in order with their client's other commands already. */
+  /** `onRepeated` is set for reads that are repeated. */
   constructor(
     readonly session: GatewaySession,
     readonly onRepeated?: () => void,
   ) {}
+
+  /** Whether the group neither waits for its client's other commands nor holds them, because their keys keep them in order. */
+  get runsBeside(): boolean {
+    return this.onRepeated !== undefined || this.session.overlap?.written.hasAny === true;
+  }
 
   get isFull(): boolean {
     return this.members.length >= MAX_SHARING || this.bytes >= MAX_GROUP_BYTES;
@@ -184,7 +189,7 @@ export class SharedCommits<Job extends Sharer> {
 
   private close(group: Group<Job>): void {
     this.gathering = undefined;
-    group.session.holdLaterCommands();
+    if (!group.runsBeside) group.session.holdLaterCommands();
     this.continue(group);
   }
 
@@ -195,9 +200,9 @@ export class SharedCommits<Job extends Sharer> {
   }
 
   private startIfDue(group: Group<Job>): void {
-    const { session, members, next, onRepeated } = group;
+    const { session, members, next } = group;
     const count = members.length + (next === undefined ? 0 : 1);
-    if (onRepeated === undefined ? !this.parts.mayStart(session, count) : this.parts.isSaturated()) return;
+    if (group.runsBeside ? this.parts.isSaturated() : !this.parts.mayStart(session, count)) return;
     if (group.hasFailed && session.replyCapacity === 0) return;
     this.waiting.delete(group);
     if (group.hasFailed) return this.parts.startSingly(members.shift() as Job, () => this.continue(group));
@@ -210,6 +215,7 @@ export class SharedCommits<Job extends Sharer> {
     if (this.due.length > 0) this.parts.turn.open();
     if (group.onRepeated !== undefined) return group.onRepeated();
     this.groups.delete(group.session);
+    group.session.overlap?.written.clear();
     if (group.next !== undefined) this.parts.startAlone(group.next);
   }
 }

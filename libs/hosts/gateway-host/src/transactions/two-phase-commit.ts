@@ -61,8 +61,9 @@ export class TwoPhaseCommit {
     const { drafts, order, messages, beginPhase } = this.parts;
     const others = [...drafts.byPartition.values()].filter((draft) => draft !== this.home);
     if (others.length > 0) beginPhase('prepare');
+    const { durableFields } = this;
     drafts.send(
-      others.map((draft) => this.voteOf(draft)),
+      others.map((draft) => this.voteOf(draft, durableFields)),
       () => order.follow(messages !== undefined && this.mayCommit() ? drafts.receipts : [], () => this.onVotes()),
     );
   }
@@ -87,11 +88,11 @@ export class TwoPhaseCommit {
     return decision === 'committed' && isResolved;
   }
 
-  private voteOf({ partition, hasChanges }: Draft): DraftCall {
+  private voteOf({ partition, hasChanges }: Draft, durableFields: TransactionFields): DraftCall {
     const { home, signedParts } = this;
     if ((!hasChanges && this.parts.messages === undefined) || home === undefined)
       return { partition, fields: this.parts.fields, request: { kind: 'release' } };
-    return { partition, fields: this.durableFields, request: { kind: 'prepare', home: home.partition, signedParts } };
+    return { partition, fields: durableFields, request: { kind: 'prepare', home: home.partition, signedParts } };
   }
 
   private onVotes(): void {
@@ -163,7 +164,7 @@ function countSignedParts(drafts: readonly Draft[]): number[] | undefined {
   const counts: number[] = [];
   for (const { hasChangeIds, signedChanges } of drafts) {
     if (!hasChangeIds) continue;
-    for (const change of signedChanges.size > 0 ? signedChanges : [0]) counts[change] = (counts[change] ?? 0) + 1;
+    for (const change of signedChanges ?? [0]) counts[change] = (counts[change] ?? 0) + 1;
   }
   return counts.length === 0 ? undefined : Array.from(counts, (count: number | undefined) => count ?? 0);
 }

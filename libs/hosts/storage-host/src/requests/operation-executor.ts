@@ -413,7 +413,8 @@ export class OperationExecutor implements StorageContext {
     this.request = request;
     keyspace.bind(store, request, database, call.partition, this.nowMs);
     if (call.routeCount > 0) this.addPartitions(call, command);
-    if (asksAge && call.buffer[call.commandOffset + call.scannedBytes] === AGE_REQUESTS.only) return this.replyAge(call, store);
+    if (asksAge && call.buffer[call.commandOffset + call.scannedBytes] === AGE_REQUESTS.only)
+      return this.replyAge(call, store);
     if (budget.mayDefer(call) && !budget.allows(call, this.estimator.estimate(command, this))) return 'deferred';
     store.engine.expectPrefetched(call.prefetchedFrom, call.prefetchedTo);
     const { length: eventsAt, count: changesBefore } = events;

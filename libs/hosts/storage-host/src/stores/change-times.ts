@@ -11,9 +11,13 @@ const CELLS = 2 ** 17;
 /** Keys are told apart for this long after an age was asked for. At other times, each change counts for all keys. */
 const ACTIVE_MS = 60_000;
 
+/** After this long without any change, no key needs to be looked up. */
+const QUIET_MS = 1_000;
+
 export class ChangeTimes {
   private cells: Float64Array | undefined = undefined;
   private allChangedAtMs: number;
+  private anyChangedAtMs: number;
   private activeUntilMs = -Infinity;
   private readonly reader = new EventReader();
   /** The offset up to which the turn's events have been read. */
@@ -24,12 +28,12 @@ export class ChangeTimes {
     private readonly stores: ReadonlyMap<number, StoreShards>,
     private readonly clock: Clock,
   ) {
-    this.allChangedAtMs = clock.monotonicMs();
+    this.allChangedAtMs = this.anyChangedAtMs = clock.monotonicMs();
   }
 
   /** Call this when the node may have begun to serve keys that another node, or another partition, has served before. */
   reset(): void {
-    this.allChangedAtMs = this.clock.monotonicMs();
+    this.allChangedAtMs = this.anyChangedAtMs = this.clock.monotonicMs();
   }
 
   /** Returns for how long the keys of a request, which has no other arguments, have been unchanged. Call it outside a workspace. */
@@ -38,6 +42,7 @@ export class ChangeTimes {
     if (this.readTo < this.events.length) this.readEvents(nowMs);
     this.activeUntilMs = nowMs + ACTIVE_MS;
     const cells = (this.cells ??= new Float64Array(CELLS).fill(-Infinity));
+    if (nowMs - this.anyChangedAtMs > QUIET_MS) return nowMs - this.anyChangedAtMs;
     let changedAtMs = this.allChangedAtMs;
     for (let i = 1; i < count; i++)
       changedAtMs = Math.max(changedAtMs, cells[engine.hashOf(database, buffer, offsets[i], lengths[i]) & (CELLS - 1)]);
@@ -53,6 +58,7 @@ export class ChangeTimes {
   private readEvents(nowMs: number): void {
     const { events, reader, readTo, cells } = this;
     this.readTo = events.length;
+    this.anyChangedAtMs = nowMs;
     if (cells === undefined || nowMs > this.activeUntilMs) return void (this.allChangedAtMs = nowMs);
     for (reader.open(events.writer.buffer, readTo, events.length - readTo); reader.advance();) {
       if (reader.kind === EVENT_KINDS.shardCleared) this.allChangedAtMs = nowMs;

@@ -14,6 +14,7 @@ import {
 import { ALL_DATABASES, assertNever, latin1Text } from '#libs/foundation/kernel';
 import type { WatchItem } from '#libs/protocol/wire';
 import type { DraftChanges, HeldNotification } from './draft-changes.js';
+import { TransactionMap } from './transaction-map.js';
 
 /** An estimate of the memory of a lock, apart from its key. */
 const LOCK_BYTES = 96;
@@ -53,15 +54,15 @@ export class ShardTransactions {
   bytes = 0;
   /** The memory that the changes of this node's drafts will take, also once they are prepared, and each one's part of it. */
   pendingBytes = 0;
-  private readonly pending = new Map<string, number>();
-  private readonly holders = new Map<string, LockHolder>();
-  private readonly decisions = new Map<string, DecidedTransaction>();
+  private readonly pending = new TransactionMap<number>();
+  private readonly holders = new TransactionMap<LockHolder>();
+  private readonly decisions = new TransactionMap<DecidedTransaction>();
   /** The locked keys for which operations wait, and those of them that have been unlocked. */
   private readonly contended = new Set<string>();
   private readonly unlocked = new Set<string>();
 
   get isEmpty(): boolean {
-    return this.holders.size + this.decisions.size + this.unlocked.size === 0;
+    return this.holders.isEmpty && this.decisions.isEmpty && this.unlocked.size === 0;
   }
 
   isLocked(key: Uint8Array, offset: number, length: number): boolean {
@@ -70,15 +71,15 @@ export class ShardTransactions {
 
   /** Returns the transaction's draft or prepared state. */
   holder(partition: number, id: string): LockHolder | undefined {
-    return this.holders.get(nameOf({ partition, id }));
+    return this.holders.get(partition, id);
   }
 
   decision(partition: number, id: string): DecidedTransaction | undefined {
-    return this.decisions.get(nameOf({ partition, id }));
+    return this.decisions.get(partition, id);
   }
 
   all(): (LockHolder | DecidedTransaction)[] {
-    return [...this.holders.values(), ...this.decisions.values()];
+    return [...this.holders.all(), ...this.decisions.all()];
   }
 
   /** Returns the records that a snapshot of the partition must contain. */
@@ -90,7 +91,7 @@ export class ShardTransactions {
 
   /** Returns the state that has taken the place of `logged`, which is the same object unless a flush has changed it. */
   current(logged: PreparedTransaction | DecidedTransaction): PreparedTransaction | DecidedTransaction | undefined {
-    const current = (logged.stage === 'decided' ? this.decisions : this.holders).get(nameOf(logged));
+    const current = (logged.stage === 'decided' ? this.decisions : this.holders).get(logged.partition, logged.id);
     return current?.stage === logged.stage ? current : undefined;
   }
 
@@ -101,10 +102,10 @@ export class ShardTransactions {
       case 'resolved':
         return this.release(record);
       case 'decided':
-        this.decisions.set(nameOf(record), record);
+        this.decisions.set(record.partition, record.id, record);
         return;
       case 'forgotten':
-        this.decisions.delete(nameOf(record));
+        this.decisions.delete(record.partition, record.id);
         return;
       default:
         return assertNever(record);
@@ -113,11 +114,11 @@ export class ShardTransactions {
 
   /** Locks the holder's keys. It replaces the transaction's earlier state, whose keys it must include. */
   hold(holder: LockHolder): void {
-    const name = nameOf(holder);
-    const earlier = this.holders.get(name);
+    const { partition, id } = holder;
+    const earlier = this.holders.get(partition, id);
     if (earlier?.stage === 'draft') earlier.changes.release();
     this.bytes += bytesOf(holder) - bytesOf(earlier);
-    this.holders.set(name, holder);
+    this.holders.set(partition, id, holder);
     for (const key of holder.keys) this.locks.set(key, holder);
   }
 
@@ -125,9 +126,9 @@ export class ShardTransactions {
   extend(draft: Draft, keys: Iterable<string>, grownBytes = 0): void {
     draft.grownBytes += grownBytes;
     const { length } = draft.changes.records;
-    const name = nameOf(draft);
-    this.pendingBytes += length + draft.grownBytes - (this.pending.get(name) ?? 0);
-    this.pending.set(name, length + draft.grownBytes);
+    const { partition, id } = draft;
+    this.pendingBytes += length + draft.grownBytes - (this.pending.get(partition, id) ?? 0);
+    this.pending.set(partition, id, length + draft.grownBytes);
     this.bytes += length - draft.countedBytes;
     draft.countedBytes = length;
     for (const key of keys) {
@@ -141,20 +142,19 @@ export class ShardTransactions {
   /** Estimates the memory that a transaction's drafts in all partitions will take once they are committed. */
   draftedBytes(id: Draft['id']): number {
     let bytes = 0;
-    for (const holder of this.holders.values())
-      if (holder.id === id && holder.stage === 'draft') bytes += holder.countedBytes + holder.grownBytes;
+    for (const holder of this.holders.of(id))
+      if (holder.stage === 'draft') bytes += holder.countedBytes + holder.grownBytes;
     return bytes;
   }
 
   /** Removes a draft or prepared transaction, and unlocks its keys. */
-  release(transaction: Pick<LockHolder, 'partition' | 'id'>): void {
-    const name = nameOf(transaction);
-    const holder = this.holders.get(name);
+  release({ partition, id }: Pick<LockHolder, 'partition' | 'id'>): void {
+    const holder = this.holders.get(partition, id);
     if (holder === undefined) return;
-    this.holders.delete(name);
+    this.holders.delete(partition, id);
     this.bytes -= bytesOf(holder);
-    this.pendingBytes -= this.pending.get(name) ?? 0;
-    this.pending.delete(name);
+    this.pendingBytes -= this.pending.get(partition, id) ?? 0;
+    this.pending.delete(partition, id);
     if (holder.stage === 'draft') holder.changes.release();
     for (const key of holder.keys) {
       // A former primary can receive a prepared transaction for a key before it discards its own draft.
@@ -193,7 +193,7 @@ export class ShardTransactions {
    * the database. Drafts are discarded, and their transactions start again.
    */
   flush(partition: number, database: number): void {
-    for (const holder of this.holders.values()) {
+    for (const holder of this.holders.all()) {
       if (holder.partition !== partition) continue;
       if (holder.stage === 'draft') this.release(holder);
       else {
@@ -207,18 +207,15 @@ export class ShardTransactions {
   clear(partition: number): void {
     for (const each of this.all()) {
       if (each.partition !== partition) continue;
-      if (each.stage === 'decided') this.decisions.delete(nameOf(each));
+      if (each.stage === 'decided') this.decisions.delete(each.partition, each.id);
       else this.release(each);
     }
   }
 }
 
-function nameOf({ partition, id }: Pick<LockHolder, 'partition' | 'id'>): string {
-  return `${partition}/${id}`;
-}
-
 function bytesOf(holder: LockHolder | undefined): number {
   if (holder === undefined) return 0;
-  const recordBytes = holder.stage === 'draft' ? holder.countedBytes : holder.records.length;
-  return (holder.keys as readonly string[]).reduce((bytes, key) => bytes + key.length + LOCK_BYTES, recordBytes);
+  let bytes = holder.stage === 'draft' ? holder.countedBytes : holder.records.length;
+  for (const key of holder.keys) bytes += key.length + LOCK_BYTES;
+  return bytes;
 }

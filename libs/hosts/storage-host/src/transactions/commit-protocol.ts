@@ -66,7 +66,7 @@ export class CommitProtocol {
     this.parts.steps.endWatches(call.store, draft.watches);
     draft.changes.endParts();
     if (step.signedParts) nameDraftChange(records, id, step.signedParts);
-    this.notifications.set(keys, notifications);
+    if (notifications.length > 0) this.notifications.set(keys, notifications);
     this.log(call.store, { stage: 'prepared', partition, id, home, keys, records });
     this.writeDone(this.parts.relay.pendingIn(call));
     return undefined;

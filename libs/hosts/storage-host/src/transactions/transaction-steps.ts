@@ -14,8 +14,8 @@ import {
   endTransactionReply,
   type ExecuteRequest,
   type RunRequest,
+  type ReceivedCommand,
   type ReceivedItem,
-  type WatchItem,
 } from '#libs/protocol/wire';
 import type { TransactionOptions } from '../context/options.js';
 import type { StorageKeyspace } from '../keyspace/keyspace.js';
@@ -241,7 +241,6 @@ export class TransactionSteps {
       const { usedBytes } = store.engine;
       const interruption = lost ?? this.parts.items.runAll(run, step.items, () => marks.push(workspace.mark));
       if (interruption !== undefined) return interruption;
-      const numbers = step.items.map((item) => (item.kind === 'command' ? item.change : undefined));
       const allocated = store.engine.usedBytes - usedBytes;
       const taken = workspace.takeChanges();
       const changes = hasImports(step) ? withoutImportedKeys(run, taken) : taken;
@@ -258,12 +257,15 @@ export class TransactionSteps {
       if (hasImports(step)) draft.changes.append(changes, []);
       else if (marks.length > 0) draft.changes.append(changes, marks);
       // Only the last item can have imports, whose records are left out.
-      for (const [i, change] of numbers.entries())
-        if (change !== undefined)
-          draft.changes.addPart(change, before + Math.min(marks[i].recordBytes, changes.records.length));
+      for (let i = 0; isShared && i < step.items.length; i++) {
+        const { change } = step.items[i] as ReceivedCommand;
+        if (change !== undefined) draft.changes.addPart(change, before + Math.min(marks[i].recordBytes, recordBytes));
+      }
       draft.steps++;
       draft.usedAtMs = clock.monotonicMs();
-      for (const watch of copyWatches(step.items)) draft.watches.push(watch);
+      // The items refer to the operation's frame, which is reused.
+      for (const item of step.items)
+        if (item.kind === 'watch') draft.watches.push({ ...item, key: new Uint8Array(item.key) });
       store.transactions.extend(draft, admission.locked, bytes - recordBytes);
       const { records } = draft.changes;
       const hasIds = store.definition.historyMs > 0 && hasChangeIds(records);
@@ -413,9 +415,4 @@ function withoutImportedKeys(
     records: withoutKeys(records, ({ keyOffset, keyLength }) => isImported(records, keyOffset, keyLength)),
     notifications: notifications.filter(({ name, key }) => name === 'keymiss' || !isImported(key, 0, key.length)),
   };
-}
-
-/** The items refer to the operation's frame, which is reused. */
-function copyWatches(items: readonly ReceivedItem[]): WatchItem[] {
-  return items.filter((item) => item.kind === 'watch').map((item) => ({ ...item, key: new Uint8Array(item.key) }));
 }

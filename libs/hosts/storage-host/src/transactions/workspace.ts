@@ -6,7 +6,7 @@
  * records are adjacent in the batch. The caller frees memory first and bounds the size of the changes.
  */
 import { blankChangeId, type EventBatch, EventReader, joinRecords, nameLocalChange } from '#libs/data/events';
-import { assert } from '#libs/foundation/kernel';
+import { assert, shortLivedCopy } from '#libs/foundation/kernel';
 import type { ReceivedCommand } from '#libs/protocol/wire';
 import type { NodeStores } from '../node/node-stores.js';
 import type { ChangeMark, HeldNotification, UndoneChanges } from '../stores/draft-changes.js';
@@ -156,7 +156,7 @@ export class Workspace {
   /** Undoes the changes, and returns those that are not in a draft yet. */
   takeChanges(): UndoneChanges {
     const { writer, length } = this.parts.events;
-    const records = writer.buffer.slice(this.changesAt, length);
+    const records = shortLivedCopy(writer.buffer, this.changesAt, length - this.changesAt);
     return { records, notifications: this.undo() };
   }
 

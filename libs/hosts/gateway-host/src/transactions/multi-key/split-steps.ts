@@ -8,7 +8,7 @@ import {
   type Steps,
   type StorageCommand,
 } from '#libs/commands';
-import { BOUNDS } from '#libs/foundation/kernel';
+import { BOUNDS, shortLivedCopy } from '#libs/foundation/kernel';
 import { ReplyWriter } from '#libs/protocol/resp';
 import type { CommandItem } from '#libs/protocol/wire';
 import { Gather } from '../../routing/gather.js';
@@ -47,7 +47,7 @@ export function splitSteps(
     ends[group] = WRITER.length;
     merged.gather.addPart(GROUPS.elements[group]);
   }
-  const bytes = WRITER.toBytes();
+  const bytes = shortLivedCopy(WRITER.buffer, 0, WRITER.length);
   const steps = ends.map((end, group): Step => {
     const share = bytes.subarray(group === 0 ? 0 : ends[group - 1], end);
     return {

@@ -1,0 +1,53 @@
+import type { RoutingTable } from '#libs/control/cluster';
+import { PartitionSet } from './partition-set.js';
+
+/** The slots of one command's keys. */
+export interface KeySlots {
+  readonly routing: RoutingTable;
+  readonly slots: Uint16Array;
+  readonly count: number;
+}
+
+/** The slots of some commands of a connection. They are forgotten together. */
+export class SlotSet {
+  /** The table that gave the slots. Undefined if there are none. */
+  private routing: RoutingTable | undefined = undefined;
+  private readonly slots = new PartitionSet();
+
+  get hasAny(): boolean {
+    return this.routing !== undefined;
+  }
+
+  /** Another table may give a key another slot, so all of its slots count. */
+  meets({ routing, slots, count }: KeySlots): boolean {
+    if (routing !== this.routing) return this.hasAny;
+    for (let i = 0; i < count; i++) if (this.slots.has(slots[i])) return true;
+    return false;
+  }
+
+  add({ routing, slots, count }: KeySlots): void {
+    for (let i = 0; i < count; i++) this.slots.add(slots[i]);
+    this.routing ??= routing;
+  }
+
+  clear(): void {
+    if (this.hasAny) this.slots.clear();
+    this.routing = undefined;
+  }
+}
+
+/** What a connection has in flight, once it has pipelined a write such as DEL across partitions. See pipeline-order.ts. */
+export class Overlap {
+  /** The plain commands since the connection last had nothing in flight. */
+  readonly used = new SlotSet();
+  /** Whether there may have been other commands since then. */
+  hasOthers = true;
+  /** The writes whose commit runs beside those commands. */
+  readonly written = new SlotSet();
+
+  clear(): void {
+    this.used.clear();
+    this.written.clear();
+    this.hasOthers = false;
+  }
+}
