@@ -402,7 +402,6 @@ export class GatewayHost {
     if (!isStopping) this.parts.gatherer.tick(nowMs);
     this.parts.blocked.sweep(nowMs);
     this.parts.crossPartition.sweep(nowMs);
-    this.parts.submitter.shared.sweep(nowMs);
     this.parts.tracking.sweep(nowMs);
     this.parts.redirects.sweep(nowMs);
     this.pubsub.sweep(nowMs);

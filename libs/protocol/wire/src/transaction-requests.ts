@@ -69,6 +69,8 @@ export interface RunRequest<Item = TransactionItem> extends DraftStep {
   readonly startedAtMs: number;
   /** The transaction has no locks and no other request in flight, so it may wait for any lock. */
   readonly holdsNoLocks: boolean;
+  /** The transaction has only plain reads, so its locks delay no plain read. From feature level 9 on. */
+  readonly onlyReads?: boolean | undefined;
   /**
    * Of the draft's last successful `run` with commands, only this many commands stay in effect. The others keep their
    * locks. This applies even if the request then fails, and repeating it changes nothing.
@@ -114,7 +116,7 @@ const REQUEST_KINDS = [
   'unwatch',
 ] as const satisfies readonly TransactionRequest['kind'][];
 export const EXECUTE_CODE = REQUEST_KINDS.indexOf('execute');
-const RUN_FLAGS = { holdsNoLocks: 1, rewinds: 2 } as const;
+const RUN_FLAGS = { holdsNoLocks: 1, rewinds: 2, onlyReads: 4 } as const;
 const SHARED_COMMIT = 0x80;
 const PUBLISHING_COMMIT = 0x40;
 
@@ -132,6 +134,7 @@ export function writeTransactionRequest(out: ByteWriter, request: StepRequest): 
       out.u32(request.step);
       out.u8(
         (request.holdsNoLocks ? RUN_FLAGS.holdsNoLocks : 0) |
+          (request.onlyReads === true ? RUN_FLAGS.onlyReads : 0) |
           (request.keptCommands === undefined ? 0 : RUN_FLAGS.rewinds),
       );
       if (request.keptCommands !== undefined) out.u32(request.keptCommands);
@@ -187,6 +190,7 @@ function readRequest(reader: ByteReader): StepRequest<ReceivedItem> {
         startedAtMs,
         step,
         holdsNoLocks: (flags & RUN_FLAGS.holdsNoLocks) !== 0,
+        onlyReads: (flags & RUN_FLAGS.onlyReads) !== 0 || undefined,
         keptCommands,
         items: readItems(reader),
       };

@@ -14,6 +14,8 @@ export class Footprint {
   /** True if the transaction may use keys that it has not declared. */
   isOpen = false;
   mayWrite = false;
+  /** The key arguments of its commands. */
+  keyCount = 0;
   /** True if one of its commands is ordered against more than its keys. */
   hasOwnOrder = false;
   /** The same, or if one uses a second database. */
@@ -44,6 +46,7 @@ export class Footprint {
     if (command.crossesDatabases === true) this.needsConnection = true;
     const { buffer, offsets, lengths } = request;
     const count = KEYS.find(command, request);
+    this.keyCount += count;
     for (let i = 0; i < count; i++) {
       const key = KEYS.at(i);
       if (lengths[key] > BOUNDS.maxKeyBytes) {

@@ -19,7 +19,6 @@ import { type DatabaseKey, type Placement, Program } from './program.js';
 import { AT_ONE, type Resolver } from './resolver.js';
 import { Rewinds } from './rewinds.js';
 import { ScriptReplay } from './script-replay.js';
-import { PATIENCE_MS } from './shared-commits.js';
 import type { CrossPartitionReply, CrossPartitionRequest } from './transaction-request.js';
 import { errorReply, type TransactionFields, type TransactionSender } from './transaction-sender.js';
 import { type CommitResult, TwoPhaseCommit } from './two-phase-commit.js';
@@ -111,6 +110,7 @@ export class Attempt {
       clock,
       id,
       startedAtMs,
+      onlyReads: request.onlyReads === true,
       discard,
       onCall: (call) => this.samples.forEach((sample) => sample.add(call)),
     });
@@ -176,11 +176,17 @@ export class Attempt {
     execution.runAlone(program.lockSteps(contended.keys), run);
   }
 
+  /** Whether no request has been answered since this time. */
+  isSilentSince(sinceMs: number): boolean {
+    return this.drafts.repliedAtMs < sinceMs;
+  }
+
+  /** Ends the attempt at once, unless its second phase has begun. */
+  giveUp(): void {
+    if (!this.isCommitting) this.drafts.abandon(errorReply(errorText('TRY_AGAIN')));
+  }
+
   keepAlive(nowMs: number): void {
-    const sinceMs = nowMs - PATIENCE_MS;
-    const isStuck = !this.isCommitting && this.drafts.beganAtMs < sinceMs && !this.drafts.isWorking(sinceMs);
-    if (isStuck && this.plan.request.isImpatient === true)
-      return this.drafts.abandon(errorReply(errorText('TRY_AGAIN')));
     const idleBeforeMs = nowMs - KEEP_ALIVE_SHARE * this.parts.options.transactions.lockTimeoutMs;
     this.drafts.keepAlive(this.runFields, idleBeforeMs);
   }

@@ -73,6 +73,7 @@ export class CheckedRead implements ReplySink, AgeCheck {
   next: CheckedRead | undefined = undefined;
   /** Whether an earlier read of the line may have one of its keys. */
   isDependent = false;
+  keyCount = 0;
   shareCount = 0;
   youngCount = 0;
   /** The keys of the first young share. */
@@ -152,6 +153,7 @@ export class CheckedReads {
     if (line.lockedReadsLeft > 0) return void line.lockedReadsLeft--;
     const read = new CheckedRead(this, line, origin, request);
     read.isDependent = session.checkedSlots.meets(keys);
+    read.keyCount = keys.count;
     session.checkedSlots.add(keys);
     if (line.first === undefined) line.first = read;
     else (line.last as CheckedRead).next = read;
@@ -243,6 +245,7 @@ export class CheckedReads {
     this.parts.statistics.fallbacks.locked_read += stale.length;
     const submissions = stale.map((read) => {
       const footprint = new Footprint(this.parts.router.routing as RoutingTable, read.storeId);
+      footprint.keyCount = read.keyCount;
       const item = read.itemOf(read.command.subarray(0, read.commandLength));
       return new SingleItem('command', { ...read.origin, isCounted: true }, footprint, [item], undefined);
     });

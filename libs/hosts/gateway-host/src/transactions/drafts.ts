@@ -41,6 +41,7 @@ export interface DraftsParts {
   readonly clock: Clock;
   readonly id: string;
   readonly startedAtMs: number;
+  readonly onlyReads: boolean;
   /** Discards a draft, whether or not it is prepared. */
   discard(partition: number): void;
   /** Observes each call before it is sent. */
@@ -85,13 +86,15 @@ export class Drafts {
   itemCount = 0;
   /** When a step other than a renewal last succeeded. */
   private progressedAtMs = -Infinity;
-  readonly beganAtMs: number;
+  /** When a request other than a renewal was last answered. It starts at the attempt's beginning. */
+  repliedAtMs: number;
+  private readonly beganAtMs: number;
   private inFlight = 0;
   private isSuspended = false;
   private onSettled: (() => void) | undefined;
 
   constructor(private readonly parts: DraftsParts) {
-    this.beganAtMs = parts.clock.monotonicMs();
+    this.beganAtMs = this.repliedAtMs = parts.clock.monotonicMs();
   }
 
   /** Whether the attempt has locks and waits only for its own work: a recent step has succeeded, or its script is due. */
@@ -167,18 +170,19 @@ export class Drafts {
   }
 
   private complete(request: DraftRequest, { step }: Draft): StepRequest {
-    const { id, startedAtMs } = this.parts;
+    const { id, startedAtMs, onlyReads } = this.parts;
     if (request.kind === 'release') return { kind: 'release', id, step };
     if (request.kind === 'prepare')
       return { kind: 'prepare', id, step, home: request.home, signedParts: request.signedParts };
     const { holdsNoLocks, items, keptCommands } = request;
-    return { kind: 'run', id, step, startedAtMs, holdsNoLocks, items, keptCommands };
+    return { kind: 'run', id, step, startedAtMs, holdsNoLocks, onlyReads, items, keptCommands };
   }
 
   private onReply(draft: Draft, reply: TransactionReply): void {
     const call = draft.queue.shift() as DraftCall;
     draft.isBusy = false;
     draft.idleSinceMs = this.parts.clock.monotonicMs();
+    if (call.request !== KEEP_ALIVE) this.repliedAtMs = draft.idleSinceMs;
     if (reply.status === 'conflict') {
       this.conflicts.push(call);
       // A first step that meets a lock leaves no draft to discard.

@@ -37,6 +37,8 @@ export class Job implements ReplySink {
   endTask: (() => void) | undefined = undefined;
   /** Set if the job has left a shared commit. It starts the next member. */
   onEnded: (() => void) | undefined = undefined;
+  /** Set with that. It lets the commits of other clients start. */
+  onStuck: (() => void) | undefined = undefined;
   /** Set while the shard is asked to keep the reply. */
   ticket: HeldTicket | undefined = undefined;
 

@@ -101,6 +101,15 @@ describe('a read of several partitions', () => {
     expect(client.socket.take()).toBe(array('new', 'new', 'new') + reply);
   });
 
+  it('does not wait for the locks of a repeated read', () => {
+    const { rig, client, other } = settled();
+    other.call(['MSET', ...pairs(rig.keys, 'new')]);
+    rig.intercept(({ kind }) => (kind === 'release' ? 'keep' : 'deliver'));
+    expect(client.call(['MGET', ...rig.keys])).toBe('');
+    rig.cluster.advance(10);
+    expect(other.call(['MGET', ...rig.keys], `SET ${rig.keys[0]} later`)).toBe(array('new', 'new', 'new'));
+  });
+
   it('is repeated in its own database', () => {
     const { rig, client, other } = settled();
     other.call(['MSET', ...pairs(rig.keys, 'new')]);
@@ -245,7 +254,7 @@ describe('the connections of a gateway', () => {
     rig.cluster.client('g2').call(write(rig, 0));
     const clients = Array.from({ length: 20 }, () => rig.cluster.client());
     clients.forEach((client, i) => client.post(write(rig, i)));
-    rig.cluster.advance(300);
+    rig.cluster.advance(600);
     const late = rig.cluster.client();
     late.post(write(rig, 20));
     rig.cluster.advance(10);

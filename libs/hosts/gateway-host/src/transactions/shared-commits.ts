@@ -1,7 +1,7 @@
 /**
  * Lets transactions across partitions share one two-phase commit. A client's consecutive ones form a group while one chunk
- * of its input is executed. At the end of a turn, the groups that are due start together, unless many transactions are
- * running: they then wait for those, and more groups join them. A commit is atomic, so no client sees a later member before an
+ * of its input is executed. At the end of a turn, the groups that are due start together, unless the running commits
+ * have many keys: they then wait for those, and more groups join them. A commit is atomic, so no client sees a later member before an
  * earlier one. If it definitely fails, the members run singly: each takes the way that it would have taken alone, when its
  * client has room for the reply.
  */
@@ -10,16 +10,15 @@ import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { Target } from './job.js';
 import { levelFlagsOf, type Submission } from './submission.js';
 
-/** A group takes no more transactions once it has this many, or their commands have this many bytes. */
+/** A group takes no more transactions once it has this many, or their commands have this many bytes or keys. */
 export const MAX_SHARING = 128;
 const MAX_GROUP_BYTES = 256 * 1_024;
-/** The same for the groups of one commit together. A member's number is one byte. */
+const MAX_GROUP_KEYS = 2_048;
+/** The groups of one commit may have twice as much together, but a member's number is one byte. */
+const GROUPS_PER_COMMIT = 2;
 const MAX_MEMBERS = 255;
-const MAX_COMMIT_BYTES = 2 * MAX_GROUP_BYTES;
-/** A commit starts only while fewer members than this are running. Large commits would mostly meet each other's locks. */
-const MAX_RUNNING_MEMBERS = 8;
-/** No client waits longer than this for the transactions of others, be it before its commit or in it. */
-export const PATIENCE_MS = 200;
+/** A commit starts only while the running ones have fewer keys than this. Large commits would mostly meet each other's locks. */
+const MAX_RUNNING_KEYS = 32;
 
 export interface Sharer {
   readonly submission: Submission;
@@ -32,19 +31,23 @@ export interface SharedCommitsParts<Job> {
   mayStart(session: GatewaySession, count: number): boolean;
   /** Whether the gateway has too many operations in flight. */
   isSaturated(): boolean;
-  /** Runs the jobs in one commit and ends them. If there are several and nothing has changed, it ends none and reports false. */
-  commit(jobs: readonly Job[], onEnd: (hasEnded: boolean) => void): void;
+  /**
+   * Runs the jobs in one commit and ends them. If there are several and nothing has changed, it ends none and reports false.
+   * Calls `onStuck` if the commit waits for a lock or a node for long.
+   */
+  commit(jobs: readonly Job[], onEnd: (hasEnded: boolean) => void, onStuck: () => void): void;
   /** Starts a member of a failed commit. The client's earlier commands have ended. */
-  startSingly(job: Job, onEnded: () => void): void;
+  startSingly(job: Job, onEnded: () => void, onStuck: () => void): void;
   /** Starts a job that shares nothing, once the earlier ones have ended. */
   startAlone(job: Job): void;
-  readonly turn: { readonly nowMs: number; open(): void };
+  readonly turn: { open(): void };
 }
 
 class Group<Job extends Sharer> {
   /** Those that have not started singly. */
   readonly members: Job[] = [];
   bytes = 0;
+  keys = 0;
   hasFailed = false;
   /** The client's next transaction, if it could not join. No further command runs before it. */
   next: Job | undefined = undefined;
@@ -61,11 +64,12 @@ class Group<Job extends Sharer> {
   }
 
   get isFull(): boolean {
-    return this.members.length >= MAX_SHARING || this.bytes >= MAX_GROUP_BYTES;
+    return this.members.length >= MAX_SHARING || this.bytes >= MAX_GROUP_BYTES || this.keys >= MAX_GROUP_KEYS;
   }
 
   add(job: Job): void {
     this.members.push(job);
+    this.keys += job.submission.footprint.keyCount;
     for (const item of job.submission.items) if (item.kind === 'command') this.bytes += item.command.length;
   }
 }
@@ -79,9 +83,8 @@ export class SharedCommits<Job extends Sharer> {
   private readonly waiting = new Set<Group<Job>>();
   /** The groups that wait for a commit. Each client has at most two: one of transactions, and one of repeated reads. */
   private due: Group<Job>[] = [];
-  /** The groups that keep others from starting, and when the last of them started. */
-  private readonly running = new Set<Group<Job>>();
-  private startedAtMs = 0;
+  /** The keys of the commits that are running and not stuck. */
+  private runningKeys = 0;
 
   constructor(private readonly parts: SharedCommitsParts<Job>) {}
 
@@ -136,52 +139,76 @@ export class SharedCommits<Job extends Sharer> {
   /** Continues the groups whose clients' earlier commands have been answered. */
   step(): void {
     if (this.waiting.size > 0) for (const group of this.waiting) this.startIfDue(group);
-  }
-
-  /** Ends the wait for the running groups once it is too long. Call this periodically. */
-  sweep(nowMs: number): void {
-    if (nowMs - this.startedAtMs >= PATIENCE_MS && this.running.size > 0) this.running.clear();
-    if (this.due.length > 0) this.parts.turn.open();
+    if (this.mayStartCommit) this.parts.turn.open();
   }
 
   /** Call this before the turn's frames are sent. */
   startCommits(): void {
-    while (this.due.length > 0 && this.runningMembers < MAX_RUNNING_MEMBERS && !this.parts.isSaturated()) {
-      const groups = this.takeDue();
-      for (const group of groups) this.running.add(group);
-      this.startedAtMs = this.parts.turn.nowMs;
-      const jobs: Job[] = [];
-      for (const { members } of groups) jobs.push(...members);
-      this.parts.commit(jobs, (hasEnded) => {
-        for (const group of groups) {
-          group.hasFailed = !hasEnded;
-          if (hasEnded) this.end(group);
-          else this.continue(group);
-        }
-      });
+    while (this.mayStartCommit) {
+      if (this.due[0].hasFailed) this.startSingly(this.due.shift() as Group<Job>);
+      else this.commit(this.takeDue());
     }
   }
 
-  private get runningMembers(): number {
-    let count = 0;
-    for (const { members } of this.running) count += members.length;
-    return count;
+  private get mayStartCommit(): boolean {
+    return this.due.length > 0 && this.runningKeys < MAX_RUNNING_KEYS && !this.parts.isSaturated();
+  }
+
+  private startSingly(group: Group<Job>): void {
+    const job = group.members.shift() as Job;
+    const release = this.countRunning(job.submission.footprint.keyCount);
+    const onEnded = (): void => {
+      release();
+      this.continue(group);
+    };
+    this.parts.startSingly(job, onEnded, release);
+  }
+
+  private commit(groups: readonly Group<Job>[]): void {
+    const release = this.countRunning(groups.reduce((sum, { keys }) => sum + keys, 0));
+    const jobs: Job[] = [];
+    for (const { members } of groups) jobs.push(...members);
+    const onEnd = (hasEnded: boolean): void => {
+      release();
+      for (const group of groups) {
+        group.hasFailed = !hasEnded;
+        if (hasEnded) this.end(group);
+        else this.continue(group);
+      }
+    };
+    this.parts.commit(jobs, onEnd, release);
+  }
+
+  /** Returns a function that lets other commits start. It may be called again. */
+  private countRunning(keys: number): () => void {
+    let counted = keys;
+    this.runningKeys += keys;
+    return () => {
+      this.runningKeys -= counted;
+      counted = 0;
+      if (this.due.length > 0) this.parts.turn.open();
+    };
   }
 
   /** Removes the first group that is due, and the later ones that can share its commit. */
   private takeDue(): Group<Job>[] {
     const [first, ...others] = this.due;
     const taken = [first];
-    let { bytes } = first;
+    let { bytes, keys } = first;
     let count = first.members.length;
     const isOpen = first.members.every(isAnonymous);
     this.due = others.filter((group) => {
       const { members } = group;
-      const fits = count + members.length <= MAX_MEMBERS && bytes + group.bytes <= MAX_COMMIT_BYTES;
-      if (!isOpen || !fits || !isAlike(members[0], first.members[0]) || !members.every(isAnonymous)) return true;
+      const fits =
+        count + members.length <= MAX_MEMBERS &&
+        bytes + group.bytes <= GROUPS_PER_COMMIT * MAX_GROUP_BYTES &&
+        keys + group.keys <= GROUPS_PER_COMMIT * MAX_GROUP_KEYS;
+      if (!isOpen || !fits || group.hasFailed || !isAlike(members[0], first.members[0]) || !members.every(isAnonymous))
+        return true;
       taken.push(group);
       count += members.length;
       bytes += group.bytes;
+      keys += group.keys;
       return false;
     });
     return taken;
@@ -202,17 +229,14 @@ export class SharedCommits<Job extends Sharer> {
   private startIfDue(group: Group<Job>): void {
     const { session, members, next } = group;
     const count = members.length + (next === undefined ? 0 : 1);
-    if (group.runsBeside ? this.parts.isSaturated() : !this.parts.mayStart(session, count)) return;
+    if (!group.runsBeside && !this.parts.mayStart(session, count)) return;
     if (group.hasFailed && session.replyCapacity === 0) return;
     this.waiting.delete(group);
-    if (group.hasFailed) return this.parts.startSingly(members.shift() as Job, () => this.continue(group));
     this.due.push(group);
     this.parts.turn.open();
   }
 
   private end(group: Group<Job>): void {
-    this.running.delete(group);
-    if (this.due.length > 0) this.parts.turn.open();
     if (group.onRepeated !== undefined) return group.onRepeated();
     this.groups.delete(group.session);
     group.session.overlap?.written.clear();

@@ -82,10 +82,13 @@ export class Submitter {
       turn,
       mayStart: (session, count) => this.mayStart(session, count),
       isSaturated: () => router.isSaturated,
-      commit: (jobs, onEnd) => this.commit(jobs, onEnd),
-      startSingly: (job, onEnded) => {
+      commit: (jobs, onEnd, onStuck) => this.commit(jobs, onEnd, onStuck),
+      startSingly: (job, onEnded, onStuck) => {
         statistics.fallbacks.unshared++;
         job.onEnded = onEnded;
+        job.onStuck = onStuck;
+        // An `execute` takes no locks.
+        if (job.target !== 'across') onStuck();
         this.start(job);
       },
       startAlone: (job) => this.startAlone(job),
@@ -268,7 +271,7 @@ export class Submitter {
   }
 
   /** See `SharedCommitsParts.commit`. */
-  private commit(jobs: readonly Job[], onEnd?: (hasEnded: boolean) => void): void {
+  private commit(jobs: readonly Job[], onEnd?: (hasEnded: boolean) => void, onStuck = jobs[0].onStuck): void {
     const { crossPartition, near, router } = this.parts;
     const [{ submission, tracker, author, route }] = jobs;
     const { kind, origin, footprint, abortsOnError, messages } = submission;
@@ -279,12 +282,16 @@ export class Submitter {
     const trace = jobs.find((job) => job.submission.origin.trace !== undefined)?.submission.origin.trace;
     const awaitsParticipants = router.reads.isActive || near.covers(storeId) || tracker !== undefined;
     const fields = { storeId, levelFlags: levelFlagsOf(origin), trace, tracker, author };
+    const onlyReads = jobs.every((job) => job.isRead && plainItemOf(job.submission) !== undefined);
     const isImpatient = jobs.some(({ session }) => session !== origin.session);
     crossPartition.run(
-      { ...fields, kind, items, messages, members, awaitsParticipants, abortsOnError, isImpatient },
+      { ...fields, kind, items, messages, members, awaitsParticipants, abortsOnError, isImpatient, onlyReads, onStuck },
       (reply) => {
         if (members !== undefined && reply.status !== 'done' && reply.written.length === 0) return onEnd?.(false);
-        if (mustSplit(jobs[0], reply)) return this.split(jobs[0], fields, onEnd);
+        if (mustSplit(jobs[0], reply)) {
+          onStuck?.();
+          return this.split(jobs[0], fields, onEnd);
+        }
         noteWrites(jobs, reply.written);
         near.noteAny(storeId, reply.written);
         if (reply.status === 'done') route?.noteRun(footprint, reply.onlyPartition);

@@ -14,6 +14,10 @@ export interface CrossPartitionRequest extends Omit<TransactionFields, 'flow'> {
   readonly abortsOnError?: boolean;
   /** The members belong to several clients, so the commit ends if it has to wait for long. */
   readonly isImpatient?: boolean;
+  /** Called, possibly several times, if the transaction waits for a lock or a node for long. */
+  readonly onStuck?: (() => void) | undefined;
+  /** See `RunRequest.onlyReads`. */
+  readonly onlyReads?: boolean;
   /** The transactions that share the commit, if there are several. The items of the first have the `change` 1. */
   readonly members?: readonly Pick<CrossPartitionRequest, 'kind' | 'author'>[] | undefined;
 }

@@ -21,7 +21,9 @@ import { errorReply } from './transaction-sender.js';
 const MAX_DELAY_MS = { conflict: 8, failure: 200 } as const;
 const FIRST_DELAY_MS = { conflict: 1, failure: 10 } as const;
 /** The members of a shared commit then run singly, with fewer locks each. */
-const MAX_SHARED_ATTEMPTS = 3;
+const MAX_SHARED_ATTEMPTS = 5;
+/** A transaction is stuck once it has had no reply for the first time, or has run for the second. */
+const STUCK_AFTER_MS = { silence: 500, total: 3_000 } as const;
 const U32_RANGE = 2 ** 32;
 
 export interface TransactionParts extends AttemptParts {
@@ -90,6 +92,9 @@ export class Transaction {
   keepAlive(nowMs: number): void {
     this.noteWait(nowMs);
     this.attempt?.keepAlive(nowMs);
+    const isSilent = this.attempt?.isSilentSince(nowMs - STUCK_AFTER_MS.silence) === true;
+    if (isSilent || nowMs - this.startedMs > STUCK_AFTER_MS.total) this.request.onStuck?.();
+    if (isSilent && this.request.isImpatient === true) this.attempt?.giveUp();
   }
 
   kill(kind: ScriptKind, beforeMs: number): boolean {
@@ -155,6 +160,7 @@ export class Transaction {
     const delayMs = this.delayMs(cause);
     if (this.isExpired(clock.monotonicMs() + delayMs)) return this.reply(timedOut(failure));
     statistics.retries[cause]++;
+    if (cause === 'failure') this.request.onStuck?.();
     this.contended = contended ?? this.contended;
     if (delayMs === 0) this.start();
     else timers.after(delayMs, () => this.start());

@@ -80,9 +80,8 @@ export class KeyLookup {
     // The transaction that has locked the key may have seen it before it expired.
     const isLocked =
       store.journal === undefined && store.transactions.isLocked(buffer, offsets[keyIndex], lengths[keyIndex]);
-    if (!scope.ownership.isServing(partition)) scope.hasMetExpired = true;
-    else if (!isLocked)
-      this.remover.remove(store, partition, ref, 'expired', database, buffer, offsets[keyIndex], lengths[keyIndex]);
+    if (isLocked || !scope.ownership.isServing(partition)) scope.hasMetExpired = true;
+    else this.remover.remove(store, partition, ref, 'expired', database, buffer, offsets[keyIndex], lengths[keyIndex]);
     return ABSENT;
   }
 

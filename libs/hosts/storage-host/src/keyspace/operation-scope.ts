@@ -25,7 +25,7 @@ export class OperationScope {
   partitions: Uint16Array = new Uint16Array(INITIAL_PARTITION_CAPACITY);
   partitionCount = 0;
   /**
-   * Set when a lookup on a replica finds an expired entry, which only the primary may remove. {@link bind} does not
+   * Set when a lookup finds an expired entry and must leave it: on a replica, or under a lock. {@link bind} does not
    * clear it: the caller that needs it does.
    */
   hasMetExpired = false;

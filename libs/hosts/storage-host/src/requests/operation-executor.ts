@@ -412,6 +412,7 @@ export class OperationExecutor implements StorageContext {
     if (store.frameOperations++ === 0) this.nodeStores.enterFrame(store, call.partition);
     this.request = request;
     keyspace.bind(store, request, database, call.partition, this.nowMs);
+    if (asksAge) keyspace.scope.hasMetExpired = false;
     if (call.routeCount > 0) this.addPartitions(call, command);
     if (asksAge && call.buffer[call.commandOffset + call.scannedBytes] === AGE_REQUESTS.only)
       return this.replyAge(call, store);
@@ -436,7 +437,8 @@ export class OperationExecutor implements StorageContext {
 
   private addAge({ database, request }: Call, store: StoreShards): 'done' {
     const { reply } = this;
-    if (reply.buffer[this.bodyAt] !== MINUS) writeAge(reply, this.changeTimes.ageMs(store, database, request));
+    const ageMs = this.keyspace.scope.hasMetExpired ? 0 : this.changeTimes.ageMs(store, database, request);
+    if (reply.buffer[this.bodyAt] !== MINUS) writeAge(reply, ageMs);
     return 'done';
   }
 

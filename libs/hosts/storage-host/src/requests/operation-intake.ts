@@ -297,7 +297,7 @@ export class OperationIntake {
     try {
       do {
         for (let names = this.transactions.takeUnlocked(); names.length > 0; names = this.transactions.takeUnlocked()) {
-          for (const name of names) this.wake(name);
+          this.wake(names);
         }
       } while (this.runner.runHeld());
     } finally {

@@ -30,6 +30,8 @@ export interface Draft {
   /** The partition's epoch. The draft ends with it. */
   readonly epoch: number;
   readonly startedAtMs: number;
+  /** The transaction will change nothing. */
+  readonly onlyReads: boolean;
   /** The node's time at the first step. All steps use it, so no key expires between them. */
   readonly nowMs: number;
   /** The monotonic time of the last step. */

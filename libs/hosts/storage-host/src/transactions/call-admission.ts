@@ -131,13 +131,14 @@ export class CallAdmission {
       store.statistics.refusals++;
       return outOfMemory(store);
     }
+    const isPlainRead = kind === 'alone' && command.flags.includes('readonly');
     const loaded: Uint8Array[] | undefined =
       kind === 'transaction' && usesValues && store.tier !== undefined ? [] : undefined;
     for (let i = 0; i < count; i++) {
       const key = this.keys.at(i);
       if (ownPartition !== undefined && store.partitionOf(buffer, offsets[key], lengths[key]) !== ownPartition)
         continue;
-      const interruption = this.awaitKey(site, database, request, key);
+      const interruption = this.awaitKey(site, database, request, key, isPlainRead);
       if (interruption !== undefined) return interruption;
       loaded?.push(argumentBytes(request, key));
     }
@@ -171,7 +172,13 @@ export class CallAdmission {
     return false;
   }
 
-  private awaitKey(site: CallSite, database: number, request: Request, index: number): Interruption | undefined {
+  private awaitKey(
+    site: CallSite,
+    database: number,
+    request: Request,
+    index: number,
+    isPlainRead = false,
+  ): Interruption | undefined {
     const { store, step } = site;
     const { waiting } = this.parts;
     const { buffer, offsets, lengths } = request;
@@ -183,7 +190,7 @@ export class CallAdmission {
       if (waiting.has(name)) return { kind: 'wait', outcome: 'wait-key', names: [name] };
     }
     if (step === undefined && store.transactions.locks.size === 0) return undefined;
-    return this.lock(site, database, latin1Text(buffer, offsets[index], lengths[index]));
+    return this.lock(site, database, latin1Text(buffer, offsets[index], lengths[index]), isPlainRead);
   }
 
   /**
@@ -238,8 +245,14 @@ export class CallAdmission {
     return undefined;
   }
 
-  private lock({ store, step }: CallSite, database: number, key: string): Interruption | undefined {
+  private lock(
+    { store, step }: CallSite,
+    database: number,
+    key: string,
+    isPlainRead = false,
+  ): Interruption | undefined {
     const holder = store.transactions.locks.get(key);
+    if (isPlainRead && holder?.stage === 'draft' && holder.onlyReads) return undefined;
     if (holder === undefined && step !== undefined && !this.parts.waiting.isEmpty) {
       const interruption = this.yieldToWaiting(store, step, database, key);
       if (interruption !== undefined) return interruption;

@@ -333,13 +333,17 @@ export class TransactionSteps {
     return isApplied ? undefined : drafts.failure;
   }
 
-  private beginDraft({ store, partition, nowMs }: ItemExecution, { id, startedAtMs }: RunRequest<ReceivedItem>): Draft {
+  private beginDraft(
+    { store, partition, nowMs }: ItemExecution,
+    { id, startedAtMs, onlyReads }: RunRequest<ReceivedItem>,
+  ): Draft {
     const draft: Draft = {
       stage: 'draft',
       partition,
       id,
       epoch: this.epochOf(partition),
       startedAtMs,
+      onlyReads: onlyReads === true,
       nowMs,
       usedAtMs: 0,
       steps: 0,
