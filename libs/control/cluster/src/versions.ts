@@ -19,6 +19,8 @@ const FEATURES = {
   draftSizes: 9,
   /** The ages of a read's keys, and the items of plain commands in a `run`. Together they make MSET and MGET atomic. */
   atomicSplits: 9,
+  /** One `release`, `prepare` or `resolve` for several partitions of a node. */
+  jointSteps: 9,
 } as const satisfies Record<string, number>;
 export type Feature = keyof typeof FEATURES;
 

@@ -332,6 +332,7 @@ function wireDataPath(base: Base): DataPath {
     crossPartition,
     scriptLinks,
     turn,
+    timers,
     sendShares: planner.sendShares,
   });
   const transactions: ClientTransactions = new ClientTransactions(router, submitter, budget, base.localTraces);

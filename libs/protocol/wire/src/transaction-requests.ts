@@ -15,6 +15,8 @@
  * | watch | database u8, count u32, keys | Registers the keys and returns a token for each. |
  * | unwatch | items | Ends the registrations of the `watch` items. |
  *
+ * From feature level 9 on, the operation of a `release`, `prepare` or `resolve` may have several partitions. The request then
+ * applies to each in turn, up to the first that fails, whose reply it gets.
  * transaction-items.ts has the format of items.
  * `prepare` and `commit` add the number of drafts with change ids u16, if there are any. If the top bit of their kind is set,
  * they add a count u16 and that number for each change.

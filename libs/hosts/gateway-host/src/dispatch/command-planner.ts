@@ -1,4 +1,4 @@
-import { type CommandTable, holdsFor, parseScanCursor, type StorageCommand } from '#libs/commands';
+import { type CommandTable, hcTx, holdsFor, parseScanCursor, type StorageCommand } from '#libs/commands';
 import { NO_NODE, type RoutingTable } from '#libs/control/cluster';
 import {
   assert,
@@ -136,8 +136,8 @@ export class CommandPlanner {
     reader.openRecord(rejected.record, 0);
     const command = this.table.byId(rejected.commandId);
     assert(command !== undefined && command.route !== 'gateway', 'a rejected operation has a storage command');
-    // The walk continues with single partitions.
-    if (command.route === 'cursor') return answerError(rejected, 'TRY_AGAIN');
+    // A walk or a transaction continues with single partitions.
+    if (command.route === 'cursor' || command === hcTx) return answerError(rejected, 'TRY_AGAIN');
     fieldsOfRecord(reader, this.router.fields);
     this.router.deferred.join(rejected.flow);
     if (command.route === 'all') return this.replanAll(rejected, command, reader);

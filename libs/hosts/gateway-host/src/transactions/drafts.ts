@@ -30,6 +30,8 @@ export interface DraftCall {
   readonly partition: number;
   readonly fields: TransactionFields;
   readonly request: DraftRequest;
+  /** For `release` and `prepare`: all partitions that share the request. Their drafts are idle, and at the same step. */
+  readonly group?: readonly number[];
   /** Called if the status is `done`. A result fails the attempt. */
   readonly onDone?: (reply: TransactionReply) => TransactionReply | undefined;
   /** The request has guessed commands. If a limit refuses it, the attempt continues without it. */
@@ -161,12 +163,15 @@ export class Drafts {
   }
 
   private sendNext(draft: Draft): void {
-    const [{ fields, request }] = draft.queue;
-    const onReply: OnTransactionReply = (reply) => this.onReply(draft, reply);
-    draft.isBusy = true;
-    draft.isPrepared ||= request.kind === 'prepare';
+    const { fields, request, group } = draft.queue[0];
+    const drafts = group?.map((partition) => this.byPartition.get(partition) as Draft) ?? [draft];
+    const onReply: OnTransactionReply = (reply) => this.onReply(drafts, reply);
+    for (const each of drafts) {
+      each.isBusy = true;
+      each.isPrepared ||= request.kind === 'prepare';
+    }
     this.inFlight++;
-    this.parts.sender.send(fields, draft.partition, this.complete(request, draft), onReply);
+    this.parts.sender.send(fields, group ?? draft.partition, this.complete(request, draft), onReply);
   }
 
   private complete(request: DraftRequest, { step }: Draft): StepRequest {
@@ -178,9 +183,14 @@ export class Drafts {
     return { kind: 'run', id, step, startedAtMs, holdsNoLocks, onlyReads, items, keptCommands };
   }
 
-  private onReply(draft: Draft, reply: TransactionReply): void {
+  /** The first of the drafts has the call. */
+  private onReply(drafts: readonly Draft[], reply: TransactionReply): void {
+    const draft = drafts[0];
     const call = draft.queue.shift() as DraftCall;
-    draft.isBusy = false;
+    for (const each of drafts) {
+      each.isBusy = false;
+      each.isEnded ||= call.request.kind === 'release' && reply.status === 'done';
+    }
     draft.idleSinceMs = this.parts.clock.monotonicMs();
     if (call.request !== KEEP_ALIVE) this.repliedAtMs = draft.idleSinceMs;
     if (reply.status === 'conflict') {
@@ -190,13 +200,12 @@ export class Drafts {
     }
     const failure = reply.status === 'done' ? this.onDone(draft, call, reply) : this.onRefused(draft, call, reply);
     if (failure !== undefined) this.fail(failure);
-    else if (this.failure !== undefined) this.discard(draft);
+    else if (this.failure !== undefined) for (const each of drafts) this.discard(each);
     else if (draft.queue.length > 0) this.sendNext(draft);
     this.settleOne();
   }
 
   private onDone(draft: Draft, { request, onDone }: DraftCall, reply: TransactionReply): TransactionReply | undefined {
-    if (request.kind === 'release') draft.isEnded = true;
     if (reply.receipt !== undefined) this.receipts.push(reply.receipt);
     if (request.kind === 'run') {
       draft.step++;

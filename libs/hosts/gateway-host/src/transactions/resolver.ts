@@ -61,12 +61,13 @@ export class Resolver {
     let left = participants.length;
     let isComplete = true;
     if (left === 0) return onResolved(true);
-    for (const partition of participants) {
-      this.persist(attempt, AT_QUORUM, partition, request, (status) => {
-        isComplete &&= status === 'done';
-        if (--left === 0) onResolved(isComplete);
-      });
-    }
+    const onStatus = (status: TransactionReply['status'], partitions: number | readonly number[]): void => {
+      isComplete &&= status === 'done';
+      left -= typeof partitions === 'number' ? 1 : partitions.length;
+      if (left === 0) onResolved(isComplete);
+    };
+    for (const group of this.parts.sender.groupsOf(participants))
+      this.persist(attempt, AT_QUORUM, group, request, onStatus);
   }
 
   /** Call this only after all participants are resolved, because the home answers `aborted` from then on. */
@@ -74,26 +75,30 @@ export class Resolver {
     this.persist({ storeId, id }, AT_ONE, home, { kind: 'forget', id });
   }
 
+  /** A request for several partitions is repeated for each by itself, because their primaries may have changed. */
   private persist(
     { storeId, trace, tracker }: AttemptName,
     levelFlags: number,
-    partition: number,
+    all: number | readonly number[],
     request: StepRequest,
-    onStatus?: (status: TransactionReply['status']) => void,
+    onStatus?: (status: TransactionReply['status'], partitions: number | readonly number[]) => void,
   ): void {
     const { sender, clock, timers, options, turn } = this.parts;
     const deadlineMs = clock.monotonicMs() + options.transactions.lockTimeoutMs;
-    const send = (retries: number): void =>
-      sender.send({ storeId, levelFlags, trace, tracker }, partition, request, (reply) => {
-        if (reply.status !== 'done' && isTransient(reply) && this.count <= MAX_PENDING_REQUESTS) {
-          const delayMs = backoffMs(retries, MIN_DELAY_MS, MAX_DELAY_MS);
-          if (clock.monotonicMs() + delayMs < deadlineMs) return void timers.after(delayMs, () => send(retries + 1));
+    const send = (partitions: number | readonly number[], retries: number): void =>
+      sender.send({ storeId, levelFlags, trace, tracker }, partitions, request, (reply) => {
+        const delayMs = backoffMs(retries, MIN_DELAY_MS, MAX_DELAY_MS);
+        const mayRepeat = clock.monotonicMs() + delayMs < deadlineMs && this.count <= MAX_PENDING_REQUESTS;
+        if (mayRepeat && isTransient(reply)) {
+          const each = [partitions].flat();
+          this.count += each.length - 1;
+          return void timers.after(delayMs, () => each.forEach((partition) => send(partition, retries + 1)));
         }
         this.count--;
-        onStatus?.(reply.status);
+        onStatus?.(reply.status, partitions);
         if (this.count === 0) turn.open();
       });
     this.count++;
-    send(0);
+    send(all, 0);
   }
 }

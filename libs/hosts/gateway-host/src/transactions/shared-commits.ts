@@ -5,6 +5,7 @@
  * earlier one. If it definitely fails, the members run singly: each takes the way that it would have taken alone, when its
  * client has room for the reply.
  */
+import type { Timers } from '#libs/foundation/ports';
 import type { Tracker } from '#libs/protocol/wire';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { Target } from './job.js';
@@ -19,6 +20,11 @@ const GROUPS_PER_COMMIT = 2;
 const MAX_MEMBERS = 255;
 /** A commit starts only while the running ones have fewer keys than this. Large commits would mostly meet each other's locks. */
 const MAX_RUNNING_KEYS = 32;
+
+/** After a commit of this many clients, the next one waits for most of them, for at most this share of that commit's time. */
+const CROWD = 8;
+const LINGER_SHARE = 1 / 4;
+const MAX_LINGER_MS = 10;
 
 export interface Sharer {
   readonly submission: Submission;
@@ -40,7 +46,8 @@ export interface SharedCommitsParts<Job> {
   startSingly(job: Job, onEnded: () => void, onStuck: () => void): void;
   /** Starts a job that shares nothing, once the earlier ones have ended. */
   startAlone(job: Job): void;
-  readonly turn: { open(): void };
+  readonly turn: { readonly nowMs: number; open(): void };
+  readonly timers: Timers;
 }
 
 class Group<Job extends Sharer> {
@@ -85,6 +92,8 @@ export class SharedCommits<Job extends Sharer> {
   private due: Group<Job>[] = [];
   /** The keys of the commits that are running and not stuck. */
   private runningKeys = 0;
+  /** While this is set, a commit starts only once that many groups are due. */
+  private linger: { readonly groups: number } | undefined = undefined;
 
   constructor(private readonly parts: SharedCommitsParts<Job>) {}
 
@@ -145,13 +154,16 @@ export class SharedCommits<Job extends Sharer> {
   /** Call this before the turn's frames are sent. */
   startCommits(): void {
     while (this.mayStartCommit) {
+      this.linger = undefined;
       if (this.due[0].hasFailed) this.startSingly(this.due.shift() as Group<Job>);
       else this.commit(this.takeDue());
     }
   }
 
   private get mayStartCommit(): boolean {
-    return this.due.length > 0 && this.runningKeys < MAX_RUNNING_KEYS && !this.parts.isSaturated();
+    return (
+      this.due.length >= (this.linger?.groups ?? 1) && this.runningKeys < MAX_RUNNING_KEYS && !this.parts.isSaturated()
+    );
   }
 
   private startSingly(group: Group<Job>): void {
@@ -168,8 +180,11 @@ export class SharedCommits<Job extends Sharer> {
     const release = this.countRunning(groups.reduce((sum, { keys }) => sum + keys, 0));
     const jobs: Job[] = [];
     for (const { members } of groups) jobs.push(...members);
+    const startedMs = this.parts.turn.nowMs;
     const onEnd = (hasEnded: boolean): void => {
       release();
+      if (hasEnded && groups.length >= CROWD && jobs.length < MAX_SHARING)
+        this.awaitReturn(groups.length, this.parts.turn.nowMs - startedMs);
       for (const group of groups) {
         group.hasFailed = !hasEnded;
         if (hasEnded) this.end(group);
@@ -177,6 +192,17 @@ export class SharedCommits<Job extends Sharer> {
       }
     };
     this.parts.commit(jobs, onEnd, release);
+  }
+
+  /** Clients that send one request at a time would otherwise alternate between two commits, each in most partitions. */
+  private awaitReturn(clients: number, tookMs: number): void {
+    const { timers, turn } = this.parts;
+    const linger = (this.linger = { groups: this.due.length + Math.ceil((clients * 3) / 4) });
+    timers.after(Math.min(MAX_LINGER_MS, tookMs * LINGER_SHARE), () => {
+      if (this.linger !== linger) return;
+      this.linger = undefined;
+      turn.open();
+    });
   }
 
   /** Returns a function that lets other commits start. It may be called again. */

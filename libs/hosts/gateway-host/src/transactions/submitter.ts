@@ -55,12 +55,12 @@ import { decodeTransactionReply, errorReply, type TransactionFields } from './tr
 
 const NOTHING_DONE: TransactionReply = { status: 'done', hasChanges: false, replies: NO_BYTES, afterCommit: NO_BYTES };
 
-export interface SubmitterParts extends Omit<JobEndingParts, 'pipelines'> {
+export interface SubmitterParts
+  extends Omit<JobEndingParts, 'pipelines'>, Pick<SharedCommitsParts<Job>, 'turn' | 'timers'> {
   readonly near: NearFilters;
   readonly crossPartition: CrossPartition;
   readonly scriptLinks: ScriptLinks;
   readonly sendShares: SendShares;
-  readonly turn: SharedCommitsParts<Job>['turn'];
 }
 
 export class Submitter {
@@ -80,6 +80,7 @@ export class Submitter {
     this.ending = new JobEnding({ ...parts, pipelines: this.pipelines });
     this.shared = new SharedCommits<Job>({
       turn,
+      timers: parts.timers,
       mayStart: (session, count) => this.mayStart(session, count),
       isSaturated: () => router.isSaturated,
       commit: (jobs, onEnd, onStuck) => this.commit(jobs, onEnd, onStuck),

@@ -1,5 +1,6 @@
 /** Sends transaction requests as ordinary operations, so that routing, fencing and deadlines apply to them. */
 import { hcTx } from '#libs/commands';
+import { isUsed } from '#libs/control/cluster';
 import { ByteWriter, DecodeError, errorText, latin1Bytes, NO_BYTES } from '#libs/foundation/kernel';
 import {
   type Introduction,
@@ -11,6 +12,7 @@ import {
   writeTransactionRequest,
 } from '#libs/protocol/wire';
 import { UNKNOWN_OUTCOME } from '../in-flight/reply-tickets.js';
+import { KeyGroups } from '../routing/key-groups.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { ClientFlow } from '../sessions/client-flow.js';
 import type { HeldTicket, ReplySink } from '../sessions/reply-sink.js';
@@ -41,15 +43,37 @@ export function errorReply(text: string): TransactionReply {
 
 export class TransactionSender {
   private readonly writer = new ByteWriter();
+  private readonly groups = new KeyGroups();
 
   constructor(private readonly router: OperationRouter) {}
 
+  /** Divides partitions into those that can share a `release`, `prepare` or `resolve` now, because one node serves them. */
+  groupsOf(partitions: readonly number[]): number[][] {
+    const { router, groups } = this;
+    const { routing } = router;
+    if (routing === undefined || !isUsed('jointSteps', routing.table.featureLevel))
+      return partitions.map((each) => [each]);
+    groups.clear();
+    for (const partition of partitions) {
+      if (router.mustWait(partition, true) || router.linkFor(partition) === undefined)
+        groups.addToPartition(partition, partition);
+      else groups.addToNode(routing.servingOf[partition], partition);
+    }
+    return groups.elements.slice(0, groups.count).map((group) => [...group]);
+  }
+
   /**
-   * Calls back exactly once, possibly before it returns. The request is copied at once. A full router gives BUSY. This
+   * `partitions` is one partition, or a result of {@link groupsOf}. Calls back exactly once, possibly before it returns. The request is copied at once. A full router gives BUSY. This
    * overwrites `router.fields`.
    */
-  send(fields: TransactionFields, partition: number, request: StepRequest, onReply: OnTransactionReply): void {
+  send(
+    fields: TransactionFields,
+    partitions: number | readonly number[],
+    request: StepRequest,
+    onReply: OnTransactionReply,
+  ): void {
     const { router, writer } = this;
+    const partition = typeof partitions === 'number' ? partitions : partitions[0];
     if (router.routing === undefined) return onReply(errorReply(errorText('CLUSTER_DOWN')));
     if (!router.hasCapacity(1)) return onReply(errorReply(errorText('BUSY')));
     const sink =
@@ -70,7 +94,8 @@ export class TransactionSender {
     operation.offset = 0;
     operation.length = writer.length;
     router.deferred.join(fields.flow);
-    router.send(sink, 0, partition, router.clock.monotonicMs());
+    if (typeof partitions === 'number') router.send(sink, 0, partition, router.clock.monotonicMs());
+    else router.sendMulti(sink, 0, partitions, router.clock.monotonicMs());
   }
 
   /**

@@ -8,7 +8,7 @@
  */
 import { CONSISTENCY, consistencyFlags, type TransactionReply } from '#libs/protocol/wire';
 import type { MessageOrder } from '../pubsub/message-order.js';
-import type { Draft, DraftCall, Drafts } from './drafts.js';
+import type { Draft, DraftCall, DraftRequest, Drafts } from './drafts.js';
 import { outcomeOf } from './outcomes.js';
 import type { Phase, Phases } from './phases.js';
 import { AT_QUORUM, type AttemptName, type Decision, type Resolver } from './resolver.js';
@@ -61,10 +61,8 @@ export class TwoPhaseCommit {
     const { drafts, order, messages, beginPhase } = this.parts;
     const others = [...drafts.byPartition.values()].filter((draft) => draft !== this.home);
     if (others.length > 0) beginPhase('prepare');
-    const { durableFields } = this;
-    drafts.send(
-      others.map((draft) => this.voteOf(draft, durableFields)),
-      () => order.follow(messages !== undefined && this.mayCommit() ? drafts.receipts : [], () => this.onVotes()),
+    drafts.send(this.votesOf(others), () =>
+      order.follow(messages !== undefined && this.mayCommit() ? drafts.receipts : [], () => this.onVotes()),
     );
   }
 
@@ -88,11 +86,24 @@ export class TwoPhaseCommit {
     return decision === 'committed' && isResolved;
   }
 
-  private voteOf({ partition, hasChanges }: Draft, durableFields: TransactionFields): DraftCall {
+  /** A `prepare` that reports the messages in flight must be for one partition. */
+  private votesOf(drafts: readonly Draft[]): DraftCall[] {
     const { home, signedParts } = this;
-    if ((!hasChanges && this.parts.messages === undefined) || home === undefined)
-      return { partition, fields: this.parts.fields, request: { kind: 'release' } };
-    return { partition, fields: durableFields, request: { kind: 'prepare', home: home.partition, signedParts } };
+    const { sender, messages } = this.parts;
+    const isPrepared = (draft: Draft): boolean => home !== undefined && (draft.hasChanges || messages !== undefined);
+    const alike = new Map<number, number[]>();
+    for (const draft of drafts) {
+      const key = isPrepared(draft) ? draft.step : -1 - draft.step;
+      if (alike.get(key)?.push(draft.partition) === undefined) alike.set(key, [draft.partition]);
+    }
+    return [...alike].flatMap(([key, partitions]) => {
+      const [fields, request]: [TransactionFields, DraftRequest] =
+        home === undefined || key < 0
+          ? [this.parts.fields, { kind: 'release' }]
+          : [this.durableFields, { kind: 'prepare', home: home.partition, signedParts }];
+      const groups = messages === undefined ? sender.groupsOf(partitions) : partitions.map((each) => [each]);
+      return groups.map((group) => ({ partition: group[0], group, fields, request }));
+    });
   }
 
   private onVotes(): void {

@@ -520,6 +520,7 @@ export class OperationExecutor implements StorageContext {
     site.store = store;
     site.ownership = this.keyspace.scope.ownership;
     site.partition = partition;
+    site.partitions = call.routeCount > 0 && !runsCommands ? call.partitions() : undefined;
     site.nowMs = this.nowMs;
     site.startedMs = startedMs;
     site.gatewayId = budget.gatewayId;

@@ -1,7 +1,7 @@
 /** The entry point of transactions on a storage node: it handles their requests, and reports the locks that have ended. */
 import type { CommandTable } from '#libs/commands';
 import type { EventBatch } from '#libs/data/events';
-import { assertNever } from '#libs/foundation/kernel';
+import { assertNever, DecodeError } from '#libs/foundation/kernel';
 import type { AnnouncedSubscribers } from '#libs/hosts/cluster-member';
 import { ScriptRunner } from '#libs/hosts/script-host';
 import type { ReplyWriter, RequestScanner } from '#libs/protocol/resp';
@@ -88,7 +88,8 @@ export class NodeTransactions {
     if (recalled === false) return withError('TIMEOUT');
     if (recalled !== true) return void reply.bytes(recalled);
     const replyAt = reply.length;
-    const interruption = this.dispatch(call, request);
+    const interruption =
+      call.partitions === undefined ? this.dispatch(call, request) : this.dispatchEach(call, call.partitions, request);
     if (interruption !== undefined) reply.truncate(replyAt);
     else if (reply.length === replyAt) writeTransactionStatus(reply, 'done');
     return interruption;
@@ -115,6 +116,24 @@ export class NodeTransactions {
     this.watches.expire(nowMs);
     this.relay.tick(nowMs, extensionMs);
     this.abandoned.tick(this.parts.keyspace.scope.ownership, nowMs, extensionMs);
+  }
+
+  private dispatchEach(
+    call: TransactionExecution,
+    partitions: readonly number[],
+    request: TransactionRequest<ReceivedItem>,
+  ): Interruption | undefined {
+    const { reply } = this.parts;
+    const replyAt = reply.length;
+    if (request.kind !== 'release' && request.kind !== 'prepare' && request.kind !== 'resolve')
+      throw new DecodeError('this transaction request must have one partition');
+    for (const partition of partitions) {
+      call.partition = partition;
+      reply.length = replyAt;
+      const interruption = this.dispatch(call, request);
+      if (interruption !== undefined) return interruption;
+    }
+    return undefined;
   }
 
   private dispatch(call: TransactionExecution, request: TransactionRequest<ReceivedItem>): Interruption | undefined {

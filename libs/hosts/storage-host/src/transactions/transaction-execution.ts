@@ -9,6 +9,8 @@ export class TransactionExecution implements ItemExecution {
   store!: StoreShards;
   ownership!: PartitionOwnership;
   partition = 0;
+  /** Set if the request is for several partitions. */
+  partitions: readonly number[] | undefined = undefined;
   nowMs = 0;
   startedMs = 0;
   gatewayId = '';
