@@ -172,6 +172,18 @@ describe('a write to several partitions', () => {
     expect([client.call(['DEL', ...rig.keys]), rig.statistics.fallbacks.split]).toEqual([':3\r\n', 1]);
   });
 
+  it('commits whole even if it takes longer than a transaction may run', () => {
+    const transactions = { ...GATEWAY_DEFAULTS.transactions, maxRunMs: 1, lockWaitMs: 50 };
+    const rig = rigWith({ gateway: { transactions } });
+    const client = rig.cluster.client();
+    client.call(['MSET', ...pairs(rig.keys, '1')]);
+    rig.interceptOnce('re:run', 'keep');
+    expect(client.call(['DEL', ...rig.keys])).toBe('');
+    rig.cluster.advance(200);
+    rig.release();
+    expect([client.socket.take(), rig.statistics.fallbacks.split]).toEqual([':3\r\n', 0]);
+  });
+
   it('loads no value from disk to count or delete keys', () => {
     const rig = rigWith({ isKept: true, store: { engine: 'tiered', memoryLimitBytes: 2 ** 20 } });
     const client = rig.cluster.client();

@@ -141,7 +141,8 @@ export class Transaction {
   /** Another try is worthwhile only if the gateway is stopping, or if it spent most of the time in other clients' scripts. */
   private overdue(): TransactionReply | undefined {
     const nowMs = this.parts.clock.monotonicMs();
-    if (nowMs <= this.runUntilMs + this.extraWaitMs) return nowMs > this.stopByMs ? timedOut() : undefined;
+    if (nowMs <= this.runUntilMs + this.extraWaitMs || isPlain(this.request))
+      return nowMs > this.stopByMs ? timedOut() : undefined;
     const luaMs = this.parts.lua.totalMs - this.luaMsAtStart - (this.attempt?.luaMs ?? 0);
     return errorReply(errorText(2 * luaMs > nowMs - this.startedMs ? 'BUSY' : 'TRANSACTION_TOO_LONG'));
   }
@@ -202,6 +203,11 @@ export class Transaction {
 export function timedOut(last?: TransactionReply): TransactionReply {
   const word = last === undefined ? '' : errorWord(last.replies, 0, last.replies.length);
   return errorReply(errorText('TRANSACTION_ABORTED') + (word === '' ? '' : ` (last error: ${word})`));
+}
+
+/** Commands such as DEL have no limit on their run time. Their steps are known at the start, and each has a deadline. */
+function isPlain({ items }: CrossPartitionRequest): boolean {
+  return items.every((item) => item.kind === 'command' && item.isPlain === true);
 }
 
 function isOverload(failure: TransactionReply): boolean {
