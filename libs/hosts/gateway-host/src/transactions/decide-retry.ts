@@ -35,6 +35,8 @@ export function decideRetry(job: Job, reply: TransactionReply): Retry {
 export function mustSplit({ submission }: Job, reply: TransactionReply): boolean {
   const code = plainItemOf(submission) && errorCodeOfReply(reply);
   if (code === 'OUT_OF_MEMORY') return !submission.origin.command.flags.includes('denyoom');
+  // Only a transaction needs the value that a write replaces.
+  if (code === 'VALUE_UNREADABLE') return submission.origin.command.flags.includes('write');
   return code === 'TRANSACTION_TOO_LARGE' || code === 'TRANSACTION_TOO_SLOW';
 }
 

@@ -201,6 +201,32 @@ describe('a write to several partitions', () => {
     // Only the home saves its entries, because its commit can still fail.
     expect(hits() - before).toBeLessThan(150);
   });
+
+  it('replaces and deletes values on disk that cannot be read', () => {
+    const rig = rigWith({ isKept: true, store: { engine: 'tiered', memoryLimitBytes: 2 ** 20 } });
+    const client = rig.cluster.client();
+    const keys = manyKeys(60);
+    for (const key of keys) client.call(['SET', key, 'x'.repeat(50_000)]);
+    rig.cluster.advance(500);
+    for (const { host } of rig.cluster.storage.values()) {
+      const none = () => undefined;
+      const read = (_, done) => done(undefined);
+      Object.assign(host.stores.get(0)!.tier!.disk, { peek: none, readNow: none, readCached: none, read });
+    }
+    const repliesTo = (...commands) => {
+      const replies = client.call(...commands);
+      rig.until(() => client.session.awaitedReplies === 0);
+      return replies + client.socket.take();
+    };
+    const [a, b, c, d] = [0, 1, 2, 3].map((i) => keys.slice(6 * i, 6 * i + 6));
+    expect([a, b, c, d].map((some) => repliesTo(['MGET', ...some]).slice(0, 6))).toEqual(Array(4).fill('-IOERR'));
+    expect([
+      repliesTo(['DEL', ...a]),
+      repliesTo(['DEL', ...b], ['DEL', ...c, ...c]),
+      repliesTo(['MSET', ...pairs(d, 'new')]),
+      repliesTo(['EXISTS', ...a, ...b, ...c], ['MGET', ...d]),
+    ]).toEqual([':6\r\n', ':6\r\n:6\r\n', '+OK\r\n', `:0\r\n${array(...d.map(() => 'new'))}`]);
+  });
 });
 
 describe('a pipeline with a DEL of several partitions', () => {
