@@ -34,7 +34,7 @@ const ROUTE_NOTES: Readonly<Record<CommandRoute, string>> = {
 };
 
 const LEGEND = `Each entry gives the release that introduced the command, where it runs, and its complexity. A *primary* is that of the command's key.
-Several keys may be in any partitions. A command that is *split by key* is atomic across partitions only in a transaction or script.`;
+Several keys may be in any partitions. A command that is *split by key* is atomic across partitions, except at the consistency level ONE.`;
 
 export function renderCommandReference(table: CommandTable): string {
   const rows = table.all().filter((row) => !('container' in row));
