@@ -37,7 +37,9 @@ describe('MEMORY and OBJECT', () => {
     expect(one.ask('object idletime k')).toMatch(/^-ERR idle time not tracked/);
     expect([one.ask('object freq none'), one.ask('object idletime none')]).toEqual([null, null]);
 
-    expect(one.call('store create often policy w-tinylfu', 'select often', 'mset a 1 b 1')).toBe('+OK\r\n'.repeat(3));
+    expect(one.call('store create often policy w-tinylfu', 'select often', 'set a 1', 'set b 1')).toBe(
+      '+OK\r\n'.repeat(4),
+    );
     one.call('get a', 'get a', 'get a');
     expect(['a', 'a', 'b'].map((key) => one.ask(`object freq ${key}`))).toEqual([4, 4, 1]);
 

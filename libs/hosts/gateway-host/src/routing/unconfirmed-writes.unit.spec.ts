@@ -31,10 +31,19 @@ describe.each([
   });
 
   it('so do a split write, a transaction and a script', () => {
+    const { options } = rig.gateways[0]['parts'];
+    const { transactions } = options;
+    Object.assign(options, { transactions: { ...transactions, maxBytes: 16 } });
     expect(replyTo(`MSET ${key} 1 ${other} 1`)).toMatch(UNCONFIRMED);
+    Object.assign(options, { transactions });
     expect(replyTo(...multi(`INCR ${key}`))).toMatch(UNCONFIRMED);
     expect(replyTo(['EVAL', "return redis.call('INCR', KEYS[1])", '1', key])).toMatch(UNCONFIRMED);
     expect(rig.valuesOf(key, other)).toEqual(['3', '1']);
+  });
+
+  it('an atomic write to several partitions fails without a change', () => {
+    expect(replyTo(`MSET {${key}}2 1 {${other}}2 1`)).toMatch(/^-TRYAGAIN /);
+    expect(rig.valuesOf(`{${key}}2`, `{${other}}2`)).toEqual([null, null]);
   });
 
   it('a read gets NOREPLICAS', () => {

@@ -305,7 +305,7 @@ export class Attempt {
     return routing.table.stores.find(({ id }) => id === request.storeId);
   }
 
-  private get needsAllOwners(): boolean {
+  get needsAllOwners(): boolean {
     const level = consistencyOf(this.plan.request.levelFlags);
     if (level !== CONSISTENCY.store) return level === CONSISTENCY.all;
     return this.store?.consistency === 'all';

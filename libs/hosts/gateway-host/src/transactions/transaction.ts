@@ -149,6 +149,9 @@ export class Transaction {
 
   private onFailure(failure: TransactionReply, contended: Contended | undefined): void {
     const { clock, timers, statistics, router } = this.parts;
+    // At ALL, a plain command fails while a replica is down. No failover would help it.
+    const failsFast =
+      this.attempt?.needsAllOwners === true && isPlain(this.request) && errorCodeOfReply(failure) !== 'KEY_MOVING';
     this.attempt = undefined;
     if (!isTransient(failure)) return this.reply(asDefinite(failure));
     const cause = failure.status === 'conflict' ? 'conflict' : 'failure';
@@ -156,7 +159,7 @@ export class Transaction {
       return this.reply(timedOut(failure));
     // The transaction may be the work that took the node down.
     if (cause === 'failure' && router.busyLossAtMs > this.startedMs) return this.reply(timedOut(failure));
-    if (cause === 'failure' && !isOverload(failure))
+    if (cause === 'failure' && !isOverload(failure) && !failsFast)
       this.awaitFailover(clock.monotonicMs(), errorCodeOfReply(failure) === 'KEY_MOVING');
     const delayMs = this.delayMs(cause);
     if (this.isExpired(clock.monotonicMs() + delayMs)) return this.reply(timedOut(failure));

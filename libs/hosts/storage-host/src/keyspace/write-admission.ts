@@ -120,7 +120,8 @@ export class WriteAdmission {
         ? errorText('PARTITION_FULL')
         : store.outOfMemoryText;
       // Under a limit that holds almost nothing, the size of the entry is not the cause.
-      const isTiny = definition.memoryLimitBytes > 0 && definition.memoryLimitBytes < STORE_LIMITS.minMemoryBytes;
+      const isTiny =
+        definition.memoryLimitBytes > 0 && Math.max(definition.memoryLimitBytes, bytes) < STORE_LIMITS.minMemoryBytes;
       reply.error(outcome === 'too large' && !isTiny ? `${errorText(tooLarge)}: ${details}` : full);
     }
     return false;
