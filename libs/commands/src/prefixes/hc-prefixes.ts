@@ -3,7 +3,7 @@
  * Its sample has the size `samples`, or more if it has a larger share of the store's `keys`. `count` limits the large keys
  * that it names. With patterns, only keys that match one of them count.
  */
-import { ALL_DATABASES, flatLatin1Text } from '#libs/foundation/kernel';
+import { ALL_DATABASES, latin1Text } from '#libs/foundation/kernel';
 import { globMatch } from '#libs/protocol/resp';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { argumentBytes, argumentText, type Request } from '../arguments/request.js';
@@ -66,7 +66,7 @@ function execute(context: StorageContext): Outcome {
     const terms = [1, bytes + diskBytes, standsFor, standsFor * bytes, standsFor * diskBytes, Number(isEstimated)];
     for (let i = 0; i < terms.length; i++) (group[FIRST_SUM + i] as number) += terms[i];
     if (Math.max(bytes, diskBytes) < LARGE_VALUE_BYTES) return;
-    large.push([view.database, flatLatin1Text(view.buffer, view.keyOffset, view.keyLength), type, bytes, diskBytes]);
+    large.push([view.database, latin1Text(view.buffer, view.keyOffset, view.keyLength), type, bytes, diskBytes]);
   });
   writeExact(reply, [[...groups.values()], largestKeys(large, count), large.length] satisfies PartitionSample);
   return 'done';
@@ -94,7 +94,7 @@ class RequestedKeys implements KeyFilter {
 }
 
 function segmentOf({ buffer, keyOffset, keyLength }: EntryView, prefixLength: number, separator: string): string {
-  const rest = flatLatin1Text(buffer, keyOffset + prefixLength, Math.min(keyLength - prefixLength, MAX_SEGMENT_BYTES));
+  const rest = latin1Text(buffer, keyOffset + prefixLength, Math.min(keyLength - prefixLength, MAX_SEGMENT_BYTES));
   const at = rest.indexOf(separator);
   return at < 0 ? '' : rest.slice(0, at + separator.length);
 }

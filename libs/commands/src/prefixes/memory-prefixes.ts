@@ -2,14 +2,7 @@
  * MEMORY PREFIXES [PREFIX prefix] [SEPARATOR separator] [DB database] [COUNT count]: the memory of the selected store by
  * key prefix. The gateway asks the primary of each partition for a sample, so each key counts once.
  */
-import {
-  ALL_DATABASES,
-  BOUNDS,
-  CURSOR_PREFIX_SPAN,
-  errorText,
-  flatLatin1Text,
-  type Task,
-} from '#libs/foundation/kernel';
+import { ALL_DATABASES, BOUNDS, CURSOR_PREFIX_SPAN, errorText, latin1Text, type Task } from '#libs/foundation/kernel';
 import { RespError } from '#libs/protocol/resp';
 import { DATABASE_ERRORS, databaseArgument, isDatabaseError } from '../arguments/database-argument.js';
 import { integerArgument } from '../arguments/number-arguments.js';
@@ -95,7 +88,7 @@ function optionsOf(request: Request): Options | string {
     const length = request.lengths[i];
     if (argumentIs(request, i - 1, 'prefix')) {
       if (length > BOUNDS.maxKeyBytes) return 'ERR PREFIX is longer than any key';
-      options.prefix = flatLatin1Text(request.buffer, request.offsets[i], length);
+      options.prefix = latin1Text(request.buffer, request.offsets[i], length);
     } else if (argumentIs(request, i - 1, 'separator')) {
       if (length === 0 || length > MAX_SEGMENT_BYTES) return `ERR SEPARATOR must have 1 to ${MAX_SEGMENT_BYTES} bytes`;
       options.separator = argumentText(request, i);

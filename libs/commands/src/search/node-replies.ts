@@ -1,6 +1,6 @@
 /** The values that storage nodes send to the gateway for a search. They travel as RESP3, which keeps numbers exact. */
 import { type Hits, SEARCH_BOUNDS, SearchError, type Value } from '#libs/data/search';
-import { flatLatin1Text, formatDouble } from '#libs/foundation/kernel';
+import { latin1Text, formatDouble } from '#libs/foundation/kernel';
 import type { ReplyWriter, RespValue } from '#libs/protocol/resp';
 import type { Request } from '../arguments/request.js';
 
@@ -72,7 +72,7 @@ export function writeExact(reply: ReplyWriter, value: Value): void {
 }
 
 export function readExact(value: RespValue): Value {
-  if (value instanceof Uint8Array) return flatLatin1Text(value, 0, value.length);
+  if (value instanceof Uint8Array) return latin1Text(value, 0, value.length);
   if (Array.isArray(value)) return value.map(readExact);
   return typeof value === 'number' ? value : null;
 }
@@ -86,7 +86,7 @@ export function wordsOf(
   for (let i = 1, bytes = 0; i < count; i++) {
     bytes += WORD_BYTES + lengths[i];
     if (bytes > maxBytes) throw new SearchError(`ERR a search command has at most ${maxBytes} bytes`);
-    words.push(flatLatin1Text(buffer, offsets[i], lengths[i]));
+    words.push(latin1Text(buffer, offsets[i], lengths[i]));
   }
   return words;
 }

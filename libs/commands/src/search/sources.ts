@@ -1,6 +1,6 @@
 /** Hashes and JSON documents as an index reads them. */
 import { type DocumentSource, type Schema, SEARCH_BOUNDS, SearchError } from '#libs/data/search';
-import { ByteWriter, flatLatin1Text, latin1Bytes } from '#libs/foundation/kernel';
+import { ByteWriter, latin1Text, latin1Bytes } from '#libs/foundation/kernel';
 import { type Collection, type CollectionType, type Element, HASH_TYPE } from '../context/collections.js';
 import type { JsonNode } from '../json/document/node.js';
 import { TextWriter } from '../json/document/text-writer.js';
@@ -105,5 +105,5 @@ function textOf(
   maxBytes: number = SEARCH_BOUNDS.maxResultBytes,
 ): string {
   if (length > maxBytes) throw new SearchError(`ERR a value is too large for search: it may have ${maxBytes} bytes`);
-  return flatLatin1Text(buffer, offset, length);
+  return latin1Text(buffer, offset, length);
 }

@@ -1,5 +1,5 @@
 /** The values of result rows, and their conversions. */
-import { flatLatin1Text, latin1Bytes } from '#libs/foundation/kernel';
+import { latin1Text, latin1Bytes } from '#libs/foundation/kernel';
 
 export type Value = string | number | null | readonly Value[];
 export type Row = Map<string, Value>;
@@ -48,7 +48,7 @@ export function identityOf(value: Value): string {
 
 /** Copies the strings of a value, because a substring keeps its whole source in memory. */
 export function detached(value: Value): Value {
-  if (typeof value === 'string') return flatLatin1Text(latin1Bytes(value), 0, value.length);
+  if (typeof value === 'string') return latin1Text(latin1Bytes(value), 0, value.length);
   return typeof value === 'number' || value === null ? value : value.map(detached);
 }
 

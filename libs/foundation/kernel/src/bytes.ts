@@ -105,7 +105,7 @@ export function utf8Text(bytes: Uint8Array): string {
 
 /** Decodes one character per byte, which is lossless and correct for ASCII. */
 export function latin1Text(buffer: Uint8Array, offset: number, length: number): string {
-  if (length > LOOP_TEXT_CHARS) return flatLatin1Text(buffer, offset, length);
+  if (length > LOOP_TEXT_CHARS) return longLatin1Text(buffer, offset, length);
   const codes = CODES_BY_LENGTH[Math.max(0, length)];
   for (let i = 0; i < length; i++) codes[i] = buffer[offset + i];
   return Reflect.apply(String.fromCharCode, undefined, codes) as string;
@@ -121,8 +121,7 @@ export function repeatedLatin1Text(buffer: Uint8Array, offset: number, length: n
   return lastRepeated;
 }
 
-/** As {@link latin1Text}, for long text. */
-export function flatLatin1Text(buffer: Uint8Array, offset: number, length: number): string {
+function longLatin1Text(buffer: Uint8Array, offset: number, length: number): string {
   let text = '';
   const end = offset + length;
   for (let at = offset; at < end; at += MAX_CHAR_CODES) {

@@ -24,7 +24,6 @@ export {
   equalsIgnoreCase,
   hexBytes,
   hexText,
-  flatLatin1Text,
   latin1Bytes,
   latin1Text,
   repeatedLatin1Text,

@@ -20,7 +20,6 @@ import {
   copyWords,
   DecodeError,
   equalViews,
-  flatLatin1Text,
   latin1Text,
   NO_BYTES,
   registerView,
@@ -268,7 +267,7 @@ export class ScriptCallDecoder implements ScriptCode {
     const slot = (Math.imul(view.getInt32(at, true), 0x9e3779b1) >>> 16) & (SHA_SLOTS - 1);
     if (!equalViews(view, at, shaView, slot * SHA_CHARS, SHA_CHARS)) {
       copyWords(this.request.buffer, at, this.shaBytes, shaView, slot * SHA_CHARS, SHA_CHARS);
-      shas[slot] = flatLatin1Text(this.request.buffer, at, SHA_CHARS);
+      shas[slot] = latin1Text(this.request.buffer, at, SHA_CHARS);
     }
     return shas[slot];
   }

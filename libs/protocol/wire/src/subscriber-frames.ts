@@ -8,7 +8,7 @@
  *
  * An id is a length u8 and text. Names are Latin-1 text in memory, with one character per byte.
  */
-import { BOUNDS, DecodeError, flatLatin1Text, latin1Bytes } from '#libs/foundation/kernel';
+import { BOUNDS, DecodeError, latin1Text, latin1Bytes } from '#libs/foundation/kernel';
 import { readNodeId, writeNodeId } from './blocking-frames.js';
 import { FRAME_TYPES } from './frame.js';
 import { beginMessage, endMessage, openMessage } from './message-frame.js';
@@ -79,7 +79,7 @@ export function decodeSubscribers(frame: Uint8Array): SubscriberAnnouncement {
     const length = reader.u32();
     if (kind === undefined) throw new DecodeError('unknown kind of subscription');
     if (length > BOUNDS.maxChannelBytes) throw new DecodeError('a subscribed name is too long');
-    counts.push({ kind, count, name: flatLatin1Text(frame, reader.skip(length), length) });
+    counts.push({ kind, count, name: latin1Text(frame, reader.skip(length), length) });
   }
   return announcement;
 }

@@ -2,7 +2,7 @@
  * Parses JSON text (RFC 8259) from bytes into one item without pages. It keeps the order of members and 64-bit integers.
  * A repeated name keeps its first position and takes its last value.
  */
-import { ByteWriter, flatLatin1Text, INT64_MAX, INT64_MIN, latin1Text } from '#libs/foundation/kernel';
+import { ByteWriter, INT64_MAX, INT64_MIN, latin1Text } from '#libs/foundation/kernel';
 import {
   CHAR,
   escapedCodePoint,
@@ -117,7 +117,7 @@ class Parser {
     const body = this.takeBack(start);
     const members = new Map<string, number>();
     for (let at = 0; at < body.length; at = memberEnd(body, at)) {
-      members.set(flatLatin1Text(body, at, itemEnd(body, at) - at), at);
+      members.set(latin1Text(body, at, itemEnd(body, at) - at), at);
     }
     for (const at of members.values()) this.out.bytes(body, at, memberEnd(body, at) - at);
   }

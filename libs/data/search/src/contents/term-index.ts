@@ -1,5 +1,5 @@
 /** The inverted index of a TEXT or TAG field. A document keeps its terms in order, which serves phrases and its removal. */
-import { flatLatin1Text, latin1Bytes } from '#libs/foundation/kernel';
+import { latin1Text, latin1Bytes } from '#libs/foundation/kernel';
 import type { Language } from '../language/stems.js';
 import type { TermList, Usage } from './document.js';
 import { IdTable } from './id-table.js';
@@ -34,7 +34,7 @@ export class TermIndex {
       digits.push(code);
     }
     this.usage.heapBytes += LIST_BYTES + digits.length;
-    return flatLatin1Text(Uint8Array.from(digits), 0, digits.length);
+    return latin1Text(Uint8Array.from(digits), 0, digits.length);
   }
 
   /** Returns the length of the list in terms. */
@@ -83,7 +83,7 @@ export class TermIndex {
 
   private create(documentId: number, part: string): Term {
     // A substring would keep the whole text of its document in memory.
-    const text = flatLatin1Text(latin1Bytes(part), 0, part.length);
+    const text = latin1Text(latin1Bytes(part), 0, part.length);
     const term = this.byId.add((id) => new Term(id, text, documentId));
     const stem = this.stemOf(text);
     this.terms.set(text, term);

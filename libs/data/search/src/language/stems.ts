@@ -1,6 +1,6 @@
 /** The languages of an index or a query, and the stems of their words. */
 import { stem } from 'porter2';
-import { flatLatin1Text, utf8Bytes } from '#libs/foundation/kernel';
+import { latin1Text, utf8Bytes } from '#libs/foundation/kernel';
 import { SEARCH_BOUNDS } from '../bounds.js';
 import { decode } from './text.js';
 
@@ -45,5 +45,5 @@ export function stemOf(term: string, language: Language, stemmers: Stemmers | un
   const word = decode(term);
   if (stemmers === undefined || word.length > maxWordChars || word.includes('\ufffd')) return term;
   const bytes = utf8Bytes(stemmers.stem(language.toLowerCase(), word));
-  return bytes.length === 0 ? term : flatLatin1Text(bytes, 0, bytes.length);
+  return bytes.length === 0 ? term : latin1Text(bytes, 0, bytes.length);
 }

@@ -1,5 +1,5 @@
 /** Splits text into terms, and compares terms. */
-import { flatLatin1Text, latin1Bytes, utf8Bytes, utf8Text } from '#libs/foundation/kernel';
+import { latin1Text, latin1Bytes, utf8Bytes, utf8Text } from '#libs/foundation/kernel';
 
 export const DEFAULT_STOP_WORDS: ReadonlySet<string> = new Set(
   `a an and are as at be but by for if in into is it no not of on or such that the their then there these they this to
@@ -16,7 +16,7 @@ export function changeCase(text: string, method: 'toLowerCase' | 'toUpperCase' =
   const decoded = decode(text);
   if (decoded.includes('\ufffd')) return text.replaceAll(/[a-z]+/gi, (letters) => letters[method]());
   const bytes = utf8Bytes(decoded[method]());
-  return flatLatin1Text(bytes, 0, bytes.length);
+  return latin1Text(bytes, 0, bytes.length);
 }
 
 export function decode(text: string): string {

@@ -1,6 +1,6 @@
 /** Keeps this gateway's search cursors, and forwards requests for other cursors to the gateways that their ids name. */
 import { type CursorOutcome, type CursorRequest, type Cursors, type CursorSource, CursorTable } from '#libs/commands';
-import { crc16, flatLatin1Text, latin1Bytes } from '#libs/foundation/kernel';
+import { crc16, latin1Text, latin1Bytes } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
 import type { GatewayQueries, Query } from '../diagnostics/gateway-queries.js';
 import { numberAt, type Row, textAt } from '../diagnostics/rows.js';
@@ -80,7 +80,7 @@ function* rowsOf(outcome: CursorOutcome): Generator<Row> {
   if (outcome === 'pending') yield [];
   if (typeof outcome === 'string') return;
   for (let at = 0; at < outcome.length; at += PART_BYTES)
-    yield [flatLatin1Text(outcome, at, Math.min(PART_BYTES, outcome.length - at))];
+    yield [latin1Text(outcome, at, Math.min(PART_BYTES, outcome.length - at))];
 }
 
 function outcomeOf(rows: readonly Row[]): CursorOutcome {

@@ -16,7 +16,7 @@ import {
 } from '#libs/data/engine';
 import { isPartialStamp } from '#libs/data/events';
 import { type Document, type DocumentSource, SearchIndex } from '#libs/data/search';
-import { assert, equalBytes, flatLatin1Text, latin1Bytes } from '#libs/foundation/kernel';
+import { assert, equalBytes, latin1Text, latin1Bytes } from '#libs/foundation/kernel';
 import type { Stemmers } from '#libs/foundation/ports';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { NodeMemory } from '../memory/node-memory.js';
@@ -151,7 +151,7 @@ export class LiveIndex {
       backlog.cursor = engine.scan(partition, 0, backlog.cursor, SCAN_ENTRIES, (ref) => {
         engine.read(ref, entry);
         if (entry.type === this.type && this.covers(entry.buffer, entry))
-          this.note(partition, flatLatin1Text(entry.buffer, entry.keyOffset, entry.keyLength));
+          this.note(partition, latin1Text(entry.buffer, entry.keyOffset, entry.keyLength));
       });
       this.closeIfDone(partition, backlog);
     }

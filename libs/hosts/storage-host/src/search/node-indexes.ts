@@ -1,7 +1,7 @@
 /** The search indexes of a node. It follows the cluster table, and updates the indexes in time slices between the turns. */
 import { definitionOf, type NodeSearch, type OpenIndex } from '#libs/commands';
 import { type EntryObserver, SCAN_END } from '#libs/data/engine';
-import { ALL_DATABASES, flatLatin1Text, hexText, latin1Bytes } from '#libs/foundation/kernel';
+import { ALL_DATABASES, latin1Text, hexText, latin1Bytes } from '#libs/foundation/kernel';
 import type { Clock, Stemmers, TimerHandle, Timers } from '#libs/foundation/ports';
 import type { OperationScope } from '../keyspace/operation-scope.js';
 import type { NodeMemory } from '../memory/node-memory.js';
@@ -125,7 +125,7 @@ export class NodeIndexes {
         let key: string | undefined;
         for (const index of indexes) {
           if (!index.covers(buffer, header)) continue;
-          key ??= flatLatin1Text(buffer, header.keyOffset, header.keyLength);
+          key ??= latin1Text(buffer, header.keyOffset, header.keyLength);
           index.onChanged(partition, key, isRemoved ? undefined : header.type);
           this.wake();
         }

@@ -7,7 +7,7 @@
  */
 import { KeyIndexes, type Request, type StorageCommand } from '#libs/commands';
 import type { EventBatch } from '#libs/data/events';
-import { BOUNDS, flatLatin1Text } from '#libs/foundation/kernel';
+import { BOUNDS, latin1Text } from '#libs/foundation/kernel';
 import { decodeTrackingRenewal, type Subjects, type Tracker, type TrackingRenewal } from '#libs/protocol/wire';
 import { PARTITION_STATES, type PartitionOwnership } from '../context/partition-ownership.js';
 import type { StoragePorts } from '../context/storage-ports.js';
@@ -117,7 +117,7 @@ export class KeyTracking implements ChangeListener {
     const subscriber = this.bySubscription.get(tracker.subscription);
     if (subscriber === undefined || !tracker.registersReads) return;
     this.readEvents();
-    const key = flatLatin1Text(buffer, offset, length);
+    const key = latin1Text(buffer, offset, length);
     const reader = subscriber.parts.number * CLIENT_SPAN + tracker.client;
     const at = this.parts.events.length;
     if (at <= this.readTo) this.register(storeId, key, reader);
