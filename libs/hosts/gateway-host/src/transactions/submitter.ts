@@ -20,14 +20,13 @@
  * | order | `submit`, shared-commits.ts | execute at once, or wait |
  * | wait | `startAlone` | execute or commit, once the client's earlier commands have ended |
  * | execute | job-sender.ts | end, or wait again as decide-retry.ts says |
- * | commit | cross-partition.ts | end, or wait again if a shared commit has failed |
+ * | commit | job-committer.ts | end, or wait again if a shared commit has failed |
  * | end | job-ending.ts | |
  */
 import { assertNever, BOUNDS, errorText, NO_BYTES } from '#libs/foundation/kernel';
 import { channelKindOf, requestCallReports, withSources } from '#libs/hosts/script-host';
-import { replyLength, type RequestScanner } from '#libs/protocol/resp';
+import { type RequestScanner } from '#libs/protocol/resp';
 import {
-  type CommandItem,
   isDoneWithRepliesOnly,
   OPERATION_FLAGS,
   TRANSACTION_REPLY_HEADER_BYTES,
@@ -35,14 +34,12 @@ import {
   type TransactionReply,
 } from '#libs/protocol/wire';
 import { UNKNOWN_OUTCOME } from '../in-flight/reply-tickets.js';
-import type { NearFilters } from '../near-filter/near-filters.js';
 import { Footprint, KEY_TOO_LONG } from '../sessions/footprint.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
-import type { ReplySink } from '../sessions/reply-sink.js';
-import { CheckedReads, type SendShares } from './checked-reads.js';
-import type { CrossPartition } from './cross-partition.js';
-import { decideRetry, mustSplit } from './decide-retry.js';
+import { CheckedReads } from './checked-reads.js';
+import { decideRetry } from './decide-retry.js';
 import { Job } from './job.js';
+import { JobCommitter, type JobCommitterParts } from './job-committer.js';
 import { JobEnding, type JobEndingParts } from './job-ending.js';
 import { JobSender } from './job-sender.js';
 import type { ScriptLinks } from './script-links.js';
@@ -50,17 +47,14 @@ import { ScriptPipelines } from './script-pipelines.js';
 import { ScriptRoutes } from './script-routes.js';
 import { SharedCommits, type SharedCommitsParts } from './shared-commits.js';
 import { commandItem, type ScriptOwner, SingleItem, type SubmittedRequest } from './single-item.js';
-import { levelFlagsOf, plainItemOf, type Submission } from './submission.js';
-import { decodeTransactionReply, errorReply, type TransactionFields } from './transaction-sender.js';
+import { plainItemOf, type Submission } from './submission.js';
+import { decodeTransactionReply, errorReply } from './transaction-sender.js';
 
 const NOTHING_DONE: TransactionReply = { status: 'done', hasChanges: false, replies: NO_BYTES, afterCommit: NO_BYTES };
 
 export interface SubmitterParts
-  extends Omit<JobEndingParts, 'pipelines'>, Pick<SharedCommitsParts<Job>, 'turn' | 'timers'> {
-  readonly near: NearFilters;
-  readonly crossPartition: CrossPartition;
+  extends JobCommitterParts, Omit<JobEndingParts, 'pipelines'>, Pick<SharedCommitsParts<Job>, 'turn' | 'timers'> {
   readonly scriptLinks: ScriptLinks;
-  readonly sendShares: SendShares;
 }
 
 export class Submitter {
@@ -70,6 +64,7 @@ export class Submitter {
   private readonly routes = new ScriptRoutes();
   private readonly sender: JobSender;
   private readonly ending: JobEnding;
+  private readonly committer: JobCommitter;
   readonly shared: SharedCommits<Job>;
   readonly checkedReads: CheckedReads;
 
@@ -78,12 +73,13 @@ export class Submitter {
     const statistics = parts.statistics.transactions;
     this.sender = new JobSender(router);
     this.ending = new JobEnding({ ...parts, pipelines: this.pipelines });
+    this.committer = new JobCommitter(parts, this.ending);
     this.shared = new SharedCommits<Job>({
       turn,
       timers: parts.timers,
       mayStart: (session, count) => this.mayStart(session, count),
       isSaturated: () => router.isSaturated,
-      commit: (jobs, onEnd, onStuck) => this.commit(jobs, onEnd, onStuck),
+      commit: (jobs, onEnd, onStuck) => this.committer.commit(jobs, onEnd, onStuck),
       startSingly: (job, onEnded, onStuck) => {
         statistics.fallbacks.unshared++;
         job.onEnded = onEnded;
@@ -263,58 +259,12 @@ export class Submitter {
 
   private run(job: Job): void {
     if (job.isEmpty) return this.ending.finish(job, NOTHING_DONE);
-    if (job.target === 'across') return this.commit([job]);
+    if (job.target === 'across') return this.committer.commit([job]);
     const nowMs = this.parts.clock.monotonicMs();
     if (job.ticket?.isRepeated === true && job.ticket.isExpired(nowMs))
       return this.ending.finish(job, errorReply(UNKNOWN_OUTCOME));
     this.sender.fill(job);
     this.sender.send(job, nowMs);
-  }
-
-  /** See `SharedCommitsParts.commit`. */
-  private commit(jobs: readonly Job[], onEnd?: (hasEnded: boolean) => void, onStuck = jobs[0].onStuck): void {
-    const { crossPartition, near, router } = this.parts;
-    const [{ submission, tracker, author, route }] = jobs;
-    const { kind, origin, footprint, abortsOnError, messages } = submission;
-    const { storeId } = footprint;
-    const members =
-      jobs.length > 1 ? jobs.map((job) => ({ kind: job.submission.kind, author: job.author })) : undefined;
-    const items = members === undefined ? submission.items : jobs.flatMap(numberedItems);
-    const trace = jobs.find((job) => job.submission.origin.trace !== undefined)?.submission.origin.trace;
-    const awaitsParticipants = router.reads.isActive || near.covers(storeId) || tracker !== undefined;
-    const fields = { storeId, levelFlags: levelFlagsOf(origin), trace, tracker, author };
-    const onlyReads = jobs.every((job) => job.isRead && plainItemOf(job.submission) !== undefined);
-    const isImpatient = jobs.some(({ session }) => session !== origin.session);
-    crossPartition.run(
-      { ...fields, kind, items, messages, members, awaitsParticipants, abortsOnError, isImpatient, onlyReads, onStuck },
-      (reply) => {
-        if (members !== undefined && reply.status !== 'done' && reply.written.length === 0) return onEnd?.(false);
-        if (mustSplit(jobs[0], reply)) {
-          onStuck?.();
-          return this.split(jobs[0], fields, onEnd);
-        }
-        noteWrites(jobs, reply.written);
-        near.noteAny(storeId, reply.written);
-        if (reply.status === 'done') route?.noteRun(footprint, reply.onlyPartition);
-        for (const job of jobs) job.target = 'across';
-        repliesOf(jobs, reply).forEach((own, nth) => this.ending.finish(jobs[nth], own));
-        onEnd?.(true);
-      },
-    );
-  }
-
-  /** Runs a plain command that is too large for a transaction as it would run at ONE. Its operations count as its call. */
-  private split(job: Job, fields: TransactionFields, onEnd: ((hasEnded: boolean) => void) | undefined): void {
-    const { session, submission } = job;
-    const onReply: ReplySink['onReply'] = (_position, buffer, offset, length) => {
-      submission.onEnd('committed', buffer, offset, length);
-      job.onEnded?.();
-      onEnd?.(true);
-    };
-    this.parts.statistics.transactions.fallbacks.split++;
-    const flow = session.flow.isDeferring ? undefined : session.flow;
-    const origin = { session, command: submission.origin.command, sink: { onReply }, position: 0 };
-    this.parts.sendShares(origin, plainItemOf(submission) as CommandItem, { ...fields, flow });
   }
 
   /** Only a node reports `done`, so the completions have the time of its frame. */
@@ -387,16 +337,6 @@ export class Submitter {
   }
 }
 
-/** The commit does not tell whose changes a partition has, so each client that may have written waits for all in WAIT. */
-function noteWrites(jobs: readonly Job[], written: readonly number[]): void {
-  let noted: GatewaySession | undefined;
-  for (const { session, isRead } of jobs) {
-    if (session === noted || (isRead && jobs.length > 1)) continue;
-    for (let i = 0; i < written.length; i++) session.noteWrite(written[i]);
-    noted = session;
-  }
-}
-
 function noteSpans(job: Job): void {
   const { route } = job;
   job.releaseTicket();
@@ -414,23 +354,6 @@ function mayLead({ script, route, target }: Job): boolean {
 /** Whether any command may follow the job, because it cannot need other partitions. */
 function mayOverlap(job: Job): boolean {
   return job.target === 'declared' && job.script?.isConfined === true && mayLead(job);
-}
-
-/** Numbers the items of a job that shares a commit. */
-function numberedItems({ submission }: Job, nth: number): TransactionItem[] {
-  return submission.items.map((item) => ({ ...item, change: nth + 1 }));
-}
-
-/** Divides the replies of a shared commit. An error applies to every job. */
-function repliesOf(jobs: readonly Job[], reply: TransactionReply): TransactionReply[] {
-  if (jobs.length === 1 || reply.status !== 'done') return jobs.map(() => reply);
-  const { replies } = reply;
-  let end = 0;
-  return jobs.map(({ submission }) => {
-    const start = end;
-    for (let left = submission.items.length; left > 0; left--) end += replyLength(replies, end, replies.length);
-    return { ...reply, replies: replies.subarray(start, end) };
-  });
 }
 
 function replyError({ sink, position }: SubmittedRequest, text: string): void {
