@@ -272,6 +272,7 @@ export class Attempt {
       fields: { storeId, levelFlags, trace, tracker },
       needsAllOwners: this.needsAllOwners,
       awaitsParticipants,
+      hasSeveralClients: request.hasSeveralClients === true,
       beginPhase,
       onResult: (result) => this.onResult(result),
     }).start();

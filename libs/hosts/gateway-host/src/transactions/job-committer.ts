@@ -41,9 +41,20 @@ export class JobCommitter {
     const awaitsParticipants = router.reads.isActive || near.covers(storeId) || tracker !== undefined;
     const fields = { storeId, levelFlags: levelFlagsOf(origin), trace, tracker, author };
     const onlyReads = jobs.every((job) => job.isRead && plainItemOf(job.submission) !== undefined);
-    const isImpatient = jobs.some(({ session }) => session !== origin.session);
+    const hasSeveralClients = jobs.some(({ session }) => session !== origin.session);
     crossPartition.run(
-      { ...fields, kind, items, messages, members, awaitsParticipants, abortsOnError, isImpatient, onlyReads, onStuck },
+      {
+        ...fields,
+        kind,
+        items,
+        messages,
+        members,
+        awaitsParticipants,
+        abortsOnError,
+        hasSeveralClients,
+        onlyReads,
+        onStuck,
+      },
       (reply) => {
         if (members !== undefined && reply.status !== 'done' && reply.written.length === 0) return onEnd?.(false);
         if (mustSplit(jobs[0], reply)) {

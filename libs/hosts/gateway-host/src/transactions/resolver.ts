@@ -13,6 +13,8 @@ export const AT_ONE = consistencyFlags(CONSISTENCY.one);
 export const AT_QUORUM = consistencyFlags(CONSISTENCY.quorum);
 const MIN_DELAY_MS = 5;
 const MAX_DELAY_MS = 200;
+/** How long a `forget` may wait for the frames of another commit. */
+const FORGET_DELAY_MS = 20;
 /** A failed request is not repeated while this many are pending. */
 const MAX_PENDING_REQUESTS = 16_384;
 
@@ -35,6 +37,7 @@ export type Decision = 'committed' | 'aborted';
 export class Resolver {
   /** The requests that are in flight or wait to be repeated. */
   count = 0;
+  private delayed: (() => void)[] = [];
 
   constructor(private readonly parts: ResolverParts) {}
 
@@ -73,6 +76,23 @@ export class Resolver {
   /** Call this only after all participants are resolved, because the home answers `aborted` from then on. */
   forget({ storeId, id }: AttemptName, home: number): void {
     this.persist({ storeId, id }, AT_ONE, home, { kind: 'forget', id });
+  }
+
+  /** Like {@link forget}, if another commit is likely soon. The request and its record then share the frames of its `prepare`. */
+  forgetSoon(attempt: AttemptName, home: number): void {
+    this.count++;
+    this.delayed.push(() => this.forget(attempt, home));
+    const { delayed } = this;
+    if (delayed.length === 1)
+      this.parts.timers.after(FORGET_DELAY_MS, () => delayed === this.delayed && this.sendDelayed());
+  }
+
+  sendDelayed(): void {
+    const { delayed } = this;
+    if (delayed.length === 0) return;
+    this.delayed = [];
+    this.count -= delayed.length;
+    for (const send of delayed) send();
   }
 
   /** A request for several partitions is repeated for each by itself, because their primaries may have changed. */

@@ -12,8 +12,8 @@ export interface CrossPartitionRequest extends Omit<TransactionFields, 'flow'> {
   readonly awaitsParticipants?: boolean;
   /** An item that replies with an error undoes the transaction. */
   readonly abortsOnError?: boolean;
-  /** The members belong to several clients, so the commit ends if it has to wait for long. */
-  readonly isImpatient?: boolean;
+  /** Such a commit fails if it has to wait for long, because most of its clients need not. */
+  readonly hasSeveralClients?: boolean;
   /** Called, possibly several times, if the transaction waits for a lock or a node for long. */
   readonly onStuck?: (() => void) | undefined;
   /** See `RunRequest.onlyReads`. */

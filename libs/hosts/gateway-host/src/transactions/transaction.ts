@@ -94,7 +94,7 @@ export class Transaction {
     this.attempt?.keepAlive(nowMs);
     const isSilent = this.attempt?.isSilentSince(nowMs - STUCK_AFTER_MS.silence) === true;
     if (isSilent || nowMs - this.startedMs > STUCK_AFTER_MS.total) this.request.onStuck?.();
-    if (isSilent && this.request.isImpatient === true) this.attempt?.giveUp();
+    if (isSilent && this.request.hasSeveralClients === true) this.attempt?.giveUp();
   }
 
   kill(kind: ScriptKind, beforeMs: number): boolean {

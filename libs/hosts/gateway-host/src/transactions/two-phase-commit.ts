@@ -36,6 +36,7 @@ export interface CommitParts {
   /** Whether that level, or the store's default in its place, is ALL. */
   readonly needsAllOwners: boolean;
   readonly awaitsParticipants: boolean;
+  readonly hasSeveralClients: boolean;
   beginPhase(phase: Phase): void;
   onResult(result: CommitResult): void;
 }
@@ -61,6 +62,7 @@ export class TwoPhaseCommit {
     const { drafts, order, messages, beginPhase } = this.parts;
     const others = [...drafts.byPartition.values()].filter((draft) => draft !== this.home);
     if (others.length > 0) beginPhase('prepare');
+    this.parts.resolver.sendDelayed();
     drafts.send(this.votesOf(others), () =>
       order.follow(messages !== undefined && this.mayCommit() ? drafts.receipts : [], () => this.onVotes()),
     );
@@ -163,7 +165,8 @@ export class TwoPhaseCommit {
     const attempt: AttemptName = { storeId: fields.storeId, id, trace: phase.trace, tracker: fields.tracker };
     resolver.resolve(attempt, this.participants, decision, (isResolved) => {
       phase.end(isResolved ? undefined : 'unresolved');
-      if (this.mayForget(decision, isResolved)) resolver.forget(attempt, home);
+      if (this.mayForget(decision, isResolved))
+        resolver[this.parts.hasSeveralClients ? 'forgetSoon' : 'forget'](attempt, home);
       if (awaitsParticipants) onResult(result);
     });
     if (!awaitsParticipants) onResult(result);
