@@ -1,8 +1,8 @@
-import { DATABASE_COUNT, errorText } from '#libs/foundation/kernel';
+import { DEFAULT_DATABASES, errorText } from '#libs/foundation/kernel';
 import { integerArgument } from './number-arguments.js';
 import type { Request } from './request.js';
 
-/** Parses the number of one of the sixteen databases, for SELECT and COPY. */
+/** Parses the number of a database, for SELECT and COPY. */
 
 const NO_INTEGER = -1;
 const NO_INT32 = -2;
@@ -16,12 +16,12 @@ export const DATABASE_ERRORS: Readonly<Record<DatabaseError, string>> = {
   [NO_DATABASE]: 'ERR DB index is out of range',
 };
 
-/** Returns 0..15, or an error code that {@link isDatabaseError} recognizes. */
-export function databaseArgument(request: Request, index: number): number {
+/** Returns a number below `databases`, or an error code that {@link isDatabaseError} recognizes. */
+export function databaseArgument(request: Request, index: number, databases = DEFAULT_DATABASES): number {
   const value = integerArgument(request, index);
   if (value === undefined) return NO_INTEGER;
   if (value !== (value | 0)) return NO_INT32;
-  return value < 0 || value >= DATABASE_COUNT ? NO_DATABASE : value;
+  return value < 0 || value >= databases ? NO_DATABASE : value;
 }
 
 export function isDatabaseError(database: number): database is DatabaseError {

@@ -23,6 +23,8 @@ export type SettingsPlan =
 
 /** The settings behind CONFIG GET and CONFIG SET. Each is known by its path or its Redis name, and values are text. */
 export interface RuntimeSettings {
+  /** The number of databases in every store. */
+  readonly databases: number;
   /** The number of databases that the configuration asks for, if it is more than there are. */
   readonly promisedDatabases?: number | undefined;
   /** Returns all values, ordered by name. */

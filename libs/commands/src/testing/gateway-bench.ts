@@ -313,6 +313,7 @@ export class GatewayBench {
         rebalancePercent: () => this.rebalancePercent,
       },
       settings: {
+        databases: 16,
         all: () => settings,
         has: (name) => settings.has(name),
         plan: (wanted) => {

@@ -344,3 +344,4 @@ export {
   withoutPrefixes,
 } from './stores/gathered-prefixes.js';
 export type { GatheredPrefix } from './table/cluster-table.js';
+export { DATABASES_PATH, databasesOf } from './table/databases.js';

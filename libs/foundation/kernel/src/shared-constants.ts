@@ -3,6 +3,12 @@
 /** The number of databases in the default store (`SELECT 0` to `SELECT 15`). */
 export const DATABASE_COUNT = 16;
 
+/** The number of databases in a store without the setting `databases`. Their numbers fit into four bits. */
+export const DEFAULT_DATABASES = 16;
+
+/** The highest value of that setting. Formats store a database in one byte, in which 253 to 255 have other meanings. */
+export const MAX_DATABASES = 250;
+
 /** Used in place of a database number to mean every database. Event records and change records store it in one byte. */
 export const ALL_DATABASES = 255;
 

@@ -1,5 +1,6 @@
 import {
   alteredStore,
+  databasesOf,
   DEFAULT_STORE_ID,
   DEFAULT_STORE_NAME,
   type ClusterChange,
@@ -60,6 +61,10 @@ export class GatewaySettings implements RuntimeSettings {
       ['replica-read-only', 'no'],
       ['slave-read-only', 'no'],
     ]);
+  }
+
+  get databases(): number {
+    return databasesOf(this.table());
   }
 
   get promisedDatabases(): number | undefined {
