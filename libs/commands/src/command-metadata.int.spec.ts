@@ -34,6 +34,7 @@ const NEWER_OPTIONS = {
   zunionstore: ['count'],
   zscan: ['noscores'],
   scan: ['withtype'],
+  select: ['store'],
   set: ['ifeq-value', 'ifne-value', 'ifdeq-digest', 'ifdne-digest'],
   xadd: ['condition', 'idmp'],
   xtrim: ['condition'],
@@ -96,6 +97,8 @@ describeBesideRedis('metadata compared with redis-server 7.0', () => {
     // Since Redis 7.2, scripts may call blocking commands and WAIT.
     const flags = theirRow[2] as string[];
     if (flags.includes('blocking') || name === 'wait') theirRow[2] = flags.filter((flag) => flag !== 'noscript');
+    // SELECT also takes a store.
+    if (name === 'select') theirRow[1] = -2;
     expect(infoRow(ourRow, isStorage)).toEqual(infoRow(theirRow, isStorage));
   });
 

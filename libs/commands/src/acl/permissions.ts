@@ -1,5 +1,5 @@
 /** Checks requests against the ACL rules of one user. Every path that runs a command for a user calls `denial`. */
-import { isUnrestricted, type UserRules } from '#libs/control/cluster';
+import { confiningStore, isUnrestricted, type UserRules } from '#libs/control/cluster';
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { type Request, requestOfWords } from '../arguments/request.js';
 import type { CommandDirectory } from '../context/gateway-context.js';
@@ -9,14 +9,18 @@ import { type Denial, DENIAL_REASONS } from './denial.js';
 import { SelectorCheck } from './selector-check.js';
 
 export class Permissions {
+  /** The only store that the user may use, if it is confined. To such a user, that store is the whole server. */
+  readonly ownStore: string | undefined;
   private readonly selectors: readonly SelectorCheck[];
 
   private constructor(
     readonly rules: UserRules,
     private readonly table: CommandDirectory,
   ) {
+    this.ownStore = confiningStore(rules);
     const maySelect = (store: string): boolean => this.maySelect(store);
-    this.selectors = [rules.root, ...rules.selectors].map((selector) => new SelectorCheck(selector, table, maySelect));
+    const user = { ownStore: this.ownStore, maySelect };
+    this.selectors = [rules.root, ...rules.selectors].map((selector) => new SelectorCheck(selector, table, user));
   }
 
   /** Returns undefined for rules that allow everything, so that callers skip all checks with one comparison. */

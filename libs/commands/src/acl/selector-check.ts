@@ -30,8 +30,8 @@ export class SelectorCheck {
   constructor(
     private readonly selector: Selector,
     private readonly table: CommandDirectory,
-    /** Whether any selector of the user allows SELECT of a store. */
-    private readonly maySelect: (store: string) => boolean,
+    /** What follows from all selectors of the user: the store that confines it, and whether it may SELECT a store. */
+    private readonly user: { readonly ownStore: string | undefined; maySelect(store: string): boolean },
   ) {
     const { commands, keys, channels, stores } = selector;
     this.commands = new AllowedCommands(commands, table);
@@ -45,7 +45,7 @@ export class SelectorCheck {
     const usesEntries = command.route !== 'gateway' && command.ignoresEntries !== true;
     if (usesEntries && !this.allowsEntries(store, isSelected)) return { reason: 'store', object: store };
     if (command.uses !== undefined) {
-      for (const use of command.uses(request, store)) {
+      for (const use of command.uses(request, store, this.user.ownStore)) {
         const denial = this.denialOfUse(use, request, isSelected ? store : undefined);
         if (denial !== undefined) return denial;
       }
@@ -59,7 +59,7 @@ export class SelectorCheck {
   }
 
   allowsStore(name: string): boolean {
-    if (this.selector.stores === 'all') return true;
+    if (this.selector.stores === 'all') return (this.user.ownStore ?? name) === name;
     const bytes = latin1Bytes(name);
     return this.storeGlobs.some((glob) => globMatch(glob, bytes));
   }
@@ -67,7 +67,7 @@ export class SelectorCheck {
   /** The entries of a named store need a store rule or the right to SELECT it, unless the connection has selected it. */
   allowsEntries(store: string, isSelected: boolean): boolean {
     if (this.selector.stores !== 'all') return this.allowsStore(store);
-    return isSelected || store === DEFAULT_STORE_NAME || this.maySelect(store);
+    return isSelected || store === DEFAULT_STORE_NAME || this.user.maySelect(store);
   }
 
   allowsKey(mode: NeededMode, buffer: Uint8Array, offset: number, length: number): boolean {

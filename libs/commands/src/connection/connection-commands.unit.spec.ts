@@ -29,6 +29,15 @@ describe('SELECT', () => {
     expect([bench.session.store, bench.session.database]).toEqual(['default', 2]);
   });
 
+  it('selects a database of a named store', () => {
+    expect(bench.run('SELECT sessions 3')).toBe('+OK\r\n');
+    expect(bench.run('SELECT default 16')).toBe('-ERR DB index is out of range\r\n');
+    expect(bench.run('SELECT default x')).toMatch(/^-ERR value is not an integer/);
+    expect(bench.run('SELECT nosuch 1')).toMatch(/^-ERR unknown store/);
+    for (const line of ['SELECT 1 2', 'SELECT default 1 2']) expect(bench.run(line)).toMatch(/^-ERR wrong number/);
+    expect(bench.session).toMatchObject({ store: 'sessions', database: 3 });
+  });
+
   it('keeps the current selection after an error', () => {
     expect(bench.run('SELECT 16')).toBe('-ERR DB index is out of range\r\n');
     expect(bench.run('SELECT -1')).toBe('-ERR DB index is out of range\r\n');

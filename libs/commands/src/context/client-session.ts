@@ -59,6 +59,10 @@ export interface ClientSession {
   database: number;
   /** Name of the selected store. */
   readonly store: string;
+  /** The only store that the user may use, if it is confined. */
+  readonly ownStore?: string | undefined;
+  /** Whether the client has selected its store by name. It then keeps that store when it logs in as another user. */
+  hasNamedStore?: boolean;
   user: string;
   authenticated: boolean;
   noEvict: boolean;

@@ -18,8 +18,11 @@ export type Use =
   /** The channels, or channel patterns, in the arguments from 1 to before `end`. */
   | { readonly kind: 'channels' | 'channel-patterns'; readonly end: number };
 
-/** The function must accept a request that lacks arguments, because REST checks a command before it reads the body. */
-export type RequestUses = (request: Request, selectedStore: string) => readonly Use[];
+/**
+ * The function must accept a request that lacks arguments, because REST checks a command before it reads the body.
+ * `ownStore` is set for a confined user.
+ */
+export type RequestUses = (request: Request, selectedStore: string, ownStore?: string) => readonly Use[];
 
 export const READS_ALL_KEYS: Use = { kind: 'keys', pattern: '*', mode: 'R' };
 

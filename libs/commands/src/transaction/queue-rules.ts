@@ -2,11 +2,12 @@
  * The rules for which commands may be queued after MULTI. Gateway commands run after the commit, so the effect of one
  * on the storage commands that follow it must be known in advance. A command for which it cannot be known is refused.
  */
-import { databaseArgument, isDatabaseError } from '../arguments/database-argument.js';
+import { isDatabaseError } from '../arguments/database-argument.js';
 import { integerArgument } from '../arguments/number-arguments.js';
 import type { Request } from '../arguments/request.js';
-import { storeOf } from '../connection/select.js';
+import { databaseOf, hasExtraArguments, storeOf } from '../connection/select.js';
 import type { ClientSession } from '../context/client-session.js';
+import { wrongArityText } from '../table/command-errors.js';
 import { hasKeys } from '../table/command-keys.js';
 import type { CommandRow } from '../table/command-row.js';
 
@@ -52,7 +53,8 @@ export function queueRefusal(command: CommandRow, request: Request, session: Cli
     case 'consistency':
       return request.count > 1 ? ONE_LEVEL : undefined;
     case 'select':
-      return storeOf(request) === session.store ? undefined : ONE_STORE;
+      if (hasExtraArguments(request)) return wrongArityText(command);
+      return storeOf(request, session.ownStore) === session.store ? undefined : ONE_STORE;
     case 'hello':
       return request.count > 2 ? 'ERR HELLO with options is not allowed inside a transaction' : undefined;
     default:
@@ -68,7 +70,7 @@ export function queuedError({ name }: CommandRow): string | undefined {
 /** Applies a queued SELECT or HELLO to the context of the commands that follow it. */
 export function applyQueued({ name }: CommandRow, request: Request, context: QueuedContext): void {
   if (name === 'select') {
-    const database = integerArgument(request, 1) === undefined ? 0 : databaseArgument(request, 1);
+    const database = databaseOf(request);
     if (!isDatabaseError(database)) context.database = database;
   } else if (name === 'hello' && request.count > 1) {
     const version = integerArgument(request, 1);

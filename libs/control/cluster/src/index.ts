@@ -174,6 +174,7 @@ export {
 export {
   ALL_RIGHTS,
   CLEARING_RULES,
+  confiningStore,
   isUnrestricted,
   NO_RIGHTS,
   ruleList,

@@ -385,7 +385,9 @@ export class ScriptRunner implements ScriptHost {
   private select(): Uint8Array {
     const { buffer, offsets, lengths } = this.request;
     const namesStore = parseInt64(buffer, offsets[1], lengths[1]) === undefined;
-    if (namesStore || this.decoder.usesNamedStore) return this.error(ONE_STORE);
+    const leavesStore = this.decoder.usesNamedStore && this.rights?.permissions?.ownStore === undefined;
+    if (namesStore || leavesStore) return this.error(ONE_STORE);
+    if (this.request.count > 2) return this.error(WRONG_ARITY);
     const database = databaseArgument(this.request, 1);
     if (isDatabaseError(database)) return this.error(DATABASE_ERRORS[database]);
     this.database = database;

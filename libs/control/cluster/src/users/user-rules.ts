@@ -66,3 +66,18 @@ export function parseRulesText(text: string): UserRules | undefined {
 export function isUnrestricted(rules: UserRules | undefined): boolean {
   return rules === undefined || allowsEverything(rules.root);
 }
+
+/**
+ * Returns the store to which the rules confine a user: the one that all selectors name, without wildcards. A selector
+ * that allows no command and no key does not count.
+ */
+export function confiningStore(rules: UserRules | undefined): string | undefined {
+  if (rules === undefined) return undefined;
+  const all = [rules.root, ...rules.selectors];
+  const used = all.filter(
+    ({ commands, keys }) => keys === 'all' || keys.length > 0 || commands.some((rule) => rule.startsWith('+')),
+  );
+  const names = new Set((used.length > 0 ? used : all).flatMap(({ stores }) => (stores === 'all' ? ['*'] : stores)));
+  const [name] = names;
+  return names.size === 1 && !/[*?[\\]/.test(name) ? name : undefined;
+}

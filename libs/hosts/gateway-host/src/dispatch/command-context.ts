@@ -193,7 +193,10 @@ export class CommandContext implements GatewayContext<ServiceName> {
       // Checking a request of many keys before each of its steps would take quadratic time.
       if (session.permissions === undefined || (uses.length === 0 && session.permissions === admittedBy))
         return undefined;
-      const row = { ...command, uses: () => [...(command.uses?.(request, session.store) ?? []), ...uses] };
+      const row = {
+        ...command,
+        uses: () => [...(command.uses?.(request, session.store, session.ownStore) ?? []), ...uses],
+      };
       if (!isQuiet) return this.refusalOf(session, row, request, this.parts.clock.wallMs());
       const denial = session.permissions.denial(row, request, session.store);
       return denial && denialError(denial);

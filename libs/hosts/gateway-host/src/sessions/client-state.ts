@@ -96,6 +96,10 @@ export class ClientState {
     this.lastCommandAtMs = connectedAtMs;
   }
 
+  get ownStore(): string | undefined {
+    return this.permissions?.ownStore;
+  }
+
   get isResp3(): boolean {
     return this.protocol === 3;
   }
