@@ -8,7 +8,7 @@
  *
  * The placement is local to a node: events, snapshots and scan cursors do not depend on it.
  */
-import { ALL_DATABASES, DATABASE_COUNT } from '#libs/foundation/kernel';
+import { ALL_DATABASES } from '#libs/foundation/kernel';
 import type { ActivePolicy } from './eviction/active-policy.js';
 import type { EntryFinder } from './index/entry-finder.js';
 import type { EntryTimes } from './records/entry-times.js';
@@ -104,7 +104,7 @@ export class PartitionEntries {
 
   private countIn(shard: number, database: number): number {
     if (database === ALL_DATABASES) return this.state.words[shard + ENTRIES];
-    return this.entries.databaseCounts[(shard / SHARD_WORDS) * DATABASE_COUNT + database];
+    return this.entries.databaseCounts.of(shard / SHARD_WORDS, database);
   }
 
   private chooseShard(partition: number, hash: number, body: Uint8Array, header: EntryHeader): number {
@@ -151,7 +151,7 @@ export class PartitionEntries {
     const { count } = state;
     state.assignGroup(partition);
     if (state.count === count) return true;
-    entries.shardsAdded();
+    entries.databaseCounts.growTo(state.count);
     activePolicy.shardsAdded();
     return true;
   }

@@ -145,6 +145,8 @@ class Pair {
   }
 
   checkContents(): void {
+    const used = new Set([...this.model.values()].map((entry) => entry.database));
+    expect(this.engine.databases()).toEqual([...used].toSorted((a, b) => a - b));
     for (const entry of this.model.values()) {
       this.engine.read(this.find(entry.partition, entry.database, entry.key), this.view);
       const { valueOffset, valueLength, expiresAtMs, version } = this.view;
@@ -161,7 +163,7 @@ class Pair {
       const random = this.engine.randomEntry(partition, Math.imul(this.version, 0x9e3779b1) >>> 0);
       if (expected.length === 0) expect(random).toBe(ABSENT);
       else expect(this.model.has(this.nameAt(partition, random))).toBe(true);
-      for (let database = 0; database < 16; database++) {
+      for (const database of [0, 1, 2, 15, 16, 17, 33, 249]) {
         const inDatabase = expected.filter(([, entry]) => entry.database === database).map(([name]) => name);
         expect(this.engine.count(partition, database)).toBe(inDatabase.length);
         const scanned = new Set<string>();
@@ -197,7 +199,7 @@ function nameOf(partition: number, database: number, key: string): string {
 
 const START_MS = 1_700_000_000_000;
 const partition = fc.nat(PARTITIONS - 1);
-const database = fc.constantFrom(0, 0, 0, 1, 15);
+const database = fc.constantFrom(0, 0, 0, 0, 1, 15, 16, 33, 249);
 const key = fc.oneof(
   { weight: 20, arbitrary: fc.nat(60).map((number) => `k${number}`) },
   { weight: 1, arbitrary: fc.constantFrom('', '__proto__', '\0', '\xff\r\n', 'long'.repeat(100)) },
@@ -239,7 +241,7 @@ const step = fc.oneof(
     arbitrary: fc.record({
       kind: fc.constant('clear' as const),
       partition,
-      database: fc.constantFrom(0, 1, ALL_DATABASES),
+      database: fc.constantFrom(0, 1, 249, ALL_DATABASES),
     }),
   },
 );

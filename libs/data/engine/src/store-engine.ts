@@ -494,6 +494,11 @@ export class StoreEngine {
     return this.count(partition) === 0 ? ABSENT : this.walk.random(partition, randomU32);
   }
 
+  /** Returns the databases that have entries, in ascending order. */
+  databases(): readonly number[] {
+    return this.entries.databaseCounts.used();
+  }
+
   /** Returns the number of entries in a partition, including expired ones, optionally for one database only. */
   count(partition: number, database: number = ALL_DATABASES): number {
     return this.partitions.count(partition, database);

@@ -2,9 +2,10 @@
  * Writes, replaces, removes and counts entries, and keeps the log, index and expiry heap consistent. Short entries are
  * stored in the log. A long entry has a stub there and its own block (stored-record.ts).
  */
-import { assert, BOUNDS, DATABASE_COUNT } from '#libs/foundation/kernel';
+import { assert, BOUNDS } from '#libs/foundation/kernel';
 import { type Arena, UNIT_BYTES } from './memory/arena.js';
 import type { OwnedTrees } from './collections/owned-trees.js';
+import { DatabaseCounts } from './database-counts.js';
 import type { EntryFinder } from './index/entry-finder.js';
 import type { EntryLocator } from './index/entry-locator.js';
 import { type ExpiringHashes, isExpiringHash } from './expiry/expiring-hashes.js';
@@ -63,7 +64,7 @@ export class StoredEntries {
   /** Changes with each write that is not an overwrite in place, and so may move records. */
   placements = 0;
   /** Per shard and database. */
-  databaseCounts: Uint32Array;
+  readonly databaseCounts: DatabaseCounts;
 
   private readonly maxLoggedBytes: number;
   private readonly old = new EntryHeader();
@@ -83,13 +84,7 @@ export class StoredEntries {
     readonly expiringHashes: ExpiringHashes,
   ) {
     this.maxLoggedBytes = Math.min(MAX_LOGGED_BYTES, Math.floor(log.pageBytes / PAGE_SHARE));
-    this.databaseCounts = new Uint32Array(state.count * DATABASE_COUNT);
-  }
-
-  shardsAdded(): void {
-    const counts = new Uint32Array(this.state.count * DATABASE_COUNT);
-    counts.set(this.databaseCounts);
-    this.databaseCounts = counts;
+    this.databaseCounts = new DatabaseCounts(state.count);
   }
 
   /**
@@ -159,7 +154,7 @@ export class StoredEntries {
     if (address < 0) return this.refuse(shard);
     this.count++;
     this.payloadBytes += header.keyLength + header.valueLength;
-    this.databaseCounts[(shard / SHARD_WORDS) * DATABASE_COUNT + header.database]++;
+    this.databaseCounts.add(shard / SHARD_WORDS, header.database, 1);
     if (header.expiresAtMs !== 0) {
       this.expiring++;
       this.expiringPayloadBytes += header.keyLength + header.valueLength;
@@ -503,7 +498,7 @@ export class StoredEntries {
   private countOut(shard: number, header: EntryHeader): void {
     this.count--;
     this.payloadBytes -= header.keyLength + header.valueLength;
-    this.databaseCounts[(shard / SHARD_WORDS) * DATABASE_COUNT + header.database]--;
+    this.databaseCounts.add(shard / SHARD_WORDS, header.database, -1);
     if (header.expiresAtMs === 0) {
       if (header.type !== VALUE_TYPE.STRING) this.persistentCollections--;
       return;

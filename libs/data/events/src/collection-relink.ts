@@ -11,7 +11,7 @@
  * consumers treat the record as a write of one key.
  */
 import type { EntryHeader } from '#libs/data/engine';
-import { ByteWriter, DATABASE_COUNT, DecodeError } from '#libs/foundation/kernel';
+import { ByteWriter, MAX_DATABASES, DecodeError } from '#libs/foundation/kernel';
 import { readU53 } from './event-record.js';
 
 const DATABASE_AT = 8;
@@ -35,6 +35,6 @@ export function encodeRelinkSource({ stamp, database, key }: RelinkSource): Uint
 export function readRelinkSource(buffer: Uint8Array, { valueOffset: at, valueLength }: EntryHeader): RelinkSource {
   if (valueLength < KEY_AT) throw new DecodeError('relink is truncated');
   const database = buffer[at + DATABASE_AT];
-  if (database >= DATABASE_COUNT) throw new DecodeError(`relink from database ${database}`);
+  if (database >= MAX_DATABASES) throw new DecodeError(`relink from database ${database}`);
   return { stamp: readU53(buffer, at), database, key: buffer.subarray(at + KEY_AT, at + valueLength) };
 }

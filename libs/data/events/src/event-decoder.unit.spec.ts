@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { encodeEntryBody, VALUE_TYPE } from '#libs/data/engine';
-import { ALL_DATABASES, DATABASE_COUNT, DecodeError, TRACE_ID_BYTES } from '#libs/foundation/kernel';
+import { ALL_DATABASES, MAX_DATABASES, DecodeError, TRACE_ID_BYTES } from '#libs/foundation/kernel';
 import { writeChangeNote } from './change-note.js';
 import { writeChangeOrigin } from './change-origin.js';
 import { EventDecoder } from './event-decoder.js';
@@ -10,7 +10,7 @@ import { EventBatch, EventReader } from './event-record.js';
 const KNOWN_CODES: number[] = Object.values(EVENT_KINDS);
 const UNKNOWN_CODES = Array.from({ length: 256 }, (_, code) => code).filter((code) => !KNOWN_CODES.includes(code));
 const BYTES = fc.uint8Array({ maxLength: 40 });
-const DATABASE = fc.nat(DATABASE_COUNT - 1);
+const DATABASE = fc.nat(MAX_DATABASES - 1);
 const CONTEXT = { name: 'context' };
 
 /** Decodes the batch with a visitor whose every method is `visit(method name, ...arguments)`. */

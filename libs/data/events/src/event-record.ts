@@ -2,7 +2,7 @@ import { hasExtendedType } from '#libs/data/engine';
 import {
   ByteReader,
   ByteWriter,
-  DATABASE_COUNT,
+  MAX_DATABASES,
   DecodeError,
   hasHeadroom,
   NO_BYTES,
@@ -435,7 +435,7 @@ export function readKeyedBody(reader: EventRecord, into: KeyedBody): void {
   if (reader.bodyLength < headBytes) throw new DecodeError('event body is truncated');
   const { buffer, bodyOffset } = reader;
   into.database = buffer[bodyOffset];
-  if (into.database >= DATABASE_COUNT) throw new DecodeError(`event names a database above ${DATABASE_COUNT - 1}`);
+  if (into.database >= MAX_DATABASES) throw new DecodeError(`event names a database above ${MAX_DATABASES - 1}`);
   into.timeMs = hasTime ? readU53(buffer, bodyOffset + 1) : 0;
   into.keyOffset = bodyOffset + headBytes;
   into.keyLength = reader.bodyLength - headBytes;

@@ -313,7 +313,7 @@ describe('hostile event records', () => {
       (bytes: Uint8Array) => bytes.fill(7, 4, 5),
     ],
     ['sequence exceeds 53 bits', (bytes: Uint8Array) => bytes.fill(0xff, 12, 20)],
-    ['names a database above 15', (bytes: Uint8Array) => bytes.fill(16, 24, 25)],
+    ['names a database above 249', (bytes: Uint8Array) => bytes.fill(250, 24, 25)],
     ['time exceeds 53 bits', (bytes: Uint8Array) => bytes.fill(0xff, 25, 33)],
   ])('are refused: %s', (reason, spoil) => {
     expect(() => readAll(spoil(sample()))).toThrow(reason);

@@ -13,7 +13,7 @@
  * Without it, a record that lacks a change id may still be a part of a transaction.
  * Flag 32 marks an incidental change, such as the time of a consumer's poll. An undo ignores it, so it has no change id.
  */
-import { ByteReader, ByteWriter, DATABASE_COUNT, DecodeError } from '#libs/foundation/kernel';
+import { ByteReader, ByteWriter, MAX_DATABASES, DecodeError } from '#libs/foundation/kernel';
 import { AUTHOR_ID_BYTES, SERVER_AUTHORS } from './author.js';
 
 export const SIGNATURE_BYTES = 9;
@@ -106,7 +106,7 @@ export function encodePair(source: DatabaseKey, target: DatabaseKey): Uint8Array
 }
 
 export function isPair(bytes: Uint8Array): boolean {
-  return bytes[0] < DATABASE_COUNT && bytes[1] < DATABASE_COUNT && 6 + u32At(bytes, 2) <= bytes.length;
+  return bytes[0] < MAX_DATABASES && bytes[1] < MAX_DATABASES && 6 + u32At(bytes, 2) <= bytes.length;
 }
 
 /** The result holds views of `bytes`. Throws DecodeError. */

@@ -2,13 +2,14 @@
  * Counts the hashes in which a field has an expiry, by partition and database. The counts follow the bytes of the stored
  * values, so code that changes a value in place must count its entry out before the change and in again afterwards.
  */
-import { ALL_DATABASES, DATABASE_COUNT } from '#libs/foundation/kernel';
+import { ALL_DATABASES } from '#libs/foundation/kernel';
 import { hasFieldExpiry } from '../collections/hash.js';
+import { DatabaseCounts } from '../database-counts.js';
 import { type EntryHeader, VALUE_TYPE } from '../records/record.js';
 
 export class ExpiringHashes {
   /** Created on first use, because most stores have no such hash. */
-  private counts: Int32Array | undefined = undefined;
+  private counts: DatabaseCounts | undefined = undefined;
 
   constructor(private readonly partitionCount: number) {}
 
@@ -22,16 +23,15 @@ export class ExpiringHashes {
   }
 
   add(partition: number, database: number, change: number): void {
-    this.counts ??= new Int32Array(this.partitionCount * DATABASE_COUNT);
-    this.counts[partition * DATABASE_COUNT + database] += change;
+    this.counts ??= new DatabaseCounts(this.partitionCount);
+    this.counts.add(partition, database, change);
   }
 
   count(partition: number, database: number = ALL_DATABASES): number {
     const { counts } = this;
     if (counts === undefined) return 0;
-    const first = partition * DATABASE_COUNT;
-    if (database !== ALL_DATABASES) return counts[first + database];
-    return counts.subarray(first, first + DATABASE_COUNT).reduce((sum, count) => sum + count, 0);
+    if (database !== ALL_DATABASES) return counts.of(partition, database);
+    return counts.used().reduce((sum, each) => sum + counts.of(partition, each), 0);
   }
 }
 

@@ -3,11 +3,11 @@ import { assert, equalBytes, equalViews, inputView } from '#libs/foundation/kern
 import type { EntryLocator } from './entry-locator.js';
 import type { EntryView } from '../records/entry-view.js';
 import {
-  DATABASE_BITS,
-  DATABASE_FLAG,
+  databaseBytes,
   EXPIRY_FLAG,
   expiryBytes,
   parseEntryBody,
+  readDatabase,
   readExpiry,
   readVarint,
   varintLength,
@@ -133,9 +133,8 @@ export class EntryFinder {
     }
     if (storedKeyLength !== keyLength) return false;
     while (bytes[offset++] >= 0x80);
-    const storedDatabase = (flags & DATABASE_FLAG) === 0 ? 0 : bytes[offset++] & DATABASE_BITS;
-    if (storedDatabase !== database) return false;
-    offset += expiryBytes(flags);
+    if (readDatabase(flags, bytes, offset) !== database) return false;
+    offset += databaseBytes(flags, bytes, offset) + expiryBytes(flags);
     const keyView = inputView(keyBuffer);
     if (keyView !== undefined && bytes === log.bytes)
       return equalViews(log.view, offset, keyView, keyOffset, keyLength);

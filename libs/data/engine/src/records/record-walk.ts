@@ -7,10 +7,10 @@ import { isLargeHead, ROOT_BYTES } from '../collections/collection-value.js';
 import type { EntryLocator } from '../index/entry-locator.js';
 import { type Arena, UNIT_BYTES } from '../memory/arena.js';
 import type { EntryRef } from './entry-ref.js';
-import { DATABASE_BITS, DATABASE_FLAG, expiryBytes, readVarint, TYPE_BITS } from './record.js';
+import { databaseBytes, databaseOffset, expiryBytes, readDatabase, readVarint, TYPE_BITS } from './record.js';
 import type { RecordLog } from './record-log.js';
 import { ENTRIES, LOG_LIVE, type ShardState } from './shard-state.js';
-import { expiryOffset, isHole, isOutside, storedLength, VERSION_BYTES } from './stored-record.js';
+import { isHole, isOutside, storedLength, VERSION_BYTES } from './stored-record.js';
 
 const CACHE_LINE_BYTES = 64;
 /** The pages of a shard whose records are on average longer than this are not worth loading whole. */
@@ -72,11 +72,11 @@ export class RecordWalk {
       bytes = locator.buffer;
       at = locator.bodyOffset;
     }
-    const afterDatabase = expiryOffset(bytes, at);
+    const field = databaseOffset(bytes, at);
     this.buffer = bytes;
-    this.keyOffset = afterDatabase + expiryBytes(bytes[at]);
-    this.keyLength = readVarint(bytes, at + 1, afterDatabase);
-    this.database = (bytes[at] & DATABASE_FLAG) === 0 ? 0 : bytes[afterDatabase - 1] & DATABASE_BITS;
+    this.keyOffset = field + databaseBytes(bytes[at], bytes, field) + expiryBytes(bytes[at]);
+    this.keyLength = readVarint(bytes, at + 1, field);
+    this.database = readDatabase(bytes[at], bytes, field);
   }
 
   private nextInPage(): boolean {

@@ -7,7 +7,7 @@
  * | flags       | u8            | always                 |
  * | keyLength   | varint        | always                 |
  * | valueLength | varint        | always                 |
- * | database    | u8            | if flag bit 4 is set   |
+ * | database    | 1 or 3 bytes  | if flag bit 4 is set   |
  * | expiry      | u40 or u48 LE | if flag bit 0 is set   |
  * | key         | bytes         | always                 |
  * | value       | bytes         | always                 |
@@ -21,7 +21,12 @@
  * | 6-7       | Reserved for the local eviction policy. Not part of the entry's contents; readers ignore them.    |
  *
  * The three type bits have no free value, because stored-record.ts uses 6 and 7. An *extended type* has the type bits and
- * the layout of a stream, and always a database byte, whose high four bits hold the type's number from 1 to 15.
+ * the layout of a stream, and always a database field, which holds the type's number from 1 to 15.
+ *
+ * | database field            | used for        | contents                                                              |
+ * | ------------------------- | --------------- | --------------------------------------------------------------------- |
+ * | u8, not 0                 | databases 0-15  | The database in the low four bits, the type's number in the high four. |
+ * | 0, database, attributes   | higher ones     | The low four bits of the attributes hold the type's number. The others are 0. |
  *
  * Varints are LEB128 in their shortest form. Apart from the policy bits, an entry therefore has exactly one encoding,
  * which lets owners compare digests. The lengths precede the optional fields, so that a key comparison learns the key's
@@ -29,11 +34,11 @@
  */
 import {
   BOUNDS,
-  DATABASE_COUNT,
   DecodeError,
   assert,
   type ByteWriter,
   copyWords,
+  MAX_DATABASES,
   MAX_EXPIRES_AT_MS,
 } from '#libs/foundation/kernel';
 
@@ -46,9 +51,14 @@ export type ValueType = BasicType | ExtendedType;
 
 const LAYOUT_MASK = 7;
 const EXTENSION_SHIFT = 3;
-/** The bits of the database byte that hold the database. The others hold the number of an extended type. */
-export const DATABASE_BITS = 0x0f;
+/** The bits of the short database field that hold the database. */
+const DATABASE_BITS = 0x0f;
 const DATABASE_WIDTH = 4;
+/** The first byte of the long database field. */
+const ESCAPE = 0;
+const LONG_FIELD_BYTES = 3;
+/** The bits of the attributes that hold the number of an extended type. */
+const EXTENSION_BITS = 0x0f;
 
 /** Returns the basic type in whose form values of this type are stored. */
 export function layoutOf(type: number): BasicType {
@@ -63,10 +73,37 @@ export function isExtendedType(type: number): type is ExtendedType {
 export function hasExtendedType(body: Uint8Array, offset: number): boolean {
   if ((body[offset] & (TYPE_BITS | DATABASE_FLAG)) !== ((VALUE_TYPE.STREAM << TYPE_SHIFT) | DATABASE_FLAG))
     return false;
+  return attributesAt(body, databaseOffset(body, offset)) !== 0;
+}
+
+/** Returns the offset after the two lengths of the body at `offset`, where its database field is if it has one. */
+export function databaseOffset(body: Uint8Array, offset: number): number {
   let at = offset + 1;
   while (body[at++] >= 0x80);
   while (body[at++] >= 0x80);
-  return body[at] > DATABASE_BITS;
+  return at;
+}
+
+/** Returns the length of the database field at `at`, in a body with these flags. */
+export function databaseBytes(flags: number, body: Uint8Array, at: number): number {
+  if ((flags & DATABASE_FLAG) === 0) return 0;
+  return body[at] === ESCAPE ? LONG_FIELD_BYTES : 1;
+}
+
+export function readDatabase(flags: number, body: Uint8Array, at: number): number {
+  if ((flags & DATABASE_FLAG) === 0) return 0;
+  return body[at] === ESCAPE ? body[at + 1] : body[at] & DATABASE_BITS;
+}
+
+/** The body must have a database field. */
+function attributesAt(body: Uint8Array, at: number): number {
+  return body[at] === ESCAPE ? body[at + 2] : body[at] >>> DATABASE_WIDTH;
+}
+
+/** Returns the length of the shortest database field that can hold both values, which is the only valid one. */
+function neededDatabaseBytes(database: number, attributes: number): number {
+  if (database > DATABASE_BITS) return LONG_FIELD_BYTES;
+  return (database | attributes) === 0 ? 0 : 1;
 }
 
 export const EXPIRY_FLAG = 0x01;
@@ -82,8 +119,6 @@ const EXPIRY_BYTES = 5;
 export const EXPIRY_BASE_MS = 1_600_000_000_000;
 const EXPIRY_SPAN_MS = 2 ** 40;
 const TWO_POW_32 = 0x100000000;
-
-assert(DATABASE_COUNT === DATABASE_BITS + 1, 'the database bits hold exactly the valid databases');
 
 /** The parsed header of a body. One object is reused for many bodies. Offsets are absolute in the parsed buffer. */
 export class EntryHeader {
@@ -113,12 +148,8 @@ export function entryBodyLength(
   expiresAtMs: number,
   type: number = VALUE_TYPE.STRING,
 ): number {
-  const optional = (databaseByte(database, type) === 0 ? 0 : 1) + expiryBytes(expiryFlags(expiresAtMs));
+  const optional = neededDatabaseBytes(database, type >>> EXTENSION_SHIFT) + expiryBytes(expiryFlags(expiresAtMs));
   return 1 + varintLength(keyLength) + varintLength(valueLength) + optional + keyLength + valueLength;
-}
-
-function databaseByte(database: number, type: number): number {
-  return database | ((type >>> EXTENSION_SHIFT) << DATABASE_WIDTH);
 }
 
 /** Appends a body to `writer` and returns its length. An `expiresAtMs` of 0 means no expiry. */
@@ -152,7 +183,7 @@ export function beginEntryBody(
   keyLength: number,
   valueLength: number,
 ): void {
-  assert(database >= 0 && database < DATABASE_COUNT, 'database number out of range');
+  assert(database >= 0 && database < MAX_DATABASES, 'database number out of range');
   assert(expiresAtMs >= 0 && expiresAtMs <= MAX_EXPIRES_AT_MS, 'expiry out of range');
   assert(keyLength <= BOUNDS.maxKeyBytes, 'key too long');
   assert(valueLength <= BOUNDS.maxConfigurableValueBytes, 'value too long');
@@ -175,12 +206,18 @@ export function writeEntryHead(
 ): number {
   let at = offset;
   const flags = expiryFlags(expiresAtMs);
-  const optional = databaseByte(database, type);
-  target[at++] = flags | (layoutOf(type) << TYPE_SHIFT) | (optional === 0 ? 0 : DATABASE_FLAG);
+  const attributes = type >>> EXTENSION_SHIFT;
+  const fieldBytes = neededDatabaseBytes(database, attributes);
+  target[at++] = flags | (layoutOf(type) << TYPE_SHIFT) | (fieldBytes === 0 ? 0 : DATABASE_FLAG);
   at = writeVarint(target, at, keyLength);
   at = writeVarint(target, at, valueLength);
-  if (optional !== 0) target[at++] = optional;
-  return writeExpiry(target, at, flags, expiresAtMs);
+  if (fieldBytes === 1) target[at] = database | (attributes << DATABASE_WIDTH);
+  else if (fieldBytes !== 0) {
+    target[at] = ESCAPE;
+    target[at + 1] = database;
+    target[at + 2] = attributes;
+  }
+  return writeExpiry(target, at + fieldBytes, flags, expiresAtMs);
 }
 
 /**
@@ -204,18 +241,21 @@ export function parseEntryBody(buffer: Uint8Array, offset: number, available: nu
   at += varintLength(valueLength);
   if (keyLength > BOUNDS.maxKeyBytes) throw new DecodeError('key too long');
   if (valueLength > BOUNDS.maxConfigurableValueBytes) throw new DecodeError('value too long');
-  const hasDatabase = (flags & DATABASE_FLAG) !== 0;
-  const expiryOffset = hasDatabase ? at + 1 : at;
+  const fieldBytes = databaseBytes(flags, buffer, at);
+  const expiryOffset = at + fieldBytes;
   const keyOffset = expiryOffset + expiryBytes(flags);
   if (keyOffset + keyLength + valueLength > end) throw new DecodeError('truncated entry');
-  const optional = hasDatabase ? buffer[at] : 0;
-  const extension = optional >>> DATABASE_WIDTH;
-  if (hasDatabase && (optional === 0 || (extension !== 0 && type !== VALUE_TYPE.STREAM)))
-    throw new DecodeError('bad database');
-  into.database = optional & DATABASE_BITS;
+  const database = readDatabase(flags, buffer, at);
+  const attributes = fieldBytes === 0 ? 0 : attributesAt(buffer, at);
+  if (fieldBytes !== 0) {
+    if (database >= MAX_DATABASES || fieldBytes !== neededDatabaseBytes(database, attributes))
+      throw new DecodeError('bad database');
+    if (attributes > (type === VALUE_TYPE.STREAM ? EXTENSION_BITS : 0)) throw new DecodeError('bad attributes');
+  }
+  into.database = database;
   into.expiresAtMs = readExpiry(buffer, expiryOffset, flags);
   if (expiryFlags(into.expiresAtMs) !== (flags & (EXPIRY_FLAG | WIDE_FLAG))) throw new DecodeError('bad expiry');
-  into.type = type | (extension << EXTENSION_SHIFT);
+  into.type = type | (attributes << EXTENSION_SHIFT);
   into.keyOffset = keyOffset;
   into.keyLength = keyLength;
   into.valueOffset = keyOffset + keyLength;

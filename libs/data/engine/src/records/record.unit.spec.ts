@@ -25,10 +25,14 @@ describe('EntrySet body', () => {
     expect(encodeEntryBody(writer, 3, 0, 0, key, 0, 1, value, 0, 2)).toBe(7);
     expect(encodeEntryBody(writer, 0, 0, 1_600_000_000_000 + 0x0102030405, key, 0, 1, value, 0, 1)).toBe(10);
     expect(encodeEntryBody(writer, 15, 4, 0x0102030405, key, 0, 1, value, 1, 1)).toBe(12);
+    expect(encodeEntryBody(writer, 16, 0, 0, key, 0, 1, value, 0, 1)).toBe(8);
+    expect(encodeEntryBody(writer, 249, 21 as 0, 0, key, 0, 1, value, 0, 1)).toBe(8);
     expect([...writer.written()]).toEqual([
       ...[0x10, 1, 2, 3, 0x6b, 1, 2],
       ...[0x01, 1, 1, 0x05, 0x04, 0x03, 0x02, 0x01, 0x6b, 1],
       ...[0x39, 1, 1, 15, 0x05, 0x04, 0x03, 0x02, 0x01, 0x00, 0x6b, 2],
+      ...[0x10, 1, 1, 0, 16, 0, 0x6b, 1],
+      ...[0x1a, 1, 1, 0, 249, 2, 0x6b, 1],
     ]);
   });
 
@@ -42,7 +46,7 @@ describe('EntrySet body', () => {
     const bytes = fc.uint8Array({ maxLength: 300 });
     fc.assert(
       fc.property(
-        fc.nat(15),
+        fc.oneof(fc.nat(17), fc.nat(249)),
         fc.constantFrom(0, 1, 2, 3, 4, 5, 13, 21, 125) as fc.Arbitrary<0>,
         expiry,
         bytes,
@@ -97,8 +101,13 @@ describe('EntrySet body', () => {
   it.each([
     ['an unknown type', [0x0c, 0, 0]],
     ['a wide expiry of none', [0x20, 0, 0]],
-    ['database 0 where none is expected', [0x10, 0, 0, 0]],
-    ['a database beyond the last', [0x10, 0, 0, 16]],
+    ['database 0 where none is expected', [0x10, 0, 0, 0, 0, 0]],
+    ['a long database field that is cut short', [0x10, 0, 0, 0, 16]],
+    ['a long database field where the short one will do', [0x1a, 0, 0, 0, 15, 1]],
+    ['a database beyond the last', [0x10, 0, 0, 0, 250, 0]],
+    ['an extended type without the layout of a stream', [0x10, 0, 0, 16]],
+    ['the same in a long database field', [0x10, 0, 0, 0, 16, 1]],
+    ['unknown attributes', [0x1a, 0, 0, 0, 16, 0x10]],
     ['a missing database', [0x10, 0, 0]],
     ['a length that is not in its shortest form', [0, 0x80, 0, 0]],
     ['a length of more than 32 bits', [0, 0xff, 0xff, 0xff, 0xff, 0x1f, 0]],
@@ -116,7 +125,7 @@ describe('EntrySet body', () => {
   it('refuses to write what it could not read back', () => {
     const writer = new ByteWriter();
     const tooLong = new Uint8Array(BOUNDS.maxKeyBytes + 1);
-    expect(() => encodeEntryBody(writer, 16, 0, 0, NO_BYTES, 0, 0, NO_BYTES, 0, 0)).toThrow('database');
+    expect(() => encodeEntryBody(writer, 250, 0, 0, NO_BYTES, 0, 0, NO_BYTES, 0, 0)).toThrow('database');
     expect(() => encodeEntryBody(writer, 0, 0, 2 ** 48, NO_BYTES, 0, 0, NO_BYTES, 0, 0)).toThrow('expiry');
     expect(() => encodeEntryBody(writer, 0, 0, 0, tooLong, 0, tooLong.length, NO_BYTES, 0, 0)).toThrow('key');
     expect(() => encodeEntryBody(writer, 0, 0, 0, NO_BYTES, 0, 0, NO_BYTES, 0, 2 ** 30)).toThrow('value');

@@ -11,6 +11,8 @@ import { copyByViews, copyBytes, registeredView } from '#libs/foundation/kernel'
 import { UNIT_BYTES } from '../memory/arena.js';
 import {
   DATABASE_FLAG,
+  databaseBytes,
+  databaseOffset,
   EXPIRY_FLAG,
   expiryBytes,
   POLICY_BITS,
@@ -54,7 +56,7 @@ export function storedLength(bytes: Uint8Array, at: number): number {
   let valueLength = bytes[offset];
   if (valueLength >= 0x80) valueLength = readVarint(bytes, offset, bytes.length);
   offset += varintLength(valueLength);
-  const optional = ((flags & DATABASE_FLAG) === 0 ? 0 : 1) + expiryBytes(flags);
+  const optional = databaseBytes(flags, bytes, offset) + expiryBytes(flags);
   return offset - at + optional + keyLength + valueLength + VERSION_BYTES;
 }
 
@@ -119,10 +121,8 @@ export function copyRecord(
 
 /** Returns the offset of the expiry time in the body at `offset`. */
 export function expiryOffset(bytes: Uint8Array, offset: number): number {
-  let at = offset + 1;
-  while (bytes[at++] >= 0x80);
-  while (bytes[at++] >= 0x80);
-  return (bytes[offset] & DATABASE_FLAG) === 0 ? at : at + 1;
+  const at = databaseOffset(bytes, offset);
+  return at + databaseBytes(bytes[offset], bytes, at);
 }
 
 /** Units of the block of a long entry whose stub has these flags. */
