@@ -118,10 +118,11 @@ describe('a storage node in a turn of 25 s', () => {
       );
       const read = overNats.get('{k}');
       const doctor = async () => (await admin('doctor')).stdout;
-      await Promise.all([
-        sleep(TURN_MS / 5).then(() => untilShown(doctor, `${node} is busy with long work (script)`)),
-        sleep(TURN_MS),
-      ]).finally(end);
+      const named = new RegExp(
+        `^(?!.*Check its)(?=.*${node} is busy with long work \\(script\\)).*"[0-9a-f]{40}" of the user "default"`,
+        's',
+      );
+      await Promise.all([sleep(TURN_MS / 5).then(() => untilShown(doctor, named)), sleep(TURN_MS)]).finally(end);
       expect(await Promise.all(writes)).toEqual(writes.map(() => 'OK'));
       expect(await read).toBe('before');
       expect(await operator.dbsize()).toBe(2 * WRITES + 1);

@@ -8,7 +8,7 @@ import { Card, Table } from '../parts/layout.js';
 import { setParameters, useRoute } from '../route.js';
 
 const MAX_EVENTS = 200;
-const TYPES = ['cluster', 'node', 'partition', 'store', 'setting', 'user', 'script'];
+const TYPES = ['cluster', 'node', 'partition', 'store', 'setting', 'user', 'script', 'audit'];
 /** One failover causes an event for each partition, which would hide all others. */
 const WITHOUT_PARTITIONS = TYPES.filter((type) => type !== 'partition').join(',');
 const TONES: Readonly<Record<string, string>> = {

@@ -134,6 +134,7 @@ export type * from './diagnostics/diagnostics.js';
 export { LARGE_VALUE_BYTES } from './context/storage-context.js';
 export { LATENCY_EVENTS, MAX_HOT_KEYS } from './diagnostics/diagnostics.js';
 export { loggedKey } from './diagnostics/logged-key.js';
+export { auditedText } from './diagnostics/audited-commands.js';
 export { MONITOR_LIMITS, type ShownLimits, shownWords } from './diagnostics/shown-words.js';
 export { EVENT_CLASSES, eventClassesText, parseEventClasses } from './key-events/event-classes.js';
 export { isExpiryFirst, removalEventName, setsExpiry, writeEventName } from './key-events/event-names.js';

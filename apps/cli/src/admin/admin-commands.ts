@@ -70,7 +70,7 @@ export function addAdminCommands(program: Command, invocation: Invocation): void
       .option('-f, --follow', 'keep printing new events')
       .option('--count <n>', `events to print at first, at most ${EVENTS.max}`, '20')
       .option('--since <index>', 'begin at this event instead of printing the newest')
-      .option('--type <type,...>', 'cluster, node, partition, store, setting, user or script'),
+      .option('--type <type,...>', 'cluster, node, partition, store, setting, user, script or audit'),
     prepareEvents,
   );
   add(

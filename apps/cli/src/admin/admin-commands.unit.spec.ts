@@ -295,6 +295,8 @@ describe('doctor', () => {
     [['node-slow'], 1, info({ sick_nodes: 's1=slow-disk', demotion_obstacles: 's1=unreplicated' })],
     [['node-overworked'], 0, info({ sick_nodes: 's1=slow-processor', demotion_obstacles: 's1=load' })],
     [['node-busy', 'node-busy'], 0, info({ busy_nodes: 's1=sort,s2=script' })],
+    [['long-script'], 1, info({ long_scripts: 's1=spin%20ann', slow_nodes: 's1', lagging_replicas: 's1' })],
+    [['node-slow', 'long-script'], 1, info({ long_scripts: 's1=spin%20ann', sick_nodes: 's1=slow-disk' })],
     [['under-replicated'], 1, (cluster) => (cluster.ring['under-replicated'] = 2)],
     [
       ['store-full', 'requests-failing'],

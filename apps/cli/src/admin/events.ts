@@ -69,7 +69,7 @@ function pageOf(reply: Reply): Page {
 
 function eventLine({ index, time, name, fields }: ClusterEvent): string {
   const pairs = Object.entries(fields).map(
-    ([field, value]) => `${field}=${/^[^\s"=]+$/.test(String(value)) ? value : JSON.stringify(value)}`,
+    ([field, value]) => `${field}=${/^[^\s"=\p{Cc}]+$/u.test(String(value)) ? value : JSON.stringify(value)}`,
   );
   return [time, index, name, ...pairs].join(' ');
 }

@@ -33,6 +33,8 @@ const OBSTACLES: Readonly<Record<string, (Text & { readonly isOverworked?: true 
   moves: { text: 'it is receiving partitions', action: 'Wait for the moves.', isOverworked: true },
 };
 
+const SCRIPT_SYMPTOMS = ['node-slow', 'replica-lagging'];
+
 export function* sicknessFindings(state: ClusterState, stores: readonly Store[]): Iterable<Finding> {
   const causes = pairsIn(state.info['sick_nodes']);
   for (const member of state.members.filter(({ role }) => role === 'storage-node')) {
@@ -42,6 +44,20 @@ export function* sicknessFindings(state: ClusterState, stores: readonly Store[])
     if (cause !== undefined) yield sickNode(member, cause, state, isSlow);
     else if (isSlow) yield slowNode(member, state, stores);
   }
+}
+
+/** Names the long scripts, in place of the slowness that they cause. A fault of a disk or link is still reported. */
+export function withLongScripts(findings: readonly Finding[], { info }: ClusterState): readonly Finding[] {
+  return [...pairsIn(info['long_scripts'])].reduce((all, [node, encoded]) => {
+    const [name, ...user] = Buffer.from(decodeURIComponent(encoded), 'latin1').toString().split(' ');
+    const hasFault = (pairsIn(info['sick_nodes']).get(node) ?? 'slow-processor') !== 'slow-processor';
+    const others = all.filter((each) => hasFault || each.node !== node || !SCRIPT_SYMPTOMS.includes(each.code));
+    const caller = user.join('') === '' ? '' : ` of the user ${JSON.stringify(user.join(' '))}`;
+    const problem = `The script ${JSON.stringify(name)}${caller} has just held ${node} for a second or more.`;
+    const action = 'Stop it with SCRIPT KILL or FUNCTION KILL if it still runs. Split its work into shorter calls.';
+    const severity = others.length < all.length ? 'warning' : 'notice';
+    return [...others, { severity, code: 'long-script', node, problem, action, runbook: RUNBOOKS.busyNode } as const];
+  }, findings);
 }
 
 /** Whether a request to all storage nodes may have to wait for one of them. */

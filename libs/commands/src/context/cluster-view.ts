@@ -157,6 +157,8 @@ export interface HealthView {
   readonly isSplit: boolean;
   /** The members that are busy at this moment. Clients wait for them, so they do not degrade the state. */
   readonly busyNodes: readonly BusyNode[];
+  /** By node id, the script that holds it or has just held it: its SHA1 or function name, a space, and its user. */
+  readonly longScripts?: readonly (readonly [string, string])[];
   /** The storage nodes that wait too long for a sync of their log. */
   readonly overdueSyncs: readonly string[];
   /** The leading coordinator's findings. Those that a node's own work explains do not degrade the state. */

@@ -215,6 +215,7 @@ export {
   type ChangeRequest,
   type ClusterChange,
   type IndexEdit,
+  type AuditedCommand,
   type Requester,
   type NodeChange,
 } from './messages/cluster-change.js';
@@ -274,7 +275,7 @@ export { decodeClusterState, encodeClusterState } from './codec/cluster-state-co
 export { EMPTY_CLUSTER_STATE, type ClusterState } from './state-machine/cluster-state.js';
 export { decide } from './state-machine/decide.js';
 export { coverageOf } from './table/coverage.js';
-export { EVENT_KINDS, kindOfEvent, type EventKind } from './messages/event-kinds.js';
+export { CLIENT_EVENT_KINDS, EVENT_KINDS, kindOfEvent, type EventKind } from './messages/event-kinds.js';
 export { decodeEventNotice, encodeEventNotice, encodeNodeNotice } from './codec/event-notice-codec.js';
 export {
   decodeEventsReply,

@@ -25,6 +25,8 @@ const FEATURES = {
   manyDatabases: 9,
   /** The ACL rule for private channels, and more than 64 users in the table. */
   teamUsers: 9,
+  /** The cluster event of a destructive command, and the user in a script call. */
+  audit: 9,
 } as const satisfies Record<string, number>;
 export type Feature = keyof typeof FEATURES;
 

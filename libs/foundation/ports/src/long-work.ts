@@ -30,7 +30,7 @@ export interface LongWork {
   /** Names the command that the declared work is executing. */
   setCommand(commandId: number): void;
   /** Declares that a script runs until {@link endScript}. This is declared work by itself. Scripts do not nest. */
-  beginScript(kind: ScriptKind): void;
+  beginScript(kind: ScriptKind, name?: string, user?: string): void;
   endScript(): void;
   /** Whether a client has asked to stop the running script. The script should poll this. */
   readonly isKillRequested: boolean;

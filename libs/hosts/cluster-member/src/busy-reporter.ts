@@ -74,7 +74,8 @@ export class BusyReporter {
     if (!isBusy || busyMs > this.options.maxBusyMs) return;
     const { nodeId } = this.options;
     const report = { nodeId, incarnation, busyMs, work, commandId: work === 'command' ? commandId : 0 };
-    this.ports.bus.publish(this.subjects.busy, encodeBusyReport({ ...report, diskWaitMs: this.diskWaitMs }));
+    const script = work === 'script' || work === 'function' ? this.shared.script : undefined;
+    this.ports.bus.publish(this.subjects.busy, encodeBusyReport({ ...report, script, diskWaitMs: this.diskWaitMs }));
   }
 
   private pace(isResting: boolean): void {

@@ -69,6 +69,14 @@ describe('the busy reporter', () => {
     expect(run(500).at(0)).toMatchObject({ work: 'command' });
   });
 
+  it('names the script and its user, and cuts both to fit a report', () => {
+    const { work, run } = start();
+    work.beginScript('function', 'f'.repeat(256), 'ÿ'.repeat(128));
+    expect(run(500).at(-1).script).toBe(`${'f'.repeat(64)} ${'ÿ'.repeat(64)}`);
+    work.beginScript('function', 'spin', 'ann');
+    expect(run(200).at(-1).script).toBe('spin ann');
+  });
+
   it('stops only a reported script of the requested kind, and not the next one', () => {
     const { work, run, kill, sendKill } = start();
     work.begin('command');

@@ -4,6 +4,7 @@
  * in one report.
  */
 import { BUSY_WORK, type BusyWork } from '#libs/control/cluster';
+import { latin1Text } from '#libs/foundation/kernel';
 import type { LongWork, ScriptKind, WorkKind } from '#libs/foundation/ports';
 
 /** The indexes of the cells. `script` is the running script's token, or 0. `killed` is the token of the one to stop. */
@@ -26,10 +27,16 @@ const WORK_CODES = Object.fromEntries(BUSY_WORK.map((work, code) => [work, code]
 /** A script's token is its serial number followed by the code of its kind. */
 const KIND_BITS = 3;
 
-export const SHARED_WORK_BYTES = Object.keys(CELLS).length * Uint32Array.BYTES_PER_ELEMENT;
+const CELL_BYTES = Object.keys(CELLS).length * Uint32Array.BYTES_PER_ELEMENT;
+/** The script's name and its user follow the cells, padded with zeros. Both must fit a report. */
+const NAME_BYTES = 64;
+
+export const SHARED_WORK_BYTES = CELL_BYTES + 2 * NAME_BYTES;
 
 export class SharedWork implements LongWork {
   private readonly cells: Uint32Array;
+  private readonly names: Uint8Array;
+  private readonly written = ['', ''];
   private depth = 0;
   private scripts = 0;
   private diskWaits = 0;
@@ -37,6 +44,7 @@ export class SharedWork implements LongWork {
   /** Each thread creates its own instance over the same `SharedArrayBuffer` of {@link SHARED_WORK_BYTES}. */
   constructor(memory: ArrayBufferLike = new ArrayBuffer(SHARED_WORK_BYTES)) {
     this.cells = new Uint32Array(memory);
+    this.names = new Uint8Array(memory, CELL_BYTES);
   }
 
   enableReports(incarnation: number): void {
@@ -75,7 +83,9 @@ export class SharedWork implements LongWork {
     this.cells[CELLS.command] = commandId;
   }
 
-  beginScript(kind: ScriptKind): void {
+  beginScript(kind: ScriptKind, name = '', user = ''): void {
+    this.writeName(0, name);
+    this.writeName(1, user);
     this.scripts = (this.scripts + 1) | 0;
     this.cells[CELLS.script] = (this.scripts << KIND_BITS) | WORK_CODES[kind];
   }
@@ -122,6 +132,17 @@ export class SharedWork implements LongWork {
   /** Identifies the run of the current script. 0 if no script is running. */
   get scriptToken(): number {
     return Atomics.load(this.cells, CELLS.script);
+  }
+
+  /** The name and the user of the script that began last. */
+  get script(): string {
+    return [0, NAME_BYTES].map((at) => latin1Text(this.names.slice(at), 0, NAME_BYTES).split('\0')[0]).join(' ');
+  }
+
+  private writeName(index: number, name: string): void {
+    if (name === this.written[index]) return;
+    this.written[index] = name;
+    for (let i = 0; i < NAME_BYTES; i++) this.names[index * NAME_BYTES + i] = i < name.length ? name.charCodeAt(i) : 0;
   }
 
   /** Asks the script with this token to stop. It has no effect on a later script. */

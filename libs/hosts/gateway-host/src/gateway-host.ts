@@ -249,6 +249,7 @@ export class GatewayHost {
     this.onIdle = () => {
       this.onIdle = undefined;
       retries.cancel();
+      this.parts.diagnostics.audit.tick(Infinity);
       this.timers.stop();
       for (const subscription of this.subscriptions) subscription.unsubscribe();
       member.stop();

@@ -180,6 +180,7 @@ export function wireGateway(inputs: GatewayInputs): GatewayParts {
   const longRunning = wireLongRunning(base, dataPath, admin);
   const runners = wireRunners(base, dataPath, admin, longRunning);
   dataPath.connections.runner = runners.runner;
+  dataPath.diagnostics.audit.change = admin.change;
   dataPath.connections.pause = admin.pauseGate;
   dataPath.scriptLinks.missesHeartbeats = (nodeId) => admin.view.isSilent(nodeId);
   const { commands: table, answers } = base;

@@ -12,7 +12,8 @@ import {
   type Request,
   shownWords,
 } from '#libs/commands';
-import type { ReplyWriter } from '#libs/protocol/resp';
+import { latin1Bytes } from '#libs/foundation/kernel';
+import { encodeCommand, type ReplyWriter } from '#libs/protocol/resp';
 
 const FIRST_REPORTED_KEY = 3;
 
@@ -49,6 +50,16 @@ function writeHead(out: ReplyWriter, database: number, keyCount: number, wordCou
   out.bulkText('CALLED');
   out.bulkText(String(database));
   out.bulkText(String(keyCount));
+}
+
+/** Reports a destructive command that has succeeded, as `AUDITED database text`. Release 0.7.0 ignores it. */
+export function encodeAuditReport(database: number, text: string): Uint8Array {
+  return encodeCommand(['AUDITED', String(database), text].map(latin1Bytes));
+}
+
+export function readAuditReport(report: Request): { readonly database: number; readonly command: string } | undefined {
+  if (report.count !== 3 || !argumentIs(report, 0, 'audited')) return undefined;
+  return { database: Number(argumentText(report, 1)), command: argumentText(report, 2) };
 }
 
 /** Returns undefined if the command is not a report. Only a monitor needs the words after the command's name. */

@@ -11,7 +11,7 @@
  * | 14 | Length of the rights u32; 0 for a user without restrictions |
  * | 18 | Number of words in the client's request u32 |
  * | 22 | SHA1 of the source, as 40 hex digits |
- * | 62 | The source, the rights (see `caller-rights.ts`), and each word of the request as a length u32 and its bytes |
+ * | 62 | The source, the rights (see `caller-rights.ts`), and each word of the request as a length u32 and its bytes. From feature level 9, the user's name follows |
  */
 import type { Request, ScriptCallCommand } from '#libs/commands';
 import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
@@ -41,6 +41,7 @@ const CALL_FLAGS = {
   namedStore: 8,
   omitsSource: 16,
   reportsCalls: 32,
+  namesUser: 128,
 } as const;
 const AT = {
   callFlags: 0,
@@ -84,6 +85,8 @@ export interface ScriptCall {
   /** The request's `numkeys`, which must be valid. */
   readonly keyCount: number;
   readonly caller: CallerRights;
+  /** Empty while a node may be of release 0.7.0. */
+  readonly user?: string;
   readonly database: number;
   readonly isResp3: boolean;
 }
@@ -117,14 +120,14 @@ export class ScriptCallEncoder {
 
   /** The caller may keep the result. `omitsSource` leaves the source out, also from the request of EVAL. */
   encode(call: ScriptCall, code: CallableCode, seed: number, omitsSource: boolean): ScriptItem {
-    const { command, request, database, isResp3 } = call;
+    const { command, request, database, isResp3, user = '' } = call;
     const { store, permissions } = call.caller;
     const isInRequest = command.callsBy === 'source';
     const omittedWord = isInRequest && omitsSource ? SOURCE_WORD : NO_WORD;
     const source = isInRequest || omitsSource ? NO_BYTES : code.source;
     const rights = permissions === undefined ? NO_BYTES : encodeRights(permissions, store);
     const wordsAt = HEADER_BYTES + source.length + rights.length;
-    const length = wordsAt + wordsBytes(request, omittedWord);
+    const length = wordsAt + wordsBytes(request, omittedWord) + user.length;
     const slab = this.slabFor(length);
     const { bytes: buffer, view, used: offset } = slab;
     slab.used += length;
@@ -134,6 +137,7 @@ export class ScriptCallEncoder {
       (command.callsBy === 'function' ? CALL_FLAGS.isFunction : 0) |
       (isInRequest ? CALL_FLAGS.sourceInRequest : 0) |
       (omitsSource ? CALL_FLAGS.omitsSource : 0) |
+      (user === '' ? 0 : CALL_FLAGS.namesUser) |
       (store === DEFAULT_STORE_NAME ? 0 : CALL_FLAGS.namedStore);
     view.setUint8(offset + AT.callFlags, flags);
     view.setUint8(offset + AT.codeFlags, code.flagBits);
@@ -146,6 +150,7 @@ export class ScriptCallEncoder {
     if (source.length > 0) buffer.set(source, offset + HEADER_BYTES);
     if (rights.length > 0) buffer.set(rights, offset + HEADER_BYTES + source.length);
     writeWords(slab, offset + wordsAt, request, omittedWord);
+    for (let i = 0; i < user.length; i++) buffer[offset + length - user.length + i] = user.charCodeAt(i);
     return {
       kind: 'script',
       database,
@@ -193,6 +198,8 @@ export class ScriptCallDecoder implements ScriptCode {
     lengths: new Int32Array(INITIAL_WORDS),
   };
   keyCount = 0;
+  /** Consecutive calls of one user share the string. */
+  user = '';
   private flags = 0;
   private sourceBytes = 0;
   private rightsBytes = 0;
@@ -234,7 +241,11 @@ export class ScriptCallDecoder implements ScriptCode {
       lengths[i] = wordBytes;
       at += LENGTH_BYTES + wordBytes;
     }
-    if (at !== end) throw new DecodeError(MALFORMED);
+    if (at > end || at < end !== ((buffer[offset + AT.callFlags] & CALL_FLAGS.namesUser) !== 0))
+      throw new DecodeError(MALFORMED);
+    let isSame = end - at === this.user.length;
+    for (let i = 0; isSame && at + i < end; i++) isSame = buffer[at + i] === this.user.charCodeAt(i);
+    if (!isSame) this.user = latin1Text(buffer, at, end - at);
     request.count = count;
     this.offset = offset;
     this.flags = view.getUint8(offset + AT.callFlags);

@@ -4,6 +4,7 @@
  */
 import {
   arityMatches,
+  auditedText,
   type Command,
   type CommandTable,
   DATABASE_ERRORS,
@@ -38,7 +39,7 @@ import type {
 } from '#libs/foundation/ports';
 import { DEFAULT_SCANNER_LIMITS, parseInt64, REPLIES, ReplyWriter, RequestScanner } from '#libs/protocol/resp';
 import type { ScriptItem } from '#libs/protocol/wire';
-import { writeCallReport, writeDroppedReport } from './call-reports.js';
+import { encodeAuditReport, writeCallReport, writeDroppedReport } from './call-reports.js';
 import { type CallerRights, RightsDecoder } from './caller-rights.js';
 import { encodeRequest, replyBytes, wholeReply } from './call-bytes.js';
 import { encodeDenial } from './denials.js';
@@ -201,7 +202,7 @@ export class ScriptRunner implements ScriptHost {
     run.version = item.isResp3 ? 3 : 2;
     run.seed = seed;
     this.isKilled = false;
-    this.parts.work?.beginScript(kindOf(item));
+    this.parts.work?.beginScript(kindOf(item), functionName ?? decoder.sha, decoder.user);
     try {
       return this.resultOf(this.parts.scripts.run(run, this, resumption && { ...resumption, from: from?.suspension }));
     } catch (error) {
@@ -252,7 +253,10 @@ export class ScriptRunner implements ScriptHost {
     if (firstKey > 0 && request.lengths[firstKey] > BOUNDS.maxKeyBytes) {
       return wholeReply(this.error(`ERR key exceeds ${BOUNDS.maxKeyBytes} bytes`));
     }
+    const audited = command.route === 'all' ? auditedText(command, request) : undefined;
     const reply = this.environment.call(command, request, this.database, version);
+    if (audited !== undefined && reply?.buffer[reply.offset] === REPLIES.ok[0])
+      this.environment.afterCommit(encodeAuditReport(this.database, audited));
     if (rights?.permissions === undefined || command.listsKeys === undefined || reply === undefined) return reply;
     return wholeReply(withoutHiddenKeys(replyBytes(reply), command.listsKeys, rights.permissions, rights.store));
   }

@@ -131,6 +131,8 @@ function fromChange(change: ClusterChange): MessageInitShape<typeof ChangeSchema
       return { change: { case: 'deleteLibrary', value: { name: change.name } } };
     case 'FlushScripts':
       return { change: { case: 'flushScripts', value: {} } };
+    case 'AuditCommand':
+      return { change: { case: 'auditCommand', value: change } };
     case 'DrainNode':
       return { change: { case: 'drainNode', value: { nodeId: change.nodeId } } };
     case 'UndrainNode':
@@ -236,6 +238,11 @@ function toChange({ change }: ChangeMessage): ClusterChange {
       return { type: 'DeleteLibrary', name: change.value.name };
     case 'flushScripts':
       return { type: 'FlushScripts' };
+    case 'auditCommand': {
+      const { database, count } = change.value;
+      const [command, store, error] = (['command', 'store', 'error'] as const).map((n) => toReason(change.value[n], n));
+      return { type: 'AuditCommand', command, store, database, error, count };
+    }
     case 'drainNode':
       return { type: 'DrainNode', nodeId: change.value.nodeId };
     case 'undrainNode':

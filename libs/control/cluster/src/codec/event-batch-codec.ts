@@ -21,7 +21,7 @@ import { CLUSTER_LIMITS } from '../limits.js';
  * The latest version of the batch format. Each log entry names its version. A new version adds events (`since` in their
  * rows), so that an older release rejects the whole entry instead of one event in it.
  */
-export const EVENT_BATCH_VERSION = 5;
+export const EVENT_BATCH_VERSION = 6;
 
 export interface EventBatch {
   /** The number of events before this batch. The batch applies only if it directly follows them. */

@@ -109,6 +109,14 @@ describe('event batches', () => {
     expect([eventBatchVersion(events), eventBatchVersion(events.slice(1)) < 5]).toEqual([5, true]);
   });
 
+  it('carry an audited command in version 6', () => {
+    const events = [
+      { type: 'CommandAudited', command: 'FLUSHDB', store: 's', database: 249, error: '', count: 7, requestId: '' },
+    ];
+    expect(decodeEventBatch(encodeEventBatch({ baseEventIndex: 0, atMs: 1, events })).events).toEqual(events);
+    expect(eventBatchVersion(events)).toBe(6);
+  });
+
   it('have the previous release’s encoding for a move between sole owners', () => {
     const events: readonly ClusterEvent[] = [
       { type: 'MoveStarted', ...MOVE, replaces: 's1', requestId: '' },

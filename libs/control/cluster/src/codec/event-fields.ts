@@ -218,6 +218,11 @@ export const EVENT_ROWS: EventRows = {
   FactorSwitchBegun: { code: 39, since: 4, fields: { epoch: U32 } },
   FactorSwitchAborted: { code: 40, since: 4, fields: { epoch: U32 } },
   FactorsRaised: { code: 41, since: 4, fields: { epoch: U32, atMs: U53 } },
+  CommandAudited: {
+    code: 43,
+    since: 6,
+    fields: { command: TEXT, store: TEXT, database: U32, error: TEXT, count: U32, requestId: REQUEST_ID },
+  },
   EpochServed: { code: 26, fields: { partition: PARTITION, epoch: U32 } },
 };
 

@@ -1,4 +1,5 @@
 /** Protobuf codecs of pings, probes and busy reports. The decoders throw DecodeError on invalid input and do not retain it. */
+import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { check, decodeVersioned, toIncarnation, toNumber, toToken } from './decode.js';
 import { encodeVersioned } from './encode.js';
 import {
@@ -84,10 +85,15 @@ export function encodeBusyReport({
   work,
   commandId,
   diskWaitMs = 0,
+  script = '',
 }: BusyReport): Uint8Array {
   const sender = { nodeId, incarnation: BigInt(incarnation) };
   const message = { ...sender, busyMs: Math.round(busyMs), work: BUSY_WORK.indexOf(work), commandId };
-  return encodeVersioned(BusyReportSchema, { ...message, diskWaitMs: Math.round(diskWaitMs) });
+  return encodeVersioned(BusyReportSchema, {
+    ...message,
+    diskWaitMs: Math.round(diskWaitMs),
+    script: latin1Bytes(script),
+  });
 }
 
 export function decodeBusyReport(bytes: Uint8Array): BusyReport {
@@ -99,6 +105,7 @@ export function decodeBusyReport(bytes: Uint8Array): BusyReport {
     work: BUSY_WORK[message.work] ?? 'unspecified',
     commandId: message.commandId,
     ...(message.diskWaitMs > 0 && { diskWaitMs: message.diskWaitMs }),
+    ...(message.script.length > 0 && { script: latin1Text(message.script, 0, message.script.length) }),
   };
 }
 

@@ -25,11 +25,22 @@ export type ClusterChange =
     }
   /** Removes the user. A user with that name in a gateway's configuration applies again. */
   | { readonly type: 'RemoveUser'; readonly name: string }
+  | ({ readonly type: 'AuditCommand' } & AuditedCommand)
   | ChangeIndex
   | ForgetHistory
   | Relocate
   | ScriptChange
   | NodeChange;
+
+/** A destructive command that a client has run. `count` commands are merged into it. */
+export interface AuditedCommand {
+  readonly command: string;
+  readonly store: string;
+  readonly database: number;
+  /** The first word of the error, if the command failed but may have taken effect. */
+  readonly error: string;
+  readonly count: number;
+}
 
 export const INDEX_ACTIONS = [
   'create',

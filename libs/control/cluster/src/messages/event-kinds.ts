@@ -2,8 +2,11 @@
 import type { ClusterEventName } from '../state-machine/cluster-event.js';
 import type { EventNoticeName } from './event-notice.js';
 
-export const EVENT_KINDS = ['cluster', 'node', 'partition', 'store', 'setting', 'user', 'script'] as const;
+export const EVENT_KINDS = ['cluster', 'node', 'partition', 'store', 'setting', 'user', 'script', 'audit'] as const;
 export type EventKind = (typeof EVENT_KINDS)[number];
+
+/** The kinds that clients can cause without end, as a test suite does. */
+export const CLIENT_EVENT_KINDS: readonly string[] = ['script', 'audit'] satisfies EventKind[];
 
 const KIND_OF_EVENT: Readonly<Record<ClusterEventName, EventKind>> = {
   ClusterFormed: 'cluster',
@@ -41,6 +44,7 @@ const KIND_OF_EVENT: Readonly<Record<ClusterEventName, EventKind>> = {
   LibraryLoaded: 'script',
   LibraryDeleted: 'script',
   ScriptsFlushed: 'script',
+  CommandAudited: 'audit',
 };
 
 /** Returns an event's category, or undefined for notices that nodes publish themselves, which are never listed. */

@@ -45,6 +45,7 @@ export const EVENT_FIELDS = {
   LibraryLoaded: ['name'],
   LibraryDeleted: ['name'],
   ScriptsFlushed: [],
+  CommandAudited: ['command', 'store', 'database', 'error', 'count', ...REQUESTER_FIELDS],
 } as const satisfies Record<ClusterEventName, readonly string[]>;
 
 /**

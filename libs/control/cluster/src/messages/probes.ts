@@ -68,4 +68,6 @@ export interface BusyReport {
   readonly commandId: number;
   /** Only if `work` is `disk`: how long the main thread has waited for one disk operation. */
   readonly diskWaitMs?: number;
+  /** Only for a script or function: its SHA1 or name, a space, and its user. One character per byte. */
+  readonly script?: string | undefined;
 }

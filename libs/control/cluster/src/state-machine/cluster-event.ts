@@ -1,4 +1,4 @@
-import type { Requester } from '../messages/cluster-change.js';
+import type { AuditedCommand, Requester } from '../messages/cluster-change.js';
 import type { TableLibrary } from '../scripts/library.js';
 import type { TableNode, TableStore } from '../table/cluster-table.js';
 import type { ClusterUser } from '../users/user.js';
@@ -62,6 +62,7 @@ export type ClusterEvent =
   /** Adds the library, or replaces the one with the same name. */
   | ({ readonly type: 'LibraryLoaded'; readonly library: TableLibrary } & Requested)
   | ({ readonly type: 'LibraryDeleted'; readonly name: string } & Requested)
+  | ({ readonly type: 'CommandAudited' } & AuditedCommand & Requested)
   | ({ readonly type: 'ScriptsFlushed' } & Requested);
 
 export type ClusterEventName = ClusterEvent['type'];
@@ -77,8 +78,8 @@ const WITH_REQUESTER = ['StoreDefined', 'StoreAltered', 'StoreDropped', 'UserCha
 
 export function namesRequester(
   event: ClusterEvent,
-): event is Extract<ClusterEvent, { type: (typeof WITH_REQUESTER)[number] }> {
-  return WITH_REQUESTER.some((type) => type === event.type);
+): event is Extract<ClusterEvent, { type: (typeof WITH_REQUESTER)[number] | 'CommandAudited' }> {
+  return event.type === 'CommandAudited' || WITH_REQUESTER.some((type) => type === event.type);
 }
 
 export interface ClusterFormed {

@@ -119,6 +119,8 @@ function decideChange(
       const isChanged = table.settings.some((setting) => setting.path === path);
       return isChanged ? { type: 'SettingReset', path, requestId } : undefined;
     }
+    case 'AuditCommand':
+      return isUsed('audit', table.featureLevel) ? { ...change, type: 'CommandAudited', requestId } : undefined;
     case 'ChangeUser':
     case 'RemoveUser':
       return decideUserChange(table, requestId, change);

@@ -160,6 +160,7 @@ function changed(
       return statusOf(table, event.nodeId) === 'draining' ? asLive(table, event.nodeId) : table;
     case 'NodeDrained':
     case 'LeaderElected':
+    case 'CommandAudited':
       return table;
     case 'RebalanceStopped':
       return { ...table, rebalanceStopped: true };

@@ -1,5 +1,6 @@
 /** The most recent events of a cluster, bounded in number and in bytes. The oldest are dropped first. */
 import {
+  CLIENT_EVENT_KINDS,
   decodeEventNotice,
   encodeEventNotice,
   kindOfEvent,
@@ -23,6 +24,9 @@ interface KeptEvent {
 
 /** The kind of events that this release does not know. */
 const UNKNOWN_KIND = '';
+
+/** An event of a kind that clients cause replaces the oldest of its kind, once that has this share of the history. */
+const CLIENT_KIND_SHARE = 1 / 10;
 
 /** The size of an event's index and length. */
 const EVENT_HEAD_BYTES = 12;
@@ -52,7 +56,13 @@ export class EventHistory {
   /** Returns the encoded notice. */
   add(notice: AnyEventNotice): Uint8Array {
     const bytes = encodeEventNotice(notice);
-    this.keep({ index: notice.index, bytes, kind: kindOfEvent(notice.name) ?? UNKNOWN_KIND });
+    const kind = kindOfEvent(notice.name) ?? UNKNOWN_KIND;
+    const same = CLIENT_EVENT_KINDS.includes(kind)
+      ? this.events.slice(this.first).filter((e) => kindOf(e) === kind)
+      : [];
+    if (same.length >= this.bounds.maxEvents * CLIENT_KIND_SHARE)
+      this.bytes -= this.events.splice(this.positionOf(same[0].index), 1)[0].bytes.length;
+    this.keep({ index: notice.index, bytes, kind });
     return bytes;
   }
 

@@ -16,6 +16,19 @@ function copyOf(history: EventHistory, bounds = ROOMY): EventHistory {
 }
 
 describe('the history of events', () => {
+  it('limits the events that clients cause to a tenth for each kind, also after a snapshot', () => {
+    let history = new EventHistory(ROOMY);
+    history.add(notice(1));
+    const audited = { type: 'CommandAudited', command: 'FLUSHDB', store: 's', database: 0, error: '', count: 1 };
+    for (let index = 2; index <= 1_201; index++) {
+      history.add(noticeOf(index <= 151 ? audited : { type: 'ScriptsFlushed' }, index, 0));
+      if (index === 120) history = copyOf(history);
+    }
+    const indexes = history.from({ since: 1, limit: 1_000, kinds: [] }).map(({ index }) => index);
+    expect([indexes.length, ...[0, 1, 100, 101].map((at) => indexes[at])]).toEqual([201, 1, 52, 151, 1_102]);
+    expect(history.encodedBytes).toBe(copyOf(history).encodedBytes);
+  });
+
   it('keeps the latest events like a plain list, and returns them from any index, also after snapshots', () => {
     fc.assert(
       fc.property(

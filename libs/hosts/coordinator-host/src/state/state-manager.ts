@@ -4,10 +4,12 @@
  * coordinator that loses leadership drops its speculative state and its pending replies.
  */
 import {
+  CLIENT_EVENT_KINDS,
   CLUSTER_LIMITS,
   decide,
   evolveAll,
   isOldTable,
+  kindOfEvent,
   OLDEST_FEATURE_LEVEL,
   retentionWarning,
   sharedFailoverWarning,
@@ -180,7 +182,9 @@ export class StateManager {
     if (this.member?.isLeader !== true) return;
     this.notices.push({ notice, encoded });
     const traceId = this.listener.takeTraceIdOfEvent(notice.index);
-    this.ports.logger.log('INFO', 'COORDINATOR', notice.name, { traceId, details: notice.fields });
+    // The gateway logs the commands behind these events, at a limited rate.
+    const level = CLIENT_EVENT_KINDS.includes(kindOfEvent(notice.name) ?? '') ? 'DEBUG' : 'INFO';
+    this.ports.logger.log(level, 'COORDINATOR', notice.name, { traceId, details: notice.fields });
   }
 
   private lead(): void {

@@ -6,6 +6,7 @@ import type { CallReport } from '#libs/hosts/script-host';
 import type { GatewayStatistics } from '../context/statistics.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import { PlacementAdvisor, type PlacementAdvisorParts } from './advice/placement-advisor.js';
+import { CommandAudit } from './command-audit.js';
 import { CommandLatencies } from './command-latencies.js';
 import { GatewayQueries } from './gateway-queries.js';
 import { HotKeys } from './hot-keys.js';
@@ -19,6 +20,7 @@ export class GatewayDiagnostics implements Diagnostics {
   readonly slow: SlowRequests;
   readonly monitors: Monitors;
   readonly advisor: PlacementAdvisor;
+  readonly audit: CommandAudit;
   private readonly log: SlowLog;
   private readonly events: LatencyEvents;
   private readonly latencies: CommandLatencies;
@@ -40,6 +42,7 @@ export class GatewayDiagnostics implements Diagnostics {
     this.advisor = new PlacementAdvisor(parts, this.queries);
     this.hot = new HotKeys({ ...parts, samples: this.advisor.samples }, this.queries);
     this.monitors = new Monitors(parts, this.queries);
+    this.audit = new CommandAudit(parts);
   }
 
   /** Starts to serve the other gateways. */
@@ -89,6 +92,7 @@ export class GatewayDiagnostics implements Diagnostics {
     this.hot.tick(nowMs);
     this.advisor.tick(nowMs);
     this.monitors.tick(nowMs);
+    this.audit.tick(nowMs);
   }
 
   /** Resets the histograms and the hot keys of all gateways, for CONFIG RESETSTAT. */

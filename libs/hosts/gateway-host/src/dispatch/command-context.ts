@@ -44,7 +44,7 @@ export interface ClientRegistry {
 }
 
 /** Starts a command's procedure. `finish` receives the function that writes the reply. */
-export type Deferred = (finish: (write: WriteReply) => void) => void;
+export type Deferred = (finish: (write: WriteReply, hasWritten: boolean) => void) => void;
 
 export interface CommandContextParts {
   readonly reply: ReplyWriter;

@@ -31,6 +31,8 @@ import type { BlockedClients, BlockingRequest } from '../blocking/blocked-client
 import type { ClusterPort } from '../cluster-port/cluster-port.js';
 import type { CommandContext } from './command-context.js';
 import type { CommandPlanner } from './command-planner.js';
+import { errorWord } from '../context/error-word.js';
+import { auditedCall } from '../diagnostics/command-audit.js';
 import type { GatewayDiagnostics } from '../diagnostics/gateway-diagnostics.js';
 import type { NearFilters } from '../near-filter/near-filters.js';
 import { underOnePlacement } from '../relocation/one-placement.js';
@@ -468,6 +470,7 @@ export class CommandRunner {
     if (command.route === 'all') {
       const trace = tracer.continuationOf(router.fields.trace);
       sink = this.parts.context.procedures.withIndexesFlushed(sink, session, command, trace);
+      sink = this.audited(sink, session, command);
       if (usesAllKeys(command)) sink = underOnePlacement(sink, router, command);
     }
     const version = session.protocol;
@@ -475,6 +478,16 @@ export class CommandRunner {
     if (isWrite && session.reads !== undefined) router.reads.beforeWrite(session);
     const among = this.parts.port?.scopeOf(session, command);
     planner.plan({ session, command, scanner, sink, position, version, startedMs: turnMs, writer }, routing, among);
+  }
+
+  private audited(sink: ReplySink, session: GatewaySession, command: Command): ReplySink {
+    const call = auditedCall(session, command, this.parts.scanner);
+    if (call === undefined) return sink;
+    const onReply: ReplySink['onReply'] = (position, buffer, offset, length) => {
+      this.parts.diagnostics.audit.onEnd(call, errorWord(buffer, offset, length));
+      sink.onReply(position, buffer, offset, length);
+    };
+    return { onReply };
   }
 
   /** Returns false if the request does not ask to block. */

@@ -3,6 +3,7 @@ import { type Command, wrongArityText } from '#libs/commands';
 import type { Clock } from '#libs/foundation/ports';
 import type { ReplyWriter, RequestScanner } from '#libs/protocol/resp';
 import { errorWord } from '../context/error-word.js';
+import { auditedCall } from '../diagnostics/command-audit.js';
 import type { GatewayDiagnostics } from '../diagnostics/gateway-diagnostics.js';
 import type { LocalCommand } from '../diagnostics/slow-requests.js';
 import type { Completions } from '../routing/completions.js';
@@ -60,11 +61,15 @@ export class LocalCommands {
   private awaiting(call: LocalCall, deferred: Deferred, timed: LocalCommand | undefined): AwaitReply {
     const { reply } = this.parts;
     const { protocol } = call.session;
+    const audited = auditedCall(call.session, call.command, call.request);
     return (onReply) =>
-      deferred((write) => {
+      deferred((write, hasWritten) => {
         reply.reset();
         reply.version = protocol;
         write(reply);
+        // Only a dry run or a refused restore ends without a write.
+        if (audited !== undefined && (hasWritten || call.command.group !== 'hypercache'))
+          this.parts.diagnostics.audit.onEnd(audited, errorWord(reply.buffer, 0, reply.length), hasWritten);
         this.end(call, timed);
         onReply();
       });

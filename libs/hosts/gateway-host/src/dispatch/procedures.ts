@@ -74,7 +74,7 @@ export class Procedures {
   start(
     call: ProcedureCall,
     run: (procedure: Procedure) => Task<WriteReply>,
-    finish: (write: WriteReply) => void,
+    finish: (write: WriteReply, hasWritten: boolean) => void,
   ): void {
     let hasWritten = false;
     if (call.scope === 'store') this.count++;
@@ -82,7 +82,7 @@ export class Procedures {
       if (call.scope === 'store') this.count--;
       const written = hasWritten ? (this.parts.routing()?.partitionCount ?? 0) : 0;
       for (let partition = 0; partition < written; partition++) call.session.noteWrite(partition);
-      finish(result instanceof RespError ? (reply) => reply.error(result.message) : result);
+      finish(result instanceof RespError ? (reply) => reply.error(result.message) : result, hasWritten);
     });
   }
 

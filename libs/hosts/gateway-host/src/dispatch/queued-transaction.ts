@@ -6,6 +6,7 @@
 import {
   applyQueued,
   arityMatches,
+  auditedText,
   type Command,
   type Denial,
   isScriptCall,
@@ -20,11 +21,13 @@ import { assert, concatBytes, latin1Bytes, NO_BYTES } from '#libs/foundation/ker
 import type { Clock } from '#libs/foundation/ports';
 import { ReplyWriter, type RequestScanner, replyLength } from '#libs/protocol/resp';
 import { type ExecuteWriter, failedItemText, type TransactionItem } from '#libs/protocol/wire';
+import { errorWord } from '../context/error-word.js';
 import type { GatewayStatistics } from '../context/statistics.js';
 import type { TransactionOutcome } from '../context/transaction-statistics.js';
 import type { GatewayDiagnostics } from '../diagnostics/gateway-diagnostics.js';
 import type { Completions } from '../routing/completions.js';
 import type { OperationRouter } from '../routing/operation-router.js';
+import { type ClientIdentity, identityOf } from '../sessions/client-identity.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import { TURN_REPLY_BYTES } from '../sessions/input-pacing.js';
 import type { SessionTransaction, SessionWatches } from '../sessions/session-transaction.js';
@@ -92,6 +95,7 @@ export class QueuedTransaction implements Submission {
   readonly abortsOnError: boolean;
   private readonly session: GatewaySession;
   private readonly permissions: GatewaySession['permissions'];
+  private readonly client: ClientIdentity;
   private readonly store: string;
   private readonly database: number;
   private readonly isResp3: boolean;
@@ -132,6 +136,7 @@ export class QueuedTransaction implements Submission {
     this.count = queue.count;
     this.session = origin.session;
     this.permissions = origin.session.permissions;
+    this.client = identityOf(origin.session);
     this.store = origin.session.store;
     this.database = origin.session.database;
     this.isResp3 = origin.session.isResp3;
@@ -167,8 +172,9 @@ export class QueuedTransaction implements Submission {
   release(): void {
     const { session, queue, count, commands } = this;
     const { diagnostics, transactions } = this.parts;
-    // Gateway commands and monitors read the queue in later turns.
+    // Gateway commands, monitors and the audit read the queue in later turns.
     if (!this.hasQueue || this.isAlone) return;
+    for (let i = 0; i < count; i++) if (commands[i].route === 'all') return;
     for (let i = 0; i < count; i++)
       if (diagnostics.wantsRequest()) diagnostics.show(session, commands[i], queue.scanAt(i));
     this.commands = queue.keptCommands();
@@ -300,6 +306,8 @@ export class QueuedTransaction implements Submission {
   onEnd(outcome: TransactionOutcome, buffer: Uint8Array, offset: number, length: number): void {
     if (outcome !== 'committed') {
       const nil = this.isResp3 ? '_\r\n' : '*-1\r\n';
+      const error = errorWord(buffer, offset, length);
+      for (let i = 0; i < this.count && outcome !== 'watch_failed'; i++) this.audit(i, error);
       this.endWatches();
       return this.finish(outcome === 'watch_failed' ? latin1Bytes(nil) : buffer.subarray(offset, offset + length));
     }
@@ -361,6 +369,7 @@ export class QueuedTransaction implements Submission {
     const { itemReplies, countedTo: at, itemRepliesEnd: end, permissions, store } = this;
     const length = this.next === this.count ? end - at : replyLength(itemReplies, at, end);
     assert(length > 0, 'a committed transaction has one reply for each item');
+    this.audit(this.next - 1, errorWord(itemReplies, at, length));
     if (itemReplies[at] === MINUS) {
       this.parts.completions.countError(id);
       this.parts.statistics.errorReplies.add(itemReplies, at, length);
@@ -369,6 +378,17 @@ export class QueuedTransaction implements Submission {
       this.copiedTo = at + length;
     }
     this.countedTo = at + length;
+  }
+
+  private audit(index: number, error: string): void {
+    if (this.commands[index].route !== 'all') return;
+    const command = auditedText(this.commands[index], this.queue.scanAt(index));
+    const item = this.sources === undefined ? this.items[index] : this.sources[index];
+    if (command === undefined || typeof item !== 'object' || item.kind !== 'command') return;
+    this.parts.diagnostics.audit.onEnd(
+      { command, client: this.client, store: this.store, database: item.database },
+      error,
+    );
   }
 
   private copyItemReplies(): void {

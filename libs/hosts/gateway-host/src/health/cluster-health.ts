@@ -30,6 +30,10 @@ const MAX_STALL_SECONDS = 3;
 /** Less stalled time in an interval is normal for a busy node. */
 const MIN_STALL_SECONDS = 0.25;
 
+/** A script is named once it has held a node this long, and for longer than the alarms that it raises. */
+const LONG_SCRIPT_MS = 1_000;
+const SCRIPT_NAMED_MS = 20_000;
+
 /** The internal command that carries every step of a transaction. */
 const TRANSACTION_COMMAND = 'hc.tx';
 
@@ -88,6 +92,7 @@ export class ClusterHealth {
   private readonly alarms = new Map<string, MemberAlarms>();
   private readonly split = new Alarm(MISSING_SECONDS);
   private sickNodes: readonly SickNode[] = [];
+  private readonly scripts = new Map<string, { readonly script: string; readonly atMs: number }>();
   private sweptAtMs = -Infinity;
   private dueAtMs = 0;
 
@@ -102,7 +107,8 @@ export class ClusterHealth {
     // A storage node's report also counts for its cluster port, which is the same process.
     const ports = new Set(reports.map(({ nodeId }) => portIdOf(nodeId)));
     const busyNodes = reports.filter(({ nodeId }) => !ports.has(nodeId)).map((report) => this.busyNodeOf(report));
-    return { ...this.current, busyNodes: busyNodes.toSorted((a, b) => (a.nodeId < b.nodeId ? -1 : 1)) };
+    const longScripts = Array.from(this.scripts, ([nodeId, { script }]) => [nodeId, script] as const);
+    return { ...this.current, longScripts, busyNodes: busyNodes.toSorted((a, b) => (a.nodeId < b.nodeId ? -1 : 1)) };
   }
 
   onTable(routing: RoutingTable): void {
@@ -124,6 +130,9 @@ export class ClusterHealth {
     const { routing } = this;
     const wasStalled = nowMs - this.sweptAtMs > intervalMs + MAX_LATE_MS;
     this.sweptAtMs = nowMs;
+    for (const { nodeId, script, busyMs } of this.parts.extensions.busy(nowMs))
+      if (script !== undefined && busyMs >= LONG_SCRIPT_MS) this.scripts.set(nodeId, { script, atMs: nowMs });
+    for (const [nodeId, { atMs }] of this.scripts) if (nowMs > atMs + SCRIPT_NAMED_MS) this.scripts.delete(nodeId);
     if (routing === undefined || wasStalled) return;
     this.symptoms.sample(this.parts.links.byNode, nowMs);
     if (nowMs < this.dueAtMs) return;

@@ -13,6 +13,7 @@ import { FIRST_KEY, flagBits, type ScriptCall, ScriptCallEncoder } from '#libs/h
 import { parseInt64, parseInteger } from '#libs/protocol/resp';
 import type { ScriptItem } from '#libs/protocol/wire';
 import type { GatewayPorts } from '../context/gateway-ports.js';
+import { identityOf } from '../sessions/client-identity.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { ScriptCalls, ScriptContext, ScriptFetch, ScriptLookup } from '../transactions/script-calls.js';
 import type { GatewayScripts } from './gateway-scripts.js';
@@ -44,7 +45,16 @@ export class ScriptItems implements ScriptCalls {
     if (command.callsBy === 'function' && code === undefined) return NO_FUNCTION;
     if (command.callsBy === 'sha' && request.lengths[1] !== SHA_CHARS) return NO_SCRIPT;
     if (typeof keyCount === 'string') return keyCount;
-    const call = { command, request, keyCount, caller: session, database: context.database, isResp3: context.isResp3 };
+    const user = this.scripts.namesUsers ? identityOf(session).user : '';
+    const call = {
+      command,
+      request,
+      keyCount,
+      caller: session,
+      user,
+      database: context.database,
+      isResp3: context.isResp3,
+    };
     if (code !== undefined) return this.itemOf(call, code);
     return command.callsBy === 'sha' ? this.bySha(call) : this.bySource(call);
   }

@@ -2,7 +2,7 @@
 import type { Denial } from '#libs/commands';
 import { latin1Bytes } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
-import { channelKindOf, readCallReport, readDenial, requestWords } from '#libs/hosts/script-host';
+import { channelKindOf, readAuditReport, readCallReport, readDenial, requestWords } from '#libs/hosts/script-host';
 import { RequestScanner } from '#libs/protocol/resp';
 import type { MessageReceipt, TransactionReply } from '#libs/protocol/wire';
 import { errorWord } from '../context/error-word.js';
@@ -25,7 +25,7 @@ const MINUS = 0x2d;
 export interface JobEndingParts {
   readonly router: OperationRouter;
   readonly pubsub: PubSub;
-  readonly diagnostics: Pick<GatewayDiagnostics, 'monitors' | 'drawScriptSample' | 'observeScriptCall'>;
+  readonly diagnostics: Pick<GatewayDiagnostics, 'audit' | 'monitors' | 'drawScriptSample' | 'observeScriptCall'>;
   readonly statistics: GatewayStatistics;
   readonly clock: Clock;
   readonly pipelines: ScriptPipelines;
@@ -69,7 +69,7 @@ export class JobEnding {
   }
 
   /** Publishes the messages that no node has relayed, whose ACL rules have been checked, and passes on the reports of scripts. */
-  private publish(commands: Uint8Array, { submission, sampleWeight }: Job): void {
+  private publish(commands: Uint8Array, { submission, sampleWeight, client, store }: Job): void {
     const { pubsub, diagnostics } = this.parts;
     const { session } = submission.origin;
     const scanner = new RequestScanner();
@@ -79,6 +79,8 @@ export class JobEnding {
         diagnostics.observeScriptCall(submission.footprint.storeId, call, sampleWeight);
         continue;
       }
+      const audited = readAuditReport(scanner);
+      if (audited !== undefined) diagnostics.audit.onEnd({ ...audited, client, store }, '');
       const denial = readDenial(scanner);
       if (denial !== undefined) {
         this.parts.onScriptDenial(session, denial);

@@ -1,5 +1,6 @@
 /** A submission in progress. See submitter.ts for its stages. */
 import type { Introduction, ScriptItem, Tracker, TransactionItem } from '#libs/protocol/wire';
+import { type ClientIdentity, identityOf } from '../sessions/client-identity.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { HeldTicket, ReplySink } from '../sessions/reply-sink.js';
 import type { ScriptRoute } from './script-routes.js';
@@ -31,6 +32,9 @@ export class Job implements ReplySink {
   /** The requests that each command of its scripts counts for in HOTKEYS. 0 if it is not a sample. */
   sampleWeight = 0;
   readonly tracker: Tracker | undefined;
+  /** As of the submission, because the client may log in again or select another store before the end. */
+  readonly client: ClientIdentity;
+  readonly store: string;
   /** The number of its client's commands up to it. */
   readonly commandNumber: number;
   /** Set while the job has its flow to itself. It lets the flow continue. */
@@ -48,6 +52,8 @@ export class Job implements ReplySink {
     private readonly onExecuted: (job: Job, buffer: Uint8Array, offset: number, length: number) => void,
   ) {
     this.tracker = trackerOf(submission);
+    this.client = identityOf(submission.origin.session);
+    this.store = submission.origin.session.store;
     this.partition = submission.footprint.partition;
     this.commandNumber = submission.origin.session.totalCommands;
   }

@@ -147,7 +147,7 @@ function reportedByStorageNode(work: LongWork): LongWork {
     beginDiskWait: () => work.beginDiskWait(),
     endDiskWait: () => work.endDiskWait(),
     setCommand: (commandId) => work.setCommand(commandId),
-    beginScript: (kind) => work.beginScript(kind),
+    beginScript: (kind, name, user) => work.beginScript(kind, name, user),
     endScript: () => work.endScript(),
     get isKillRequested(): boolean {
       return work.isKillRequested;

@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file hypercache/control/v1/changes.proto.
  */
 export const file_hypercache_control_v1_changes: GenFile = /*@__PURE__*/
-  fileDesc("CiNoeXBlcmNhY2hlL2NvbnRyb2wvdjEvY2hhbmdlcy5wcm90bxIVaHlwZXJjYWNoZS5jb250cm9sLnYxIskBCg1DaGFuZ2VSZXF1ZXN0EhYKDmZvcm1hdF92ZXJzaW9uGAEgASgNEhIKCmNsdXN0ZXJfaWQYAiABKAkSEgoKcmVxdWVzdF9pZBgDIAEoCRIuCgdjaGFuZ2VzGAQgAygLMh0uaHlwZXJjYWNoZS5jb250cm9sLnYxLkNoYW5nZRITCgt0cmFjZXBhcmVudBgFIAEoCRIzCglyZXF1ZXN0ZXIYBiABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuUmVxdWVzdGVyIioKCVJlcXVlc3RlchIMCgR1c2VyGAEgASgJEg8KB2FkZHJlc3MYAiABKAkitgkKBkNoYW5nZRI6CgxjcmVhdGVfc3RvcmUYASABKAsyIi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuU3RvcmVGaWVsZHNIABI5CgthbHRlcl9zdG9yZRgCIAEoCzIiLmh5cGVyY2FjaGUuY29udHJvbC52MS5TdG9yZUZpZWxkc0gAEjYKCmRyb3Bfc3RvcmUYAyABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRHJvcFN0b3JlSAASPgoOY2hhbmdlX3NldHRpbmcYBCABKAsyJC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuQ2hhbmdlU2V0dGluZ0gAEjwKDXJlc2V0X3NldHRpbmcYBSABKAsyIy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuUmVzZXRTZXR0aW5nSAASNQoKZHJhaW5fbm9kZRgGIAEoCzIfLmh5cGVyY2FjaGUuY29udHJvbC52MS5Ob2RlTmFtZUgAEjcKDHVuZHJhaW5fbm9kZRgHIAEoCzIfLmh5cGVyY2FjaGUuY29udHJvbC52MS5Ob2RlTmFtZUgAEjgKC2ZvcmdldF9ub2RlGAggASgLMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLkZvcmdldE5vZGVIABI6Cgxtb3ZlX3ByaW1hcnkYCSABKAsyIi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuTW92ZVByaW1hcnlIABI1CglyZWJhbGFuY2UYCiABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuUmViYWxhbmNlSAASNwoMY2FuY2VsX21vdmVzGAsgASgLMh8uaHlwZXJjYWNoZS5jb250cm9sLnYxLk5vZGVOYW1lSAASOQoOZmFpbF9vdmVyX25vZGUYDCABKAsyHy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuTm9kZU5hbWVIABI2CgtyZW1vdmVfdXNlchgOIAEoCzIfLmh5cGVyY2FjaGUuY29udHJvbC52MS5Vc2VyTmFtZUgAEjcKC2NoYW5nZV91c2VyGA8gASgLMiAuaHlwZXJjYWNoZS5jb250cm9sLnYxLlVzZXJFZGl0c0gAEj4KDmxvYWRfbGlicmFyaWVzGBAgASgLMiQuaHlwZXJjYWNoZS5jb250cm9sLnYxLkxvYWRMaWJyYXJpZXNIABI+Cg5kZWxldGVfbGlicmFyeRgRIAEoCzIkLmh5cGVyY2FjaGUuY29udHJvbC52MS5EZWxldGVMaWJyYXJ5SAASPAoNZmx1c2hfc2NyaXB0cxgSIAEoCzIjLmh5cGVyY2FjaGUuY29udHJvbC52MS5GbHVzaFNjcmlwdHNIABI6CgxjaGFuZ2VfaW5kZXgYEyABKAsyIi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuQ2hhbmdlSW5kZXhIABI+Cg5mb3JnZXRfaGlzdG9yeRgUIAEoCzIkLmh5cGVyY2FjaGUuY29udHJvbC52MS5Gb3JnZXRIaXN0b3J5SAASMwoIcmVsb2NhdGUYFiABKAsyHy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuUmVsb2NhdGVIAEIICgZjaGFuZ2VKBAgNEA4iaQoNRm9yZ2V0SGlzdG9yeRIQCghzdG9yZV9pZBgBIAEoDRIzCgZtYXJrZXIYAiABKAsyIy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRm9yZ2V0TWFya2VyEhEKCW1heF9ieXRlcxgDIAEoDSJgCglVc2VyRWRpdHMSMQoHaW5pdGlhbBgBIAEoCzIgLmh5cGVyY2FjaGUuY29udHJvbC52MS5UYWJsZVVzZXISDQoFZWRpdHMYAiADKAkSEQoJbmV3X2Jhc2lzGAMgASgHIhgKCFVzZXJOYW1lEgwKBG5hbWUYASABKAkiGwoITm9kZU5hbWUSDwoHbm9kZV9pZBgBIAEoCSIsCgpGb3JnZXROb2RlEg8KB25vZGVfaWQYASABKAkSDQoFZm9yY2UYAiABKAgiMAoLTW92ZVByaW1hcnkSEQoJcGFydGl0aW9uGAEgASgNEg4KBnRhcmdldBgCIAEoCSILCglSZWJhbGFuY2UimwoKC1N0b3JlRmllbGRzEgwKBG5hbWUYASABKAkSEQoEdHlwZRgCIAEoCUgAiAEBEh8KEm1lbW9yeV9saW1pdF9ieXRlcxgDIAEoBEgBiAEBEhsKDmRlZmF1bHRfdHRsX21zGAQgASgESAKIAQESHQoVcmVwbGFjZXNfdHRsX3ByZWZpeGVzGAUgASgIEjYKDHR0bF9wcmVmaXhlcxgGIAMoCzIgLmh5cGVyY2FjaGUuY29udHJvbC52MS5UdGxQcmVmaXgSQgoSdHRsX3ByZWZpeF9jaGFuZ2VzGAcgAygLMiYuaHlwZXJjYWNoZS5jb250cm9sLnYxLlR0bFByZWZpeENoYW5nZRITCgZwb2xpY3kYCCABKAlIA4gBARIbCg5ldmljdGlvbl9zY29wZRgJIAEoCUgEiAEBEhgKC2lkbGVfdHRsX21zGAogASgESAWIAQESFwoKbWF4X3R0bF9tcxgLIAEoBEgGiAEBEhsKDmZpbHRlcl9lbmFibGVkGAwgASgISAeIAQESJwoaZmlsdGVyX2ZhbHNlX3Bvc2l0aXZlX3JhdGUYDSABKAFICIgBARIXCgp0aW1lc3RhbXBzGA4gASgISAmIAQESJQoYZmlsdGVyX25lYXJfc3RhbGVuZXNzX21zGA8gASgNSAqIAQESFQoIcmVwbGljYXMYECABKA1IC4gBARIYCgtjb25zaXN0ZW5jeRgRIAEoCUgMiAEBEhUKCGZhaWxvdmVyGBIgASgJSA2IAQESFAoHY2hhbmdlcxgTIAEoCUgOiAEBEhYKCWlzX3RpZXJlZBgUIAEoCEgPiAEBEhsKDm1heF9kaXNrX2J5dGVzGBUgASgESBCIAQESFgoJY29uZmxpY3RzGCAgASgJSBGIAQESFwoKaGlzdG9yeV9tcxgWIAEoBEgSiAEBEh4KEW1heF9oaXN0b3J5X2J5dGVzGBcgASgESBOIAQESHgoRc3RhbmRzX2Zvcl9yYW5kb20YISABKAhIFIgBARIhChRyZXBsaWNhX3N0YWxlbmVzc19tcxgiIAEoDUgViAEBEjkKCHRvZ2V0aGVyGCMgASgLMicuaHlwZXJjYWNoZS5jb250cm9sLnYxLlRvZ2V0aGVyUHJlZml4ZXMSFAoHZHVyYWJsZRgkIAEoCEgWiAEBEhwKFGlzX2hpc3RvcnlfYW1iaWd1b3VzGCUgASgIQgcKBV90eXBlQhUKE19tZW1vcnlfbGltaXRfYnl0ZXNCEQoPX2RlZmF1bHRfdHRsX21zQgkKB19wb2xpY3lCEQoPX2V2aWN0aW9uX3Njb3BlQg4KDF9pZGxlX3R0bF9tc0INCgtfbWF4X3R0bF9tc0IRCg9fZmlsdGVyX2VuYWJsZWRCHQobX2ZpbHRlcl9mYWxzZV9wb3NpdGl2ZV9yYXRlQg0KC190aW1lc3RhbXBzQhsKGV9maWx0ZXJfbmVhcl9zdGFsZW5lc3NfbXNCCwoJX3JlcGxpY2FzQg4KDF9jb25zaXN0ZW5jeUILCglfZmFpbG92ZXJCCgoIX2NoYW5nZXNCDAoKX2lzX3RpZXJlZEIRCg9fbWF4X2Rpc2tfYnl0ZXNCDAoKX2NvbmZsaWN0c0INCgtfaGlzdG9yeV9tc0IUChJfbWF4X2hpc3RvcnlfYnl0ZXNCFAoSX3N0YW5kc19mb3JfcmFuZG9tQhcKFV9yZXBsaWNhX3N0YWxlbmVzc19tc0IKCghfZHVyYWJsZSIrCglUdGxQcmVmaXgSDgoGcHJlZml4GAEgASgJEg4KBnR0bF9tcxgCIAEoBCJBCg9UdGxQcmVmaXhDaGFuZ2USDgoGcHJlZml4GAEgASgJEhMKBnR0bF9tcxgCIAEoBEgAiAEBQgkKB190dGxfbXMiGQoJRHJvcFN0b3JlEgwKBG5hbWUYASABKAkiLAoNQ2hhbmdlU2V0dGluZxIMCgRwYXRoGAEgASgJEg0KBXZhbHVlGAIgASgJIhwKDFJlc2V0U2V0dGluZxIMCgRwYXRoGAEgASgJIo8BCgtDaGFuZ2VSZXBseRIWCg5mb3JtYXRfdmVyc2lvbhgBIAEoDRIQCghhY2NlcHRlZBgCIAEoCBIvCgdyZWZ1c2FsGAMgASgOMh4uaHlwZXJjYWNoZS5jb250cm9sLnYxLlJlZnVzYWwSDgoGcmVhc29uGAQgASgJEhUKDXRhYmxlX3ZlcnNpb24YBSABKAQiagoNTG9hZExpYnJhcmllcxI2CglsaWJyYXJpZXMYASADKAsyIy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVGFibGVMaWJyYXJ5Eg4KBnBvbGljeRgCIAEoCRIRCgltYXhfYnl0ZXMYAyABKA0iHQoNRGVsZXRlTGlicmFyeRIMCgRuYW1lGAEgASgJIg4KDEZsdXNoU2NyaXB0cyJfCgtDaGFuZ2VJbmRleBIQCghzdG9yZV9pZBgBIAEoDRIOCgZhY3Rpb24YAiABKAkSDAoEbmFtZRgDIAEoCRINCgV3b3JkcxgEIAMoCRIRCgltYXhfYnl0ZXMYBSABKA0icgoIUmVsb2NhdGUSEAoIc3RvcmVfaWQYASABKA0SDgoGYWN0aW9uGAIgASgJEjUKCnJlbG9jYXRpb24YAyABKAsyIS5oeXBlcmNhY2hlLmNvbnRyb2wudjEuUmVsb2NhdGlvbhINCgVhdF9tcxgEIAEoBCrSAQoHUmVmdXNhbBIXChNSRUZVU0FMX1VOU1BFQ0lGSUVEEAASEwoPUkVGVVNBTF9JTlZBTElEEAESEgoOUkVGVVNBTF9FWElTVFMQAhITCg9SRUZVU0FMX1VOS05PV04QAxIQCgxSRUZVU0FMX0ZVTEwQBBIXChNSRUZVU0FMX1VOQVZBSUxBQkxFEAUSFQoRUkVGVVNBTF9OT19RVU9SVU0QBhIYChRSRUZVU0FMX1VOS05PV05fTk9ERRAHEhQKEFJFRlVTQUxfQ09ORkxJQ1QQCGIGcHJvdG8z", [file_hypercache_control_v1_cluster_table]);
+  fileDesc("CiNoeXBlcmNhY2hlL2NvbnRyb2wvdjEvY2hhbmdlcy5wcm90bxIVaHlwZXJjYWNoZS5jb250cm9sLnYxIskBCg1DaGFuZ2VSZXF1ZXN0EhYKDmZvcm1hdF92ZXJzaW9uGAEgASgNEhIKCmNsdXN0ZXJfaWQYAiABKAkSEgoKcmVxdWVzdF9pZBgDIAEoCRIuCgdjaGFuZ2VzGAQgAygLMh0uaHlwZXJjYWNoZS5jb250cm9sLnYxLkNoYW5nZRITCgt0cmFjZXBhcmVudBgFIAEoCRIzCglyZXF1ZXN0ZXIYBiABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuUmVxdWVzdGVyIioKCVJlcXVlc3RlchIMCgR1c2VyGAEgASgJEg8KB2FkZHJlc3MYAiABKAki9AkKBkNoYW5nZRI6CgxjcmVhdGVfc3RvcmUYASABKAsyIi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuU3RvcmVGaWVsZHNIABI5CgthbHRlcl9zdG9yZRgCIAEoCzIiLmh5cGVyY2FjaGUuY29udHJvbC52MS5TdG9yZUZpZWxkc0gAEjYKCmRyb3Bfc3RvcmUYAyABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuRHJvcFN0b3JlSAASPgoOY2hhbmdlX3NldHRpbmcYBCABKAsyJC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuQ2hhbmdlU2V0dGluZ0gAEjwKDXJlc2V0X3NldHRpbmcYBSABKAsyIy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuUmVzZXRTZXR0aW5nSAASNQoKZHJhaW5fbm9kZRgGIAEoCzIfLmh5cGVyY2FjaGUuY29udHJvbC52MS5Ob2RlTmFtZUgAEjcKDHVuZHJhaW5fbm9kZRgHIAEoCzIfLmh5cGVyY2FjaGUuY29udHJvbC52MS5Ob2RlTmFtZUgAEjgKC2ZvcmdldF9ub2RlGAggASgLMiEuaHlwZXJjYWNoZS5jb250cm9sLnYxLkZvcmdldE5vZGVIABI6Cgxtb3ZlX3ByaW1hcnkYCSABKAsyIi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuTW92ZVByaW1hcnlIABI1CglyZWJhbGFuY2UYCiABKAsyIC5oeXBlcmNhY2hlLmNvbnRyb2wudjEuUmViYWxhbmNlSAASNwoMY2FuY2VsX21vdmVzGAsgASgLMh8uaHlwZXJjYWNoZS5jb250cm9sLnYxLk5vZGVOYW1lSAASOQoOZmFpbF9vdmVyX25vZGUYDCABKAsyHy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuTm9kZU5hbWVIABI2CgtyZW1vdmVfdXNlchgOIAEoCzIfLmh5cGVyY2FjaGUuY29udHJvbC52MS5Vc2VyTmFtZUgAEjcKC2NoYW5nZV91c2VyGA8gASgLMiAuaHlwZXJjYWNoZS5jb250cm9sLnYxLlVzZXJFZGl0c0gAEj4KDmxvYWRfbGlicmFyaWVzGBAgASgLMiQuaHlwZXJjYWNoZS5jb250cm9sLnYxLkxvYWRMaWJyYXJpZXNIABI+Cg5kZWxldGVfbGlicmFyeRgRIAEoCzIkLmh5cGVyY2FjaGUuY29udHJvbC52MS5EZWxldGVMaWJyYXJ5SAASPAoNZmx1c2hfc2NyaXB0cxgSIAEoCzIjLmh5cGVyY2FjaGUuY29udHJvbC52MS5GbHVzaFNjcmlwdHNIABI6CgxjaGFuZ2VfaW5kZXgYEyABKAsyIi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuQ2hhbmdlSW5kZXhIABI+Cg5mb3JnZXRfaGlzdG9yeRgUIAEoCzIkLmh5cGVyY2FjaGUuY29udHJvbC52MS5Gb3JnZXRIaXN0b3J5SAASMwoIcmVsb2NhdGUYFiABKAsyHy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuUmVsb2NhdGVIABI8Cg1hdWRpdF9jb21tYW5kGBcgASgLMiMuaHlwZXJjYWNoZS5jb250cm9sLnYxLkF1ZGl0Q29tbWFuZEgAQggKBmNoYW5nZUoECA0QDiJeCgxBdWRpdENvbW1hbmQSDwoHY29tbWFuZBgBIAEoCRINCgVzdG9yZRgCIAEoCRIQCghkYXRhYmFzZRgDIAEoDRINCgVlcnJvchgEIAEoCRINCgVjb3VudBgFIAEoDSJpCg1Gb3JnZXRIaXN0b3J5EhAKCHN0b3JlX2lkGAEgASgNEjMKBm1hcmtlchgCIAEoCzIjLmh5cGVyY2FjaGUuY29udHJvbC52MS5Gb3JnZXRNYXJrZXISEQoJbWF4X2J5dGVzGAMgASgNImAKCVVzZXJFZGl0cxIxCgdpbml0aWFsGAEgASgLMiAuaHlwZXJjYWNoZS5jb250cm9sLnYxLlRhYmxlVXNlchINCgVlZGl0cxgCIAMoCRIRCgluZXdfYmFzaXMYAyABKAciGAoIVXNlck5hbWUSDAoEbmFtZRgBIAEoCSIbCghOb2RlTmFtZRIPCgdub2RlX2lkGAEgASgJIiwKCkZvcmdldE5vZGUSDwoHbm9kZV9pZBgBIAEoCRINCgVmb3JjZRgCIAEoCCIwCgtNb3ZlUHJpbWFyeRIRCglwYXJ0aXRpb24YASABKA0SDgoGdGFyZ2V0GAIgASgJIgsKCVJlYmFsYW5jZSKbCgoLU3RvcmVGaWVsZHMSDAoEbmFtZRgBIAEoCRIRCgR0eXBlGAIgASgJSACIAQESHwoSbWVtb3J5X2xpbWl0X2J5dGVzGAMgASgESAGIAQESGwoOZGVmYXVsdF90dGxfbXMYBCABKARIAogBARIdChVyZXBsYWNlc190dGxfcHJlZml4ZXMYBSABKAgSNgoMdHRsX3ByZWZpeGVzGAYgAygLMiAuaHlwZXJjYWNoZS5jb250cm9sLnYxLlR0bFByZWZpeBJCChJ0dGxfcHJlZml4X2NoYW5nZXMYByADKAsyJi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVHRsUHJlZml4Q2hhbmdlEhMKBnBvbGljeRgIIAEoCUgDiAEBEhsKDmV2aWN0aW9uX3Njb3BlGAkgASgJSASIAQESGAoLaWRsZV90dGxfbXMYCiABKARIBYgBARIXCgptYXhfdHRsX21zGAsgASgESAaIAQESGwoOZmlsdGVyX2VuYWJsZWQYDCABKAhIB4gBARInChpmaWx0ZXJfZmFsc2VfcG9zaXRpdmVfcmF0ZRgNIAEoAUgIiAEBEhcKCnRpbWVzdGFtcHMYDiABKAhICYgBARIlChhmaWx0ZXJfbmVhcl9zdGFsZW5lc3NfbXMYDyABKA1ICogBARIVCghyZXBsaWNhcxgQIAEoDUgLiAEBEhgKC2NvbnNpc3RlbmN5GBEgASgJSAyIAQESFQoIZmFpbG92ZXIYEiABKAlIDYgBARIUCgdjaGFuZ2VzGBMgASgJSA6IAQESFgoJaXNfdGllcmVkGBQgASgISA+IAQESGwoObWF4X2Rpc2tfYnl0ZXMYFSABKARIEIgBARIWCgljb25mbGljdHMYICABKAlIEYgBARIXCgpoaXN0b3J5X21zGBYgASgESBKIAQESHgoRbWF4X2hpc3RvcnlfYnl0ZXMYFyABKARIE4gBARIeChFzdGFuZHNfZm9yX3JhbmRvbRghIAEoCEgUiAEBEiEKFHJlcGxpY2Ffc3RhbGVuZXNzX21zGCIgASgNSBWIAQESOQoIdG9nZXRoZXIYIyABKAsyJy5oeXBlcmNhY2hlLmNvbnRyb2wudjEuVG9nZXRoZXJQcmVmaXhlcxIUCgdkdXJhYmxlGCQgASgISBaIAQESHAoUaXNfaGlzdG9yeV9hbWJpZ3VvdXMYJSABKAhCBwoFX3R5cGVCFQoTX21lbW9yeV9saW1pdF9ieXRlc0IRCg9fZGVmYXVsdF90dGxfbXNCCQoHX3BvbGljeUIRCg9fZXZpY3Rpb25fc2NvcGVCDgoMX2lkbGVfdHRsX21zQg0KC19tYXhfdHRsX21zQhEKD19maWx0ZXJfZW5hYmxlZEIdChtfZmlsdGVyX2ZhbHNlX3Bvc2l0aXZlX3JhdGVCDQoLX3RpbWVzdGFtcHNCGwoZX2ZpbHRlcl9uZWFyX3N0YWxlbmVzc19tc0ILCglfcmVwbGljYXNCDgoMX2NvbnNpc3RlbmN5QgsKCV9mYWlsb3ZlckIKCghfY2hhbmdlc0IMCgpfaXNfdGllcmVkQhEKD19tYXhfZGlza19ieXRlc0IMCgpfY29uZmxpY3RzQg0KC19oaXN0b3J5X21zQhQKEl9tYXhfaGlzdG9yeV9ieXRlc0IUChJfc3RhbmRzX2Zvcl9yYW5kb21CFwoVX3JlcGxpY2Ffc3RhbGVuZXNzX21zQgoKCF9kdXJhYmxlIisKCVR0bFByZWZpeBIOCgZwcmVmaXgYASABKAkSDgoGdHRsX21zGAIgASgEIkEKD1R0bFByZWZpeENoYW5nZRIOCgZwcmVmaXgYASABKAkSEwoGdHRsX21zGAIgASgESACIAQFCCQoHX3R0bF9tcyIZCglEcm9wU3RvcmUSDAoEbmFtZRgBIAEoCSIsCg1DaGFuZ2VTZXR0aW5nEgwKBHBhdGgYASABKAkSDQoFdmFsdWUYAiABKAkiHAoMUmVzZXRTZXR0aW5nEgwKBHBhdGgYASABKAkijwEKC0NoYW5nZVJlcGx5EhYKDmZvcm1hdF92ZXJzaW9uGAEgASgNEhAKCGFjY2VwdGVkGAIgASgIEi8KB3JlZnVzYWwYAyABKA4yHi5oeXBlcmNhY2hlLmNvbnRyb2wudjEuUmVmdXNhbBIOCgZyZWFzb24YBCABKAkSFQoNdGFibGVfdmVyc2lvbhgFIAEoBCJqCg1Mb2FkTGlicmFyaWVzEjYKCWxpYnJhcmllcxgBIAMoCzIjLmh5cGVyY2FjaGUuY29udHJvbC52MS5UYWJsZUxpYnJhcnkSDgoGcG9saWN5GAIgASgJEhEKCW1heF9ieXRlcxgDIAEoDSIdCg1EZWxldGVMaWJyYXJ5EgwKBG5hbWUYASABKAkiDgoMRmx1c2hTY3JpcHRzIl8KC0NoYW5nZUluZGV4EhAKCHN0b3JlX2lkGAEgASgNEg4KBmFjdGlvbhgCIAEoCRIMCgRuYW1lGAMgASgJEg0KBXdvcmRzGAQgAygJEhEKCW1heF9ieXRlcxgFIAEoDSJyCghSZWxvY2F0ZRIQCghzdG9yZV9pZBgBIAEoDRIOCgZhY3Rpb24YAiABKAkSNQoKcmVsb2NhdGlvbhgDIAEoCzIhLmh5cGVyY2FjaGUuY29udHJvbC52MS5SZWxvY2F0aW9uEg0KBWF0X21zGAQgASgEKtIBCgdSZWZ1c2FsEhcKE1JFRlVTQUxfVU5TUEVDSUZJRUQQABITCg9SRUZVU0FMX0lOVkFMSUQQARISCg5SRUZVU0FMX0VYSVNUUxACEhMKD1JFRlVTQUxfVU5LTk9XThADEhAKDFJFRlVTQUxfRlVMTBAEEhcKE1JFRlVTQUxfVU5BVkFJTEFCTEUQBRIVChFSRUZVU0FMX05PX1FVT1JVTRAGEhgKFFJFRlVTQUxfVU5LTk9XTl9OT0RFEAcSFAoQUkVGVVNBTF9DT05GTElDVBAIYgZwcm90bzM", [file_hypercache_control_v1_cluster_table]);
 
 /**
  * Asks a coordinator to change stores, settings or partition ownership atomically.
@@ -215,6 +215,12 @@ export type Change = Message<"hypercache.control.v1.Change"> & {
      */
     value: Relocate;
     case: "relocate";
+  } | {
+    /**
+     * @generated from field: hypercache.control.v1.AuditCommand audit_command = 23;
+     */
+    value: AuditCommand;
+    case: "auditCommand";
   } | { case: undefined; value?: undefined };
 };
 
@@ -224,6 +230,45 @@ export type Change = Message<"hypercache.control.v1.Change"> & {
  */
 export const ChangeSchema: GenMessage<Change> = /*@__PURE__*/
   messageDesc(file_hypercache_control_v1_changes, 2);
+
+/**
+ * Records a destructive command in the cluster's events. Since feature level 9.
+ *
+ * @generated from message hypercache.control.v1.AuditCommand
+ */
+export type AuditCommand = Message<"hypercache.control.v1.AuditCommand"> & {
+  /**
+   * @generated from field: string command = 1;
+   */
+  command: string;
+
+  /**
+   * @generated from field: string store = 2;
+   */
+  store: string;
+
+  /**
+   * @generated from field: uint32 database = 3;
+   */
+  database: number;
+
+  /**
+   * @generated from field: string error = 4;
+   */
+  error: string;
+
+  /**
+   * @generated from field: uint32 count = 5;
+   */
+  count: number;
+};
+
+/**
+ * Describes the message hypercache.control.v1.AuditCommand.
+ * Use `create(AuditCommandSchema)` to create a new message.
+ */
+export const AuditCommandSchema: GenMessage<AuditCommand> = /*@__PURE__*/
+  messageDesc(file_hypercache_control_v1_changes, 3);
 
 /**
  * @generated from message hypercache.control.v1.ForgetHistory
@@ -252,7 +297,7 @@ export type ForgetHistory = Message<"hypercache.control.v1.ForgetHistory"> & {
  * Use `create(ForgetHistorySchema)` to create a new message.
  */
 export const ForgetHistorySchema: GenMessage<ForgetHistory> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 3);
+  messageDesc(file_hypercache_control_v1_changes, 4);
 
 /**
  * @generated from message hypercache.control.v1.UserEdits
@@ -285,7 +330,7 @@ export type UserEdits = Message<"hypercache.control.v1.UserEdits"> & {
  * Use `create(UserEditsSchema)` to create a new message.
  */
 export const UserEditsSchema: GenMessage<UserEdits> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 4);
+  messageDesc(file_hypercache_control_v1_changes, 5);
 
 /**
  * @generated from message hypercache.control.v1.UserName
@@ -302,7 +347,7 @@ export type UserName = Message<"hypercache.control.v1.UserName"> & {
  * Use `create(UserNameSchema)` to create a new message.
  */
 export const UserNameSchema: GenMessage<UserName> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 5);
+  messageDesc(file_hypercache_control_v1_changes, 6);
 
 /**
  * @generated from message hypercache.control.v1.NodeName
@@ -319,7 +364,7 @@ export type NodeName = Message<"hypercache.control.v1.NodeName"> & {
  * Use `create(NodeNameSchema)` to create a new message.
  */
 export const NodeNameSchema: GenMessage<NodeName> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 6);
+  messageDesc(file_hypercache_control_v1_changes, 7);
 
 /**
  * @generated from message hypercache.control.v1.ForgetNode
@@ -343,7 +388,7 @@ export type ForgetNode = Message<"hypercache.control.v1.ForgetNode"> & {
  * Use `create(ForgetNodeSchema)` to create a new message.
  */
 export const ForgetNodeSchema: GenMessage<ForgetNode> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 7);
+  messageDesc(file_hypercache_control_v1_changes, 8);
 
 /**
  * @generated from message hypercache.control.v1.MovePrimary
@@ -367,7 +412,7 @@ export type MovePrimary = Message<"hypercache.control.v1.MovePrimary"> & {
  * Use `create(MovePrimarySchema)` to create a new message.
  */
 export const MovePrimarySchema: GenMessage<MovePrimary> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 8);
+  messageDesc(file_hypercache_control_v1_changes, 9);
 
 /**
  * @generated from message hypercache.control.v1.Rebalance
@@ -380,7 +425,7 @@ export type Rebalance = Message<"hypercache.control.v1.Rebalance"> & {
  * Use `create(RebalanceSchema)` to create a new message.
  */
 export const RebalanceSchema: GenMessage<Rebalance> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 9);
+  messageDesc(file_hypercache_control_v1_changes, 10);
 
 /**
  * All fields of a new store, or the changed fields of an existing one.
@@ -547,7 +592,7 @@ export type StoreFields = Message<"hypercache.control.v1.StoreFields"> & {
  * Use `create(StoreFieldsSchema)` to create a new message.
  */
 export const StoreFieldsSchema: GenMessage<StoreFields> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 10);
+  messageDesc(file_hypercache_control_v1_changes, 11);
 
 /**
  * @generated from message hypercache.control.v1.TtlPrefix
@@ -569,7 +614,7 @@ export type TtlPrefix = Message<"hypercache.control.v1.TtlPrefix"> & {
  * Use `create(TtlPrefixSchema)` to create a new message.
  */
 export const TtlPrefixSchema: GenMessage<TtlPrefix> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 11);
+  messageDesc(file_hypercache_control_v1_changes, 12);
 
 /**
  * @generated from message hypercache.control.v1.TtlPrefixChange
@@ -593,7 +638,7 @@ export type TtlPrefixChange = Message<"hypercache.control.v1.TtlPrefixChange"> &
  * Use `create(TtlPrefixChangeSchema)` to create a new message.
  */
 export const TtlPrefixChangeSchema: GenMessage<TtlPrefixChange> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 12);
+  messageDesc(file_hypercache_control_v1_changes, 13);
 
 /**
  * @generated from message hypercache.control.v1.DropStore
@@ -610,7 +655,7 @@ export type DropStore = Message<"hypercache.control.v1.DropStore"> & {
  * Use `create(DropStoreSchema)` to create a new message.
  */
 export const DropStoreSchema: GenMessage<DropStore> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 13);
+  messageDesc(file_hypercache_control_v1_changes, 14);
 
 /**
  * @generated from message hypercache.control.v1.ChangeSetting
@@ -632,7 +677,7 @@ export type ChangeSetting = Message<"hypercache.control.v1.ChangeSetting"> & {
  * Use `create(ChangeSettingSchema)` to create a new message.
  */
 export const ChangeSettingSchema: GenMessage<ChangeSetting> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 14);
+  messageDesc(file_hypercache_control_v1_changes, 15);
 
 /**
  * @generated from message hypercache.control.v1.ResetSetting
@@ -649,7 +694,7 @@ export type ResetSetting = Message<"hypercache.control.v1.ResetSetting"> & {
  * Use `create(ResetSettingSchema)` to create a new message.
  */
 export const ResetSettingSchema: GenMessage<ResetSetting> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 15);
+  messageDesc(file_hypercache_control_v1_changes, 16);
 
 /**
  * @generated from message hypercache.control.v1.ChangeReply
@@ -690,7 +735,7 @@ export type ChangeReply = Message<"hypercache.control.v1.ChangeReply"> & {
  * Use `create(ChangeReplySchema)` to create a new message.
  */
 export const ChangeReplySchema: GenMessage<ChangeReply> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 16);
+  messageDesc(file_hypercache_control_v1_changes, 17);
 
 /**
  * @generated from message hypercache.control.v1.LoadLibraries
@@ -721,7 +766,7 @@ export type LoadLibraries = Message<"hypercache.control.v1.LoadLibraries"> & {
  * Use `create(LoadLibrariesSchema)` to create a new message.
  */
 export const LoadLibrariesSchema: GenMessage<LoadLibraries> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 17);
+  messageDesc(file_hypercache_control_v1_changes, 18);
 
 /**
  * @generated from message hypercache.control.v1.DeleteLibrary
@@ -738,7 +783,7 @@ export type DeleteLibrary = Message<"hypercache.control.v1.DeleteLibrary"> & {
  * Use `create(DeleteLibrarySchema)` to create a new message.
  */
 export const DeleteLibrarySchema: GenMessage<DeleteLibrary> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 18);
+  messageDesc(file_hypercache_control_v1_changes, 19);
 
 /**
  * @generated from message hypercache.control.v1.FlushScripts
@@ -751,7 +796,7 @@ export type FlushScripts = Message<"hypercache.control.v1.FlushScripts"> & {
  * Use `create(FlushScriptsSchema)` to create a new message.
  */
 export const FlushScriptsSchema: GenMessage<FlushScripts> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 19);
+  messageDesc(file_hypercache_control_v1_changes, 20);
 
 /**
  * See IndexEdit in cluster-change.ts.
@@ -790,7 +835,7 @@ export type ChangeIndex = Message<"hypercache.control.v1.ChangeIndex"> & {
  * Use `create(ChangeIndexSchema)` to create a new message.
  */
 export const ChangeIndexSchema: GenMessage<ChangeIndex> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 20);
+  messageDesc(file_hypercache_control_v1_changes, 21);
 
 /**
  * @generated from message hypercache.control.v1.Relocate
@@ -824,7 +869,7 @@ export type Relocate = Message<"hypercache.control.v1.Relocate"> & {
  * Use `create(RelocateSchema)` to create a new message.
  */
 export const RelocateSchema: GenMessage<Relocate> = /*@__PURE__*/
-  messageDesc(file_hypercache_control_v1_changes, 21);
+  messageDesc(file_hypercache_control_v1_changes, 22);
 
 /**
  * @generated from enum hypercache.control.v1.Refusal
