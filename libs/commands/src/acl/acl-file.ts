@@ -1,4 +1,5 @@
 /** ACL LOAD and ACL SAVE, which read and write the `aclfile` of the gateway that receives them. */
+import { CLUSTER_LIMITS } from '#libs/control/cluster';
 import { RespError } from '#libs/protocol/resp';
 import type { GatewayContext, UserFilePlan } from '../context/gateway-context.js';
 import { OK } from '../context/procedure.js';
@@ -34,9 +35,12 @@ function complete(context: GatewayContext, plan: UserFilePlan | string): void {
   if (typeof plan === 'string') return void failWith(context, `ERR ${plan}`);
   if (plan.changes.length === 0) return context.reply.ok();
   context.proceed('server', function* ({ caller }) {
-    const outcome = yield* caller.change(...plan.changes);
-    if (outcome.ok) return OK;
-    plan.undo?.();
-    throw new RespError(changeErrorText(outcome));
+    for (const left = [...plan.changes]; left.length > 0;) {
+      const outcome = yield* caller.change(...left.splice(0, CLUSTER_LIMITS.maxChangesAtOnce));
+      if (outcome.ok) continue;
+      plan.undo?.();
+      throw new RespError(changeErrorText(outcome));
+    }
+    return OK;
   });
 }

@@ -23,11 +23,12 @@ function run(context: GatewayContext): void {
   const wanted = argumentText(request, 2);
   const user = context.users().find(({ name }) => name === wanted);
   if (user === undefined) return reply.nullArray();
-  const { root, selectors, payloadFlag } = user.rules ?? ALL_RIGHTS;
+  const { root, selectors, payloadFlag, hasPrivateChannels } = user.rules ?? ALL_RIGHTS;
   const flags = [
     user.isEnabled ? 'on' : 'off',
     ...(user.isOpen ? ['nopass'] : []),
     ...(payloadFlag ? [payloadFlag] : []),
+    ...(hasPrivateChannels ? ['privatechannels'] : []),
   ];
   writeData(reply, {
     flags: textSet(flags),

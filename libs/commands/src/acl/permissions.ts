@@ -1,6 +1,7 @@
 /** Checks requests against the ACL rules of one user. Every path that runs a command for a user calls `denial`. */
 import { confiningStore, isUnrestricted, type UserRules } from '#libs/control/cluster';
 import { latin1Bytes } from '#libs/foundation/kernel';
+import { channelPrefixOf } from '#libs/protocol/resp';
 import { type Request, requestOfWords } from '../arguments/request.js';
 import type { CommandDirectory } from '../context/gateway-context.js';
 import type { SubscriptionKind } from '../pubsub/channels.js';
@@ -11,6 +12,8 @@ import { SelectorCheck } from './selector-check.js';
 export class Permissions {
   /** The only store that the user may use, if it is confined. To such a user, that store is the whole server. */
   readonly ownStore: string | undefined;
+  /** The start of the internal names of the user's channels. Empty if they are shared. */
+  readonly channelPrefix: string;
   private readonly selectors: readonly SelectorCheck[];
 
   private constructor(
@@ -18,6 +21,7 @@ export class Permissions {
     private readonly table: CommandDirectory,
   ) {
     this.ownStore = confiningStore(rules);
+    this.channelPrefix = rules.hasPrivateChannels ? channelPrefixOf(this.ownStore ?? '') : '';
     const maySelect = (store: string): boolean => this.maySelect(store);
     const user = { ownStore: this.ownStore, maySelect };
     this.selectors = [rules.root, ...rules.selectors].map((selector) => new SelectorCheck(selector, table, user));

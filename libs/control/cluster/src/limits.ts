@@ -34,13 +34,12 @@ export const CLUSTER_LIMITS = {
   maxSettingPathLength: 64,
   /** UTF-8 bytes. */
   maxSettingValueBytes: 256,
-  /** Gateway users that are changed at run time, the length of a user's name, and passwords per user. */
-  maxUsers: 64,
+  /** The total size of the gateway users that are changed at run time, the length of a name, and passwords per user. */
+  maxUsersBytes: 34_304,
   maxUserNameLength: 128,
   maxPasswords: 4,
-  /** ACL rules as text: of one user, and of all users together, because the table is one message. */
+  /** The ACL rules of one user, as text. */
   maxUserRulesBytes: 4 * KIB,
-  maxUserRulesBytesInAll: 16 * KIB,
   /** Function libraries: their number, their total size (see {@link libraryCapacityBytes}), and the length of a name. */
   maxLibraries: 256,
   maxLibrariesBytes: 256 * KIB,
@@ -130,7 +129,6 @@ assert(
 );
 const LARGEST_TOGETHER_PREFIX_BYTES = CLUSTER_LIMITS.maxTogetherPrefixBytes + 8;
 const LARGEST_TTL_PREFIX_BYTES = CLUSTER_LIMITS.maxTtlPrefixBytes + 24;
-const LARGEST_USER_BYTES = CLUSTER_LIMITS.maxUserNameLength + 34 * CLUSTER_LIMITS.maxPasswords + 16;
 const LARGEST_SETTING_BYTES = CLUSTER_LIMITS.maxSettingPathLength + CLUSTER_LIMITS.maxSettingValueBytes + 12;
 
 /** Returns the size of the largest table with this number of partitions, without function libraries. */
@@ -146,8 +144,7 @@ function largestTableBytes(partitionCount: number): number {
     CLUSTER_LIMITS.maxStores * LARGEST_STORE_BYTES +
     CLUSTER_LIMITS.maxTtlPrefixesInAll * LARGEST_TTL_PREFIX_BYTES +
     CLUSTER_LIMITS.maxTogetherPrefixesInAll * LARGEST_TOGETHER_PREFIX_BYTES +
-    CLUSTER_LIMITS.maxUsers * LARGEST_USER_BYTES +
-    CLUSTER_LIMITS.maxUserRulesBytesInAll +
+    CLUSTER_LIMITS.maxUsersBytes +
     CLUSTER_LIMITS.maxSettings * LARGEST_SETTING_BYTES
   );
 }

@@ -1,5 +1,5 @@
 import { latin1Text } from '#libs/foundation/kernel';
-import { GlobSet } from '#libs/protocol/resp';
+import { GlobSet, matchingPatterns } from '#libs/protocol/resp';
 import { SUBSCRIPTION_KINDS, type SubscriberCount } from '#libs/protocol/wire';
 
 type Kind = SubscriberCount['kind'];
@@ -37,7 +37,7 @@ export class SubscriberCounts {
     const named = this.byKind[kind];
     let receivers = named.size === 0 ? 0 : (named.get(latin1Text(buffer, offset, length)) ?? 0);
     if (kind === 'shardChannels') return receivers;
-    const patterns = this.globs.matching(buffer, offset, length);
+    const patterns = matchingPatterns(this.globs, buffer, offset, length);
     for (let i = 0; i < patterns.length; i++) receivers += this.byKind.patterns.get(patterns[i]) ?? 0;
     return receivers;
   }

@@ -1,4 +1,4 @@
-import type { Command, GatewayCommand, Request } from '#libs/commands';
+import type { Command, GatewayCommand, Permissions, Request } from '#libs/commands';
 
 /** The commands besides HELP subcommands that report a gateway's state, and that a script may call. */
 const ANSWERED = /^(?:info|lastsave|(?:command|pubsub)(?:\|.*)?|cluster\|(?:info|keyslot|myid|nodes|shards|slots))$/;
@@ -12,6 +12,7 @@ export interface ScriptSelection {
   readonly version: 2 | 3;
   readonly database: number;
   readonly usesNamedStore: boolean;
+  readonly permissions: Permissions | undefined;
 }
 
 /** Lets scripts call a gateway in the same process. A standalone server shares one with its storage node. */

@@ -4,7 +4,7 @@ export { encodeRequest, replyBytes, wholeReply } from './call-bytes.js';
 export { type CallReport, readAuditReport, readCallReport } from './call-reports.js';
 export { readDenial } from './denials.js';
 export { GatewayAnswers } from './gateway-answers.js';
-export { channelKindOf, splitMessages } from './messages.js';
+export { channelKindOf, internalMessage, splitMessages } from './messages.js';
 export { ExecutionDeadline, type ExecutionLimits, runLimits } from './execution-limits.js';
 export {
   allowsOom,

@@ -44,6 +44,7 @@ import { type CallerRights, RightsDecoder } from './caller-rights.js';
 import { encodeRequest, replyBytes, wholeReply } from './call-bytes.js';
 import { encodeDenial } from './denials.js';
 import { type GatewayAnswers, isAnsweredByGateway } from './gateway-answers.js';
+import { internalMessage } from './messages.js';
 import { FIRST_KEY, kindOf, mayWrite, ScriptCallDecoder } from './script-call.js';
 
 /** The services that a host provides to one run of a script. */
@@ -334,16 +335,21 @@ export class ScriptRunner implements ScriptHost {
   private askGateway(command: GatewayCommand, version: 2 | 3): Uint8Array | undefined {
     const answer = this.parts.gateway?.answer;
     const bytes = encodeRequest(this.encoded, this.request);
-    const selection = { version, database: this.database, usesNamedStore: this.decoder.usesNamedStore };
+    const selection = {
+      version,
+      database: this.database,
+      usesNamedStore: this.decoder.usesNamedStore,
+      permissions: this.rights?.permissions,
+    };
     return this.environment.askGateway(bytes, version, answer && (() => answer(command, this.request, selection)));
   }
 
   /** The message is sent after the commit, so the reply counts the subscribers at the time of the call. */
   private publish(kind: 'channels' | 'shardChannels'): Uint8Array {
-    const { reply, request, environment } = this;
+    const { reply, environment } = this;
     if (!this.mayWrite) return this.error(NO_WRITES);
-    if (request.lengths[1] > BOUNDS.maxChannelBytes)
-      return this.error(`ERR channel exceeds ${BOUNDS.maxChannelBytes} bytes`);
+    const request = internalMessage(this.request, this.rights?.permissions?.channelPrefix);
+    if (typeof request === 'string') return this.error(request);
     environment.afterCommit(encodeRequest(this.encoded, request));
     const channel = request.buffer.subarray(request.offsets[1], request.offsets[1] + request.lengths[1]);
     reply.reset();

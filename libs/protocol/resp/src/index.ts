@@ -9,6 +9,7 @@ export { formatScore } from './format-score.js';
 export { wildcardRefusal } from './glob-elements.js';
 export { globMatch } from './glob-match.js';
 export { GlobSet } from './glob-set.js';
+export * from './private-channels.js';
 export { InlineSplitter } from './inline-splitter.js';
 export { parseDouble } from './parse-double.js';
 export { parseInt64, parseInteger } from './parse-integer.js';

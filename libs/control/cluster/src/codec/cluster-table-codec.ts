@@ -46,7 +46,8 @@ const BOUNDS_OF_TABLE = {
     10: CLUSTER_LIMITS.maxStores,
     11: CLUSTER_LIMITS.maxSettings,
     12: CLUSTER_LIMITS.maxTtlPrefixesInAll,
-    14: CLUSTER_LIMITS.maxUsers,
+    // Every user counts as more than 16 bytes.
+    14: CLUSTER_LIMITS.maxUsersBytes / 16,
     15: CLUSTER_LIMITS.maxTogetherPrefixesInAll,
     16: CLUSTER_LIMITS.maxLibraries,
   },

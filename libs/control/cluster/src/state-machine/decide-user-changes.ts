@@ -5,14 +5,18 @@ import type { ClusterEvent } from './cluster-event.js';
 import type { ClusterTable } from '../table/cluster-table.js';
 import { refusedAs as refused } from './decide-parts.js';
 import { CLUSTER_LIMITS } from '../limits.js';
-import { editedUser } from '../users/user-edits.js';
-import { type ClusterUser, isSameUser, storedRules, userFault } from '../users/user.js';
+import { editedUser, editsFault } from '../users/user-edits.js';
+import { type ClusterUser, isSameUser, userBytes, userFault } from '../users/user.js';
+import { isUsed } from '../versions.js';
+
+/** Release 0.7.0 rejects a table with more users. */
+const MAX_USERS_AT_LEVEL_8 = 64;
 
 type UserChange = Extract<ClusterChange, { readonly type: 'ChangeUser' | 'RemoveUser' }>;
 
 /** Returns undefined if there is nothing to do. */
 export function decideUserChange(
-  { users = [] }: ClusterTable,
+  { users = [], featureLevel }: ClusterTable,
   requestId: string,
   change: UserChange,
 ): ClusterEvent | Refusal | undefined {
@@ -30,16 +34,17 @@ export function decideUserChange(
       : undefined;
   }
   const user = withMarksOf(initial, edits.reduce(editedUser, before ?? initial));
-  const fault = userFault(user);
+  if (edits.includes('new') && before !== undefined && before.isRemoved !== true)
+    return refused('exists', `the user '${user.name}' exists already`);
+  const fault = editsFault(edits, featureLevel) ?? userFault(user);
   if (fault !== undefined) return refused('invalid', fault);
-  if (before === undefined && users.length >= CLUSTER_LIMITS.maxUsers) {
-    return refused('full', `${CLUSTER_LIMITS.maxUsers} users have been changed already, and no more are allowed`);
-  }
-  const { maxUserRulesBytesInAll } = CLUSTER_LIMITS;
+  const { maxUsersBytes } = CLUSTER_LIMITS;
   const after = [...users.filter((each) => each !== before), user];
-  if (after.reduce((bytes, each) => bytes + storedRules(each).length, 0) > maxUserRulesBytesInAll) {
-    return refused('full', `the rules of all users together have at most ${maxUserRulesBytesInAll} bytes`);
-  }
+  const grows = before === undefined || userBytes(user) > userBytes(before);
+  if (grows && after.reduce((bytes, each) => bytes + userBytes(each), 0) > maxUsersBytes)
+    return refused('full', `the names, passwords and rules of all users together have at most ${maxUsersBytes} bytes`);
+  if (after.length > MAX_USERS_AT_LEVEL_8 && !isUsed('teamUsers', featureLevel))
+    return refused('full', `a cluster has at most ${MAX_USERS_AT_LEVEL_8} users until all nodes have been upgraded`);
   return equalsStored(user) ? undefined : { type: 'UserChanged', user, requestId };
 }
 

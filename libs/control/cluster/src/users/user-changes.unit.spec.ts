@@ -8,6 +8,7 @@ import { decideChanges } from '../state-machine/decide-changes.js';
 import { evolveAll } from '../state-machine/evolve.js';
 import { CLUSTER_LIMITS } from '../limits.js';
 import { formedWith } from '../state-machine/several-owners.support.spec.js';
+import { FEATURE_LEVEL, OLDEST_FEATURE_LEVEL } from '../versions.js';
 import type { UserEdit } from './user-edits.js';
 import { type ClusterUser, passwordHash } from './user.js';
 
@@ -20,7 +21,8 @@ const ANN: ClusterUser = {
 const change = (initial: ClusterUser, ...edits: UserEdit[]): ClusterChange => ({ type: 'ChangeUser', initial, edits });
 const remove = (name: string): ClusterChange => ({ type: 'RemoveUser', name });
 
-const STATE = formedWith(['a'], [[0]]);
+const FORMED = formedWith(['a'], [[0]]);
+const STATE = { ...FORMED, table: { ...FORMED.table!, featureLevel: FEATURE_LEVEL } };
 
 let requests = 0;
 
@@ -34,6 +36,15 @@ function after(...changes: readonly ClusterChange[]): ClusterState {
   const decision = decide(STATE, ...changes);
   if (!decision.ok) throw new Error(decision.reason);
   return evolveAll(STATE, decision.events);
+}
+
+/** Adds users until one is refused. */
+function filled(start: ClusterState, changeOf: (index: number) => ClusterChange) {
+  for (let i = 0, state = start; ; i++) {
+    const decision = decide(state, changeOf(i));
+    if (!decision.ok) return [state, decision] as const;
+    state = evolveAll(state, decision.events);
+  }
 }
 
 describe('users of the cluster', () => {
@@ -67,9 +78,33 @@ describe('users of the cluster', () => {
     });
   });
 
-  it('are bounded', () => {
-    const many = Array.from({ length: CLUSTER_LIMITS.maxUsers }, (_, i) => change({ ...ANN, name: `u${i}` }));
-    expect(decide(after(...many), change(ANN))).toMatchObject({ ok: false, code: 'full' });
+  it('are bounded by their size in the table, and can then still shrink', () => {
+    const [state, refusal] = filled(STATE, (i) => change({ ...ANN, name: `u${i}`, basis: 2 ** 32 - 1 }, 'nocommands'));
+    const growth = encodeClusterTable(state.table!).length - encodeClusterTable(STATE.table!).length;
+    expect(refusal).toMatchObject({ code: 'full' });
+    expect(growth).toBeLessThanOrEqual(CLUSTER_LIMITS.maxUsersBytes);
+    expect(growth).toBeGreaterThan(0.85 * CLUSTER_LIMITS.maxUsersBytes);
+    expect(decodeClusterTable(encodeClusterTable(state.table!)).users).toEqual(state.table!.users);
+    expect(decide(state, change({ ...ANN, name: 'u0' }, 'resetpass'))).toMatchObject({ ok: true });
+  });
+
+  it('can be a hundred teams with the longest names of stores', () => {
+    const [state] = filled(STATE, (i) => {
+      const name = String(i).padStart(64, 'x');
+      return change({ ...ANN, name }, `store=${name}`, 'privatechannels', '-@admin', '-migrate');
+    });
+    expect(state.table!.users!.length).toBeGreaterThanOrEqual(100);
+  });
+
+  it('stay readable for the previous release until all nodes are upgraded', () => {
+    const old = { ...STATE, table: { ...STATE.table!, featureLevel: OLDEST_FEATURE_LEVEL } };
+    expect(filled(old, (i) => change({ ...ANN, name: `u${i}` }))[0].table!.users).toHaveLength(64);
+    expect(decide(old, change(ANN, 'store=s', 'privatechannels'))).toMatchObject({ ok: false, code: 'invalid' });
+  });
+
+  it('are never changed by a request with the edit "new"', () => {
+    expect(decide(after(change(ANN, 'new')), change(ANN, 'new', 'nopass'))).toMatchObject({ code: 'exists' });
+    expect(decide(after(change({ ...ANN, isRemoved: true })), change(ANN, 'new'))).toMatchObject({ ok: true });
   });
 });
 
@@ -100,7 +135,7 @@ describe('the rules of users', () => {
   });
 
   it('are bounded for all users together', () => {
-    const large = Array.from({ length: 5 }, (_, i) =>
+    const large = Array.from({ length: 9 }, (_, i) =>
       change({ ...ANN, name: `u${i}` }, 'resetkeys', `~${'k'.repeat(4000)}`),
     );
     expect(decide(STATE, ...large.slice(1))).toMatchObject({ ok: true });

@@ -1,12 +1,16 @@
 /** Edits to a user. Coordinators apply them to the user's current state, so that concurrent changes all take effect. */
 import { ALL_RIGHTS, CLEARING_RULES, NO_RIGHTS, ruleList, withRule } from './user-rules.js';
 import { type ClusterUser, isPasswordHash } from './user.js';
+import { isUsed } from '../versions.js';
 
-const LOGIN_WORDS: ReadonlySet<string> = new Set(['on', 'off', 'nopass', 'resetpass', 'reset']);
+const LOGIN_WORDS: ReadonlySet<string> = new Set(['on', 'off', 'nopass', 'resetpass', 'reset', 'new']);
+/** The edits that the feature `teamUsers` has added. */
+const TEAM_EDITS: ReadonlySet<string> = new Set(['new', 'privatechannels', 'sharedchannels']);
 
 /**
  * An edit in ACL SETUSER syntax: a login edit or a rule. Passwords appear only as hashes: `#` adds one and `!` removes
- * one. `reset` resets only the login; gateways send the rules that complete it.
+ * one. `reset` resets only the login; gateways send the rules that complete it. `new` changes nothing, but
+ * fails the change if the user exists.
  */
 export type UserEdit = string;
 
@@ -17,6 +21,12 @@ export function isLoginEdit(text: string): boolean {
 
 export function isUserEdit(text: string): boolean {
   return isLoginEdit(text) || withRule(NO_RIGHTS, text) !== undefined;
+}
+
+/** Returns why a cluster at this feature level cannot take the edits, or undefined if it can. */
+export function editsFault(edits: readonly UserEdit[], level: number): string | undefined {
+  const edit = isUsed('teamUsers', level) ? undefined : edits.find((each) => TEAM_EDITS.has(each));
+  return edit && `the rule '${edit}' is available once all nodes have been upgraded`;
 }
 
 /** Returns a disabled user without a password and without rules. */
@@ -35,6 +45,7 @@ export function editedUser(user: ClusterUser, edit: UserEdit): ClusterUser {
     const rules = withRule(user.rules ?? ALL_RIGHTS, edit);
     return rules === undefined ? user : { ...user, rules };
   }
+  if (edit === 'new') return user;
   if (edit === 'on' || edit === 'off') return { ...user, isEnabled: edit === 'on' };
   if (edit === 'nopass' || edit === 'resetpass') return { ...user, isOpen: edit === 'nopass', passwordHashes: [] };
   if (edit === 'reset') return { ...user, ...newUser(user.name) };

@@ -9,6 +9,8 @@ export interface UserRules {
   readonly selectors: readonly Selector[];
   /** Kept so that Redis's rules can be replayed. It has no effect, because RESTORE checks every payload. */
   readonly payloadFlag?: (typeof PAYLOAD_FLAGS)[number];
+  /** The user's channels belong to the store that confines it. */
+  readonly hasPrivateChannels?: true;
 }
 
 export const NO_RIGHTS: UserRules = { root: EMPTY_SELECTOR, selectors: [] };
@@ -26,10 +28,14 @@ export function withRule(rules: UserRules, rule: string): UserRules | undefined 
   const payloadFlag = PAYLOAD_FLAGS.find((flag) => flag === lowerCase);
   if (payloadFlag !== undefined) return { ...rules, payloadFlag };
   if (lowerCase === 'clearselectors') return { ...rules, selectors: [] };
+  if (lowerCase === 'privatechannels') return { ...rules, hasPrivateChannels: true };
+  const { hasPrivateChannels: _, ...shared } = rules;
+  if (lowerCase === 'sharedchannels') return shared;
   const inner = rulesInSelector(rule);
   if (inner === undefined) {
     const root = withSelectorRule(rules.root, rule);
-    return root && { ...rules, root };
+    // Without a store of its own, a user has no private channels.
+    return root && { ...(lowerCase === 'allstores' ? shared : rules), root };
   }
   const selector = inner.reduce<Selector | undefined>((at, each) => at && withSelectorRule(at, each), EMPTY_SELECTOR);
   return selector && { ...rules, selectors: [...rules.selectors, selector] };
@@ -45,9 +51,10 @@ export function rulesInSelector(rule: string): readonly string[] | undefined {
 }
 
 /** Returns the rules that build `rules` from {@link NO_RIGHTS}. Each selector is one rule. */
-export function ruleList({ root, selectors, payloadFlag }: UserRules): readonly string[] {
+export function ruleList({ root, selectors, payloadFlag, hasPrivateChannels }: UserRules): readonly string[] {
   return [
     ...(payloadFlag === undefined ? [] : [payloadFlag]),
+    ...(hasPrivateChannels ? ['privatechannels'] : []),
     ...selectorRules(root),
     ...selectors.map((selector) => `(${selectorRules(selector).join(' ')})`),
   ];

@@ -5,7 +5,7 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import { hexText } from '#libs/foundation/kernel';
 import { CLUSTER_LIMITS } from '../limits.js';
-import { rulesText, type UserRules } from './user-rules.js';
+import { confiningStore, rulesText, type UserRules } from './user-rules.js';
 
 export interface ClusterUser {
   readonly name: string;
@@ -39,6 +39,11 @@ export function storedRules({ rules }: ClusterUser): string {
   return rules === undefined ? '' : rulesText(rules);
 }
 
+/** The size of a user in the cluster table, with its tags, lengths and numbers at their longest. */
+export function userBytes(user: ClusterUser): number {
+  return user.name.length + 34 * user.passwordHashes.length + storedRules(user).length + 21;
+}
+
 /** Compares everything but the basis. */
 export function isSameUser(a: ClusterUser, b: ClusterUser): boolean {
   const isAlike = a.isEnabled === b.isEnabled && a.isOpen === b.isOpen && a.isRemoved === b.isRemoved;
@@ -55,5 +60,7 @@ export function userFault(user: ClusterUser): string | undefined {
   if (passwordHashes.length > maxPasswords) return `a user has at most ${maxPasswords} passwords`;
   if (storedRules(user).length > maxUserRulesBytes)
     return `the rules of a user have at most ${maxUserRulesBytes} bytes`;
+  if (user.rules?.hasPrivateChannels && confiningStore(user.rules) === undefined)
+    return 'privatechannels needs a user whose selectors all name the same store, without wildcards';
   return passwordHashes.every(isPasswordHash) ? undefined : 'a password is kept as its SHA-256';
 }

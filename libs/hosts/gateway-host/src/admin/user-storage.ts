@@ -5,6 +5,7 @@
 import type { UserChange, UserFilePlan, UserStorage } from '#libs/commands';
 import {
   type ChangeOutcome,
+  CLUSTER_LIMITS,
   type ClusterChange,
   type ClusterUser,
   isSameUser,
@@ -59,7 +60,10 @@ export class GatewayUserStorage implements UserStorage {
     const changes = users.stored.flatMap((user) => this.updateOf(user));
     if (changes.length === 0) return;
     this.isUpdating = true;
-    this.parts.change(changes, () => (this.isUpdating = false));
+    this.parts.change(changes.splice(0, CLUSTER_LIMITS.maxChangesAtOnce), ({ ok }) => {
+      this.isUpdating = false;
+      if (ok && changes.length > 0) this.onTable();
+    });
   }
 
   edit({ initial, edits }: UserChange): ClusterChange {

@@ -14,6 +14,7 @@ import type { PauseGate } from '../pause/pause-gate.js';
 import type { RelocationGate } from '../relocation/relocation-gate.js';
 import type { CommandRunner } from './command-runner.js';
 import { GatewaySession, type SessionEvents } from '../sessions/gateway-session.js';
+import { hasOtherChannels } from '../sessions/session-subscriptions.js';
 import type { GatewayOptions } from '../context/options.js';
 import type { OutputBudget } from '../sessions/output-budget.js';
 import { OutputLimits } from '../sessions/output-limits.js';
@@ -98,7 +99,7 @@ export class ClientConnections implements ClientRegistry {
   onTable({ table }: RoutingTable): void {
     const isFirst = !this.hasTable;
     this.hasTable = true;
-    if (!this.users.follow(table.users)) return;
+    if (!this.users.follow(table.users, table.featureLevel)) return;
     if (isFirst) this.warnOfOverriddenUsers();
     this.applyUsers(isFirst);
   }
@@ -470,7 +471,9 @@ function isFinishingInput(session: GatewaySession): boolean {
   return isAbandoned && !isClosing && !isBlocked && pacing.awaitsReplies && queuedRequestBytes > 0;
 }
 
-function hasLostChannel({ permissions, subscriptions }: GatewaySession): boolean {
+function hasLostChannel(session: GatewaySession): boolean {
+  const { permissions, subscriptions } = session;
+  if (hasOtherChannels(session)) return true;
   if (permissions === undefined || subscriptions === undefined) return false;
   for (const [kind, name] of subscriptions.all()) if (!permissions.allowsSubscription(kind, name)) return true;
   return false;

@@ -28,6 +28,7 @@ import type { Clock, Rng } from '#libs/foundation/ports';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import type { Monitors } from '../diagnostics/monitors.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
+import { hasOtherChannels } from '../sessions/session-subscriptions.js';
 import type { GatewayOptions } from '../context/options.js';
 import { ClientChannels } from '../pubsub/client-channels.js';
 import type { PubSub } from '../pubsub/pubsub.js';
@@ -245,6 +246,10 @@ export class CommandContext implements GatewayContext<ServiceName> {
     session.login = login;
     session.actsFor = undefined;
     session.permissions = users.permissionsOf(user);
+    if (hasOtherChannels(session)) {
+      this.parts.pubsub.unsubscribeAll(session);
+      this.closeClient(session.id);
+    }
     return true;
   }
 

@@ -19,6 +19,7 @@ import {
 } from '#libs/commands';
 import { assert, concatBytes, latin1Bytes, NO_BYTES } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
+import { encodeRequest, internalMessage } from '#libs/hosts/script-host';
 import { ReplyWriter, type RequestScanner, replyLength } from '#libs/protocol/resp';
 import { type ExecuteWriter, failedItemText, type TransactionItem } from '#libs/protocol/wire';
 import { errorWord } from '../context/error-word.js';
@@ -113,8 +114,8 @@ export class QueuedTransaction implements Submission {
   /** The script items and their sources, which can be far larger than the queued commands. */
   private scriptBytes = 0;
   private omittedSources: Set<Uint8Array> | undefined;
-  /** The indexes of the commands in {@link messages}. */
-  private relayed: Set<number> | undefined = undefined;
+  /** The commands in {@link messages}, by index. */
+  private relayed: Map<number, Uint8Array> | undefined = undefined;
   private confirmsSubscriptions = false;
   /** The replies of the items, which have been copied up to the first offset, and counted up to the second. */
   private itemReplies: Uint8Array = NO_BYTES;
@@ -289,17 +290,22 @@ export class QueuedTransaction implements Submission {
   /** A message that follows a large one or a change of the client's subscriptions must wait for it, and so stays at the gateway. */
   private collectMessages(): void {
     const { queue } = this;
-    const relayed = new Set<number>();
+    const relayed = new Map<number, Uint8Array>();
     for (const [index, source] of (this.sources as Source[]).entries()) {
-      const { group, allowedWhileSubscribed } = queue.commands[index];
+      const { name, group, allowedWhileSubscribed } = queue.commands[index];
       if (source !== undefined || group !== 'pubsub') continue;
       if (allowedWhileSubscribed === true) break;
-      if (this.parts.submitter.relays(queue.scanAt(index))) relayed.add(index);
-      else if (queue.commands[index].name.endsWith('publish')) break;
+      if (!name.endsWith('publish')) continue;
+      const request = queue.scanAt(index);
+      const message = internalMessage(request, this.permissions?.channelPrefix);
+      if (typeof message === 'string') break;
+      const bytes = message === request ? queue.bytesAt(index) : encodeRequest(new ReplyWriter(0), message);
+      if (!this.parts.submitter.relays(bytes)) break;
+      relayed.set(index, bytes);
     }
     if (relayed.size === 0) return;
     this.relayed = relayed;
-    this.messages = concatBytes(Array.from(relayed, (index) => queue.bytesAt(index)));
+    this.messages = concatBytes([...relayed.values()]);
   }
 
   /** Only a commit ends the watches at the primaries. */

@@ -1,5 +1,6 @@
 import { argumentBytes, type Channels, type ClusterView, type Request, type SubscriptionKind } from '#libs/commands';
-import { BOUNDS, latin1Bytes } from '#libs/foundation/kernel';
+import { latin1Bytes } from '#libs/foundation/kernel';
+import { internalMessage } from '#libs/hosts/script-host';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import { type Publication, publicationOf } from './message-writer.js';
@@ -43,11 +44,11 @@ export class ClientChannels implements Channels {
   }
 
   publish(kind: 'channels' | 'shardChannels'): void {
-    const { pubsub, reply, session, request } = this;
+    const { pubsub, reply, session } = this;
+    const request = internalMessage(this.request, this.prefix);
+    if (typeof request === 'string') return reply.error(request);
     if (this.isRelayed) return reply.integer(pubsub.receivers(kind, argumentBytes(request, 1)));
     const publication = publicationOf(request);
-    if (publication.channelLength > BOUNDS.maxChannelBytes)
-      return reply.error(`ERR channel exceeds ${BOUNDS.maxChannelBytes} bytes`);
     pubsub.order.notePublisher(session);
     const hasOwnReply = session.replyMode === 'on' && !this.isQueued;
     if (session.unanswered > 0 && hasOwnReply) return this.publishInTurn(kind, copyOf(publication));
@@ -74,15 +75,19 @@ export class ClientChannels implements Channels {
   }
 
   names(kind: SubscriptionKind): Iterable<string> {
-    return this.leavesCountToPrimary ? [] : this.pubsub.view.names(kind);
+    return this.leavesCountToPrimary ? [] : this.pubsub.view.of(this.prefix).names(kind);
   }
 
   count(kind: SubscriptionKind): number {
-    return this.leavesCountToPrimary ? 0 : this.pubsub.view.count(kind);
+    return this.leavesCountToPrimary ? 0 : this.pubsub.view.of(this.prefix).count(kind);
   }
 
   listenerCount(kind: SubscriptionKind, name: string): number {
-    return this.leavesCountToPrimary ? 0 : this.pubsub.view.listenerCount(kind, name);
+    return this.leavesCountToPrimary ? 0 : this.pubsub.view.of(this.prefix).listenerCount(kind, name);
+  }
+
+  private get prefix(): string {
+    return this.session.permissions?.channelPrefix ?? '';
   }
 
   /**

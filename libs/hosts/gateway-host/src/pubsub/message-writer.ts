@@ -1,5 +1,5 @@
 import type { Request } from '#libs/commands';
-import { ReplyWriter, type RespVersion } from '#libs/protocol/resp';
+import { channelPrefixLength, ReplyWriter, type RespVersion, withoutChannelPrefix } from '#libs/protocol/resp';
 
 /** The location of a published message and its channel in a buffer. */
 export interface Publication {
@@ -59,8 +59,9 @@ export class MessageWriter {
     writer.version = version;
     writer.pushHeader(pattern === undefined ? 3 : 4);
     writer.bulkText(word);
-    if (pattern !== undefined) writer.bulkText(pattern);
-    writer.bulk(buffer, channelOffset, channelLength);
+    if (pattern !== undefined) writer.bulkText(withoutChannelPrefix(pattern));
+    const skipped = channelPrefixLength(buffer, channelOffset, channelLength);
+    writer.bulk(buffer, channelOffset + skipped, channelLength - skipped);
     writer.bulk(buffer, messageOffset, messageLength);
     return writer;
   }

@@ -3,7 +3,7 @@
  * port, and would otherwise receive each message from both.
  */
 import { latin1Bytes, slotOfKey } from '#libs/foundation/kernel';
-import { ReplyWriter } from '#libs/protocol/resp';
+import { ReplyWriter, withoutChannelPrefix } from '#libs/protocol/resp';
 import type { PortMap } from '../cluster-port/port-map.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { ListenerIndex } from './listener-index.js';
@@ -44,7 +44,7 @@ export class MovedChannels {
     for (const [channel, dueMs] of this.dueMs) {
       if (nowMs < dueMs) return;
       this.dueMs.delete(channel);
-      for (const session of this.listeners.listenersOf(channel) ?? []) this.end(session, channel);
+      for (const session of this.listeners.listenersOf(channel) ?? []) this.end(session, withoutChannelPrefix(channel));
     }
   }
 
@@ -61,5 +61,6 @@ export class MovedChannels {
 }
 
 function slotOf(channel: string): number {
-  return slotOfKey(latin1Bytes(channel), 0, channel.length);
+  const name = latin1Bytes(withoutChannelPrefix(channel));
+  return slotOfKey(name, 0, name.length);
 }

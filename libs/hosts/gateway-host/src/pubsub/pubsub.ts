@@ -15,7 +15,7 @@ import {
 } from '#libs/foundation/ports';
 import { isReachable } from '#libs/control/cluster';
 import { channelKindOf } from '#libs/hosts/script-host';
-import { GlobSet, RequestScanner } from '#libs/protocol/resp';
+import { channelPrefixLength, GlobSet, matchingPatterns, RequestScanner } from '#libs/protocol/resp';
 import {
   beginPublicationsFrame,
   decodeDelivery,
@@ -140,14 +140,17 @@ export class PubSub {
   }
 
   subscribe(session: GatewaySession, kind: SubscriptionKind, name: string): void {
-    const subscriptions = (session.subscriptions ??= new SessionSubscriptions());
+    const subscriptions = (session.subscriptions ??= new SessionSubscriptions(
+      session.permissions?.channelPrefix ?? '',
+    ));
     if (subscriptions[kind].has(name)) return;
     subscriptions[kind].add(name);
-    this.subscriptionBytes += name.length + BOUNDS.subscriptionOverheadBytes;
-    const isFirst = this.listeners[kind].add(name, session);
-    this.announcer.onChange(kind, name);
+    const internal = subscriptions.prefix + name;
+    this.subscriptionBytes += internal.length + BOUNDS.subscriptionOverheadBytes;
+    const isFirst = this.listeners[kind].add(internal, session);
+    this.announcer.onChange(kind, internal);
     if (!isFirst) return;
-    if (kind === 'patterns') this.globs.add(name);
+    if (kind === 'patterns') this.globs.add(internal);
     for (const subject of subjectsFor(kind, name, this.parts.subjects)) this.interest.add(subject);
   }
 
@@ -155,11 +158,12 @@ export class PubSub {
     const { subscriptions } = session;
     if (subscriptions === undefined || !subscriptions[kind].delete(name)) return;
     if (subscriptions.count === 0) session.subscriptions = undefined;
-    this.subscriptionBytes -= name.length + BOUNDS.subscriptionOverheadBytes;
-    const isLast = this.listeners[kind].remove(name, session);
-    this.announcer.onChange(kind, name);
+    const internal = subscriptions.prefix + name;
+    this.subscriptionBytes -= internal.length + BOUNDS.subscriptionOverheadBytes;
+    const isLast = this.listeners[kind].remove(internal, session);
+    this.announcer.onChange(kind, internal);
     if (!isLast) return;
-    if (kind === 'patterns') this.globs.delete(name);
+    if (kind === 'patterns') this.globs.delete(internal);
     for (const subject of subjectsFor(kind, name, this.parts.subjects)) this.interest.remove(subject);
   }
 
@@ -203,7 +207,8 @@ export class PubSub {
     const remote = this.view.remote.receivers(kind, channel, 0, channel.length);
     let local = listeners[kind].countOf(latin1Text(channel, 0, channel.length));
     if (kind === 'shardChannels') return local + remote;
-    for (const pattern of this.globs.matching(channel, 0, channel.length)) local += listeners.patterns.countOf(pattern);
+    for (const pattern of matchingPatterns(this.globs, channel, 0, channel.length))
+      local += listeners.patterns.countOf(pattern);
     return local + remote;
   }
 
@@ -304,8 +309,9 @@ export class PubSub {
     const { buffer, channelOffset, channelLength } = publication;
     const { data: bus, subjects, rng, guard } = this.parts;
     const isShard = kind === 'shardChannels';
+    const skipped = channelPrefixLength(buffer, channelOffset, channelLength);
     const subject = isShard
-      ? subjects.shardPublications(shardGroupOf(buffer, channelOffset, channelLength))
+      ? subjects.shardPublications(shardGroupOf(buffer, channelOffset + skipped, channelLength - skipped))
       : subjects.publications;
     const known = this.senders.get(subject);
     if (known !== undefined) return known;
@@ -386,7 +392,7 @@ export class PubSub {
       if (named !== undefined) receivers += this.push(named, publication);
     }
     if (kind === 'shardChannels') return receivers;
-    for (const pattern of globs.matching(buffer, channelOffset, channelLength)) {
+    for (const pattern of matchingPatterns(globs, buffer, channelOffset, channelLength)) {
       writer.begin(publication, 'pmessage', pattern);
       receivers += this.push(listeners.patterns.listenersOf(pattern) ?? [], publication);
     }

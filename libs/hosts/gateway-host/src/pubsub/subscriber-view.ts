@@ -1,5 +1,6 @@
-import type { SubscriptionKind } from '#libs/commands';
+import type { Channels, SubscriptionKind } from '#libs/commands';
 import { type AnnouncedSubscribers, SubscriberCounts } from '#libs/hosts/cluster-member';
+import { isPrivateName, withoutChannelPrefix } from '#libs/protocol/resp';
 import type { Listeners } from './listener-index.js';
 
 const NO_SUBSCRIBERS = new SubscriberCounts();
@@ -16,18 +17,14 @@ export class SubscriberView {
     return this.hasClusterScope() ? this.announced.shared : NO_SUBSCRIBERS;
   }
 
-  /** Yields each name once. */
-  *names(kind: SubscriptionKind): Iterable<string> {
-    const local = this.listeners[kind];
-    yield* local.names();
-    for (const name of this.remote.of(kind).keys()) if (local.countOf(name) === 0) yield name;
-  }
-
-  count(kind: SubscriptionKind): number {
-    return [...this.names(kind)].length;
-  }
-
-  listenerCount(kind: SubscriptionKind, name: string): number {
-    return this.listeners[kind].countOf(name) + (this.remote.of(kind).get(name) ?? 0);
+  /** The subscribers of the channels with this prefix, under the names that clients use. */
+  of(prefix: string): Pick<Channels, 'names' | 'count' | 'listenerCount'> {
+    const { listeners, remote } = this;
+    const isListed = (name: string): boolean => (prefix === '' ? !isPrivateName(name) : name.startsWith(prefix));
+    const names = (kind: SubscriptionKind): string[] =>
+      [...new Set([...listeners[kind].names(), ...remote.of(kind).keys()])].filter(isListed).map(withoutChannelPrefix);
+    const countOf = (kind: SubscriptionKind, name: string): number =>
+      isListed(name) ? listeners[kind].countOf(name) + (remote.of(kind).get(name) ?? 0) : 0;
+    return { names, count: (kind) => names(kind).length, listenerCount: (kind, name) => countOf(kind, prefix + name) };
   }
 }

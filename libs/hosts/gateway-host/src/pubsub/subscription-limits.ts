@@ -1,6 +1,6 @@
 import type { SubscriptionKind } from '#libs/commands';
 import { BOUNDS, latin1Bytes } from '#libs/foundation/kernel';
-import { type GlobSet, wildcardRefusal } from '#libs/protocol/resp';
+import { type GlobSet, isPrivateName, RESERVED_CHANNEL, wildcardRefusal } from '#libs/protocol/resp';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { Listeners } from './listener-index.js';
 
@@ -17,14 +17,16 @@ export interface Subscribed {
 /** Returns the error if subscribing to all of `names` would exceed a limit. */
 export function subscriptionRefusal(
   { listeners, globs, subscriptionBytes }: Subscribed,
-  { subscriptions }: GatewaySession,
+  { subscriptions, permissions }: GatewaySession,
   kind: SubscriptionKind,
   names: readonly string[],
 ): string | undefined {
   const { maxChannelBytes, maxClientSubscriptions, maxSubscriptionBytes, subscriptionOverheadBytes } = BOUNDS;
-  const added = names.filter((name) => subscriptions?.[kind].has(name) !== true);
+  const prefix = permissions?.channelPrefix ?? '';
+  if (prefix === '' && names.some(isPrivateName)) return RESERVED_CHANNEL;
+  const added = names.filter((name) => subscriptions?.[kind].has(name) !== true).map((name) => prefix + name);
   if (added.some(({ length }) => length > maxChannelBytes))
-    return `ERR ${kind === 'patterns' ? 'pattern' : 'channel'} exceeds ${maxChannelBytes} bytes`;
+    return `ERR ${kind === 'patterns' ? 'pattern' : 'channel'} exceeds ${maxChannelBytes - prefix.length} bytes`;
   if ((subscriptions?.count ?? 0) + added.length > maxClientSubscriptions)
     return `ERR a client may listen to ${maxClientSubscriptions} channels and patterns`;
   const bytes = added.reduce((sum, { length }) => sum + length + subscriptionOverheadBytes, 0);

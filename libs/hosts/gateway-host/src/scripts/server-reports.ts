@@ -2,7 +2,7 @@
  * Answers INFO, PUBSUB, COMMAND and the other commands of `isAnsweredByGateway` for scripts. A script cannot wait, so the
  * figures of storage nodes are those of their last heartbeats.
  */
-import type { Channels, GatewayContext, ServerInfo, ServiceName } from '#libs/commands';
+import type { GatewayContext, ServerInfo, ServiceName } from '#libs/commands';
 import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
 import type { GatewayAnswers } from '#libs/hosts/script-host';
 import { ReplyWriter } from '#libs/protocol/resp';
@@ -21,10 +21,10 @@ export class ServerReports {
   readonly answer: NonNullable<GatewayAnswers['answer']> = (
     command,
     request,
-    { version, database, usesNamedStore },
+    { version, database, usesNamedStore, permissions },
   ) => {
     const { reply } = this;
-    const channels: Pick<Channels, 'names' | 'count' | 'listenerCount'> = this.parts.pubsub.view;
+    const channels = this.parts.pubsub.view.of(permissions?.channelPrefix ?? '');
     const { table, cluster, info } = this.parts;
     reply.reset();
     reply.version = version;

@@ -24,8 +24,7 @@
  * | end | job-ending.ts | |
  */
 import { assertNever, BOUNDS, errorText, NO_BYTES } from '#libs/foundation/kernel';
-import { channelKindOf, requestCallReports, withSources } from '#libs/hosts/script-host';
-import { type RequestScanner } from '#libs/protocol/resp';
+import { requestCallReports, withSources } from '#libs/hosts/script-host';
 import {
   isDoneWithRepliesOnly,
   OPERATION_FLAGS,
@@ -107,10 +106,10 @@ export class Submitter {
     return this.parts.router.routing === undefined ? errorText('CLUSTER_DOWN') : undefined;
   }
 
-  /** Whether a queued command is a message that can go with the commit of its transaction. */
-  relays(request: RequestScanner): boolean {
+  /** Whether a queued message can go with the commit of its transaction. */
+  relays(command: Uint8Array): boolean {
     const { order } = this.parts.pubsub;
-    return order.isRelaying && request.commandLength <= order.maxRelayedBytes && channelKindOf(request) !== undefined;
+    return order.isRelaying && command.length <= order.maxRelayedBytes;
   }
 
   /** Whether a transaction can run now, and one `execute` is certain to be enough for it. */

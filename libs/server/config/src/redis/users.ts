@@ -14,7 +14,8 @@ const USERS = 'security.users';
 const PASSWORD = 'security.password';
 const OPEN_LOGIN = 'on nopass';
 /** Other words are not passed on, because they may be part of a password with a space, and errors quote rules. */
-const RULE = /^(?:[~%&+(-]|store=|(?:all|reset)(?:keys|channels|stores)\)?$|(?:all|no)commands\)?$|clearselectors$)/i;
+const RULE =
+  /^(?:[~%&+(-]|store=|(?:all|reset)(?:keys|channels|stores)\)?$|(?:all|no)commands\)?$|(?:clearselectors|(?:private|shared)channels)$)/i;
 /** These have no effect here. Redis and Valkey add them when they rewrite their files. */
 const NO_EFFECT = /^(\(?)(?:(?:skip-)?sanitize-payload|alldbs)(\)?)$/i;
 const ALL_RIGHTS = [/^(?:~\*|allkeys)$/i, /^(?:&\*|allchannels)$/i, /^(?:\+@all|allcommands)$/i];
