@@ -9,7 +9,7 @@ import type { AdminAction } from './run-admin.js';
 type Flags = ConnectionFlags & {
   readonly [Name in 'json' | 'follow' | 'undo' | 'wait']?: boolean;
 } & { readonly [Name in 'interval' | 'count' | 'since' | 'type' | 'timeout' | 'partition' | 'to']?: string } & {
-  readonly [Name in 'store' | 'prefix' | 'separator' | 'db']?: string;
+  readonly [Name in 'store' | 'prefix' | 'separator' | 'db' | 'maxmemory']?: string;
 };
 
 /** Validates the command's own arguments, and loads its implementation. */
@@ -23,18 +23,19 @@ const PREFIXES: IntegerRange = { min: 1, max: 1_000 };
 const DATABASE: IntegerRange = { min: 0, max: 15 };
 const PARTITION: IntegerRange = { min: 0, max: 16_383 };
 
+const NEW_USER_HELP = 'create this user for the store, and print its URL; name your own user in the URL of --gateways';
 const EXIT_CODES_HELP = `
 Exit codes: 0 success, 1 unhealthy or refused, 2 invalid arguments,
 3 no gateway reachable, 4 login or permission denied, 5 timeout.`;
 
 export function addAdminCommands(program: Command, invocation: Invocation): void {
-  const add = (command: Command, prepare: Prepare): void => {
+  const add = (command: Command, prepare: Prepare, notForLogin: Flags = {}): void => {
     withConnectionFlags(command.option('--json', 'print JSON, one object per line'))
       .addHelpText('after', EXIT_CODES_HELP)
       .action(async () => {
-        const flags = command.opts<Flags>();
+        const flags = command.optsWithGlobals<Flags>();
         const action = await prepare(flags, command.args);
-        const connection = await parseConnection(flags, process.env);
+        const connection = await parseConnection({ ...flags, ...notForLogin }, process.env);
         const { runAdmin } = await import('./run-admin.js');
         invocation.setExitCode(await runAdmin(command.name(), connection, flags.json === true, action));
       });
@@ -55,7 +56,16 @@ export function addAdminCommands(program: Command, invocation: Invocation): void
     prepareTop,
   );
   add(command('nodes', 'list the members of a cluster'), async () => (await import('./nodes.js')).showNodes);
-  add(command('stores', 'list the stores and their statistics'), async () => (await import('./stores.js')).showStores);
+  const stores = command('stores', 'list the stores and their statistics, or create one');
+  add(stores, async () => (await import('./stores.js')).showStores);
+  const create = stores
+    .command('create')
+    .description('create a store, and with --user a login of its own')
+    .argument('<NAME>', 'the name of the store')
+    .argument('[OPTION...]', 'options of STORE CREATE, such as POLICY sieve')
+    .option('--maxmemory <bytes>', 'memory limit per storage node, such as 1gb');
+  add(create, prepareCreate, { user: undefined });
+  for (const option of create.options) if (option.long === '--user') option.description = NEW_USER_HELP;
   add(
     command('memory', 'show which key prefixes use the memory of a store')
       .option('--store <name>', 'the store to examine', 'default')
@@ -105,6 +115,14 @@ async function prepareTop({ interval = '', count }: Flags): Promise<AdminAction>
   };
   const { runTop } = await import('./top.js');
   return (context) => runTop(context, options);
+}
+
+async function prepareCreate({ maxmemory, user }: Flags, [store, ...words]: readonly string[]): Promise<AdminAction> {
+  // The name becomes an ACL rule before STORE CREATE checks it.
+  if (!/^[\w.-]+$/.test(store)) throw new UsageError([`${store}: a store's name has letters, digits, _, . and -`]);
+  const options = [...(maxmemory === undefined ? [] : ['MAXMEMORY', maxmemory]), ...words];
+  const { createStore } = await import('./create-store.js');
+  return (context) => createStore(context, { store, options, user });
 }
 
 async function prepareMemory({ store = '', prefix = '', separator = '', db, count = '' }: Flags): Promise<AdminAction> {

@@ -1,11 +1,11 @@
 /** The context of every admin command, and the loop of the commands that poll. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isTransient } from './failures.js';
-import type { Gateway } from './gateway-session.js';
+import type { GatewaySession } from './gateway-session.js';
 import type { Output } from './output.js';
 
 export interface AdminContext {
-  readonly gateway: Gateway;
+  readonly gateway: GatewaySession;
   readonly output: Output;
   /** Aborted by Ctrl-C or SIGTERM. */
   readonly interrupt: AbortSignal;

@@ -1,5 +1,5 @@
 /** A connection to the first gateway that accepts one. After a failure, the next command connects again. */
-import { ConnectionError, type Reply, RespClient, type ServerAccess } from '#libs/tools/client';
+import { addressText, ConnectionError, type Reply, RespClient, type ServerAccess } from '#libs/tools/client';
 
 export interface Gateway {
   /** Sends the command once. Rejects with a ConnectionError or a ReplyError. */
@@ -34,6 +34,13 @@ export class GatewaySession implements Gateway {
       }
       throw error;
     }
+  }
+
+  /** The URL with which a user reaches the gateway in use. */
+  urlOf(user: string, password: string): string {
+    const { gateways, tls } = this.connection;
+    const address = addressText(gateways[this.position % gateways.length]);
+    return `redis${tls === undefined ? '' : 's'}://${encodeURIComponent(user)}:${password}@${address}`;
   }
 
   /** Fails the commands in progress and all later ones. */
