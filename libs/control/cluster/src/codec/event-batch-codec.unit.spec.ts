@@ -66,6 +66,7 @@ const EVENTS: readonly ClusterEvent[] = [
   },
   { type: 'LibraryDeleted', name: 'lib', requestId: '' },
   { type: 'ScriptsFlushed', requestId: '' },
+  { type: 'CommandAudited', command: 'FLUSHDB', store: 's', database: 249, error: '', count: 7, requestId: '' },
   { type: 'NodeChanged', nodeId: 's1', weight: 64 },
   { type: 'NodeDraining', nodeId: 's1', requestId: 'r4' },
   { type: 'NodeDrained', nodeId: 's1' },
@@ -102,19 +103,15 @@ describe('event batches', () => {
     expect(versionOf('NodeDown', 'FeatureLevelRaised', 'NodeUp')).toBe(2);
   });
 
-  it('carry a requester in version 5', () => {
+  it('carry a requester in version 5, and an audited command in version 6', () => {
     const requester = { user: 'j\u00c3\u00b6rg', address: '[::1]:5000' };
-    const events: ClusterEvent[] = [{ type: 'UserRemoved', name: 'ann', requestId: '', requester }, ...EVENTS];
-    expect(decodeEventBatch(encodeEventBatch({ baseEventIndex: 0, atMs: 1, events })).events).toEqual(events);
-    expect([eventBatchVersion(events), eventBatchVersion(events.slice(1)) < 5]).toEqual([5, true]);
-  });
-
-  it('carry an audited command in version 6', () => {
-    const events = [
-      { type: 'CommandAudited', command: 'FLUSHDB', store: 's', database: 249, error: '', count: 7, requestId: '' },
+    const events: ClusterEvent[] = [
+      { type: 'UserRemoved', name: 'ann', requestId: '', requester },
+      ...EVENTS.filter(({ type }) => type !== 'CommandAudited'),
     ];
     expect(decodeEventBatch(encodeEventBatch({ baseEventIndex: 0, atMs: 1, events })).events).toEqual(events);
-    expect(eventBatchVersion(events)).toBe(6);
+    expect([eventBatchVersion(events), eventBatchVersion(events.slice(1)) < 5]).toEqual([5, true]);
+    expect(eventBatchVersion(EVENTS)).toBe(6);
   });
 
   it('have the previous release’s encoding for a move between sole owners', () => {
