@@ -124,6 +124,7 @@ export { aclLine } from './acl/acl-list.js';
 export type {
   GatewayServices,
   NearFilterFigures,
+  InfoViewer,
   ServerInfo,
   ServiceName,
   SyncedLogs,

@@ -8,7 +8,7 @@ import { defineGatewayCommand } from '../table/define-command.js';
 import { denialText } from './denial.js';
 import { Permissions } from './permissions.js';
 
-/** ACL DRYRUN username command [arg ...]: checks the command as if the user ran it in this connection's store. */
+/** ACL DRYRUN username command [arg ...]: checks the command as if the user ran it in this connection's store, or logged in on it. */
 export const aclDryrun = defineGatewayCommand({
   id: 180,
   name: 'acl|dryrun',
@@ -34,6 +34,7 @@ function run(context: GatewayContext): void {
   const user = context.users().find((each) => each.name === name);
   if (user === undefined) return void failWith(context, `ERR User '${quotedText(request, 2, MAX_QUOTED)}' not found`);
   const permissions = Permissions.of(user.rules, table);
+  const store = (session.hasNamedStore === true ? undefined : permissions?.ownStore) ?? session.store;
   // CONSISTENCY with a level and a command runs that command too.
   for (let tried = tailRequest(request, 3); ; tried = tailRequest(tried, 2)) {
     const command = table.lookup(tried);
@@ -42,7 +43,7 @@ function run(context: GatewayContext): void {
     const { arity } = command;
     if (arity > 0 ? tried.count !== arity : tried.count < -arity)
       return void failWith(context, wrongArityText(command));
-    const denial = permissions?.denial(command, tried, session.store);
+    const denial = permissions?.denial(command, tried, store);
     if (denial !== undefined) return reply.bulk(latin1Bytes(denialText(denial)));
     if (command !== consistency || tried.count <= 2) return reply.ok();
   }

@@ -1,5 +1,5 @@
 /** Checks requests against the ACL rules of one user. Every path that runs a command for a user calls `denial`. */
-import { confiningStore, isUnrestricted, type UserRules } from '#libs/control/cluster';
+import { allowsAllStores, confiningStore, isUnrestricted, type UserRules } from '#libs/control/cluster';
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { channelPrefixOf } from '#libs/protocol/resp';
 import { type Request, requestOfWords } from '../arguments/request.js';
@@ -56,6 +56,10 @@ export class Permissions {
 
   allowsStore(name: string): boolean {
     return this.selectors.some((selector) => selector.allowsStore(name));
+  }
+
+  get allowsAllStores(): boolean {
+    return this.ownStore === undefined && [this.rules.root, ...this.rules.selectors].some(allowsAllStores);
   }
 
   /** Whether the user may use the entries of a store that it names without SELECT, as on REST. */

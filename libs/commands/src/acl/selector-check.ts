@@ -9,6 +9,7 @@ import type { CommandRow, KeyAccess } from '../table/command-row.js';
 import type { Use } from '../table/request-uses.js';
 import { AllowedCommands } from './allowed-commands.js';
 import type { Denial } from './denial.js';
+import { coversWholeServer } from './whole-server.js';
 
 /** The mode that a request needs in a key pattern. Commands such as EXISTS need a matching pattern of any mode. */
 type NeededMode = KeyMode | '';
@@ -17,6 +18,8 @@ type NeededMode = KeyMode | '';
 const MAX_STORE_CHARS = 64;
 /** A pattern that is a literal prefix followed by one star. */
 const PREFIX_PATTERN = /^[^*?[\\]*\*$/;
+
+const ALL_STORES_DENIAL: Denial = { reason: 'store', object: '*', isPattern: true };
 
 /** Holds the key indexes of most requests. A request with more keys gets its own array. */
 const INDEXES = new Int32Array(64);
@@ -42,6 +45,7 @@ export class SelectorCheck {
 
   denial(command: CommandRow, request: Request, store: string, isSelected: boolean): Denial | undefined {
     if (!this.commands.allows(command, request)) return { reason: 'command', object: command.name };
+    if (this.leavesOwnStore(command)) return ALL_STORES_DENIAL;
     const usesEntries = command.route !== 'gateway' && command.ignoresEntries !== true;
     if (usesEntries && !this.allowsEntries(store, isSelected)) return { reason: 'store', object: store };
     if (command.uses !== undefined) {
@@ -54,6 +58,7 @@ export class SelectorCheck {
   }
 
   allowsCommand(command: CommandRow, request: Request): boolean {
+    if (this.leavesOwnStore(command)) return false;
     const writesSomeKeys = this.selector.keys === 'all' || this.keyGlobs.some(({ mode }) => mode.includes('W'));
     return this.commands.allows(command, request) && (writesSomeKeys || !writesFirstKey(command, request));
   }
@@ -100,6 +105,11 @@ export class SelectorCheck {
     return channels.some((pattern) => pattern.length === length && pattern === latin1Text(buffer, offset, length));
   }
 
+  private leavesOwnStore(command: CommandRow): boolean {
+    // Commands with keys are the hot path, and none of them covers the server.
+    return this.user.ownStore !== undefined && command.keys.first === 0 && coversWholeServer(command);
+  }
+
   private denialOfUse(use: Use, request: Request, selected: string | undefined): Denial | undefined {
     switch (use.kind) {
       case 'store':
@@ -107,7 +117,7 @@ export class SelectorCheck {
       case 'entries':
         return this.allowsEntries(use.name, use.name === selected) ? undefined : storeDenial(use.name);
       case 'all-stores':
-        return allowsAllStores(this.selector) ? undefined : { reason: 'store', object: '*', isPattern: true };
+        return allowsAllStores(this.selector) ? undefined : ALL_STORES_DENIAL;
       case 'command': {
         const command = this.table.byName(use.name);
         return command && this.commands.allows(command, request) ? undefined : { reason: 'command', object: use.name };

@@ -27,8 +27,8 @@ export function isRealCluster(context: GatewayContext): boolean {
  * `cluster` would leave the database or store that it has selected, and then change the wrong keys.
  */
 export function modeShownTo({ cluster, session }: GatewayContext): ClusterView['mode'] {
-  const { database, missingDatabase, store } = session;
-  const hasLeftDefault = database !== 0 || missingDatabase !== undefined || store !== DEFAULT_STORE_NAME;
+  const { database, missingDatabase, store, ownStore = DEFAULT_STORE_NAME } = session;
+  const hasLeftDefault = database !== 0 || missingDatabase !== undefined || store !== ownStore;
   return hasLeftDefault && cluster.isClusterPort !== true ? 'standalone' : (cluster.shownMode ?? cluster.mode);
 }
 

@@ -13,6 +13,8 @@ export const CLIENT_TESTS: ReadonlyMap<string, Test> = new Map<string, Test>([
   ['id', ({ id }, ids) => ` ${ids} `.includes(` ${id} `)],
   ['type', ({ subscriptions }, type) => type === (subscriptions === undefined ? 'normal' : 'pubsub')],
   ['user', ({ user }, value) => user === value],
+  // No option has this name, because options are read in lower case.
+  ['ownStore', ({ ownStore }, value) => ownStore === value],
   ['addr', ({ remoteAddress }, value) => remoteAddress === value],
   ['laddr', ({ localAddress }, value) => localAddress === value],
   ['ip', ({ remoteAddress }, ip) => remoteAddress.replace(/^\[?(.*?)]?:\d+$/, '$1') === ip],
@@ -35,6 +37,13 @@ export function matchesClient(session: ClientSession, { ids, conditions }: Clien
     if (test === undefined || test(session, value, nowMs) === isNegated) return false;
   }
   return true;
+}
+
+/** Limits a filter for the other gateways to the clients that a confined user may see. */
+export function filterFor({ ownStore }: ClientSession, filter: ClientFilter): ClientFilter {
+  return ownStore === undefined
+    ? filter
+    : { ...filter, conditions: new Map(filter.conditions).set('ownStore', ownStore) };
 }
 
 /** The error for a command that may have missed clients. */

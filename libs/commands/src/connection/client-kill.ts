@@ -4,7 +4,7 @@ import type { GatewayContext } from '../context/gateway-context.js';
 import { argumentText } from '../arguments/request.js';
 import type { ClientFilter } from '../context/remote-clients.js';
 import { FILTER_ARGUMENTS, filterArguments, matchingClients, type ParsedFilter } from './client-filter-arguments.js';
-import { unansweredText } from './client-filter.js';
+import { filterFor, unansweredText } from './client-filter.js';
 
 /**
  * CLIENT KILL address, or CLIENT KILL with filters that must all match. The filter form returns the number of closed
@@ -44,8 +44,8 @@ function run(context: GatewayContext<'remoteClients'>): void {
   const remote = reachesOthers(context, filter) ? context.services.remoteClients() : undefined;
   const killed = killMatching(context, filter);
   if (remote === undefined) return reply.integer(killed);
-  context.proceed('server', function* () {
-    const { count, unanswered } = yield* remote.kill(filter);
+  context.proceed('server', function* ({ caller }) {
+    const { count, unanswered } = yield* remote.kill(filterFor(caller.session, filter));
     return (later) => {
       if (unanswered.length === 0 || killed + count === filter.ids?.size) later.integer(killed + count);
       else later.error(unansweredText({ count, unanswered }));

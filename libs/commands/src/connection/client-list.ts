@@ -3,6 +3,7 @@ import type { ReplyWriter } from '#libs/protocol/resp';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { FILTER_ARGUMENTS, filterArguments, matchingClients } from './client-filter-arguments.js';
+import { filterFor } from './client-filter.js';
 import { clientLine } from './client-line.js';
 
 /** CLIENT LIST [filter…]: one line per client that matches all filters, those of this gateway first. */
@@ -27,8 +28,8 @@ function run(context: GatewayContext<'remoteClients'>): void {
   const local = matchingClients(context, filter).map((session) => clientLine(session, context.nowMs));
   const remote = local.length === filter.ids?.size ? undefined : context.services.remoteClients();
   if (remote === undefined) return writeLines(context.reply, local);
-  context.proceed('server', function* () {
-    const lines = yield* remote.list(filter);
+  context.proceed('server', function* ({ caller }) {
+    const lines = yield* remote.list(filterFor(caller.session, filter));
     return (reply) => writeLines(reply, local.concat(lines));
   });
 }

@@ -75,7 +75,7 @@ function enableAfterSearch(context: Context, options: TrackingOptions): void {
   const { session } = context;
   const { tracking, redirects } = context.services;
   context.proceed('server', function* ({ caller }) {
-    const search = yield* redirects.find(options.redirectId);
+    const search = yield* redirects.find(options.redirectId, session.ownStore);
     const error = caller.cancellation() ?? searchRefusal(search) ?? tracking.enable(session, options, search.found[0]);
     if (error !== undefined) return (reply) => reply.error(error);
     yield* waitFor<void>((done) => tracking.whenConfirmed(session, done));

@@ -4,7 +4,7 @@ import type { GatewayContext } from '../context/gateway-context.js';
 import { fail, failWith } from '../context/replies.js';
 import { oneOf, word } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
-import { unansweredText } from './client-filter.js';
+import { filterFor, unansweredText } from './client-filter.js';
 
 const UNBLOCKED_TEXT = 'UNBLOCKED client unblocked via CLIENT UNBLOCK';
 
@@ -42,7 +42,9 @@ function run(context: GatewayContext<'remoteClients'>): void {
   const session = [...context.clients()].find((client) => client.id === id);
   const remote = session === undefined ? context.services.remoteClients() : undefined;
   if (remote === undefined) return reply.integer(session?.wait?.interrupt(error) === true ? 1 : 0);
-  context.proceed('server', function* () {
+  context.proceed('server', function* ({ caller }) {
+    const filter = filterFor(caller.session, { ids: new Set([id]), conditions: new Map() });
+    if (filter.conditions.size > 0 && (yield* remote.list(filter)).length === 0) return (later) => later.integer(0);
     const outcome = yield* remote.unblock(id, error);
     return (later) => {
       if (outcome.count > 0 || outcome.unanswered.length === 0) later.integer(Math.min(outcome.count, 1));

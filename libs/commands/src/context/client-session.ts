@@ -1,5 +1,6 @@
 import type { ConsistencyLevel } from '#libs/control/cluster';
 import type { RespVersion } from '#libs/protocol/resp';
+import type { Permissions } from '../acl/permissions.js';
 import type { Subscriptions } from '../pubsub/channels.js';
 import type { ClientTransaction } from './client-transaction.js';
 import type { ClientTracking } from './client-tracking.js';
@@ -59,6 +60,8 @@ export interface ClientSession {
   database: number;
   /** Name of the selected store. */
   readonly store: string;
+  /** Undefined if the user may do everything. */
+  readonly permissions?: Permissions | undefined;
   /** The only store that the user may use, if it is confined. */
   readonly ownStore?: string | undefined;
   /** Whether the client has selected its store by name. It then keeps that store when it logs in as another user. */

@@ -27,8 +27,8 @@ export interface RuntimeSettings {
   readonly databases: number;
   /** The number of databases that the configuration asks for, if it is more than there are. */
   readonly promisedDatabases?: number | undefined;
-  /** Returns all values, ordered by name. */
-  all(): ReadonlyMap<string, string>;
+  /** Returns all values, ordered by name. With `ownStore`, only Redis's parameters, as they hold for that store. */
+  all(ownStore?: string): ReadonlyMap<string, string>;
   /** Whether CONFIG SET knows the name. That includes Redis directives that have no value here. */
   has(name: string): boolean;
   /** Validates new values as a whole, without applying them. */
@@ -104,7 +104,7 @@ export interface GatewayContext<Needs extends ServiceName = never> {
   readonly zone: string;
   /** Defers the reply until `run` returns it. This is the only way to reply later. */
   proceed(scope: ProcedureScope, run: (procedure: Procedure) => Task<WriteReply>): void;
-  /** Every client of this gateway. */
+  /** The clients of this gateway. A confined user sees only those that are confined to its store. */
   clients(): Iterable<ClientSession>;
   /** Closes a client. The current client is closed after its reply, any other at once. */
   closeClient(id: number): void;

@@ -25,8 +25,13 @@ export interface ServerInfo {
   readonly defaultSections: readonly string[];
   /** Sections with figures from other nodes. See the service `currentInfo`. */
   readonly storageSections: readonly string[];
-  /** `mode` is the one that the caller is shown. */
-  render(section: string, mode?: 'standalone' | 'cluster'): readonly (readonly [field: string, value: string])[];
+  render(section: string, viewer?: InfoViewer): readonly (readonly [field: string, value: string])[];
+}
+
+/** The mode that the caller of INFO is shown, and the store to which it is confined. */
+export interface InfoViewer {
+  readonly mode: 'standalone' | 'cluster';
+  readonly ownStore?: string | undefined;
 }
 
 /** Statistics of this gateway's near filter for one store. A near filter is a local copy of the store's filter. */
@@ -82,9 +87,9 @@ export interface GatewayServices {
   /** Has the figures of storage nodes from their last heartbeats. */
   readonly info: ServerInfo;
   /** Asks the storage nodes for their statistics. A node that does not reply soon is reported from its last heartbeat. */
-  currentInfo(sections: readonly string[]): Task<ServerInfo>;
+  currentInfo(sections: readonly string[], ownStore?: string): Task<ServerInfo>;
   /** Fetches the memory figures of the storage nodes, as {@link currentInfo} does. */
-  nodeMemory(): Task<readonly NodeMemory[]>;
+  nodeMemory(ownStore?: string): Task<readonly NodeMemory[]>;
   /** Returns zeros if this gateway has no near filter for the store. */
   nearFilter(storeId: number): NearFilterFigures;
   readonly diagnostics: Diagnostics;
@@ -94,7 +99,7 @@ export interface GatewayServices {
   readonly clientPause: PauseControl;
   readonly tracking: TrackingControl;
   /** Finds the target of REDIRECT at all gateways, whatever the scope is, if it may be at another one. */
-  readonly redirects: { readonly reachesOthers: boolean; find(id: number): Task<ClientSearch> };
+  readonly redirects: { readonly reachesOthers: boolean; find(id: number, ownStore?: string): Task<ClientSearch> };
   readonly transactions: TransactionControl;
   readonly scripts: ScriptRegistry;
   readonly feeds: {

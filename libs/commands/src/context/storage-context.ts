@@ -213,8 +213,8 @@ export interface StorageContext {
   readonly nodeId: string;
   /** Builds this node's report on each store. */
   readonly storeReports: () => readonly StoreReport[];
-  /** Builds this node's statistics, as for a heartbeat. */
-  readonly nodeStats: () => MemberStats;
+  /** Builds this node's statistics, as for a heartbeat. Those by database describe this store, or `default`. */
+  readonly nodeStats: (storeId?: number) => MemberStats;
   /** Resets this node's statistics for commands, keys, stores and filters. */
   readonly resetStatistics: () => void;
   /** The checkpoints of this node. */

@@ -21,8 +21,9 @@ export const memoryStats = defineGatewayCommand({
 function run(context: GatewayContext<'nodeMemory'>): void {
   let clientBytes = 0;
   for (const { buffers } of context.clients()) clientBytes += buffers.totalBytes;
+  const { ownStore } = context.session;
   context.proceed('server', function* () {
-    const nodes = yield* context.services.nodeMemory();
+    const nodes = yield* context.services.nodeMemory(ownStore);
     return (reply) => writeStats(reply, nodes, clientBytes);
   });
 }

@@ -18,7 +18,6 @@ export interface Channels {
   publish(kind: 'channels' | 'shardChannels'): void;
   /** The channels or patterns to which clients subscribe. */
   names(kind: SubscriptionKind): Iterable<string>;
-  count(kind: SubscriptionKind): number;
   /** The number of clients that subscribe to `name`. */
   listenerCount(kind: SubscriptionKind, name: string): number;
 }

@@ -1,4 +1,5 @@
 import { defineGatewayCommand } from '../table/define-command.js';
+import { visibleNames } from './active-names.js';
 
 /** PUBSUB NUMPAT: the number of distinct patterns to which clients subscribe. */
 export const pubsubNumPat = defineGatewayCommand({
@@ -10,5 +11,5 @@ export const pubsubNumPat = defineGatewayCommand({
   since: '2.8.0',
   summary: 'Returns how many different patterns clients subscribe to.',
   complexity: 'O(N) where N is the number of patterns.',
-  run: ({ channels, reply }) => reply.integer(channels.count('patterns')),
+  run: (context) => context.reply.integer(visibleNames(context, 'patterns').length),
 });

@@ -6,6 +6,7 @@ import { argumentIs, argumentText } from '../arguments/request.js';
 import { flagSet, writeData } from '../context/reply-data.js';
 import { word } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
+import { ALL_STORES } from '../table/request-uses.js';
 import { type RegistryContext, withRegistry } from './registry-commands.js';
 
 export const functionList = defineGatewayCommand({
@@ -13,6 +14,7 @@ export const functionList = defineGatewayCommand({
   name: 'function|list',
   arity: -2,
   flags: ['noscript'],
+  uses: ALL_STORES,
   group: 'scripting',
   since: '7.0.0',
   summary: 'Returns the libraries and their functions.',

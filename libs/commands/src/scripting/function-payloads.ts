@@ -5,6 +5,7 @@ import { decodeFunctions, encodeFunctions, RdbError, type RdbFault } from '#libs
 import { argumentBytes, argumentIs } from '../arguments/request.js';
 import { oneOf, word } from '../table/argument-docs.js';
 import { defineGatewayCommand } from '../table/define-command.js';
+import { ALL_STORES } from '../table/request-uses.js';
 import { failFunctionSyntax, loadLibraries, type RegistryContext, withRegistry } from './registry-commands.js';
 
 const SHARED = {
@@ -27,6 +28,7 @@ export const functionDump = defineGatewayCommand({
   name: 'function|dump',
   arity: 2,
   flags: ['noscript'],
+  uses: ALL_STORES,
   summary: 'Returns all libraries as a payload that FUNCTION RESTORE accepts, here or in Redis.',
   run: withRegistry(({ reply, services: { scripts } }) =>
     reply.bulk(encodeFunctions(scripts.libraries.map(({ code }) => latin1Bytes(code)))),
@@ -39,6 +41,7 @@ export const functionRestore = defineGatewayCommand({
   name: 'function|restore',
   arity: -3,
   flags: ['write', 'denyoom', 'noscript'],
+  uses: ALL_STORES,
   summary: 'Loads all libraries of a payload from FUNCTION DUMP, or none of them.',
   arguments: [
     { name: 'serialized-value', type: 'string' },

@@ -3,6 +3,7 @@ import { argumentBytes, argumentIs, argumentText } from '../arguments/request.js
 import { writeData } from '../context/reply-data.js';
 import { oneOf, word } from '../table/argument-docs.js';
 import { defineContainerCommand, defineGatewayCommand } from '../table/define-command.js';
+import { ALL_STORES } from '../table/request-uses.js';
 import { defineHelpCommand } from '../table/define-help-command.js';
 import {
   changeRegistry,
@@ -31,6 +32,7 @@ export const functionLoad = defineGatewayCommand({
   name: 'function|load',
   arity: -3,
   flags: ['write', 'denyoom', 'noscript'],
+  uses: ALL_STORES,
   summary: 'Stores a library of functions for every gateway, and returns its name.',
   complexity: 'O(N) where N is the size of all libraries.',
   differences: 'All libraries together can have at most 256 KiB.',
@@ -44,6 +46,7 @@ export const functionDelete = defineGatewayCommand({
   name: 'function|delete',
   arity: 3,
   flags: ['write', 'noscript'],
+  uses: ALL_STORES,
   summary: 'Deletes a library and its functions.',
   complexity: 'O(N) where N is the size of all libraries.',
   arguments: [{ name: 'library-name', type: 'string' }],
@@ -58,6 +61,7 @@ export const functionFlush = defineGatewayCommand({
   name: 'function|flush',
   arity: -2,
   flags: ['write', 'noscript'],
+  uses: ALL_STORES,
   summary: 'Deletes all libraries.',
   complexity: 'O(N) where N is the number of libraries.',
   arguments: [oneOf('async', [word('ASYNC'), word('SYNC')], { optional: true })],
@@ -74,6 +78,7 @@ export const functionStats = defineGatewayCommand({
   name: 'function|stats',
   arity: 2,
   flags: ['noscript', 'allow_busy'],
+  uses: ALL_STORES,
   summary: 'Returns the number of libraries and functions.',
   complexity: 'O(N) where N is the number of libraries.',
   differences: '`running_script` is always nil.',
@@ -87,6 +92,7 @@ export const functionKill = defineGatewayCommand({
   name: 'function|kill',
   arity: 2,
   flags: ['noscript', 'allow_busy'],
+  uses: ALL_STORES,
   summary: 'Stops the functions that have been running for long.',
   complexity: 'O(1)',
   differences:

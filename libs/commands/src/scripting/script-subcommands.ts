@@ -3,6 +3,7 @@ import { waitFor } from '#libs/foundation/kernel';
 import { argumentBytes, argumentIs, argumentText } from '../arguments/request.js';
 import { oneOf, word } from '../table/argument-docs.js';
 import { defineContainerCommand, defineGatewayCommand } from '../table/define-command.js';
+import { ALL_STORES } from '../table/request-uses.js';
 import { defineHelpCommand } from '../table/define-help-command.js';
 import {
   changeRegistry,
@@ -68,6 +69,7 @@ export const scriptFlush = defineGatewayCommand({
   name: 'script|flush',
   arity: -2,
   flags: ['noscript'],
+  uses: ALL_STORES,
   summary: 'Removes the cached scripts of every gateway.',
   complexity: 'O(N) where N is the number of scripts.',
   arguments: [oneOf('async', [word('ASYNC'), word('SYNC')], { optional: true, since: '6.2.0' })],
@@ -83,6 +85,7 @@ export const scriptKill = defineGatewayCommand({
   name: 'script|kill',
   arity: 2,
   flags: ['noscript', 'allow_busy'],
+  uses: ALL_STORES,
   summary: 'Stops the scripts that have been running for long.',
   complexity: 'O(1)',
   differences:

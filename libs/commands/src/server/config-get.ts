@@ -27,10 +27,12 @@ function run(context: GatewayContext): void {
   for (let i = 2; i < Math.min(request.count, MAX_PATTERNS + 2); i++) {
     patterns.push(latin1Bytes(argumentText(request, i).toLowerCase()));
   }
-  const matching = [...settings.all(), [REQUIREPASS, requirepassValue(context)]].filter(([name]) => {
-    const bytes = utf8Bytes(name);
-    return patterns.some((pattern) => globMatch(pattern, bytes, 0, bytes.length));
-  });
+  const matching = [...settings.all(context.session.ownStore), [REQUIREPASS, requirepassValue(context)]].filter(
+    ([name]) => {
+      const bytes = utf8Bytes(name);
+      return patterns.some((pattern) => globMatch(pattern, bytes, 0, bytes.length));
+    },
+  );
   reply.mapHeader(matching.length);
   for (const [name, value] of matching) {
     reply.bulkText(name);

@@ -1,10 +1,9 @@
 import { utf8Bytes } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import { modeShownTo } from '../cluster/cluster-mode.js';
-import type { ClusterView } from '../context/cluster-view.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
-import type { ServerInfo } from '../context/gateway-services.js';
+import type { InfoViewer, ServerInfo } from '../context/gateway-services.js';
 import { argumentText } from '../arguments/request.js';
 
 /** INFO [section…]: `field:value` lines under a title per section; unknown sections are left out. */
@@ -32,12 +31,12 @@ function run(context: GatewayContext<'info' | 'currentInfo'>): void {
     names.push(argumentText(request, i).toLowerCase());
   }
   const sections = selectSections(services.info, names);
-  const mode = modeShownTo(context);
+  const viewer = { mode: modeShownTo(context), ownStore: context.session.ownStore };
   const answer = (writer: ReplyWriter, source: ServerInfo): void =>
-    writer.verbatim('txt', utf8Bytes(sections.map((section) => renderSection(source, section, mode)).join('\r\n')));
+    writer.verbatim('txt', utf8Bytes(sections.map((section) => renderSection(source, section, viewer)).join('\r\n')));
   if (!sections.some((section) => services.info.storageSections.includes(section))) return answer(reply, services.info);
   context.proceed('server', function* () {
-    const current = yield* services.currentInfo(sections);
+    const current = yield* services.currentInfo(sections, viewer.ownStore);
     return (later) => answer(later, current);
   });
 }
@@ -50,8 +49,8 @@ function selectSections(source: ServerInfo, names: readonly string[]): readonly 
   return source.sections.filter((section) => everything || defaults.has(section) || wanted.has(section.toLowerCase()));
 }
 
-function renderSection(source: ServerInfo, section: string, mode: ClusterView['mode']): string {
+function renderSection(source: ServerInfo, section: string, viewer: InfoViewer): string {
   const title = section.charAt(0).toUpperCase() + section.slice(1);
-  const lines = source.render(section, mode).map(([field, value]) => `${field}:${value}\r\n`);
+  const lines = source.render(section, viewer).map(([field, value]) => `${field}:${value}\r\n`);
   return `# ${title}\r\n${lines.join('')}`;
 }

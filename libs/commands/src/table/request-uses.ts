@@ -37,6 +37,8 @@ export function namedOrAllStores(index: number): RequestUses {
     index < request.count ? namedStore(index)(request, selected) : [{ kind: 'all-stores' }];
 }
 
+/** Functions and cached scripts belong to the users of all stores. */
+export const ALL_STORES: RequestUses = () => [{ kind: 'all-stores' }];
 export const ONE_CHANNEL: RequestUses = () => [{ kind: 'channels', end: 2 }];
 export const ALL_CHANNELS: RequestUses = (request) => [{ kind: 'channels', end: request.count }];
 export const CHANNEL_PATTERNS: RequestUses = (request) => [{ kind: 'channel-patterns', end: request.count }];

@@ -41,10 +41,6 @@ export class PlainChannels implements Channels {
     return this.listened[kind];
   }
 
-  count(kind: SubscriptionKind): number {
-    return this.listened[kind].size;
-  }
-
   listenerCount(kind: SubscriptionKind, name: string): number {
     return this.listened[kind].has(name) ? 1 : 0;
   }

@@ -351,6 +351,7 @@ export class GatewayHost {
     session.database = options.database;
     session.store = store.name;
     session.storeId = store.id;
+    session.hasNamedStore = true;
     session.consistency = options.consistency;
     session.readsPrimary = options.consistency === undefined;
     session.isObserver = options.isObserver === true;

@@ -573,22 +573,22 @@ function wireServices(
   const { rng, staleRdbFile, stopProcess } = base.ports;
   const { queries } = diagnostics;
   const clients = new ClientQueries({ ...base, queries, connections });
-  const fetchStats = (waitsWhileBusy: boolean): Task<NodeStats> =>
-    waitFor((done) => nodeStats.fetch(waitsWhileBusy, done));
+  const fetchStats = (waitsWhileBusy: boolean, store?: string): Task<NodeStats> =>
+    waitFor((done) => nodeStats.fetch(waitsWhileBusy, done, store));
   return {
     clusterEvents: (request) => waitFor((done) => questions.events(request, done)),
     repairs: (begin) => waitFor((done) => questions.repairs(begin, done)),
     relocations,
     info,
-    *currentInfo(sections) {
-      const stats = yield* fetchStats(info.waitsWhileBusy(sections));
+    *currentInfo(sections, ownStore) {
+      const stats = yield* fetchStats(info.waitsWhileBusy(sections), ownStore);
       return info.withStats(
         stats,
         sections.includes('latencystats') ? yield* diagnostics.commandLatencies() : undefined,
       );
     },
-    *nodeMemory() {
-      return nodeMemoryOf(yield* fetchStats(true), base.stores());
+    *nodeMemory(ownStore) {
+      return nodeMemoryOf(yield* fetchStats(true), base.stores(), ownStore);
     },
     nearFilter: (storeId) => nearFilters.figuresOf(storeId),
     diagnostics,

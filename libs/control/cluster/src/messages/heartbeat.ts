@@ -157,6 +157,8 @@ export interface HeldBack {
 
 /** A member's statistics. Counters are totals since the process started. */
 export interface MemberStats {
+  /** The store that the figures by database describe, if not `default`. It is not encoded: the asker knows it. */
+  readonly describedStoreId?: number;
   readonly keys: number;
   readonly expiringKeys: number;
   readonly usedBytes: number;

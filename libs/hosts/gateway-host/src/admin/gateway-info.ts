@@ -2,7 +2,7 @@
  * The sections of INFO. Figures about data come from the storage nodes and cover the whole cluster, as do the latency
  * percentiles. The other figures about clients, commands and the process describe this gateway.
  */
-import type { CommandLatency, RuntimeSettings, ServerInfo } from '#libs/commands';
+import type { CommandLatency, InfoViewer, RuntimeSettings, ServerInfo } from '#libs/commands';
 import { decodeHeartbeat, type MemberStats, type TableStore } from '#libs/control/cluster';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { GatewayClusterView } from './gateway-cluster-view.js';
@@ -36,11 +36,14 @@ export class GatewayInfo implements ServerInfo {
   /** The sections in the order in which INFO prints them. */
   private readonly renderers = new Map<
     string,
-    (nodes: readonly MemberStats[], latencies: readonly CommandLatency[], mode: Mode) => Rows
+    (nodes: readonly MemberStats[], latencies: readonly CommandLatency[], viewer: InfoViewer) => Rows
   >([
-    ['server', (_nodes, _latencies, mode) => this.server(mode)],
+    ['server', (_nodes, _latencies, { mode }) => this.server(mode)],
     ['clients', () => this.clients()],
-    ['memory', (nodes) => [...this.memory.render(nodes, this.parts.stores()), ...this.ownMemory()]],
+    [
+      'memory',
+      (nodes, _, { ownStore }) => [...this.memory.render(nodes, this.parts.stores(), ownStore), ...this.ownMemory()],
+    ],
     [
       'persistence',
       (nodes) =>
@@ -53,9 +56,9 @@ export class GatewayInfo implements ServerInfo {
     ['commandstats', () => this.commandStats()],
     ['errorstats', () => errorSection(this.parts.statistics)],
     ['latencystats', (_, latencies) => latencySection(latencies)],
-    ['cluster', (_nodes, _latencies, mode) => [['cluster_enabled', Number(mode === 'cluster')]]],
-    ['keyspace', (nodes) => keyspaceSection(nodes, this.parts.stores())],
-    ['hypercache', () => this.hypercache()],
+    ['cluster', (_nodes, _latencies, { mode }) => [['cluster_enabled', Number(mode === 'cluster')]]],
+    ['keyspace', (nodes, _, { ownStore }) => keyspaceSection(nodes, this.parts.stores(), ownStore)],
+    ['hypercache', (_nodes, _, { ownStore }) => [...this.hypercache(), ...(ownStore ? [] : this.access())]],
   ]);
   readonly sections = [...this.renderers.keys()];
   readonly defaultSections = this.sections.filter(
@@ -114,11 +117,11 @@ export class GatewayInfo implements ServerInfo {
   /** Renders a section. By default, the figures of storage nodes are those of their last heartbeats. */
   render(
     section: string,
-    mode: Mode = this.parts.view.shownMode,
+    viewer: InfoViewer = { mode: this.parts.view.shownMode },
     nodes: NodeStats = this.parts.reports.current(),
     latencies: readonly CommandLatency[] = [],
   ): ReturnType<ServerInfo['render']> {
-    const rows = this.renderers.get(section)?.(this.inScope(nodes), latencies, mode) ?? [];
+    const rows = this.renderers.get(section)?.(this.inScope(nodes), latencies, viewer) ?? [];
     return rows.map(([field, value]) => [field, String(value)]);
   }
 
@@ -134,7 +137,7 @@ export class GatewayInfo implements ServerInfo {
       sections,
       defaultSections,
       storageSections,
-      render: (section, mode) => this.render(section, mode, nodes, latencies),
+      render: (section, viewer) => this.render(section, viewer, nodes, latencies),
     };
   }
 
@@ -238,7 +241,6 @@ export class GatewayInfo implements ServerInfo {
           .join(','),
       ],
       ['gateways', view.nodes.filter((node) => node.role === 'gateway').length],
-      ...this.access(),
     ];
   }
 

@@ -71,9 +71,9 @@ export class GatewaySettings implements RuntimeSettings {
     return this.options.promisedDatabases;
   }
 
-  all(): ReadonlyMap<string, string> {
+  all(ownStore?: string): ReadonlyMap<string, string> {
     const views = new Map(this.source.views().map(({ path, value }) => [path, value]));
-    const store = this.defaultStore() ?? UNKNOWN_STORE;
+    const store = this.table()?.stores.find(({ name }) => name === (ownStore ?? DEFAULT_STORE_NAME)) ?? UNKNOWN_STORE;
     const directives = this.source.directiveValues(keptDirectives(this.table()));
     const rows: (readonly [string, string])[] = [['save', ''], ...directives, ...this.fixed, ...views];
     rows.push([OUTPUT_LIMIT, outputLimitValue(new Map(rows))]);
@@ -85,7 +85,8 @@ export class GatewaySettings implements RuntimeSettings {
     const logging = reported === 'unknown' ? this.configuredLogging() : reported;
     if (logging !== 'unknown') rows.push(['appendonly', logging === 'all' ? 'yes' : 'no']);
     for (const [name, row] of DEFAULT_STORE_SETTINGS) rows.push([name, row.read(store)]);
-    return new Map([...new Map(rows)].toSorted(([a], [b]) => (a < b ? -1 : 1)));
+    const shown = ownStore === undefined ? rows : rows.filter(([name]) => !views.has(name));
+    return new Map([...new Map(shown)].toSorted(([a], [b]) => (a < b ? -1 : 1)));
   }
 
   has(name: string): boolean {

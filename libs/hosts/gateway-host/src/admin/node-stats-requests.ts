@@ -5,7 +5,14 @@
  * wait for a busy node.
  */
 import { hcNodestats } from '#libs/commands';
-import { decodeMemberStats, DEFAULT_STORE_ID, isLive, type MemberStats } from '#libs/control/cluster';
+import {
+  decodeMemberStats,
+  DEFAULT_STORE_ID,
+  DEFAULT_STORE_NAME,
+  isLive,
+  isUsed,
+  type MemberStats,
+} from '#libs/control/cluster';
 import { latin1Text } from '#libs/foundation/kernel';
 import { decodeReply, encodeCommand } from '#libs/protocol/resp';
 import { CONSISTENCY, consistencyFlags } from '#libs/protocol/wire';
@@ -19,16 +26,13 @@ const MAX_WAIT_MS = 500;
 /** The nodes are not asked while more than this share of the gateway's operation slots is in use. */
 const MAX_SHARE_IN_FLIGHT = 3 / 4;
 
-const COMMAND = encodeCommand([hcNodestats.name]);
 const FIELDS = {
   commandId: hcNodestats.id,
   flags: consistencyFlags(CONSISTENCY.one),
   database: 0,
   storeId: DEFAULT_STORE_ID,
   flow: undefined,
-  buffer: COMMAND,
   offset: 0,
-  length: COMMAND.length,
 };
 
 export interface NodeStatsRequestsParts extends GatewayBase {
@@ -41,13 +45,19 @@ export interface NodeStatsRequestsParts extends GatewayBase {
 export class NodeStatsRequests {
   constructor(private readonly parts: NodeStatsRequestsParts) {}
 
-  /** Calls back once, possibly before it returns. A node that has not replied is reported from its last heartbeat. */
-  fetch(waitsWhileBusy: boolean, onStats: (stats: NodeStats) => void): void {
+  /**
+   * Calls back once, possibly before it returns. A node that has not replied is reported from its last heartbeat. The
+   * others describe the databases of `store`.
+   */
+  fetch(waitsWhileBusy: boolean, onStats: (stats: NodeStats) => void, store = DEFAULT_STORE_NAME): void {
     const { router, reports, clock, timers, extensions, guard } = this.parts;
     const partitions = this.partitionsToAsk();
     const { count, capacity } = router.operations;
     const isLoaded = count + partitions.size > capacity * MAX_SHARE_IN_FLIGHT;
     if (partitions.size === 0 || isLoaded) return onStats(reports.current());
+    const asksStore = isUsed('manyDatabases', router.routing?.table.featureLevel ?? 0);
+    const storeId = this.parts.stores().find(({ name }) => asksStore && name === store)?.id ?? DEFAULT_STORE_ID;
+    const buffer = encodeCommand(storeId === DEFAULT_STORE_ID ? [hcNodestats.name] : [hcNodestats.name, `${storeId}`]);
     const fresh = new Map<string, MemberStats>();
     let missing = partitions.size;
     const finish = (): void => {
@@ -64,9 +74,9 @@ export class NodeStatsRequests {
     let timer = timers.after(MAX_WAIT_MS, onLate);
     const sink: ReplySink = {
       failsFast: true,
-      onReply: (_position, buffer, offset, length) => {
+      onReply: (_position, reply, offset, length) => {
         if (missing === 0) return;
-        guard(() => addReply(fresh, buffer.subarray(offset, offset + length)));
+        guard(() => addReply(fresh, reply.subarray(offset, offset + length), storeId));
         if (--missing === 0) finish();
       },
     };
@@ -75,7 +85,7 @@ export class NodeStatsRequests {
     const { current } = this.parts.localTraces;
     const trace = current?.context && current.nextOperations();
     for (const partition of partitions.values()) {
-      Object.assign(router.fields, FIELDS, { trace });
+      Object.assign(router.fields, FIELDS, { trace, buffer, length: buffer.length });
       router.send(sink, 0, partition, nowMs);
     }
   }
@@ -96,10 +106,10 @@ export class NodeStatsRequests {
 }
 
 /** Ignores an error reply. */
-function addReply(stats: Map<string, MemberStats>, reply: Uint8Array): void {
+function addReply(stats: Map<string, MemberStats>, reply: Uint8Array, describedStoreId: number): void {
   const value = decodeReply(reply);
   const [nodeId, encoded] = Array.isArray(value) ? value : [];
   if (nodeId instanceof Uint8Array && encoded instanceof Uint8Array) {
-    stats.set(latin1Text(nodeId, 0, nodeId.length), decodeMemberStats(encoded));
+    stats.set(latin1Text(nodeId, 0, nodeId.length), { ...decodeMemberStats(encoded), describedStoreId });
   }
 }

@@ -139,7 +139,8 @@ class Transfer {
 
   private *writeFile(): Fetch<void> {
     const { writer, session } = this;
-    const [libraries] = yield [['FUNCTION', 'LIST', 'WITHCODE']];
+    const showsFunctions = session.permissions?.allowsAllStores !== false;
+    const [libraries] = showsFunctions ? yield [['FUNCTION', 'LIST', 'WITHCODE']] : [[]];
     for (const library of listOf(libraries)) writer.addLibrary(bulkOf(fieldsOf(library).get('library_code')));
     if (session.syncOptions?.isFunctionsOnly !== true) yield* this.writeCut();
     this.send(writer.finish());

@@ -99,20 +99,30 @@ export class ClientConnections implements ClientRegistry {
   onTable({ table }: RoutingTable): void {
     const isFirst = !this.hasTable;
     this.hasTable = true;
-    if (!this.users.follow(table.users, table.featureLevel)) return;
-    if (isFirst) this.warnOfOverriddenUsers();
-    this.applyUsers(isFirst);
+    if (this.users.follow(table.users, table.featureLevel)) {
+      if (isFirst) this.warnOfOverriddenUsers();
+      this.applyUsers(isFirst);
+    }
+    // A confined client never selects its store, so it follows the name when the store is created.
+    const ids = new Map(table.stores.map(({ name, id }) => [name, id]));
+    for (const session of this.open.values())
+      if (session.ownStore === session.store) session.storeId = ids.get(session.store) ?? session.storeId;
   }
 
-  /** Applies the current users to the open connections. */
+  /**
+   * Applies the current users to the open connections. A client that is now confined to another store is disconnected,
+   * because its transaction, cached keys and commands in flight belong to the previous one.
+   */
   applyUsers(checksLogins = false): void {
     for (const session of this.open.values()) {
       if (hasNoUser(session.socket)) continue;
-      session.permissions = this.users.permissionsOf(session.user);
+      const permissions = this.users.permissionsOf(session.user);
+      if (session.authenticated) session.permissions = permissions;
+      else session.logIn(permissions, this.stores());
       const isRefused = checksLogins && session.login !== undefined && !this.users.admits(session.login);
       if (isRefused) this.close(session);
       else if (session.authenticated && !this.users.has(session.user)) this.dismiss(session);
-      else if (hasLostChannel(session)) this.dismiss(session);
+      else if (hasLostChannel(session) || (session.ownStore ?? session.store) !== session.store) this.dismiss(session);
     }
   }
 
@@ -145,7 +155,7 @@ export class ClientConnections implements ClientRegistry {
   connect(socket: ClientSocket): GatewaySession {
     const { statistics } = this.parts;
     const session = this.create(socket);
-    session.permissions = this.users.permissionsOf(session.user);
+    session.logIn(this.users.permissionsOf(session.user), this.stores());
     this.open.set(session.id, session);
     statistics.connectionsOpened++;
     statistics.connectionsOpen++;

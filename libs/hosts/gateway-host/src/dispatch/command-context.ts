@@ -1,6 +1,7 @@
 import {
   type AclLog,
   argumentBytes,
+  argumentText,
   clientLine,
   type ClientSession,
   type ClusterView,
@@ -22,7 +23,7 @@ import {
   type VisibleKeys,
   type WriteReply,
 } from '#libs/commands';
-import { DEFAULT_STORE_NAME, type TableStore } from '#libs/control/cluster';
+import type { TableStore } from '#libs/control/cluster';
 import type { Task } from '#libs/foundation/kernel';
 import type { Clock, Rng } from '#libs/foundation/ports';
 import type { ReplyWriter } from '#libs/protocol/resp';
@@ -159,7 +160,9 @@ export class CommandContext implements GatewayContext<ServiceName> {
   }
 
   clients(): Iterable<ClientSession> {
-    return this.registry.sessions();
+    const { ownStore } = this.session;
+    const all = this.registry.sessions();
+    return ownStore === undefined ? all : [...all].filter((other) => other.ownStore === ownStore);
   }
 
   closeClient(id: number): void {
@@ -245,12 +248,18 @@ export class CommandContext implements GatewayContext<ServiceName> {
     }
     session.login = login;
     session.actsFor = undefined;
-    session.permissions = users.permissionsOf(user);
+    session.logIn(users.permissionsOf(user), this.registry.stores());
     if (hasOtherChannels(session)) {
       this.parts.pubsub.unsubscribeAll(session);
       this.closeClient(session.id);
     }
     return true;
+  }
+
+  /** Whether this AUTH request would take the client to another store. */
+  leavesStore(session: GatewaySession, request: Request): boolean {
+    const user = request.count > 2 ? argumentText(request, 1) : DEFAULT_USER;
+    return session.storeWith(this.registry.users.permissionsOf(user)) !== session.store;
   }
 
   secretBytes(count: number): Uint8Array {
@@ -270,7 +279,6 @@ export class CommandContext implements GatewayContext<ServiceName> {
     session.database = 0;
     session.missingDatabase = undefined;
     session.user = DEFAULT_USER;
-    session.permissions = this.registry.users.permissionsOf(DEFAULT_USER);
     session.authenticated = !this.passwordRequired;
     if (session.authenticated) session.login = WITHOUT_PASSWORD;
     session.noEvict = false;
@@ -279,6 +287,7 @@ export class CommandContext implements GatewayContext<ServiceName> {
     session.isReadOnly = false;
     session.consistency = undefined;
     session.replyMode = 'on';
-    this.selectStore(DEFAULT_STORE_NAME);
+    session.hasNamedStore = false;
+    session.logIn(this.registry.users.permissionsOf(DEFAULT_USER), this.registry.stores());
   }
 }

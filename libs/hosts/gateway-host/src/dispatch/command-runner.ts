@@ -16,6 +16,7 @@ import {
   missingDatabaseText,
   multi,
   notForListenersText,
+  ONE_STORE,
   type StorageCommand,
   unknownCommandText,
   unknownLevelText,
@@ -37,6 +38,7 @@ import type { GatewayDiagnostics } from '../diagnostics/gateway-diagnostics.js';
 import type { NearFilters } from '../near-filter/near-filters.js';
 import { underOnePlacement } from '../relocation/one-placement.js';
 import type { Completions } from '../routing/completions.js';
+import { NO_STORE_ID } from '../sessions/client-state.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
@@ -178,7 +180,7 @@ export class CommandRunner {
 
   /** The gateway's admission step. Returns the error if the client may not run the command. */
   private refusalOf(session: GatewaySession, command: Command, wallMs: number): string | undefined {
-    const { scanner, context } = this.parts;
+    const { scanner, context, router } = this.parts;
     if (!arityMatches(command, scanner.count) && !failsAtExec(session, command, scanner.count))
       return wrongArityText(command);
     if (!session.authenticated && !command.flags.includes('no_auth')) return errorText('NO_AUTH');
@@ -190,6 +192,8 @@ export class CommandRunner {
       return missingDatabaseText(session.missingDatabase);
     const injected = this.injectError?.(command, session);
     if (injected !== undefined) return injected;
+    if (session.storeId === NO_STORE_ID && usesDatabase(command))
+      return router.routing ? `${errorText('UNKNOWN_STORE')} '${session.store}'` : errorText('CLUSTER_DOWN');
     return session.isMonitor && (command.route !== 'gateway' || isScriptCall(command)) ? NOT_FOR_MONITORS : undefined;
   }
 
@@ -221,7 +225,8 @@ export class CommandRunner {
       session.missingDatabase = missing;
       return this.refuse(session, missingDatabaseText(missing), command);
     }
-    const refusal = transactions.queue(session, command, scanner);
+    const leavesStore = command.name === 'auth' && this.parts.context.leavesStore(session, scanner);
+    const refusal = leavesStore ? ONE_STORE : transactions.queue(session, command, scanner);
     if (refusal !== undefined) return this.refuse(session, refusal, command);
     tracer.logLocal(session, command)?.onReply(QUEUED);
     session.answer(QUEUED, QUEUED.length);

@@ -78,10 +78,6 @@ export class ClientChannels implements Channels {
     return this.leavesCountToPrimary ? [] : this.pubsub.view.of(this.prefix).names(kind);
   }
 
-  count(kind: SubscriptionKind): number {
-    return this.leavesCountToPrimary ? 0 : this.pubsub.view.of(this.prefix).count(kind);
-  }
-
   listenerCount(kind: SubscriptionKind, name: string): number {
     return this.leavesCountToPrimary ? 0 : this.pubsub.view.of(this.prefix).listenerCount(kind, name);
   }

@@ -15,7 +15,7 @@ import {
 } from '#libs/foundation/ports';
 import { isReachable } from '#libs/control/cluster';
 import { channelKindOf } from '#libs/hosts/script-host';
-import { channelPrefixLength, GlobSet, matchingPatterns, RequestScanner } from '#libs/protocol/resp';
+import { channelPrefixLength, channelPrefixOf, GlobSet, matchingPatterns, RequestScanner } from '#libs/protocol/resp';
 import {
   beginPublicationsFrame,
   decodeDelivery,
@@ -37,7 +37,7 @@ import type { LocalTraces } from '../tracing/local-traces.js';
 import { isAffected } from './affected-subscribers.js';
 import { BusInterest } from './bus-interest.js';
 import { shardGroupOf, subjectsFor } from './channel-subjects.js';
-import { isNotificationFor, mayReceive } from './key-notifications.js';
+import { isNotificationFor, mayReceive, notificationOf, renamed } from './key-notifications.js';
 import { KnownSenders } from './known-senders.js';
 import { createListeners } from './listener-index.js';
 import { MessageOrder } from './message-order.js';
@@ -57,6 +57,9 @@ export interface PubSubParts extends GatewayBase {
   sessions(): Iterable<GatewaySession>;
   close(session: GatewaySession): void;
 }
+
+/** Whether a subscriber receives a message, through this pattern if it has one. */
+type Admits = (session: GatewaySession, pattern: string | undefined) => boolean;
 
 export class PubSub {
   readonly listeners = createListeners();
@@ -85,6 +88,7 @@ export class PubSub {
   private readonly writer = new MessageWriter();
   private readonly maxFrameBytes: number;
   private subscriptionBytes = 0;
+  private privateSubscriptions = 0;
   private incarnation: number | undefined;
 
   constructor(private readonly parts: PubSubParts) {
@@ -147,6 +151,7 @@ export class PubSub {
     subscriptions[kind].add(name);
     const internal = subscriptions.prefix + name;
     this.subscriptionBytes += internal.length + BOUNDS.subscriptionOverheadBytes;
+    if (subscriptions.prefix !== '') this.privateSubscriptions++;
     const isFirst = this.listeners[kind].add(internal, session);
     this.announcer.onChange(kind, internal);
     if (!isFirst) return;
@@ -160,6 +165,7 @@ export class PubSub {
     if (subscriptions.count === 0) session.subscriptions = undefined;
     const internal = subscriptions.prefix + name;
     this.subscriptionBytes -= internal.length + BOUNDS.subscriptionOverheadBytes;
+    if (subscriptions.prefix !== '') this.privateSubscriptions--;
     const isLast = this.listeners[kind].remove(internal, session);
     this.announcer.onChange(kind, internal);
     if (!isLast) return;
@@ -365,22 +371,47 @@ export class PubSub {
     reader.open(payload);
     // Local subscribers have already received this gateway's own messages.
     if (reader.incarnation === this.self || parts.member.isAwaitingOwnCluster) return;
-    const isOfAll = subject === parts.subjects.publications || subject === parts.subjects.keyspaceEvents;
-    const port = subject === parts.subjects.keyspaceEvents ? parts.port : undefined;
+    const kind = subject === parts.subjects.publications ? 'channels' : 'shardChannels';
+    const isOfKeys = subject === parts.subjects.keyspaceEvents;
     while (reader.advance()) {
       if (reader.channelLength > BOUNDS.maxChannelBytes) throw new DecodeError('channel is too long');
-      if (port !== undefined && !isNotificationFor(port, reader)) continue;
-      this.deliver(isOfAll ? 'channels' : 'shardChannels', reader);
+      if (!isOfKeys) this.deliver(kind, reader);
+      else if (parts.port === undefined || isNotificationFor(parts.port, reader)) this.deliverKeyEvent(reader);
     }
   }
 
   private deliver(kind: 'channels' | 'shardChannels', publication: Publication): number {
-    const receivers = this.deliverToMatching(kind, publication);
+    const notification = notificationOf(publication);
+    const admits: Admits | undefined = notification && (({ permissions }) => mayReceive(permissions, notification));
+    const receivers = this.deliverToMatching(kind, publication, admits);
     if (publication.messageLength > this.maxFrameBytes) this.writer.release();
     return receivers;
   }
 
-  private deliverToMatching(kind: 'channels' | 'shardChannels', publication: Publication): number {
+  /**
+   * Delivers a storage node's notification, also to the private channels of its store. A pattern that matches both of
+   * its names gets it once, under the database number.
+   */
+  private deliverKeyEvent(publication: Publication): void {
+    const notification = notificationOf(publication);
+    if (notification?.store === undefined) return void this.deliver('channels', publication);
+    const { store, start, numberedStart } = notification;
+    const served = new Set<string | undefined>();
+    const takesNumber: Admits = ({ ownStore, permissions }, pattern) => {
+      if (pattern !== undefined) served.add(pattern);
+      return ownStore === store && mayReceive(permissions, notification);
+    };
+    const takesName: Admits = ({ ownStore, permissions }, pattern) =>
+      !(ownStore === store && served.has(pattern)) && mayReceive(permissions, notification);
+    for (const prefix of this.privateSubscriptions === 0 ? [''] : ['', channelPrefixOf(store)]) {
+      if (numberedStart !== undefined)
+        this.deliverToMatching('channels', renamed(publication, notification, prefix + numberedStart), takesNumber);
+      const named = prefix === '' ? publication : renamed(publication, notification, prefix + start);
+      this.deliverToMatching('channels', named, takesName);
+    }
+  }
+
+  private deliverToMatching(kind: 'channels' | 'shardChannels', publication: Publication, admits?: Admits): number {
     const { writer, listeners, globs } = this;
     const { buffer, channelOffset, channelLength } = publication;
     let receivers = 0;
@@ -389,20 +420,20 @@ export class PubSub {
       if (kind === 'shardChannels' && this.moved.has(channel)) return 0;
       const named = listeners[kind].listenersOf(channel);
       writer.begin(publication, kind === 'channels' ? 'message' : 'smessage');
-      if (named !== undefined) receivers += this.push(named, publication);
+      if (named !== undefined) receivers += this.push(named, admits);
     }
     if (kind === 'shardChannels') return receivers;
     for (const pattern of matchingPatterns(globs, buffer, channelOffset, channelLength)) {
       writer.begin(publication, 'pmessage', pattern);
-      receivers += this.push(listeners.patterns.listenersOf(pattern) ?? [], publication);
+      receivers += this.push(listeners.patterns.listenersOf(pattern) ?? [], admits, pattern);
     }
     return receivers;
   }
 
-  private push(listeners: Iterable<GatewaySession>, publication: Publication): number {
+  private push(listeners: Iterable<GatewaySession>, admits: Admits | undefined, pattern?: string): number {
     let count = 0;
     for (const session of listeners) {
-      if (session.permissions !== undefined && !mayReceive(session.permissions, publication)) continue;
+      if (admits?.(session, pattern) === false) continue;
       const { buffer, length } = this.writer.encoded(session.protocol);
       session.push(buffer, length);
       count++;

@@ -18,13 +18,13 @@ export class SubscriberView {
   }
 
   /** The subscribers of the channels with this prefix, under the names that clients use. */
-  of(prefix: string): Pick<Channels, 'names' | 'count' | 'listenerCount'> {
+  of(prefix: string): Pick<Channels, 'names' | 'listenerCount'> {
     const { listeners, remote } = this;
     const isListed = (name: string): boolean => (prefix === '' ? !isPrivateName(name) : name.startsWith(prefix));
     const names = (kind: SubscriptionKind): string[] =>
       [...new Set([...listeners[kind].names(), ...remote.of(kind).keys()])].filter(isListed).map(withoutChannelPrefix);
     const countOf = (kind: SubscriptionKind, name: string): number =>
       isListed(name) ? listeners[kind].countOf(name) + (remote.of(kind).get(name) ?? 0) : 0;
-    return { names, count: (kind) => names(kind).length, listenerCount: (kind, name) => countOf(kind, prefix + name) };
+    return { names, listenerCount: (kind, name) => countOf(kind, prefix + name) };
   }
 }

@@ -33,7 +33,13 @@ export class ServerReports {
       // Without sections from storage nodes, INFO replies at once.
       const { sections, defaultSections } = info;
       const services = { info: { sections, defaultSections, storageSections: [], render: info.render.bind(info) } };
-      const session = { database, store: usesNamedStore ? '' : DEFAULT_STORE_NAME };
+      const ownStore = permissions?.ownStore;
+      const session = {
+        database,
+        store: ownStore ?? (usesNamedStore ? '' : DEFAULT_STORE_NAME),
+        ownStore,
+        permissions,
+      };
       // These commands use no other member of the context.
       command.run({
         table,

@@ -1,6 +1,6 @@
 /** What a client's commands have chosen for its connection: identity, store, options, and the features in use. */
 import type { Command, Permissions, Request, SyncOptions } from '#libs/commands';
-import type { ConsistencyLevel } from '#libs/control/cluster';
+import { type ConsistencyLevel, DEFAULT_STORE_NAME, type TableStore } from '#libs/control/cluster';
 import type { RespVersion } from '#libs/protocol/resp';
 import { CONSISTENCY, consistencyFlags } from '#libs/protocol/wire';
 import type { SessionReads } from './session-reads.js';
@@ -9,6 +9,9 @@ import type { SessionTracking } from './session-tracking.js';
 import type { SessionTransaction, SessionWatches } from './session-transaction.js';
 import { type Login, WITHOUT_PASSWORD } from './user-directory.js';
 import type { WrittenPartitions } from './written-partitions.js';
+
+/** The store id of a confined client whose store does not exist, or is not known yet. */
+export const NO_STORE_ID = -1;
 
 export type ReplyMode = 'on' | 'off' | 'skip';
 
@@ -32,6 +35,7 @@ export class ClientState {
   missingDatabase: number | undefined = undefined;
   store: string;
   storeId: number;
+  hasNamedStore = false;
   user = 'default';
   /** The permissions of `user`. Undefined if it may do everything. */
   permissions: Permissions | undefined = undefined;
@@ -128,6 +132,7 @@ export class ClientState {
     return (
       this.authenticated &&
       this.missingDatabase === undefined &&
+      this.storeId !== NO_STORE_ID &&
       this.transaction === undefined &&
       this.watches === undefined &&
       this.subscriptions === undefined &&
@@ -136,6 +141,21 @@ export class ClientState {
       this.replyMode === 'on' &&
       !this.isMonitor
     );
+  }
+
+  /** Returns the store in which the client continues if it logs in with these permissions. */
+  storeWith(permissions: Permissions | undefined): string {
+    return permissions?.ownStore ?? (this.hasNamedStore ? this.store : DEFAULT_STORE_NAME);
+  }
+
+  /** Applies the permissions of a login. The database number stays, as in Redis. */
+  logIn(permissions: Permissions | undefined, stores: readonly TableStore[]): void {
+    const store = this.storeWith(permissions);
+    this.permissions = permissions;
+    if (store === this.store) return;
+    this.store = store;
+    this.storeId = stores.find(({ name }) => name === store)?.id ?? NO_STORE_ID;
+    this.hasNamedStore = false;
   }
 
   /** The check that each command of a batch needs. A refused one leaves the batch, to be logged and answered. */

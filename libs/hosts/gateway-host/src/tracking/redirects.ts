@@ -28,9 +28,11 @@ export class Redirects {
   constructor(private readonly parts: RedirectsParts) {
     const { options, member, queries, clock, sessionOf } = parts;
     this.receiver = new RedirectReceiver(parts);
-    this.findQuery = queries.define('client-find', (parameters) =>
-      sessionOf(numberAt(parameters, 0)) === undefined ? [] : [[options.nodeId, member.incarnation]],
-    );
+    this.findQuery = queries.define('client-find', (parameters) => {
+      const session = sessionOf(numberAt(parameters, 0));
+      const isVisible = parameters.length < 2 || session?.ownStore === textAt(parameters, 1);
+      return session !== undefined && isVisible ? [[options.nodeId, member.incarnation]] : [];
+    });
     this.invalidateQuery = queries.defineRemote(
       'client-invalidate',
       (frame) => [this.receiver.onFrame(frame, clock.monotonicMs())],
@@ -43,10 +45,10 @@ export class Redirects {
     return this.parts.queries.hasOthers;
   }
 
-  /** Asks all gateways, this one included. */
-  find(id: number): Task<ClientSearch> {
+  /** Asks all gateways, this one included. With `ownStore`, it finds only a client that is confined to that store. */
+  find(id: number, ownStore?: string): Task<ClientSearch> {
     return waitFor((done) =>
-      this.findQuery([Number.isSafeInteger(id) ? id : 0], (rows, unanswered) =>
+      this.findQuery([Number.isSafeInteger(id) ? id : 0, ...(ownStore ? [ownStore] : [])], (rows, unanswered) =>
         done({ found: rows.map((row) => ({ gatewayId: textAt(row, 0), incarnation: numberAt(row, 1) })), unanswered }),
       ),
     );

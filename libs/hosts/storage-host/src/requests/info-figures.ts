@@ -1,5 +1,5 @@
 /** Measures the figures of a storage node that only INFO shows. The work per store is bounded. */
-import { DEFAULT_STORE_ID, type InfoFigures } from '#libs/control/cluster';
+import type { InfoFigures } from '#libs/control/cluster';
 import type { StoreEngine } from '#libs/data/engine';
 import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import type { ProcessUsage } from '#libs/foundation/ports';
@@ -19,11 +19,11 @@ export function infoFigures(
   stores: NodeStores,
   activity: LogActivity,
   usage: ProcessUsage | undefined,
-  nowMs: number,
+  { nowMs, describedStoreId }: { readonly nowMs: number; readonly describedStoreId: number },
 ): InfoFigures {
   const all = Array.from(stores.byId.values(), (store) => measure(store, nowMs));
   const sum = (pick: (store: StoreFigures) => number): number => all.reduce((total, each) => total + pick(each), 0);
-  const ofDefault = all.find(({ id }) => id === DEFAULT_STORE_ID);
+  const described = all.find(({ id }) => id === describedStoreId);
   const heap = usage?.heap?.() ?? NO_HEAP;
   const segmentBytes = sum((store) => store.segmentBytes);
   const samples = all.map(({ ttlsMs }) => ttlsMs.flat());
@@ -35,7 +35,7 @@ export function infoFigures(
     // The end of a store's newest segment may never have been touched.
     residentBytes: Math.min(heap.residentBytes + segmentBytes, usage?.rssBytes() ?? 0),
     overheadBytes: sum(overheadOf),
-    defaultOverheadBytes: ofDefault === undefined ? 0 : overheadOf(ofDefault),
+    defaultOverheadBytes: described === undefined ? 0 : overheadOf(described),
     compactingStores: sum((store) => Number(store.isCompacting)),
     movedBlocks: sum((store) => store.movedBlocks),
     unmovedBlocks: sum((store) => store.unmovedBlocks),
@@ -45,7 +45,7 @@ export function infoFigures(
     sampledExpiries: sample.length,
     staleExpiries: sample.filter((ms) => ms <= 0).length,
     cappedExpirySlices: stores.statistics.cappedExpirySlices,
-    databaseTtlMs: ofDefault?.ttlsMs.map(meanTtlMs) ?? [],
+    databaseTtlMs: described?.ttlsMs.map(meanTtlMs) ?? [],
     storeTtlMs: samples.map(meanTtlMs),
   };
 }

@@ -19,6 +19,7 @@ export interface MemberStatsParts {
   readonly connections: number;
   readonly tracked: TrackingTable;
   readonly wallMs: number;
+  readonly describedStoreId?: number | undefined;
   readonly orderedFault?: string | undefined;
 }
 
@@ -31,12 +32,13 @@ export function memberStats({
   tracked,
   wallMs,
   orderedFault,
+  describedStoreId = DEFAULT_STORE_ID,
 }: MemberStatsParts): MemberStats {
   const { statistics } = stores;
   const all = [...stores.byId.values()];
   const perStore = all.map(storeStats);
   const sum = (pick: (store: StoreStats) => number): number => perStore.reduce((total, each) => total + pick(each), 0);
-  const databases = countDatabases(stores.byId.get(DEFAULT_STORE_ID), ownership);
+  const databases = countDatabases(stores.byId.get(describedStoreId), ownership);
   return {
     keys: sum(({ keys }) => keys),
     expiringKeys: sum(({ expiringKeys }) => expiringKeys),
@@ -62,7 +64,10 @@ export function memberStats({
       servedSequences: servedSequences(stores, ownership),
       trackedKeys: tracked.keyCount,
       trackedItems: tracked.registrationCount,
-      figures: infoFigures(stores, durability.checkpoints.activity(), processUsage, wallMs),
+      figures: infoFigures(stores, durability.checkpoints.activity(), processUsage, {
+        nowMs: wallMs,
+        describedStoreId,
+      }),
       ...(orderedFault !== undefined && { orderedFault }),
     },
   };

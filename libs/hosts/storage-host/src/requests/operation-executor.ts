@@ -115,7 +115,7 @@ export interface OperationExecutorParts {
   readonly logger: Logger;
   readonly durability: Durability;
   readonly shardClock: ShardClock;
-  readonly nodeStats: () => MemberStats;
+  readonly nodeStats: (storeId?: number) => MemberStats;
   /** Whether the node holds a huge reply for any gateway. */
   readonly isSendingHugeReply: () => boolean;
 }
@@ -129,7 +129,7 @@ export class OperationExecutor implements StorageContext {
   readonly limits: { readonly maxValueBytes: number };
   readonly keyspace: StorageKeyspace;
   readonly reply: ReplyWriter;
-  readonly nodeStats: () => MemberStats;
+  readonly nodeStats: (storeId?: number) => MemberStats;
   readonly digests: Digests | undefined;
   readonly log: OperationLog;
   readonly storeReports = (): readonly StoreReport[] =>

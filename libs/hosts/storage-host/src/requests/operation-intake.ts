@@ -336,8 +336,9 @@ function createExecutor(
     durability,
     shardClock,
     isSendingHugeReply: () => links().isSendingHugeReply,
-    nodeStats: () =>
+    nodeStats: (describedStoreId) =>
       memberStats({
+        describedStoreId,
         stores: nodeStores,
         ownership: keyspace.scope.ownership,
         durability,

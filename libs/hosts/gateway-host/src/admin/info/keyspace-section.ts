@@ -1,11 +1,15 @@
-import { DEFAULT_STORE_ID, type MemberStats, type TableStore } from '#libs/control/cluster';
-import { DATABASE_COUNT } from '#libs/foundation/kernel';
-import { type Rows, sumOf } from './rows.js';
+import { DEFAULT_STORE_ID, DEFAULT_STORE_NAME, type MemberStats, type TableStore } from '#libs/control/cluster';
+import { describesStore, type Rows, sumOf } from './rows.js';
 
 type Counts = readonly [keys: number, expiring: number, expiringHashes: number, ttlMs: number];
 
-/** INFO keyspace: the databases of the store `default`, then the other stores. Each key counts once. */
-export function keyspaceSection(nodes: readonly MemberStats[], stores: readonly TableStore[]): Rows {
+const NO_KEYS: Counts = [0, 0, 0, 0];
+
+/**
+ * INFO keyspace: the databases of the store `default`, then the other stores. A confined user sees only the databases of
+ * its own store. Each key counts once.
+ */
+export function keyspaceSection(nodes: readonly MemberStats[], stores: readonly TableStore[], ownStore?: string): Rows {
   const row = (name: string, count: (node: MemberStats) => Counts): Rows => {
     const counts = nodes.map(count);
     const [keys, expires, hashes] = [0, 1, 2].map((at) => sumOf(counts, (each) => each[at]));
@@ -15,9 +19,15 @@ export function keyspaceSection(nodes: readonly MemberStats[], stores: readonly 
     const ttl = weight === 0 ? 0 : Math.round(sumOf(sampled, ([, expiring, , ttlMs]) => (expiring / weight) * ttlMs));
     return keys === 0 ? [] : [[name, `keys=${keys},expires=${expires},avg_ttl=${ttl},subexpiry=${hashes}`]];
   };
-  const others = stores.filter(({ id }) => id !== DEFAULT_STORE_ID);
+  const first = stores.find(({ name }) => name === (ownStore ?? DEFAULT_STORE_NAME));
+  if (first === undefined) return [];
+  const others = ownStore === undefined ? stores.filter((store) => store !== first) : [];
+  // A heartbeat has only the total of a named store, which then counts as database 0.
+  const inFirst = (node: MemberStats, db: number): Counts =>
+    describesStore(node, first.id) ? inDatabase(node, db) : db === 0 ? inStore(node, first) : NO_KEYS;
+  const length = Math.max(1, ...nodes.map(({ databaseKeys }) => databaseKeys.length));
   return [
-    ...Array.from({ length: DATABASE_COUNT }, (_, db) => row(`db${db}`, (node) => inDatabase(node, db))).flat(),
+    ...Array.from({ length }, (_, db) => row(`db${db}`, (node) => inFirst(node, db))).flat(),
     ...others.flatMap((store) => row(`store_${store.name}`, (node) => inStore(node, store))),
   ];
 }
@@ -39,7 +49,7 @@ function inDatabase({ databaseKeys, details }: MemberStats, database: number): C
 
 function inStore({ details }: MemberStats, { id }: TableStore): Counts {
   const at = details?.served.findIndex(({ storeId }) => storeId === id) ?? -1;
-  if (details === undefined || at < 0) return [0, 0, 0, 0];
+  if (details === undefined || at < 0) return NO_KEYS;
   const { keys, expiringKeys, expiringHashes } = details.served[at];
   return [keys, expiringKeys, expiringHashes, details.figures?.storeTtlMs[at] ?? 0];
 }

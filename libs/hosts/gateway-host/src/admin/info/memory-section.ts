@@ -2,45 +2,49 @@
  * INFO memory. Tools divide `used_memory` by `maxmemory`, so both must have the same scope. `maxmemory` limits the store
  * `default` on each storage node; while it is set, the figures describe the node on which that store is largest.
  * Without a limit, they describe all stores on all nodes. `used_memory` never includes the runtime, so fragmentation is
- * measured against `allocator_allocated`, which does.
+ * measured against `allocator_allocated`, which does. A confined user sees its own store as if it were a limited `default`.
  */
 import {
-  DEFAULT_STORE_ID,
+  DEFAULT_STORE_NAME,
   librariesBytes,
   type MemberStats,
   redisPolicyName,
   type TableLibrary,
   type TableStore,
 } from '#libs/control/cluster';
-import { figureOf, ratio, type Rows, sumOf } from './rows.js';
+import { NO_STORE_ID } from '../../sessions/client-state.js';
+import { describesStore, figureOf, ratio, type Rows, sumOf } from './rows.js';
 
 const UNITS = ['K', 'M', 'G', 'T', 'P'];
 
 export class MemorySection {
-  /** The highest usage seen in each of the two scopes. */
-  private peakOfDefault = 0;
+  /** The highest usage seen of each store on one node, by store id. */
+  private readonly peaks = new Map<number, number>();
   private peakOfAll = 0;
 
   observe(nodes: readonly MemberStats[]): void {
-    this.peakOfDefault = Math.max(this.peakOfDefault, ...nodes.map((node) => bytesOf(node, DEFAULT_STORE_ID)));
+    for (const { storeId, usedBytes } of nodes.flatMap(({ stores }) => stores))
+      this.peaks.set(storeId, Math.max(this.peaks.get(storeId) ?? 0, usedBytes));
     this.peakOfAll = Math.max(this.peakOfAll, usedBy(nodes));
   }
 
   resetPeaks(): void {
-    this.peakOfDefault = 0;
+    this.peaks.clear();
     this.peakOfAll = 0;
   }
 
-  render(nodes: readonly MemberStats[], stores: readonly TableStore[]): Rows {
+  render(nodes: readonly MemberStats[], stores: readonly TableStore[], ownStore?: string): Rows {
     this.observe(nodes);
-    const store = stores.find(({ id }) => id === DEFAULT_STORE_ID) as TableStore;
-    const isLimited = store.memoryLimitBytes > 0;
-    const ofDefault = (node: MemberStats): number => bytesOf(node, DEFAULT_STORE_ID);
-    const scope = isLimited ? nodes.toSorted((a, b) => ofDefault(b) - ofDefault(a)).slice(0, 1) : nodes;
-    const used = isLimited ? sumOf(scope, ofDefault) : usedBy(scope);
-    const peak = isLimited ? this.peakOfDefault : this.peakOfAll;
+    const store = stores.find(({ name }) => name === (ownStore ?? DEFAULT_STORE_NAME));
+    const { id: storeId = NO_STORE_ID, memoryLimitBytes = 0 } = store ?? {};
+    const isLimited = memoryLimitBytes > 0 || ownStore !== undefined;
+    const ofStore = (node: MemberStats): number => bytesOf(node, storeId);
+    const scope = isLimited ? nodes.toSorted((a, b) => ofStore(b) - ofStore(a)).slice(0, 1) : nodes;
+    const used = isLimited ? sumOf(scope, ofStore) : usedBy(scope);
+    const peak = isLimited ? (this.peaks.get(storeId) ?? 0) : this.peakOfAll;
+    const described = scope.filter((node) => describesStore(node, storeId));
     const rss = sumOf(scope, ({ rssBytes }) => rssBytes);
-    const overhead = Math.min(used, figureOf(scope, isLimited ? 'defaultOverheadBytes' : 'overheadBytes'));
+    const overhead = Math.min(used, figureOf(described, isLimited ? 'defaultOverheadBytes' : 'overheadBytes'));
     const allocated = figureOf(scope, 'allocatedBytes');
     const active = figureOf(scope, 'activeBytes');
     const resident = figureOf(scope, 'residentBytes');
@@ -56,8 +60,8 @@ export class MemorySection {
       ['allocator_allocated', allocated],
       ['allocator_active', active],
       ['allocator_resident', resident],
-      ...withHuman('maxmemory', store.memoryLimitBytes),
-      ['maxmemory_policy', redisPolicyName(store)],
+      ...withHuman('maxmemory', memoryLimitBytes),
+      ['maxmemory_policy', store === undefined ? 'noeviction' : redisPolicyName(store)],
       ...excess('allocator_frag', active, allocated),
       ...excess('allocator_rss', resident, active),
       ...excess('rss_overhead', rss, resident),
@@ -69,14 +73,18 @@ export class MemorySection {
       ['mem_aof_buffer', figureOf(nodes, 'pendingLogBytes')],
       ['active_defrag_running', Number(figureOf(nodes, 'compactingStores') > 0)],
       ['lazyfree_pending_objects', figureOf(nodes, 'releasedTrees')],
-      ['storage_memory_used', usedBy(nodes)],
-      ['storage_memory_limit', sumOf(nodes, ({ limitBytes }) => limitBytes)],
-      ['storage_memory_rss', sumOf(nodes, ({ rssBytes }) => rssBytes)],
-      ...stores.map(
-        ({ id, name }) => [`used_memory_store_${name}`, sumOf(nodes, (node) => bytesOf(node, id))] as const,
-      ),
+      ...(ownStore === undefined ? totalRows(nodes, stores) : []),
     ];
   }
+}
+
+function totalRows(nodes: readonly MemberStats[], stores: readonly TableStore[]): Rows {
+  return [
+    ['storage_memory_used', usedBy(nodes)],
+    ['storage_memory_limit', sumOf(nodes, ({ limitBytes }) => limitBytes)],
+    ['storage_memory_rss', sumOf(nodes, ({ rssBytes }) => rssBytes)],
+    ...stores.map(({ id, name }) => [`used_memory_store_${name}`, sumOf(nodes, (node) => bytesOf(node, id))] as const),
+  ];
 }
 
 export interface ScriptFigures {

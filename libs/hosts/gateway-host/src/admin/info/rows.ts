@@ -1,4 +1,4 @@
-import type { InfoFigures, MemberStats } from '#libs/control/cluster';
+import { DEFAULT_STORE_ID, type InfoFigures, type MemberStats } from '#libs/control/cluster';
 
 /** The `field:value` lines of an INFO section. */
 export type Rows = readonly (readonly [field: string, value: string | number])[];
@@ -14,4 +14,9 @@ export function figureOf(nodes: readonly MemberStats[], name: Exclude<keyof Info
 
 export function ratio(part: number, whole: number): string {
   return (whole === 0 ? 0 : part / whole).toFixed(2);
+}
+
+/** Whether a node's figures by database are those of this store. */
+export function describesStore({ describedStoreId = DEFAULT_STORE_ID }: MemberStats, storeId: number): boolean {
+  return describedStoreId === storeId;
 }

@@ -106,10 +106,11 @@ export class EventNotifier extends KeyChangeVisitor implements EventVisitor<void
     if (sendsDel) publish(EVENT_CLASSES.generic, 'del');
   }
 
-  /** Returns the part of a channel name after `@`: the database number in the default store, otherwise the store's name. */
+  /** Returns the part of a channel name after `@`: a database number of `default`, or a store's name with any number but 0. */
   spaceOf(storeId: number, database: number): string {
     const name = this.stores.get(storeId)?.definition.name ?? DEFAULT_STORE_NAME;
-    return name === DEFAULT_STORE_NAME ? String(database) : name;
+    if (name === DEFAULT_STORE_NAME) return String(database);
+    return database === 0 ? name : `${name}/${database}`;
   }
 
   onEntryRemoved(record: EventRecord, body: KeyedBodyReader, pass: Pass): void {

@@ -28,7 +28,7 @@ export class KeyEventWriter {
     return (this.classes & eventClass) !== 0;
   }
 
-  /** `space` is the database number in the default store, and otherwise the store's name. */
+  /** `space` is the part of the channel name after `@`. */
   write(name: string, space: string, key: Uint8Array, offset: number, length: number): void {
     if (this.held !== undefined) {
       this.held.push({ name, space, key: new Uint8Array(key.subarray(offset, offset + length)) });
