@@ -11,6 +11,7 @@ import type { ServiceProcess } from '../support/service-process.js';
 import { eventually as eventuallyWithin } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
 import { queueFailoverCases } from './queue-failover-cases.js';
+import { teamCases } from './team-cases.js';
 
 fileNeeds('nats-server');
 
@@ -192,9 +193,13 @@ describe('a cluster with three replicas', () => {
       await Promise.all(cluster.storageNodes.map(whenInSync));
     }, TIMEOUT_MS);
 
-    queueFailoverCases(
-      () => cluster,
-      () => gateways,
+    teamCases(
+      () => gateways.map(({ ports }) => ports.respPort),
+      () =>
+        queueFailoverCases(
+          () => cluster,
+          () => gateways,
+        ),
     );
   });
 });

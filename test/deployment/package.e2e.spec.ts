@@ -490,6 +490,7 @@ describe('the installed cluster', () => {
       for (const line of ['top --count 1 --interval 1', 'nodes', 'events'])
         expect(await admin(line)).toContain('storage-');
       expect(await admin('stores')).toContain('default');
+      expect(await admin('stores create team --user team')).toMatch(/^redis:\/\/team:/m);
       expect(await admin('memory')).toContain('Store default:');
     },
     RUN_LIMIT_MS,

@@ -100,4 +100,17 @@ describe('an ACL file', () => {
     await restart();
     expect([await passwordsOf('saved'), await passwordsOf('reader')]).toEqual([[], ['three']]);
   });
+
+  it('holds a hundred teams, which are more than one request can change', async () => {
+    const teams = Array.from({ length: 100 }, (_, i) => `team${i}`);
+    for (const team of teams) {
+      expect(await run(`STORE CREATE ${team} MAXMEMORY 1gb`)).toBe('OK');
+      expect(await run(`ACL SETUSER ${team} new on >one store=${team} ~* &* privatechannels +@all -@admin`)).toBe('OK');
+    }
+    const list = await run('ACL LIST');
+    expect(await run('ACL SAVE')).toBe('OK');
+    await restart();
+    expect([await run('ACL LOAD'), await run('ACL LIST')]).toEqual(['OK', list]);
+    expect(await passwordsOf('team99')).toEqual(['one']);
+  });
 });

@@ -1,0 +1,157 @@
+// Two teams share a cluster. Their programs get only the URL that `hypercache stores create` prints, and use the same names.
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { Queue, Worker } from 'bullmq';
+import { Redis } from 'ioredis';
+import { createClient } from 'redis';
+import { withRaw } from '../client-cases/target.js';
+import { PROGRAM_PREREQUISITES, PYTHON } from '../programs/program-cases.js';
+import { Program } from '../programs/program.js';
+import { PATIENCE_MS } from '../support/patience.js';
+import { describeWith } from '../support/prerequisites.js';
+import { ROOT } from '../support/source-tree.js';
+import { eventually, until } from '../support/until.js';
+
+const LIMIT_MS = 4 * PATIENCE_MS;
+/** Enough keys for every storage node to lead some. */
+const KEYS = Array.from({ length: 32 }, (_, i) => `key${i}`);
+const CELERY = [PYTHON, '-m', 'celery', '--app', 'team_app', 'worker', '--pool', 'solo', '--without-mingle'];
+const ignore = (): void => undefined;
+
+const hypercache = (...args: string[]) =>
+  promisify(execFile)(process.execPath, [join(ROOT, 'dist/apps/cli/src/main.js'), ...args]);
+
+/** The connections and workers of a team. They stay open through all faults. */
+class Team {
+  readonly ioredis: Redis;
+  private readonly nodeRedis: ReturnType<typeof createClient>;
+  private readonly listener: Redis;
+  private readonly queue: Queue;
+  private readonly worker: Worker;
+  private readonly programs: Program[];
+  private readonly messages: string[] = [];
+  private readonly jobs: string[] = [];
+  private readonly rounds: string[] = [];
+
+  constructor(
+    readonly name: string,
+    private readonly url: string,
+  ) {
+    this.ioredis = new Redis(url).on('error', ignore);
+    this.nodeRedis = createClient({ url }).on('error', ignore);
+    this.listener = new Redis(url).on('error', ignore).on('message', (_, text) => this.messages.push(text));
+    this.queue = new Queue('jobs', { connection: { url } }).on('error', ignore);
+    this.worker = new Worker('jobs', async (job) => void this.jobs.push(job.name), { connection: { url } });
+    this.worker.on('error', ignore);
+    this.programs = [
+      this.start(...CELERY, '--hostname', `worker@${name}`),
+      this.start('sidekiq', '--concurrency', '1', '--require', './sidekiq_app.rb'),
+    ];
+  }
+
+  async connect(): Promise<void> {
+    await Promise.all([this.nodeRedis.connect(), this.listener.subscribe('news')]);
+  }
+
+  /** Uses every client once, and expects the results of this team's rounds and of no others. */
+  async work(): Promise<void> {
+    const { name, ioredis, nodeRedis, rounds } = this;
+    const round = rounds.push(`${name}${rounds.length}`);
+    const text = rounds[round - 1];
+    for (const key of KEYS) expect(await ioredis.append(key, name)).toBe(round * name.length);
+    await until('node-redis is connected', () => nodeRedis.isReady, PATIENCE_MS);
+    expect(await nodeRedis.mGet(KEYS)).toEqual(KEYS.map(() => name.repeat(round)));
+    const isListening = async () => expect(await nodeRedis.pubSubNumSub('news')).toEqual({ news: 1 });
+    await eventually('the listener has subscribed', isListening, PATIENCE_MS);
+    expect(await nodeRedis.publish('news', text)).toBe(1);
+    await this.queue.add(text, {});
+    await ioredis.lpush('queue:default', JSON.stringify({ class: 'Record', args: [text], jid: text }));
+    const caller = this.start(PYTHON, 'team_app.py');
+    this.programs.push(caller);
+    expect(await caller.result()).toEqual({ tasks: round, workers: [`worker@${name}`] });
+    const results = async () => [this.messages, this.jobs, await ioredis.lrange('runs', 0, -1)];
+    await until('all have arrived', async () => (await results()).every(({ length }) => length >= round), PATIENCE_MS);
+    expect(await results()).toEqual([rounds, rounds, rounds]);
+    for (const { output } of this.programs) expect(output).not.toMatch(/NOPERM|no permissions/);
+  }
+
+  async stop(): Promise<void> {
+    for (const client of [this.ioredis, this.listener]) client.disconnect();
+    if (this.nodeRedis.isOpen) this.nodeRedis.destroy();
+    await Promise.all([this.worker.close(true), this.queue.close(), ...this.programs.map((each) => each.stop())]);
+  }
+
+  private start(...command: string[]): Program {
+    return new Program(command, { REDIS_URL: this.url });
+  }
+}
+
+/** `declareFaults` declares cases that run while the teams are connected. They must end with a storage node killed. */
+export function teamCases(ports: () => readonly number[], declareFaults: () => void): void {
+  const teams: Team[] = [];
+  const run = (...words: string[]) => withRaw(ports()[0], (raw) => raw.run(...words));
+  const create = (gateway: number, ...args: string[]) =>
+    hypercache('stores', 'create', ...args, '--gateways', `127.0.0.1:${ports()[gateway]}`);
+  const workAll = () => Promise.all(teams.map((team) => team.work()));
+  afterAll(() => Promise.all(teams.map((team) => team.stop())));
+
+  describeWith(PROGRAM_PREREQUISITES, 'two teams', () => {
+    it(
+      'use ioredis, node-redis, redis-py, BullMQ, Celery and Sidekiq from their printed URLs',
+      async () => {
+        for (const [gateway, name] of ['billing', 'shop'].entries()) {
+          const { stdout, stderr } = await create(gateway, name, '--maxmemory', '4mb', '--user', name);
+          expect(stdout).toMatch(new RegExp(`^redis://${name}:[0-9a-f]{40}@127\\.0\\.0\\.1:${ports()[gateway]}\\n$`));
+          expect(stderr).toContain('the user default needs no login');
+          teams.push(new Team(name, stdout.trim()));
+        }
+        await Promise.all(teams.map((team) => team.connect()));
+        await workAll();
+      },
+      LIMIT_MS,
+    );
+
+    it('cannot raise their limits or rights, and are not overwritten', async () => {
+      const { ioredis } = teams[0];
+      for (const line of ['STORE ALTER billing MAXMEMORY 0', 'CONFIG SET maxmemory 0', 'ACL SETUSER billing +@all']) {
+        const [name, ...args] = line.split(' ');
+        await expect(ioredis.call(name, ...args)).rejects.toThrow(/^NOPERM/);
+      }
+      const before = await Promise.all([run('ACL', 'LIST'), run('STORE', 'LIST')]);
+      await expect(create(0, 'other', '--user', 'shop')).rejects.toThrow("the user 'shop' exists already");
+      await expect(create(0, 'shop', '--user', 'other')).rejects.toThrow('No user was created.');
+      expect(await Promise.all([run('ACL', 'LIST'), run('STORE', 'LIST')])).toEqual(before);
+    });
+  });
+
+  declareFaults();
+
+  describeWith(PROGRAM_PREREQUISITES, 'the two teams', () => {
+    it(
+      'keep working after a failover and a reconnect',
+      async () => {
+        expect(await run('CLUSTER', 'MEMBERS')).toContainEqual(expect.arrayContaining(['storage-node', 'down']));
+        for (const { name } of teams) expect(await run('CLIENT', 'KILL', 'USER', name)).toBeGreaterThan(5);
+        await workAll();
+        expect(await run('EXISTS', 'tasks', 'runs', 'bull:jobs:id')).toBe(0);
+      },
+      LIMIT_MS,
+    );
+
+    it(
+      'are independent when one flushes and fills its store',
+      async () => {
+        const [billing, shop] = teams;
+        expect(await shop.ioredis.flushall()).toBe('OK');
+        expect(await shop.ioredis.keys('key*')).toEqual([]);
+        const fill = async () => {
+          for (let i = 0; i < 1_000; i++) await shop.ioredis.set(`large${i}`, Buffer.alloc(64 * 1024, i));
+        };
+        await expect(fill()).rejects.toThrow(/^OOM/);
+        await billing.work();
+      },
+      LIMIT_MS,
+    );
+  });
+}
