@@ -17,6 +17,7 @@ cluster: # Node identity, cluster formation and membership
   # expected_storage_nodes: 0 # A new cluster forms once this many storage nodes are ready; 0 to wait only for formation_delay_ms. Default: 0; 1 in standalone.
   formation_delay_ms: 1500 # Time from the first ready storage node until a new cluster forms with the nodes present.
   partitions: 256 # Number of partitions, a power of two. Fixed when the cluster forms.
+  databases: 16 # Number of databases in every store. The coordinators apply it. In an existing cluster it only raises the number; CONFIG SET databases also lowers it, if the databases beyond it are empty.
   replication_factor: 1 # Default number of replicas of each entry, primary included, each on a different storage node.
   consistency: quorum # Consistency level of new stores that name none. At one, a failover can lose acknowledged writes.
   durable: false # Whether the coordinators make the store default durable, also in an existing cluster. Turning it off changes no store.
@@ -180,7 +181,7 @@ tls: # TLS for clients of the gateway
     min_version: TLSv1.2 # Oldest protocol version that is accepted.
 
 stores: # The stores. A store named default is added if it is not listed.
-  - name: default # Name for SELECT <name> and REST. The store default holds the numbered databases.
+  - name: default # Name for SELECT <name> and REST.
     # type: # Preset of a cache, which supplies the default eviction policy and lifetimes. Default: general, but with memory.default_policy.
     # memory_limit: # Memory limit on each storage node; 0 for only the node’s limit. Default: memory.default_limit.
     # policy: # Eviction policy. Redis’s maxmemory-policy names are also accepted. Default: memory.default_policy without a type, otherwise by type: general sieve, session session, ttl-only ttl-only.

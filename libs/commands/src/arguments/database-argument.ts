@@ -1,4 +1,4 @@
-import { DEFAULT_DATABASES, errorText } from '#libs/foundation/kernel';
+import { errorText } from '#libs/foundation/kernel';
 import { integerArgument } from './number-arguments.js';
 import type { Request } from './request.js';
 
@@ -17,7 +17,7 @@ export const DATABASE_ERRORS: Readonly<Record<DatabaseError, string>> = {
 };
 
 /** Returns a number below `databases`, or an error code that {@link isDatabaseError} recognizes. */
-export function databaseArgument(request: Request, index: number, databases = DEFAULT_DATABASES): number {
+export function databaseArgument(request: Request, index: number, databases: number): number {
   const value = integerArgument(request, index);
   if (value === undefined) return NO_INTEGER;
   if (value !== (value | 0)) return NO_INT32;

@@ -1,5 +1,5 @@
 /** The keys to which HC.CUTKEYS limits a partition. Each has a database (u8), a length (u32, little-endian) and its name. */
-import { ByteReader, type ByteWriter, DATABASE_COUNT } from '#libs/foundation/kernel';
+import { ByteReader, type ByteWriter, MAX_DATABASES } from '#libs/foundation/kernel';
 
 export const MAX_SELECTION_BYTES = 512 * 1024;
 export const SELECTED_KEY_HEAD_BYTES = 5;
@@ -26,7 +26,7 @@ export function readSelectedKey(input: ByteReader): SelectedKey {
 export function isSelection(bytes: Uint8Array): boolean {
   if (bytes.length > MAX_SELECTION_BYTES) return false;
   for (const input = new ByteReader(bytes); input.remaining > 0;) {
-    if (input.remaining < SELECTED_KEY_HEAD_BYTES || input.u8() >= DATABASE_COUNT) return false;
+    if (input.remaining < SELECTED_KEY_HEAD_BYTES || input.u8() >= MAX_DATABASES) return false;
     const length = input.u32();
     if (length > input.remaining) return false;
     input.skip(length);

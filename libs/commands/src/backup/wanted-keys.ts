@@ -1,5 +1,5 @@
 /** The keys of a limited cut, as arguments: `<partition>/<database>/<key in hexadecimal>`. */
-import { DATABASE_COUNT, hexText } from '#libs/foundation/kernel';
+import { MAX_DATABASES, hexText } from '#libs/foundation/kernel';
 import { argumentText, type Request } from '../arguments/request.js';
 import type { WantedKey } from '../context/cuts.js';
 
@@ -20,7 +20,7 @@ export function wantedKeysOf(request: Request): WantedKey[] | undefined {
     const match = WANTED_KEY.exec(argumentText(request, index));
     if (match === null) return undefined;
     const [, partition, database, hex] = match;
-    if (Number(database) >= DATABASE_COUNT || hex.length % 2 !== 0) return undefined;
+    if (Number(database) >= MAX_DATABASES || hex.length % 2 !== 0) return undefined;
     const key = new Uint8Array(hex.length / 2).map((_, i) => Number.parseInt(hex.slice(2 * i, 2 * i + 2), 16));
     keys.push({ partition: Number(partition), database: Number(database), key });
   }

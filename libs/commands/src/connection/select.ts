@@ -39,7 +39,7 @@ export function storeOf(request: Request, ownStore = DEFAULT_STORE_NAME): string
 }
 
 /** Returns the number of the database that the request selects, or an error code of {@link databaseArgument}. */
-export function databaseOf(request: Request, databases?: number): number {
+export function databaseOf(request: Request, databases: number): number {
   const isOnlyName = request.count === 2 && integerArgument(request, 1) === undefined;
   return isOnlyName ? 0 : databaseArgument(request, request.count - 1, databases);
 }
@@ -51,7 +51,7 @@ export function hasExtraArguments(request: Request): boolean {
 function run(context: GatewayContext): void {
   const { reply, request, session, settings } = context;
   if (hasExtraArguments(request)) return void failWith(context, wrongArityText(select));
-  const missing = missingDatabaseOf(request, settings.promisedDatabases);
+  const missing = missingDatabaseOf(request, settings);
   if (missing !== undefined) {
     session.missingDatabase = missing;
     return void failWith(context, missingDatabaseText(missing));

@@ -25,7 +25,7 @@ export type SettingsPlan =
 export interface RuntimeSettings {
   /** The number of databases in every store. */
   readonly databases: number;
-  /** The number of databases that the configuration asks for, if it is more than there are. */
+  /** The number of databases that the configuration asks for. There may be fewer. */
   readonly promisedDatabases?: number | undefined;
   /** Returns all values, ordered by name. With `ownStore`, only Redis's parameters, as they hold for that store. */
   all(ownStore?: string): ReadonlyMap<string, string>;

@@ -90,6 +90,8 @@ export interface GatewayServices {
   currentInfo(sections: readonly string[], ownStore?: string): Task<ServerInfo>;
   /** Fetches the memory figures of the storage nodes, as {@link currentInfo} does. */
   nodeMemory(ownStore?: string): Task<readonly NodeMemory[]>;
+  /** Asks the storage nodes for the lowest number of databases that hides no key of any store. */
+  neededDatabases(): Task<number>;
   /** Returns zeros if this gateway has no near filter for the store. */
   nearFilter(storeId: number): NearFilterFigures;
   readonly diagnostics: Diagnostics;

@@ -135,8 +135,8 @@ export interface Keyspace extends CollectionAccess {
   noteMissedDeletion(keyIndex: number): void;
   /** Sets the entry's expiry; NO_EXPIRY removes it. Returns false as `setString` does. */
   setExpiry(keyIndex: number, ref: EntryRef, expiresAtMs: number): boolean;
-  /** Whether the store has the database. Only the store `default` has others than 0. */
-  hasDatabase(database: number): boolean;
+  /** The number of databases in the store. */
+  readonly databases: number;
   /** Counts the entries of the connection's database in the operation's partitions. */
   size(): number;
   /** Empties the connection's database, or the whole store, in the operation's partitions. */
@@ -197,7 +197,7 @@ export interface StorageContext {
   readonly nowMs: number;
   /** How far `nowMs` is ahead of the wall clock after that clock was set back. See `expiryArgument`. */
   readonly aheadMs: number;
-  /** The connection's database, 0..15. */
+  /** The connection's database. */
   readonly database: number;
   /** True if a script has called the command. */
   readonly isInScript?: boolean;

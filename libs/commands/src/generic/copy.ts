@@ -46,9 +46,8 @@ function execute(context: StorageContext): Outcome {
     if (argumentIs(request, i, 'replace')) {
       replace = true;
     } else if (argumentIs(request, i, 'db') && i + 1 < request.count) {
-      database = databaseArgument(request, ++i);
+      database = databaseArgument(request, ++i, keyspace.databases);
       if (isDatabaseError(database)) return failWith(context, DATABASE_ERRORS[database]);
-      if (!keyspace.hasDatabase(database)) return failWith(context, 'ERR DB index is out of range');
     } else {
       return fail(context, 'SYNTAX');
     }

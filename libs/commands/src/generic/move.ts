@@ -29,9 +29,8 @@ export const move = defineStorageCommand({
 
 function execute(context: StorageContext): Outcome {
   const { keyspace, reply, request } = context;
-  const database = databaseArgument(request, 2);
+  const database = databaseArgument(request, 2, keyspace.databases);
   if (isDatabaseError(database)) return failWith(context, DATABASE_ERRORS[database]);
-  if (!keyspace.hasDatabase(database)) return failWith(context, 'ERR DB index is out of range');
   if (database === context.database) return failWith(context, 'ERR source and destination objects are the same');
   // The destination comes first, because its lookup may remove an expired entry and invalidate the source's handle.
   const isTaken = keyspace.lookupInDatabase(1, database) !== ABSENT;

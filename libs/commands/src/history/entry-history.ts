@@ -63,8 +63,8 @@ export interface KeyLinks {
 export interface ShardFacts {
   /** No change so far is later. */
   readonly moment: Moment;
-  /** After a check: one bit for each database that has a history. */
-  readonly databases: number;
+  /** After a check: the databases that have a history, in ascending order. */
+  readonly databases: readonly number[];
   /** The time of the last selected change that was recorded before changes had ids, or 0. */
   readonly ungroupedMs: number;
   /** The keys that the node has evicted from the store since its start, in all partitions. */

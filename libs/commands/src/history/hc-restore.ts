@@ -1,6 +1,6 @@
 /** The steps that a gateway sends to each partition for RESTORE-TO and UNDO. */
 import { isPair } from '#libs/data/events';
-import { DATABASE_COUNT, hexText, latin1Bytes } from '#libs/foundation/kernel';
+import { DEFAULT_DATABASES, hexText, latin1Bytes, MAX_DATABASES } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import { ONE_KEY } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
@@ -10,7 +10,7 @@ import { fail, failWith } from '../context/replies.js';
 import { argumentText, type Request } from '../arguments/request.js';
 import type { StorageContext } from '../context/storage-context.js';
 import { ChangeOptions, FILTER_OPTIONS, NO_AUTHORS } from './change-options.js';
-import { type NamedKey, RESTORE_MODES } from './entry-history.js';
+import { type NamedKey, RESTORE_MODES, type ShardFacts } from './entry-history.js';
 import { hexArgument } from './hex-argument.js';
 import { NO_HISTORY } from './no-history.js';
 
@@ -113,9 +113,9 @@ function execute(context: StorageContext): Outcome {
   if (options.isMalformed || filter === undefined) return fail(context, 'SYNTAX');
   if (mode === undefined || pattern === 'malformed' || from === 'malformed') return fail(context, 'SYNTAX');
   if (atMs === undefined || atMs < 0 || database === undefined) return fail(context, 'NOT_AN_INTEGER');
-  if (database < 0 || database >= DATABASE_COUNT) return fail(context, 'SYNTAX');
+  if (database < 0 || database >= MAX_DATABASES) return fail(context, 'SYNTAX');
   const into = target === undefined ? undefined : Number(target);
-  if (into !== undefined && (into >= DATABASE_COUNT || !context.keyspace.hasDatabase(into)))
+  if (into !== undefined && into >= context.keyspace.databases)
     return failWith(context, 'ERR DB index is out of range');
   const entryHistory = context.history;
   if (entryHistory === undefined) return failWith(context, NO_HISTORY);
@@ -151,11 +151,20 @@ function execute(context: StorageContext): Outcome {
   for (const count of [set, deleted, left, skipped]) reply.integer(count);
   for (const key of named) writeNamed(reply, key);
   if (facts === undefined) return 'done';
-  const numbers = [facts.moment.ms, facts.moment.sequence, facts.databases, facts.ungroupedMs, facts.evictions];
-  if (facts.roomBytes < Infinity) numbers.push(facts.roomBytes);
-  reply.arrayHeader(numbers.length);
-  for (const fact of numbers) reply.integer(fact);
+  writeFacts(reply, facts);
   return 'done';
+}
+
+/** The databases are the bits of a number if they are among the first sixteen, and otherwise a string with a byte for each. */
+function writeFacts(reply: ReplyWriter, { moment, databases, ungroupedMs, evictions, roomBytes }: ShardFacts): void {
+  reply.arrayHeader(roomBytes < Infinity ? 6 : 5);
+  reply.integer(moment.ms);
+  reply.integer(moment.sequence);
+  if (databases.some((each) => each >= DEFAULT_DATABASES)) reply.bulk(Uint8Array.from(databases));
+  else reply.integer(databases.reduce((bits, each) => bits | (1 << each), 0));
+  reply.integer(ungroupedMs);
+  reply.integer(evictions);
+  if (roomBytes < Infinity) reply.integer(roomBytes);
 }
 
 function writeNamed(reply: ReplyWriter, { effect, key, partners, links }: NamedKey): void {

@@ -63,7 +63,7 @@ interface Survey extends Readonly<Options> {
 
 function run(context: GatewayContext): void {
   const { cluster, reply, request, session } = context;
-  const options = optionsOf(request);
+  const options = optionsOf(request, context.settings.databases);
   if (typeof options === 'string') return reply.error(options);
   if (!knowsStores(context)) return;
   const { partitionCount } = cluster;
@@ -81,7 +81,7 @@ function run(context: GatewayContext): void {
 }
 
 /** Returns the text of an error if they are invalid. */
-function optionsOf(request: Request): Options | string {
+function optionsOf(request: Request, databases: number): Options | string {
   const options: Options = { prefix: '', separator: ':', database: ALL_DATABASES, count: DEFAULT_COUNT };
   for (let i = 3; i <= request.count; i += 2) {
     if (i === request.count) return errorText('SYNTAX');
@@ -93,7 +93,7 @@ function optionsOf(request: Request): Options | string {
       if (length === 0 || length > MAX_SEGMENT_BYTES) return `ERR SEPARATOR must have 1 to ${MAX_SEGMENT_BYTES} bytes`;
       options.separator = argumentText(request, i);
     } else if (argumentIs(request, i - 1, 'db')) {
-      const database = databaseArgument(request, i);
+      const database = databaseArgument(request, i, databases);
       if (isDatabaseError(database)) return DATABASE_ERRORS[database];
       options.database = database;
     } else if (argumentIs(request, i - 1, 'count')) {

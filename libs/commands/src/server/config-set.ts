@@ -1,4 +1,4 @@
-import type { ClusterChange } from '#libs/control/cluster';
+import { type ClusterChange, DATABASES_PATH } from '#libs/control/cluster';
 import { latin1Text, utf8Text } from '#libs/foundation/kernel';
 import { REQUIREPASS, requirepassChange } from '../acl/requirepass.js';
 import { defineGatewayCommand } from '../table/define-command.js';
@@ -33,8 +33,8 @@ export const configSet = defineGatewayCommand({
   run,
 });
 
-function run(context: GatewayContext): void {
-  const { reply, request, settings } = context;
+function run(context: GatewayContext<'neededDatabases'>): void {
+  const { reply, request, services, settings } = context;
   if (request.count % 2 !== 0) return void fail(context, 'SYNTAX');
   const wanted = new Map<string, string>();
   let password: ClusterChange | undefined;
@@ -61,7 +61,13 @@ function run(context: GatewayContext): void {
   if (!plan.ok) return void failWith(context, failure(plan.name, plan.reason));
   const changes = password === undefined ? plan.changes : [...plan.changes, password];
   if (changes.length === 0) return reply.ok();
+  const change = changes.find((each) => each.type === 'ChangeSetting' && each.path === DATABASES_PATH);
+  const databases = change?.type === 'ChangeSetting' ? Number(change.value) : Infinity;
   context.proceed('server', function* ({ caller }) {
+    const needed = databases < settings.databases ? yield* services.neededDatabases() : 0;
+    if (needed > databases)
+      return (later) =>
+        later.error(failure('databases', `database ${needed - 1} of a store has keys; remove them first`));
     const outcome = yield* caller.change(...changes);
     return (later) => {
       if (outcome.ok) later.ok();

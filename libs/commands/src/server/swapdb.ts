@@ -1,4 +1,3 @@
-import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import { integerArgument } from '../arguments/number-arguments.js';
 import { failWith } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
@@ -36,8 +35,7 @@ function execute(context: StorageContext): Outcome {
   const second = integerArgument(request, 2);
   if (first === undefined || first !== (first | 0)) return failWith(context, 'ERR invalid first DB index');
   if (second === undefined || second !== (second | 0)) return failWith(context, 'ERR invalid second DB index');
-  const exists = (database: number): boolean =>
-    database >= 0 && database < DATABASE_COUNT && keyspace.hasDatabase(database);
+  const exists = (database: number): boolean => database >= 0 && database < keyspace.databases;
   if (!exists(first) || !exists(second)) return failWith(context, 'ERR DB index is out of range');
   const refusal = first === second ? undefined : keyspace.swapDatabases(first, second);
   if (refusal !== undefined) return failWith(context, refusal);

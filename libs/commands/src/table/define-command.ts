@@ -100,7 +100,10 @@ export function defineContainerCommand(row: Omit<Row<ContainerCommand>, 'contain
 function assertRow(command: CommandRow): void {
   const { name, keys, keyAccess, flags } = command;
   assert(/^[a-z._-]+(\|[a-z-]+)?$/.test(name), `${name}: the name must be in lower case`);
-  assert(Number.isInteger(command.id) && command.id > 0 && command.id < 0x10000, `${name}: the id must fit 16 bits`);
+  assert(
+    Number.isInteger(command.id) && command.id > 0 && command.id < 0xfff,
+    `${name}: the id must be from 1 to 4094`,
+  );
   assert(hasKeys(command) === keyAccess.length > 0, `${name}: keys and keyAccess must be given together`);
   if (keys.numkeysIndex === 0) return;
   assert(flags.includes('movablekeys'), `${name}: a numkeys command needs the movablekeys flag`);

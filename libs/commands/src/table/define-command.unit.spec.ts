@@ -6,7 +6,7 @@ import { CommandTable } from './command-table.js';
 import { defineStorageCommand } from './define-command.js';
 
 const ROW = {
-  id: 9000,
+  id: 3000,
   name: 'test',
   arity: -2,
   route: 'key',

@@ -230,6 +230,7 @@ export class GatewayBench {
       info: INFO,
       currentInfo: () => answer(INFO),
       nodeMemory: () => answer([]),
+      neededDatabases: () => answer(0),
       nearFilter: () => this.nearFigures,
       remoteClients: () => undefined,
       clientPause: { pause: (_mode, _durationMs, done) => done(undefined), unpause: (done) => done(undefined) },

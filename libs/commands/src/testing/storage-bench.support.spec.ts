@@ -154,13 +154,14 @@ function checkedKeyspace(command: StorageCommand, { keyspace, database }: Storag
   const checkDatabase = (used: unknown): void =>
     assert(crossesDatabases || used === database, `${name} uses another database, so its row needs crossesDatabases`);
   return new Proxy(keyspace, {
-    get:
-      (target, method: keyof Keyspace) =>
-      (...args: unknown[]): unknown => {
+    get(target, method: keyof Keyspace) {
+      if (method === 'databases') return target.databases;
+      return (...args: unknown[]): unknown => {
         if (method === 'setString' || method === 'setRange' || method === 'copy' || method === 'mutate') checkStore();
         if (method === 'lookupInDatabase' || method === 'copy') checkDatabase(args.at(-1));
         return Reflect.apply(target[method], target, args);
-      },
+      };
+    },
   });
 }
 

@@ -26,6 +26,8 @@ const EXEC_ERRORS = new Map([
 export interface QueuedContext {
   database: number;
   isResp3: boolean;
+  /** The number of databases. */
+  readonly databases: number;
 }
 
 /** False for the commands that control the transaction, and for those that wrap another command. */
@@ -70,7 +72,7 @@ export function queuedError({ name }: CommandRow): string | undefined {
 /** Applies a queued SELECT or HELLO to the context of the commands that follow it. */
 export function applyQueued({ name }: CommandRow, request: Request, context: QueuedContext): void {
   if (name === 'select') {
-    const database = databaseOf(request);
+    const database = databaseOf(request, context.databases);
     if (!isDatabaseError(database)) context.database = database;
   } else if (name === 'hello' && request.count > 1) {
     const version = integerArgument(request, 1);

@@ -350,6 +350,7 @@ export class CoordinatorHost {
       addConfiguredStores(this.options, stateManager, log);
       warnOfPartitionCount(table, this.options.partitionCount, log);
     }
+    duties.databases.onLeading(this.options.databases);
     waiting.release((request, onDone) => this.change(request, onDone));
     this.reportStart();
   }

@@ -18,6 +18,7 @@ import {
 } from '#libs/testing/test-ports';
 import { SHARED_DIGESTS } from '../../../../test/support/shared-digests.js';
 import { SHARED_SCRIPTS } from '../../../../test/support/shared-scripts.js';
+import { NO_SETTINGS } from './context/settings-source.js';
 import { GATEWAY_DEFAULTS, GatewayHost, type GatewayOptions } from './index.js';
 
 const TABLE = new CommandTable(ALL_COMMANDS);
@@ -51,6 +52,8 @@ export class Cluster {
   private readonly rng = new SeededRng();
   private pausedDiskWork: (() => void)[] | undefined;
   private readonly isKept: boolean;
+  /** For each node, returns its ordered stores as a new process finds them. */
+  private readonly reopeners = new Map<string, () => MemoryOrderedStores>();
   /** Connects the gateways to the target of MIGRATE. By default, no connection can be made. */
   dial = (_target, events) => {
     this.network.time.endOfTurn(() => events.onClose());
@@ -60,6 +63,8 @@ export class Cluster {
   private readonly gatewayAnswers = new GatewayAnswers();
   private readonly isStandalone: boolean;
   private readonly sharedCalls: SharedCalls | undefined;
+  /** The configuration of the gateways that are added from now on. */
+  settings = NO_SETTINGS;
   readonly startErrors: string[] = [];
   private readonly storageScripts: typeof SHARED_SCRIPTS;
   private readonly connect: (bus: ManualBus) => Bus;
@@ -78,6 +83,7 @@ export class Cluster {
     stores = undefined as StoreDefinition[] | undefined,
     storageScripts = SHARED_SCRIPTS,
     storage = {} as Partial<StorageOptions>,
+    coordinator: coordinatorOptions = {},
   } = {}) {
     this.isKept = isKept;
     this.isStandalone = isStandalone;
@@ -103,6 +109,7 @@ export class Cluster {
         partitionCount,
         rebalanceDelayMs: 100,
         ...(stores && { stores }),
+        ...coordinatorOptions,
       },
     });
     coordinator.bindToBus();
@@ -144,13 +151,16 @@ export class Cluster {
       if (this.pausedDiskWork === undefined) this.network.time.endOfTurn(turn);
       else this.pausedDiskWork.push(turn);
     };
+    const contents = new Map();
+    const reopen = this.reopeners.get(nodeId) ?? (() => new MemoryOrderedStores({ runLater, contents }));
+    this.reopeners.set(nodeId, reopen);
     const disks = this.disks.get(nodeId) ?? {
       disk: new MemoryDisk({
         runLater,
         fault: (operation, path) =>
           this.fullDisks.has(nodeId) && NEED_SPACE.has(operation) ? 'no-space' : this.diskFault(operation, path),
       }),
-      ordered: new MemoryOrderedStores({ runLater }),
+      ordered: reopen(),
     };
     this.disks.set(nodeId, disks);
     const persistence = { sync: 'everysec', segmentBytes: 2 ** 20, checkpointBytes: 2 ** 26 } as const;
@@ -195,6 +205,7 @@ export class Cluster {
       {
         ...ports,
         gatewayAnswers,
+        settings: this.settings,
         sharedCalls: this.gateways.size === 0 ? this.sharedCalls : undefined,
         dialer: { connect: (...call) => this.dial(...call) },
       },
@@ -204,6 +215,14 @@ export class Cluster {
     this.gateways.set(nodeId, gateway);
     gateway.start();
     return gateway;
+  }
+
+  /** Stops a storage node, and releases the locks on its files. */
+  stopStorage(nodeId: string): void {
+    this.cutOff(nodeId, true);
+    this.storage.get(nodeId)!.host.stop(() => undefined);
+    this.advance(100);
+    this.disks.set(nodeId, { disk: this.disks.get(nodeId)!.disk, ordered: this.reopeners.get(nodeId)!() });
   }
 
   /** The disks of the storage nodes finish nothing until {@link resumeDisks}. */

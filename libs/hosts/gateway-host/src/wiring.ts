@@ -587,6 +587,10 @@ function wireServices(
         sections.includes('latencystats') ? yield* diagnostics.commandLatencies() : undefined,
       );
     },
+    *neededDatabases() {
+      const stats = yield* fetchStats(true);
+      return Math.max(0, ...[...stats.values()].map(({ details }) => details?.neededDatabases ?? 0));
+    },
     *nodeMemory(ownStore) {
       return nodeMemoryOf(yield* fetchStats(true), base.stores(), ownStore);
     },

@@ -94,6 +94,7 @@ export interface ScriptRunnerParts {
   readonly logger: Logger;
   readonly work?: LongWork | undefined;
   readonly gateway?: GatewayAnswers | undefined;
+  databases(): number;
   /** Returns the number of subscriptions that a message to the channel would reach now. */
   receivers?(kind: 'channels' | 'shardChannels', channel: Uint8Array, environment: ScriptEnvironment): number;
 }
@@ -398,7 +399,7 @@ export class ScriptRunner implements ScriptHost {
     const leavesStore = this.decoder.usesNamedStore && this.rights?.permissions?.ownStore === undefined;
     if (namesStore || leavesStore) return this.error(ONE_STORE);
     if (this.request.count > 2) return this.error(WRONG_ARITY);
-    const database = databaseArgument(this.request, 1);
+    const database = databaseArgument(this.request, 1, this.parts.databases());
     if (isDatabaseError(database)) return this.error(DATABASE_ERRORS[database]);
     this.database = database;
     return REPLIES.ok;

@@ -366,7 +366,7 @@ export class TestGateway {
       .map((part) => (typeof part === 'string' ? part : latin1Text(part, 0, part.length)));
     const partition = operation.partition ?? bench.partitionOf(key ?? '');
     const epoch = operation.epoch ?? bench.partitions[partition]?.epoch ?? 0;
-    const commandId = operation.commandId ?? bench.table.byName(name)?.id ?? 0xffff;
+    const commandId = operation.commandId ?? bench.table.byName(name)?.id ?? 0xffe;
     const buffer = operation.bytes ?? encodeCommand(command);
     const fields = {
       commandId,

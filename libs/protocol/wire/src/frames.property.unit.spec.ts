@@ -21,9 +21,9 @@ const ROUTE: fc.Arbitrary<PartitionRoute> = fc.record({ partition: U16, epoch: U
 
 const OPERATION = fc.record({
   id: U32,
-  commandId: U16,
+  commandId: fc.nat(0xfff),
   isResp3: fc.boolean(),
-  database: fc.nat(15),
+  database: fc.nat(249),
   authorId: fc.oneof(fc.constant(0), fc.integer({ min: 1, max: 2 ** 48 - 1 })),
   ticket: fc.option(
     fc.record({

@@ -29,9 +29,9 @@ import { type Ticket, TICKET_BYTES, writeTicket } from './ticket.js';
  * |---|---|
  * | 0 | record length u32, including this header |
  * | 4 | operation id u32, unique among the gateway's operations in flight |
- * | 8 | command id u16 |
+ * | 8 | command id u16 (top four bits: the high four bits of the database) |
  * | 10 | flags u8, see {@link OPERATION_FLAGS} |
- * | 11 | database u8 (top four bits: the flags `tracked`, `ordered`, `ticketed` and `authored`) |
+ * | 11 | the low four bits of the database (top four bits: the flags `tracked`, `ordered`, `ticketed` and `authored`) |
  * | 12 | store id u16 |
  * | 14 | partition u16 (of the first key) |
  * | 16 | epoch u32 of that partition |
@@ -100,6 +100,8 @@ const TRACKED_BIT = 0x80;
 const ORDERED_BIT = 0x40;
 const TICKETED_BIT = 0x20;
 const AUTHORED_BIT = 0x10;
+const LOW_DATABASE_BITS = 0x0f;
+const COMMAND_ID_BITS = 0x0fff;
 const AUTHOR_BYTES = 6;
 const HAS_INTRODUCTIONS = 0x80000000;
 const HIGH = 0x1_0000_0000;
@@ -269,14 +271,14 @@ export class OperationsReader {
     this.recordOffset = at;
     this.recordLength = length;
     this.operationId = view.getUint32(at + 4, true);
-    this.commandId = view.getUint16(at + 8, true);
+    this.commandId = view.getUint16(at + 8, true) & COMMAND_ID_BITS;
     this.flags =
       buffer[at + FLAGS_AT] |
       ((buffer[at + 11] & TRACKED_BIT) << 1) |
       ((buffer[at + 11] & ORDERED_BIT) << 3) |
       ((buffer[at + 11] & TICKETED_BIT) << 5) |
       ((buffer[at + 11] & AUTHORED_BIT) << 7);
-    this.database = buffer[at + 11] & ~(TRACKED_BIT | ORDERED_BIT | TICKETED_BIT | AUTHORED_BIT);
+    this.database = (buffer[at + 11] & LOW_DATABASE_BITS) | (buffer[at + 9] & ~LOW_DATABASE_BITS);
     this.storeId = view.getUint16(at + 12, true);
     this.partition = view.getUint16(at + 14, true);
     this.epoch = view.getUint32(at + 16, true);
@@ -509,11 +511,11 @@ export function appendOperation(
   const { view, buffer } = writer;
   view.setUint32(at, headerBytes + fields.length, true);
   view.setUint32(at + 4, operationId, true);
-  view.setUint16(at + 8, fields.commandId, true);
+  view.setUint16(at + 8, fields.commandId | ((fields.database & ~LOW_DATABASE_BITS) << 8), true);
   buffer[at + FLAGS_AT] =
     fields.flags | (traceBytes === 0 ? 0 : OPERATION_FLAGS.traced) | (routeBytes === 0 ? 0 : OPERATION_FLAGS.multi);
   buffer[at + 11] =
-    fields.database |
+    (fields.database & LOW_DATABASE_BITS) |
     ((fields.flags >> 1) & TRACKED_BIT) |
     ((fields.flags >> 3) & ORDERED_BIT) |
     ((fields.flags >> 5) & TICKETED_BIT) |

@@ -9,7 +9,7 @@ import { ByteWriter, grown } from '#libs/foundation/kernel';
 import { appendOperation, fieldsOfRecord, noFields, OperationsReader } from './operations-frame.js';
 
 /** The command id in the header of a run. No command has it, so a node without the frame's calls executes none of them. */
-export const RUN_COMMAND_ID = 0xffff;
+export const RUN_COMMAND_ID = 0xfff;
 /** A command with more arguments has a record of its own, which bounds the arrays of a frame. */
 export const MAX_RUN_ARGUMENTS = 1_024;
 

@@ -42,7 +42,7 @@ function operationsFrame(...commands: (string | Uint8Array)[][]) {
     for (const field of [1, 7, 3, commands.length]) writer.u32(field);
     for (const words of commands) {
       const buffer = encodeCommand(words);
-      const commandId = COMMANDS.byName(String(words[0]))?.id ?? 60_000;
+      const commandId = COMMANDS.byName(String(words[0]))?.id ?? 4_000;
       const fields = { ...wire.noFields(), commandId, storeId: 1, buffer, length: buffer.length };
       wire.appendOperation(writer, fields, 9, 5, 2, 0, 1_000);
     }

@@ -127,6 +127,7 @@ function toDetails(message: DetailsMessage): StorageDetails {
     isSaving: message.isSaving,
     lastSaveFailed: message.lastSaveFailed,
     ...(message.orderedFault !== '' && { orderedFault: message.orderedFault }),
+    ...(message.neededDatabases > 0 && { neededDatabases: message.neededDatabases }),
     ...(message.hasRdbFile && { hasRdbFile: true }),
     ...(message.figures && { figures: toFigures(message.figures) }),
   };

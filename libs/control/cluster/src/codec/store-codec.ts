@@ -1,6 +1,6 @@
 /** Stores of the cluster table as protobuf messages; the rest of the table is in cluster-table-codec.ts. */
 import type { MessageInitShape } from '@bufbuild/protobuf';
-import { ALL_DATABASES, DATABASE_COUNT, latin1Bytes, latin1Text, utf8Bytes } from '#libs/foundation/kernel';
+import { ALL_DATABASES, MAX_DATABASES, latin1Bytes, latin1Text, utf8Bytes } from '#libs/foundation/kernel';
 import type { Gathering, Relocation, StorePlacement, TableStore } from '../table/cluster-table.js';
 import { check, toChoice, toNumber } from './decode.js';
 import type {
@@ -122,7 +122,7 @@ export function fromMarker({ database, pattern, atMs }: ForgetMarker): MessageIn
 }
 
 export function toMarker({ database, pattern, atMs }: MarkerMessage): ForgetMarker {
-  check(database < DATABASE_COUNT || database === ALL_DATABASES, `a marker of the unknown database ${database}`);
+  check(database < MAX_DATABASES || database === ALL_DATABASES, `a marker of the unknown database ${database}`);
   return { database, pattern: latin1Text(pattern, 0, pattern.length), atMs: toNumber(atMs, 'time of a marker') };
 }
 

@@ -215,6 +215,8 @@ export interface StorageDetails extends PersistenceStats {
   readonly databaseExpiringKeys: readonly number[];
   /** How many of them are hashes in which a field has an expiry. */
   readonly databaseExpiringHashes: readonly number[];
+  /** The lowest value of `databases` that hides none of the served keys. */
+  readonly neededDatabases?: number;
   /** The sum of the log sequences of the partitions that the node serves. */
   readonly servedSequences: number;
   /** The keys that the node tracks for client-side caching, and the pairs of such a key and a client. */

@@ -5,10 +5,12 @@
 import { partitionShift, slotOfKey, type SlotPrefixes } from '#libs/foundation/kernel';
 import { slotPrefixesOf } from '../stores/store-placement.js';
 import { isReachable, NO_NODE, type ClusterTable, type TableNode, type TableStore } from './cluster-table.js';
+import { databasesOf } from './databases.js';
 
 export class RoutingTable {
   readonly tableVersion: number;
   readonly partitionCount: number;
+  readonly databases: number;
   /** The right shift that converts a slot to its partition. */
   readonly partitionShift: number;
   /** The table's nodes. Their indexes are valid only within this table. */
@@ -36,6 +38,7 @@ export class RoutingTable {
     const { nodes, partitions } = table;
     this.tableVersion = table.tableVersion;
     this.partitionCount = partitions.length;
+    this.databases = databasesOf(table);
     this.partitionShift = partitionShift(partitions.length);
     this.nodes = nodes;
     this.primaryOf = new Int16Array(partitions.length);

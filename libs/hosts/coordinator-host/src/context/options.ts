@@ -109,6 +109,8 @@ export interface CoordinatorOptions {
   readonly minDefaultHistoryMs?: number;
   /** Its `MAXHISTORY` is raised to this in the same way. */
   readonly minDefaultHistoryBytes?: number;
+  /** The number of databases of a new cluster. That of an existing one is raised to this in the same way. */
+  readonly databases?: number | undefined;
 }
 
 /** The options that have no default. */

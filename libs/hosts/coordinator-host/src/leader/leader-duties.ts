@@ -28,6 +28,7 @@ import { ReplicaLags } from '../placement/replica-lags.js';
 import { ReplicationWarning } from '../placement/replication-warning.js';
 import type { SickNodes } from '../sickness/sick-nodes.js';
 import type { StateManager } from '../state/state-manager.js';
+import { DatabaseSetting } from './database-setting.js';
 
 export interface LeaderDutiesParts {
   readonly bus: Bus;
@@ -53,6 +54,7 @@ export class LeaderDuties {
     handBacks: 0,
     failedPromotions: 0,
   };
+  readonly databases: DatabaseSetting;
   private replicaLags = new ReplicaLags();
   private retries = new PromotionRetries();
   private rebalancing: Rebalancing;
@@ -64,6 +66,7 @@ export class LeaderDuties {
     this.rebalancing = this.newRebalancing(0);
     this.switches = this.newSwitches();
     this.warning = new ReplicationWarning(parts.log);
+    this.databases = new DatabaseSetting(parts.stateManager, parts.log);
   }
 
   /** Called when leadership begins. Earlier silence does not count against members, and move timeouts restart. */
@@ -87,6 +90,7 @@ export class LeaderDuties {
     this.parts.sickNodes.onHeartbeat(heartbeat, nowMs);
     this.replicaLags.onHeartbeat(heartbeat, nowMs);
     this.rebalancing.moves.onHeartbeat(heartbeat, nowMs);
+    this.databases.onHeartbeat(heartbeat);
     const isReady = (heartbeat.replication?.raise?.readyEpoch ?? 0) > 0;
     if (isReady && this.parts.stateManager.isLeading) this.switches.advance(nowMs);
   }
@@ -160,6 +164,7 @@ export class LeaderDuties {
     stateManager.unfitNodes = unfit.size > 0 ? unfit : this.parts.monitor.busyMembers;
     const { table } = stateManager.state;
     if (table === undefined) return;
+    this.databases.tick();
     if (bus.status === 'connected') this.checkMembers(table, nowMs);
     this.rebalancing.tick(nowMs);
     this.switches.advance(nowMs);

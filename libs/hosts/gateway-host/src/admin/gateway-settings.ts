@@ -1,6 +1,8 @@
 import {
   alteredStore,
+  DATABASES_PATH,
   databasesOf,
+  isUsed,
   DEFAULT_STORE_ID,
   DEFAULT_STORE_NAME,
   type ClusterChange,
@@ -13,7 +15,7 @@ import {
   storeFromPreset,
 } from '#libs/control/cluster';
 import { inOptionWords, type RuntimeSettings, type SettingsPlan } from '#libs/commands';
-import { DATABASE_COUNT, parseByteSize, RESET_SETTING } from '#libs/foundation/kernel';
+import { MAX_DATABASES, parseByteSize, RESET_SETTING } from '#libs/foundation/kernel';
 import type { SettingChange } from '#libs/foundation/ports';
 import { type GatewayOptions, shownMode } from '../context/options.js';
 import { directiveChanges, keptDirectives } from './ignored-directives.js';
@@ -48,13 +50,12 @@ export class GatewaySettings implements RuntimeSettings {
     private readonly source: SettingsSource,
     private readonly onReset: () => void,
     /** Returns undefined until the first cluster table arrives. */
-    private readonly table: () => Pick<ClusterTable, 'stores' | 'settings'> | undefined,
+    private readonly table: () => Pick<ClusterTable, 'stores' | 'settings' | 'featureLevel'> | undefined,
     private readonly reportedLogging: () => LoggingNodes = () => 'unknown',
   ) {
     this.fixed = new Map([
       ['bind', options.advertise.host],
       ['cluster-enabled', shownMode(options) === 'cluster' ? 'yes' : 'no'],
-      ['databases', String(DATABASE_COUNT)],
       ['port', String(options.listenPort ?? options.advertise.respPort)],
       ['proto-max-bulk-len', String(options.maxValueBytes)],
       // A gateway that is announced as a replica accepts writes. Some clients check this before they send one.
@@ -63,8 +64,10 @@ export class GatewaySettings implements RuntimeSettings {
     ]);
   }
 
+  /** Clients send SELECT as they connect, so any database may be selected until the first table arrives. */
   get databases(): number {
-    return databasesOf(this.table());
+    const table = this.table();
+    return table === undefined ? MAX_DATABASES : databasesOf(table);
   }
 
   get promisedDatabases(): number | undefined {
@@ -73,6 +76,7 @@ export class GatewaySettings implements RuntimeSettings {
 
   all(ownStore?: string): ReadonlyMap<string, string> {
     const views = new Map(this.source.views().map(({ path, value }) => [path, value]));
+    views.set(DATABASES_PATH, String(databasesOf(this.table())));
     const store = this.table()?.stores.find(({ name }) => name === (ownStore ?? DEFAULT_STORE_NAME)) ?? UNKNOWN_STORE;
     const directives = this.source.directiveValues(keptDirectives(this.table()));
     const rows: (readonly [string, string])[] = [['save', ''], ...directives, ...this.fixed, ...views];
@@ -98,6 +102,12 @@ export class GatewaySettings implements RuntimeSettings {
     for (const [name, value] of wanted) {
       const refusal = this.add(draft, name, this.source.nearestValue(name, value));
       if (refusal !== undefined) return { ok: false, name, reason: refusal.reason };
+    }
+    const databases = draft.settings.get(DATABASES_PATH);
+    if (Number(databases?.value) === databasesOf(this.table())) draft.settings.delete(DATABASES_PATH);
+    else if (databases !== undefined) {
+      const reason = this.faultOfDatabases(databases);
+      if (reason !== undefined) return { ok: false, name: databases.name, reason };
     }
     const settings = [...draft.settings.values()];
     const [fault] = this.source.faultsOf(settings);
@@ -149,6 +159,12 @@ export class GatewaySettings implements RuntimeSettings {
     if (isSize) return new SettingRefusal(`${IMMUTABLE}: set limits.max_value_bytes on all nodes and restart them`);
     const verdict = name.endsWith('-read-only') ? this.source.directiveVerdict(name, value) : undefined;
     return new SettingRefusal(verdict?.kind === 'refused' ? verdict.reason : IMMUTABLE);
+  }
+
+  private faultOfDatabases({ value }: SettingChange): string | undefined {
+    if (value === undefined) return 'the cluster does not remember the number that it had before: give a number';
+    if (isUsed('manyDatabases', this.table()?.featureLevel ?? 0)) return undefined;
+    return 'it can change once all nodes are upgraded, and the feature level of the cluster has risen';
   }
 
   private isSetting(name: string): boolean {

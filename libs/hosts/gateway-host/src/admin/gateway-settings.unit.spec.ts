@@ -73,6 +73,8 @@ describe('reading settings', () => {
       'cluster-enabled': 'yes',
       hz: '10',
       databases: '16',
+      'cluster-databases': '16',
+      'cluster.databases': '16',
       ...Object.fromEntries(VALUES),
       loglevel: 'debug',
       maxclients: '50',

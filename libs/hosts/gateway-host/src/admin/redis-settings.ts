@@ -3,6 +3,7 @@
  * converts values in both directions.
  */
 import {
+  DATABASES_PATH,
   DEFAULT_STORE_NAME,
   isRandom,
   policyByName,
@@ -93,6 +94,7 @@ const SLOWLOG_THRESHOLD: AliasRow = {
   toRedis: same,
   fromRedis: (value) => (value === '-1' ? value : whole(value)),
 };
+const DATABASES: AliasRow = { path: DATABASES_PATH, toRedis: same, fromRedis: whole };
 const SLOWLOG_LENGTH: AliasRow = { path: 'diagnostics.slowlog_max_len', toRedis: same, fromRedis: whole };
 
 export const REDIS_ALIASES: ReadonlyMap<string, AliasRow> = new Map<string, AliasRow>([
@@ -105,6 +107,8 @@ export const REDIS_ALIASES: ReadonlyMap<string, AliasRow> = new Map<string, Alia
         /^(?:yes|no)$/i.test(value) ? value : new SettingRefusal("argument must be 'yes' or 'no'"),
     },
   ],
+  ['databases', DATABASES],
+  ['cluster-databases', DATABASES],
   ['maxclients', { path: 'limits.max_clients', toRedis: same, fromRedis: whole }],
   ['availability-zone', { path: 'cluster.zone', toRedis: same, fromRedis: same }],
   ['tracking-table-max-keys', { path: 'limits.tracking_table_max_keys', toRedis: same, fromRedis: whole }],

@@ -24,7 +24,7 @@ import {
   usesDatabase,
   wrongArityText,
 } from '#libs/commands';
-import { BOUNDS, equalsIgnoreCase, errorText, latin1Bytes } from '#libs/foundation/kernel';
+import { DEFAULT_DATABASES, BOUNDS, equalsIgnoreCase, errorText, latin1Bytes } from '#libs/foundation/kernel';
 import type { Clock, Logger } from '#libs/foundation/ports';
 import { type ReplyWriter, RequestScanner } from '#libs/protocol/resp';
 import { CONSISTENCY, consistencyFlags, OPERATION_FLAGS } from '#libs/protocol/wire';
@@ -188,13 +188,18 @@ export class CommandRunner {
     if (denial !== undefined) return denial;
     if (session.subscriptions !== undefined && session.protocol === 2 && !isForListeners(command))
       return notForListenersText(command);
-    if (session.missingDatabase !== undefined && usesDatabase(command))
-      return missingDatabaseText(session.missingDatabase);
     const injected = this.injectError?.(command, session);
     if (injected !== undefined) return injected;
     if (session.storeId === NO_STORE_ID && usesDatabase(command))
       return router.routing ? `${errorText('UNKNOWN_STORE')} '${session.store}'` : errorText('CLUSTER_DOWN');
+    if (this.lacksDatabase(session) && usesDatabase(command))
+      return missingDatabaseText(session.missingDatabase ?? session.database);
     return session.isMonitor && (command.route !== 'gateway' || isScriptCall(command)) ? NOT_FOR_MONITORS : undefined;
+  }
+
+  /** A database that was selected is missing if the number has been lowered, or was not yet known then. */
+  private lacksDatabase({ database, missingDatabase }: GatewaySession): boolean {
+    return missingDatabase !== undefined || database >= (this.parts.router.routing?.databases ?? DEFAULT_DATABASES);
   }
 
   /** Whether the checks that this command has passed also stand for the client's next commands in the same input. */
@@ -202,6 +207,7 @@ export class CommandRunner {
     const { port, near, router, tracer, diagnostics } = this.parts;
     const examinesCommands =
       port !== undefined ||
+      this.lacksDatabase(session) ||
       near.isActive ||
       router.reads.isActive ||
       diagnostics.monitors.isActive ||
@@ -215,12 +221,11 @@ export class CommandRunner {
 
   /** Queues a command after MULTI. It counts as a call once it runs. */
   private queue(session: GatewaySession, command: Command): void {
-    const { scanner, transactions, tracer, router } = this.parts;
+    const { scanner, transactions, tracer, context } = this.parts;
     if (this.isExplaining)
       return this.refuse(session, 'ERR EXPLAIN inside a transaction applies to EXEC only', command);
     // At EXEC, the commands after a failed SELECT would run in the previous database.
-    const missing =
-      command.name === 'select' ? missingDatabaseOf(scanner, router.options.promisedDatabases) : undefined;
+    const missing = command.name === 'select' ? missingDatabaseOf(scanner, context.settings) : undefined;
     if (missing !== undefined) {
       session.missingDatabase = missing;
       return this.refuse(session, missingDatabaseText(missing), command);

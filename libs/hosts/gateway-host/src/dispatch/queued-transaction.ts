@@ -188,7 +188,7 @@ export class QueuedTransaction implements Submission {
   }
 
   private get context(): QueuedContext {
-    return { database: this.database, isResp3: this.isResp3 };
+    return { database: this.database, isResp3: this.isResp3, databases: this.parts.context.settings.databases };
   }
 
   private planAll(): void {

@@ -101,10 +101,10 @@ export class GroupUndoer {
 
   /** Returns the commands between MULTI and EXEC. */
   private commandsFor(members: readonly Member[], name: string): Words[] {
-    const { caller } = this.parts.steps.procedure;
+    const { caller, store } = this.parts.steps.procedure;
     const commands: Words[] = [];
     members.forEach(({ database, key }, index) => {
-      if (database !== (members[index - 1] ?? caller).database) commands.push(['SELECT', String(database)]);
+      if (database !== (members[index - 1] ?? caller).database) commands.push(['SELECT', store.name, String(database)]);
       commands.push(['HC.UNDOKEY', key, name]);
     });
     return commands;

@@ -1,6 +1,6 @@
 /** Reads the replies to HC.RESTORE, and adds them up. */
 import type { KeptReason, KeyEffect, KeyLinks, NamedKey, ShardFacts } from '#libs/commands';
-import { latin1Text } from '#libs/foundation/kernel';
+import { DEFAULT_DATABASES, latin1Text } from '#libs/foundation/kernel';
 import type { RespValue } from '#libs/protocol/resp';
 
 /** Each list of names is collected up to this size. Further keys are only counted. */
@@ -21,7 +21,7 @@ export function readPieceResult([next, ...rest]: readonly RespValue[]): PieceRes
   return {
     facts: facts && {
       moment: { ms: facts[0], sequence: facts[1] },
-      databases: facts[2],
+      databases: readDatabases(facts[2]),
       ungroupedMs: facts[3],
       evictions: facts[4],
       roomBytes: facts.at(5) ?? Infinity,
@@ -30,6 +30,11 @@ export function readPieceResult([next, ...rest]: readonly RespValue[]): PieceRes
     counts: rest.slice(0, COUNTED.length).map(Number),
     named: rest.slice(COUNTED.length).map(readNamedKey),
   };
+}
+
+function readDatabases(value: number | Uint8Array): number[] {
+  if (typeof value !== 'number') return [...value];
+  return Array.from({ length: DEFAULT_DATABASES }, (_, database) => database).filter((each) => value & (1 << each));
 }
 
 /** The keys are copied, so that they do not retain their replies. */

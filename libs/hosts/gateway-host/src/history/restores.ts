@@ -111,12 +111,12 @@ class RestoreJob {
   /** MOVE, SWAPDB and a SELECT in a transaction lead to other databases. Their keys change only as members of a group. */
   private *examineOtherDatabases(): Task {
     const { caller } = this.procedure;
-    const withHistory = this.facts.reduce((all, facts) => all | (facts?.databases ?? 0), 0);
-    for (let examined = 1 << caller.database; ;) {
-      const wanted = this.groups.wantedDatabases(withHistory) & ~examined;
-      if (wanted === 0 || caller.refusal([{ kind: 'command', name: 'select' }], true) !== undefined) return;
-      const database = 31 - Math.clz32(wanted);
-      examined |= 1 << database;
+    const withHistory = new Set(this.facts.flatMap((facts) => facts?.databases ?? []));
+    for (const examined = new Set([caller.database]); ;) {
+      const wanted = [...this.groups.wantedDatabases(withHistory)].filter((each) => !examined.has(each));
+      if (wanted.length === 0 || caller.refusal([{ kind: 'command', name: 'select' }], true) !== undefined) return;
+      const database = Math.max(...wanted);
+      examined.add(database);
       yield* this.through('dryrun', database);
     }
   }

@@ -8,7 +8,7 @@ import {
   type UndoGaps,
 } from '#libs/commands';
 import { findIndex } from '#libs/control/cluster';
-import { CURSOR_PREFIX_SPAN, DATABASE_COUNT, latin1Bytes, latin1Text, type Task } from '#libs/foundation/kernel';
+import { CURSOR_PREFIX_SPAN, latin1Bytes, latin1Text, type Task } from '#libs/foundation/kernel';
 import { type PartitionWork, patternOfKey, type RestoreSteps, TRIMMED } from './restore-steps.js';
 import { MAX_NAME_BYTES, type PieceResult } from './restore-tally.js';
 
@@ -17,7 +17,6 @@ const PAGE_CHANGES = '1000';
 /** A coordinator drops the indexes at most this long after their flush, by a clock that may be behind. */
 const INDEX_DELAY_MS = 60_000;
 const CLOCK_SKEW_MS = 2_000;
-const DATABASES = Array.from({ length: DATABASE_COUNT }, (_, database) => database);
 const FLUSH_WARNING =
   'A flush is selected. Later removals that found nothing, such as SREM on an absent set, were not recorded, ' +
   'so what they were meant to remove comes back. Only DEL and UNLINK are recorded, for a limited time.';
@@ -56,7 +55,7 @@ export class GapFinder {
     // The prefixes of a dropped index are not known, so it may have covered any key.
     const indexes = this.mayRun('ft._list') && this.mayRead('*') ? [...this.indexes] : [];
     return {
-      databases: DATABASES.filter((database) => this.databases.has(database)),
+      databases: [...this.databases].toSorted((a, b) => a - b),
       indexes: indexes.filter((name) => findIndex(steps.procedure.store, name) === undefined).map(latin1Bytes),
       evicted: this.evicted,
       evictedKeys: this.evictedKeys,
@@ -71,7 +70,7 @@ export class GapFinder {
     this.hasFlush = true;
     if (own === 0) this.noteIndexes([...selected.values()]);
     // A flush of database 0 drops the indexes even if that database has never had a key.
-    for (const database of databasesIn((this.parts.facts[partition]?.databases ?? 0) | 1)) {
+    for (const database of new Set([0, ...(this.parts.facts[partition]?.databases ?? [])])) {
       if (database === own) continue;
       // Only a FLUSHALL is listed in two databases.
       const shared = [...(yield* this.flushes({ partition, database }))].filter(([id]) => selected.has(id));
@@ -116,7 +115,7 @@ export class GapFinder {
     const check = { ...this.work('check', { partition, database: own }), awaitsHistory: true };
     yield* steps.run(check, (piece) => (after = piece.facts ?? before));
     if (after.evictions === before.evictions) return;
-    for (const database of databasesIn(after.databases)) {
+    for (const database of after.databases) {
       let previous: string | undefined;
       yield* this.list({ partition, database }, '-', ['FROM', String(before.moment.ms)], ([, key, [, [, cause]]]) => {
         // The newest change of a key comes first.
@@ -162,10 +161,6 @@ export class GapFinder {
   private mayRead(pattern: string): boolean {
     return this.parts.steps.procedure.caller.refusal([{ kind: 'keys', pattern, mode: 'R' }], true) === undefined;
   }
-}
-
-function databasesIn(bits: number): number[] {
-  return DATABASES.filter((database) => bits & (1 << database));
 }
 
 function textOf(bytes: Uint8Array): string {

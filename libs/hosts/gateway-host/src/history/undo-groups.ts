@@ -44,8 +44,7 @@ interface Change {
 export class UndoGroups {
   private readonly byName = new Map<string, Member>();
   private readonly changes = new Map<string, Change>();
-  /** One bit for each database of a partner. */
-  private partnerDatabases = 0;
+  private readonly partnerDatabases = new Set<number>();
   private bytes = 0;
 
   constructor(private readonly isWhole: boolean) {}
@@ -77,7 +76,7 @@ export class UndoGroups {
     this.bytes += this.isWhole ? 0 : member.idBytes;
     for (const each of [member, ...partners]) {
       this.bytes += KEY_OVERHEAD_BYTES + each.key.length;
-      this.partnerDatabases |= 1 << each.database;
+      this.partnerDatabases.add(each.database);
     }
     for (const change of this.changesOf(named, member)) {
       if (!this.isWhole && change !== undefined) member.changes.push(change);
@@ -92,8 +91,8 @@ export class UndoGroups {
     for (const change of this.changesOf(named, undefined)) if (change !== undefined) note(change, named.effect);
   }
 
-  /** Returns one bit for each database that may have further members. */
-  wantedDatabases(withHistory: number): number {
+  /** Returns the databases that may have further members. */
+  wantedDatabases(withHistory: ReadonlySet<number>): ReadonlySet<number> {
     if (this.isWhole) for (const change of this.changes.values()) if (!change.seen.isComplete) return withHistory;
     return this.partnerDatabases;
   }

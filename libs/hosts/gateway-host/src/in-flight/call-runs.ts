@@ -50,6 +50,7 @@ export class CallRuns {
   private nextPosition = 0;
   private ordinal = 0;
   private scope = 0;
+  private database = 0;
   private authorId = 0;
   private endOffset = 0;
 
@@ -66,13 +67,14 @@ export class CallRuns {
     if (link?.isLocal !== true || routes.isHeld(partition) || command.count > MAX_RUN_ARGUMENTS) return false;
     if ((fields.flags & OPERATION_FLAGS.tracked) !== 0 || fields.length >= BOUNDS.largeBytes) return false;
     const { writer, current } = link;
-    const scope = (fields.storeId << 16) | (fields.database << 12) | fields.flags;
+    const scope = (fields.storeId << 12) | fields.flags;
     const isContinued =
       current === this.frame &&
       writer.length === this.endOffset &&
       operations.lastOrdinal === this.ordinal &&
       position === this.nextPosition &&
       scope === this.scope &&
+      fields.database === this.database &&
       fields.authorId === this.authorId &&
       operations.sinks[this.slot] === sink;
     if (isContinued) {
@@ -82,6 +84,7 @@ export class CallRuns {
     this.ordinal = operations.nextOrdinal();
     this.nextPosition = (position + 1) >>> 0;
     this.scope = scope;
+    this.database = fields.database;
     this.authorId = fields.authorId as number;
     this.nodeIndex = (router.routing as RoutingTable).servingOf[partition];
     const slot = operations.allocate(sink, position, fields.commandId, partition, startedMs, this.ordinal, fields.flow);

@@ -35,7 +35,7 @@ const SHARED = {
 const COMMANDS = [
   defineStorageCommand({
     ...SHARED,
-    id: 9001,
+    id: 3001,
     name: 'fill',
     keys: countedKeys(1),
     keyAccess: [['OW']],
@@ -43,7 +43,7 @@ const COMMANDS = [
   }),
   defineStorageCommand({
     ...SHARED,
-    id: 9002,
+    id: 3002,
     name: 'fillafter',
     keys: countedKeys(2, ONE_KEY),
     keyAccess: [['RO'], ['OW']],

@@ -1,4 +1,5 @@
 import { hcTx } from '#libs/commands';
+import { databasesOf } from '#libs/control/cluster';
 import { type GatewayAnswers, ScriptRunner } from '#libs/hosts/script-host';
 import type { GatewayBase } from '../context/gateway-base.js';
 import type { CrossingSamples } from '../diagnostics/advice/crossing-samples.js';
@@ -39,6 +40,7 @@ export function wireCoordinator(inputs: CoordinatorInputs): { crossPartition: Cr
       logger,
       work: ports.longWork,
       gateway: inputs.answers,
+      databases: () => databasesOf(inputs.member.routing?.table),
       receivers: stableReceivers(inputs.pubsub),
     });
   const onLongWork = (workingMs: number, nowMs: number): void => inputs.member.reportBusy(hcTx.id, workingMs, nowMs);

@@ -15,7 +15,7 @@ import {
   type SampledEntry,
   type SampleSize,
 } from '#libs/commands';
-import { DEFAULT_STORE_ID } from '#libs/control/cluster';
+import { databasesOf } from '#libs/control/cluster';
 import { encodePair, type EventBatch } from '#libs/data/events';
 import type { Rng } from '#libs/foundation/ports';
 import type { ReplyWriter } from '#libs/protocol/resp';
@@ -163,8 +163,8 @@ export class StorageKeyspace implements Keyspace {
     return this.scope.store.effectiveExpiryMs(this.scope.partitionOf(keyIndex), ref);
   }
 
-  hasDatabase(database: number): boolean {
-    return database === 0 || this.scope.store.definition.id === DEFAULT_STORE_ID;
+  get databases(): number {
+    return databasesOf(this.scope.ownership.applied);
   }
 
   createdAtMs(keyIndex: number, ref: EntryRef): number {

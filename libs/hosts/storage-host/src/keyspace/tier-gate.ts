@@ -4,7 +4,7 @@
  */
 import { type Command, holdsFor, KeyIndexes, type Request } from '#libs/commands';
 import { ABSENT, VALUE_TYPE } from '#libs/data/engine';
-import { DATABASE_COUNT, type ErrorCode } from '#libs/foundation/kernel';
+import { type ErrorCode } from '#libs/foundation/kernel';
 import type { Timers } from '#libs/foundation/ports';
 import type { EntryRemover } from '../stores/entry-remover.js';
 import type { PressuredWrite } from '../memory/pressured-write.js';
@@ -132,13 +132,13 @@ export class TierGate {
   private isAnyOnDisk(command: Command, request: Request, store: StoreShards, database: number): boolean {
     const tier = store.tier!;
     const { buffer, offsets, lengths } = request;
-    const isAcross = command.crossesDatabases === true;
-    const end = isAcross ? DATABASE_COUNT : database + 1;
+    const across = command.crossesDatabases === true ? tier.keys.databases() : undefined;
     for (let i = 0; i < this.keyCount; i++) {
       const index = this.keys.at(i);
       const partition = store.partitionOf(buffer, offsets[index], lengths[index]);
-      for (let each = isAcross ? 0 : database; each < end; each++) {
-        if (tier.find(partition, each, buffer, offsets[index], lengths[index]) !== ABSENT) return true;
+      for (let nth = 0; nth < (across?.length ?? 1); nth++) {
+        if (tier.find(partition, across?.[nth] ?? database, buffer, offsets[index], lengths[index]) !== ABSENT)
+          return true;
       }
     }
     return false;
@@ -152,13 +152,12 @@ export class TierGate {
   private valuesOnDisk({ site: { store, nowMs }, command, request, database }: Lookup): readonly WantedValue[] {
     const tier = store.tier!;
     const { buffer, offsets, lengths } = request;
-    const isAcross = command.crossesDatabases === true;
-    const end = isAcross ? DATABASE_COUNT : database + 1;
+    const databases = command.crossesDatabases === true ? tier.keys.databases() : [database];
     const wanted: WantedValue[] = [];
     for (let i = 0; i < this.keyCount; i++) {
       const index = this.keys.at(i);
       const partition = store.partitionOf(buffer, offsets[index], lengths[index]);
-      for (let each = isAcross ? 0 : database; each < end; each++) {
+      for (const each of databases) {
         const ref = tier.find(partition, each, buffer, offsets[index], lengths[index]);
         if (ref === ABSENT) continue;
         if (!store.isExpired(partition, -ref, nowMs) || !store.decides(partition))

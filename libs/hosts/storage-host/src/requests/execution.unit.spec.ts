@@ -6,7 +6,7 @@ import { DEFAULT_STORE, MIB, oneNode, StorageBench, SUBJECTS } from '../storage-
 
 function throwing(): StorageCommand {
   return defineStorageCommand({
-    id: 9999,
+    id: 3999,
     name: 'boom',
     arity: 2,
     flags: ['write'],
@@ -343,7 +343,7 @@ describe('a storage node', () => {
       '$1\r\n1\r\n',
     ]);
     expect(host.statistics.internalErrors).toBe(1);
-    expect(host.statistics.errors[9999]).toBe(1);
+    expect(host.statistics.errors[3999]).toBe(1);
     expect(bench.logger.matching(/command failed/)[0].fields).toMatchObject({ operation: 'boom', success: false });
   });
 
@@ -352,13 +352,13 @@ describe('a storage node', () => {
     const get = latin1Bytes('*2\r\n$3\r\nget\r\n$1\r\na\r\n');
     expect(
       gateway.call(
-        { command: ['get', 'a'], commandId: 60_000 },
+        { command: ['get', 'a'], commandId: 4_000 },
         { command: ['ping'] },
         { command: ['get', 'a', 'b'] },
         { command: ['get', 'a'] },
       ),
     ).toEqual([
-      expect.stringMatching(/^-ERR command id 60000 is unknown/),
+      expect.stringMatching(/^-ERR command id 4000 is unknown/),
       expect.stringMatching(/^-ERR command id \d+ is unknown/),
       expect.stringMatching(/^-ERR malformed operation/),
       '$-1\r\n',

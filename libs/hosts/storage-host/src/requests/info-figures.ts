@@ -1,7 +1,6 @@
 /** Measures the figures of a storage node that only INFO shows. The work per store is bounded. */
 import type { InfoFigures } from '#libs/control/cluster';
 import type { StoreEngine } from '#libs/data/engine';
-import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import type { ProcessUsage } from '#libs/foundation/ports';
 import type { NodeStores } from '../node/node-stores.js';
 import type { LogActivity } from '../persistence/durability.js';
@@ -50,8 +49,9 @@ export function infoFigures(
   };
 }
 
-function measure({ definition, engine, tier }: StoreShards, nowMs: number): StoreFigures {
-  const ttlsMs = Array.from({ length: DATABASE_COUNT }, (): number[] => []);
+function measure(store: StoreShards, nowMs: number): StoreFigures {
+  const { definition, engine, tier } = store;
+  const ttlsMs = Array.from({ length: 1 + (store.databases().at(-1) ?? -1) }, (): number[] => []);
   for (const each of [engine, tier?.keys])
     each?.collector.sample((database, expiresAtMs) => ttlsMs[database]?.push(expiresAtMs - nowMs));
   return { id: definition.id, ttlsMs, ...engine.stats(), ...engine.upkeep() };

@@ -1,7 +1,6 @@
 /** Builds the statistics that a storage node reports in heartbeats and in the reply to HC.NODESTATS. */
 import { DEFAULT_STORE_ID, type MemberStats, type StorageDetails, type StoreStats } from '#libs/control/cluster';
 import { groupOf } from '#libs/durability/replication';
-import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import type { ProcessUsage } from '#libs/foundation/ports';
 import type { PartitionOwnership } from '../context/partition-ownership.js';
 import type { NodeStores } from '../node/node-stores.js';
@@ -9,6 +8,7 @@ import type { Durability } from '../persistence/durability.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { TrackingTable } from '../tracking/tracking-table.js';
 import { infoFigures } from './info-figures.js';
+import { neededDatabases } from './needed-databases.js';
 
 export interface MemberStatsParts {
   readonly stores: NodeStores;
@@ -61,6 +61,7 @@ export function memberStats({
       served: all.map((store) => servedKeys(store, ownership)),
       databaseExpiringKeys: databases.expiring,
       databaseExpiringHashes: databases.hashes,
+      neededDatabases: Math.max(0, ...all.map((store) => neededDatabases(store, ownership))),
       servedSequences: servedSequences(stores, ownership),
       trackedKeys: tracked.keyCount,
       trackedItems: tracked.registrationCount,
@@ -99,13 +100,13 @@ function countDatabases(
   store: StoreShards | undefined,
   ownership: PartitionOwnership,
 ): Record<'keys' | 'expiring' | 'hashes', number[]> {
-  const keys = new Array<number>(DATABASE_COUNT).fill(0);
-  const hashes = new Array<number>(DATABASE_COUNT).fill(0);
-  const expiring = new Array<number>(DATABASE_COUNT).fill(0);
+  const databases = store?.databases() ?? [];
+  const keys = new Array<number>(1 + (databases.at(-1) ?? -1)).fill(0);
+  const [hashes, expiring] = [[...keys], [...keys]];
   for (let partition = 0; store !== undefined && partition < ownership.partitionCount; partition++) {
     if (!ownership.decides(partition, store.factor) || store.count(partition) === 0) continue;
     const share = expiringCount(store, partition) / store.count(partition);
-    for (let database = 0; database < DATABASE_COUNT; database++) {
+    for (const database of databases) {
       const count = store.keyCount(partition, database);
       keys[database] += count;
       expiring[database] += count * share;

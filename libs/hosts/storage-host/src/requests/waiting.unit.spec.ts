@@ -14,7 +14,7 @@ import { keyName } from '../stores/key-name.js';
 function bench(options: Partial<StorageOptions> = {}, disk?: Disk) {
   const gate = { isOpen: false };
   const slow = defineStorageCommand({
-    id: 9998,
+    id: 3998,
     name: 'slow',
     arity: -2,
     flags: ['write'],
@@ -35,7 +35,7 @@ function bench(options: Partial<StorageOptions> = {}, disk?: Disk) {
       return 'done';
     },
   } as Parameters<typeof defineStorageCommand>[0]) as StorageCommand;
-  const slowAll: StorageCommand = { ...slow, id: 9999, name: 'slowall', keys: ALL_KEYS };
+  const slowAll: StorageCommand = { ...slow, id: 3999, name: 'slowall', keys: ALL_KEYS };
   const parts = new StorageBench(4, MIB, [slow, slowAll]);
   const host = parts.node('s1', options, disk);
   parts.publishTable();

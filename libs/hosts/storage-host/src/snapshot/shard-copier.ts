@@ -8,7 +8,7 @@ import {
   writeKeptReply,
   writeTransactionRecord,
 } from '#libs/data/events';
-import { BOUNDS, DATABASE_COUNT } from '#libs/foundation/kernel';
+import { BOUNDS, MAX_DATABASES } from '#libs/foundation/kernel';
 import type { ShardCopy } from '../stores/shard-copies.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import { TierSnapshot } from '../tier/tier-snapshot.js';
@@ -119,8 +119,9 @@ export class ShardCopier {
         position.release();
         continue;
       }
-      for (; position.database < DATABASE_COUNT; position.database++, position.prefix = 0) {
+      for (; position.database < MAX_DATABASES; position.prefix = 0) {
         if (this.collectDatabase(position, store)) return true;
+        position.database = store.databases().find((each) => each > position.database) ?? MAX_DATABASES;
       }
       if (this.collectReplies(position, store) || this.collectTransactions(position, store)) return true;
       position.replies = position.transactions = undefined;

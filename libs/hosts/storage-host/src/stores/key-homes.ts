@@ -5,22 +5,23 @@
  * Of the partitions that this node serves, only frozen and unswept ones can have strays.
  */
 import { slotPrefixesOf, type StorePlacement, type TableStore } from '#libs/control/cluster';
-import { ALL_DATABASES, DATABASE_COUNT, slotOfKey, type SlotPrefixes } from '#libs/foundation/kernel';
+import { ALL_DATABASES, slotOfKey, type SlotPrefixes } from '#libs/foundation/kernel';
 import type { ChangeObserver } from './change-observer.js';
 
 /** Numbers of entries, by partition and database. */
 export class EntryCounts {
-  private readonly byPartition = new Map<number, Int32Array>();
+  private readonly byPartition = new Map<number, Map<number, number>>();
 
   add(partition: number, database: number, count: number): void {
-    const counts = this.byPartition.get(partition) ?? new Int32Array(DATABASE_COUNT);
+    const counts = this.byPartition.get(partition) ?? new Map<number, number>();
     this.byPartition.set(partition, counts);
-    counts[database] = Math.max(0, counts[database] + count);
+    counts.set(database, Math.max(0, (counts.get(database) ?? 0) + count));
   }
 
   of(partition: number, database: number): number {
     const counts = this.byPartition.get(partition);
-    return (database === ALL_DATABASES ? counts?.reduce((sum, count) => sum + count) : counts?.[database]) ?? 0;
+    if (counts === undefined || database !== ALL_DATABASES) return counts?.get(database) ?? 0;
+    return [...counts.values()].reduce((sum, count) => sum + count, 0);
   }
 
   clear(partition: number, database: number): void {

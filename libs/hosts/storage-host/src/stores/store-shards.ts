@@ -312,6 +312,13 @@ export class StoreShards {
     return tier === undefined ? count : count + tier.keys.count(partition, database);
   }
 
+  /** Returns the databases that have entries in any partition, in ascending order. */
+  databases(): readonly number[] {
+    const { engine, tier } = this;
+    if (tier === undefined) return engine.databases();
+    return [...new Set([...engine.databases(), ...tier.keys.databases()])].toSorted((a, b) => a - b);
+  }
+
   /** Like {@link count}, without the strays that this node knows of. */
   keyCount(partition: number, database: number = ALL_DATABASES): number {
     return Math.max(0, this.count(partition, database) - (this.homes?.strays.of(partition, database) ?? 0));

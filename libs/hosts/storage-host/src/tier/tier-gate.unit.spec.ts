@@ -3,7 +3,7 @@ import { entries, OK, text, tieredStore, TierRig } from './tier-rig.support.spec
 
 /** LENGTHS numkeys key [key ...] [argument ...]: the total length of the keys' values. */
 const lengths = defineStorageCommand({
-  id: 9001,
+  id: 3001,
   name: 'lengths',
   arity: -3,
   route: 'key',

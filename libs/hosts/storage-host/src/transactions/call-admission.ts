@@ -19,7 +19,7 @@ import {
 import { ABSENT, EntryView } from '#libs/data/engine';
 import type { EventBatch } from '#libs/data/events';
 import { factorOf } from '#libs/durability/replication';
-import { DATABASE_COUNT, errorText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { errorText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import type { ReceivedItem, RunRequest } from '#libs/protocol/wire';
 import type { PartitionOwnership } from '../context/partition-ownership.js';
 import type { NodeStores } from '../node/node-stores.js';
@@ -220,8 +220,7 @@ export class CallAdmission {
     let interruption = this.loadTogether(site, database, keys);
     for (const key of keys) {
       interruption ??= this.load(site, database, [key]);
-      for (let other = 0; crossesDatabases && other < DATABASE_COUNT; other++)
-        interruption ??= this.load(site, other, [key]);
+      if (crossesDatabases) for (const other of site.store.databases()) interruption ??= this.load(site, other, [key]);
     }
     return interruption;
   }

@@ -15,7 +15,7 @@ import {
   requestOfWords,
   type StorageCommand,
 } from '#libs/commands';
-import { assertNever, ByteWriter, DATABASE_COUNT, DecodeError, latin1Text } from '#libs/foundation/kernel';
+import { assertNever, ByteWriter, DecodeError, latin1Text } from '#libs/foundation/kernel';
 import type { Clock, ScriptReply } from '#libs/foundation/ports';
 import {
   allowsOom,
@@ -48,7 +48,6 @@ const JOURNAL_FACTOR = 4;
 /** The size limit of a shared commit in one partition. Beyond it, its members run singly, and may then need no copies. */
 const MAX_SHARED_BYTES = 1024 * 1024;
 const MINUS = 0x2d;
-const ALL_DATABASE_NUMBERS = Array.from({ length: DATABASE_COUNT }, (_, database) => database);
 /** The replies of a transaction that cannot be undone replace an interruption with this error. */
 const CANNOT_WAIT = 'ERR this command cannot run in a transaction that flushes or swaps databases';
 
@@ -487,7 +486,7 @@ export class ItemRunner implements ScriptEnvironment {
     const command = this.open(item);
     // The keys that it does not name are not known here.
     if (holdsFor(command.readsOtherKeys, scanner) && homes.unswept.has(partition)) return withError('KEY_MOVING');
-    const databases = command.crossesDatabases === true ? ALL_DATABASE_NUMBERS : [item.database];
+    const databases = command.crossesDatabases === true ? store.databases() : [item.database];
     for (const key of this.keyArguments(command, scanner))
       if (homes.isAway(partition, key))
         for (const database of databases) drafts.hide(store, partition, { database, key }, nowMs);

@@ -68,6 +68,7 @@ export class NodeTransactions {
       scripts: ports.scripts,
       work: ports.longWork,
       gateway: ports.gatewayAnswers,
+      databases: () => parts.keyspace.databases,
       commands,
       logger,
       receivers: (kind, channel, { gatewayId = '' }) =>

@@ -1,7 +1,8 @@
 /** Merges the file, the environment and the flags, and applies the Redis directives that depend on each other. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { DATABASE_COUNT, OUTPUT_LIMIT_PATHS, parseClassLimits } from '#libs/foundation/kernel';
+import { DATABASES_PATH } from '#libs/control/cluster';
+import { DEFAULT_DATABASES, MAX_DATABASES, OUTPUT_LIMIT_PATHS, parseClassLimits } from '#libs/foundation/kernel';
 import type { Directive } from './conf-lines.js';
 import { applyDefaultStore } from './default-store.js';
 import { Merge, type Sources } from './merge.js';
@@ -22,7 +23,7 @@ export function combineSources(sources: Sources): Merge {
   applyProtectedMode(merge);
   checkWriteGuard(merge);
   applySocket(merge);
-  noteDatabases(merge);
+  applyDatabases(merge);
   warnOfRedisData(merge);
   applyOutputLimits(merge);
   applyUsedAtStart(merge);
@@ -113,13 +114,19 @@ function applyPersistence(merge: Merge): void {
   }
 }
 
-function noteDatabases(merge: Merge): void {
-  for (const { name, words, origin } of ['databases', 'cluster-databases'].flatMap((each) => merge.last(each) ?? [])) {
+/** Valkey's `cluster-databases` is 1 by default, so it counts only if it asks for more. */
+function applyDatabases(merge: Merge): void {
+  const given = merge.layer.get(DATABASES_PATH);
+  const isSetting = given?.origin !== merge.last('databases')?.origin;
+  for (const directive of ['databases', 'cluster-databases'].flatMap((each) => merge.last(each) ?? [])) {
+    const { name, words, origin } = directive;
     const count = Number(words[0]);
-    if (Number.isNaN(count) || count <= DATABASE_COUNT) continue;
+    if (name !== 'databases' && !isSetting && count > Number(given?.value ?? DEFAULT_DATABASES))
+      merge.layer.set(DATABASES_PATH, { value: Math.min(count, MAX_DATABASES), origin });
+    if (!(count > MAX_DATABASES)) continue;
     merge.promisedDatabases = Math.max(count, merge.promisedDatabases ?? 0);
     merge.warnings.push(
-      `${name}: there are only ${DATABASE_COUNT}, and a client that selects a higher one cannot read or write; use named stores instead (${origin})`,
+      `${name}: ${MAX_DATABASES} is the most, and is used; a client that selects a higher database cannot read or write (${origin})`,
     );
   }
 }

@@ -320,9 +320,20 @@ describe('Redis directives', () => {
     expect(folder.warnings(conf('unixsocketperm 2770\nport 0'))).toEqual([expect.stringContaining('octal digits')]);
   });
 
-  it('warn of missing databases, and of replication without master names', () => {
-    expect(folder.warnings(conf('databases 64'))[0]).toContain('named stores');
-    expect(folder.load(conf('databases 16')).origin.promisedDatabases).toBeUndefined();
+  it.each([
+    ['databases 64', 64, undefined],
+    ['databases 4\ncluster-databases 1', 4, undefined],
+    ['cluster-databases 1', 16, undefined],
+    ['databases 16\ncluster-databases 64', 64, undefined],
+    ['databases 1000', 250, 1000],
+    ['cluster-databases 1000', 250, 1000],
+  ])('take the number of databases from %j', (text, databases, promised) => {
+    const { cluster, origin } = folder.load(conf(text));
+    expect([cluster.databases, origin.promisedDatabases]).toEqual([databases, promised]);
+    expect(folder.warnings(conf(text))).toEqual(promised ? [expect.stringContaining('250 is the most')] : []);
+  });
+
+  it('warn of replication without master names', () => {
     expect(folder.warnings(conf('sentinel.emulate_replication yes'))[0]).toContain('without sentinel.master_names');
   });
 

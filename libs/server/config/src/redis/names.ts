@@ -1,4 +1,6 @@
 /** The directives of redis.conf, grouped by how HyperCache treats them. A name that is in no group is an error. */
+import { DATABASES_PATH } from '#libs/control/cluster';
+import { MAX_DATABASES } from '#libs/foundation/kernel';
 import { parseBytes } from '../schema/values.js';
 import { DEFAULT_VALUES } from './default-values.js';
 
@@ -42,6 +44,10 @@ export const ALIASES: ReadonlyMap<string, Alias> = new Map<string, Alias>([
   ['requirepass', { path: 'security.password' }],
   ['protected-mode', { path: 'security.protected_mode', write: (text) => (text === 'true' ? 'yes' : 'no') }],
   ['appendfsync', { path: 'persistence.appendfsync' }],
+  [
+    'databases',
+    { path: DATABASES_PATH, read: (text) => (Number(text) > MAX_DATABASES ? String(MAX_DATABASES) : text) },
+  ],
   ['maxclients', { path: 'limits.max_clients' }],
   ['tracking-table-max-keys', { path: 'limits.tracking_table_max_keys' }],
   ['slowlog-log-slower-than', { path: 'diagnostics.slowlog_log_slower_than' }],
@@ -137,7 +143,7 @@ const IGNORED_PREFIXES: readonly string[] =
   array- cluster-slot- commandlog- rdma- slowlog-entry- stream-idmp- tls-client-`.split(/\s+/);
 const IGNORED: ReadonlySet<string> = new Set([
   ...DEFAULT_VALUES.keys(),
-  ...`bgsave_cpulist bio_cpulist databases masterauth masteruser server_cpulist cluster-enabled cluster-ping-interval
+  ...`bgsave_cpulist bio_cpulist masterauth masteruser server_cpulist cluster-enabled cluster-ping-interval
   enable-debug-assert events-per-io-thread gopher-enabled key-load-delay loading-process-events-interval-bytes
   lua-replicate-commands primaryauth primaryuser use-exit-on-panic watchdog-period`.split(/\s+/),
 ]);
@@ -149,6 +155,7 @@ export const OF_PROCESS: readonly string[] = ['daemonize', 'pidfile', 'logfile',
 export const USED_AT_START: readonly string[] = [
   ...OF_PROCESS,
   'cluster-enabled',
+  'cluster-databases',
   'cluster-announce-ip',
   'cluster-announce-port',
   'hide-user-data-from-log',

@@ -34,7 +34,7 @@ A redis.conf is recognized by its content and follows Redis's quoting rules. Eac
 | bind | Sets \`network.host\` |
 | dir | Sets \`persistence.data_dir\`. The first start of a standalone server [imports the RDB or AOF file](../guides/migration.md#start-in-rediss-folder) there |
 | unixsocket, unixsocketperm, unixsocketgroup | Set \`network.unix_socket\`, its permissions and its group. A relative path starts at \`dir\`. With \`port 0\`, no Redis TCP port is opened |
-| databases | There are always 16. A connection that selects a higher one below this number cannot read or write until a successful \`SELECT\` or \`RESET\` |
+| databases | Sets \`cluster.databases\`, to at most 250. A connection that selects a missing database below the directive's number cannot read or write until a successful \`SELECT\` or \`RESET\` |
 | requirepass | Sets \`security.password\` |
 | maxmemory, maxmemory-policy | Set the limit and the policy of the store \`default\`: at every start in standalone mode, and in a cluster when the coordinators create it. Without a policy, a new store refuses writes at the limit, as Redis does |
 | appendonly, save | Persistence is on with \`appendonly yes\` or any save point, and off with \`save ""\` otherwise. \`appendonly no\` alone changes nothing. The save intervals are not used |

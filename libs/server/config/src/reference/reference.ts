@@ -45,7 +45,7 @@ stores do not remember earlier values. It is also rejected if the gateway starte
 \`CONFIG REWRITE\` and a restart; the error then names the built-in default, which you can set explicitly.
 
 The Redis names \`maxclients\`, \`timeout\`, \`tcp-keepalive\` and \`loglevel\` are aliases of settings. \`maxmemory\` and
-\`maxmemory-policy\` apply to the store \`default\` on each storage node. \`databases\` and a few others are read-only.
+\`maxmemory-policy\` apply to the store \`default\` on each storage node. \`port\` and a few others are read-only.
 \`appendonly\` and \`save\` accept only the value that is in effect.
 
 A node skips and logs a change that contradicts its own settings or comes from a later release.

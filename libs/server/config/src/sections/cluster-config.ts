@@ -9,7 +9,7 @@ import {
   OLDEST_FEATURE_LEVEL,
   STORE_LIMITS,
 } from '#libs/control/cluster';
-import { SLOT_COUNT } from '#libs/foundation/kernel';
+import { DEFAULT_DATABASES, MAX_DATABASES, SLOT_COUNT } from '#libs/foundation/kernel';
 import { FailureDetectorConfig } from './failure-detector-config.js';
 import { RingConfig } from './ring-config.js';
 import {
@@ -162,6 +162,17 @@ export class ClusterConfig {
     max: SLOT_COUNT,
   })
   partitions = 256;
+
+  @IntegerSetting({
+    doc:
+      'Number of databases in every store. The coordinators apply it. In an existing cluster it only raises the ' +
+      'number; `CONFIG SET databases` also lowers it, if the databases beyond it are empty.',
+    env: ['HC_DATABASES'],
+    min: 1,
+    max: MAX_DATABASES,
+    runtime: true,
+  })
+  databases = DEFAULT_DATABASES;
 
   @IntegerSetting({
     doc: 'Default number of replicas of each entry, primary included, each on a different storage node.',

@@ -127,7 +127,7 @@ export interface ConfigOrigin {
   readonly givenDirectives?: ReadonlyMap<string, string> | undefined;
   /** The `aclfile`. `securityWith` returns the settings as they are if the file has another text, or throws ConfigError. */
   readonly aclFile?: { readonly path: string; securityWith(text: string): SecurityConfig };
-  /** The number of databases that a Redis directive asks for, if it is more than there are. */
+  /** The number of databases that a Redis directive asks for, if it is more than there can be. */
   readonly promisedDatabases?: number | undefined;
   /** Where Redis would keep its data. Undefined for an embedded server, which has no directives. */
   readonly redisFiles?: RedisFiles;

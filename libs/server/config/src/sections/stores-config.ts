@@ -91,7 +91,7 @@ export class FilterConfig {
 /** A named store. */
 export class StoreConfig {
   @TextSetting({
-    doc: 'Name for `SELECT <name>` and REST. The store `default` holds the numbered databases.',
+    doc: 'Name for `SELECT <name>` and REST.',
     pattern: /^[A-Za-z0-9_.-]{1,64}$/,
     allowed: '1 to 64 letters, digits, "-", "_" and "."',
   })

@@ -1,4 +1,5 @@
 import { Module } from '@nestjs/common';
+import { DATABASES_PATH } from '#libs/control/cluster';
 import { defaultStoreChanges, storeDefaults, storeDefinition } from '#libs/server/config';
 import { CoordinatorHost } from '#libs/hosts/coordinator-host';
 import { RING_HASHES } from '#libs/control/ring';
@@ -92,6 +93,7 @@ function coordinatorOf(context: ServiceContext): CoordinatorHost {
       ...(cluster.durable && { defaultStoreChanges: { durable: true } }),
       minDefaultHistoryMs: cluster.history,
       minDefaultHistoryBytes: cluster.maxHistory ?? 0,
+      databases: context.config.origin.values.has(DATABASES_PATH) ? cluster.databases : undefined,
     },
   });
   host.onFailed = (error) => endFailed(error, timers);

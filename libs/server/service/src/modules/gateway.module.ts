@@ -2,6 +2,7 @@ import { randomInt } from 'node:crypto';
 import { resolve } from 'node:path';
 import { Module } from '@nestjs/common';
 import { ALL_COMMANDS, CommandTable } from '#libs/commands';
+import { DATABASES_PATH } from '#libs/control/cluster';
 import {
   clientOutputBytes,
   configuredUsers,
@@ -81,7 +82,7 @@ export function gatewayOptions(context: ServiceContext): GatewayOptions {
     nodeId: memberId(context, 'gateway'),
     mode: context.role === 'standalone' ? 'standalone' : 'cluster',
     redisMode: protocols.redisMode === 'auto' || context.role === 'storage-node' ? undefined : protocols.redisMode,
-    promisedDatabases: origin.promisedDatabases,
+    promisedDatabases: origin.promisedDatabases ?? (origin.values.has(DATABASES_PATH) ? cluster.databases : undefined),
     configFile: origin.file && resolve(origin.file),
     softwareVersion: context.softwareVersion,
     featureLevel: cluster.featureLevel,

@@ -2,7 +2,7 @@
  * A client that fills, counts and flushes a database of its own, so it knows exactly which keys exist. A write with an
  * unknown outcome may take effect at any later time, so the client then continues in the next database.
  */
-import { classifyError, DATABASE_COUNT, errorCodeOf, latin1Text } from '#libs/foundation/kernel';
+import { classifyError, DEFAULT_DATABASES, errorCodeOf, latin1Text } from '#libs/foundation/kernel';
 import { RespError, type RespValue } from '#libs/protocol/resp';
 import type { Await, ExtraLoad } from '../cluster/extra-load.js';
 import type { SimCluster } from '../sim-cluster.js';
@@ -45,7 +45,7 @@ export class FlushLoad implements ExtraLoad {
   private *run(): Steps<void> {
     for (const { rng } = this; ; yield rng.between(1, 40)) {
       if (this.isCheckDue) this.isCheckDue = !(yield* this.check());
-      else if (this.isOn && this.database < DATABASE_COUNT - 1)
+      else if (this.isOn && this.database < DEFAULT_DATABASES - 1)
         yield* rng.chance(WRITE_SHARE) ? this.write() : this.check();
     }
   }

@@ -27,7 +27,7 @@ import {
 } from '#libs/data/history';
 import { VALUE_TYPE } from '#libs/data/engine';
 import { isByRelocation, isStagingKey } from '#libs/data/events';
-import { DATABASE_COUNT, DecodeError, equalBytes } from '#libs/foundation/kernel';
+import { DecodeError, equalBytes, MAX_DATABASES } from '#libs/foundation/kernel';
 import { globMatch } from '#libs/protocol/resp';
 import type { OrderedEntry } from '#libs/foundation/ports';
 import type { ShardPlace } from '../storage/store-history.js';
@@ -61,7 +61,7 @@ export interface PieceEntry {
 
 export interface HistoryPiece {
   readonly entries: readonly PieceEntry[];
-  readonly databases?: number;
+  readonly databases?: readonly number[];
   /** The start of the next piece. Undefined after the last. */
   readonly next: Uint8Array | undefined;
 }
@@ -137,15 +137,15 @@ export class HistoryReader {
     return { entries, next };
   }
 
-  /** Returns one bit for each database that has versions in the partition. */
-  *databases({ store: { storeId }, partition }: EntryPlace): Task<number> {
-    const { to } = databaseRange(storeId, partition, DATABASE_COUNT - 1);
-    let found = 0;
-    for (let database = 0; database < DATABASE_COUNT; database++) {
+  /** Returns the databases that have versions in the partition. */
+  *databases({ store: { storeId }, partition }: EntryPlace): Task<number[]> {
+    const { to } = databaseRange(storeId, partition, MAX_DATABASES - 1);
+    const found: number[] = [];
+    for (let database = 0; database < MAX_DATABASES; database++) {
       const first = (yield* this.layers.page({ ...databaseRange(storeId, partition, database), to }, SEEK)).at(0);
       if (first === undefined) break;
       ({ database } = readVersionKey(first.key));
-      found |= 1 << database;
+      found.push(database);
     }
     return found;
   }

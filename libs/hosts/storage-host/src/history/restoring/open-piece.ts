@@ -62,8 +62,8 @@ export class OpenPiece {
     return current !== undefined && current.upTo.ms <= this.place.store.moved.untilMs(current.key);
   }
 
-  get databases(): number {
-    return this.piece?.databases ?? 0;
+  get databases(): readonly number[] {
+    return this.piece?.databases ?? [];
   }
 
   get current(): PieceEntry | undefined {

@@ -215,7 +215,7 @@ export class Restoration {
   /** The history must have every change that the watch does not cover. */
   private *read(place: EntryPlace, step: RestoreStep, isWatched: boolean): Task<HistoryPiece> {
     if (step.mode === 'check') {
-      const databases = step.undo?.isDetailed === true ? yield* this.parts.reader.databases(place) : 0;
+      const databases = step.undo?.isDetailed === true ? yield* this.parts.reader.databases(place) : [];
       return { entries: [], next: undefined, databases };
     }
     if (isWatched) yield* waitFor((done) => this.parts.recorder.whenCaughtUp(done));

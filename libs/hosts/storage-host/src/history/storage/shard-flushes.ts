@@ -8,21 +8,20 @@ import {
   isAfter,
   NO_DATABASE,
 } from '#libs/data/history';
-import { ALL_DATABASES } from '#libs/foundation/kernel';
+import { ALL_DATABASES, MAX_DATABASES } from '#libs/foundation/kernel';
 
 /** What a flush counts for against the history's limit. It is several times its size, because it also takes memory. */
 export const FLUSH_BYTES = 256;
 /** Beyond this number, flushes that removed nothing are left out. Up to it, they help to tell flushes apart across partitions. */
 const FEW_FLUSHES = 256;
-const EVERY_DATABASE = -1;
 
 export class ShardFlushes {
   /** Of all flushes, in any order. */
   checksum = 0;
   private list: Cleared[] = [];
   private readonly byDatabase = new Map<number, readonly Cleared[]>();
-  /** One bit for each database that may have changed since its last flush. */
-  private changed = EVERY_DATABASE;
+  /** One bit for each database that may have changed since its last flush. Before the first flush, all may have. */
+  private changed: Uint8Array | undefined = undefined;
 
   /** Oldest first. */
   get all(): readonly Cleared[] {
@@ -47,15 +46,18 @@ export class ShardFlushes {
   }
 
   onChange(database: number): void {
-    this.changed |= 1 << database;
+    if (this.changed !== undefined) this.changed[database >> 3] |= 1 << (database & 7);
   }
 
   /** Takes a flush of the log, and returns whether it is worth keeping. */
   onFlush({ database }: Cleared): boolean {
     if (database === NO_DATABASE) return true;
-    const flushed = this.changed & (database === ALL_DATABASES ? EVERY_DATABASE : 1 << database);
-    this.changed &= ~flushed;
-    return flushed !== 0 || this.list.length < FEW_FLUSHES;
+    const changed = (this.changed ??= new Uint8Array(Math.ceil(MAX_DATABASES / 8)).fill(0xff));
+    const bit = 1 << (database & 7);
+    const hasChanged = database === ALL_DATABASES ? changed.some(Boolean) : (changed[database >> 3] & bit) !== 0;
+    if (database === ALL_DATABASES) changed.fill(0);
+    else changed[database >> 3] &= ~bit;
+    return hasChanged || this.list.length < FEW_FLUSHES;
   }
 
   /** Returns false if the flush is known. When a history is transferred, earlier flushes can arrive after later ones. */
