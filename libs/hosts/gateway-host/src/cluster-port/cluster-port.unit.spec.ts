@@ -41,6 +41,17 @@ function expectAllSlots(ranges: number[][]): void {
   expect([...sorted.map(([first]) => first), SLOT_COUNT]).toEqual([0, ...sorted.map(([, last]) => last + 1)]);
 }
 
+it('starts a confined user in its store, whose keys the ports share out', () => {
+  const { cluster, at, keyOf } = withPorts();
+  cluster.client().call('STORE CREATE team REPLICAS 1', 'ACL SETUSER ann on >pw store=team ~* +@all');
+  cluster.advance(500);
+  const key = keyOf(1);
+  expect(at(2).call('AUTH ann pw', `SET ${key} v`)).toBe(`${OK}-MOVED ${slotOf(key)} h:7001\r\n`);
+  expect(at(1).call('AUTH ann pw', `SET ${key} v`, 'INFO keyspace')).toContain('db0:keys=1');
+  expect([1, 2].map((node) => at(node).call('AUTH ann pw', 'DBSIZE'))).toEqual([`${OK}:1\r\n`, `${OK}:0\r\n`]);
+  expect(at(1).call('DBSIZE')).toBe(':0\r\n');
+});
+
 describe('redirects', () => {
   it('name the port of the primary for a command or script of one slot, which does not run', () => {
     const { cluster, at, keyOf } = withPorts();

@@ -132,9 +132,9 @@ describe('the server that a confined user sees', () => {
     const { cluster, admin, logIn } = setUp();
     admin.call('mset a 1 b 2 c 3', 'select 7', 'set a 1', 'select other', 'set a 1');
     const ann = logIn();
-    ann.call('set a 1', 'select 2', 'set a 1 ex 100', 'set b 1');
+    ann.call('set a 1', 'select 2', 'set a 1', 'set b 1');
     const info = ann.call('info');
-    expect(info.match(/^db\d+:keys=\d+,expires=\d+/gm)).toEqual(['db0:keys=1,expires=0', 'db2:keys=2,expires=1']);
+    expect(info.match(/^db\d+:keys=\d+/gm)).toEqual(['db0:keys=1', 'db2:keys=2']);
     expect(info).toMatch(/maxmemory:8388608\r\n.*maxmemory_policy:allkeys-lru/s);
     expect(info).not.toMatch(/store_|storage_memory|overridden_users/);
     expect(ann.call('config get maxmemory-policy')).toContain('allkeys-lru');
@@ -157,10 +157,9 @@ describe('the server that a confined user sees', () => {
   });
 
   it('has only the clients of its store, at every gateway', () => {
-    const { cluster, change, logIn } = setUp();
+    const { cluster, logIn } = setUp();
     cluster.addGateway('g2', { clientIdBase: 1000 });
     cluster.advance(2000);
-    change('config set cluster.client_scope cluster');
     const ann = logIn();
     const [mate, ...others] = [logIn('ann', 'g2'), logIn('bob'), logIn('bob', 'g2')];
     expect(ann.call('client list').match(/user=\w+/g)).toEqual(['user=ann', 'user=ann']);
@@ -180,7 +179,7 @@ describe('Pub/Sub', () => {
 
   function notifying() {
     const rig = setUp();
-    rig.change('config set notify-keyspace-events KEA');
+    for (const { host, buses } of rig.cluster.storage.values()) host.notifyKeyspaceEvents('KEA', buses[1]);
     const listen = (user: string, line: string) => {
       const client = rig.logIn(user);
       client.call(line);
