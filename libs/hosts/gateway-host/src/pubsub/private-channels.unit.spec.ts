@@ -104,6 +104,18 @@ describe('private channels', () => {
     ]);
   });
 
+  it('leave the change feed working', () => {
+    const { cluster, as, one } = teamsRig();
+    expect(one.call('store alter red changes keys')).toBe(OK);
+    cluster.advance(1_000);
+    const reader = as('red');
+    reader.call('xread block 0 streams __changes__:red $');
+    cluster.advance(500);
+    as('red', 'g2').call('set changed v');
+    cluster.advance(500);
+    expect(reader.socket.take()).toContain('changed');
+  });
+
   it('leave client tracking working', () => {
     const { cluster, as } = teamsRig();
     const [reader, listener] = [as('red'), as('red')];
