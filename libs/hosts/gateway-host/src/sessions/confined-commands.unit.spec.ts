@@ -2,7 +2,15 @@
 import { ALL_COMMANDS, CommandTable, Permissions, requestOfWords } from '#libs/commands';
 import { NO_RIGHTS, withRule } from '#libs/control/cluster';
 import { latin1Bytes } from '#libs/foundation/kernel';
-import { FAMILIES, GENERIC, OTHERS, PLACEHOLDERS, rowsOf, SCRIPT_WORDS, VARYING } from '../pipeline-commands.support.spec.js';
+import {
+  FAMILIES,
+  GENERIC,
+  OTHERS,
+  PLACEHOLDERS,
+  rowsOf,
+  SCRIPT_WORDS,
+  VARYING,
+} from '../pipeline-commands.support.spec.js';
 import { pipelineRig } from '../pipeline-rig.support.spec.js';
 
 const RULES = 'store=team ~* &* +@all';
@@ -36,7 +44,7 @@ const REVIEWED = {
   'It describes the processes or rights, and nothing of a store.': `
     role lastsave hc.lastcheckpoint acl|dryrun latency|latest latency|history latency|graph latency|doctor
     latency|histogram cluster|info cluster|slots cluster|shards cluster|ring cluster|nodes cluster|myid cluster|myshardid
-    cluster|replicas cluster|slaves cluster|health cluster|moves cluster|leader cluster|epoch`,
+    cluster|replicas cluster|slaves cluster|health cluster|moves cluster|leader cluster|epoch cluster|members`,
 };
 
 it('has reviewed every command that a confined user may run outside its store', () => {
@@ -51,7 +59,12 @@ it('has reviewed every command that a confined user may run outside its store', 
   expect(allowed.map(({ name }) => name).toSorted()).toEqual(reviewed.toSorted());
 });
 
-const TEMPLATES = [...Object.values(FAMILIES).map(({ templates }) => templates), GENERIC, OTHERS, ...Object.values(VARYING)]
+const TEMPLATES = [
+  ...Object.values(FAMILIES).map(({ templates }) => templates),
+  GENERIC,
+  OTHERS,
+  ...Object.values(VARYING),
+]
   .flatMap(rowsOf)
   .concat(
     rowsOf({
@@ -77,7 +90,10 @@ function linesOf({ name, arity }): string[][][] {
   );
   const forms = TEMPLATES.filter((row) => row.name === name).flatMap((row) => row.forms);
   const wordOf = (word: string): string =>
-    SCRIPT_WORDS[word] ?? PLACEHOLDERS[word]?.[0] ?? { '@': 'shared', $k: 'shared', $c: 'flushall', $t: '-1s' }[word] ?? word;
+    SCRIPT_WORDS[word] ??
+    PLACEHOLDERS[word]?.[0] ??
+    { '@': 'shared', $k: 'shared', $c: 'flushall', $t: '-1s' }[word] ??
+    word;
   return [...new Set([...forms, ...filled])].map((form) =>
     `${words.join(' ')} ${form}`.split(';').map((line) => line.trim().split(' ').map(wordOf)),
   );
@@ -86,7 +102,11 @@ function linesOf({ name, arity }): string[][][] {
 it.each(['exists', 'is missing'])('keeps every command away from the other stores if its own %s', (own) => {
   const { cluster, run, session } = pipelineRig('standalone', 'history', false, { partitionCount: 4 });
   run('store create other history 1h', `acl setuser ann on >pw ${RULES}`, 'client setname SECRET');
-  run('acl setuser SECRET on', ['function', 'load', `${SCRIPT_WORDS.$library} -- SECRET`], 'script load return"SECRET"');
+  run(
+    'acl setuser SECRET on',
+    ['function', 'load', `${SCRIPT_WORDS.$library} -- SECRET`],
+    'script load return"SECRET"',
+  );
   cluster.advance(2000);
   for (const { host, buses } of cluster.storage.values()) host.notifyKeyspaceEvents('KEA', buses[1]);
   const inOthers = (...lines: string[]) =>
