@@ -25,9 +25,9 @@ const hypercache = (...args: string[]) =>
 /** The connections and workers of a team. They stay open through all faults. */
 class Team {
   readonly ioredis: Redis;
+  readonly queue: Queue;
   private readonly nodeRedis: ReturnType<typeof createClient>;
   private readonly listener: Redis;
-  private readonly queue: Queue;
   private readonly worker: Worker;
   private readonly programs: Program[];
   private readonly messages: string[] = [];
@@ -108,6 +108,10 @@ export function teamCases(ports: () => readonly number[], declareFaults: () => v
         }
         await Promise.all(teams.map((team) => team.connect()));
         await workAll();
+        for (const { queue, ioredis } of teams) {
+          expect(await queue.getWorkersCount()).toBe(1);
+          expect(await ioredis.config('GET', 'maxmemory')).toEqual(['maxmemory', String(4 * 1024 * 1024)]);
+        }
       },
       LIMIT_MS,
     );

@@ -15,6 +15,8 @@ export interface NewStore {
 const PASSWORD_BYTES = 20;
 /** Without `@admin`, the user can change neither its store nor its rules. MIGRATE connects to any address. */
 const TEAM_RULES = ['~*', '&*', 'privatechannels', '+@all', '-@admin', '-migrate'];
+/** Libraries and dashboards use these commands of `@admin`. They show a confined user nothing of other stores. */
+const TEAM_EXCEPTIONS = ['+client|list', '+config|get', '+role'];
 
 export async function createStore(context: AdminContext, { store, options, user }: NewStore): Promise<number> {
   const { gateway, output } = context;
@@ -25,8 +27,9 @@ export async function createStore(context: AdminContext, { store, options, user 
   }
   const password = randomBytes(PASSWORD_BYTES).toString('hex');
   const login = ['new', 'on', `#${passwordHash(Buffer.from(password))}`];
+  const rules = [`store=${store}`, ...TEAM_RULES, ...TEAM_EXCEPTIONS];
   // The user comes first, because removing it again loses nothing: nobody knows its password yet.
-  await gateway.run('ACL', 'SETUSER', user, ...login, `store=${store}`, ...TEAM_RULES).catch((error: unknown) => {
+  await gateway.run('ACL', 'SETUSER', user, ...login, ...rules).catch((error: unknown) => {
     throw withAdvice(error, isTransient(error) && `If the user ${user} was created, remove it with ACL DELUSER.`);
   });
   const reply = await create().catch(async (error: unknown) => {
