@@ -106,7 +106,7 @@ describe.each(MODES)('a script (%s)', (mode) => {
     });
 
     it('is refused a store that the rules do not allow', () => {
-      const ann = loginWith('~* +@all resetstores store=other');
+      const ann = loginWith('~* +@all resetstores store=other*');
       expect(ann.lua("return redis.call('GET', 'a')", '0')).toMatch(/^-NOPERM .* the 'default' store/);
     });
 

@@ -153,22 +153,25 @@ describe('store rules', () => {
   });
 
   it('or the right to SELECT are needed for the feed of a named store', () => {
-    const { app, run, cluster } = withUser('~* +@all -select', 'store create other changes keys');
+    const { app, run, cluster, connect } = withUser('~* +@all -select', 'store create other changes keys');
     const feed = '__changes__:other';
     const reads = [`xread streams ${feed} 0`, `xrange ${feed} - +`, `xgroup create ${feed} g $`, `xlen ${feed}`];
     expect(app.call(...reads)).toBe(noStore('other').repeat(reads.length));
     expect(app.call('xlen __changes__:default')).not.toContain('NOPERM');
     for (const rule of ['+select', '+select|other', 'store=other', 'store=*']) {
       run(`acl setuser app allstores -select ${rule}`);
-      app.post(`xrange ${feed} - +`);
+      // Confining the user to `other` closes its connections in `default`.
+      const reader = app.session.isClosed ? connect() : app;
+      reader.post(`xrange ${feed} - +`);
       cluster.advance(1000);
-      expect([rule, app.socket.take()]).toEqual([rule, '*0\r\n']);
+      expect([rule, reader.socket.take()]).toEqual([rule, '*0\r\n']);
     }
     run('acl setuser app allstores +select');
-    expect(app.call(`xread block 0 streams ${feed} $`)).toBe('');
+    const blocked = connect();
+    expect(blocked.call(`xread block 0 streams ${feed} $`)).toBe('');
     run('acl setuser app -select', 'select other', 'set secret 1');
     cluster.advance(1000);
-    expect(app.socket.take()).toMatch(/^-NOPERM/);
+    expect(blocked.socket.take()).toMatch(/^-NOPERM/);
   });
 
   it('belong to one selector', () => {
