@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { mock } from 'node:test';
 import { loadConfig } from '#libs/server/config';
 import { createLogger } from '#libs/adapters/logger-pino';
 import { setUpRest } from '#libs/server/rest';
@@ -62,6 +63,27 @@ describe('standalone', () => {
     while (!/used_memory_rss:[1-9]/.test(text)) text = await talk('INFO memory\r\nQUIT\r\n');
     expect(Number(/used_memory_rss:(\d+)/.exec(text)?.[1])).toBeGreaterThan(2 ** 24);
     expect(await talk('INFO cpu\r\nQUIT\r\n')).toMatch(/storage_cpu_ms:[1-9]/);
+  });
+
+  it('names a script that has held it for a second, with its user', async () => {
+    const { clock, logger } = service.context;
+    const now = clock.monotonicMs.bind(clock);
+    let skippedMs = 0;
+    clock.monotonicMs = () => now() + skippedMs;
+    const named = async (script: string) => {
+      expect(await talk(`AUTH ann pw\r\nEVAL "${script}" 0\r\nQUIT\r\n`)).not.toContain('-');
+      return /long_scripts:(.*)/.exec(await talk('INFO hypercache\r\nQUIT\r\n'))?.[1];
+    };
+    await talk('ACL SETUSER ann on >pw +@all\r\nQUIT\r\n');
+    expect(await named('return 1')).toBe('');
+    const log = mock.method(logger, 'isEnabled', (level, component) => {
+      if (level === 'WARN' && component === 'STORAGE_ENGINE') skippedMs += 1_000;
+      return false;
+    });
+    const slow = await named("redis.log(redis.LOG_WARNING, 'takes a second') return 1").finally(() =>
+      log.mock.restore(),
+    );
+    expect(slow).toMatch(/^standalone-[^=]+=[0-9a-f]{40}%20ann$/);
   });
 
   it('counts commands in its metrics', async () => {

@@ -23,9 +23,12 @@ const DEFAULT_USER_OPEN: Finding = {
   runbook: RUNBOOKS.users,
 };
 
-/** A user who may not run INFO gets none of these findings. */
-export async function readAccessFindings(gateway: Gateway): Promise<Finding[]> {
-  const info = String((await unlessRefused(gateway.run('INFO', 'hypercache'), /^NOPERM/)) ?? '');
+/** Returns the section `hypercache` of INFO, or an empty text if the user may not run INFO. */
+export async function readOwnInfo(gateway: Gateway): Promise<string> {
+  return String((await unlessRefused(gateway.run('INFO', 'hypercache'), /^NOPERM/)) ?? '');
+}
+
+export function accessFindings(info: string): Finding[] {
   const overridden = namesIn(/^overridden_users:(.*)$/m.exec(info)?.[1]).map(overriddenUser);
   return [
     ...(/^nats_bypasses_login:1$/m.test(info) ? [NATS_OPEN] : []),

@@ -73,7 +73,7 @@ function rig({ isJson = false, terminal = {} } = {}) {
     'CLUSTER LEADER': () => flat(cluster.leader),
     'INFO keyspace': () =>
       '# Keyspace\r\ndb0:keys=15,expires=0\r\ndb3:keys=5,expires=0\r\nstore_other:keys=7,expires=0\r\n',
-    'INFO hypercache': () => '',
+    'INFO hypercache': () => `long_scripts:${cluster.longScripts ?? ''}\r\n`,
     'HC.BACKUP ARCHIVE': () => null,
     'SELECT 0': () => 'OK',
     'SELECT 3': () => 'OK',
@@ -102,6 +102,7 @@ function rig({ isJson = false, terminal = {} } = {}) {
 describe('doctor', () => {
   const set = (id, fields) => (cluster) => Object.assign(cluster.members[id], fields);
   const info = (fields) => (cluster) => Object.assign(cluster.info, fields);
+  const withScript = (fields) => (cluster) => info(fields)(Object.assign(cluster, { longScripts: 's1=spin%20ann' }));
 
   it('names the prefix to keep together, unless the server refuses to advise', async () => {
     const { replies, context, printed } = rig();
@@ -295,8 +296,8 @@ describe('doctor', () => {
     [['node-slow'], 1, info({ sick_nodes: 's1=slow-disk', demotion_obstacles: 's1=unreplicated' })],
     [['node-overworked'], 0, info({ sick_nodes: 's1=slow-processor', demotion_obstacles: 's1=load' })],
     [['node-busy', 'node-busy'], 0, info({ busy_nodes: 's1=sort,s2=script' })],
-    [['long-script'], 1, info({ long_scripts: 's1=spin%20ann', slow_nodes: 's1', lagging_replicas: 's1' })],
-    [['node-slow', 'long-script'], 1, info({ long_scripts: 's1=spin%20ann', sick_nodes: 's1=slow-disk' })],
+    [['long-script'], 1, withScript({ slow_nodes: 's1', lagging_replicas: 's1' })],
+    [['node-slow', 'long-script'], 1, withScript({ sick_nodes: 's1=slow-disk' })],
     [['under-replicated'], 1, (cluster) => (cluster.ring['under-replicated'] = 2)],
     [
       ['store-full', 'requests-failing'],

@@ -1,7 +1,7 @@
 /** `hypercache stores create`: creates a store and, for a team, a user that is confined to it. */
 import { randomBytes } from 'node:crypto';
 import { passwordHash } from '#libs/control/cluster';
-import { readAccessFindings } from './access-findings.js';
+import { accessFindings, readOwnInfo } from './access-findings.js';
 import type { AdminContext } from './admin-context.js';
 import { AdminError, EXIT_CODES, failureOf, isTransient } from './failures.js';
 
@@ -44,7 +44,9 @@ export async function createStore(context: AdminContext, { store, options, user 
   output.result({ store, user, password, url }, [url]);
   output.note(`Created the store ${store} and the user ${user}. Keep the URL: its password cannot be shown again.`);
   if (reply !== 'OK') output.note(String(reply).replace(/^OK /, ''));
-  const open = (await readAccessFindings(gateway).catch(() => [])).find(({ code }) => code === 'default-user-open');
+  const open = accessFindings(await readOwnInfo(gateway).catch(() => '')).find(
+    ({ code }) => code === 'default-user-open',
+  );
   if (open !== undefined) output.note(`Warning: ${open.problem} ${open.action}`);
   return EXIT_CODES.ok;
 }

@@ -10,7 +10,7 @@ import { historyFindings, withoutHistorySymptoms } from './history-findings.js';
 import { levelFindings } from './loss-findings.js';
 import { doubtfulRetentions } from './retention-findings.js';
 import { RUNBOOKS, type Runbook } from './runbooks.js';
-import { sicknessFindings, withLongScripts } from './sickness-findings.js';
+import { sicknessFindings } from './sickness-findings.js';
 import type { Store } from './stores.js';
 
 const NODE_MEMORY_WARNING_RATIO = 0.95;
@@ -48,7 +48,7 @@ export function diagnose(state: ClusterState, stores: readonly Store[] = [], now
     ...doubtfulRetentions(stores),
     ...maintenance(state),
   ];
-  return bySeverity(withLongScripts(withoutHistorySymptoms(findings), state));
+  return bySeverity(withoutHistorySymptoms(findings));
 }
 
 export function bySeverity(findings: readonly Finding[]): Finding[] {

@@ -1,5 +1,5 @@
 /** `hypercache doctor`: names each problem, what to do about it, and the runbook. It changes nothing. */
-import { readAccessFindings } from './access-findings.js';
+import { accessFindings, readOwnInfo } from './access-findings.js';
 import type { AdminContext } from './admin-context.js';
 import { readArchiveFindings } from './archive-findings.js';
 import { readClusterState } from './cluster-state.js';
@@ -11,7 +11,7 @@ import { readImportFindings } from './import-findings.js';
 import { readQueueFindings } from './loss-findings.js';
 import type { Output } from './output.js';
 import { readLargePrefixFindings, readPlacementFindings, relocationFindings } from './placement-findings.js';
-import { mayStallRequests } from './sickness-findings.js';
+import { mayStallRequests, withLongScripts } from './sickness-findings.js';
 import { readStores } from './stores.js';
 
 export async function runDoctor({ gateway, output, interrupt }: AdminContext): Promise<number> {
@@ -20,7 +20,9 @@ export async function runDoctor({ gateway, output, interrupt }: AdminContext): P
     // The statistics would wait for a busy node. They may also wait for a failed one, so the state is read again after them.
     const isAnyBusy = mayStallRequests(await readClusterState(gateway));
     const stores = isAnyBusy ? [] : await withNodeReports(gateway, await readStores(gateway));
-    findings = [...diagnose(await readClusterState(gateway), stores), ...relocationFindings(stores)];
+    const state = await readClusterState(gateway);
+    const info = await readOwnInfo(gateway);
+    findings = [...withLongScripts(diagnose(state, stores), state, info), ...relocationFindings(stores)];
     const isAnyMoving = stores.some((store) => 'relocation_ms' in store);
     // Reading a key would wait for a node that is busy or unavailable, and for a change of prefixes.
     if (!isAnyBusy && !isAnyMoving && healthOf(findings) !== 'critical')
@@ -30,11 +32,7 @@ export async function runDoctor({ gateway, output, interrupt }: AdminContext): P
         ...(await readQueueFindings(gateway, stores)),
         ...(await readImportFindings(gateway)),
       );
-    findings = bySeverity([
-      ...findings,
-      ...(await readArchiveFindings(gateway)),
-      ...(await readAccessFindings(gateway)),
-    ]);
+    findings = bySeverity([...findings, ...(await readArchiveFindings(gateway)), ...accessFindings(info)]);
   } catch (error) {
     interrupt.throwIfAborted();
     const failure = failureOf(error);

@@ -47,8 +47,12 @@ export function* sicknessFindings(state: ClusterState, stores: readonly Store[])
 }
 
 /** Names the long scripts, in place of the slowness that they cause. A fault of a disk or link is still reported. */
-export function withLongScripts(findings: readonly Finding[], { info }: ClusterState): readonly Finding[] {
-  return [...pairsIn(info['long_scripts'])].reduce((all, [node, encoded]) => {
+export function withLongScripts(
+  findings: readonly Finding[],
+  { info }: ClusterState,
+  ownInfo: string,
+): readonly Finding[] {
+  return [...pairsIn(/^long_scripts:(.*)$/m.exec(ownInfo)?.[1])].reduce((all, [node, encoded]) => {
     const [name, ...user] = Buffer.from(decodeURIComponent(encoded), 'latin1').toString().split(' ');
     const hasFault = (pairsIn(info['sick_nodes']).get(node) ?? 'slow-processor') !== 'slow-processor';
     const others = all.filter((each) => hasFault || each.node !== node || !SCRIPT_SYMPTOMS.includes(each.code));

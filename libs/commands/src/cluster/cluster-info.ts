@@ -53,7 +53,6 @@ function coordinatorFields(cluster: ClusterView): readonly (readonly [string, st
 
 function healthFields(cluster: ClusterView): readonly (readonly [string, string | number])[] {
   const health = cluster.health();
-  const scripts = (health.longScripts ?? []).map(([nodeId, script]) => `${nodeId}=${encodeURIComponent(script)}`);
   return [
     ['hypercache_health', health.state],
     ['hypercache_slow_nodes', health.slowNodes.join(',')],
@@ -63,7 +62,6 @@ function healthFields(cluster: ClusterView): readonly (readonly [string, string 
     ['hypercache_missing_coordinators', health.missingCoordinators.join(',')],
     ['hypercache_split', health.isSplit ? 1 : 0],
     ['hypercache_busy_nodes', health.busyNodes.map(({ nodeId, work }) => `${nodeId}=${work}`).join(',')],
-    ['hypercache_long_scripts', scripts.join(',')],
   ];
 }
 

@@ -41,7 +41,14 @@ export {
   type LogLevel,
   logsOperations,
 } from './logger.js';
-export { asLongWork, type LongWork, NO_LONG_WORK, type ScriptKind, type WorkKind } from './long-work.js';
+export {
+  asLongWork,
+  type LongScript,
+  type LongWork,
+  NO_LONG_WORK,
+  type ScriptKind,
+  type WorkKind,
+} from './long-work.js';
 export type {
   OrderedEntry,
   OrderedOpenOptions,

@@ -13,6 +13,13 @@ export type WorkKind = 'command' | 'records' | 'move' | 'expiry' | 'garbage';
 /** The two kinds of Lua code, which `SCRIPT KILL` and `FUNCTION KILL` stop. */
 export type ScriptKind = 'script' | 'function';
 
+export interface LongScript {
+  /** Its SHA1 or function name, a space, and its user. */
+  readonly script: string;
+  /** The last monotonic time at which it was known to run. */
+  readonly atMs: number;
+}
+
 export interface LongWork {
   /** Starts the reports for this incarnation of the process. Call it once all members understand them. */
   enableReports(incarnation: number): void;
@@ -32,6 +39,8 @@ export interface LongWork {
   /** Declares that a script runs until {@link endScript}. This is declared work by itself. Scripts do not nest. */
   beginScript(kind: ScriptKind, name?: string, user?: string): void;
   endScript(): void;
+  /** Only in a process whose scripts no reporter names. */
+  lastLongScript?(): LongScript | undefined;
   /** Whether a client has asked to stop the running script. The script should poll this. */
   readonly isKillRequested: boolean;
 }

@@ -7,6 +7,7 @@ export { DELIVERY_TIMEOUT_MS, MessageDeliveries } from './message-deliveries.js'
 export { DeliveryWatch } from './delivery-watch.js';
 export { ProbeResponder } from './probe-responder.js';
 export { Prober } from './prober.js';
+export { LONG_SCRIPT_MS, scriptTimer } from './script-timer.js';
 export { SHARED_WORK_BYTES, SharedWork } from './shared-work.js';
 export { AnnouncedSubscribers } from './announced-subscribers.js';
 export { SubscriberCounts } from './subscriber-counts.js';

@@ -76,7 +76,7 @@ export interface ServiceContext {
     | undefined;
   /** Only in a standalone server or with a cluster port, unless `protocols.direct_path` is off. */
   readonly sharedCalls?: SharedCalls;
-  /** Only in a process with a busy reporter. */
+  /** Only in a standalone server, or a process with a busy reporter. */
   readonly longWork?: LongWork;
   readonly extensions: DeadlineExtensions;
   readonly clock: Clock;

@@ -19,7 +19,7 @@ import { createTelemetry, type ManagedTelemetry } from '#libs/adapters/telemetry
 import { DiskReserve, ReservedDisk } from '#libs/durability/disk-reserve';
 import { VolatileDisk } from '#libs/durability/volatile-disk';
 import type { Clock, TimerHandle } from '#libs/foundation/ports';
-import { DeadlineExtensions } from '#libs/hosts/cluster-member';
+import { DeadlineExtensions, scriptTimer } from '#libs/hosts/cluster-member';
 import { GatewayAnswers } from '#libs/hosts/script-host';
 import { SharedCalls, subjectsOf } from '#libs/protocol/wire';
 import { browserPolicy } from './listeners/browser-policy.js';
@@ -162,6 +162,7 @@ export async function startService(
     }),
     ...(definition.role === 'standalone' && {
       gatewayAnswers: new GatewayAnswers(),
+      longWork: scriptTimer(clock),
     }),
     ...((definition.role === 'standalone' || portGateway !== undefined) &&
       config.protocols.directPath && { sharedCalls: new SharedCalls() }),

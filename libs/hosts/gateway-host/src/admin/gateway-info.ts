@@ -244,15 +244,17 @@ export class GatewayInfo implements ServerInfo {
     ];
   }
 
-  /** User names may contain the separators, so they are percent-encoded. */
+  /** The fields about users, which a confined user does not see. Names may contain the separators, so they are percent-encoded. */
   private access(): Rows {
-    const { options, users } = this.parts;
+    const { options, users, view } = this.parts;
+    const scripts = (view.health().longScripts ?? []).map(([node, script]) => `${node}=${encodeURIComponent(script)}`);
     const needsLogin = users.needsLogin || options.needsTokenOrCertificate === true;
     const overridden = users.overridden().map(({ name, parts }) => `${encodeURIComponent(name)}=${parts.join('+')}`);
     return [
       ['nats_bypasses_login', Number(needsLogin && this.parts.ports.isNatsOpen?.() === true)],
       ['overridden_users', overridden.join(',')],
       ['default_bypasses_rules', Number(users.areRulesBypassed)],
+      ['long_scripts', scripts.join(',')],
     ];
   }
 }

@@ -82,7 +82,9 @@ export class CommandAudit {
       user: utf8Text(latin1Bytes(client.user)),
       address: client.address,
     };
-    this.parts.logger.log('INFO', 'GATEWAY', 'a client ran a destructive command', { details });
+    // A standalone server logs nothing below WARN by default.
+    const level = this.parts.options.mode === 'standalone' ? 'WARN' : 'INFO';
+    this.parts.logger.log(level, 'GATEWAY', 'a client ran a destructive command', { details });
     const isKnown = isUsed('audit', this.parts.routing()?.table.featureLevel ?? 0);
     if (isKnown && this.unsent.length < MAX_UNSENT_EVENTS) this.unsent.push({ client, ...fields });
     this.send();

@@ -56,6 +56,13 @@ describe.each([
     expect(events()).toEqual(expected.map(([database, command]) => ({ ...by, command, database: `${database}` })));
   });
 
+  it('logs at a level that is on by default', () => {
+    const { cluster } = start(options);
+    cluster.login('ann').all('flushall');
+    const levels = cluster.logger.matching(/destructive command/).map(({ level }) => level);
+    expect(levels).toEqual(['isStandalone' in options ? 'WARN' : 'INFO']);
+  });
+
   it('records SWAPDB only where it runs, and no refused command or dry run', () => {
     const { cluster, lines } = start(options);
     const [ann, bob] = [cluster.login('ann'), cluster.login('bob', { rules: '~* +@all -flushdb' })];

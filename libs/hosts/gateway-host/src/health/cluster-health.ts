@@ -11,6 +11,8 @@ import {
   portIdOf,
   type SickNode,
 } from '#libs/control/cluster';
+import type { LongScript } from '#libs/foundation/ports';
+import { LONG_SCRIPT_MS } from '#libs/hosts/cluster-member';
 import type { GatewayBase } from '../context/gateway-base.js';
 import type { NodeLinks } from '../in-flight/node-links.js';
 import { Alarm } from './alarm.js';
@@ -30,8 +32,7 @@ const MAX_STALL_SECONDS = 3;
 /** Less stalled time in an interval is normal for a busy node. */
 const MIN_STALL_SECONDS = 0.25;
 
-/** A script is named once it has held a node this long, and for longer than the alarms that it raises. */
-const LONG_SCRIPT_MS = 1_000;
+/** A long script is named for longer than the alarms that it raises. */
 const SCRIPT_NAMED_MS = 20_000;
 
 /** The internal command that carries every step of a transaction. */
@@ -92,7 +93,7 @@ export class ClusterHealth {
   private readonly alarms = new Map<string, MemberAlarms>();
   private readonly split = new Alarm(MISSING_SECONDS);
   private sickNodes: readonly SickNode[] = [];
-  private readonly scripts = new Map<string, { readonly script: string; readonly atMs: number }>();
+  private readonly scripts = new Map<string, LongScript>();
   private sweptAtMs = -Infinity;
   private dueAtMs = 0;
 
@@ -107,6 +108,7 @@ export class ClusterHealth {
     // A storage node's report also counts for its cluster port, which is the same process.
     const ports = new Set(reports.map(({ nodeId }) => portIdOf(nodeId)));
     const busyNodes = reports.filter(({ nodeId }) => !ports.has(nodeId)).map((report) => this.busyNodeOf(report));
+    this.followScripts(nowMs);
     const longScripts = Array.from(this.scripts, ([nodeId, { script }]) => [nodeId, script] as const);
     return { ...this.current, longScripts, busyNodes: busyNodes.toSorted((a, b) => (a.nodeId < b.nodeId ? -1 : 1)) };
   }
@@ -130,9 +132,7 @@ export class ClusterHealth {
     const { routing } = this;
     const wasStalled = nowMs - this.sweptAtMs > intervalMs + MAX_LATE_MS;
     this.sweptAtMs = nowMs;
-    for (const { nodeId, script, busyMs } of this.parts.extensions.busy(nowMs))
-      if (script !== undefined && busyMs >= LONG_SCRIPT_MS) this.scripts.set(nodeId, { script, atMs: nowMs });
-    for (const [nodeId, { atMs }] of this.scripts) if (nowMs > atMs + SCRIPT_NAMED_MS) this.scripts.delete(nodeId);
+    this.followScripts(nowMs);
     if (routing === undefined || wasStalled) return;
     this.symptoms.sample(this.parts.links.byNode, nowMs);
     if (nowMs < this.dueAtMs) return;
@@ -140,6 +140,15 @@ export class ClusterHealth {
     this.observe(routing);
     this.link.observe(routing);
     this.report(routing);
+  }
+
+  private followScripts(nowMs: number): void {
+    for (const { nodeId, script, busyMs } of this.parts.extensions.busy(nowMs))
+      if (script !== undefined && busyMs >= LONG_SCRIPT_MS) this.scripts.set(nodeId, { script, atMs: nowMs });
+    const own = this.parts.member.work.lastLongScript?.();
+    const node = own && this.routing?.nodes.find(({ role }) => role === 'storage-node');
+    if (own !== undefined && node !== undefined) this.scripts.set(node.nodeId, own);
+    for (const [nodeId, { atMs }] of this.scripts) if (nowMs > atMs + SCRIPT_NAMED_MS) this.scripts.delete(nodeId);
   }
 
   private busyNodeOf({ nodeId, work, commandId, busyMs }: BusyReport): BusyNode {

@@ -136,7 +136,9 @@ describe('the server that a confined user sees', () => {
     const info = ann.call('info');
     expect(info.match(/^db\d+:keys=\d+/gm)).toEqual(['db0:keys=1', 'db2:keys=2']);
     expect(info).toMatch(/maxmemory:8388608\r\n.*maxmemory_policy:allkeys-lru/s);
-    expect(info).not.toMatch(/store_|storage_memory|overridden_users/);
+    expect(info + ann.call('info hypercache', 'cluster info')).not.toMatch(
+      /store_|storage_memory|overridden_users|long_scripts/,
+    );
     expect(ann.call('config get maxmemory-policy')).toContain('allkeys-lru');
     expect(ann.call('config get *')).not.toContain('security.');
     expect(ann.call('memory stats')).toContain('keys.count\r\n:3\r\n');
