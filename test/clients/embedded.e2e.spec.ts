@@ -35,7 +35,12 @@ afterEach(async () => {
 });
 
 slowly('runs several servers with their own data, settings and clocks', async () => {
-  const [one, two] = await Promise.all([start(), start({ settings: { stores: [{ name: 'jobs' }] } })]);
+  const [one, two] = await Promise.all([
+    start(),
+    start({ settings: { stores: [{ name: 'jobs' }], cluster: { databases: 64 } } }),
+  ]);
+  expect(await run(two, 'SELECT 63')).toBe('OK');
+  expect(await run(one, 'SELECT 63')).toContain('DB index is out of range');
   expect(one.url).toBe(`redis://127.0.0.1:${one.port}`);
   expect(await run(two, 'SELECT jobs')).toBe('OK');
   expect(await run(two, 'SET a 1 EX 3600')).toBe('OK');

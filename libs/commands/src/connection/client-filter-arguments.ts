@@ -125,8 +125,8 @@ function valueError(context: GatewayContext, name: string, index: number): strin
         : `ERR Unknown capa found in the ${isNegated ? token : 'provided'} filter: ${value}`;
     case 'db':
       if (integerArgument(request, index) === undefined) return `ERR ${token} is not an integer or out of range`;
-      return isDatabaseError(databaseArgument(request, index, context.settings.databases))
-        ? `ERR ${token} number should be between 0 and ${context.settings.databases - 1}`
+      return isDatabaseError(databaseArgument(request, index, context.settings.databases()))
+        ? `ERR ${token} number should be between 0 and ${context.settings.databases() - 1}`
         : undefined;
     case 'maxage':
     case 'idle': {

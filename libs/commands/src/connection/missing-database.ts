@@ -1,6 +1,6 @@
 /**
- * Databases that the configuration promises, but that do not exist. Some clients ignore a failed SELECT, and would
- * then use the keys of another database.
+ * Databases that the configuration promises, but that do not exist: those beyond the maximum, or beyond what the feature
+ * level allows. Some clients ignore a failed SELECT, and would then use the keys of another database.
  */
 import { integerArgument } from '../arguments/number-arguments.js';
 import type { Request } from '../arguments/request.js';
@@ -9,16 +9,13 @@ import { hasKeys } from '../table/command-keys.js';
 import type { CommandRow } from '../table/command-row.js';
 
 /** Returns the database of a SELECT if it is promised but does not exist. */
-export function missingDatabaseOf(
-  request: Request,
-  { databases, promisedDatabases = 0 }: RuntimeSettings,
-): number | undefined {
+export function missingDatabaseOf(request: Request, settings: RuntimeSettings): number | undefined {
   const database = integerArgument(request, request.count - 1) ?? 0;
-  return database >= databases && database < promisedDatabases ? database : undefined;
+  return database < (settings.promisedDatabases ?? 0) && database >= settings.databases() ? database : undefined;
 }
 
 export function missingDatabaseText(database: number): string {
-  return `ERR DB index is out of range: database ${database} does not exist; SELECT one below CONFIG GET databases, or use a named store (STORE CREATE, SELECT <name>)`;
+  return `ERR DB index is out of range: database ${database} does not exist; SELECT one below the value of CONFIG GET databases`;
 }
 
 /** Whether a command may read or change the keys of the selected database. */

@@ -56,10 +56,10 @@ function run(context: GatewayContext): void {
     session.missingDatabase = missing;
     return void failWith(context, missingDatabaseText(missing));
   }
-  const database = databaseOf(request, settings.databases);
+  const name = storeOf(request, session.ownStore);
+  const database = databaseOf(request, settings.databases(name));
   if (isDatabaseError(database)) return void failWith(context, DATABASE_ERRORS[database]);
   const isNamed = integerArgument(request, 1) === undefined;
-  const name = storeOf(request, session.ownStore);
   // A number is accepted while the store is unknown, because clients send it as they connect and may ignore an error.
   if ((isNamed || name !== session.store) && !context.selectStore(name)) return failUnknownStore(context, name);
   session.hasNamedStore = isNamed;

@@ -63,7 +63,7 @@ interface Survey extends Readonly<Options> {
 
 function run(context: GatewayContext): void {
   const { cluster, reply, request, session } = context;
-  const options = optionsOf(request, context.settings.databases);
+  const options = optionsOf(request, context.settings.databases());
   if (typeof options === 'string') return reply.error(options);
   if (!knowsStores(context)) return;
   const { partitionCount } = cluster;

@@ -64,7 +64,7 @@ function run(context: GatewayContext<'neededDatabases'>): void {
   const change = changes.find((each) => each.type === 'ChangeSetting' && each.path === DATABASES_PATH);
   const databases = change?.type === 'ChangeSetting' ? Number(change.value) : Infinity;
   context.proceed('server', function* ({ caller }) {
-    const needed = databases < settings.databases ? yield* services.neededDatabases() : 0;
+    const needed = databases < settings.databases() ? yield* services.neededDatabases() : 0;
     if (needed > databases)
       return (later) =>
         later.error(failure('databases', `database ${needed - 1} of a store has keys; remove them first`));

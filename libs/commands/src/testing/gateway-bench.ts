@@ -314,7 +314,7 @@ export class GatewayBench {
         rebalancePercent: () => this.rebalancePercent,
       },
       settings: {
-        databases: 16,
+        databases: () => 16,
         all: () => settings,
         has: (name) => settings.has(name),
         plan: (wanted) => {

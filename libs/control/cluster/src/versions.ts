@@ -21,7 +21,7 @@ const FEATURES = {
   atomicSplits: 9,
   /** One `release`, `prepare` or `resolve` for several partitions of a node. */
   jointSteps: 9,
-  /** Entries in databases from 16 on, and the setting that allows them. */
+  /** Entries in databases from 16 on or beyond 0 in a named store, and the setting that allows them. */
   manyDatabases: 9,
   /** The ACL rule for private channels, and more than 64 users in the table. */
   teamUsers: 9,

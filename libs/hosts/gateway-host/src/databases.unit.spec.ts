@@ -59,6 +59,18 @@ it('swaps any two databases of a standalone server', () => {
 });
 
 describe('database 249 of a named store', () => {
+  it('is named by notifications and the feed, and is outside the search indexes', () => {
+    const cluster = formed({ nodes: 1, partitionCount: 1, coordinator: { databases: 250 } });
+    const [call, listener] = [caller(cluster), caller(cluster)];
+    for (const { host, buses } of cluster.storage.values()) host.notifyKeyspaceEvents('KA', buses[1]);
+    call('store create team maxmemory 8mb changes keys', 'select team', 'ft.create i schema t tag');
+    listener('subscribe __keyspace@team/249__:h');
+    call('select team 240', 'hset h t x', 'select team 249', 'hset h t x', 'select team');
+    expect(listener()).toBe(`*3\r\n${['message', '__keyspace@team/249__:h', 'hset'].map(bulk).join('')}`);
+    expect(call('ft.search i *')).toBe('*1\r\n:0\r\n');
+    expect(call('xrange __changes__:team - +')).toContain(bulk('database') + bulk('249'));
+  });
+
   it.each(['memory', 'tiered'])('keeps its keys through a restart and a move, with the engine %s', (engine) => {
     const cluster = formed({ nodes: 1, partitionCount: 4, isKept: true, coordinator: { databases: 250 } });
     const call = caller(cluster);
@@ -99,8 +111,8 @@ describe('database 249 of a named store', () => {
 });
 
 describe('the number of databases', () => {
-  const start = (coordinator = {}) => {
-    const cluster = new Cluster({ nodes: 1, partitionCount: 2, coordinator });
+  const start = (coordinator = {}, isKept = false) => {
+    const cluster = new Cluster({ nodes: 1, partitionCount: 2, coordinator, isKept });
     cluster.settings = { ...cluster.settings, faultsOf: () => [] };
     cluster.addGateway();
     cluster.advance(2000);
@@ -148,6 +160,18 @@ describe('the number of databases', () => {
     expect(cluster.logger.matching(/databases is raised to 41/)).toHaveLength(1);
   });
 
+  it('keeps an undo from moving a key back into a database that is gone', () => {
+    const cluster = start({ databases: 64 }, true);
+    const call = caller(cluster);
+    call('store create team maxmemory 8mb history 1h');
+    cluster.advance(1000);
+    call('select team 40', 'set k v');
+    const from = cluster.network.time.wallMs();
+    expect(call('move k 0', 'select team', 'config set databases 16')).toBe(`:1\r\n${OK}${OK}`);
+    expect(call(`undo from ${from} match *`)).toContain(bulk('outside'));
+    expect(call('get k')).toBe(bulk('v'));
+  });
+
   it('may be below 16 in a new cluster', () => {
     expect(caller(start({ databases: 1 }))('config get databases', 'select 1')).toMatch(/\$1\r\n1\r\n-ERR DB index/);
   });
@@ -157,11 +181,12 @@ describe('the number of databases', () => {
     cluster.addGateway();
     const [valid, invalid] = [cluster.client(), cluster.client()];
     expect([valid.call('select 40'), invalid.call('select 70')]).toEqual([OK, OK]);
+    expect(valid.call('set k v')).toMatch(/^-LOADING/);
     cluster.advance(2000);
     expect([valid.call('set k v'), invalid.call('set k v')]).toEqual([OK, expect.stringMatching(OUT_OF_RANGE)]);
   });
 
-  it('stays 16 below feature level 9', () => {
+  it('stays 16 below feature level 9, and 1 in a named store', () => {
     const cluster = new Cluster({ nodes: 1, partitionCount: 2, coordinator: { databases: 64, featureLevel: 8 } });
     cluster.addGateway('g1', { promisedDatabases: 64 });
     cluster.advance(2000);
@@ -169,6 +194,10 @@ describe('the number of databases', () => {
     expect(call('config get databases', 'config set databases 16', 'set k v')).toBe(shown(16) + OK + OK);
     expect(call('config set databases 64')).toContain('feature level');
     for (const line of ['move k 16', 'copy k k db 16', 'select 16', 'get k']) expect(call(line)).toMatch(OUT_OF_RANGE);
+    call('store create team maxmemory 8mb', 'select team', 'set k v', 'acl setuser t on nopass store=team ~* +@all');
+    for (const line of ['select team 1', 'move k 1', 'copy k k db 1']) expect(call(line)).toMatch(OUT_OF_RANGE);
+    expect(call('auth t x', 'multi', 'select 1', 'get k', 'exec')).toMatch(/out of range\r\n\$1\r\nv\r\n$/);
+    expect(call(['eval', "return redis.call('select', 1)", '0'])).toMatch(OUT_OF_RANGE);
     expect(cluster.logger.matching(/16 databases instead of 64/)).toHaveLength(1);
   });
 });

@@ -53,7 +53,7 @@ describe('the mode that a gateway reports', () => {
 });
 
 describe('a promised database that does not exist', () => {
-  const MISSING = /^-ERR DB index is out of range: database 20 .*named store/;
+  const MISSING = /^-ERR DB index is out of range: database 20 .*CONFIG GET databases/;
 
   it.each(['select 0', 'select default', 'reset'])('keeps its client from all data until %s', (way) => {
     const { call } = clientOf({ promisedDatabases: 64 });

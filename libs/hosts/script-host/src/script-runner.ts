@@ -94,7 +94,8 @@ export interface ScriptRunnerParts {
   readonly logger: Logger;
   readonly work?: LongWork | undefined;
   readonly gateway?: GatewayAnswers | undefined;
-  databases(): number;
+  /** Returns the number of databases in a store, or in `default`. */
+  databases(store: string | undefined): number;
   /** Returns the number of subscriptions that a message to the channel would reach now. */
   receivers?(kind: 'channels' | 'shardChannels', channel: Uint8Array, environment: ScriptEnvironment): number;
 }
@@ -396,10 +397,11 @@ export class ScriptRunner implements ScriptHost {
   private select(): Uint8Array {
     const { buffer, offsets, lengths } = this.request;
     const namesStore = parseInt64(buffer, offsets[1], lengths[1]) === undefined;
-    const leavesStore = this.decoder.usesNamedStore && this.rights?.permissions?.ownStore === undefined;
+    const ownStore = this.rights?.permissions?.ownStore;
+    const leavesStore = this.decoder.usesNamedStore && ownStore === undefined;
     if (namesStore || leavesStore) return this.error(ONE_STORE);
     if (this.request.count > 2) return this.error(WRONG_ARITY);
-    const database = databaseArgument(this.request, 1, this.parts.databases());
+    const database = databaseArgument(this.request, 1, this.parts.databases(ownStore));
     if (isDatabaseError(database)) return this.error(DATABASE_ERRORS[database]);
     this.database = database;
     return REPLIES.ok;

@@ -65,9 +65,9 @@ export class GatewaySettings implements RuntimeSettings {
   }
 
   /** Clients send SELECT as they connect, so any database may be selected until the first table arrives. */
-  get databases(): number {
+  databases(store?: string): number {
     const table = this.table();
-    return table === undefined ? MAX_DATABASES : databasesOf(table);
+    return table === undefined ? MAX_DATABASES : databasesOf(table, store);
   }
 
   get promisedDatabases(): number | undefined {

@@ -24,7 +24,7 @@ import {
   usesDatabase,
   wrongArityText,
 } from '#libs/commands';
-import { DEFAULT_DATABASES, BOUNDS, equalsIgnoreCase, errorText, latin1Bytes } from '#libs/foundation/kernel';
+import { BOUNDS, DEFAULT_DATABASES, equalsIgnoreCase, errorText, latin1Bytes } from '#libs/foundation/kernel';
 import type { Clock, Logger } from '#libs/foundation/ports';
 import { type ReplyWriter, RequestScanner } from '#libs/protocol/resp';
 import { CONSISTENCY, consistencyFlags, OPERATION_FLAGS } from '#libs/protocol/wire';
@@ -193,7 +193,9 @@ export class CommandRunner {
     if (session.storeId === NO_STORE_ID && usesDatabase(command))
       return router.routing ? `${errorText('UNKNOWN_STORE')} '${session.store}'` : errorText('CLUSTER_DOWN');
     if (this.lacksDatabase(session) && usesDatabase(command))
-      return missingDatabaseText(session.missingDatabase ?? session.database);
+      return router.routing
+        ? missingDatabaseText(session.missingDatabase ?? session.database)
+        : errorText('CLUSTER_DOWN');
     return session.isMonitor && (command.route !== 'gateway' || isScriptCall(command)) ? NOT_FOR_MONITORS : undefined;
   }
 

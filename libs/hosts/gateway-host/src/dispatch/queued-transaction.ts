@@ -188,7 +188,11 @@ export class QueuedTransaction implements Submission {
   }
 
   private get context(): QueuedContext {
-    return { database: this.database, isResp3: this.isResp3, databases: this.parts.context.settings.databases };
+    return {
+      database: this.database,
+      isResp3: this.isResp3,
+      databases: this.parts.context.settings.databases(this.store),
+    };
   }
 
   private planAll(): void {

@@ -2,6 +2,7 @@
  * Runs RESTORE-TO and UNDO over all partitions, without a time limit. It first checks that every partition's history reaches
  * back far enough, and changes nothing if one does not. After a later error, repeating the command completes it.
  */
+import { databasesOf } from '#libs/control/cluster';
 import {
   inParallel,
   type GroupsOutcome,
@@ -113,7 +114,10 @@ class RestoreJob {
     const { caller } = this.procedure;
     const withHistory = new Set(this.facts.flatMap((facts) => facts?.databases ?? []));
     for (const examined = new Set([caller.database]); ;) {
-      const wanted = [...this.groups.wantedDatabases(withHistory)].filter((each) => !examined.has(each));
+      // A history outlasts a database that CONFIG SET has removed.
+      const wanted = [...this.groups.wantedDatabases(withHistory)].filter(
+        (each) => !examined.has(each) && each < databasesOf(this.parts.routing()?.table),
+      );
       if (wanted.length === 0 || caller.refusal([{ kind: 'command', name: 'select' }], true) !== undefined) return;
       const database = Math.max(...wanted);
       examined.add(database);

@@ -223,7 +223,7 @@ describe('the history of a store', () => {
     }
     expect(step('apply', now, '0', '-', '0')).toBe('-ERR syntax error\r\n');
     expect(step('apply', now, '0', 'xy', '-')).toBe('-ERR syntax error\r\n');
-    expect(step('apply', now, '16', '-', '-')).toBe('-ERR syntax error\r\n');
+    expect(step('apply', now, '250', '-', '-')).toBe('-ERR syntax error\r\n');
     expect(step('apply', '-1', '0', '-', '-')).toContain('-ERR value is not an integer');
     expect(step('undo', now, '0', '-', '-')).toBe('-ERR syntax error\r\n');
     expect(rig.one('get', 'a')).toBe(text('1'));

@@ -164,7 +164,7 @@ export class StorageKeyspace implements Keyspace {
   }
 
   get databases(): number {
-    return databasesOf(this.scope.ownership.applied);
+    return databasesOf(this.scope.ownership.applied, this.scope.store.definition.name);
   }
 
   createdAtMs(keyIndex: number, ref: EntryRef): number {

@@ -4,7 +4,7 @@
  */
 import { type Command, holdsFor, KeyIndexes, type Request } from '#libs/commands';
 import { ABSENT, VALUE_TYPE } from '#libs/data/engine';
-import { type ErrorCode } from '#libs/foundation/kernel';
+import type { ErrorCode } from '#libs/foundation/kernel';
 import type { Timers } from '#libs/foundation/ports';
 import type { EntryRemover } from '../stores/entry-remover.js';
 import type { PressuredWrite } from '../memory/pressured-write.js';

@@ -140,6 +140,7 @@ export class OperationIntake {
       options: options.transactions,
       scanner: createScanner(options),
       stores: nodeStores,
+      table,
       keyspace,
       reply,
       waiting,

@@ -1,4 +1,5 @@
 /** The entry point of transactions on a storage node: it handles their requests, and reports the locks that have ended. */
+import { databasesOf } from '#libs/control/cluster';
 import type { CommandTable } from '#libs/commands';
 import type { EventBatch } from '#libs/data/events';
 import { assertNever, DecodeError } from '#libs/foundation/kernel';
@@ -18,6 +19,7 @@ import { DraftApplier } from './draft-applier.js';
 import { type Interruption, withError } from './interruption.js';
 import { ItemRunner } from './item-runner.js';
 import type { MessageRelay } from './message-relay.js';
+import type { PartitionOwnership } from '../context/partition-ownership.js';
 import { CallAdmission, type CallAdmissionParts } from './call-admission.js';
 import { TransactionSteps } from './transaction-steps.js';
 import type { TransactionExecution } from './transaction-execution.js';
@@ -35,6 +37,7 @@ export interface NodeTransactionsParts {
   readonly scanner: RequestScanner;
   readonly events: EventBatch;
   readonly stores: NodeStores;
+  readonly table: { readonly ownership: PartitionOwnership };
   readonly keyspace: StorageKeyspace;
   readonly reply: ReplyWriter;
   readonly durability: Durability;
@@ -68,7 +71,7 @@ export class NodeTransactions {
       scripts: ports.scripts,
       work: ports.longWork,
       gateway: ports.gatewayAnswers,
-      databases: () => parts.keyspace.databases,
+      databases: (store) => databasesOf(parts.table.ownership.applied, store),
       commands,
       logger,
       receivers: (kind, channel, { gatewayId = '' }) =>
