@@ -91,6 +91,21 @@ describe('database 249 of a named store', () => {
     expect(read()).toBe(expected);
   });
 
+  it('keeps its keys when a prefix is gathered into one partition', () => {
+    const cluster = formed({ nodes: 2, partitionCount: 4, coordinator: { databases: 250 } });
+    const call = caller(cluster);
+    const keys = manyKeys(20);
+    call('store create team maxmemory 16mb', 'select team 249', ...keys.map((key) => `set ${key} ${key}`));
+    const begun = call('store alter team together key:');
+    cluster.advance(8000);
+    expect(begun + call()).toBe(OK);
+    const counts = [...cluster.storage.values()].flatMap(({ host }) =>
+      [0, 1, 2, 3].map((each) => host.stores.get(1)!.count(each, 249)),
+    );
+    expect(new Set(counts)).toEqual(new Set([0, 20]));
+    expect(call('dbsize', ...keys.map((key) => `get ${key}`))).toBe(`:20\r\n${keys.map(bulk).join('')}`);
+  });
+
   it('gets its keys back by an undo, which follows moves and names other flushed databases', () => {
     const { cluster } = standalone({ partitionCount: 4, coordinator: { databases: 250 } });
     const call = caller(cluster);
