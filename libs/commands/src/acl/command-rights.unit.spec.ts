@@ -21,6 +21,7 @@ describe('the rows of commands', () => {
       'flushdb',
       'hc.awaitothers',
       'hc.awaitreplicas',
+      'hc.dbsizes',
       'hc.lastcheckpoint',
       'lolwut',
       'swapdb',

@@ -108,5 +108,6 @@ function writeGreeting(context: GatewayContext): void {
     role: emulatedRole?.role === 'slave' ? 'replica' : 'master',
     modules: writeModules,
     availability_zone: zone === '' ? undefined : utf8Bytes(zone),
+    store: session.ownStore,
   });
 }

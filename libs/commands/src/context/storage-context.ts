@@ -139,6 +139,8 @@ export interface Keyspace extends CollectionAccess {
   readonly databases: number;
   /** Counts the entries of the connection's database in the operation's partitions. */
   size(): number;
+  /** Counts them for each database of the store that has any. */
+  sizes(): [database: number, keys: number][];
   /** Empties the connection's database, or the whole store, in the operation's partitions. */
   clear(scope: 'database' | 'store'): void;
   /**

@@ -15,6 +15,7 @@ import { configRewrite } from './config-rewrite.js';
 import { configSet } from './config-set.js';
 import { config } from './config.js';
 import { dbsize } from './dbsize.js';
+import { hcDbsizes } from './hc-dbsizes.js';
 import { flushall } from './flushall.js';
 import { flushdb } from './flushdb.js';
 import { info } from './info.js';
@@ -49,6 +50,7 @@ export const SERVER_COMMANDS: readonly Command[] = [
   configHelp,
   time,
   dbsize,
+  hcDbsizes,
   flushdb,
   swapdb,
   flushall,

@@ -1,4 +1,4 @@
-import type { TableStore } from '#libs/control/cluster';
+import { isUsed, type TableStore } from '#libs/control/cluster';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { definitionFields, type Field, placementFields, replyFields } from './definition-reply.js';
@@ -19,8 +19,12 @@ export const storeList = defineGatewayCommand({
     const { reply } = context;
     const stores = context.stores().map((store) => shownStore(context, store));
     reply.arrayHeader(stores.length);
-    for (const store of stores)
-      replyFields(reply, [...definitionFields(store), ...indexFields(context, store), ...placementFields(store)]);
+    for (const store of stores) {
+      const fields = [...definitionFields(store), ...indexFields(context, store), ...placementFields(store)];
+      if (isUsed('manyDatabases', context.cluster.featureLevel))
+        fields.push(['databases', context.settings.databases()]);
+      replyFields(reply, fields);
+    }
   },
 });
 

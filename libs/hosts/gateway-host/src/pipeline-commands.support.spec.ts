@@ -276,6 +276,7 @@ export const OTHERS = {
 
 /** These are drawn too, but only the type of their reply is compared. */
 export const VARYING = {
+  'It also counts the keys that fill a store, which the twins evict differently.': { 'hc.dbsizes': [''] },
   'It is random.': {
     randomkey: [''],
     'hrandfield srandmember zrandmember': ['$k'],

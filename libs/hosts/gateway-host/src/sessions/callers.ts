@@ -17,6 +17,8 @@ export interface Caller {
   refusalOf(words: readonly Uint8Array[], store: string): string | undefined;
   /** Whether the user may run the command with some keys and stores. A refusal is not logged. */
   mayRun(words: readonly Uint8Array[]): boolean;
+  /** The store to which the user is confined, if any. */
+  ownStore(): string | undefined;
   allowsStore(name: string): boolean;
   /** Whether the user may also use the entries of the store. */
   allowsEntries(store: string): boolean;
@@ -69,6 +71,7 @@ export class Callers {
       user: login?.name,
       isAdmitted: () => login === undefined || users.admits(login),
       isRestricted: () => users.permissionsOf(name) !== undefined,
+      ownStore: () => users.permissionsOf(name)?.ownStore,
       allowsStore: (store) => users.permissionsOf(name)?.allowsStore(store) !== false,
       allowsEntries: (store) => users.permissionsOf(name)?.allowsEntries(store) !== false,
       visibleKeys: () => users.permissionsOf(name),

@@ -15,11 +15,16 @@ export class KeyScanner {
   ) {}
 
   /** The count includes expired entries that have not been removed yet. */
-  size(): number {
-    const { store, partitions, partitionCount, database } = this.scope;
+  size(database = this.scope.database): number {
+    const { store, partitions, partitionCount } = this.scope;
     let total = 0;
     for (let i = 0; i < partitionCount; i++) total += store.keyCount(partitions[i], database);
     return total;
+  }
+
+  sizes(): [database: number, keys: number][] {
+    const sizes = this.scope.store.databases().map((database): [number, number] => [database, this.size(database)]);
+    return sizes.filter(([, keys]) => keys > 0);
   }
 
   random(): EntryRef {

@@ -219,6 +219,10 @@ export class StorageKeyspace implements Keyspace {
     return this.scanner.size();
   }
 
+  sizes(): [database: number, keys: number][] {
+    return this.scanner.sizes();
+  }
+
   random(): EntryRef {
     return this.scanner.random();
   }

@@ -37,7 +37,8 @@ export function predatesSwitch({ store, command, tableVersion }: Call): boolean 
 /** DBSIZE cannot subtract the strays that this node has not counted, and SWAPDB would report them as changes. */
 export function awaitsSweep({ name }: StorageCommand, { homes }: StoreShards): boolean {
   if (homes === undefined || homes.unswept.size === 0) return false;
-  return name === 'swapdb' || (name === 'dbsize' && [...homes.unswept.values()].some(({ isCounted }) => !isCounted));
+  const counts = name === 'dbsize' || name === 'hc.dbsizes';
+  return name === 'swapdb' || (counts && [...homes.unswept.values()].some(({ isCounted }) => !isCounted));
 }
 
 function hasKeyRoute({ route }: StorageCommand): boolean {
