@@ -862,6 +862,24 @@ describe('the console of a standalone server', () => {
     expect(await enter('DBSIZE')).toBe('(integer) 0');
   });
 
+  scenario('selects any database of a named store, and keeps a confined user in its store', async () => {
+    await run('CONFIG SET databases 250');
+    await run('STORE CREATE billing');
+    await run('ACL SETUSER billing on >secret store=billing ~* +@all -@admin');
+    expect([await enter('SELECT billing 249'), await enter('SET invoice due')]).toEqual(['OK', 'OK']);
+    await button('Log out default').click();
+    await logIn('billing', 'secret');
+    expect([await enter('SELECT 3'), await enter('DBSIZE')]).toEqual(['OK', '(integer) 0']);
+    await page.getByLabel('Database').selectOption('249');
+    await page.getByText('billing[249]>').last().waitFor();
+    expect(await enter('GET invoice')).toBe('"due"');
+    await button('Log out billing').click();
+    await logIn('default', PASSWORD);
+    await enter('SELECT 0');
+    await run('ACL DELUSER billing');
+    await run('STORE DROP billing');
+  });
+
   scenario('asks before a dangerous command, and refuses one that blocks', async () => {
     // The second line is typed before the first has its reply.
     await page.keyboard.type('SELECT 5\nSET doomed 1\n');

@@ -5,13 +5,23 @@ export interface Session {
   readonly user: string | null;
   readonly restricted: boolean;
   readonly stores: readonly string[];
+  /** The store whose databases `SELECT <n>` chooses. */
+  readonly first_store: string;
+  readonly databases: number;
   /** Such as `GET stores/{store}/scan`. */
   readonly routes: readonly string[];
 }
 
 export const COMMAND_ROUTE = 'POST stores/{store}/command';
 
-export const SessionContext = createContext<Session>({ user: null, restricted: true, stores: [], routes: [] });
+export const SessionContext = createContext<Session>({
+  user: null,
+  restricted: true,
+  stores: [],
+  first_store: 'default',
+  databases: 1,
+  routes: [],
+});
 
 /** Returns the text for an empty result. The gateway silently leaves out the keys that a user may not read. */
 export function useNoneFound(noun: string): string {

@@ -103,7 +103,7 @@ export function Dialog(props: DialogProps): ReactNode {
         {props.place && (
           <p className="muted">
             Store {props.place.store}
-            {props.place.store === 'default' && `, database ${props.place.database}`}
+            {(props.place.store === 'default' || props.place.database > 0) && `, database ${props.place.database}`}
           </p>
         )}
         {props.children}

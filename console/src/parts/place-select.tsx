@@ -4,8 +4,6 @@ import type { Database } from '../api/keys.js';
 import { SessionContext } from '../api/session.js';
 import { type Route, useRoute } from '../route.js';
 
-const DATABASES = Array.from({ length: 16 }, (_, database) => database);
-
 export function placeOf({ parameters }: Route, stores: readonly string[]): Database {
   return { store: parameters.get('store') ?? stores[0] ?? 'default', database: Number(parameters.get('database')) };
 }
@@ -31,22 +29,21 @@ export function StoreSelect({ linkTo }: { readonly linkTo: (store: string) => st
 
 export function PlaceSelect({ linkTo }: { readonly linkTo: (place: Database) => string }): ReactNode {
   const { store, database } = usePlace();
+  const { databases } = use(SessionContext);
   return (
     <>
       <StoreSelect linkTo={(chosen) => linkTo({ store: chosen, database: 0 })} />
-      {store === 'default' && (
-        <label>
-          Database
-          <select
-            value={database}
-            onChange={(event) => location.assign(linkTo({ store, database: Number(event.target.value) }))}
-          >
-            {DATABASES.map((each) => (
-              <option key={each}>{each}</option>
-            ))}
-          </select>
-        </label>
-      )}
+      <label>
+        Database
+        <select
+          value={database}
+          onChange={(event) => location.assign(linkTo({ store, database: Number(event.target.value) }))}
+        >
+          {Array.from({ length: databases }, (_, each) => (
+            <option key={each}>{each}</option>
+          ))}
+        </select>
+      </label>
     </>
   );
 }

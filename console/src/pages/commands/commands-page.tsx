@@ -63,7 +63,7 @@ function useLineRunner(
   ask: (question: Question) => void,
   commands: readonly CommandDescription[] | undefined,
 ): (line: string) => void {
-  const { stores } = use(SessionContext);
+  const { stores, first_store: firstStore } = use(SessionContext);
   // After a SELECT, the next line can arrive before the page has been rendered for the new address.
   const currentPlace = (): Database => placeOf(routeOf(location.hash), stores);
   const queue = useRef({ last: Promise.resolve<Database | undefined>(undefined), waiting: 0, isClosed: false });
@@ -89,7 +89,7 @@ function useLineRunner(
       finish(outcome);
       if (outcome === NOT_RUN || (isSelect && outcome.text !== 'OK')) return undefined;
       if (!isSelect || queue.current.isClosed) return at;
-      const selected = selectedPlace(latin1Of(words[1]));
+      const selected = selectedPlace(words.slice(1).map(latin1Of), firstStore);
       location.assign(commandsLink(selected));
       return selected;
     } catch (error) {
@@ -108,8 +108,10 @@ function useLineRunner(
   };
 }
 
-function selectedPlace(name: string): Database {
-  return /^\d+$/.test(name) ? { store: 'default', database: Number(name) } : { store: name, database: 0 };
+function selectedPlace([name, database = '0']: readonly string[], firstStore: string): Database {
+  return /^\d+$/.test(name)
+    ? { store: firstStore, database: Number(name) }
+    : { store: name, database: Number(database) };
 }
 
 async function send(words: readonly Bytes[], { store, database }: Database, confirmed: boolean): Promise<Outcome> {

@@ -97,6 +97,8 @@ export interface RestCaller {
   refusalOf(words: readonly Uint8Array[], store: string): string | undefined;
   /** Whether the user may run the command with some keys and stores. A refusal is not logged. */
   mayRun(words: readonly Uint8Array[]): boolean;
+  /** The store to which the user is confined, if any. */
+  ownStore(): string | undefined;
   allowsStore(name: string): boolean;
   /** Whether the user may also use the entries of the store. */
   allowsEntries(store: string): boolean;

@@ -1,4 +1,3 @@
-import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import type { Clock, Logger, Telemetry } from '#libs/foundation/ports';
 import type { BrowserPolicy } from './http/browser-policy.js';
 import type { RunTool } from './diagnostics/node-tools.js';
@@ -88,6 +87,4 @@ export const REST_BOUNDS = {
   listedEvents: 100,
   /** The keep-alive interval of an idle event stream, so that proxies keep the connection open. */
   heartbeatMs: 15_000,
-  /** Databases of the store `default`. */
-  databases: DATABASE_COUNT,
 } as const;

@@ -28,7 +28,7 @@ export class AccessGuard implements CanActivate {
       throw failure('CLUSTER_DOWN', 'this gateway has no cluster table yet');
     }
     if (!request.caller.isRestricted()) return true;
-    const store = String(request.params['store'] ?? DEFAULT_STORE_NAME);
+    const store = String(request.params['store'] ?? request.caller.ownStore() ?? DEFAULT_STORE_NAME);
     authorize(request, command(request, store), store);
     if (request.get(CONSISTENCY_HEADER) !== undefined) authorize(request, ['CONSISTENCY'], store);
     return true;

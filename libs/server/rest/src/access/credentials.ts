@@ -26,6 +26,7 @@ export const ALL_RIGHTS: RestCaller = {
   refusalOf: () => undefined,
   allows: () => true,
   mayRun: () => true,
+  ownStore: () => undefined,
   allowsStore: () => true,
   allowsEntries: () => true,
   visibleKeys: () => undefined,

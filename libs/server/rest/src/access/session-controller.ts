@@ -1,5 +1,5 @@
 import { Controller, Get, Inject, Req } from '@nestjs/common';
-import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
+import { databasesOf, DEFAULT_STORE_NAME } from '#libs/control/cluster';
 import { latin1Bytes, utf8Text } from '#libs/foundation/kernel';
 import { callerOf, mayRun } from './authorize.js';
 import { commandLineRefusal } from './command-line-access.js';
@@ -11,6 +11,8 @@ interface SessionReply {
   readonly user: string | null;
   readonly restricted: boolean;
   readonly stores: readonly string[];
+  readonly first_store: string;
+  readonly databases: number;
   readonly routes: readonly string[];
 }
 
@@ -22,16 +24,19 @@ export class SessionController {
   @Get()
   read(@Req() request: RestRequest): SessionReply {
     const caller = callerOf(request);
+    const firstStore = caller.ownStore() ?? DEFAULT_STORE_NAME;
     const routes = [...ROUTE_COMMANDS].filter(([route, command]) =>
       route === COMMAND_ROUTE
         ? commandLineRefusal(caller, this.options) === undefined
-        : mayRun(request, command(request, DEFAULT_STORE_NAME)),
+        : mayRun(request, command(request, firstStore)),
     );
     const stores = this.options.gateway.stores().map(({ name }) => name);
     return {
       user: caller.user === undefined ? null : utf8Text(latin1Bytes(caller.user)),
       restricted: caller.isRestricted(),
       stores: stores.filter((name) => caller.allowsEntries(name)),
+      first_store: firstStore,
+      databases: databasesOf(this.options.gateway.routing?.table),
       routes: routes.map(([route]) => route.replaceAll(/:(\w+)/g, '{$1}')),
     };
   }

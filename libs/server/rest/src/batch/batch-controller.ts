@@ -6,7 +6,6 @@ import { BatchBody, GetEntry, KeyEntry, SetEntry, type TextEncoding } from './ba
 import { bytesOf, textOfBytes } from './batch-text.js';
 import { type CommandTarget, CommandRunner } from '../commands/command-runner.js';
 import { consistencyOf } from '../commands/consistency.js';
-import { databaseOf } from '../commands/database.js';
 import { entryOf, writtenOf } from '../keys/entry.js';
 import { DatabaseQuery } from '../keys/key-queries.js';
 import { failure, invalidField, type Problem, ProblemException } from '../problems/problem.js';
@@ -135,7 +134,12 @@ export class BatchController {
     this.commands.store(store);
     const { database: databaseText } = validated(DatabaseQuery, request.query);
     const consistency = consistencyOf(request.headers);
-    const target = { store, database: databaseOf(store, databaseText), consistency, origin: contextOf(request).origin };
+    const target = {
+      store,
+      database: this.commands.database(store, databaseText),
+      consistency,
+      origin: contextOf(request).origin,
+    };
     const body = validated(BatchBody, await this.bodies.readJson(request, REST_BOUNDS.maxBatchBodyBytes));
     const entries = await validatedList(entryClass, body.entries, 'entries');
     const keys = entries.map((entry, index) => keyOf(entry, index));

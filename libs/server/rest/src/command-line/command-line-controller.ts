@@ -22,7 +22,6 @@ import { textOfBytes } from '../batch/batch-text.js';
 import { ArgumentsBody, decodedArguments } from '../commands/arguments-body.js';
 import { CommandRunner } from '../commands/command-runner.js';
 import { consistencyOf } from '../commands/consistency.js';
-import { databaseOf } from '../commands/database.js';
 import { connectionNeed, innermost, isDangerous } from './command-rules.js';
 import { BodyReader } from '../http/request-body.js';
 import { contextOf, type RestRequest } from '../http/request-context.js';
@@ -77,7 +76,7 @@ export class CommandLineController {
   @Post('stores/:store/command')
   @HttpCode(200)
   async run(@Param('store') store: string, @Req() request: RestRequest): Promise<CommandReply> {
-    const database = databaseOf(store, validated(DatabaseQuery, request.query).database);
+    const database = this.commands.database(store, validated(DatabaseQuery, request.query).database);
     const consistency = consistencyOf(request.headers);
     this.admittedUser(request, store, database);
     const body = validated(CommandBody, await this.bodies.readJson(request, REST_BOUNDS.maxBatchBodyBytes));
@@ -108,10 +107,11 @@ export class CommandLineController {
     if (refusal !== undefined) throw failure('NO_PERMISSION', refusal);
     // A token has all rights on the other routes, but here it has those of `default`.
     if (caller === ALL_RIGHTS) request.caller = this.options.gateway.callers.anonymous('name=rest');
-    const selected = store === DEFAULT_STORE_NAME ? String(database) : store;
+    const first = callerOf(request).ownStore() ?? DEFAULT_STORE_NAME;
+    const selected = store === first ? String(database) : store;
     // A connection starts in database 0, without a SELECT. Checking HELLO only verifies that the login is still valid.
-    const isInitial = store === DEFAULT_STORE_NAME && database === 0;
-    authorize(request, isInitial ? ['HELLO'] : ['SELECT', selected], DEFAULT_STORE_NAME);
+    const isInitial = store === first && database === 0;
+    authorize(request, isInitial ? ['HELLO'] : ['SELECT', selected], first);
     return caller.user ?? 'default';
   }
 }

@@ -3,6 +3,7 @@ import {
   type ChangeOutcome,
   type ClusterChange,
   type ConsistencyLevel,
+  databasesOf,
   DEFAULT_STORE_NAME,
   type EventsReply,
   type EventsRequest,
@@ -11,7 +12,7 @@ import {
 import type { RepairView, VisibleKeys } from '#libs/commands';
 import type { RepairAsked } from '#libs/durability/replication';
 import { decodeReply, encodeCommand, RespError, type RespValue } from '#libs/protocol/resp';
-import { failure, type ProblemCode } from '../problems/problem.js';
+import { failure, invalidField, type ProblemCode } from '../problems/problem.js';
 import { problemOfReply } from '../problems/reply-problem.js';
 import { contextOf, type RequestOrigin, type RestRequest } from '../http/request-context.js';
 import { REST_OPTIONS, type RestOptions } from '../rest-options.js';
@@ -112,6 +113,15 @@ export class CommandRunner {
   /** Returns the storage nodes' progress in comparing replicas, after starting a comparison if `begin` is set. */
   repairs(begin: RepairAsked['begin']): Promise<readonly RepairView[]> {
     return new Promise((resolve) => this.options.gateway.repairs(begin, resolve));
+  }
+
+  /** Returns the database of a request. `text` must be validated. Throws a 400 if the cluster has fewer databases. */
+  database(store: string, text = '0'): number {
+    const databases = databasesOf(this.options.gateway.routing?.table, store);
+    if (Number(text) < databases) return Number(text);
+    // Without a cluster table, the number is unknown, and this throws a 503.
+    this.store(store);
+    throw invalidField('database', text, `an integer from 0 to ${databases - 1}; the setting databases allows more`);
   }
 
   /** Returns the store with this name. Throws a 404 that lists the existing stores, or a 503 while none are known. */

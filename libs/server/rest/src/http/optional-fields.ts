@@ -21,4 +21,4 @@ export const QueryFlag = (): PropertyDecorator => OptionalChoice(['true', 'false
 export const QueryCount = (): PropertyDecorator =>
   OptionalMatch(/^(?:[1-9][0-9]{0,2}|1000)$/, { message: 'an integer from 1 to 1000' });
 export const QueryDatabase = (): PropertyDecorator =>
-  OptionalMatch(/^(?:[0-9]|1[0-5])$/, { message: 'an integer from 0 to 15' });
+  OptionalMatch(/^(?:0|[1-9][0-9]{0,2})$/, { message: 'the number of a database' });

@@ -9,7 +9,6 @@ import { textOfBytes } from '../batch/batch-text.js';
 import { DEFAULT_PAGE_ELEMENTS } from '../collections/collection-pages.js';
 import { decodedField } from '../commands/arguments-body.js';
 import { CommandRunner } from '../commands/command-runner.js';
-import { databaseOf } from '../commands/database.js';
 import { type KeyDetails, keyDetails } from './key-details.js';
 import { KeyQuery, MetadataQuery, ScanQuery } from './key-queries.js';
 import { keyRequestOf } from './key-request.js';
@@ -67,7 +66,7 @@ export class KeyBrowsingController {
     if (match !== undefined)
       words.push('MATCH', decodedField('match', match, { encoding: query.match_encoding ?? null }));
     if (type !== undefined) words.push('TYPE', type);
-    const target = { store, database: databaseOf(store, database), origin: contextOf(request).origin };
+    const target = { store, database: this.commands.database(store, database), origin: contextOf(request).origin };
     const [next, keys] = (await this.commands.run(target, words)) as [Uint8Array, Uint8Array[]];
     const visible = callerOf(request).visibleKeys();
     const nextCursor = latin1Text(next, 0, next.length);

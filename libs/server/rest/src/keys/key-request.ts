@@ -2,7 +2,6 @@
 import { BOUNDS } from '#libs/foundation/kernel';
 import type { CommandRunner, CommandTarget } from '../commands/command-runner.js';
 import { consistencyOf } from '../commands/consistency.js';
-import { databaseOf } from '../commands/database.js';
 import type { KeyPathEncoding, KeyQuery } from './key-queries.js';
 import { decodeBase64Url, percentDecode } from '../http/percent-decoding.js';
 import { invalidField } from '../problems/problem.js';
@@ -25,7 +24,7 @@ export function keyRequestOf<Q extends KeyQuery>(
   commands.store(store);
   const { origin } = contextOf(request);
   const query = validated(queryClass, request.query);
-  const database = databaseOf(store, query.database);
+  const database = commands.database(store, query.database);
   const target = { store, database, consistency: consistencyOf(request.headers), origin };
   return { target, key: decodedKey(request, query.encoding), query };
 }

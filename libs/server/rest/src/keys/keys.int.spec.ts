@@ -1,3 +1,4 @@
+import { DATABASES_PATH, RoutingTable } from '#libs/control/cluster';
 import { errorText } from '#libs/foundation/kernel';
 import { RestFixture } from '../testing/rest-fixture.js';
 
@@ -236,7 +237,7 @@ describe('entries over REST', () => {
     });
   });
 
-  it('reaches numbered databases of the default store, and no others', async () => {
+  it('reaches as many databases of each store as the cluster has', async () => {
     await put('k', 'v', {}, '?database=15');
     expect(rest.gateway.executed.at(-1)?.options).toEqual({
       store: 'default',
@@ -245,8 +246,15 @@ describe('entries over REST', () => {
       client: expect.any(Function),
     });
     expect((await rest.fetch(`${KEYS}/k`)).status).toBe(404);
-    const other = await rest.fetch('/api/v1/stores/sessions/keys/k?database=1');
-    expect(await other.json()).toMatchObject({ status: 400, errors: [{ field: 'database' }] });
+    const write = (database: number) =>
+      rest.fetch(`/api/v1/stores/sessions/keys/k?database=${database}`, { method: 'PUT', body: 'v' });
+    expect(await (await write(249)).json()).toMatchObject({ status: 400, errors: [{ field: 'database' }] });
+    const { table } = rest.gateway.routing!;
+    rest.gateway.routing = new RoutingTable({ ...table, settings: [{ path: DATABASES_PATH, value: '250' }] });
+    expect([(await write(249)).status, (await write(250)).status]).toEqual([201, 400]);
+    expect(await (await rest.fetch('/api/v1/stores/sessions')).json()).toMatchObject({
+      statistics: { keys: 1, databases: { 249: 1 } },
+    });
   });
 
   it('accepts long keys, up to the length of a path', async () => {

@@ -12,7 +12,6 @@ import type { Words } from '../access/route-commands.js';
 import { TEXT_ENCODINGS, type TextEncoding } from '../batch/batch-entries.js';
 import { bytesOf, textOfBytes } from '../batch/batch-text.js';
 import { CommandRunner } from '../commands/command-runner.js';
-import { databaseOf } from '../commands/database.js';
 import { decodeBase64Url } from '../http/percent-decoding.js';
 import { BodyReader } from '../http/request-body.js';
 import { contextOf, type RestRequest } from '../http/request-context.js';
@@ -71,7 +70,7 @@ export class PrefixesController {
     // A token has no user and no rules. Any other caller without a user has the rules of `default`.
     const user = caller === ALL_RIGHTS ? undefined : (caller.user ?? 'default');
     const { origin } = contextOf(request);
-    return this.commands.run({ store, database: databaseOf(store, database), origin, user }, words);
+    return this.commands.run({ store, database: this.commands.database(store, database), origin, user }, words);
   }
 }
 

@@ -13,7 +13,14 @@ import {
   storeParameter,
 } from './describe.js';
 
-const SESSION = { user: 'app', restricted: true, stores: ['default'], routes: ['GET stores/{store}/scan'] };
+const SESSION = {
+  user: 'app',
+  restricted: true,
+  stores: ['default'],
+  first_store: 'default',
+  databases: 16,
+  routes: ['GET stores/{store}/scan'],
+};
 const COMMAND = {
   name: 'GET',
   syntax: 'GET key',
@@ -45,7 +52,8 @@ export function describeCommandLine(): void {
     ApiOperation({
       operationId: 'runCommand',
       summary: 'Run one Redis command',
-      description: 'The command runs as on a new connection of the same user, after a SELECT of the store or database.',
+      description:
+        'The command runs as on a new connection of the same user, after a SELECT of the store and database.',
     }),
     storeParameter(),
     databaseQuery(),

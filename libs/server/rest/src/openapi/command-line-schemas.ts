@@ -8,6 +8,8 @@ export const COMMAND_LINE_SCHEMAS = {
     user: nullable('string', 'Null for a token, and without a login.'),
     restricted: flag('Whether ACL rules limit the caller.'),
     stores: list(text('A name.'), 'The stores whose entries the caller may use.'),
+    first_store: text('The store in which its connections start: `default`, unless it is confined to another.'),
+    databases: count('The number of databases in every store.'),
     routes: list(
       text('A method and a path.'),
       'The routes that the caller may use, at least with some keys and stores.',

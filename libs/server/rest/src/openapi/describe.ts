@@ -13,7 +13,7 @@ import {
   ApiTags,
 } from '@nestjs/swagger';
 import { CONSISTENCY_LEVELS } from '#libs/control/cluster';
-import { DATABASE_COUNT } from '#libs/foundation/kernel';
+import { MAX_DATABASES } from '#libs/foundation/kernel';
 import { NO_CREDENTIALS } from '../access/credentials.js';
 import { problem, PROBLEM_CONTENT_TYPE, type ProblemCode } from '../problems/problem.js';
 import { CONSISTENCY_HEADER } from '../commands/consistency.js';
@@ -145,8 +145,8 @@ export function flagQuery(name: string, description: string, example: boolean): 
 }
 
 export function databaseQuery(): MethodDecorator {
-  const schema = { type: 'integer', minimum: 0, maximum: DATABASE_COUNT - 1, default: 0 };
-  return query('database', 'Database of the store `default`.', schema, 0);
+  const schema = { type: 'integer', minimum: 0, maximum: MAX_DATABASES - 1, default: 0 };
+  return query('database', 'A database below the setting `databases`.', schema, 0);
 }
 
 export function storeParameter(example = 'default'): MethodDecorator {

@@ -104,7 +104,7 @@ export const HISTORY_SCHEMAS = {
       to: text(TIME_FORMS),
       match: MATCH,
       into: count(
-        'The database of the store `default` to write to, which needs the right to `SELECT`. By default, the keys are restored in place.',
+        'The database to write to, which needs the right to `SELECT`. By default, the keys are restored in place.',
       ),
       dry_run: DRY_RUN,
     },

@@ -1,6 +1,6 @@
 /** The OpenAPI description of the routes for groups of keys. */
 import { ApiOperation, ApiTags } from '@nestjs/swagger';
-import { DATABASE_COUNT } from '#libs/foundation/kernel';
+import { MAX_DATABASES } from '#libs/foundation/kernel';
 import { KEY_PATH_ENCODINGS } from '../keys/key-queries.js';
 import { PrefixesController } from '../keys/prefixes-controller.js';
 import {
@@ -36,7 +36,7 @@ function shared(database: string): MethodDecorator[] {
   return [
     ApiTags('keys'),
     storeParameter(),
-    query('database', database, { type: 'integer', minimum: 0, maximum: DATABASE_COUNT - 1 }, 0),
+    query('database', database, { type: 'integer', minimum: 0, maximum: MAX_DATABASES - 1 }, 0),
     ...commonHeaders(),
   ];
 }
@@ -50,7 +50,7 @@ export function describePrefixes(): void {
       summary: 'Estimate the memory of each key prefix',
       description: 'As MEMORY PREFIXES. Counts only the keys that the user may read.',
     }),
-    ...shared('Only this database of the store `default`.'),
+    ...shared('Only this database.'),
     query('prefix', 'Only keys that start with this, grouped by their next part.', { type: 'string' }, 'user:'),
     query('encoding', 'How the prefix is written.', { type: 'string', enum: [...KEY_PATH_ENCODINGS] }, 'percent'),
     query('separator', 'The text that ends a prefix.', { type: 'string', default: ':' }, ':'),
@@ -66,7 +66,7 @@ export function describePrefixes(): void {
       summary: 'Delete the keys that match a pattern',
       description: 'As UNLINK-MATCH. Deletes only the keys that the user may write, and replies when it has finished.',
     }),
-    ...shared('Database of the store `default`. The default is 0.'),
+    ...shared('The database. The default is 0.'),
     ...jsonBody('Unlink', { match: 'session:*', dry_run: true }),
     jsonResponse(200, 'The number of keys', 'Unlinked', { keys: 1200 }),
     ...problemResponses(

@@ -357,18 +357,14 @@ export const SCHEMAS = {
       ...STORE_FIELDS,
       ...STATE_FIELDS,
       statistics: {
-        ...object(
-          'Null if the storage nodes are unreachable.',
-          {
-            keys: count('Keys in the store.'),
-            databases: {
-              type: 'object',
-              additionalProperties: count('Keys.'),
-              description: 'Keys in each non-empty database. Only for the store `default`.',
-            },
+        ...object('Null if the storage nodes are unreachable.', {
+          keys: count('Keys in the store.'),
+          databases: {
+            type: 'object',
+            additionalProperties: count('Keys.'),
+            description: 'Keys in each non-empty database.',
           },
-          ['databases'],
-        ),
+        }),
         type: ['object', 'null'],
       },
       statistics_error: text('Why there are no statistics.'),

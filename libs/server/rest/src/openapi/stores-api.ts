@@ -114,7 +114,7 @@ function describeReading(): void {
     'detail',
     ...operation('stores', 'getStore', 'Describe a store', 'Its definition, and its number of keys.'),
     storeParameter('web'),
-    jsonResponse(200, 'The store', 'StoreDetail', { ...STORE, statistics: { keys: 3 } }),
+    jsonResponse(200, 'The store', 'StoreDetail', { ...STORE, statistics: { keys: 3, databases: { 0: 3 } } }),
     ...problemResponses(UNKNOWN),
   );
   describe(

@@ -1,11 +1,10 @@
 import { Controller, Get, HttpCode, Inject, Param, Post, Req } from '@nestjs/common';
-import { assert, DATABASE_COUNT, latin1Text, utf8Text } from '#libs/foundation/kernel';
+import { assert, MAX_DATABASES, latin1Text, utf8Text } from '#libs/foundation/kernel';
 import type { RespValue } from '#libs/protocol/resp';
 import { IsIn, IsOptional, IsString } from '#libs/server/validation';
 import { authorize, callerOf } from '../access/authorize.js';
 import { textOfBytes } from '../batch/batch-text.js';
 import { CommandRunner, type CommandTarget } from '../commands/command-runner.js';
-import { databaseOf } from '../commands/database.js';
 import { ADDRESS, CLIENT_NAME, DatabaseQuery, HistoryQuery, HistoryScanQuery, USER_NAME } from '../keys/key-queries.js';
 import { keyRequestOf } from '../keys/key-request.js';
 import { queryTime } from '../keys/query-time.js';
@@ -27,8 +26,8 @@ export class RestoreBody {
   match!: string;
 
   @IsOptional()
-  @IsIn(Array.from({ length: DATABASE_COUNT }, (_, database) => database), {
-    message: `an integer from 0 to ${DATABASE_COUNT - 1}`,
+  @IsIn(Array.from({ length: MAX_DATABASES }, (_, database) => database), {
+    message: `an integer from 0 to ${MAX_DATABASES - 1}`,
   })
   into?: number | null;
 
@@ -104,7 +103,7 @@ export class HistoryController {
     authorize(request, words, store);
     const target = {
       store,
-      database: databaseOf(store, query.database),
+      database: this.commands.database(store, query.database),
       origin: contextOf(request).origin,
       visibleKeys: callerOf(request).visibleKeys(),
     };
@@ -129,11 +128,11 @@ export class HistoryController {
   @HttpCode(200)
   async restore(@Param('store') store: string, @Req() request: RestRequest): Promise<VersionReply> {
     this.commands.store(store);
-    const database = databaseOf(store, validated(DatabaseQuery, request.query).database);
+    const database = this.commands.database(store, validated(DatabaseQuery, request.query).database);
     const json = await this.bodies.readJson(request, REST_BOUNDS.maxStoreBodyBytes);
     const { to, match, into, dry_run: isDryRun } = validated(RestoreBody, json);
     const words = ['RESTORE-TO', to, 'MATCH', match, ...(isDryRun === true ? ['DRYRUN'] : [])];
-    if (typeof into === 'number') words.push('INTO', String(databaseOf(store, String(into))));
+    if (typeof into === 'number') words.push('INTO', String(this.commands.database(store, String(into))));
     authorize(request, words, store);
     return fieldsOf(await this.commands.run(targetWithRights(request, store, database), words));
   }
@@ -143,7 +142,7 @@ export class HistoryController {
   @HttpCode(200)
   async undo(@Param('store') store: string, @Req() request: RestRequest): Promise<VersionReply> {
     this.commands.store(store);
-    const database = databaseOf(store, validated(DatabaseQuery, request.query).database);
+    const database = this.commands.database(store, validated(DatabaseQuery, request.query).database);
     const json = await this.bodies.readJson(request, REST_BOUNDS.maxStoreBodyBytes);
     const { from, until, user, addr, name, match, whole, force, dry_run: isDryRun } = validated(UndoBody, json);
     const words = ['UNDO', ...optionWords({ from, until, user, addr, name, match })];
@@ -158,7 +157,7 @@ export class HistoryController {
   @HttpCode(200)
   async forget(@Param('store') store: string, @Req() request: RestRequest): Promise<VersionReply> {
     this.commands.store(store);
-    const database = databaseOf(store, validated(DatabaseQuery, request.query).database);
+    const database = this.commands.database(store, validated(DatabaseQuery, request.query).database);
     const json = await this.bodies.readJson(request, REST_BOUNDS.maxStoreBodyBytes);
     const { match, dry_run: isDryRun } = validated(ForgetBody, json);
     const words = ['HISTORY-FORGET', 'MATCH', match, ...(isDryRun === true ? ['DRYRUN'] : [])];

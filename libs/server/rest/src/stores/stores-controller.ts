@@ -1,11 +1,14 @@
 import { Controller, Delete, Get, HttpCode, Inject, Param, Patch, Post, Put, Req, Res } from '@nestjs/common';
 import {
+  databasesOf,
   DEFAULT_STORE_NAME,
+  isUsed,
   newStore,
   sharedFailoverWarning,
   type TableStore,
   withoutKeyNames,
 } from '#libs/control/cluster';
+import type { RespValue } from '#libs/protocol/resp';
 import { StoreSummary, summariesOf } from '#libs/commands';
 import { authorize, callerOf } from '../access/authorize.js';
 import { CommandRunner } from '../commands/command-runner.js';
@@ -30,8 +33,8 @@ import { validated } from '../http/validation.js';
 
 interface StoreStatistics {
   readonly keys: number;
-  /** The key count of each non-empty database. Only for the store `default`. */
-  readonly databases?: Readonly<Record<string, number>>;
+  /** The key count of each non-empty database. */
+  readonly databases: Readonly<Record<string, number>>;
 }
 
 interface StoreDetailReply extends StoreReply {
@@ -145,18 +148,17 @@ export class StoresController {
   }
 
   private async statistics(store: string, origin: RequestOrigin): Promise<StoreStatistics> {
-    const isNumbered = store === DEFAULT_STORE_NAME;
-    const numbers = Array.from({ length: isNumbered ? REST_BOUNDS.databases : 1 }, (_, database) => database);
-    const replies = await Promise.all(
-      numbers.map((database) => this.commands.run({ store, database, origin }, ['DBSIZE'])),
-    );
-    const counts = replies.map(Number);
-    const keys = counts.reduce((sum, count) => sum + count, 0);
-    if (!isNumbered) return { keys };
-    const databases = Object.fromEntries(
-      counts.map((count, database) => [database, count]).filter(([, count]) => count > 0),
-    );
-    return { keys, databases };
+    const run = (database: number, name: string): Promise<RespValue> =>
+      this.commands.run({ store, database, origin }, [name]);
+    const table = this.options.gateway.routing?.table;
+    const sizes = isUsed('manyDatabases', table?.featureLevel ?? 0)
+      ? ((await run(0, 'HC.DBSIZES')) as number[][])
+      : await Promise.all(
+          Array.from({ length: databasesOf(table, store) }, async (_, n) => [n, Number(await run(n, 'DBSIZE'))]),
+        );
+    const databases: Record<string, number> = {};
+    for (const [database, count] of sizes) if (count > 0) databases[database] = (databases[database] ?? 0) + count;
+    return { keys: sizes.reduce((sum, [, count]) => sum + count, 0), databases };
   }
 }
 

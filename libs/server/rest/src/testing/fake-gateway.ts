@@ -222,9 +222,10 @@ export class FakeGateway implements RestGateway {
         return reply.ok();
       case 'HC.STOREREPORT':
         return reply.raw(latin1Bytes(storeReport(words[1])));
-      case 'DBSIZE': {
-        const prefix = `${options.store}/${options.database}/`;
-        return reply.integer([...entries.keys()].filter((each) => each.startsWith(prefix)).length);
+      case 'HC.DBSIZES': {
+        const ids = [...entries.keys()].filter((each) => each.startsWith(`${options.store}/`));
+        reply.arrayHeader(ids.length);
+        return reply.raw(latin1Bytes(ids.map((each) => `*2\r\n:${each.split('/')[1]}\r\n:1\r\n`).join('')));
       }
       default:
         return reply.error(`ERR unknown command '${words[0]}'`);
