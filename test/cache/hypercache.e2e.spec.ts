@@ -44,6 +44,19 @@ describe('HyperCache', () => {
     await command(port(), 'acl', 'deluser', 'untraced');
   });
 
+  it("shares a confined user's store and its invalidations with those who name it", async () => {
+    await command(port(), 'acl', 'setuser', 'team', 'on', '>pw', 'store=fed', '~*', '&*', '+@all', '-@admin');
+    const team = (store: string): string => url(store).replace('//', '//team:pw@');
+    const [own, named] = [team(''), url('fed')].map((address) => open({ url: address, l1: true, changeFeed: false }));
+    await own.set('team', 1);
+    await until('the entry is in L1', () => isInMemory(named, 'team'));
+    await own.set('team', 2);
+    await until('the entry is invalidated', async () => (await named.get('team')) === 2);
+    await expect(open({ url: team('default') }).set('team', 3)).rejects.toThrow('NOPERM');
+    await Promise.all([own.close(), named.close()]);
+    await command(port(), 'acl', 'deluser', 'team');
+  });
+
   it('selects a store again that was dropped and created', async () => {
     await command(port(), 'store', 'create', 'again');
     const cache = open({ store: 'again' });

@@ -191,7 +191,7 @@ export interface RedisConfig<V = unknown> extends RemoteOptions<V>, RespOptions 
 
 /** Needs `ioredis` 5 or 6. `servers` lists gateways: the cache uses the first, and moves to the next when one fails. */
 export interface HyperCacheConfig<V = unknown> extends RemoteOptions<V>, RespOptions {
-  /** An existing store; also the path of the URL. Default: `'default'`. */
+  /** An existing store; also the path of the URL. Default: `'default'`, or the store that confines the user. */
   store?: string | undefined;
   /** The level of calls that name none. Default: the store's. */
   consistency?: Consistency | undefined;

@@ -26,7 +26,6 @@ type FeedReply = [stream: Buffer, changes: [id: Buffer, fields: Buffer[]][]][] |
 export class ChangeFeed {
   readonly ownWrites: OwnWrites;
   private readonly connection: Connection<RespClient>;
-  private readonly stream: string;
   private position: string | undefined;
   /** Each is `undefined` until its first attempt has ended. */
   private hasFeed: boolean | undefined;
@@ -36,11 +35,10 @@ export class ChangeFeed {
 
   constructor(
     private readonly parts: SubscriptionParts,
-    store: string,
-    private readonly channel: string,
+    private readonly store: () => string,
+    private readonly channel: () => string,
     private readonly listener: BackendListener,
   ) {
-    this.stream = `__changes__:${store}`;
     this.ownWrites = new OwnWrites((key) => listener.onChange(key, 'written'));
     this.connection = new Connection(parts.endpoints, parts.dial, parts.timeoutMs);
     parts.signal.addEventListener('abort', () => this.connection.close());
@@ -57,6 +55,10 @@ export class ChangeFeed {
 
   get isFollowing(): boolean {
     return this.position !== undefined;
+  }
+
+  private get stream(): string {
+    return `__changes__:${this.store()}`;
   }
 
   private chooseSource(): void {
@@ -108,7 +110,7 @@ export class ChangeFeed {
   /** The first write can be executed before `$` is resolved, so it is repeated while the read blocks. */
   private probe(client: RespClient): Promise<FeedReply> {
     return new Promise<FeedReply>((resolve, reject) => {
-      const write = (): unknown => call(client, ['set', this.channel, '', 'PX', PROBE_TTL_MS]).catch(reject);
+      const write = (): unknown => call(client, ['set', this.channel(), '', 'PX', PROBE_TTL_MS]).catch(reject);
       const timer = setInterval(write, PROBE_INTERVAL_MS).unref();
       call<FeedReply>(client, ['xread', 'COUNT', 1, 'BLOCK', BLOCK_MS, 'STREAMS', this.stream, '$'])
         .finally(() => clearInterval(timer))

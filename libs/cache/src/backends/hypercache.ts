@@ -5,7 +5,7 @@ import { BackendUnavailableError } from '../errors.js';
 import type { CallOptions } from '../options.js';
 import { ChangeFeed } from './change-feed.js';
 import { Endpoints, REPEATABLE, type RunOptions } from './connection.js';
-import { isReply, RespDialer, type Word } from './resp-client.js';
+import { call, isReply, type RespClient, RespDialer, type Word } from './resp-client.js';
 import { expiryWords, RespPool } from './resp-pool.js';
 import { subscribeListener, type SubscriptionParts } from './subscription.js';
 import { TracePrefix, type TraceSource } from './trace-prefix.js';
@@ -18,7 +18,8 @@ const SAFE_VALUE_BYTES = 1024;
 /** It has no `ping`, so `health` reads a key. A gateway replies to `PING` even without storage nodes. */
 export class HyperCacheBackend implements Backend {
   readonly name = 'hypercache';
-  private readonly store: string;
+  /** Without a configured store, the first connection finds the user's own. */
+  private store: string;
   private readonly parts: SubscriptionParts;
   private readonly pool: RespPool;
   private readonly closing = new AbortController();
@@ -31,7 +32,11 @@ export class HyperCacheBackend implements Backend {
   ) {
     this.store = config.store ?? DEFAULT_STORE;
     const endpoints = new Endpoints(addressesOf(config, DEFAULT_PORT));
-    const dial = new RespDialer(this.name, config).single(this.store === DEFAULT_STORE ? undefined : this.store);
+    const single = new RespDialer(this.name, config).single();
+    const dial: typeof single = (address, onLost) => {
+      const link = single(address, onLost);
+      return { ...link, ready: link.ready.then(() => this.enterStore(link.client)) };
+    };
     this.parts = { endpoints, dial, timeoutMs, signal: this.closing.signal };
     const size = config.poolSize ?? 1;
     this.pool = new RespPool({ endpoints, dial, size, timeoutMs, safeValueBytes: SAFE_VALUE_BYTES });
@@ -85,18 +90,27 @@ export class HyperCacheBackend implements Backend {
   }
 
   publish(channel: string, message: string): Promise<void> {
-    return this.pool.publish(`${channel}@${this.store}`, message);
+    return this.pool.publish(() => `${channel}@${this.store}`, message);
   }
 
   subscribe(channel: string, listener: BackendListener): void {
-    const scoped = `${channel}@${this.store}`;
+    const scoped = (): string => `${channel}@${this.store}`;
     if (this.config.changeFeed === false) subscribeListener(this.parts, scoped, listener);
-    else this.feed = new ChangeFeed(this.parts, this.store, scoped, listener);
+    else this.feed = new ChangeFeed(this.parts, () => this.store, scoped, listener);
   }
 
   close(): void {
     this.closing.abort();
     this.pool.close();
+  }
+
+  /** ioredis would ignore a failed `SELECT`, so it is sent here. A confined user starts in its store, which `HELLO` names. */
+  private async enterStore(client: RespClient): Promise<void> {
+    const fields = (await call<unknown[]>(client, ['hello'])).map(String);
+    const at = fields.findIndex((field, i) => i % 2 === 0 && field === 'store');
+    const first = at < 0 ? DEFAULT_STORE : fields[at + 1];
+    this.store = this.config.store ?? first;
+    if (this.store !== first) await call(client, ['select', this.store]);
   }
 
   /** Sends commands that each cause one `set` change in the feed. */

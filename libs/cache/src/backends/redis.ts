@@ -86,14 +86,14 @@ export class RedisBackend implements Backend {
   }
 
   publish(channel: string, message: string): Promise<void> {
-    return this.pool.publish(this.scoped(channel), message);
+    return this.pool.publish(() => this.scoped(channel), message);
   }
 
   /** A cluster forwards messages to all nodes, so a plain connection to one seed receives them all. */
   subscribe(channel: string, listener: BackendListener): void {
     const { endpoints, timeoutMs } = this;
     const parts = { endpoints, dial: this.dialer.single(), timeoutMs, signal: this.closing.signal };
-    subscribeListener(parts, this.scoped(channel), listener);
+    subscribeListener(parts, () => this.scoped(channel), listener);
   }
 
   async ping(): Promise<void> {

@@ -45,7 +45,7 @@ export class RespDialer {
   }
 
   /** Connects to one server. ioredis would ignore a failed `SELECT` and use database 0, so it is sent here. */
-  single(database?: string | number): Dial<RespClient> {
+  single(database?: number): Dial<RespClient> {
     return (address, onLost) => {
       const client = new this.ioredis.Redis({
         ...address,

@@ -77,9 +77,9 @@ export class RespPool {
   }
 
   /** Prefers an open connection, so that the message leaves even if the process exits right after its write. */
-  async publish(channel: string, message: string): Promise<void> {
-    const connection = this.connections.find(({ isReady }) => isReady) ?? this.of(channel);
-    await connection.run((client) => call(client, ['publish', channel, message]), REPEATABLE);
+  async publish(channel: () => string, message: string): Promise<void> {
+    const connection = this.connections.find(({ isReady }) => isReady) ?? this.of(channel());
+    await connection.run((client) => call(client, ['publish', channel(), message]), REPEATABLE);
   }
 
   close(): void {

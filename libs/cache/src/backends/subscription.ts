@@ -23,7 +23,7 @@ export interface SubscriptionParts {
 }
 
 /** Delivers invalidations by pub/sub alone, so L1 is dropped whenever the subscription starts or ends. */
-export function subscribeListener(parts: SubscriptionParts, channel: string, listener: BackendListener): void {
+export function subscribeListener(parts: SubscriptionParts, channel: () => string, listener: BackendListener): void {
   let wasActive = false;
   void keepSubscribed(parts, channel, {
     onMessage: (message) => listener.onMessage(message),
@@ -34,10 +34,10 @@ export function subscribeListener(parts: SubscriptionParts, channel: string, lis
   });
 }
 
-/** Runs until `signal` is aborted, and never rejects. */
+/** Runs until `signal` is aborted, and never rejects. `channel` is called on each new connection. */
 export async function keepSubscribed(
   parts: SubscriptionParts,
-  channel: string,
+  channel: () => string,
   events: SubscriptionEvents,
 ): Promise<void> {
   const { endpoints, dial, timeoutMs, signal } = parts;
@@ -52,7 +52,7 @@ export async function keepSubscribed(
     try {
       await connection.run(async (client) => {
         client.on('message', (_channel: string, message: string) => events.onMessage(message));
-        await call(client, ['subscribe', channel]);
+        await call(client, ['subscribe', channel()]);
         client.once('end', stop);
       });
       failures = 0;
