@@ -264,6 +264,34 @@ timed('imports from Memcached', async () => {
   expect(await target.ttl('brief')).toBeGreaterThan(300);
 });
 
+timed("uses a confined user's store, with all its databases", async () => {
+  const port = await standalone();
+  const admin = clientOf(port);
+  await admin.call('CONFIG', 'SET', 'databases', 250);
+  await admin.call('STORE', 'CREATE', 'billing', 'POLICY', 'noeviction');
+  await admin.call('ACL', 'SETUSER', 'billing', 'on', '>secret', 'store=billing', '~*', '+@all', '-@admin');
+  const team = clientOf(port, { username: 'billing', password: 'secret', db: 249 });
+  const asTeam = (...args: string[]) => succeed(port, ...args, '--user', 'billing', '--password', 'secret');
+  try {
+    await Promise.all([team.set('invoice:1', 'due'), admin.set('other', 1)]);
+    expect(await asTeam('backup', 'team.backup', '--key-by-key')).toContain('Backed up 1 key, 1 store');
+    expect(await asTeam('export', 'team.rdb', '--key-by-key')).toContain('Exported 1 key');
+    expect(JSON.parse(await asTeam('stores', '--json'))).toMatchObject({ stores: [{ name: 'billing', keys: 1 }] });
+    expect(JSON.parse(await asTeam('memory', '--json', '--db', '249'))).toMatchObject({ store: 'billing', keys: 1 });
+    for (const args of [
+      ['restore', 'team.backup'],
+      ['import', 'team.rdb', '--database', '249'],
+    ]) {
+      await team.set('invoice:1', 'changed');
+      await asTeam(...args, '--overwrite');
+      expect([await team.get('invoice:1'), await admin.keys('*')]).toEqual(['due', ['other']]);
+    }
+  } finally {
+    await admin.call('ACL', 'DELUSER', 'billing');
+    await admin.call('STORE', 'DROP', 'billing');
+  }
+});
+
 async function expectRestoredInto(startTarget: () => Promise<number>): Promise<void> {
   const source = await startRedis();
   await fill(source.client, 2_100);

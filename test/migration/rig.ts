@@ -2,6 +2,7 @@
 import { Duplex } from 'node:stream';
 import { ALL_COMMANDS, CommandTable } from '#libs/commands';
 import { storeFromPreset } from '#libs/control/cluster';
+import { DEFAULT_DATABASES } from '#libs/foundation/kernel';
 import { CoordinatorHost } from '#libs/hosts/coordinator-host';
 import { GATEWAY_DEFAULTS, GatewayHost } from '#libs/hosts/gateway-host';
 import { STORAGE_DEFAULTS, StorageHost } from '#libs/hosts/storage-host';
@@ -32,7 +33,7 @@ export class Rig {
   private stopStorage: () => void;
   private readonly disk: MemoryDisk | undefined;
 
-  constructor(mode: 'cluster' | 'standalone' = 'cluster', { isKept = false } = {}) {
+  constructor(mode: 'cluster' | 'standalone' = 'cluster', { isKept = false, databases = DEFAULT_DATABASES } = {}) {
     const { network } = this;
     const { time } = network;
     const telemetry = new CollectingTelemetry(time);
@@ -42,7 +43,14 @@ export class Rig {
       ...shared,
       bus: network.bus(),
       disk: new MemoryDisk({ runLater: (callback) => time.endOfTurn(callback) }),
-      options: { cluster: 't', nodeId: 'c1', expectedStorageNodes: 1, partitionCount: 4, stores: [DEFAULT_STORE] },
+      options: {
+        cluster: 't',
+        nodeId: 'c1',
+        expectedStorageNodes: 1,
+        partitionCount: 4,
+        stores: [DEFAULT_STORE],
+        databases,
+      },
     });
     coordinator.bindToBus();
     coordinator.start((error) => expect(error).toBeUndefined());

@@ -1,5 +1,6 @@
 /** The flags and help texts of the admin commands. Their implementations are loaded on demand. */
 import type { Command } from 'commander';
+import { MAX_DATABASES } from '#libs/foundation/kernel';
 import { parseConnection, withConnectionFlags, type ConnectionFlags } from '../connection/connection-options.js';
 import type { Invocation } from '../invocation.js';
 import { requireInteger, UsageError, type IntegerRange } from '../usage-error.js';
@@ -20,7 +21,7 @@ const TIMEOUT_SECONDS: IntegerRange = { min: 1, max: 604_800 };
 const POSITIVE: IntegerRange = { min: 1, max: 999_999_999 };
 const EVENTS: IntegerRange = { min: 1, max: 1_000 };
 const PREFIXES: IntegerRange = { min: 1, max: 1_000 };
-const DATABASE: IntegerRange = { min: 0, max: 15 };
+const DATABASE: IntegerRange = { min: 0, max: MAX_DATABASES - 1 };
 const PARTITION: IntegerRange = { min: 0, max: 16_383 };
 
 const NEW_USER_HELP = 'create this user for the store, and print its URL; name your own user in the URL of --gateways';
@@ -68,7 +69,7 @@ export function addAdminCommands(program: Command, invocation: Invocation): void
   for (const option of create.options) if (option.long === '--user') option.description = NEW_USER_HELP;
   add(
     command('memory', 'show which key prefixes use the memory of a store')
-      .option('--store <name>', 'the store to examine', 'default')
+      .option('--store <name>', "the store to examine (default, or the user's own)")
       .option('--prefix <text>', 'only keys that start with this, grouped by their next part')
       .option('--separator <text>', 'the text that ends a prefix', ':')
       .option('--db <n>', 'only this database')
@@ -125,10 +126,10 @@ async function prepareCreate({ maxmemory, user }: Flags, [store, ...words]: read
   return (context) => createStore(context, { store, options, user });
 }
 
-async function prepareMemory({ store = '', prefix = '', separator = '', db, count = '' }: Flags): Promise<AdminAction> {
+async function prepareMemory({ store, prefix = '', separator = '', db, count = '' }: Flags): Promise<AdminAction> {
   if (separator === '') throw new UsageError(['--separator must not be empty']);
   // SELECT would take a number for a database of the store `default`.
-  if (/^\d+$/.test(store)) throw new UsageError([`--store ${store}: give the name of a store, or use --db`]);
+  if (/^\d+$/.test(store ?? '')) throw new UsageError([`--store ${store}: give the name of a store, or use --db`]);
   const database = db === undefined ? undefined : requireInteger('--db', db, DATABASE);
   const options = { store, prefix, separator, database, count: requireInteger('--count', count, PREFIXES) };
   const { showMemory } = await import('./memory.js');

@@ -74,6 +74,7 @@ function rig({ isJson = false, terminal = {} } = {}) {
     'INFO keyspace': () =>
       '# Keyspace\r\ndb0:keys=15,expires=0\r\ndb3:keys=5,expires=0\r\nstore_other:keys=7,expires=0\r\n',
     'INFO hypercache': () => `long_scripts:${cluster.longScripts ?? ''}\r\n`,
+    HELLO: () => ['server', 'redis'],
     'HC.BACKUP ARCHIVE': () => null,
     'SELECT 0': () => 'OK',
     'SELECT 3': () => 'OK',

@@ -1,9 +1,14 @@
 /** A connection to the first gateway that accepts one. After a failure, the next command connects again. */
-import { addressText, ConnectionError, type Reply, RespClient, type ServerAccess } from '#libs/tools/client';
+import { addressText, ConnectionError, fieldsOf, type Reply, RespClient, type ServerAccess } from '#libs/tools/client';
 
 export interface Gateway {
   /** Sends the command once. Rejects with a ConnectionError or a ReplyError. */
   run(name: string, ...args: string[]): Promise<Reply>;
+}
+
+/** Returns the store in which the user's connections start. */
+export async function firstStore(gateway: Gateway): Promise<string> {
+  return String(fieldsOf(await gateway.run('HELLO'))['store'] ?? 'default');
 }
 
 export class GatewaySession implements Gateway {

@@ -3,7 +3,7 @@ import { keyAt, type Place } from '#libs/tools/client';
 import { FIRST_MARKER, importClientName } from '#libs/tools/import';
 import type { Finding } from './diagnosis.js';
 import { unlessRefused } from './failures.js';
-import type { Gateway } from './gateway-session.js';
+import { firstStore, type Gateway } from './gateway-session.js';
 import { RUNBOOKS } from './runbooks.js';
 
 /** The user may lack the rights, and other findings explain why a key is unavailable. */
@@ -16,7 +16,7 @@ export async function readImportFindings(gateway: Gateway): Promise<Finding[]> {
   for (const [, database, store] of keyspace.matchAll(/^(?:db(\d+)|store_(.+)):keys=[1-9]/gm)) {
     const marker = gateway.run('SELECT', store ?? database).then(() => gateway.run('EXISTS', FIRST_MARKER));
     if (Number(await unlessRefused(marker, ANY_REFUSAL)) !== 1) continue;
-    const place = { store: store ?? 'default', database: Number(database ?? 0) };
+    const place = { store: store ?? (await firstStore(gateway)), database: Number(database ?? 0) };
     const clients = await unlessRefused(gateway.run('CLIENT', 'LIST', 'NAME', importClientName(place)), ANY_REFUSAL);
     findings.push(String(clients ?? '') === '' ? unfinished(place) : running(place));
   }

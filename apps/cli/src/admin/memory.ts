@@ -3,9 +3,11 @@ import { fieldsOf, listOf, type Reply } from '#libs/tools/client';
 import type { AdminContext } from './admin-context.js';
 import { EXIT_CODES } from './failures.js';
 import { type Column, percentText, plural, sizeText, tableLines } from './format.js';
+import { firstStore } from './gateway-session.js';
 
 export interface MemoryOptions {
-  readonly store: string;
+  /** Undefined for the store in which the user's connections start. */
+  readonly store: string | undefined;
   readonly prefix: string;
   readonly separator: string;
   /** Undefined for all databases. */
@@ -39,13 +41,14 @@ interface Report extends Figures {
 }
 
 export async function showMemory({ gateway, output }: AdminContext, options: MemoryOptions): Promise<number> {
-  const { store, prefix, separator, database, count } = options;
-  // A user may lack the right to SELECT, and a connection starts in this store.
-  if (store !== 'default') await gateway.run('SELECT', store);
+  const first = await firstStore(gateway);
+  const { store = first, prefix, separator, database, count } = options;
+  // A user may lack the right to SELECT.
+  if (store !== first) await gateway.run('SELECT', store);
   const words = ['PREFIX', prefix, 'SEPARATOR', separator, 'COUNT', String(count)];
   if (database !== undefined) words.push('DB', String(database));
   const report = dataOf(await gateway.run('MEMORY', 'PREFIXES', ...words)) as Report;
-  output.result({ store, ...report }, reportLines(report, options));
+  output.result({ store, ...report }, reportLines(report, { ...options, store }));
   return EXIT_CODES.ok;
 }
 

@@ -3,7 +3,7 @@ import { fieldsOf, listOf, type Reply } from '#libs/tools/client';
 import type { AdminContext } from './admin-context.js';
 import { EXIT_CODES, unlessRefused } from './failures.js';
 import { percentText, sizeText, tableLines, type Column } from './format.js';
-import type { Gateway } from './gateway-session.js';
+import { firstStore, type Gateway } from './gateway-session.js';
 
 /** The fields of STORE INFO. The statistics are missing if a storage node did not reply. */
 export type Store = Readonly<Record<string, unknown>>;
@@ -61,7 +61,8 @@ async function readKeyCounts(gateway: Gateway): Promise<Map<string, number> | nu
   const reply = await unlessRefused(gateway.run('INFO', 'keyspace'), /^(NOPERM|CLUSTERDOWN|TIMEOUT|TRYAGAIN)\b/);
   if (reply === undefined) return null;
   const counts = new Map<string, number>();
-  for (const [, name = 'default', keys] of String(reply).matchAll(/^(?:db\d+|store_(.+)):keys=(\d+)/gm)) {
+  const first = await firstStore(gateway);
+  for (const [, name = first, keys] of String(reply).matchAll(/^(?:db\d+|store_(.+)):keys=(\d+)/gm)) {
     counts.set(name, (counts.get(name) ?? 0) + Number(keys));
   }
   return counts;

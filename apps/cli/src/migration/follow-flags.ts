@@ -7,7 +7,15 @@ import { DEFAULT_PORTS, parseServerUrl } from '../connection/server-url.js';
 import { UsageError } from '../usage-error.js';
 import { type ExportFlags, refuseFlags } from './flags.js';
 
-const SWITCHES = ['fromCutover', 'overwrite', 'verify', 'restoreExpiries', 'skipFunctions', 'allowEviction'] as const;
+const SWITCHES = [
+  'allDatabases',
+  'fromCutover',
+  'overwrite',
+  'verify',
+  'restoreExpiries',
+  'skipFunctions',
+  'allowEviction',
+] as const;
 const TLS_FLAGS = ['targetCacert', 'targetCert', 'targetKey', 'targetSni'] as const;
 const FILE_FLAGS = ['keyByKey', 'streamFormat'] as const;
 const SCHEME = /^(?:redis|valkey)s?:\/\//;
@@ -32,6 +40,7 @@ export function parseFollowFlags(
     throw new UsageError(['--field-expiries: with --follow, use only none']);
   if (flags.fromCutover === true) refuseFlags(flags, ['overwrite'], 'with --from-cutover');
   const url = parseServerUrl(text, 'the target');
+  if (/^\d+$/.test(url?.path ?? '')) refuseFlags(flags, ['allDatabases'], 'with a database in the address');
   if (url?.kind !== 'redis') {
     throw new UsageError(['--follow: the target must be redis://host:port or rediss://host:port']);
   }

@@ -363,7 +363,9 @@ describe('import', () => {
       [0, 'a', 'first'],
       [16, 'b', 'second'],
     ]);
-    await expect(importFile(target, path)).rejects.toThrow('the source has database 16');
+    await expect(importFile(target, path)).rejects.toThrow(
+      'uses database 16, but the target has 0 to 15; raise the setting databases (cluster.databases) to 17',
+    );
     await expect(importFile(target, path, { store: 'other' })).rejects.toThrow('has no store other');
     const bytes = readFileSync(path);
     writeFileSync(path, bytes.subarray(0, -12));
@@ -703,6 +705,75 @@ describe('backup and restore', () => {
       true,
       ':0\r\n',
     ]);
+  });
+});
+
+describe('database 249 of a named store', () => {
+  function withJobs(databases: number, ...commands: string[]): Rig {
+    const rig = new Rig('cluster', { databases });
+    rig.call('STORE CREATE jobs POLICY noeviction', ...commands);
+    return rig;
+  }
+  const filled = (): Rig => withJobs(250, 'SELECT jobs 3', 'SET low 1', 'SELECT jobs 249', 'SET high 1');
+  const keysOf = (rig: Rig): string[] => [3, 249].map((n) => rig.call(`SELECT jobs ${n}`, 'KEYS *'));
+
+  it.each([false, true])(
+    'is restored only where it exists, and empty ones cost nothing (key by key: %s)',
+    async (isKeyByKey) => {
+      const [source, target] = [filled(), withJobs(250)];
+      const path = join(folder, 'jobs.backup');
+      let requests = '';
+      source.fault = (request, replies) => ((requests += request), replies);
+      await runBackup(source.job, path, [], isKeyByKey);
+      expect(requests.match(/SELECT/g)!.length).toBeLessThan(16);
+      await expect(restore(withJobs(16), path)).rejects.toThrow(
+        /databases \(cluster.databases\) to 250. Nothing was changed/,
+      );
+      await restore(target, path, { verify: true });
+      expect(keysOf(target)).toEqual(keysOf(source));
+      await expect(restore(target, path)).rejects.toThrow('the store jobs has 2 keys');
+    },
+  );
+
+  it('is found by a user who may not run HC.DBSIZES', async () => {
+    const source = filled();
+    source.call('ACL SETUSER default -hc.dbsizes');
+    await runBackup(source.job, join(folder, 'jobs.backup'), ['jobs'], true);
+    expect(source.output).toContain('Backed up 2 keys');
+  });
+
+  it('becomes database 0 if the source has no other, unless its number is to be kept', async () => {
+    const target = withJobs(250);
+    const path = join(folder, 'jobs.rdb');
+    await runExport(withJobs(250, 'SELECT jobs 249', 'SET high 1').job, path, 'jobs');
+    await importFile(target, path, { store: 'jobs', verify: true });
+    expect(target.output).toContain('Database 249 becomes database 0');
+    expect(target.call('SELECT jobs', 'HC.DBSIZES')).toBe('*1\r\n*2\r\n:0\r\n:1\r\n');
+    await importFile(target, path, { store: 'jobs', allDatabases: true, overwrite: true });
+    expect(target.call('SELECT jobs', 'HC.DBSIZES')).toBe('*1\r\n*2\r\n:249\r\n:1\r\n');
+  });
+
+  it('is backed up in a record that release 0.7.0 refuses, which would merge it into database 0', async () => {
+    const path = join(folder, 'jobs.backup');
+    await runBackup(withJobs(250, 'SET a 1', 'SELECT jobs 249', 'SET b 1').job, path, []);
+    const bytes = readFileSync(path);
+    const types: number[] = [];
+    for (let at = 12; at < bytes.length; at += 37 + bytes.readUInt32LE(at + 1)) types.push(bytes[at]);
+    expect(types).toEqual([1, 2, 4, 3]);
+  });
+
+  it('is exported and imported with its number, or chosen as database 0', async () => {
+    const [source, target] = [filled(), withJobs(250)];
+    const path = join(folder, 'jobs.rdb');
+    await expect(runExport(source.job, path, undefined)).rejects.toThrow('others with keys: jobs');
+    await runExport(source.job, path, 'jobs');
+    await expect(importFile(withJobs(16), path, { store: 'jobs' })).rejects.toThrow(/to 250, .* No keys were imported/);
+    await importFile(target, path, { store: 'jobs', database: 249 });
+    expect(target.call('SELECT jobs', 'EXISTS high')).toBe(':1\r\n');
+    target.call('SELECT jobs 200', 'SET stale 1');
+    await expect(importFile(target, path, { store: 'jobs' })).rejects.toThrow('the store jobs has 2 keys');
+    await importFile(target, path, { store: 'jobs', overwrite: true, verify: true });
+    expect([keysOf(target), target.call('SELECT jobs 200', 'DBSIZE')]).toEqual([keysOf(source), ':0\r\n']);
   });
 });
 

@@ -9,10 +9,11 @@ import {
   runRestore,
   type Schedule,
 } from '#libs/tools/backup';
-import { addressText, isExpected, tcpServer, ToolError } from '#libs/tools/client';
+import { addressText, Connection, isExpected, tcpServer, ToolError } from '#libs/tools/client';
 import { runExport, runExportFollow, runReleaseTarget } from '#libs/tools/export';
 import {
   isAppendOnly,
+  type ReplayOptions,
   runAofImport,
   runFollow,
   runImport,
@@ -26,6 +27,7 @@ import {
   openMemcachedSource,
   openRdbSource,
   openRedisSource,
+  ownStoreOf,
   type Source,
   STANDARD_STREAM,
 } from '#libs/tools/keys';
@@ -59,31 +61,47 @@ export function startImport(texts: readonly string[], flags: ImportFlags): Promi
   const chosen = flags.database ?? (address.kind === 'file' ? undefined : address.database);
   const database =
     chosen === undefined ? undefined : requireInteger('--database', chosen, { min: 0, max: 999_999_999 });
-  const options = { ...flags, store: flags.store ?? 'default', database };
   const together = flags.together && togetherPrefixes(flags.together);
-  const prepare = async (job: Job): Promise<void> => {
-    if (together !== undefined && flags.verifyOnly !== true) await createStore(job, options.store, together);
+  const optionsOf = async (job: Job): Promise<ReplayOptions> => {
+    const own = await impliedStore(job, flags);
+    return { ...flags, store: flags.store ?? own ?? 'default', database, isOwnStore: own !== undefined };
   };
+  const prepare = async (job: Job, store: string): Promise<void> => {
+    if (together !== undefined && flags.verifyOnly !== true) await createStore(job, store, together);
+  };
+  if (database !== undefined) refuseFlags(flags, ['allDatabases'], 'with one chosen database');
   if (flags.merge === true) refuseFlags(flags, ['overwrite', 'follow'], 'with --merge');
-  if (flags.restoreExpiries === true) return start('import', flags, (job) => runRestoreExpiries(job, options));
+  if (flags.restoreExpiries === true)
+    return start('import', flags, async (job) => runRestoreExpiries(job, await optionsOf(job)));
   if (flags.follow === true) {
     if (address.kind !== 'redis') throw new UsageError(['--follow: the source must be redis:// or rediss://']);
     const follow = flags.verifyOnly === true ? verifyCopy : runFollow;
     const serverAt = serversOf(address, flags);
     return start('import', flags, async (job) => {
-      await prepare(job);
+      const options = await optionsOf(job);
+      await prepare(job, options.store);
       return follow(job, { ...options, serverAt, source: serverAt(undefined, address.port) });
     });
   }
   const sourceName = address.kind === 'file' ? address.path : addressText(address);
   return start('import', flags, async (job) => {
+    const options = await optionsOf(job);
     if (paths.length > 1 || (paths.length === 1 && (await isAppendOnly(paths[0])))) {
       refuseFlags(flags, ['resume', 'merge', 'verify', 'verifyOnly'], 'with an append-only file');
-      await prepare(job);
+      await prepare(job, options.store);
       return runAofImport(job, paths, options);
     }
-    await prepare(job);
+    await prepare(job, options.store);
     return runImport(job, { ...options, sourceName, openSource: () => openAt(address, job, flags, database) });
+  });
+}
+
+/** Returns the store of a confined user who has named none. The job itself reports why a gateway cannot be asked. */
+async function impliedStore(job: Job, { store }: { readonly store?: string }): Promise<string | undefined> {
+  if (store !== undefined) return undefined;
+  return Connection.use(job.server, job, ownStoreOf).catch((error: unknown) => {
+    if (!isExpected(error)) throw error;
+    return undefined;
   });
 }
 
@@ -114,8 +132,12 @@ function serversOf(address: Exclude<SourceAddress, { kind: 'file' }>, flags: Imp
 export function startExport(path: string, flags: ExportFollowFlags): Promise<number> {
   const following = parseFollowFlags(path, flags, process.env);
   const follow = flags.restoreExpiries === true ? runReleaseTarget : runExportFollow;
-  if (following !== undefined) return start('export', flags, (job) => follow(job, following));
-  return start('export', flags, (job) => runExport(job, path, flags.store, flags), resultsOf(path));
+  const run = async (job: Job): Promise<void> => {
+    const own = await impliedStore(job, flags);
+    if (following === undefined) return runExport(job, path, flags.store ?? own, flags);
+    return follow(job, own === undefined ? following : { ...following, store: own, allDatabases: true });
+  };
+  return start('export', flags, run, resultsOf(path));
 }
 
 export function startBackup(path: string, flags: BackupFlags): Promise<number> {
@@ -132,13 +154,11 @@ export function startBackup(path: string, flags: BackupFlags): Promise<number> {
     );
   }
   refuseFlags(flags, ['every', 'keep', 'name'], 'without --follow');
-  const stores = flags.store?.split(',') ?? [];
-  return start(
-    'backup',
-    flags,
-    (job) => runBackup({ ...job, encryption }, path, stores, flags.keyByKey),
-    resultsOf(path),
-  );
+  const run = async (job: Job): Promise<void> => {
+    const stores = (flags.store ?? (await impliedStore(job, flags)))?.split(',') ?? [];
+    return runBackup({ ...job, encryption }, path, stores, flags.keyByKey);
+  };
+  return start('backup', flags, run, resultsOf(path));
 }
 
 function parseSchedule(path: string, flags: BackupFlags): Schedule {
@@ -161,15 +181,13 @@ export function startRestore(path: string, flags: RestoreFlags): Promise<number>
   if (flags.keepSettings === true && flags.allowWeaker === true)
     throw new UsageError(['--allow-weaker: cannot be used with --keep-settings']);
   const to = flags.to === undefined ? undefined : timeFlag('--to', flags.to);
-  const options = {
-    ...flags,
-    toMs: to?.ms,
-    stores: flags.store?.split(',') ?? [],
-    replicas: parseReplicas(flags.replicas),
-  };
-  return start('restore', flags, (job) => {
+  const options = { ...flags, toMs: to?.ms, replicas: parseReplicas(flags.replicas) };
+  return start('restore', flags, async (job) => {
     if (to?.warning !== undefined) job.reporter.warn(to.warning);
-    return runRestore(job, path, options);
+    // A check needs no server.
+    const own = flags.check === true ? undefined : await impliedStore(job, flags);
+    const stores = (flags.store ?? own)?.split(',') ?? [];
+    return runRestore(job, path, { ...options, stores, isOwnStore: own !== undefined });
   });
 }
 

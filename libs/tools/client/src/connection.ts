@@ -12,6 +12,12 @@ import type { SilenceOptions } from './silence-watch.js';
 
 const FIRST_PLACE: Place = { store: 'default', database: 0 };
 
+/** Uses the forms of Redis and of release 0.7.0 where they suffice. */
+export function selectOf({ store, database }: Place): string[] {
+  if (store === 'default') return ['SELECT', String(database)];
+  return database === 0 ? ['SELECT', store] : ['SELECT', store, String(database)];
+}
+
 export interface Server {
   /** The address, for messages. */
   readonly name: string;
@@ -144,7 +150,7 @@ export class Connection {
       const pipeline = this.pipeline ?? (await this.connect());
       if (place.store !== this.selected.store || place.database !== this.selected.database) {
         // SELECT is not pipelined: if it failed, the commands would reach the previous store.
-        await this.prepare(pipeline, ['SELECT', place.store === 'default' ? String(place.database) : place.store]);
+        await this.prepare(pipeline, selectOf(place));
         this.selected = place;
       }
       const replies = await pipeline.send(commands);

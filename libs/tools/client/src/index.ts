@@ -3,7 +3,7 @@ export { type Address, addressText, type ServerAccess } from './address.js';
 export { Backoff } from './backoff.js';
 export { bytesText, hiddenText, safeJson } from './bytes-text.js';
 export { NO_CLUSTER_SUPPORT, readClusterReport } from './cluster-report.js';
-export { Connection, type ConnectionOptions, type Server, type Unit } from './connection.js';
+export { Connection, type ConnectionOptions, selectOf, type Server, type Unit } from './connection.js';
 export { counted, isExpected, keyAt, keyText, type Place, withSentence } from './messages.js';
 export { ConnectionLost } from './pipeline.js';
 export { ConnectionError, fieldsOf, listOf, type Reply, ReplyError, RespClient } from './resp-client.js';

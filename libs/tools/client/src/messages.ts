@@ -1,7 +1,7 @@
 import { ToolError } from './tool-error.js';
 import { bytesText, safeJson } from './bytes-text.js';
 
-/** Where a key is: one of the 16 databases of the store `default`, or database 0 of another store. */
+/** Where a key is. To a user who is confined to a store, `default` means that store. */
 export interface Place {
   readonly store: string;
   readonly database: number;
@@ -13,7 +13,8 @@ export function keyText(key: Uint8Array): string {
 }
 
 export function keyAt(key: Uint8Array, { store, database }: Place): string {
-  return `key ${keyText(key)} in ${store === 'default' ? `database ${database}` : `store ${store}`}`;
+  const where = database === 0 ? `store ${store}` : `database ${database} of store ${store}`;
+  return `key ${keyText(key)} in ${store === 'default' ? `database ${database}` : where}`;
 }
 
 export function counted(count: number, noun: string, plural = `${noun}s`): string {

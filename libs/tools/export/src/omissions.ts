@@ -7,7 +7,7 @@ import {
   type RdbKey,
 } from '#libs/protocol/rdb';
 import { type Connection, counted, keyAt, type Place, ToolError } from '#libs/tools/client';
-import { listStores } from '#libs/tools/keys';
+import { listStores, placesOf, sizesOf } from '#libs/tools/keys';
 
 export const JSON_TYPE = 'ReJSON-RL';
 
@@ -21,10 +21,10 @@ export interface OmissionFlags {
 /** Throws if a store other than `default` has keys, or may have some that the user cannot count. */
 export async function checkOnlyDefaultStore(connection: Connection): Promise<void> {
   const names: string[] = [];
-  for (const { name } of await listStores(connection)) {
-    if (name === 'default') continue;
-    const keys = await connection.reply(['DBSIZE'], { store: name, database: 0 }).catch(() => undefined);
-    if (keys !== 0) names.push(name);
+  for (const store of await listStores(connection)) {
+    if (store.name === 'default') continue;
+    const sizes = await sizesOf(connection, placesOf(store)).catch(() => undefined);
+    if (sizes?.length !== 0) names.push(store.name);
   }
   if (names.length === 0) return;
   const advice = 'export each with --store <name>, and pass --store default to leave them out here';

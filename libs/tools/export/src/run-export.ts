@@ -11,7 +11,6 @@ import {
   openStores,
   outputAt,
   pauseText,
-  placesOf,
   readKeys,
   type StoreFields,
   type StoresSource,
@@ -62,9 +61,9 @@ export async function runExport(
     connection = await Connection.open(server, job);
     const definitions = (await listStores(connection)).filter(({ name }) => name === store);
     checkStoreNames([store], definitions, server.name);
-    await checkSeesAllKeys(connection, placesOf(store));
+    await checkSeesAllKeys(connection, definitions);
     if (chosen === undefined) await checkOnlyDefaultStore(connection);
-    source = await openStores(job, connection, { stores: [store], idleStores: [], isKeyByKey });
+    source = await openStores(job, connection, { stores: definitions, idleStores: [], isKeyByKey });
     const bytes = await output.write(chunks(connection, source, definitions));
     reporter.result(
       `Exported ${counted(count, 'key')} to ${output.name} (${counted(bytes, 'byte')}).${pauseText(source)}`,

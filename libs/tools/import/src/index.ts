@@ -12,6 +12,6 @@ export { type ServerAt, Topology } from './follow/topology.js';
 export { verifyCopy } from './follow/verify-copy.js';
 export { FIRST_MARKER, importClientName } from './replay/import-traces.js';
 export { LibraryMirror } from './replay/library-mirror.js';
-export { runRestoreExpiries } from './replay/replay-target.js';
+export { type ReplayOptions, runRestoreExpiries } from './replay/replay-target.js';
 export { keysOfCommand, slotOf, tagsBySlot } from './replay/share.js';
 export { callEach, callPerKey, countKeys, fieldReleases, releasePage } from './replay/target-keys.js';

@@ -8,6 +8,8 @@ export {
   checkStoreNames,
   fixedOptions,
   listStores,
+  missingDatabaseText,
+  ownStoreOf,
   placementOf,
   placesOf,
   prefixOptions,
@@ -26,12 +28,12 @@ export {
 } from './sources/cut-source.js';
 export { LogPosition, logPositionsOf, maySplitFlush } from './sources/log-position.js';
 export { openMemcachedSource } from './sources/memcached-source.js';
+export { sizesOf } from './sources/place-sizes.js';
 export { commandsOffset, type OpenFile, openRdbSource, type RdbSource, rdbSourceOf } from './sources/rdb-source.js';
 export { checkSeesAllKeys, readKeys } from './sources/read-keys.js';
 export {
   hasKeyspace,
   HYPERCACHE_FETCH,
-  hyperCacheSource,
   librariesIfAny,
   librariesOf,
   openRedisSource,

@@ -55,7 +55,7 @@ export class ArchiveRig extends Rig {
   /** What a full backup would hold now. */
   async live(): Promise<string[]> {
     const connection = await Connection.open(this.server, this.job);
-    const stores = (await listStores(connection)).map(({ name }) => name);
+    const stores = await listStores(connection);
     return linesOf(await openStores(this.job, connection, { stores, idleStores: [], isKeyByKey: false })).finally(() =>
       connection.close(),
     );

@@ -28,6 +28,13 @@ describe('an archiver', () => {
     expect(await rig.archived()).toEqual(await rig.live());
   });
 
+  it('follows every database of a named store', async () => {
+    const rig = new ArchiveRig(undefined, undefined, { databases: 250 });
+    await rig.point('STORE CREATE jobs', 'SELECT jobs 249', 'SET a 1', 'SELECT jobs 40', 'SET b 1');
+    await rig.point('SELECT jobs 40', 'FLUSHDB', 'SELECT jobs 249', 'SET c 1');
+    expect((await rig.archived()).map((line) => line.slice(0, 10))).toEqual(['jobs 249 a', 'jobs 249 c']);
+  });
+
   it('reads a partition whole if its changed keys are too many for one request', async () => {
     const rig = new ArchiveRig();
     await rig.point('SET {a}old 1');
@@ -227,7 +234,7 @@ describe('the commands', () => {
 
   it('refuse a malformed selection or report', () => {
     const rig = new Rig();
-    for (const keys of [Buffer.of(0), Buffer.of(16, 0, 0, 0, 0), Buffer.of(0, 2, 0, 0, 0, 1)]) {
+    for (const keys of [Buffer.of(0), Buffer.of(250, 0, 0, 0, 0), Buffer.of(0, 2, 0, 0, 0, 1)]) {
       expect(rig.call(['HC.CUTKEYS', '0', 'id', '0', keys])).toBe('-ERR syntax error\r\n');
     }
     const named = [

@@ -1,6 +1,5 @@
 /** Chooses a point of an archive, verifies all that it needs, and presents it as a backup. */
 import { secondsHint } from '#libs/data/history';
-import { DATABASE_COUNT } from '#libs/foundation/kernel';
 import type { RdbKey } from '#libs/protocol/rdb';
 import { ToolError } from '#libs/tools/client';
 import { type Batch, type Job, MAX_BATCH_BYTES, MAX_BATCH_KEYS } from '#libs/tools/keys';
@@ -169,13 +168,13 @@ async function verified(
   const stores = point.stores.filter(({ name }) => includes(name));
   const sizes: Backup['sizes'][number][] = [];
   for (const store of stores) {
-    const counts = new Array<number>(DATABASE_COUNT).fill(0);
+    const counts = new Map<number, number>();
     for await (const entries of resolveKeys(archive, chain, store)) {
       signal.throwIfAborted();
       reporter.status(`Checking the pieces of point ${point.number}`, 'checking');
-      for (const { database } of entries) counts[database]++;
+      for (const { database } of entries) counts.set(database, (counts.get(database) ?? 0) + 1);
     }
-    sizes.push(...counts.map((keys, database) => ({ place: { store: store.name, database }, keys })));
+    for (const [database, keys] of counts) sizes.push({ place: { store: store.name, database }, keys });
   }
   return {
     name: `Point ${point.number}`,

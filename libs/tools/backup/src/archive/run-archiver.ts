@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ARCHIVE_REPORT_MS, MAX_CLEAN_UP_FAILURES } from '#libs/control/cluster';
 import { backoffMs } from '#libs/foundation/kernel';
 import { Connection, counted, isExpected } from '#libs/tools/client';
-import { checkSeesAllKeys, type Job, placesOf } from '#libs/tools/keys';
+import { checkSeesAllKeys, type Job } from '#libs/tools/keys';
 import { readManifest } from '../file/run-backup.js';
 import type { ObjectStore } from '../objects/object-store.js';
 import { WriteFailure } from './archive.js';
@@ -124,10 +124,7 @@ async function restUntil(job: Job, archiver: Archiver, endMs: number): Promise<v
 async function checkSource(connection: Connection): Promise<void> {
   await connection.call(['HC.BACKUP', 'ARCHIVE']);
   const { stores } = await readManifest(connection, []);
-  await checkSeesAllKeys(
-    connection,
-    stores.flatMap(({ name }) => placesOf(name)),
-  );
+  await checkSeesAllKeys(connection, stores);
 }
 
 /** A task beside the points. Its runs do not overlap, and an expected failure is only a warning. */

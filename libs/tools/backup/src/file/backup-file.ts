@@ -9,19 +9,20 @@
  * | keys     | A store's name, a database (u8) and a count (u32). Per key: its name, its expiry (u64) and a DUMP payload. |
  * | end      | Empty.                                                                                                    |
  *
- * Each name and payload follows its length (u32).
+ * Each name and payload follows its length (u32). Keys in a database that release 0.7.0 lacks have the type `newKeys`, so
+ * that it refuses the file instead of restoring them into another database.
  */
 import { createHash } from 'node:crypto';
 import { MODULE_FORMATS } from '#libs/commands';
 import { ByteReader, ByteWriter } from '#libs/foundation/kernel';
 import { decodePayload, encodePayload, type RdbKey, TRANSFER_LIMITS } from '#libs/protocol/rdb';
 import { type Place, type StreamReader, ToolError } from '#libs/tools/client';
-import type { StoreFields } from '#libs/tools/keys';
+import { placesOf, type StoreFields } from '#libs/tools/keys';
 
 const MAGIC = 'HCBACKUP';
 const VERSION = '0001';
 const HEADER = Buffer.from(MAGIC + VERSION);
-const RECORDS = { manifest: 1, keys: 2, end: 3 } as const;
+const RECORDS = { manifest: 1, keys: 2, end: 3, newKeys: 4 } as const;
 const HEAD_BYTES = 5;
 const CHECKSUM_BYTES = 32;
 
@@ -56,7 +57,10 @@ export async function* encodeBackup(
   };
   yield HEADER;
   yield record(RECORDS.manifest, Buffer.from(JSON.stringify(manifest)));
-  for await (const batch of batches) if (batch.keys.length > 0) yield record(RECORDS.keys, encodeKeys(batch));
+  for await (const batch of batches) {
+    const isNew = batch.place.database >= placesOf({ name: batch.place.store }).length;
+    if (batch.keys.length > 0) yield record(isNew ? RECORDS.newKeys : RECORDS.keys, encodeKeys(batch));
+  }
   yield record(RECORDS.end, new Uint8Array(0));
 }
 
@@ -84,7 +88,8 @@ export async function* decodeBackup(path: string, input: StreamReader, size = In
     if (!checksum.equals(rest.subarray(-CHECKSUM_BYTES))) throw damage('the checksum of this record is wrong');
     if (offset === HEADER.length && head[0] === RECORDS.manifest)
       yield { manifest: JSON.parse(body.toString()) as Manifest };
-    else if (offset > HEADER.length && head[0] === RECORDS.keys) yield decodeKeys(body);
+    else if (offset > HEADER.length && (head[0] === RECORDS.keys || head[0] === RECORDS.newKeys))
+      yield decodeKeys(body);
     else if (offset === HEADER.length || head[0] !== RECORDS.end) throw damage('the record has an unexpected type');
     else if ((await input.some(1)) !== undefined) throw damage('bytes follow the last record');
     else return;

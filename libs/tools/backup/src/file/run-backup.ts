@@ -14,7 +14,6 @@ import {
   type Output,
   outputAt,
   pauseText,
-  placesOf,
   readKeys,
   STANDARD_STREAM,
   type StoreFields,
@@ -90,9 +89,9 @@ async function writeBackup(
     if (!isKeyByKey) await awaitRebalance(job, connection);
     const { stores } = await readManifest(connection, storeNames);
     const names = namesOf(stores);
-    await checkSeesAllKeys(connection, names.flatMap(placesOf));
+    await checkSeesAllKeys(connection, stores);
     const idleStores = namesOf(stores.filter((store) => store.idle_ttl_ms > 0));
-    source = await openStores(job, connection, { stores: names, idleStores, isKeyByKey });
+    source = await openStores(job, connection, { stores, idleStores, isKeyByKey });
     // Read again, so that the backup has every store, user and function that existed at the cut.
     const manifest = { ...(await readManifest(connection, storeNames)), isOneMoment: source.pauseMs !== undefined };
     if (namesOf(manifest.stores).join() !== names.join()) {

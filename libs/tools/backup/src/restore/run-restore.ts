@@ -3,13 +3,14 @@ import { RESTORE_CLIENT_NAME } from '#libs/commands';
 import { Connection, counted, ToolError, withSentence } from '#libs/tools/client';
 import {
   checkStoreNames,
-  hyperCacheSource,
   type Job,
   KeyCopy,
   librariesOf,
   listStores,
   loadLibraries,
+  missingDatabaseText,
   placesOf,
+  sizesOf,
   type StoreFields,
   totalKeys,
   verifyKeys,
@@ -33,6 +34,8 @@ export interface RestoreOptions extends PointChoice {
   readonly stores: readonly string[];
   /** Replication factors by store name, in place of those in the backup. */
   readonly replicas: ReadonlyMap<string, number>;
+  /** The user is confined to the one store, and may not change its settings, so only keys and indexes are restored. */
+  readonly isOwnStore?: boolean;
   /** Only checks the file. */
   readonly check?: boolean;
   /** The path names a single backup, even if an archive has the same address. */
@@ -74,8 +77,11 @@ export async function runRestore(job: Job, path: string, options: RestoreOptions
     const existing = await listStores(target);
     const { plan, warnings } = await planOf(target, existing, chosen, options);
     checkDefaultReplicas(existing, options);
-    await checkRights(target, existing, plan);
-    await checkDurableStores(target, plan.stores);
+    checkDatabases(existing, backup);
+    if (options.isOwnStore !== true) {
+      await checkRights(target, existing, plan);
+      await checkDurableStores(target, plan.stores);
+    }
     if (options.overwrite !== true) {
       await checkEmpty(target, existing, plan);
       checkKeepsHistories(target, existing, plan);
@@ -127,8 +133,13 @@ async function planOf(
   target: Connection,
   existing: readonly StoreFields[],
   manifest: Manifest,
-  { replicas, keepSettings = false, allowWeaker = false }: RestoreOptions,
+  { replicas, keepSettings = false, allowWeaker = false, isOwnStore = false }: RestoreOptions,
 ): Promise<{ readonly plan: Manifest; readonly warnings: readonly string[] }> {
+  if (isOwnStore) {
+    const [{ name, indexes = [] }] = manifest.stores;
+    checkStoreNames([name], existing, target.server.name);
+    return { plan: { ...manifest, stores: [{ ...existing[0], indexes }] }, warnings: [] };
+  }
   const entersCluster = manifest.isStandalone === true && (await clusterReportOf(target)) !== undefined;
   const cluster = entersCluster ? await clusterDefaults(target, existing) : undefined;
   const warnings: string[] = [];
@@ -149,13 +160,21 @@ function checkDefaultReplicas(existing: readonly StoreFields[], { replicas }: Re
   throw new ToolError(`the store default has the replication factor ${actual}, which cannot be lowered; ${advice}`);
 }
 
+function checkDatabases(existing: readonly StoreFields[], { sizes }: Backup): void {
+  for (const { place } of sizes.toSorted((a, b) => b.place.database - a.place.database)) {
+    const places = placesOf({ name: place.store, databases: existing.at(0)?.databases });
+    if (place.database < places.length) continue;
+    throw new ToolError(`the store ${place.store} of the backup uses ${missingDatabaseText(place.database, places)}`);
+  }
+}
+
 /** A backup of chosen stores has no users, and needs only those stores to be empty. */
 async function checkEmpty(target: Connection, existing: readonly StoreFields[], plan: Manifest): Promise<void> {
   const isWhole = plan.users.length > 0;
   const refuse = (problem: string): Error => target.failure(`${problem}; --overwrite replaces what the backup holds`);
-  for (const { name, indexes } of existing) {
+  for (const { name, indexes, databases } of existing) {
     if (!isWhole && !plan.stores.some((store) => store.name === name)) continue;
-    const keys = totalKeys(await hyperCacheSource(target, placesOf(name)));
+    const keys = totalKeys({ sizes: await sizesOf(target, placesOf({ name, databases })) });
     if (keys > 0) throw refuse(`the target is not empty: the store ${name} has ${counted(keys, 'key')}`);
     if (indexes !== undefined) throw refuse(`the target is not empty: the store ${name} has search indexes`);
   }
@@ -189,7 +208,8 @@ async function restore(job: Job, { backup, plan, target, existing }: Restore, op
     for (const store of plan.stores) {
       job.signal.throwIfAborted();
       const previous = existing.find(({ name }) => name === store.name);
-      await restoreStore(target, store, previous, reporter);
+      if (options.isOwnStore === true) await target.call(['FLUSHALL'], { store: store.name, database: 0 });
+      else await restoreStore(target, store, previous, reporter);
       if (previous !== undefined && !isRestoredInPlace(previous, store) && options.overwrite !== true)
         reporter.warn(`The empty store ${store.name} was dropped and recreated.`);
     }

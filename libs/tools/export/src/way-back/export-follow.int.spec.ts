@@ -302,6 +302,27 @@ describeBesideRedis('export --follow to Redis', () => {
     expect(await run('PEXPIRETIME soon', 'DBSIZE')).toEqual([`:${soonMs}\r\n`, ':1\r\n']);
   });
 
+  it('copies the other databases of a named store, or refuses before it writes', async () => {
+    const [source, target] = [0, 1].map(() => new Rig('cluster', { databases: 250 }));
+    for (const rig of [source, target]) rig.call('STORE CREATE jobs POLICY noeviction');
+    source.call('SELECT jobs 249', 'SET high 1', 'SELECT jobs 40', 'SET gone 1');
+    expect(await follow(source, { store: 'jobs' }).result).toMatch(/--all-databases. No keys were exported/);
+    expect(await follow(source, { store: 'jobs', allDatabases: true }).result).toMatch(
+      /setting databases.* No keys were/,
+    );
+
+    target.call('STORE CREATE copy POLICY noeviction');
+    const follower = startExport(source, target.server, { store: 'jobs', place: { store: 'copy', database: 0 } });
+    await follower.prints('Copied 2 keys');
+    source.call('SELECT jobs 40', 'FLUSHDB', 'SELECT jobs 249', 'INCR high');
+    await follower.stop();
+    expect([target.call('SELECT copy 249', 'GET high'), target.call('SELECT copy 40', 'DBSIZE')]).toEqual([
+      '$1\r\n2\r\n',
+      ':0\r\n',
+    ]);
+    expect(target.call('HC.DBSIZES')).toBe('*0\r\n');
+  });
+
   it('loses no store, no expiry of a field and no key to eviction without a flag', async () => {
     const source = new Rig();
     source.call('HSET h f v', `HPEXPIREAT h ${LATER_MS} FIELDS 1 f`, 'STORE CREATE jobs', 'SELECT jobs', 'SET job 1');
@@ -474,7 +495,7 @@ describe('the commands of a follower', () => {
   it.each([
     'POSITION missing',
     'CHANGES default x',
-    'FIX default id 0/16/61',
+    'FIX default id 0/250/61',
     'FIX default id 0/0/6',
     'CUTOVER default a b',
   ])('refuse %s', (request) => {

@@ -67,7 +67,7 @@ export class ExportSession {
         options: job,
         isHyperCache: true,
         ignoresIdleTimeout: definition.idle_ttl_ms > 0,
-        placeOf: ({ database }) => ({ store: source.store, database: source.store === 'default' ? database : 0 }),
+        placeOf: ({ database }) => ({ store: source.store, database: database - target.places[0].database }),
       },
       target,
       places: target.places,

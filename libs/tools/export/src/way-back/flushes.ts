@@ -1,6 +1,8 @@
 /** The flushes in a page of changes. HyperCache flushes each partition separately, which Redis can only do key by key. */
 import { type ChangeId, ChangeReader, compareIds } from '#libs/data/change-feed';
-import { ALL_DATABASES, DATABASE_COUNT } from '#libs/foundation/kernel';
+import { ALL_DATABASES } from '#libs/foundation/kernel';
+
+const placeOf = (partition: number, database: number): number => partition * (ALL_DATABASES + 1) + database;
 
 export class Flushes {
   private readonly last = new Map<number, ChangeId>();
@@ -9,10 +11,7 @@ export class Flushes {
     const change = new ChangeReader();
     for (change.open(changes); change.advance();) {
       if (change.cause !== 'cleared' || isCopied(change)) continue;
-      for (let database = 0; database < DATABASE_COUNT; database++) {
-        if (change.database === ALL_DATABASES || change.database === database)
-          this.last.set(change.partition * DATABASE_COUNT + database, change.id);
-      }
+      this.last.set(placeOf(change.partition, change.database), change.id);
     }
   }
 
@@ -21,7 +20,9 @@ export class Flushes {
   }
 
   lastOf(partition: number, database: number): ChangeId | undefined {
-    return this.last.get(partition * DATABASE_COUNT + database);
+    const own = this.last.get(placeOf(partition, database));
+    const all = this.last.get(placeOf(partition, ALL_DATABASES));
+    return own === undefined || (all !== undefined && compareIds(own, all) < 0) ? all : own;
   }
 
   /** Whether a later flush removes the change's key. */

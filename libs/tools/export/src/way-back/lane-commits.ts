@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import type { WantedKey } from '#libs/commands';
 import { isTransient, listOf, textOf, type Words } from '#libs/protocol/rdb';
 import { RespError, type RespValue } from '#libs/protocol/resp';
-import { type Connection, ConnectionLost, type Place } from '#libs/tools/client';
+import { type Connection, ConnectionLost, type Place, selectOf } from '#libs/tools/client';
 import { Refusal } from './failures.js';
 
 export interface TargetWrite {
@@ -137,13 +137,14 @@ export async function commitByTransaction(
     if (write.place.database !== database) {
       ({ database } = write.place);
       selected.add(database);
-      commands.push(['SELECT', String(database)]);
+      commands.push(selectOf(write.place));
     }
     sent[commands.push(write.words) - 1] = write;
   }
-  if (database !== place.database) commands.push(['SELECT', String(place.database)]);
+  if (database !== place.database) commands.push(selectOf(place));
   // If SELECT or MULTI failed later, the writes would run in another database or outside the transaction.
-  const trials = selected.size === 0 ? [] : [...selected, place.database].map((each) => ['SELECT', String(each)]);
+  const trials =
+    selected.size === 0 ? [] : [...selected, place.database].map((each) => selectOf({ ...place, database: each }));
   const opening = await sendOnce(server, place, [...trials, ['WATCH', marker], ['HGET', marker, 'token'], ['MULTI']]);
   if (textOf(opening.at(-2) ?? '') !== expected) throw server.failure(CHANGED);
   const results = (await sendOnce(server, place, [...commands, ['EXEC']])).at(-1);

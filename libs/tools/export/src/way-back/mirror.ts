@@ -73,10 +73,11 @@ export class Mirror {
 
   /** Replaces the target's keys, and returns their number. */
   async copy(): Promise<number> {
-    const { source, job } = this.parts;
+    const { source, job, ledger } = this.parts;
     await this.removeKeys(() => true);
     let count = 0;
-    job.reporter.begin('Copying', await source.use((connection) => countKeys(connection, placesOf(source.store))));
+    const places = placesOf({ name: source.store, databases: ledger.target.places.length });
+    job.reporter.begin('Copying', await source.use((connection) => countKeys(connection, places)));
     this.state = { ...this.state, from: (await source.position()).closed };
     try {
       this.copied = await source.readKeys([], async (keys) => {

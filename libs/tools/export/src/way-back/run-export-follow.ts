@@ -4,9 +4,10 @@
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Backoff, counted, isExpected, withSentence } from '#libs/tools/client';
+import { RespError } from '#libs/protocol/resp';
+import { Backoff, Connection, counted, isExpected, selectOf, withSentence } from '#libs/tools/client';
 import { ExpiryMissed, releasePage } from '#libs/tools/import';
-import { evictsMore, type Job, listStores, type StoreFields } from '#libs/tools/keys';
+import { evictsMore, type Job, listStores, placesOf, sizesOf, type StoreFields } from '#libs/tools/keys';
 import { checkOnlyDefaultStore } from '../omissions.js';
 import { ExportSession, type SessionOptions } from './export-session.js';
 import { discoverTarget, type ExportTarget, type TargetOptions, withKeys } from './export-target.js';
@@ -62,6 +63,18 @@ export async function runReleaseTarget(job: Job, options: TargetOptions): Promis
   reporter.result('Restored the expiries.');
 }
 
+/** Throws if the target has no place for a database that has keys. */
+async function checkDatabases(source: StoreReader, store: StoreFields, target: ExportTarget): Promise<void> {
+  const database = (await source.use((connection) => sizesOf(connection, placesOf(store)))).at(-1)?.place.database ?? 0;
+  if (database === 0) return;
+  const { places, primaries, options } = target;
+  const isAccepted = async (connection: Connection): Promise<boolean> =>
+    !((await connection.reply(selectOf(places[database]))) instanceof RespError);
+  const server = primaries.primaryOf(primaries.shares[0]);
+  if (database < places.length && (await Connection.use(server, options, isAccepted))) return;
+  throw new Refusal(`cannot copy database ${database} of the store ${store.name}: ${target.placesLimit}`);
+}
+
 function newRunName(): string {
   return randomBytes(6).toString('hex');
 }
@@ -83,6 +96,9 @@ class ExportRun {
 
   async run(): Promise<void> {
     try {
+      const { job, options } = this;
+      const databases = (await Connection.use(job.server, job, listStores)).at(0)?.databases;
+      this.options = { ...options, databases: placesOf({ name: options.store, databases }).length };
       for (let isDone = false; !isDone;)
         isDone = await this.attempt().then(
           () => true,
@@ -129,7 +145,10 @@ class ExportRun {
       const source = await StoreReader.open({ ...job, signal: ending.signal }, options.store);
       if (options.needsCopy === true) await source.awaitSlowClocks();
       const definition = (await source.use(listStores)).find(({ name }) => name === options.store)!;
-      if (this.stage === 'untouched') await this.checkLosses(source, definition, ledger.target);
+      if (this.stage === 'untouched') {
+        await this.checkLosses(source, definition, ledger.target);
+        await checkDatabases(source, definition, ledger.target);
+      }
       await ledger.open();
       this.checkOwner(ledger);
       const start = await findStart(job, source, ledger, options);

@@ -25,10 +25,7 @@ export class TargetCommands {
 
   placeOf(subject: WantedKey): Place {
     const place = this.target.places.at(subject.database);
-    if (place === undefined)
-      throw new Refusal(
-        `cannot copy the ${this.nameOf(subject)}: a Redis Cluster or other sharded target has only database 0`,
-      );
+    if (place === undefined) throw new Refusal(`cannot copy the ${this.nameOf(subject)}: ${this.target.placesLimit}`);
     return place;
   }
 

@@ -280,7 +280,7 @@ describe('a replay', () => {
       'SWAPDB 1 2',
     ];
     await expect(replay(commands, { store: 'jobs' })).rejects.toThrow(
-      'uses database 20, but the store jobs has only one',
+      /uses database 20, but the target has 0 to 15; raise the setting databases.* No keys were imported/,
     );
     const options = { store: 'jobs', database: 20, overwrite: true };
     await replay(commands, options);
@@ -292,6 +292,15 @@ describe('a replay', () => {
     for (const command of ['MOVE other 20', 'SWAPDB 0 20']) {
       await expect(replay([command], options)).rejects.toThrow('a database that --database leaves out');
     }
+  });
+
+  it('replays all databases into a named store', async () => {
+    target = new Rig('standalone', { databases: 250 });
+    target.call('STORE CREATE jobs POLICY noeviction');
+    const commands = ['SELECT 40', 'SET gone 1', 'FLUSHALL', 'SELECT 249', 'MSET a 1 b 2', 'MOVE a 3', 'SWAPDB 3 100'];
+    await replay(commands, { store: 'jobs' });
+    const sizes = [0, 3, 40, 100, 249].map((n) => target.call(`SELECT jobs ${n}`, 'DBSIZE').trim());
+    expect([sizes, target.call('HC.DBSIZES')]).toEqual([[':0', ':0', ':0', ':1', ':1'], '*0\r\n']);
   });
 
   it('refuses a target that has keys, or lifetimes of its own', async () => {

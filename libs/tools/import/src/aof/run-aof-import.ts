@@ -59,13 +59,17 @@ async function check(job: Job, target: ReplayTarget, history: History, index: nu
   const { path, files } = history;
   const base = { ...files[0], bytes: files[0].snapshotBytes };
   const snapshot = base.bytes === 0 ? undefined : await openSnapshot(base, target, job.signal, job.reporter);
+  // `placeOf` throws for a database that the target lacks.
+  for (const { place } of snapshot?.sizes ?? []) target.scope.placeOf(place.database);
   const touched = new Uint8Array(SLOT_COUNT);
-  const noteSlot = (command: StreamCommand): void => {
+  const visit = (command: StreamCommand): void => {
+    target.scope.placeOf(command.database);
+    if (index === 0) return;
     if (command.name === 'SWAPDB')
       throw new ToolError(`${path} has SWAPDB, which would move the keys of earlier files`);
     for (const slot of slotsOfCommand(command)) touched[slot] = 1;
   };
-  for (const file of files) await checkCommands(job, file, file === files.at(-1), index === 0 ? undefined : noteSlot);
+  for (const file of files) await checkCommands(job, file, file === files.at(-1), visit);
   if (index === 0) return { ...history, snapshot, share: { index } };
   for await (const { keys } of snapshot?.batches() ?? []) {
     job.signal.throwIfAborted();
@@ -95,14 +99,14 @@ async function checkCommands(
   { signal, reporter }: Job,
   file: AofFile,
   isLast: boolean,
-  visit: ((command: StreamCommand) => void) | undefined,
+  visit: (command: StreamCommand) => void,
 ): Promise<void> {
   const reader = new CommandStreamReader(file.snapshotBytes);
   try {
     for await (const chunk of chunksOf(file)) {
       signal.throwIfAborted();
       reader.push(chunk);
-      for (let unit; (unit = reader.next()) !== undefined;) for (const command of unit) visit?.(command);
+      for (let unit; (unit = reader.next()) !== undefined;) for (const command of unit) visit(command);
     }
   } catch (error) {
     if (!(error instanceof RdbError)) throw error;

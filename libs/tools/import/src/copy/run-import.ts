@@ -1,34 +1,29 @@
 /** `hypercache import`: copies a source into HyperCache, records its position, and verifies the result on request. */
-import { DATABASE_COUNT } from '#libs/foundation/kernel';
-import { Connection, counted, type Place, ToolError, withSentence } from '#libs/tools/client';
+import { Connection, counted, ToolError, withSentence } from '#libs/tools/client';
 import {
   checkLibraries,
   checkPolicy,
-  checkStoreNames,
   hasLostKeys,
   type Job,
   KeyCopy,
-  listStores,
   loadLibraries,
   type Source,
   StoreEvicts,
-  type StoreFields,
   totalKeys,
   verifyKeys,
 } from '#libs/tools/keys';
-import { Scope } from '../replay/scope.js';
-import { countKeys } from '../replay/target-keys.js';
+import { Scope, type ScopeOptions } from '../replay/scope.js';
+import { countKeys, flushPlaces } from '../replay/target-keys.js';
 import { type ImportState, readState, writeState } from './import-state.js';
 
 const STATE_INTERVAL_MS = 1_000;
 
-export interface ImportOptions {
+export interface ImportOptions extends ScopeOptions {
   /** The path or address of the source, without credentials. */
   readonly sourceName: string;
   readonly openSource: () => Promise<Source>;
-  /** Imports only this database. */
-  readonly database?: number | undefined;
-  readonly store: string;
+  /** Keeps the number of the source's only database in a named store. */
+  readonly allDatabases?: boolean;
   /** Without it, the import cannot resume. */
   readonly stateFile?: string;
   readonly resume?: boolean;
@@ -46,7 +41,7 @@ export interface ImportOptions {
 interface Ends {
   readonly source: Source;
   readonly target: Connection;
-  readonly stores: readonly StoreFields[];
+  readonly scope: Scope;
 }
 
 export async function runImport(job: Job, options: ImportOptions): Promise<void> {
@@ -55,24 +50,27 @@ export async function runImport(job: Job, options: ImportOptions): Promise<void>
   let isWriting = false;
   try {
     target = await Connection.open(job.server, job);
-    const stores = await listStores(target);
-    checkStoreNames([options.store], stores, job.server.name);
+    let scope = await Scope.open(target, options);
     source = await options.openSource();
-    const ends = { source: placed(source, options), target, stores };
+    const database = movedDatabase(source, options);
+    if (database !== undefined) {
+      scope = await Scope.open(target, { ...options, database });
+      job.reporter.warn(`Database ${database} becomes database 0 of the store; --all-databases keeps its number.`);
+    }
+    const ends = { source: placed(source, scope), target, scope };
     if (options.database !== undefined && totalKeys(ends.source) === 0) {
       job.reporter.warn(`The source has no keys in database ${options.database}.`);
     }
     if (options.verifyOnly !== true) {
-      const store = stores.find(({ name }) => name === options.store)!;
-      if (options.allowEviction !== true) checkPolicy(store, source.policy);
+      if (options.allowEviction !== true) checkPolicy(scope.definition, source.policy);
       const start = await startOf(job, ends, options);
       if (options.skipFunctions !== true) await loadLibraries(target, source.libraries);
       isWriting = true;
-      if (options.overwrite === true && start.position === undefined)
-        for (const place of new Scope(store.name, options.database).places) await target.call(['FLUSHDB'], place);
+      if (options.overwrite === true && start.position === undefined) await flushPlaces(target, scope.places);
       await importKeys(job, ends, start, options);
     }
-    if (options.verify === true || options.verifyOnly === true) await verifyKeys(ends.source, target, stores, job);
+    if (options.verify === true || options.verifyOnly === true)
+      await verifyKeys(ends.source, target, [scope.definition], job);
   } catch (error) {
     throw isWriting || options.verifyOnly === true ? error : withSentence(error, 'No keys were imported.');
   } finally {
@@ -81,28 +79,26 @@ export async function runImport(job: Job, options: ImportOptions): Promise<void>
   }
 }
 
+/** A source's only database becomes database 0 of a named store, where `SELECT <store>` finds it. */
+function movedDatabase({ sizes }: Source, options: ImportOptions): number | undefined {
+  const { store, database, isOwnStore = false, allDatabases = false } = options;
+  if (store === 'default' || database !== undefined || isOwnStore || allDatabases) return undefined;
+  const [first = 0, ...others] = new Set(sizes.map(({ place }) => place.database));
+  return first > 0 && others.length === 0 ? first : undefined;
+}
+
 /** Returns the chosen keys of the source, with their places in the target. */
-export function placed(source: Source, { database, store }: Pick<ImportOptions, 'database' | 'store'>): Source {
-  const isChosen = (place: Place): boolean => database === undefined || place.database === database;
-  const targetOf = (place: Place): Place => (store === 'default' ? place : { store, database: 0 });
-  const sizes = source.sizes.filter(({ place }) => isChosen(place));
-  const databases = [...new Set(sizes.map(({ place }) => place.database))];
-  if (store !== 'default' && databases.length > 1) {
-    throw new ToolError(
-      `the source has the databases ${databases.join(', ')}; choose one for the store with --database`,
-    );
-  }
-  const excess = databases.find((index) => store === 'default' && index >= DATABASE_COUNT);
-  if (excess !== undefined) {
-    const advice = 'import each with --database, and this one into a named store with --store';
-    throw new ToolError(`the source has database ${excess}, but HyperCache has 0 to ${DATABASE_COUNT - 1}; ${advice}`);
-  }
+export function placed(source: Source, scope: Scope): Source {
   return {
     ...source,
-    sizes,
+    // The highest database comes first, so that an error names the number that the target needs.
+    sizes: source.sizes
+      .toSorted((a, b) => b.place.database - a.place.database)
+      .filter(({ place }) => scope.placeOf(place.database) !== undefined),
     async *batches(position) {
       for await (const batch of source.batches(position)) {
-        if (isChosen(batch.place)) yield { ...batch, place: targetOf(batch.place) };
+        const place = scope.placeOf(batch.place.database);
+        if (place !== undefined) yield { ...batch, place };
       }
     },
   };
@@ -110,9 +106,11 @@ export function placed(source: Source, { database, store }: Pick<ImportOptions, 
 
 type Start = Omit<ImportState, 'position'> & { readonly position?: string };
 
-async function startOf({ server, reporter }: Job, { source, target }: Ends, options: ImportOptions): Promise<Start> {
+async function startOf({ server, reporter }: Job, ends: Ends, options: ImportOptions): Promise<Start> {
+  const { source, target } = ends;
   const { identity } = source;
-  const { sourceName, database, store, stateFile } = options;
+  const { database, store } = ends.scope;
+  const { sourceName, stateFile } = options;
   const chosen = database === undefined ? sourceName : `database ${database} of ${sourceName}`;
   const subject = `${chosen} into the store ${store} at ${server.name}`;
   const saved = await readState(stateFile);
@@ -128,7 +126,7 @@ async function startOf({ server, reporter }: Job, { source, target }: Ends, opti
     reporter.warn(`${reason}, so the import must start from the beginning.`);
   }
   if (options.overwrite !== true && options.merge !== true) {
-    await checkEmpty(target, options, saved !== undefined);
+    await checkEmpty(ends, options, saved !== undefined);
     if (options.skipFunctions !== true) await checkLibraries(target, source.libraries);
   }
   await writeState(stateFile, undefined);
@@ -136,8 +134,7 @@ async function startOf({ server, reporter }: Job, { source, target }: Ends, opti
 }
 
 /** The target's keys may be newer than the source's. */
-async function checkEmpty(target: Connection, options: ImportOptions, isRepeated: boolean): Promise<void> {
-  const scope = new Scope(options.store, options.database);
+async function checkEmpty({ target, scope }: Ends, options: ImportOptions, isRepeated: boolean): Promise<void> {
   const keys = await countKeys(target, scope.places);
   if (keys === 0) return;
   const origin = isRepeated ? ', and an earlier run of this import has not finished' : '';
@@ -148,14 +145,14 @@ async function checkEmpty(target: Connection, options: ImportOptions, isRepeated
 
 async function importKeys(
   job: Job,
-  { source, target, stores }: Ends,
+  { source, target, scope }: Ends,
   start: Start,
   options: ImportOptions,
 ): Promise<void> {
   const { stateFile } = options;
   let state = start.position === undefined ? undefined : { ...start, position: start.position };
   let savedAtMs = -Infinity;
-  const copy: KeyCopy = new KeyCopy(target, stores, job, {
+  const copy: KeyCopy = new KeyCopy(target, [scope.definition], job, {
     skipsUnsupported: options.skipUnsupported === true,
     allowsEviction: options.allowEviction === true,
     onPosition: async (position) => {

@@ -2,7 +2,7 @@
 import { type FetchOptions, listOf, textOf, type Words } from '#libs/protocol/rdb';
 import type { RespValue } from '#libs/protocol/resp';
 import { Connection, type ConnectionOptions, type Place, type Server } from '#libs/tools/client';
-import { hasKeyspace, HYPERCACHE_FETCH } from '#libs/tools/keys';
+import { hasKeyspace, HYPERCACHE_FETCH, sizesOf } from '#libs/tools/keys';
 import { type Share, slotOf } from '../replay/share.js';
 import { callEach, countKeys, pagesOf } from '../replay/target-keys.js';
 import type { Page } from './key-set.js';
@@ -93,7 +93,10 @@ export class KeySpace {
 
   /** Redis refuses to select a database that it does not have. */
   private async usedPlaces(connection: Connection): Promise<readonly Place[]> {
-    if (this.side.isHyperCache) return this.places;
+    if (this.side.isHyperCache) {
+      const own = this.places.map((place) => this.own(place));
+      return (await sizesOf(connection, own)).map(({ place }) => this.places[own.indexOf(place)]);
+    }
     const keyspace = textOf(await connection.call(['INFO', 'keyspace']));
     if (!hasKeyspace(keyspace)) return this.places.slice(0, 1);
     return this.places.filter((place) => keyspace.includes(`\ndb${this.own(place).database}:`));

@@ -73,6 +73,18 @@ describeBesideRedis('import --follow', () => {
     await expect(verifyCopy(job, options)).rejects.toThrow('verification failed for 2 of 5 keys');
   });
 
+  it('follows every database into the store of a confined user', async () => {
+    const target = new Rig();
+    target.call('STORE CREATE jobs POLICY noeviction', 'ACL SETUSER team on >secret store=jobs ~* &* +@all -@admin');
+    const server = { ...target.server, user: 'team', password: 'secret' };
+    const follower = follow(target, { store: 'jobs', isOwnStore: true, verify: true }, { server });
+    await follower.prints('Loaded 1 key from');
+    await run('SELECT 9', `SET late 1 PXAT ${LATER_MS}`, 'WAIT 1 0');
+    expect(await follower.stop()).toBe(options.source);
+    expect(target.call('SELECT jobs 9', 'PEXPIRETIME late')).toBe(`:${LATER_MS}\r\n`);
+    expect(target.call('HC.DBSIZES')).toBe('*0\r\n');
+  });
+
   it('refuses to evict what the source keeps, and to replace a library', async () => {
     const target = new Rig();
     const library = (result: number) => `#!lua name=l\nredis.register_function('f', function() return ${result} end)`;

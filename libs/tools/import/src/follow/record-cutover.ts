@@ -15,9 +15,10 @@ import { type ReplayOptions } from '../replay/replay-target.js';
 const MAX_RETRY_MS = 2_000;
 
 /** Call it when the import has succeeded, and before clients write to the store. A failure is only a warning. */
-export async function recordCutover(job: Job, { store, database }: ReplayOptions, source: Primaries): Promise<void> {
+export async function recordCutover(job: Job, options: ReplayOptions, source: Primaries): Promise<void> {
+  const { store, database, isOwnStore = false } = options;
   // The store's other databases do not come from this source.
-  if (store === 'default' && database !== undefined) return;
+  if ((store === 'default' || isOwnStore) && database !== undefined) return;
   try {
     const digest = await cutoverDigest(source, database ?? 0);
     await Connection.use(

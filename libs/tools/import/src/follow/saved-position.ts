@@ -4,7 +4,7 @@ import { SLOT_COUNT } from '#libs/foundation/kernel';
 import { textOf } from '#libs/protocol/rdb';
 import { RespError } from '#libs/protocol/resp';
 import { Connection, ConnectionLost, ToolError } from '#libs/tools/client';
-import { checkStoreNames, type Job, listStores } from '#libs/tools/keys';
+import type { Job } from '#libs/tools/keys';
 import { mayHavePassed } from '../cutover/expiry-keeper.js';
 import { MARKER_PREFIX, noteOf } from '../replay/batch-writer.js';
 import type { EmptiedDocuments } from '../replay/emptied-documents.js';
@@ -47,9 +47,8 @@ export async function planResumption(
   topology: Topology,
 ): Promise<Resumption[] | undefined> {
   if (options.overwrite === true && options.resume !== true) return undefined;
-  const scope = new Scope(options.store, options.database);
   return Connection.use(job.server, job, async (target) => {
-    checkStoreNames([scope.store], await listStores(target), job.server.name);
+    const scope = await Scope.open(target, options);
     if ((await target.call(['EXISTS', FIRST_MARKER], scope.markerPlace)) === 0) return undefined;
     const clients = await target.reply(['CLIENT', 'LIST', 'NAME', importClientName(scope.markerPlace)]);
     if (options.resume !== true && !(clients instanceof RespError) && textOf(clients) !== '') {

@@ -1,14 +1,6 @@
 /** Checks that the target equals a source that was followed: it has the source's keys, and no others. */
 import { Connection, type ConnectionOptions, keyAt, type Place } from '#libs/tools/client';
-import {
-  checkStoreNames,
-  type Job,
-  listStores,
-  MAX_LISTED_KEYS,
-  openRedisSource,
-  released,
-  verifyKeys,
-} from '#libs/tools/keys';
+import { type Job, MAX_LISTED_KEYS, openRedisSource, released, verifyKeys } from '#libs/tools/keys';
 import { isMarker } from '../replay/replay-target.js';
 import { Scope } from '../replay/scope.js';
 import { slotOf } from '../replay/share.js';
@@ -25,20 +17,18 @@ export async function verifyCopy(job: Job, options: FollowOptions): Promise<void
   const warn = (line: string): void => job.reporter.warn(line);
   const sourceOptions = { ...sourceOptionsOf(job), serverAt: options.serverAt, isNoTouch: true, warn };
   await Connection.use(job.server, job, async (target) => {
-    const stores = await listStores(target);
-    checkStoreNames([options.store], stores, job.server.name);
-    const extra = await countExtraKeys(job, target, options);
+    const scope = await Scope.open(target, options);
+    const extra = await countExtraKeys(job, target, scope, options);
     const source = await openRedisSource(options.source, sourceOptions);
     try {
-      await verifyKeys(placed(source, options), target, stores, job, { isReplica: true, extra });
+      await verifyKeys(placed(source, scope), target, [scope.definition], job, { isReplica: true, extra });
     } finally {
       await source.close();
     }
   });
 }
 
-async function countExtraKeys(job: Job, target: Connection, options: FollowOptions): Promise<number> {
-  const scope = new Scope(options.store, options.database);
+async function countExtraKeys(job: Job, target: Connection, scope: Scope, options: FollowOptions): Promise<number> {
   const topology = await Topology.discover(options.source, options.serverAt);
   const { shares } = topology;
   const primaries: Connection[] = [];

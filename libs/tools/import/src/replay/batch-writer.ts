@@ -19,6 +19,7 @@ import {
   keyAt,
   keyText,
   type Place,
+  selectOf,
   ToolError,
 } from '#libs/tools/client';
 import type { Job } from '#libs/tools/keys';
@@ -184,7 +185,7 @@ export class BatchWriter {
     const add = ({ place, bytes }: Write, original?: Write): void => {
       if (place.database !== database) {
         ({ database } = place);
-        commands.push(encodeCommand(['SELECT', String(database)]));
+        commands.push(encodeCommand(selectOf(place)));
         sent.push(undefined);
       }
       commands.push(bytes);

@@ -5,16 +5,13 @@ import { latin1Text } from '#libs/foundation/kernel';
 import type { Digests } from '#libs/foundation/ports';
 import { RespError } from '#libs/protocol/resp';
 import { Connection, isExpected, ToolError, withSentence } from '#libs/tools/client';
-import { checkPolicy, checkStoreNames, ExpiryHold, type Job, listStores, type StoreFields } from '#libs/tools/keys';
+import { checkPolicy, ExpiryHold, type Job } from '#libs/tools/keys';
 import { MARKER_PREFIX, TakenOver } from './batch-writer.js';
 import { FIRST_MARKER, importClientName } from './import-traces.js';
-import { Scope } from './scope.js';
+import { Scope, type ScopeOptions } from './scope.js';
 import { countKeys, releaseExpiries, removeKeys } from './target-keys.js';
 
-export interface ReplayOptions {
-  readonly store: string;
-  /** Replays only this database. */
-  readonly database?: number | undefined;
+export interface ReplayOptions extends ScopeOptions {
   readonly overwrite?: boolean;
   readonly skipUnsupported?: boolean;
   readonly skipFunctions?: boolean;
@@ -29,7 +26,6 @@ export function isMarker(key: Uint8Array): boolean {
 
 /** What the replayers of one import share. There is one replayer for each primary of the source. */
 export class ReplayTarget {
-  readonly scope: Scope;
   readonly hold = new ExpiryHold();
   /** The markers that replayers have written. */
   readonly markers = new Set<string>();
@@ -42,12 +38,10 @@ export class ReplayTarget {
   private constructor(
     readonly options: ReplayOptions,
     readonly digests: Digests,
-    readonly stores: readonly StoreFields[],
+    readonly scope: Scope,
     /** Whether a replayer must remove keys before its first snapshot. */
     public mayHaveKeys: boolean,
-  ) {
-    this.scope = new Scope(options.store, options.database);
-  }
+  ) {}
 
   /** Checks the target, calls `replay`, and releases the expiries afterwards, also after a failure. */
   static async run<Result>(
@@ -72,11 +66,9 @@ export class ReplayTarget {
   }
 
   private static async open(job: Job, options: ReplayOptions): Promise<ReplayTarget> {
-    const scope = new Scope(options.store, options.database);
     return Connection.use(job.server, job, async (connection) => {
-      const stores = await listStores(connection);
-      checkStoreNames([scope.store], stores, job.server.name);
-      const store = stores.find(({ name }) => name === scope.store)!;
+      const scope = await Scope.open(connection, options);
+      const store = scope.definition;
       if (store.default_ttl_ms + store.idle_ttl_ms + store.max_ttl_ms + store.ttl_prefixes.length > 0) {
         const advice = 'set its TTL, TTLPREFIX, IDLE and MAXTTL only after the import';
         throw new ToolError(`the store ${store.name} would expire keys that later commands need; ${advice}`);
@@ -86,14 +78,13 @@ export class ReplayTarget {
         const problem = `${scope.describeKeys(keys)}, and commands need an empty target`;
         throw connection.failure(`${problem}; --overwrite deletes the keys`);
       }
-      return new ReplayTarget(options, await loadDigests(), stores, keys > 0);
+      return new ReplayTarget(options, await loadDigests(), scope, keys > 0);
     });
   }
 
   /** Throws if the store may evict keys that a source with this policy keeps. */
   checkPolicy(sourcePolicy: string | undefined): void {
-    const store = this.stores.find(({ name }) => name === this.scope.store)!;
-    if (this.options.allowEviction !== true) checkPolicy(store, sourcePolicy);
+    if (this.options.allowEviction !== true) checkPolicy(this.scope.definition, sourcePolicy);
   }
 
   /** Whether the import itself needs the key, so that no flush of a share may remove it. */
@@ -141,9 +132,8 @@ export class ReplayTarget {
 
 /** `hypercache import --restore-expiries`: does the last step of a replay that was killed or has lost its target. */
 export async function runRestoreExpiries(job: Job, options: ReplayOptions): Promise<void> {
-  const scope = new Scope(options.store, options.database);
   await Connection.use(job.server, job, async (connection) => {
-    checkStoreNames([scope.store], await listStores(connection), job.server.name);
+    const scope = await Scope.open(connection, options);
     // Without a position, no later run resumes a copy whose keys have begun to expire.
     await clearFirstMarker(connection, scope);
     await releaseExpiries(connection, scope.places, true, job.reporter);

@@ -18,7 +18,7 @@ import { FIRST_MARKER, importClientName } from './import-traces.js';
 import { LibraryMirror } from './library-mirror.js';
 import type { ReplayTarget } from './replay-target.js';
 import { type Share, type SlotFilter, slotOf } from './share.js';
-import { removeKeys } from './target-keys.js';
+import { flushPlaces, removeKeys } from './target-keys.js';
 import { type Action, type SlotRange, type Step, Translator } from './translator.js';
 
 /** A batch ends with the first unit that reaches one of these. */
@@ -111,7 +111,7 @@ export class Replayer {
     if (options.allowEviction !== true) await this.evictions.add(scope.store);
     const copy = new KeyCopy(
       connection,
-      target.stores,
+      [scope.definition],
       { ...job, signal },
       { skipsUnsupported: options.skipUnsupported === true, allowsEviction: options.allowEviction === true },
     );
@@ -230,7 +230,7 @@ export class Replayer {
   /** A primary of a cluster flushes only the keys of its own slots. */
   private async flush(places: readonly Place[]): Promise<void> {
     if (this.share.ownsSlot !== undefined) await this.removeSlots(places, () => true);
-    else for (const place of places) await this.connection.call(['FLUSHDB'], place);
+    else await flushPlaces(this.connection, places);
     await this.writer.mark();
   }
 

@@ -1,45 +1,63 @@
 /** Which databases of the source are replayed, and where they are in the target. */
-import { DATABASE_COUNT } from '#libs/foundation/kernel';
-import { counted, type Place, ToolError } from '#libs/tools/client';
-import { placesOf } from '#libs/tools/keys';
+import { type Connection, counted, type Place, ToolError } from '#libs/tools/client';
+import { checkStoreNames, listStores, missingDatabaseText, placesOf, type StoreFields } from '#libs/tools/keys';
+
+export interface ScopeOptions {
+  readonly store: string;
+  /** Imports only this database. It becomes database 0 of a named store, unless that is the user's own. */
+  readonly database?: number | undefined;
+  /** Whether the user is confined to the store, and has named none. */
+  readonly isOwnStore?: boolean;
+}
+
+/** The markers' database in the store `default`, which is unlikely to be in use. It must not move if `databases` is raised. */
+const MARKER_DATABASE = 15;
 
 export class Scope {
+  readonly store: string;
+  /** The only database to replay. */
+  readonly database: number | undefined;
   /** The places that the replay makes equal to the source. */
   readonly places: readonly Place[];
+  /** The place of the keys that record the position. */
+  readonly markerPlace: Place;
 
-  constructor(
-    readonly store: string,
-    /** The only database to replay. */
-    readonly database: number | undefined,
+  private constructor(
+    readonly definition: StoreFields,
+    { store, database, isOwnStore = false }: ScopeOptions,
   ) {
-    const isOne = store === 'default' && database !== undefined;
-    this.places = isOne ? [{ store, database }] : placesOf(store);
-    if (isOne && database >= DATABASE_COUNT) throw this.noPlaceFor(database);
+    const all = placesOf(definition);
+    this.store = store;
+    this.database = database;
+    this.places = database === undefined ? all : [placeIn(all, store === 'default' || isOwnStore ? database : 0)];
+    this.markerPlace = this.places[store === 'default' ? Math.min(MARKER_DATABASE, this.places.length - 1) : 0];
   }
 
-  /** The place of the keys that record the position. The last database is the one least likely to be in use. */
-  get markerPlace(): Place {
-    return this.places.at(-1)!;
+  /** Throws if the target lacks the store or the database. */
+  static async open(target: Connection, options: ScopeOptions): Promise<Scope> {
+    const stores = await listStores(target);
+    checkStoreNames([options.store], stores, target.server.name);
+    return new Scope(
+      stores.find(({ name }) => name === options.store)!,
+      options,
+    );
   }
 
   /** Says that the places have this many keys. */
   describeKeys(keys: number): string {
-    const where = this.store === 'default' && this.database !== undefined ? `database ${this.database} of ` : '';
+    const where = this.database === undefined ? '' : `database ${this.places[0].database} of `;
     return `${where}the store ${this.store} has ${counted(keys, 'key')}`;
   }
 
   /** Returns undefined for a database that is left out. Throws for one that the target cannot hold. */
   placeOf(database: number): Place | undefined {
-    if (this.database !== undefined) return database === this.database ? this.places[0] : undefined;
-    if (database >= this.places.length) throw this.noPlaceFor(database);
-    return this.places[database];
+    if (this.database === undefined) return placeIn(this.places, database);
+    return database === this.database ? this.places[0] : undefined;
   }
+}
 
-  private noPlaceFor(database: number): ToolError {
-    const problem =
-      this.store === 'default'
-        ? `HyperCache has 0 to ${DATABASE_COUNT - 1}; import each with --database, and this one into a named store with --store`
-        : `the store ${this.store} has only one; choose it with --database`;
-    return new ToolError(`the source uses database ${database}, but ${problem}`);
-  }
+function placeIn(places: readonly Place[], database: number): Place {
+  if (database < places.length) return places[database];
+  const choice = 'or import this one into a named store with --database and --store';
+  throw new ToolError(`the source uses ${missingDatabaseText(database, places)}, ${choice}`);
 }

@@ -2,14 +2,18 @@
 import { bulkOf, listOf, scanKeys, textOf, type Words } from '#libs/protocol/rdb';
 import { RespError, type RespValue } from '#libs/protocol/resp';
 import { type Connection, keyAt, type Place } from '#libs/tools/client';
-import { isHeld, released, type Reporter } from '#libs/tools/keys';
+import { isHeld, released, type Reporter, sizesOf, totalKeys } from '#libs/tools/keys';
 
 const FIELDS_PER_PAGE = '1000';
 
 export async function countKeys(target: Connection, places: readonly Place[]): Promise<number> {
-  let keys = 0;
-  for (const place of places) keys += Number(await target.call(['DBSIZE'], place));
-  return keys;
+  return totalKeys({ sizes: await sizesOf(target, places) });
+}
+
+/** The first place is flushed even without keys, because that drops the search indexes of database 0. */
+export async function flushPlaces(target: Connection, places: readonly Place[]): Promise<void> {
+  const used = places.length > 1 ? (await sizesOf(target, places)).map(({ place }) => place) : [];
+  for (const place of new Set([places[0], ...used])) await target.call(['FLUSHDB'], place);
 }
 
 /** Yields the keys of the places, a page at a time. */
@@ -17,8 +21,7 @@ export async function* pagesOf(
   target: Connection,
   places: readonly Place[],
 ): AsyncGenerator<{ readonly place: Place; readonly keys: Uint8Array[] }> {
-  for (const place of places) {
-    if ((await countKeys(target, [place])) === 0) continue;
+  for (const { place } of await sizesOf(target, places)) {
     let cursor = '0';
     do {
       const page = await target.fetch(scanKeys(cursor), place);

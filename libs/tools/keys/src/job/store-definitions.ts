@@ -1,6 +1,6 @@
 /** Store definitions as STORE LIST reports them, and the options of STORE CREATE that reproduce them. */
-import { DATABASE_COUNT } from '#libs/foundation/kernel';
-import { fieldsOf, listOf } from '#libs/protocol/rdb';
+import { DEFAULT_DATABASES, MAX_DATABASES } from '#libs/foundation/kernel';
+import { fieldsOf, listOf, textOf } from '#libs/protocol/rdb';
 import type { RespValue } from '#libs/protocol/resp';
 import { type Connection, type Place, ToolError } from '#libs/tools/client';
 
@@ -23,6 +23,8 @@ export interface StoreFields {
   readonly durable?: number;
   /** Each search index as the JSON of a TableIndex. Omitted if there are none. */
   readonly indexes?: readonly string[];
+  /** The same in all stores. Missing below feature level 9, where only the store `default` has several. */
+  readonly databases?: number | undefined;
 }
 
 /** The options that take the value of one field. */
@@ -50,6 +52,12 @@ export async function listStores(connection: Connection): Promise<StoreFields[]>
   );
 }
 
+/** Returns the store to which the user is confined, if any. */
+export async function ownStoreOf(connection: Connection): Promise<string | undefined> {
+  const store = fieldsOf(await connection.call(['HELLO'])).get('store');
+  return store === undefined ? undefined : textOf(store);
+}
+
 /** Throws if one of the names is not that of a store. */
 export function checkStoreNames(names: readonly string[], stores: readonly StoreFields[], owner: string): void {
   const unknown = names.find((name) => !stores.some((store) => store.name === name));
@@ -61,8 +69,18 @@ export function placementOf({ together, together_changes: changes }: StoreFields
   return JSON.stringify(changes === undefined ? [together] : [together, changes]);
 }
 
-export function placesOf(store: string): Place[] {
-  return Array.from({ length: store === 'default' ? DATABASE_COUNT : 1 }, (_, database) => ({ store, database }));
+export function placesOf({ name: store, databases }: Pick<StoreFields, 'name' | 'databases'>): Place[] {
+  const length = databases ?? (store === 'default' ? DEFAULT_DATABASES : 1);
+  return Array.from({ length }, (_, database) => ({ store, database }));
+}
+
+/** Says why a store with these places cannot take the keys of a database. */
+export function missingDatabaseText(database: number, places: readonly Place[]): string {
+  const advice =
+    database < MAX_DATABASES
+      ? `raise the setting databases (cluster.databases) to ${database + 1}${places.length === 1 ? ', which needs feature level 9' : ''}`
+      : `the setting databases allows at most ${MAX_DATABASES}`;
+  return `database ${database}, but the target has 0 to ${places.length - 1}; ${advice}`;
 }
 
 /** The options that STORE ALTER can change, other than the TTL prefixes. */

@@ -5,7 +5,7 @@ import { bulkOf, isTransient, listOf, textOf, type Words } from '#libs/protocol/
 import { RespError } from '#libs/protocol/resp';
 import { Connection, ToolError } from '#libs/tools/client';
 import type { Job } from '../job/job.js';
-import { listStores, placementOf, placesOf, type StoreFields } from '../job/store-definitions.js';
+import { listStores, placementOf, type StoreFields } from '../job/store-definitions.js';
 import { logPositionsOf, maySplitFlush } from './log-position.js';
 import { hyperCacheSource } from './server-source.js';
 import { type Batch, MAX_BATCH_KEYS, type Source } from './source.js';
@@ -19,7 +19,7 @@ export const MAX_FLUSH_REPEATS = 2;
 const FLUSH_WAIT_MS = 250;
 
 export interface StoreSelection {
-  readonly stores: readonly string[];
+  readonly stores: readonly StoreFields[];
   /** In these stores, the expiries of keys ignore the idle timeout. */
   readonly idleStores: readonly string[];
   /** Reads without a cut. */
@@ -42,8 +42,9 @@ export interface Cut {
 
 /** Reads stores once: at one moment, unless the selection says otherwise. The caller closes the source and the connection. */
 export async function openStores(job: Job, connection: Connection, selection: StoreSelection): Promise<StoresSource> {
-  const { stores, idleStores, isKeyByKey } = selection;
-  const live = await hyperCacheSource(connection, stores.flatMap(placesOf), idleStores);
+  const { idleStores, isKeyByKey } = selection;
+  const stores = selection.stores.map(({ name }) => name);
+  const live = await hyperCacheSource(connection, selection.stores, idleStores);
   if (isKeyByKey) return { ...live, pauseMs: undefined };
   // Renewals have their own connection, because reading stops while the output is slow.
   const control = await Connection.open(job.server, { retryMs: 0, interruption: job.interruption });

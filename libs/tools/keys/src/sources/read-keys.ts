@@ -2,14 +2,15 @@ import type { RdbKey } from '#libs/protocol/rdb';
 import { RespError } from '#libs/protocol/resp';
 import { type Connection, keyAt, type Place, ToolError } from '#libs/tools/client';
 import type { Job } from '../job/job.js';
+import type { StoreFields } from '../job/store-definitions.js';
 import { type Source, totalKeys } from './source.js';
 
 /** SCAN silently omits the keys that the user may not read. RANDOMKEY is refused unless the user may read all. */
-export async function checkSeesAllKeys(connection: Connection, places: readonly Place[]): Promise<void> {
-  for (const place of places.filter(({ database }) => database === 0)) {
-    const reply = await connection.reply(['RANDOMKEY'], place);
+export async function checkSeesAllKeys(connection: Connection, stores: readonly StoreFields[]): Promise<void> {
+  for (const { name: store } of stores) {
+    const reply = await connection.reply(['RANDOMKEY'], { store, database: 0 });
     if (!(reply instanceof RespError) || reply.code !== 'NOPERM') continue;
-    throw connection.failure(`the user may not read all keys of the store ${place.store}: ${reply.message}`);
+    throw connection.failure(`the user may not read all keys of the store ${store}: ${reply.message}`);
   }
 }
 

@@ -12,6 +12,8 @@ import {
 } from '#libs/protocol/rdb';
 import { RespError } from '#libs/protocol/resp';
 import { Connection, type ConnectionOptions, type Place, type Server } from '#libs/tools/client';
+import { placesOf, type StoreFields } from '../job/store-definitions.js';
+import { sizesOf } from './place-sizes.js';
 import type { Batch, Source } from './source.js';
 
 /** The margin for the time that a reply to PTTL is in transit. */
@@ -38,16 +40,17 @@ export interface RedisSourceOptions extends ConnectionOptions {
 }
 
 /**
- * Reads the given places of HyperCache. The caller closes the connection. In `idleStores`, the expiries of keys ignore
+ * Reads the given stores of HyperCache. The caller closes the connection. In `idleStores`, the expiries of keys ignore
  * the idle timeout.
  */
 export async function hyperCacheSource(
   connection: Connection,
-  places: readonly Place[],
-  idleStores: readonly string[] = [],
+  stores: readonly StoreFields[],
+  idleStores: readonly string[],
 ): Promise<Source> {
   const parts: Part[] = [];
-  for (const place of places) parts.push({ connection, place, keys: Number(await connection.call(['DBSIZE'], place)) });
+  for (const store of stores)
+    for (const size of await sizesOf(connection, placesOf(store))) parts.push({ connection, ...size });
   return {
     identity: connection.server.name,
     sizes: parts,
