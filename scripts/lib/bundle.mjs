@@ -24,9 +24,9 @@ const FOLDER_ORDER = join(DIST, 'apps', 'folder-order', 'src', 'main.js');
 
 /**
  * Packages that stay files of their own: of class-validator only what `libs/server/validation` names is loaded,
- * and reflect-metadata has to run before all that is joined.
+ * reflect-metadata has to run before all that is joined, and zstd-wasm reads a file beside its own.
  */
-const APART = ['class-validator', 'reflect-metadata'];
+const APART = ['class-validator', 'reflect-metadata', '@bokuweb/zstd-wasm'];
 
 /** CommonJS packages ask for modules of Node by `require`, which ES modules do not have. */
 const BANNER = "import { createRequire as requireOf } from 'node:module'; const require = requireOf(import.meta.url);";

@@ -18,10 +18,19 @@ import {
   roleOfKind,
   signatureOf,
   STUB_RECORD_KIND,
+  COMPRESSED_RECORD_KIND,
+  DICTIONARY_RECORD_KIND,
 } from '#libs/data/events';
 import { ALL_DATABASES, hexText, latin1Bytes, TRACE_ID_BYTES } from '#libs/foundation/kernel';
 import { bytesText } from '#libs/tools/client';
 import { type Line, nameOf, timeText } from './printer.js';
+
+const RECORD_KINDS = {
+  ...EVENT_KINDS,
+  entryOnDisk: STUB_RECORD_KIND,
+  entryCompressed: COMPRESSED_RECORD_KIND,
+  dictionary: DICTIONARY_RECORD_KIND,
+};
 
 export interface DecodeOptions {
   readonly showsValues: boolean;
@@ -48,7 +57,7 @@ export function* eventLines(range: ByteRange, options: DecodeOptions, common: ob
     const signature = signatureOf(record);
     const fields = {
       ...common,
-      kind: kind === STUB_RECORD_KIND ? 'entryOnDisk' : nameOf(EVENT_KINDS, kind),
+      kind: nameOf(RECORD_KINDS, kind),
       store: belongsToStore ? (options.storeNames.get(storeId) ?? storeId) : undefined,
       partition,
       epoch,
@@ -67,6 +76,8 @@ export function* eventLines(range: ByteRange, options: DecodeOptions, common: ob
 function bodyFields(record: EventRecord, showsValues: boolean): object {
   const { buffer, detail, bodyOffset, bodyLength } = record;
   switch (record.kind) {
+    case COMPRESSED_RECORD_KIND:
+      return entryFields(record, false);
     case STUB_RECORD_KIND:
     case EVENT_KINDS.entrySet:
     case EVENT_KINDS.collectionUnit:
@@ -99,13 +110,13 @@ function bodyFields(record: EventRecord, showsValues: boolean): object {
 
 function entryFields({ buffer, bodyOffset, bodyLength }: EventRecord, showsValues: boolean): object {
   const entry = new EntryHeader();
-  parseEntryBody(buffer, bodyOffset, bodyLength, entry);
+  parseEntryBody(buffer, bodyOffset, bodyLength, entry, true);
   return {
     db: entry.database,
     key: bytesText(buffer, entry.keyOffset, entry.keyLength),
     valueType: TYPE_NAMES.get(entry.type) ?? entry.type,
     expires: entry.expiresAtMs === 0 ? undefined : timeText(entry.expiresAtMs),
-    valueBytes: entry.valueLength,
+    valueBytes: entry.valueLength + entry.savedBytes,
     value: showsValues ? bytesText(buffer, entry.valueOffset, entry.valueLength) : undefined,
   };
 }

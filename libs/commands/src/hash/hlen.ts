@@ -15,6 +15,7 @@ export const hlen = defineStorageCommand({
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RO']],
+  countsElements: true,
   group: 'hash',
   since: '2.0.0',
   summary: 'Returns the number of fields of a hash.',

@@ -13,6 +13,7 @@ export const llen = defineStorageCommand({
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RO']],
+  countsElements: true,
   absentReply: 'zero',
   group: 'list',
   since: '1.0.0',

@@ -13,6 +13,7 @@ export const scard = defineStorageCommand({
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RO']],
+  countsElements: true,
   absentReply: 'zero',
   group: 'set',
   since: '1.0.0',

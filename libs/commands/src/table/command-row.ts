@@ -233,9 +233,11 @@ export interface CommandRow {
   readonly overwritesValue?: RequestCondition;
   /**
    * The command uses only the existence, type and expiry of its keys and the length of a string, so a tiered store leaves
-   * their values on disk.
+   * their values on disk, and compressed values stay so.
    */
   readonly ignoresValue?: true;
+  /** The command uses only the number of elements of its collections, so compressed values stay so. */
+  readonly countsElements?: true;
   /**
    * The command may use its keys in a database other than the connection's. A tiered store then loads the keys in every
    * database, and the gateway stops trusting its near filter for their partitions.

@@ -36,6 +36,7 @@ const FIELDS: object = {
   notifications: undefined,
   overwritesValue: undefined,
   ignoresValue: undefined,
+  countsElements: undefined,
   crossesDatabases: undefined,
   readsOtherKeys: undefined,
   readsSlot: undefined,

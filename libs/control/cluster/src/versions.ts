@@ -27,6 +27,8 @@ const FEATURES = {
   teamUsers: 9,
   /** The cluster event of a destructive command, and the user in a script call. */
   audit: 9,
+  /** Compressed values and their dictionaries in checkpoints. The previous release could not hold as many values. */
+  compression: 9,
 } as const satisfies Record<string, number>;
 export type Feature = keyof typeof FEATURES;
 

@@ -1,5 +1,6 @@
 /** The options of a {@link StoreEngine}. */
 import { assert, SLOT_COUNT } from '#libs/foundation/kernel';
+import type { PlainValues } from './compression/plain-values.js';
 import { MIN_SEGMENT_BYTES } from './memory/arena.js';
 import type { PolicyOptions } from './eviction/registry.js';
 import { MAX_PAGES } from './records/record-log.js';
@@ -22,6 +23,8 @@ export interface StoreEngineOptions {
    * session policy). Defaults to false.
    */
   readonly keepsTimes?: boolean;
+  /** The node's codec and its decompressed values. Without them, the engine compresses nothing. */
+  readonly plainValues?: PlainValues | undefined;
 }
 
 /**
@@ -33,7 +36,9 @@ const DEFAULT_SEGMENT_BYTES = 32 * 1024 * 1024;
 const SEGMENTS_PER_LIMIT = 16;
 
 /** Validates the engine's memory options and applies their defaults. */
-export function limitsOf(options: StoreEngineOptions): Required<Omit<StoreEngineOptions, 'policy' | 'keepsTimes'>> {
+export function limitsOf(
+  options: StoreEngineOptions,
+): Required<Omit<StoreEngineOptions, 'policy' | 'keepsTimes' | 'plainValues'>> {
   const { partitionCount, hashSeed, limitBytes } = options;
   assert(partitionCount >= 1 && partitionCount <= SLOT_COUNT, 'partition count out of range');
   assert(limitBytes >= 0, 'limit must not be negative');

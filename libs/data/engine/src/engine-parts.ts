@@ -36,6 +36,7 @@ export class EngineParts {
   readonly arena: Arena;
   readonly state: ShardState;
   readonly hasher: KeyHasher;
+  readonly pages: PageTable;
   readonly heap: ExpiryHeap;
   readonly log: RecordLog;
   readonly index: SlotIndex;
@@ -94,6 +95,7 @@ export class EngineParts {
     this.arena = arena;
     this.state = state;
     this.hasher = hasher;
+    this.pages = pages;
     this.heap = heap;
     this.log = log;
     this.index = index;

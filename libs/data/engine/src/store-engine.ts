@@ -14,6 +14,8 @@ import { CollectionEntry } from './collections/collection-entry.js';
 import type { Collections } from './collections/collections.js';
 import { isRoot, type OwnedTrees } from './collections/owned-trees.js';
 import type { SizeBudget } from './collections/tree-size.js';
+import { Compression } from './compression/compression.js';
+import type { Dictionary } from './compression/dictionaries.js';
 import type { StoreEngineOptions } from './engine-options.js';
 import { EngineParts } from './engine-parts.js';
 import type { EntryFinder } from './index/entry-finder.js';
@@ -31,7 +33,14 @@ import type { ActivePolicy } from './eviction/active-policy.js';
 import type { PartitionEntries } from './partition-entries.js';
 import type { PrefetchBatch } from './index/prefetch-batch.js';
 import type { Prefetcher } from './index/prefetcher.js';
-import { EntryHeader, parseEntryBody, VALUE_TYPE } from './records/record.js';
+import {
+  entryBodyLength,
+  type EntryHeader,
+  parseEntryBody,
+  PLAIN,
+  TRAILER_BYTES,
+  VALUE_TYPE,
+} from './records/record.js';
 import type { RecordLog } from './records/record-log.js';
 import { RecordWalk } from './records/record-walk.js';
 import { EXPIRING, SHARD_WORDS, type ShardState } from './records/shard-state.js';
@@ -59,6 +68,8 @@ export class StoreEngine {
    */
   readonly nextFieldExpiryMs: Float64Array;
   readonly expiringHashes: ExpiringHashes;
+  /** Undefined if the engine has no codec. */
+  readonly compression: Compression | undefined;
   /** Changes whenever an entry may have been added, moved or removed. References stay valid as long as it does not. */
   revision = 0;
   observer: EntryObserver | undefined = undefined;
@@ -86,7 +97,7 @@ export class StoreEngine {
   private lastRef = NaN;
   /** Its address in the partition's main shard, or -1 if that is not known. */
   private lastAddress = -1;
-  private readonly incoming = new EntryHeader();
+  private readonly incoming = new EntryView();
   private readonly walk: ShardWalk;
   private readonly scratch = new ByteWriter();
   private attachedBytes = 0;
@@ -98,6 +109,7 @@ export class StoreEngine {
     this.partitionCount = parts.partitionCount;
     this.nextFieldExpiryMs = new Float64Array(parts.partitionCount).fill(Infinity);
     this.expiringHashes = parts.entries.expiringHashes;
+    this.compression = options.plainValues && new Compression(parts, options.plainValues);
     this.times = parts.times;
     this.budget = parts.budget;
     this.state = parts.state;
@@ -192,15 +204,43 @@ export class StoreEngine {
     return isFound ? prefetcher.addresses[expectedKey] : -1;
   }
 
-  /** Fills a reusable view with the locations of the entry's parts. */
+  /** Fills a reusable view with the locations of the entry's parts. A compressed entry is shown as a plain copy. */
   read(ref: EntryRef, view: EntryView): void {
     this.finder.read(ref, view);
+    if (view.dictionary !== PLAIN) this.compression?.expand(view, ref);
   }
 
-  /** Returns the memory that an entry takes. A collection's tree is estimated, unless `budget` allows reading it whole. */
+  /**
+   * Like {@link read}, but never decompresses. Of the value, the caller may use only the length, and a collection's form,
+   * count and earliest field expiry.
+   */
+  readHead(ref: EntryRef, view: EntryView): void {
+    this.finder.read(ref, view);
+    view.valueLength += view.savedBytes;
+    view.bodyLength += view.savedBytes;
+  }
+
+  /** Shows the body as it is stored. Returns its dictionary if it is compressed. */
+  readStored(ref: EntryRef, view: EntryView): Dictionary | undefined {
+    this.finder.read(ref, view);
+    return view.isCompressed ? this.entries.dictionaries.of(view) : undefined;
+  }
+
+  /**
+   * Returns the memory that an entry takes if it is plain. A collection's tree is estimated, unless `budget` allows reading
+   * it whole.
+   */
   bytesOf(ref: EntryRef, budget?: SizeBudget): number {
     const { log } = this;
     log.open(ref);
+    const { dictionary, database, keyLength, valueLength, savedBytes, expiresAtMs, type } = this.parts.locator.parse(
+      log.bytes,
+      log.at,
+    );
+    if (dictionary !== PLAIN) {
+      const bodyLength = entryBodyLength(database, keyLength, valueLength + savedBytes, expiresAtMs, type);
+      return this.activePolicy.bytesOf(ref, this.entries.recordBytesFor(bodyLength));
+    }
     return this.trees.bytesAt(log.bytes, log.at, budget) + this.activePolicy.bytesOf(ref);
   }
 
@@ -255,12 +295,39 @@ export class StoreEngine {
     }
   }
 
+  /** Like {@link applySet}, for a body that {@link readStored} has shown, and a dictionary with the same bytes. */
+  applyCompressed(
+    partition: number,
+    version: number,
+    body: Uint8Array,
+    dictionary: Dictionary,
+    nowMs: number,
+  ): boolean {
+    const { scratch, incoming } = this;
+    const { dictionaries } = this.entries;
+    scratch.reset();
+    scratch.bytes(body);
+    parseEntryBody(scratch.buffer, 0, body.length, incoming, true);
+    if (this.compression === undefined || !incoming.isCompressed || incoming.bodyLength !== body.length)
+      throw new DecodeError('bad compressed entry');
+    if (!dictionaries.retain(dictionary)) {
+      incoming.buffer = scratch.buffer;
+      incoming.bodyOffset = 0;
+      this.compression.expand(incoming, ABSENT, dictionary);
+      return this.applySet(partition, version, incoming.buffer, incoming.bodyOffset, incoming.bodyLength, nowMs);
+    }
+    scratch.buffer[body.length - TRAILER_BYTES] = incoming.dictionary = dictionary.number;
+    const isStored = this.store(partition, version, scratch.buffer, 0, nowMs, false);
+    dictionaries.release(dictionary);
+    return isStored;
+  }
+
   /**
    * Lets the caller keep reading a large entry's value even if the entry later changes or is removed. Returns false if
    * the value must be copied instead.
    */
   share(ref: EntryRef): boolean {
-    return this.finder.share(ref);
+    return this.readStored(ref, this.observed) === undefined && this.finder.share(ref);
   }
 
   /**
@@ -333,6 +400,7 @@ export class StoreEngine {
    */
   setPolicy(options: PolicyOptions, keepsTimes = this.activePolicy.keepsTimes): void {
     this.revise();
+    this.log.examined.clear();
     this.activePolicy.change(options, keepsTimes);
   }
 
@@ -359,7 +427,7 @@ export class StoreEngine {
 
   /**
    * Overwrites the value of an entry with one of the same length, without a lookup or an allocation. `entry` must show
-   * the entry, which must be too short to be shared. A large collection's new root takes over the old root's trees. The
+   * the entry, which must be plain and too short to be shared. A large collection's new root takes over the old root's trees. The
    * value may be the entry's own, if that has been changed in place.
    */
   applyValue(
@@ -372,7 +440,7 @@ export class StoreEngine {
     nowMs: number,
   ): void {
     const { buffer, valueOffset, valueLength } = entry;
-    assert(entry.bodyLength < BOUNDS.largeBytes, 'others may be reading a large entry');
+    assert(entry.bodyLength < BOUNDS.largeBytes && !entry.isCompressed, 'the view shows bytes that may be changed');
     if (value !== buffer || offset !== valueOffset) {
       this.expiringHashes.track(partition, buffer, entry, -1);
       copyRecord(value, offset, buffer, valueOffset, valueLength);
@@ -411,7 +479,7 @@ export class StoreEngine {
     }
     scratch.reset();
     expiry.encode(ref, expiresAtMs, scratch);
-    parseEntryBody(scratch.buffer, 0, scratch.length, this.incoming);
+    parseEntryBody(scratch.buffer, 0, scratch.length, this.incoming, true);
     return this.store(partition, version, scratch.buffer, 0, 0, true);
   }
 
@@ -482,6 +550,17 @@ export class StoreEngine {
   compact(): boolean {
     this.revise();
     return this.parts.evacuation.step();
+  }
+
+  /** Compresses some of the oldest plain values, as {@link Compression.step} describes. */
+  compress(maxMicros: number): number {
+    this.revise();
+    return this.compression?.step(maxMicros) ?? 0;
+  }
+
+  /** By how much the compressed values are shorter than they would be plain. */
+  get savedBytes(): number {
+    return this.entries.dictionaries.savedBytes;
   }
 
   /** Whether {@link reclaim} has collection nodes to free, which recovers memory without evicting anything. */
@@ -585,24 +664,63 @@ export class StoreEngine {
     nowMs: number,
     keepsTrees: boolean,
   ): boolean {
-    const { entries, partitions, incoming: header, housekeeping } = this;
+    const { entries, incoming: header } = this;
     this.activePolicy.observeTime(nowMs);
     const shard = partition * SHARD_WORDS;
     const address = this.findExpected(partition, header.database, body, header.keyOffset, header.keyLength);
     if (address < 0 || !entries.overwriteString(shard, address, version, body, bodyOffset, header)) {
-      const hash = this.hasher.hash(header.database, body, header.keyOffset, header.keyLength);
-      const { placements } = entries;
-      for (
-        let refusals = 0;
-        !partitions.set(partition, hash, version, body, bodyOffset, header, keepsTrees);
-        refusals++
-      ) {
-        this.revise();
-        if (!housekeeping.freeMemory(refusals)) return false;
+      if (header.dictionary !== PLAIN) return this.storeCompressed(partition, version, body);
+      const compressed = this.compression?.onArrival(body, header);
+      if (compressed === undefined) {
+        if (!this.place(partition, version, body, bodyOffset, header, keepsTrees)) return false;
+      } else {
+        const isPlaced = this.place(partition, version, compressed.buffer, 0, compressed, keepsTrees);
+        entries.dictionaries.release(entries.dictionaries.of(compressed));
+        if (!isPlaced) return false;
       }
-      if (entries.placements !== placements) this.revise();
     }
     this.afterStore(partition, body, header);
+    return true;
+  }
+
+  /** Like {@link store}, for a body at offset 0 that is compressed already. */
+  private storeCompressed(partition: number, version: number, body: Uint8Array): boolean {
+    const { incoming } = this;
+    const { dictionaries } = this.entries;
+    // The entry that it replaces may be the dictionary's last user.
+    const dictionary = dictionaries.of(incoming);
+    dictionaries.retain(dictionary);
+    const isPlaced = this.place(partition, version, body, 0, incoming, false);
+    dictionaries.release(dictionary);
+    if (!isPlaced) return false;
+    incoming.buffer = body;
+    incoming.bodyOffset = 0;
+    if (this.observer !== undefined) this.compression?.expand(incoming, ABSENT);
+    this.afterStore(partition, incoming.buffer, incoming);
+    return true;
+  }
+
+  /** Puts a body into its partition, and cleans pages if that is refused. */
+  private place(
+    partition: number,
+    version: number,
+    body: Uint8Array,
+    bodyOffset: number,
+    header: EntryHeader,
+    keepsTrees: boolean,
+  ): boolean {
+    const { entries, partitions, housekeeping } = this;
+    const hash = this.hasher.hash(header.database, body, header.keyOffset, header.keyLength);
+    const { placements } = entries;
+    for (
+      let refusals = 0;
+      !partitions.set(partition, hash, version, body, bodyOffset, header, keepsTrees);
+      refusals++
+    ) {
+      this.revise();
+      if (!housekeeping.freeMemory(refusals)) return false;
+    }
+    if (entries.placements !== placements) this.revise();
     return true;
   }
 

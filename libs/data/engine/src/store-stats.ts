@@ -10,13 +10,14 @@ export interface StoreStats {
   readonly expiring: number;
   /** The usage that counts against the limit. */
   readonly usedBytes: number;
-  /** Keys and values only. A large collection counts only its root. */
+  /** Keys and values only, as they are stored. A large collection counts only its root. */
   readonly payloadBytes: number;
+  readonly compressedEntries: number;
   /**
    * Log pages, blocks of long entries and collection trees, including headers, versions, reclaimable space and padding.
    */
   readonly entryBytes: number;
-  /** Index pages and tables, the expiry heap, segment bitmaps, and memory charged from outside the engine. */
+  /** Index pages and tables, the expiry heap, dictionaries, segment bitmaps, and memory charged from outside the engine. */
   readonly indexBytes: number;
   /** The part of entryBytes that no record occupies: space that cleaning can free, and pages still being filled. */
   readonly reclaimableBytes: number;
@@ -60,8 +61,10 @@ export function readStats(parts: EngineParts, attachedBytes: number): StoreStats
     expiring: entries.expiring,
     usedBytes: budget.usedBytes,
     payloadBytes: entries.payloadBytes,
+    compressedEntries: entries.dictionaries.entries,
     entryBytes: log.usedBytes + entries.outsideBytes + trees.usedBytes,
-    indexBytes: index.usedBytes + heap.usedBytes + activePolicy.memoryBytes + attachedBytes,
+    indexBytes:
+      index.usedBytes + heap.usedBytes + activePolicy.memoryBytes + entries.dictionaries.usedBytes + attachedBytes,
     reclaimableBytes: log.idleBytes,
     movedBytes: cleaner.movedBytes + mover.movedBytes,
     segmentBytes: budget.reservedBytes,

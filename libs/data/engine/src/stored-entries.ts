@@ -5,12 +5,14 @@
 import { assert, BOUNDS } from '#libs/foundation/kernel';
 import { type Arena, UNIT_BYTES } from './memory/arena.js';
 import type { OwnedTrees } from './collections/owned-trees.js';
+import { Dictionaries } from './compression/dictionaries.js';
 import { DatabaseCounts } from './database-counts.js';
 import type { EntryFinder } from './index/entry-finder.js';
 import type { EntryLocator } from './index/entry-locator.js';
 import { type ExpiringHashes, isExpiringHash } from './expiry/expiring-hashes.js';
 import type { ExpiryHeap } from './expiry/expiry-heap.js';
 import type { MemoryBudget } from './memory/memory-budget.js';
+import type { EntryView } from './records/entry-view.js';
 import type { PageTable } from './records/page-table.js';
 import type { ActivePolicy } from './eviction/active-policy.js';
 import {
@@ -18,6 +20,7 @@ import {
   EXPIRY_FLAG,
   EntryHeader,
   parseEntryBody,
+  PLAIN,
   POLICY_BITS,
   TYPE_BITS,
   VALUE_TYPE,
@@ -65,6 +68,7 @@ export class StoredEntries {
   placements = 0;
   /** Per shard and database. */
   readonly databaseCounts: DatabaseCounts;
+  readonly dictionaries: Dictionaries;
 
   private readonly maxLoggedBytes: number;
   private readonly old = new EntryHeader();
@@ -85,6 +89,7 @@ export class StoredEntries {
   ) {
     this.maxLoggedBytes = Math.min(MAX_LOGGED_BYTES, Math.floor(log.pageBytes / PAGE_SHARE));
     this.databaseCounts = new DatabaseCounts(state.count);
+    this.dictionaries = new Dictionaries(budget);
   }
 
   /**
@@ -153,6 +158,7 @@ export class StoredEntries {
         : this.exchange(shard, slot, version, body, bodyOffset, header);
     if (address < 0) return this.refuse(shard);
     this.count++;
+    this.dictionaries.count(header, 1);
     this.payloadBytes += header.keyLength + header.valueLength;
     this.databaseCounts.add(shard / SHARD_WORDS, header.database, 1);
     if (header.expiresAtMs !== 0) {
@@ -181,7 +187,8 @@ export class StoredEntries {
     log.locate(shard, address);
     const { bytes, at } = log;
     if (!isOutside(bytes[at])) return false;
-    const { keyLength, valueLength, bodyLength, expiresAtMs } = locator.parse(bytes, at);
+    const { keyLength, valueLength, bodyLength, expiresAtMs, dictionary } = locator.parse(bytes, at);
+    if (dictionary !== PLAIN) return false;
     const kept = Math.min(valueLength, keptLength);
     const growth = Math.max(kept, start + range.length) - valueLength;
     if (varintLength(valueLength + growth) !== varintLength(valueLength)) return false;
@@ -217,6 +224,46 @@ export class StoredEntries {
     log.locate(shard, address);
     this.hit(shard, address);
     return true;
+  }
+
+  /**
+   * Replaces a record with another encoding of the same entry, which does not count as a use or a change. Returns false if
+   * it does not fit at the same address.
+   */
+  recode(shard: number, address: number, body: EntryView): boolean {
+    const { arena, log, locator, old, activePolicy } = this;
+    log.locate(shard, address);
+    const { bytes, at } = log;
+    locator.open(bytes, at);
+    const { buffer, bodyOffset } = locator;
+    parseEntryBody(buffer, bodyOffset, buffer.length - bodyOffset, old, true);
+    const version = buffer[bodyOffset + old.bodyLength] | (buffer[bodyOffset + old.bodyLength + 1] << 8);
+    const outside = isOutside(bytes[at]);
+    const units = outsideUnits(0, body.bodyLength);
+    const block = outside ? arena.allocate(units, outsideUnits(bytes[at], old.bodyLength) * UNIT_BYTES) : 0;
+    if (outside ? block === 0 : body.bodyLength > old.bodyLength) return false;
+    activePolicy.resizing(shard, address, bytes, at, -1);
+    if (outside) {
+      this.freeOutside(bytes, at, old.bodyLength);
+      this.outsideBytes += units * UNIT_BYTES;
+      bytes[at] &= ~SPARE_FLAG;
+      writeAddress(bytes, at, block);
+    }
+    log.locate(shard, address);
+    locator.open(bytes, at);
+    this.overwrite(shard, address, version, body.buffer, body.bodyOffset, body);
+    activePolicy.resizing(shard, address, bytes, at, 1);
+    this.dictionaries.count(body, 1);
+    this.dictionaries.count(old, -1);
+    this.payloadBytes += body.valueLength - old.valueLength;
+    if (old.expiresAtMs !== 0) this.expiringPayloadBytes += body.valueLength - old.valueLength;
+    return true;
+  }
+
+  /** Returns the bytes that a new record with a body of this length takes, or its stub and block. */
+  recordBytesFor(bodyLength: number): number {
+    const length = bodyLength + VERSION_BYTES;
+    return length <= this.maxLoggedBytes ? length : outsideUnits(0, bodyLength) * UNIT_BYTES + STUB_BYTES;
   }
 
   /** `keepsTrees` means that the value's trees were already released. */
@@ -285,7 +332,7 @@ export class StoredEntries {
     locator.open(log.bytes, log.at);
     const { buffer, bodyOffset: at } = locator;
     if (header.bodyLength >= BOUNDS.largeBytes && !this.mayWriteOver(log.bytes, log.at)) return false;
-    if (((buffer[at] ^ body[bodyOffset]) & ~POLICY_BITS) !== 0) return false;
+    if (((buffer[at] ^ body[bodyOffset]) & ~POLICY_BITS) !== 0 || header.dictionary !== PLAIN) return false;
     const hasExpiry = header.expiresAtMs !== 0;
     const lengthsEnd = header.keyOffset - bodyOffset - expiryBytes(buffer[at]);
     for (let i = 1; i < lengthsEnd; i++) if (buffer[at + i] !== body[bodyOffset + i]) return false;
@@ -323,7 +370,7 @@ export class StoredEntries {
     const { bytes, at } = log;
     const address = index.addressAt(slot);
     locator.open(bytes, at);
-    parseEntryBody(locator.buffer, locator.bodyOffset, locator.buffer.length - locator.bodyOffset, old);
+    parseEntryBody(locator.buffer, locator.bodyOffset, locator.buffer.length - locator.bodyOffset, old, true);
     const wasOutside = isOutside(bytes[at]);
     const isFree = header.bodyLength < BOUNDS.largeBytes || this.mayWriteOver(bytes, at);
     if (isFree && this.fitsInPlace(bytes[at], old.bodyLength, header.bodyLength)) {
@@ -497,6 +544,7 @@ export class StoredEntries {
 
   private countOut(shard: number, header: EntryHeader): void {
     this.count--;
+    this.dictionaries.count(header, -1);
     this.payloadBytes -= header.keyLength + header.valueLength;
     this.databaseCounts.add(shard / SHARD_WORDS, header.database, -1);
     if (header.expiresAtMs === 0) {

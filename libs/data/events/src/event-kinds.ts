@@ -60,6 +60,10 @@ export const MINORITY_EPOCH = 1;
  * value is a stub. It is no event and means nothing to another node, so every consumer of events rejects it.
  */
 export const STUB_RECORD_KIND = 64;
+/** Like {@link STUB_RECORD_KIND}, for an entry body with a compressed value. */
+export const COMPRESSED_RECORD_KIND = 65;
+/** Its body is the dictionary for the store's later compressed records that name the number in its sequence field. */
+export const DICTIONARY_RECORD_KIND = 66;
 
 export type EventKindName = keyof typeof EVENT_KINDS;
 export type EventKindCode = (typeof EVENT_KINDS)[EventKindName];

@@ -51,6 +51,8 @@ export {
   removalCauseOf,
   roleOfKind,
   STUB_RECORD_KIND,
+  COMPRESSED_RECORD_KIND,
+  DICTIONARY_RECORD_KIND,
   tableByKind,
 } from './event-kinds.js';
 export { KeyChangeVisitor } from './key-change-visitor.js';

@@ -15,7 +15,7 @@ export class EngineKeys implements ShardKeys {
   scan(partition: number, fromPrefix: number, maxKeys: number, visit: KeyVisitor): number {
     const { engine, view } = this;
     return engine.scan(partition, ALL_DATABASES, fromPrefix, maxKeys, (ref) => {
-      engine.read(ref, view);
+      engine.readHead(ref, view);
       visit(engine.hashOf(view.database, view.buffer, view.keyOffset, view.keyLength), engine.hashLow);
     });
   }

@@ -89,5 +89,6 @@ export {
 } from './telemetry.js';
 export type { Clock, TimerHandle, Timers, Turns } from './time.js';
 export { formatTraceparent, parseTraceparent } from './traceparent.js';
+export type { Codec } from './codec.js';
 export type { Digests } from './digests.js';
 export type { Stemmers } from './stemmers.js';

@@ -6,6 +6,7 @@ import type { MetricsRegistry } from '#libs/adapters/metrics-prom';
 import type {
   Bus,
   Clock,
+  Codec,
   Dialer,
   Digests,
   Disk,
@@ -64,6 +65,7 @@ export interface ServiceContext {
   readonly orderedFault?: string;
   /** Only in a process with a storage node. */
   readonly digests?: Digests | undefined;
+  readonly codec?: Codec | undefined;
   readonly stemmers: Stemmers;
   /** The Lua runtime, which starts at its first use. */
   readonly scripts: Scripts;

@@ -9,6 +9,7 @@ import type { NestExpressApplication } from '@nestjs/platform-express';
 import { resolveNodeId, RuntimeConfig, type HyperCacheConfig, type Role } from '#libs/server/config';
 import { FilesDisk, FolderVolume } from '#libs/adapters/disk-files';
 import { NestLoggerAdapter, type PinoLogger } from '#libs/adapters/logger-pino';
+import { loadCodec } from '#libs/adapters/codec-zstd';
 import { loadDigests } from '#libs/adapters/digests-wasm';
 import { LuaScripts } from '#libs/adapters/scripts-lua';
 import { SnowballStemmers } from '#libs/adapters/stemmers-snowball';
@@ -112,7 +113,7 @@ export async function startService(
   };
   const isStorage = definition.role === 'standalone' || definition.role === 'storage-node';
   const orderedPorts = isStorage ? orderedPortsOf(config, definition, logger) : {};
-  const digests = isStorage ? await loadDigests() : undefined;
+  const [digests, codec] = isStorage ? await Promise.all([loadDigests(), loadCodec()]) : [];
   const settings = new RuntimeConfig(config);
   const timers = new CoalescedTimers();
   const tracing = { ...telemetryOptions(config, definition.role, nodeId), logger };
@@ -154,6 +155,7 @@ export async function startService(
     diskSpace: reserve,
     ...orderedPorts,
     digests,
+    codec,
     stemmers: new SnowballStemmers(),
     scripts: new LuaScripts({
       maxSteps: config.scripts.maxSteps === 0 ? undefined : config.scripts.maxSteps,

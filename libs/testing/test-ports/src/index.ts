@@ -4,6 +4,7 @@
  */
 export { CollectingLogger, type LogLine } from './collecting-logger.js';
 export { CollectingTelemetry, type CollectedSpan } from './collecting-telemetry.js';
+export { DEFLATE_CODEC } from './deflate-codec.js';
 export { FakeSocket } from './fake-socket.js';
 export { ManualBus } from './manual-bus.js';
 export { ManualNetwork, type Fate, type Rule } from './manual-network.js';

@@ -147,11 +147,11 @@ export class ActivePolicy {
     return this.policy.frequencyOf(log.bytes, log.at);
   }
 
-  /** The memory of a string entry: its record, the bytes that the policy keeps in front of it, and its index slot. */
-  bytesOf(ref: number): number {
+  /** The memory of a string entry: its record or `plainBytes`, the bytes that the policy keeps in front of it, and its index slot. */
+  bytesOf(ref: number, plainBytes?: number): number {
     const { log } = this.context;
     log.open(ref);
-    return recordBytes(this.context, log.bytes, log.at) + FRONT_BYTES[log.layout] + INDEX_SLOT_BYTES;
+    return (plainBytes ?? recordBytes(this.context, log.bytes, log.at)) + FRONT_BYTES[log.layout] + INDEX_SLOT_BYTES;
   }
 
   /** Reports that a record was just rewritten at another address. It keeps its age. */

@@ -137,6 +137,7 @@ export class PageAdopter {
       written += length;
     }
     log.finishRewrite(shard, page, block, live);
+    if (log.examined.offsetIn(shard, page) > 0) log.examined.set(shard, page, 0);
     pages.setLayout(shard, page, layout);
     this.activePolicy.pageMoved(shard, page, page, 0, movedTo);
     return true;

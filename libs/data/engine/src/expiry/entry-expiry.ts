@@ -2,7 +2,15 @@
 import { BOUNDS, type ByteWriter } from '#libs/foundation/kernel';
 import type { EntryLocator } from '../index/entry-locator.js';
 import type { ExpiryHeap } from './expiry-heap.js';
-import { encodeEntryBody, expiryFlags, expiryFlagsOf, type ValueType, writeExpiry } from '../records/record.js';
+import {
+  COMPRESSED_TYPE,
+  encodeEntryBody,
+  expiryFlags,
+  expiryFlagsOf,
+  PLAIN,
+  type ValueType,
+  writeExpiry,
+} from '../records/record.js';
 import type { ActivePolicy } from '../eviction/active-policy.js';
 import { PAGE_SHIFT, type RecordLog } from '../records/record-log.js';
 import { expiryOffset, writeVersion } from '../records/stored-record.js';
@@ -36,9 +44,12 @@ export class EntryExpiry {
   encode(ref: number, expiresAtMs: number, writer: ByteWriter): void {
     const { log, locator } = this;
     log.open(ref);
-    const { database, type, keyOffset, keyLength, valueOffset, valueLength } = locator.parse(log.bytes, log.at);
+    const { database, type, dictionary, keyOffset, keyLength, valueOffset, valueLength } = locator.parse(
+      log.bytes,
+      log.at,
+    );
     const { buffer } = locator;
-    const valueType = type as ValueType;
+    const valueType = (dictionary === PLAIN ? type : type + COMPRESSED_TYPE) as ValueType;
     encodeEntryBody(
       writer,
       database,

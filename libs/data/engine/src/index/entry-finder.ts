@@ -94,7 +94,7 @@ export class EntryFinder {
     const { buffer, bodyOffset } = locator;
     view.buffer = buffer;
     view.bodyOffset = bodyOffset;
-    parseEntryBody(buffer, bodyOffset, buffer.length - bodyOffset, view);
+    parseEntryBody(buffer, bodyOffset, buffer.length - bodyOffset, view, true);
     const at = bodyOffset + view.bodyLength;
     view.version = buffer[at] | (buffer[at + 1] << 8);
   }

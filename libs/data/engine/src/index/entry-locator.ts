@@ -46,7 +46,7 @@ export class EntryLocator {
 
   parse(bytes: Uint8Array, at: number): EntryHeader {
     this.open(bytes, at);
-    parseEntryBody(this.buffer, this.bodyOffset, this.buffer.length - this.bodyOffset, this.header);
+    parseEntryBody(this.buffer, this.bodyOffset, this.buffer.length - this.bodyOffset, this.header, true);
     return this.header;
   }
 

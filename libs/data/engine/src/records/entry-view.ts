@@ -1,4 +1,4 @@
-import { EntryHeader } from './record.js';
+import { EntryHeader, PLAIN } from './record.js';
 
 /**
  * The locations of an entry's parts, filled in by {@link StoreEngine.read}. One view is reused for many reads. The
@@ -10,4 +10,9 @@ export class EntryView extends EntryHeader {
   bodyOffset = 0;
   /** Low 16 bits of the shard's sequence at the last mutation. */
   version = 0;
+
+  /** Whether the entry is stored compressed. The view's bytes are then a copy, which must not be changed in place. */
+  get isCompressed(): boolean {
+    return this.dictionary !== PLAIN;
+  }
 }

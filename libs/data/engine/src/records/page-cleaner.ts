@@ -72,6 +72,7 @@ export class PageCleaner {
     const page = log.pageCount(shard) - 1;
     const number = pages.takeNumber(shard);
     pages.rename(shard, page, number);
+    log.examined.set(shard, number, log.examined.offsetIn(shard, page));
     this.expiry.rename(shard, page, number);
     this.records.open(shard, number);
     while (this.records.next()) {
@@ -163,6 +164,8 @@ export class PageCleaner {
     const targetStart = (targetMemory & arena.unitMask) * UNIT_BYTES;
     const front = this.pages.frontOf(shard, page);
     const fill = log.fillOf(shard, page);
+    const mark = log.examined.offsetIn(shard, page);
+    let movedMark = targetOffset;
     let written = targetOffset;
     for (let offset = 0; offset < fill;) {
       const at = start + offset;
@@ -179,8 +182,10 @@ export class PageCleaner {
       }
       offsets[record] = moved;
       written += length;
+      if (offset < mark) movedMark = written;
       offset += length;
     }
+    if (mark >= 0) log.examined.set(shard, target, movedMark);
     this.movedBytes += written - targetOffset;
   }
 }

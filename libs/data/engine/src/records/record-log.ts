@@ -11,6 +11,7 @@
  */
 import { type Arena, UNIT_BYTES, UNIT_WORDS } from '../memory/arena.js';
 import type { ExpiryHeap } from '../expiry/expiry-heap.js';
+import { ExaminedMarks } from './examined-marks.js';
 import { FRONT_BYTES, type PageTable, QUEUES } from './page-table.js';
 import type { PrefetchPlaces } from '../index/prefetch-places.js';
 import { LOG_LIVE, LOG_OPEN, LOG_PAGES, type ShardState } from './shard-state.js';
@@ -48,6 +49,7 @@ export class RecordLog {
   idleBytes = 0;
   /** The largest fill of a page. */
   readonly pageBytes: number;
+  readonly examined: ExaminedMarks;
   private readonly segmentsPerByte: number;
 
   constructor(
@@ -57,6 +59,7 @@ export class RecordLog {
     private readonly expiry: ExpiryHeap,
   ) {
     this.pageBytes = Math.min(FILL_MASK, arena.segmentBytes / 2);
+    this.examined = new ExaminedMarks(pages);
     this.segmentsPerByte = 1 / arena.segmentBytes;
   }
 
@@ -70,6 +73,7 @@ export class RecordLog {
     const open = this.state.words[shard + LOG_OPEN + queue];
     const front = FRONT_BYTES[this.layout];
     const taken = front + length;
+    this.examined.pending?.add(shard);
     if (open === 0) return this.appendToNewPage(shard, queue, taken, creditBytes);
     const entry = this.entryOf(shard, open - 1);
     const table = this.tableOf(shard);
@@ -212,6 +216,7 @@ export class RecordLog {
     for (let page = 0; page < pages; page++) if (this.metaOf(shard, page) !== 0) this.freeBlock(shard, page);
     this.pages.drop(shard);
     words[shard + LOG_LIVE] = 0;
+    for (let queue = 0; queue < QUEUES; queue++) this.examined.delete(shard, queue);
     this.closePages(shard);
   }
 
@@ -288,6 +293,11 @@ export class RecordLog {
     const { pages } = this;
     for (let queue = 0; queue < QUEUES; queue++) {
       if (words[shard + LOG_OPEN + queue] === page + 1) words[shard + LOG_OPEN + queue] = 0;
+    }
+    if (this.examined.offsetIn(shard, page) >= 0) {
+      const previous = pages.previous(shard, page);
+      if (previous < 0) this.examined.delete(shard, pages.queueOf(shard, page));
+      else this.examined.set(shard, previous, this.fillOf(shard, previous));
     }
     this.freeBlock(shard, page);
     pages.unlink(shard, page);

@@ -7,11 +7,21 @@ import { isLargeHead, ROOT_BYTES } from '../collections/collection-value.js';
 import type { EntryLocator } from '../index/entry-locator.js';
 import { type Arena, UNIT_BYTES } from '../memory/arena.js';
 import type { EntryRef } from './entry-ref.js';
-import { databaseBytes, databaseOffset, expiryBytes, readDatabase, readVarint, TYPE_BITS } from './record.js';
+import {
+  databaseBytes,
+  databaseOffset,
+  expiryBytes,
+  isCompressedAt,
+  readDatabase,
+  readVarint,
+  TYPE_BITS,
+} from './record.js';
 import type { RecordLog } from './record-log.js';
 import { ENTRIES, LOG_LIVE, type ShardState } from './shard-state.js';
 import { isHole, isOutside, storedLength, VERSION_BYTES } from './stored-record.js';
 
+/** The last byte of a compressed value is below this if the plain value has at most 1 KiB. */
+const SHORT_HIGH_BYTE = 4;
 const CACHE_LINE_BYTES = 64;
 /** The pages of a shard whose records are on average longer than this are not worth loading whole. */
 const MAX_PREFETCHED_RECORD_BYTES = 4 * CACHE_LINE_BYTES;
@@ -88,7 +98,8 @@ export class RecordWalk {
       const at = isLive ? nextAt + frontBytes : nextAt;
       nextAt = at + storedLength(bytes, at);
       if (!isLive) continue;
-      const isShort = (bytes[at] & TYPE_BITS) === 0 || isShortCollection(bytes, at, nextAt);
+      const isSmall = (bytes[at] & TYPE_BITS) === 0 || isShortCollection(bytes, at, nextAt);
+      const isShort = isSmall && (!isCompressedAt(bytes, at) || bytes[nextAt - VERSION_BYTES - 1] < SHORT_HIGH_BYTE);
       isFound = !isShort || shortToSkip === 0;
       if (!isFound) shortToSkip--;
       this.at = at;

@@ -28,6 +28,10 @@
  * | u8, not 0                 | databases 0-15  | The database in the low four bits, the type's number in the high four. |
  * | 0, database, attributes   | higher ones     | The low four bits of the attributes hold the type's number. The others are 0. |
  *
+ * In a node's memory and checkpoints only, bit 4 of the attributes marks a compressed value, in any database:
+ *
+ *     the first bytes of a collection | the rest as a frame of the codec | dictionary u8 | plain length - 1 u16
+ *
  * Varints are LEB128 in their shortest form. Apart from the policy bits, an entry therefore has exactly one encoding,
  * which lets owners compare digests. The lengths precede the optional fields, so that a key comparison learns the key's
  * length without branching on those fields.
@@ -59,6 +63,13 @@ const ESCAPE = 0;
 const LONG_FIELD_BYTES = 3;
 /** The bits of the attributes that hold the number of an extended type. */
 const EXTENSION_BITS = 0x0f;
+const COMPRESSED_BIT = 0x10;
+/** Add this to a type to encode the head of a compressed value. */
+export const COMPRESSED_TYPE = COMPRESSED_BIT << EXTENSION_SHIFT;
+/** The dictionary and the plain length that end a compressed value. */
+export const TRAILER_BYTES = 3;
+/** The dictionary of a value that is not compressed. */
+export const PLAIN = -1;
 
 /** Returns the basic type in whose form values of this type are stored. */
 export function layoutOf(type: number): BasicType {
@@ -73,7 +84,12 @@ export function isExtendedType(type: number): type is ExtendedType {
 export function hasExtendedType(body: Uint8Array, offset: number): boolean {
   if ((body[offset] & (TYPE_BITS | DATABASE_FLAG)) !== ((VALUE_TYPE.STREAM << TYPE_SHIFT) | DATABASE_FLAG))
     return false;
-  return attributesAt(body, databaseOffset(body, offset)) !== 0;
+  return (attributesAt(body, databaseOffset(body, offset)) & EXTENSION_BITS) !== 0;
+}
+
+/** Whether the body at `offset`, which must be valid, has a compressed value. */
+export function isCompressedAt(body: Uint8Array, offset: number): boolean {
+  return (body[offset] & DATABASE_FLAG) !== 0 && attributesAt(body, databaseOffset(body, offset)) >= COMPRESSED_BIT;
 }
 
 /** Returns the offset after the two lengths of the body at `offset`, where its database field is if it has one. */
@@ -102,7 +118,7 @@ function attributesAt(body: Uint8Array, at: number): number {
 
 /** Returns the length of the shortest database field that can hold both values, which is the only valid one. */
 function neededDatabaseBytes(database: number, attributes: number): number {
-  if (database > DATABASE_BITS) return LONG_FIELD_BYTES;
+  if (database > DATABASE_BITS || attributes > EXTENSION_BITS) return LONG_FIELD_BYTES;
   return (database | attributes) === 0 ? 0 : 1;
 }
 
@@ -131,6 +147,10 @@ export class EntryHeader {
   valueOffset = 0;
   valueLength = 0;
   bodyLength = 0;
+  /** The number of the dictionary with which the value is stored, or {@link PLAIN}. */
+  dictionary = PLAIN;
+  /** By how much the stored value is shorter than the plain one. */
+  savedBytes = 0;
 }
 
 /** Length of an unsigned number below 2^32 as a varint. */
@@ -222,9 +242,16 @@ export function writeEntryHead(
 
 /**
  * Parses the body that starts at `offset` and fits within `available` bytes, and sets `into.bodyLength` to its length.
- * Throws {@link DecodeError} for anything that {@link encodeEntryBody} would not write.
+ * Throws {@link DecodeError} for anything that {@link encodeEntryBody} would not write, and for a compressed value unless
+ * the body `isLocal`.
  */
-export function parseEntryBody(buffer: Uint8Array, offset: number, available: number, into: EntryHeader): void {
+export function parseEntryBody(
+  buffer: Uint8Array,
+  offset: number,
+  available: number,
+  into: EntryHeader,
+  isLocal = false,
+): void {
   const end = offset + available;
   assert(offset >= 0 && end <= buffer.length, 'range outside the buffer');
   if (available < 3) throw new DecodeError('truncated entry');
@@ -246,10 +273,19 @@ export function parseEntryBody(buffer: Uint8Array, offset: number, available: nu
   const keyOffset = expiryOffset + expiryBytes(flags);
   if (keyOffset + keyLength + valueLength > end) throw new DecodeError('truncated entry');
   const database = readDatabase(flags, buffer, at);
-  const attributes = fieldBytes === 0 ? 0 : attributesAt(buffer, at);
+  let attributes = 0;
+  into.dictionary = PLAIN;
+  into.savedBytes = 0;
   if (fieldBytes !== 0) {
+    attributes = attributesAt(buffer, at);
     if (database >= MAX_DATABASES || fieldBytes !== neededDatabaseBytes(database, attributes))
       throw new DecodeError('bad database');
+    if (isLocal && (attributes & COMPRESSED_BIT) !== 0 && valueLength >= TRAILER_BYTES) {
+      attributes ^= COMPRESSED_BIT;
+      const trailer = keyOffset + keyLength + valueLength - TRAILER_BYTES;
+      into.dictionary = buffer[trailer];
+      into.savedBytes = (buffer[trailer + 1] | (buffer[trailer + 2] << 8)) + 1 - valueLength;
+    }
     if (attributes > (type === VALUE_TYPE.STREAM ? EXTENSION_BITS : 0)) throw new DecodeError('bad attributes');
   }
   into.database = database;

@@ -97,7 +97,7 @@ export class StoreCut implements ChangeObserver {
     const entry = new EntryView();
     const found: { readonly database: number; readonly key: Uint8Array }[] = [];
     store.forEach(partition, (ref) => {
-      store.read(ref, entry);
+      store.readHead(ref, entry);
       if (database !== ALL_DATABASES && entry.database !== database) return;
       found.push({
         database: entry.database,

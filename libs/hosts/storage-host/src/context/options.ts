@@ -1,3 +1,4 @@
+import type { CompressionMode } from '#libs/data/engine';
 import type { StreamLimits } from '#libs/foundation/ports';
 import type { SyncPolicy } from '#libs/durability/event-log';
 import { REPLICATION_BOUNDS } from '#libs/durability/replication';
@@ -28,6 +29,8 @@ export interface StorageOptions {
   readonly nodeMemoryBytes: number;
   /** The memory usage at which a store starts to reclaim space, evict and apply backpressure. */
   readonly pressureLevels: PressureLevels;
+  /** Whether stores under memory pressure compress values. Tests use `always`, which compresses every value at once. */
+  readonly compression: CompressionMode;
   readonly maxValueBytes: number;
   readonly maxKeyBytes: number;
   readonly maxArguments: number;
@@ -114,6 +117,7 @@ export const STORAGE_DEFAULTS = {
   tableRequestMs: 500,
   nodeMemoryBytes: 1024 * 1024 * 1024,
   pressureLevels: PRESSURE_LEVELS,
+  compression: 'on',
   maxValueBytes: 64 * 1024 * 1024,
   maxKeyBytes: 64 * 1024,
   maxArguments: 1024 * 1024,

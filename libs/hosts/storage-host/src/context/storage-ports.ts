@@ -1,6 +1,7 @@
 import type {
   Bus,
   Clock,
+  Codec,
   Digests,
   Disk,
   DiskSpace,
@@ -48,6 +49,8 @@ export interface StoragePorts {
   readonly extensions?: DeadlineExtensions;
   /** Without it, the node refuses commands that need a digest. */
   readonly digests?: Digests | undefined;
+  /** Without it, the node compresses no values. */
+  readonly codec?: Codec | undefined;
   /** Without it, search stems only English words. */
   readonly stemmers?: Stemmers;
   /** The Lua runtime. Without it, the node cannot run scripts or functions. */

@@ -109,7 +109,7 @@ export class CollectionWriter {
       (isFollowed || hasCompleteFeed) && isContinued && describer.begin(old, mutation.operations.out, mutation.edits);
     const mayRepack = mutation.operations.hasRemoval && !mutation.staysLarge && !engine.isFull(this.partition);
     // The entry may be changed before it is stored only if that cannot fail, so its expiry and form must be settled.
-    if (isContinued && !ttlRules.needCreation && (isInPlace || !mutation.staysLarge))
+    if (isContinued && !old.isCompressed && !ttlRules.needCreation && (isInPlace || !mutation.staysLarge))
       editor.beginInPlace(old, mayRepack);
     else editor.begin(old.buffer, old.valueOffset, old.valueLength, mayRepack);
     engine.expiringHashes.track(this.partition, old.buffer, old, -1);

@@ -114,7 +114,7 @@ export class DatabaseSwapper {
     const { entry } = this;
     const { engine } = this.parts.scope.store;
     return refs.reduce((bytes, ref) => {
-      engine.read(ref, entry);
+      engine.readHead(ref, entry);
       const isString = entry.type === VALUE_TYPE.STRING;
       return (
         bytes + entry.bodyLength + (isString ? 0 : engine.collections.treeBytesOf(entry.buffer, entry.valueOffset))

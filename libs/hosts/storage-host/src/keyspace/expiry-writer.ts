@@ -40,7 +40,7 @@ export class ExpiryWriter {
     if (ref < 0) return false;
     // The failed attempt may have cleaned pages and moved the entry.
     const moved = store.engine.find(partition, database, key, keyOffset, keyLength);
-    store.read(moved, this.entry);
+    store.readHead(moved, this.entry);
     const bytes = Math.min(keyLength + this.entry.valueLength + ENTRY_OVERHEAD_BYTES, MAX_EXTRA_BYTES);
     return this.pressured.applyExpiry(store, bytes, nowMs, this.mayExceedNode, () => {
       // Freeing memory may have moved, demoted or evicted the entry.

@@ -81,7 +81,7 @@ export class FieldExpiryWalk {
     const { partition } = round;
     round.prefix = engine.scan(partition, ALL_DATABASES, round.prefix, maxEntries, (ref) => {
       round.scannedCount++;
-      engine.read(ref, entry);
+      engine.readHead(ref, entry);
       if (entry.type !== VALUE_TYPE.HASH) return;
       const { database, buffer, keyOffset, keyLength, valueOffset, valueLength } = entry;
       const timeMs = engine.collections.hashes.nextExpiryMs(buffer, valueOffset, valueLength);

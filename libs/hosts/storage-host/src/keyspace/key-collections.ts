@@ -118,7 +118,9 @@ export class KeyCollections {
   /** Returns the view, or NO_VALUE for ABSENT. */
   private read(ref: EntryRef, view: EntryView): EntryView {
     if (ref === ABSENT) return NO_VALUE;
-    this.scope.store.read(ref, view);
+    const { store, readsHeads } = this.scope;
+    if (readsHeads) store.readHead(ref, view);
+    if (!readsHeads || this.fieldExpiry.isDue(view)) store.read(ref, view);
     return view;
   }
 

@@ -65,7 +65,7 @@ export class KeySample {
     this.walkMemory(engine);
     if (tier !== undefined) this.walkDisk(tier.keys);
     for (const { ref, size } of this.candidates) {
-      store.read(ref, view);
+      store.readHead(ref, view);
       if (isStagingKey(view.buffer, view) || store.isExpired(partition, ref, nowMs)) continue;
       if (store.homes?.isStray(partition, view.buffer, view.keyOffset, view.keyLength) === true) continue;
       const standsFor = Math.max(1, this.threshold / Math.max(size, MIN_WEIGHT_BYTES));

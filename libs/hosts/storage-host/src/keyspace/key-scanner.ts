@@ -92,7 +92,7 @@ export class KeyScanner {
   /** Whether the entry is live and in the operation's database. Leaves the entry in the scope's view. */
   private isVisible(partition: number, ref: EntryRef): boolean {
     const { store, entry, database, nowMs } = this.scope;
-    store.read(ref, entry);
+    store.readHead(ref, entry);
     if (store.homes?.isStray(partition, entry.buffer, entry.keyOffset, entry.keyLength) === true) return false;
     return entry.database === database && !isStagingKey(entry.buffer, entry) && !store.isExpired(partition, ref, nowMs);
   }

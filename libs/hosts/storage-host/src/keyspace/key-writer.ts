@@ -121,7 +121,7 @@ export class KeyWriter {
     const { store, entry } = this.scope;
     const found: { database: number; key: Uint8Array }[] = [];
     store.engine.forEach(partition, (ref) => {
-      store.read(ref, entry);
+      store.readHead(ref, entry);
       if (database !== ALL_DATABASES && entry.database !== database) return;
       found.push({
         database: entry.database,
@@ -285,7 +285,7 @@ export class KeyWriter {
     const { store, nowMs } = this.scope;
     const { buffer, length: end } = this.batch.writer;
     const { STRING } = VALUE_TYPE;
-    store.engine.read(ref, old);
+    store.engine.readHead(ref, old);
     return store.entries.setValue(
       partition,
       ref,

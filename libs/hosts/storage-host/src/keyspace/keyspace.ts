@@ -143,8 +143,9 @@ export class StorageKeyspace implements Keyspace {
   }
 
   readonly view = (ref: EntryRef): EntryView => {
-    const { store, entry } = this.scope;
-    store.read(ref, entry);
+    const { store, entry, readsHeads } = this.scope;
+    if (readsHeads) store.readHead(ref, entry);
+    else store.read(ref, entry);
     if (ref < 0) store.tier?.viewUnpromoted(entry);
     return entry;
   };

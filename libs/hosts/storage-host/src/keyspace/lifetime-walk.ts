@@ -71,7 +71,7 @@ export class LifetimeWalk {
       const ref = engine.find(partition, database, key, 0, key.length);
       // The entry may have been evicted to free memory for another entry's expiry.
       if (ref === ABSENT) continue;
-      engine.read(ref, this.entry);
+      engine.readHead(ref, this.entry);
       bytes += this.entry.bodyLength;
       const endsAtMs = endOf(store, partition, ref, sinceMs);
       if (endsAtMs <= nowMs) this.remover.remove(store, partition, ref, 'expired', database, key, 0, key.length);
@@ -81,7 +81,7 @@ export class LifetimeWalk {
   }
 
   private keyOf({ engine }: StoreShards, ref: EntryRef): FoundKey {
-    engine.read(ref, this.entry);
+    engine.readHead(ref, this.entry);
     const { database, buffer, keyOffset, keyLength } = this.entry;
     return { database, key: buffer.slice(keyOffset, keyOffset + keyLength) };
   }

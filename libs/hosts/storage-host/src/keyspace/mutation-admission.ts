@@ -94,7 +94,7 @@ export class MutationAdmission {
     const ref = this.find(mutation.keyIndex);
     if (ref === ABSENT) return 0;
     const { store, entry } = this.scope;
-    store.engine.read(ref, entry);
+    store.engine.readHead(ref, entry);
     return store.engine.collections.countOf(entry.buffer, entry.valueOffset, entry.valueLength);
   }
 

@@ -17,6 +17,8 @@ export class OperationScope {
   request!: Request;
   /** The command whose handler has run last. */
   command: StorageCommand | undefined = undefined;
+  /** Whether the running handler uses no more than `StoreEngine.readHead` shows. */
+  readsHeads = false;
   database = 0;
   nowMs = 0;
   /** The operation's only partition. Negative if it has several. */
@@ -63,6 +65,7 @@ export class OperationScope {
     this.partition = partition;
     this.partitions[0] = partition;
     this.partitionCount = 1;
+    this.readsHeads = false;
     this.foundIndex = 0;
     this.hashedIndex = 0;
     this.keyStep = 0;

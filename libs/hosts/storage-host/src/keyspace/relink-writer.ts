@@ -32,7 +32,7 @@ export class RelinkWriter {
   allows(sourceIndex: number, ref: EntryRef, targetIndex: number): boolean {
     const { scope } = this;
     const { store, entry } = scope;
-    store.read(ref, entry);
+    store.readHead(ref, entry);
     if (!isCollectionRoot(entry.buffer, entry) || scope.isInDraft) return false;
     const partition = scope.partitionOf(sourceIndex);
     return partition === scope.partitionOf(targetIndex) && store.copies.of(partition).length === 0;

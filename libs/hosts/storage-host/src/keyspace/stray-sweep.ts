@@ -15,7 +15,7 @@ export function sweepStrays(store: StoreShards, events: EventBatch): boolean {
   const entry = new EntryView();
   const found: DatabaseKey[] = [];
   const visit = (ref: number): void => {
-    store.read(ref, entry);
+    store.readHead(ref, entry);
     const { database, buffer, keyOffset, keyLength } = entry;
     if (homes.isStray(partition, buffer, keyOffset, keyLength))
       found.push({ database, key: buffer.slice(keyOffset, keyOffset + keyLength) });

@@ -98,17 +98,13 @@ export class WriteAdmission {
     const { scope, reply } = this;
     const { store, request, database } = scope;
     const { definition, statistics } = store;
-    if (outcome === 'later') {
+    const mayWait = outcome === 'none' && !this.hasChanged && store.journal === undefined;
+    if (outcome === 'later' || (mayWait && this.pressured.awaitsCompression(store))) {
       const { buffer, offsets, lengths } = request;
       const name = keyName(definition.id, database, buffer, offsets[keyIndex], lengths[keyIndex]);
       this.pressured.awaited.add(name, store, bytes);
       this.awaitsMemory = true;
-    } else if (
-      outcome === 'none' &&
-      !this.hasChanged &&
-      store.journal === undefined &&
-      store.awaitsReplication(bytes)
-    ) {
+    } else if (mayWait && store.awaitsReplication(bytes)) {
       this.awaitsMemory = this.awaitsReplication = true;
     } else if (outcome === 'busy') {
       reply.error(errorText('NODE_BUSY'));
@@ -141,14 +137,14 @@ export class WriteAdmission {
     return false;
   }
 
-  /** Returns the additional bytes that the key needs for a value of this length. */
+  /** Returns the additional bytes that the key needs for a value of this length. A compressed entry frees only its stored bytes. */
   private growthOf(keyIndex: number, valueLength: number): number {
     const { scope, entry } = this;
     const { engine } = scope.store;
     const { buffer, offsets, lengths } = scope.request;
     const ref = engine.find(scope.partitionOf(keyIndex), scope.database, buffer, offsets[keyIndex], lengths[keyIndex]);
     if (ref === ABSENT) return lengths[keyIndex] + valueLength + ENTRY_OVERHEAD_BYTES;
-    engine.read(ref, entry);
+    engine.readStored(ref, entry);
     const growth = valueLength - entry.valueLength;
     return growth <= 0 ? 0 : growth + ENTRY_OVERHEAD_BYTES;
   }

@@ -55,6 +55,10 @@ export class MemoryWaiters {
     return this.writes.size === 0;
   }
 
+  get isFull(): boolean {
+    return this.writes.size >= MAX_AWAITED;
+  }
+
   /** The names of the keys whose operations wait. */
   get names(): Iterable<string> {
     return this.writes.keys();
@@ -76,7 +80,7 @@ export class MemoryWaiters {
     const grant = memory.freeMemory(store, bytes, nowMs, Math.max(this.workLeft, 0));
     this.workLeft -= memory.work - workBefore;
     if (grant !== 'some') return grant;
-    if (this.writes.size < MAX_AWAITED) return 'later';
+    if (!this.isFull) return 'later';
     return bytes <= MAX_UNQUEUED_BYTES ? 'made' : 'busy';
   }
 

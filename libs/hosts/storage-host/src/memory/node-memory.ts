@@ -1,5 +1,6 @@
 import { NodeBudget } from '#libs/data/engine';
 import { MemoryWaiters, type MemoryGrant } from './memory-waiters.js';
+import { Compressor } from './compressor.js';
 import { DroppedStores } from '../stores/dropped-stores.js';
 import type { EntryRemover } from '../stores/entry-remover.js';
 import { Evictor } from './evictor.js';
@@ -15,6 +16,8 @@ import type { EvictionCause } from '../stats/store-statistics.js';
  */
 const MIN_WRITE_WORK = 1_024;
 const BYTES_PER_WORK = 16;
+/** The time for which a store may compress in place of one eviction. */
+const MICROS_PER_WORK = 3;
 /** A write frees a multiple of what it needs plus a constant, so that usage above a limit shrinks. */
 const FREED_PER_BYTE = 2;
 const DEBT_STEP_BYTES = 2 * 1024;
@@ -41,8 +44,8 @@ const SWEEPS_UNTIL_RETRY = 200;
 const SWEEPS_UNTIL_RECOVERED = 800;
 
 /**
- * Divides a node's memory among its stores ({@link NodeBudget}) and enforces the shares by eviction. Background
- * eviction runs in bounded steps, after frames and in time slices. A write that finds too little free memory evicts for
+ * Divides a node's memory among its stores ({@link NodeBudget}) and enforces the shares by compression (compressor.ts)
+ * and then by eviction. Background eviction runs in bounded steps, after frames and in time slices. A write that finds too little free memory evicts for
  * itself. A node evicts only in partitions that it serves, with one event per entry.
  *
  * Invariant: the sum of max(limit, used) over all stores is at most the node's limit. If it is already higher, it does
@@ -71,6 +74,7 @@ export class NodeMemory {
   /** Rotates the store with which a slice begins. */
   private turn = 0;
   private readonly evictor: Evictor;
+  private readonly compressor: Compressor;
 
   constructor(
     memoryBytes: number,
@@ -79,6 +83,7 @@ export class NodeMemory {
   ) {
     checkLevels(levels);
     this.evictor = new Evictor(remover);
+    this.compressor = new Compressor(remover);
     this.budget = new NodeBudget(memoryBytes);
   }
 
@@ -199,25 +204,28 @@ export class NodeMemory {
     for (let i = 0; i < stores.length && (i === 0 || !isOver()); i++) {
       this.shrinkStore(stores[(this.turn + i) % stores.length], nowMs, isOver);
     }
-    const hasFree = freeReleased(stores) || this.compact(stores, isOver);
-    return this.clearDropped(isOver) || hasFree || this.shrinking.size > 0;
+    const isCompressing = repeatSteps(stores, (store) => this.compressor.work(store, nowMs), isOver);
+    // Unused memory returns to the process. Otherwise memory that passes from one store to another would be allocated twice.
+    const hasFree = freeReleased(stores) || repeatSteps(stores, ({ engine }) => engine.compact(), isOver);
+    return this.clearDropped(isOver) || hasFree || isCompressing || this.shrinking.size > 0;
+  }
+
+  /** Whether a write for which the store has no memory should wait, because compression is still freeing some. */
+  awaitsCompression(store: StoreShards): boolean {
+    const { share } = store;
+    const others = share.targetBytes < this.budget.mostOf(share) ? [...this.stores] : [store];
+    return !this.awaited.isFull && others.some((each) => this.compressor.isBusyWith(each));
+  }
+
+  /** Compresses for an entry of `bytes` that cannot wait, with work in proportion to them. */
+  compressFor(store: StoreShards, bytes: number, nowMs: number): void {
+    this.compressor.shrink(store, store.marks.backPressureBytes - bytes, writeWork(bytes) * MICROS_PER_WORK, nowMs);
   }
 
   /** Releases the memory of dropped stores, one step at least. Returns true if work remains. */
   private clearDropped(isOver: () => boolean): boolean {
     while (this.dropped.step()) if (isOver()) return true;
     return false;
-  }
-
-  /**
-   * Returns unused memory to the process, one step per store at least. Otherwise memory that passes from one store to
-   * another would be allocated twice. Returns true if work remains.
-   */
-  private compact(stores: readonly StoreShards[], isOver: () => boolean): boolean {
-    let unfinished = stores;
-    do unfinished = unfinished.filter(({ engine }) => engine.compact());
-    while (unfinished.length > 0 && !isOver());
-    return unfinished.length > 0;
   }
 
   private shrinkStore(store: StoreShards, nowMs: number, isOver: () => boolean): void {
@@ -240,7 +248,7 @@ export class NodeMemory {
     if (bytes > marks.largestEntryBytes) return 'too large';
     this.balance(store, bytes);
     if (bytes * 100 > share.targetBytes * this.levels.backPressurePercent) return 'none';
-    const work = turnWork ?? MIN_WRITE_WORK + Math.ceil(bytes / BYTES_PER_WORK);
+    const work = turnWork ?? writeWork(bytes);
     const overcommitted = Math.min(engine.usedBytes + bytes, share.targetBytes) - engine.limitBytes;
     const isOvercommitted = !this.callIn(store, overcommitted, work, nowMs);
     if (isOvercommitted && turnWork !== undefined) return 'some';
@@ -249,11 +257,14 @@ export class NodeMemory {
       : store.growth.settledBytes(share.targetBytes);
     const goalBytes = Math.max(0, Math.min(levelBytes, engine.limitBytes) - bytes);
     if (engine.usedBytes <= goalBytes) return 'made';
+    const wantedBytes = Math.max(goalBytes, engine.usedBytes - FREED_PER_BYTE * bytes - DEBT_STEP_BYTES);
+    const isCompressing = this.compressor.shrink(store, wantedBytes, writeWork(bytes) * MICROS_PER_WORK, nowMs);
+    if (engine.usedBytes <= wantedBytes) return 'made';
+    if (isCompressing && turnWork !== undefined) return 'some';
     const plan = planEviction(store, bytes, this.limitBytes - this.usedBytes);
     if (plan === 'shared') return this.grant(store, bytes, nowMs) ? 'made' : 'none';
     if (plan === 'later') return turnWork === undefined ? 'none' : 'some';
     if (plan === 'too large') return plan;
-    const wantedBytes = Math.max(goalBytes, engine.usedBytes - FREED_PER_BYTE * bytes - DEBT_STEP_BYTES);
     const evicted = this.evictTo(store, wantedBytes, work, nowMs);
     if (evicted > 0 && !store.keepsAllInMemory) share.canShrink = true;
     if (engine.usedBytes <= wantedBytes) return 'made';
@@ -310,7 +321,11 @@ export class NodeMemory {
   }
 
   private grant(store: StoreShards, bytes: number, nowMs: number, overdraftBytes = 0): boolean {
-    const work = MIN_WRITE_WORK + Math.ceil(bytes / BYTES_PER_WORK);
+    const work = writeWork(bytes);
+    for (const each of this.stores) {
+      const missing = this.usedBytes + bytes - this.limitBytes;
+      this.compressor.shrink(each, each.engine.usedBytes - missing, work * MICROS_PER_WORK, nowMs);
+    }
     for (const each of this.stores) {
       const missing = this.usedBytes + bytes - this.limitBytes;
       if (missing <= 0) break;
@@ -343,8 +358,9 @@ export class NodeMemory {
       const donor = this.largestDonor();
       if (donor === undefined) return true;
       const before = donor.engine.usedBytes;
-      const goalBytes = before - FREED_PER_BYTE * missing - DEBT_STEP_BYTES;
-      this.evictTo(donor, Math.max(donor.share.targetBytes, goalBytes), work, nowMs);
+      const goalBytes = Math.max(donor.share.targetBytes, before - FREED_PER_BYTE * missing - DEBT_STEP_BYTES);
+      this.compressor.shrink(donor, goalBytes, work * MICROS_PER_WORK, nowMs);
+      this.evictTo(donor, goalBytes, work, nowMs);
       if (this.evictor.isStuck) donor.share.canShrink = false;
       const freed = before - donor.engine.usedBytes;
       missing -= freed;
@@ -367,7 +383,8 @@ export class NodeMemory {
     return found;
   }
 
-  private limit({ share, engine, marks, copyRoomBytes }: StoreShards, limitBytes: number): void {
+  private limit(store: StoreShards, limitBytes: number): void {
+    const { share, engine, marks, copyRoomBytes } = store;
     share.limitBytes = limitBytes;
     engine.setLimit(limitBytes);
     // The store's own limit includes the room for copies. Where the node's limit decides, they use its reserve.
@@ -377,12 +394,14 @@ export class NodeMemory {
       this.levels,
     );
     marks.largestEntryBytes = this.largestEntry(this.budget.mostOf(share));
+    this.compressor.follow(store);
   }
 
   /** Runs one eviction step. Returns false if the store does not need to shrink, or cannot. */
   private shrink(store: StoreShards, maxEntries: number, nowMs: number): boolean {
     const { engine, marks, share } = store;
     if (engine.usedBytes <= marks.evictBytes) return false;
+    if (this.compressor.shrink(store, marks.evictBytes, maxEntries * MICROS_PER_WORK, nowMs)) return true;
     const goalBytes = evictsEarly(store, 0)
       ? marks.evictBytes
       : Math.max(0, store.growth.settledBytes(share.targetBytes) - marks.reservedBytes);
@@ -409,6 +428,22 @@ export class NodeMemory {
     if (share.ownLimitBytes > 0 && usedBytes > share.ownLimitBytes) return 'limit';
     return usedBytes > share.targetBytes || share.targetBytes < this.budget.mostOf(share) ? 'node' : 'pressure';
   }
+}
+
+function writeWork(bytes: number): number {
+  return MIN_WRITE_WORK + Math.ceil(bytes / BYTES_PER_WORK);
+}
+
+/** Runs steps for each store, one at least, until they return false or `isOver`. Returns true if work remains. */
+function repeatSteps(
+  stores: readonly StoreShards[],
+  step: (store: StoreShards) => boolean,
+  isOver: () => boolean,
+): boolean {
+  let unfinished = stores;
+  do unfinished = unfinished.filter(step);
+  while (unfinished.length > 0 && !isOver());
+  return unfinished.length > 0;
 }
 
 /** Frees some nodes of removed collections. Returns true if more remain. */

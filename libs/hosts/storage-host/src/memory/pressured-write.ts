@@ -80,6 +80,7 @@ export class PressuredWrite {
    * Replicas may exceed it, up to the node's memory limit.
    */
   applyDecided(store: StoreShards, bytes: number, nowMs: number, apply: () => boolean): boolean {
+    this.memory.compressFor(store, bytes, nowMs);
     const mayEvict = store.share.canShrink && store.ownPart.hasExcess(store.marks.evictBytes);
     const isApplied = mayEvict ? this.freeMemoryAndApply(store, bytes, nowMs, apply) === 'made' : apply();
     return (
@@ -117,6 +118,11 @@ export class PressuredWrite {
   /** Like {@link freeMemory}, for a replicated or replayed record. */
   freeMemoryForDecided(store: StoreShards, bytes: number, nowMs: number): boolean {
     return this.freeMemory(store, bytes, nowMs) || this.memory.overcommit(store, bytes, nowMs);
+  }
+
+  /** See {@link NodeMemory.awaitsCompression}. */
+  awaitsCompression(store: StoreShards): boolean {
+    return this.memory.awaitsCompression(store);
   }
 
   /** Returns the size of the largest entry that the store can currently accept. */

@@ -1,5 +1,6 @@
 import { DEFAULT_ENCODING_THRESHOLDS } from '#libs/commands';
 import { factorInEpoch, type TableStore } from '#libs/control/cluster';
+import { PlainValues } from '#libs/data/engine';
 import type { EventBatch } from '#libs/data/events';
 import { emptyList } from '#libs/foundation/kernel';
 import type { Logger } from '#libs/foundation/ports';
@@ -32,6 +33,7 @@ export class NodeStores {
   readonly memory: NodeMemory;
   readonly pressured: PressuredWrite;
   readonly lifetimes: LifetimeWalk;
+  readonly plainValues: PlainValues | undefined;
   /** Undefined if the node has no disk tier. Tiered stores then use memory only. */
   tier: NodeTier | undefined;
   /** Undefined while keyspace notifications are off. */
@@ -52,13 +54,16 @@ export class NodeStores {
   /** Whether the warning about insufficient memory for replicas has been logged. */
   private hasLoggedLackingReplicas = false;
   private orderedFault: string | undefined;
+  private readonly logger: Logger;
 
   constructor(
     readonly events: EventBatch,
     readonly statistics: StorageStatistics,
     private readonly options: StorageOptions,
-    private readonly logger: Logger,
+    { logger, codec }: Pick<StoragePorts, 'logger' | 'codec'>,
   ) {
+    this.logger = logger;
+    this.plainValues = codec && new PlainValues(codec, options.nodeMemoryBytes);
     this.remover = new EntryRemover(events, statistics);
     this.memory = new NodeMemory(options.nodeMemoryBytes, options.pressureLevels, this.remover);
     this.pressured = new PressuredWrite(events, this.memory);
@@ -77,7 +82,15 @@ export class NodeStores {
     const { positions, memory } = this;
     const { partitionCount } = positions;
     const disk = this.tier?.disk;
-    const store = new StoreShards(definition, partitionCount, hashSeed, memory.limitBytes, positions, disk);
+    const store = new StoreShards(
+      definition,
+      partitionCount,
+      hashSeed,
+      memory.limitBytes,
+      positions,
+      disk,
+      this.plainValues,
+    );
     this.tier?.add(store);
     for (const text of this.lackOfDisk(store)) this.logger.log('WARN', 'STORAGE_ENGINE', text);
     this.factors[definition.id] = store.factor;
@@ -100,6 +113,11 @@ export class NodeStores {
       const lacksEntries = positions.epochs[group] > 0 && positions.isLost(groupOf(partition, before));
       if (isAhead || lacksEntries) positions.lose(group);
     }
+  }
+
+  /** Call this for each store of a table. Tiered stores move their values to disk instead. */
+  allowCompression({ engine, definition }: StoreShards, isAllowed: boolean): void {
+    engine.compression?.setMode(isAllowed && definition.engine !== 'tiered' ? this.options.compression : 'off');
   }
 
   /**
@@ -199,12 +217,13 @@ export class NodeStores {
     for (const store of inFrame) {
       store.statistics.latency.record(elapsedMs / operations, store.frameOperations);
       store.frameOperations = 0;
-      store.growth.endFrame(store.heldBytes);
+      store.growth.endFrame(store.grownBytes);
       memory.relieve(store, nowMs);
     }
     if (inFrame.length > 0 && this.logger.isEnabled('TRACE', 'STORAGE_ENGINE')) this.traceFilters(inFrame);
     emptyList(inFrame);
     memory.awaited.endTurn();
+    this.plainValues?.endTurn();
   }
 
   /** Logs one line for each store whose filter was used in the frame. */
@@ -259,7 +278,11 @@ export class NodeStores {
     this.tier?.sweep(this.byId);
     steps += this.buildFilters();
     this.memory.sweep();
-    for (const store of this.byId.values()) this.reportPressure(store);
+    this.plainValues?.endTurn();
+    for (const store of this.byId.values()) {
+      store.followForgetMarkers();
+      this.reportPressure(store);
+    }
     this.reportLackingReplicas();
     return steps > 0;
   }

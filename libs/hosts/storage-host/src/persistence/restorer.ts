@@ -6,6 +6,8 @@ import { factorInEpoch } from '#libs/control/cluster';
 import { ABSENT, EntryHeader, parseEntryBody } from '#libs/data/engine';
 import { type RecoveryVisitor, ReplayFilter, type ShardStart } from '#libs/durability/event-log';
 import {
+  COMPRESSED_RECORD_KIND,
+  DICTIONARY_RECORD_KIND,
   EVENT_KINDS,
   EventReader,
   isPartialSnapshot,
@@ -19,6 +21,7 @@ import { groupOf, GROUPS_PER_PARTITION } from '#libs/durability/replication';
 import { EventApplier } from '../keyspace/event-applier.js';
 import type { NodeStores } from '../node/node-stores.js';
 import { PARTITION_STATES, type PartitionOwnership } from '../context/partition-ownership.js';
+import { CompressedRecordReader } from '../snapshot/compressed-records.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { HybridClock } from './hybrid-clock.js';
 import { isCache, type ReplayMemory } from './replay-memory.js';
@@ -51,10 +54,12 @@ export class Restorer implements RecoveryVisitor {
   lacksTable = false;
   private readonly reader = new EventReader();
   private readonly applier: EventApplier;
+  private readonly compressed: CompressedRecordReader;
   private readonly filter = new ReplayFilter();
 
   constructor(private readonly parts: RestorerParts) {
     this.applier = new EventApplier(parts.memory);
+    this.compressed = new CompressedRecordReader(parts.memory);
   }
 
   onBlank(resume: () => void): void {
@@ -145,12 +150,14 @@ export class Restorer implements RecoveryVisitor {
     this.setState(reader.partition, PARTITION_STATES.restored);
     const store = this.parts.stores.byId.get(reader.storeId);
     if (store === undefined) return void this.orphans++;
+    if (reader.kind === DICTIONARY_RECORD_KIND) return this.compressed.addDictionary(store, reader);
     const { memory } = this.parts;
     if (memory.skips(store, reader.partition)) return;
     const { usedBytes } = store.engine;
     const failedReads = store.tier?.disk.failedReads;
+    const applier = reader.kind === COMPRESSED_RECORD_KIND ? this.compressed : this.applier;
     const isApplied =
-      reader.kind === STUB_RECORD_KIND ? store.tier?.restore(reader) : this.applier.apply(store, reader, timeMs);
+      reader.kind === STUB_RECORD_KIND ? store.tier?.restore(reader) : applier.apply(store, reader, timeMs);
     if (store.engine.usedBytes > usedBytes) memory.onGrown(store, reader.partition);
     if (isApplied === true) return;
     if (store.factor > 1 && store.tier?.disk.failedReads !== failedReads)
@@ -166,7 +173,7 @@ export class Restorer implements RecoveryVisitor {
     const header = new EntryHeader();
     const isKeyed = reader.kind === EVENT_KINDS.entryExpirySet;
     if (isKeyed) readKeyedBody(reader, keyed);
-    else parseEntryBody(buffer, reader.bodyOffset, reader.bodyLength, header);
+    else parseEntryBody(buffer, reader.bodyOffset, reader.bodyLength, header, true);
     const { database, keyOffset, keyLength } = isKeyed ? keyed : header;
     const ref = store.engine.find(partition, database, buffer, keyOffset, keyLength);
     if (ref !== ABSENT) store.entries.remove(partition, ref, database, buffer, keyOffset, keyLength);

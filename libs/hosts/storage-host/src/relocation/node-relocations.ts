@@ -99,7 +99,7 @@ export class NodeRelocations {
     const [entry, sizes] = [new EntryView(), new Map<number, number>()];
     let [scannedKeys, keys] = [0, 0];
     const next = store.scan(partition, ALL_DATABASES, cursor, SCANNED_ENTRIES, (ref) => {
-      store.read(ref, entry);
+      store.readHead(ref, entry);
       scannedKeys++;
       const { database, buffer, keyOffset, keyLength } = entry;
       const home = list.homeOf(buffer, keyOffset, keyLength);

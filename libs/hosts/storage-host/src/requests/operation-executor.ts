@@ -585,6 +585,7 @@ export class OperationExecutor implements StorageContext {
     const { keyspaceEvents } = this.nodeStores;
     this.events.signer.commandId = command.id;
     keyspace.scope.command = command;
+    keyspace.scope.readsHeads = command.ignoresValue === true || command.countsElements === true;
     keyspace.reportMutationsTo(isSilent ? undefined : keyspaceEvents);
     if (keyspaceEvents === undefined) return command.execute(this);
     if (!isSilent) return keyspaceEvents.execute(command, this, keyspace.scope.store);

@@ -149,7 +149,7 @@ export class LiveIndex {
     if (backlog.keys.size > 0) this.read(partition, backlog.next.next().value, nowMs);
     else {
       backlog.cursor = engine.scan(partition, 0, backlog.cursor, SCAN_ENTRIES, (ref) => {
-        engine.read(ref, entry);
+        engine.readHead(ref, entry);
         if (entry.type === this.type && this.covers(entry.buffer, entry))
           this.note(partition, latin1Text(entry.buffer, entry.keyOffset, entry.keyLength));
       });

@@ -14,6 +14,7 @@ import type { StoreShards } from '../stores/store-shards.js';
 import { TierSnapshot } from '../tier/tier-snapshot.js';
 import { UnitRecords } from '../types/unit-records.js';
 import { ColdRecords } from './cold-records.js';
+import { CompressedRecordWriter } from './compressed-records.js';
 import { CollectionCopy } from './collection-copy.js';
 
 /** The entries per call of the engine's scan. A chunk may exceed its size by this many entries. */
@@ -83,6 +84,7 @@ export class SnapshotPosition implements ShardCopy {
  */
 export class ShardCopier {
   private readonly cold: ColdRecords;
+  private readonly compressed: CompressedRecordWriter;
   private readonly entry = new EntryView();
   /** By store, because each has its own engine. */
   private readonly collections = new WeakMap<StoreShards, CollectionEntry>();
@@ -91,12 +93,13 @@ export class ShardCopier {
     private readonly records: EventBatch,
     private readonly chunkBytes: number,
     /**
-     * A checkpoint's records refer to values on disk instead of containing them. Their writer also references large
+     * A checkpoint's records refer to values on disk instead of containing them, and keep compressed values so. Their writer also references large
      * values instead of copying them, at most one per chunk.
      */
     private readonly isCheckpoint = false,
   ) {
     this.cold = new ColdRecords(records);
+    this.compressed = new CompressedRecordWriter(records);
   }
 
   /**
@@ -158,13 +161,17 @@ export class ShardCopier {
     const { partition, database, large } = position;
     if (store.count(partition, database) === 0 && large.length === 0) return false;
     const visit = (ref: number): void => {
-      engine.read(ref, this.entry);
+      const dictionary = engine.readStored(ref, this.entry);
+      if (dictionary !== undefined && !this.isCheckpoint) engine.read(ref, this.entry);
       const createdAtMs = engine.times.createdAtMs(partition, ref);
       const modifiedAtMs = engine.times.modifiedAtMs(partition, ref);
       const isZeroCopy = this.isCheckpoint && this.entry.valueLength >= BOUNDS.largeBytes;
       if (isZeroCopy || isCollectionRoot(this.entry.buffer, this.entry))
         large.push(this.largeCopy(createdAtMs, modifiedAtMs));
-      else this.copyEntry(store, partition, createdAtMs, modifiedAtMs);
+      else if (dictionary !== undefined && this.isCheckpoint) {
+        this.compressed.write(store.definition.id, partition, this.entry, dictionary);
+        this.copyTimes(store, partition, this.entry, createdAtMs, modifiedAtMs);
+      } else this.copyEntry(store, partition, createdAtMs, modifiedAtMs);
     };
     for (;;) {
       if (!this.copyLarge(position, store)) return true;

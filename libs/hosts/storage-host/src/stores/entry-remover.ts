@@ -149,7 +149,7 @@ export class EntryRemover {
     if (this.isPaused) return true;
     if (transactions.locks.size === 0) return false;
     const { entry } = this;
-    store.read(ref, entry);
+    store.readHead(ref, entry);
     return transactions.isLocked(entry.buffer, entry.keyOffset, entry.keyLength);
   }
 
@@ -157,12 +157,12 @@ export class EntryRemover {
   private isRelocated(store: StoreShards, partition: number, ref: EntryRef): boolean {
     const { entry } = this;
     if (store.homes?.mayHaveStrays(partition) !== true) return false;
-    store.read(ref, entry);
+    store.readHead(ref, entry);
     return store.homes.isPinned(partition, entry.buffer, entry.keyOffset, entry.keyLength);
   }
 
   private removeOwn(store: StoreShards, partition: number, ref: EntryRef, cause: RemovalCause): void {
-    store.engine.read(ref, this.entry);
+    store.engine.readHead(ref, this.entry);
     const { database, buffer, keyOffset, keyLength } = this.entry;
     if (!this.isReadingLog) {
       return this.remove(store, partition, ref, cause, database, buffer, keyOffset, keyLength);

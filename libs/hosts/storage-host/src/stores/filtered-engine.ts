@@ -2,6 +2,7 @@ import type { StoreFilter as FilterSettings } from '#libs/control/cluster';
 import {
   ABSENT,
   type CollectionEntry,
+  type Dictionary,
   EntryHeader,
   type EntryRef,
   type EntryView,
@@ -89,7 +90,7 @@ export class FilteredEngine {
 
   /**
    * As {@link StoreEngine.applyValue}, for the entry of `ref`, which `entry` shows. Returns false, with nothing changed, if
-   * the entry would change its size, type or expiry, or is so long that it may be shared.
+   * the entry would change its size, type or expiry, is compressed, or is so long that it may be shared.
    */
   setValue(
     partition: number,
@@ -104,7 +105,7 @@ export class FilteredEngine {
     nowMs: number,
   ): boolean {
     const isAlike = entry.valueLength === length && entry.type === type && entry.expiresAtMs === expiresAtMs;
-    if (!isAlike || entry.bodyLength >= BOUNDS.largeBytes) return false;
+    if (!isAlike || entry.bodyLength >= BOUNDS.largeBytes || entry.isCompressed) return false;
     if (entry.bodyLength >= LONG_BYTES) this.storedAtMs[partition] = nowMs;
     this.engine.applyValue(partition, ref, entry, version, value, offset, nowMs);
     return true;
@@ -149,6 +150,16 @@ export class FilteredEngine {
     if (!engine.applyBuilt(partition, version, body, bodyLength, nowMs)) return false;
     if (filter !== undefined && engine.count(partition) !== before)
       this.inserted(filter, partition, body, 0, bodyLength);
+    return true;
+  }
+
+  /** As {@link StoreEngine.applyCompressed}. */
+  setCompressed(partition: number, version: number, body: Uint8Array, dictionary: Dictionary, nowMs: number): boolean {
+    const { engine, filter } = this;
+    const before = engine.count(partition);
+    if (!engine.applyCompressed(partition, version, body, dictionary, nowMs)) return false;
+    if (filter !== undefined && engine.count(partition) !== before)
+      this.inserted(filter, partition, body, 0, body.length);
     return true;
   }
 
@@ -236,7 +247,7 @@ export class FilteredEngine {
     bodyLength: number,
   ): void {
     const { engine, header } = this;
-    parseEntryBody(body, bodyOffset, bodyLength, header);
+    parseEntryBody(body, bodyOffset, bodyLength, header, true);
     const hash = engine.hashOf(header.database, body, header.keyOffset, header.keyLength);
     filter.onInserted(partition, hash, engine.hashLow);
   }

@@ -189,7 +189,7 @@ export class RollbackJournal {
   saveExpiry({ engine }: JournaledStore, partition: number, ref: EntryRef): boolean {
     const { entry } = this;
     if (!this.isRecording || ref <= ABSENT) return false;
-    engine.read(ref, entry);
+    engine.readHead(ref, entry);
     if (entry.type !== VALUE_TYPE.STRING || entry.bodyLength <= SHORT_ENTRY_BYTES) return false;
     if (this.hasWhole(engine, partition)) return true;
     this.addEntry(engine, ref, this.add('expiry', partition, entry.database, entry.keyLength)).expiresAtMs =

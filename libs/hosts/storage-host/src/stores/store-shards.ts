@@ -5,6 +5,7 @@ import {
   DEFAULT_POLICY,
   type EntryRef,
   type EntryView,
+  type PlainValues,
   type PolicyOptions,
   StoreEngine,
 } from '#libs/data/engine';
@@ -104,6 +105,10 @@ export class StoreShards {
   frameOperations = 0;
   /** Whether memory is reserved for writes that other primaries have accepted, because nothing can be evicted. */
   private isBounded = false;
+  /** What compression had saved when the current frame began. */
+  private savedBeforeFrame = 0;
+  /** The time of the latest HISTORY-FORGET for which this process has replaced the dictionaries. */
+  private forgottenAtMs = 0;
   private prefixes: SlotPrefixes | undefined;
   private readonly partitionShift: number;
 
@@ -114,6 +119,7 @@ export class StoreShards {
     nodeMemoryBytes: number,
     private readonly positions = new GroupPositions(partitionCount),
     disk?: ValueDisk,
+    plainValues?: PlainValues,
   ) {
     const { memoryLimitBytes } = definition;
     // This limit fixes the size of the segments, which must also suit a later one. NodeMemory then sets the exact limit.
@@ -124,6 +130,7 @@ export class StoreShards {
       limitBytes,
       policy: policyOf(definition, definition.engine === 'tiered' && disk !== undefined),
       keepsTimes: keepsTimes(definition),
+      plainValues,
     });
     this.tier = definition.engine === 'tiered' && disk !== undefined ? new StoreTier(this, hashSeed, disk) : undefined;
     this.entries = new FilteredEngine(this.engine);
@@ -280,6 +287,15 @@ export class StoreShards {
     this.transactions.flush(partition, database);
     this.unloggedReplies.clear(partition);
     if (database === ALL_DATABASES) this.keptReplies.flush(partition);
+    if (database === ALL_DATABASES || this.engine.savedBytes === 0) this.engine.compression?.renew();
+  }
+
+  /** Dictionaries hold pieces of values, so they are replaced after HISTORY-FORGET, and again if the node restarts. */
+  followForgetMarkers(): void {
+    const latestMs = this.definition.forgetMarkers?.reduce((ms, { atMs }) => Math.max(ms, atMs), 0) ?? 0;
+    if (latestMs <= this.forgottenAtMs) return;
+    this.forgottenAtMs = latestMs;
+    this.engine.compression?.renew();
   }
 
   noteFlush(partition: number, timeMs: number): void {
@@ -367,14 +383,26 @@ export class StoreShards {
     else this.tier.read(-ref, view);
   }
 
+  /** Like {@link read}, for callers that need no more than {@link StoreEngine.readHead} shows. */
+  readHead(ref: EntryRef, view: EntryView): void {
+    if (ref >= 0) this.engine.readHead(ref, view);
+    else this.read(ref, view);
+  }
+
   /** The memory in use, excluding what cleaning can reclaim. */
   get heldBytes(): number {
     return this.engine.usedBytes - this.engine.reclaimableBytes;
   }
 
+  /** Like {@link heldBytes}, as if the frame had compressed nothing, because other owners may compress less. */
+  get grownBytes(): number {
+    return this.heldBytes + this.engine.savedBytes - this.savedBeforeFrame;
+  }
+
   /** Call this before the store's first operation in a frame. */
   beginFrame(): void {
     const { growth, marks, share } = this;
+    this.savedBeforeFrame = this.engine.savedBytes;
     growth.beginFrame(this.heldBytes);
     this.isBounded = growth.others > 0 && !this.hasEvictable();
     marks.setFull(this.isBounded ? growth.fullBytes(share.targetBytes) : Infinity);
@@ -387,7 +415,7 @@ export class StoreShards {
   get acceptedBytes(): number {
     const { growth, share, ownAcceptedBytes } = this;
     if (!this.isBounded) return ownAcceptedBytes;
-    return Math.min(ownAcceptedBytes, growth.mostBytes(this.heldBytes, share.targetBytes));
+    return Math.min(ownAcceptedBytes, growth.mostBytes(this.grownBytes, share.targetBytes));
   }
 
   /** Like {@link acceptedBytes}, without the reserve for other primaries. */
@@ -407,7 +435,7 @@ export class StoreShards {
     const { growth, share, engine } = this;
     const neededBytes = engine.usedBytes + bytes + WRITE_GRAIN_BYTES;
     return (
-      neededBytes > growth.mostBytes(this.heldBytes, share.targetBytes) &&
+      neededBytes > growth.mostBytes(this.grownBytes, share.targetBytes) &&
       neededBytes <= Math.min(this.ownAcceptedBytes, growth.settledBytes(share.targetBytes))
     );
   }

@@ -138,8 +138,9 @@ export function applyStores(table: ClusterTable, nodeStores: NodeStores): void {
     const known = stores.get(definition.id);
     if (known === undefined) nodeStores.add(definition, table.hashSeed);
     else nodeStores.redefine(known, definition);
-    stores.get(definition.id)!.hasCompleteFeed =
-      definition.changes === 'values' && isUsed('completeFeeds', table.featureLevel);
+    const store = stores.get(definition.id)!;
+    store.hasCompleteFeed = definition.changes === 'values' && isUsed('completeFeeds', table.featureLevel);
+    nodeStores.allowCompression(store, isUsed('compression', table.featureLevel));
   }
 }
 

@@ -234,7 +234,7 @@ export class CallAdmission {
     }
     const entry = new EntryView();
     store.forEach(partition, (ref) => {
-      store.read(ref, entry);
+      store.readHead(ref, entry);
       keys.push(latin1Text(entry.buffer, entry.keyOffset, entry.keyLength));
     });
     for (const key of keys) {

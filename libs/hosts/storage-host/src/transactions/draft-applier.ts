@@ -194,7 +194,7 @@ export class DraftApplier {
     const ref =
       key === undefined ? ABSENT : store.engine.find(partition, key.database, buffer, key.keyOffset, key.keyLength);
     if (ref === ABSENT) return false;
-    store.engine.read(ref, entry);
+    store.engine.readHead(ref, entry);
     if (entry.type !== VALUE_TYPE.STRING) return false;
     store.notifyObservers(partition, entry.database, entry.buffer, entry.keyOffset, entry.keyLength);
     if (!isRange) return store.journal?.saveExpiry(store, partition, ref) === true;

@@ -1,5 +1,5 @@
 import { NEW_STORE_DEFAULTS, POLICY_CHOICES, STORE_LIMITS } from '#libs/control/cluster';
-import { BytesSetting, ChoiceSetting, IntegerSetting, SectionOf } from '../schema/setting-types.js';
+import { BooleanSetting, BytesSetting, ChoiceSetting, IntegerSetting, SectionOf } from '../schema/setting-types.js';
 
 /** The memory pressure thresholds of a store or a node, as percentages of its limit. */
 export class PressureConfig {
@@ -47,6 +47,12 @@ export class MemoryConfig {
     max: STORE_LIMITS.maxMemoryBytes,
   })
   defaultLimit = 0;
+
+  @BooleanSetting({
+    doc: 'Whether a store that is running out of memory compresses its oldest values before it evicts or refuses anything.',
+    env: ['HC_MEMORY_COMPRESSION'],
+  })
+  compression = true;
 
   @ChoiceSetting({
     doc: 'Eviction policy of new stores that name neither a policy nor a type. With `noeviction`, a full store refuses writes.',

@@ -57,6 +57,7 @@ function makeStorage(context: ServiceContext): StorageHost {
       weight: config.cluster.weight,
       heartbeatMs: config.cluster.heartbeatIntervalMs,
       nodeMemoryBytes: nodeMemoryBytes(config),
+      compression: config.memory.compression ? 'on' : 'off',
       pressureLevels: config.memory.pressure,
       moveBytesPerSecond: config.rebalance.maxBytesPerSecond,
       drainTimeoutMs: config.cluster.drainTimeoutMs,

@@ -1,0 +1,147 @@
+/**
+ * Decompresses the entries of all stores of a node into a ring of slabs. Views point there, and a value that is read
+ * again while it is in the ring needs no second decompression. A read therefore never changes the store.
+ *
+ *     serial of the dictionary u32 | stored length u32 | stored body | plain body
+ *
+ * A copy is found by the entry's reference, and is used only if the stored body is still the same. So no change of a store
+ * has to invalidate it.
+ */
+import { copyBytes, equalViews, viewedBytes, viewFor } from '#libs/foundation/kernel';
+import type { Codec } from '#libs/foundation/ports';
+import { isExpiringHash } from '../expiry/expiring-hashes.js';
+import type { EntryView } from '../records/entry-view.js';
+import {
+  type EntryHeader,
+  entryBodyLength,
+  parseEntryBody,
+  POLICY_BITS,
+  TRAILER_BYTES,
+  VALUE_TYPE,
+  type ValueType,
+  writeEntryHead,
+} from '../records/record.js';
+import { Dictionary } from './dictionaries.js';
+
+/** It holds both bodies of the longest entry that is compressed. */
+const SLAB_BYTES = 256 * 1024;
+/** The ring has this share of the node's limit, within the bounds. */
+const RING_SHARE = 1 / 8;
+const MIN_SLABS = 2;
+const MAX_SLABS = 64;
+const SLOT_BITS = 16;
+const HEAD_BYTES = 8;
+/** A packed collection's head, its count and the lengths of its first element; and the same with that field's expiry. */
+const COLLECTION_START_BYTES = 7;
+const EXPIRING_START_BYTES = 13;
+
+interface Slab {
+  readonly bytes: Uint8Array;
+  readonly view: DataView;
+  /** The last turn in which a view was pointed at it. */
+  turn: number;
+}
+
+export class PlainValues {
+  /** The number of values that have been decompressed. */
+  decompressions = 0;
+  private readonly slabs: Slab[] = [];
+  private readonly slabCount: number;
+  /** By the hash of a reference, the position of its copy. Positions count all bytes that have passed through the ring. */
+  private positions: Float64Array | undefined = undefined;
+  private end = 0;
+  private turn = 0;
+  private serials = 0;
+
+  constructor(
+    readonly codec: Codec,
+    nodeMemoryBytes: number,
+  ) {
+    this.slabCount = Math.min(Math.max(Math.floor((nodeMemoryBytes * RING_SHARE) / SLAB_BYTES), MIN_SLABS), MAX_SLABS);
+  }
+
+  dictionary(bytes: Uint8Array): Dictionary {
+    return new Dictionary(bytes, ++this.serials);
+  }
+
+  /** States that no view is in use. Until then, a slab that views may show is replaced instead of overwritten. */
+  endTurn(): void {
+    this.turn++;
+  }
+
+  /** Changes the view of a compressed body to that of the plain one. */
+  expand(view: EntryView, ref: number, dictionary: Dictionary): void {
+    const positions = (this.positions ??= new Float64Array(1 << SLOT_BITS).fill(-Infinity));
+    const slot = Math.imul(ref | 0, 0x9e3779b1) >>> (32 - SLOT_BITS);
+    if (!this.isCopy(positions[slot], view, dictionary)) positions[slot] = this.add(view, dictionary);
+    const slab = this.slabAt(positions[slot]);
+    const { dictionary: number, savedBytes } = view;
+    slab.turn = this.turn;
+    view.buffer = slab.bytes;
+    view.bodyOffset = (positions[slot] % SLAB_BYTES) + HEAD_BYTES + view.bodyLength;
+    parseEntryBody(slab.bytes, view.bodyOffset, SLAB_BYTES - view.bodyOffset, view);
+    view.dictionary = number;
+    view.savedBytes = savedBytes;
+  }
+
+  private isCopy(position: number, { buffer, bodyOffset, bodyLength }: EntryView, { serial }: Dictionary): boolean {
+    if (position < (Math.ceil(this.end / SLAB_BYTES) - this.slabCount) * SLAB_BYTES) return false;
+    const { bytes, view } = this.slabAt(position);
+    const at = position % SLAB_BYTES;
+    return (
+      view.getUint32(at, true) === serial &&
+      view.getUint32(at + 4, true) === bodyLength &&
+      ((bytes[at + HEAD_BYTES] ^ buffer[bodyOffset]) & ~POLICY_BITS) === 0 &&
+      equalViews(view, at + HEAD_BYTES + 1, viewFor(buffer), bodyOffset + 1, bodyLength - 1)
+    );
+  }
+
+  private add(entry: EntryView, dictionary: Dictionary): number {
+    const { buffer, bodyOffset, bodyLength, database, expiresAtMs, keyOffset, keyLength, valueOffset } = entry;
+    const type = entry.type as ValueType;
+    const plainLength = entry.valueLength + entry.savedBytes;
+    const start = plainStartBytes(buffer, entry);
+    const frame = buffer.subarray(valueOffset + start, valueOffset + entry.valueLength - TRAILER_BYTES);
+    const rest = this.codec.decompress(frame, dictionary.bytes);
+    this.decompressions++;
+    const position = this.reserve(
+      HEAD_BYTES + bodyLength + entryBodyLength(database, keyLength, plainLength, expiresAtMs, type),
+    );
+    const { bytes, view } = this.slabAt(position);
+    let at = position % SLAB_BYTES;
+    view.setUint32(at, dictionary.serial, true);
+    view.setUint32(at + 4, bodyLength, true);
+    copyBytes(buffer, bodyOffset, bytes, at + HEAD_BYTES, bodyLength);
+    at = writeEntryHead(bytes, at + HEAD_BYTES + bodyLength, database, type, expiresAtMs, keyLength, plainLength);
+    copyBytes(buffer, keyOffset, bytes, at, keyLength + start);
+    bytes.set(rest, at + keyLength + start);
+    return position;
+  }
+
+  private reserve(length: number): number {
+    const slabEnd = Math.ceil(this.end / SLAB_BYTES) * SLAB_BYTES;
+    if (this.end + length > slabEnd) {
+      this.end = slabEnd;
+      const index = (slabEnd / SLAB_BYTES) % this.slabCount;
+      if (index === this.slabs.length || this.slabs[index].turn === this.turn) {
+        const bytes = viewedBytes(SLAB_BYTES);
+        this.slabs[index] = { bytes, view: viewFor(bytes), turn: this.turn };
+      }
+    }
+    return (this.end += length) - length;
+  }
+
+  private slabAt(position: number): Slab {
+    return this.slabs[Math.floor(position / SLAB_BYTES) % this.slabCount];
+  }
+}
+
+/**
+ * Returns how many bytes at the start of a plain or compressed value are never compressed. They give a collection's form,
+ * its count and its earliest field expiry, so that code which needs only those reads both alike.
+ */
+export function plainStartBytes(buffer: Uint8Array, header: EntryHeader): number {
+  if (header.type === VALUE_TYPE.STRING) return 0;
+  const bytes = isExpiringHash(buffer, header) ? EXPIRING_START_BYTES : COLLECTION_START_BYTES;
+  return Math.min(bytes, header.valueLength + header.savedBytes);
+}

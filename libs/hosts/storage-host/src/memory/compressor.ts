@@ -1,0 +1,87 @@
+import type { EntryRemover } from '../stores/entry-remover.js';
+import type { StoreShards } from '../stores/store-shards.js';
+import { evictsEarly } from './eviction-plan.js';
+
+/** The share of the node's time for compression that could evict instead, and the most that it may save up. */
+const TIME_SHARE = 1 / 5;
+const MAX_CREDIT_MICROS = 500_000;
+/** The longest step in one shard. */
+const STEP_MICROS = 500;
+/** A store holds less than it did if its target falls below this share. */
+const LOWERED_SHARE = 0.99;
+
+/**
+ * Decides when stores compress. A store that evicts is *paced*: it compresses for a bounded share of the time, and evicts
+ * what that leaves. Any other store compresses for as long as it needs, and so does a store that must hold what it has
+ * accepted: in a replay, above its target, and after its limit was lowered.
+ */
+export class Compressor {
+  private creditMicros = MAX_CREDIT_MICROS;
+  private creditedAtMs = 0;
+  /** The stores whose target has been lowered, until they are below their eviction level again. */
+  private readonly lowered = new WeakSet<StoreShards>();
+
+  constructor(private readonly remover: Pick<EntryRemover, 'isReadingLog'>) {}
+
+  /** Call this after the store's marks have been set. */
+  follow(store: StoreShards): void {
+    const { engine, share, marks } = store;
+    const { compression } = engine;
+    if (compression === undefined) return;
+    if (engine.usedBytes <= marks.evictBytes || !compression.hasWork) this.lowered.delete(store);
+    else if (share.targetBytes < compression.targetBytes * LOWERED_SHARE) this.lowered.add(store);
+    compression.targetBytes = share.targetBytes;
+    compression.arrivalBytes = evicts(store) ? share.targetBytes : marks.backPressureBytes;
+  }
+
+  /** Whether the store will compress further without a pause. */
+  isBusyWith(store: StoreShards): boolean {
+    const { engine, marks } = store;
+    return engine.compression?.hasWork === true && engine.usedBytes > marks.cleanBytes && !this.isPaced(store);
+  }
+
+  /** Compresses until at most `goalBytes` are used, for about `maxMicros` at most. Returns whether it could go on now. */
+  shrink(store: StoreShards, goalBytes: number, maxMicros: number, nowMs: number): boolean {
+    const { engine } = store;
+    const { compression } = engine;
+    if (compression === undefined) return false;
+    const endMicros = compression.workMicros + Math.max(maxMicros, STEP_MICROS);
+    while (engine.usedBytes > goalBytes && compression.hasWork) {
+      const isPaced = this.isPaced(store);
+      if (isPaced && !this.hasCredit(nowMs)) return false;
+      if (compression.workMicros >= endMicros) return true;
+      this.step(store, isPaced);
+    }
+    return false;
+  }
+
+  /** Runs one step of the background work: replacing dictionaries, or compressing above the first pressure level. */
+  work(store: StoreShards, nowMs: number): boolean {
+    if (this.shrink(store, store.marks.cleanBytes, STEP_MICROS, nowMs)) return true;
+    if (store.engine.compression?.isRenewing !== true || !this.hasCredit(nowMs)) return false;
+    this.step(store, true);
+    return true;
+  }
+
+  private step({ engine }: StoreShards, isPaced: boolean): void {
+    const spentMicros = engine.compress(STEP_MICROS);
+    if (isPaced) this.creditMicros -= spentMicros;
+  }
+
+  private isPaced(store: StoreShards): boolean {
+    const isBehind = store.engine.usedBytes > store.share.targetBytes || this.lowered.has(store);
+    return !isBehind && !this.remover.isReadingLog && evicts(store);
+  }
+
+  private hasCredit(nowMs: number): boolean {
+    const earnedMicros = Math.max(0, nowMs - this.creditedAtMs) * 1_000 * TIME_SHARE;
+    this.creditMicros = Math.min(this.creditMicros + earnedMicros, MAX_CREDIT_MICROS);
+    this.creditedAtMs = nowMs;
+    return this.creditMicros > 0;
+  }
+}
+
+/** Whether eviction can keep the store below its levels. */
+function evicts(store: StoreShards): boolean {
+  return store.definition.policy !== 'noeviction' && evictsEarly(store, 0);
+}
