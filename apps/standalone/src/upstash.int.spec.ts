@@ -164,6 +164,20 @@ describe('on a server without a login', () => {
     expect(await send('/stores/absent/get/placed')).toEqual(refused(404, 'no store'));
   });
 
+  it("runs a confined user's requests in its store, and never in another", async () => {
+    await run('ACL SETUSER team on >pw store=team ~* &* privatechannels +@all -select');
+    expect(await as('team:pw', '/set/own/0')).toEqual(refused(404, 'no store'));
+    await run('STORE CREATE team');
+    expect(await as('team:pw', '/incr/own')).toEqual(result(1));
+    expect(await as('team:pw', '/multi-exec', [['INCR', 'own'], ['DBSIZE']])).toEqual([
+      200,
+      [{ result: 2 }, { result: 1 }],
+    ]);
+    expect(await as('team:pw', '/stores/team/get/own')).toEqual(result('2'));
+    expect(await as('team:pw', '/stores/default/get/own')).toEqual(refused(403, 'NOPERM'));
+    expect(await send('/get/own')).toEqual(result(null));
+  });
+
   it('replaces the replies beyond the limit with errors', async () => {
     expect(await send('/set/large', 'x'.repeat(9 * MIB))).toEqual(result('OK'));
     const [, [first, ...others]] = await send('/pipeline', [

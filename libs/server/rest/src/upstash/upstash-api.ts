@@ -88,15 +88,12 @@ export class UpstashApi implements OnModuleDestroy {
   }
 
   /** Throws unless a connection of the same user could select the store. */
-  private open(
-    request: RestRequest,
-    response: RestResponse,
-    caller: RestCaller,
-    { store }: UpstashUrl,
-  ): RequestSession {
+  private open(request: RestRequest, response: RestResponse, caller: RestCaller, url: UpstashUrl): RequestSession {
     // The users may have changed while the body arrived.
     if (!caller.isAdmitted()) throw failure('UNAUTHORIZED', 'the token is no longer accepted');
-    if (store !== DEFAULT_STORE_NAME) authorize(request, ['SELECT', store], DEFAULT_STORE_NAME);
+    const first = caller.ownStore() ?? DEFAULT_STORE_NAME;
+    const { store = first } = url;
+    if (store !== first) authorize(request, ['SELECT', store], first);
     this.commands.store(store);
     response.setHeader('upstash-sync-token', SYNC_TOKEN);
     const user = caller === ALL_RIGHTS ? undefined : (caller.user ?? 'default');

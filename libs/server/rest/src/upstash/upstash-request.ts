@@ -1,5 +1,4 @@
 /** Reads commands from the URL and the body of a request in Upstash's protocol. */
-import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
 import { bytesOf } from '../batch/batch-text.js';
 import { percentDecode } from '../http/percent-decoding.js';
 import { parseJson } from '../http/request-body.js';
@@ -13,7 +12,7 @@ export type Entry = Words | string;
 const NAMED_ENDPOINTS = ['pipeline', 'multi-exec', 'subscribe', 'psubscribe'] as const;
 
 export interface UpstashUrl {
-  readonly store: string;
+  readonly store: string | undefined;
   /** `body` and `path` take one command, and name the place where it is. */
   readonly endpoint: (typeof NAMED_ENDPOINTS)[number] | 'body' | 'path';
   /** The path's pattern for logs and spans. It contains nothing that the client has chosen. */
@@ -40,7 +39,7 @@ export function parseUrl(url: string): UpstashUrl {
   const first = path.split('/', 1)[0].toLowerCase();
   const endpoint = path === '' ? 'body' : (NAMED_ENDPOINTS.find((name) => name === first) ?? 'path');
   const route = `/upstash${store === undefined ? '' : '/stores/:store'}${ROUTE_ENDS[endpoint]}`;
-  return { store: store ?? DEFAULT_STORE_NAME, endpoint, route, path, query };
+  return { store, endpoint, route, path, query };
 }
 
 export function wordsOfPath({ path }: UpstashUrl): Words {
