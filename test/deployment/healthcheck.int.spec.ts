@@ -54,7 +54,7 @@ describe('the health check', () => {
   });
 
   it('fails if the port is closed', async () => {
-    expect(await checkPort(await freePort())).toMatchObject({ code: 1, output: expect.stringContaining('refused') });
+    expect(await checkPort(await freePort())).toMatchObject({ code: 1, output: 'the service is not listening yet\n' });
   });
 
   it('fails if the server closes the connection', async () => {

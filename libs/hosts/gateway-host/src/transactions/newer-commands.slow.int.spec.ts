@@ -22,8 +22,10 @@ const PAST_DEADLINES =
 const ENTRIES_READ =
   lines(`XGROUP CREATE r empty 0 MKSTREAM ENTRIESREAD 4, XADD r 1-1 f v, XADD r 2-1 f v, XGROUP CREATE r g 1-1 ENTRIESREAD 5
   XINFO GROUPS r, XGROUP SETID r g 1-1 ENTRIESREAD 1, XGROUP SETID r empty 1-1 ENTRIESREAD 9223372036854775807, XINFO GROUPS r`);
+/** Valkey notifies `set` before `expire`. HyperCache follows Redis. */
+const EXPIRING_PAIRS = lines('MSETEX 2 x 1 y 2 EX 100, TTL y');
 const VALKEY_COMMANDS =
-  lines(`SET a v, DELIFEQ a w, DELIFEQ a v, DELIFEQ a v, MSETEX 2 a 1 b 2 EX 100, TTL b, GEOADD g 1 1 in 5 5 out
+  lines(`SET a v, DELIFEQ a w, DELIFEQ a v, DELIFEQ a v, MSETEX 2 a 1 b 2, TTL b, GEOADD g 1 1 in 5 5 out
   GEOSEARCH g BYPOLYGON 3 0 0 3 0 0 3 WITHDIST, GEOSEARCHSTORE a g BYPOLYGON 3 0 0 3 0 0 3, ZRANGE a 0 -1`);
 
 const WRAPPERS = {
@@ -79,7 +81,7 @@ function compare(program: string, commands: Words[], names: string[]): void {
 describeBesideRedis8('the newer commands compared with Redis 8', (program) =>
   compare(
     program,
-    [...REDIS_COMMANDS, ...PAST_DEADLINES, ...ENTRIES_READ],
+    [...REDIS_COMMANDS, ...PAST_DEADLINES, ...EXPIRING_PAIRS, ...ENTRIES_READ],
     'delex digest increx msetex xackdel xcfgset xdelex xnack'.split(' '),
   ),
 );
