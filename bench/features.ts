@@ -1,7 +1,8 @@
-// Import, history, expiry, repair, large values, search and eviction policies: the time and memory that each takes
+// Import, history, expiry, repair, large values, search, eviction policies and compression: the time and memory that each takes
 import { parseArgs } from 'node:util';
 import { POLICY_NAMES } from '#libs/data/engine';
 import { measureExpiry, measureRepair } from './features/background-work.js';
+import { compareFullStores, compareHitRatios, compareRestarts } from './features/compression.js';
 import {
   measureHashRestore,
   measureHistoryCost,
@@ -39,6 +40,9 @@ const PARTS: Readonly<Record<string, readonly Round[]>> = {
   search: [program('search-index'), program('search-memory')],
   policies: POLICY_NAMES.map((policy) => program('eviction-policy', policy)),
   'full-store': [program('full-store')],
+  compression: [(resources) => compareFullStores(false, resources), compareRestarts],
+  'replicated-compression': [(resources) => compareFullStores(true, resources)],
+  'hit-ratio': [compareHitRatios],
 };
 
 const USAGE = `usage: npm run bench -- features [flags]

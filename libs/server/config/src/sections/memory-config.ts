@@ -51,6 +51,7 @@ export class MemoryConfig {
   @BooleanSetting({
     doc: 'Whether a store that is running out of memory compresses its oldest values before it evicts or refuses anything.',
     env: ['HC_MEMORY_COMPRESSION'],
+    flag: 'memory-compression',
   })
   compression = true;
 
