@@ -155,3 +155,15 @@ describe('the settings of a restored store', () => {
     expect(await storesOf(target)).toMatchObject({ cache: { ...expected, policy: 'sieve' }, chosen: { replicas: 2 } });
   });
 });
+
+it('restores a key in database 249 of a named store, after a restart of its source', async () => {
+  const [source, target] = [true, false].map((isKept) => new Rig('cluster', { isKept, databases: 250 }));
+  source.call('STORE CREATE team', 'SELECT team 249', 'SET k high', 'SELECT team 9', 'SET k low');
+  source.restart();
+  await runBackup(source.job, file, []);
+  await restore(target);
+  const values = ['team 249', 'team 9', 'team 0', 'default 249'].map((place) =>
+    target.call(`SELECT ${place}`, 'GET k'),
+  );
+  expect(values).toEqual(['$4\r\nhigh\r\n', '$3\r\nlow\r\n', '$-1\r\n', '$-1\r\n']);
+});
