@@ -59,7 +59,6 @@ export { UnsupportedVersionError, versionFault } from './unsupported-version-err
 export {
   ALL_DATABASES,
   CURSOR_PREFIX_SPAN,
-  DATABASE_COUNT,
   DEFAULT_DATABASES,
   INT64_MAX,
   INT64_MIN,

@@ -1,8 +1,5 @@
 /** Constants that several libs must agree on. Stored data, wire formats or replies depend on each value. */
 
-/** The number of databases in the default store (`SELECT 0` to `SELECT 15`). */
-export const DATABASE_COUNT = 16;
-
 /** The number of databases in a store without the setting `databases`. Their numbers fit into four bits. */
 export const DEFAULT_DATABASES = 16;
 
