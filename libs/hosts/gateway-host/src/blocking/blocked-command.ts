@@ -7,12 +7,14 @@ import { type ClientWait, isNilReply, type Request, type StorageCommand, wordsOf
 import { BOUNDS, classifyError, errorCodeOf, errorText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { decodeReply, encodeCommand } from '#libs/protocol/resp';
 import { type AttemptMode, BLOCKED_REPLY, READY_REPLY } from '#libs/protocol/wire';
+import { errorWord } from '../context/error-word.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import { requestOf } from './attempt-sender.js';
 import type { SpanningCommand } from './spanning-command.js';
 
 const PLUS = 0x2b;
 const MINUS = 0x2d;
+const FAILOVER_ERRORS = new Set(['TRYAGAIN', 'TIMEOUT']);
 const NO_REPLY = new Uint8Array(0);
 const NIL = { 2: latin1Bytes('*-1\r\n'), 3: latin1Bytes('_\r\n') } as const;
 
@@ -154,20 +156,21 @@ export class BlockedCommand implements ClientWait {
     }
     const isPaused = this.host.isPaused && asked.command.flags.includes('write');
     if (spanning !== undefined && this.isWaiting && !isPaused && this.startTransaction(spanning, nowMs)) return;
-    if (this.isWaiting && nowMs >= asked.deadlineMs) return this.finish(this.timeoutReply());
+    const endMs = this.endMs();
+    if (this.isWaiting && nowMs >= endMs) return this.finish(this.timeoutError() ?? NIL[asked.session.protocol]);
     if (isPaused) {
       this.wakeAtMs = 0;
       return;
     }
     // A renewal during this pause would only bring another hint, and keep later waiters from proceeding.
     if (spanning?.isDue === true && this.isWaiting) {
-      this.wakeAtMs = Math.min(spanning.retryAtMs, asked.deadlineMs);
+      this.wakeAtMs = Math.min(spanning.retryAtMs, endMs);
       return;
     }
     const target = this.nextTarget();
     if (target.probe === 'sent') return;
     if (this.probesFrom(target)) return this.sendProbes(target);
-    this.wakeAtMs = Math.min(target.dueAtMs, asked.deadlineMs);
+    this.wakeAtMs = Math.min(target.dueAtMs, endMs);
     if (target.dueAtMs > nowMs) return;
     this.send({ target, mode: this.modeFor(target), number: this.host.nextNumber() });
   }
@@ -340,10 +343,17 @@ export class BlockedCommand implements ClientWait {
   }
 
   /** Nil would claim that the keys were empty, so a key that could never be checked gives its error instead. */
-  private timeoutReply(): Uint8Array {
-    const { targets, session, spanning } = this.asked;
+  private timeoutError(): Uint8Array | undefined {
+    const { targets, spanning } = this.asked;
     const isEmpty = spanning?.isDue !== true && targets.every(({ isChecked }) => isChecked);
-    return (isEmpty ? undefined : this.failure) ?? NIL[session.protocol];
+    return isEmpty ? undefined : this.failure;
+  }
+
+  /** A timeout that is shorter than a failover waits for the new primary, because workers such as Celery's exit on an error. */
+  private endMs(): number {
+    const error = this.timeoutError();
+    const mayPass = error !== undefined && FAILOVER_ERRORS.has(errorWord(error, 0, error.length));
+    return this.asked.deadlineMs + (mayPass ? BOUNDS.maxUnknownPopWaitMs : 0);
   }
 
   private finish(reply: Uint8Array, loss?: string): void {

@@ -186,6 +186,18 @@ describe('blocked clients', () => {
     expect(one.take()).toMatch(/^-CLUSTERDOWN/);
   });
 
+  it('outlast their timeout while a primary does not answer, and then get nil instead of an error', () => {
+    const { cluster, blocked, intercept, primaryOf } = rig({ nodes: 2, partitionCount: 2 });
+    const other = manyKeys(20).find((key) => primaryOf(key) !== primaryOf('q'))!;
+    intercept(`.re.g1.${primaryOf('q')}.`, 'drop');
+    const lines = [`BRPOP ${other} q {${other}}b {q}b 1`, `XREAD BLOCK 1000 STREAMS ${other} q 0 0`];
+    const workers = lines.map((line) => blocked('g1', line));
+    cluster.advance(5000);
+    cluster.network.release();
+    cluster.advance(5000);
+    expect(workers.map(({ take }) => take())).toEqual([NIL, NIL]);
+  });
+
   it('get an error when their store is dropped, and nil when the gateway stops', () => {
     const { cluster, blocked } = rig({ nodes: 1 }, 'REPLICAS 1');
     const dropped = blocked('g1', 'BLPOP q 0');
