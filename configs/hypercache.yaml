@@ -211,6 +211,7 @@ stores: # The stores. A store named default is added if it is not listed.
 memory: # Memory limits
   node_limit: 0 # Memory limit of all stores on one storage node; 0 for 60 % of the machine’s or container’s memory.
   default_limit: 0 # Default memory limit of a store on each storage node; 0 for only the node’s limit.
+  compression: true # Whether a store that is running out of memory compresses its oldest values before it evicts or refuses anything.
   default_policy: noeviction # Eviction policy of new stores that name neither a policy nor a type. With noeviction, a full store refuses writes.
   pressure: # Memory pressure thresholds, in percent of a store’s limit and in ascending order
     clean_percent: 85 # Usage at which the space of removed entries is reclaimed eagerly.

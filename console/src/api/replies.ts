@@ -77,6 +77,7 @@ export interface StoreStatistics {
   readonly keys: number;
   readonly used_bytes: number;
   readonly limit_bytes: number;
+  readonly compression_saved_bytes: number;
   readonly hits: number;
   readonly misses: number;
   readonly evicted: number;

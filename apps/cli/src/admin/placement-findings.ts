@@ -34,10 +34,14 @@ export async function readLargePrefixFindings(gateway: Gateway, stores: readonly
   const findings: Finding[] = [];
   for (const store of stores) {
     const storeBytes = Number(store['used_bytes']) / Math.min(Number(store['replicas']), Number(store['nodes']));
+    // A measurement counts compressed values at their plain size.
+    const savedBytes = Number(store['compression_saved_bytes'] ?? 0);
+    const storedShare = savedBytes === 0 ? 1 : 1 / (1 + savedBytes / Number(store['used_bytes']));
     for (const prefix of listOf(store['together'] as Reply).map(String)) {
       // A measurement passes over all keys, so it is left out if not even the whole store would be too much.
       if (largePrefixFinding(store, prefix, storeBytes, storeBytes) === undefined) continue;
-      const bytes = prefix === '' ? storeBytes : await readPrefixBytes(gateway, String(store['name']), prefix);
+      const bytes =
+        prefix === '' ? storeBytes : storedShare * (await readPrefixBytes(gateway, String(store['name']), prefix));
       const finding = largePrefixFinding(store, prefix, bytes, storeBytes);
       if (finding !== undefined) findings.push(finding);
     }

@@ -161,6 +161,9 @@ function StoreRow({ store, isSelected, isStale, statistics: figures }: StoreRowP
       <td>
         {figures && formatBytes(figures.used_bytes)}
         {figures && figures.limit_bytes > 0 && <span className="muted"> of {formatBytes(figures.limit_bytes)}</span>}
+        {figures && figures.compression_saved_bytes > 0 && (
+          <div className="muted">{formatBytes(figures.compression_saved_bytes)} saved by compression</div>
+        )}
       </td>
       <td>{figures && reads > 0 ? formatPercent(figures.hits / reads) : '–'}</td>
       <td>{figures && formatCount(figures.evicted)}</td>

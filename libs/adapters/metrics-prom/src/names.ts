@@ -85,6 +85,10 @@ export const METRICS = {
     name: 'hypercache_memory_reclaimable_bytes',
     help: 'Used bytes that hold no entry (holes that cleaning can reclaim, and open pages), by store.',
   },
+  compressionSaved: {
+    name: 'hypercache_compression_saved_bytes',
+    help: 'Bytes by which compression has shortened the values in memory, by store.',
+  },
   memoryFragmentation: {
     name: 'hypercache_memory_fragmentation_ratio',
     help: 'Fraction of memory that is free in blocks too small to use, 0 to 1, by store.',

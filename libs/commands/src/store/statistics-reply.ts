@@ -74,6 +74,8 @@ export function trailingStatistics({ values }: StoreSummary): readonly Field[] {
     ['history_suspended_nodes', values.history_suspended_nodes],
     ['history_disk_bytes', values.history_disk_bytes],
     ['history_file_repairs', values.history_file_repairs],
+    ['compressed_items', values.compressed_items],
+    ['compression_saved_bytes', values.compression_saved_bytes],
   ];
 }
 

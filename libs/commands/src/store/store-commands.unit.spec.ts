@@ -286,7 +286,7 @@ describe('statistics', () => {
   it.each([
     ['STORE INFO', 'history_bytes'],
     ['HSTATS', 'near_filter_refreshes'],
-  ])('end with the state of the history in %s, after %s', (command, previous) => {
+  ])('end with the state of the history and of compression in %s, after %s', (command, previous) => {
     const common = {
       history_lost_shards: 1,
       history_damaged_shards: 2,
@@ -297,6 +297,8 @@ describe('statistics', () => {
       history_failing_nodes: 1,
       history_disk_bytes: 100,
       history_file_repairs: 2,
+      compressed_items: 5,
+      compression_saved_bytes: 700,
     };
     const own = [
       { history_cut_ms: 5_000, history_lost_ms: 900, history_loss_code: 7 },
@@ -320,6 +322,8 @@ describe('statistics', () => {
       ['history_suspended_nodes', 1],
       ['history_disk_bytes', 300],
       ['history_file_repairs', 6],
+      ['compressed_items', 15],
+      ['compression_saved_bytes', 2_100],
     ]);
   });
 

@@ -16,6 +16,9 @@ export const STORE_VALUES = {
   segment_bytes: 'sum',
   /** Free bytes in fragments too small for almost any entry. */
   fragmented_bytes: 'sum',
+  /** The entries whose values are compressed, and how much longer those values would be otherwise. */
+  compressed_items: 'sum',
+  compression_saved_bytes: 'sum',
   hits: 'sum',
   misses: 'sum',
   sets: 'sum',

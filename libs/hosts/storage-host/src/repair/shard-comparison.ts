@@ -71,7 +71,7 @@ export class ShardComparison {
     const { entries } = engine.stats();
     const meanBytes = Math.max(
       1,
-      (engine.usedBytes + (tier?.usedBytes ?? 0)) / Math.max(1, entries + (tier?.count ?? 0)),
+      (engine.usedBytes + engine.savedBytes + (tier?.usedBytes ?? 0)) / Math.max(1, entries + (tier?.count ?? 0)),
     );
     // A digest blocks the node while it reads values from disk, so a tiered store has short ranges.
     const [least, most] = tier === undefined ? [LISTED_ENTRIES, MAX_RANGE_ENTRIES] : [1, LISTED_ENTRIES];

@@ -50,6 +50,8 @@ function storeReport(
       reclaimable_bytes: totals.reclaimableBytes,
       segment_bytes: totals.segmentBytes,
       fragmented_bytes: totals.fragmentation * totals.segmentBytes,
+      compressed_items: totals.compressedEntries,
+      compression_saved_bytes: engine.savedBytes,
       hits: statistics.hits,
       misses: statistics.misses,
       sets: statistics.sets,

@@ -48,6 +48,7 @@ function addMemoryMetrics(registry: MetricsRegistry, host: StorageHost): void {
   gauge(METRICS.memoryLimit, (_totals, { share }) => share.targetBytes);
   gauge(METRICS.memoryWasted, ({ freeBytes }) => freeBytes);
   gauge(METRICS.memoryReclaimable, ({ reclaimableBytes }) => reclaimableBytes);
+  gauge(METRICS.compressionSaved, (_totals, { engine }) => engine.savedBytes);
   gauge(METRICS.memoryFragmentation, ({ fragmentation }) => fragmentation);
   gauge(METRICS.memoryPressure, (_totals, { pressure }) => pressure);
   const { memory } = host.nodeStores;

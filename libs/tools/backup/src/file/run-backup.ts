@@ -65,13 +65,14 @@ async function bucketOutput(url: string, job: Job & BucketOptions, storeNames: r
   };
 }
 
-/** Returns the size of the stores in memory and on disk, or undefined if the user may not ask. */
+/** Returns the uncompressed size of the stores in memory and on disk, or undefined if the user may not ask. */
 async function estimateBytes(connection: Connection, storeNames: readonly string[]): Promise<number | undefined> {
   let bytes = 0;
   for (const name of storeNames.length > 0 ? storeNames : namesOf(await listStores(connection))) {
     const reply = await connection.reply(['HSTATS', name]);
     if (reply instanceof RespError) return undefined;
-    for (const field of ['used_bytes', 'disk_bytes']) bytes += Number(fieldsOf(reply).get(field) ?? 0);
+    for (const field of ['used_bytes', 'compression_saved_bytes', 'disk_bytes'])
+      bytes += Number(fieldsOf(reply).get(field) ?? 0);
   }
   return bytes;
 }
