@@ -10,7 +10,7 @@ import type { Resources } from './lib/resources.js';
 import { writeResult } from './lib/result-file.js';
 import { runSuite } from './lib/suite.js';
 import { formatCount, formatFixed, formatRatio, formatTable, left, right } from './lib/table.js';
-import { AT_ONE, startReplicatedValkey } from './peers/subjects.js';
+import { startReplicatedValkey } from './peers/subjects.js';
 import { measureLatencies } from './transactions/measure-latencies.js';
 import { type Effort, measureRates, measureReplicatedRates, type RateRow } from './transactions/measure-rates.js';
 
@@ -60,7 +60,6 @@ await runSuite(USAGE, async (args, resources) => {
     '3',
     '--cluster-gather-queues',
     'no',
-    ...AT_ONE,
   ]);
   const { respPort } = cluster.of('gateway-1');
   const latencies = await measureLatencies(respPort, options.samples);

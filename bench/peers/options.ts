@@ -14,6 +14,7 @@ export const PARTS = [
   'start',
   'workloads',
   'replicated',
+  'wait',
   'cost',
 ] as const;
 export type PartName = (typeof PARTS)[number];

@@ -13,7 +13,7 @@ import { sizes } from './sizes.js';
 import { start } from './start.js';
 import { SubjectRunner } from './subjects.js';
 import { throughput } from './throughput.js';
-import { replicated, workloads } from './workloads.js';
+import { replicated, wait, workloads } from './workloads.js';
 import { writes } from './writes.js';
 
 const PARTS: Readonly<Record<PartName, Part & { readonly title: string }>> = {
@@ -25,6 +25,7 @@ const PARTS: Readonly<Record<PartName, Part & { readonly title: string }>> = {
   start: { title: 'Start time and idle use', ...start },
   workloads: { title: 'Everyday workloads', ...workloads },
   replicated: { title: 'Three replicas', ...replicated },
+  wait: { title: 'Three replicas, beside Valkey with WAIT', ...wait },
   cost: { title: 'Cost at a fixed rate', ...cost },
 };
 

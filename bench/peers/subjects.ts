@@ -26,8 +26,6 @@ type Started = Omit<Subject, 'name'>;
 
 export const SMALL_CLUSTER = { gateways: 1, storage: 1, coordinators: 1 };
 export const AOF_EVERYSEC = ['--appendonly', 'yes', '--appendfsync', 'everysec'];
-/** The peer does not wait for its replicas either. */
-export const AT_ONE = ['--consistency', 'one'];
 
 const oneProcess = (pid: number): Member[] => [{ name: 'server', pid }];
 
@@ -38,12 +36,7 @@ export async function startStandalone(resources: Resources): Promise<Started> {
 }
 
 async function startCluster(replicas: number, isDirect: boolean, resources: Resources): Promise<Started> {
-  const flags = [
-    '--replication-factor',
-    String(replicas),
-    ...(replicas > 1 ? AT_ONE : []),
-    ...(isDirect ? DIRECT_CARRIER_FLAGS : []),
-  ];
+  const flags = ['--replication-factor', String(replicas), ...(isDirect ? DIRECT_CARRIER_FLAGS : [])];
   const cluster = await ClusterServices.start({ ...SMALL_CLUSTER, storage: replicas }, resources, flags);
   const gateway = cluster.of('gateway-1');
   const nodes = Array.from({ length: replicas }, (_, index) => cluster.of(`storage-${index + 1}`));

@@ -9,13 +9,16 @@ import type { PeerPaths } from './find-peers.js';
 import { WORKLOAD, type Part } from './part.js';
 import { inTurn, measureRun, summarize, type Run } from './rounds.js';
 import { waitForRewrite } from './server-info.js';
-import type { SubjectName } from './subject-names.js';
+import { peerOf, type SubjectName } from './subject-names.js';
 import type { Subject } from './subjects.js';
 import { scoresOf, workloadsReport, type WorkloadRow } from './workloads-report.js';
 
 const ROUNDS = 5;
 const RUN_MS = 1_000;
 const PIPELINE = 16;
+/** Valkey then replies once a majority of its three copies has the writes, as HyperCache does by default. */
+const WAIT = ['WAIT', '1', '0'];
+const READS = new Set(['get', 'mget-10', 'get-16k', 'hgetall-small', 'zrange-20']);
 const GENERATOR = 'valkey-benchmark';
 
 /** Prefers the program beside valkey-server, because that has the same version. */
@@ -28,11 +31,15 @@ async function measureWorkload(
   generator: ValkeyBenchmark,
   subjects: readonly Subject[],
   workload: Workload,
-  load: TimedLoad & { readonly rounds: number },
+  load: TimedLoad & { readonly rounds: number; readonly peerWaits: boolean },
 ): Promise<WorkloadRow[]> {
   const runOn = (subject: Subject): Promise<Run> =>
     measureRun(subject, async () => {
-      const opsPerSecond = await generator.run(subject.port, workload, load);
+      const waits = load.peerWaits && peerOf(subject.name) !== undefined;
+      const commands = waits ? [...workload.commands, WAIT] : workload.commands;
+      // The rate leaves out WAIT itself.
+      const share = workload.commands.length / commands.length;
+      const opsPerSecond = share * (await generator.run(subject.port, { ...workload, commands }, load));
       return { opsPerSecond, requests: opsPerSecond * load.seconds };
     });
   for (const subject of subjects) {
@@ -49,7 +56,7 @@ async function measureWorkload(
   return series.map(({ subject, runs }) => ({ workload: workload.name, subject: subject.name, ...summarize(runs) }));
 }
 
-const comparedWith = (peer: SubjectName, own: readonly SubjectName[]): Part => ({
+const comparedWith = (peer: SubjectName, own: readonly SubjectName[], peerWaits = false): Part => ({
   subjects: [...own, peer],
   missing({ subjects, paths }) {
     if (!subjects.includes(peer)) return `the subject ${peer}`;
@@ -58,8 +65,16 @@ const comparedWith = (peer: SubjectName, own: readonly SubjectName[]): Part => (
   async measure({ options, subjects: names, versions, paths, runner }) {
     const generator = new ValkeyBenchmark(findGenerator(paths) ?? GENERATOR);
     const seconds = Math.ceil((options.runMs ?? RUN_MS) / 1_000);
-    const load = { connections: WORKLOAD.connections, pipeline: PIPELINE, seconds, rounds: options.rounds ?? ROUNDS };
-    const selected = EVERYDAY_WORKLOADS.filter(({ name }) => options.workloads.includes(name));
+    const load = {
+      connections: WORKLOAD.connections,
+      pipeline: PIPELINE,
+      seconds,
+      rounds: options.rounds ?? ROUNDS,
+      peerWaits,
+    };
+    const selected = EVERYDAY_WORKLOADS.filter(
+      ({ name }) => options.workloads.includes(name) && !(peerWaits && READS.has(name)),
+    );
     const rows: WorkloadRow[] = [];
     await runner.run(names, async (subjects) => {
       for (const [index, workload] of selected.entries()) {
@@ -73,3 +88,5 @@ const comparedWith = (peer: SubjectName, own: readonly SubjectName[]): Part => (
 
 export const workloads = comparedWith('valkey-aof', ['standalone', 'cluster-nats']);
 export const replicated = comparedWith('valkey-3-aof', ['cluster-3-nats', 'cluster-3-direct']);
+/** The workloads that write, with WAIT after each repetition on the peer. */
+export const wait = comparedWith('valkey-3-aof', ['cluster-3-nats'], true);
