@@ -11,6 +11,8 @@ const FILES_OF_PACKAGE = {
   'node_modules/swagger-ui-dist': ['favicon-32x32.png', 'swagger-ui.css', 'swagger-ui-bundle.js'],
 };
 const STEMMERS = 'node_modules/@orama/stemmers';
+/** It is not bundled, but the images contain it, and it has no licence file. */
+const ZSTD = 'node_modules/@bokuweb/zstd-wasm';
 const LEVEL = 'node_modules/classic-level';
 /** The libraries that are compiled into its binaries. */
 const LICENCES_OF_LEVEL = {
@@ -19,9 +21,10 @@ const LICENCES_OF_LEVEL = {
 };
 /** The packages of the AWS SDK have one licence, but some omit its file. */
 const AWS_LICENCE = 'node_modules/@aws-sdk/client-s3/LICENSE';
-/** Texts that a package does not ship as a licence file: the headers of protobuf's sources, and Snowball's COPYING. */
+/** Texts that a package does not ship as a licence file: the headers of protobuf's sources, Snowball's COPYING and zstd's LICENSE. */
 const ADDED_LICENCES = new Map([
   ['@bufbuild/protobuf', 'scripts/licences/protobuf.txt'],
+  ['@bokuweb/zstd-wasm', 'scripts/licences/zstd.txt'],
   ['@orama/stemmers', 'scripts/licences/snowball.txt'],
   ['@aws-sdk/credential-provider-http', AWS_LICENCE],
   ['@aws-sdk/credential-provider-login', AWS_LICENCE],
@@ -102,6 +105,6 @@ export function writeAssets(bundler, bundledFiles, packageOf) {
     for (const file of files) copyFileSync(inRoot(folder, file), join(ASSETS, basename(file)));
   }
   copyStemmers();
-  const folders = [...new Set([...bundledPackages, ...Object.keys(FILES_OF_PACKAGE), STEMMERS])].toSorted();
+  const folders = [...new Set([...bundledPackages, ...Object.keys(FILES_OF_PACKAGE), STEMMERS, ZSTD])].toSorted();
   writeFileSync(join(ASSETS, 'third-party-licences.txt'), `${folders.map(licenceOf).join('\n\n')}\n`);
 }

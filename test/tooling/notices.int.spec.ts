@@ -7,6 +7,7 @@ import { ROOT } from '../support/source-tree.js';
 describe('the notice of a bundled package', () => {
   it.each([
     ['@bufbuild/protobuf', 'Google Inc.', 'Buf Technologies'],
+    ['@bokuweb/zstd-wasm', 'Meta Platforms', 'Zstandard'],
     ['@orama/stemmers', 'Dr Martin Porter', 'OramaSearch'],
   ])('of %s has the BSD text of %s', (name, ...owners) => {
     const notice = licenceOf(`node_modules/${name}`);
