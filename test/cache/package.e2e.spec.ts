@@ -204,10 +204,10 @@ describe('the packed library', () => {
     "runs the README's example, which exits by itself",
     async () => {
       const project = projectWith('readme', ['ioredis']);
-      const [, source] = /```js\n(import \{ createCache \} from 'hypercache\/cache';.*?)```/s.exec(
+      const [, source] = /```js\n(import \{ createCache \} from '@hypercache\/cache';.*?)```/s.exec(
         readText('README.md'),
       )!;
-      const adapted = source.replace('hypercache/cache', NAME).replace('6379', `${hypercache.service.ports.respPort}`);
+      const adapted = source.replace('6379', `${hypercache.service.ports.respPort}`);
       writeFileSync(join(project, 'main.mjs'), adapted);
       expect(await run(project, [NODE, 'main.mjs'])).toContain('Ada');
     },

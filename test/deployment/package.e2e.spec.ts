@@ -471,7 +471,9 @@ describe('the installed cluster', () => {
   it(
     "serves the README's example of the cache library",
     async () => {
-      const source = /```js\n(import \{ createCache[^`]+)/.exec(readText('README.md'))![1];
+      const source = /```js\n(import \{ createCache[^`]+)/
+        .exec(readText('README.md'))![1]
+        .replace('@hypercache/', 'hypercache/');
       const client = join(project, 'node_modules/ioredis');
       symlinkSync(join(ROOT, 'node_modules/ioredis'), client);
       const running = installed.run(['node', '--input-type=module', '-e', source.replace('6379', cluster.respPort)]);
