@@ -1,9 +1,12 @@
-// MSET and DEL send each node one operation, and still take effect once in each partition.
+// Where MSET and DEL are split, they send each node one operation, and still take effect once in each partition.
 import { FRAME_TYPES, OperationsReader } from '#libs/protocol/wire';
 import { bulk, coordinatorRig, multi } from '../transactions/coordinator-rig.support.spec.js';
 import { manyKeys } from '../whole-stack.support.spec.js';
 
 const isBetweenNodes = ({ payload }) => payload[5] !== FRAME_TYPES.OPERATIONS && payload[5] !== FRAME_TYPES.REPLIES;
+
+/** At QUORUM, commands are split below feature level 9. */
+const SPLIT = { storage: { featureLevel: 8 } };
 
 function start(options = {}) {
   const rig = coordinatorRig({ partitionCount: 16, store: { consistency: 'quorum' }, ...options });
@@ -32,7 +35,7 @@ function start(options = {}) {
 }
 
 it('keys that are alone in their partitions share an operation', () => {
-  const { rig, a, b, c, twin, client } = start();
+  const { rig, a, b, c, twin, client } = start(SPLIT);
   const counts = [];
   const reader = new OperationsReader();
   rig.cluster.network.rule = ({ payload }) => {
@@ -77,7 +80,7 @@ it('later writes of its pipeline do not pass a share that waits for a lock', () 
 
 describe('through a kill of the primary', () => {
   it('an MSET that has run does not overwrite a later write', () => {
-    const { rig, a, b, c, other, postDropping, isReply, afterKill } = start();
+    const { rig, a, b, c, other, postDropping, isReply, afterKill } = start(SPLIT);
     postDropping(isReply, `MSET ${a} 1 ${b} 1 ${c} 1`);
     expect(other.call(`INCR ${a}`, `INCR ${c}`)).toBe(':2\r\n:2\r\n');
     expect(afterKill()).toBe('+OK\r\n');
@@ -85,7 +88,7 @@ describe('through a kill of the primary', () => {
   });
 
   it('a DEL counts each key once, and a key that it missed survives a later write of its pipeline', () => {
-    const { rig, a, b, c, other, postDropping, isReply, afterKill } = start();
+    const { rig, a, b, c, other, postDropping, isReply, afterKill } = start(SPLIT);
     other.call(`MSET ${a} 1 ${c} 1`);
     postDropping(isReply, `DEL ${a} ${b} ${c}`, `MSET ${b} 2 ${c} 2`, `GET ${b}`);
     expect(other.call(`SET ${a} 3`)).toBe('+OK\r\n');
@@ -117,7 +120,7 @@ describe('through a kill of the primary', () => {
   });
 
   it('a share that was deferred behind a long read keeps its tickets', () => {
-    const { rig, a, b, client, other, postDropping, isReply, afterKill } = start();
+    const { rig, a, b, client, other, postDropping, isReply, afterKill } = start(SPLIT);
     const long = 'x'.repeat(8_192);
     client.call(`GET ${a}`, `SET ${a} ${long}`);
     rig.cluster.advance(50);

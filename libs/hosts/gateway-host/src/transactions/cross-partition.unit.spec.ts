@@ -67,7 +67,7 @@ describe('the requests of a transaction', () => {
 
 describe('contention', () => {
   it('lets many clients at two gateways transfer between three keys without an error', () => {
-    const { cluster, keys, until, valuesOf, leftovers, statistics } = rig();
+    const { cluster, keys, until, valuesOf, leftovers, gateways } = rig();
     const clients = Array.from({ length: 24 }, (_, i) => ({ ...cluster.client(`g${1 + (i % 2)}`), replies: '' }));
     const expected = [0, 0, 0];
     clients.forEach((client, i) => {
@@ -82,8 +82,10 @@ describe('contention', () => {
     const ended = (client) => (client.replies += client.socket.take()).match(/^(\*2|-)/gm)?.length ?? 0;
     until(() => clients.every((client) => ended(client) === 5));
     expect(clients.filter(({ replies }) => /^-/m.test(replies))).toEqual([]);
+    // The last shared commits send their `forget` a little later.
+    cluster.advance(50);
     expect([valuesOf(...keys), leftovers()]).toEqual([expected.map(String), []]);
-    expect(statistics.retries.conflict).toBeGreaterThan(0);
+    expect(Math.max(...gateways.map(({ statistics }) => statistics.transactions.retries.conflict))).toBeGreaterThan(0);
   });
 
   /** An older transaction at g2 holds the first two keys, and does not get its replies. */
