@@ -1,4 +1,5 @@
 /** Writes new keys to one store or database until it is stopped, and remembers the outcome of each write. */
+import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorText } from '#libs/foundation/kernel';
 import { RespError } from '#libs/protocol/resp';
@@ -12,10 +13,12 @@ export interface Write {
 
 /** Large values fill the memory quickly, and small ones use up the space that is left between them. */
 const VALUE_BYTES = [60_000, 30_000, 8_000, 900, 200, 40];
-const VALUES = new Map(VALUE_BYTES.map((bytes) => [bytes, 'm'.repeat(bytes)]));
 const BATCH = 48;
 /** The pause after a batch once the memory is full, and before a new connection. */
 const PAUSE_MS = 50;
+
+/** A store can compress it by a quarter at most. */
+const randomText = (bytes: number): string => randomBytes(bytes).toString('base64').slice(0, bytes);
 
 export class Filler {
   readonly acknowledged: Write[] = [];
@@ -63,7 +66,7 @@ export class Filler {
       key: `${this.prefix}:${this.keys++}`,
       bytes: VALUE_BYTES[i % VALUE_BYTES.length],
     }));
-    const replies = await client.pipeline(writes.map(({ key, bytes }) => ['SET', key, VALUES.get(bytes) ?? '']));
+    const replies = await client.pipeline(writes.map(({ key, bytes }) => ['SET', key, randomText(bytes)]));
     replies.forEach((reply, i) => this.record(writes[i], reply));
     if (this.isSlow || !replies.includes('OK')) await sleep(PAUSE_MS);
   }

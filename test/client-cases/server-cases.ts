@@ -1,4 +1,5 @@
 // The server-wide commands that dashboards, backup scripts and cluster clients use.
+import { randomBytes } from 'node:crypto';
 import { totalmem } from 'node:os';
 import { Cluster, Redis } from 'ioredis';
 import type { RawConnection } from '../support/raw-connection.js';
@@ -172,7 +173,7 @@ export function serverCases(target: AskTarget): void {
         const before = (await raw.run('CONFIG', 'GET', 'maxmemory', 'maxmemory-policy')) as string[];
         try {
           expect(await raw.run('CONFIG', 'SET', 'maxmemory', '4mb', 'maxmemory-policy', 'allkeys-lru')).toBe('OK');
-          for (let i = 0; i < 450; i++) await raw.run('SET', `full:${i}`, 'x'.repeat(32_768));
+          for (let i = 0; i < 450; i++) await raw.run('SET', `full:${i}`, randomBytes(32_768));
           await eventually('the cache is about full', async () => {
             const info = await infoOf(raw, 'memory');
             expect(info['maxmemory']).toBe('4194304');

@@ -1,4 +1,5 @@
 // Two teams share a cluster. Their programs get only the URL that `hypercache stores create` prints, and use the same names.
+import { randomBytes } from 'node:crypto';
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -150,7 +151,7 @@ export function teamCases(ports: () => readonly number[], declareFaults: () => v
         expect(await shop.ioredis.flushall()).toBe('OK');
         expect(await shop.ioredis.keys('key*')).toEqual([]);
         const fill = async () => {
-          for (let i = 0; i < 1_000; i++) await shop.ioredis.set(`large${i}`, Buffer.alloc(64 * 1024, i));
+          for (let i = 0; i < 1_000; i++) await shop.ioredis.set(`large${i}`, randomBytes(64 * 1024));
         };
         await expect(fill()).rejects.toThrow(/^OOM/);
         await billing.work();

@@ -9,6 +9,7 @@ import { firstServed } from '../support/read-values.js';
 import { until } from '../support/until.js';
 import { isError, type Send, ShippedCluster } from './shipped-cluster.js';
 import { chartServices, composeServices, launcherServices, type ShippedService } from './shipped-settings.js';
+import { noise } from '../support/values.js';
 
 fileNeeds('nats-server', 'helm');
 
@@ -133,7 +134,7 @@ describe.each([
       const send = await start(shipped, { [hasStoreLimit ? 'HC_MEMORY_LIMIT' : 'HC_NODE_MEMORY_LIMIT']: '32mb' });
       const { respPort: port } = cluster.all('gateway')[0].ports;
       const connection = { host: '127.0.0.1', port, password: cluster.password };
-      const [jobs, pages, page] = [named('job', 1_000), named('page', 7_500), 'x'.repeat(10_000)];
+      const [jobs, pages, page] = [named('job', 1_000), named('page', 7_500), noise(10_000)];
       const done = new Set<string>();
       const queue = new Queue('mail', { connection });
       const worker = new Worker('mail', async ({ name }) => void done.add(name), { connection, autorun: false });
@@ -158,7 +159,7 @@ describe.each([
   it(
     'keep every key through a restart with too little memory',
     async () => {
-      const [keys, value] = [named('key', 400), 'x'.repeat(50_000)];
+      const [keys, value] = [named('key', 400), noise(50_000)];
       await setAll(await start(shipped), keys, value);
       const nodes = cluster.all('storage-node');
       await Promise.all(nodes.map((node) => node.terminate()));

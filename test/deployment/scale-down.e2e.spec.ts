@@ -1,5 +1,6 @@
 // The chart's pods run as local processes, with TLS and the bundled NATS, and its job prepares the removal of storage nodes.
 // The tests share one cluster and run in order.
+import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -240,7 +241,7 @@ describe('scaling the chart down', () => {
       await client.call('SELECT', 'tight');
       // Three replicas of 7.5 MB are about half of five nodes' limits, and over 80 % of three nodes' limits.
       for (let first = 0; first < 750; first += 50) {
-        const entries = KEYS.slice(first, first + 50).flatMap((key) => [key, 'x'.repeat(10_000)]);
+        const entries = KEYS.slice(first, first + 50).flatMap((key) => [key, randomBytes(10_000)]);
         await eventually('the keys are written', () => client.mset(entries));
       }
       await client.call('SELECT', 'default');

@@ -140,8 +140,9 @@ inTurn('growth', describe)('a durable store in a cluster that grows from one sto
 
 describe('a launcher cluster that restarts with too little memory', () => {
   const FREE_PORTS = ['--resp-port', '0', '--http-port', '0', '--nats-port', '0'];
-  const VALUE = 'x'.repeat(50_000);
-  const KEYS = Array.from({ length: 400 }, (_, i) => `key${i}`);
+  /** Too long to be compressed. */
+  const VALUE = 'x'.repeat(100_000);
+  const KEYS = Array.from({ length: 200 }, (_, i) => `key${i}`);
   let neededMemory = '';
   let script = new ClusterScript();
   afterAll(() => script.remove());

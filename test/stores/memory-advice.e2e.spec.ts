@@ -1,4 +1,5 @@
 // A storage node must stay within the memory that the deployment guide advises, at its peak and not only at rest.
+import { randomBytes } from 'node:crypto';
 import { advisedMemoryBytes } from '#libs/server/config';
 import { NODE_TUNABLES } from '#libs/server/launcher';
 import { withRaw } from '../client-cases/target.js';
@@ -16,7 +17,7 @@ const NODE_LIMIT_BYTES = 64 * MIB;
 const BATCH_KEYS = 100;
 const CLIENTS = 3;
 const STEP_LIMIT_MS = 120_000;
-const VALUES = [30, 200, 1_000, 4_000, 60_000].map((bytes) => new Uint8Array(bytes).fill(120));
+const VALUES = [30, 200, 1_000, 4_000, 60_000].map((bytes) => randomBytes(bytes));
 
 /** Returns the commands that write the nth key. A third of the keys expire within seconds, and a third never. */
 function writesOf(nth: number): Word[][] {

@@ -1,12 +1,14 @@
 // Stores with little memory, as Redis clients see them: they evict, keep the entries in use, and never exceed their
 // limit.
+import { randomBytes } from 'node:crypto';
 import { Redis } from 'ioredis';
 import { type Standalone, startStandalone } from '../support/hypercache.js';
 import { until } from '../support/until.js';
 
 const MIB = 1024 * 1024;
 const LIMIT = 2 * MIB;
-const VALUE = 'x'.repeat(200);
+/** Random bytes, which a store cannot compress. */
+const VALUE = randomBytes(200);
 const OOM = "OOM command not allowed when used memory > 'maxmemory'.";
 
 let standalone: Standalone;
@@ -70,7 +72,7 @@ describe('a store with little memory', () => {
     const kept = (await redis.mget(...hot)).filter((value) => value !== null);
     expect(kept.length).toBeGreaterThan(90);
     expect(await redis.get('cold:0')).toBeNull();
-    expect(await redis.get('cold:39999')).toBe(VALUE);
+    expect(await redis.getBuffer('cold:39999')).toEqual(VALUE);
   });
 
   it('replies OOM if it may not evict, reports that in its readiness, and keeps all entries', async () => {
@@ -83,7 +85,7 @@ describe('a store with little memory', () => {
         new Set([`${OOM} To make the store a cache that evicts: STORE ALTER ledger POLICY sieve`]),
       );
       expect(await metric('memory_refusals_total', 'store="ledger"')).toBe(errors.length);
-      expect(await ledger.get('row:0')).toBe(VALUE);
+      expect(await ledger.getBuffer('row:0')).toEqual(VALUE);
       expect(await metric('evictions_total', 'store="ledger",cause="pressure"')).toBe(0);
     });
     const { status, body } = await standalone.service.admin('/readyz');
@@ -98,7 +100,7 @@ describe('a store with little memory', () => {
       await redis.call('STORE', 'ALTER', 'ledger', 'MAXMEMORY', '1mb');
       await until('the store is within its new limit', async () => (await used('ledger')) <= MIB);
       expect(await metric('evictions_total', 'store="ledger",cause="limit"')).toBeGreaterThan(1_000);
-      expect(await ledger.get('more:7999')).toBe(VALUE);
+      expect(await ledger.getBuffer('more:7999')).toEqual(VALUE);
     });
   });
 

@@ -5,6 +5,7 @@ import { type Standalone, startStandalone } from '../support/hypercache.js';
 import type { RawConnection } from '../support/raw-connection.js';
 import { rest, type RestAnswer } from '../support/rest-client.js';
 import { eventually } from '../support/until.js';
+import { noise } from '../support/values.js';
 
 const MIB = 1024 * 1024;
 const KIB = 1024;
@@ -188,10 +189,10 @@ describe('entries and limits that do not fit', () => {
   it('shrink a store in steps if its limit is set below its usage, and leave other stores alone', async () => {
     expect(await run('STORE', 'CREATE', 'shrinking', 'POLICY', 'sieve', 'MAXMEMORY', '16mb')).toBe('OK');
     expect(await run('STORE', 'CREATE', 'beside', 'POLICY', 'sieve', 'MAXMEMORY', '16mb')).toBe('OK');
-    const value = (i: number): string => `${i}:`.padEnd(1_000, 'x');
+    const values = Array.from({ length: 10_000 }, () => noise(1_000));
     for (const store of ['shrinking', 'beside']) {
       await inStore(store, async (raw) => {
-        for (let i = 0; i < 10_000; i++) raw.send('SET', `k${i}`, value(i));
+        for (let i = 0; i < 10_000; i++) raw.send('SET', `k${i}`, values[i]);
         await raw.replies(10_000);
       });
     }
@@ -215,11 +216,11 @@ describe('entries and limits that do not fit', () => {
       for (let i = 0; i < 10_000; i++) {
         const read = await raw.next();
         if (read === null) continue;
-        expect(read).toBe(value(i));
+        expect(read).toBe(values[i]);
         found++;
       }
       expect(found).toBe(left);
-      expect(await raw.run('SET', 'new', value(1))).toBe('OK');
+      expect(await raw.run('SET', 'new', values[1])).toBe('OK');
     });
     await inStore('beside', async (raw) => expect(await raw.run('DBSIZE')).toBe(10_000));
   }, 60_000);

@@ -6,6 +6,7 @@ import { explorationSize } from '../support/long-run.js';
 import { withRaw } from '../client-cases/target.js';
 import { type Standalone, startStandalone } from '../support/hypercache.js';
 import { encoded, type RawConnection } from '../support/raw-connection.js';
+import { noise } from '../support/values.js';
 
 const MIB = 1024 * 1024;
 const LIMIT = 32 * MIB;
@@ -22,7 +23,7 @@ const BATCH = 200;
 const CHECK_EVERY = 4;
 /** Most entries are small, most bytes are in large ones. */
 const SIZES = [20, 60, 100, 200, 300, 700, 1_500, 4_000, 20_000, 60_000];
-const VALUE = 'x'.repeat(Math.max(...SIZES));
+const VALUE = noise(Math.max(...SIZES));
 const OOM = /^-OOM command not allowed when used memory > 'maxmemory'/;
 
 /**
