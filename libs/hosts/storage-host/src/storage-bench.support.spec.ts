@@ -12,7 +12,7 @@ import {
 } from '#libs/control/cluster';
 import { ALL_COMMANDS, CommandTable, type StorageCommand } from '#libs/commands';
 import { ByteWriter, latin1Text, SLOT_COUNT, slotOfKey, utf8Bytes } from '#libs/foundation/kernel';
-import type { Disk, OrderedStores, TimerHandle, Timers } from '#libs/foundation/ports';
+import type { Codec, Disk, OrderedStores, TimerHandle, Timers } from '#libs/foundation/ports';
 import { encodeCommand } from '#libs/protocol/resp';
 import {
   CollectingLogger,
@@ -97,6 +97,8 @@ export class StorageBench {
   stores: readonly TableStore[] = [DEFAULT_STORE];
   /** The cluster-wide settings that were changed at runtime. */
   settings: readonly TableSetting[] = [];
+  /** The codec of nodes that start from now on. Without one, they compress nothing. */
+  codec: Codec | undefined = undefined;
   tableVersion = 0;
   readonly partitions: {
     owner: string;
@@ -152,6 +154,7 @@ export class StorageBench {
       logger,
       telemetry,
       scripts: SHARED_SCRIPTS,
+      codec: this.codec,
       ...(disk !== undefined && { disk }),
       ...(ordered !== undefined && { ordered }),
     };

@@ -27,6 +27,8 @@ export type CompressionMode = 'off' | 'on' | 'always';
 export class Compression {
   /** From this usage on, values are compressed as they are stored. */
   arrivalBytes = Infinity;
+  /** So they are while less than this is saved. */
+  keptSavingBytes = 0;
   private isEnabled = false;
   private isRenewalDue = false;
   private readonly compressor: ValueCompressor;
@@ -96,7 +98,9 @@ export class Compression {
   /** Returns the compressed form of a body that is about to be stored, if it needs one. Release its dictionary afterwards. */
   onArrival(buffer: Uint8Array, header: EntryHeader): EntryView | undefined {
     const { compressor } = this;
-    const isDue = compressor.isForced || (this.parts.budget.usedBytes >= this.arrivalBytes && this.maySave);
+    const isShort =
+      this.parts.budget.usedBytes >= this.arrivalBytes || this.dictionaries.savedBytes < this.keptSavingBytes;
+    const isDue = compressor.isForced || (isShort && this.maySave);
     return isDue && compressor.compress(buffer, header) !== undefined ? compressor.result : undefined;
   }
 

@@ -73,7 +73,6 @@ export class RecordLog {
     const open = this.state.words[shard + LOG_OPEN + queue];
     const front = FRONT_BYTES[this.layout];
     const taken = front + length;
-    this.examined.pending?.add(shard);
     if (open === 0) return this.appendToNewPage(shard, queue, taken, creditBytes);
     const entry = this.entryOf(shard, open - 1);
     const table = this.tableOf(shard);
@@ -250,6 +249,7 @@ export class RecordLog {
 
   /** Adds `length` bytes to the page's fill, and points at the record there. */
   private use(shard: number, table: Uint32Array, entry: number, fill: number, length: number): void {
+    this.examined.pending?.add(shard);
     const { arena } = this;
     const page = table[entry];
     table[entry + 1] += length + (length << LIVE_SHIFT);

@@ -61,16 +61,11 @@ export class DatabaseSwapper {
     const bodies = new ByteWriter();
     const moved = partitions.flatMap((partition, i) => this.encode(partition, refs[i], first + second, bodies));
     if (store.observers.length > 0) for (const each of moved) this.notifyObservers(each, bodies.buffer);
-    // The entries need as much memory as before, but the space that they leave may be reclaimed only later.
-    const { limitBytes } = store.engine;
-    store.engine.setLimit(Infinity);
-    try {
+    store.storeAgain(store.engine.savedBytes, () => {
       for (const each of moved) this.asMove(each, bodies.buffer, () => this.removeOld(each, bodies.buffer));
       for (const each of moved)
         if (!each.isExpired) this.asMove(each, bodies.buffer, () => this.storeNew(each, bodies.buffer));
-    } finally {
-      store.engine.setLimit(limitBytes);
-    }
+    });
     return undefined;
   }
 

@@ -394,6 +394,21 @@ export class StoreShards {
     return this.engine.usedBytes - this.engine.reclaimableBytes;
   }
 
+  /** Runs a change that stores removed entries again. They are compressed until `savedBytes` are saved, as before their removal. */
+  storeAgain(savedBytes: number, change: () => void): void {
+    const { engine } = this;
+    const { limitBytes, compression } = engine;
+    // The entries need as much memory as before, but the space that they have left may be reclaimed only later.
+    engine.setLimit(Infinity);
+    if (compression !== undefined) compression.keptSavingBytes = savedBytes;
+    try {
+      change();
+    } finally {
+      if (compression !== undefined) compression.keptSavingBytes = 0;
+      engine.setLimit(limitBytes);
+    }
+  }
+
   /** Like {@link heldBytes}, as if the frame had compressed nothing, because other owners may compress less. */
   get grownBytes(): number {
     return this.heldBytes + this.engine.savedBytes - this.savedBeforeFrame;

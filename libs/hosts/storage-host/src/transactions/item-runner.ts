@@ -36,9 +36,11 @@ import {
 } from '#libs/protocol/wire';
 import type { TransactionOptions } from '../context/options.js';
 import type { StorageKeyspace } from '../keyspace/keyspace.js';
+import { MIN_AWAITED_BYTES } from '../memory/memory-waiters.js';
 import type { NodeStores } from '../node/node-stores.js';
 import { keyName } from '../stores/key-name.js';
 import type { DraftApplier } from './draft-applier.js';
+import type { StoreShards } from '../stores/store-shards.js';
 import { type Interruption, outOfMemory, withError, withStatus } from './interruption.js';
 import { type CallAdmission, partitionRefusal, type TransactionSite } from './call-admission.js';
 import type { Workspace } from './workspace.js';
@@ -185,6 +187,15 @@ export class ItemRunner implements ScriptEnvironment {
     return items.some((item) => item.kind === 'command' && item.repliesOom !== true && this.refusesItem(run, item));
   }
 
+  /** Lets a request that lacks memory wait, if compression is still freeing some. */
+  awaitCompression(store: StoreShards): Interruption | undefined {
+    const { pressured } = this.parts.stores;
+    if (!pressured.awaitsCompression(store)) return undefined;
+    const name = `compression of ${store.definition.id}`;
+    pressured.awaited.add(name, store, MIN_AWAITED_BYTES);
+    return { kind: 'wait', outcome: 'wait-memory', names: [name] };
+  }
+
   /** Admits the keys of all commands in advance, for a transaction that cannot be undone. */
   admitAll(run: ItemExecution, items: readonly ReceivedItem[]): Interruption | undefined {
     this.begin(run);
@@ -233,9 +244,11 @@ export class ItemRunner implements ScriptEnvironment {
     const { reply } = this.parts;
     const { scriptReplyAt } = this;
     reply.truncate(scriptReplyAt);
-    if (this.refusesForMemory(command) && !this.beginsElsewhere(command, request))
+    if (this.refusesForMemory(command) && !this.beginsElsewhere(command, request)) {
+      // The script's own changes would give compression new work at every attempt.
+      if (this.parts.workspace.recordBytes === 0) this.interruption = this.awaitCompression(this.run.store);
       reply.error(this.run.store.outOfMemoryText);
-    else {
+    } else {
       reply.version = version;
       this.interruption =
         (this.hasCalled ? this.checkTime() : undefined) ??

@@ -31,6 +31,7 @@ export class Workspace {
   private nowMs = 0;
   private limitBytes = 0;
   private heldBytes = 0;
+  private savedBytes = 0;
   private eventsAt = 0;
   private eventCount = 0;
   /** The offset of the first record that does not repeat a draft's, and the length of that draft's records. */
@@ -111,6 +112,7 @@ export class Workspace {
     this.eventCount = events.count;
     this.limitBytes = store.engine.limitBytes;
     this.heldBytes = store.heldBytes;
+    this.savedBytes = store.engine.savedBytes;
     this.journal.isRecording = isReversible;
     store.journal = this.journal;
     store.engine.setLimit(Infinity);
@@ -166,8 +168,7 @@ export class Workspace {
     const { events, stores } = this.parts;
     const store = this.store as StoreShards;
     try {
-      store.engine.setLimit(Infinity);
-      this.journal.undo(store, this.nowMs);
+      store.storeAgain(this.savedBytes, () => this.journal.undo(store, this.nowMs));
       reader.open(events.writer.buffer, eventsAt, events.length - eventsAt);
       while (reader.advance()) store.returnSequence(reader.partition);
       events.truncate(eventsAt, this.eventCount);
