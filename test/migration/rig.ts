@@ -3,6 +3,7 @@ import { Duplex } from 'node:stream';
 import { ALL_COMMANDS, CommandTable } from '#libs/commands';
 import { storeFromPreset } from '#libs/control/cluster';
 import { DEFAULT_DATABASES } from '#libs/foundation/kernel';
+import type { Codec } from '#libs/foundation/ports';
 import { CoordinatorHost } from '#libs/hosts/coordinator-host';
 import { GATEWAY_DEFAULTS, GatewayHost } from '#libs/hosts/gateway-host';
 import { STORAGE_DEFAULTS, StorageHost } from '#libs/hosts/storage-host';
@@ -24,6 +25,8 @@ export class Rig {
   fault: (request: string, replies: string) => string | undefined = (_, replies) => replies;
   /** The RDB file that the storage node sees in its data folder. */
   rdbFile = (): string | undefined => undefined;
+  /** The storage node's codec. */
+  private readonly codec: Codec | undefined;
   readonly logger = new CollectingLogger();
   readonly interruption = new AbortController();
   readonly server: Server = { name: 'gateway:6379', connect: () => Promise.resolve(this.connect()) };
@@ -33,7 +36,11 @@ export class Rig {
   private stopStorage: () => void;
   private readonly disk: MemoryDisk | undefined;
 
-  constructor(mode: 'cluster' | 'standalone' = 'cluster', { isKept = false, databases = DEFAULT_DATABASES } = {}) {
+  constructor(
+    mode: 'cluster' | 'standalone' = 'cluster',
+    { isKept = false, databases = DEFAULT_DATABASES, codec = undefined as Codec | undefined } = {},
+  ) {
+    this.codec = codec;
     const { network } = this;
     const { time } = network;
     const telemetry = new CollectingTelemetry(time);
@@ -61,7 +68,7 @@ export class Rig {
       const persistence = { sync: 'always', segmentBytes: 2 ** 20, checkpointBytes: 2 ** 26 } as const;
       const settings = { ...STORAGE_DEFAULTS, ...identity, nodeId: 's1', weight: 1, ...(disk && { persistence }) };
       const storage = new StorageHost(
-        { ...own, rdbFile: () => this.rdbFile(), ...(disk && { disk }) },
+        { ...own, codec: this.codec, rdbFile: () => this.rdbFile(), ...(disk && { disk }) },
         settings,
         TABLE,
       );

@@ -203,7 +203,7 @@ interface Restore {
 async function restore(job: Job, { backup, plan, target, existing }: Restore, options: RestoreOptions): Promise<void> {
   const { reporter } = job;
   const allowsEviction = options.allowEviction === true;
-  const copy = new KeyCopy(target, plan.stores, job, { skipsUnsupported: false, allowsEviction });
+  const copy = new KeyCopy(target, plan.stores, job, { skipsUnsupported: false, allowsEviction, mayOverdraw: true });
   try {
     for (const store of plan.stores) {
       job.signal.throwIfAborted();

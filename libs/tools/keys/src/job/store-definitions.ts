@@ -52,6 +52,12 @@ export async function listStores(connection: Connection): Promise<StoreFields[]>
   );
 }
 
+/** Returns a reader of the store's numbers, summed over its nodes. A number that an older server lacks is 0. */
+export async function readStatistics(connection: Connection, store: string): Promise<(name: string) => number> {
+  const fields = fieldsOf(await connection.call(['HSTATS', store]));
+  return (name) => Number(fields.get(name) ?? 0);
+}
+
 /** Returns the store to which the user is confined, if any. */
 export async function ownStoreOf(connection: Connection): Promise<string | undefined> {
   const store = fieldsOf(await connection.call(['HELLO'])).get('store');

@@ -7,12 +7,16 @@ import { MAX_LISTED_KEYS } from '../job/reporter.js';
 import { librariesIfAny } from '../sources/server-source.js';
 import type { Batch } from '../sources/source.js';
 import type { StoreFields } from '../job/store-definitions.js';
+import { CompressionPace } from './compression-pace.js';
 import { EvictionWatch } from './eviction-watch.js';
 import { KeyWriter } from './key-writer.js';
+import { Overdraft } from './overdraft.js';
 
 export interface CopyOptions {
   readonly skipsUnsupported: boolean;
   readonly allowsEviction: boolean;
+  /** Whether the keys have fitted under the same limits before. See overdraft.ts. */
+  readonly mayOverdraw?: boolean;
   /** Called once all keys before the position are written. */
   readonly onPosition?: (position: string) => Promise<void>;
 }
@@ -29,7 +33,9 @@ export class KeyCopy {
     private readonly job: Job,
     private readonly options: CopyOptions,
   ) {
-    this.writer = new KeyWriter(target, stores, job.signal);
+    const sender = options.mayOverdraw === true ? new Overdraft(target, stores) : target;
+    const paced = options.allowsEviction ? sender : new CompressionPace(target, stores, sender, job.signal);
+    this.writer = new KeyWriter(target, stores, job.signal, paced);
     this.evictions = new EvictionWatch(target);
   }
 

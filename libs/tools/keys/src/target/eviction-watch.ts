@@ -1,7 +1,6 @@
 /** Guards a copy against evictions. A full store that may evict acknowledges every write, and drops other keys instead. */
-import { fieldsOf } from '#libs/protocol/rdb';
 import { type Connection, counted, ToolError } from '#libs/tools/client';
-import type { StoreFields } from '../job/store-definitions.js';
+import { readStatistics, type StoreFields } from '../job/store-definitions.js';
 
 const CHECK_INTERVAL_MS = 1_000;
 
@@ -52,6 +51,6 @@ export class EvictionWatch {
   }
 
   private async evictionsOf(store: string): Promise<number> {
-    return Number(fieldsOf(await this.target.call(['HSTATS', store])).get('evicted'));
+    return (await readStatistics(this.target, store))('evicted');
   }
 }

@@ -12,6 +12,7 @@ import { RespError, type RespValue } from '#libs/protocol/resp';
 import { type Connection, counted, keyAt, type Place, type Unit } from '#libs/tools/client';
 import type { StoreFields } from '../job/store-definitions.js';
 import { type Collection, COUNT_COMMANDS, elementCount, isLarge, piecesOf } from './pieces.js';
+import type { UnitSender } from './unit-sender.js';
 
 /** How often a collection is written from its start if it turns out incomplete, as after a failover. */
 const MAX_COLLECTION_ATTEMPTS = 3;
@@ -27,6 +28,7 @@ export class KeyWriter {
     private readonly target: Connection,
     stores: readonly StoreFields[],
     private readonly signal: AbortSignal,
+    private readonly sender: UnitSender,
   ) {
     const withTtls = stores.filter((store) => store.default_ttl_ms !== 0 || store.ttl_prefixes.length > 0);
     this.storesWithTtls = new Set(withTtls.map(({ name }) => name));
@@ -34,7 +36,7 @@ export class KeyWriter {
 
   async write(place: Place, keys: readonly RdbKey[]): Promise<void> {
     const small = keys.filter(({ value }) => !isLarge(value));
-    const results = await this.target.run(
+    const results = await this.sender.run(
       small.map((key) => this.unitOf(place, key)),
       place,
     );
@@ -95,7 +97,7 @@ export class KeyWriter {
   }
 
   private async run(place: Place, key: Uint8Array, unit: Unit): Promise<RespValue[]> {
-    const [replies] = await this.target.run([unit], place);
+    const [replies] = await this.sender.run([unit], place);
     const error = firstError(replies);
     if (error !== undefined) throw this.refusal(place, key, error);
     return replies;
