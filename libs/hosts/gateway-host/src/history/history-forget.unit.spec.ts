@@ -24,7 +24,8 @@ describe('HISTORY-FORGET', () => {
     expect(['u:3', 'other'].map(past)).toEqual(['same', 'old']);
     expect(JSON.stringify([admin.scan(), admin.all('history u:1', 'history u:2')])).not.toContain('secret');
     const skipped = { deleted: 0, skipped_keys: ['u:1', 'u:2'] };
-    expect(admin.undo(`from ${leakedAt} match u:*`)).toMatchObject({ set: 0, ...skipped });
+    // UNDO is recorded with its pattern, so that differs from the one which must stay out of the events.
+    expect(admin.undo(`from ${leakedAt} match u:?`)).toMatchObject({ set: 0, ...skipped });
     expect(fields(admin.run(`restore-to ${leakedAt} match *`))).toMatchObject({ set: 1, ...skipped });
     expect(admin.run('mget u:1 u:2 u:3 other')).toEqual(['new', null, 'same', 'old']);
     expect(forget('u:* dryrun')).toMatchObject({ forgotten: 0 });
