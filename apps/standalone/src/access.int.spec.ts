@@ -179,6 +179,14 @@ describe('REST with a password', () => {
     });
   });
 
+  it('hides the settings and the state of nodes, which cover all stores, from a confined user', async () => {
+    await run('ACL SETUSER reader on >pw +config|get');
+    await run('ACL SETUSER team on >pw store=other ~* +@all');
+    for (const route of ['GET config', 'GET cluster/nodes/~self/state'])
+      expect([route, await status('reader:pw', route), await status('team:pw', route)]).toEqual([route, 200, 403]);
+    expect(await (await send('team:pw', 'GET session')).text()).not.toMatch(/GET config|\/state/);
+  });
+
   it('gives advice only with the right to STORE ADVICE', async () => {
     await run('ACL SETUSER advised on >pw ~* +store|list');
     expect(await status('advised:pw', 'GET cluster/advice')).toBe(403);

@@ -31,6 +31,9 @@ export function feedCommand(store: string): Words {
 /** Every user may run HELLO, so a route with this command needs only a login. */
 const ANY_USER = plain('HELLO');
 
+/** The settings and a node's state describe all stores. CONFIG GET hides those from a confined user, who never has CONFIG SET. */
+const READS_SETTINGS: RouteCommand = ({ caller }) => ['CONFIG', caller?.ownStore() === undefined ? 'GET' : 'SET'];
+
 export const COMMAND_ROUTE = 'POST stores/:store/command';
 
 export const ROUTE_COMMANDS: ReadonlyMap<string, RouteCommand> = new Map<string, RouteCommand>([
@@ -75,7 +78,7 @@ export const ROUTE_COMMANDS: ReadonlyMap<string, RouteCommand> = new Map<string,
   ['POST stores/:store/batch/delete', plain('DEL')],
   ['POST stores/:store/batch/describe', plain('TYPE')],
   ['GET policies', plain('STORE', 'POLICIES')],
-  ['GET config', plain('CONFIG', 'GET')],
+  ['GET config', READS_SETTINGS],
   ['PATCH config', plain('CONFIG', 'SET')],
   ['GET cluster', plain('CLUSTER', 'NODES')],
   ['GET cluster/leader', plain('CLUSTER', 'LEADER')],
@@ -87,7 +90,7 @@ export const ROUTE_COMMANDS: ReadonlyMap<string, RouteCommand> = new Map<string,
   ['DELETE cluster/nodes/:node/drain', plain('CLUSTER', 'DRAIN')],
   ['DELETE cluster/nodes/:node', plain('CLUSTER', 'FORGET')],
   // The state includes settings, and profiling is turned on by a setting.
-  ['GET cluster/nodes/:node/state', plain('CONFIG', 'GET')],
+  ['GET cluster/nodes/:node/state', READS_SETTINGS],
   ['POST cluster/nodes/:node/profile', plain('CONFIG', 'SET')],
   ['POST cluster/rebalance', plain('CLUSTER', 'REBALANCE')],
   ['DELETE cluster/rebalance', plain('CLUSTER', 'REBALANCE')],
