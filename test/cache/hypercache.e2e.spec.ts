@@ -45,7 +45,15 @@ describe('HyperCache', () => {
   });
 
   it("shares a confined user's store and its invalidations with those who name it", async () => {
-    await command(port(), 'acl', 'setuser', 'team', 'on', '>pw', 'store=fed', '~*', '&*', '+@all', '-@admin');
+    await command(
+      port(),
+      'acl',
+      'setuser',
+      'team',
+      'on',
+      '>pw',
+      ...'store=fed ~* &* privatechannels +@all -@admin'.split(' '),
+    );
     const team = (store: string): string => url(store).replace('//', '//team:pw@');
     const [own, named] = [team(''), url('fed')].map((address) => open({ url: address, l1: true, changeFeed: false }));
     await own.set('team', 1);

@@ -41,6 +41,28 @@ describe('private channels', () => {
     }
   });
 
+  it("exchange the cache library's invalidations with the other users of their store, and with nobody else", () => {
+    const { cluster, as } = teamsRig();
+    const channel = 'hc:app:#changes@red';
+    const inRed = (gatewayId: string) => {
+      const client = as('default', gatewayId);
+      expect(client.call('select red')).toBe(OK);
+      return client;
+    };
+    const insiders = [as('red'), as('red', 'g2'), inRed('g1'), inRed('g2')];
+    const [blue, elsewhere] = [as('blue', 'g2'), as('default', 'g2')];
+    for (const client of [...insiders, blue, elsewhere]) client.call(`subscribe ${channel}`);
+    const receiversOf = (publisher: typeof blue) => {
+      publisher.call(`publish ${channel} m`);
+      cluster.advance(100);
+      return [...insiders, blue, elsewhere].map(({ socket }) => socket.take());
+    };
+    const message = bulks('message', channel, 'm');
+    expect(receiversOf(as('red'))).toEqual([message, message, message, message, '', '']);
+    expect(receiversOf(inRed('g1'))).toEqual([message, message, message, message, '', message]);
+    expect(receiversOf(as('blue'))).toEqual(['', '', '', '', message, '']);
+  });
+
   it('are private in a function that an operator has loaded', () => {
     const { as, one } = teamsRig();
     const code =

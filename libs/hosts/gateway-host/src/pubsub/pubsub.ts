@@ -15,7 +15,14 @@ import {
 } from '#libs/foundation/ports';
 import { isReachable } from '#libs/control/cluster';
 import { channelKindOf } from '#libs/hosts/script-host';
-import { channelPrefixLength, channelPrefixOf, GlobSet, matchingPatterns, RequestScanner } from '#libs/protocol/resp';
+import {
+  channelPrefixLength,
+  channelPrefixOf,
+  GlobSet,
+  isPrivateChannel,
+  matchingPatterns,
+  RequestScanner,
+} from '#libs/protocol/resp';
 import {
   beginPublicationsFrame,
   decodeDelivery,
@@ -37,6 +44,7 @@ import type { LocalTraces } from '../tracing/local-traces.js';
 import { isAffected } from './affected-subscribers.js';
 import { BusInterest } from './bus-interest.js';
 import { shardGroupOf, subjectsFor } from './channel-subjects.js';
+import { crossingOf } from './invalidation-channels.js';
 import { isNotificationFor, mayReceive, notificationOf, renamed } from './key-notifications.js';
 import { KnownSenders } from './known-senders.js';
 import { createListeners } from './listener-index.js';
@@ -384,8 +392,17 @@ export class PubSub {
     const notification = notificationOf(publication);
     const admits: Admits | undefined = notification && (({ permissions }) => mayReceive(permissions, notification));
     const receivers = this.deliverToMatching(kind, publication, admits);
+    if (kind === 'channels') this.deliverAcross(publication);
     if (publication.messageLength > this.maxFrameBytes) this.writer.release();
     return receivers;
+  }
+
+  /** Delivers an invalidation of the cache library to the clients in its store that have the other kind of channels. */
+  private deliverAcross(publication: Publication): void {
+    const { buffer, channelOffset, channelLength } = publication;
+    if (this.privateSubscriptions === 0 && !isPrivateChannel(buffer, channelOffset, channelLength)) return;
+    const crossing = crossingOf(publication);
+    if (crossing !== undefined) this.deliverToMatching('channels', crossing.copy, isIn(crossing.store));
   }
 
   /**
@@ -441,6 +458,10 @@ export class PubSub {
     this.delivered += count;
     return count;
   }
+}
+
+function isIn(name: string): Admits {
+  return ({ store, permissions }) => store === name && permissions?.allowsStore(name) !== false;
 }
 
 function emptyFrame(incarnation: number): Uint8Array {
