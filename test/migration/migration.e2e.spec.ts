@@ -280,6 +280,7 @@ timed("uses a confined user's store, with all its databases", async () => {
     expect(JSON.parse(await asTeam('memory', '--json', '--db', '249'))).toMatchObject({ store: 'billing', keys: 1 });
     for (const args of [
       ['restore', 'team.backup'],
+      ['restore', 'team.backup', '--store', 'billing'],
       ['import', 'team.rdb', '--database', '249'],
     ]) {
       await team.set('invoice:1', 'changed');

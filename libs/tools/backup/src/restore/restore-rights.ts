@@ -1,5 +1,6 @@
 /** Checks the user's rights before a restore deletes anything. */
 import { textOf } from '#libs/protocol/rdb';
+import { RespError } from '#libs/protocol/resp';
 import type { Connection } from '#libs/tools/client';
 import type { StoreFields } from '#libs/tools/keys';
 import type { Manifest } from '../file/backup-file.js';
@@ -17,6 +18,13 @@ export async function checkRights(target: Connection, existing: readonly StoreFi
     const isDenied = KEY_COMMANDS.includes(command) ? verdict.includes(COMMAND_DENIAL) : verdict !== 'OK';
     if (isDenied) throw target.failure(`the user lacks a right that the restore needs: ${verdict}`);
   }
+}
+
+/** False also if the user may not ask, because {@link checkRights} would then fail. */
+export async function mayAlterStore(target: Connection, name: string): Promise<boolean> {
+  const user = Buffer.from(textOf(await target.call(['ACL', 'WHOAMI'])), 'latin1');
+  const verdict = await target.reply(['ACL', 'DRYRUN', user, 'STORE', 'ALTER', name, 'TTL', '0']);
+  return !(verdict instanceof RespError) && textOf(verdict) === 'OK';
 }
 
 function* definitionCommands(existing: readonly StoreFields[], plan: Manifest): Generator<string> {

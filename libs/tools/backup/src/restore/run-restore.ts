@@ -9,6 +9,7 @@ import {
   listStores,
   loadLibraries,
   missingDatabaseText,
+  ownStoreOf,
   placesOf,
   sizesOf,
   type StoreFields,
@@ -25,7 +26,7 @@ import { type ObjectStore, Refusal } from '../objects/object-store.js';
 import { clusterReportOf } from '../file/cluster-report.js';
 import { checkDurableStores, clusterDefaults, warnOfFewReplicas } from './restore-replicas.js';
 import { isRestoredInPlace, restoredSettings, settingsWarnings } from './restore-settings.js';
-import { checkRights } from './restore-rights.js';
+import { checkRights, mayAlterStore } from './restore-rights.js';
 import { restoreIndexes, restoreStore, restoreUsers } from './restore-definitions.js';
 import { contentsText } from '../file/run-backup.js';
 
@@ -75,6 +76,7 @@ export async function runRestore(job: Job, path: string, options: RestoreOptions
     }
     target = await Connection.open(job.server, { ...job, clientName: RESTORE_CLIENT_NAME });
     const existing = await listStores(target);
+    if (await namesOwnStore(target, options)) options = { ...options, isOwnStore: true };
     const { plan, warnings } = await planOf(target, existing, chosen, options);
     checkDefaultReplicas(existing, options);
     checkDatabases(existing, backup);
@@ -95,6 +97,12 @@ export async function runRestore(job: Job, path: string, options: RestoreOptions
     target?.close();
     await backup?.close();
   }
+}
+
+/** Whether a confined user has named its store, and may not change that store's settings. */
+async function namesOwnStore(target: Connection, { stores, isOwnStore }: RestoreOptions): Promise<boolean> {
+  if (isOwnStore === true || stores.length !== 1 || (await ownStoreOf(target)) !== stores[0]) return false;
+  return !(await mayAlterStore(target, stores[0]));
 }
 
 /** Never guesses between a single backup and an archive of the same address. */
