@@ -247,3 +247,19 @@ describe('Pub/Sub', () => {
     expect(logIn().call('pubsub channels')).not.toContain('__keyspace');
   });
 });
+
+it("keeps a BCAST client's cache while other stores and users change, but not when its own rules do", () => {
+  const { cluster, change, logIn } = setUp();
+  const ann = logIn();
+  ann.call('hello 3');
+  ann.post('client tracking on bcast');
+  cluster.advance(1500);
+  expect(ann.socket.take()).toBe(OK);
+  logIn('bob').post('ft.create index schema f text');
+  change('acl setuser bob -get');
+  cluster.advance(1500);
+  expect(ann.socket.take()).toBe('');
+  change('acl setuser ann resetkeys ~a*');
+  cluster.advance(1500);
+  expect(ann.socket.take()).toContain('invalidate');
+});

@@ -79,7 +79,7 @@ export class UserDirectory {
   private users: ReadonlyMap<string, ClusterUser>;
   /** The stored users of the first table that were made for another configuration. Undefined until that table arrives. */
   private outdated: ReadonlyMap<string, ClusterUser> | undefined;
-  /** The permissions of the users that have connected since the last change, by name. */
+  /** The permissions of the users that have connected since their last change, by name. */
   private readonly permissions = new Map<string, Permissions | undefined>();
   private readonly watchers = new Set<() => void>();
 
@@ -154,6 +154,7 @@ export class UserDirectory {
   follow(changed = NO_USERS, featureLevel = this.featureLevel): boolean {
     this.outdated ??= this.outdatedAmong(changed);
     if (changed === this.stored && featureLevel === this.featureLevel) return false;
+    if (featureLevel !== this.featureLevel) this.permissions.clear();
     this.featureLevel = featureLevel;
     this.stored = changed;
     this.configure(this.configuration);
@@ -169,8 +170,12 @@ export class UserDirectory {
       if (user === undefined) users.delete(stored.name);
       else users.set(stored.name, user);
     }
+    // New permissions drop the caches of a user's BCAST clients, so an unchanged user keeps its own.
+    for (const [name, before] of this.users) {
+      const user = users.get(name);
+      if (user === undefined || !isSameUser(user, before)) this.permissions.delete(name);
+    }
     this.users = users;
-    this.permissions.clear();
     for (const watcher of this.watchers) watcher();
   }
 
