@@ -1,11 +1,19 @@
 /** The engine against a plain Map: any sequence of operations, and the accounts must be right after each. */
 import fc from 'fast-check';
 import { ALL_DATABASES, ByteWriter, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { rotated } from '../../../../test/support/rotation.js';
+import type { CompressionMode } from './compression/compression.js';
+import {
+  dictionaryBytesOf,
+  engineIn,
+  expectNothingCompressed,
+  textOf,
+} from './compression/compression.support.spec.js';
 import { EntryView } from './records/entry-view.js';
 import { encodeEntryBody } from './records/record.js';
 import { ABSENT } from './records/entry-ref.js';
 import { SCAN_END } from './index/shard-walk.js';
-import { StoreEngine } from './store-engine.js';
+import type { StoreEngine } from './store-engine.js';
 
 const PARTITIONS = 4;
 
@@ -21,7 +29,7 @@ interface ModelEntry {
 /** The engine and the model side by side; every operation goes to both. */
 class Pair {
   readonly model = new Map<string, ModelEntry>();
-  private readonly engine: StoreEngine;
+  readonly engine: StoreEngine;
   private readonly writer = new ByteWriter();
   private readonly view = new EntryView();
   private version = 0xfff0;
@@ -30,8 +38,9 @@ class Pair {
   constructor(
     private readonly limitBytes: number,
     shardPages?: number,
+    compression: CompressionMode = 'off',
   ) {
-    this.engine = new StoreEngine({
+    this.engine = engineIn(compression, {
       partitionCount: PARTITIONS,
       hashSeed: 0xdeadbeef,
       limitBytes,
@@ -130,13 +139,15 @@ class Pair {
   check(): void {
     const stats = this.engine.stats();
     const entries = [...this.model.values()];
-    const payloadBytes = entries.reduce((sum, entry) => sum + entry.key.length + entry.value.length, 0);
+    const plainBytes = entries.reduce((sum, entry) => sum + entry.key.length + entry.value.length, 0);
+    const payloadBytes = plainBytes - this.engine.savedBytes;
     expect(stats.entries).toBe(entries.length);
     expect(stats.expiring).toBe(entries.filter((entry) => entry.expiresAtMs !== 0).length);
     expect(stats.payloadBytes).toBe(payloadBytes);
     expect(stats.entryBytes + stats.indexBytes).toBe(stats.usedBytes);
     expect(stats.usedBytes + stats.freeBytes).toBe(stats.segmentBytes);
-    expect(stats.usedBytes).toBeLessThanOrEqual(stats.limitBytes);
+    // The limit never refuses a dictionary.
+    expect(stats.usedBytes - dictionaryBytesOf(this.engine)).toBeLessThanOrEqual(stats.limitBytes);
     expect(stats.entryBytes).toBeGreaterThanOrEqual(payloadBytes + entries.length * 5);
   }
 
@@ -206,7 +217,7 @@ const key = fc.oneof(
 );
 const value = fc.oneof(
   { weight: 10, arbitrary: fc.nat(60).map((length) => 'v'.repeat(length)) },
-  { weight: 2, arbitrary: fc.nat(3000).map((length) => 'w'.repeat(length)) },
+  { weight: 2, arbitrary: fc.nat(3000).map((length) => textOf(length)) },
   { weight: 1, arbitrary: fc.nat(9000).map((length) => 'x'.repeat(length)) },
 );
 const delayMs = fc.oneof(fc.nat(100), fc.nat(100_000), fc.nat(2 ** 40));
@@ -246,51 +257,63 @@ const step = fc.oneof(
   },
 );
 
+const SETUPS = [
+  { name: 'with room', limitBytes: 1 << 22, numRuns: 40 },
+  { name: 'in partitions that overflow', limitBytes: 1 << 22, numRuns: 20, shardPages: 2 },
+  { name: 'at a tight limit', limitBytes: 20_000, numRuns: 40 },
+  { name: 'at a tiny limit', limitBytes: 3000, numRuns: 20 },
+];
+const CASES = rotated(
+  'engines with compression',
+  (['off', 'on', 'always'] as const).flatMap((compression) => SETUPS.map((setup) => ({ ...setup, compression }))),
+  { turns: 8, always: ({ compression }) => compression === 'off' },
+);
+
 describe('StoreEngine against a model', () => {
-  it.each([
-    ['with room', 1 << 22, 40, undefined],
-    ['in partitions that overflow', 1 << 22, 20, 2],
-    ['at a tight limit', 20_000, 40, undefined],
-    ['at a tiny limit', 3000, 20, undefined],
-  ])('behaves like a Map, %s', (_, limitBytes, numRuns, shardPages) => {
-    fc.assert(
-      fc.property(fc.array(step, { maxLength: 250, size: 'max' }), (steps) => {
-        const pair = new Pair(limitBytes, shardPages);
-        let nowMs = START_MS;
-        const at = (delay: number) => (delay < 0 ? 0 : nowMs + delay);
-        for (const change of steps) {
-          if ('jumpMs' in change) nowMs = Math.max(0, nowMs + change.jumpMs);
-          switch (change.kind) {
-            case 'set':
-              pair.set(change.partition, change.database, change.key, change.value, at(change.expiry));
-              break;
-            case 'remove':
-              pair.remove(change.partition, change.database, change.key);
-              break;
-            case 'expire':
-              pair.expire(change.partition, change.database, change.key, at(change.expiry));
-              break;
-            case 'collect':
-              pair.collect(nowMs, change.maxEntries, change.keepEvery);
-              break;
-            case 'compact':
-              pair.compact();
-              break;
-            case 'drain':
-              pair.drain(nowMs);
-              break;
-            case 'clear':
-              pair.clear(change.partition, change.database);
+  it.each(CASES)(
+    'behaves like a Map $name, with compression $compression',
+    ({ limitBytes, numRuns, shardPages, compression }) => {
+      fc.assert(
+        fc.property(fc.array(step, { maxLength: 250, size: 'max' }), (steps) => {
+          const pair = new Pair(limitBytes, shardPages, compression);
+          let nowMs = START_MS;
+          const at = (delay: number) => (delay < 0 ? 0 : nowMs + delay);
+          for (const change of steps) {
+            if ('jumpMs' in change) nowMs = Math.max(0, nowMs + change.jumpMs);
+            switch (change.kind) {
+              case 'set':
+                pair.set(change.partition, change.database, change.key, change.value, at(change.expiry));
+                break;
+              case 'remove':
+                pair.remove(change.partition, change.database, change.key);
+                break;
+              case 'expire':
+                pair.expire(change.partition, change.database, change.key, at(change.expiry));
+                break;
+              case 'collect':
+                pair.collect(nowMs, change.maxEntries, change.keepEvery);
+                break;
+              case 'compact':
+                pair.compact();
+                break;
+              case 'drain':
+                pair.drain(nowMs);
+                break;
+              case 'clear':
+                pair.clear(change.partition, change.database);
+            }
+            if ('key' in change) pair.engine.compress(change.key.length * 20);
+            pair.check();
           }
+          pair.checkContents();
+          for (let shard = 0; shard < PARTITIONS; shard++) pair.clear(shard, ALL_DATABASES);
           pair.check();
-        }
-        pair.checkContents();
-        for (let shard = 0; shard < PARTITIONS; shard++) pair.clear(shard, ALL_DATABASES);
-        pair.check();
-      }),
-      { numRuns },
-    );
-  });
+          expectNothingCompressed(pair.engine);
+        }),
+        { numRuns },
+      );
+    },
+  );
 
   it.each([undefined, 12])(
     'scans every entry that exists throughout, despite changes (%s pages per shard)',

@@ -1,6 +1,7 @@
 /** Contract test suites for the ports. Every implementation of a port, real or simulated, runs the same suite. */
 export { busContract } from './bus.contract.js';
 export type { BusFixture, BusHarness } from './bus-fixture.js';
+export { codecContract } from './codec.contract.js';
 export { digestsContract } from './digests.contract.js';
 export { stemmersContract } from './stemmers.contract.js';
 export { diskContract, type DiskHarness } from './disk.contract.js';

@@ -1,8 +1,10 @@
 // A store's entries fulfil the slot contract even at the memory limit: a root can always replace a root.
 import { ALL_DATABASES, ByteWriter, latin1Bytes } from '#libs/foundation/kernel';
+import type { CompressionMode } from '../compression/compression.js';
+import { engineIn } from '../compression/compression.support.spec.js';
 import { encodeEntryBody, VALUE_TYPE } from '../records/record.js';
 import { EntryView } from '../records/entry-view.js';
-import { StoreEngine } from '../store-engine.js';
+import type { StoreEngine } from '../store-engine.js';
 import type { CollectionEntry } from './collection-entry.js';
 import { checkPacked } from './packed-check.js';
 import { CHANGE, type Change } from './collection-slot.js';
@@ -19,8 +21,8 @@ class SetsInEngine {
   private readonly entry: CollectionEntry;
   private version = 0;
 
-  constructor(limitBytes: number) {
-    this.engine = new StoreEngine({ partitionCount: 4, hashSeed: 5, limitBytes });
+  constructor(limitBytes: number, compression: CompressionMode) {
+    this.engine = engineIn(compression, { partitionCount: 4, hashSeed: 5, limitBytes });
     this.entry = this.engine.collectionEntry();
   }
 
@@ -71,9 +73,9 @@ class SetsInEngine {
   }
 }
 
-describe('collections in the entries of an engine', () => {
+describe.each(['off', 'always'] as const)('collections in an engine with compression %s', (compression) => {
   it('grow, survive a rejected write at the limit, shrink and are removed', () => {
-    const store = new SetsInEngine(48_000);
+    const store = new SetsInEngine(48_000, compression);
     const { engine } = store;
     const { sets } = engine.collections;
     const counts = Array.from({ length: 12 }, () => 0);
@@ -140,7 +142,7 @@ describe('collections in the entries of an engine', () => {
   ];
 
   it.each(ends)('give their memory back in steps when the entry %s', (_how, end) => {
-    const store = new SetsInEngine(MIB);
+    const store = new SetsInEngine(MIB, compression);
     const { engine } = store;
     store.fill('large', 5_000);
     const { usedBytes } = engine.collections;
@@ -157,7 +159,7 @@ describe('collections in the entries of an engine', () => {
   });
 
   it('keep their trees when only the expiry changes', () => {
-    const store = new SetsInEngine(MIB);
+    const store = new SetsInEngine(MIB, compression);
     store.fill('large', 1_000);
     for (const expiresAtMs of [EXPIRES_AT_MS + 1, 0, EXPIRES_AT_MS]) {
       expect(store.engine.applyExpiry(PARTITION, store.refOf('large'), 7, expiresAtMs)).toBe(true);
@@ -168,7 +170,7 @@ describe('collections in the entries of an engine', () => {
   });
 
   it('free memory for later writes once they are released', () => {
-    const store = new SetsInEngine(200_000);
+    const store = new SetsInEngine(200_000, compression);
     store.fill('large', 5_000);
     store.engine.applyRemove(PARTITION, store.refOf('large'));
     for (let i = 0; i < 30; i++) store.setString(`key${i}`, 'x'.repeat(4_000));
@@ -177,7 +179,7 @@ describe('collections in the entries of an engine', () => {
   });
 
   it('are rejected when a root record arrives from outside', () => {
-    const store = new SetsInEngine(MIB);
+    const store = new SetsInEngine(MIB, compression);
     store.fill('large', 1_000);
     const view = new EntryView();
     store.engine.read(store.refOf('large'), view);

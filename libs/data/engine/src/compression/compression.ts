@@ -171,14 +171,16 @@ export class Compression {
 
   /** Stores an entry that has become longer with a new dictionary. Others have become shorter, so the limit is lifted. */
   private storeAgain(shard: number, ref: number, body: EntryView): void {
-    const { budget, state, hasher, times, partitions, finder, log } = this.parts;
+    const { budget, state, hasher, times, partitions, finder, log, activePolicy } = this.parts;
     const { buffer, bodyOffset, database, keyOffset, keyLength } = body;
     const partition = state.partitionOf(shard);
     const modifiedAtMs = times.modifiedAtMs(partition, ref);
     const hash = hasher.hash(database, buffer, keyOffset, keyLength);
     const { limitBytes } = budget;
     budget.limitBytes = Infinity;
+    activePolicy.isRecoding = true;
     partitions.set(partition, hash, this.entry.version, buffer, bodyOffset, body, true);
+    activePolicy.isRecoding = false;
     budget.limitBytes = limitBytes;
     if (modifiedAtMs !== 0 && finder.find(shard, hash, database, buffer, keyOffset, keyLength) >= 0)
       times.setModified(partition, log.ref, modifiedAtMs);

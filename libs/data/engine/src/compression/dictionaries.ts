@@ -46,6 +46,7 @@ export class Dictionaries {
       if (free < 0 && this.byNumber.length === MAX_DICTIONARIES) return false;
       dictionary.number = free < 0 ? this.byNumber.length : free;
       this.byNumber[dictionary.number] = dictionary;
+      if (dictionary.isStale) this.staleCount++;
       this.charge(dictionary.bytes.length);
     }
     dictionary.users++;

@@ -24,6 +24,8 @@ import { SHARD_WORDS } from '../records/shard-state.js';
 const INDEX_SLOT_BYTES = 4;
 
 export class ActivePolicy {
+  /** Whether the current write only stores another encoding of an entry, which is not a use. */
+  isRecoding = false;
   /** The latest time that the engine has been given, in milliseconds since 1970. */
   nowMs = 0;
   /** The time of the current change. It is before {@link nowMs} if the change is replayed from a log. */
@@ -91,7 +93,7 @@ export class ActivePolicy {
 
   /** Reports a use of a record in a known page. The address is -1 if the caller does not have it. */
   hit(shard: number, address: number, bytes: Uint8Array, at: number): void {
-    this.policy.hit(shard, address, bytes, at, this.nowMs);
+    if (!this.isRecoding) this.policy.hit(shard, address, bytes, at, this.nowMs);
   }
 
   /** Reports that a record was changed in place. */
@@ -157,6 +159,7 @@ export class ActivePolicy {
   /** Reports that a record was just rewritten at another address. It keeps its age. */
   succeeds(shard: number, old: number, address: number): void {
     const { log } = this.context;
+    if (this.isRecoding && !this.isUnknown(shard, old >>> PAGE_SHIFT)) this.policy.recoded(shard, address, old);
     if (!keepsCreation(log.layout)) return;
     log.locate(shard, old);
     const createdAtMs = createdAt(this.layoutOf(shard, old >>> PAGE_SHIFT), log.bytes, log.at);

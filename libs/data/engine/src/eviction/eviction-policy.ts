@@ -53,6 +53,8 @@ export interface EvictionPolicy {
    * A record is about to become a hole and can still be read. `isKnown` is false if the policy has not learned it yet.
    */
   removing(shard: number, address: number, bytes: Uint8Array, at: number, isKnown: boolean): void;
+  /** The record just inserted at `address` encodes the same entry as the known one at `old`, which is removed next. */
+  recoded(shard: number, address: number, old: number): void;
   /**
    * A shard has been cleared. {@link removing} was called for each record, but the removed records stayed in the log
    * until the end.

@@ -20,6 +20,18 @@ export class LruPolicy extends ListedPolicy {
     return this.offerOldest(maxEntries, Infinity, nowMs, visit);
   }
 
+  override recoded(shard: number, address: number, old: number): void {
+    const { lists } = this;
+    const { log } = this.context;
+    log.locate(shard, old);
+    if (!lists.isListed(log.bytes, log.at)) return;
+    const idleSinceMs = this.idleSinceMs(log.bytes, log.at);
+    log.locate(shard, address);
+    if (!lists.isListed(log.bytes, log.at)) return;
+    this.use(shard, address, log.bytes, log.at, idleSinceMs);
+    lists.moveAfter(LIST, shard, address, old);
+  }
+
   /** Offers the oldest entries, as long as they were last used before `usedBeforeMs`. */
   protected offerOldest(maxEntries: number, usedBeforeMs: number, nowMs: number, visit: VictimVisitor): number {
     const { lists, context } = this;

@@ -1,15 +1,19 @@
 /** Checks every policy under random operations: the remaining entries and the memory accounting must match a model. */
 import fc from 'fast-check';
 import { explorationSize } from '../../../../../test/support/long-run.js';
+import { rotated } from '../../../../../test/support/rotation.js';
+import { textOf } from '../compression/compression.support.spec.js';
 import { PolicyRun, START_MS } from './policy-run.support.spec.js';
 import { POLICY_NAMES, type PolicyOptions } from './registry.js';
 
 const PARTITIONS = 4;
+/** Every value of this length shrinks enough. */
+const SHRINKING_LENGTH = 200;
 
 const key = fc.nat(120).map((number) => `k${number}`);
 const value = fc.oneof(
   { weight: 10, arbitrary: fc.nat(60).map((length) => 'v'.repeat(length)) },
-  { weight: 3, arbitrary: fc.nat(600).map((length) => 'w'.repeat(length)) },
+  { weight: 3, arbitrary: fc.nat(600).map((length) => textOf(length)) },
   { weight: 1, arbitrary: fc.nat(6000).map((length) => 'x'.repeat(length)) },
 );
 const delayMs = fc.oneof(fc.constant(-1), fc.nat(1000), fc.nat(100_000));
@@ -60,7 +64,12 @@ const step = fc.oneof(
     }),
   },
 );
-type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
+const compressingStep = fc.oneof(
+  { weight: 30, arbitrary: step },
+  { weight: 8, arbitrary: fc.record({ kind: fc.constant('compress' as const), maxMicros: fc.nat(2000) }) },
+  { weight: 1, arbitrary: fc.record({ kind: fc.constant('renew' as const) }) },
+);
+type Step = typeof compressingStep extends fc.Arbitrary<infer T> ? T : never;
 
 function runOfKeys({ from, count }: { from: number; count: number }): string[] {
   return Array.from({ length: count }, (_, i) => `k${from + i * PARTITIONS}`);
@@ -79,7 +88,7 @@ function play(run: PolicyRun, change: Step): void {
       run.remove(change.key);
       break;
     case 'fill':
-      for (const each of runOfKeys(change)) run.set(each, 'f'.repeat(change.length), 0);
+      for (const each of runOfKeys(change)) run.set(each, textOf(change.length, Number(each.slice(1))), 0);
       break;
     case 'drop':
       for (const each of runOfKeys(change)) run.remove(each);
@@ -106,6 +115,12 @@ function play(run: PolicyRun, change: Step): void {
     case 'compact':
       while (run.engine.compact());
       break;
+    case 'compress':
+      run.compress(change.maxMicros);
+      break;
+    case 'renew':
+      run.engine.compression?.renew();
+      break;
     case 'limit':
       run.engine.setLimit(change.limitBytes);
       break;
@@ -117,11 +132,17 @@ function play(run: PolicyRun, change: Step): void {
   }
 }
 
+const CASES = rotated(
+  'policies with compression',
+  (['off', 'on', 'always'] as const).flatMap((compression) => POLICY_NAMES.map((name) => ({ name, compression }))),
+  { turns: 7, always: ({ compression }) => compression === 'off' },
+);
+
 describe('eviction policies against a model', () => {
-  it.each(POLICY_NAMES)('%s keeps what it does not evict', (name) => {
+  it.each(CASES)('$name keeps what it does not evict, with compression $compression', ({ name, compression }) => {
     fc.assert(
       fc.property(
-        fc.array(step, { maxLength: 300, size: 'max' }),
+        fc.array(compression === 'off' ? step : compressingStep, { maxLength: 300, size: 'max' }),
         fc.constantFrom('all' as const, 'volatile' as const),
         fc.constantFrom(12_000, 60_000),
         fc.boolean(),
@@ -134,12 +155,14 @@ describe('eviction policies against a model', () => {
             policy: { name, scope },
             keepsTimes,
             shardPages,
+            compression,
           });
           for (const change of steps) {
             if (change.kind === 'policy') run.checkContents();
             play(run, change);
             run.checkAccounts();
           }
+          if (compression !== 'off') run.checkCompressed(SHRINKING_LENGTH);
           run.checkContents();
           run.finish();
         },

@@ -1,9 +1,16 @@
 /** Applies each operation both to an engine with an eviction policy and to a plain Map, and compares the two. */
 import { ALL_DATABASES, ByteWriter, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import type { CompressionMode } from '../compression/compression.js';
+import {
+  compressAll,
+  dictionaryBytesOf,
+  engineIn,
+  expectNothingCompressed,
+} from '../compression/compression.support.spec.js';
 import { EntryView } from '../records/entry-view.js';
 import { encodeEntryBody } from '../records/record.js';
 import { ABSENT } from '../records/entry-ref.js';
-import { StoreEngine } from '../store-engine.js';
+import type { StoreEngine } from '../store-engine.js';
 import type { PolicyOptions } from './registry.js';
 
 export const START_MS = 1_700_000_000_000;
@@ -15,6 +22,7 @@ export interface RunOptions {
   readonly segmentBytes?: number;
   readonly shardPages?: number;
   readonly keepsTimes?: boolean;
+  readonly compression?: CompressionMode;
 }
 
 interface ModelEntry {
@@ -24,6 +32,9 @@ interface ModelEntry {
   modifiedAtMs: number;
   /** False if the engine stopped keeping times while this entry existed. Its times may then differ from the model's. */
   isTimed: boolean;
+  version: number;
+  /** Whether it has replaced another value, which may have been examined at the same address. */
+  isOverwritten: boolean;
 }
 
 export class PolicyRun {
@@ -34,6 +45,7 @@ export class PolicyRun {
   private readonly writer = new ByteWriter();
   private readonly view = new EntryView();
   private highestUsed = 0;
+  private version = 0;
   private keepsTimes: boolean;
   /** The latest time that the engine has been given. */
   private latestMs = 0;
@@ -43,10 +55,18 @@ export class PolicyRun {
    */
   private changeMs = 0;
 
-  constructor({ partitions, limitBytes, policy, segmentBytes = 4096, shardPages, keepsTimes = false }: RunOptions) {
+  constructor({
+    partitions,
+    limitBytes,
+    policy,
+    segmentBytes = 4096,
+    shardPages,
+    keepsTimes = false,
+    compression = 'off',
+  }: RunOptions) {
     this.partitions = partitions;
     this.keepsTimes = keepsTimes;
-    this.engine = new StoreEngine({
+    this.engine = engineIn(compression, {
       partitionCount: partitions,
       hashSeed: 7,
       limitBytes,
@@ -79,13 +99,15 @@ export class PolicyRun {
       0,
       valueBytes.length,
     );
-    this.highestUsed = this.engine.usedBytes;
-    const stored = this.engine.applySet(this.partitionOf(key), 1, writer.buffer, 0, length, this.nowMs);
+    this.highestUsed = this.limitedBytes;
+    const version = ++this.version & 0xffff;
+    const stored = this.engine.applySet(this.partitionOf(key), version, writer.buffer, 0, length, this.nowMs);
     this.noteTime();
     const old = this.model.get(key);
     const times = { createdAtMs: old?.createdAtMs ?? this.changeMs, modifiedAtMs: this.changeMs };
     const isTimed = old?.isTimed ?? this.keepsTimes;
-    if (stored) this.model.set(key, { value, expiresAtMs, ...times, isTimed });
+    if (stored)
+      this.model.set(key, { value, expiresAtMs, ...times, isTimed, version, isOverwritten: old !== undefined });
     return stored;
   }
 
@@ -127,8 +149,9 @@ export class PolicyRun {
 
   expire(key: string, expiresAtMs: number): void {
     const ref = this.find(key);
-    if (ref === ABSENT || !this.engine.applyExpiry(this.partitionOf(key), ref, 2, expiresAtMs)) return;
-    Object.assign(this.model.get(key)!, { expiresAtMs, modifiedAtMs: this.changeMs });
+    const version = ++this.version & 0xffff;
+    if (ref === ABSENT || !this.engine.applyExpiry(this.partitionOf(key), ref, version, expiresAtMs)) return;
+    Object.assign(this.model.get(key)!, { expiresAtMs, modifiedAtMs: this.changeMs, version });
   }
 
   changePolicy(policy: PolicyOptions, keepsTimes: boolean): void {
@@ -151,7 +174,7 @@ export class PolicyRun {
     engine.applyClear(partition, ALL_DATABASES);
     if (copies.length > 0) this.noteTime();
     for (const { key, body, version, createdAtMs, modifiedAtMs } of copies) {
-      this.highestUsed = engine.usedBytes;
+      this.highestUsed = this.limitedBytes;
       if (!engine.applySet(partition, version, body, 0, body.length, this.nowMs)) {
         this.model.delete(key);
         continue;
@@ -205,12 +228,38 @@ export class PolicyRun {
     expect(stats.entryBytes + stats.indexBytes).toBe(stats.usedBytes);
     expect(stats.usedBytes + stats.freeBytes).toBe(stats.segmentBytes);
     expect(stats.reclaimableBytes).toBeGreaterThanOrEqual(0);
-    expect(stats.usedBytes).toBeLessThanOrEqual(Math.max(stats.limitBytes, this.highestUsed));
-    this.highestUsed = stats.usedBytes;
+    expect(this.limitedBytes).toBeLessThanOrEqual(Math.max(stats.limitBytes, this.highestUsed));
+    this.highestUsed = this.limitedBytes;
+  }
+
+  /** The used bytes without the dictionaries, which the limit never refuses. */
+  private get limitedBytes(): number {
+    return this.engine.usedBytes - dictionaryBytesOf(this.engine);
+  }
+
+  /** Runs one step of compression. Only a renewal may exceed the limit. */
+  compress(maxMicros: number): void {
+    const isRenewing = this.engine.compression?.isRenewing;
+    this.engine.compress(maxMicros);
+    if (isRenewing) this.highestUsed = this.limitedBytes;
+  }
+
+  /** Lets compression finish, and checks that it has missed no value of at least `leastLength` bytes. */
+  checkCompressed(leastLength: number): void {
+    this.engine.setLimit(Infinity);
+    compressAll(this.engine);
+    const missed = [...this.model].filter(
+      ([key, { value, isOverwritten }]) =>
+        value.length >= leastLength &&
+        !isOverwritten &&
+        this.engine.readStored(this.find(key), this.view) === undefined,
+    );
+    expect(missed.map(([key]) => key)).toEqual([]);
   }
 
   checkContents(): void {
     let payloadBytes = 0;
+    let compressedEntries = 0;
     for (const [key, entry] of this.model) {
       const { value, expiresAtMs } = entry;
       const ref = this.find(key);
@@ -218,7 +267,8 @@ export class PolicyRun {
       this.engine.read(ref, this.view);
       const { buffer, valueOffset, valueLength } = this.view;
       expect(latin1Text(buffer, valueOffset, valueLength)).toBe(value);
-      expect(this.view.expiresAtMs).toBe(expiresAtMs);
+      expect([this.view.expiresAtMs, this.view.version]).toEqual([expiresAtMs, entry.version]);
+      if (this.view.isCompressed) compressedEntries++;
       this.checkTimes(key, ref, entry);
       payloadBytes += key.length + value.length;
     }
@@ -230,7 +280,10 @@ export class PolicyRun {
       });
     }
     expect(walked).toBe(this.model.size);
-    expect(this.engine.stats().payloadBytes).toBe(payloadBytes);
+    expect(this.engine.stats()).toMatchObject({
+      payloadBytes: payloadBytes - this.engine.savedBytes,
+      compressedEntries,
+    });
   }
 
   /** An entry's times must be exact if the engine has always kept them, and must never be in the future. */
@@ -257,6 +310,7 @@ export class PolicyRun {
     for (let partition = 0; partition < this.partitions; partition++) this.clear(partition);
     expect(this.engine.stats()).toMatchObject({ entries: 0, payloadBytes: 0, entryBytes: 0, reclaimableBytes: 0 });
     expect(this.engine.evict(10, this.nowMs, () => {})).toBe(0);
+    expectNothingCompressed(this.engine);
   }
 
   keyAt(ref: number): string {

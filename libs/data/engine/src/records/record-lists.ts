@@ -105,6 +105,24 @@ export class RecordLists {
     this.putNewest(target, low, high, bytes, front);
   }
 
+  /** Makes the record at `address` the newer neighbour of the one at `older`. Both must be in the list. */
+  moveAfter(list: number, shard: number, address: number, older: number): void {
+    const { log } = this;
+    log.locate(shard, address);
+    const { bytes } = log;
+    const front = log.at - this.front;
+    this.unlink(list, bytes, front);
+    this.pack(shard, address);
+    const { low, high } = this;
+    log.locate(shard, older);
+    this.readLink(log.bytes, log.at - this.front, NEWER_AT);
+    writeLink(bytes, front, NEWER_AT, this.low, this.high);
+    this.setOlder(list, this.low, this.high, low, high);
+    this.pack(shard, older);
+    writeLink(bytes, front, OLDER_AT, this.low, this.high);
+    this.setNewer(list, this.low, this.high, low, high);
+  }
+
   remove(list: number, bytes: Uint8Array, at: number): void {
     this.unlink(list, bytes, at - this.front);
     bytes[at - this.front] = 0;
