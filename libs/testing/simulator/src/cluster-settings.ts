@@ -48,6 +48,8 @@ export interface ClusterSettings {
   readonly isSafe?: boolean;
   /** Whether the store `default` is tiered. */
   readonly isTiered?: boolean;
+  /** Whether each process of a storage node draws its own compression mode. Otherwise, storage nodes have no codec. */
+  readonly mixesCompression?: boolean;
   /** Whether storage nodes have the disk for a history. */
   readonly allowsHistory?: boolean;
   /** Whether the store `default` has a change feed. */
@@ -160,6 +162,12 @@ const RUNS_WITHOUT_PAUSES = 0.25;
 
 export function drawPauseLimit(seed: number): Pick<ClusterSettings, 'maxPauseMs'> {
   return new SimRng(seed).fork('pauses').chance(RUNS_WITHOUT_PAUSES) ? { maxPauseMs: 0 } : {};
+}
+
+const RUNS_WITH_COMPRESSION = 0.5;
+
+export function drawCompression(seed: number): Pick<ClusterSettings, 'mixesCompression'> {
+  return { mixesCompression: new SimRng(seed).fork('compression').chance(RUNS_WITH_COMPRESSION) };
 }
 
 /** Returns how long a gateway may extend its deadlines after a pause, as docs/internals/membership.md states it. */

@@ -10,6 +10,7 @@ import { CoordinatorHost } from '#libs/hosts/coordinator-host';
 import { GatewayHost, type GatewaySession } from '#libs/hosts/gateway-host';
 import type { Bus, ClientSocketHandler, Disk, ScriptKind } from '#libs/foundation/ports';
 import { StorageHost } from '#libs/hosts/storage-host';
+import { DEFLATE_CODEC } from '#libs/testing/test-ports';
 import type { ClusterSettings } from './cluster-settings.js';
 import {
   coordinatorSettings,
@@ -71,6 +72,9 @@ export interface MachineWorld extends Omit<SimProcessPorts, 'rng'> {
 
 /** Compiled once: it never changes. */
 const COMMANDS = new CommandTable(ALL_COMMANDS);
+
+/** The modes that a storage node's process draws from. It must also read what the previous one has compressed. */
+const COMPRESSION_MODES = ['always', 'always', 'on', 'off'] as const;
 
 /** Like a supervisor, the machine restarts a process that failed to start or exited by itself. */
 export const RESTART_AFTER_FAILURE_MS = 200;
@@ -306,11 +310,16 @@ export class SimMachine {
       gateway.start();
     } else if (role === 'storage-node') {
       const { bootId, acceptsRollback } = this;
-      const options = { ...storageSettings(world.settings, name, { bootId, acceptsRollback }), featureLevel };
+      const compression = rng.fork('compression').pick(COMPRESSION_MODES);
+      const codec = world.settings.mixesCompression === true ? DEFLATE_CODEC : undefined;
+      const settings = storageSettings(world.settings, name, { bootId, acceptsRollback });
+      const options = { ...settings, featureLevel, compression };
       const { isTiered = false, allowsHistory = false } = world.settings;
       const ordered = (isTiered || allowsHistory) && { ordered: simOrderedStores(process, this.storage) };
       const processUsage = { cpuMs: () => Math.round(this.cpuMs), rssBytes: () => 0 };
-      this.startStorageNode(new StorageHost({ ...ports, ...folder, ...ordered, processUsage }, options, COMMANDS));
+      this.startStorageNode(
+        new StorageHost({ ...ports, ...folder, ...ordered, processUsage, codec }, options, COMMANDS),
+      );
     } else {
       const options = { ...coordinatorSettings(world.settings, name), featureLevel };
       this.startCoordinator(new CoordinatorHost({ bus: control, ...folder, clock, timers, rng, logger, options }));

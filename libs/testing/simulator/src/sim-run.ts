@@ -1,6 +1,12 @@
 /** One simulation run for one seed: a cluster runs under load and faults, is healed, and is then verified. */
 import { get } from './client-command.js';
-import { type ClusterSettings, DEFAULT_CLUSTER, drawPauseLimit, gatewayName } from './cluster-settings.js';
+import {
+  type ClusterSettings,
+  DEFAULT_CLUSTER,
+  drawCompression,
+  drawPauseLimit,
+  gatewayName,
+} from './cluster-settings.js';
 import { drawFaults, type Fault, healEverything } from './fault-plan.js';
 import { SimCluster, type SimClusterOptions } from './sim-cluster.js';
 import { formatLogLine, type SimLogLine } from './sim-log.js';
@@ -75,6 +81,7 @@ class SimRun {
     const settings = {
       ...drawSettings(new SimRng(options.seed).fork('settings')),
       ...drawPauseLimit(options.seed),
+      ...drawCompression(options.seed),
       ...options.settings,
     };
     this.cluster = new SimCluster({ ...options, settings } satisfies SimClusterOptions);

@@ -7,6 +7,7 @@ import { get, select } from '../client-command.js';
 import {
   type ClusterSettings,
   DEFAULT_CLUSTER,
+  drawCompression,
   drawPauseLimit,
   gatewayName,
   SINGLE_STORE,
@@ -434,6 +435,7 @@ function settingsOf(plan: ClusterPlan): ClusterSettings {
     locks,
     gathersQueues: plan.gathersQueues,
     ...drawPauseLimit(plan.seed),
+    ...drawCompression(plan.seed),
     ...(isKept && { consistency: isAtOne === true ? 'ONE' : 'QUORUM', storageSync: sync }),
     ...(isAtOne === true && { isSafe: isAvailable !== true }),
     ...(firstCopies !== undefined && { firstReplicas: firstCopies, hasWideStore: hasWideStore === true }),
