@@ -13,6 +13,7 @@ import {
   subjectsOf,
 } from '#libs/protocol/wire';
 import { CollectingLogger, CollectingTelemetry, ManualNetwork, SeededRng } from '#libs/testing/test-ports';
+import { forcedCompression } from '../../../../test/support/forced-compression.js';
 import { SHARED_DIGESTS } from '../../../../test/support/shared-digests.js';
 import { SHARED_SCRIPTS } from '../../../../test/support/shared-scripts.js';
 import type { CommandTable } from '../table/command-table.js';
@@ -26,6 +27,7 @@ const TABLE_VERSION = 1;
 const EPOCH = 1;
 const DEADLINE_MS = 2_000;
 const STORE_ID = 0;
+const WAIT_STEP_MS = 10;
 /** Smaller than users may configure, so that a spec can fill the store quickly. */
 const STORE_LIMIT_BYTES = 128 * 1024;
 const SUBJECTS = subjectsOf(CLUSTER);
@@ -46,7 +48,7 @@ export class SingleNode {
   private readonly replies: string[] = [];
   private sequence = 0;
 
-  /** The node's timers never fire, so only commands remove expired keys. */
+  /** The node's timers fire only while a write waits for compression, so otherwise only commands remove expired keys. */
   constructor(commands: CommandTable, wallMs: () => number, storeLimitBytes = STORE_LIMIT_BYTES) {
     const { network, logger } = this;
     const ports = {
@@ -59,6 +61,7 @@ export class SingleNode {
       telemetry: new CollectingTelemetry(),
       scripts: SHARED_SCRIPTS,
       digests: SHARED_DIGESTS,
+      ...forcedCompression().ports,
     };
     const options = {
       ...STORAGE_DEFAULTS,
@@ -68,6 +71,7 @@ export class SingleNode {
       advertise: { host: 'localhost', adminPort: 0 },
       zone: '',
       weight: 1,
+      ...forcedCompression().options,
     };
     this.host = new StorageHost(ports, options, commands);
     this.host.start();
@@ -94,6 +98,10 @@ export class SingleNode {
     const replyTo = SUBJECTS.replies(GATEWAY_ID, `${NODE_ID}.1`);
     this.bus.publish(SUBJECTS.operations(NODE_ID), writer.toBytes(), { replyTo });
     this.network.settle();
+    for (let waitedMs = 0; this.replies.length === 0 && waitedMs < DEADLINE_MS; waitedMs += WAIT_STEP_MS) {
+      if (this.store.engine.compression === undefined) break;
+      this.network.time.advance(WAIT_STEP_MS);
+    }
     // The node turns an exception in a command into an error reply and a log entry.
     expect(this.logger.matching(/command failed/)).toEqual([]);
     expect(this.replies).toHaveLength(1);

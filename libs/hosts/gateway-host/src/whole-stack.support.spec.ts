@@ -16,6 +16,7 @@ import {
   ManualNetwork,
   SeededRng,
 } from '#libs/testing/test-ports';
+import { forcedCompression } from '../../../../test/support/forced-compression.js';
 import { SHARED_DIGESTS } from '../../../../test/support/shared-digests.js';
 import { SHARED_SCRIPTS } from '../../../../test/support/shared-scripts.js';
 import { NO_SETTINGS } from './context/settings-source.js';
@@ -170,11 +171,19 @@ export class Cluster {
         ...ports,
         ...(this.isKept && disks),
         digests: SHARED_DIGESTS,
+        ...forcedCompression().ports,
         scripts: this.storageScripts,
         gatewayAnswers: this.gatewayAnswers,
         sharedCalls: nodeId === 's1' ? this.sharedCalls : undefined,
       },
-      { ...STORAGE_DEFAULTS, ...identity, ...kept, isStandalone: this.isStandalone, ...options },
+      {
+        ...STORAGE_DEFAULTS,
+        ...identity,
+        ...forcedCompression().options,
+        ...kept,
+        isStandalone: this.isStandalone,
+        ...options,
+      },
       TABLE,
     );
     this.storage.set(nodeId, { host, buses });

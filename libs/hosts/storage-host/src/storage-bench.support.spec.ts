@@ -39,6 +39,7 @@ import {
   subjectsOf,
   type Ticket,
 } from '#libs/protocol/wire';
+import { forcedCompression } from '../../../../test/support/forced-compression.js';
 import { SHARED_SCRIPTS } from '../../../../test/support/shared-scripts.js';
 import { STORAGE_DEFAULTS, StorageHost, type StorageOptions } from './index.js';
 import { FakeJetStream } from './subscribers/change-feed/fake-jetstream.support.spec.js';
@@ -157,6 +158,7 @@ export class StorageBench {
       codec: this.codec,
       ...(disk !== undefined && { disk }),
       ...(ordered !== undefined && { ordered }),
+      ...forcedCompression().ports,
     };
     const identity = {
       cluster: 't',
@@ -165,6 +167,7 @@ export class StorageBench {
       advertise: { host: 'h', adminPort: 0 },
       zone: '',
       weight: 1,
+      ...forcedCompression().options,
     };
     const host = new StorageHost(ports, { ...STORAGE_DEFAULTS, ...identity, ...options }, this.table);
     this.hosts.set(nodeId, host);

@@ -1,4 +1,5 @@
 // Every collection type, packed and as trees, behaves the same in every subsystem of a storage node.
+import { randomBytes } from 'node:crypto';
 import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { EventReader } from '#libs/data/events';
 import { groupOf } from '#libs/durability/replication';
@@ -55,6 +56,11 @@ function corrupt(rig, node) {
     else if (keyLength >= 240) last = [keyBuffer, keyOffset + keyLength - 20];
   }
   last[0][last[1]] ^= 1;
+  if (!entry.isCompressed) return;
+  // The view of a compressed entry shows a copy.
+  const body = entry.buffer.slice(entry.bodyOffset, entry.bodyOffset + entry.bodyLength);
+  last[0][last[1]] ^= 1;
+  rig.store(node).engine.applySet(PARTITION, entry.version, body, 0, body.length);
 }
 
 function repair(rig) {
@@ -223,7 +229,7 @@ describe.each(rotated('types and forms', CASES, { turns: 3 }))('a $name in $form
     );
     expect(usage).toBeGreaterThan(type.leastBytes?.(elements) ?? elements * 240);
     expect(usage).toBeLessThan(elements * 1_000);
-    const value = 'x'.repeat(20_000);
+    const value = randomBytes(20_000);
     for (let i = 0; i < 60 && rig.entry('s1').isPresent; i++) rig.run(['set', `{${rig.key}}${i}`, value]);
     expect(NODES.map((node) => rig.state(node))).toEqual(['absent', 'absent', 'absent']);
     expect(rig.store('s1').engine.usedBytes).toBeLessThanOrEqual(MIB / 2);
