@@ -41,7 +41,7 @@ const SPECS = {
 const PATHS = Object.entries(SPECS).flatMap(([folder, names]) => names.map((name) => `${folder}/${name}`));
 
 forceCompression();
-for (const path of rotated('specs with every value compressed', PATHS, { turns: 11 }))
+for (const path of rotated('specs with every value compressed', PATHS, { turns: 13 }))
   await import(`../../libs/${path}.unit.spec.js`);
 
 it('compresses the values of these specs', () => {

@@ -48,7 +48,7 @@ describe('SET and its family', () => {
     bench.run('SET k old');
     bench.fillStoreAndExpiryReserve();
     // A full store still accepts a value that fits in place of the old one.
-    const longer = 'v'.repeat(50);
+    const longer = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWX';
     for (const line of [`SET k ${longer} GET`, 'SET none new GET', `GETSET k ${longer}`]) {
       expect(bench.run(line)).toBe(OOM);
     }
