@@ -1,10 +1,26 @@
-import { compressUsingDict, createCCtx, createDCtx, decompressUsingDict, init } from '@bokuweb/zstd-wasm';
+import { createRequire } from 'node:module';
+import { createCCtx, createDCtx, init } from '@bokuweb/zstd-wasm';
+import { assert } from '#libs/foundation/kernel';
 import type { Codec } from '#libs/foundation/ports';
 
 /** zstd's default. Level 1 gives frames that are about 5 % longer. */
 const LEVEL = 3;
 /** Every zstd frame begins with these bytes, so they are not stored. */
 const MAGIC = [0x28, 0xb5, 0x2f, 0xfd];
+/** The space for a value, a frame or a dictionary. */
+const BUFFER_BYTES = 128 * 1024;
+
+/** The context, then the address and the length of the output, the input and the dictionary. */
+type Buffers = [number, number, number, number, number, number, number];
+
+/** The functions of zstd.h, and the memory in which they work. */
+interface ZstdModule {
+  readonly HEAPU8: Uint8Array;
+  _malloc(bytes: number): number;
+  _ZSTD_isError(result: number): number;
+  _ZSTD_compress_usingDict(...args: [...Buffers, level: number]): number;
+  _ZSTD_decompress_usingDict(...args: Buffers): number;
+}
 
 let loaded: Promise<Codec> | undefined;
 
@@ -13,17 +29,55 @@ export function loadCodec(): Promise<Codec> {
   return (loaded ??= init().then(createCodec));
 }
 
+/**
+ * The library's own wrappers copy the dictionary and allocate the result in each call. That garbage adds tens of MiB to a
+ * busy node, so this calls the module behind them.
+ */
 function createCodec(): Codec {
-  const compressor = createCCtx();
-  const decompressor = createDCtx();
-  let whole = Uint8Array.from(MAGIC);
+  const library = createRequire(createRequire(import.meta.url).resolve('@bokuweb/zstd-wasm'));
+  const { Module: zstd } = library('./module.js') as { Module: ZstdModule };
+  const [compressor, decompressor] = [createCCtx(), createDCtx()];
+  const [input, output, dictionaryAt] = [1, 2, 3].map(() => zstd._malloc(BUFFER_BYTES));
+  let present: Uint8Array | undefined;
+  const prepare = (bytes: Uint8Array, offset: number, dictionary: Uint8Array): void => {
+    assert(Math.max(offset + bytes.length, dictionary.length) <= BUFFER_BYTES, 'too long for the codec');
+    zstd.HEAPU8.set(bytes, input + offset);
+    if (present === dictionary) return;
+    zstd.HEAPU8.set(dictionary, dictionaryAt);
+    present = dictionary;
+  };
+  const result = (from: number, length: number): Uint8Array => {
+    if (zstd._ZSTD_isError(length)) throw new Error(`zstd failed with the code ${length}`);
+    return zstd.HEAPU8.subarray(output + from, output + length);
+  };
   return {
-    compress: (value, dictionary) => compressUsingDict(compressor, value, dictionary, LEVEL).subarray(MAGIC.length),
+    compress(value, dictionary) {
+      prepare(value, 0, dictionary);
+      const length = zstd._ZSTD_compress_usingDict(
+        compressor,
+        output,
+        BUFFER_BYTES,
+        input,
+        value.length,
+        dictionaryAt,
+        dictionary.length,
+        LEVEL,
+      );
+      return result(MAGIC.length, length);
+    },
     decompress(frame, dictionary) {
-      const length = MAGIC.length + frame.length;
-      if (length > whole.length) (whole = new Uint8Array(2 * length)).set(MAGIC);
-      whole.set(frame, MAGIC.length);
-      return decompressUsingDict(decompressor, whole.subarray(0, length), dictionary);
+      prepare(frame, MAGIC.length, dictionary);
+      zstd.HEAPU8.set(MAGIC, input);
+      const length = zstd._ZSTD_decompress_usingDict(
+        decompressor,
+        output,
+        BUFFER_BYTES,
+        input,
+        MAGIC.length + frame.length,
+        dictionaryAt,
+        dictionary.length,
+      );
+      return result(0, length);
     },
   };
 }
