@@ -44,6 +44,8 @@ export interface ClientSetting {
   readonly level: Level;
   /** Every command must get its reply within this time, excluding pauses of the gateway. */
   readonly replyWithinMs: number;
+  /** The time that a command with several keys has in addition, because it runs as a transaction. 0 while such commands are split. */
+  commitWithinMs?(): number;
   /** A command may take `maxMs` longer if its gateway has extended a deadline for a failover meanwhile. */
   readonly failovers?: { readonly maxMs: number; extensions(): number };
   /** The total time so far in which the gateway was paused or could extend its deadlines. */
@@ -140,7 +142,8 @@ export class SimClient {
       if (result.finding !== undefined) this.setting.onFinding(`connection ${this.id}: ${result.finding}`);
       this.checkDuration(answered);
       const spansSwitch = answered.switches !== this.setting.switches?.();
-      if (spansSwitch || this.unanswered.at(0)?.mayWait === true) this.restart = this.now();
+      const holdsLater = spansSwitch || this.commitMs(answered.command) > 0;
+      if (holdsLater || this.unanswered.at(0)?.mayWait === true) this.restart = this.now();
       this.record(answered, result, this.setting.queue.nowMs);
     }
   }
@@ -168,10 +171,14 @@ export class SimClient {
     const { queue, replyWithinMs, failovers } = this.setting;
     const extraMs = failovers !== undefined && failovers.extensions() > extensions ? failovers.maxMs : 0;
     const tookMs = queue.nowMs - atMs - (this.setting.gatewayPausedMs() - pausedMs);
-    if (tookMs <= replyWithinMs + extraMs || command.isBlocking === true) return;
+    if (tookMs <= replyWithinMs + extraMs + this.commitMs(command) || command.isBlocking === true) return;
     this.setting.onFinding(
       `connection ${this.id}: ${command.words.join(' ')} was answered after ${tookMs.toFixed(0)} ms`,
     );
+  }
+
+  private commitMs({ steps }: ClientCommand): number {
+    return steps.length > 1 ? (this.setting.commitWithinMs?.() ?? 0) : 0;
   }
 
   private record(unanswered: Unanswered, result: CommandResult, returnMs: number): void {

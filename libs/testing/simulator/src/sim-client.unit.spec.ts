@@ -8,12 +8,13 @@ function makeClient() {
   const queue = new EventQueue();
   const history = new History();
   const findings: string[] = [];
-  const state = { pausedMs: 0, switches: 0, closed: 0, sent: '' };
+  const state = { commitMs: 0, pausedMs: 0, switches: 0, closed: 0, sent: '' };
   const client = new SimClient(1, {
     queue,
     history,
     level: 'ONE',
     replyWithinMs: 100,
+    commitWithinMs: () => state.commitMs,
     gatewayPausedMs: () => state.pausedMs,
     tableVersion: () => 1,
     switches: () => state.switches,
@@ -85,6 +86,21 @@ describe('simulated client', () => {
       receive('$-1\r\n');
     }
     expect(findings).toEqual(['connection 1: GET second was answered after 180 ms']);
+  });
+
+  it.each([
+    [0, ['MGET a b was answered after 250 ms', 'GET c was answered after 340 ms']],
+    [100, ['MGET a b was answered after 250 ms']],
+    [200, []],
+  ])('gives an atomic command %i ms more, and starts the next deadline at its reply', (commitMs, late) => {
+    const { send, receive, queue, state, findings } = makeClient();
+    state.commitMs = commitMs;
+    send(getAll(['a', 'b']), get('c'));
+    queue.runFor(250);
+    receive('*2\r\n$-1\r\n$-1\r\n');
+    queue.runFor(90);
+    receive('$-1\r\n');
+    expect(findings).toEqual(late.map((text) => `connection 1: ${text}`));
   });
 
   it('detects surplus, malformed and late replies, but allows for pauses of the gateway', () => {

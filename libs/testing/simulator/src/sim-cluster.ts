@@ -6,10 +6,12 @@ import {
   shareDecodedMessages,
   type TablePartition,
   isReachable,
+  isUsed,
   sharesOf,
 } from '#libs/control/cluster';
 import { EVENT_KINDS, EventReader, REMOVAL_CAUSES } from '#libs/data/events';
 import { latin1Text, slotOfKey, partitionShift, utf8Bytes } from '#libs/foundation/kernel';
+import { GATEWAY_DEFAULTS, type GatewayHost } from '#libs/hosts/gateway-host';
 import {
   coordinatorName,
   type ClusterSettings,
@@ -47,6 +49,17 @@ export interface SimClusterOptions {
 const CHECK_EVERY_MS = 5;
 /** The gateway's sweep, its turns and the sockets' delays come on top of the deadline. */
 const REPLY_MARGIN_MS = 100;
+/** The requests of an attempt, each with a deadline of its own: run, prepare, commit and resolve. */
+const COMMIT_STEPS = 4;
+
+/** A transaction's last attempt starts within `lock_wait_ms`. After a failed attempt, it may also wait for a failover. */
+function commitTimeOf(settings: ClusterSettings, gateway: GatewayHost | undefined): number {
+  if (gateway?.routing === undefined || settings.consistency === 'ONE') return 0;
+  if (!isUsed('atomicSplits', gateway.routing.table.featureLevel)) return 0;
+  const { lockWaitMs } = settings.locks ?? GATEWAY_DEFAULTS.transactions;
+  const failoverMs = gateway.statistics.transactions.retries.failure > 0 ? pauseLimitsOf(settings).maxPauseMs : 0;
+  return lockWaitMs + failoverMs + COMMIT_STEPS * requestTimeoutOf(settings);
+}
 const MAX_FINDINGS = 50;
 
 export class SimCluster {
@@ -164,6 +177,7 @@ export class SimCluster {
       history: this.history,
       level: this.settings.consistency,
       replyWithinMs: requestTimeoutOf(this.settings) + REPLY_MARGIN_MS,
+      commitWithinMs: () => commitTimeOf(this.settings, machine.gateway),
       failovers: {
         maxMs: pauseLimitsOf(this.settings).maxPauseMs,
         extensions: () => machine.gateway?.['parts'].router.failover.restarts ?? 0,
