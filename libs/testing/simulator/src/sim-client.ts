@@ -16,6 +16,8 @@ export interface ClientConnection {
 }
 
 const TABLE = new CommandTable(ALL_COMMANDS);
+/** Even with one key, these may share the commit of their neighbours in a pipeline. */
+const ATOMIC_COMMANDS = new Set(['MSET', 'MGET', 'DEL']);
 
 /** The moment from which a command's deadline counts. */
 interface Start {
@@ -44,7 +46,7 @@ export interface ClientSetting {
   readonly level: Level;
   /** Every command must get its reply within this time, excluding pauses of the gateway. */
   readonly replyWithinMs: number;
-  /** The time that a command with several keys has in addition, because it runs as a transaction. 0 while such commands are split. */
+  /** The time that an atomic command has in addition, because it runs as a transaction. 0 while such commands are split. */
   commitWithinMs?(): number;
   /** A command may take `maxMs` longer if its gateway has extended a deadline for a failover meanwhile. */
   readonly failovers?: { readonly maxMs: number; extensions(): number };
@@ -177,8 +179,8 @@ export class SimClient {
     );
   }
 
-  private commitMs({ steps }: ClientCommand): number {
-    return steps.length > 1 ? (this.setting.commitWithinMs?.() ?? 0) : 0;
+  private commitMs({ words }: ClientCommand): number {
+    return ATOMIC_COMMANDS.has(words[0]) ? (this.setting.commitWithinMs?.() ?? 0) : 0;
   }
 
   private record(unanswered: Unanswered, result: CommandResult, returnMs: number): void {
