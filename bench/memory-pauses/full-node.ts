@@ -57,6 +57,7 @@ export class FullNode {
   ) {
     const options = { ...STORAGE_DEFAULTS, ...NO_CLUSTER, nodeMemoryBytes: limitBytes };
     this.stores = new NodeStores(this.events, new StorageStatistics(0), options, {
+      clock: { monotonicMs: () => performance.now() },
       logger: { isEnabled: () => false, log: () => undefined },
     });
     this.store = new StoreShards(

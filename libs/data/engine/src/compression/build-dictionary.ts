@@ -6,12 +6,21 @@
 const PIECE_BYTES = 256;
 const SUBSTRING_BYTES = 8;
 const HASH_BITS = 18;
+export const MAX_SAMPLE_BYTES = 256 * 1024;
+
+/** Working memory, which is kept from the first call on. As garbage, it would add tens of MiB to a node that is being filled. */
+let tables: { readonly hashes: Int32Array; readonly counts: Uint32Array; readonly inPiece: Uint16Array } | undefined;
 
 /** The result has at most `maxBytes`, which must be well below the sample's length. It begins with 0, as the codec requires. */
 export function buildDictionary(sample: Uint8Array, maxBytes: number): Uint8Array {
   const view = new DataView(sample.buffer, sample.byteOffset, sample.length);
-  const hashes = new Int32Array(sample.length - SUBSTRING_BYTES);
-  const counts = new Uint32Array(1 << HASH_BITS);
+  tables ??= {
+    hashes: new Int32Array(MAX_SAMPLE_BYTES),
+    counts: new Uint32Array(1 << HASH_BITS),
+    inPiece: new Uint16Array(1 << HASH_BITS),
+  };
+  const hashes = tables.hashes.subarray(0, sample.length - SUBSTRING_BYTES);
+  const counts = tables.counts.fill(0);
   for (let at = 0; at < hashes.length; at++) {
     const mixed = Math.imul(view.getInt32(at, true), 0x9e3779b1) + view.getInt32(at + 4, true);
     counts[(hashes[at] = Math.imul(mixed, 0x85ebca6b) >>> (32 - HASH_BITS))]++;
@@ -19,10 +28,9 @@ export function buildDictionary(sample: Uint8Array, maxBytes: number): Uint8Arra
   const pieces = Math.floor(maxBytes / PIECE_BYTES);
   const rangeBytes = Math.floor(hashes.length / pieces);
   const dictionary = new Uint8Array(pieces * PIECE_BYTES);
-  const inPiece = new Uint16Array(1 << HASH_BITS);
   for (let piece = 0; piece < pieces; piece++) {
     const start = piece * rangeBytes;
-    const best = start + bestOffset(hashes.subarray(start, start + rangeBytes), counts, inPiece);
+    const best = start + bestOffset(hashes.subarray(start, start + rangeBytes), counts, tables.inPiece);
     for (let at = best; at < best + PIECE_BYTES; at++) counts[hashes[at]] = 0;
     // The first pieces have the most frequent substrings, and the end of a dictionary is the cheapest to refer to.
     dictionary.set(sample.subarray(best, best + PIECE_BYTES), (pieces - 1 - piece) * PIECE_BYTES);

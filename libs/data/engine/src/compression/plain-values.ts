@@ -27,8 +27,10 @@ import { Dictionary } from './dictionaries.js';
 const SLAB_BYTES = 256 * 1024;
 /** The ring has this share of the node's limit, within the bounds. */
 const RING_SHARE = 1 / 8;
-const MIN_SLABS = 2;
+const MIN_SLABS = 4;
 const MAX_SLABS = 64;
+/** Copies in the oldest slabs are not used, so that no view shows a slab when its turn to be overwritten comes. */
+const USED_SHARE = 7 / 8;
 const SLOT_BITS = 16;
 const HEAD_BYTES = 8;
 /** A packed collection's head, its count and the lengths of its first element; and the same with that field's expiry. */
@@ -85,7 +87,8 @@ export class PlainValues {
   }
 
   private isCopy(position: number, { buffer, bodyOffset, bodyLength }: EntryView, { serial }: Dictionary): boolean {
-    if (position < (Math.ceil(this.end / SLAB_BYTES) - this.slabCount) * SLAB_BYTES) return false;
+    if (position < (Math.ceil(this.end / SLAB_BYTES) - Math.floor(this.slabCount * USED_SHARE)) * SLAB_BYTES)
+      return false;
     const { bytes, view } = this.slabAt(position);
     const at = position % SLAB_BYTES;
     return (

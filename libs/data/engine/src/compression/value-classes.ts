@@ -6,7 +6,7 @@
  * a candidate, and compresses the next values with both dictionaries. The better one stays.
  */
 import { type EntryHeader, VALUE_TYPE } from '../records/record.js';
-import { buildDictionary } from './build-dictionary.js';
+import { buildDictionary, MAX_SAMPLE_BYTES } from './build-dictionary.js';
 import type { Dictionaries, Dictionary } from './dictionaries.js';
 import type { PlainValues } from './plain-values.js';
 
@@ -17,7 +17,6 @@ const MAX_DICTIONARY_BYTES = 32 * 1024;
 /** A sample has this share of the store's limit, within the bounds. */
 const SAMPLE_SHARE = 1 / 64;
 const MIN_SAMPLE_BYTES = 4 * 1024;
-const MAX_SAMPLE_BYTES = 256 * 1024;
 /** A sample has at least this many values, and is at least this many times as long as its dictionary. */
 const MIN_SAMPLED_VALUES = 32;
 const SAMPLE_PER_DICTIONARY = 4;

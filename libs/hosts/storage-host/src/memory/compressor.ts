@@ -1,9 +1,10 @@
+import type { Clock } from '#libs/foundation/ports';
 import type { EntryRemover } from '../stores/entry-remover.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import { evictsEarly } from './eviction-plan.js';
 
 /** The share of the node's time for compression that could evict instead, and the most that it may save up. */
-const TIME_SHARE = 1 / 5;
+const TIME_SHARE = 1 / 8;
 const MAX_CREDIT_MICROS = 500_000;
 /** The longest step in one shard. */
 const STEP_MICROS = 500;
@@ -21,7 +22,10 @@ export class Compressor {
   /** The stores whose target has been lowered, until they are below their eviction level again. */
   private readonly lowered = new WeakSet<StoreShards>();
 
-  constructor(private readonly remover: Pick<EntryRemover, 'isReadingLog'>) {}
+  constructor(
+    private readonly remover: Pick<EntryRemover, 'isReadingLog'>,
+    private readonly clock: Pick<Clock, 'monotonicMs'>,
+  ) {}
 
   /** Call this after the store's marks have been set. */
   follow(store: StoreShards): void {
@@ -64,8 +68,10 @@ export class Compressor {
   }
 
   private step({ engine }: StoreShards, isPaced: boolean): void {
-    const spentMicros = engine.compress(STEP_MICROS);
-    if (isPaced) this.creditMicros -= spentMicros;
+    const startMs = this.clock.monotonicMs();
+    const estimatedMicros = engine.compress(STEP_MICROS);
+    // The estimate is too low on a slow or throttled machine, and a simulated clock stands still during a turn.
+    if (isPaced) this.creditMicros -= Math.max(estimatedMicros, 1_000 * (this.clock.monotonicMs() - startMs));
   }
 
   private isPaced(store: StoreShards): boolean {

@@ -91,9 +91,9 @@ describe('a store under pressure', () => {
     const work = (): number => rig.store().engine.compression?.workMicros ?? 0;
     const startMs = rig.bench.time.wallMs();
     expect(rig.fill(13_000, (seed) => compressible(seed, 0, 200))).toBe(0);
-    // Half a second is saved up, and a fifth of the time is added.
+    // Half a second is saved up, and an eighth of the time is added.
     expect(work()).toBeGreaterThan(500_000);
-    expect(work()).toBeLessThan(505_000 + 200 * (rig.bench.time.wallMs() - startMs));
+    expect(work()).toBeLessThan(505_000 + 125 * (rig.bench.time.wallMs() - startMs));
     expect(rig.store().engine.usedBytes).toBeLessThanOrEqual(LIMIT);
   });
 

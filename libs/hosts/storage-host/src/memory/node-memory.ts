@@ -1,4 +1,5 @@
 import { NodeBudget } from '#libs/data/engine';
+import type { Clock } from '#libs/foundation/ports';
 import { MemoryWaiters, type MemoryGrant } from './memory-waiters.js';
 import { Compressor } from './compressor.js';
 import { DroppedStores } from '../stores/dropped-stores.js';
@@ -80,10 +81,11 @@ export class NodeMemory {
     memoryBytes: number,
     private levels: PressureLevels,
     remover: EntryRemover,
+    clock: Pick<Clock, 'monotonicMs'>,
   ) {
     checkLevels(levels);
     this.evictor = new Evictor(remover);
-    this.compressor = new Compressor(remover);
+    this.compressor = new Compressor(remover, clock);
     this.budget = new NodeBudget(memoryBytes);
   }
 

@@ -3,7 +3,7 @@ import { factorInEpoch, type TableStore } from '#libs/control/cluster';
 import { PlainValues } from '#libs/data/engine';
 import type { EventBatch } from '#libs/data/events';
 import { emptyList } from '#libs/foundation/kernel';
-import type { Logger } from '#libs/foundation/ports';
+import type { Clock, Logger } from '#libs/foundation/ports';
 import { factorOf, groupOf, GroupPositions, partitionOf } from '#libs/durability/replication';
 import type { DiskWaits } from '../context/disk-waits.js';
 import { EntryRemover } from '../stores/entry-remover.js';
@@ -60,12 +60,12 @@ export class NodeStores {
     readonly events: EventBatch,
     readonly statistics: StorageStatistics,
     private readonly options: StorageOptions,
-    { logger, codec }: Pick<StoragePorts, 'logger' | 'codec'>,
+    { logger, codec, clock }: Pick<StoragePorts, 'logger' | 'codec'> & { readonly clock: Pick<Clock, 'monotonicMs'> },
   ) {
     this.logger = logger;
     this.plainValues = codec && new PlainValues(codec, options.nodeMemoryBytes);
     this.remover = new EntryRemover(events, statistics);
-    this.memory = new NodeMemory(options.nodeMemoryBytes, options.pressureLevels, this.remover);
+    this.memory = new NodeMemory(options.nodeMemoryBytes, options.pressureLevels, this.remover, clock);
     this.pressured = new PressuredWrite(events, this.memory);
     this.lifetimes = new LifetimeWalk(this.remover, new ExpiryWriter(events, this.pressured, false), events);
   }
