@@ -70,6 +70,8 @@ export const CLUSTER_LIMITS = {
   maxReasonLength: 1024,
   maxTableBytes: BOUNDS.maxFrameBytes,
   maxHeartbeatBytes: 64 * KIB,
+  /** Databases of named stores that a heartbeat lists. Each takes at most 32 bytes. */
+  maxReportedDatabases: 512,
   /** Size of move reports, leave messages, table requests and cluster events. */
   maxMessageBytes: 64 * KIB,
   /** Size of pings, probes and their replies. */

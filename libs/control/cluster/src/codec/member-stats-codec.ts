@@ -44,6 +44,7 @@ const SERVED_COUNTS = {
   expiringKeys: 'served expiring keys',
   expiringHashes: 'served expiring hashes',
 };
+const DATABASE_COUNTS = { ...SERVED_COUNTS, ttlMs: 'time to live' };
 const DETAIL_COUNTS = {
   servedSequences: 'served sequences',
   trackedKeys: 'tracked keys',
@@ -101,7 +102,14 @@ function fromDetails({ figures, ...details }: StorageDetails): MessageInitShape<
   return {
     ...details,
     ...fromCounts(details, DETAIL_COUNTS),
-    served: details.served.map((store) => ({ storeId: store.storeId, ...fromCounts(store, SERVED_COUNTS) })),
+    served: details.served.map((store) => ({
+      storeId: store.storeId,
+      ...fromCounts(store, SERVED_COUNTS),
+      databases: (store.databases ?? []).map((each) => ({
+        database: each.database,
+        ...fromCounts(each, DATABASE_COUNTS),
+      })),
+    })),
     databaseExpiringKeys: details.databaseExpiringKeys.map(toCount),
     databaseExpiringHashes: details.databaseExpiringHashes.map(toCount),
     ...(figures && {
@@ -116,10 +124,21 @@ function fromDetails({ figures, ...details }: StorageDetails): MessageInitShape<
 
 function toDetails(message: DetailsMessage): StorageDetails {
   check(message.served.length <= CLUSTER_LIMITS.maxStores, 'served keys of too many stores');
+  const listed = message.served.flatMap(({ databases }) => databases);
+  check(
+    listed.every(({ database }) => database < CLUSTER_LIMITS.maxDatabases),
+    'invalid database',
+  );
   check(message.databaseExpiringHashes.length <= CLUSTER_LIMITS.maxDatabases, 'too many databases');
   check(message.databaseExpiringKeys.length <= CLUSTER_LIMITS.maxDatabases, 'too many databases');
   return {
-    served: message.served.map((store) => ({ storeId: store.storeId, ...toCounts(store, SERVED_COUNTS) })),
+    served: message.served.map((store) => ({
+      storeId: store.storeId,
+      ...toCounts(store, SERVED_COUNTS),
+      ...(store.databases.length > 0 && {
+        databases: store.databases.map((each) => ({ database: each.database, ...toCounts(each, DATABASE_COUNTS) })),
+      }),
+    })),
     databaseExpiringKeys: message.databaseExpiringKeys.map((keys) => toNumber(keys, 'expiring keys of a database')),
     databaseExpiringHashes: message.databaseExpiringHashes.map((keys) => toNumber(keys, 'expiring hashes')),
     ...toCounts(message, DETAIL_COUNTS),

@@ -210,6 +210,10 @@ export interface StorageDetails extends PersistenceStats {
   /** The keys in the partitions that the node serves as their primary. Summed over all nodes, each key counts once. */
   readonly served: readonly (Pick<StoreStats, 'storeId' | 'keys' | 'expiringKeys'> & {
     readonly expiringHashes: number;
+    /** The same keys by database. Absent for `default`, and for a store that uses only database 0. */
+    readonly databases?: readonly Readonly<
+      Record<'database' | 'keys' | 'expiringKeys' | 'expiringHashes' | 'ttlMs', number>
+    >[];
   })[];
   /** How many of {@link MemberStats.databaseKeys} have an expiry. */
   readonly databaseExpiringKeys: readonly number[];

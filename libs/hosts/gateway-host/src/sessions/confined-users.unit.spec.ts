@@ -144,9 +144,23 @@ describe('the server that a confined user sees', () => {
     expect(ann.call('memory stats')).toContain('keys.count\r\n:3\r\n');
     cluster.advance(2000);
     expect(ann.call(['eval', "return redis.call('info', 'memory', 'keyspace')", '0'])).toMatch(
-      /allkeys-lru.*Keyspace\r\ndb0:keys=3,[^\n]*\n\r\n$/s,
+      /allkeys-lru.*Keyspace\r\ndb0:keys=1,[^\n]*\ndb2:keys=2,[^\n]*\n\r\n$/s,
     );
     expect(admin.call('info keyspace')).toMatch(/db0:keys=3.*db7:keys=1.*store_billing:keys=3.*store_other:keys=1/s);
+  });
+
+  it('has the same databases in a script as outside', () => {
+    const { cluster, logIn } = setUp();
+    const ann = logIn();
+    ann.call('select 3', 'set a 1 ex 1000', 'select 15', 'set a 1', 'hset h f v', 'hexpire h 1000 fields 1 f');
+    cluster.advance(2000);
+    const rowsOf = (info: string) => info.replaceAll(/avg_ttl=99\d{4}/g, 'avg_ttl=99x').match(/^db\d+:.*/gm);
+    const rows = rowsOf(ann.call(['eval', "return redis.call('info', 'keyspace')", '0']));
+    expect(rows).toEqual([
+      'db3:keys=1,expires=1,avg_ttl=99x,subexpiry=0',
+      expect.stringMatching(/^db15:keys=2,.*subexpiry=1$/),
+    ]);
+    expect(rows).toEqual(rowsOf(ann.call('info keyspace')));
   });
 
   it('is all that SWAPDB and FLUSHALL change', () => {

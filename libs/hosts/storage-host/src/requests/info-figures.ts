@@ -50,18 +50,22 @@ export function infoFigures(
 }
 
 function measure(store: StoreShards, nowMs: number): StoreFigures {
-  const { definition, engine, tier } = store;
+  const { definition, engine } = store;
+  return { id: definition.id, ttlsMs: sampleTtlsMs(store, nowMs), ...engine.stats(), ...engine.upkeep() };
+}
+
+export function sampleTtlsMs(store: StoreShards, nowMs: number): number[][] {
   const ttlsMs = Array.from({ length: 1 + (store.databases().at(-1) ?? -1) }, (): number[] => []);
-  for (const each of [engine, tier?.keys])
+  for (const each of [store.engine, store.tier?.keys])
     each?.collector.sample((database, expiresAtMs) => ttlsMs[database]?.push(expiresAtMs - nowMs));
-  return { id: definition.id, ttlsMs, ...engine.stats(), ...engine.upkeep() };
+  return ttlsMs;
 }
 
 function overheadOf({ indexBytes, reclaimableBytes }: StoreFigures): number {
   return indexBytes + reclaimableBytes;
 }
 
-function meanTtlMs(ttlsMs: readonly number[]): number {
+export function meanTtlMs(ttlsMs: readonly number[]): number {
   const live = ttlsMs.filter((ms) => ms > 0);
   return Math.round(live.reduce((mean, ms) => mean + ms / live.length, 0));
 }

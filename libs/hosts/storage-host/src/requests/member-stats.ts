@@ -1,5 +1,11 @@
 /** Builds the statistics that a storage node reports in heartbeats and in the reply to HC.NODESTATS. */
-import { DEFAULT_STORE_ID, type MemberStats, type StorageDetails, type StoreStats } from '#libs/control/cluster';
+import {
+  CLUSTER_LIMITS,
+  DEFAULT_STORE_ID,
+  type MemberStats,
+  type StorageDetails,
+  type StoreStats,
+} from '#libs/control/cluster';
 import { groupOf } from '#libs/durability/replication';
 import type { ProcessUsage } from '#libs/foundation/ports';
 import type { PartitionOwnership } from '../context/partition-ownership.js';
@@ -7,7 +13,7 @@ import type { NodeStores } from '../node/node-stores.js';
 import type { Durability } from '../persistence/durability.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { TrackingTable } from '../tracking/tracking-table.js';
-import { infoFigures } from './info-figures.js';
+import { infoFigures, meanTtlMs, sampleTtlsMs } from './info-figures.js';
 import { neededDatabases } from './needed-databases.js';
 
 export interface MemberStatsParts {
@@ -58,7 +64,7 @@ export function memberStats({
     ...(durability.disk && { disk: durability.disk }),
     details: {
       ...durability.checkpoints.stats(statistics.events + stores.events.count),
-      served: all.map((store) => servedKeys(store, ownership)),
+      served: servedStores(all, ownership, wallMs),
       databaseExpiringKeys: databases.expiring,
       databaseExpiringHashes: databases.hashes,
       neededDatabases: Math.max(0, ...all.map((store) => neededDatabases(store, ownership))),
@@ -77,6 +83,31 @@ export function memberStats({
 function storeStats({ definition, engine }: StoreShards): StoreStats {
   const { entries: keys, expiring: expiringKeys, usedBytes, limitBytes } = engine.stats();
   return { storeId: definition.id, keys, expiringKeys, usedBytes, limitBytes };
+}
+
+/** Lists the databases of named stores too, because INFO in a script has only the heartbeats. */
+function servedStores(
+  all: readonly StoreShards[],
+  ownership: PartitionOwnership,
+  nowMs: number,
+): StorageDetails['served'] {
+  let room: number = CLUSTER_LIMITS.maxReportedDatabases;
+  return all.map((store) => {
+    const total = servedKeys(store, ownership);
+    const used = store.databases();
+    if (total.storeId === DEFAULT_STORE_ID || (used.at(-1) ?? 0) === 0 || used.length > room) return total;
+    room -= used.length;
+    const { keys, expiring, hashes } = countDatabases(store, ownership);
+    const ttlsMs = sampleTtlsMs(store, nowMs);
+    const databases = used.map((database) => ({
+      database,
+      keys: keys[database],
+      expiringKeys: expiring[database],
+      expiringHashes: hashes[database],
+      ttlMs: meanTtlMs(ttlsMs[database]),
+    }));
+    return { ...total, databases };
+  });
 }
 
 function servedKeys(store: StoreShards, ownership: PartitionOwnership): StorageDetails['served'][number] {

@@ -22,12 +22,10 @@ export function keyspaceSection(nodes: readonly MemberStats[], stores: readonly 
   const first = stores.find(({ name }) => name === (ownStore ?? DEFAULT_STORE_NAME));
   if (first === undefined) return [];
   const others = ownStore === undefined ? stores.filter((store) => store !== first) : [];
-  // A heartbeat has only the total of a named store, which then counts as database 0.
-  const inFirst = (node: MemberStats, db: number): Counts =>
-    describesStore(node, first.id) ? inDatabase(node, db) : db === 0 ? inStore(node, first) : NO_KEYS;
-  const length = Math.max(1, ...nodes.map(({ databaseKeys }) => databaseKeys.length));
+  const byNode = new Map(nodes.map((node) => [node, byDatabase(node, first)]));
+  const length = Math.max(0, ...[...byNode.values()].map((counts) => counts.length));
   return [
-    ...Array.from({ length }, (_, db) => row(`db${db}`, (node) => inFirst(node, db))).flat(),
+    ...Array.from({ length }, (_, db) => row(`db${db}`, (node) => byNode.get(node)?.[db] ?? NO_KEYS)).flat(),
     ...others.flatMap((store) => row(`store_${store.name}`, (node) => inStore(node, store))),
   ];
 }
@@ -36,6 +34,16 @@ export function keyspaceSection(nodes: readonly MemberStats[], stores: readonly 
 export function keyCount(nodes: readonly MemberStats[], store: TableStore): number {
   const inDefault = ({ databaseKeys }: MemberStats): number => sumOf(databaseKeys, (keys) => keys);
   return sumOf(nodes, store.id === DEFAULT_STORE_ID ? inDefault : (node) => inStore(node, store)[0]);
+}
+
+/** Returns a node's counts of a store, indexed by database. The array may have gaps. */
+function byDatabase(node: MemberStats, store: TableStore): (Counts | undefined)[] {
+  if (describesStore(node, store.id)) return node.databaseKeys.map((_, database) => inDatabase(node, database));
+  const listed = node.details?.served.find(({ storeId }) => storeId === store.id)?.databases;
+  if (listed === undefined) return [inStore(node, store)];
+  const counts: Counts[] = [];
+  for (const each of listed) counts[each.database] = [each.keys, each.expiringKeys, each.expiringHashes, each.ttlMs];
+  return counts;
 }
 
 function inDatabase({ databaseKeys, details }: MemberStats, database: number): Counts {
