@@ -50,7 +50,7 @@ export const EVENT_FIELDS = {
 
 /**
  * Notices that members publish without Raft. They have index 0, and coordinators do not retain them.
- * `observer` is the gateway that reports the event. See docs/operations/monitoring.md.
+ * `observer` is the gateway that reports the event. See docs/reference/cluster-health.md.
  */
 const NODE_NOTICE_FIELDS = {
   ConflictsSettled: ['partition', 'nodeId', 'adopted', 'theirs', 'ours', 'merged', 'refused'],
