@@ -31,6 +31,8 @@ export class Compression {
   keptSavingBytes = 0;
   private isEnabled = false;
   private isRenewalDue = false;
+  /** Whether a renewal has passed plain values that the store was not allowed to compress. */
+  private hasPassedPlain = false;
   private readonly compressor: ValueCompressor;
   private readonly dictionaries: Dictionaries;
   private readonly entry = new EntryView();
@@ -65,7 +67,7 @@ export class Compression {
 
   /** Whether {@link step} may still save memory. */
   get hasWork(): boolean {
-    return this.maySave && this.parts.log.examined.pending?.size !== 0;
+    return this.maySave && (this.hasPassedPlain || this.parts.log.examined.pending?.size !== 0);
   }
 
   /** Whether {@link step} must still replace dictionaries, however much memory is free. */
@@ -109,6 +111,10 @@ export class Compression {
     const { log, state } = this.parts;
     const startMicros = this.workMicros;
     if (this.isRenewalDue && this.dictionaries.staleCount === 0) this.renew();
+    if (this.hasPassedPlain && this.dictionaries.staleCount === 0) {
+      this.hasPassedPlain = false;
+      log.examined.clear();
+    }
     const pending = (log.examined.pending ??= new Set(Array.from({ length: state.count }, (_, i) => i * SHARD_WORDS)));
     const [shard] = pending;
     this.compressor.workMicros += SHARD_MICROS;
@@ -130,7 +136,7 @@ export class Compression {
     if (page < 0) return false;
     const endMicros = compressor.workMicros + maxMicros;
     let offset = Math.max(0, examined.offsetIn(shard, page));
-    while (offset < log.fillOf(shard, page) && compressor.workMicros < endMicros) {
+    while (offset < log.fillOf(shard, page) && compressor.workMicros < endMicros && (this.maySave || this.isRenewing)) {
       log.locate(shard, (page << PAGE_SHIFT) | offset);
       const isLive = !isHole(log.bytes[log.at]);
       const front = isLive ? log.frontOf(shard, page) : 0;
@@ -154,7 +160,8 @@ export class Compression {
     const ref = log.refOf(shard, address);
     finder.read(ref, entry);
     const isStale = entry.isCompressed && dictionaries.of(entry).isStale;
-    if (entry.isCompressed ? !isStale : !this.isEnabled) return true;
+    this.hasPassedPlain ||= !entry.isCompressed && !this.maySave;
+    if (entry.isCompressed ? !isStale : !this.maySave) return true;
     if (isStale) {
       this.expand(entry, ref);
       entry.dictionary = PLAIN;

@@ -198,6 +198,20 @@ describe('a renewal of the dictionaries', () => {
     expect(run.evict(200)).toEqual(keys);
   });
 
+  it('leaves plain values until the store may save more', () => {
+    const run = runWithDictionary();
+    const compression = run.engine.compression!;
+    const { targetBytes } = compression;
+    run.set('k200', textOf(2_000));
+    compression.targetBytes = 1;
+    compression.renew();
+    compressAll(run.engine);
+    expect(viewOf(run, 'k200').isCompressed).toBe(false);
+    compression.targetBytes = targetBytes;
+    compressAll(run.engine);
+    expect(viewOf(run, 'k200').isCompressed).toBe(true);
+  });
+
   it('also replaces a dictionary that a checkpoint uses again after it was freed', () => {
     const { body, bytes } = storedOf(runWithDictionary(), 'k199');
     const run = runOf();
