@@ -4,7 +4,7 @@ import { CoordinatorHost } from '#libs/hosts/coordinator-host';
 import { GatewayAnswers } from '#libs/hosts/script-host';
 import { type DiskFault, MemoryDisk } from '#libs/testing/disk-memory';
 import { MemoryOrderedStores } from '#libs/testing/ordered-memory';
-import type { Bus } from '#libs/foundation/ports';
+import type { Bus, Codec } from '#libs/foundation/ports';
 import { encodeCommand } from '#libs/protocol/resp';
 import { SharedCalls } from '#libs/protocol/wire';
 import { STORAGE_DEFAULTS, StorageHost, type StorageOptions } from '#libs/hosts/storage-host';
@@ -53,6 +53,7 @@ export class Cluster {
   private readonly rng = new SeededRng();
   private pausedDiskWork: (() => void)[] | undefined;
   private readonly isKept: boolean;
+  private readonly codec: Codec | undefined;
   /** For each node, returns its ordered stores as a new process finds them. */
   private readonly reopeners = new Map<string, () => MemoryOrderedStores>();
   /** Connects the gateways to the target of MIGRATE. By default, no connection can be made. */
@@ -83,10 +84,12 @@ export class Cluster {
     sharesCalls = process.env.TEST_SHARED_CALLS === '1',
     stores = undefined as StoreDefinition[] | undefined,
     storageScripts = SHARED_SCRIPTS,
+    codec = undefined as Codec | undefined,
     storage = {} as Partial<StorageOptions>,
     coordinator: coordinatorOptions = {},
   } = {}) {
     this.isKept = isKept;
+    this.codec = codec;
     this.isStandalone = isStandalone;
     this.sharedCalls = sharesCalls ? new SharedCalls() : undefined;
     this.storageScripts = storageScripts;
@@ -171,6 +174,7 @@ export class Cluster {
         ...ports,
         ...(this.isKept && disks),
         digests: SHARED_DIGESTS,
+        codec: this.codec,
         ...forcedCompression().ports,
         scripts: this.storageScripts,
         gatewayAnswers: this.gatewayAnswers,

@@ -36,7 +36,8 @@ const MAX_REST_MS = 3_600_000;
 const MEASUREMENT_MS = { result: 300_000, error: 30_000 } as const;
 /** A decision makes at most this many new measurements. Later decisions continue with the other prefixes. */
 const MAX_MEASUREMENTS = 8;
-const SHORT_MEMORY_SHARE = 0.85;
+/** Compression keeps a growing store just below this, and eviction keeps a full one above it. */
+const SHORT_MEMORY_SHARE = 0.88;
 
 export interface QueueGathererParts extends GatewayBase {
   readonly advisor: PlacementAdvisor;

@@ -1,4 +1,6 @@
 // Queues and small sets of keys whose prefixes the cluster gathers by itself.
+import { DEFLATE_CODEC } from '#libs/testing/test-ports';
+import { compressible } from '../../../../../test/support/values.js';
 import { GATEWAY_DEFAULTS } from '../context/options.js';
 import { fields } from '../history/undo.support.spec.js';
 import { RelocatingCluster } from './relocation.support.spec.js';
@@ -87,6 +89,19 @@ it('waits for a backup and a restore', () => {
   tool.run('client setname done');
   work(4, enqueue('shop:'));
   expect(info().together).toEqual(['shop:']);
+});
+
+it('gathers in a growing store that compression keeps at its first pressure level, but not in a full one', () => {
+  const limitBytes = 2 ** 20;
+  const gatheredAfter = (codec) => {
+    const { cluster, info, work } = rig({ store: { memoryLimitBytes: limitBytes, policy: 'noeviction' }, codec });
+    const set = (id) => ['set', `page:${id}`, compressible(id, 1, 4_000)];
+    const { engine } = cluster.storage.get('s1').host.stores.get(0);
+    for (let id = 0; engine.usedBytes + engine.savedBytes < 0.92 * limitBytes; id++) cluster.operator.run(set(id));
+    work(4, (id) => [...enqueue('shop:'), ...(codec ? [set(id)] : [])]);
+    return info().together;
+  };
+  expect([gatheredAfter(DEFLATE_CODEC), gatheredAfter(undefined)]).toEqual([['shop:'], []]);
 });
 
 it('aborts after one second, and then waits longer before each further try', () => {
