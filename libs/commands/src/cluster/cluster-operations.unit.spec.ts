@@ -112,10 +112,10 @@ describe('CLUSTER EVENTS', () => {
     ['CLUSTER EVENTS count 0', 'COUNT is from 1 to 1000'],
     ['CLUSTER EVENTS count 1001', 'COUNT is from 1 to 1000'],
     ['CLUSTER EVENTS last 5', 'use SINCE index, COUNT n and TYPE type'],
-    ['CLUSTER EVENTS type', 'TYPE is cluster, node, partition, store, setting, user, script'],
-    ['CLUSTER EVENTS type nodes', 'TYPE is cluster, node, partition, store, setting, user, script'],
-    ['CLUSTER EVENTS type node,', 'TYPE is cluster, node, partition, store, setting, user, script'],
-    ['CLUSTER EVENTS type node,nodes', 'TYPE is cluster, node, partition, store, setting, user, script'],
+    ['CLUSTER EVENTS type', 'TYPE is cluster, node, partition, store, setting, user, script, audit'],
+    ['CLUSTER EVENTS type nodes', 'TYPE is cluster, node, partition, store, setting, user, script, audit'],
+    ['CLUSTER EVENTS type node,', 'TYPE is cluster, node, partition, store, setting, user, script, audit'],
+    ['CLUSTER EVENTS type node,nodes', 'TYPE is cluster, node, partition, store, setting, user, script, audit'],
   ])('%s is refused', (line, error) => {
     expect(bench.run(line)).toBe(`-ERR CLUSTER EVENTS: ${error}\r\n`);
   });

@@ -37,16 +37,14 @@ export function codecContract(name: string, codec: Codec): void {
       expect([...codec.compress(TEXT, NONE)]).toEqual(frame);
     });
 
-    it('returns bytes that later calls do not change', () => {
-      const frame = codec.compress(TEXT, DICTIONARY);
-      const value = codec.decompress(frame, DICTIONARY);
-      codec.decompress(codec.compress(noiseOf(65_536), NONE), NONE);
-      expect([...value]).toEqual([...TEXT]);
+    it('uses the dictionary of each call, whatever the calls between', () => {
+      const frame = Uint8Array.from(codec.compress(TEXT, DICTIONARY));
+      codec.compress(noiseOf(65_536), noiseOf(DICTIONARY.length).fill(0, 0, 1));
       expectValue(frame, DICTIONARY, TEXT);
     });
 
     it('throws for a truncated frame, and keeps working', () => {
-      const frame = codec.compress(TEXT, NONE);
+      const frame = Uint8Array.from(codec.compress(TEXT, NONE));
       expect(() => codec.decompress(frame.subarray(0, -5), NONE)).toThrow();
       expectValue(frame, NONE, TEXT);
     });

@@ -109,7 +109,7 @@ describe('the replicated state', () => {
       expect(() => decodeCommand(Uint8Array.from(command), COMMAND_VERSION)).toThrow(message);
     }
     expect(() => decodeCommand(Uint8Array.of(1), COMMAND_VERSION + 1)).toThrow(
-      'a command has format version 6, and this release reads 1 to 5: start the release that wrote it, or a later one',
+      'a command has format version 7, and this release reads 1 to 6: start the release that wrote it, or a later one',
     );
   });
 

@@ -15,6 +15,7 @@ function moving(replicas: number, status: TableNode['status'], movingFrom = 0): 
     nodes: [status, 'up', 'up', 'up'].map((each, at) => ({ nodeId: `s${at}`, role: 'storage-node', status: each })),
     partitions: [{ ...settledPartition(1, owners), movingTo: 3, movingFrom, moveId: 1 }],
     stores: [{ id: 0, ...storeFromPreset('general', { name: 'default', replicas }) }],
+    settings: [],
   } as unknown as ClusterTable);
 }
 
