@@ -203,6 +203,8 @@ describe('a renewal of the dictionaries', () => {
     const compression = run.engine.compression!;
     const { targetBytes } = compression;
     run.set('k200', textOf(2_000));
+    // The longer record moves behind the plain one, so the renewal must pass that.
+    run.engine.applyExpiry(0, run.find('k199'), 1, run.nowMs + 60_000);
     compression.targetBytes = 1;
     compression.renew();
     compressAll(run.engine);
