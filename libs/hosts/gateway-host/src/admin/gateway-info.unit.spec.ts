@@ -212,8 +212,11 @@ describe('INFO about commands', () => {
 
   it('does not count refused commands as processed, and resets the traffic', () => {
     const { call } = formed({ nodes: 1 }).client();
-    call(...sets(50), 'config resetstat');
+    call(...sets(50));
+    call('config resetstat');
     const text = call('get', 'get', 'info stats');
+    // The two errors take 100 bytes, and the replies before the reset took 250.
+    expect(field(text, 'total_net_output_bytes')).toBeLessThan(150);
     expect(field(text, 'total_commands_processed')).toBe(1);
     expect(field(text, 'total_net_input_bytes')).toBeLessThan(100);
   });

@@ -345,7 +345,11 @@ export class ClientConnections implements ClientRegistry {
       const session = dirty[i];
       session.isDirty = false;
       if (session.isAbandoned) session.output.clear();
-      else if (!this.partial.delays(session, dirty.length)) this.parts.statistics.bytesOut += session.flush();
+      else if (!this.partial.delays(session, dirty.length)) {
+        // A reply to an internal caller can reset the statistics, so the total is read after the flush.
+        const bytes = session.flush();
+        this.parts.statistics.bytesOut += bytes;
+      }
       if (this.exceedsLimit(session)) this.closeSlow(session);
       else this.limits.onOutput(session);
       this.parts.budget.update(session);
