@@ -9,7 +9,7 @@ x-environment: &environment
   HC_REPLICATION_FACTOR: '3'
   HC_DURABLE: 'true'
   HC_HISTORY: ${HC_HISTORY:-24h}
-  # At least three times a node's entries, so twice STORAGE_NODE_MEMORY. The files can take 1.5 times this, plus 64 MiB.
+  # At least three times a node's entries, so twice STORAGE_NODE_MEMORY. The files can take 1.5 times this, plus 128 MiB.
   HC_MAX_HISTORY: ${HC_MAX_HISTORY:-4gb}
   # Only the storage node's limit applies to a store.
   HC_MEMORY_LIMIT: ${HC_MEMORY_LIMIT:-0}
