@@ -33,6 +33,11 @@ export class Compression {
   private isRenewalDue = false;
   /** Whether a renewal has passed plain values that the store was not allowed to compress. */
   private hasPassedPlain = false;
+  /**
+   * A renewal first passes over the store to learn new dictionaries, and lengthens no entry meanwhile. This counts the
+   * records that the pass may still examine, so that it ends under constant writes too.
+   */
+  private learningRecords: number | undefined = undefined;
   private readonly compressor: ValueCompressor;
   private readonly dictionaries: Dictionaries;
   private readonly entry = new EntryView();
@@ -82,6 +87,7 @@ export class Compression {
     if (this.isRenewalDue) return;
     this.compressor.classes.clear();
     dictionaries.markAllStale();
+    this.learningRecords = dictionaries.staleCount > 0 ? this.parts.entries.count : undefined;
     this.parts.log.examined.clear();
   }
 
@@ -113,6 +119,10 @@ export class Compression {
     if (this.isRenewalDue && this.dictionaries.staleCount === 0) this.renew();
     if (this.hasPassedPlain && this.dictionaries.staleCount === 0) {
       this.hasPassedPlain = false;
+      log.examined.clear();
+    }
+    if (this.learningRecords !== undefined && (this.learningRecords <= 0 || log.examined.pending?.size === 0)) {
+      this.learningRecords = undefined;
       log.examined.clear();
     }
     const pending = (log.examined.pending ??= new Set(Array.from({ length: state.count }, (_, i) => i * SHARD_WORDS)));
@@ -160,6 +170,8 @@ export class Compression {
     const ref = log.refOf(shard, address);
     finder.read(ref, entry);
     const isStale = entry.isCompressed && dictionaries.of(entry).isStale;
+    const storedBytes = entry.bodyLength;
+    if (this.learningRecords !== undefined) this.learningRecords--;
     this.hasPassedPlain ||= !entry.isCompressed && !this.maySave;
     if (entry.isCompressed ? !isStale : !this.maySave) return true;
     if (isStale) {
@@ -170,7 +182,8 @@ export class Compression {
     const dictionary = compressor.compress(entry.buffer, entry);
     if (dictionary === undefined && !isStale) return true;
     const body = dictionary === undefined ? entry : compressor.result;
-    const isInPlace = entries.recode(shard, address, body) || !isStale;
+    const isPostponed = this.learningRecords !== undefined && isStale && body.bodyLength > storedBytes;
+    const isInPlace = isPostponed || entries.recode(shard, address, body) || !isStale;
     if (!isInPlace) this.storeAgain(shard, ref, body);
     if (dictionary !== undefined) dictionaries.release(dictionary);
     return isInPlace;

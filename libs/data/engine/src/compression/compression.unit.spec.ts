@@ -198,6 +198,23 @@ describe('a renewal of the dictionaries', () => {
     expect(run.evict(200)).toEqual(keys);
   });
 
+  it('never needs much more memory for values that shrink only with a dictionary', () => {
+    const run = runOf();
+    const { engine } = run;
+    const token = btoa(noiseOf(96));
+    keysOf(160).forEach((key, i) => run.set(key, `${token}${i}`));
+    compressAll(engine);
+    // These were compressed before there was a dictionary.
+    for (const key of keysOf(80)) run.remove(key);
+    const { savedBytes } = engine;
+    let leastBytes = savedBytes;
+    for (engine.compression!.renew(); engine.compression!.isRenewing; engine.compress(100))
+      leastBytes = Math.min(leastBytes, engine.savedBytes);
+    expect(savedBytes).toBeGreaterThan(80 * 96);
+    expect(Math.min(leastBytes, engine.savedBytes)).toBeGreaterThan(0.95 * savedBytes);
+    run.checkContents();
+  });
+
   it('leaves plain values until the store may save more', () => {
     const run = runWithDictionary();
     const compression = run.engine.compression!;
