@@ -1,12 +1,12 @@
 /** A storage node with persistence: restarts, disk failures, and partitions that move in and out. */
-import { storeFromPreset } from '#libs/control/cluster';
+import { encodeClusterTable, storeFromPreset } from '#libs/control/cluster';
 import { MemoryDisk } from '#libs/testing/disk-memory';
 import { EventBatch } from '#libs/data/events';
 import { errorText } from '#libs/foundation/kernel';
 import type { DiskErrorCode } from '#libs/foundation/ports';
 import type { PersistenceOptions } from '../context/options.js';
 import { PRESSURE_LEVELS } from '../context/pressure-levels.js';
-import { DEFAULT_STORE, MIB, StorageBench } from '../storage-bench.support.spec.js';
+import { DEFAULT_STORE, MIB, StorageBench, SUBJECTS } from '../storage-bench.support.spec.js';
 
 const PERSISTENCE = { sync: 'everysec', segmentBytes: MIB, checkpointBytes: 64 * MIB } as const;
 const REFUSED = `-${errorText('LOG_REFUSES')}\r\n`;
@@ -473,6 +473,23 @@ describe('a storage node with persistence', () => {
     rig.kill();
     const again = rig.bench.gateway('s1', 8, 'again');
     expect(again.call({ command: ['get', 'a'], store: 6, epoch: 2 })).toEqual([text('1')]);
+  });
+
+  it('keeps a new store if a restarted coordinator first offers a table from before it', () => {
+    const rig = new Rig();
+    const { bench } = rig;
+    const older = encodeClusterTable(bench.makeTable());
+    bench.stores = [DEFAULT_STORE, { ...DEFAULT_STORE, id: 6, name: 'new' }];
+    bench.publishTable();
+    bench.gateway('s1', 7, 'six').call({ command: ['set', 'a', '1'], store: 6 });
+    bench.kill('s1');
+    rig.start();
+    bench.network.settle();
+    bench.coordinator.publish(SUBJECTS.table, older);
+    bench.network.settle();
+    bench.partitions.forEach((each) => each.epoch++);
+    bench.publishTable();
+    expect(bench.gateway('s1', 8, 'again').call({ command: ['get', 'a'], store: 6 })).toEqual([text('1')]);
   });
 
   it("retries saving a new store's definition after a disk failure", () => {

@@ -60,6 +60,15 @@ export class TableSaver {
     this.advance();
   }
 
+  /**
+   * Whether the saved table is later. A coordinator that has just restarted may offer such a table, under which the node
+   * would drop newer stores and undo raised factors.
+   */
+  isOutdated({ clusterId, tableVersion }: ClusterTable): boolean {
+    const saved = this.parts.savedTable.table;
+    return saved?.clusterId === clusterId && tableVersion < saved.tableVersion;
+  }
+
   /** Adds the fence to the saved table, if there is one. Of several calls that wait, only the last is called back. */
   saveFence(fence: number, done: (error: Error | undefined) => void): void {
     if (this.table === undefined) return done(undefined);

@@ -11,7 +11,7 @@ import { openSeals, type Seals } from '../persistence/seals.js';
 
 export interface TableIntakeParts {
   /** Undefined if the node has no persistence. */
-  readonly persistence: Pick<TableSaver, 'save'> | undefined;
+  readonly persistence: Pick<TableSaver, 'save' | 'isOutdated'> | undefined;
   readonly disk: Disk | undefined;
   /**
    * Whether the table lists this process. Nothing is saved before that, so that the next start still recognizes an
@@ -50,8 +50,8 @@ export class TableIntake {
 
   private save(routing: RoutingTable): void {
     const { persistence, isListed } = this.parts;
-    if (persistence === undefined || !isListed(routing)) this.follow(routing);
-    else persistence.save(routing, (saved) => this.follow(saved));
+    if (persistence !== undefined && isListed(routing)) persistence.save(routing, (saved) => this.follow(saved));
+    else if (persistence?.isOutdated(routing.table) !== true) this.follow(routing);
   }
 
   /** Ignores older tables: one that does not list this process is not saved, and may overtake one that does. */

@@ -11,7 +11,7 @@ describe('TableIntake', () => {
     const saves: (() => void)[] = [];
     const followed: number[] = [];
     const tables = new TableIntake({
-      persistence: { save: (routing, done) => void saves.push(() => done(routing)) },
+      persistence: { save: (routing, done) => void saves.push(() => done(routing)), isOutdated: () => false },
       disk: undefined,
       isListed: ({ tableVersion }) => tableVersion !== 2,
       follow: ({ tableVersion }) => followed.push(tableVersion),
