@@ -111,7 +111,6 @@ export type {
   RepairView,
 } from './context/cluster-view.js';
 export type {
-  CommandDirectory,
   GatewayContext,
   KnownUser,
   RuntimeSettings,
@@ -120,6 +119,7 @@ export type {
   UserFilePlan,
   UserStorage,
 } from './context/gateway-context.js';
+export type { CommandDirectory } from './table/command-directory.js';
 export { aclLine } from './acl/acl-list.js';
 export type {
   GatewayServices,

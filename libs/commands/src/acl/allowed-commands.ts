@@ -1,6 +1,6 @@
 /** The commands that a selector's command rules allow, resolved against a command table. */
 import { argumentIs, type Request } from '../arguments/request.js';
-import type { CommandDirectory } from '../context/gateway-context.js';
+import type { CommandDirectory } from '../table/command-directory.js';
 import { aclCategories } from '../table/acl-categories.js';
 import type { CommandRow } from '../table/command-row.js';
 

@@ -3,7 +3,7 @@ import { allowsAllStores, confiningStore, isUnrestricted, type UserRules } from 
 import { latin1Bytes } from '#libs/foundation/kernel';
 import { channelPrefixOf } from '#libs/protocol/resp';
 import { type Request, requestOfWords } from '../arguments/request.js';
-import type { CommandDirectory } from '../context/gateway-context.js';
+import type { CommandDirectory } from '../table/command-directory.js';
 import type { SubscriptionKind } from '../pubsub/channels.js';
 import type { CommandRow } from '../table/command-row.js';
 import { type Denial, DENIAL_REASONS } from './denial.js';

@@ -19,7 +19,7 @@ import {
   withSelectorRule,
 } from '#libs/control/cluster';
 import { latin1Bytes, latin1Text, utf8Bytes } from '#libs/foundation/kernel';
-import type { CommandDirectory } from '../context/gateway-context.js';
+import type { CommandDirectory } from '../table/command-directory.js';
 import { ALL_ACL_CATEGORIES } from '../module-types/registry.js';
 import { isForeignName } from './foreign-commands.js';
 

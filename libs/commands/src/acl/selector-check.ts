@@ -3,7 +3,7 @@ import { allowsAllStores, DEFAULT_STORE_NAME, type KeyMode, type Selector } from
 import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { globMatch } from '#libs/protocol/resp';
 import { argumentText, type Request } from '../arguments/request.js';
-import type { CommandDirectory } from '../context/gateway-context.js';
+import type { CommandDirectory } from '../table/command-directory.js';
 import { accessOfKey, hasKeys, keyIndexes } from '../table/command-keys.js';
 import type { CommandRow, KeyAccess } from '../table/command-row.js';
 import type { Use } from '../table/request-uses.js';

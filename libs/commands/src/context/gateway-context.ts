@@ -2,7 +2,7 @@ import type { ClusterChange, ClusterUser, TableStore } from '#libs/control/clust
 import type { ReplyWriter } from '#libs/protocol/resp';
 import type { AclLog } from '../acl/acl-log-entries.js';
 import type { VisibleKeys } from '../acl/visible-keys.js';
-import type { CommandRow } from '../table/command-row.js';
+import type { CommandDirectory } from '../table/command-directory.js';
 import type { Channels } from '../pubsub/channels.js';
 import type { Request } from '../arguments/request.js';
 import type { ClientSession } from './client-session.js';
@@ -37,16 +37,6 @@ export interface RuntimeSettings {
   rewrite(): string | undefined;
   /** Resets this gateway's statistics, for CONFIG RESETSTAT. */
   resetStatistics(): void;
-}
-
-/** A view of the command table that exposes the rows without their handlers. */
-export interface CommandDirectory {
-  /** See `CommandTable.lookup`. */
-  lookup(request: Request): CommandRow | undefined;
-  byName(name: string): CommandRow | undefined;
-  all(): readonly CommandRow[];
-  topLevel(): readonly CommandRow[];
-  subcommands(command: CommandRow): readonly CommandRow[];
 }
 
 /** A user known to this gateway. */

@@ -1,7 +1,7 @@
 import type { ReplyWriter } from '#libs/protocol/resp';
 import { flagSet, type ReplyData, writeData } from '../context/reply-data.js';
 import type { ArgumentDoc, CommandRow } from '../table/command-row.js';
-import type { CommandDirectory } from '../context/gateway-context.js';
+import type { CommandDirectory } from '../table/command-directory.js';
 
 /** Writes one command's name and documentation for COMMAND DOCS, as a key and a value of a map. */
 export function writeCommandDocs(reply: ReplyWriter, table: CommandDirectory, command: CommandRow): void {

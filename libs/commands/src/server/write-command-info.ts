@@ -3,7 +3,7 @@ import { flagSet, writeData } from '../context/reply-data.js';
 import { aclCategories } from '../table/acl-categories.js';
 import type { CommandRow, DestinationOption, KeyAccess } from '../table/command-row.js';
 import { commandTips } from '../table/command-tips.js';
-import type { CommandDirectory } from '../context/gateway-context.js';
+import type { CommandDirectory } from '../table/command-directory.js';
 
 /**
  * Writes a command in the COMMAND INFO format of Redis 7.0: ten fields, the last of which holds the subcommands.

@@ -1,7 +1,7 @@
 import { assert, latin1Bytes } from '#libs/foundation/kernel';
 import type { CommandRow } from './command-row.js';
 import type { Command, StorageCommand } from './command.js';
-import type { CommandDirectory } from '../context/gateway-context.js';
+import type { CommandDirectory } from './command-directory.js';
 import type { Request } from '../arguments/request.js';
 import { hcTx } from '../transaction/hc-tx.js';
 import { ShortNames } from './short-names.js';

@@ -8,7 +8,6 @@
  * has to invalidate it.
  */
 import { copyBytes, equalViews, viewedBytes, viewFor } from '#libs/foundation/kernel';
-import type { Codec } from '#libs/foundation/ports';
 import { isExpiringHash } from '../expiry/expiring-hashes.js';
 import type { EntryView } from '../records/entry-view.js';
 import {
@@ -36,6 +35,12 @@ const HEAD_BYTES = 8;
 /** A packed collection's head, its count and the lengths of its first element; and the same with that field's expiry. */
 const COLLECTION_START_BYTES = 7;
 const EXPIRING_START_BYTES = 13;
+
+/** The port of the same name. A result is valid until the next call. */
+interface Codec {
+  compress(value: Uint8Array, dictionary: Uint8Array): Uint8Array;
+  decompress(frame: Uint8Array, dictionary: Uint8Array): Uint8Array;
+}
 
 interface Slab {
   readonly bytes: Uint8Array;

@@ -99,7 +99,7 @@ export class DatabaseSwapper {
     const { entry } = this;
     const refs: EntryRef[] = [];
     engine.forEach(partition, (ref) => {
-      engine.read(ref, entry);
+      engine.readHead(ref, entry);
       if (entry.database === first || entry.database === second) refs.push(ref);
     });
     return refs;
