@@ -31,7 +31,10 @@ interface Unanswered {
   readonly command: ClientCommand;
   readonly firstId: number;
   readonly invokeMs: number;
-  /** True for a write behind an unanswered read. The gateway may start it, and all later commands, only after the earlier ones. */
+  /**
+   * True for a write behind an unanswered read, and for any command behind an atomic one.
+   * The gateway may start it, and all later commands, only after the earlier ones.
+   */
   readonly mayWait: boolean;
   readonly start: Start;
   readonly tableVersion: number;
@@ -98,7 +101,8 @@ export class SimClient {
     for (const command of commands) {
       const firstId = history.takeId();
       for (let i = 1; i < command.steps.length; i++) history.takeId();
-      const mayWait = mayWrite(command) && this.unansweredReads > 0;
+      const isBehindCommit = this.unanswered.some((earlier) => this.commitMs(earlier.command) > 0);
+      const mayWait = isBehindCommit || (mayWrite(command) && this.unansweredReads > 0);
       if (isRead(command)) this.unansweredReads++;
       this.unanswered.push({
         command,
@@ -144,8 +148,7 @@ export class SimClient {
       if (result.finding !== undefined) this.setting.onFinding(`connection ${this.id}: ${result.finding}`);
       this.checkDuration(answered);
       const spansSwitch = answered.switches !== this.setting.switches?.();
-      const holdsLater = spansSwitch || this.commitMs(answered.command) > 0;
-      if (holdsLater || this.unanswered.at(0)?.mayWait === true) this.restart = this.now();
+      if (spansSwitch || this.unanswered.at(0)?.mayWait === true) this.restart = this.now();
       this.record(answered, result, this.setting.queue.nowMs);
     }
   }
