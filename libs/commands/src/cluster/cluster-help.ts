@@ -8,7 +8,7 @@ export const clusterHelp = defineHelpCommand({ id: 207, container: 'cluster', gr
   '    Move all partitions off a storage node and assign it no new ones. UNDO cancels the drain.',
   'EPOCH',
   '    Return the term of the coordinators, the version of the table and the highest epoch of a partition.',
-  'EVENTS [SINCE <index>] [COUNT <n>] [TYPE <cluster|node|partition|store|setting|user|script>]',
+  'EVENTS [SINCE <index>] [COUNT <n>] [TYPE <cluster|node|partition|store|setting|user|script|audit>]',
   '    Return the last events of the cluster, or those from an index on, of all types or some.',
   'FAILOVER <partition> [<node>] | <node>',
   '    Change the primary of a partition, or of all that a node leads. The node keeps its replicas; REBALANCE undoes it.',

@@ -120,6 +120,7 @@ describe('a command with steps', () => {
 
   it('has the removal of the indexes below a flush', () => {
     run(`TRACEPARENT ${HEADER}-01 FLUSHALL`);
-    expect([traceIds().length, stepsOf('FLUSHALL').at(-1)]).toEqual([1, 'cluster.change']);
+    // The audit event is sent after the reply, in a trace of its own.
+    expect([traceIds().length, stepsOf('FLUSHALL').at(-1)]).toEqual([2, 'cluster.change']);
   });
 });
