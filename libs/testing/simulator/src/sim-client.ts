@@ -70,6 +70,8 @@ export class SimClient {
   private readonly unanswered: Unanswered[] = [];
   private gathered: ClientCommand[] | undefined;
   private unansweredReads = 0;
+  /** Whether an atomic command has been sent since the connection last had all replies. The gateway remembers its keys that long. */
+  private isBehindCommit = false;
   /** When a write that may have waited last had all earlier replies. */
   private restart: Start | undefined;
 
@@ -101,8 +103,9 @@ export class SimClient {
     for (const command of commands) {
       const firstId = history.takeId();
       for (let i = 1; i < command.steps.length; i++) history.takeId();
-      const isBehindCommit = this.unanswered.some((earlier) => this.commitMs(earlier.command) > 0);
-      const mayWait = isBehindCommit || (mayWrite(command) && this.unansweredReads > 0);
+      this.isBehindCommit &&= this.unanswered.length > 0;
+      const mayWait = this.isBehindCommit || (mayWrite(command) && this.unansweredReads > 0);
+      this.isBehindCommit ||= this.commitMs(command) > 0;
       if (isRead(command)) this.unansweredReads++;
       this.unanswered.push({
         command,
