@@ -1,7 +1,7 @@
 import type { RoutingTable } from '#libs/control/cluster';
 import { PartitionSet } from './partition-set.js';
 
-/** The slots of one command's keys. */
+/** The slots of one command's keys, each shifted by its key's length and ending, so that keys with one hash tag mostly differ. */
 export interface KeySlots {
   readonly routing: RoutingTable;
   readonly slots: Uint16Array;

@@ -5,7 +5,7 @@
  * If only one share is younger, as with a hot key, the others are asked for their ages again. If they still reach back to
  * the start, all have seen the state in which the young one was read. In any other case, the read is repeated under locks.
  *
- * A repeat returns a later state. So the connection's later commands on its slots wait (pipeline-order.ts), except for
+ * A repeat returns a later state. So the connection's later commands on its keys wait (pipeline-order.ts), except for
  * further checked reads, which are repeated behind it.
  */
 import type { StorageCommand } from '#libs/commands';
