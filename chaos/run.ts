@@ -161,7 +161,13 @@ async function runLoadAndFaults(
   const transferLoad =
     transfers === 0
       ? undefined
-      : new TransferLoad(addresses, clientsFor('transfers', transfers), rng.fork('transfers'), () => recorder.nowMs());
+      : new TransferLoad(
+          addresses,
+          clientsFor('transfers', transfers),
+          rng.fork('transfers'),
+          () => recorder.nowMs(),
+          consistency === 'one',
+        );
   const churn = tiered ? new TierChurn(addresses) : undefined;
   const episodes = transferLoad === undefined ? episodesOf : episodesWithGatewayKills;
   do await sleep(QUIET_MS);

@@ -1,6 +1,6 @@
 /** Clients that run the simulator's transfers against real gateways, one request at a time. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Reply, type SimRng, TransactionClient, Transfers } from '#libs/testing/simulator';
+import { type Reply, type SimRng, TransactionClient, Transfers, type Words } from '#libs/testing/simulator';
 import { formatCount } from '../../bench/lib/table.js';
 import { openSocket, PATIENCE_MS } from './chaos-connection.js';
 import type { Address, Client, OnEnd } from './client.js';
@@ -17,6 +17,14 @@ interface Session {
   readonly client: TransactionClient;
 }
 
+/** At ONE, a plain MGET is split by node, so this client reads the sum in a transaction instead. */
+class ClientAtOne extends TransactionClient {
+  override command(words: Words, onOutcome: Parameters<TransactionClient['command']>[1]): void {
+    if (words[0] === 'MGET') this.multi([words], onOutcome);
+    else super.command(words, onOutcome);
+  }
+}
+
 export class TransferLoad {
   readonly findings: string[] = [];
   private readonly transfers: Transfers;
@@ -29,6 +37,7 @@ export class TransferLoad {
     clients: readonly Client[],
     rng: SimRng,
     private readonly nowMs: () => number,
+    private readonly isAtOne: boolean,
   ) {
     // A run uses the level ONE only with one replica, where no read is stale.
     this.transfers = new Transfers({ isStrict: true, report: this.report });
@@ -95,7 +104,7 @@ export class TransferLoad {
     const socket = await openSocket(gateway);
     if (socket === undefined) return undefined;
     const connection = new RespConnection(++this.connections, socket, this.report, track);
-    return { connection, client: new TransactionClient(connection, this.report) };
+    return { connection, client: new (this.isAtOne ? ClientAtOne : TransactionClient)(connection, this.report) };
   }
 
   private async whenAnswered({ connection, client }: Session): Promise<void> {
