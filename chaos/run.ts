@@ -137,7 +137,7 @@ interface Parts {
  * report.
  */
 async function runLoadAndFaults(
-  { seed, keys, clients, transfers, faults, minutes, once, tiered }: ChaosOptions,
+  { seed, keys, clients, transfers, faults, minutes, once, tiered, store }: ChaosOptions,
   { cluster, recorder, nemesis, production }: Parts,
 ): Promise<{ findings: string[]; notes: string[] }> {
   const rng = new SimRng(seed);
@@ -166,7 +166,7 @@ async function runLoadAndFaults(
           clientsFor('transfers', transfers),
           rng.fork('transfers'),
           () => recorder.nowMs(),
-          consistency === 'one',
+          store === 'one',
         );
   const churn = tiered ? new TierChurn(addresses) : undefined;
   const episodes = transferLoad === undefined ? episodesOf : episodesWithGatewayKills;
