@@ -11,6 +11,8 @@ const POLL_MS = 2;
 const RECONNECT_MS = 100;
 const FINAL_READ_LIMIT_MS = 30_000;
 const MAX_FINDINGS = 10;
+/** A transfer reads this many keys after WATCH. That read must stay plain, because EXEC would end the watch. */
+const WATCHED_KEYS = 2;
 
 interface Session {
   readonly connection: RespConnection;
@@ -20,7 +22,7 @@ interface Session {
 /** At ONE, a plain MGET is split by node, so this client reads the sum in a transaction instead. */
 class ClientAtOne extends TransactionClient {
   override command(words: Words, onOutcome: Parameters<TransactionClient['command']>[1]): void {
-    if (words[0] === 'MGET') this.multi([words], onOutcome);
+    if (words[0] === 'MGET' && words.length - 1 > WATCHED_KEYS) this.multi([words], onOutcome);
     else super.command(words, onOutcome);
   }
 }
