@@ -134,6 +134,26 @@ describe('a standalone server and its log', () => {
     expect(client.call('info commandstats')).toContain('cmdstat_set:calls=1,usec=50000,');
   });
 
+  it.each([
+    ['runs', ['set a 1', 'set b 1'], 'set'],
+    ['transactions', ['multi', 'incr n', 'exec'], 'EXEC'],
+  ])('records a slow command, and only that, among many pipelined %s', (_, commands, name) => {
+    const { cluster, client } = standalone({ gateway: { latencyEventMs: 10 } });
+    const stall = (ms: number, times: number) => {
+      cluster.pauseDisks();
+      client.call(...Array(times).fill(commands).flat());
+      cluster.advance(ms);
+      cluster.resumeDisks();
+      client.socket.take();
+    };
+    cluster.advance(1000 - (cluster.network.time.monotonicMs() % 1000));
+    for (let i = 0; i < 2; i++) stall(50, 250);
+    expect(client.call('slowlog len', 'latency history command')).toBe(':0\r\n*0\r\n');
+    stall(100, 1);
+    expect(client.call('slowlog get')).toContain(bulk(name));
+    expect(client.call('latency history command')).toMatch(/^\*1/);
+  });
+
   it('stops only after the replies that wait for the log', () => {
     const { cluster, client, gateway } = standalone();
     let hasStopped = false;

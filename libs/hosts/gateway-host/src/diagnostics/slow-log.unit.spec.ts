@@ -103,7 +103,7 @@ describe('SLOWLOG', () => {
     ['transactions', (key: string) => ['multi', `incr ${key}`, 'exec']],
     ['scripts', (key: string) => [['eval', "return redis.call('get', KEYS[1])", '1', key]]],
   ])('does not count the time for which pipelined %s wait for each other', (_, commandsOf) => {
-    const { cluster, one, two, keyOn } = twoGateways();
+    const { cluster, one, two, keyOn } = twoGateways({ latencyEventMs: 10 });
     // The first call of a script is sent alone.
     one.call(...commandsOf(keyOn('s1')));
     cluster.network.rule = ({ subject }) => (subject.endsWith('.s1') ? 'keep' : 'deliver');
@@ -113,6 +113,7 @@ describe('SLOWLOG', () => {
     cluster.network.release();
     expect(one.session.unanswered).toBe(0);
     expect(two.ask('slowlog len')).toBe(0);
+    expect(two.ask('latency history command')).toEqual([]);
   });
 
   it('shows a costly command among the cheap ones of a pipeline', () => {

@@ -7,9 +7,9 @@ import { type CommandRow, type Request, requestOfWords, shownWords } from '#libs
 import { DecodeError, hasHeadroom, hexText, latin1Bytes } from '#libs/foundation/kernel';
 import type { TraceContext } from '#libs/foundation/ports';
 import { RequestScanner } from '#libs/protocol/resp';
-import { decodeRequestContext, OperationsReader } from '#libs/protocol/wire';
+import { decodeRequestContext, OperationsReader, type ScannedCalls } from '#libs/protocol/wire';
 import type { GatewayBase } from '../context/gateway-base.js';
-import type { RoutedOperations, SlowOperations, EndedCommand } from '../routing/router-events.js';
+import type { RoutedOperations, SlowOperations, EndedCommand, TimedCommand } from '../routing/router-events.js';
 import type { InFlightFrame } from '../in-flight/node-link.js';
 import { GatewaySession } from '../sessions/gateway-session.js';
 import { SLOW_LOG_WORDS } from '../sessions/split-command.js';
@@ -49,10 +49,7 @@ export interface SlowRequest {
 }
 
 /** A command that the gateway executes itself, captured while its arguments are still valid. */
-export interface LocalCommand {
-  readonly command: CommandRow;
-  readonly session: GatewaySession;
-  readonly startedMs: number;
+export interface LocalCommand extends TimedCommand {
   readonly words: readonly string[];
 }
 
@@ -69,11 +66,7 @@ export class SlowRequests implements SlowOperations {
   private readonly timed: Uint8Array;
   /** The requests recorded in the current second, by node id. */
   private readonly recorded = new Map<string, number>();
-  /** The requests in the current second that were slow only because of their pipelines, by node id. */
-  private readonly dismissed = new Map<string, number>();
   private second = 0;
-  /** The node that was last found to have reached its limit in this second. */
-  private fullNodeId: string | undefined = undefined;
   private readonly parsers = newParsers();
 
   constructor(private readonly parts: SlowRequestsParts) {
@@ -105,8 +98,7 @@ export class SlowRequests implements SlowOperations {
     trace?: TraceContext,
   ): void {
     const durationMs = nowMs - startedMs;
-    this.parts.events.onRequest(durationMs);
-    if (!this.admits('', durationMs, durationMs, nowMs)) return;
+    if (!this.admits('', durationMs, nowMs)) return;
     const place = { nodeId: '', store: session.store, slot: -1, partition: -1 };
     const traceId = trace === undefined ? '' : hexText(trace.traceId);
     this.record({ command, session, startedMs, durationMs, ...place, error, traceId }, words, durationMs);
@@ -130,13 +122,11 @@ export class SlowRequests implements SlowOperations {
     const { steps, split } = operations.sinks[slot] ?? {};
     if (steps !== undefined) return steps.noteSlow(nodeId, durationMs);
     if (split?.isLastShare === false) return;
-    this.parts.events.onRequest(durationMs);
     const command = this.parts.commands.byId(commandId);
-    if ((frame?.bytes ?? operations.records[slot]) === undefined || command === undefined) return;
-    const client = operations.flows[slot]?.client ?? operations.sinks[slot];
-    const session = client instanceof GatewaySession ? client : undefined;
+    if (command === undefined) return;
+    const session = sessionOf(operations, slot);
     const ownMs = this.shares.ownMs(error === 'TIMEOUT' ? undefined : session, command, startedMs, nowMs);
-    if (!this.admits(nodeId, durationMs, ownMs, nowMs)) return;
+    if (!this.admits(nodeId, ownMs, nowMs) || (frame?.bytes ?? operations.records[slot]) === undefined) return;
     const { store, traceId, words } = this.readRecord(command, () => operations.records[slot] ?? records.viewOf(slot));
     const request = { command, session, startedMs, durationMs, nodeId, store, slot, partition, traceId };
     const shown = shownWords(split?.head?.toRequest() ?? words, SLOW_LOG_WORDS);
@@ -166,17 +156,22 @@ export class SlowRequests implements SlowOperations {
     return { store: '', traceId: '', words: requestOfWords(command.name.split('|').map(latin1Bytes)) };
   }
 
-  onSlowRun({ link: { nodeId }, sentAtMs }: InFlightFrame, startedMs: number, nowMs: number): boolean {
-    if (!this.isFull(nodeId, nowMs)) return false;
-    this.parts.events.onNodeDelay(nodeId, nowMs - sentAtMs);
-    this.parts.events.onRequest(nowMs - startedMs);
-    return true;
+  onSlowRun({ operations }: RoutedOperations, slot: number, nowMs: number): boolean {
+    const { link, sentAtMs, calls } = operations.frames[slot] as InFlightFrame & { calls: ScannedCalls };
+    const session = sessionOf(operations, slot);
+    const first = operations.firstCalls[slot];
+    let ownMs = 0;
+    for (let i = first, end = calls.runEndOf(first); i < end; i++) {
+      if (i > first && calls.commandIdOf(i) === calls.commandIdOf(i - 1)) continue;
+      const command = this.parts.commands.byId(calls.commandIdOf(i)) as CommandRow;
+      ownMs = Math.max(ownMs, this.shares.ownMs(session, command, operations.startedMs[slot], nowMs));
+    }
+    this.parts.events.onNodeDelay(link.nodeId, nowMs - sentAtMs);
+    return this.dismisses(link.nodeId, ownMs, nowMs);
   }
 
-  onSlowTransaction(startedMs: number, nowMs: number): boolean {
-    if (!this.isFull('', nowMs)) return false;
-    this.parts.events.onRequest(nowMs - startedMs);
-    return true;
+  onSlowTransaction({ session, command, startedMs }: TimedCommand, nowMs: number): boolean {
+    return this.dismisses('', this.shares.ownMs(session, command, startedMs, nowMs), nowMs);
   }
 
   /** The entry names a node only if one step took at least half of the time. */
@@ -185,11 +180,10 @@ export class SlowRequests implements SlowOperations {
     const { startedMs } = steps;
     const durationMs = nowMs - startedMs;
     const nodeId = steps.slowestMs * 2 >= durationMs ? steps.slowestNodeId : '';
-    this.parts.events.onRequest(durationMs);
     if (command === undefined) return;
     const session = client instanceof GatewaySession ? client : undefined;
     const ownMs = this.shares.ownMs(error === 'TIMEOUT' ? undefined : session, command, startedMs, nowMs);
-    if (!this.admits(nodeId, durationMs, ownMs, nowMs)) return;
+    if (!this.admits(nodeId, ownMs, nowMs)) return;
     const place = { nodeId, store: this.storeName(storeId), slot: -1, partition: -1 };
     const traceId = trace === undefined ? '' : sampledTraceId(trace, 0);
     const request = { command, session, startedMs, durationMs, ...place, error, traceId };
@@ -205,34 +199,22 @@ export class SlowRequests implements SlowOperations {
     return slowLogMicros < 0 ? Infinity : slowLogMicros / 1000;
   }
 
-  /** Whether so many requests of the node were examined in this second that its batches are no longer taken apart. */
-  private isFull(nodeId: string, nowMs: number): boolean {
-    const isCurrent = Math.floor(nowMs / 1000) === this.second;
-    const examined = (this.recorded.get(nodeId) ?? 0) + (this.dismissed.get(nodeId) ?? 0);
-    return isCurrent && examined >= MAX_RECORDS_PER_SECOND && this.logThresholdMs !== 0;
+  /** Reports a request's own time to LATENCY. Returns true if it is too short for the log, or if its node is at the limit. */
+  private dismisses(nodeId: string, ownMs: number, nowMs: number): boolean {
+    const { logThresholdMs, recorded } = this;
+    this.parts.events.onRequest(ownMs);
+    if (ownMs < logThresholdMs) return true;
+    const second = Math.floor(nowMs / 1000);
+    if (second !== this.second) recorded.clear();
+    this.second = second;
+    return logThresholdMs !== 0 && (recorded.get(nodeId) ?? 0) >= MAX_RECORDS_PER_SECOND;
   }
 
-  /** Decides whether a request is recorded. */
-  private admits(nodeId: string, durationMs: number, ownMs: number, nowMs: number): boolean {
-    const { logThresholdMs, recorded, dismissed } = this;
-    if (durationMs < logThresholdMs) return false;
-    if (logThresholdMs === 0) return true;
-    const second = Math.floor(nowMs / 1000);
-    if (second !== this.second) {
-      recorded.clear();
-      dismissed.clear();
-      this.second = second;
-      this.fullNodeId = undefined;
-    }
-    if (nodeId === this.fullNodeId) return false;
-    if (ownMs < logThresholdMs) {
-      dismissed.set(nodeId, (dismissed.get(nodeId) ?? 0) + 1);
-      return false;
-    }
-    const count = recorded.get(nodeId) ?? 0;
-    if (count === MAX_RECORDS_PER_SECOND) this.fullNodeId = nodeId;
-    else recorded.set(nodeId, count + 1);
-    return count < MAX_RECORDS_PER_SECOND;
+  /** Decides whether a request is recorded, and counts it if so. */
+  private admits(nodeId: string, ownMs: number, nowMs: number): boolean {
+    if (this.dismisses(nodeId, ownMs, nowMs)) return false;
+    this.recorded.set(nodeId, (this.recorded.get(nodeId) ?? 0) + 1);
+    return true;
   }
 
   private record(request: SlowRequest, words: readonly string[], ownMs: number): void {
@@ -247,6 +229,11 @@ export class SlowRequests implements SlowOperations {
       description: `${session?.name ?? ''}${place}${pair('trace', traceId)}${pair('error', error)}`.trimStart(),
     });
   }
+}
+
+function sessionOf(operations: RoutedOperations['operations'], slot: number): GatewaySession | undefined {
+  const client = operations.flows[slot]?.client ?? operations.sinks[slot];
+  return client instanceof GatewaySession ? client : undefined;
 }
 
 function pair(name: string, value: string): string {

@@ -2,9 +2,8 @@
 import type { ScannedCalls } from '#libs/protocol/wire';
 import { errorWord } from '../context/error-word.js';
 import type { GatewayStatistics } from '../context/statistics.js';
-import type { InFlightFrame } from '../in-flight/node-link.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
-import type { EndedCommand, RoutedOperations, SlowOperations } from './router-events.js';
+import type { EndedCommand, RoutedOperations, SlowOperations, TimedCommand } from './router-events.js';
 
 const MINUS = 0x2d;
 
@@ -56,13 +55,13 @@ export class Completions {
   }
 
   /** Whether a run can end as a whole. One that the slow log may record cannot. */
-  takesRun(frame: InFlightFrame, startedMs: number): boolean {
-    return !this.isSlow(startedMs) || this.slow.onSlowRun(frame, startedMs, this.nowMs);
+  takesRun(router: RoutedOperations, slot: number): boolean {
+    return !this.isSlow(router.operations.startedMs[slot]) || this.slow.onSlowRun(router, slot, this.nowMs);
   }
 
   /** Whether a transaction can end without {@link endSlowly}. One that the slow log may record cannot. */
-  takesTransaction(startedMs: number): boolean {
-    return !this.isSlow(startedMs) || this.slow.onSlowTransaction(startedMs, this.nowMs);
+  takesTransaction(origin: TimedCommand): boolean {
+    return !this.isSlow(origin.startedMs) || this.slow.onSlowTransaction(origin, this.nowMs);
   }
 
   endSlowly(command: EndedCommand): void {

@@ -582,7 +582,7 @@ export class OperationRouter {
     }
     frame.link.meanReplyBytes = (replyLength / (end - first)) | 0;
     const isUsual = !hasErrors && routes.heldCount === 0 && sink.head === operations.positions[slot];
-    if (!isUsual || !completions.takesRun(frame, operations.startedMs[slot])) {
+    if (!isUsual || !completions.takesRun(this, slot)) {
       this.completeEach(this.runs.dissolve(slot), calls, nowMs);
       return countedBytes;
     }

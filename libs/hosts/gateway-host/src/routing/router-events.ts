@@ -1,8 +1,9 @@
+import type { CommandRow } from '#libs/commands';
 import type { InFlightRecords } from '../in-flight/in-flight-records.js';
 import type { OperationRoutes } from '../in-flight/large-operations.js';
-import type { InFlightFrame } from '../in-flight/node-link.js';
 import type { ClientFlow } from '../sessions/client-flow.js';
 import type { CommandSteps } from '../sessions/command-steps.js';
+import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { HeldTicket, ReplySink } from '../sessions/reply-sink.js';
 
 /** A rejected operation over several partitions. Its planner plans it again, one partition at a time. */
@@ -33,6 +34,12 @@ export interface EndedCommand {
   readonly error: string;
 }
 
+export interface TimedCommand {
+  readonly session: GatewaySession;
+  readonly command: CommandRow;
+  readonly startedMs: number;
+}
+
 /** Is notified of each operation that ends, with a reply or an error, after at least `thresholdMs`. */
 export interface SlowOperations {
   readonly thresholdMs: number;
@@ -40,9 +47,9 @@ export interface SlowOperations {
   onSlowOperation(router: RoutedOperations, slot: number, nowMs: number, error: string): void;
   onSlowCommand(command: EndedCommand, nowMs: number): void;
   /** Takes a slow command that ran as one transaction. Returns false if it must be reported, because it may be recorded. */
-  onSlowTransaction(startedMs: number, nowMs: number): boolean;
+  onSlowTransaction(origin: TimedCommand, nowMs: number): boolean;
   /** Takes all calls of a slow run together. Returns false if each must be reported, because it may be recorded. */
-  onSlowRun(frame: InFlightFrame, startedMs: number, nowMs: number): boolean;
+  onSlowRun(router: RoutedOperations, slot: number, nowMs: number): boolean;
 }
 
 export type RoutedOperations = Pick<OperationRoutes, 'operations' | 'routing'> & { readonly records: InFlightRecords };

@@ -110,7 +110,8 @@ export class JobEnding {
     if (origin.isCounted === true) return;
     statistics.observe(command.id, nowMs - startedMs, true);
     completions.begin(nowMs);
-    if (!completions.takesTransaction(startedMs)) this.recordSlow(submission, error ?? '');
+    // The slow log does not share the time of a timeout.
+    if (error === 'TIMEOUT' || !completions.takesTransaction(origin)) this.recordSlow(submission, error ?? '');
   }
 
   private recordSlow(submission: Submission, error: string): void {
