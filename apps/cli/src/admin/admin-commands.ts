@@ -51,7 +51,7 @@ export function addAdminCommands(program: Command, invocation: Invocation): void
     async () => (await import('./doctor.js')).runDoctor,
   );
   add(
-    command('top', 'watch throughput, latency, nodes and hot keys')
+    command('top', 'watch throughput, command times, nodes and hot keys')
       .option('--interval <seconds>', 'time between two frames', '2')
       .option('--count <n>', 'stop after this many frames'),
     prepareTop,

@@ -1,4 +1,4 @@
-/** `hypercache top`: throughput, latency and load, refreshed until it is interrupted. */
+/** `hypercache top`: throughput, command times and load, refreshed until it is interrupted. */
 import { OUTAGE_LIMIT_MS, poll, type AdminContext } from './admin-context.js';
 import { EXIT_CODES } from './failures.js';
 import { microsText, percentText, sizeText, stateText, tableLines, type Column } from './format.js';

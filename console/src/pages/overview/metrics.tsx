@@ -52,7 +52,7 @@ export function Metrics(): ReactNode {
   return (
     <div className="metrics">
       <Metric title="Throughput" definition={THROUGHPUT} samples={traffic} fields="perSecond" unit="/s" />
-      <Metric title="Latency" definition={LATENCY} samples={traffic} fields="p50Ms p99Ms" unit=" p99" />
+      <Metric title="Command time" definition={LATENCY} samples={traffic} fields="p50Ms p99Ms" unit=" p99" />
       <Metric title="Hit ratio" definition={HIT_RATIO} samples={stores} fields="hitRatio" />
       <Metric title="Memory" definition={MEMORY} samples={stores} fields="usedBytes" />
     </div>

@@ -10,6 +10,7 @@ const SCALES = {
 
 export class LatencyHistogram {
   readonly counts: Float64Array;
+  isEmpty = true;
   private readonly unitsPerMs: number;
   private readonly maxUnits: number;
   private readonly subBits: number;
@@ -27,6 +28,19 @@ export class LatencyHistogram {
     const units = Math.min(Math.max(ms * this.unitsPerMs, 0), this.maxUnits) | 0;
     const shift = Math.max(0, 31 - Math.clz32(units) - this.subBits);
     this.counts[(shift << this.subBits) + (units >>> shift)] += count;
+    this.isEmpty = false;
+  }
+
+  /** Moves all durations to `target`, multiplied by `factor`. Each is taken to be in the middle of its bucket. */
+  moveTo(target: LatencyHistogram, factor: number): void {
+    const { counts } = this;
+    for (let bucket = 0; bucket < counts.length; bucket++) {
+      if (counts[bucket] === 0) continue;
+      const middleMs = (this.limitMicros(bucket - 1) + this.limitMicros(bucket)) / 2000;
+      target.record(factor * middleMs, counts[bucket]);
+    }
+    counts.fill(0);
+    this.isEmpty = true;
   }
 
   /** Returns the exclusive upper limit and the count of each bucket that is not empty. */
@@ -44,7 +58,7 @@ export class LatencyHistogram {
   }
 
   private limitMicros(bucket: number): number {
-    const shift = Math.max(0, (bucket >>> this.subBits) - 1);
+    const shift = Math.max(0, (bucket >> this.subBits) - 1);
     return ((bucket - (shift << this.subBits) + 1) * 2 ** shift * 1000) / this.unitsPerMs;
   }
 }

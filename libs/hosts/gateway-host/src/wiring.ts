@@ -191,7 +191,7 @@ export function wireGateway(inputs: GatewayInputs): GatewayParts {
 function wireBase(inputs: GatewayInputs): Base {
   const { ports, options, commands, events } = inputs;
   const { control, data, clock, timers, rng, logger } = ports;
-  const statistics = new GatewayStatistics(commands.maxId + 1);
+  const statistics = new GatewayStatistics(commands.maxId + 1, clock.monotonicMs());
   const turn = new Turn(clock, timers, events.onEndOfTurn);
   const member = createMember(inputs, statistics);
   const localTraces = new LocalTraces();
@@ -375,6 +375,7 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
   };
   const view = new GatewayClusterView(options, clock, healthParts, sentinels, base.port);
   const onResetStatistics = (): void => {
+    statistics.times.settle(clock.monotonicMs(), true);
     statistics.reset();
     info.resetCounters();
     connections.users.log.resetCounts();

@@ -8,7 +8,6 @@ import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { GatewayClusterView } from './gateway-cluster-view.js';
 import { ClientMemory } from './info/client-memory.js';
 import { commandSection, errorSection, latencySection } from './info/command-sections.js';
-import { CommandTimes } from './info/command-times.js';
 import { keyCount, keyspaceSection } from './info/keyspace-section.js';
 import { MemorySection, scriptRows, withHuman } from './info/memory-section.js';
 import { modulesSection } from './info/modules-section.js';
@@ -67,14 +66,12 @@ export class GatewayInfo implements ServerInfo {
   readonly storageSections = ['memory', 'persistence', 'stats', 'replication', 'CPU', 'latencystats', 'keyspace'];
   private readonly memory = new MemorySection();
   private readonly stats: StatsSection;
-  private readonly times: CommandTimes;
   private readonly clientMemory: ClientMemory;
   private readonly startedAtMs: number;
 
   constructor(private readonly parts: GatewayInfoParts) {
     this.startedAtMs = parts.clock.monotonicMs();
     this.stats = new StatsSection(parts);
-    this.times = new CommandTimes(parts.statistics, this.startedAtMs);
     this.clientMemory = new ClientMemory(() => parts.sessions());
   }
 
@@ -89,13 +86,13 @@ export class GatewayInfo implements ServerInfo {
 
   tick(nowMs: number): void {
     this.stats.tick(nowMs);
-    this.times.settle(nowMs, this.parts.inFlight() > 0);
+    this.parts.statistics.times.settle(nowMs, this.parts.inFlight() > 0);
     this.clientMemory.tick(nowMs);
   }
 
   /** Call this when work ends a quiet time, which has few ticks, so that no command claims that time. */
   onWake(nowMs: number): void {
-    this.times.settle(nowMs, false);
+    this.parts.statistics.times.settle(nowMs, false);
   }
 
   /** Call this after the gateway and the storage nodes have reset their statistics. */
@@ -103,7 +100,6 @@ export class GatewayInfo implements ServerInfo {
     this.parts.reports.resetCounters();
     this.memory.resetPeaks();
     this.stats.resetRates();
-    this.times.seconds.fill(0);
   }
 
   /**
@@ -206,8 +202,8 @@ export class GatewayInfo implements ServerInfo {
   private commandStats(): Rows {
     const { commands, statistics, clock } = this.parts;
     // The commands of the current turn have yet to claim their time.
-    this.times.settle(clock.monotonicMs(), true);
-    return commandSection(commands, statistics, this.times.seconds);
+    statistics.times.settle(clock.monotonicMs(), true);
+    return commandSection(commands, statistics);
   }
 
   private cpu(nodes: readonly MemberStats[]): Rows {

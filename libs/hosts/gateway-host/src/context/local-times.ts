@@ -1,13 +1,11 @@
 import type { Clock } from '#libs/foundation/ports';
-import type { CommandHistograms } from './command-histograms.js';
+import type { CommandTimes } from './command-times.js';
 
 /**
  * The time of the commands that the gateway runs itself. The clock is read once per turn, so each command counts the
  * duration of its whole turn. That is how long its client waits for the reply.
  */
 export class LocalTimes {
-  /** By command id. */
-  readonly sumSeconds: Float64Array;
   /** The calls in the current turn by command id, and the ids that have any. */
   private readonly calls: Uint32Array;
   private readonly ids: Uint16Array;
@@ -15,9 +13,8 @@ export class LocalTimes {
 
   constructor(
     commandIds: number,
-    private readonly histograms: CommandHistograms,
+    private readonly times: CommandTimes,
   ) {
-    this.sumSeconds = new Float64Array(commandIds);
     this.calls = new Uint32Array(commandIds);
     this.ids = new Uint16Array(commandIds);
   }
@@ -28,11 +25,10 @@ export class LocalTimes {
 
   endTurn(clock: Clock, startedMs: number): void {
     if (this.idCount === 0) return;
-    const seconds = (clock.monotonicMs() - startedMs) / 1000;
+    const ms = clock.monotonicMs() - startedMs;
     while (this.idCount > 0) {
       const id = this.ids[--this.idCount];
-      this.sumSeconds[id] += this.calls[id] * seconds;
-      this.histograms.add(id, seconds * 1000, this.calls[id]);
+      this.times.add(id, ms, this.calls[id]);
       this.calls[id] = 0;
     }
   }

@@ -1,5 +1,5 @@
 import { ErrorCounts } from './error-counts.js';
-import { CommandHistograms } from './command-histograms.js';
+import { CommandTimes } from './command-times.js';
 import { LocalTimes } from './local-times.js';
 import { TransactionStatistics } from './transaction-statistics.js';
 
@@ -23,10 +23,7 @@ export class GatewayStatistics {
   readonly errorReplies = new ErrorCounts();
   readonly transactions = new TransactionStatistics();
   readonly localTimes: LocalTimes;
-  /** Finer histograms of all commands, for percentiles. */
-  readonly histograms: CommandHistograms;
-  /** The total duration of the commands that storage nodes executed, each counted once. INFO takes it out. */
-  readonly callSumSeconds: Float64Array;
+  readonly times: CommandTimes;
   /**
    * The latency histogram of operations, so a split command counts once per share. It has one row per command id and one
    * column per bucket.
@@ -57,13 +54,15 @@ export class GatewayStatistics {
   private lastMs = 0;
   private lastBucket = 0;
 
-  constructor(readonly commandIds: number) {
+  constructor(
+    readonly commandIds: number,
+    nowMs: number,
+  ) {
     this.requests = new Float64Array(commandIds);
     this.errors = new Float64Array(commandIds);
     this.rejected = new Float64Array(commandIds);
-    this.histograms = new CommandHistograms(commandIds);
-    this.localTimes = new LocalTimes(commandIds, this.histograms);
-    this.callSumSeconds = new Float64Array(commandIds);
+    this.times = new CommandTimes(commandIds, nowMs);
+    this.localTimes = new LocalTimes(commandIds, this.times);
     this.latencyCounts = new Float64Array(commandIds * BUCKETS);
     this.latencySumSeconds = new Float64Array(commandIds);
   }
@@ -80,16 +79,10 @@ export class GatewayStatistics {
     this.latencySumSeconds[commandId] += (count * ms) / 1000;
   }
 
-  /** Records the duration of a whole command. */
-  observeCall(commandId: number, ms: number, count = 1): void {
-    this.callSumSeconds[commandId] += (count * ms) / 1000;
-    this.histograms.add(commandId, ms, count);
-  }
-
   /** Records the duration of an operation, which is also that of its command if `isCall` is true. */
   observe(commandId: number, ms: number, isCall: boolean, count = 1): void {
     this.observeLatency(commandId, ms, count);
-    if (isCall) this.observeCall(commandId, ms, count);
+    if (isCall) this.times.add(commandId, ms, count);
   }
 
   totalRequests(): number {
@@ -109,8 +102,7 @@ export class GatewayStatistics {
     this.errors.fill(0);
     this.rejected.fill(0);
     this.errorReplies.reset();
-    this.localTimes.sumSeconds.fill(0);
-    this.callSumSeconds.fill(0);
+    this.times.seconds.fill(0);
     this.latencyCounts.fill(0);
     this.latencySumSeconds.fill(0);
     this.connectionsOpened = 0;

@@ -1,23 +1,26 @@
 /** Sums the latency histograms of all gateways, for LATENCY HISTOGRAM and INFO latencystats. */
-import type { CommandDirectory, CommandLatency } from '#libs/commands';
-import type { CommandHistograms } from '../context/command-histograms.js';
+import type { CommandLatency } from '#libs/commands';
+import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewayQueries, Query } from './gateway-queries.js';
 import { pairsFrom, type Row, textAt } from './rows.js';
 
 export class CommandLatencies {
   private readonly queries: Readonly<Record<'all' | 'reset', Query>>;
 
-  constructor(commands: CommandDirectory, histograms: CommandHistograms, queries: GatewayQueries) {
+  constructor({ commands, clock, statistics: { times } }: GatewayBase, queries: GatewayQueries) {
     // A row holds the command's name, then the limit and the count of each bucket.
-    const rows = (): Row[] =>
-      commands
+    const rows = (): Row[] => {
+      times.settle(clock.monotonicMs(), true);
+      return commands
         .all()
-        .map(({ id, name }) => [name, ...(histograms.byId[id]?.buckets().flat() ?? [])])
+        .map(({ id, name }) => [name, ...(times.histograms[id]?.buckets().flat() ?? [])])
         .filter(({ length }) => length > 1);
+    };
     this.queries = {
       all: queries.define('histograms', rows),
       reset: queries.define('histograms-reset', () => {
-        histograms.reset();
+        times.settle(clock.monotonicMs(), true);
+        times.histograms.fill(undefined);
         return [];
       }),
     };

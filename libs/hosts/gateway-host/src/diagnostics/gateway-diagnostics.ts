@@ -38,7 +38,7 @@ export class GatewayDiagnostics implements Diagnostics {
     );
     this.events = new LatencyEvents(parts.options, parts.clock, this.queries);
     this.slow = new SlowRequests({ ...parts, log: this.log, events: this.events });
-    this.latencies = new CommandLatencies(parts.commands, parts.statistics.histograms, this.queries);
+    this.latencies = new CommandLatencies(parts, this.queries);
     this.advisor = new PlacementAdvisor(parts, this.queries);
     this.hot = new HotKeys({ ...parts, samples: this.advisor.samples }, this.queries);
     this.monitors = new Monitors(parts, this.queries);

@@ -53,6 +53,20 @@ describe('LATENCY', () => {
     expect(one.ask('slowlog len')).toBe(1);
   });
 
+  it('gives pipelined commands the time of INFO commandstats, while the metric keeps their latency', () => {
+    const { cluster, hosts, one, two, keyOn } = twoGateways();
+    cluster.network.rule = ({ subject }) => (subject === 'hc.t.v1.op.s1' ? 'keep' : 'deliver');
+    one.call(...new Array<string>(500).fill(`get ${keyOn('s1')}`));
+    cluster.advance(200);
+    cluster.network.release();
+    one.socket.take();
+    expect(two.ask('latency histogram get')).toEqual(['get', ['calls', 500, 'histogram_usec', [512, 500]]]);
+    const info = one.ask('info commandstats latencystats');
+    const [mean, p50] = [/_get:.*usec_per_call=([\d.]+)/, /_get:p50=([\d.]+)/].map((field) => field.exec(info)![1]);
+    expect(Math.abs(Number(p50) / Number(mean) - 1)).toBeLessThan(0.2);
+    expect(hosts[0].statistics.latencySumSeconds.reduce((sum, seconds) => sum + seconds)).toBeCloseTo(500 * 0.2);
+  });
+
   it('sums the histograms of all gateways, until CONFIG RESETSTAT', () => {
     const { one, two, get } = delayed();
     for (const client of [one, two, two]) get(client, 's1', 1);

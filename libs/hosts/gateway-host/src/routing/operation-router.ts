@@ -266,7 +266,7 @@ export class OperationRouter {
   /** Records a command whose sink has {@link ReplySink.steps}. Call this once, before its reply is passed on. */
   endSteps(command: EndedCommand, isAnswered: boolean): void {
     const nowMs = this.clock.monotonicMs();
-    if (isAnswered) this.statistics.observeCall(command.commandId, nowMs - command.steps.startedMs);
+    if (isAnswered) this.statistics.times.add(command.commandId, nowMs - command.steps.startedMs);
     this.completions.begin(nowMs);
     if (this.completions.isSlow(command.steps.startedMs)) this.completions.endSlowly(command);
   }

@@ -22,7 +22,7 @@ export const DIAGNOSTICS_SCHEMAS = {
     ),
     trace_url: nullable('string', 'The setting `http.trace_url`. Replace `{trace_id}` in it to link to a trace.'),
   }),
-  Latencies: object('Latency histograms, summed over all gateways.', {
+  Latencies: object('Histograms of command times, summed over all gateways. Overlapping commands share the time.', {
     commands: list(
       object('A command that has been called.', {
         command: text('Its name.'),

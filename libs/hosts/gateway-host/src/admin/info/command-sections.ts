@@ -3,14 +3,14 @@ import type { GatewayStatistics } from '../../context/statistics.js';
 import type { Rows } from './rows.js';
 
 /** INFO commandstats: the commands that this gateway has received. */
-export function commandSection(commands: CommandDirectory, statistics: GatewayStatistics, seconds: Float64Array): Rows {
+export function commandSection(commands: CommandDirectory, statistics: GatewayStatistics): Rows {
   const { requests, errors, rejected } = statistics;
   const received = commands.all().filter(({ id }) => requests[id] > 0);
   return received.map(({ id, name }) => {
     const calls = requests[id] - rejected[id];
     // A command that is split over several nodes counts an error for each part.
     const failed = Math.min(calls, errors[id] - rejected[id]);
-    const usec = Math.round(seconds[id] * 1e6);
+    const usec = Math.round(statistics.times.seconds[id] * 1e6);
     const times = `usec=${usec},usec_per_call=${(calls === 0 ? 0 : usec / calls).toFixed(2)}`;
     return [`cmdstat_${name}`, `calls=${calls},${times},rejected_calls=${rejected[id]},failed_calls=${failed}`];
   });
@@ -23,7 +23,7 @@ export function errorSection({ errorReplies }: GatewayStatistics): Rows {
 
 const PERCENTILES = [50, 99, 99.9];
 
-/** INFO latencystats. A percentile is the upper limit of its bucket, which is at most an eighth too high. */
+/** INFO latencystats. A percentile is the upper limit of its bucket. */
 export function latencySection(latencies: readonly CommandLatency[]): Rows {
   return latencies.map(({ name, buckets }) => {
     const calls = buckets.reduce((sum, { count }) => sum + count, 0);
