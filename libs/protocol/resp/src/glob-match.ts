@@ -2,7 +2,9 @@ import { automatonMatch } from './glob-automaton.js';
 import { elementEnd, matchByte, NO_MATCH, skipStars, STAR } from './glob-elements.js';
 
 /** Backtracking may reread this many pattern bytes per byte of text before the automaton takes over. */
-const RETRY_BYTES_PER_BYTE = 16;
+const RETRY_BYTES_PER_BYTE = 2;
+/** It may also reread this many, because starting the automaton does not pay for a short text. */
+const EXTRA_RETRY_BYTES = 1024;
 
 /**
  * Matches a glob pattern exactly as Redis's `stringmatchlen` does: `*`, `?`, `[abc]`, `[^a]`, `[a-z]`, `\x`. A class
@@ -26,7 +28,7 @@ export function globMatch(
   let next = 0;
   let afterStar = -1;
   let starAt = 0;
-  let retryBytes = RETRY_BYTES_PER_BYTE * length;
+  let retryBytes = EXTRA_RETRY_BYTES + RETRY_BYTES_PER_BYTE * length;
   while (at < end) {
     if (next < patternEnd && pattern[next] === STAR) {
       next = skipStars(pattern, next);

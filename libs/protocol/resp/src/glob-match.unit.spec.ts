@@ -83,10 +83,11 @@ describe('globMatch', () => {
   });
 
   it.each([
-    ['literals', `*${'a'.repeat(1000)}b`],
-    ['wildcards', `*${'a?'.repeat(500)}b*`],
-    ['a long class', `*[${'c'.repeat(1000)}b]`],
-  ])('reads a pattern of %s a bounded number of times per byte of text', (_, glob) => {
+    ['literals', `*${'a'.repeat(1000)}b`, 200],
+    ['a few literals', `*${'a'.repeat(15)}b`, 15],
+    ['wildcards', `*${'a?'.repeat(500)}b*`, 200],
+    ['a long class', `*[${'c'.repeat(1000)}b]`, 200],
+  ])('reads a pattern of %s a bounded number of times per byte of text', (_, glob, maxReads) => {
     let reads = 0;
     const bytes = latin1Bytes(glob);
     const counted = new Proxy(bytes, {
@@ -96,7 +97,7 @@ describe('globMatch', () => {
       },
     });
     expect(globMatch(counted, latin1Bytes('a'.repeat(3000)))).toBe(false);
-    expect(reads).toBeLessThan(200 * 3000);
+    expect(reads).toBeLessThan(maxReads * 3000);
     expect(matches(glob, `${'a'.repeat(3000)}b`)).toBe(true);
   });
 
