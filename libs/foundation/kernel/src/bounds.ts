@@ -136,6 +136,8 @@ export const BOUNDS = {
   maxChannelPatterns: 256 * KIB,
   /** Maximum cost of those patterns that no literal text tells apart, so that a message is compared with all of them. */
   maxPatternLoad: 16 * KIB,
+  /** Maximum estimated work of comparing one channel with patterns. A step takes about a nanosecond. */
+  maxPatternSteps: 128 * MIB,
   /** Maximum channel and pattern subscriptions per client. */
   maxClientSubscriptions: 512 * KIB,
   /** Maximum total size of the channel and pattern names subscribed to at a gateway, counted once per client. */

@@ -231,6 +231,7 @@ function wireDataPath(base: Base): DataPath {
     ...base,
     sessions: () => connections.sessions(),
     close: (session) => connections.close(session),
+    hasOverflowed: (session) => connections.hasOverflowed(session),
   });
   const diagnostics = new GatewayDiagnostics({
     ...base,

@@ -11,6 +11,10 @@ const DASH = 0x2d;
 
 const SEARCH_COST = 16;
 const MAX_SEARCHED_BYTES = 64;
+/** The steps that any search takes for each byte of the text. */
+const SEARCH_STEPS = 8;
+/** The automaton builds a mask for each byte value, however short the text is. */
+const MASKS = 256;
 
 export const NO_MATCH = -1;
 
@@ -54,15 +58,21 @@ export function wildcardRefusal(pattern: Uint8Array): string | undefined {
   return `ERR pattern exceeds ${BOUNDS.maxWildcardBytes} bytes from its first * or [`;
 }
 
-/**
- * Estimates the work of trying a pattern. Whatever follows a star is tried again at each byte of the text, which counts
- * for {@link SEARCH_COST} per byte. The automaton limits that work for a long pattern.
- */
-export function matchCost(pattern: Uint8Array): number {
+/** Counts the bytes after the first star, which are tried again at each byte of the text. The automaton limits that work. */
+export function searchedBytes(pattern: Uint8Array): number {
   let at = 0;
   while (at < pattern.length && pattern[at] !== STAR) at = elementEnd(pattern, at);
-  const searchedBytes = pattern.length - skipStars(pattern, at);
-  return pattern.length + SEARCH_COST * Math.min(searchedBytes, MAX_SEARCHED_BYTES);
+  return Math.min(pattern.length - skipStars(pattern, at), MAX_SEARCHED_BYTES);
+}
+
+/** Estimates the work of trying a pattern on a short text. */
+export function matchCost(pattern: Uint8Array): number {
+  return pattern.length + SEARCH_COST * searchedBytes(pattern);
+}
+
+/** Estimates the work of trying a pattern with this many {@link searchedBytes} on a given text. */
+export function matchSteps(patternBytes: number, searched: number, textBytes: number): number {
+  return patternBytes + (searched === 0 ? 0 : (SEARCH_STEPS + searched) * textBytes + MASKS * patternBytes);
 }
 
 /** Returns the bytes between the pattern's stars, question marks and classes, without their escapes. No run is empty. */

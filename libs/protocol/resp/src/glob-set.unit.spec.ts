@@ -69,3 +69,30 @@ it.each(['__keyspace@0__:user:#', '__keyspace@*__:user:#', '*:#', '__key*:user:#
     expect(reads).toBeLessThan(1_000);
   },
 );
+
+describe('the work of a lookup', () => {
+  const words = Array.from({ length: 2_000 }, (_, i) => `w${10_000 + i}`);
+  const longest = (start: string) => start.padEnd(BOUNDS.maxChannelBytes, '.');
+  const lookUp = (patterns: string[], text: string) => {
+    const set = new GlobSet();
+    for (const pattern of patterns) set.add(pattern);
+    return { set, found: set.matching(latin1Bytes(text), 0, text.length) };
+  };
+
+  it('is bounded, and the patterns that it skips count as matches until the next', () => {
+    const patterns = words.map((word) => `*${word}*[xX]`);
+    const { set, found } = lookUp(patterns, longest(words.join('')));
+    expect(patterns.length - set.skipped.size).toBeLessThan(120);
+    expect(found).toEqual([...set.skipped]);
+    expect([set.matching(latin1Bytes('w11999x'), 0, 7), set.skipped.size]).toEqual([['*w11999*[xX]'], 0]);
+  });
+
+  it.each([
+    ['many patterns that search a short text', words.slice(0, 200).map((word) => `*${word}*`), words.slice(0, 200)],
+    ['many prefixes in a long text', words.map((word) => `${word}*`), [longest(words.join(''))]],
+    ['a few long patterns and a long text', [longest('a'), `a*${'.'.repeat(999)}`, '*a*', '*[.]'], [longest('a')]],
+  ])('suffices for %s', (_, patterns, pieces) => {
+    const { set, found } = lookUp(patterns, pieces.join(''));
+    expect([found.length > 0, set.skipped.size]).toEqual([true, 0]);
+  });
+});

@@ -33,7 +33,12 @@ export function withoutChannelPrefix(name: string): string {
   return isPrivateName(name) ? name.slice(name.indexOf(END, MARK.length) + 1) : name;
 }
 
-/** Returns the patterns that match a channel. A shared pattern, such as `*`, matches no private channel. */
+/** Returns whether an internal name is among those with this prefix. */
+export function hasChannelPrefix(name: string, prefix: string): boolean {
+  return prefix === '' ? !isPrivateName(name) : name.startsWith(prefix);
+}
+
+/** Returns the patterns that match a channel or were skipped, if they have its prefix. So `*` matches no private channel. */
 export function matchingPatterns(
   globs: GlobSet,
   buffer: Uint8Array,
@@ -41,5 +46,12 @@ export function matchingPatterns(
   length: number,
 ): readonly string[] {
   const patterns = globs.matching(buffer, offset, length);
-  return patterns.length > 0 && isPrivateChannel(buffer, offset, length) ? patterns.filter(isPrivateName) : patterns;
+  if (patterns.length === 0) return patterns;
+  const prefixBytes = channelPrefixLength(buffer, offset, length);
+  if (prefixBytes === 0 && globs.skipped.size === 0) return patterns;
+  return withPrefix(patterns, latin1Text(buffer, offset, prefixBytes));
+}
+
+function withPrefix(names: readonly string[], prefix: string): string[] {
+  return names.filter((name) => hasChannelPrefix(name, prefix));
 }

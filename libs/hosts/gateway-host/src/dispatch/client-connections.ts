@@ -73,6 +73,7 @@ export class ClientConnections implements ClientRegistry {
   private readonly buffers = new BufferPool();
   private readonly partial: PartialOutputs;
   private dirty: GatewaySession[] = [];
+  private readonly overflowed = new Set<GatewaySession>();
   private isFlushExpected = false;
   private hasTable = false;
   private lastId: number;
@@ -350,12 +351,21 @@ export class ClientConnections implements ClientRegistry {
         const bytes = session.flush();
         this.parts.statistics.bytesOut += bytes;
       }
-      if (this.exceedsLimit(session)) this.closeSlow(session);
+      if ((this.overflowed.size > 0 && this.overflowed.delete(session)) || this.exceedsLimit(session))
+        this.closeSlow(session);
       else this.limits.onOutput(session);
       this.parts.budget.update(session);
       if (session.pacing.isStalled) this.updateReading(session);
       if (session.pacing.awaitsReplies && !session.isClosed) this.stalled.add(session);
     }
+  }
+
+  /** Returns whether a client has exceeded its output limit in this turn. If so, the next {@link flush} closes it. */
+  hasOverflowed(session: GatewaySession): boolean {
+    if (!this.exceedsLimit(session)) return this.overflowed.has(session);
+    this.overflowed.add(session);
+    this.markDirty(session);
+    return true;
   }
 
   private exceedsLimit(session: GatewaySession): boolean {

@@ -64,7 +64,11 @@ export interface PubSubParts extends GatewayBase {
   readonly port?: ClusterPort | undefined;
   sessions(): Iterable<GatewaySession>;
   close(session: GatewaySession): void;
+  hasOverflowed(session: GatewaySession): boolean;
 }
+
+const SKIPPED_PATTERNS =
+  'a channel was too costly to compare with their patterns; use shorter channels, or fewer patterns with text after a *';
 
 /** Whether a subscriber receives a message, through this pattern if it has one. */
 type Admits = (session: GatewaySession, pattern: string | undefined) => boolean;
@@ -83,6 +87,8 @@ export class PubSub {
   /** By node, the version of the last table in which it was down. What it has sent under that table or an earlier one is stale. */
   private readonly downUntil = new Map<string, number>();
   private readonly globs = new GlobSet();
+  /** The subscribers whose patterns were skipped in this turn. They are closed at its end, when none is running a command. */
+  private readonly skipped: GatewaySession[] = [];
   private readonly moved = new MovedChannels(this.listeners.shardChannels, (session, channel) =>
     this.unsubscribe(session, 'shardChannels', channel),
   );
@@ -251,6 +257,7 @@ export class PubSub {
 
   /** Sends the messages that were published during this turn, the receipts, and the changed subscriber counts. */
   flush(): void {
+    if (this.skipped.length > 0) this.disconnect(this.skipped.splice(0), SKIPPED_PATTERNS);
     for (const sender of this.senders.values()) sender.flush();
     this.order.flush();
     this.announcer.flush();
@@ -280,18 +287,22 @@ export class PubSub {
     return this.parts.options.mode !== 'standalone' && !this.parts.member.isAwaitingOwnCluster;
   }
 
-  /** A client first gets the replies to its commands in flight, unless it is blocked. */
   private closeSubscribers(missed: MissedKind): void {
     const { parts } = this;
     const affected = [...parts.sessions()].filter((session) => isAffected(session, missed, parts.subjects));
-    if (affected.length === 0) return;
+    if (affected.length > 0) this.disconnect(affected, 'they may have missed messages', missed);
+  }
+
+  /** A client first gets the replies to its commands in flight, unless it is blocked. */
+  private disconnect(affected: readonly GatewaySession[], reason: string, missed: MissedKind = 'messages'): void {
+    const { parts } = this;
     for (const session of affected) {
       this.unsubscribeAll(session);
       if (session.wait !== undefined) parts.close(session);
       else if (!session.isClosing) session.closeAfterReplies();
     }
     const details = { count: affected.length, missed };
-    parts.logger.log('WARN', 'GATEWAY', 'subscribers were disconnected: they may have missed messages', { details });
+    parts.logger.log('WARN', 'GATEWAY', `subscribers were disconnected: ${reason}`, { details });
   }
 
   /** A node that returns after a failover would send its messages behind those of its successor, so they are dropped. */
@@ -440,20 +451,35 @@ export class PubSub {
       if (named !== undefined) receivers += this.push(named, admits);
     }
     if (kind === 'shardChannels') return receivers;
-    for (const pattern of matchingPatterns(globs, buffer, channelOffset, channelLength)) {
+    const patterns = matchingPatterns(globs, buffer, channelOffset, channelLength);
+    for (const pattern of patterns) {
+      const sessions = listeners.patterns.listenersOf(pattern) ?? [];
       writer.begin(publication, 'pmessage', pattern);
-      receivers += this.push(listeners.patterns.listenersOf(pattern) ?? [], admits, pattern);
+      if (globs.skipped.has(pattern)) this.skip(sessions, admits, pattern);
+      else receivers += this.push(sessions, admits, pattern, patterns.length > 1);
     }
     return receivers;
   }
 
-  private push(listeners: Iterable<GatewaySession>, admits: Admits | undefined, pattern?: string): number {
+  /** The subscriptions end at once, so that the turn's other messages are not compared with them. */
+  private skip(listeners: Iterable<GatewaySession>, admits: Admits | undefined, pattern: string): void {
+    for (const session of listeners) {
+      if (admits?.(session, pattern) === false) continue;
+      this.unsubscribeAll(session);
+      this.skipped.push(session);
+      this.parts.turn.open();
+    }
+  }
+
+  /** With `mayRepeat`, a client can get a copy for each of its patterns, so its output limit cannot wait for the flush. */
+  private push(listeners: Iterable<GatewaySession>, admits?: Admits, pattern?: string, mayRepeat = false): number {
     let count = 0;
     for (const session of listeners) {
       if (admits?.(session, pattern) === false) continue;
+      count++;
+      if (mayRepeat && this.parts.hasOverflowed(session)) continue;
       const { buffer, length } = this.writer.encoded(session.protocol);
       session.push(buffer, length);
-      count++;
     }
     this.delivered += count;
     return count;

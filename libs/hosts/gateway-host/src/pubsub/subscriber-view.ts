@@ -1,6 +1,6 @@
 import type { Channels, SubscriptionKind } from '#libs/commands';
 import { type AnnouncedSubscribers, SubscriberCounts } from '#libs/hosts/cluster-member';
-import { isPrivateName, withoutChannelPrefix } from '#libs/protocol/resp';
+import { hasChannelPrefix, withoutChannelPrefix } from '#libs/protocol/resp';
 import type { Listeners } from './listener-index.js';
 
 const NO_SUBSCRIBERS = new SubscriberCounts();
@@ -20,7 +20,7 @@ export class SubscriberView {
   /** The subscribers of the channels with this prefix, under the names that clients use. */
   of(prefix: string): Pick<Channels, 'names' | 'listenerCount'> {
     const { listeners, remote } = this;
-    const isListed = (name: string): boolean => (prefix === '' ? !isPrivateName(name) : name.startsWith(prefix));
+    const isListed = (name: string): boolean => hasChannelPrefix(name, prefix);
     const names = (kind: SubscriptionKind): string[] =>
       [...new Set([...listeners[kind].names(), ...remote.of(kind).keys()])].filter(isListed).map(withoutChannelPrefix);
     const countOf = (kind: SubscriptionKind, name: string): number =>
