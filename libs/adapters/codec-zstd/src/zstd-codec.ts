@@ -7,8 +7,11 @@ import type { Codec } from '#libs/foundation/ports';
 const LEVEL = 3;
 /** Every zstd frame begins with these bytes, so they are not stored. */
 const MAGIC = [0x28, 0xb5, 0x2f, 0xfd];
-/** The space for a value, a frame or a dictionary. */
+/** The space for a value or a frame. */
 const BUFFER_BYTES = 128 * 1024;
+/** This many dictionaries stay in the module's memory, because copying one takes longer than decompressing a short value. */
+const KEPT_DICTIONARIES = 32;
+const DICTIONARY_BYTES = 32 * 1024;
 
 /** The context, then the address and the length of the output, the input and the dictionary. */
 type Buffers = [number, number, number, number, number, number, number];
@@ -37,14 +40,20 @@ function createCodec(): Codec {
   const library = createRequire(createRequire(import.meta.url).resolve('@bokuweb/zstd-wasm'));
   const { Module: zstd } = library('./module.js') as { Module: ZstdModule };
   const [compressor, decompressor] = [createCCtx(), createDCtx()];
-  const [input, output, dictionaryAt] = [1, 2, 3].map(() => zstd._malloc(BUFFER_BYTES));
-  let present: Uint8Array | undefined;
-  const prepare = (bytes: Uint8Array, offset: number, dictionary: Uint8Array): void => {
-    assert(Math.max(offset + bytes.length, dictionary.length) <= BUFFER_BYTES, 'too long for the codec');
+  const [input, output] = [1, 2].map(() => zstd._malloc(BUFFER_BYTES));
+  const dictionaries = zstd._malloc(KEPT_DICTIONARIES * DICTIONARY_BYTES);
+  const kept: Uint8Array[] = [];
+  let copies = 0;
+  /** Copies the input into the module, and returns the address of the dictionary there. */
+  const prepare = (bytes: Uint8Array, offset: number, dictionary: Uint8Array): number => {
+    assert(offset + bytes.length <= BUFFER_BYTES && dictionary.length <= DICTIONARY_BYTES, 'too long for the codec');
     zstd.HEAPU8.set(bytes, input + offset);
-    if (present === dictionary) return;
-    zstd.HEAPU8.set(dictionary, dictionaryAt);
-    present = dictionary;
+    let index = kept.indexOf(dictionary);
+    if (index < 0) {
+      kept[(index = copies++ % KEPT_DICTIONARIES)] = dictionary;
+      zstd.HEAPU8.set(dictionary, dictionaries + index * DICTIONARY_BYTES);
+    }
+    return dictionaries + index * DICTIONARY_BYTES;
   };
   const result = (from: number, length: number): Uint8Array => {
     if (zstd._ZSTD_isError(length)) throw new Error(`zstd failed with the code ${length}`);
@@ -52,7 +61,7 @@ function createCodec(): Codec {
   };
   return {
     compress(value, dictionary) {
-      prepare(value, 0, dictionary);
+      const dictionaryAt = prepare(value, 0, dictionary);
       const length = zstd._ZSTD_compress_usingDict(
         compressor,
         output,
@@ -66,7 +75,7 @@ function createCodec(): Codec {
       return result(MAGIC.length, length);
     },
     decompress(frame, dictionary) {
-      prepare(frame, MAGIC.length, dictionary);
+      const dictionaryAt = prepare(frame, MAGIC.length, dictionary);
       zstd.HEAPU8.set(MAGIC, input);
       const length = zstd._ZSTD_decompress_usingDict(
         decompressor,

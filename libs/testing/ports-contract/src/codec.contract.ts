@@ -40,7 +40,10 @@ export function codecContract(name: string, codec: Codec): void {
     it('uses the dictionary of each call, whatever the calls between', () => {
       const frame = Uint8Array.from(codec.compress(TEXT, DICTIONARY));
       codec.compress(noiseOf(65_536), noiseOf(DICTIONARY.length).fill(0, 0, 1));
-      expectValue(frame, DICTIONARY, TEXT);
+      for (let others = 0; others < 100; others++) {
+        expectValue(frame, DICTIONARY, TEXT);
+        codec.compress(TEXT, noiseOf(32 * 1024 - others).fill(0, 0, 1));
+      }
     });
 
     it('throws for a truncated frame, and keeps working', () => {
