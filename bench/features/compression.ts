@@ -23,6 +23,10 @@ const EXPONENT = 0.99;
 const WRITE_SHARE = 0.2;
 const [CONNECTIONS, PIPELINE] = [10, 16];
 const [WARM_UP_MS, LOAD_MS] = [3_000, 4_000];
+/** After this much further load, the processes have compiled their code for the new policy and its evictions. */
+const SETTLING_MS = 15_000;
+/** A shorter load would repeat, and then use fewer keys than the store holds. */
+const PIPELINES = 250_000;
 const FILL_PIPELINE = 100;
 const CACHE = { limit: '16mb', keys: 100_000, requests: 200_000, perSecond: 10_000, pipeline: 100 } as const;
 
@@ -71,7 +75,7 @@ function drive(port: number, next: () => Buffer, endMs: number): Promise<number[
 }
 
 /** Only keys that the full store holds are used, so that both stores have about the same share of misses. */
-async function runLoad(port: number, entries: number): Promise<{ rate: number; p99Ms: number }> {
+function loadOf(port: number, entries: number): (durationMs: number) => Promise<number[]> {
   const [rng, document] = [new Xorshift(2), documents()];
   const rank = zipf(entries, EXPONENT, rng);
   const values = Array.from({ length: 4_096 }, () => Buffer.from(document()));
@@ -80,15 +84,12 @@ async function runLoad(port: number, entries: number): Promise<{ rate: number; p
     const key = `entry:${(rank() * 7_919) % entries}`;
     return encodeCommand(rng.next() < WRITE_SHARE ? ['SET', key, values[rng.below(values.length)]] : ['GET', key]);
   };
-  const pipelines = Array.from({ length: 30_000 }, () => Buffer.concat(Array.from({ length: PIPELINE }, command)));
+  const pipelines = Array.from({ length: PIPELINES }, () => Buffer.concat(Array.from({ length: PIPELINE }, command)));
   let sent = 0;
-  const run = async (durationMs: number): Promise<number[]> => {
-    const [next, endMs] = [(): Buffer => pipelines[sent++ % pipelines.length], performance.now() + durationMs];
+  return async (durationMs) => {
+    const [next, endMs] = [(): Buffer => pipelines[sent++ % PIPELINES], performance.now() + durationMs];
     return (await Promise.all(Array.from({ length: CONNECTIONS }, () => drive(port, next, endMs)))).flat();
   };
-  await run(WARM_UP_MS);
-  const latenciesMs = await run(LOAD_MS);
-  return { rate: (latenciesMs.length * PIPELINE * 1_000) / LOAD_MS, p99Ms: percentile(latenciesMs, 99) };
 }
 
 async function measureStore(isCluster: boolean, flags: string[], resources: Resources): Promise<Figures> {
@@ -100,10 +101,18 @@ async function measureStore(isCluster: boolean, flags: string[], resources: Reso
   );
   const client = await connectTo(port, resources);
   const entries = await fill(client);
+  const figures: Figures = { entries };
+  const run = loadOf(port, entries);
   await client.call('CONFIG', 'SET', 'maxmemory-policy', 'allkeys-lru');
-  const { rate, p99Ms } = await runLoad(port, entries);
-  const residentMiB = (residentBytes(processes[processes.length - 1].pid) ?? NaN) / 2 ** 20;
-  return { entries, 'commands per second': rate, 'p99, ms': p99Ms, 'resident MiB of a node': residentMiB };
+  for (const [when, leadMs] of Object.entries({ 'at first': WARM_UP_MS, later: SETTLING_MS })) {
+    await run(leadMs);
+    const latenciesMs = await run(LOAD_MS);
+    figures[`commands per second, ${when}`] = (latenciesMs.length * PIPELINE * 1_000) / LOAD_MS;
+    figures[`p99 ${when}, ms`] = percentile(latenciesMs, 99);
+    figures[`resident MiB of a node, ${when}`] = (residentBytes(processes[processes.length - 1].pid) ?? NaN) / 2 ** 20;
+    figures[`entries ${when}`] = Number(await client.call('DBSIZE'));
+  }
+  return figures;
 }
 
 async function measureRestart(flags: string[], resources: Resources): Promise<Figures> {
