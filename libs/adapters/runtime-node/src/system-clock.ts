@@ -10,4 +10,8 @@ export class SystemClock implements Clock {
   monotonicMs(): number {
     return performance.now();
   }
+
+  idleMs(): number {
+    return performance.nodeTiming.idleTime;
+  }
 }

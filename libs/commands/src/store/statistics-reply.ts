@@ -76,6 +76,7 @@ export function trailingStatistics({ values }: StoreSummary): readonly Field[] {
     ['history_file_repairs', values.history_file_repairs],
     ['compressed_items', values.compressed_items],
     ['compression_saved_bytes', values.compression_saved_bytes],
+    ['compression_renewing_nodes', values.compression_renewing_nodes],
   ];
 }
 

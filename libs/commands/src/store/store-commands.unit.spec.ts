@@ -299,6 +299,7 @@ describe('statistics', () => {
       history_file_repairs: 2,
       compressed_items: 5,
       compression_saved_bytes: 700,
+      compression_renewing_nodes: 1,
     };
     const own = [
       { history_cut_ms: 5_000, history_lost_ms: 900, history_loss_code: 7 },
@@ -324,6 +325,7 @@ describe('statistics', () => {
       ['history_file_repairs', 6],
       ['compressed_items', 15],
       ['compression_saved_bytes', 2_100],
+      ['compression_renewing_nodes', 3],
     ]);
   });
 

@@ -19,6 +19,8 @@ export const STORE_VALUES = {
   /** The entries whose values are compressed, and how much longer those values would be otherwise. */
   compressed_items: 'sum',
   compression_saved_bytes: 'sum',
+  /** 1 for a node that is still replacing its dictionaries. */
+  compression_renewing_nodes: 'sum',
   hits: 'sum',
   misses: 'sum',
   sets: 'sum',

@@ -207,7 +207,7 @@ export class StoreEngine {
   /** Fills a reusable view with the locations of the entry's parts. A compressed entry is shown as a plain copy. */
   read(ref: EntryRef, view: EntryView): void {
     this.finder.read(ref, view);
-    if (view.dictionary !== PLAIN) this.compression?.expand(view, ref);
+    if (view.dictionary !== PLAIN) this.compression?.expand(view);
   }
 
   /**
@@ -313,7 +313,7 @@ export class StoreEngine {
     if (!dictionaries.retain(dictionary)) {
       incoming.buffer = scratch.buffer;
       incoming.bodyOffset = 0;
-      this.compression.expand(incoming, ABSENT, dictionary);
+      this.compression.expand(incoming, dictionary);
       return this.applySet(partition, version, incoming.buffer, incoming.bodyOffset, incoming.bodyLength, nowMs);
     }
     scratch.buffer[body.length - TRAILER_BYTES] = incoming.dictionary = dictionary.number;
@@ -695,7 +695,7 @@ export class StoreEngine {
     if (!isPlaced) return false;
     incoming.buffer = body;
     incoming.bodyOffset = 0;
-    if (this.observer !== undefined) this.compression?.expand(incoming, ABSENT);
+    if (this.observer !== undefined) this.compression?.expand(incoming);
     this.afterStore(partition, incoming.buffer, incoming);
     return true;
   }

@@ -4,6 +4,8 @@ export interface Clock {
   wallMs(): number;
   /** Milliseconds since an arbitrary start, with fractions. Never decreases. */
   monotonicMs(): number;
+  /** The total time for which the process has waited for input. Only the clock of a real event loop has this. */
+  idleMs?(): number;
 }
 
 export interface TimerHandle {

@@ -100,6 +100,8 @@ export class StorageBench {
   settings: readonly TableSetting[] = [];
   /** The codec of nodes that start from now on. Without one, they compress nothing. */
   codec: Codec | undefined = undefined;
+  /** The time for which the nodes have been idle. */
+  idleMs = 0;
   tableVersion = 0;
   readonly partitions: {
     owner: string;
@@ -148,7 +150,11 @@ export class StorageBench {
       control,
       data,
       streams: this.jetStream.through(data),
-      clock: { wallMs: () => time.wallMs() + (this.aheadMs.get(nodeId) ?? 0), monotonicMs: () => time.monotonicMs() },
+      clock: {
+        wallMs: () => time.wallMs() + (this.aheadMs.get(nodeId) ?? 0),
+        monotonicMs: () => time.monotonicMs(),
+        idleMs: () => this.idleMs,
+      },
       timers,
       rng,
       processUsage,

@@ -29,6 +29,9 @@ export class Compression {
   arrivalBytes = Infinity;
   /** So they are while less than this is saved. */
   keptSavingBytes = 0;
+  /** Whether {@link step} finishes a shard before it turns to the next, and so reaches its newer values sooner. */
+  finishesShards = false;
+  private unfinishedShard = -1;
   private isEnabled = false;
   private isRenewalDue = false;
   /** Whether a renewal has passed plain values that the store was not allowed to compress. */
@@ -70,6 +73,11 @@ export class Compression {
     return this.compressor.workMicros;
   }
 
+  /** The bytes of the keys and values of all entries that are not compressed. */
+  get plainBytes(): number {
+    return this.parts.entries.payloadBytes - this.dictionaries.payloadBytes;
+  }
+
   /** Whether {@link step} may still save memory. */
   get hasWork(): boolean {
     return this.maySave && (this.hasPassedPlain || this.parts.log.examined.pending?.size !== 0);
@@ -99,8 +107,8 @@ export class Compression {
   }
 
   /** Changes the view of a compressed body to that of the plain one. */
-  expand(view: EntryView, ref: number, dictionary = this.dictionaries.of(view)): void {
-    this.plain.expand(view, ref, dictionary);
+  expand(view: EntryView, dictionary = this.dictionaries.of(view)): void {
+    this.plain.expand(view, dictionary);
   }
 
   /** Returns the compressed form of a body that is about to be stored, if it needs one. Release its dictionary afterwards. */
@@ -126,10 +134,13 @@ export class Compression {
       log.examined.clear();
     }
     const pending = (log.examined.pending ??= new Set(Array.from({ length: state.count }, (_, i) => i * SHARD_WORDS)));
-    const [shard] = pending;
+    const [first] = pending;
+    const shard = this.finishesShards && pending.has(this.unfinishedShard) ? this.unfinishedShard : first;
+    this.unfinishedShard = -1;
     this.compressor.workMicros += SHARD_MICROS;
     if (pending.delete(shard))
-      for (let queue = 0; queue < QUEUES; queue++) if (this.examinePage(shard, queue, maxMicros)) pending.add(shard);
+      for (let queue = 0; queue < QUEUES; queue++)
+        if (this.examinePage(shard, queue, maxMicros)) pending.add((this.unfinishedShard = shard));
     return this.workMicros - startMicros;
   }
 
@@ -175,7 +186,7 @@ export class Compression {
     this.hasPassedPlain ||= !entry.isCompressed && !this.maySave;
     if (entry.isCompressed ? !isStale : !this.maySave) return true;
     if (isStale) {
-      this.expand(entry, ref);
+      this.expand(entry);
       entry.dictionary = PLAIN;
       entry.savedBytes = 0;
     }

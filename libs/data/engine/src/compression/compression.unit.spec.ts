@@ -73,6 +73,23 @@ describe('compressing an entry', () => {
     run.checkContents();
   });
 
+  it.each([
+    [false, 4],
+    [true, 1],
+  ])('with finishesShards %s, begins in %i of four shards', (finishesShards, shards) => {
+    const run = runOf({ partitions: 4 });
+    const { engine } = run;
+    keysOf(200).forEach((key, i) => run.set(key, textOf(200, i)));
+    engine.compression!.finishesShards = finishesShards;
+    for (let steps = 0; steps < 8; steps++) engine.compress(100);
+    const [begun, view] = [new Set<number>(), new EntryView()];
+    for (let partition = 0; partition < 4; partition++)
+      engine.forEach(partition, (ref) => void (engine.readStored(ref, view) && begun.add(partition)));
+    expect(begun.size).toBe(shards);
+    compressAll(engine);
+    expect(engine.stats().compressedEntries).toBe(200);
+  });
+
   it.each([undefined, 8])('examines each record once while pages are cleaned and freed (%s pages)', (shardPages) => {
     const run = runOf({ partitions: 2, segmentBytes: 4_096, shardPages });
     const { engine } = run;
@@ -118,6 +135,16 @@ describe('reading compressed entries', () => {
       expect([valueOf(viewOf(run, 'k0')), valueOf(viewOf(run, 'k0'))]).toEqual([value, value]);
     }
     expect(plainOf(run).decompressions).toBe(2);
+  });
+
+  it('decompresses a value once although its page is cleaned', () => {
+    const run = runOf({ compression: 'always' });
+    keysOf(50).forEach((key, i) => run.set(key, textOf(200, i)));
+    const [ref, value] = [run.find('k49'), valueOf(viewOf(run, 'k49'))];
+    for (const key of keysOf(45)) run.remove(key);
+    run.engine.reclaim(3, 64);
+    expect(run.find('k49')).not.toBe(ref);
+    expect([valueOf(viewOf(run, 'k49')), plainOf(run).decompressions]).toEqual([value, 1]);
   });
 
   it('decompresses nothing for a head, a size, an expiry, a new policy or a removal', () => {

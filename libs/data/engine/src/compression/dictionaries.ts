@@ -23,8 +23,9 @@ export class Dictionary {
 export class Dictionaries {
   /** The empty dictionary, which always has the number 0. */
   readonly none = new Dictionary(NO_BYTES, 0);
-  /** The number of compressed entries. */
+  /** The number of compressed entries, and the stored bytes of their keys and values. */
   entries = 0;
+  payloadBytes = 0;
   savedBytes = 0;
   usedBytes = 0;
   staleCount = 0;
@@ -64,6 +65,7 @@ export class Dictionaries {
   count(header: EntryHeader, change: 1 | -1): void {
     if (header.dictionary === PLAIN) return;
     this.entries += change;
+    this.payloadBytes += change * (header.keyLength + header.valueLength);
     this.savedBytes += change * header.savedBytes;
     if (change > 0) this.retain(this.of(header));
     else this.release(this.of(header));

@@ -4,8 +4,8 @@
  *
  *     serial of the dictionary u32 | stored length u32 | stored body | plain body
  *
- * A copy is found by the entry's reference, and is used only if the stored body is still the same. So no change of a store
- * has to invalidate it.
+ * A copy is found by a hash of the stored body, and is used only if that body is still the same. So it survives the cleaning
+ * of its page, and no change of a store has to invalidate it.
  */
 import { copyBytes, equalViews, viewedBytes, viewFor } from '#libs/foundation/kernel';
 import { isExpiringHash } from '../expiry/expiring-hashes.js';
@@ -27,10 +27,12 @@ const SLAB_BYTES = 256 * 1024;
 /** The ring has this share of the node's limit, within the bounds. */
 const RING_SHARE = 1 / 8;
 const MIN_SLABS = 4;
-const MAX_SLABS = 64;
+const MAX_SLABS = 32;
 /** Copies in the oldest slabs are not used, so that no view shows a slab when its turn to be overwritten comes. */
 const USED_SHARE = 7 / 8;
 const SLOT_BITS = 16;
+/** The hash covers this many bytes at the end of the key and of the value, where entries differ most. */
+const HASHED_BYTES = 12;
 const HEAD_BYTES = 8;
 /** A packed collection's head, its count and the lengths of its first element; and the same with that field's expiry. */
 const COLLECTION_START_BYTES = 7;
@@ -54,7 +56,7 @@ export class PlainValues {
   decompressions = 0;
   private readonly slabs: Slab[] = [];
   private readonly slabCount: number;
-  /** By the hash of a reference, the position of its copy. Positions count all bytes that have passed through the ring. */
+  /** By the hash of a body, the position of its copy. Positions count all bytes that have passed through the ring. */
   private positions: Float64Array | undefined = undefined;
   private end = 0;
   private turn = 0;
@@ -77,15 +79,15 @@ export class PlainValues {
   }
 
   /** Changes the view of a compressed body to that of the plain one. */
-  expand(view: EntryView, ref: number, dictionary: Dictionary): void {
+  expand(view: EntryView, dictionary: Dictionary): void {
     const positions = (this.positions ??= new Float64Array(1 << SLOT_BITS).fill(-Infinity));
-    const slot = Math.imul(ref | 0, 0x9e3779b1) >>> (32 - SLOT_BITS);
+    const slot = slotOf(view);
     if (!this.isCopy(positions[slot], view, dictionary)) positions[slot] = this.add(view, dictionary);
     const slab = this.slabAt(positions[slot]);
     const { dictionary: number, savedBytes } = view;
     slab.turn = this.turn;
     view.buffer = slab.bytes;
-    view.bodyOffset = (positions[slot] % SLAB_BYTES) + HEAD_BYTES + view.bodyLength;
+    view.bodyOffset = offsetInSlab(positions[slot]) + HEAD_BYTES + view.bodyLength;
     parseEntryBody(slab.bytes, view.bodyOffset, SLAB_BYTES - view.bodyOffset, view);
     view.dictionary = number;
     view.savedBytes = savedBytes;
@@ -95,7 +97,7 @@ export class PlainValues {
     if (position < (Math.ceil(this.end / SLAB_BYTES) - Math.floor(this.slabCount * USED_SHARE)) * SLAB_BYTES)
       return false;
     const { bytes, view } = this.slabAt(position);
-    const at = position % SLAB_BYTES;
+    const at = offsetInSlab(position);
     return (
       view.getUint32(at, true) === serial &&
       view.getUint32(at + 4, true) === bodyLength &&
@@ -116,7 +118,7 @@ export class PlainValues {
       HEAD_BYTES + bodyLength + entryBodyLength(database, keyLength, plainLength, expiresAtMs, type),
     );
     const { bytes, view } = this.slabAt(position);
-    let at = position % SLAB_BYTES;
+    let at = offsetInSlab(position);
     view.setUint32(at, dictionary.serial, true);
     view.setUint32(at + 4, bodyLength, true);
     copyBytes(buffer, bodyOffset, bytes, at + HEAD_BYTES, bodyLength);
@@ -142,6 +144,22 @@ export class PlainValues {
   private slabAt(position: number): Slab {
     return this.slabs[Math.floor(position / SLAB_BYTES) % this.slabCount];
   }
+}
+
+/** With `%`, V8 would return a float, and then use floats for the offsets of all entries. */
+function offsetInSlab(position: number): number {
+  return position & (SLAB_BYTES - 1);
+}
+
+function slotOf({ buffer, database, keyOffset, keyLength, valueOffset, valueLength }: EntryView): number {
+  return mixEnd(mixEnd(database, buffer, keyOffset, keyLength), buffer, valueOffset, valueLength) >>> (32 - SLOT_BITS);
+}
+
+function mixEnd(start: number, buffer: Uint8Array, offset: number, length: number): number {
+  let hash = start;
+  for (let i = Math.max(0, length - HASHED_BYTES); i < length; i++)
+    hash = Math.imul(hash ^ buffer[offset + i], 0x9e3779b1);
+  return hash;
 }
 
 /**

@@ -3,28 +3,32 @@ import type { EntryRemover } from '../stores/entry-remover.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import { evictsEarly } from './eviction-plan.js';
 
-/** The share of the node's time for compression that could evict instead, and the most that it may save up. */
+/** Compression that could evict instead earns these shares of all time and of idle time, and may save up this much. */
 const TIME_SHARE = 1 / 8;
+const IDLE_SHARE = 1 / 2;
 const MAX_CREDIT_MICROS = 500_000;
+/** It leaves this share of the store plain: the newest values, which are the most likely to be written again. */
+const PLAIN_SHARE = 1 / 16;
 /** The longest step in one shard. */
 const STEP_MICROS = 500;
 /** A store holds less than it did if its target falls below this share. */
 const LOWERED_SHARE = 0.99;
 
 /**
- * Decides when stores compress. A store that evicts is *paced*: it compresses for a bounded share of the time, and evicts
- * what that leaves. Any other store compresses for as long as it needs, and so does a store that must hold what it has
- * accepted: in a replay, above its target, and after its limit was lowered.
+ * Decides when stores compress. A store that evicts is *paced*: it compresses for a bounded share of the time, more while
+ * the node is idle, and evicts what that leaves. Any other store compresses for as long as it needs, and so does a store that
+ * must hold what it has accepted: in a replay, above its target, and after its limit was lowered.
  */
 export class Compressor {
   private creditMicros = MAX_CREDIT_MICROS;
   private creditedAtMs = 0;
+  private creditedIdleMs = 0;
   /** The stores whose target has been lowered, until they are below their eviction level again. */
   private readonly lowered = new WeakSet<StoreShards>();
 
   constructor(
     private readonly remover: Pick<EntryRemover, 'isReadingLog'>,
-    private readonly clock: Pick<Clock, 'monotonicMs'>,
+    private readonly clock: Pick<Clock, 'monotonicMs' | 'idleMs'>,
   ) {}
 
   /** Call this after the store's marks have been set. */
@@ -36,6 +40,8 @@ export class Compressor {
     else if (share.targetBytes < compression.targetBytes * LOWERED_SHARE) this.lowered.add(store);
     compression.targetBytes = share.targetBytes;
     compression.arrivalBytes = evicts(store) ? share.targetBytes : marks.backPressureBytes;
+    // Near the eviction level, the oldest values are about to be evicted, so compressing only those would gain nothing.
+    compression.finishesShards = evicts(store) && engine.usedBytes > (marks.cleanBytes + marks.evictBytes) / 2;
   }
 
   /** Whether the store will compress further without a pause. */
@@ -52,7 +58,8 @@ export class Compressor {
     const endMicros = compression.workMicros + Math.max(maxMicros, STEP_MICROS);
     while (engine.usedBytes > goalBytes && compression.hasWork) {
       const isPaced = this.isPaced(store);
-      if (isPaced && !this.hasCredit(nowMs)) return false;
+      if (isPaced && (compression.plainBytes <= store.share.targetBytes * PLAIN_SHARE || !this.hasCredit(nowMs)))
+        return false;
       if (compression.workMicros >= endMicros) return true;
       this.step(store, isPaced);
     }
@@ -80,9 +87,14 @@ export class Compressor {
   }
 
   private hasCredit(nowMs: number): boolean {
-    const earnedMicros = Math.max(0, nowMs - this.creditedAtMs) * 1_000 * TIME_SHARE;
-    this.creditMicros = Math.min(this.creditMicros + earnedMicros, MAX_CREDIT_MICROS);
-    this.creditedAtMs = nowMs;
+    if (nowMs !== this.creditedAtMs) {
+      const idleMs = this.clock.idleMs?.() ?? 0;
+      const earnedMs =
+        Math.max(0, nowMs - this.creditedAtMs) * TIME_SHARE + (idleMs - this.creditedIdleMs) * IDLE_SHARE;
+      this.creditMicros = Math.min(this.creditMicros + 1_000 * earnedMs, MAX_CREDIT_MICROS);
+      this.creditedAtMs = nowMs;
+      this.creditedIdleMs = idleMs;
+    }
     return this.creditMicros > 0;
   }
 }

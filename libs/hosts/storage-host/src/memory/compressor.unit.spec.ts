@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { ALL_DATABASES } from '#libs/foundation/kernel';
 import { compressible } from '../../../../../test/support/values.js';
+import { storeReports } from '../stores/store-report.js';
 import { MIB } from '../storage-bench.support.spec.js';
 import { CompressionRig, LIMIT, limited } from './compression-rig.support.spec.js';
 import { OK } from './memory-rig.support.spec.js';
@@ -95,6 +96,30 @@ describe('a store under pressure', () => {
     expect(work()).toBeGreaterThan(500_000);
     expect(work()).toBeLessThan(505_000 + 125 * (rig.bench.time.wallMs() - startMs));
     expect(rig.store().engine.usedBytes).toBeLessThanOrEqual(LIMIT);
+
+    const flooded = work();
+    rig.bench.idleMs += 20;
+    rig.wait(1);
+    rig.fill(500, (seed) => compressible(seed, 0, 200));
+    // Half of the idle time is added too.
+    expect(Math.round((work() - flooded) / 2_000)).toBe(5);
+  });
+
+  it('does not compress each version of a key that is written again and again, if it can evict', () => {
+    const rig = new CompressionRig([limited({ policy: 'lru' })]);
+    rig.fill(3_000);
+    rig.wait(1_000);
+    const before = rig.compressions;
+    for (let i = 0; i < 100; i++) {
+      rig.run([
+        ['set', 'hot', compressible(i)],
+        ['set', `cold:${i}`, compressible(i)],
+      ]);
+      rig.wait(10);
+    }
+    expect(evictions(rig)).toBeGreaterThan(0);
+    expect(rig.compressions - before).toBeGreaterThan(50);
+    expect(rig.compressions - before).toBeLessThan(150);
   });
 
   it.each(['noeviction', 'sieve'] as const)('compresses to make room for another store of the node: %s', (policy) => {
@@ -139,8 +164,11 @@ describe('the dictionaries', () => {
     rig.fill();
     const before = rig.dictionaries();
     const forgetMarkers = [{ database: ALL_DATABASES, pattern: 'gone:*', atMs: rig.bench.time.wallMs() }];
+    const renewing = (): number => storeReports([rig.store()], undefined)[0].values.compression_renewing_nodes;
+    expect(renewing()).toBe(0);
     rig.define({ ...limited(), forgetMarkers });
-    rig.wait(3_000);
+    for (let waits = 0; waits < 300 && renewing() === 1; waits++) rig.wait(10);
+    expect(renewing()).toBe(0);
     expect([...rig.dictionaries()].filter((each) => before.has(each))).toHaveLength(0);
     expect(rig.store().engine.usedBytes).toBeLessThan((LIMIT * 9) / 8);
     expect(rig.damagedKeys()).toEqual([]);

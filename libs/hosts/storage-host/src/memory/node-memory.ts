@@ -81,7 +81,7 @@ export class NodeMemory {
     memoryBytes: number,
     private levels: PressureLevels,
     remover: EntryRemover,
-    clock: Pick<Clock, 'monotonicMs'>,
+    clock: Pick<Clock, 'monotonicMs' | 'idleMs'>,
   ) {
     checkLevels(levels);
     this.evictor = new Evictor(remover);

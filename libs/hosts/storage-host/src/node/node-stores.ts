@@ -60,7 +60,11 @@ export class NodeStores {
     readonly events: EventBatch,
     readonly statistics: StorageStatistics,
     private readonly options: StorageOptions,
-    { logger, codec, clock }: Pick<StoragePorts, 'logger' | 'codec'> & { readonly clock: Pick<Clock, 'monotonicMs'> },
+    {
+      logger,
+      codec,
+      clock,
+    }: Pick<StoragePorts, 'logger' | 'codec'> & { readonly clock: Pick<Clock, 'monotonicMs' | 'idleMs'> },
   ) {
     this.logger = logger;
     this.plainValues = codec && new PlainValues(codec, options.nodeMemoryBytes);

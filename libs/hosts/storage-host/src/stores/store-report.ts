@@ -34,7 +34,7 @@ export function storeReports(
 }
 
 function storeReport(
-  { definition, engine, entries, tier, share, statistics, pressure }: StoreShards,
+  { definition, engine, entries, tier, share, statistics, pressure, isRenewing }: StoreShards,
   history: HistoryValues,
 ): StoreReport {
   const totals = engine.stats();
@@ -52,6 +52,7 @@ function storeReport(
       fragmented_bytes: totals.fragmentation * totals.segmentBytes,
       compressed_items: totals.compressedEntries,
       compression_saved_bytes: engine.savedBytes,
+      compression_renewing_nodes: Number(isRenewing),
       hits: statistics.hits,
       misses: statistics.misses,
       sets: statistics.sets,

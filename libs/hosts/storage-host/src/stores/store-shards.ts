@@ -292,10 +292,18 @@ export class StoreShards {
 
   /** Dictionaries hold pieces of values, so they are replaced after HISTORY-FORGET, and again if the node restarts. */
   followForgetMarkers(): void {
-    const latestMs = this.definition.forgetMarkers?.reduce((ms, { atMs }) => Math.max(ms, atMs), 0) ?? 0;
-    if (latestMs <= this.forgottenAtMs) return;
-    this.forgottenAtMs = latestMs;
+    if (this.latestForgetMs <= this.forgottenAtMs) return;
+    this.forgottenAtMs = this.latestForgetMs;
     this.engine.compression?.renew();
+  }
+
+  /** Whether a dictionary may still hold pieces of flushed or forgotten values. */
+  get isRenewing(): boolean {
+    return this.latestForgetMs > this.forgottenAtMs || this.engine.compression?.isRenewing === true;
+  }
+
+  private get latestForgetMs(): number {
+    return this.definition.forgetMarkers?.reduce((ms, { atMs }) => Math.max(ms, atMs), 0) ?? 0;
   }
 
   noteFlush(partition: number, timeMs: number): void {

@@ -148,6 +148,7 @@ const STATISTICS_FIELDS = {
   history_suspended_nodes: count('The storage nodes without a history, because the current values exceed its limit.'),
   history_disk_bytes: count('The size of the history files on all storage nodes. All stores share these files.'),
   history_file_repairs: count('How often damaged history files were repaired since their node started.'),
+  compression_renewing_nodes: count('The storage nodes that are still replacing their dictionaries.'),
   health: worstOf(HEALTH),
   pressure: worstOf(PRESSURE_LEVELS),
 };
