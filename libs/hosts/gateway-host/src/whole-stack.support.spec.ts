@@ -4,7 +4,7 @@ import { CoordinatorHost } from '#libs/hosts/coordinator-host';
 import { GatewayAnswers } from '#libs/hosts/script-host';
 import { type DiskFault, MemoryDisk } from '#libs/testing/disk-memory';
 import { MemoryOrderedStores } from '#libs/testing/ordered-memory';
-import type { Bus, Codec } from '#libs/foundation/ports';
+import { type Bus, type Codec, NO_LONG_WORK } from '#libs/foundation/ports';
 import { encodeCommand } from '#libs/protocol/resp';
 import { SharedCalls } from '#libs/protocol/wire';
 import { STORAGE_DEFAULTS, StorageHost, type StorageOptions } from '#libs/hosts/storage-host';
@@ -67,6 +67,8 @@ export class Cluster {
   private readonly sharedCalls: SharedCalls | undefined;
   /** The configuration of the gateways that are added from now on. */
   settings = NO_SETTINGS;
+  /** Takes the declared work of the members that are added from now on. */
+  longWork = NO_LONG_WORK;
   readonly startErrors: string[] = [];
   private readonly storageScripts: typeof SHARED_SCRIPTS;
   private readonly connect: (bus: ManualBus) => Bus;
@@ -136,6 +138,7 @@ export class Cluster {
         logger,
         telemetry,
         scripts: SHARED_SCRIPTS,
+        longWork: this.longWork,
       },
     };
   }

@@ -294,7 +294,7 @@ function wireInputs(
     messages: new DeliveryWatch('messages', sender),
     notifications: new DeliveryWatch('notifications', sender),
   };
-  const relay = new MessageRelay({ ...sender, clock, watch: watches.messages });
+  const relay = new MessageRelay({ ...sender, clock, watch: watches.messages, work: state.work });
   const cuts = new NodeCuts(parts);
   const indexes = new NodeIndexes(parts);
   const latestMs = (): number => Math.ceil(Math.max(parts.hybridClock.wallMs, shardTimeMs()));

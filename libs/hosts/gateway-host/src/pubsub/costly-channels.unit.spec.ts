@@ -1,5 +1,8 @@
 // One message cannot stall a node, however many patterns share literal text with its channel.
-import { formed } from '../whole-stack.support.spec.js';
+import { mock } from 'node:test';
+import { NO_LONG_WORK } from '#libs/foundation/ports';
+import { GlobSet } from '#libs/protocol/resp';
+import { Cluster, formed } from '../whole-stack.support.spec.js';
 
 const WORDS = Array.from({ length: 400 }, (_, i) => `w${100 + i}`);
 const LONG = `news:${WORDS.join('')}`.padEnd(60_000, '.');
@@ -65,4 +68,37 @@ it('stops copying a message for the patterns of a subscriber at its output limit
   expect([many, two].map(isClosed)).toEqual([true, false]);
   expect(two.socket.take().match(/pmessage/g)).toHaveLength(2);
   expect(gateway?.statistics.slowClientsClosed).toBe(1);
+});
+
+it('compares channels with patterns as declared work, so that many costly messages in one turn cause no failover', () => {
+  const cluster = new Cluster({ nodes: 0, expectedNodes: 1 });
+  let [depth, undeclared] = [0, 0];
+  cluster.longWork = { ...NO_LONG_WORK, begin: () => depth++, end: () => depth-- };
+  cluster.addStorage('s1');
+  cluster.advance(1_000);
+  for (const id of ['g1', 'g2']) cluster.addGateway(id);
+  cluster.advance(1_000);
+  const subscriber = cluster.client('g1');
+  subscriber.call('psubscribe *news*');
+  const { matching } = GlobSet.prototype;
+  const spy = mock.method(
+    GlobSet.prototype,
+    'matching',
+    function (this: GlobSet, ...text: [Uint8Array, number, number]) {
+      if (depth === 0) undeclared++;
+      return matching.apply(this, text);
+    },
+  );
+  try {
+    const publisher = cluster.client('g2');
+    publisher.call('publish news m');
+    publisher.call('multi', 'set k v', 'publish news m', 'exec');
+    publisher.call(['eval', "return redis.call('publish', 'news', 'm')", '1', 'k']);
+    publisher.call(['eval', "return redis.call('publish', 'news', 'm')", '0']);
+    cluster.advance(100);
+  } finally {
+    spy.mock.restore();
+  }
+  expect(subscriber.socket.take().match(/pmessage/g)).toHaveLength(4);
+  expect({ depth, undeclared }).toEqual({ depth: 0, undeclared: 0 });
 });

@@ -211,7 +211,7 @@ export class PubSub {
     this.senderOf(kind, publication).add(publication, trace && startAsync(ports.telemetry, trace, clock.monotonicMs()));
     this.parts.turn.open();
     const { buffer, channelOffset, channelLength } = publication;
-    return receivers + this.view.remote.receivers(kind, buffer, channelOffset, channelLength);
+    return receivers + this.remoteReceivers(kind, buffer, channelOffset, channelLength);
   }
 
   /** Publishes a message whose transaction has committed. It is too late for an error, so a refusal is a loss. */
@@ -224,11 +224,10 @@ export class PubSub {
   /** Returns the number of subscriptions in the gateway's scope that a message to the channel would reach. */
   receivers(kind: 'channels' | 'shardChannels', channel: Uint8Array): number {
     const { listeners } = this;
-    const remote = this.view.remote.receivers(kind, channel, 0, channel.length);
+    const remote = this.remoteReceivers(kind, channel, 0, channel.length);
     let local = listeners[kind].countOf(latin1Text(channel, 0, channel.length));
     if (kind === 'shardChannels') return local + remote;
-    for (const pattern of matchingPatterns(this.globs, channel, 0, channel.length))
-      local += listeners.patterns.countOf(pattern);
+    for (const pattern of this.patternsFor(channel, 0, channel.length)) local += listeners.patterns.countOf(pattern);
     return local + remote;
   }
 
@@ -451,7 +450,7 @@ export class PubSub {
       if (named !== undefined) receivers += this.push(named, admits);
     }
     if (kind === 'shardChannels') return receivers;
-    const patterns = matchingPatterns(globs, buffer, channelOffset, channelLength);
+    const patterns = this.patternsFor(buffer, channelOffset, channelLength);
     for (const pattern of patterns) {
       const sessions = listeners.patterns.listenersOf(pattern) ?? [];
       writer.begin(publication, 'pmessage', pattern);
@@ -459,6 +458,33 @@ export class PubSub {
       else receivers += this.push(sessions, admits, pattern, patterns.length > 1);
     }
     return receivers;
+  }
+
+  /** This is declared work, because one turn may compare many costly channels. */
+  private patternsFor(buffer: Uint8Array, offset: number, length: number): readonly string[] {
+    const { work } = this.parts.member;
+    work.begin('command');
+    try {
+      return matchingPatterns(this.globs, buffer, offset, length);
+    } finally {
+      work.end();
+    }
+  }
+
+  /** This is declared work, like {@link patternsFor}. */
+  private remoteReceivers(
+    kind: 'channels' | 'shardChannels',
+    buffer: Uint8Array,
+    offset: number,
+    length: number,
+  ): number {
+    const { work } = this.parts.member;
+    work.begin('command');
+    try {
+      return this.view.remote.receivers(kind, buffer, offset, length);
+    } finally {
+      work.end();
+    }
   }
 
   /** The subscriptions end at once, so that the turn's other messages are not compared with them. */

@@ -8,7 +8,7 @@
  */
 import type { RoutingTable } from '#libs/control/cluster';
 import { BOUNDS, NO_BYTES } from '#libs/foundation/kernel';
-import type { Bus, BusMessage, Clock } from '#libs/foundation/ports';
+import { asLongWork, type Bus, type BusMessage, type Clock, type LongWork } from '#libs/foundation/ports';
 import {
   type AnnouncedSubscribers,
   DELIVERY_TIMEOUT_MS,
@@ -57,6 +57,7 @@ export interface MessageRelayParts {
   readonly subjects: Subjects;
   readonly subscribers: AnnouncedSubscribers;
   readonly watch: DeliveryWatch;
+  readonly work: LongWork;
   routing(): RoutingTable | undefined;
 }
 
@@ -200,6 +201,11 @@ export class MessageRelay {
 
   private send(): void {
     this.dropSuperseded();
+    // Comparing many channels with the gateways' patterns can take long.
+    if (!this.isSending && this.outgoing.length > 0) asLongWork(this.parts.work, 'command', () => this.sendOutgoing());
+  }
+
+  private sendOutgoing(): void {
     while (!this.isSending && this.outgoing.length > 0) {
       const { messages, finished } = this.takeDelivery();
       const sender = { nodeId: this.parts.nodeId, tableVersion: this.parts.routing()?.tableVersion ?? 0 };
