@@ -29,6 +29,8 @@ const FEATURES = {
   audit: 9,
   /** Compressed values and their dictionaries in checkpoints. The previous release could not hold as many values. */
   compression: 9,
+  /** The COST frame, with the execution time of a costly operation. */
+  costReports: 9,
 } as const satisfies Record<string, number>;
 export type Feature = keyof typeof FEATURES;
 

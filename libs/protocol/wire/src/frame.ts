@@ -59,6 +59,7 @@ export const FRAME_TYPES = {
   POSITIONS: 0x2c,
   REQUESTS: 0x2d,
   TIMINGS: 0x2e,
+  COST: 0x2f,
   PUBLICATIONS: 0x30,
   HINTS: 0x32,
   CANCELLATIONS: 0x33,

@@ -319,6 +319,7 @@ describe('the envelope', () => {
       MISSED: 31,
       REQUESTS: 45,
       TIMINGS: 46,
+      COST: 47,
       HINTS: 50,
       CANCELLATIONS: 51,
       UNRESOLVED: 52,

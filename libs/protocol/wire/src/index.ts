@@ -73,8 +73,10 @@ export {
   rewriteParentSpan,
 } from './request-context.js';
 export {
+  decodeCost,
   decodeRequests,
   decodeTimings,
+  encodeCost,
   encodeRequests,
   encodeTimings,
   type ReplicatedRequest,

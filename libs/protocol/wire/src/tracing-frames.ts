@@ -1,8 +1,8 @@
 /**
- * Frames that describe requests and change no data. Losing one costs only a part of a trace.
+ * Frames that describe requests and change no data. Losing one costs only a part of a trace or a statistic.
  *
  * - REQUESTS goes from a primary to a replica, ahead of the records that the requests wrote.
- * - TIMINGS goes from a storage node to a gateway, ahead of the operation's reply.
+ * - TIMINGS and COST go from a storage node to a gateway, ahead of the operation's reply.
  */
 import { FRAME_TYPES } from './frame.js';
 import { beginMessage, endMessage, expectEnd, openMessage } from './message-frame.js';
@@ -103,4 +103,27 @@ export function decodeTimings(frame: Uint8Array): OperationTimings {
   }));
   expectEnd(reader, 'the timings of an operation');
   return { incarnation, operationId, steps };
+}
+
+/** The time for which a storage node has executed an operation. */
+export interface OperationCost {
+  readonly incarnation: number;
+  readonly operationId: number;
+  /** The call's position in its run, or 0. */
+  readonly call: number;
+  readonly ms: number;
+}
+
+export function encodeCost({ incarnation, operationId, call, ms }: OperationCost): Uint8Array {
+  const writer = beginMessage();
+  for (const field of [incarnation, operationId, call, Math.min(MAX_MICROS, Math.round(ms * 1_000))]) writer.u32(field);
+  return endMessage(writer, FRAME_TYPES.COST);
+}
+
+/** Throws DecodeError. */
+export function decodeCost(frame: Uint8Array): OperationCost {
+  const reader = openMessage(frame, FRAME_TYPES.COST, 'the cost of an operation');
+  const cost = { incarnation: reader.u32(), operationId: reader.u32(), call: reader.u32(), ms: reader.u32() / 1_000 };
+  expectEnd(reader, 'the cost of an operation');
+  return cost;
 }

@@ -76,3 +76,11 @@ describe('a TIMINGS frame', () => {
     expect(wire.decodeTimings(wire.encodeTimings(timings))).toEqual(timings);
   });
 });
+
+it('pins the bytes of a COST frame', () => {
+  const cost = { incarnation: 1, operationId: 2, call: 3, ms: 1.5 };
+  const frame = wire.encodeCost(cost);
+  expect(Buffer.from(frame).toString('hex')).toBe('48595043012f1100000001010000000200000003000000dc050000');
+  expect(wire.decodeCost(frame)).toEqual(cost);
+  expect(() => wire.decodeCost(frame.subarray(0, -1))).toThrow(DecodeError);
+});

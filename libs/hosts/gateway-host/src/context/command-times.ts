@@ -1,7 +1,8 @@
 /**
  * The times of INFO commandstats, INFO latencystats and LATENCY HISTOGRAM. Redis executes one command at a time, so its
- * times add up to at most the time that has passed. A gateway measures latencies, which overlap under load. It
- * therefore divides each interval among the commands that ended in it, in proportion to their latencies.
+ * times add up to at most the time that has passed. A gateway measures latencies, which overlap under load. A
+ * costly command gets the time that its node reports. The rest of each interval is divided among the other commands that
+ * ended in it, in proportion to their latencies.
  */
 import { LatencyHistogram } from '#libs/foundation/kernel';
 
@@ -31,10 +32,17 @@ export class CommandTimes {
     this.latencySumMs[commandId] += calls * ms;
   }
 
+  /** Records a command whose execution time is known. */
+  addMeasured(commandId: number, ms: number): void {
+    (this.histograms[commandId] ??= new LatencyHistogram('fine')).record(ms, 1);
+    this.seconds[commandId] += ms / 1000;
+    this.freeMs -= ms;
+  }
+
   /** Ends the current interval. If `isBusy`, a command may yet claim the free time. */
   settle(nowMs: number, isBusy: boolean): void {
     const { latencySumMs } = this;
-    this.freeMs += nowMs - this.settledAtMs;
+    this.freeMs = Math.max(0, this.freeMs + nowMs - this.settledAtMs);
     this.settledAtMs = nowMs;
     let totalMs = 0;
     for (let id = 0; id < latencySumMs.length; id++) totalMs += latencySumMs[id];

@@ -1,6 +1,7 @@
 import { ErrorCounts } from './error-counts.js';
 import { CommandTimes } from './command-times.js';
 import { LocalTimes } from './local-times.js';
+import { type CostOwner, NodeCosts } from './node-costs.js';
 import { TransactionStatistics } from './transaction-statistics.js';
 
 /** The upper bounds of the latency histogram's buckets, in seconds. One more bucket counts all larger values. */
@@ -24,6 +25,7 @@ export class GatewayStatistics {
   readonly transactions = new TransactionStatistics();
   readonly localTimes: LocalTimes;
   readonly times: CommandTimes;
+  readonly costs = new NodeCosts();
   /**
    * The latency histogram of operations, so a split command counts once per share. It has one row per command id and one
    * column per bucket.
@@ -79,10 +81,11 @@ export class GatewayStatistics {
     this.latencySumSeconds[commandId] += (count * ms) / 1000;
   }
 
-  /** Records the duration of an operation, which is also that of its command if `isCall` is true. */
-  observe(commandId: number, ms: number, isCall: boolean, count = 1): void {
-    this.observeLatency(commandId, ms, count);
-    if (isCall) this.times.add(commandId, ms, count);
+  /** Records the time of a whole command. Without an `owner`, it is estimated from the latency. */
+  observeCall(commandId: number, owner: CostOwner | undefined, startedMs: number, nowMs: number): void {
+    const measuredMs = this.costs.latestMs < startedMs || owner === undefined ? 0 : this.costs.ownMs(owner, startedMs);
+    if (measuredMs > 0) this.times.addMeasured(commandId, measuredMs);
+    else this.times.add(commandId, nowMs - startedMs);
   }
 
   totalRequests(): number {

@@ -1,13 +1,20 @@
 /**
  * Estimates the part of a request's latency that is its own. The commands of a pipeline wait for each other and are
- * answered together, and Redis does not count that wait. Timing each command at its storage node would slow all of them
- * down, so the latency is divided among the commands instead.
+ * answered together, and Redis does not count that wait. Storage nodes report the times of costly commands.
+ * Timing all others would slow them down, so the rest of the latency is divided among them.
  */
 import type { CommandRow } from '#libs/commands';
+import type { CostOwner, NodeCosts } from '../context/node-costs.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 
 /** Calls count as recent for one to two of these intervals. */
 const INTERVAL_MS = 2_000;
+
+export interface SlowCall {
+  readonly session: GatewaySession | undefined;
+  readonly command: CommandRow;
+  readonly startedMs: number;
+}
 
 export class PipelineShares {
   /** The commands that a client had in flight when one of them was first seen to be slow. */
@@ -17,7 +24,10 @@ export class PipelineShares {
   private later: Float64Array;
   private laterAtMs = 0;
 
-  constructor(private readonly calls: Float64Array) {
+  constructor(
+    private readonly calls: Float64Array,
+    private readonly costs: NodeCosts,
+  ) {
     this.earlier = calls.slice();
     this.later = calls.slice();
   }
@@ -35,18 +45,29 @@ export class PipelineShares {
     this.later.fill(0);
   }
 
+  /** A call without a `session` keeps its whole latency. `nodeId` is empty if any node may have delayed it. */
+  ownMs(call: SlowCall, owner: CostOwner | undefined, nodeId: string, nowMs: number): number {
+    const { session, command, startedMs } = call;
+    const latencyMs = nowMs - startedMs;
+    if (session === undefined) return latencyMs;
+    const sharers = this.sharersOf(session, command, startedMs, nowMs);
+    if (owner === undefined) return latencyMs / sharers;
+    return (
+      this.costs.ownMs(owner, startedMs) + Math.max(0, latencyMs - this.costs.totalMs(nodeId, startedMs)) / sharers
+    );
+  }
+
   /**
-   * A command whose cost varies shares its latency only with as many commands as it had recent calls. One KEYS or script
-   * among a thousand GETs therefore keeps all of it. So does one without a `session`.
+   * A command whose cost varies shares its latency only with as many commands as it had recent calls. One script across
+   * partitions among a thousand GETs therefore keeps all of it.
    */
-  ownMs(session: GatewaySession | undefined, { id, complexity }: CommandRow, startedMs: number, nowMs: number): number {
-    if (session === undefined) return nowMs - startedMs;
+  private sharersOf(session: GatewaySession, { id, complexity }: CommandRow, startedMs: number, nowMs: number): number {
     let known = this.depths.get(session);
     if (known === undefined || known.atMs <= startedMs || known.depth < session.awaitedReplies) {
       known = { depth: session.awaitedReplies, atMs: nowMs };
       this.depths.set(session, known);
     }
     const alike = complexity === 'O(1)' ? Infinity : this.calls[id] - this.earlier[id];
-    return (nowMs - startedMs) / Math.max(1, Math.min(known.depth, alike));
+    return Math.max(1, Math.min(known.depth, alike));
   }
 }

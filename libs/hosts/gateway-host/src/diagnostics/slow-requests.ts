@@ -9,6 +9,7 @@ import type { TraceContext } from '#libs/foundation/ports';
 import { RequestScanner } from '#libs/protocol/resp';
 import { decodeRequestContext, OperationsReader, type ScannedCalls } from '#libs/protocol/wire';
 import type { GatewayBase } from '../context/gateway-base.js';
+import { type CostOwner, costOwnerOf } from '../context/node-costs.js';
 import type { RoutedOperations, SlowOperations, EndedCommand, TimedCommand } from '../routing/router-events.js';
 import type { InFlightFrame } from '../in-flight/node-link.js';
 import { GatewaySession } from '../sessions/gateway-session.js';
@@ -70,7 +71,7 @@ export class SlowRequests implements SlowOperations {
   private readonly parsers = newParsers();
 
   constructor(private readonly parts: SlowRequestsParts) {
-    this.shares = new PipelineShares(parts.statistics.requests);
+    this.shares = new PipelineShares(parts.statistics.requests, parts.statistics.costs);
     this.timed = new Uint8Array(parts.commands.maxId + 1);
     for (const { id, name, flags } of parts.commands.all()) {
       this.timed[id] = UNTIMED.has(name) || flags.includes('blocking') ? 0 : flags.includes('fast') ? 2 : 1;
@@ -119,13 +120,16 @@ export class SlowRequests implements SlowOperations {
     const durationMs = nowMs - startedMs;
     // An operation that was held or sent again has spent its earlier time elsewhere.
     this.parts.events.onNodeDelay(nodeId, frame?.bytes === undefined ? durationMs : nowMs - frame.sentAtMs);
-    const { steps, split } = operations.sinks[slot] ?? {};
+    const sink = operations.sinks[slot];
+    const { steps, split } = sink ?? {};
     if (steps !== undefined) return steps.noteSlow(nodeId, durationMs);
     if (split?.isLastShare === false) return;
     const command = this.parts.commands.byId(commandId);
     if (command === undefined) return;
     const session = sessionOf(operations, slot);
-    const ownMs = this.shares.ownMs(error === 'TIMEOUT' ? undefined : session, command, startedMs, nowMs);
+    const owner = sink && costOwnerOf(sink, operations.ordinals[slot]);
+    const call = { session: error === 'TIMEOUT' ? undefined : session, command, startedMs };
+    const ownMs = this.shares.ownMs(call, owner, nodeId, nowMs);
     if (!this.admits(nodeId, ownMs, nowMs) || (frame?.bytes ?? operations.records[slot]) === undefined) return;
     const { store, traceId, words } = this.readRecord(command, () => operations.records[slot] ?? records.viewOf(slot));
     const request = { command, session, startedMs, durationMs, nodeId, store, slot, partition, traceId };
@@ -164,25 +168,28 @@ export class SlowRequests implements SlowOperations {
     for (let i = first, end = calls.runEndOf(first); i < end; i++) {
       if (i > first && calls.commandIdOf(i) === calls.commandIdOf(i - 1)) continue;
       const command = this.parts.commands.byId(calls.commandIdOf(i)) as CommandRow;
-      ownMs = Math.max(ownMs, this.shares.ownMs(session, command, operations.startedMs[slot], nowMs));
+      const call = { session, command, startedMs: operations.startedMs[slot] };
+      ownMs = Math.max(ownMs, this.shares.ownMs(call, operations.ordinals[slot], link.nodeId, nowMs));
     }
     this.parts.events.onNodeDelay(link.nodeId, nowMs - sentAtMs);
     return this.dismisses(link.nodeId, ownMs, nowMs);
   }
 
-  onSlowTransaction({ session, command, startedMs }: TimedCommand, nowMs: number): boolean {
-    return this.dismisses('', this.shares.ownMs(session, command, startedMs, nowMs), nowMs);
+  onSlowTransaction(origin: TimedCommand, owner: CostOwner | undefined, nowMs: number): boolean {
+    return this.dismisses('', this.shares.ownMs(origin, owner, '', nowMs), nowMs);
   }
 
   /** The entry names a node only if one step took at least half of the time. */
-  onSlowCommand({ steps, commandId, storeId, words, trace, client, error }: EndedCommand, nowMs: number): void {
+  onSlowCommand(ended: EndedCommand, nowMs: number): void {
+    const { steps, commandId, storeId, words, trace, client, error } = ended;
     const command = this.parts.commands.byId(commandId);
     const { startedMs } = steps;
     const durationMs = nowMs - startedMs;
     const nodeId = steps.slowestMs * 2 >= durationMs ? steps.slowestNodeId : '';
     if (command === undefined) return;
     const session = client instanceof GatewaySession ? client : undefined;
-    const ownMs = this.shares.ownMs(error === 'TIMEOUT' ? undefined : session, command, startedMs, nowMs);
+    const call = { session: error === 'TIMEOUT' ? undefined : session, command, startedMs };
+    const ownMs = this.shares.ownMs(call, ended.owner, '', nowMs);
     if (!this.admits(nodeId, ownMs, nowMs)) return;
     const place = { nodeId, store: this.storeName(storeId), slot: -1, partition: -1 };
     const traceId = trace === undefined ? '' : sampledTraceId(trace, 0);

@@ -187,7 +187,10 @@ export class ScanWalk implements ReplySink {
     const { commandId, storeId, trace, flow } = this.fields;
     const error = errorWord(buffer, offset, length);
     const isAnswered = error === '' || steps.answered > this.hops;
-    this.router.endSteps({ steps, commandId, storeId, words, trace, client: flow?.client ?? sink, error }, isAnswered);
+    this.router.endSteps(
+      { steps, owner: steps, commandId, storeId, words, trace, client: flow?.client ?? sink, error },
+      isAnswered,
+    );
     sink.onReply(this.position, buffer, offset, length);
   }
 }

@@ -1,6 +1,7 @@
 /** The last step of every command at the gateway. It counts errors, records durations and feeds the slow log. */
 import type { ScannedCalls } from '#libs/protocol/wire';
 import { errorWord } from '../context/error-word.js';
+import { type CostOwner, costOwnerOf } from '../context/node-costs.js';
 import type { GatewayStatistics } from '../context/statistics.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 import type { EndedCommand, RoutedOperations, SlowOperations, TimedCommand } from './router-events.js';
@@ -24,11 +25,13 @@ export class Completions {
   }
 
   /** Records the duration of an operation that a node has answered. */
-  onAnswered({ steps, countsAsCall }: ReplySink, commandId: number, startedMs: number): void {
+  onAnswered(sink: ReplySink, commandId: number, startedMs: number, ordinal: number): void {
     const { statistics, nowMs } = this;
-    if (steps === undefined) return statistics.observe(commandId, nowMs - startedMs, countsAsCall !== false);
-    statistics.observeLatency(commandId, nowMs - steps.startedMs);
-    steps.answered++;
+    const { steps } = sink;
+    statistics.observeLatency(commandId, nowMs - (steps?.startedMs ?? startedMs));
+    if (steps !== undefined) steps.answered++;
+    else if (sink.countsAsCall !== false)
+      statistics.observeCall(commandId, costOwnerOf(sink, ordinal), startedMs, nowMs);
   }
 
   /** As {@link onAnswered}, for the calls of a run. Consecutive calls of one command are recorded together. */
@@ -36,7 +39,8 @@ export class Completions {
     const end = calls.runEndOf(first);
     for (let from = first, i = first + 1; i <= end; i++) {
       if (i < end && calls.commandIdOf(i) === calls.commandIdOf(from)) continue;
-      this.statistics.observe(calls.commandIdOf(from), this.nowMs - startedMs, true, i - from);
+      this.statistics.observeLatency(calls.commandIdOf(from), this.nowMs - startedMs, i - from);
+      this.statistics.times.add(calls.commandIdOf(from), this.nowMs - startedMs, i - from);
       from = i;
     }
   }
@@ -54,14 +58,16 @@ export class Completions {
     return this.nowMs - startedMs >= this.slowMs;
   }
 
-  /** Whether a run can end as a whole. One that the slow log may record cannot. */
-  takesRun(router: RoutedOperations, slot: number): boolean {
-    return !this.isSlow(router.operations.startedMs[slot]) || this.slow.onSlowRun(router, slot, this.nowMs);
+  /** Whether a run can end as a whole. One with a costly call, or that the slow log may record, cannot. */
+  takesRun(router: RoutedOperations, slot: number, calls: number): boolean {
+    const startedMs = router.operations.startedMs[slot];
+    if (this.statistics.costs.ownMs(router.operations.ordinals[slot], startedMs, calls) > 0) return false;
+    return !this.isSlow(startedMs) || this.slow.onSlowRun(router, slot, this.nowMs);
   }
 
   /** Whether a transaction can end without {@link endSlowly}. One that the slow log may record cannot. */
-  takesTransaction(origin: TimedCommand): boolean {
-    return !this.isSlow(origin.startedMs) || this.slow.onSlowTransaction(origin, this.nowMs);
+  takesTransaction(origin: TimedCommand, owner: CostOwner | undefined): boolean {
+    return !this.isSlow(origin.startedMs) || this.slow.onSlowTransaction(origin, owner, this.nowMs);
   }
 
   endSlowly(command: EndedCommand): void {

@@ -16,6 +16,7 @@ import {
   appendRerouted,
   authorOfRecord,
   countedReplyBytes,
+  decodeCost,
   decodeMissed,
   FRAME_TYPES,
   type Introduction,
@@ -35,6 +36,7 @@ import { InFlightRecords } from '../in-flight/in-flight-records.js';
 import { LargeOperations } from '../in-flight/large-operations.js';
 import type { InFlightFrame, NodeLink } from '../in-flight/node-link.js';
 import { NodeLinks } from '../in-flight/node-links.js';
+import { costOwnerOf } from '../context/node-costs.js';
 import type { GatewayOptions } from '../context/options.js';
 import { hasSameRoute, PartitionRoutes } from '../in-flight/partition-routes.js';
 import { ReplyTickets } from '../in-flight/reply-tickets.js';
@@ -266,9 +268,13 @@ export class OperationRouter {
   /** Records a command whose sink has {@link ReplySink.steps}. Call this once, before its reply is passed on. */
   endSteps(command: EndedCommand, isAnswered: boolean): void {
     const nowMs = this.clock.monotonicMs();
-    if (isAnswered) this.statistics.times.add(command.commandId, nowMs - command.steps.startedMs);
+    const { steps } = command;
+    // Nodes do not report cheap steps, whose times can add up.
+    const isMeasured = 2 * this.statistics.costs.ownMs(steps, steps.startedMs) >= nowMs - steps.startedMs;
+    if (isAnswered)
+      this.statistics.observeCall(command.commandId, isMeasured ? steps : undefined, steps.startedMs, nowMs);
     this.completions.begin(nowMs);
-    if (this.completions.isSlow(command.steps.startedMs)) this.completions.endSlowly(command);
+    if (this.completions.isSlow(steps.startedMs)) this.completions.endSlowly(command);
   }
 
   /** Sends every frame that this turn has filled. */
@@ -287,11 +293,21 @@ export class OperationRouter {
     if (message.noResponders) return this.onNoResponders(link, link.replySubjects.sequenceOf(Number(token)));
     const type = readFrameType(message.payload);
     if (type === FRAME_TYPES.TIMINGS) return this.hops.onTimings(link, message.payload);
+    if (type === FRAME_TYPES.COST) return this.onCost(link, message.payload);
     if (type === FRAME_TYPES.MISSED) {
       return this.lost.onMissed(link, decodeMissed(message.payload), this.clock.monotonicMs());
     }
     const frame = link.receive(message.payload, this.clock.monotonicMs());
     if (frame !== undefined) this.onReplies(link, frame);
+  }
+
+  private onCost(link: NodeLink, frame: Uint8Array): void {
+    const { operations } = this;
+    const { incarnation, operationId, call, ms } = decodeCost(frame);
+    const slot = operations.slotOf(operationId);
+    if (incarnation !== link.incarnation || slot < 0) return;
+    const owner = costOwnerOf(operations.sinks[slot] as ReplySink, operations.ordinals[slot] + call);
+    this.statistics.costs.add(link.nodeId, owner, ms, this.clock.monotonicMs());
   }
 
   /** Applies a new table. A partition whose route has changed waits for the replies of its old primary. */
@@ -550,7 +566,7 @@ export class OperationRouter {
   ): void => {
     const { operations, completions } = this;
     const sink = operations.sinks[slot] as ReplySink;
-    completions.onAnswered(sink, operations.commandIds[slot], operations.startedMs[slot]);
+    completions.onAnswered(sink, operations.commandIds[slot], operations.startedMs[slot], operations.ordinals[slot]);
     completions.endOperation(this, slot, buffer, offset, length);
     const position = operations.positions[slot];
     if (this.routes.heldCount > 0 && operations.readPlaces[slot] !== READ_PLACES.replica) this.repeats.notePassed(slot);
@@ -582,7 +598,7 @@ export class OperationRouter {
     }
     frame.link.meanReplyBytes = (replyLength / (end - first)) | 0;
     const isUsual = !hasErrors && routes.heldCount === 0 && sink.head === operations.positions[slot];
-    if (!isUsual || !completions.takesRun(this, slot)) {
+    if (!isUsual || !completions.takesRun(this, slot, end - first)) {
       this.completeEach(this.runs.dissolve(slot), calls, nowMs);
       return countedBytes;
     }

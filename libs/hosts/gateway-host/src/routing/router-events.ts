@@ -1,4 +1,5 @@
 import type { CommandRow } from '#libs/commands';
+import type { CostOwner } from '../context/node-costs.js';
 import type { InFlightRecords } from '../in-flight/in-flight-records.js';
 import type { OperationRoutes } from '../in-flight/large-operations.js';
 import type { ClientFlow } from '../sessions/client-flow.js';
@@ -22,6 +23,8 @@ export interface RejectedPlan {
 /** A command that has run in steps or as a transaction. */
 export interface EndedCommand {
   readonly steps: CommandSteps;
+  /** Undefined if the costs that nodes report cannot be traced to the command. */
+  readonly owner: CostOwner | undefined;
   readonly commandId: number;
   readonly storeId: number;
   /** Returns the arguments as the client sent them. Under overload, few slow commands are recorded. */
@@ -47,7 +50,7 @@ export interface SlowOperations {
   onSlowOperation(router: RoutedOperations, slot: number, nowMs: number, error: string): void;
   onSlowCommand(command: EndedCommand, nowMs: number): void;
   /** Takes a slow command that ran as one transaction. Returns false if it must be reported, because it may be recorded. */
-  onSlowTransaction(origin: TimedCommand, nowMs: number): boolean;
+  onSlowTransaction(origin: TimedCommand, owner: CostOwner | undefined, nowMs: number): boolean;
   /** Takes all calls of a slow run together. Returns false if each must be reported, because it may be recorded. */
   onSlowRun(router: RoutedOperations, slot: number, nowMs: number): boolean;
 }

@@ -95,12 +95,8 @@ export class JobEnding {
   }
 
   /** Counts the transaction as one call of the client's command. */
-  private record(
-    { submission, target }: Job,
-    outcome: TransactionOutcome,
-    error: string | undefined,
-    nowMs: number,
-  ): void {
+  private record(job: Job, outcome: TransactionOutcome, error: string | undefined, nowMs: number): void {
+    const { submission, target } = job;
     const { kind, origin } = submission;
     const { statistics } = this.parts;
     const { completions } = this.parts.router;
@@ -108,19 +104,23 @@ export class JobEnding {
     if (target !== 'across') statistics.transactions.observe(kind, 'local', outcome, nowMs - startedMs);
     if (error !== undefined) completions.countError(command.id);
     if (origin.isCounted === true) return;
-    statistics.observe(command.id, nowMs - startedMs, true);
+    statistics.observeLatency(command.id, nowMs - startedMs);
+    // The steps of a commit across partitions have other sinks, and may serve several jobs.
+    const owner = target === 'across' ? undefined : job;
+    statistics.observeCall(command.id, owner, startedMs, nowMs);
     completions.begin(nowMs);
     // The slow log does not share the time of a timeout.
-    if (error === 'TIMEOUT' || !completions.takesTransaction(origin)) this.recordSlow(submission, error ?? '');
+    if (error === 'TIMEOUT' || !completions.takesTransaction(origin, owner))
+      this.recordSlow(submission, owner, error ?? '');
   }
 
-  private recordSlow(submission: Submission, error: string): void {
+  private recordSlow(submission: Submission, owner: Job | undefined, error: string): void {
     const { completions } = this.parts.router;
     const { session, command, startedMs, trace } = submission.origin;
     const { storeId } = submission.footprint;
     const words = (): readonly Uint8Array[] => wordsOf(command.name, submission);
     const steps = new CommandSteps(startedMs);
-    completions.endSlowly({ steps, commandId: command.id, storeId, words, trace, client: session, error });
+    completions.endSlowly({ steps, owner, commandId: command.id, storeId, words, trace, client: session, error });
   }
 }
 

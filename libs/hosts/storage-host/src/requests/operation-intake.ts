@@ -30,6 +30,7 @@ import { KeyTracking } from '../tracking/key-tracking.js';
 import { REPLICATION_WAIT } from '../transactions/interruption.js';
 import type { MessageRelay } from '../transactions/message-relay.js';
 import { NodeTransactions } from '../transactions/node-transactions.js';
+import { CostReports } from './cost-reports.js';
 import { FrameCalls } from './frame-calls.js';
 import { reassembleFrame } from './frame-reassembly.js';
 import { FrameSequencer } from './frame-sequencer.js';
@@ -193,6 +194,7 @@ export class OperationIntake {
       deadlines: this.deadlines,
       tracking,
       traces: parts.traces,
+      costs: new CostReports(sources.commands, clock, table),
       work: ports.longWork ?? NO_LONG_WORK,
       endTurn,
     });

@@ -24,6 +24,7 @@ import type { StorageStatistics } from '../stats/statistics.js';
 import type { ShardClock } from '../stores/shard-clock.js';
 import type { OperationTraces } from '../tracing/operation-traces.js';
 import type { KeyTracking } from '../tracking/key-tracking.js';
+import type { CostReports } from './cost-reports.js';
 import type { FrameCalls } from './frame-calls.js';
 import type { OperationAdmission } from './operation-admission.js';
 import type { Execution, OperationExecutor } from './operation-executor.js';
@@ -52,6 +53,7 @@ export interface OperationRunnerParts {
   readonly held: HeldOperations;
   readonly deadlines: WaitDeadlines;
   readonly traces: OperationTraces;
+  readonly costs: CostReports;
   readonly tracking: Pick<KeyTracking, 'flush'>;
   readonly work: LongWork;
   /** Called when the turn's events are complete. */
@@ -180,8 +182,16 @@ export class OperationRunner {
 
   /** Runs a call. Returns true if its reply is in the current frame. */
   private run(link: GatewayLink, call: Call, nowMs: number, resumed: WaitingOperation | undefined): boolean {
-    this.parts.work.setCommand(call.commandId);
-    if (call.traceOffset < 0) return this.dispatch(link, call, nowMs, resumed);
+    const { work, costs } = this.parts;
+    work.setCommand(call.commandId);
+    const isTimed = costs.begin(call);
+    const isReplied =
+      call.traceOffset < 0 ? this.dispatch(link, call, nowMs, resumed) : this.runTraced(link, call, nowMs, resumed);
+    if (isTimed) costs.end(link, call);
+    return isReplied;
+  }
+
+  private runTraced(link: GatewayLink, call: Call, nowMs: number, resumed: WaitingOperation | undefined): boolean {
     const { traces, reply } = this.parts;
     const replyAt = reply.length;
     traces.begin(link, call, this.receivedAtMs);
@@ -261,6 +271,7 @@ export class OperationRunner {
 
   private sendReplies(link: GatewayLink, incarnation: number, count: number): void {
     const { reply, replyFrames, table, statistics, durability } = this.parts;
+    this.parts.costs.pause();
     this.parts.executor.endRunReply();
     this.parts.tracking.flush();
     finishRepliesFrame(reply, incarnation, table.version, count);
@@ -270,6 +281,7 @@ export class OperationRunner {
 
   private endTurn(beginMs: number, nowMs: number): void {
     const { clock, nodeStores } = this.parts;
+    this.parts.costs.pause();
     this.parts.executor.endSeries();
     this.parts.ticketed.endTurn();
     nodeStores.endFrame(clock.monotonicMs() - beginMs, nowMs);

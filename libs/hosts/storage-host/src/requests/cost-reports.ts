@@ -1,0 +1,55 @@
+/**
+ * Times the calls whose cost varies, and reports the costly ones to their gateways. A gateway sees only latencies, which
+ * are the same for all commands of a pipeline. Other calls are not worth a reading of the clock.
+ */
+import { type CommandTable, hcTx } from '#libs/commands';
+import { isUsed } from '#libs/control/cluster';
+import type { Clock } from '#libs/foundation/ports';
+import { encodeCost } from '#libs/protocol/wire';
+import type { Call } from '../gateways/call.js';
+import type { GatewayLink } from '../gateways/gateway-link.js';
+import type { TableView } from './table-view.js';
+
+/** This also bounds the number of reports in a second. */
+const MIN_REPORTED_MS = 1;
+
+export class CostReports {
+  /** By command id, 1 for those that are timed. */
+  private readonly timed: Uint8Array;
+  /** Whether {@link startedMs} is the end of the previous call, so that consecutive calls share a reading. */
+  private isCurrent = false;
+  private startedMs = 0;
+
+  constructor(
+    commands: CommandTable,
+    private readonly clock: Clock,
+    private readonly table: TableView,
+  ) {
+    this.timed = new Uint8Array(commands.maxId + 1);
+    for (const { id, flags, complexity } of [...commands.all(), hcTx])
+      this.timed[id] = flags.includes('fast') || complexity === 'O(1)' ? 0 : 1;
+  }
+
+  /** Returns whether the call is timed. If so, call {@link end} after it. */
+  begin({ commandId }: Call): boolean {
+    if (this.timed[commandId] !== 1) return (this.isCurrent = false);
+    if (!this.isCurrent) this.startedMs = this.clock.monotonicMs();
+    return true;
+  }
+
+  /** Call this before the reply is sent, so that the report arrives first. */
+  end(link: GatewayLink, { operationId, run, index, firstIndex }: Call): void {
+    const nowMs = this.clock.monotonicMs();
+    const ms = nowMs - this.startedMs;
+    this.startedMs = nowMs;
+    this.isCurrent = true;
+    if (ms < MIN_REPORTED_MS || !isUsed('costReports', this.table.ownership.applied?.featureLevel ?? 0)) return;
+    const call = run === undefined ? 0 : index - firstIndex;
+    link.transmit(encodeCost({ incarnation: link.incarnation, operationId, call, ms }));
+  }
+
+  /** Call this if other work may come before the next call. */
+  pause(): void {
+    this.isCurrent = false;
+  }
+}
