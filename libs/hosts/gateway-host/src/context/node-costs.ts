@@ -1,5 +1,4 @@
 /** The execution times that storage nodes have reported for costly operations (COST frames). */
-import type { ReplySink } from '../sessions/reply-sink.js';
 
 /** Older reports are dropped. The time of their commands is then estimated, like that of cheap ones. */
 const MAX_REPORTS = 256;
@@ -15,7 +14,14 @@ interface Report {
   readonly atMs: number;
 }
 
-export function costOwnerOf(sink: ReplySink, ordinal: number): CostOwner {
+/** The parts of a reply sink that tell whether its command has several operations. */
+interface Sink {
+  readonly steps?: object | undefined;
+  readonly split?: object | undefined;
+  readonly countsAsCall?: boolean;
+}
+
+export function costOwnerOf(sink: Sink, ordinal: number): CostOwner {
   return sink.steps ?? sink.split ?? (sink.countsAsCall === false ? sink : ordinal);
 }
 
