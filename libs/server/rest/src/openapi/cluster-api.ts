@@ -13,7 +13,7 @@ export const NODE = {
   copies: 256,
   zone: 'a',
   weight: 1,
-  version: '0.8.0',
+  version: '0.9.0',
   capacity_bytes: 1_073_741_824,
   capabilities: ['probes'],
 };
