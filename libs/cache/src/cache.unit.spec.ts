@@ -84,6 +84,9 @@ describe('configuration', () => {
     ['memory://?maxItems=1.5', {}, '"maxItems" must be'],
     ['memory://?constructor=1', {}, 'Unknown option "constructor"'],
     ['memory', { codec: { encode: String } }, '"codec" must be'],
+    ['memory', { values: 'snapshot' }, '"values" must be one of copy, reference'],
+    ['memory://?values=snapshot', {}, '"values" must be one of copy, reference'],
+    ['redis', { l1: { values: 'snapshot' } }, '"l1.values" must be one of copy, reference'],
     ['memory', { jitter: 1 }, '"jitter" must be'],
     ['redis', { l1: { ttl: 0 } }, '"l1.ttl" must be'],
     ['redis', { url: 'memory://' }, 'for the memory backend'],
@@ -222,7 +225,6 @@ describe('memory', () => {
 
   it.each([
     [undefined, false, false],
-    ['snapshot', false, false],
     ['copy', false, false],
     ['reference', true, true],
   ] as const)('shares objects as values: %s says', async (values, isOriginal, isShared) => {

@@ -60,7 +60,7 @@ const COMMON: Rules = {
   maxValueBytes: LIMIT,
   onError: FUNCTION,
 };
-const MEMORY: Rules = { ...LIMIT_RULES, values: oneOf('snapshot', 'copy', 'reference'), cleanupInterval: DELAY };
+const MEMORY: Rules = { ...LIMIT_RULES, values: oneOf('copy', 'reference'), cleanupInterval: DELAY };
 const REMOTE: Rules = {
   ...COMMON,
   l1: switchWith({ ...MEMORY, ttl: DURATION, unsyncedTtl: DURATION }),

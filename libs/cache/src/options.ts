@@ -98,11 +98,11 @@ export interface MemoryLimits {
 export interface MemoryOptions extends MemoryLimits {
   /**
    * What a hit returns. Default: `'copy'`.
-   * - `'copy'`: every hit is the caller's own, and reads back as from any other backend. `'snapshot'` means the same.
+   * - `'copy'`: every hit is the caller's own, and reads back as from any other backend.
    * - `'reference'`: hits share the very object that was written, and must not modify it. This is fastest, because the memory backend runs
    *   the codec only if `maxBytes` or `maxValueBytes` needs the size. Otherwise the value counts as 0 bytes.
    */
-  values?: 'snapshot' | 'copy' | 'reference' | undefined;
+  values?: 'copy' | 'reference' | undefined;
   /** How often expired entries are removed in the background. The timer does not keep the process alive. Default: 1,000. */
   cleanupInterval?: Duration | undefined;
 }
