@@ -78,6 +78,7 @@ export type {
 export type { DirectiveVerdict, SettingChange, SettingFault, SettingView } from './settings.js';
 export type { StreamFault, StreamLimits, StreamOutcome, Streams, StreamTail } from './streams.js';
 export {
+  spanNameOf,
   SPANS,
   type Span,
   type SpanAttributes,

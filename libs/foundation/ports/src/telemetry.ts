@@ -83,6 +83,11 @@ export const SPANS = {
   vote: 'raft.vote',
 } as const;
 
+/** The name of a command's span, which is also its `db.operation.name`: `OBJECT ENCODING` for `object|encoding`. */
+export function spanNameOf({ name }: { readonly name: string }): string {
+  return name.replace('|', ' ').toUpperCase();
+}
+
 /**
  * Records that work starts which `parent` does not wait for, and returns the parent for that work's spans. Jaeger takes a
  * child that ends after its parent for clock skew, unless the child is the longer of the two. This span has no duration.

@@ -344,10 +344,10 @@ describe('sampled operations', () => {
     bench.answerAll(({ name }) => (name === 'incr' ? '-ERR no\r\n' : '+OK\r\n'));
     bench.client().call(['set', 'a', '1'], 'incr a', ['mset', bench.keyIn(0), '1', bench.keyIn(1), '2'], 'ping');
     const spans = bench.telemetry.spans.filter(({ kind }) => kind === 'server');
-    expect(spans.map(({ attributes, isEnded, error }) => [attributes['db.operation'], isEnded, error])).toEqual([
-      ['set', true, undefined],
-      ['incr', true, 'error reply'],
-      ['mset', true, undefined],
+    expect(spans.map(({ attributes, isEnded, error }) => [attributes['db.operation.name'], isEnded, error])).toEqual([
+      ['SET', true, undefined],
+      ['INCR', true, 'error reply'],
+      ['MSET', true, undefined],
     ]);
     const operations = [...bench.nodes.values()].flatMap((node) => node.received);
     expect(operations).toHaveLength(4);

@@ -1,7 +1,7 @@
 /** Decides which requests are followed, gives their operations a request context, and ends their traces and log lines. */
 import type { Command } from '#libs/commands';
 import { hexText, TRACE_ID_BYTES } from '#libs/foundation/kernel';
-import type { ClientSocket, Span, TraceContext, Traceparent } from '#libs/foundation/ports';
+import { type ClientSocket, type Span, spanNameOf, type TraceContext, type Traceparent } from '#libs/foundation/ports';
 import type { RequestScanner } from '#libs/protocol/resp';
 import { encodeRequestContext, type RequestContext, requestNumberOf } from '#libs/protocol/wire';
 import { errorWord } from '../context/error-word.js';
@@ -11,12 +11,7 @@ import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 import { Explanation } from '../tracing/explanation.js';
 import { CORRELATION_ID, endRequestSpan, LocalTrace, type LocalTraces } from '../tracing/local-traces.js';
-import {
-  commandAttributes,
-  requestAttributes,
-  type ScannedRequest,
-  spanNameOf,
-} from '../tracing/request-attributes.js';
+import { commandAttributes, requestAttributes, type ScannedRequest } from '../tracing/request-attributes.js';
 import { type LoggedRequest, RequestLog } from '../tracing/request-log.js';
 import { RequestTrace } from '../tracing/request-trace.js';
 

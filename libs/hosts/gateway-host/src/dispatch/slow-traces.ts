@@ -3,12 +3,12 @@
  * time, the storage node, and the wait for replicas if the node has reported one.
  */
 import { hexText, RateWindow } from '#libs/foundation/kernel';
-import { SPANS, type Span, type Telemetry } from '#libs/foundation/ports';
+import { spanNameOf, SPANS, type Span, type Telemetry } from '#libs/foundation/ports';
 import type { StepTiming, Subjects } from '#libs/protocol/wire';
 import type { SlowRequest } from '../diagnostics/slow-requests.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import { endRequestSpan } from '../tracing/local-traces.js';
-import { commandAttributes, spanNameOf } from '../tracing/request-attributes.js';
+import { commandAttributes } from '../tracing/request-attributes.js';
 import { hopAttributes, hopName } from '../tracing/request-trace.js';
 
 export class SlowTraces {

@@ -2,7 +2,7 @@
 import { type Command, type CommandRow, exec, isScriptCall, keyIndexes } from '#libs/commands';
 import type { RoutingTable } from '#libs/control/cluster';
 import { utf8Text } from '#libs/foundation/kernel';
-import type { SpanAttributes } from '#libs/foundation/ports';
+import { type SpanAttributes, spanNameOf } from '#libs/foundation/ports';
 import type { RequestScanner } from '#libs/protocol/resp';
 import { CONSISTENCY, consistencyOf } from '#libs/protocol/wire';
 import type { GatewayOptions } from '../context/options.js';
@@ -21,24 +21,26 @@ export interface ScannedRequest {
   readonly options: Pick<GatewayOptions, 'nodeId' | 'tracesKeys'>;
 }
 
-export function spanNameOf({ name }: CommandRow): string {
-  return name.replace('|', ' ').toUpperCase();
-}
-
-/** The attributes that need nothing but the command. `db.system` and `db.operation` are the conventions' former names. */
+/** The attributes that need nothing but the command. */
 export function commandAttributes(command: CommandRow, nodeId: string): SpanAttributes {
   return {
     'db.system.name': 'hypercache',
     'db.operation.name': spanNameOf(command),
-    'db.system': 'hypercache',
-    'db.operation': command.name,
     'hypercache.node': nodeId,
   };
 }
 
+/** Splits `host:port` or `[host]:port`. A Unix socket has the port 0, and a client inside the process has none. */
+export function clientAttributes(remoteAddress: string): SpanAttributes {
+  const match = /^(?:\[(.*)]|(.*)):(\d+)$/.exec(remoteAddress);
+  if (match === null) return { 'client.address': remoteAddress };
+  const port = Number(match[3]);
+  return { 'client.address': match[1] ?? match[2], ...(port > 0 && { 'client.port': port }) };
+}
+
 export function requestAttributes(request: ScannedRequest): SpanAttributes {
   const { session, command, scanner, options } = request;
-  const attributes = { ...commandAttributes(command, options.nodeId), 'client.address': session.remoteAddress };
+  const attributes = { ...commandAttributes(command, options.nodeId), ...clientAttributes(session.remoteAddress) };
   if (!usesEntries(command)) return attributes;
   const key = firstKeyOf(request);
   const partition = firstPartitionOf(request);

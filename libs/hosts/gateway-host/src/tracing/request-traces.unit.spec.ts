@@ -32,12 +32,17 @@ describe('a sampled request', () => {
     expect(named('SET').attributes).toMatchObject({
       'db.system.name': 'hypercache',
       'db.operation.name': 'SET',
-      'db.operation': 'set',
+      'client.address': '127.0.0.1',
+      'client.port': 40000,
       'hypercache.store': 'default',
       'hypercache.partition': partition,
       'hypercache.consistency': 'QUORUM',
     });
     expect(named('SET').attributes['hypercache.key']).toBeUndefined();
+    for (const name of ['storage.operation', 'storage.execute'])
+      expect(named(name).attributes).toMatchObject({ 'db.system.name': 'hypercache', 'db.operation.name': 'SET' });
+    const attributeNames = spans.flatMap(({ attributes }) => Object.keys(attributes));
+    expect(attributeNames.filter((name) => name === 'db.system' || name === 'db.operation')).toEqual([]);
     expect(named('storage.log_write').attributes).toEqual({ 'hypercache.fsync': 'everysec' });
     expect(JSON.stringify(spans.map(({ attributes }) => attributes))).not.toContain('secret');
   });

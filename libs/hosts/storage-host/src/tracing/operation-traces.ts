@@ -5,7 +5,7 @@
 import type { CommandTable } from '#libs/commands';
 import { NO_NODE } from '#libs/control/cluster';
 import { NO_BYTES } from '#libs/foundation/kernel';
-import { type SpanAttributes, SPANS, type TraceContext } from '#libs/foundation/ports';
+import { type SpanAttributes, spanNameOf, SPANS, type TraceContext } from '#libs/foundation/ports';
 import { decodeRequestContext, type OperationsReader, REPLY_HEADER_BYTES, whyNotExecuted } from '#libs/protocol/wire';
 import type { NodeState } from '../context/node-state.js';
 import type { StoragePorts } from '../context/storage-ports.js';
@@ -183,8 +183,8 @@ export class OperationTraces {
 
   private attributesOf({ partition, storeId }: OperationsReader, operation: string): SpanAttributes {
     return {
-      'db.system': 'hypercache',
-      'db.operation': operation,
+      'db.system.name': 'hypercache',
+      'db.operation.name': spanNameOf({ name: operation }),
       'messaging.system': 'nats',
       'messaging.operation.name': 'process',
       'messaging.operation.type': 'process',
