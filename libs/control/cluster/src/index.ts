@@ -293,13 +293,7 @@ export {
   type EventNoticeName,
 } from './messages/event-notice.js';
 export { evolve, evolveAll } from './state-machine/evolve.js';
-export {
-  decodeEventBatch,
-  EVENT_BATCH_VERSION,
-  eventBatchVersion,
-  encodeEventBatch,
-  type EventBatch,
-} from './codec/event-batch-codec.js';
+export { decodeEventBatch, EVENT_BATCH_VERSION, encodeEventBatch, type EventBatch } from './codec/event-batch-codec.js';
 export type { EventBus, EventBusCounters, Member } from './messages/services.js';
 export { TableDecoder } from './codec/table-decoder.js';
 export {

@@ -8,18 +8,19 @@
  * | count          | u16  | Number of events                                                   |
  * | events         |      | Each: its code (u8), then the fields of its `event-fields.ts` row  |
  *
- * The codes are part of the protocol. An event that gains a field gets a new code, and is still written with its
- * earlier row whenever that row can represent it. An event's requester precedes it, under a code of its own.
+ * The codes are part of the protocol. An event that gains a field gets a new code, and its earlier code stays readable.
+ * An event's requester precedes it, under a code of its own.
  */
 import { ByteReader, ByteWriter, DecodeError } from '#libs/foundation/kernel';
 import type { ClusterEvent, ClusterEventName } from '../state-machine/cluster-event.js';
 import { check } from './decode.js';
-import { SHORT_ROWS, EVENT_ROWS, type FieldCodec, REQUESTER_PREFIX } from './event-fields.js';
+import { EVENT_ROWS, type FieldCodec, REQUESTER_PREFIX } from './event-fields.js';
 import { CLUSTER_LIMITS } from '../limits.js';
+import { OLD_MOVE_STARTED_CODE, readOldMoveStarted } from './old-event-rows.js';
 
 /**
- * The latest version of the batch format. Each log entry names its version. A new version adds events (`since` in their
- * rows), so that an older release rejects the whole entry instead of one event in it.
+ * The version that is written next to each batch in the log. Each version has only added codes to the one before it, so
+ * one decoder reads them all.
  */
 export const EVENT_BATCH_VERSION = 6;
 
@@ -33,26 +34,11 @@ export interface EventBatch {
 
 interface Row {
   readonly code: number;
-  readonly since?: number;
   readonly fields: Readonly<Record<string, FieldCodec<unknown>>>;
-  fits?(event: ClusterEvent): boolean;
-  completed?(event: ClusterEvent): ClusterEvent;
 }
-type Rows = Readonly<Partial<Record<ClusterEventName, Row>>>;
 
-const ROWS = EVENT_ROWS as unknown as Required<Rows>;
-const SHORT = SHORT_ROWS as unknown as Rows;
-const BY_CODE = new Map(
-  [ROWS, SHORT].flatMap((rows) => Object.entries(rows).map(([name, row]) => [row.code, { name, row }] as const)),
-);
-
-/**
- * Returns the lowest format version that has all these events, so that older releases can read the batch if possible.
- */
-export function eventBatchVersion(events: readonly ClusterEvent[]): number {
-  const least = events.some((event) => 'requester' in event) ? REQUESTER_PREFIX.since : 1;
-  return events.reduce((version, { type }) => Math.max(version, ROWS[type].since ?? 1), least);
-}
+const ROWS = EVENT_ROWS as unknown as Readonly<Record<ClusterEventName, Row>>;
+const BY_CODE = new Map(Object.entries(ROWS).map(([name, row]) => [row.code, { name, row }] as const));
 
 export function encodeEventBatch({ baseEventIndex, atMs, events }: EventBatch): Uint8Array {
   const writer = new ByteWriter();
@@ -64,8 +50,7 @@ export function encodeEventBatch({ baseEventIndex, atMs, events }: EventBatch): 
       writer.u8(REQUESTER_PREFIX.code);
       REQUESTER_PREFIX.write(writer, event.requester);
     }
-    const short = SHORT[event.type];
-    const { code, fields } = short?.fits?.(event) === true ? short : ROWS[event.type];
+    const { code, fields } = ROWS[event.type];
     writer.u8(code);
     for (const [name, field] of Object.entries(fields)) field.write(writer, Reflect.get(event, name));
   }
@@ -86,14 +71,17 @@ export function decodeEventBatch(bytes: Uint8Array): EventBatch {
 }
 
 function readEvent(reader: ByteReader): ClusterEvent {
-  const first = reader.u8();
-  const requester = first === REQUESTER_PREFIX.code ? REQUESTER_PREFIX.read(reader) : undefined;
-  const code = requester === undefined ? first : reader.u8();
+  const code = reader.u8();
+  if (code !== REQUESTER_PREFIX.code) return readFields(reader, code);
+  const requester = REQUESTER_PREFIX.read(reader);
+  return { ...readFields(reader, reader.u8()), requester } as ClusterEvent;
+}
+
+function readFields(reader: ByteReader, code: number): ClusterEvent {
+  if (code === OLD_MOVE_STARTED_CODE) return readOldMoveStarted(reader);
   const known = BY_CODE.get(code);
   check(known !== undefined, `cluster event ${code}: unknown to this release`);
-  const { name: type, row } = known;
-  const fields: Record<string, unknown> = { type, ...(requester && { requester }) };
-  for (const [name, field] of Object.entries(row.fields)) fields[name] = field.read(reader);
-  const event = fields as unknown as ClusterEvent;
-  return row.completed?.(event) ?? event;
+  const fields: Record<string, unknown> = { type: known.name };
+  for (const [name, field] of Object.entries(known.row.fields)) fields[name] = field.read(reader);
+  return fields as unknown as ClusterEvent;
 }

@@ -2,9 +2,10 @@ import fc from 'fast-check';
 import { DecodeError, hexText } from '#libs/foundation/kernel';
 import type { ClusterEvent } from '../state-machine/cluster-event.js';
 import type { TableNode, TableStore } from '../table/cluster-table.js';
-import { decodeEventBatch, encodeEventBatch, type EventBatch, eventBatchVersion } from './event-batch-codec.js';
+import { decodeEventBatch, encodeEventBatch, type EventBatch } from './event-batch-codec.js';
 import { EVENT_FIELDS } from '../messages/event-notice.js';
-import { SHORT_ROWS, EVENT_ROWS } from './event-fields.js';
+import { EVENT_ROWS, REQUESTER_PREFIX } from './event-fields.js';
+import { OLD_MOVE_STARTED_CODE } from './old-event-rows.js';
 import { storeFromPreset } from '../stores/store-definition.js';
 
 const NODE: TableNode = {
@@ -92,35 +93,27 @@ describe('event batches', () => {
   });
 
   it('give each event type its own code', () => {
-    const codes = [...Object.values(EVENT_ROWS), ...Object.values(SHORT_ROWS)].map(({ code }) => code);
+    const codes = [...Object.values(EVENT_ROWS).map(({ code }) => code), REQUESTER_PREFIX.code, OLD_MOVE_STARTED_CODE];
     expect(new Set(codes).size).toBe(codes.length);
   });
 
-  it('use the lowest version that supports their events', () => {
-    const versionOf = (...types: string[]): number =>
-      eventBatchVersion(EVENTS.filter(({ type }) => types.includes(type)));
-    expect([versionOf(), versionOf('NodeDown'), versionOf('LeaderElected')]).toEqual([1, 1, 2]);
-    expect(versionOf('NodeDown', 'FeatureLevelRaised', 'NodeUp')).toBe(2);
-  });
-
-  it('carry a requester in version 5, and an audited command in version 6', () => {
+  it('carry a requester', () => {
     const requester = { user: 'j\u00c3\u00b6rg', address: '[::1]:5000' };
-    const events: ClusterEvent[] = [
-      { type: 'UserRemoved', name: 'ann', requestId: '', requester },
-      ...EVENTS.filter(({ type }) => type !== 'CommandAudited'),
-    ];
+    const events: ClusterEvent[] = [{ type: 'UserRemoved', name: 'ann', requestId: '', requester }, ...EVENTS];
     expect(decodeEventBatch(encodeEventBatch({ baseEventIndex: 0, atMs: 1, events })).events).toEqual(events);
-    expect([eventBatchVersion(events), eventBatchVersion(events.slice(1)) < 5]).toEqual([5, true]);
-    expect(eventBatchVersion(EVENTS)).toBe(6);
   });
 
-  it('have the previous release’s encoding for a move between sole owners', () => {
+  it('name the replaced owner of every move, and read the old form without it', () => {
     const events: readonly ClusterEvent[] = [
       { type: 'MoveStarted', ...MOVE, replaces: 's1', requestId: '' },
       { type: 'PartitionMoved', ...MOVE },
     ];
     const bytes = encodeEventBatch({ baseEventIndex: 7, atMs: 1_700_000_000_123, events });
-    expect(hexText(bytes)).toBe('07000000000000007b68e5cf8b0100000200' + '090300027331027332000a0300027331027332');
+    const head = '07000000000000007b68e5cf8b0100000200';
+    expect(hexText(bytes)).toBe(`${head}170300027331027332027331000a0300027331027332`);
+    expect(decodeEventBatch(Buffer.from(`${head}090300027331027332000a0300027331027332`, 'hex')).events).toEqual(
+      events,
+    );
   });
 
   it('reject input that is truncated, too long, or from a later release', () => {

@@ -36,8 +36,6 @@ type EventOf<Name> = ClusterEvent extends infer E
 type EventRows = {
   readonly [Name in ClusterEventName]: {
     readonly code: number;
-    /** The first batch version that may contain the event. Defaults to 1. */
-    readonly since?: number;
     readonly fields: {
       readonly [Field in Exclude<keyof EventOf<Name>, 'type' | 'requester'>]: FieldCodec<EventOf<Name>[Field]>;
     };
@@ -153,9 +151,8 @@ function listOf<T>(element: FieldCodec<T>, maxLength: number): FieldCodec<readon
 }
 
 /** Precedes an event that has a requester. No event may have this code. */
-export const REQUESTER_PREFIX: FieldCodec<Requester> & { readonly code: number; readonly since: number } = {
+export const REQUESTER_PREFIX: FieldCodec<Requester> & { readonly code: number } = {
   code: 42,
-  since: 5,
   write: (writer, { user, address }) => {
     TEXT.write(writer, user);
     TEXT.write(writer, address);
@@ -208,42 +205,21 @@ export const EVENT_ROWS: EventRows = {
       requestId: REQUEST_ID,
     },
   },
-  LeaderElected: { code: 32, since: 2, fields: { nodeId: NODE_ID, term: U53 } },
-  FeatureLevelRaised: { code: 33, since: 2, fields: { level: U16 } },
-  UserChanged: { code: 34, since: 2, fields: { user: USER, requestId: REQUEST_ID } },
-  UserRemoved: { code: 35, since: 2, fields: { name: TEXT, requestId: REQUEST_ID } },
-  LibraryLoaded: { code: 36, since: 3, fields: { library: LIBRARY, requestId: REQUEST_ID } },
-  LibraryDeleted: { code: 37, since: 3, fields: { name: TEXT, requestId: REQUEST_ID } },
-  ScriptsFlushed: { code: 38, since: 3, fields: { requestId: REQUEST_ID } },
-  FactorSwitchBegun: { code: 39, since: 4, fields: { epoch: U32 } },
-  FactorSwitchAborted: { code: 40, since: 4, fields: { epoch: U32 } },
-  FactorsRaised: { code: 41, since: 4, fields: { epoch: U32, atMs: U53 } },
+  LeaderElected: { code: 32, fields: { nodeId: NODE_ID, term: U53 } },
+  FeatureLevelRaised: { code: 33, fields: { level: U16 } },
+  UserChanged: { code: 34, fields: { user: USER, requestId: REQUEST_ID } },
+  UserRemoved: { code: 35, fields: { name: TEXT, requestId: REQUEST_ID } },
+  LibraryLoaded: { code: 36, fields: { library: LIBRARY, requestId: REQUEST_ID } },
+  LibraryDeleted: { code: 37, fields: { name: TEXT, requestId: REQUEST_ID } },
+  ScriptsFlushed: { code: 38, fields: { requestId: REQUEST_ID } },
+  FactorSwitchBegun: { code: 39, fields: { epoch: U32 } },
+  FactorSwitchAborted: { code: 40, fields: { epoch: U32 } },
+  FactorsRaised: { code: 41, fields: { epoch: U32, atMs: U53 } },
   CommandAudited: {
     code: 43,
-    since: 6,
     fields: { command: TEXT, store: TEXT, database: U32, error: TEXT, count: U32, requestId: REQUEST_ID },
   },
   EpochServed: { code: 26, fields: { partition: PARTITION, epoch: U32 } },
-};
-
-/** A second row for an event, without the fields that have their usual value. */
-interface ShortRow<E> {
-  readonly code: number;
-  readonly fields: Readonly<Record<string, FieldCodec<unknown>>>;
-  /** Returns true if these fields represent the event fully. They are then used. */
-  fits(event: E): boolean;
-  /** Fills in the omitted fields. */
-  completed(event: E): E;
-}
-
-export const SHORT_ROWS: { readonly [Name in ClusterEventName]?: ShortRow<EventOf<Name>> } = {
-  /** The target replaces the source as an owner. */
-  MoveStarted: {
-    code: 9,
-    fields: { ...MOVE, requestId: REQUEST_ID },
-    fits: ({ source, replaces }) => replaces === source,
-    completed: (event) => ({ ...event, replaces: event.source }),
-  },
 };
 
 function shortText(reader: ByteReader): string {

@@ -1,7 +1,7 @@
 import { decodeChangeRequest, encodeChangeRequest } from '../codec/changes-codec.js';
 import { encodeClusterTable } from '../codec/cluster-table-codec.js';
 import { decodeClusterState, encodeClusterState } from '../codec/cluster-state-codec.js';
-import { decodeEventBatch, encodeEventBatch, eventBatchVersion } from '../codec/event-batch-codec.js';
+import { decodeEventBatch, encodeEventBatch } from '../codec/event-batch-codec.js';
 import { CLUSTER_LIMITS, libraryCapacityBytes } from '../limits.js';
 import type { ClusterChange, LoadLibraries } from '../messages/cluster-change.js';
 import type { ClusterState } from '../state-machine/cluster-state.js';
@@ -29,7 +29,6 @@ function apply(state: ClusterState, change: ClusterChange): ClusterState | strin
   const { requestId, changes } = decodeChangeRequest(encodeChangeRequest(request));
   const decision = decideChanges(state, state.table!, requestId, changes);
   if (!decision.ok) return decision.reason;
-  if (decision.events.length > 0) expect(eventBatchVersion(decision.events)).toBe(3);
   const { events } = decodeEventBatch(encodeEventBatch({ baseEventIndex: 0, atMs: 0, events: decision.events }));
   return decodeClusterState(encodeClusterState(evolveAll(state, events)));
 }

@@ -2,13 +2,7 @@
  * The commands in the coordinators' Raft log. A command is a kind (u8) followed by either a batch of cluster events
  * (libs/control/cluster) or the enrolment of a coordinator: Raft id (u32), node id (u8 length and ASCII).
  */
-import {
-  decodeEventBatch,
-  encodeEventBatch,
-  EVENT_BATCH_VERSION,
-  type EventBatch,
-  eventBatchVersion,
-} from '#libs/control/cluster';
+import { decodeEventBatch, encodeEventBatch, EVENT_BATCH_VERSION, type EventBatch } from '#libs/control/cluster';
 import {
   ByteReader,
   ByteWriter,
@@ -22,6 +16,8 @@ import { isSubjectToken } from '#libs/protocol/wire';
 /** The latest command version. The log stores the version next to each command. */
 export const COMMAND_VERSION = EVENT_BATCH_VERSION;
 const OLDEST_COMMAND_VERSION = 1;
+/** An enrolment has only ever had one format. */
+const ENROLMENT_VERSION = 1;
 
 const KINDS = { EVENTS: 1, ENROL: 2 } as const;
 
@@ -31,9 +27,9 @@ export type ReplicatedCommand =
   /** Makes the node a coordinator with this Raft id, until CLUSTER FORGET removes it. */
   | { readonly type: 'enrol'; readonly nodeId: string; readonly raftId: number };
 
-/** Returns the lowest version that can encode the command. */
+/** Returns the version that is stored next to the command. */
 export function commandVersion(command: ReplicatedCommand): number {
-  return command.type === 'events' ? eventBatchVersion(command.batch.events) : OLDEST_COMMAND_VERSION;
+  return command.type === 'events' ? EVENT_BATCH_VERSION : ENROLMENT_VERSION;
 }
 
 export function encodeCommand(command: ReplicatedCommand): Uint8Array {
@@ -66,7 +62,7 @@ export function decodeCommand(bytes: Uint8Array, version: number): ReplicatedCom
  * Returns the coordinator that a command enrols, or undefined for other commands. The command need not be committed.
  */
 export function enrolmentIn(bytes: Uint8Array, version: number): { nodeId: string; raftId: number } | undefined {
-  if (version !== OLDEST_COMMAND_VERSION || bytes[0] !== KINDS.ENROL) return undefined;
+  if (version !== ENROLMENT_VERSION || bytes[0] !== KINDS.ENROL) return undefined;
   return readCoordinator(new ByteReader(bytes, 1));
 }
 
