@@ -82,16 +82,9 @@ function noteIgnored(merge: Merge): void {
   }
 }
 
-/** Earlier releases ignored this directive, so an invalid one is only a warning. */
 function applyOutputLimits(merge: Merge): void {
   for (const directive of merge.directives.filter(({ name }) => name === 'client-output-buffer-limit')) {
-    const limits = parseClassLimits(directive.words.join(' '));
-    if (limits === undefined) {
-      merge.warnings.push(
-        `${directive.name}: is ignored; use a class, a hard limit, a soft limit and seconds (${directive.origin})`,
-      );
-    }
-    for (const [name, limit] of limits ?? []) {
+    for (const [name, limit] of parseClassLimits(directive.words.join(' ')) ?? []) {
       if (name === 'slave') merge.givenDirectives.set(directive.name, limit);
       else merge.set(OUTPUT_LIMIT_PATHS[name], limit, directive);
     }

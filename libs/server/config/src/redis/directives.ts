@@ -1,4 +1,5 @@
 /** Validates Redis directives, from a redis.conf or from flags, and converts those that are one setting each. */
+import { parseClassLimits } from '#libs/foundation/kernel';
 import { SourceBuilder, type Source } from '../sources/layer.js';
 import { SETTINGS_BY_PATH, type SettingRow } from '../schema/schema.js';
 import { suggestionText } from '../schema/suggestion.js';
@@ -7,9 +8,6 @@ import { type Directive, withNamedFiles } from './conf-lines.js';
 import { ALIASES, COMBINED, DIRECTIVE_NAMES, isIgnored, MULTI_WORD, REFUSED } from './names.js';
 import { withNearestValue } from './nearest-values.js';
 import { hasInvalidBytes } from './words.js';
-
-/** socket.ts and combine.ts check these. */
-const CHECKED_LATER: readonly string[] = ['unixsocket', 'unixsocketperm', 'client-output-buffer-limit'];
 
 export interface RedisSource extends Source {
   /** The valid directives, in order. */
@@ -48,7 +46,7 @@ function problemOf({ name, words, origin }: Directive): string | undefined {
     return isOff ? undefined : `${name}: is not supported and cannot be ignored safely; ${refusal}`;
   }
   if (isIgnored(name)) return undefined;
-  if (settingOf(name) === undefined && !COMBINED.includes(name) && !CHECKED_LATER.includes(name)) {
+  if (settingOf(name) === undefined && !COMBINED.includes(name)) {
     return `unknown directive${suggestionText(name, [...DIRECTIVE_NAMES, ...SETTINGS_BY_PATH.keys()])}`;
   }
   // An escape such as \xff can give any bytes, and decoding them would change a password.
@@ -56,7 +54,11 @@ function problemOf({ name, words, origin }: Directive): string | undefined {
   const isInvalid = (word: string): boolean =>
     hasInvalidBytes(word) || (origin.startsWith('--') && word.includes('\uFFFD'));
   if (words.some(isInvalid)) return `${name}: is not valid UTF-8; check its \\x escapes`;
-  if (CHECKED_LATER.includes(name)) return undefined;
+  if (name === 'client-output-buffer-limit') {
+    return parseClassLimits(words.join(' ')) === undefined
+      ? `${name}: use a class, a hard limit, a soft limit and seconds`
+      : undefined;
+  }
   if (name === 'save') {
     return /^(?:\d+ +\d+(?: +|$))*$/.test(words.join(' '))
       ? undefined

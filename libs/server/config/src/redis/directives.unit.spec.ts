@@ -168,13 +168,13 @@ describe('Redis directives', () => {
     });
   });
 
-  it('set the output limit of each class, and start with an invalid one', () => {
+  it('set the output limit of each class', () => {
     const limit = 'client-output-buffer-limit';
-    const lines = ['normal 1kb 0 0', 'pubsub 1 1 1', 'replica 2kb 0 0 pubsub 3kb 1kb 60', 'pubsub 1mb', ''];
+    const lines = ['normal 1kb 0 0', 'pubsub 1 1 1', 'replica 2kb 0 0 pubsub 3kb 1kb 60'];
     const { limits, origin } = folder.load(conf(lines.map((line) => `${limit} ${line}`).join('\n')));
     expect(limits).toMatchObject({ normalOutputLimit: '1024 0 0', pubsubOutputLimit: '3072 1024 60' });
     expect(origin.givenDirectives).toEqual(new Map([[limit, '2048 0 0']]));
-    expect(origin.warnings).toEqual([4, 5].map((line) => expect.stringMatching(`is ignored.*:${line}`)));
+    expect(origin.warnings).toEqual([]);
   });
 
   it('that are ignored can be read back, unless they are secret or promise a protection', () => {
@@ -304,20 +304,24 @@ describe('Redis directives', () => {
   });
 
   it.each([
-    ['unixsocket /r.sock\nunixsocketperm 789', 'octal digits'],
-    ['unixsocketperm 700 # private\nunixsocket /r.sock', 'octal digits'],
-    ['unixsocket /r.sock\nunixsocketperm', 'octal digits'],
-    ['unixsocket /my folder/r.sock', 'one path'],
-  ])('open no socket for %j, and start if there is a port', (text, advice) => {
-    expect(folder.load(conf(text)).network.unixSocket).toBe('');
-    expect(folder.warnings(conf(text))).toEqual([expect.stringContaining(advice)]);
-    expect(folder.errors(conf(`${text}\nport 0`))).toContain(advice);
-    const argv = flags('--unixsocket /s --unixsocketperm 700');
-    expect(folder.load(conf(text, { argv })).network.unixSocket).toBe('/s');
+    ['unixsocket /r.sock\nunixsocketperm 789', /octal digits.*redis.conf:2/],
+    ['unixsocketperm 700 # private\nunixsocket /r.sock', /unixsocketperm: takes one value.*redis.conf:1/],
+    ['unixsocket /r.sock\nunixsocketperm', /unixsocketperm: needs a value.*redis.conf:2/],
+    ['unixsocket /my folder/r.sock', /unixsocket: takes one value.*redis.conf:1/],
+    ['hz 10\nclient-output-buffer-limit', /client-output-buffer-limit: use a class.*redis.conf:2/],
+  ])('refuse %j with or without a port, and name the line', (text, error) => {
+    expect(folder.errors(conf(text))).toMatch(error);
+    expect(folder.errors(conf(`${text}\nport 0`))).toMatch(error);
   });
 
-  it('start with invalid permissions and no socket', () => {
-    expect(folder.warnings(conf('unixsocketperm 2770\nport 0'))).toEqual([expect.stringContaining('octal digits')]);
+  it('start with an invalid output limit in the stored table', () => {
+    const config = new RuntimeConfig(folder.load(conf('client-output-buffer-limit normal 1kb 0 0')));
+    config.follow([
+      { path: 'limits.normal_output_limit', value: '1mb' },
+      { path: 'redis.client.output.buffer.limit', value: 'replica 1mb' },
+    ]);
+    expect(config.current.limits.normalOutputLimit).toBe('1024 0 0');
+    expect(config.rejected).toEqual([expect.stringContaining('limits.normal_output_limit')]);
   });
 
   it.each([
@@ -360,6 +364,10 @@ describe('Redis directives', () => {
     ['tls-port 7000', 'needs tls-cert-file'],
     ['tls-cert-file c', 'no effect without a tls-port'],
     ['unixsocket /s\nport 0\nunixsocketperm 789', 'octal digits'],
+    ['unixsocketperm 2770', 'octal digits'],
+    ['unixsocket /my folder/r.sock', 'takes one value'],
+    ['client-output-buffer-limit pubsub 1mb', 'use a class, a hard limit'],
+    ['client-output-buffer-limit master 0 0 0', 'use a class, a hard limit'],
     ['protected-mode maybe', 'use yes or no'],
     ['save 60', 'pairs of seconds and changes'],
     ['cluster-nme main', 'unknown'],

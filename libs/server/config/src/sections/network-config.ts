@@ -2,8 +2,6 @@ import { parseHostList } from '../machine/listen-addresses.js';
 import { BooleanSetting, ChoiceSetting, PortSetting, TextSetting } from '../schema/setting-types.js';
 import { settingDecorator } from '../schema/setting.js';
 
-export const SOCKET_PERMISSIONS = { pattern: /^0*[0-7]{1,3}$/, allowed: 'octal digits from 0 to 777' };
-
 /** Where the node listens. Port 0 takes any free port. */
 export class NetworkConfig {
   @settingDecorator(
@@ -32,7 +30,8 @@ export class NetworkConfig {
 
   @TextSetting({
     doc: "Permissions of the Unix socket as octal digits, such as `'770'`. With 0, the umask decides.",
-    ...SOCKET_PERMISSIONS,
+    pattern: /^0*[0-7]{1,3}$/,
+    allowed: 'octal digits from 0 to 777',
   })
   unixSocketPerm = '0';
 
