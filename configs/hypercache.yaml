@@ -272,7 +272,6 @@ changes: # Change feeds and keyspace notifications
 
 scripts: # Limits on Lua scripts and functions
   max_steps: 0 # Work that one script may do before it is stopped and its changes are discarded. A simple Lua instruction is about one step, and a command 450 or more. 0 limits a script only by time.
-  busy_reply_threshold: 5000 # Accepted for programs that set it in Redis. It has no effect, because clients wait for a script instead of getting BUSY.
   max_memory: 64mb # Memory that one script may use before it is stopped and its changes are discarded.
   compiled_cache_size: 32mb # Memory for compiled scripts and libraries in each process. Evicted code is compiled again at its next use.
   max_cached_scripts: 10000 # Scripts whose source a gateway keeps for EVALSHA. A script that every gateway has evicted gives NOSCRIPT.

@@ -23,6 +23,7 @@ export {
   type TableNode,
   type TablePartition,
 } from './table/cluster-table.js';
+export { OLD_BUSY_THRESHOLD_PATH } from './table/old-settings.js';
 export { decodeMemberStats, encodeMemberStats } from './codec/member-stats-codec.js';
 export { decodeHeartbeat, encodeHeartbeat } from './codec/heartbeat-codec.js';
 export {

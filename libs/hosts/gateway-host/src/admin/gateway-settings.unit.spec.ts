@@ -32,6 +32,7 @@ const VALUES = new Map([
 
 const VERDICTS = {
   hz: { kind: 'ignored' },
+  'busy-reply-threshold': { kind: 'ignored' },
   'stop-writes-on-bgsave-error': { kind: 'ignored' },
   'shutdown-on-sigint': { kind: 'ignored' },
   masterauth: { kind: 'secret' },
@@ -109,6 +110,17 @@ describe('directives of a redis.conf', () => {
     expect(JSON.stringify(changes)).not.toContain('s3cret');
     expect(Object.fromEntries(settings(undefined, { settings: changes }).all())).toMatchObject(wanted);
     expect(changed({ hz: 'default' })).toEqual([{ type: 'ResetSetting', path: 'redis.hz' }]);
+  });
+
+  it('show the busy-reply-threshold that release 0.8.0 has stored as a setting, until it is set again', () => {
+    const path = 'scripts.busy_reply_threshold';
+    const old = settings(undefined, { settings: [{ path, value: '100' }] });
+    const planned = (value: string) => old.plan(new Map([['busy-reply-threshold', value]])).changes;
+    const stored = { type: 'ChangeSetting', path: 'redis.busy.reply.threshold', value: '200' };
+    expect([old.all().get('busy-reply-threshold'), old.has(path)]).toEqual(['100', false]);
+    expect(planned('200')).toEqual([stored, { type: 'ResetSetting', path }]);
+    expect(planned('default')).toContainEqual({ type: 'ResetSetting', path });
+    expect(changed({ 'busy-reply-threshold': '200' })).toEqual([stored]);
   });
 
   it('leave half of the table to settings', () => {

@@ -118,8 +118,6 @@ export const REDIS_ALIASES: ReadonlyMap<string, AliasRow> = new Map<string, Alia
   ['slowlog-max-len', SLOWLOG_LENGTH],
   ['commandlog-slow-execution-max-len', SLOWLOG_LENGTH],
   ['latency-monitor-threshold', { path: 'diagnostics.latency_monitor_threshold', toRedis: same, fromRedis: whole }],
-  ['busy-reply-threshold', { path: 'scripts.busy_reply_threshold', toRedis: same, fromRedis: whole }],
-  ['lua-time-limit', { path: 'scripts.busy_reply_threshold', toRedis: same, fromRedis: whole }],
   ...ENCODING_THRESHOLDS.flatMap(encodingAliases),
   ['tcp-keepalive', seconds('limits.tcp_keep_alive_ms')],
   ['timeout', seconds('limits.client_idle_timeout_ms')],

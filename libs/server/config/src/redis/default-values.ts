@@ -65,8 +65,8 @@ export const DEFAULT_VALUES: ReadonlyMap<string, string> = new Map([
   ...pairs(`acl-pubsub-default=resetchannels acllog-max-len=128 active-defrag-cycle-max=25 active-defrag-cycle-us=500
     active-defrag-ignore-bytes=104857600 active-defrag-max-scan-fields=1000 appenddirname=appendonlydir
     appendfilename=appendonly.aof array-slice-size=4096 array-sparse-kmin=5 auto-aof-rewrite-min-size=67108864
-    client-query-buffer-limit=1073741824 cluster-blacklist-ttl=60 cluster-config-file=nodes.conf
-    cluster-config-save-behavior=sync cluster-databases=16 cluster-manual-failover-timeout=5000
+    busy-reply-threshold=5000 client-query-buffer-limit=1073741824 cluster-blacklist-ttl=60
+    cluster-config-file=nodes.conf cluster-config-save-behavior=sync cluster-databases=16 cluster-manual-failover-timeout=5000
     cluster-node-timeout=15000 cluster-preferred-endpoint-type=ip cluster-slot-migration-log-max-len=1000
     cluster-slot-migration-write-pause-timeout=10000 commandlog-large-reply-max-len=128
     commandlog-large-request-max-len=128 dbfilename=dump.rdb hll-sparse-max-bytes=3000 log-format=legacy

@@ -5,9 +5,9 @@ import { clientAuthOf } from '../sections/tls-config.js';
 import { DEFAULT_VALUES } from './default-values.js';
 import { OF_PROCESS, TLS_BETWEEN_NODES, TLS_RESTRICTIONS } from './names.js';
 
-/** The directives that Redis also has under an older name. */
-const RENAMED =
-  /^(?:(?:min|cluster)-replica|repl-ping-replica|replica-(?:announce-|ignore-maxmemory|lazy|priority|serve))|-cpulist$/;
+/** The directives that Redis also has with `slave` in place of `replica`. */
+const HAS_SLAVE_NAME =
+  /^(?:(?:min|cluster)-replica|repl-ping-replica|replica-(?:announce-|ignore-maxmemory|lazy|priority|serve))/;
 
 /** `changed` holds the values that CONFIG SET was given. */
 export function directiveValues(config: HyperCacheConfig, changed: ReadonlyMap<string, string>): Map<string, string> {
@@ -17,11 +17,17 @@ export function directiveValues(config: HyperCacheConfig, changed: ReadonlyMap<s
   ]);
   const values = new Map([...DEFAULT_VALUES, ...valuesInEffect(config)]);
   for (const [name, value] of DEFAULT_VALUES) {
-    if (!RENAMED.test(name)) continue;
-    const oldName = name.endsWith('-cpulist') ? name.replaceAll('-', '_') : name.replace('replica', 'slave');
+    const oldName = oldNameOf(name);
+    if (oldName === undefined) continue;
     values.set(name, set.get(oldName) ?? value).set(oldName, set.get(name) ?? value);
   }
   return new Map([...values, ...set]);
+}
+
+function oldNameOf(name: string): string | undefined {
+  if (name === 'busy-reply-threshold') return 'lua-time-limit';
+  if (name.endsWith('-cpulist')) return name.replaceAll('-', '_');
+  return HAS_SLAVE_NAME.test(name) ? name.replace('replica', 'slave') : undefined;
 }
 
 function valuesInEffect({ network, persistence, origin, tls }: HyperCacheConfig): (readonly [string, string])[] {

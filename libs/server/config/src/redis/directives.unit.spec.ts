@@ -291,6 +291,18 @@ describe('Redis directives', () => {
     expect(folder.warnings(given)).toEqual(['these Redis directives are ignored: rdbchecksum, hz, repl-timeout']);
   });
 
+  it.each(['busy-reply-threshold', 'lua-time-limit'])('ignore %s, and show it under both of its names', (name) => {
+    const shown = (text: string, changed: [string, string][] = []) => {
+      const values = new RuntimeConfig(folder.load(conf(text))).directiveValues(new Map(changed));
+      return [values.get('busy-reply-threshold'), values.get('lua-time-limit')];
+    };
+    expect(folder.warnings(conf(`${name} 100`))).toEqual([`these Redis directives are ignored: ${name}`]);
+    expect(directiveVerdict(name, '200')).toEqual({ kind: 'ignored' });
+    expect(shown('hz 10')).toEqual(['5000', '5000']);
+    expect(shown(`${name} 100`)).toEqual(['100', '100']);
+    expect(shown(`${name} 100`, [[name, '200']])).toEqual(['200', '200']);
+  });
+
   it('give a Unix socket, which only the directive port 0 leaves without TCP', () => {
     const text = 'unixsocket r.sock\nunixsocketperm 0770\ndir /data\nport 0';
     expect(folder.load(conf(text)).network).toMatchObject({

@@ -52,8 +52,6 @@ export const ALIASES: ReadonlyMap<string, Alias> = new Map<string, Alias>([
   ['tracking-table-max-keys', { path: 'limits.tracking_table_max_keys' }],
   ['slowlog-log-slower-than', { path: 'diagnostics.slowlog_log_slower_than' }],
   ['slowlog-max-len', { path: 'diagnostics.slowlog_max_len' }],
-  ['busy-reply-threshold', { path: 'scripts.busy_reply_threshold' }],
-  ['lua-time-limit', { path: 'scripts.busy_reply_threshold' }],
   ['latency-monitor-threshold', { path: 'diagnostics.latency_monitor_threshold' }],
   ['timeout', seconds('limits.client_idle_timeout_ms')],
   ['tcp-keepalive', seconds('limits.tcp_keep_alive_ms')],
@@ -145,7 +143,7 @@ const IGNORED: ReadonlySet<string> = new Set([
   ...DEFAULT_VALUES.keys(),
   ...`bgsave_cpulist bio_cpulist masterauth masteruser server_cpulist cluster-enabled cluster-ping-interval
   enable-debug-assert events-per-io-thread gopher-enabled key-load-delay loading-process-events-interval-bytes
-  lua-replicate-commands primaryauth primaryuser use-exit-on-panic watchdog-period`.split(/\s+/),
+  lua-replicate-commands lua-time-limit primaryauth primaryuser use-exit-on-panic watchdog-period`.split(/\s+/),
 ]);
 
 /** They describe the process, and cannot change while it runs. */

@@ -9,6 +9,7 @@ import {
   DIRECTIVE_PATH_PREFIX,
   isArchivePath,
   LAST_BACKUP_PATH,
+  OLD_BUSY_THRESHOLD_PATH,
   type TableSetting,
 } from '#libs/control/cluster';
 import type { DirectiveVerdict, SettingChange, SettingFault, SettingView } from '#libs/foundation/ports';
@@ -164,7 +165,7 @@ export class RuntimeConfig {
 }
 
 function configuresSomething(path: string): boolean {
-  if (path === LAST_BACKUP_PATH || isArchivePath(path)) return false;
+  if (path === LAST_BACKUP_PATH || path === OLD_BUSY_THRESHOLD_PATH || isArchivePath(path)) return false;
   return !path.startsWith(CUTOVER_PATH_PREFIX) && !path.startsWith(DIRECTIVE_PATH_PREFIX);
 }
 

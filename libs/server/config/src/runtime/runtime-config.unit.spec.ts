@@ -18,6 +18,15 @@ describe('following changes', () => {
     expect(config.current.limits.requestTimeoutMs).toBe(900);
   });
 
+  it('skips the scripts.busy_reply_threshold that release 0.8.0 has stored, and refuses a new one', () => {
+    const config = runtime();
+    const old = { path: 'scripts.busy_reply_threshold', value: '100' };
+    config.follow([old, { path: 'logging.level', value: 'debug' }]);
+    expect([config.current.logging.level, config.rejected]).toEqual(['DEBUG', []]);
+    expect(config.faultsOf([{ path: 'limits.request_timeout_ms', value: '900' }])).toEqual([]);
+    expect(config.faultsOf([old])).toEqual([{ path: old.path, reason: expect.stringContaining('no such setting') }]);
+  });
+
   it('reverts when a change is reset, and notifies no listener if nothing changed', () => {
     const config = runtime([], { HC_LOG_LEVEL: 'WARN' });
     let calls = 0;

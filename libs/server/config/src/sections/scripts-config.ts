@@ -9,14 +9,6 @@ export class ScriptsConfig {
   })
   maxSteps = 0;
 
-  @IntegerSetting({
-    doc: 'Accepted for programs that set it in Redis. It has no effect, because clients wait for a script instead of getting `BUSY`.',
-    min: 0,
-    max: Number.MAX_SAFE_INTEGER,
-    runtime: true,
-  })
-  busyReplyThreshold = 5_000;
-
   @BytesSetting({
     doc: 'Memory that one script may use before it is stopped and its changes are discarded.',
     min: 1 << 20,
