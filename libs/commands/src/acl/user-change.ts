@@ -1,14 +1,5 @@
 /** Builds the cluster change for ACL SETUSER. */
-import {
-  CLEARING_RULES,
-  type ClusterChange,
-  editsFault,
-  FEATURE_LEVEL,
-  newUser,
-  NO_RIGHTS,
-  ruleList,
-  userFault,
-} from '#libs/control/cluster';
+import { CLEARING_RULES, type ClusterChange, newUser, NO_RIGHTS, ruleList, userFault } from '#libs/control/cluster';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { readRules, type RuleFault } from './read-rules.js';
 
@@ -24,7 +15,7 @@ export function userChange(context: GatewayContext, name: string, words: readonl
   // The cluster may hold this user without rules, and then the edits must start from the configured rules.
   const base = known?.hasConfiguredRules === true ? [...CLEARING_RULES, ...ruleList(start.rules ?? NO_RIGHTS)] : [];
   const edits = [...base, ...read.edits];
-  // A coordinator would drop a request with an invalid user or an unknown edit without a reply.
-  const fault = editsFault(edits, context.cluster.featureLevel || FEATURE_LEVEL) ?? userFault(read.user);
+  // A coordinator would drop a request with an invalid user without a reply.
+  const fault = userFault(read.user);
   return fault === undefined ? context.userStorage.edit({ type: 'ChangeUser', initial, edits }) : { fault };
 }

@@ -57,7 +57,7 @@ function run(context: GatewayContext): void {
     return void failWith(context, missingDatabaseText(missing));
   }
   const name = storeOf(request, session.ownStore);
-  const database = databaseOf(request, settings.databases(name));
+  const database = databaseOf(request, settings.databases());
   if (isDatabaseError(database)) return void failWith(context, DATABASE_ERRORS[database]);
   const isNamed = integerArgument(request, 1) === undefined;
   // A number is accepted while the store is unknown, because clients send it as they connect and may ignore an error.

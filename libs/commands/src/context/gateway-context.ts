@@ -23,8 +23,8 @@ export type SettingsPlan =
 
 /** The settings behind CONFIG GET and CONFIG SET. Each is known by its path or its Redis name, and values are text. */
 export interface RuntimeSettings {
-  /** Returns the number of databases in a store, which is `default` unless it is named. */
-  databases(store?: string): number;
+  /** Returns the number of databases in each store. */
+  databases(): number;
   /** The number of databases that the configuration asks for. There may be fewer. */
   readonly promisedDatabases?: number | undefined;
   /** Returns all values, ordered by name. With `ownStore`, only Redis's parameters, as they hold for that store. */

@@ -52,7 +52,7 @@ function run(context: GatewayContext<'restores'>): void {
   for (let i = 4; i < request.count; i++) {
     if (!isDryRun && argumentIs(request, i, 'dryrun')) isDryRun = true;
     else if (into === undefined && argumentIs(request, i, 'into') && i + 1 < request.count)
-      into = databaseArgument(request, ++i, context.settings.databases(context.session.store));
+      into = databaseArgument(request, ++i, context.settings.databases());
     else return void fail(context, 'SYNTAX');
   }
   if (into !== undefined && isDatabaseError(into)) return void failWith(context, DATABASE_ERRORS[into]);

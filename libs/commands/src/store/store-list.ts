@@ -1,4 +1,4 @@
-import { isUsed, type TableStore } from '#libs/control/cluster';
+import type { TableStore } from '#libs/control/cluster';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { definitionFields, type Field, placementFields, replyFields } from './definition-reply.js';
@@ -21,8 +21,7 @@ export const storeList = defineGatewayCommand({
     reply.arrayHeader(stores.length);
     for (const store of stores) {
       const fields = [...definitionFields(store), ...indexFields(context, store), ...placementFields(store)];
-      if (isUsed('manyDatabases', context.cluster.featureLevel))
-        fields.push(['databases', context.settings.databases()]);
+      fields.push(['databases', context.settings.databases()]);
       replyFields(reply, fields);
     }
   },

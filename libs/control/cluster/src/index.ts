@@ -163,7 +163,7 @@ export {
 } from './stores/factor-raises.js';
 export { feedSwitchMsOf } from './stores/feed-times.js';
 export { type ClusterUser, isPasswordHash, isSameUser, passwordHash, userFault } from './users/user.js';
-export { editedUser, editsFault, isLoginEdit, newUser, replacingEdits, type UserEdit } from './users/user-edits.js';
+export { editedUser, isLoginEdit, newUser, replacingEdits, type UserEdit } from './users/user-edits.js';
 export {
   basisOf,
   NOT_CONFIGURED,

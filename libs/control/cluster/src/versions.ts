@@ -6,32 +6,13 @@ export const FORMAT_VERSION = 1;
 export const OLDEST_FORMAT_VERSION = 1;
 
 /** The level of the previous release, and the lowest at which a cluster runs. */
-export const OLDEST_FEATURE_LEVEL = 8;
+export const OLDEST_FEATURE_LEVEL = 9;
 
 /**
  * The stored and wire formats that the previous release cannot read, each with the cluster feature level that enables
  * it. Add a row for each new one, at the level after {@link OLDEST_FEATURE_LEVEL}.
  */
-const FEATURES = {
-  /** The start of a store's feed in the table, and the notes that describe JSON edits and copied collections. */
-  completeFeeds: 9,
-  /** The size of a draft in the reply to `run`. */
-  draftSizes: 9,
-  /** The ages of a read's keys, and the items of plain commands in a `run`. Together they make MSET and MGET atomic. */
-  atomicSplits: 9,
-  /** One `release`, `prepare` or `resolve` for several partitions of a node. */
-  jointSteps: 9,
-  /** Entries in databases from 16 on or beyond 0 in a named store, and the setting that allows them. */
-  manyDatabases: 9,
-  /** The ACL rule for private channels, and more than 64 users in the table. */
-  teamUsers: 9,
-  /** The cluster event of a destructive command, and the user in a script call. */
-  audit: 9,
-  /** Compressed values and their dictionaries in checkpoints. The previous release could not hold as many values. */
-  compression: 9,
-  /** The COST frame, with the execution time of a costly operation. */
-  costReports: 9,
-} as const satisfies Record<string, number>;
+const FEATURES = {} as const satisfies Record<string, number>;
 export type Feature = keyof typeof FEATURES;
 
 /**

@@ -200,19 +200,4 @@ describe('the number of databases', () => {
     cluster.advance(2000);
     expect([valid.call('set k v'), invalid.call('set k v')]).toEqual([OK, expect.stringMatching(OUT_OF_RANGE)]);
   });
-
-  it('stays 16 below feature level 9, and 1 in a named store', () => {
-    const cluster = new Cluster({ nodes: 1, partitionCount: 2, coordinator: { databases: 64, featureLevel: 8 } });
-    cluster.addGateway('g1', { promisedDatabases: 64 });
-    cluster.advance(2000);
-    const call = caller(cluster);
-    expect(call('config get databases', 'config set databases 16', 'set k v')).toBe(shown(16) + OK + OK);
-    expect(call('config set databases 64')).toContain('feature level');
-    for (const line of ['move k 16', 'copy k k db 16', 'select 16', 'get k']) expect(call(line)).toMatch(OUT_OF_RANGE);
-    call('store create team maxmemory 8mb', 'select team', 'set k v', 'acl setuser t on nopass store=team ~* +@all');
-    for (const line of ['select team 1', 'move k 1', 'copy k k db 1']) expect(call(line)).toMatch(OUT_OF_RANGE);
-    expect(call('auth t x', 'multi', 'select 1', 'get k', 'exec')).toMatch(/out of range\r\n\$1\r\nv\r\n$/);
-    expect(call(['eval', "return redis.call('select', 1)", '0'])).toMatch(OUT_OF_RANGE);
-    expect(cluster.logger.matching(/16 databases instead of 64/)).toHaveLength(1);
-  });
 });

@@ -52,7 +52,7 @@ function writeHead(out: ReplyWriter, database: number, keyCount: number, wordCou
   out.bulkText(String(keyCount));
 }
 
-/** Reports a destructive command that has succeeded, as `AUDITED database text`. Release 0.7.0 ignores it. */
+/** Reports a destructive command that has succeeded, as `AUDITED database text`. */
 export function encodeAuditReport(database: number, text: string): Uint8Array {
   return encodeCommand(['AUDITED', String(database), text].map(latin1Bytes));
 }

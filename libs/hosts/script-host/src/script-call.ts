@@ -11,7 +11,7 @@
  * | 14 | Length of the rights u32; 0 for a user without restrictions |
  * | 18 | Number of words in the client's request u32 |
  * | 22 | SHA1 of the source, as 40 hex digits |
- * | 62 | The source, the rights (see `caller-rights.ts`), and each word of the request as a length u32 and its bytes. From feature level 9, the user's name follows |
+ * | 62 | The source, the rights (see `caller-rights.ts`), and each word of the request as a length u32 and its bytes. The user's name follows |
  */
 import type { Request, ScriptCallCommand } from '#libs/commands';
 import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
@@ -85,7 +85,6 @@ export interface ScriptCall {
   /** The request's `numkeys`, which must be valid. */
   readonly keyCount: number;
   readonly caller: CallerRights;
-  /** Empty while a node may be of release 0.7.0. */
   readonly user?: string;
   readonly database: number;
   readonly isResp3: boolean;

@@ -94,8 +94,8 @@ export interface ScriptRunnerParts {
   readonly logger: Logger;
   readonly work?: LongWork | undefined;
   readonly gateway?: GatewayAnswers | undefined;
-  /** Returns the number of databases in a store, or in `default`. */
-  databases(store: string | undefined): number;
+  /** Returns the number of databases in each store. */
+  databases(): number;
   /** Returns the number of subscriptions that a message to the channel would reach now. */
   receivers?(kind: 'channels' | 'shardChannels', channel: Uint8Array, environment: ScriptEnvironment): number;
 }
@@ -401,7 +401,7 @@ export class ScriptRunner implements ScriptHost {
     const leavesStore = this.decoder.usesNamedStore && ownStore === undefined;
     if (namesStore || leavesStore) return this.error(ONE_STORE);
     if (this.request.count > 2) return this.error(WRONG_ARITY);
-    const database = databaseArgument(this.request, 1, this.parts.databases(ownStore));
+    const database = databaseArgument(this.request, 1, this.parts.databases());
     if (isDatabaseError(database)) return this.error(DATABASE_ERRORS[database]);
     this.database = database;
     return REPLIES.ok;

@@ -1,5 +1,5 @@
 /**
- * From feature level 9 on, one byte may follow the command in a share of a read such as MGET. It asks for the age of the
+ * One byte may follow the command in a share of a read such as MGET. It asks for the age of the
  * share's keys: for how long none of them has changed. Unless the reply is an error, the age follows it, in microseconds u32.
  */
 import type { ByteWriter } from '#libs/foundation/kernel';

@@ -32,7 +32,7 @@ export interface CommandItem {
   readonly result?: 'wanted' | Uint8Array | undefined;
   /** In a commit that several transactions share: the number of the item's own, from 1 to 255. */
   readonly change?: number | undefined;
-  /** A client has sent the command outside a transaction, so its changes get no change id. Only in `run`, from feature level 9 on. */
+  /** A client has sent the command outside a transaction, so its changes get no change id. Only in `run`. */
   readonly isPlain?: boolean | undefined;
 }
 

@@ -3,7 +3,7 @@
  * replies, and the commands that scripts have left for the gateway to run after the commit (PUBLISH), as RESP arrays.
  * In place of those commands, a `run` of a shared commit lists the changes u8 for which it has added records with change ids.
  * A flag marks a receipt directly after the replies: a number u64, a length u8 and a node id.
- * From feature level 9 on, another flag marks the size of a draft in that place: its bytes u64 and the node's room u64.
+ * Another flag marks the size of a draft in that place: its bytes u64 and the node's room u64.
  *
  * | status | requests | meaning |
  * |---|---|---|

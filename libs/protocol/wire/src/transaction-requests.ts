@@ -15,7 +15,7 @@
  * | watch | database u8, count u32, keys | Registers the keys and returns a token for each. |
  * | unwatch | items | Ends the registrations of the `watch` items. |
  *
- * From feature level 9 on, the operation of a `release`, `prepare` or `resolve` may have several partitions. The request then
+ * The operation of a `release`, `prepare` or `resolve` may have several partitions. The request then
  * applies to each in turn, up to the first that fails, whose reply it gets.
  * transaction-items.ts has the format of items.
  * `prepare` and `commit` add the number of drafts with change ids u16, if there are any. If the top bit of their kind is set,
@@ -71,7 +71,7 @@ export interface RunRequest<Item = TransactionItem> extends DraftStep {
   readonly startedAtMs: number;
   /** The transaction has no locks and no other request in flight, so it may wait for any lock. */
   readonly holdsNoLocks: boolean;
-  /** The transaction has only plain reads, so its locks delay no plain read. From feature level 9 on. */
+  /** The transaction has only plain reads, so its locks delay no plain read. */
   readonly onlyReads?: boolean | undefined;
   /**
    * Of the draft's last successful `run` with commands, only this many commands stay in effect. The others keep their

@@ -6,7 +6,6 @@ import {
   shareDecodedMessages,
   type TablePartition,
   isReachable,
-  isUsed,
   sharesOf,
 } from '#libs/control/cluster';
 import { EVENT_KINDS, EventReader, REMOVAL_CAUSES } from '#libs/data/events';
@@ -55,7 +54,6 @@ const COMMIT_STEPS = 4;
 /** A transaction's last attempt starts within `lock_wait_ms`. After a failed attempt, it may also wait for a failover. */
 function commitTimeOf(settings: ClusterSettings, gateway: GatewayHost | undefined): number {
   if (gateway?.routing === undefined || settings.consistency === 'ONE') return 0;
-  if (!isUsed('atomicSplits', gateway.routing.table.featureLevel)) return 0;
   const { lockWaitMs } = settings.locks ?? GATEWAY_DEFAULTS.transactions;
   const failoverMs = gateway.statistics.transactions.retries.failure > 0 ? pauseLimitsOf(settings).maxPauseMs : 0;
   return lockWaitMs + failoverMs + COMMIT_STEPS * requestTimeoutOf(settings);

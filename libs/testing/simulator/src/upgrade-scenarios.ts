@@ -70,10 +70,6 @@ function upgrade(stage: Stage, machine: SimMachine): void {
   cluster.queue.runFor(STEP_MS);
   const level = cluster.invariants.durableTable?.featureLevel;
   stage.demand(level === OLDEST_FEATURE_LEVEL, `the level is ${level} before the upgrade of ${machine.name}`);
-  const isAhead =
-    cluster.invariants.durableTable?.stores[0].changesAfterMs !== undefined ||
-    cluster.of('storage-node').some(({ storageNode }) => storageNode?.stores.get(0)?.hasCompleteFeed);
-  stage.demand(!isAhead, `a feed uses level ${NEXT_LEVEL} before the upgrade of ${machine.name}`);
   machine.featureLevel = NEXT_LEVEL;
   machine.start();
   until(stage, `${machine.name} is back`, () => {

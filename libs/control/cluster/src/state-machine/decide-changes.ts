@@ -32,7 +32,6 @@ import {
 import { storeFaults } from '../stores/store-faults.js';
 import { isSamePlacement } from '../stores/store-placement.js';
 import { ownPrefixes } from '../stores/gathered-prefixes.js';
-import { isUsed } from '../versions.js';
 import { decideRelocation } from './decide-relocation.js';
 import { decideIndexChange } from './decide-index-changes.js';
 
@@ -120,7 +119,7 @@ function decideChange(
       return isChanged ? { type: 'SettingReset', path, requestId } : undefined;
     }
     case 'AuditCommand':
-      return isUsed('audit', table.featureLevel) ? { ...change, type: 'CommandAudited', requestId } : undefined;
+      return { ...change, type: 'CommandAudited', requestId };
     case 'ChangeUser':
     case 'RemoveUser':
       return decideUserChange(table, requestId, change);
@@ -178,7 +177,7 @@ function alterStore(
   const refusal =
     refusedDefinition(table, altered, requested.replicas) ?? refusedFactor(table, current, altered.replicas);
   if (refusal !== undefined) return refusal;
-  const start = isUsed('completeFeeds', table.featureLevel) && feedTimesOf(current, altered, wallMs);
+  const start = feedTimesOf(current, altered, wallMs);
   const store = withRequestedFactor({ ...altered, ...start, replicas: current.replicas }, altered.replicas);
   return [{ type: 'StoreAltered', store, requestId }, ...raiseOfGroups(table, store, requestId)];
 }

@@ -5,18 +5,14 @@ import type { ClusterEvent } from './cluster-event.js';
 import type { ClusterTable } from '../table/cluster-table.js';
 import { refusedAs as refused } from './decide-parts.js';
 import { CLUSTER_LIMITS } from '../limits.js';
-import { editedUser, editsFault } from '../users/user-edits.js';
+import { editedUser } from '../users/user-edits.js';
 import { type ClusterUser, isSameUser, userBytes, userFault } from '../users/user.js';
-import { isUsed } from '../versions.js';
-
-/** Release 0.7.0 rejects a table with more users. */
-const MAX_USERS_AT_LEVEL_8 = 64;
 
 type UserChange = Extract<ClusterChange, { readonly type: 'ChangeUser' | 'RemoveUser' }>;
 
 /** Returns undefined if there is nothing to do. */
 export function decideUserChange(
-  { users = [], featureLevel }: ClusterTable,
+  { users = [] }: ClusterTable,
   requestId: string,
   change: UserChange,
 ): ClusterEvent | Refusal | undefined {
@@ -36,15 +32,13 @@ export function decideUserChange(
   const user = withMarksOf(initial, edits.reduce(editedUser, before ?? initial));
   if (edits.includes('new') && before !== undefined && before.isRemoved !== true)
     return refused('exists', `the user '${user.name}' exists already`);
-  const fault = editsFault(edits, featureLevel) ?? userFault(user);
+  const fault = userFault(user);
   if (fault !== undefined) return refused('invalid', fault);
   const { maxUsersBytes } = CLUSTER_LIMITS;
   const after = [...users.filter((each) => each !== before), user];
   const grows = before === undefined || userBytes(user) > userBytes(before);
   if (grows && after.reduce((bytes, each) => bytes + userBytes(each), 0) > maxUsersBytes)
     return refused('full', `the names, passwords and rules of all users together have at most ${maxUsersBytes} bytes`);
-  if (after.length > MAX_USERS_AT_LEVEL_8 && !isUsed('teamUsers', featureLevel))
-    return refused('full', `a cluster has at most ${MAX_USERS_AT_LEVEL_8} users until all nodes have been upgraded`);
   return equalsStored(user) ? undefined : { type: 'UserChanged', user, requestId };
 }
 

@@ -8,7 +8,7 @@ import { decideChanges } from '../state-machine/decide-changes.js';
 import { evolveAll } from '../state-machine/evolve.js';
 import { CLUSTER_LIMITS } from '../limits.js';
 import { formedWith } from '../state-machine/several-owners.support.spec.js';
-import { FEATURE_LEVEL, OLDEST_FEATURE_LEVEL } from '../versions.js';
+import { FEATURE_LEVEL } from '../versions.js';
 import type { UserEdit } from './user-edits.js';
 import { type ClusterUser, passwordHash } from './user.js';
 
@@ -95,12 +95,6 @@ describe('users of the cluster', () => {
       return change({ ...ANN, name }, `store=${name}`, ...rules);
     });
     expect(state.table!.users!.length).toBeGreaterThanOrEqual(100);
-  });
-
-  it('stay readable for the previous release until all nodes are upgraded', () => {
-    const old = { ...STATE, table: { ...STATE.table!, featureLevel: OLDEST_FEATURE_LEVEL } };
-    expect(filled(old, (i) => change({ ...ANN, name: `u${i}` }))[0].table!.users).toHaveLength(64);
-    expect(decide(old, change(ANN, 'store=s', 'privatechannels'))).toMatchObject({ ok: false, code: 'invalid' });
   });
 
   it('are never changed by a request with the edit "new"', () => {

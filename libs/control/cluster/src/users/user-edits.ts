@@ -1,11 +1,8 @@
 /** Edits to a user. Coordinators apply them to the user's current state, so that concurrent changes all take effect. */
 import { ALL_RIGHTS, CLEARING_RULES, NO_RIGHTS, ruleList, withRule } from './user-rules.js';
 import { type ClusterUser, isPasswordHash } from './user.js';
-import { isUsed } from '../versions.js';
 
 const LOGIN_WORDS: ReadonlySet<string> = new Set(['on', 'off', 'nopass', 'resetpass', 'reset', 'new']);
-/** The edits that the feature `teamUsers` has added. */
-const TEAM_EDITS: ReadonlySet<string> = new Set(['new', 'privatechannels', 'sharedchannels']);
 
 /**
  * An edit in ACL SETUSER syntax: a login edit or a rule. Passwords appear only as hashes: `#` adds one and `!` removes
@@ -21,12 +18,6 @@ export function isLoginEdit(text: string): boolean {
 
 export function isUserEdit(text: string): boolean {
   return isLoginEdit(text) || withRule(NO_RIGHTS, text) !== undefined;
-}
-
-/** Returns why a cluster at this feature level cannot take the edits, or undefined if it can. */
-export function editsFault(edits: readonly UserEdit[], level: number): string | undefined {
-  const edit = isUsed('teamUsers', level) ? undefined : edits.find((each) => TEAM_EDITS.has(each));
-  return edit && `the rule '${edit}' is available once all nodes have been upgraded`;
 }
 
 /** Returns a disabled user without a password and without rules. */

@@ -1,5 +1,5 @@
 /** Keeps the cluster's number of databases high enough for the coordinator's settings, and for every stored key. */
-import { DATABASES_PATH, databasesOf, type Heartbeat, isUsed } from '#libs/control/cluster';
+import { DATABASES_PATH, databasesOf, type Heartbeat } from '#libs/control/cluster';
 import type { LimitedLog } from '../context/limited-log.js';
 import type { StateManager } from '../state/state-manager.js';
 
@@ -28,11 +28,7 @@ export class DatabaseSetting {
     const current = databasesOf(table);
     if (wanted < current && !isNewCluster) {
       this.warn(`the cluster keeps its ${current} databases; to lower the number, run CONFIG SET databases ${wanted}`);
-    } else if (wanted !== current) {
-      if (!isUsed('manyDatabases', table.featureLevel))
-        return this.warn(`the cluster has ${current} databases instead of ${wanted} until its feature level rises`);
-      if (!this.set(wanted)) return;
-    }
+    } else if (wanted !== current && !this.set(wanted)) return;
     this.wanted = undefined;
   }
 
@@ -42,7 +38,7 @@ export class DatabaseSetting {
     const needed = stats.details?.neededDatabases ?? 0;
     // An older heartbeat may predate the flush that allowed a lower number.
     if (table?.tableVersion !== tableVersion || needed <= databasesOf(table)) return;
-    if (isUsed('manyDatabases', table.featureLevel) && this.set(needed))
+    if (this.set(needed))
       this.warn(`databases is raised to ${needed}, because "${nodeId}" has keys in database ${needed - 1}`);
   }
 

@@ -19,7 +19,7 @@ const NODES = ['a', 'b', 'c'].map((nodeId) => ({
 }));
 
 const table = (tableVersion: number, epochs: readonly number[], incarnation = 1): ClusterTable => ({
-  featureLevel: 8,
+  featureLevel: 9,
   clusterId: 'c',
   clusterName: 'c',
   hashSeed: 1,
@@ -33,7 +33,7 @@ const table = (tableVersion: number, epochs: readonly number[], incarnation = 1)
 const heartbeat = (tableVersion: number, replication?: ReplicationStatus, incarnation = 1): Heartbeat => ({
   ...NODES[0],
   incarnation,
-  featureLevel: 8,
+  featureLevel: 9,
   cluster: 'c',
   tableVersion,
   clusterId: 'c',

@@ -2,7 +2,6 @@ import {
   alteredStore,
   DATABASES_PATH,
   databasesOf,
-  isUsed,
   DEFAULT_STORE_ID,
   DEFAULT_STORE_NAME,
   type ClusterChange,
@@ -50,7 +49,7 @@ export class GatewaySettings implements RuntimeSettings {
     private readonly source: SettingsSource,
     private readonly onReset: () => void,
     /** Returns undefined until the first cluster table arrives. */
-    private readonly table: () => Pick<ClusterTable, 'stores' | 'settings' | 'featureLevel'> | undefined,
+    private readonly table: () => Pick<ClusterTable, 'stores' | 'settings'> | undefined,
     private readonly reportedLogging: () => LoggingNodes = () => 'unknown',
   ) {
     this.fixed = new Map([
@@ -65,9 +64,9 @@ export class GatewaySettings implements RuntimeSettings {
   }
 
   /** Clients send SELECT as they connect, so any database may be selected until the first table arrives. */
-  databases(store?: string): number {
+  databases(): number {
     const table = this.table();
-    return table === undefined ? MAX_DATABASES : databasesOf(table, store);
+    return table === undefined ? MAX_DATABASES : databasesOf(table);
   }
 
   get promisedDatabases(): number | undefined {
@@ -105,9 +104,9 @@ export class GatewaySettings implements RuntimeSettings {
     }
     const databases = draft.settings.get(DATABASES_PATH);
     if (Number(databases?.value) === databasesOf(this.table())) draft.settings.delete(DATABASES_PATH);
-    else if (databases !== undefined) {
-      const reason = this.faultOfDatabases(databases);
-      if (reason !== undefined) return { ok: false, name: databases.name, reason };
+    else if (databases !== undefined && databases.value === undefined) {
+      const reason = 'the cluster does not remember the number that it had before: give a number';
+      return { ok: false, name: databases.name, reason };
     }
     const settings = [...draft.settings.values()];
     const [fault] = this.source.faultsOf(settings);
@@ -159,12 +158,6 @@ export class GatewaySettings implements RuntimeSettings {
     if (isSize) return new SettingRefusal(`${IMMUTABLE}: set limits.max_value_bytes on all nodes and restart them`);
     const verdict = name.endsWith('-read-only') ? this.source.directiveVerdict(name, value) : undefined;
     return new SettingRefusal(verdict?.kind === 'refused' ? verdict.reason : IMMUTABLE);
-  }
-
-  private faultOfDatabases({ value }: SettingChange): string | undefined {
-    if (value === undefined) return 'the cluster does not remember the number that it had before: give a number';
-    if (isUsed('manyDatabases', this.table()?.featureLevel ?? 0)) return undefined;
-    return 'it can change once all nodes are upgraded, and the feature level of the cluster has risen';
   }
 
   private isSetting(name: string): boolean {

@@ -10,7 +10,6 @@ import {
   DEFAULT_STORE_ID,
   DEFAULT_STORE_NAME,
   isLive,
-  isUsed,
   type MemberStats,
 } from '#libs/control/cluster';
 import { latin1Text } from '#libs/foundation/kernel';
@@ -55,8 +54,7 @@ export class NodeStatsRequests {
     const { count, capacity } = router.operations;
     const isLoaded = count + partitions.size > capacity * MAX_SHARE_IN_FLIGHT;
     if (partitions.size === 0 || isLoaded) return onStats(reports.current());
-    const asksStore = isUsed('manyDatabases', router.routing?.table.featureLevel ?? 0);
-    const storeId = this.parts.stores().find(({ name }) => asksStore && name === store)?.id ?? DEFAULT_STORE_ID;
+    const storeId = this.parts.stores().find(({ name }) => name === store)?.id ?? DEFAULT_STORE_ID;
     const buffer = encodeCommand(storeId === DEFAULT_STORE_ID ? [hcNodestats.name] : [hcNodestats.name, `${storeId}`]);
     const fresh = new Map<string, MemberStats>();
     let missing = partitions.size;

@@ -1,5 +1,4 @@
 // What a feed of values shows of each kind of write, and from when.
-import { OLDEST_FEATURE_LEVEL } from '#libs/control/cluster';
 import { subjectsOf } from '#libs/protocol/wire';
 import { type Cluster, formed } from '../whole-stack.support.spec.js';
 import {
@@ -170,18 +169,6 @@ describe.each([
     ]);
     expect(JSON.stringify(run(`XRANGE ${FEED} - ${run(`XRANGE ${FEED} - +`)[1][0]}`))).not.toContain('secret');
   });
-});
-
-it('stores nothing new while the cluster is held at the feature level of the previous release', () => {
-  const cluster = formed({ storage: { featureLevel: OLDEST_FEATURE_LEVEL } });
-  const { changesBy } = withFeed(cluster);
-  const changes = changesBy(
-    ['JSON.SET', 'j', '$', JSON.stringify(elements(2_000))],
-    'JSON.SET j $[0] 1',
-    'COPY j {j}2',
-  );
-  expect(changes.map((each) => each.values_left_out)).toEqual([undefined, '1', '1']);
-  expect(cluster.gateways.get('g1')!.routing!.table.stores[0]).not.toHaveProperty('changesAfterMs');
 });
 
 it('reports a flush in the partitions that keys have left through a change of prefixes', () => {

@@ -3,7 +3,7 @@
  * recorded at once. Its repeats are counted, and recorded at intervals that double until one passes without a repeat.
  */
 import { auditedText, type CommandRow, type Request } from '#libs/commands';
-import { type AuditedCommand, isUsed, type Requester } from '#libs/control/cluster';
+import type { AuditedCommand, Requester } from '#libs/control/cluster';
 import { latin1Bytes, utf8Text } from '#libs/foundation/kernel';
 import type { ChangeCluster, GatewayBase } from '../context/gateway-base.js';
 import { identityOf } from '../sessions/client-identity.js';
@@ -85,8 +85,7 @@ export class CommandAudit {
     // A standalone server logs nothing below WARN by default.
     const level = this.parts.options.mode === 'standalone' ? 'WARN' : 'INFO';
     this.parts.logger.log(level, 'GATEWAY', 'a client ran a destructive command', { details });
-    const isKnown = isUsed('audit', this.parts.routing()?.table.featureLevel ?? 0);
-    if (isKnown && this.unsent.length < MAX_UNSENT_EVENTS) this.unsent.push({ client, ...fields });
+    if (this.unsent.length < MAX_UNSENT_EVENTS) this.unsent.push({ client, ...fields });
     this.send();
   }
 

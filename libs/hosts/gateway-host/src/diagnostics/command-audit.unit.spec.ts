@@ -135,10 +135,3 @@ it('counts the repeats of a test suite, and still records the flushes of others'
   cluster.advance(100);
   expect(ofSuite().reduce((sum, { count }) => sum + count, 0)).toBe(402);
 });
-
-it('only logs while a member may be of release 0.7.0', () => {
-  const { cluster, lines, events } = start();
-  Object.assign(cluster.gateways.get('g1').routing.table, { featureLevel: 8 });
-  cluster.login().run('flushdb');
-  expect([lines().length, events()]).toEqual([1, []]);
-});

@@ -63,9 +63,3 @@ it('logs a costly share of a command that is split over nodes', () => {
   client.call(...repeated(50, 'get {a}key'), command);
   expect(logged()).toEqual([[200_000, command]]);
 });
-
-it('sends no report below feature level 9', () => {
-  const { client, stat } = rig({ nodes: 1, coordinator: { featureLevel: 8 } });
-  client.call(...repeated(99, 'get {a}key'), 'lrange {a}costly 0 -1');
-  expect(stat('lrange', ',usec')).toBeLessThan(10_000);
-});

@@ -100,7 +100,7 @@ export class ClientConnections implements ClientRegistry {
   onTable({ table }: RoutingTable): void {
     const isFirst = !this.hasTable;
     this.hasTable = true;
-    if (this.users.follow(table.users, table.featureLevel)) {
+    if (this.users.follow(table.users)) {
       if (isFirst) this.warnOfOverriddenUsers();
       this.applyUsers(isFirst);
     }

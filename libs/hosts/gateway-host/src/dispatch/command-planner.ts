@@ -94,7 +94,9 @@ export class CommandPlanner {
   makesAtomic({ levelFlags, storeId }: GatewaySession, commandLength: number): boolean {
     const { repeats, options } = this.router;
     return (
-      !this.isStandalone && repeats.isAtomicAt(levelFlags, storeId) && commandLength <= options.transactions.maxBytes
+      !this.isStandalone &&
+      repeats.waitsForReplicas(levelFlags, storeId) &&
+      commandLength <= options.transactions.maxBytes
     );
   }
 

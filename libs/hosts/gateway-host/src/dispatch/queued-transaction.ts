@@ -191,7 +191,7 @@ export class QueuedTransaction implements Submission {
     return {
       database: this.database,
       isResp3: this.isResp3,
-      databases: this.parts.context.settings.databases(this.store),
+      databases: this.parts.context.settings.databases(),
     };
   }
 

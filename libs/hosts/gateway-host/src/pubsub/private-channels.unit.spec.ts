@@ -1,6 +1,3 @@
-import { ALL_COMMANDS, CommandTable, parseConfiguredRules } from '#libs/commands';
-import { OLDEST_FEATURE_LEVEL } from '#libs/control/cluster';
-import { formed } from '../whole-stack.support.spec.js';
 import { scopeRig } from './cluster-scope.support.spec.js';
 
 const OK = '+OK\r\n';
@@ -165,13 +162,4 @@ describe('the rule privatechannels', () => {
     'is refused in "%s"',
     (words) => expect(teamsRig().one.call(`acl setuser ${words}`)).toMatch(/^-ERR privatechannels needs/),
   );
-
-  it('waits for the upgrade of all nodes, and a configured user has no channels until then', () => {
-    const cluster = formed({ storage: { featureLevel: OLDEST_FEATURE_LEVEL } });
-    expect(cluster.client().call(`acl setuser red ${rulesOf('red')}`)).toMatch(/once all nodes have been upgraded/);
-    const rules = parseConfiguredRules(rulesOf('default'), new CommandTable(ALL_COMMANDS));
-    cluster.addGateway('g9', { users: new Map([['bob', 'pw']]), userRules: new Map([['bob', rules]]) });
-    cluster.advance(1_000);
-    expect(cluster.client('g9').call('auth bob pw', 'set k v', 'publish c m')).toMatch(/^(\+OK\r\n){2}-NOPERM/);
-  });
 });

@@ -1,6 +1,6 @@
 /** Gives operations their tickets, and describes them to the retry policy. See docs/internals/exactly-once.md. */
 import { hcTx } from '#libs/commands';
-import { isUsed, type RoutingTable } from '#libs/control/cluster';
+import type { RoutingTable } from '#libs/control/cluster';
 import { BOUNDS } from '#libs/foundation/kernel';
 import { CONSISTENCY, consistencyOf, OPERATION_FLAGS, type OperationFields, type Ticket } from '#libs/protocol/wire';
 import { NO_CALL, READ_PLACES } from '../in-flight/in-flight-operations.js';
@@ -24,7 +24,6 @@ export interface RepeatingRouter extends Pick<OperationRoutes, 'operations' | 'f
 export class OperationRepeats {
   /** Whether the plain commands of any store get tickets. */
   isActive = false;
-  private hasAtomicSplits = false;
   private policy = new RetryPolicy(1);
   /** By store id, 1 for those stores. Without a second replica there is no failover to pass through. */
   private readonly ticketedStores = new Uint8Array(0x1_0000);
@@ -39,8 +38,7 @@ export class OperationRepeats {
     private readonly events: RouterEvents,
   ) {}
 
-  onTable({ table: { partitions, stores, featureLevel }, partitionCount }: RoutingTable): void {
-    this.hasAtomicSplits = isUsed('atomicSplits', featureLevel);
+  onTable({ table: { partitions, stores }, partitionCount }: RoutingTable): void {
     if (this.policy.partitionCount !== partitionCount) this.policy = new RetryPolicy(partitionCount);
     this.isActive = partitions.some(({ owners }) => owners.length > 1);
     for (const { id, replicas, consistency } of stores) {
@@ -150,12 +148,8 @@ export class OperationRepeats {
     return true;
   }
 
-  /** Whether commands such as MSET are atomic at the level in these flags. */
-  isAtomicAt(flags: number, storeId: number): boolean {
-    return this.hasAtomicSplits && this.waitsForReplicas(flags, storeId);
-  }
-
-  private waitsForReplicas(flags: number, storeId: number): boolean {
+  /** Whether the level in these flags is above ONE. Commands such as MSET are then atomic. */
+  waitsForReplicas(flags: number, storeId: number): boolean {
     const level = consistencyOf(flags);
     return level === CONSISTENCY.store ? this.waitingStores[storeId] === 1 : level !== CONSISTENCY.one;
   }

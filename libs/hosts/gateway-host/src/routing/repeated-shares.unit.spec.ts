@@ -5,8 +5,8 @@ import { manyKeys } from '../whole-stack.support.spec.js';
 
 const isBetweenNodes = ({ payload }) => payload[5] !== FRAME_TYPES.OPERATIONS && payload[5] !== FRAME_TYPES.REPLIES;
 
-/** At QUORUM, commands are split below feature level 9. */
-const SPLIT = { storage: { featureLevel: 8 } };
+/** Commands are split at ONE. */
+const SPLIT = { store: { consistency: 'one' } };
 
 function start(options = {}) {
   const rig = coordinatorRig({ partitionCount: 16, store: { consistency: 'quorum' }, ...options });

@@ -3,7 +3,7 @@
  * libraries are in the cluster table. See docs/internals/scripts.md.
  */
 import { changeErrorText, type RegistryChange, type ScriptRegistry } from '#libs/commands';
-import { CLUSTER_LIMITS, type ClusterTable, isUsed, librariesBytes, type TableLibrary } from '#libs/control/cluster';
+import { CLUSTER_LIMITS, type ClusterTable, librariesBytes, type TableLibrary } from '#libs/control/cluster';
 import { errorText, latin1Bytes, latin1Text, parseScriptShebang, sha1Hex } from '#libs/foundation/kernel';
 import type { ScriptKind } from '#libs/foundation/ports';
 import { flagBits } from '#libs/hosts/script-host';
@@ -31,8 +31,6 @@ export class GatewayScripts implements ScriptRegistry {
   readonly cache: ScriptCache;
   readonly exchange: ScriptExchange;
   readonly confirmations: TableConfirmations;
-  /** Whether a call may name its user. */
-  namesUsers = false;
   private readonly killer: ScriptKiller;
   private table: ClusterTable | undefined;
   /** By name in lower case. Built at the first use after the libraries have changed. */
@@ -68,7 +66,6 @@ export class GatewayScripts implements ScriptRegistry {
   onTable(table: ClusterTable): void {
     const before = this.table;
     this.table = table;
-    this.namesUsers = isUsed('audit', table.featureLevel);
     if (table.scriptGeneration !== before?.scriptGeneration) this.cache.clear();
     if (table.libraries !== before?.libraries) this.functions = undefined;
   }

@@ -45,13 +45,12 @@ export class ScriptItems implements ScriptCalls {
     if (command.callsBy === 'function' && code === undefined) return NO_FUNCTION;
     if (command.callsBy === 'sha' && request.lengths[1] !== SHA_CHARS) return NO_SCRIPT;
     if (typeof keyCount === 'string') return keyCount;
-    const user = this.scripts.namesUsers ? identityOf(session).user : '';
     const call = {
       command,
       request,
       keyCount,
       caller: session,
-      user,
+      user: identityOf(session).user,
       database: context.database,
       isResp3: context.isResp3,
     };

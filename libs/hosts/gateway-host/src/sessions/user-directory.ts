@@ -5,10 +5,8 @@
 import {
   basisOf,
   type ClusterUser,
-  FEATURE_LEVEL,
   isSameUser,
   isUnrestricted,
-  isUsed,
   NO_RIGHTS,
   NOT_CONFIGURED,
   type OverriddenPart,
@@ -75,7 +73,6 @@ export class UserDirectory {
   configuration: UserConfiguration;
   /** The users in the cluster table. */
   stored = NO_USERS;
-  private featureLevel = FEATURE_LEVEL;
   private users: ReadonlyMap<string, ClusterUser>;
   /** The stored users of the first table that were made for another configuration. Undefined until that table arrives. */
   private outdated: ReadonlyMap<string, ClusterUser> | undefined;
@@ -139,23 +136,14 @@ export class UserDirectory {
   permissionsOf(name: string): Permissions | undefined {
     const user = this.users.get(name);
     if (user === undefined) return Permissions.of(NO_RIGHTS, this.commands);
-    if (!this.permissions.has(name)) this.permissions.set(name, Permissions.of(this.rulesOf(user), this.commands));
+    if (!this.permissions.has(name)) this.permissions.set(name, Permissions.of(user.rules, this.commands));
     return this.permissions.get(name);
   }
 
-  /** Members of the previous release would share private channels, so a configured user has none until they are upgraded. */
-  private rulesOf({ rules }: ClusterUser): UserRules | undefined {
-    if (rules?.hasPrivateChannels !== true || isUsed('teamUsers', this.featureLevel)) return rules;
-    const [root, ...selectors] = [rules.root, ...rules.selectors].map((each) => ({ ...each, channels: [] }));
-    return { ...rules, root, selectors };
-  }
-
   /** Applies the users of a cluster table. Returns false if they are the same as in the previous table. */
-  follow(changed = NO_USERS, featureLevel = this.featureLevel): boolean {
+  follow(changed = NO_USERS): boolean {
     this.outdated ??= this.outdatedAmong(changed);
-    if (changed === this.stored && featureLevel === this.featureLevel) return false;
-    if (featureLevel !== this.featureLevel) this.permissions.clear();
-    this.featureLevel = featureLevel;
+    if (changed === this.stored) return false;
     this.stored = changed;
     this.configure(this.configuration);
     return true;

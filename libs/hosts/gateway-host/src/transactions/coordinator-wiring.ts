@@ -40,7 +40,7 @@ export function wireCoordinator(inputs: CoordinatorInputs): { crossPartition: Cr
       logger,
       work: ports.longWork,
       gateway: inputs.answers,
-      databases: (store) => databasesOf(inputs.member.routing?.table, store),
+      databases: () => databasesOf(inputs.member.routing?.table),
       receivers: stableReceivers(inputs.pubsub),
     });
   const onLongWork = (workingMs: number, nowMs: number): void => inputs.member.reportBusy(hcTx.id, workingMs, nowMs);

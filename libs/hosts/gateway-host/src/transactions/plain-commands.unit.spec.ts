@@ -153,16 +153,6 @@ describe('a write to several partitions', () => {
     expect(client.call(`DEL ${a} ${b} ${a}`, `DEL ${b} ${c}`, `EXISTS ${a} ${c}`)).toBe(':2\r\n:1\r\n:0\r\n');
   });
 
-  it('stays split below feature level 9, where a transaction has one request for each partition', () => {
-    const rig = rigWith({ partitionCount: 16, storage: { featureLevel: 8 } });
-    const client = rig.cluster.client();
-    const keys = manyKeys(64);
-    const replies = client.call(['MSET', ...pairs(keys, '1')], ['MGET', ...rig.keys]);
-    expect([replies, rig.requests()]).toEqual([`+OK\r\n${array(1, 1, 1)}`, []]);
-    client.call(...multi(['DEL', ...keys]));
-    expect(countOf(rig, 'prepare')).toBe(new Set(keys.map(rig.partitionOf)).size - 1);
-  });
-
   it('stays split at ONE', () => {
     const rig = fresh();
     const reply = rig.cluster.client().call(['CONSISTENCY', 'ONE', 'MSET', ...pairs(rig.keys, '1')]);

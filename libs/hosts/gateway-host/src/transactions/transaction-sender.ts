@@ -1,6 +1,5 @@
 /** Sends transaction requests as ordinary operations, so that routing, fencing and deadlines apply to them. */
 import { hcTx } from '#libs/commands';
-import { isUsed } from '#libs/control/cluster';
 import { ByteWriter, DecodeError, errorText, latin1Bytes, NO_BYTES } from '#libs/foundation/kernel';
 import {
   type Introduction,
@@ -51,8 +50,7 @@ export class TransactionSender {
   groupsOf(partitions: readonly number[]): number[][] {
     const { router, groups } = this;
     const { routing } = router;
-    if (routing === undefined || !isUsed('jointSteps', routing.table.featureLevel))
-      return partitions.map((each) => [each]);
+    if (routing === undefined) return partitions.map((each) => [each]);
     groups.clear();
     for (const partition of partitions) {
       if (router.mustWait(partition, true) || router.linkFor(partition) === undefined)

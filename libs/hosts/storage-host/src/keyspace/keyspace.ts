@@ -165,7 +165,7 @@ export class StorageKeyspace implements Keyspace {
   }
 
   get databases(): number {
-    return databasesOf(this.scope.ownership.applied, this.scope.store.definition.name);
+    return databasesOf(this.scope.ownership.applied);
   }
 
   createdAtMs(keyIndex: number, ref: EntryRef): number {

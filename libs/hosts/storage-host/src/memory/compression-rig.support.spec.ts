@@ -1,5 +1,5 @@
 /** A storage node with a codec and a log, for stores of values that compress. */
-import { encodeClusterTable, FEATURE_LEVEL, type StoreOverrides, type TableStore } from '#libs/control/cluster';
+import { encodeClusterTable, type StoreOverrides, type TableStore } from '#libs/control/cluster';
 import { EntryView } from '#libs/data/engine';
 import { latin1Text } from '#libs/foundation/kernel';
 import { MemoryDisk } from '#libs/testing/disk-memory';
@@ -23,7 +23,6 @@ export class CompressionRig {
   readonly bench = new StorageBench(2);
   host!: StorageHost;
   gateway!: TestGateway;
-  featureLevel: number;
   /** The values that {@link fill} has stored, by key. */
   readonly values = new Map<string, string>();
   /** The number of values that the codec has been asked to compress. */
@@ -33,8 +32,7 @@ export class CompressionRig {
   private starts = 0;
   private keys = 0;
 
-  constructor(stores = [limited()], options: Partial<StorageOptions> = {}, featureLevel = FEATURE_LEVEL) {
-    this.featureLevel = featureLevel;
+  constructor(stores = [limited()], options: Partial<StorageOptions> = {}) {
     this.bench.stores = stores;
     this.bench.codec = {
       ...DEFLATE_CODEC,
@@ -58,9 +56,9 @@ export class CompressionRig {
   }
 
   define(...stores: TableStore[]): void {
-    const { bench, featureLevel } = this;
+    const { bench } = this;
     bench.stores = stores;
-    bench.coordinator.publish(SUBJECTS.table, encodeClusterTable({ ...bench.makeTable(), featureLevel }));
+    bench.coordinator.publish(SUBJECTS.table, encodeClusterTable(bench.makeTable()));
     bench.network.settle();
   }
 

@@ -20,14 +20,6 @@ describe('a store does not compress', () => {
     expect(rig.compressions).toBe(0);
   });
 
-  it('below feature level 9, and begins when the level is raised', () => {
-    const rig = new CompressionRig([limited()], {}, 8);
-    expect([rig.fill() > 0, rig.compressions]).toEqual([true, 0]);
-    rig.featureLevel = 9;
-    rig.define(limited());
-    expect(rig.fill(500)).toBe(0);
-  });
-
   it('if it is tiered', () => {
     const rig = new CompressionRig([limited({ engine: 'tiered', memoryLimitBytes: MIB })]);
     expect([rig.fill(2_000), rig.compressions]).toEqual([0, 0]);

@@ -96,6 +96,8 @@ export class NodeStores {
       this.plainValues,
     );
     this.tier?.add(store);
+    // Tiered stores move their values to disk instead.
+    store.engine.compression?.setMode(definition.engine === 'tiered' ? 'off' : this.options.compression);
     for (const text of this.lackOfDisk(store)) this.logger.log('WARN', 'STORAGE_ENGINE', text);
     this.factors[definition.id] = store.factor;
     this.byId.set(definition.id, store);
@@ -117,11 +119,6 @@ export class NodeStores {
       const lacksEntries = positions.epochs[group] > 0 && positions.isLost(groupOf(partition, before));
       if (isAhead || lacksEntries) positions.lose(group);
     }
-  }
-
-  /** Call this for each store of a table. Tiered stores move their values to disk instead. */
-  allowCompression({ engine, definition }: StoreShards, isAllowed: boolean): void {
-    engine.compression?.setMode(isAllowed && definition.engine !== 'tiered' ? this.options.compression : 'off');
   }
 
   /**

@@ -71,6 +71,7 @@ it.each([
   [2, false],
   [4, true],
   [7, false],
+  [8, false],
 ])('changes no data of level %i before it is admitted (rollback mark: %s)', (level, hasMark) => {
   const folder = new OldFolder(level, hasMark);
   const { bench } = folder;

@@ -3,12 +3,10 @@
  * are the same for all commands of a pipeline. Other calls are not worth a reading of the clock.
  */
 import { type CommandTable, hcTx } from '#libs/commands';
-import { isUsed } from '#libs/control/cluster';
 import type { Clock } from '#libs/foundation/ports';
 import { encodeCost } from '#libs/protocol/wire';
 import type { Call } from '../gateways/call.js';
 import type { GatewayLink } from '../gateways/gateway-link.js';
-import type { TableView } from './table-view.js';
 
 /** This also bounds the number of reports in a second. */
 const MIN_REPORTED_MS = 1;
@@ -23,7 +21,6 @@ export class CostReports {
   constructor(
     commands: CommandTable,
     private readonly clock: Clock,
-    private readonly table: TableView,
   ) {
     this.timed = new Uint8Array(commands.maxId + 1);
     for (const { id, flags, complexity } of [...commands.all(), hcTx])
@@ -43,7 +40,7 @@ export class CostReports {
     const ms = nowMs - this.startedMs;
     this.startedMs = nowMs;
     this.isCurrent = true;
-    if (ms < MIN_REPORTED_MS || !isUsed('costReports', this.table.ownership.applied?.featureLevel ?? 0)) return;
+    if (ms < MIN_REPORTED_MS) return;
     const call = run === undefined ? 0 : index - firstIndex;
     link.transmit(encodeCost({ incarnation: link.incarnation, operationId, call, ms }));
   }

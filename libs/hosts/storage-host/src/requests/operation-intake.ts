@@ -194,7 +194,7 @@ export class OperationIntake {
       deadlines: this.deadlines,
       tracking,
       traces: parts.traces,
-      costs: new CostReports(sources.commands, clock, table),
+      costs: new CostReports(sources.commands, clock),
       work: ports.longWork ?? NO_LONG_WORK,
       endTurn,
     });

@@ -78,8 +78,8 @@ export class StoreShards {
   isNoted: boolean;
   /** Whether a client reads the store's replay feed. */
   isFollowed = false;
-  /** Whether the store has a feed of values, and the feature level allows all that it needs in the log. */
-  hasCompleteFeed = false;
+  /** Whether the store has a feed of values. The log then also describes the changes of collections. */
+  hasCompleteFeed: boolean;
   readonly describer: ChangeDescriber;
   /** Whether conflicts are merged. A note then also records that a key had no previous entry. */
   isMerged: boolean;
@@ -146,6 +146,7 @@ export class StoreShards {
     this.entries.configure(definition.filter);
     this.isMerged = isMerged(definition);
     this.isNoted = this.isMerged || definition.changes !== 'off';
+    this.hasCompleteFeed = definition.changes === 'values';
     this.ttlRules = new TtlRules(definition);
     this.idleTtlMs = idleTtlOf(definition);
     this.share.ownLimitBytes = memoryLimitBytes;
@@ -192,6 +193,7 @@ export class StoreShards {
     this.ownPart.hasOtherPrimaries = this.sharesEviction;
     this.isMerged = isMerged(definition);
     this.isNoted = this.isMerged || definition.changes !== 'off';
+    this.hasCompleteFeed = definition.changes === 'values';
     this.consistency = CONSISTENCY[definition.consistency];
     this.ttlRules = new TtlRules(definition);
     this.idleTtlMs = idleTtlOf(definition);

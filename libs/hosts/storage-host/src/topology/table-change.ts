@@ -3,7 +3,6 @@ import {
   type ClusterTable,
   isPlannedChange,
   isReachable,
-  isUsed,
   lastRaise,
   NO_NODE,
   type RoutingTable,
@@ -138,9 +137,6 @@ export function applyStores(table: ClusterTable, nodeStores: NodeStores): void {
     const known = stores.get(definition.id);
     if (known === undefined) nodeStores.add(definition, table.hashSeed);
     else nodeStores.redefine(known, definition);
-    const store = stores.get(definition.id)!;
-    store.hasCompleteFeed = definition.changes === 'values' && isUsed('completeFeeds', table.featureLevel);
-    nodeStores.allowCompression(store, isUsed('compression', table.featureLevel));
   }
 }
 

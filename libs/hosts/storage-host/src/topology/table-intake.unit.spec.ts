@@ -2,7 +2,7 @@ import { RoutingTable, settledPartition } from '#libs/control/cluster';
 import { TableIntake } from './table-intake.js';
 
 function tableOf(tableVersion: number): RoutingTable {
-  const shape = { featureLevel: 8, clusterId: 'c', clusterName: 'c', hashSeed: 1, nodes: [], stores: [], settings: [] };
+  const shape = { featureLevel: 9, clusterId: 'c', clusterName: 'c', hashSeed: 1, nodes: [], stores: [], settings: [] };
   return new RoutingTable({ ...shape, tableVersion, partitions: [settledPartition(1, [])] });
 }
 

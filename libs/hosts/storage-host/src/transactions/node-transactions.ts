@@ -71,7 +71,7 @@ export class NodeTransactions {
       scripts: ports.scripts,
       work: ports.longWork,
       gateway: ports.gatewayAnswers,
-      databases: (store) => databasesOf(parts.table.ownership.applied, store),
+      databases: () => databasesOf(parts.table.ownership.applied),
       commands,
       logger,
       receivers: (kind, channel, { gatewayId = '' }) =>

@@ -3,7 +3,6 @@
  * registrations of WATCH, which both of them check.
  */
 import { ABSENT, requestOfWords } from '#libs/commands';
-import { isUsed } from '#libs/control/cluster';
 import { hasChangeIds, numberedChanges, withoutKeys } from '#libs/data/events';
 import type { Clock } from '#libs/foundation/ports';
 import type { ReplyWriter } from '#libs/protocol/resp';
@@ -271,8 +270,7 @@ export class TransactionSteps {
       const { records } = draft.changes;
       const hasIds = store.definition.historyMs > 0 && hasChangeIds(records);
       endTransactionReply(reply, at, records.length > 0, hasIds);
-      if (roomBytes !== undefined && this.reportsSizes)
-        addDraftSize(reply, at, { bytes: records.length + draft.grownBytes, roomBytes });
+      if (roomBytes !== undefined) addDraftSize(reply, at, { bytes: records.length + draft.grownBytes, roomBytes });
       if (hasIds) for (const change of numberedChanges(changes.records)) reply.u8(change);
       return undefined;
     } finally {
@@ -377,10 +375,6 @@ export class TransactionSteps {
     const partition = store.partitionOf(key, 0, key.length);
     const { id: storeId, placement } = store.definition;
     return { storeId, partition, epoch: this.epochOf(partition), switches: placement?.switches ?? 0, database, key };
-  }
-
-  private get reportsSizes(): boolean {
-    return isUsed('draftSizes', this.parts.keyspace.scope.ownership.applied?.featureLevel ?? 0);
   }
 
   private epochOf(partition: number): number {

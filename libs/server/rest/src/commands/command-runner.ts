@@ -117,7 +117,7 @@ export class CommandRunner {
 
   /** Returns the database of a request. `text` must be validated. Throws a 400 if the cluster has fewer databases. */
   database(store: string, text = '0'): number {
-    const databases = databasesOf(this.options.gateway.routing?.table, store);
+    const databases = databasesOf(this.options.gateway.routing?.table);
     if (Number(text) < databases) return Number(text);
     // Without a cluster table, the number is unknown, and this throws a 503.
     this.store(store);

@@ -1,14 +1,11 @@
 import { Controller, Delete, Get, HttpCode, Inject, Param, Patch, Post, Put, Req, Res } from '@nestjs/common';
 import {
-  databasesOf,
   DEFAULT_STORE_NAME,
-  isUsed,
   newStore,
   sharedFailoverWarning,
   type TableStore,
   withoutKeyNames,
 } from '#libs/control/cluster';
-import type { RespValue } from '#libs/protocol/resp';
 import { StoreSummary, summariesOf } from '#libs/commands';
 import { authorize, callerOf } from '../access/authorize.js';
 import { CommandRunner } from '../commands/command-runner.js';
@@ -148,14 +145,7 @@ export class StoresController {
   }
 
   private async statistics(store: string, origin: RequestOrigin): Promise<StoreStatistics> {
-    const run = (database: number, name: string): Promise<RespValue> =>
-      this.commands.run({ store, database, origin }, [name]);
-    const table = this.options.gateway.routing?.table;
-    const sizes = isUsed('manyDatabases', table?.featureLevel ?? 0)
-      ? ((await run(0, 'HC.DBSIZES')) as number[][])
-      : await Promise.all(
-          Array.from({ length: databasesOf(table, store) }, async (_, n) => [n, Number(await run(n, 'DBSIZE'))]),
-        );
+    const sizes = (await this.commands.run({ store, database: 0, origin }, ['HC.DBSIZES'])) as number[][];
     const databases: Record<string, number> = {};
     for (const [database, count] of sizes) if (count > 0) databases[database] = (databases[database] ?? 0) + count;
     return { keys: sizes.reduce((sum, [, count]) => sum + count, 0), databases };

@@ -232,7 +232,7 @@ export const ChangeSchema: GenMessage<Change> = /*@__PURE__*/
   messageDesc(file_hypercache_control_v1_changes, 2);
 
 /**
- * Records a destructive command in the cluster's events. Since feature level 9.
+ * Records a destructive command in the cluster's events.
  *
  * @generated from message hypercache.control.v1.AuditCommand
  */

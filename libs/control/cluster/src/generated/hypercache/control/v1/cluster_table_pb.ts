@@ -521,7 +521,7 @@ export type TableStore = Message<"hypercache.control.v1.TableStore"> & {
   placement?: StorePlacement | undefined;
 
   /**
-   * The feed has no changes, and no values, up to these times; 0 for no limit. Written from feature level 9 on.
+   * The feed has no changes, and no values, up to these times; 0 for no limit.
    *
    * @generated from field: uint64 changes_after_ms = 38;
    */
