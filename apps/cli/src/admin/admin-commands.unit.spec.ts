@@ -391,15 +391,15 @@ describe('status, nodes and stores', () => {
     expect(json().stores).toMatchObject([{ hit_ratio: 0.25, ttl_prefixes: { 'a:': 5 } }]);
   });
 
-  it('refuse a server before release 0.7.0', async () => {
+  it('refuse a server before release 0.8.0', async () => {
     const { cluster, replies, context, json } = rig({ isJson: true });
-    for (const member of Object.values(cluster.members)) member.version = '0.6.0';
+    for (const member of Object.values(cluster.members)) member.version = '0.7.0';
     expect([await runDoctor(context), json().findings[0].code]).toEqual([3, 'server-too-old']);
-    await expect(showStatus(context)).rejects.toThrow('runs HyperCache 0.6.0, and this command needs HyperCache 0.7.0');
+    await expect(showStatus(context)).rejects.toThrow('runs HyperCache 0.7.0, and this command needs HyperCache 0.8.0');
     for (const member of Object.values(cluster.members)) member.version = '0.10.0';
     expect(await showNodes(context)).toBe(0);
     replies['CLUSTER MEMBERS'] = () => refusal("ERR unknown subcommand 'MEMBERS'");
-    await expect(showNodes(context)).rejects.toThrow('is not HyperCache 0.7.0 or later');
+    await expect(showNodes(context)).rejects.toThrow('is not HyperCache 0.8.0 or later');
   });
 });
 

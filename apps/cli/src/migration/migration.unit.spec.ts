@@ -669,19 +669,17 @@ describe('backup and restore', () => {
     expect([contentOf(target), readdirSync(folder)]).toEqual([contentOf(source), ['all']]);
   });
 
-  it('refuse a server before release 0.7.0, and a cluster below its feature level', async () => {
+  it('refuse a server before release 0.8.0', async () => {
     const rig = new Rig();
     const job = { ...rig.job, server: { ...rig.server, checksRelease: true } };
     const runs = (version: string): void => {
       rig.fault = (request, replies) =>
         request.includes('INFO') ? `$24\r\nhypercache_version:${version}\r\n` : replies;
     };
-    runs('0.7.0');
+    runs('0.8.0');
     await runBackup(job, join(folder, 'all'), []);
-    runs('0.6.0');
-    await expect(runBackup(job, join(folder, 'old'), [])).rejects.toThrow('needs HyperCache 0.7.0 or later');
-    rig.fault = (_, replies) => replies.replaceAll(' keys=', ' size=');
-    await expect(runBackup(rig.job, join(folder, 'old'), [])).rejects.toThrow('below feature level 8');
+    runs('0.7.0');
+    await expect(runBackup(job, join(folder, 'old'), [])).rejects.toThrow('needs HyperCache 0.8.0 or later');
     expect(readdirSync(folder)).toEqual(['all']);
   });
 

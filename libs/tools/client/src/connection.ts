@@ -12,7 +12,7 @@ import type { SilenceOptions } from './silence-watch.js';
 
 const FIRST_PLACE: Place = { store: 'default', database: 0 };
 
-/** Uses the forms of Redis and of release 0.7.0 where they suffice. */
+/** Uses Redis's form where it suffices. */
 export function selectOf({ store, database }: Place): string[] {
   if (store === 'default') return ['SELECT', String(database)];
   return database === 0 ? ['SELECT', store] : ['SELECT', store, String(database)];

@@ -1,4 +1,4 @@
-const OLDEST_VERSION = '0.7.0';
+const OLDEST_VERSION = '0.8.0';
 
 export const SUPPORTED_SERVERS = `HyperCache ${OLDEST_VERSION} or later`;
 

@@ -23,7 +23,7 @@ export interface StoreFields {
   readonly durable?: number;
   /** Each search index as the JSON of a TableIndex. Omitted if there are none. */
   readonly indexes?: readonly string[];
-  /** The same in all stores. Missing below feature level 9, where only the store `default` has several. */
+  /** The same in all stores. Backups from below feature level 9 lack it. Only their store `default` has several. */
   readonly databases?: number | undefined;
 }
 
@@ -84,7 +84,7 @@ export function placesOf({ name: store, databases }: Pick<StoreFields, 'name' | 
 export function missingDatabaseText(database: number, places: readonly Place[]): string {
   const advice =
     database < MAX_DATABASES
-      ? `raise the setting databases (cluster.databases) to ${database + 1}${places.length === 1 ? ', which needs feature level 9' : ''}`
+      ? `raise the setting databases (cluster.databases) to ${database + 1}`
       : `the setting databases allows at most ${MAX_DATABASES}`;
   return `database ${database}, but the target has 0 to ${places.length - 1}; ${advice}`;
 }

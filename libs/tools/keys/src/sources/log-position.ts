@@ -1,6 +1,5 @@
 import { listOf, textOf } from '#libs/protocol/rdb';
 import type { RespValue } from '#libs/protocol/resp';
-import { ToolError } from '#libs/tools/client';
 
 /** A flush reaches each node separately. It may be in progress for this long, and its parts are usually this close together. */
 const FLUSH_MS = { inProgress: 10_000, spread: 1_000 } as const;
@@ -8,11 +7,8 @@ const FLUSH_MS = { inProgress: 10_000, spread: 1_000 } as const;
 /** Parses the reply to HC.BACKUP LOGS. The index is the partition. */
 export function logPositionsOf(reply: RespValue): LogPosition[] {
   const positions: LogPosition[] = [];
-  for (const line of listOf(reply).map(textOf)) {
-    // Without the details, a cut with a part of a flush would go unnoticed.
-    if (!line.includes(' keys=')) throw new ToolError('the cluster runs below feature level 8; finish its upgrade');
+  for (const line of listOf(reply).map(textOf))
     positions[Number.parseInt(line, 10)] = new LogPosition(line.slice(line.indexOf(' ') + 1));
-  }
   return positions;
 }
 

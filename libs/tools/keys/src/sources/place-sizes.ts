@@ -13,7 +13,7 @@ export async function sizesOf(connection: Connection, places: readonly Place[]):
     for (const [database, keys] of reply.map((pair) => listOf(pair).map(Number)))
       counts.set(database, (counts.get(database) ?? 0) + keys);
   } else {
-    // The user may lack the right to that command, and release 0.7.0 does not have it.
+    // The user may lack the right to that command.
     for (const place of places) counts.set(place.database, Number(await connection.call(['DBSIZE'], place)));
   }
   return places.map((place) => ({ place, keys: counts.get(place.database) ?? 0 })).filter(({ keys }) => keys > 0);
