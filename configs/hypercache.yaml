@@ -10,7 +10,7 @@ cluster: # Node identity, cluster formation and membership
   # advertise_host: '' # Address at which clients and other nodes reach this node, if it differs from network.host. Default: network.host, or the first external address if that is a wildcard.
   # advertise_resp_port: 0 # RESP port that a gateway announces to cluster clients, if it differs from network.resp_port. Default: 0: network.resp_port.
   # advertise_http_port: 0 # REST port that a gateway reports in the list of members, if it differs from network.http_port. Default: 0: network.http_port.
-  client_scope: cluster # Whose clients PUBSUB, the reply of PUBLISH, and CLIENT LIST, KILL and UNBLOCK cover: those of the whole cluster, or of one gateway. auto is the same as cluster.
+  client_scope: cluster # Whose clients PUBSUB, the reply of PUBLISH, and CLIENT LIST, KILL and UNBLOCK cover: those of the whole cluster, or of one gateway.
   # zone: '' # Failure zone of this node (rack, availability zone). Default: none.
   weight: 1 # This storage node’s share of the partitions, relative to the other nodes.
   # members: [] # Node ids allowed to join, besides coordinators. If unset, any node that announces itself may join. Default: none.

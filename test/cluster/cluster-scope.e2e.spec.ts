@@ -127,7 +127,7 @@ describe('a new cluster with two gateways', () => {
     expect(await run('CONFIG', 'SET', 'cluster.client_scope', 'gateway')).toBe('OK');
     await untilCounted('scoped', 0);
     expect(await run('CLIENT', 'LIST')).not.toContain('cmd=subscribe');
-    expect(await run('CONFIG', 'SET', 'cluster.client_scope', 'auto')).toBe('OK');
+    expect(await run('CONFIG', 'SET', 'cluster.client_scope', 'cluster')).toBe('OK');
     await untilCounted('scoped', 1);
     expect(await run('CLIENT', 'LIST')).toContain('cmd=subscribe');
   }, 60_000);

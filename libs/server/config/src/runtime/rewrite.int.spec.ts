@@ -105,6 +105,16 @@ describe('rewriting a configuration file', () => {
       expect(readFileSync(file, 'utf8').match(/#.*/g)).toEqual(before);
     });
 
+    it('leaves out a value that only another release accepts', () => {
+      const file = join(folder, 'own.yaml');
+      writeFileSync(file, 'logging:\n  level: WARN\n');
+      new SettingsFile(file).rewrite([
+        { path: 'cluster.client_scope', value: 'auto' },
+        { path: 'logging.level', value: 'TRACE' },
+      ]);
+      expect(readFileSync(file, 'utf8')).toBe('logging:\n  level: TRACE\n');
+    });
+
     it('restores the original text when a change is reset', () => {
       const file = join(folder, 'own.yaml');
       const text = 'limits: # bounds\n  max_clients: 0x3E8 # ours\n';

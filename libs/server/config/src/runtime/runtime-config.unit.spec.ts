@@ -38,6 +38,21 @@ describe('following changes', () => {
     expect(calls).toBe(2);
   });
 
+  it('refuses the client scope auto, and skips it in the table of an earlier release', () => {
+    const choices = /auto.*one of cluster, gateway/;
+    const auto = { path: 'cluster.client_scope', value: 'auto' };
+    expect(() => runtime([], { HC_CLUSTER_CLIENT_SCOPE: 'auto' })).toThrow(choices);
+    const config = runtime();
+    expect(config.faultsOf([auto])).toEqual([{ path: auto.path, reason: expect.stringMatching(choices) }]);
+    config.follow([auto]);
+    expect([config.current.cluster.clientScope, config.rejected]).toEqual([
+      'cluster',
+      [expect.stringMatching(choices)],
+    ]);
+    expect(config.faultsOf([{ path: 'logging.level', value: 'TRACE' }])).toEqual([]);
+    expect(config.faultsOf([{ path: auto.path, value: undefined }])).toEqual([]);
+  });
+
   it('applies valid changes, and reports those from another release or in conflict with this node’s settings', () => {
     const config = runtime([], { HC_MEMORY_PRESSURE_BACK_PRESSURE_PERCENT: '92' });
     config.follow([

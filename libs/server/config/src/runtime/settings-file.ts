@@ -50,11 +50,13 @@ export class SettingsCopy {
   }
 }
 
-/** Omits secrets, and the settings of a later release, which would stop this release from loading the file. */
+/** Omits secrets, and the settings and values of other releases, which would stop this release from loading the file. */
 function changesOf(format: FileFormat, settings: readonly TableSetting[]): FileChange[] {
-  return settings
-    .filter(({ path }) => SETTINGS_BY_PATH.has(path) && SETTINGS_BY_PATH.get(path)?.setting.notes.secret !== true)
-    .map(format.changeOf);
+  const isWritten = ({ path, value }: TableSetting): boolean => {
+    const setting = SETTINGS_BY_PATH.get(path)?.setting;
+    return setting?.notes.secret !== true && setting?.parse?.(value) !== undefined;
+  };
+  return settings.filter(isWritten).map(format.changeOf);
 }
 
 /** Applies the changes, and throws if that would alter any other setting. */

@@ -26,7 +26,7 @@ import {
   TokenSetting,
 } from '../schema/setting-types.js';
 
-const CLIENT_SCOPES = ['auto', 'cluster', 'gateway'] as const;
+const CLIENT_SCOPES = ['cluster', 'gateway'] as const;
 const CLUSTER_ID_OR_NONE = /^(?:[0-9a-f]{32})?$/;
 
 /** Settings for node identity, cluster formation and failure detection. */
@@ -104,7 +104,7 @@ export class ClusterConfig {
   @ChoiceSetting({
     doc:
       'Whose clients `PUBSUB`, the reply of `PUBLISH`, and `CLIENT LIST`, `KILL` and `UNBLOCK` cover: those of the whole ' +
-      'cluster, or of one gateway. `auto` is the same as `cluster`.',
+      'cluster, or of one gateway.',
     choices: CLIENT_SCOPES,
     runtime: true,
   })

@@ -138,7 +138,7 @@ export function gatewayTuning({ cluster, limits, diagnostics, tracing }: HyperCa
     pubsubOutputLimit: parseOutputLimit(limits.pubsubOutputLimit),
     linkCreditBytes: limits.linkCreditBytes,
     maxClients: limits.maxClients,
-    clientScope: cluster.clientScope === 'gateway' ? 'gateway' : 'cluster',
+    clientScope: cluster.clientScope,
     gathersQueues: cluster.gatherQueues,
     maxTrackedPrefixes: limits.trackingMaxPrefixes,
     slowNodeMs: diagnostics.slowNodeMs,
