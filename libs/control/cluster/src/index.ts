@@ -194,7 +194,6 @@ export {
   withSelectorRule,
 } from './users/selector.js';
 export {
-  CAPABILITIES,
   FEATURE_LEVEL,
   type Feature,
   FULL_STOP_UPGRADE,

@@ -35,11 +35,5 @@ export const FULL_STOP_UPGRADE =
   `to upgrade from below feature level ${OLDEST_FEATURE_LEVEL}, stop all nodes, remove cluster.feature_level from their settings, ` +
   'and start this release on their data folders (see docs/operations/upgrades.md)';
 
-/**
- * Capability: the member reads zstd-compressed frames. A process whose Node.js supports zstd advertises it in addition
- * to {@link CAPABILITIES}.
- */
+/** Capability: the member reads zstd-compressed frames. A process advertises it if its Node.js supports zstd. */
 export const ZSTD = 'zstd';
-
-/** The capabilities that every member advertises. The coordinators of release 0.7.0 require them. */
-export const CAPABILITIES: readonly string[] = ['probes', 'replication'];

@@ -1,6 +1,5 @@
 import {
   type BusyReport,
-  CAPABILITIES,
   type ClusterTable,
   emptyFolderText,
   FULL_STOP_UPGRADE,
@@ -67,7 +66,7 @@ export interface ClusterMemberOptions {
   readonly tableRequestMs: number;
   /** The highest feature level that this process supports. */
   readonly featureLevel: number;
-  /** Capabilities to advertise in addition to the {@link CAPABILITIES} of the release. */
+  /** The optional capabilities that this process advertises. */
   readonly capabilities?: readonly string[];
 }
 
@@ -244,7 +243,7 @@ export class ClusterMember {
       stats: this.host.stats(),
       moves: this.host.moves(),
       slowNatsServer: this.bus.slowServer,
-      capabilities: [...CAPABILITIES, ...capabilities],
+      capabilities,
       replication: this.host.replication?.(),
       delays: this.host.delays?.(),
       vitals: this.host.vitals?.(),

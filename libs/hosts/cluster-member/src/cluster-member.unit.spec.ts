@@ -183,7 +183,7 @@ describe('ClusterMember', () => {
         state: 'starting',
         stats: { ...NO_STATS, keys: 42 },
         moves: [{ partition: 3, bytesCopied: 99 }],
-        capabilities: ['probes', 'replication'],
+        capabilities: [],
       },
     ]);
     state.reported = 'ready';

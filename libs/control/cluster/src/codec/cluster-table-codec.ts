@@ -126,7 +126,6 @@ function toClusterTable(bytes: Uint8Array): ClusterTable {
     ...(users.length === 0 ? {} : { users }),
     ...(libraries.length === 0 ? {} : { libraries }),
     ...(scriptGeneration === 0 ? {} : { scriptGeneration }),
-    ...(message.foundingLevel === 0 ? {} : { foundingLevel: message.foundingLevel }),
     ...(message.switchEpoch === 0 ? {} : { switchEpoch: message.switchEpoch }),
     ...(message.fence === 0 ? {} : { fence: message.fence }),
     ...(message.lastStoreId === 0 ? {} : { lastStoreId: message.lastStoreId }),
@@ -189,8 +188,6 @@ export function fromNode(node: TableNode): MessageInitShape<typeof TableNodeSche
     role: MEMBER_ROLES.indexOf(node.role),
     incarnation: BigInt(node.incarnation),
     status: NODE_STATUSES.indexOf(node.status),
-    // Release 0.7.0 keeps one replica if a node lacks this.
-    replicates: true,
   };
 }
 

@@ -118,11 +118,6 @@ describe('the encoded cluster table', () => {
     expect(decodeClusterTable(hexBytes(BYTES_OF_RELEASE_BEFORE))).toEqual(table);
   });
 
-  it('marks every node as able to replicate, which release 0.7.0 requires', () => {
-    const { nodes } = fromBinary(ClusterTableSchema, encodeClusterTable(TABLE));
-    expect(nodes.map(({ replicates }) => replicates)).toEqual([true, true, true, true]);
-  });
-
   it('has a stable encoding for owners, the primary, outgoing owners and replaced owners', () => {
     const partitions = [
       { ...settledPartition(4, [0, 2]), primary: 2, outgoing: [0, 3] },

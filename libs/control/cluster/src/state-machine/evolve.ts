@@ -127,12 +127,6 @@ function formed(state: ClusterState, event: ClusterFormed): ClusterTable {
   };
 }
 
-/** A cluster is formed at the first level, and raised to its founders' level by the very next event. */
-function withFeatureLevel(table: ClusterTable, featureLevel: number): ClusterTable {
-  const isFounding = table.tableVersion === 1 && featureLevel >= OLD_LOG_LEVELS.foundingLevel;
-  return { ...table, featureLevel, ...(isFounding && { foundingLevel: featureLevel }) };
-}
-
 function changed(
   table: ClusterTable,
   isDraining: ClusterState['draining'],
@@ -169,7 +163,7 @@ function changed(
       return rest;
     }
     case 'FeatureLevelRaised':
-      return withFeatureLevel(table, event.level);
+      return { ...table, featureLevel: event.level };
     case 'NodeLeft':
       return withNode(table, event.nodeId, { status: 'left' });
     case 'NodeForgotten':

@@ -2,8 +2,6 @@
 export const OLD_LOG_LEVELS = {
   /** The level of a table until its first FeatureLevelRaised. */
   formed: 1,
-  /** A cluster that is formed at this level or a later one records it. */
-  foundingLevel: 4,
   /** From this level on, the table has the last store id. */
   lastStoreId: 5,
 } as const;

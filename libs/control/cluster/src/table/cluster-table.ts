@@ -31,8 +31,6 @@ export interface ClusterTable {
   readonly libraries?: readonly TableLibrary[];
   /** The number of SCRIPT FLUSH commands so far. A gateway empties its script cache when it grows. Omitted if 0. */
   readonly scriptGeneration?: number;
-  /** The feature level at which the cluster was formed. Omitted below 4. Only the gateways of release 0.7.0 read it. */
-  readonly foundingLevel?: number;
   /**
    * Set while stores switch to a higher replication factor. Every partition has this epoch, and none is served (see
    * stores/factor-raises.ts).
@@ -212,7 +210,7 @@ export function hasSameRest(a: ClusterTable, b: ClusterTable): boolean {
   if (a.clusterId !== b.clusterId || a.clusterName !== b.clusterName || a.hashSeed !== b.hashSeed) return false;
   if (a.featureLevel !== b.featureLevel || a.rebalanceStopped !== b.rebalanceStopped) return false;
   if (a.switchEpoch !== b.switchEpoch || a.fence !== b.fence || a.lastStoreId !== b.lastStoreId) return false;
-  return a.foundingLevel === b.foundingLevel && a.partitions.length === b.partitions.length;
+  return a.partitions.length === b.partitions.length;
 }
 
 /**

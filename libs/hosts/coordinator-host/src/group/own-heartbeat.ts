@@ -1,5 +1,4 @@
 import {
-  CAPABILITIES,
   diskStatsOf,
   NO_STATS,
   type ClusterTable,
@@ -45,7 +44,7 @@ export function ownHeartbeat(
     moves: [],
     slowNatsServer: ports.bus.slowServer,
     raftWriteWaitMs: group.member?.writeWaitMs,
-    capabilities: CAPABILITIES,
+    capabilities: [],
     raft: {
       raftId: group.raftId,
       term: group.member?.status.term ?? 0,

@@ -4,7 +4,6 @@
  * a returning owner lags at first.
  */
 import {
-  CAPABILITIES,
   decodeClusterTable,
   decodeHeartbeat,
   encodeEpochReports,
@@ -215,7 +214,7 @@ export class ScriptedNode {
       state: 'ready',
       stats: this.stats,
       moves: [],
-      capabilities: CAPABILITIES,
+      capabilities: [],
       replication: { laggingCount: lagging.length, lagging },
     };
   }

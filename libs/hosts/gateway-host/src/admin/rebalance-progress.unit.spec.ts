@@ -70,7 +70,7 @@ describe('from tables', () => {
     const indexes = (text) => [...text].map((id) => ids.indexOf(id));
     return {
       nodes: ids.map((nodeId) => {
-        return { nodeId, role: 'storage-node', zone: '', weight: 1, status: statuses[nodeId], replicates: true };
+        return { nodeId, role: 'storage-node', zone: '', weight: 1, status: statuses[nodeId] };
       }),
       partitions: partitions.split(' ').map((text) => {
         const [owners, target] = text.split('>').map(indexes);

@@ -15,7 +15,7 @@ export const NODE = {
   weight: 1,
   version: '0.9.0',
   capacity_bytes: 1_073_741_824,
-  capabilities: ['probes'],
+  capabilities: ['zstd'],
 };
 
 const LEADER = { id: 'coordinator-1', host: '10.0.0.21', raft_id: 2_964_117_402, term: 4, leaderless_since: null };
