@@ -1,6 +1,5 @@
 // All coordinators lose their folders, and are rebuilt from the storage nodes.
 import { storeFromPreset } from '#libs/control/cluster';
-import { rotated } from '../../../../test/support/rotation.js';
 import { get, set } from './client-command.js';
 import { simulateCluster } from './cluster/cluster-run.js';
 import { CLUSTER_SUITE } from './cluster/cluster-suite.js';
@@ -186,7 +185,7 @@ describe('the recovery of coordinators', () => {
     world.expectData();
   });
 
-  it.each(rotated('recoveries under other faults', [1, 3], { turns: 2 }))(
+  it.each([1, 3])(
     'works under other faults, with %i replicas',
     (copies) => {
       const plan = Array.from({ length: 300 }, (_, i) => CLUSTER_SUITE.draw(i + 1, { seconds: 10, copies: 0 })).find(

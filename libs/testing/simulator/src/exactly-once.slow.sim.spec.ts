@@ -4,15 +4,14 @@ import { RepeatedWrites } from '#libs/durability/conflicts';
 import { replyLength } from '#libs/protocol/resp';
 import { explorationSize } from '../../../../test/support/long-run.js';
 import { CountedWrites, type Pipeline } from '../../../../test/support/counted-writes.js';
-import { rotated } from '../../../../test/support/rotation.js';
 import { SHARED_SCRIPTS } from '../../../../test/support/shared-scripts.js';
 import { SimConnection } from './sim-connection.js';
 import { useScripts } from './sim-scripts.js';
 import { Stage } from './stage.js';
 
 const NODES = ['st1', 'st2', 'st3'];
-const ALL_SEEDS = Array.from({ length: explorationSize({ short: 4, long: 8 }) }, (_, i) => i + 1);
-const SEEDS = rotated('seeds of exactly-once writes', ALL_SEEDS, { turns: 4 });
+/** The seed of CI has clocks that jump. */
+const SEEDS = explorationSize({ short: [3], long: [1, 2, 3, 4, 5, 6, 7, 8] });
 const LIMIT_MS = 300_000;
 const HOUR_MS = 3_600_000;
 /** The clocks of each seed: one node's is an hour ahead or behind, or some jump by hours during each fault. */

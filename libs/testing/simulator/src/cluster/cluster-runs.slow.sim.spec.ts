@@ -1,30 +1,13 @@
-import { explorationSeed, explorationSize } from '../../../../../test/support/long-run.js';
+import { explorationSize } from '../../../../../test/support/long-run.js';
 import { simulateCluster, type ClusterRunResult } from './cluster-run.js';
+import { problemsOf, simulateFrom } from './cluster-runs.support.spec.js';
 import { drawClusterPlan } from './draw-cluster-plan.js';
-import { takeTurns } from '../../../../../test/support/rotation.js';
 
 const FIXED = explorationSize({ short: 3, long: 60 });
-const RANDOM = explorationSize({ short: 1, long: 20 });
-/**
- * The seed appears in the test title, so that a failure can be replayed: npm run sim -- --suite cluster --copies 1
- * --seed N.
- */
-const RANDOM_START = explorationSeed();
 const TIMEOUT_MS = 900_000;
-const inTurn = takeTurns('explorations of a cluster without replicas', ['fixed', 'random']);
-
-function simulateFrom(start: number, count: number): ClusterRunResult[] {
-  const seeds = Array.from({ length: count }, (_, i) => (start + i) % 0x1_0000_0000);
-  return seeds.map((seed) => simulateCluster(drawClusterPlan(seed, undefined, 1)));
-}
-
-const problemsOf = (results: readonly ClusterRunResult[]): string[] =>
-  results.flatMap(({ seed, problem, atMs }) =>
-    problem === undefined ? [] : [`npm run sim -- --suite cluster --copies 1 --seed ${seed}: ${problem} at ${atMs} ms`],
-  );
 
 describe('a cluster under faults', () => {
-  inTurn('fixed', it)(
+  it(
     `violates no invariant in ${FIXED} runs with plenty of activity`,
     () => {
       const results = simulateFrom(1, FIXED);
@@ -44,12 +27,6 @@ describe('a cluster under faults', () => {
     TIMEOUT_MS,
   );
 
-  inTurn('random', it)(
-    `violates no invariant in ${RANDOM} random runs, from seed ${RANDOM_START}`,
-    () => expect(problemsOf(simulateFrom(RANDOM_START, RANDOM))).toEqual([]),
-    TIMEOUT_MS,
-  );
-
   it('resumes replication to a storage node that was forgotten and rejoined while neither process restarted', () => {
     // The replica must not mistake the new link for the one that it remembers, or it accepts nothing more from it.
     expect(simulateCluster(drawClusterPlan(348)).problem).toBeUndefined();
@@ -61,7 +38,7 @@ describe('a cluster under faults', () => {
     expect(simulateCluster(drawClusterPlan(seed, undefined, 1)).problem).toBeUndefined();
   });
 
-  inTurn('random', it)('produces the same run for the same seed, with or without a transcript', () => {
+  it('produces the same run for the same seed, with or without a transcript', () => {
     const plan = drawClusterPlan(7, 8);
     const lines: string[] = [];
     expect(simulateCluster(plan, { logLine: (line) => lines.push(line) })).toEqual(simulateCluster(plan));

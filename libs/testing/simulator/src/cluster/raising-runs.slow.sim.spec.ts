@@ -1,4 +1,3 @@
-import { rotated } from '../../../../../test/support/rotation.js';
 import type { ClusterPlan } from './cluster-plan.js';
 import { simulateCluster } from './cluster-run.js';
 import { drawClusterPlan } from './draw-cluster-plan.js';
@@ -22,7 +21,7 @@ function planWith(firstCopies: number, hasWideStore: boolean): ClusterPlan {
 describe('a raise of the replication factor under faults', () => {
   const raises = [1, 2].flatMap((copies) => [false, true].map((isWide) => [copies, isWide]));
 
-  it.each(rotated('raises of the replication factor', raises, { turns: 3 }))(
+  it.each(raises)(
     'loses no write and no change, from %i replicas (beside a store with three: %s)',
     (firstCopies, hasWideStore) => {
       const { problem, switches, followed, gaps } = simulateCluster(planWith(firstCopies, hasWideStore));

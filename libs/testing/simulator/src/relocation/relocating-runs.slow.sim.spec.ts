@@ -1,5 +1,4 @@
 import { explorationSize } from '../../../../../test/support/long-run.js';
-import { rotated } from '../../../../../test/support/rotation.js';
 import { SHARED_SCRIPTS } from '../../../../../test/support/shared-scripts.js';
 import { CLUSTER_SUITE } from '../cluster/cluster-suite.js';
 import { useScripts } from '../sim-scripts.js';
@@ -16,7 +15,7 @@ const RUNS = [
   { suite: TRANSACTION_SUITE, seeds: explorationSize({ short: [75], long: [70, 74, 75, 77] }) },
 ];
 
-it.each(rotated('suites with changes of prefixes', RUNS, { turns: 2 }))(
+it.each(RUNS)(
   `prefixes change under faults: npm run sim -- --suite $suite.name --seconds ${SECONDS}, with the seeds $seeds`,
   ({ suite, seeds }) => {
     const results = seeds.map((seed) => suite.execute(suite.draw(seed, { seconds: SECONDS, copies: 0 }), ''));

@@ -1,5 +1,4 @@
 import { explorationSize } from '../../../../../test/support/long-run.js';
-import { rotated } from '../../../../../test/support/rotation.js';
 import { SHARED_SCRIPTS } from '../../../../../test/support/shared-scripts.js';
 import { useScripts } from '../sim-scripts.js';
 import { BACKUP_SUITE } from './backup-suite.js';
@@ -7,13 +6,13 @@ import { BACKUP_SUITE } from './backup-suite.js';
 /** The faults of a short run may make every backup fail. Its seed is then also run for longer. */
 const SECONDS = [1, 2, 4, 8].map((factor) => factor * BACKUP_SUITE.defaultSeconds);
 const BACKUPS_AFTER_FAULTS = 2;
-const SEEDS = Array.from({ length: explorationSize({ short: 2, long: 40 }) }, (_, i) => i + 5);
+const SEEDS = Array.from({ length: explorationSize({ short: 1, long: 40 }) }, (_, i) => i + 5);
 const TIMEOUT_MS = 300_000;
 
 beforeAll(() => useScripts(SHARED_SCRIPTS));
 
 describe('a backup under faults is one moment or fails', () => {
-  it.each(rotated('seeds of backups', SEEDS, { turns: 2 }))(
+  it.each(SEEDS)(
     'npm run sim -- --suite backups --seed %i',
     (seed) => {
       let backups = 0;

@@ -1,6 +1,5 @@
 // A transaction may tear only if a takeover without a majority has lost a part of it.
 import { mock } from 'node:test';
-import { takeTurns } from '../../../../../test/support/rotation.js';
 import { SHARED_SCRIPTS } from '../../../../../test/support/shared-scripts.js';
 import { useScripts } from '../sim-scripts.js';
 import { affects, MinorityTakeovers } from './minority-takeovers.js';
@@ -10,8 +9,6 @@ import { TRANSACTION_SUITE } from './transaction-suite.js';
 const TEARING_SEED = 264;
 const TEAR = /^(the sum of the accounts is|a transaction is torn|.* remains twice)/;
 const TIMEOUT_MS = 120_000;
-/** The check and its two negative controls share a turn. */
-const inTurn = takeTurns('turns of the accepted tears', ['run', 'rest', 'more rest']);
 
 const crash = (machine: string, atMs: number, forMs: number) =>
   ({ kind: 'crash', machine, atMs, forMs, power: false }) as const;
@@ -28,7 +25,7 @@ function runAvailable(seed: number, mutant = '') {
 beforeAll(() => useScripts(SHARED_SCRIPTS));
 afterEach(() => mock.restoreAll());
 
-inTurn('run', describe)('a run on an available store', () => {
+describe('a run on an available store', () => {
   it(
     'accepts and counts the tears of a takeover without a majority',
     () => {

@@ -1,14 +1,12 @@
 import { explorationSize } from '../../../../../test/support/long-run.js';
-import { takeTurns } from '../../../../../test/support/rotation.js';
 import { REPLAY_SUITE } from './replay-suite.js';
 
 const SIZE = { seconds: REPLAY_SUITE.defaultSeconds, copies: 0 };
 const SEEDS = Array.from({ length: explorationSize({ short: 1, long: 30 }) }, (_, i) => i + 1);
 const TIMEOUT_MS = 300_000;
-const inTurn = takeTurns('runs of the replay feed', ['seeds', 'long log']);
 
 describe('a follower of the replay feed stays equal through failovers and moves', () => {
-  inTurn('seeds', it.each(SEEDS))(
+  it.each(SEEDS)(
     'npm run sim -- --suite replays --seed %i',
     (seed) => {
       const result = REPLAY_SUITE.execute(REPLAY_SUITE.draw(seed, SIZE), '');
@@ -19,7 +17,7 @@ describe('a follower of the replay feed stays equal through failovers and moves'
   );
 
   // Many plans retain so little of the log that the follower only copies.
-  inTurn('long log', it)(
+  it(
     'replays changes of three replicas from a long log',
     () => {
       const plan = REPLAY_SUITE.draw(25, SIZE);

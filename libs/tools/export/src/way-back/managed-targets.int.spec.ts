@@ -2,7 +2,6 @@
 import { slotOf } from '#libs/tools/import';
 import { openRedisSource } from '#libs/tools/keys';
 import { describeBesideRedis, RealRedis } from '../../../../../test/support/real-redis.js';
-import { rotated } from '../../../../../test/support/rotation.js';
 import { until } from '../../../../../test/support/until.js';
 import { Rig } from '../../../../../test/migration/rig.js';
 import { serverOn, startExport } from '../../../../../test/migration/export-rig.js';
@@ -62,7 +61,7 @@ describeBesideRedis('a managed service', () => {
     expect(await startExport(new Rig(), server).result).toContain('has 1 key; --overwrite');
   });
 
-  it.each(rotated('sharded services', ['sharded', 'sharded-standard'] as const, { turns: 2 }))(
+  it.each(['sharded', 'sharded-standard'] as const)(
     'is followed slot by slot if it is %s',
     async (kind) => {
       const source = new Rig();

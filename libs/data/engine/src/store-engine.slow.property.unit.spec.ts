@@ -1,7 +1,6 @@
 /** The engine against a plain Map: any sequence of operations, and the accounts must be right after each. */
 import fc from 'fast-check';
 import { ALL_DATABASES, ByteWriter, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
-import { rotated } from '../../../../test/support/rotation.js';
 import type { CompressionMode } from './compression/compression.js';
 import {
   dictionaryBytesOf,
@@ -263,10 +262,8 @@ const SETUPS = [
   { name: 'at a tight limit', limitBytes: 20_000, numRuns: 40 },
   { name: 'at a tiny limit', limitBytes: 3000, numRuns: 20 },
 ];
-const CASES = rotated(
-  'engines with compression',
-  (['off', 'on', 'always'] as const).flatMap((compression) => SETUPS.map((setup) => ({ ...setup, compression }))),
-  { turns: 8, always: ({ compression }) => compression === 'off' },
+const CASES = (['off', 'on', 'always'] as const).flatMap((compression) =>
+  SETUPS.map((setup) => ({ ...setup, compression })),
 );
 
 describe('StoreEngine against a model', () => {

@@ -4,7 +4,6 @@ import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { EventReader } from '#libs/data/events';
 import { groupOf } from '#libs/durability/replication';
 import { PublicationsReader } from '#libs/protocol/wire';
-import { rotated } from '../../../../../test/support/rotation.js';
 import { MIB, SUBJECTS } from '../storage-bench.support.spec.js';
 import { FeedFollower } from '../subscribers/change-feed/feed-follower.support.spec.js';
 import { PARTITION } from './collections.support.spec.js';
@@ -70,7 +69,7 @@ function repair(rig) {
   return pass.report.figures;
 }
 
-describe.each(rotated('types and forms', CASES, { turns: 3 }))('a $name in $form form', ({ type, form, elements }) => {
+describe.each(CASES)('a $name in $form form', ({ type, form, elements }) => {
   const isTree = form === 'tree';
   const alone = (store = {}) => new ContractRig(type, elements, ['s1'], store);
   const replicated = (store = {}) => new ContractRig(type, elements, NODES, { replicas: 3, ...store });

@@ -1,6 +1,5 @@
 import { mock } from 'node:test';
 import { waitFor } from '#libs/foundation/kernel';
-import { rotated } from '../../../../../test/support/rotation.js';
 import { fields } from '../history/undo.support.spec.js';
 import { RelocatingCluster } from './relocation.support.spec.js';
 
@@ -15,130 +14,122 @@ const SETUPS = [
   { name: 'standalone', options: { nodes: 1, isStandalone: true, store: { replicas: 1 } }, gateway: 'g1' },
 ];
 
-describe.each(rotated('setups of a change of prefixes', SETUPS, { turns: 2 }))(
-  'a change of prefixes, $name',
-  ({ options, gateway }) => {
-    let cluster, client;
-    const login = () => cluster.login('default', { gateway });
-    beforeAll(() => {
-      cluster = new RelocatingCluster(options);
-      client = login();
-    });
-    beforeEach(() => {
-      expect([client.run('flushall'), cluster.alter('notogether'), fill(client)]).toEqual(['OK', 'OK', 'OK']);
-    });
+describe.each(SETUPS)('a change of prefixes, $name', ({ options, gateway }) => {
+  let cluster, client;
+  const login = () => cluster.login('default', { gateway });
+  beforeAll(() => {
+    cluster = new RelocatingCluster(options);
+    client = login();
+  });
+  beforeEach(() => {
+    expect([client.run('flushall'), cluster.alter('notogether'), fill(client)]).toEqual(['OK', 'OK', 'OK']);
+  });
 
-    it('keeps values, expiries and consumer groups in both directions', () => {
-      const elements = Array.from({ length: 8_000 }, (_, i) => `${i}`.padEnd(60, '.'));
+  it('keeps values, expiries and consumer groups in both directions', () => {
+    const elements = Array.from({ length: 8_000 }, (_, i) => `${i}`.padEnd(60, '.'));
+    client.all(
+      ['rpush', 'q:list', ...elements],
+      'hset q:hash f v',
+      'hexpire q:hash 900 fields 1 f',
+      'expire q:1 900',
+      'setrange q:long 5000000 x',
+    );
+    client.all('xadd q:s 1-1 f v', 'xgroup create q:s g 0', 'xreadgroup group g c streams q:s >', 'copy q:1 q:1 db 3');
+    const state = () =>
       client.all(
-        ['rpush', 'q:list', ...elements],
-        'hset q:hash f v',
-        'hexpire q:hash 900 fields 1 f',
-        'expire q:1 900',
-        'setrange q:long 5000000 x',
+        'dbsize',
+        ['mget', ...KEYS],
+        'pexpiretime q:1',
+        'hpexpiretime q:hash fields 1 f',
+        'xpending q:s g',
+        'getrange q:long -2 -1',
+        'select 3',
+        'get q:1',
+        'dbsize',
+        'select 0',
       );
-      client.all(
-        'xadd q:s 1-1 f v',
-        'xgroup create q:s g 0',
-        'xreadgroup group g c streams q:s >',
-        'copy q:1 q:1 db 3',
-      );
-      const state = () =>
-        client.all(
-          'dbsize',
-          ['mget', ...KEYS],
-          'pexpiretime q:1',
-          'hpexpiretime q:hash fields 1 f',
-          'xpending q:s g',
-          'getrange q:long -2 -1',
-          'select 3',
-          'get q:1',
-          'dbsize',
-          'select 0',
-        );
-      const total = () => cluster.entryCounts.reduce((a, b) => a + b);
-      cluster.advance(100);
-      const [before, entries] = [state(), total()];
-      for (const words of ['together q:', 'together ', 'together q:l q:1', 'notogether']) {
-        expect([cluster.alter(words), state()]).toEqual(['OK', before]);
-        expect(client.run('keys *')).toHaveLength(before[0]);
-        expect(client.run(['rpush', 'q:list', words])).toBe(elements.push(words));
-      }
-      cluster.advance(1_500);
-      expect(total()).toBe(entries);
-      if (options.isKept !== false) for (const node of [...cluster.storage.keys()]) cluster.restart(node);
-      expect([state(), client.run('lrange q:list 0 -1')]).toEqual([before, elements]);
-    });
+    const total = () => cluster.entryCounts.reduce((a, b) => a + b);
+    cluster.advance(100);
+    const [before, entries] = [state(), total()];
+    for (const words of ['together q:', 'together ', 'together q:l q:1', 'notogether']) {
+      expect([cluster.alter(words), state()]).toEqual(['OK', before]);
+      expect(client.run('keys *')).toHaveLength(before[0]);
+      expect(client.run(['rpush', 'q:list', words])).toBe(elements.push(words));
+    }
+    cluster.advance(1_500);
+    expect(total()).toBe(entries);
+    if (options.isKept !== false) for (const node of [...cluster.storage.keys()]) cluster.restart(node);
+    expect([state(), client.run('lrange q:list 0 -1')]).toEqual([before, elements]);
+  });
 
-    it('holds the moving keys in order, and serves the others', () => {
-      const [queued, script, counter] = [login(), login(), login()];
-      queued.all('multi', ...KEYS.map((key) => `incr ${key}`));
-      const reply = cluster.alterAround('together q:', () => {
-        expect(login().run('incr other')).toBe(2);
-        expect(login().run('scan 0 count 1000')[1]).toHaveLength(21);
-        expect([
-          client.call(['exists', ...KEYS], 'incr other'),
-          queued.call('exec'),
-          script.call(['eval', INCREMENT, '0']),
-          counter.call('dbsize'),
-        ]).toEqual(['', '', '', '']);
-        cluster.advance(2_000);
-      });
-      cluster.advance(500);
-      expect([reply, client.call(), script.reply(), counter.reply()]).toEqual(['OK', ':20\r\n:3\r\n', null, 21]);
-      expect(client.run(['mget', ...KEYS])).toEqual(KEYS.map(() => '3'));
+  it('holds the moving keys in order, and serves the others', () => {
+    const [queued, script, counter] = [login(), login(), login()];
+    queued.all('multi', ...KEYS.map((key) => `incr ${key}`));
+    const reply = cluster.alterAround('together q:', () => {
+      expect(login().run('incr other')).toBe(2);
+      expect(login().run('scan 0 count 1000')[1]).toHaveLength(21);
+      expect([
+        client.call(['exists', ...KEYS], 'incr other'),
+        queued.call('exec'),
+        script.call(['eval', INCREMENT, '0']),
+        counter.call('dbsize'),
+      ]).toEqual(['', '', '', '']);
+      cluster.advance(2_000);
     });
+    cluster.advance(500);
+    expect([reply, client.call(), script.reply(), counter.reply()]).toEqual(['OK', ':20\r\n:3\r\n', null, 21]);
+    expect(client.run(['mget', ...KEYS])).toEqual(KEYS.map(() => '3'));
+  });
 
-    it.each([
-      ['notogether', 'together q:'],
-      ['together q:', 'notogether'],
-    ])('keeps blocked clients from %s to %s', (from, to) => {
-      cluster.alter(from);
-      client.run('xadd q:s 1-1 f old');
-      const waiters = ['blpop q:a q:b 0', 'blmove q:c q:d left left 0', 'xread block 0 streams q:s q:t $ $'].map(
-        (command) => {
-          const waiter = login();
-          waiter.call(command);
-          return waiter;
-        },
-      );
-      cluster.alterAround(to, () => client.post('rpush q:b x', 'rpush q:c y', 'xadd q:s 2-1 f new'));
-      cluster.advance(300);
-      expect(waiters.map((waiter) => waiter.call())).toEqual([
-        expect.stringContaining('q:b'),
-        '$1\r\ny\r\n',
-        expect.stringMatching(/^(?!.*old).*new/s),
-      ]);
-      client.call();
-      expect(client.run('lrange q:d 0 -1')).toEqual(['y']);
-    });
+  it.each([
+    ['notogether', 'together q:'],
+    ['together q:', 'notogether'],
+  ])('keeps blocked clients from %s to %s', (from, to) => {
+    cluster.alter(from);
+    client.run('xadd q:s 1-1 f old');
+    const waiters = ['blpop q:a q:b 0', 'blmove q:c q:d left left 0', 'xread block 0 streams q:s q:t $ $'].map(
+      (command) => {
+        const waiter = login();
+        waiter.call(command);
+        return waiter;
+      },
+    );
+    cluster.alterAround(to, () => client.post('rpush q:b x', 'rpush q:c y', 'xadd q:s 2-1 f new'));
+    cluster.advance(300);
+    expect(waiters.map((waiter) => waiter.call())).toEqual([
+      expect.stringContaining('q:b'),
+      '$1\r\ny\r\n',
+      expect.stringMatching(/^(?!.*old).*new/s),
+    ]);
+    client.call();
+    expect(client.run('lrange q:d 0 -1')).toEqual(['y']);
+  });
 
-    it('refuses a misplaced or misspelled DRYRUN, instead of moving the keys', () => {
-      for (const words of ['dryrun r:', 'DRY-RUN', '--dry-run', 'dry_run force', 'force r:'])
-        expect(cluster.alter(`together q: ${words}`)).toMatch(/DRYRUN and FORCE come last/);
-      expect(fields(client.run('store info default')).together).toEqual([]);
-      expect(cluster.alter('together q: together dry-run')).toBe('OK');
-    });
+  it('refuses a misplaced or misspelled DRYRUN, instead of moving the keys', () => {
+    for (const words of ['dryrun r:', 'DRY-RUN', '--dry-run', 'dry_run force', 'force r:'])
+      expect(cluster.alter(`together q: ${words}`)).toMatch(/DRYRUN and FORCE come last/);
+    expect(fields(client.run('store info default')).together).toEqual([]);
+    expect(cluster.alter('together q: together dry-run')).toBe('OK');
+  });
 
-    it('refuses a user who may not read all keys, because counts by prefix reveal their names', () => {
-      const limited = cluster.login('limited', { rules: '~other +@all' });
-      for (const words of ['q: dryrun', 'q:'])
-        expect(limited.run(`store alter default together ${words}`)).toMatch(/^-NOPERM/);
-      expect(limited.run('store alter default notogether')).toBe('OK');
-      expect(cluster.login('reader', { rules: '%R~* +store' }).run('store alter default together q:')).toBe('OK');
-    });
+  it('refuses a user who may not read all keys, because counts by prefix reveal their names', () => {
+    const limited = cluster.login('limited', { rules: '~other +@all' });
+    for (const words of ['q: dryrun', 'q:'])
+      expect(limited.run(`store alter default together ${words}`)).toMatch(/^-NOPERM/);
+    expect(limited.run('store alter default notogether')).toBe('OK');
+    expect(cluster.login('reader', { rules: '%R~* +store' }).run('store alter default together q:')).toBe('OK');
+  });
 
-    it('changes nothing in a dry run, or beside other options', () => {
-      const plan = fields(cluster.alter('together q: dryrun'));
-      expect(plan).toMatchObject({ ends_history: 0, needs_force: 0 });
-      expect(plan.keys).toBeGreaterThan(10);
-      expect(fields(cluster.alter('together together dryrun')).keys).toBe(0);
-      for (const words of ['together q: ttl 5', 'ttl 5 dryrun'])
-        expect(cluster.alter(words)).toMatch(/without any other option/);
-      expect(fields(client.run('store info default')).together).toEqual([]);
-    });
-  },
-);
+  it('changes nothing in a dry run, or beside other options', () => {
+    const plan = fields(cluster.alter('together q: dryrun'));
+    expect(plan).toMatchObject({ ends_history: 0, needs_force: 0 });
+    expect(plan.keys).toBeGreaterThan(10);
+    expect(fields(cluster.alter('together together dryrun')).keys).toBe(0);
+    for (const words of ['together q: ttl 5', 'ttl 5 dryrun'])
+      expect(cluster.alter(words)).toMatch(/without any other option/);
+    expect(fields(client.run('store info default')).together).toEqual([]);
+  });
+});
 
 describe('a change of prefixes under faults', () => {
   function filled(store = {}) {

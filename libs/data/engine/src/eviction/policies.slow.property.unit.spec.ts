@@ -1,7 +1,6 @@
 /** Checks every policy under random operations: the remaining entries and the memory accounting must match a model. */
 import fc from 'fast-check';
 import { explorationSize } from '../../../../../test/support/long-run.js';
-import { rotated } from '../../../../../test/support/rotation.js';
 import { textOf } from '../compression/compression.support.spec.js';
 import { PolicyRun, START_MS } from './policy-run.support.spec.js';
 import { POLICY_NAMES, type PolicyOptions } from './registry.js';
@@ -132,10 +131,8 @@ function play(run: PolicyRun, change: Step): void {
   }
 }
 
-const CASES = rotated(
-  'policies with compression',
-  (['off', 'on', 'always'] as const).flatMap((compression) => POLICY_NAMES.map((name) => ({ name, compression }))),
-  { turns: 7, always: ({ compression }) => compression === 'off' },
+const CASES = (['off', 'on', 'always'] as const).flatMap((compression) =>
+  POLICY_NAMES.map((name) => ({ name, compression })),
 );
 
 describe('eviction policies against a model', () => {

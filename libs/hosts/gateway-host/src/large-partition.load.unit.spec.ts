@@ -1,7 +1,6 @@
 /** One partition with overflow shards. In the long run it has more than the 256 MiB that one shard can address. */
 import { explorationSize } from '../../../../test/support/long-run.js';
 import { type Cluster, formed } from './whole-stack.support.spec.js';
-import { rotated } from '../../../../test/support/rotation.js';
 
 const COUNT = explorationSize({ short: 80_000, long: 300_000 });
 const BATCH = 500;
@@ -13,7 +12,7 @@ function waitUntil(cluster: Cluster, condition: () => boolean): void {
   expect(condition()).toBe(true);
 }
 
-it.each(rotated('transfers of a large partition', [1, 2], { turns: 2 }))(
+it.each([1, 2])(
   'reaches new owners by a move or a snapshot, with %i replicas',
   (replicas) => {
     const cluster = formed({ nodes: replicas, partitionCount: 4 });

@@ -1,7 +1,6 @@
 /** A cut has what DUMP returned at its moment, whatever changes the store while it is read. */
 import { SeededRng } from '#libs/testing/test-ports';
 import { explorationSize } from '../../../../../test/support/long-run.js';
-import { rotated } from '../../../../../test/support/rotation.js';
 import { Cluster, formed, manyKeys } from '../whole-stack.support.spec.js';
 import { beginCut, connect, contentOf, heldBy, NOTHING_HELD } from './cuts-rig.support.spec.js';
 
@@ -77,7 +76,7 @@ const SERVERS = [
   ['a cluster', () => formed({ partitionCount: 16 }), ['FLUSHDB', 'FLUSHALL']],
 ];
 
-describe.each(rotated('servers of a cut', SERVERS, { turns: 2 }))('on %s', (_, start, bulkChanges) => {
+describe.each(SERVERS)('on %s', (_, start, bulkChanges) => {
   it.each(explorationSize({ short: [1], long: [1, 2, 3] }))(
     'two cuts keep their moments under random writes, with seed %i',
     (seed) => {

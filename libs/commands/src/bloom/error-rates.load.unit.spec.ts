@@ -1,5 +1,4 @@
 // Fills filters to their capacity, and counts the false positives among items that were never added.
-import { rotated } from '../../../../test/support/rotation.js';
 import { StorageBench } from '../testing/storage-bench.support.spec.js';
 
 const BATCH = 5_000;
@@ -25,7 +24,7 @@ describe('the measured error rate', () => {
     { rate: 0.001, capacity: 1_000, option: 'EXPANSION 4', items: 85_000, probes: 200_000 },
   ];
 
-  it.each(rotated('sizes of Bloom filters', filters, { turns: 3 }))(
+  it.each(filters)(
     'is within $rate for $items items, from a capacity of $capacity with $option',
     ({ rate, capacity, option, items, probes }) => {
       const bench = new StorageBench(16 * 1024 * 1024);

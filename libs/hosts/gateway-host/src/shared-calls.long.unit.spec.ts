@@ -1,0 +1,17 @@
+import { repeatWithSharedCalls } from './shared-calls.support.spec.js';
+
+await repeatWithSharedCalls([
+  'change-feed/change-feeds.slow',
+  'diagnostics/hot-keys',
+  'diagnostics/monitors',
+  'dispatch/large-commands',
+  'flow-control.slow',
+  'full-disk.slow',
+  'pubsub/keyspace-events',
+  'scripts/running-scripts.slow',
+  'sessions/acl-rules.slow',
+  'together',
+  'tracing/request-traces.slow',
+  'tracking/tracking.slow',
+  'transactions/commit-faults.slow',
+]);
