@@ -1,4 +1,4 @@
-// npm test [-- --only <step or suite>[,...]] [--no-install] [path ...]: the checks and the specs of one tier (lib/test-tiers.mjs).
+// npm test [-- --only <step or suite>[,...]] [--shard i/n] [--no-install] [path ...]: the checks and the specs of one tier (lib/test-tiers.mjs).
 // The last line of the output is "N passed, N failed, N skipped": jest's tests, plus one for each other step.
 import { randomInt } from 'node:crypto';
 import { rmSync } from 'node:fs';
@@ -7,25 +7,29 @@ import { ensureReady } from './lib/bootstrap.mjs';
 import { ensureCondaTools } from './lib/conda-tools.mjs';
 import { ensureDebianTools } from './lib/debian-tools.mjs';
 import { CACHE_DIR } from './lib/paths.mjs';
-import { checkShares } from './lib/test-budget.mjs';
 import { checkCoverage, coverageFolder } from './lib/test-coverage.mjs';
 import { repeatFailedEndToEnd, summaryLines } from './lib/test-results.mjs';
 import { CHECKS, CHECKS_OF_TIER, listSpecs, runJest } from './lib/test-steps.mjs';
 import { isSlow, laneOf, selectSpecs, SUITES, tierOf, TIERS } from './lib/test-tiers.mjs';
-import { largestFiles, readTimes, TIMES_VARIABLE } from './lib/test-times.mjs';
-import { currentTurn, TURN_VARIABLE } from './lib/test-turn.mjs';
+import { slowestFiles, TIMES_VARIABLE } from './lib/test-times.mjs';
 
 const LANES = 2;
 const STILL_RUNNING_EVERY_MS = 60_000;
 const NAMES = [...Object.keys(CHECKS), ...SUITES, 'coverage'];
-/** Matches what prerequisites.ts and rotation.ts in test/support print. */
-const NOTICE = /(?<=^SKIP )missing: .*$|(?<=^SHARE )rotated: .*$/gm;
+/** Matches what test/support/prerequisites.ts prints. */
+const NOTICE = /(?<=^SKIP )missing: .*$/gm;
 
 function usage(problem) {
   console.error(
-    `${problem}\nusage: npm test -- [--tier ${TIERS.join('|')}] [--only <name>[,<name>]] [--no-install] [path ...]\nnames: ${NAMES.join(', ')}`,
+    `${problem}\nusage: npm test -- [--tier ${TIERS.join('|')}] [--only <name>[,<name>]] [--shard <i>/<n>] [--no-install] [path ...]\nnames: ${NAMES.join(', ')}`,
   );
   process.exit(2);
+}
+
+function parseShard(text) {
+  const [index, count] = /^(\d+)\/(\d+)$/.exec(text)?.slice(1).map(Number) ?? [];
+  if (!(index >= 1 && index <= count)) usage(`--shard takes i/n with i from 1 to n, such as 2/4, not "${text}"`);
+  return { index, count };
 }
 
 function parseArguments(args) {
@@ -35,6 +39,7 @@ function parseArguments(args) {
     if (flag === '--no-install') options.install = false;
     else if (flag === '--tier') options.tier = inlineValue ?? args[++i] ?? '';
     else if (flag === '--only') options.only.push(...(inlineValue ?? args[++i] ?? '').split(','));
+    else if (flag === '--shard') options.shard = parseShard(inlineValue ?? args[++i] ?? '');
     else if (flag.startsWith('-')) usage(`unknown option ${flag}`);
     else options.paths.push(args[i]);
   }
@@ -106,7 +111,7 @@ async function runAlone(path) {
 
 /**
  * The background lanes need neither the build nor other programs, so they do not wait for `prepared`. Only a run of a whole tier
- * collects coverage, and has enough files to compare each with the others.
+ * collects coverage.
  */
 async function runSpecs(files, { tier, isWholeTier, prepared }) {
   const timesFile = join(CACHE_DIR, `${tier}-times.jsonl`);
@@ -123,23 +128,9 @@ async function runSpecs(files, { tier, isWholeTier, prepared }) {
     ...(await lane('explore', { background: true })),
   ];
   const lanes = await Promise.all([foreground(), background()]);
-  const budget = isWholeTier && tier !== 'long' ? checkShares(readTimes(timesFile)) : undefined;
   const results = await repeatFailedEndToEnd(lanes.flat(), runAlone);
   results.forEach(count);
-  for (const line of [...largestFiles(timesFile), ...notices, ...summaryLines(results)]) console.log(line);
-  if (budget === undefined) return;
-  for (const line of budget.lines) console.log(line);
-  console.log(`${budget.ok ? 'ok  ' : 'FAIL'} budget`);
-  countStep(budget);
-}
-
-function startTurn() {
-  try {
-    process.env[TURN_VARIABLE] = String(currentTurn());
-  } catch (error) {
-    usage(error.message);
-  }
-  console.log(`${TURN_VARIABLE}=${process.env[TURN_VARIABLE]}`);
+  for (const line of [...slowestFiles(timesFile), ...notices, ...summaryLines(results)]) console.log(line);
 }
 
 /** One seed for all workers, so that a repeated file draws the same cases and a failure can be replayed. */
@@ -156,20 +147,20 @@ if (!process.stdout.isTTY) {
 }
 const options = parseArguments(process.argv.slice(2));
 await ensureReady({ build: false, install: options.install });
-const { tier, only, paths, install } = options;
+const { tier, only, paths, shard, install } = options;
 const hasSpecs = only.length === 0 || only.some((name) => SUITES.includes(name));
 const files = hasSpecs ? selectSpecs(await listSpecs(), options) : [];
 if (hasSpecs && files.length === 0) usage('no spec matches');
 if (tier === 'long') startLongRun();
-else if (hasSpecs) startTurn();
 const withServers = files.filter((file) => /\.(int|e2e)\.spec\.ts$/.test(file));
 const allTools = withServers.some(isSlow);
-const isWholeTier = only.length === 0 && paths.length === 0;
+const isWholeTier = only.length === 0 && paths.length === 0 && shard === undefined;
+const isOnlyBuilt = only.length === 0 && ((tier === 'e2e' && paths.length > 0) || shard?.index > 1);
 const checks = only.length > 0 ? Object.keys(CHECKS).filter((name) => only.includes(name)) : CHECKS_OF_TIER[tier];
 const prepared = Promise.all([
   withServers.length > 0 && ensureDebianTools({ install, all: allTools }),
   allTools && ensureCondaTools({ install, long: withServers.some((file) => tierOf(file) === 'long') }),
-  runChecks(tier === 'e2e' && only.length === 0 && !isWholeTier ? ['build'] : checks),
+  runChecks(isOnlyBuilt ? ['build'] : checks),
 ]);
 await (hasSpecs ? runSpecs(files, { tier, isWholeTier, prepared }) : prepared);
 if (only.includes('coverage') || (tier === 'long' && isWholeTier)) {

@@ -21,8 +21,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # The weekly run, and one that is started by hand, add the long tier.
-        command: ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && '[".ci/run", "npm run test:long"]' || '[".ci/run"]') }}
+        # The weekly run, and one that is started by hand, add the long tier in four parts.
+        command: ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && '[".ci/run", "npm run test:long -- --shard 1/4", "npm run test:long -- --shard 2/4", "npm run test:long -- --shard 3/4", "npm run test:long -- --shard 4/4"]' || '[".ci/run"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ matrix.command == '.ci/run' && 90 || 360 }}
     # The specs expect the programs of Debian 12, which the test script installs as root.

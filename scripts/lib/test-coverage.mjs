@@ -5,7 +5,7 @@ import { join, relative } from 'node:path';
 import { inRoot, ROOT } from './paths.mjs';
 
 /** Least line coverage of apps and libs. */
-const MIN_LINE_COVERAGE_PERCENT = 90;
+const MIN_LINE_COVERAGE_PERCENT = 95;
 const LEAST_COVERED_FILES = 15;
 
 /**

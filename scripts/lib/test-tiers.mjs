@@ -1,16 +1,14 @@
 // @ts-check
-// Assigns each spec file to a tier and a lane, by its path and its share of the time.
-import { shareOf, SHARES } from './test-shares.mjs';
+// Assigns each spec file to a tier and a lane, by its name.
 
 /** @typedef {'short' | 'e2e' | 'long'} Tier */
-/** @typedef {{ tier: Tier, only: readonly string[], paths: readonly string[] }} Selection */
+/** @typedef {{ index: number, count: number }} Shard the index counts from 1 */
+/** @typedef {{ tier: Tier, only: readonly string[], paths: readonly string[], shard?: Shard }} Selection */
 
 /** The tiers of `npm test`, `npm run test:e2e` and `npm run test:long`. */
 export const TIERS = ['short', 'e2e', 'long'];
 /** The kinds of specs, as in `name.<kind>.spec.ts`. */
 export const SUITES = ['unit', 'int', 'sim', 'e2e'];
-/** A unit spec with a larger share leaves `npm test` for the next tier. */
-const QUICK_CPU_SECONDS = 2;
 
 /**
  * @param {string} path
@@ -24,7 +22,7 @@ export const isEndToEnd = (path) => path.endsWith('.e2e.spec.ts');
  * @param {string} path
  * @returns {boolean}
  */
-export const isExploration = (path) => /\.(sim|(property|load|slow|long)\.unit)\.spec\.ts$/.test(path);
+export const isExploration = (path) => /\.(sim|(property|load|long)\.unit)\.spec\.ts$/.test(path);
 
 /** The folders and files in `test` or `libs` whose end-to-end specs kill or freeze members of a cluster, or rely on its failure detector. */
 const WITH_FAULTS = [
@@ -32,7 +30,7 @@ const WITH_FAULTS = [
   'cli/(admin-commands|cluster-script|sanity)',
   'clients/(cluster-port|sentinel|shared-port|workloads)',
   'cluster/',
-  'console/console.e2e',
+  'console/console\\.',
   'deployment/(compose-engine|kept-writes|kubernetes|network-split|runbooks|scale-down|three-hosts)',
   'durability/',
   'failover/',
@@ -64,11 +62,10 @@ export function laneOf(path) {
 }
 
 /**
- * The chaos runner uses bench/lib too.
  * @param {string} path
  * @returns {boolean}
  */
-const isLong = (path) => /^(chaos\/)?bench\/(?!lib\/)/.test(path) || /\.long\.(\w+\.)+spec\.ts$/.test(path);
+const isLong = (path) => /\.long\.(\w+\.)+spec\.ts$/.test(path);
 
 /**
  * Whether a spec needs much time, or a program that `npm test` does not install.
@@ -82,13 +79,23 @@ export const isSlow = (path) =>
 
 /**
  * @param {string} path
- * @param {import('./test-shares.mjs').Shares} shares
  * @returns {Tier}
  */
-export function tierOf(path, shares = SHARES) {
+export function tierOf(path) {
   if (isLong(path)) return 'long';
-  const isQuick = isEndToEnd(path) || (path.endsWith('.unit.spec.ts') && shareOf(path, shares) <= QUICK_CPU_SECONDS);
-  return isQuick && !isSlow(path) ? 'short' : 'e2e';
+  return /\.(unit|e2e)\.spec\.ts$/.test(path) && !isSlow(path) ? 'short' : 'e2e';
+}
+
+/**
+ * Deals the files out lane by lane, so that each shard gets an equal part of the costly ones.
+ * @param {readonly string[]} files
+ * @param {Shard} shard
+ * @returns {string[]}
+ */
+function filesOfShard(files, { index, count }) {
+  /** @type {(file: string) => string} */
+  const keyOf = (file) => `${laneOf(file)} ${isEndToEnd(file)} ${tierOf(file)} ${file}`;
+  return files.toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1)).filter((_, i) => i % count === index - 1);
 }
 
 /**
@@ -98,12 +105,13 @@ export function tierOf(path, shares = SHARES) {
  * @param {Selection} selection
  * @returns {string[]}
  */
-export function selectSpecs(files, { tier, only, paths }) {
-  return files
+export function selectSpecs(files, { tier, only, paths, shard }) {
+  const selected = files
     .filter((file) => only.length === 0 || only.some((suite) => file.endsWith(`.${suite}.spec.ts`)))
     .filter((file) => {
       if (paths.length > 0) return paths.some((path) => new RegExp(path, 'i').test(file));
       if (tier === 'short' && only.length > 0) return !isSlow(file);
       return tier === 'long' || tierOf(file) === tier;
     });
+  return shard === undefined ? selected : filesOfShard(selected, shard);
 }

@@ -1,14 +1,15 @@
 // @ts-check
-// Records the time of each spec file. Elapsed time depends on what else runs, so the files are ranked by their CPU time.
+// Records the time of each spec file, and names the slowest ones.
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { ROOT } from './paths.mjs';
+import { laneOf } from './test-tiers.mjs';
 
 /** @typedef {{ path: string, cpuSeconds: number, seconds: number }} FileTime */
 
 /** Names the file to which each worker appends a line of JSON for each spec file. */
 export const TIMES_VARIABLE = 'TEST_TIMES_FILE';
-const LARGEST_FILES = 10;
+const SLOWEST_FILES = 20;
 const PROCESS_STAT = '/proc/self/stat';
 const TICKS_PER_SECOND = 100;
 
@@ -63,7 +64,7 @@ export function startTiming(specPath) {
  * @param {string} file
  * @returns {FileTime[]}
  */
-export function readTimes(file) {
+function readTimes(file) {
   if (!existsSync(file)) return [];
   return readFileSync(file, 'utf8')
     .trimEnd()
@@ -72,16 +73,23 @@ export function readTimes(file) {
 }
 
 /**
- * @param {string} file
- * @returns {string[]} lines that name the spec files with the most CPU time
+ * The elapsed time of a file in a background lane is mostly its wait for the CPU, so such a file is ranked by its CPU time.
+ * @param {FileTime} time
+ * @returns {number}
  */
-export function largestFiles(file) {
+const costOf = ({ path, cpuSeconds, seconds }) => (['jest', 'faults'].includes(laneOf(path)) ? seconds : cpuSeconds);
+
+/**
+ * @param {string} file
+ * @returns {string[]} lines that name the slowest spec files
+ */
+export function slowestFiles(file) {
   const times = readTimes(file);
   const total = times.reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0);
-  const largest = times.toSorted((a, b) => b.cpuSeconds - a.cpuSeconds).slice(0, LARGEST_FILES);
+  const slowest = times.toSorted((a, b) => costOf(b) - costOf(a)).slice(0, SLOWEST_FILES);
   return [
-    ...largest.map(
-      (time) => `largest: ${time.path} (${time.cpuSeconds.toFixed(0)} s of CPU, ${time.seconds.toFixed(0)} s elapsed)`,
+    ...slowest.map(
+      (time) => `slowest: ${time.path} (${time.seconds.toFixed(0)} s elapsed, ${time.cpuSeconds.toFixed(0)} s of CPU)`,
     ),
     `all files: ${total.toFixed(0)} s of CPU, listed in ${relative(ROOT, file)}`,
   ];

@@ -160,6 +160,13 @@ describe('lint rules', () => {
     for (const file of files) for (const line of [1, 3, 4, 5, 6, 7, 8, 9]) expect(errors).toContain(`${file}:${line}:`);
   });
 
+  it('reject an undefined name in specs and their modules, which have no type check', () => {
+    const files = ['libs/data/engine/src/a.unit.spec.ts', 'libs/data/engine/src/a.contract.ts', 'test/support/a.ts'];
+    for (const file of files) write(file, "it('has a name', () => expect(process.pid).toBe(missing));\n");
+    const errors = lintErrors().match(/^\S+(?=:1:\d+: 'missing' is not defined)|^\d+ problems/gm);
+    expect(errors.toSorted()).toEqual([...files, '3 problems'].toSorted());
+  });
+
   it('leave adapters and specs free', () => {
     write('libs/server/config/src/impure.ts', IMPURE);
     write('libs/data/engine/src/engine.unit.spec.ts', IMPURE);

@@ -18,11 +18,11 @@ function report(tier: string, files: Record<string, string>): string {
 }
 
 describe('the coverage gate', () => {
-  const short = report('short', { 'a.ts': '11110000', 'b.ts': '00' });
+  const short = report('short', { 'a.ts': '11110000', 'b.ts': '00', 'c.ts': '1111111111' });
 
-  it('passes at 90 % of the lines, whichever tier has covered them', () => {
+  it('passes at 95 % of the lines, whichever tier has covered them', () => {
     const later = report('e2e', { 'a.ts': '00111111', 'b.ts': '20' });
-    expect(checkCoverage([short, later])).toMatchObject({ ok: true, note: expect.stringContaining('90 % of 10') });
+    expect(checkCoverage([short, later])).toMatchObject({ ok: true, note: expect.stringContaining('95 % of 20') });
   });
 
   it('fails below that, and names the least covered file first', () => {

@@ -1,5 +1,6 @@
 // The rules of the test scripts: which tier runs a spec, what counts as passed, and when a file is repeated.
 import { spawnSync } from 'node:child_process';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   fileResults,
@@ -8,13 +9,15 @@ import {
   summaryLines,
 } from '../../scripts/lib/test-results.mjs';
 import { laneOf, selectSpecs, tierOf } from '../../scripts/lib/test-tiers.mjs';
-import { ROOT } from '../support/source-tree.js';
+import { slowestFiles } from '../../scripts/lib/test-times.mjs';
+import { temporaryFolder } from '../support/hypercache.js';
+import { ROOT, sourceFiles } from '../support/source-tree.js';
 
 describe('the tiers', () => {
   const specs = (...names) => names.map((name) => `${name}.spec.ts`);
-  const SHORT = specs('a.unit', 'a.property.unit', 'a.smoke.e2e');
+  const SHORT = specs('a.unit', 'a.property.unit', 'a.smoke.e2e', 'bench/a.unit');
   const E2E = specs('b.int', 'b.sim', 'b.e2e', 'b.slow.sim', 'b.slow.int', 'b.slow.property.unit', 'b.load.unit');
-  const ALL = [...SHORT, ...E2E, ...specs('c.long.sim', 'bench/d.unit')];
+  const ALL = [...SHORT, ...E2E, ...specs('c.long.sim', 'bench/d.long.unit')];
   const select = (tier, paths = [], only = []) => selectSpecs(ALL, { tier, only, paths });
 
   it('share no spec, and the long run has all specs', () => {
@@ -30,10 +33,38 @@ describe('the tiers', () => {
     expect(select('short', [], ['types', 'int', 'sim', 'e2e'])).toEqual(specs('a.smoke.e2e', 'b.int', 'b.sim'));
   });
 
-  it('move a costly unit spec out of npm test', () => {
-    const shares = { defaults: { unit: 0.3 }, files: { 'a.unit.spec.ts': 2, 'b.unit.spec.ts': 3 } };
-    expect(specs('a.unit', 'b.unit', 'c.unit').map((path) => tierOf(path, shares))).toEqual(['short', 'e2e', 'short']);
+  it('leave unit specs of every lib in npm test', () => {
+    const libsOf = (paths) => new Set(paths.map((path) => /^libs\/.*?(?=\/src\/)/.exec(path)?.[0]));
+    const units = sourceFiles(['libs'], ['.unit.spec.ts']).map(({ path }) => path);
+    expect(libsOf(units.filter((path) => tierOf(path) === 'short'))).toEqual(libsOf(units));
   });
+
+  it.each([1, 2, 5])('are split into %i even shards that have each spec once', (count) => {
+    const shards = Array.from({ length: count }, (_, i) =>
+      selectSpecs(ALL, { tier: 'long', only: [], paths: [], shard: { index: i + 1, count } }),
+    );
+    expect(shards.flat().toSorted()).toEqual(ALL.toSorted());
+    for (const shard of shards) expect(Math.abs(shard.length - ALL.length / count)).toBeLessThan(1);
+  });
+
+  it.each(['0/2', '3/2', '2', ''])('refuse the shard "%s"', (shard) => {
+    const { status, stderr } = spawnSync(process.execPath, ['scripts/test.mjs', '--tier', 'long', '--shard', shard], {
+      cwd: ROOT,
+      encoding: 'utf8',
+    });
+    expect([status, stderr]).toEqual([2, expect.stringContaining('--shard takes i/n')]);
+  });
+});
+
+it('names the 20 slowest files, and ranks those of the background lanes by their CPU time', () => {
+  const folder = temporaryFolder();
+  const file = join(folder, 'times.jsonl');
+  const times = Array.from({ length: 25 }, (_, i) => ({ path: `${i}.e2e.spec.ts`, cpuSeconds: 1, seconds: i }));
+  times.push({ path: 'starved.sim.spec.ts', cpuSeconds: 2, seconds: 500 });
+  writeFileSync(file, times.map((time) => JSON.stringify(time)).join('\n'));
+  const named = slowestFiles(file).flatMap((line) => /(?<=^slowest: )\S+/.exec(line) ?? []);
+  rmSync(folder, { recursive: true });
+  expect(named).toEqual(Array.from({ length: 20 }, (_, i) => `${24 - i}.e2e.spec.ts`));
 });
 
 it.each([
@@ -43,7 +74,8 @@ it.each([
   ['test/clients/a.smoke.e2e', 'jest'],
   ['libs/a.property.unit', 'explore'],
   ['libs/hosts/a.unit', 'jest'],
-  ['libs/hosts/gateway-host/src/flow-control.unit', 'compute'],
+  ['libs/hosts/a.slow.unit', 'compute'],
+  ['libs/hosts/a.load.unit', 'explore'],
 ])('runs %s in the lane %s', (name, lane) => expect(laneOf(`${name}.spec.ts`)).toBe(lane));
 
 describe('a failed file', () => {
