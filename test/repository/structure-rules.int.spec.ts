@@ -161,10 +161,16 @@ describe('lint rules', () => {
   });
 
   it('reject an undefined name in specs and their modules, which have no type check', () => {
-    const files = ['libs/data/engine/src/a.unit.spec.ts', 'libs/data/engine/src/a.contract.ts', 'test/support/a.ts'];
+    const files = [
+      'libs/server/config/src/a.contract.ts',
+      'libs/server/config/src/a.unit.spec.ts',
+      'test/support/a.ts',
+    ];
     for (const file of files) write(file, "it('has a name', () => expect(process.pid).toBe(missing));\n");
-    const errors = lintErrors().match(/^\S+(?=:1:\d+: 'missing' is not defined)|^\d+ problems/gm);
-    expect(errors.toSorted()).toEqual([...files, '3 problems'].toSorted());
+    const errors = lintErrors().matchAll(/^(\S+):1:\d+: '(\w+)' is not defined/gm);
+    expect(Array.from(errors, ([, file, name]) => [file, name]).toSorted()).toEqual(
+      files.map((file) => [file, 'missing']),
+    );
   });
 
   it('leave adapters and specs free', () => {
