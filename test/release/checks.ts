@@ -27,7 +27,7 @@ export function run(raw: RawConnection, command: readonly string[]): Promise<Pri
 }
 
 export async function write(raw: RawConnection, database: string, commands: readonly string[][]): Promise<void> {
-  for (const command of [['SELECT', database], ...commands]) {
+  for (const command of [['SELECT', ...words(database)], ...commands]) {
     expect([command[0], String(await run(raw, command))]).toEqual([command[0], expect.not.stringMatching(/^-[A-Z]/)]);
   }
 }
@@ -73,7 +73,7 @@ export function read(gateway: ServiceProcess, reads: readonly Read[]): Promise<C
       const next = reads.slice(checks.length, checks.length + PIPELINED_READS);
       const end = next.findIndex(({ database }) => database !== next[0].database);
       const batch = end === -1 ? next : next.slice(0, end);
-      expect(await run(raw, ['SELECT', batch[0].database])).toBe('OK');
+      expect(await run(raw, ['SELECT', ...words(batch[0].database)])).toBe('OK');
       const replies = await runAll(
         raw,
         batch.map(({ command }) => command),
@@ -165,12 +165,12 @@ export async function expectContents(gateway: ServiceProcess, expected: Expected
     const reply = await withRaw(gateway.ports.respPort, (raw) => raw.run('AUTH', user, password));
     expect([user, reply]).toEqual([user, accepted ? 'OK' : expect.stringMatching(/^-WRONGPASS/)]);
   }
-  for (const { user, password, command, allowed } of expected.permissions ?? []) {
+  for (const { user, password, command, allowed, reply: recorded } of expected.permissions ?? []) {
     const reply = await withRaw(gateway.ports.respPort, async (raw) => {
       expect(await raw.run('AUTH', user, password)).toBe('OK');
       return String(await run(raw, command));
     });
-    const wanted = allowed ? expect.not.stringMatching(/^-[A-Z]/) : expect.stringMatching(/^-NOPERM/);
+    const wanted = allowed ? (recorded ?? expect.not.stringMatching(/^-[A-Z]/)) : expect.stringMatching(/^-NOPERM/);
     expect([user, command, reply]).toEqual([user, command, wanted]);
   }
 }

@@ -31,6 +31,7 @@ export interface Topology {
 
 /** Text is Latin-1, one character per byte. */
 export interface Read {
+  /** The arguments of SELECT. */
   readonly database: string;
   readonly command: string[];
   /** Elements of an array reply that depend on today's date, and are left out of `reply`. */
@@ -68,6 +69,8 @@ export interface Permission {
   readonly password: string;
   readonly command: string[];
   readonly allowed: boolean;
+  /** The reply to an allowed command, if it is checked. */
+  readonly reply?: string;
 }
 
 export interface RecordSummary {
@@ -94,6 +97,8 @@ export interface Expected {
   readonly restore?: Restoration | undefined;
   /** The commands that follow it, in their order. Since release 0.5.0. */
   readonly undos?: Restoration[] | undefined;
+  /** The number of databases that the target of a restore needs. Since release 0.8.0. */
+  readonly databases?: number | undefined;
   /** The members that had failed before the cluster was stopped. The fixture has no folders for them. */
   readonly deadMembers?: string[];
   /** Only in an archive of `backup --follow`. The other fields describe its latest point. */
@@ -116,6 +121,14 @@ export interface Deployment {
 /** Returns `<version>/<file>` for each release that has the file. */
 export function fixturesNamed(file: string, releases = RELEASES): string[] {
   return releases.map(({ version }) => `${version}/${file}`).filter((path) => existsSync(join(FIXTURES, path)));
+}
+
+/** A standalone server that can take the backup or archive of a fixture. */
+export function restoreTargetOf({ databases }: Expected): Topology {
+  return {
+    clustered: false,
+    environment: { ...RESTORE_TARGET, ...(databases && { HC_DATABASES: String(databases) }) },
+  };
 }
 
 /** Runs the `hypercache` command of a built checkout and returns its output. Rejects if the command fails. */

@@ -2,17 +2,17 @@
 import { join } from 'node:path';
 import { FEATURE_LEVEL, OLDEST_FEATURE_LEVEL } from '#libs/control/cluster';
 import { withRaw } from '../client-cases/target.js';
-import { rotated } from '../support/rotation.js';
 import type { ServiceProcess } from '../support/service-process.js';
 import { ROOT } from '../support/source-tree.js';
 import { eventually } from '../support/until.js';
-import { expectContents, expectRestorable, featureLevelOf, membersOf, run, storeDefinition } from './checks.js';
+import { expectContents, expectRestorable, featureLevelOf, membersOf, run, storeDefinition, words } from './checks.js';
 import {
   deploy,
   type Deployment,
   expectCheckpointAndLog,
   type Expected,
   FIXTURES,
+  fixturesNamed,
   recordsOf,
   type Topology,
   unpack,
@@ -20,7 +20,7 @@ import {
 import { NEWEST_RELEASE } from './releases.js';
 
 export const LIMIT_MS = 300_000;
-const ALWAYS_RESTARTED = ['standalone', 'cluster'].map((name) => `${NEWEST_RELEASE.version}/${name}.tar.gz`);
+const RESTARTED_IN_CI = ['standalone', 'cluster'].map((name) => `${NEWEST_RELEASE.version}/${name}.tar.gz`);
 const NEW_KEY = 'written-after-upgrade';
 
 /** A cluster that was held at a lower level must lose that setting before it is upgraded. */
@@ -70,7 +70,7 @@ async function expectRestartSurvived(deployment: Deployment, expected: Expected)
     // Every replica must have the write, because any of them may be the primary after the restart.
     expect(await raw.run('CONSISTENCY', 'ALL')).toBe('OK');
     for (const database of new Set(expected.checks.map((check) => check.database))) {
-      expect(await run(raw, ['SELECT', database])).toBe('OK');
+      expect(await run(raw, ['SELECT', ...words(database)])).toBe('OK');
       expect(await run(raw, ['SET', NEW_KEY, database])).toBe('OK');
     }
   });
@@ -79,7 +79,7 @@ async function expectRestartSurvived(deployment: Deployment, expected: Expected)
   const written = withNewKey(expected);
   await expectContents(gateway, written);
   const replicated = written.checks.filter(({ database }) =>
-    expected.topology.isRaised ? /^\d+$/.test(database) : expected.replicatedStores?.includes(database),
+    expected.topology.isRaised ? /^\d+$/.test(database) : expected.replicatedStores?.includes(words(database)[0]),
   );
   if (replicated.length > 0) {
     // At the recorded level, ALL, a read needs every replica.
@@ -92,15 +92,25 @@ async function expectRestartSurvived(deployment: Deployment, expected: Expected)
   }
 }
 
-/** Declares a test for each path in the folder of the fixtures. Every folder opens in every run; most of their restarts take turns, with `inspect`. */
+/** Returns the clusters that were held at level 1, whose replication factor was raised, or that have dead members. */
+export const clusterVariants = (): string[] =>
+  ['level-1', 'raised', 'dead-members'].flatMap((variant) => fixturesNamed(`cluster-${variant}.tar.gz`));
+
+/** Declares a test for each path in the folder of the fixtures. */
 export function itOpensFolders(archives: readonly string[]): void {
-  const always = (archive: string): boolean => ALWAYS_RESTARTED.includes(archive);
-  const restarted = rotated('restarts of released folders', archives, { turns: 6, always });
   for (const archive of archives) {
-    const restarts = restarted.includes(archive);
-    const name = `${archive} opens${restarts ? ', accepts writes and survives a restart' : ''}`;
-    it(name, () => expectFolderOpens(archive, restarts), LIMIT_MS);
+    if (RESTARTED_IN_CI.includes(archive)) itRestarts(archive);
+    else it(`${archive} opens`, () => expectFolderOpens(archive, false), LIMIT_MS);
   }
+}
+
+/** Declares the tests of `inspect`, writes and restarts that {@link itOpensFolders} omits. */
+export function itRestartsOtherFolders(archives: readonly string[]): void {
+  archives.filter((archive) => !RESTARTED_IN_CI.includes(archive)).forEach(itRestarts);
+}
+
+function itRestarts(archive: string): void {
+  it(`${archive} opens, accepts writes and survives a restart`, () => expectFolderOpens(archive, true), LIMIT_MS);
 }
 
 async function expectFolderOpens(archive: string, restarts: boolean): Promise<void> {

@@ -5,7 +5,7 @@ import { words } from './checks.js';
 import type { Send, Writer } from './writer.js';
 
 export const HISTORY_STORE = 'versions';
-const REPLICATED = 'REPLICAS 3 CONSISTENCY quorum';
+export const REPLICATED = 'REPLICAS 3 CONSISTENCY quorum';
 /** The first values of the tiered store exceed its memory. */
 const INITIAL_VALUES = 100;
 const VALUE_BYTES = 30_000;
@@ -25,7 +25,7 @@ export async function timeBetweenWrites(): Promise<number> {
 }
 
 /** Creates a store, and runs the writer's commands in it. */
-function inStore(store: string, options: string, writer: Writer, probe: string[][] = []): Writer {
+export function inStore(store: string, options: string, writer: Writer, probe: string[][] = []): Writer {
   const select = ['SELECT', store];
   const selecting =
     (send: Send): Send =>

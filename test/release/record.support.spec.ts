@@ -22,6 +22,7 @@ import {
   FIXTURES,
   hypercache,
   recordsOf,
+  restoreTargetOf,
   unpack,
   type Expected,
   type Topology,
@@ -59,6 +60,12 @@ import {
   writeLevel8AfterCheckpoint,
   writeLevel8BeforeCheckpoint,
 } from './level-8-contents.js';
+import {
+  expectLevel9Forms,
+  recordLevel9Contents,
+  writeLevel9AfterCheckpoint,
+  writeLevel9BeforeCheckpoint,
+} from './level-9-contents.js';
 import { readLibrary } from './library-surface.js';
 import { BACKENDS, expectEntries, LIBRARY_FILE, startBackend, type StoredEntries, writeEntries } from './library.js';
 import { buildRelease, NEWEST_RELEASE } from './releases.js';
@@ -76,7 +83,7 @@ import { interruptTransactions, KEEP_TRANSACTIONS_OPEN, LONGEST_LOCKS } from './
 const LIMIT_MS = 900_000;
 /** Time for replicas and histories to reach the disk, and for sampled metrics to appear. */
 const SETTLE_MS = 3_000;
-/** CI opens all of these folders twice, at a cost that grows with their partitions. The rolling upgrade has the default number. */
+/** CI opens all of these folders, at a cost that grows with their partitions. The rolling upgrade has the default number. */
 const topologyOf = (clustered: boolean, settings = {}): Topology => ({
   clustered,
   environment: { ...FEW_PARTITIONS, ...settings },
@@ -121,6 +128,7 @@ async function fill(deployment: Deployment, topology: Topology): Promise<Expecte
   if (hasLaterStores(topology)) await writeLevel6BeforeCheckpoint(gateway, topology);
   const level7AtMs = hasLaterStores(topology) ? await writeLevel7BeforeCheckpoint(gateway, topology) : undefined;
   const level8AtMs = hasLaterStores(topology) ? await writeLevel8BeforeCheckpoint(gateway, topology) : undefined;
+  if (hasLaterStores(topology)) await writeLevel9BeforeCheckpoint(gateway, topology);
   if (topology.isRaised) await send((raw) => raiseFactor(raw, 2));
   const outcomes = await interrupt('checkpoint');
   const checkpointAtMs = await send(takeCheckpoint);
@@ -133,6 +141,7 @@ async function fill(deployment: Deployment, topology: Topology): Promise<Expecte
   if (hasLaterStores(topology)) await writeLevel6AfterCheckpoint(gateway);
   if (hasLaterStores(topology)) await writeLevel7AfterCheckpoint(gateway);
   if (hasLaterStores(topology)) await writeLevel8AfterCheckpoint(gateway, topology);
+  if (hasLaterStores(topology)) await writeLevel9AfterCheckpoint(gateway);
   outcomes.push(...(await interrupt('log')));
   await sleep(SETTLE_MS);
 
@@ -144,14 +153,16 @@ async function fill(deployment: Deployment, topology: Topology): Promise<Expecte
   const level7 = level7AtMs === undefined ? undefined : await recordLevel7Contents(gateway, topology, level7AtMs);
   const level8 =
     level8AtMs === undefined ? undefined : await recordLevel8Contents(gateway, topology, level8AtMs, checkpointAtMs);
+  const level9 = hasLaterStores(topology) ? await recordLevel9Contents(gateway, topology) : undefined;
   return {
     restore: level5?.restore,
     undos: [level6, level7, level8].flatMap((level) => level?.undos ?? []),
-    replicatedStores: [level5, level6, level7, level8].flatMap((level) => level?.replicatedStores ?? []),
+    replicatedStores: [level5, level6, level7, level8, level9].flatMap((level) => level?.replicatedStores ?? []),
     topology,
     featureLevel: topology.clustered ? await featureLevelOf(gateway) : null,
-    logins,
-    permissions: level3.permissions,
+    databases: level9?.databases,
+    logins: [...logins, ...(level9?.logins ?? [])],
+    permissions: [...level3.permissions, ...(level9?.permissions ?? [])],
     stores: {
       ...stores,
       ...level3.stores,
@@ -159,6 +170,7 @@ async function fill(deployment: Deployment, topology: Topology): Promise<Expecte
       ...level6?.stores,
       ...level7?.stores,
       ...level8?.stores,
+      ...level9?.stores,
     },
     checks: [
       ...checks,
@@ -168,6 +180,7 @@ async function fill(deployment: Deployment, topology: Topology): Promise<Expecte
       ...(level6?.checks ?? []),
       ...(level7?.checks ?? []),
       ...(level8?.checks ?? []),
+      ...(level9?.checks ?? []),
       ...outcomes,
     ],
   };
@@ -220,6 +233,7 @@ it.each(Object.entries(TOPOLOGIES))(
         await expectValuesOnDisk(node);
         await expectPackedHistory(node);
         await expectLevel8Forms(node, topology);
+        await expectLevel9Forms(node);
       }
       pack(archive, folder, { ...expected, records: records[0] });
     } finally {
@@ -249,12 +263,13 @@ async function withDeployment<T>(
   }
 }
 
-/** A backup has no versions, timestamps, history, change feeds, run-time settings or state of an export or archiver. */
+/** A backup has no versions, timestamps, history, change feeds, events, run-time settings or state of an export or archiver. */
 function inBackup(check: Check): Check[] {
   const { database, command, reply } = check;
   const [name, key] = command;
   if (name === 'HC.GET') return [{ database, command: ['GET', key], reply: Array.isArray(reply) ? reply[0] : null }];
-  return ['HISTORY', 'GETAT', 'CONFIG', 'HC.BACKUP', 'STORE'].includes(name) || key?.startsWith('__changes__:')
+  return ['HISTORY', 'GETAT', 'CONFIG', 'HC.BACKUP', 'STORE', 'CLUSTER'].includes(name) ||
+    key?.startsWith('__changes__:')
     ? []
     : [check];
 }
@@ -279,7 +294,7 @@ it(
       pack(archive, source, { ...withoutHistory(expected), checks }, [BACKUP_FILE, EXPECTED_FILE]);
     });
     const { folder, expected } = unpack(archive);
-    await withDeployment(folder, STANDALONE, async ({ gateway }) => {
+    await withDeployment(folder, restoreTargetOf(expected), async ({ gateway }) => {
       await restoreBackup(gateway, join(folder, BACKUP_FILE));
       await expectContents(gateway, expected);
     });
@@ -302,7 +317,7 @@ it(
       pack(fixture, source, { ...withoutHistory(expected), checks, earlierPoints }, [ARCHIVE_FOLDER, EXPECTED_FILE]);
     });
     const { folder, expected } = unpack(fixture);
-    await withDeployment(folder, STANDALONE, ({ gateway }) =>
+    await withDeployment(folder, restoreTargetOf(expected), ({ gateway }) =>
       expectPointsRestored(gateway, join(folder, ARCHIVE_FOLDER), expected),
     );
   },

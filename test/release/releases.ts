@@ -32,6 +32,7 @@ export const RELEASES: readonly Release[] = [
   { version: '0.5.0', commit: 'e7d982154d7cebd9efa868e33027d7aee89fcc81', featureLevel: 6 },
   { version: '0.6.0', commit: '3edb2a459013b01f7b06636ba67fbc17e31edfe0', featureLevel: 7 },
   { version: '0.7.0', commit: 'e0586ce2a693ef31db52bc18d8d91fdb40a6ce69', featureLevel: 8 },
+  { version: '0.8.0', commit: '487a44d5642aca3860415ce7af184498b0e8e3d6', featureLevel: 9 },
 ];
 
 export const NEWEST_RELEASE = RELEASES.at(-1)!;

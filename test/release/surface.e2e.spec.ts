@@ -1,9 +1,9 @@
-// Every name that the user docs of the newest release show still exists. Additions are allowed.
+// Every name that the user docs of the newest release show still exists, unless it was removed on purpose. Additions are allowed.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ensureBuilt } from '../support/hypercache.js';
 import { fileNeeds } from '../support/prerequisites.js';
-import { ROOT } from '../support/source-tree.js';
+import { readText, ROOT } from '../support/source-tree.js';
 import { eventually } from '../support/until.js';
 import { FIXTURES } from './fixture.js';
 import { readLibrary } from './library-surface.js';
@@ -22,6 +22,8 @@ import {
 fileNeeds('nats-server');
 
 const LIMIT_MS = 360_000;
+/** The names that are gone since the newest release. A setting's variable and flag go with it. */
+const REMOVED = ['scripts.busy_reply_threshold'];
 
 const recorded = (file: string) => JSON.parse(readFileSync(join(FIXTURES, NEWEST_RELEASE.version, file), 'utf8'));
 
@@ -29,7 +31,9 @@ function expectNothingMissing(part: string, current: Surface): void {
   const released: Surface = recorded(SURFACE_FILE)[part];
   const missing = Object.entries(released).flatMap(([group, items]) =>
     group in current
-      ? items.filter((item) => !current[group].includes(item)).map((item) => `${group}: ${item}`)
+      ? items
+          .filter((item) => !current[group].includes(item) && !REMOVED.includes(item.split(' ')[0]))
+          .map((item) => `${group}: ${item}`)
       : [group],
   );
   expect(Object.values(released).flat().length).toBeGreaterThan(0);
@@ -46,6 +50,11 @@ describe('the released surface', () => {
     },
     LIMIT_MS,
   );
+
+  it('has an upgrade step for each removed name', () => {
+    const unreleased = readText('CHANGELOG.md').split(`\n## ${NEWEST_RELEASE.version}\n`)[0];
+    expect(REMOVED.filter((name) => !unreleased.includes(name))).toEqual([]);
+  });
 
   it('keeps the ids of its commands', async () => {
     expect(await readCommandIds(ROOT)).toMatchObject(recorded(COMMAND_IDS_FILE));

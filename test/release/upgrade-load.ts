@@ -8,6 +8,7 @@ import { level5Writers } from './level-5-writers.js';
 import { level6Writers } from './level-6-writers.js';
 import { level7Writers } from './level-7-writers.js';
 import { level8Writers } from './level-8-writers.js';
+import { level9Writers } from './level-9-writers.js';
 import type { Send, Writer } from './writer.js';
 
 const PAUSE_MS = 50;
@@ -169,6 +170,7 @@ export class UpgradeLoad {
     ...level6Writers(),
     ...level7Writers(),
     ...level8Writers(),
+    ...level9Writers(),
   ];
   private readonly prepared = new Set<Writer>();
   private requests = 0;

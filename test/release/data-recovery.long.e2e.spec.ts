@@ -1,0 +1,10 @@
+// `hypercache recover` works with the folders of the earlier releases.
+import { ensureBuilt } from '../support/hypercache.js';
+import { fileNeeds } from '../support/prerequisites.js';
+import { LIMIT_MS } from './folders.js';
+import { itRecovers, RECOVERABLE } from './recovery.js';
+
+fileNeeds('nats-server');
+beforeAll(ensureBuilt, LIMIT_MS);
+
+itRecovers(RECOVERABLE.slice(0, -1));
