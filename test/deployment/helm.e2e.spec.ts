@@ -5,7 +5,6 @@ import { parse } from 'yaml';
 import { loadConfig, storeDefaults, storeDefinition } from '#libs/server/config';
 import { ensureBuilt, temporaryFolder } from '../support/hypercache.js';
 import { runProgram } from '../support/programs.js';
-import { rotated } from '../support/rotation.js';
 import { readText, ROOT } from '../support/source-tree.js';
 import { helm, preparePod, render, userSecrets, workload, type Manifest } from './helm-chart.js';
 import { DATABASE_TERM, PLATFORM_VALUES, REQUIRED } from './platform-values.js';
@@ -85,10 +84,6 @@ describe('the Helm chart', () => {
   const namesOf = (manifests: Manifest[], wanted: string) =>
     manifests.filter(({ kind }) => kind === wanted).map(({ metadata }) => metadata.name);
 
-  const pairs = Object.keys(VARIANTS).flatMap((variant) => ROLES.map((role) => `${variant} ${role}`));
-  const always = (pair: string) => /^(defaults|the production values) /.test(pair);
-  const checked = rotated("config checks of the chart's roles", pairs, { turns: ROLES.length, always });
-
   it.each(Object.keys(VARIANTS))(
     'passes lint and config check with %s',
     async (variant) => {
@@ -96,7 +91,7 @@ describe('the Helm chart', () => {
       expect(await helm(folder, ['lint', '--strict'], values)).toMatchObject({ code: 0 });
       const manifests = await render(folder, values);
       expect(envOf(manifests, 'gateway')).toMatchObject(gatewayEnv);
-      for (const role of ROLES.filter((each) => checked.includes(`${variant} ${each}`))) {
+      for (const role of ROLES) {
         const { code, output } = await check(envOf(manifests, role));
         expect(output).toMatch(/^defaults and environment: ok/);
         expect(output).not.toContain('warning');

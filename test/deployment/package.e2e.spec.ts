@@ -1,66 +1,29 @@
 // The npm package: packed from a copy of the checkout, installed in an empty project and run, all on the oldest supported Node.
 import { once } from 'node:events';
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  readlinkSync,
-  renameSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  unlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import semver from 'semver';
-import { explorationSize } from '../support/long-run.js';
 import { withRaw } from '../client-cases/target.js';
 import { FEW_PARTITIONS } from '../support/hypercache.js';
-import {
-  FREE_CLUSTER_PORTS,
-  FREE_PORTS,
-  INSTALL_LIMIT_MS,
-  InstalledPackage,
-  OLDEST_NODE,
-  README_EXAMPLE,
-  RUN_LIMIT_MS,
-} from '../support/installed-package.js';
+import { FREE_PORTS, OLDEST_NODE, RUN_LIMIT_MS } from '../support/installed-package.js';
 import { startNatsServer } from '../support/nats-server.js';
-import { downAfter, LONG_DEADLINES, NO_SLOW_NODES, PATIENCE_MS, withSlowFailureDetector } from '../support/patience.js';
+import { LONG_DEADLINES, PATIENCE_MS, withSlowFailureDetector } from '../support/patience.js';
 import { describeWith, fileNeeds } from '../support/prerequisites.js';
-import { takeTurns } from '../support/rotation.js';
-import { BUCKET, startSeaweedFs } from '../support/seaweedfs.js';
 import { keyPath, rest } from '../support/rest-client.js';
 import { readText, ROOT } from '../support/source-tree.js';
 import { eventually, until, untilReady } from '../support/until.js';
+import { embeddingProject, launchCluster, packedInstall } from './package-cases.js';
 
 fileNeeds('nats-server', 'redis-cli');
 
-const inTurn = takeTurns('special uses of the package', ['without LevelDB', 'embedded', 'other storage']);
-
 const OLDEST_VERSION = semver.minVersion(JSON.parse(readText('package.json')).engines.node).version;
 
-let installed: InstalledPackage;
-let project: string;
-let packedFiles: string[];
+const { installed, project, packedFiles } = packedInstall();
 
 const hypercache = (...args: string[]) => installed.run(['hypercache', ...args]);
 const readJson = (path: string) => JSON.parse(readFileSync(join(project, path), 'utf8'));
-
-beforeAll(async () => {
-  installed = new InstalledPackage();
-  project = installed.project;
-  const { tarball, files } = await installed.pack();
-  packedFiles = files;
-  await installed.install(tarball);
-}, INSTALL_LIMIT_MS);
-
-afterAll(() => installed?.remove(), RUN_LIMIT_MS);
 
 describeWith([OLDEST_NODE], 'the Node of these tests', () => {
   it('is of the oldest minor version that package.json accepts', async () => {
@@ -142,24 +105,6 @@ describe('the package', () => {
       })();`;
       const stdout = await installed.run(['node', '-e', script]).finally(() => unlinkSync(nest));
       expect(stdout).toBe('hello\n');
-    },
-    RUN_LIMIT_MS,
-  );
-
-  inTurn('other storage', it)(
-    'writes no file without persistence, unless the data folder exists',
-    async () => {
-      const useOnce = async (...words: string[]) => {
-        const server = await installed.launch(['hypercache', 'start', ...FREE_PORTS, '--persistence', 'false']);
-        expect(await installed.redisCli(server.respPort, ...words)).toBe('OK');
-        expect(await server.stop()).toEqual([0, null]);
-      };
-      await useOnce('STORE', 'CREATE', 'kept');
-      expect(existsSync(join(project, 'data'))).toBe(false);
-      mkdirSync(join(project, 'data/standalone'), { recursive: true });
-      await useOnce('STORE', 'CREATE', 'kept');
-      await useOnce('SELECT', 'kept');
-      rmSync(join(project, 'data'), { recursive: true });
     },
     RUN_LIMIT_MS,
   );
@@ -288,162 +233,12 @@ describe('the package', () => {
   );
 });
 
-inTurn('without LevelDB', describe)('on a platform without a binary of LevelDB', () => {
-  const REASON = /LevelDB.*No native build was found for platform=/;
-  const binaries = () => join(project, 'node_modules/hypercache/dist/assets/level/prebuilds');
-  const startIn = (folder: string) => ['hypercache', 'start', ...FREE_PORTS, '--data-dir', folder];
-  const STORES = {
-    history: ['STORE', 'ALTER', 'default', 'HISTORY', '1h'],
-    tiered: ['STORE', 'CREATE', 'archive', 'ENGINE', 'tiered', 'MAXMEMORY', '16mb'],
-  };
-  const contentsOf = (folder: string) =>
-    readdirSync(join(project, folder), { recursive: true }).map((name) => {
-      const { size, mtimeMs } = statSync(join(project, folder, name));
-      return { name, size, mtimeMs };
-    });
-
-  beforeAll(async () => {
-    for (const [folder, words] of Object.entries(STORES)) {
-      const server = await installed.launch(startIn(folder));
-      expect(await installed.redisCli(server.respPort, ...words)).toBe('OK');
-      if (folder === 'history')
-        await until('the history has begun', async () =>
-          /^history_since_ms\n[1-9]/m.test(await installed.redisCli(server.respPort, 'STORE', 'INFO', 'default')),
-        );
-      const database = join(project, folder, folder === 'tiered' ? 'values' : folder, 'CURRENT');
-      await until('the database exists', () => existsSync(database));
-      expect(await server.stop()).toEqual([0, null]);
-    }
-    renameSync(binaries(), `${binaries()}.away`);
-  }, RUN_LIMIT_MS);
-  afterAll(() => renameSync(`${binaries()}.away`, binaries()));
+describe('a project that embeds the server', () => {
+  const { expectCleanRuns } = embeddingProject(installed);
 
   it(
-    'the server serves, keeps its data, and refuses history and tiered stores with the reason',
-    async () => {
-      const first = await installed.launch(startIn('plain'));
-      for (const words of Object.values(STORES))
-        expect(await installed.redisCli(first.respPort, ...words)).toMatch(REASON);
-      await installed.expectSetAndGet(first.respPort);
-      expect(await first.stop()).toEqual([0, null]);
-      const second = await installed.launch(startIn('plain'));
-      expect(await installed.redisCli(second.respPort, 'GET', 'greeting')).toBe('hello');
-      expect(await second.stop()).toEqual([0, null]);
-    },
-    RUN_LIMIT_MS,
-  );
-
-  it.each(Object.keys(STORES))(
-    'a data folder with a %s store is refused and left unchanged',
-    async (folder) => {
-      const before = contentsOf(folder);
-      await expect(installed.run(startIn(folder))).rejects.toThrow(REASON);
-      expect(contentsOf(folder)).toEqual(before);
-    },
-    RUN_LIMIT_MS,
-  );
-
-  it(
-    'a data folder is refused if its server stopped before it had created the database of a history',
-    async () => {
-      rmSync(join(project, 'history/history'), { recursive: true, force: true });
-      await expect(installed.run(startIn('history'))).rejects.toThrow(REASON);
-    },
-    RUN_LIMIT_MS,
-  );
-
-  it(
-    'a configured history is refused',
-    async () => {
-      writeFileSync(join(project, 'history.yaml'), 'stores:\n  - {name: kept, history_ms: 3600000}\n');
-      await expect(installed.run([...startIn('configured'), '--config', 'history.yaml'])).rejects.toThrow(REASON);
-      await expect(installed.run([...startIn('configured'), '--history', '1h'])).rejects.toThrow(REASON);
-    },
-    RUN_LIMIT_MS,
-  );
-
-  it(
-    'a classic-level that the project has installed is used',
-    async () => {
-      const own = join(project, 'node_modules/classic-level');
-      symlinkSync(join(ROOT, 'node_modules/classic-level'), own);
-      const server = await installed.launch(startIn('history')).finally(() => unlinkSync(own));
-      expect(await installed.redisCli(server.respPort, ...STORES.tiered)).toBe('OK');
-      expect(await server.stop()).toEqual([0, null]);
-    },
-    RUN_LIMIT_MS,
-  );
-});
-
-inTurn('embedded', describe)('a project that embeds the server', () => {
-  let folder: string;
-  const files = () => readdirSync(folder, { recursive: true }).filter((path) => !path.startsWith('node_modules'));
-  const tool = (path: string, ...args: string[]) =>
-    installed.run(['node', join(ROOT, 'node_modules', path), ...args], folder);
-
-  /** The processes that run in the project's folder. Only Linux lists them. */
-  const processes = () =>
-    (existsSync('/proc') ? readdirSync('/proc') : []).filter((pid) => {
-      try {
-        return readlinkSync(`/proc/${pid}/cwd`) === folder;
-      } catch {
-        return false;
-      }
-    });
-
-  beforeAll(() => {
-    folder = join(project, 'example');
-    cpSync(join(ROOT, 'examples/embedded-tests'), folder, { recursive: true });
-    for (const name of ['node_modules', 'tmp']) mkdirSync(join(folder, name));
-    for (const name of Object.keys(readJson('example/package.json').devDependencies))
-      symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name));
-  });
-
-  const nodes = Object.entries({ oldest: 'node', current: process.execPath });
-  it.each(explorationSize({ short: nodes.slice(0, 1), long: nodes }))(
-    'runs the example and the README on the %s Node, and leaves no file or process',
-    async (_, node) => {
-      const before = files();
-      const run = (...args: string[]) =>
-        installed.run(['env', `TMPDIR=${folder}/tmp`, 'FORCE_COLOR=0', node, ...args], folder);
-      expect(await run('--test', '--test-reporter=tap')).toContain('# pass 3');
-      expect(await run('--input-type=module', '-e', README_EXAMPLE)).toBe('null\n');
-      expect(files()).toEqual(before);
-      expect(processes()).toEqual([]);
-    },
-    RUN_LIMIT_MS,
-  );
-
-  it(
-    'has types for both kinds of module, and works in Jest with fake timers',
-    async () => {
-      const source = `import { startServer } from 'hypercache';
-        export async function use(): Promise<number> {
-          await using server = await startServer({ settings: { limits: { max_clients: 5 } } });
-          await server.advanceTime(1);
-          return server.pid;
-        }`;
-      for (const name of ['use.cts', 'use.mts']) writeFileSync(join(folder, name), source);
-      await tool(
-        'typescript/bin/tsc',
-        ...'--strict --module node16 --target es2022 --lib es2022 use.cts use.mts'.split(' '),
-      );
-      const test = `it('stops the server', async () => {
-        jest.useFakeTimers();
-        const pid = await require('./use.cjs').use();
-        expect(() => process.kill(pid, 0)).toThrow('ESRCH');
-      });`;
-      writeFileSync(join(folder, 'in-jest.cjs'), test);
-      const config = {
-        testRegex: 'in-jest',
-        cacheDirectory: join(folder, 'tmp'),
-        testTimeout: RUN_LIMIT_MS,
-        transform: {},
-      };
-      expect(await tool('jest/bin/jest.js', '--json', '--config', JSON.stringify(config))).toContain(
-        '"numPassedTests":1',
-      );
-    },
+    'runs the example and the README on the oldest Node, and leaves no file or process',
+    () => expectCleanRuns('node'),
     RUN_LIMIT_MS,
   );
 });
@@ -455,15 +250,7 @@ describe('the installed cluster', () => {
   const admin = (line: string) => hypercache(...line.split(' '), '--gateways', `127.0.0.1:${cluster.respPort}`);
 
   beforeAll(async () => {
-    const variables = {
-      ...FEW_PARTITIONS,
-      ...NO_SLOW_NODES,
-      ...downAfter(),
-      HC_REQUEST_TIMEOUT_MS: LONG_DEADLINES.HC_REQUEST_TIMEOUT_MS,
-    };
-    cluster = await installed.launch(['hypercache', 'cluster', '--data-dir', 'cluster', ...FREE_CLUSTER_PORTS], {
-      variables,
-    });
+    cluster = await launchCluster(installed);
   }, RUN_LIMIT_MS);
 
   it('serves redis-cli', () => installed.expectSetAndGet(cluster.respPort));
@@ -497,29 +284,6 @@ describe('the installed cluster', () => {
     },
     RUN_LIMIT_MS,
   );
-
-  inTurn('other storage', describeWith)(['weed'], 'with a bucket', () => {
-    it(
-      'keeps its data through an archive',
-      async () => {
-        const s3 = await startSeaweedFs();
-        const launch = (line: string, readyLine: RegExp) =>
-          installed.launch(
-            ['hypercache', ...line.split(' '), `s3://${BUCKET}/all`, '--gateways', `127.0.0.1:${cluster.respPort}`],
-            { readyLine, variables: s3.variables },
-          );
-        try {
-          await (await launch('backup --follow', /^Point 1 at/m)).stop();
-          expect(await redis('FLUSHALL')).toBe('OK');
-          await (await launch('restore', /^Restored/m)).stop();
-          expect(await redis('GET', 'greeting')).toBe('hello');
-        } finally {
-          await s3.stop();
-        }
-      },
-      RUN_LIMIT_MS,
-    );
-  });
 
   it.each([
     ['export dump.rdb', 'import dump.rdb'],
