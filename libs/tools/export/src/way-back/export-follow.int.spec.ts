@@ -1,4 +1,4 @@
-// Exports from a source in memory. Each one that stops has verified all keys. The round trips are in test/migration/way-back.e2e.spec.ts.
+// Exports from a source in memory. Each one that stops has verified all keys. The round trips are in test/migration/way-back.long.e2e.spec.ts.
 import fc from 'fast-check';
 import { oneServer, recordCutover } from '#libs/tools/import';
 import { explorationSize } from '../../../../../test/support/long-run.js';

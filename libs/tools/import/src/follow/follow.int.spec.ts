@@ -1,4 +1,4 @@
-// Following a real Redis, with a target in memory. The cutovers under load are in test/migration/follow.e2e.spec.ts.
+// Following a real Redis, with a target in memory. The cutovers under load are in test/migration.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { Duplex } from 'node:stream';

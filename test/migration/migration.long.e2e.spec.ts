@@ -1,0 +1,95 @@
+// The commands import, export, backup and restore with clusters, and with Redis 7.0 and Valkey as peers.
+import { readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Redis } from 'ioredis';
+import { migrationServers, timed } from '../support/migration-servers.js';
+import { until } from '../support/until.js';
+import { fileNeeds } from '../support/prerequisites.js';
+import { describePeer, fill } from './peer-cases.js';
+
+fileNeeds('nats-server', 'redis-cli', 'redis-server');
+
+/** Enough elements for collections that are both read and written in pieces. */
+const LARGE = 11_000;
+const servers = migrationServers();
+const { folder, launch, succeed, clientOf, startRedis, standalone, cluster } = servers;
+
+/** Returns the data that Redis's digest omits: expiry times, groups and functions. */
+async function contentOf(client: Redis) {
+  const streams = ['small', 'large'].map(async (size) => [
+    await client.xpending(`${size}:stream`, 'readers'),
+    await client.xinfo('GROUPS', `${size}:stream`),
+  ]);
+  return {
+    digest: await client.call('DEBUG', 'DIGEST'),
+    expiries: [await client.pexpiretime('large:list'), await client.pexpiretime('small:list')],
+    streams: await Promise.all(streams),
+    greeting: await client.call('FCALL', 'greet', 0),
+  };
+}
+
+const loadIntoRedis = async (file: string) =>
+  (await startRedis('redis-server', '--dir', folder, '--dbfilename', file)).client;
+
+timed('copies every type from Redis into a cluster and back', async () => {
+  const source = await startRedis();
+  await fill(source.client, LARGE);
+  const { respPort } = (await cluster(3)).gateways[0].ports;
+  expect(await succeed(respPort, 'import', source.url, '--verify')).toContain('Verified 3,019 keys.');
+  await succeed(respPort, 'export', 'export.rdb');
+  const expected = await contentOf(source.client);
+  expect(await contentOf(await loadIntoRedis('export.rdb'))).toEqual(expected);
+
+  expect(await launch('redis-cli', ['-p', String(respPort), '--rdb', 'sync.rdb']).result).toMatchObject({ code: 0 });
+  expect(await contentOf(await loadIntoRedis('sync.rdb'))).toEqual(expected);
+});
+
+describePeer('redis-server', servers);
+describePeer('valkey-server', servers);
+
+async function expectRestoredInto(startTarget: () => Promise<number>): Promise<void> {
+  const source = await startRedis();
+  await fill(source.client, 2_100);
+  const three = await cluster(3);
+  const { respPort } = three.gateways[0].ports;
+  await succeed(respPort, 'import', source.url);
+  const writer = clientOf(respPort);
+  await writer.call('ACL', 'SETUSER', 'shop', 'on', '>secret', '~shop:*', '+@all', '(%R~* +get)');
+  await writer.call('STORE', 'CREATE', 'jobs', 'REPLICAS', 2, 'TOGETHER', 'mail:', 'POLICY', 'noeviction');
+  await writer.call('SELECT', 'jobs');
+  let acknowledged = 0;
+  let isWriting = true;
+  const writing = (async () => {
+    while (isWriting) {
+      const next = acknowledged + 1;
+      const written = writer.call('CONSISTENCY', 'QUORUM', 'MSET', 'mail:count', next, `mail:${next}`, next);
+      acknowledged += await written.then(() => 1).catch(() => 0);
+    }
+  })();
+  await until('there are writes', () => acknowledged > 100, 60_000);
+  const before = acknowledged;
+  await succeed(respPort, 'backup', 'all.backup').finally(() => (isWriting = false));
+  await writing;
+  expect(acknowledged).toBeGreaterThan(before);
+  expect(statSync(join(folder, 'all.backup')).mode & 0o777).toBe(0o600);
+  expect(readFileSync(join(folder, 'all.backup'), 'latin1')).not.toContain('secret');
+  const users = await writer.call('ACL', 'LIST');
+  await three.stop();
+
+  const port = await startTarget();
+  await succeed(port, 'restore', 'all.backup', '--replicas', 'jobs=3', '--verify');
+  await succeed(port, 'import', source.url, '--verify-only');
+  const target = clientOf(port);
+  expect([await target.call('ACL', 'LIST'), await target.call('FCALL', 'greet', 0)]).toEqual([users, 'hello']);
+  expect(JSON.stringify(await target.call('STORE', 'INFO', 'jobs'))).toMatch(/"replicas",3,.*"together",\["mail:"\]/);
+  await target.call('SELECT', 'jobs');
+  expect(Number(await target.get('mail:count'))).toBeGreaterThanOrEqual(before);
+  expect(await target.exists(Array.from({ length: before }, (_, i) => `mail:${i + 1}`))).toBe(before);
+}
+
+describe('a backup of three nodes under writes', () => {
+  timed('is restored into a standalone server', () => expectRestoredInto(standalone));
+  timed('is restored into five nodes', () =>
+    expectRestoredInto(async () => (await cluster(5)).gateways[0].ports.respPort),
+  );
+});
