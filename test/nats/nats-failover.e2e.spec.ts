@@ -1,70 +1,34 @@
-// No request may fail while three NATS servers are restarted in turn, while two of them are down, or while one hangs.
+// No request may fail while one of three NATS servers is restarted, while two of them are down, or while one hangs.
 import { untilReplicated, withRaw } from '../client-cases/target.js';
-import { isLongRun } from '../support/long-run.js';
 import { NatsFailover } from '../support/nats-failover.js';
-import { type NatsServer, rejoin } from '../support/nats-server.js';
-import { rejections, usersConfig } from '../support/nats-users.js';
+import { rejections } from '../support/nats-users.js';
 import { downAfter } from '../support/patience.js';
 import { until } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
+import { CLIENTS, expectNoFailure, startOnThreeServers } from './server-loss.js';
 
 fileNeeds('nats-server');
-
-const CLIENTS = 16;
-const ROUNDS = [0, 1, 2, 0, 1, 2];
-
-/** Server 1 has a process of each role as its clients. */
-const SERVER_OF = { 'coordinator-1': 1, 'storage-1': 1, 'gateway-1': 1, 'storage-2': 2, 'gateway-2': 2 };
 
 describe('one of three NATS servers', () => {
   let rig: NatsFailover;
   beforeAll(async () => {
-    const options = { storageNodes: 3, gateways: 2, environment: { HC_CLUSTER_REPLICATION_FACTOR: '3' } };
-    rig = await NatsFailover.start(options, (id) => SERVER_OF[id] ?? 0);
-    const { respPort } = rig.cluster.gateways[0].ports;
-    expect(await withRaw(respPort, (raw) => raw.run('STORE', 'ALTER', 'default', 'CONSISTENCY', 'quorum'))).toBe('OK');
+    rig = await startOnThreeServers();
   }, 120_000);
-  afterAll(() => rig.stop());
-
-  async function expectNoFailure(server: NatsServer, signal: string, whenMoved: () => Promise<void>): Promise<void> {
-    const result = await rig.underLoad(CLIENTS, async () => {
-      process.kill(server.pid, signal);
-      await whenMoved();
-      await server.stop();
-    });
-    await rejoin(server, rig.servers, usersConfig());
-    expect(result).toMatchObject({ failedReads: [], failedWrites: [], wrongReplies: [] });
-    expect(rejections(rig.cluster)).toEqual([]);
-  }
+  afterAll(() => rig?.stop());
 
   it('fails no request when it shuts down in lame duck mode', () =>
-    expectNoFailure(rig.servers[1], 'SIGUSR2', async () => {
+    expectNoFailure(rig, rig.servers[1], 'SIGUSR2', async () => {
       // Each process has two connections.
       await until('the connections have moved', () => rig.logged('moved to NATS') === 6);
       expect(rig.logged('NATS at')).toBeGreaterThanOrEqual(6);
     }));
 
   it('is logged when it is killed, and fails no request', () =>
-    expectNoFailure(rig.servers[2], 'SIGKILL', async () => {
+    expectNoFailure(rig, rig.servers[2], 'SIGKILL', async () => {
       const loss = `lost the connection to NATS at 127.0.0.1:${rig.servers[2].port}`;
       await until('the loss is logged', () => rig.logged(loss) >= 4);
       await until('all have changed servers', () => rig.logged('reconnected to NATS') === rig.logged(loss));
     }));
-
-  if (isLongRun()) {
-    describe.each([
-      { signal: 'SIGUSR2', leaving: 'NATS at', arrived: 'moved to NATS' },
-      { signal: 'SIGKILL', leaving: 'lost the connection', arrived: 'reconnected to NATS' },
-    ])('fails no request when each gets $signal in turn', ({ signal, leaving, arrived }) => {
-      it.each(ROUNDS)('server %i', (index) => {
-        const before = rig.logged(leaving);
-        return expectNoFailure(rig.servers[index], signal, async () => {
-          await until('the services have noticed', () => rig.logged(leaving) > before);
-          await until('they have changed servers', () => rig.logged(arrived) === rig.logged(leaving));
-        });
-      });
-    });
-  }
 
   it('serves all requests alone, after one server has shut down and another has been killed', async () => {
     const [first, second] = rig.servers;

@@ -10,13 +10,10 @@ import { startNatsServer } from '../support/nats-server.js';
 import { logIn, passwordOf, rejections, usersConfig } from '../support/nats-users.js';
 import { downAfter } from '../support/patience.js';
 import type { Printable } from '../support/raw-connection.js';
-import { takeTurns } from '../support/rotation.js';
 import { eventually, until } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
 
 fileNeeds('nats-server');
-
-const inTurn = takeTurns('scenarios under the NATS limits', ['new node', 'frames', 'missing permission']);
 
 const SUBJECTS = subjectsOf('hypercache');
 const STREAM = 'HC_hypercache_changes';
@@ -87,29 +84,25 @@ describe('a cluster with one NATS user per role and a max_payload of 128KB', () 
     });
   });
 
-  inTurn('new node', it)(
-    'replicates large values and moves them to a new node',
-    async () => {
-      const value = 'w'.repeat(400_000);
-      const keys = Array.from({ length: 16 }, (_, index) => `large:${index}`);
-      expect(await run('STORE', 'CREATE', 'single', 'REPLICAS', '1')).toBe('OK');
-      const inBothStores = (
-        visit: (raw: { run(...words: string[]): Promise<Printable> }, key: string) => Promise<void>,
-      ) =>
-        withRaw(cluster.gateways[1].ports.respPort, async (raw) => {
-          for (const store of ['default', 'single']) {
-            await eventually('the store is known', async () => expect(await raw.run('SELECT', store)).toBe('OK'));
-            for (const key of keys) await visit(raw, key);
-          }
-        });
-      await inBothStores(async (raw, key) => expect(await raw.run('CONSISTENCY', 'ALL', 'SET', key, value)).toBe('OK'));
-      await logIn(cluster.add('storage-node', 'storage-3')).start();
-      expect(await run('CLUSTER', 'DRAIN', 'storage-1')).toBe('OK');
-      await cluster.storageNodes[0].terminate();
-      await inBothStores(async (raw, key) => expect((await raw.run('GET', key)) === value).toBe(true));
-    },
-    90_000,
-  );
+  it('replicates large values and moves them to a new node', async () => {
+    const value = 'w'.repeat(400_000);
+    const keys = Array.from({ length: 16 }, (_, index) => `large:${index}`);
+    expect(await run('STORE', 'CREATE', 'single', 'REPLICAS', '1')).toBe('OK');
+    const inBothStores = (
+      visit: (raw: { run(...words: string[]): Promise<Printable> }, key: string) => Promise<void>,
+    ) =>
+      withRaw(cluster.gateways[1].ports.respPort, async (raw) => {
+        for (const store of ['default', 'single']) {
+          await eventually('the store is known', async () => expect(await raw.run('SELECT', store)).toBe('OK'));
+          for (const key of keys) await visit(raw, key);
+        }
+      });
+    await inBothStores(async (raw, key) => expect(await raw.run('CONSISTENCY', 'ALL', 'SET', key, value)).toBe('OK'));
+    await logIn(cluster.add('storage-node', 'storage-3')).start();
+    expect(await run('CLUSTER', 'DRAIN', 'storage-1')).toBe('OK');
+    await cluster.storageNodes[0].terminate();
+    await inBothStores(async (raw, key) => expect((await raw.run('GET', key)) === value).toBe(true));
+  }, 90_000);
 
   it('returns the state of every role through a gateway', async () => {
     for (const node of ['gateway-2', 'storage-2', 'coordinator-1']) {
@@ -123,19 +116,15 @@ describe('a cluster with one NATS user per role and a max_payload of 128KB', () 
     expect(cluster.nats.log()).not.toContain('Violation');
   });
 
-  inTurn('frames', it)(
-    'shows frames to the operator, and not to the user of a service',
-    () => {
-      const frames = (user: string) =>
-        spawnSync(process.execPath, ['dist/apps/cli/src/main.js', 'frames', 'own.*', '--count', '1'], {
-          env: { HC_NATS_SERVERS: cluster.nats.url, HC_NATS_USER: user, HC_NATS_PASSWORD: passwordOf(user) },
-          encoding: 'utf8',
-        });
-      expect(frames('operator')).toMatchObject({ status: 0, stdout: expect.stringContaining('subject=own.storage-') });
-      expect(frames('gateway')).toMatchObject({ status: 1, stdout: '', stderr: expect.stringContaining('Violation') });
-    },
-    60_000,
-  );
+  it('shows frames to the operator, and not to the user of a service', () => {
+    const frames = (user: string) =>
+      spawnSync(process.execPath, ['dist/apps/cli/src/main.js', 'frames', 'own.*', '--count', '1'], {
+        env: { HC_NATS_SERVERS: cluster.nats.url, HC_NATS_USER: user, HC_NATS_PASSWORD: passwordOf(user) },
+        encoding: 'utf8',
+      });
+    expect(frames('operator')).toMatchObject({ status: 0, stdout: expect.stringContaining('subject=own.storage-') });
+    expect(frames('gateway')).toMatchObject({ status: 1, stdout: '', stderr: expect.stringContaining('Violation') });
+  }, 60_000);
 
   const inbox = (role: string, kind: string): string => `hc.hypercache.v1.in.${role}.x.${kind}.1`;
   const ofStorageNodes = [
@@ -183,18 +172,14 @@ describe('a cluster with one NATS user per role and a max_payload of 128KB', () 
     );
   });
 
-  inTurn('missing permission', it)(
-    'reports a process without a needed permission as not ready',
-    async () => {
-      const port = await freePort();
-      const gateway = logIn(cluster.add('gateway', 'gateway-3', { HC_ADMIN_PORT: String(port) }), 'narrow');
-      gateway.spawn();
-      const denial = 'NATS denied a permission for hc.hypercache.v1.op.~probe';
-      await until('the denial is logged', () => gateway.log().some(({ message }) => message === denial), 30_000);
-      const response = await eventually('the admin port is open', () => fetch(`http://127.0.0.1:${port}/readyz`));
-      expect(response.status).toBe(503);
-      expect(await response.text()).toContain('NATS denies permission to publish to hc.hypercache.v1.op.~probe');
-    },
-    60_000,
-  );
+  it('reports a process without a needed permission as not ready', async () => {
+    const port = await freePort();
+    const gateway = logIn(cluster.add('gateway', 'gateway-3', { HC_ADMIN_PORT: String(port) }), 'narrow');
+    gateway.spawn();
+    const denial = 'NATS denied a permission for hc.hypercache.v1.op.~probe';
+    await until('the denial is logged', () => gateway.log().some(({ message }) => message === denial), 30_000);
+    const response = await eventually('the admin port is open', () => fetch(`http://127.0.0.1:${port}/readyz`));
+    expect(response.status).toBe(503);
+    expect(await response.text()).toContain('NATS denies permission to publish to hc.hypercache.v1.op.~probe');
+  }, 60_000);
 });

@@ -8,7 +8,6 @@ import { METRICS } from '#libs/adapters/metrics-prom';
 import { withRaw } from '../client-cases/target.js';
 import { startCluster, temporaryFolder, type HyperCacheCluster } from '../support/hypercache.js';
 import { alertRules, dashboards } from '../support/monitoring-files.js';
-import { rotated } from '../support/rotation.js';
 import { readText, ROOT } from '../support/source-tree.js';
 import { eventually, until } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
@@ -40,13 +39,7 @@ function runOnFile(program: string, args: string[], text: string): string {
 
 describe('the alert rules', () => {
   it('pass their tests', () => {
-    const all = parse(readText('infra/prometheus/alerts.test.yml'));
-    const share = {
-      ...all,
-      rule_files: all.rule_files.map((name: string) => join(ROOT, 'infra/prometheus', name)),
-      tests: rotated('tests of alert rules', all.tests, { turns: 5 }),
-    };
-    expect(runOnFile('promtool', ['test', 'rules'], stringify(share))).toContain('SUCCESS');
+    expect(run('promtool', ['test', 'rules', 'infra/prometheus/alerts.test.yml'])).toContain('SUCCESS');
   });
 });
 
