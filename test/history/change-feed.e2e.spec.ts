@@ -2,7 +2,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { connect } from '@nats-io/transport-node';
 import { withRaw } from '../client-cases/target.js';
 import {
   HyperCacheCluster,
@@ -11,99 +10,17 @@ import {
   startStandalone,
   temporaryFolder,
 } from '../support/hypercache.js';
-import { type NatsServer, startNatsServer } from '../support/nats-server.js';
+import { startNatsServer } from '../support/nats-server.js';
 import { LONG_DEADLINES, PATIENCE_MS, withSlowFailureDetector } from '../support/patience.js';
-import type { Printable } from '../support/raw-connection.js';
-import { takeTurns } from '../support/rotation.js';
 import { eventually } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
 import { ROOT } from '../support/source-tree.js';
+import { enableFeed, keyOf, publishedTo, read, set, TIMEOUT_MS } from './change-feed-steps.js';
 
 fileNeeds('nats-server');
 
-const inTurn = takeTurns('faults of change feeds', ['kill', 'raise', 'raise and kill']);
-
 // A build must not count against the time limit of a test.
 ensureBuilt();
-
-const FEED = '__changes__:default';
-const TIMEOUT_MS = 4 * PATIENCE_MS;
-
-type Entry = readonly [id: string, fields: readonly string[]];
-
-const keyOf = ([, fields]: Entry): string => fields[fields.indexOf('key') + 1];
-
-/** Returns all changes after an id, once there are at least `count`. A change is visible only some time after its reply. */
-function read(port: number, after: string, count: number): Promise<readonly Entry[]> {
-  const attempt = async (): Promise<readonly Entry[]> => {
-    const streams = await withRaw(port, (raw) => raw.run('XREAD', 'STREAMS', FEED, after));
-    expect(streams).toEqual([[FEED, expect.any(Array)]]);
-    const entries = (streams as Printable[][])[0][1] as unknown as readonly Entry[];
-    expect(entries.length).toBeGreaterThanOrEqual(count);
-    return entries;
-  };
-  return eventually('the feed has all changes', attempt, PATIENCE_MS);
-}
-
-async function enableFeed(port: number, mode: 'keys' | 'values'): Promise<void> {
-  expect(await withRaw(port, (raw) => raw.run('STORE', 'ALTER', 'default', 'CHANGES', mode))).toBe('OK');
-}
-
-async function set(port: number, from: number, to: number): Promise<readonly string[]> {
-  const keys = Array.from({ length: to - from }, (_, i) => `key:${from + i}`);
-  await withRaw(port, async (raw) => {
-    for (const key of keys) raw.send('SET', key, 'x'.repeat(100));
-    for (let i = from; i < to; i++) expect(await raw.next()).toBe('OK');
-  });
-  return keys;
-}
-
-/** Writes keys before, during and after raises to two and three replicas, and returns them. */
-async function setWhileRaising(port: number): Promise<readonly string[]> {
-  const keys: string[] = [];
-  const setMore = async (): Promise<unknown> => keys.push(...(await set(port, keys.length, keys.length + 20)));
-  for (const replicas of ['2', '3']) {
-    await setMore();
-    expect(await withRaw(port, (raw) => raw.run('STORE', 'ALTER', 'default', 'REPLICAS', replicas))).toBe('OK');
-    const attempt = async (): Promise<void> => {
-      await setMore();
-      expect(await withRaw(port, (raw) => raw.run('STORE', 'INFO', 'default'))).not.toContain('raise_status');
-    };
-    await eventually('the raise is in effect', attempt, PATIENCE_MS);
-  }
-  await setMore();
-  return keys;
-}
-
-interface PublishedChange {
-  readonly key: string;
-  readonly partition: number;
-  readonly sequence: number;
-}
-
-/** Returns all changes in JetStream, once there are at least `count`. Each message is fetched only once. */
-async function publishedTo(nats: NatsServer, count: number): Promise<readonly PublishedChange[]> {
-  const client = await connect({ servers: nats.url });
-  const call = async (name: string, body = {}): Promise<Record<string, Record<string, unknown>>> =>
-    (await client.request(`$JS.API.STREAM.${name}`, JSON.stringify(body), { timeout: PATIENCE_MS })).json();
-  const changes: PublishedChange[] = [];
-  let seq = 1;
-  const fetchNew = async (): Promise<void> => {
-    const { state } = await call('INFO.HC_hypercache_changes');
-    for (; seq <= Number(state['messages']); seq++) {
-      const { message } = await call('MSG.GET.HC_hypercache_changes', { seq });
-      const text = Buffer.from(String(message['data']), 'base64').toString().trimEnd();
-      changes.push(...text.split('\n').map((line) => JSON.parse(line)));
-    }
-    expect(changes.length).toBeGreaterThanOrEqual(count);
-  };
-  try {
-    await eventually('all changes are published', fetchNew, PATIENCE_MS);
-    return changes;
-  } finally {
-    await client.close();
-  }
-}
 
 /** Returns the ids in an event stream. Calls `end` once there are `count` of them, and reads on until the stream ends. */
 async function eventIds(response: Response, count: number, end: () => Promise<unknown>): Promise<readonly string[]> {
@@ -190,64 +107,6 @@ describe('a change feed', () => {
       for await (const chunk of events.body!.pipeThrough(new TextDecoderStream()))
         if ((text += chunk).includes(id) && text.endsWith('\n\n')) break;
       expect(text).toContain(expected);
-    },
-    TIMEOUT_MS,
-  );
-
-  inTurn('kill', it)(
-    'publishes each change to JetStream once and in order, even if its storage node is killed',
-    async () => {
-      const nats = await startNatsServer({ args: ['-js'] });
-      const environment = { ...LONG_DEADLINES, HC_CHANGES_JETSTREAM: 'true' };
-      cluster = new HyperCacheCluster(nats, temporaryFolder(), { storageNodes: 1, environment });
-      await cluster.start();
-      await cluster.whenReady();
-      const { respPort } = cluster.gateways[0].ports;
-      await enableFeed(respPort, 'keys');
-      const keys = [...(await withSlowFailureDetector(respPort, () => set(respPort, 0, 2_000)))];
-      await cluster.storageNodes[0].kill();
-      await cluster.storageNodes[0].start();
-      await cluster.whenReady();
-      keys.push(...(await withSlowFailureDetector(respPort, () => set(respPort, 2_000, 3_000))));
-
-      const published = await publishedTo(nats, keys.length);
-      expect(published.map(({ key }) => key).toSorted()).toEqual(keys.toSorted());
-      const last = new Map<number, number>();
-      for (const { partition, sequence } of published) {
-        expect(sequence).toBeGreaterThan(last.get(partition) ?? 0);
-        last.set(partition, sequence);
-      }
-    },
-    TIMEOUT_MS,
-  );
-
-  inTurn('raise', it)(
-    'publishes each change to JetStream once while the replication factor is raised',
-    async () => {
-      const nats = await startNatsServer({ args: ['-js'] });
-      const environment = { ...LONG_DEADLINES, HC_CHANGES_JETSTREAM: 'true' };
-      cluster = new HyperCacheCluster(nats, temporaryFolder(), { storageNodes: 2, environment });
-      await cluster.start();
-      await cluster.whenReady();
-      const { respPort } = cluster.gateways[0].ports;
-      await enableFeed(respPort, 'keys');
-      const keys = await setWhileRaising(respPort);
-      expect((await publishedTo(nats, keys.length)).map(({ key }) => key).toSorted()).toEqual(keys.toSorted());
-    },
-    TIMEOUT_MS,
-  );
-
-  inTurn('raise and kill', it)(
-    'has the changes from before and after a raise of the replication factor, also after kill -9',
-    async () => {
-      standalone = await startStandalone(LONG_DEADLINES);
-      const { service } = standalone;
-      await enableFeed(service.ports.respPort, 'keys');
-      const keys = await setWhileRaising(service.ports.respPort);
-      await service.kill();
-      await service.start();
-      expect((await read(service.ports.respPort, '0', keys.length)).map(keyOf).toSorted()).toEqual(keys.toSorted());
-      expect(await withRaw(service.ports.respPort, (raw) => raw.run('DBSIZE'))).toBe(keys.length);
     },
     TIMEOUT_MS,
   );
