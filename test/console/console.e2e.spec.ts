@@ -2,135 +2,46 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import type { Browser, Page } from 'playwright-core';
-import { launchChromium, openConsole, screenshot, type Tab } from '../support/browser.js';
-import { type HyperCacheCluster, type Standalone, startCluster, startStandalone } from '../support/hypercache.js';
-import { downAfter } from '../support/patience.js';
-import { RawConnection } from '../support/raw-connection.js';
-import { takeTurns } from '../support/rotation.js';
+import type { Page } from 'playwright-core';
+import { screenshot } from '../support/browser.js';
+import type { RawConnection } from '../support/raw-connection.js';
 import { readText, ROOT } from '../support/source-tree.js';
 import { eventually, until } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
+import { HTML_KEY, HTML_VALUE, LIMIT_MS, PASSWORD, scenario, TOKEN, useConsole } from './console-driver.js';
 
 fileNeeds('nats-server', 'chromium');
 
-const inTurn = takeTurns('costly scenarios of the console', ['many changes', 'cluster']);
-// This rotation is also used inside the one above, so their numbers of turns must have no common divisor.
-const inTopic = takeTurns('topics of the console', ['editing', 'browsing', 'administration']);
-
-const LIMIT_MS = 300_000;
-const PASSWORD = 'pässword';
-const TOKEN = 'token-of-the-console-tests';
-const HTML_KEY = '<img src=x onerror=alert(1)>';
-const HTML_VALUE = '</pre><script>alert(2)</script><b>bold</b>';
-
-let browser: Browser;
-let tab: Tab;
 let page: Page;
 let redis: RawConnection;
-
-const run = (line: string) => redis.run(...line.split(' '));
-const card = (name: string) => page.getByRole('region', { name, exact: true });
-const dialog = () => page.getByRole('dialog');
-const button = (name: string, within = page.locator('body')) => within.getByRole('button', { name, exact: true });
-const row = (name: string, text: string) => card(name).getByRole('row').filter({ hasText: text });
-const goTo = (name: string) => page.getByRole('navigation').getByRole('link', { name }).click();
-const scenario = (name: string, body: () => Promise<void>) => it(name, body, LIMIT_MS);
-
-/** Fills the fields of the open dialog by their labels, and submits it. */
-async function submit(label: string, fields: Record<string, string> = {}): Promise<void> {
-  for (const [name, value] of Object.entries(fields)) await dialog().getByLabel(name, { exact: true }).fill(value);
-  await button(label, dialog()).click();
-}
-
-async function confirm(label: string, fields?: Record<string, string>): Promise<void> {
-  await submit(label, fields);
-  await dialog().waitFor({ state: 'detached' });
-}
-
-async function openKey(key: string | Uint8Array): Promise<void> {
-  const encoded = Buffer.from(key).toString('base64url');
-  await page.evaluate(`location.hash = '#/keys?store=default&database=0&key=${encoded}'`);
-  await page.locator(`a[href$="key=${encoded}"][aria-current=true]`).waitFor();
-}
-
-/** Opens a key that the list may not show. */
-async function showKey(key: string): Promise<void> {
-  await page.evaluate(
-    `location.hash = '#/keys?store=default&database=0&key=${Buffer.from(key).toString('base64url')}'`,
-  );
-  await card('Selected key').getByRole('heading', { name: key, exact: true }).waitFor();
-}
-
-const visit = (route: string) => page.evaluate(`location.hash = ${JSON.stringify(`#/${route}`)}`);
-const listedKeys = (names: string[]) =>
-  eventually(
-    'the keys are listed',
-    async () => expect(await card('Keys').locator('a code').allTextContents()).toEqual(names),
-    60_000,
-  );
-
-async function search(label: string, text: string): Promise<void> {
-  await page.getByLabel(label, { exact: true }).fill(text);
-  await button('Search').click();
-}
-
-/** Submits the open dialog, expects a refusal, and closes it. */
-async function refused(label: string, reason: string, fields?: Record<string, string>): Promise<void> {
-  await submit(label, fields);
-  await dialog().getByRole('alert').getByText(reason).waitFor();
-  await confirm('Cancel');
-}
-
-async function atWidth(width: number, check: () => Promise<void>): Promise<void> {
-  const before = page.viewportSize()!;
-  await page.setViewportSize({ width, height: 720 });
-  await check().finally(() => page.setViewportSize(before));
-}
-
-const commandInput = () => page.getByRole('combobox', { name: 'Command' });
-const namesIn = (title: string) => card(title).getByRole('listitem').allTextContents();
-const keyRow = (text: string) => card('Keys').locator('.key-row').filter({ hasText: text });
-
-/** Runs a line in the command line, and returns the text below it. */
-async function enter(line: string, answer?: 'Run' | 'Cancel'): Promise<string> {
-  const entries = page.getByRole('log').locator('> div');
-  const entry = entries.nth(await entries.count());
-  await commandInput().fill(line);
-  await commandInput().press('Enter');
-  if (answer !== undefined) await confirm(answer);
-  await entry.locator('pre').waitFor({ state: 'attached' });
-  return (await entry.locator('> :not(:first-child)').allTextContents()).join('');
-}
-
-async function logIn(user: string, password: string): Promise<void> {
-  await page.getByLabel('User').fill(user);
-  await page.getByLabel('Password').fill(password);
-  await page.keyboard.press('Enter');
-}
-
-beforeAll(async () => {
-  browser = await launchChromium();
-}, LIMIT_MS);
-afterAll(() => browser?.close(), LIMIT_MS);
-afterEach(async () => {
-  // A failed test must not leave a dialog open for the next one.
-  await page.keyboard.press('Escape');
-  expect(tab.faults.splice(0)).toEqual([]);
-}, LIMIT_MS);
+const {
+  onStandalone,
+  onNewCluster,
+  run,
+  card,
+  dialog,
+  button,
+  row,
+  goTo,
+  submit,
+  confirm,
+  openKey,
+  showKey,
+  visit,
+  listedKeys,
+  search,
+  refused,
+  atWidth,
+  commandInput,
+  namesIn,
+  keyRow,
+  enter,
+  logIn,
+} = useConsole((opened) => ({ page, redis } = opened));
 
 describe('the console of a standalone server', () => {
-  let server: Standalone;
+  const server = onStandalone();
   beforeAll(async () => {
-    server = await startStandalone({
-      HC_PASSWORD: PASSWORD,
-      HC_SECURITY_REST_TOKENS: TOKEN,
-      HC_HTTP_TRACE_URL: 'http://traces.example/trace/{trace_id}',
-    });
-    redis = await RawConnection.open(server.service.ports.respPort);
-    await redis.run('AUTH', Buffer.from(PASSWORD));
-    await run('STORE ALTER default HISTORY 1h');
-    await eventually('the history has begun', async () => expect(await run('GETAT none -0s')).toBeNull(), LIMIT_MS);
     await run('SET user:1 Ada EX 3600');
     await run('SET user:* star');
     await redis.run('SET', HTML_KEY, HTML_VALUE);
@@ -139,13 +50,6 @@ describe('the console of a standalone server', () => {
     await redis.run('HSET', 'hash', 'name', 'Ada', HTML_KEY, HTML_VALUE);
     await redis.run('RPUSH', 'list', ...Array.from({ length: 60 }, (_, index) => `item-${index}`));
     for (const line of ['SADD set red', 'ZADD zset 1.5 ada', 'XADD stream 1-1 sensor 20']) await run(line);
-    tab = await openConsole(browser, server.service.ports.httpPort);
-    page = tab.page;
-  }, LIMIT_MS);
-  afterAll(async () => {
-    redis?.close();
-    await page?.close();
-    await server?.stop();
   }, LIMIT_MS);
 
   scenario('is smaller than 300 KB compressed', async () => {
@@ -253,7 +157,7 @@ describe('the console of a standalone server', () => {
     expect(await run('GET large')).toBe('small');
   });
 
-  inTopic('editing', scenario)('edits every type of collection', async () => {
+  scenario('edits every type of collection', async () => {
     const change = async (text: string, action: string, label: string, fields?: Record<string, string>) => {
       await button(action, row('Selected key', text)).click();
       await confirm(label, fields);
@@ -357,7 +261,7 @@ describe('the console of a standalone server', () => {
     await keyRow('doc:2').getByText('4.63 d').waitFor();
   });
 
-  inTopic('browsing', scenario)('shows the groups and consumers of a stream', async () => {
+  scenario('shows the groups and consumers of a stream', async () => {
     for (const id of ['1-1', '1-2', '1-3', '1-4']) await run(`XADD jobs:mail ${id} to ada`);
     for (const group of ['senders', HTML_KEY]) await redis.run('XGROUP', 'CREATE', 'jobs:mail', group, '0');
     await run('XREADGROUP GROUP senders worker-1 COUNT 2 STREAMS jobs:mail >');
@@ -387,7 +291,7 @@ describe('the console of a standalone server', () => {
     await run('DEL cart');
   });
 
-  inTopic('editing', scenario)('edits a JSON document, and refuses invalid text and a changed value', async () => {
+  scenario('edits a JSON document, and refuses invalid text and a changed value', async () => {
     await run('JSON.SET order $ {"id":9223372036854775807,"items":[1,2]}');
     await run('EXPIRE order 3600');
     await showKey('order');
@@ -417,7 +321,7 @@ describe('the console of a standalone server', () => {
     await run('DEL order');
   });
 
-  inTopic('browsing', scenario)('searches large collections, in both orders', async () => {
+  scenario('searches large collections, in both orders', async () => {
     const names = Array.from({ length: 3000 }, (_, index) => (index % 1400 === 7 ? `Rare-${index}` : `n-${index}`));
     await redis.run('RPUSH', 'queue', ...names);
     await redis.run('ZADD', 'ranks', ...names.flatMap((name, index) => [String(index), name]));
@@ -444,26 +348,23 @@ describe('the console of a standalone server', () => {
     await run('DEL queue ranks members');
   });
 
-  inTopic('browsing', scenario)(
-    'shows field expiries, the settings of a Bloom filter, and the newest stream entry first',
-    async () => {
-      await run('HSETEX codes EX 864000 FIELDS 1 pin 1');
-      await run('BF.RESERVE seen 0.001 5000');
-      for (const year of [2020, 2021]) await run(`XADD log ${Date.UTC(year, 5, 15)}-0 a b`);
-      await showKey('codes');
-      await row('Selected key', 'pin').getByText('10 d').waitFor();
-      await showKey('seen');
-      await row('Selected key', 'Error rate').getByText('0.1 %').waitFor();
-      await row('Selected key', 'Capacity').getByText('5,000').waitFor();
-      await showKey('log');
-      const firstRow = card('Selected key').locator('tbody tr').first();
-      await firstRow.getByText('2021-06-1').waitFor();
-      await screenshot(page, 'stream-times');
-      await button('Oldest first').click();
-      await firstRow.getByText('2020-06-1').waitFor();
-      await run('DEL codes seen log');
-    },
-  );
+  scenario('shows field expiries, the settings of a Bloom filter, and the newest stream entry first', async () => {
+    await run('HSETEX codes EX 864000 FIELDS 1 pin 1');
+    await run('BF.RESERVE seen 0.001 5000');
+    for (const year of [2020, 2021]) await run(`XADD log ${Date.UTC(year, 5, 15)}-0 a b`);
+    await showKey('codes');
+    await row('Selected key', 'pin').getByText('10 d').waitFor();
+    await showKey('seen');
+    await row('Selected key', 'Error rate').getByText('0.1 %').waitFor();
+    await row('Selected key', 'Capacity').getByText('5,000').waitFor();
+    await showKey('log');
+    const firstRow = card('Selected key').locator('tbody tr').first();
+    await firstRow.getByText('2021-06-1').waitFor();
+    await screenshot(page, 'stream-times');
+    await button('Oldest first').click();
+    await firstRow.getByText('2020-06-1').waitFor();
+    await run('DEL codes seen log');
+  });
 
   scenario('browses keys as a tree, also by keyboard', async () => {
     await redis.run('MSET', `doc:${HTML_KEY}:a`, '1', Buffer.from('doc:é:b'), '2');
@@ -483,7 +384,7 @@ describe('the console of a standalone server', () => {
     await button('List').click();
   });
 
-  inTopic('browsing', scenario)('pages through many keys, and shrinks a page of huge elements', async () => {
+  scenario('pages through many keys, and shrinks a page of huge elements', async () => {
     await run('SELECT 1');
     await redis.run('MSET', ...Array.from({ length: 250 }, (_, index) => [`many:${index}`, 'v']).flat());
     await redis.run('RPUSH', 'huge', 'a'.repeat(4_000_000), 'b'.repeat(4_000_000));
@@ -509,7 +410,7 @@ describe('the console of a standalone server', () => {
     await page.getByLabel('Database').selectOption('0');
   });
 
-  inTopic('editing', scenario)('creates a key, and restores a pattern after a preview', async () => {
+  scenario('creates a key, and restores a pattern after a preview', async () => {
     const secondMs = Math.ceil(Date.now() / 1000) * 1000;
     await until('the next second', () => Date.now() > secondMs + 1);
     await button('New key').click();
@@ -524,30 +425,6 @@ describe('the console of a standalone server', () => {
     await confirm('Restore');
     expect(await run('EXISTS new:1')).toBe(0);
   });
-
-  inTurn('many changes', scenario)(
-    'loads many changes in portions, and cuts the names of a preview short',
-    async () => {
-      await run('SELECT 2');
-      await redis.run('MSET', ...Array.from({ length: 1600 }, (_, index) => [`bulk:${index}`, 'v']).flat());
-      await run('SELECT 0');
-      await page.evaluate(`location.hash = '#/changes?store=default&database=2'`);
-      await page.getByText('The list is incomplete').waitFor();
-      await row('By author and command', 'MSET').getByText('1,600').waitFor();
-      await page.getByText('Load more').click();
-      await page.getByText('1,600 changes, newest first.').waitFor();
-      await page.getByText('Undo', { exact: true }).click();
-      await page.getByText('The history does not reach further back').waitFor();
-      await page.getByText('and 1,580 more').waitFor();
-      await screenshot(page, 'undo-many');
-      await page.keyboard.press('Escape');
-      await page.getByLabel('Database').selectOption('3');
-      await page.getByText('No changes found.').waitFor();
-      for (const line of ['SELECT 2', 'FLUSHDB', 'SELECT 0']) await run(line);
-      await page.getByLabel('Database').selectOption('2');
-      await page.getByText('All keys').waitFor();
-    },
-  );
 
   scenario('counts a TTL down, and does not extend it when it is saved unchanged', async () => {
     await run('SET ticking v EX 50');
@@ -745,24 +622,6 @@ describe('the console of a standalone server', () => {
     },
   );
 
-  scenario('shows no health while the gateway hangs, and lets the user leave a save', async () => {
-    await row('Stores', 'default').getByText('ok', { exact: true }).waitFor();
-    await button('Edit').click();
-    const held: (() => Promise<void>)[] = [];
-    await page.route(/\/api\//, (route) => void held.push(() => route.continue()));
-    try {
-      await submit('Save');
-      await dialog().getByText('There is no reply yet').waitFor();
-      await confirm('Cancel');
-      await row('Stores', 'default').getByText('unknown').waitFor({ timeout: 25_000 });
-    } finally {
-      await page.route(/\/api\//, (route) => route.continue());
-      for (const release of held) await release();
-      await page.unrouteAll();
-    }
-    await row('Stores', 'default').getByText('ok', { exact: true }).waitFor();
-  });
-
   scenario('creates, edits and drops a store', async () => {
     await goTo('Stores');
     const create = async (name: string, choices: Record<string, string> = {}): Promise<unknown> => {
@@ -795,31 +654,28 @@ describe('the console of a standalone server', () => {
     expect(await run('SELECT web')).toMatch(/^-/);
   });
 
-  inTopic('administration', scenario)(
-    'draws the memory by prefix, opens a prefix, and deletes one after a preview',
-    async () => {
-      await redis.run('MSET', 'img:big:1', 'x'.repeat(1_100_000), 'img:a*:1', 'v', 'img:a*:2', 'v', 'img:ab:1', 'v');
-      await goTo('Keys');
-      await button('Tree').click();
-      await keyRow('img:').getByText('1.05 MiB').waitFor();
-      await button('List').click();
-      await goTo('Memory');
-      await row('Keys of at least 1 MiB', 'img:big:1').waitFor();
-      expect(await card('Memory by prefix').locator('tbody tr').first().textContent()).toMatch(
-        /^img:[\d.]+ %1\.05 MiB4100 %/,
-      );
-      await screenshot(page, 'memory');
-      await card('Memory by prefix').getByRole('link', { name: 'img:', exact: true }).click();
-      await button('Delete keys', row('Memory by prefix', 'img:a*:')).click();
-      await dialog().getByText('Preview: 2 keys').waitFor();
-      expect(await run('EXISTS img:a*:1')).toBe(1);
-      await confirm('Delete');
-      await row('Memory by prefix', 'img:a*:').waitFor({ state: 'detached' });
-      expect(await run('UNLINK-MATCH img:*')).toBe(2);
-    },
-  );
+  scenario('draws the memory by prefix, opens a prefix, and deletes one after a preview', async () => {
+    await redis.run('MSET', 'img:big:1', 'x'.repeat(1_100_000), 'img:a*:1', 'v', 'img:a*:2', 'v', 'img:ab:1', 'v');
+    await goTo('Keys');
+    await button('Tree').click();
+    await keyRow('img:').getByText('1.05 MiB').waitFor();
+    await button('List').click();
+    await goTo('Memory');
+    await row('Keys of at least 1 MiB', 'img:big:1').waitFor();
+    expect(await card('Memory by prefix').locator('tbody tr').first().textContent()).toMatch(
+      /^img:[\d.]+ %1\.05 MiB4100 %/,
+    );
+    await screenshot(page, 'memory');
+    await card('Memory by prefix').getByRole('link', { name: 'img:', exact: true }).click();
+    await button('Delete keys', row('Memory by prefix', 'img:a*:')).click();
+    await dialog().getByText('Preview: 2 keys').waitFor();
+    expect(await run('EXISTS img:a*:1')).toBe(1);
+    await confirm('Delete');
+    await row('Memory by prefix', 'img:a*:').waitFor({ state: 'detached' });
+    expect(await run('UNLINK-MATCH img:*')).toBe(2);
+  });
 
-  inTopic('browsing', scenario)('lists the search indexes and runs a query', async () => {
+  scenario('lists the search indexes and runs a query', async () => {
     await run('FT.CREATE items PREFIX 1 item: SCHEMA name TEXT');
     await redis.run('HSET', 'item:1', 'name', 'Green teas', HTML_KEY, HTML_VALUE);
     await goTo('Search');
@@ -941,49 +797,43 @@ describe('the console of a standalone server', () => {
     expect(entries.map((entry) => entry[3].join(' '))).toEqual(['SLOWLOG RESET']);
   });
 
-  inTopic('administration', scenario)(
-    'shows a restricted user only what it may use, and runs its commands with its rights',
-    async () => {
-      await run('STORE CREATE shop');
-      await run(
-        'ACL SETUSER app on >secret store=default ~doc:* +@read +set -@dangerous -history -history-scan -store -hstats -memory',
-      );
-      await goTo('Overview');
-      await button('Log out default').click();
-      await run('ACL LOG RESET');
-      await logIn('app', 'secret');
-      await card('Keys').getByText('4 keys on this page').waitFor();
-      await page.reload();
-      await card('Keys').getByRole('link', { name: 'doc:1' }).click();
-      await card('Selected key').locator('pre').waitFor();
-      await keyRow('doc:2').getByText('hash').waitFor();
-      expect(await page.getByRole('navigation').getByRole('link').allTextContents()).toEqual([
-        'Keys',
-        'Search',
-        'Command line',
-      ]);
-      expect(await page.getByLabel('Store').locator('option').allTextContents()).toEqual(['default']);
-      expect(await page.getByRole('alert').or(button('Restore keys')).or(card('History')).count()).toBe(0);
-      expect(await run('ACL LOG')).toEqual([]);
-      await screenshot(page, 'restricted');
-      await goTo('Command line');
-      await commandInput().fill('hse');
-      await commandInput().fill('hset');
-      await page.getByRole('note').getByText('not allowed for your user').waitFor();
-      expect(await page.getByRole('listbox').count()).toBe(0);
-      expect(await enter('SET doc:9 mine')).toBe('OK');
-      for (const line of ['GET user:1', 'DEL doc:9', 'SELECT shop'])
-        expect(await enter(line)).toMatch(/^\(error\) NOPERM/);
-      expect(await enter('FLUSHALL')).toContain('no permissions');
-      await button('Log out app').click();
-      await logIn('default', PASSWORD);
-      await commandInput().press('ArrowUp');
-      expect([await commandInput().inputValue(), await page.getByRole('log').locator('> div').count()]).toEqual([
-        '',
-        0,
-      ]);
-    },
-  );
+  scenario('shows a restricted user only what it may use, and runs its commands with its rights', async () => {
+    await run('STORE CREATE shop');
+    await run(
+      'ACL SETUSER app on >secret store=default ~doc:* +@read +set -@dangerous -history -history-scan -store -hstats -memory',
+    );
+    await goTo('Overview');
+    await button('Log out default').click();
+    await run('ACL LOG RESET');
+    await logIn('app', 'secret');
+    await card('Keys').getByText('4 keys on this page').waitFor();
+    await page.reload();
+    await card('Keys').getByRole('link', { name: 'doc:1' }).click();
+    await card('Selected key').locator('pre').waitFor();
+    await keyRow('doc:2').getByText('hash').waitFor();
+    expect(await page.getByRole('navigation').getByRole('link').allTextContents()).toEqual([
+      'Keys',
+      'Search',
+      'Command line',
+    ]);
+    expect(await page.getByLabel('Store').locator('option').allTextContents()).toEqual(['default']);
+    expect(await page.getByRole('alert').or(button('Restore keys')).or(card('History')).count()).toBe(0);
+    expect(await run('ACL LOG')).toEqual([]);
+    await screenshot(page, 'restricted');
+    await goTo('Command line');
+    await commandInput().fill('hse');
+    await commandInput().fill('hset');
+    await page.getByRole('note').getByText('not allowed for your user').waitFor();
+    expect(await page.getByRole('listbox').count()).toBe(0);
+    expect(await enter('SET doc:9 mine')).toBe('OK');
+    for (const line of ['GET user:1', 'DEL doc:9', 'SELECT shop'])
+      expect(await enter(line)).toMatch(/^\(error\) NOPERM/);
+    expect(await enter('FLUSHALL')).toContain('no permissions');
+    await button('Log out app').click();
+    await logIn('default', PASSWORD);
+    await commandInput().press('ArrowUp');
+    expect([await commandInput().inputValue(), await page.getByRole('log').locator('> div').count()]).toEqual(['', 0]);
+  });
 
   scenario('lists slow requests and hot keys as text, with links to traces', async () => {
     await run('CONFIG SET slowlog-log-slower-than 0');
@@ -1060,33 +910,44 @@ describe('the console of a standalone server', () => {
     await goTo('Overview');
     await row('Nodes', 'standalone-1').first().waitFor();
     expect(await page.getByRole('link', { name: 'Command line' }).count()).toBe(0);
-    await server.service.kill();
+    await server().service.kill();
     await card('Nodes').getByText('The gateway did not reply. The data below may be out of date.').waitFor();
     await page.setViewportSize({ width: 420, height: 820 });
     await screenshot(page, 'narrow');
   });
 });
 
-let cluster: HyperCacheCluster;
-
-function onNewCluster(environment: Record<string, string> = {}): void {
-  beforeAll(async () => {
-    // Chromium competes for the CPU, and only a killed node may be marked down.
-    cluster = await startCluster({ environment: { HC_REPLICATION_FACTOR: '3', ...environment, ...downAfter() } });
-    await cluster.whenReady();
-    redis = await RawConnection.open(cluster.gateways[0].ports.respPort);
-    tab = await openConsole(browser, cluster.gateways[0].ports.httpPort);
-    page = tab.page;
-  }, LIMIT_MS);
-  afterAll(async () => {
-    redis?.close();
-    await page?.close();
-    await cluster?.stop();
-  }, LIMIT_MS);
-}
-
-describe('the safeguards of the console on a cluster', () => {
+describe('the console of a cluster', () => {
   onNewCluster();
+
+  scenario('counts each key of a store once', async () => {
+    await run('STORE CREATE web');
+    for (const line of ['SET a 1', 'SELECT 1', 'MSET b 1 c 1', 'SELECT web', 'MSET a 1 b 1 c 1 d 1 e 1', 'SELECT 0'])
+      await run(line);
+    await goTo('Stores');
+    const counts = () => card('Stores').locator('tbody tr > :nth-child(6)').allTextContents();
+    await eventually('the keys are counted', async () => expect(await counts()).toEqual(['3', '5']), 60_000);
+  });
+
+  scenario('removes a list element and runs a command across nodes, and logs no polling', async () => {
+    await run('RPUSH twins a b a c');
+    await openKey('twins');
+    await button('Remove', card('Selected key').locator('tbody tr').nth(2)).click();
+    await confirm('Remove');
+    await goTo('Command line');
+    expect(await enter('LRANGE twins 0 -1')).toBe('1) "a"\n2) "b"\n3) "c"');
+    expect(await enter('MGET a b')).toBe('1) "1"\n2) (nil)');
+    await run('CONFIG SET slowlog-log-slower-than 0');
+    await run('SLOWLOG RESET');
+    await Promise.all([
+      page.waitForResponse(/cluster\/stats/),
+      page.waitForResponse(/cluster\/latency/),
+      goTo('Overview'),
+    ]);
+    const entries = await run('SLOWLOG GET 100');
+    await run('CONFIG SET slowlog-log-slower-than 10000');
+    expect(entries.map((entry) => entry[3].join(' '))).toEqual(['SLOWLOG RESET']);
+  });
 
   scenario('refuses every edit of a value that has changed or is gone', async () => {
     const long = 'x'.repeat(300_000);
@@ -1125,270 +986,5 @@ describe('the safeguards of the console on a cluster', () => {
     await run('PEXPIREAT race:h 1');
     await refused('Add', 'The key is gone', { Field: 'g', Value: 'mine' });
     expect(await run('DEL race:h race:z race:j race:s')).toBe(3);
-  });
-
-  scenario('counts all replicas after a failover, warns of drains, and shows what they leave', async () => {
-    const act = async (action: string, node: string, warning?: string) => {
-      await button(action, row('Nodes', node)).click();
-      if (warning !== undefined) await dialog().getByText(warning).waitFor();
-      await confirm(action);
-    };
-    const owns = (node: string, primaries: RegExp) =>
-      row('Nodes', node).locator('> :nth-child(4)').getByText(primaries).waitFor();
-    await run('STORE CREATE jobs DURABLE yes');
-    await run('SELECT jobs');
-    await eventually(
-      'the store is served',
-      async () => expect(await run(`SET job ${'x'.repeat(1000)}`)).toBe('OK'),
-      60_000,
-    );
-    await goTo('Overview');
-    await act('Fail over', 'storage-1');
-    await owns('storage-1', /^0$/);
-    await eventually(
-      'all nodes report',
-      async () => expect(String(await run('STORE INFO jobs'))).toContain('nodes,3,items,3,'),
-      60_000,
-    );
-    await act('Drain', 'storage-3', 'stores require 3 replicas, and only 2 storage nodes will remain');
-    await act('Drain', 'storage-2', 'only 1 storage node will remain');
-    for (const node of ['storage-3', 'storage-2']) await row('Nodes', node).getByText('drained').waitFor();
-    await page.getByText('Stores that refuse writes: jobs.').waitFor();
-    await eventually(
-      'the store refuses writes',
-      async () => expect(await run('SET job 2')).toMatch(/^-NOREPLICAS/),
-      60_000,
-    );
-    await atWidth(1280, async () => {
-      const [table, undrain] = await Promise.all([
-        card('Nodes').boundingBox(),
-        button('Undrain').first().boundingBox(),
-      ]);
-      expect(undrain!.x + undrain!.width).toBeLessThan(table!.x + table!.width);
-      await screenshot(page, 'drained');
-    });
-    await goTo('Stores');
-    await row('Stores', 'jobs').getByText('read-only').waitFor();
-    await screenshot(page, 'read-only');
-  });
-});
-
-inTurn('cluster', describe)('the console of a cluster', () => {
-  // Slow moves stay in progress until the page has polled.
-  onNewCluster({ HC_REBALANCE_MAX_CONCURRENT_MOVES: '1', HC_REBALANCE_MAX_BYTES_PER_SECOND: '16kb' });
-
-  scenario('needs no login if REST needs none, and charts the traffic', async () => {
-    const figures = async () => (await page.locator('.figure').allTextContents()).join(' | ');
-    const isCharted = async () => {
-      await run('SET a 1');
-      await run('MGET a b');
-      return /^[1-9].*\/s \| .* p99 \| .* % \| .*iB$/.test(await figures());
-    };
-    await until('all four charts have a value', isCharted, 60_000);
-    for (const role of ['storage', 'gateway', 'coordinator'])
-      await row('Nodes', role)
-        .filter({ hasText: /MiB\d+ %/ })
-        .first()
-        .waitFor();
-    await screenshot(page, 'cluster');
-  });
-
-  scenario('counts each key of a store once', async () => {
-    await run('STORE CREATE web');
-    for (const line of ['SELECT 1', 'MSET b 1 c 1', 'SELECT web', 'MSET a 1 b 1 c 1 d 1 e 1', 'SELECT 0'])
-      await run(line);
-    await goTo('Stores');
-    const counts = () => card('Stores').locator('tbody tr > :nth-child(6)').allTextContents();
-    await eventually('the keys are counted', async () => expect(await counts()).toEqual(['3', '5']), 60_000);
-  });
-
-  scenario('removes a list element and runs a command across nodes, and logs no polling', async () => {
-    await run('RPUSH twins a b a c');
-    await openKey('twins');
-    await button('Remove', card('Selected key').locator('tbody tr').nth(2)).click();
-    await confirm('Remove');
-    await goTo('Command line');
-    expect(await enter('LRANGE twins 0 -1')).toBe('1) "a"\n2) "b"\n3) "c"');
-    expect(await enter('MGET a b')).toBe('1) "1"\n2) (nil)');
-    await run('CONFIG SET slowlog-log-slower-than 0');
-    await run('SLOWLOG RESET');
-    await Promise.all([
-      page.waitForResponse(/cluster\/stats/),
-      page.waitForResponse(/cluster\/latency/),
-      goTo('Overview'),
-    ]);
-    const entries = await run('SLOWLOG GET 100');
-    await run('CONFIG SET slowlog-log-slower-than 10000');
-    expect(entries.map((entry) => entry[3].join(' '))).toEqual(['SLOWLOG RESET']);
-  });
-
-  inTopic('editing', scenario)(
-    'finds who deleted keys, and undoes their changes without losing later writes',
-    async () => {
-      const values = () => run('MGET user:1 user:2 user:3 user:4 price junk');
-      await goTo('Changes');
-      await page.getByText('This store keeps no history.').waitFor();
-      await run('STORE ALTER default HISTORY 1h');
-      const hasBegun = async () => /history_since_ms,[1-9]/.test(String(await run('STORE INFO default')));
-      await until('every partition has a history', hasBegun, 60_000);
-      await run('MSET user:1 Ada user:2 Bob user:3 Cy price 10');
-      await run('ACL SETUSER intern on >secret ~* +@all');
-      const intern = await RawConnection.open(cluster.gateways[0].ports.respPort);
-      for (const line of ['AUTH intern secret', 'CLIENT SETNAME <b>job</b>', 'UNLINK-MATCH user:*', 'INCR price'])
-        await intern.run(...line.split(' '));
-      await intern.run('MSET', 'junk', '1', HTML_KEY, '1');
-      intern.close();
-      await run('MSET user:2 Again user:4 New');
-      const damaged = [null, 'Again', null, 'New', '11', '1'];
-
-      await page.getByLabel('Pattern').fill('user:*');
-      await button('Search').click();
-      await page.getByText('8 changes, newest first.').waitFor();
-      const causes = await card('Changes').locator('tbody td:nth-child(3)').allTextContents();
-      expect(causes.join(' ')).toBe('set set deleted deleted deleted set set set');
-      const deletion = row('Changes', 'user:1').filter({ hasText: 'deleted' });
-      expect((await deletion.getByRole('cell').allTextContents()).slice(3)).toEqual([
-        'UNLINK-MATCH',
-        'intern',
-        expect.stringMatching(/^127\.0\.0\.1:\d+$/),
-        '<b>job</b>',
-      ]);
-      await screenshot(page, 'changes');
-      await deletion.getByRole('link', { name: 'intern' }).click();
-      await page.getByText('6 changes, newest first.').waitFor();
-      await row('Changes', 'price').getByText('INCR').waitFor();
-
-      await row('By author and command', 'UNLINK-MATCH').getByRole('cell', { name: '3', exact: true }).waitFor();
-      await card('By author and command').getByRole('link', { name: 'MSET' }).click();
-      await page.getByText('2 changes, newest first.').waitFor();
-      expect(await button('Undo').isDisabled()).toBe(true);
-      await page.getByRole('link', { name: 'Show all commands' }).click();
-      await page.getByText('6 changes, newest first.').waitFor();
-
-      // This request is never answered, so the preview is cancelled while it loads.
-      await page.route(/\/undo/, () => undefined, { times: 1 });
-      await Promise.all([page.waitForRequest(/\/undo/), button('Undo').click()]);
-      expect(await button('Undo', dialog()).isDisabled()).toBe(true);
-      await confirm('Cancel');
-      const preview = async (): Promise<void> => {
-        await button('Undo').click();
-        await dialog().getByText('3 set, 2 deleted, 0 unchanged, 0 skipped, 1 conflict.').waitFor();
-      };
-      await preview();
-      expect(await namesIn('To be set')).toEqual(['price', 'user:1', 'user:3']);
-      expect(await namesIn('To be deleted')).toEqual([HTML_KEY, 'junk']);
-      expect(await namesIn('Left alone because of a later change')).toEqual(['user:2']);
-      expect(await page.locator('main img, main b').count()).toBe(0);
-      await screenshot(page, 'undo');
-      await confirm('Cancel');
-      expect(await values()).toEqual(damaged);
-
-      await preview();
-      // A change after the preview is not undone, even if it is by the same user.
-      for (const line of ['AUTH intern secret', 'SET late 1', 'AUTH default any']) await run(line);
-      await confirm('Undo');
-      await card('Undone').getByText('3 set, 2 deleted').waitFor();
-      expect(await values()).toEqual(['Ada', 'Again', 'Cy', 'New', '10', null]);
-      expect(await run('GET late')).toBe('1');
-      await screenshot(page, 'undone');
-      await row('Changes', 'user:1').getByRole('link', { name: 'user:1' }).click();
-      await row('History', 'UNDO').waitFor();
-      await screenshot(page, 'key-authors');
-      await row('History', 'deleted').getByRole('link', { name: '<b>job</b>' }).click();
-      await page.getByText('6 changes, newest first.').waitFor();
-
-      for (const line of [
-        'AUTH intern secret',
-        'MULTI',
-        'SET t1 1',
-        'SET t2 1',
-        'EXEC',
-        'AUTH default any',
-        'SET t2 2',
-      ])
-        await run(line);
-      await page.evaluate(`location.hash = '#/changes?store=default&user=intern&match=t*'`);
-      await page.getByText('2 changes, newest first.').waitFor();
-      await button('Undo').click();
-      await dialog().getByText('0 set, 0 deleted').waitFor();
-      expect(await namesIn('Group 1 is kept: a key has a later change')).toEqual(['t1', 't2']);
-      await dialog().getByLabel('Force').check();
-      await dialog().getByText('0 set, 2 deleted').waitFor();
-      await confirm('Undo');
-      expect(await run('EXISTS t1 t2')).toBe(0);
-      await run('STORE ALTER default HISTORY OFF');
-    },
-  );
-
-  inTopic('browsing', scenario)('says what a history has lost, and lists the changes since then', async () => {
-    const untilSet = (field: string) =>
-      until(field, async () => new RegExp(`${field},[1-9]`).test(String(await run('STORE INFO outgrown'))), 60_000);
-    const open = (name: string) => page.evaluate(`location.hash = '#/${name}?store=outgrown'`);
-    await run('STORE CREATE outgrown HISTORY 1h MAXHISTORY 1mb');
-    await untilSet('history_since_ms');
-    await page.reload();
-    await run('SELECT outgrown');
-    try {
-      for (let i = 0; i < 30; i++) await run(`SET large:${i} ${'x'.repeat(50_000)}`);
-      await open('stores');
-      await page.getByText('The history is suspended on 3 nodes').waitFor();
-      await row('Stores', 'outgrown').getByText('check history').waitFor();
-      await open('changes');
-      await card('Changes').getByText('The history is suspended').waitFor();
-      await card('Changes').getByRole('alert').getByText('alone exceed').waitFor();
-
-      await run('STORE ALTER outgrown MAXHISTORY 1gb');
-      await untilSet('history_since_ms');
-      await open('stores');
-      await page.getByText(/are lost in \d+ partitions: the current values alone/).waitFor();
-      await run('DEL large:1');
-      await open('changes');
-      await page.getByText(/has lost changes before .*, because the current values alone/).waitFor();
-      await row('Changes', 'large:1').getByText('deleted').waitFor();
-    } finally {
-      await run('SELECT default');
-      await run('STORE DROP outgrown');
-      await visit('stores');
-    }
-  });
-
-  inTopic('administration', scenario)('drains a node after asking, and shows the moves', async () => {
-    for (let i = 0; i < 1000; i++) redis.send('SET', `key:${i}`, 'x'.repeat(2000));
-    await redis.replies(1000, LIMIT_MS);
-    await goTo('Overview');
-    // Three replicas need a fourth node to move to.
-    await cluster.add('storage-node', 'storage-4').start();
-    await row('Nodes', 'storage-4').getByText('up', { exact: true }).waitFor();
-    await button('Drain', row('Nodes', 'storage-3')).click();
-    await confirm('Drain');
-    await row('Nodes', 'storage-3').getByText('draining').waitFor();
-    await row('Moves in progress', 'storage-').first().waitFor();
-    await card('Moves in progress')
-      .getByText(/^\d+ % done$/)
-      .waitFor();
-    await screenshot(page, 'moves');
-    await button('Undrain', row('Nodes', 'storage-3')).click();
-    await confirm('Undrain');
-    await row('Nodes', 'storage-3').getByText('up', { exact: true }).waitFor();
-  });
-
-  inTopic('administration', scenario)('shows a killed node as down, and lists the event', async () => {
-    await row('Nodes', 'storage-2').getByText('up', { exact: true }).waitFor();
-    await run('STORE CREATE single REPLICAS 1');
-    await cluster.storageNodes[1].kill();
-    await row('Nodes', 'storage-2').getByText('down', { exact: true }).waitFor();
-    await page
-      .getByRole('status')
-      .getByText(/Down: .*storage-2/)
-      .waitFor();
-    // The statistics fail while the node is missing, and return after the failover.
-    await card('Memory').locator('.figure').getByText(/B$/).waitFor();
-    await screenshot(page, 'killed');
-    await goTo('Events');
-    await row('Latest events', 'NodeDown').filter({ hasText: 'storage-2' }).first().waitFor();
-    await screenshot(page, 'events');
-    await goTo('Stores');
-    await row('Stores', 'single').getByText('unavailable').waitFor();
-    await row('Stores', 'single').getByText('at least 0').waitFor();
   });
 });

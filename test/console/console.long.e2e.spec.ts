@@ -1,0 +1,305 @@
+// The web console in Chromium: long lists of changes, a gateway that hangs, and a cluster that drains and loses nodes.
+import type { Page } from 'playwright-core';
+import { screenshot } from '../support/browser.js';
+import { RawConnection } from '../support/raw-connection.js';
+import { eventually, until } from '../support/until.js';
+import { fileNeeds } from '../support/prerequisites.js';
+import { HTML_KEY, LIMIT_MS, PASSWORD, scenario, useConsole } from './console-driver.js';
+
+fileNeeds('nats-server', 'chromium');
+
+let page: Page;
+let redis: RawConnection;
+const {
+  onStandalone,
+  onNewCluster,
+  run,
+  card,
+  dialog,
+  button,
+  row,
+  goTo,
+  submit,
+  confirm,
+  visit,
+  atWidth,
+  namesIn,
+  logIn,
+} = useConsole((opened) => ({ page, redis } = opened));
+
+describe('the console of a standalone server', () => {
+  onStandalone();
+  beforeAll(async () => {
+    await logIn('default', PASSWORD);
+    await button('Log out default').waitFor();
+  }, LIMIT_MS);
+
+  scenario('loads many changes in portions, and cuts the names of a preview short', async () => {
+    await run('SELECT 2');
+    await redis.run('MSET', ...Array.from({ length: 1600 }, (_, index) => [`bulk:${index}`, 'v']).flat());
+    await run('SELECT 0');
+    await page.evaluate(`location.hash = '#/changes?store=default&database=2'`);
+    await page.getByText('The list is incomplete').waitFor();
+    await row('By author and command', 'MSET').getByText('1,600').waitFor();
+    await page.getByText('Load more').click();
+    await page.getByText('1,600 changes, newest first.').waitFor();
+    await page.getByText('Undo', { exact: true }).click();
+    await page.getByText('The history does not reach further back').waitFor();
+    await page.getByText('and 1,580 more').waitFor();
+    await screenshot(page, 'undo-many');
+    await page.keyboard.press('Escape');
+    await page.getByLabel('Database').selectOption('3');
+    await page.getByText('No changes found.').waitFor();
+    for (const line of ['SELECT 2', 'FLUSHDB', 'SELECT 0']) await run(line);
+    await page.getByLabel('Database').selectOption('2');
+    await page.getByText('All keys').waitFor();
+  });
+
+  scenario('shows no health while the gateway hangs, and lets the user leave a save', async () => {
+    await visit('stores');
+    await row('Stores', 'default').getByText('ok', { exact: true }).waitFor();
+    await button('Edit').click();
+    const held: (() => Promise<void>)[] = [];
+    await page.route(/\/api\//, (route) => void held.push(() => route.continue()));
+    try {
+      await submit('Save');
+      await dialog().getByText('There is no reply yet').waitFor();
+      await confirm('Cancel');
+      await row('Stores', 'default').getByText('unknown').waitFor({ timeout: 25_000 });
+    } finally {
+      await page.route(/\/api\//, (route) => route.continue());
+      for (const release of held) await release();
+      await page.unrouteAll();
+    }
+    await row('Stores', 'default').getByText('ok', { exact: true }).waitFor();
+  });
+});
+
+describe('the safeguards of the console on a cluster', () => {
+  onNewCluster();
+
+  scenario('counts all replicas after a failover, warns of drains, and shows what they leave', async () => {
+    const act = async (action: string, node: string, warning?: string) => {
+      await button(action, row('Nodes', node)).click();
+      if (warning !== undefined) await dialog().getByText(warning).waitFor();
+      await confirm(action);
+    };
+    const owns = (node: string, primaries: RegExp) =>
+      row('Nodes', node).locator('> :nth-child(4)').getByText(primaries).waitFor();
+    await run('STORE CREATE jobs DURABLE yes');
+    await run('SELECT jobs');
+    await eventually(
+      'the store is served',
+      async () => expect(await run(`SET job ${'x'.repeat(1000)}`)).toBe('OK'),
+      60_000,
+    );
+    await goTo('Overview');
+    await act('Fail over', 'storage-1');
+    await owns('storage-1', /^0$/);
+    await eventually(
+      'all nodes report',
+      async () => expect(String(await run('STORE INFO jobs'))).toContain('nodes,3,items,3,'),
+      60_000,
+    );
+    await act('Drain', 'storage-3', 'stores require 3 replicas, and only 2 storage nodes will remain');
+    await act('Drain', 'storage-2', 'only 1 storage node will remain');
+    for (const node of ['storage-3', 'storage-2']) await row('Nodes', node).getByText('drained').waitFor();
+    await page.getByText('Stores that refuse writes: jobs.').waitFor();
+    await eventually(
+      'the store refuses writes',
+      async () => expect(await run('SET job 2')).toMatch(/^-NOREPLICAS/),
+      60_000,
+    );
+    await atWidth(1280, async () => {
+      const [table, undrain] = await Promise.all([
+        card('Nodes').boundingBox(),
+        button('Undrain').first().boundingBox(),
+      ]);
+      expect(undrain!.x + undrain!.width).toBeLessThan(table!.x + table!.width);
+      await screenshot(page, 'drained');
+    });
+    await goTo('Stores');
+    await row('Stores', 'jobs').getByText('read-only').waitFor();
+    await screenshot(page, 'read-only');
+  });
+});
+
+describe('the console of a cluster', () => {
+  // Slow moves stay in progress until the page has polled.
+  const cluster = onNewCluster({ HC_REBALANCE_MAX_CONCURRENT_MOVES: '1', HC_REBALANCE_MAX_BYTES_PER_SECOND: '16kb' });
+
+  scenario('needs no login if REST needs none, and charts the traffic', async () => {
+    const figures = async () => (await page.locator('.figure').allTextContents()).join(' | ');
+    const isCharted = async () => {
+      await run('SET a 1');
+      await run('MGET a b');
+      return /^[1-9].*\/s \| .* p99 \| .* % \| .*iB$/.test(await figures());
+    };
+    await until('all four charts have a value', isCharted, 60_000);
+    for (const role of ['storage', 'gateway', 'coordinator'])
+      await row('Nodes', role)
+        .filter({ hasText: /MiB\d+ %/ })
+        .first()
+        .waitFor();
+    await screenshot(page, 'cluster');
+  });
+
+  scenario('finds who deleted keys, and undoes their changes without losing later writes', async () => {
+    const values = () => run('MGET user:1 user:2 user:3 user:4 price junk');
+    await goTo('Changes');
+    await page.getByText('This store keeps no history.').waitFor();
+    await run('STORE ALTER default HISTORY 1h');
+    const hasBegun = async () => /history_since_ms,[1-9]/.test(String(await run('STORE INFO default')));
+    await until('every partition has a history', hasBegun, 60_000);
+    await run('MSET user:1 Ada user:2 Bob user:3 Cy price 10');
+    await run('ACL SETUSER intern on >secret ~* +@all');
+    const intern = await RawConnection.open(cluster().gateways[0].ports.respPort);
+    for (const line of ['AUTH intern secret', 'CLIENT SETNAME <b>job</b>', 'UNLINK-MATCH user:*', 'INCR price'])
+      await intern.run(...line.split(' '));
+    await intern.run('MSET', 'junk', '1', HTML_KEY, '1');
+    intern.close();
+    await run('MSET user:2 Again user:4 New');
+    const damaged = [null, 'Again', null, 'New', '11', '1'];
+
+    await page.getByLabel('Pattern').fill('user:*');
+    await button('Search').click();
+    await page.getByText('8 changes, newest first.').waitFor();
+    const causes = await card('Changes').locator('tbody td:nth-child(3)').allTextContents();
+    expect(causes.join(' ')).toBe('set set deleted deleted deleted set set set');
+    const deletion = row('Changes', 'user:1').filter({ hasText: 'deleted' });
+    expect((await deletion.getByRole('cell').allTextContents()).slice(3)).toEqual([
+      'UNLINK-MATCH',
+      'intern',
+      expect.stringMatching(/^127\.0\.0\.1:\d+$/),
+      '<b>job</b>',
+    ]);
+    await screenshot(page, 'changes');
+    await deletion.getByRole('link', { name: 'intern' }).click();
+    await page.getByText('6 changes, newest first.').waitFor();
+    await row('Changes', 'price').getByText('INCR').waitFor();
+
+    await row('By author and command', 'UNLINK-MATCH').getByRole('cell', { name: '3', exact: true }).waitFor();
+    await card('By author and command').getByRole('link', { name: 'MSET' }).click();
+    await page.getByText('2 changes, newest first.').waitFor();
+    expect(await button('Undo').isDisabled()).toBe(true);
+    await page.getByRole('link', { name: 'Show all commands' }).click();
+    await page.getByText('6 changes, newest first.').waitFor();
+
+    // This request is never answered, so the preview is cancelled while it loads.
+    await page.route(/\/undo/, () => undefined, { times: 1 });
+    await Promise.all([page.waitForRequest(/\/undo/), button('Undo').click()]);
+    expect(await button('Undo', dialog()).isDisabled()).toBe(true);
+    await confirm('Cancel');
+    const preview = async (): Promise<void> => {
+      await button('Undo').click();
+      await dialog().getByText('3 set, 2 deleted, 0 unchanged, 0 skipped, 1 conflict.').waitFor();
+    };
+    await preview();
+    expect(await namesIn('To be set')).toEqual(['price', 'user:1', 'user:3']);
+    expect(await namesIn('To be deleted')).toEqual([HTML_KEY, 'junk']);
+    expect(await namesIn('Left alone because of a later change')).toEqual(['user:2']);
+    expect(await page.locator('main img, main b').count()).toBe(0);
+    await screenshot(page, 'undo');
+    await confirm('Cancel');
+    expect(await values()).toEqual(damaged);
+
+    await preview();
+    // A change after the preview is not undone, even if it is by the same user.
+    for (const line of ['AUTH intern secret', 'SET late 1', 'AUTH default any']) await run(line);
+    await confirm('Undo');
+    await card('Undone').getByText('3 set, 2 deleted').waitFor();
+    expect(await values()).toEqual(['Ada', 'Again', 'Cy', 'New', '10', null]);
+    expect(await run('GET late')).toBe('1');
+    await screenshot(page, 'undone');
+    await row('Changes', 'user:1').getByRole('link', { name: 'user:1' }).click();
+    await row('History', 'UNDO').waitFor();
+    await screenshot(page, 'key-authors');
+    await row('History', 'deleted').getByRole('link', { name: '<b>job</b>' }).click();
+    await page.getByText('6 changes, newest first.').waitFor();
+
+    for (const line of ['AUTH intern secret', 'MULTI', 'SET t1 1', 'SET t2 1', 'EXEC', 'AUTH default any', 'SET t2 2'])
+      await run(line);
+    await page.evaluate(`location.hash = '#/changes?store=default&user=intern&match=t*'`);
+    await page.getByText('2 changes, newest first.').waitFor();
+    await button('Undo').click();
+    await dialog().getByText('0 set, 0 deleted').waitFor();
+    expect(await namesIn('Group 1 is kept: a key has a later change')).toEqual(['t1', 't2']);
+    await dialog().getByLabel('Force').check();
+    await dialog().getByText('0 set, 2 deleted').waitFor();
+    await confirm('Undo');
+    expect(await run('EXISTS t1 t2')).toBe(0);
+    await run('STORE ALTER default HISTORY OFF');
+  });
+
+  scenario('says what a history has lost, and lists the changes since then', async () => {
+    const untilSet = (field: string) =>
+      until(field, async () => new RegExp(`${field},[1-9]`).test(String(await run('STORE INFO outgrown'))), 60_000);
+    const open = (name: string) => page.evaluate(`location.hash = '#/${name}?store=outgrown'`);
+    await run('STORE CREATE outgrown HISTORY 1h MAXHISTORY 1mb');
+    await untilSet('history_since_ms');
+    await page.reload();
+    await run('SELECT outgrown');
+    try {
+      for (let i = 0; i < 30; i++) await run(`SET large:${i} ${'x'.repeat(50_000)}`);
+      await open('stores');
+      await page.getByText('The history is suspended on 3 nodes').waitFor();
+      await row('Stores', 'outgrown').getByText('check history').waitFor();
+      await open('changes');
+      await card('Changes').getByText('The history is suspended').waitFor();
+      await card('Changes').getByRole('alert').getByText('alone exceed').waitFor();
+
+      await run('STORE ALTER outgrown MAXHISTORY 1gb');
+      await untilSet('history_since_ms');
+      await open('stores');
+      await page.getByText(/are lost in \d+ partitions: the current values alone/).waitFor();
+      await run('DEL large:1');
+      await open('changes');
+      await page.getByText(/has lost changes before .*, because the current values alone/).waitFor();
+      await row('Changes', 'large:1').getByText('deleted').waitFor();
+    } finally {
+      await run('SELECT default');
+      await run('STORE DROP outgrown');
+      await visit('stores');
+    }
+  });
+
+  scenario('drains a node after asking, and shows the moves', async () => {
+    for (let i = 0; i < 1000; i++) redis.send('SET', `key:${i}`, 'x'.repeat(2000));
+    await redis.replies(1000, LIMIT_MS);
+    await goTo('Overview');
+    // Three replicas need a fourth node to move to.
+    await cluster().add('storage-node', 'storage-4').start();
+    await row('Nodes', 'storage-4').getByText('up', { exact: true }).waitFor();
+    await button('Drain', row('Nodes', 'storage-3')).click();
+    await confirm('Drain');
+    await row('Nodes', 'storage-3').getByText('draining').waitFor();
+    await row('Moves in progress', 'storage-').first().waitFor();
+    await card('Moves in progress')
+      .getByText(/^\d+ % done$/)
+      .waitFor();
+    await screenshot(page, 'moves');
+    await button('Undrain', row('Nodes', 'storage-3')).click();
+    await confirm('Undrain');
+    await row('Nodes', 'storage-3').getByText('up', { exact: true }).waitFor();
+  });
+
+  scenario('shows a killed node as down, and lists the event', async () => {
+    await row('Nodes', 'storage-2').getByText('up', { exact: true }).waitFor();
+    await run('STORE CREATE single REPLICAS 1');
+    await cluster().storageNodes[1].kill();
+    await row('Nodes', 'storage-2').getByText('down', { exact: true }).waitFor();
+    await page
+      .getByRole('status')
+      .getByText(/Down: .*storage-2/)
+      .waitFor();
+    // The statistics fail while the node is missing, and return after the failover.
+    await card('Memory').locator('.figure').getByText(/B$/).waitFor();
+    await screenshot(page, 'killed');
+    await goTo('Events');
+    await row('Latest events', 'NodeDown').filter({ hasText: 'storage-2' }).first().waitFor();
+    await screenshot(page, 'events');
+    await goTo('Stores');
+    await row('Stores', 'single').getByText('unavailable').waitFor();
+    await row('Stores', 'single').getByText('at least 0').waitFor();
+  });
+});
