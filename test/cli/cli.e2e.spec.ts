@@ -8,11 +8,8 @@ import { watchForCrashes } from '../support/crashes.js';
 import { ensureBuilt, temporaryFolder } from '../support/hypercache.js';
 import { runProgram, startProgram } from '../support/programs.js';
 import { RawConnection } from '../support/raw-connection.js';
-import { rotated, takeTurns } from '../support/rotation.js';
 import { readText, ROOT } from '../support/source-tree.js';
 import { until } from '../support/until.js';
-
-const inTurn = takeTurns('kills of a started service', ['launcher', 'service']);
 
 const CLI = join(ROOT, 'dist/apps/cli/src/main.js');
 const FREE_PORTS = ['--resp-port', '0', '--http-port', '0', '--admin-port', '0'];
@@ -103,44 +100,26 @@ describe('hypercache', () => {
     ['storage-node', 'storage-node'],
     ['coordinator', 'coordinator'],
   ];
-  it.each(rotated('help texts of services', services, { turns: 4 }))(
-    '%s --help lists the flags of the service',
-    (name, role) => {
-      const { status, stdout } = run(name, '--help');
-      expect(status).toBe(0);
-      expect(stdout).toMatch(
-        new RegExp(`^Usage: hypercache ${name} [^]*role ${role}[^]*--config <file>[^]*--help-all`),
-      );
-    },
-  );
-
-  const topics: [string[]][] = [[[]], [['start']], [['status']], [['config', 'check']]];
-  it.each(rotated('help topics', topics, { turns: 4 }))('help %j prints the same as --help', (names) => {
-    const { stdout } = run(...names, '--help');
-    expect(stdout).toContain(['Usage: hypercache', ...names].join(' '));
-    expect(run('help', ...names)).toMatchObject({ status: 0, stdout, stderr: '' });
+  it.each(services)('%s --help lists the flags of the service', (name, role) => {
+    const { status, stdout } = run(name, '--help');
+    expect(status).toBe(0);
+    expect(stdout).toMatch(new RegExp(`^Usage: hypercache ${name} [^]*role ${role}[^]*--config <file>[^]*--help-all`));
   });
 
-  const misuses: [string[], string][] = [
-    [[], 'Usage: hypercache'],
-    [['strat'], "hypercache: unknown command 'strat' (Did you mean start?)"],
-    [['help', 'strat'], "help: unknown command 'strat'"],
+  // A service parses its own flags, so these need a process. apps/cli/src/program.unit.spec.ts has the other commands.
+  it('help start prints the same as start --help', () => {
+    const { stdout } = run('start', '--help');
+    expect(stdout).toContain('Usage: hypercache start');
+    expect(run('help', 'start')).toMatchObject({ status: 0, stdout, stderr: '' });
+  });
+
+  it.each([
     [['start', '--bogus'], "hypercache: unknown option '--bogus'"],
     [['start', '--resp-port', 'x'], 'network.resp_port: "x" is not allowed'],
-    [['cluster', '--storage'], "cluster: option '--storage <n>' argument missing"],
-    [['cluster', 'three', '--', '--partitions', '8'], "cluster: unexpected argument 'three'"],
-    [['sanity', '--clients', '0'], 'sanity: --clients 0: allowed is an integer from 1 to 1000'],
     [['cluster', '--password=hunter2'], "cluster: unknown option '--password';"],
-    [['config'], 'Usage: hypercache config'],
-    [['config', 'check', 'a', 'b'], 'too many arguments'],
-  ];
-  const hasPassword = ([args]: [string[], string]): boolean => args.includes('--password=hunter2');
-  it.each(rotated('usage errors', misuses, { turns: 4, always: hasPassword }))(
-    'rejects %j with exit code 2',
-    (args, message) => {
-      expect(run(...args)).toMatchObject({ status: 2, stdout: '', stderr: expect.stringContaining(message) });
-    },
-  );
+  ])('rejects %j with exit code 2', (args, message) => {
+    expect(run(...args)).toMatchObject({ status: 2, stdout: '', stderr: expect.stringContaining(message) });
+  });
 
   it('checks the default configuration file of the working directory', () => {
     const file = join(folder, 'configs/hypercache.yaml');
@@ -256,7 +235,7 @@ describe('hypercache start', () => {
     LIMIT_MS,
   );
 
-  inTurn('launcher', it)(
+  it(
     'stops the service gracefully when the launcher is killed',
     async () => {
       const { child, closed, output } = await start();
@@ -267,7 +246,7 @@ describe('hypercache start', () => {
     LIMIT_MS,
   );
 
-  inTurn('service', it)(
+  it(
     'ends with the signal that killed the service',
     async () => {
       const { servicePid, closed } = await start();

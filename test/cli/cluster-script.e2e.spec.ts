@@ -1,55 +1,19 @@
 // npm run cluster as users and tools see it: the ready line, cluster.json, the death of a process, and the shutdown.
 import { execFile } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { promisify } from 'node:util';
-import { Redis } from 'ioredis';
 import { SAFE_STORE } from '../deployment/shipped-settings.js';
-import { crashes } from '../../scripts/lib/test-faults.mjs';
-import { ClusterScript, runClusterScript, type ProcessRow } from '../support/cluster-script.js';
+import { ClusterScript, runClusterScript } from '../support/cluster-script.js';
 import { rest } from '../support/rest-client.js';
-import { takeTurns } from '../support/rotation.js';
-import { areAllThreadsStopped } from '../support/stopped-threads.js';
 import { fieldsOf, type Printable } from '../support/raw-connection.js';
 import { eventually, until } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
+import { expectCleanStop, FREE_PORTS, KEYS, useThreeNodes } from './launched-cluster.js';
 
 fileNeeds('nats-server', 'redis-cli');
 
-const inTurn = takeTurns('scenarios of the launcher', ['restarts', 'join', 'failures']);
-
-const KEYS = Array.from({ length: 100 }, (_, index) => `key:${index}`);
-const REQUEST_TIMEOUT_MS = 1_000;
-const FREE_PORTS = ['--resp-port', '0', '--http-port', '0', '--nats-port', '0'];
-
-const isAlive = (pid: number): boolean => {
-  try {
-    return process.kill(pid, 0);
-  } catch {
-    return false;
-  }
-};
-
 describe('a cluster of three storage nodes', () => {
-  const cluster = new ClusterScript();
-  const clients: Redis[] = [];
-  const row = (id: string): ProcessRow => cluster.state().processes.find((one) => one.id === id) as ProcessRow;
-  let joins = 0;
-  const joinNode = (): Promise<ClusterScript> => {
-    joins++;
-    return cluster.join(1);
-  };
-
-  beforeAll(async () => {
-    const sizes = ['--gateways', '2', '--storage', '3'];
-    await cluster.start([...FREE_PORTS, ...sizes, '--', '--request-timeout-ms', String(REQUEST_TIMEOUT_MS)]);
-    for (const id of ['gateway-1', 'gateway-2']) clients.push(new Redis(row(id).ports.resp, '127.0.0.1'));
-  });
-
-  afterAll(async () => {
-    for (const client of clients) client.disconnect();
-    await cluster.remove();
-  });
+  const { cluster, clients, row } = useThreeNodes();
 
   it('prints its addresses in one line, and lists its processes in cluster.json', () => {
     const { name, pid, state, natsUrl, processes } = cluster.state();
@@ -112,16 +76,6 @@ describe('a cluster of three storage nodes', () => {
     expect(await Promise.all(KEYS.map((key) => clients[0].get(key)))).toEqual(KEYS.map(() => 'new'));
   });
 
-  inTurn('failures', it)('restarts a gateway on its ports', async () => {
-    const { pid, ports } = row('gateway-2');
-    process.kill(pid as number, 'SIGKILL');
-    await until('the death is reported', () => /^gateway-2 ended/m.test(cluster.output));
-    cluster.signal('SIGUSR2');
-    await until('it is ready again', () => /^gateway-2 is ready again/m.test(cluster.output));
-    expect(row('gateway-2').ports).toMatchObject({ resp: ports.resp, http: ports.http });
-    expect((await rest(ports.http, 'GET', 'cluster')).status).toBe(200);
-  });
-
   it('restarts a process whose death it has not noticed yet, and reports if there is none to restart', async () => {
     const reported = cluster.output.length;
     const { pid } = row('storage-3');
@@ -136,39 +90,14 @@ describe('a cluster of three storage nodes', () => {
     );
   });
 
-  inTurn('join', it)('adds storage nodes, and removes them again without losing data', async () => {
-    const more = await joinNode();
-    expect(more.output).toMatch(/^storage-4 is ready \(pid \d+\)/m);
-    await eventually('it has a share', async () => {
-      const { body } = await rest(row('gateway-1').ports.http, 'GET', 'cluster/ring');
-      const { nodes } = JSON.parse(body) as {
-        readonly nodes: readonly { readonly id: string; readonly partitions: number }[];
-      };
-      expect(nodes.find(({ id }) => id === 'storage-4')?.partitions).toBeGreaterThan(0);
-    });
-    expect(await more.stop('SIGINT')).toBe(0);
-    expect(await Promise.all(KEYS.map((key) => clients[0].get(key)))).toEqual(KEYS.map(() => 'new'));
-  });
-
-  inTurn('failures', it)('refuses another cluster in its folder', async () => {
+  it('refuses another cluster in its folder', async () => {
     const { code, stderr } = await runClusterScript([...FREE_PORTS, '--data-dir', cluster.folder]);
     expect(code).toBe(1);
     expect(stderr).toContain(`a cluster runs in ${cluster.folder} (process ${cluster.pid})`);
   });
 
-  it('stops all processes cleanly, including a node from another terminal, and keeps its files', async () => {
-    const more = await joinNode();
-    const pids = cluster.state().processes.map(({ pid }) => pid as number);
-    const code = await cluster.stop('SIGINT');
-    expect(code === 0 ? 0 : `${code}: ${cluster.output}`).toBe(0);
-    expect(await more.ended).toBe(0);
-    expect(cluster.logOf('storage-4').match(/"message":"nothing is left to hand over"/g)).toHaveLength(joins);
-    expect(pids.filter(isAlive)).toEqual([]);
-    const { state, processes } = cluster.state();
-    expect(state).toBe('stopped');
-    expect(processes.map(({ pid }) => pid)).toEqual(processes.map(() => null));
-    for (const { id } of processes) if (id !== 'nats') expect(cluster.logOf(id)).toContain('"message":"stopped"');
-  });
+  it('stops all processes cleanly, including a node from another terminal, and keeps its files', () =>
+    expectCleanStop(cluster, 1));
 });
 
 describe('a storage node that leaves while no coordinator answers', () => {
@@ -186,44 +115,6 @@ describe('a storage node that leaves while no coordinator answers', () => {
     process.kill(processes.find(({ role }) => role === 'coordinator')?.pid as number, 'SIGKILL');
     await more.stop('SIGINT');
     expect(more.output).toMatch(/^storage-2: of \d+ partitions a copy goes with this node: no coordinator answers/m);
-  });
-});
-
-inTurn('restarts', describe)('a cluster that restarts dead processes', () => {
-  const cluster = new ClusterScript();
-  afterAll(() => cluster.remove());
-
-  it('restarts them, and leaves no service running when it is killed itself', async () => {
-    await cluster.start([...FREE_PORTS, '--storage', '1', '--restart']);
-    const pidOf = (id: string): number => cluster.state().processes.find((one) => one.id === id)?.pid as number;
-    process.kill(pidOf('storage-1'), 'SIGKILL');
-    await until('it is ready again', () => /^storage-1 is ready again/m.test(cluster.output));
-    const services = cluster.state().processes.filter(({ role }) => role !== 'nats');
-    await cluster.stop('SIGKILL');
-    await until('all services have ended', () => !services.some(({ pid }) => isAlive(pid as number)));
-  });
-});
-
-describe('a process that crashes while the cluster stops', () => {
-  const cluster = new ClusterScript();
-  afterAll(() => cluster.remove());
-
-  it('is named, and fails the script', async () => {
-    await cluster.start([...FREE_PORTS, '--storage', '1']);
-    const pid = cluster.state().processes.find(({ role }) => role === 'gateway')?.pid as number;
-    process.kill(pid, 'SIGSTOP');
-    await until('the gateway is frozen', () => areAllThreadsStopped(pid));
-    const exitCode = cluster.stop('SIGTERM');
-    await until('its SIGTERM is pending', () =>
-      /^ShdPnd:\s+0*4000$/m.test(readFileSync(`/proc/${pid}/status`, 'utf8')),
-    );
-    // Unlike SIGABRT, this signal leaves no core file.
-    process.kill(pid, 'SIGALRM');
-    process.kill(pid, 'SIGCONT');
-    expect(await exitCode).toBe(1);
-    expect(crashes.splice(0).map(String)).toEqual([
-      expect.stringContaining('gateway-1 crashed while stopping (SIGALRM)'),
-    ]);
   });
 });
 
@@ -259,12 +150,5 @@ describe('a cluster that cannot start', () => {
     const { code, stderr } = await runClusterScript(FREE_PORTS, { NATS_SERVER: '/nowhere/nats-server' });
     expect(code).toBe(1);
     expect(stderr).toBe('cluster: NATS_SERVER: /nowhere/nats-server is no program that can be run\n');
-  });
-
-  inTurn('failures', it)('shows the end of the log of the process that failed', async () => {
-    const { code, stderr } = await runClusterScript([...FREE_PORTS, '--', '--partitions', '3']);
-    expect(code).toBe(1);
-    expect(stderr).toContain('ended before it was ready');
-    expect(stderr).toContain('cluster.partitions');
   });
 });

@@ -42,19 +42,23 @@ export function smokeCases(target: AskTarget): void {
   aclCases(target);
 }
 
-/** Each group holds cases of about the same cost. */
-const FURTHER_CASES = {
-  clients: [nodeRedisCases, libraryCases, passwordCases, dropInCases, jsonCases],
-  servers: [migrateCases, serverCases, diagnosticsCases],
-  loads: [redisToolsCases, sizeCases],
-};
-
-export type CaseGroup = keyof typeof FURTHER_CASES;
-export const CASE_GROUPS = Object.keys(FURTHER_CASES) as CaseGroup[];
-
-/** BullMQ's cases belong to no group, and run on every target. */
-export function furtherCases(target: AskTarget, groups: readonly CaseGroup[]): void {
+/** Further client libraries and the commands of the server as a whole. */
+export function featureCases(target: AskTarget): void {
   flushBeforeEach(target);
-  for (const declare of groups.flatMap((group) => FURTHER_CASES[group])) declare(target);
+  nodeRedisCases(target);
+  libraryCases(target);
+  passwordCases(target);
+  dropInCases(target);
+  jsonCases(target);
+  migrateCases(target);
+  serverCases(target);
+  diagnosticsCases(target);
   bullmqCases(target);
+}
+
+/** Large values, long pipelines and Redis's own tools. */
+export function loadCases(target: AskTarget): void {
+  flushBeforeEach(target);
+  redisToolsCases(target);
+  sizeCases(target);
 }

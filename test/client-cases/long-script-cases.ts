@@ -6,7 +6,6 @@ import { Queue, Worker } from 'bullmq';
 import { withRaw } from './target.js';
 import { explorationSize } from '../support/long-run.js';
 import { RawConnection } from '../support/raw-connection.js';
-import { takeTurns } from '../support/rotation.js';
 import { eventually, until } from '../support/until.js';
 
 const LIMIT_MS = 360_000;
@@ -27,9 +26,9 @@ async function slowly(port: number, ...words: string[]): Promise<string> {
   }
 }
 
-export function longScriptCases(ports: () => number[]): void {
+/** Empties the server before each test. Afterwards, it closes what `open` was given, and expects no error from it. */
+function useEmptyServer(ports: () => number[]) {
   const at = (gateway: number) => ({ host: '127.0.0.1', port: ports().at(gateway) });
-  const inTurn = takeTurns('long scripts', ['job queues', 'many keys', 'endless script']);
   const opened = [];
   const errors = [];
   const open = (instance) => (opened.push(instance), instance.on('error', (error) => errors.push(error)));
@@ -43,7 +42,13 @@ export function longScriptCases(ports: () => number[]): void {
     expect(errors.splice(0)).toEqual([]);
   });
 
-  inTurn('job queues', it)(
+  return { at, open, errors };
+}
+
+export function bulkJobCases(ports: () => number[]): void {
+  const { at, open } = useEmptyServer(ports);
+
+  it(
     `lets BullMQ add and drain ${BULLMQ_JOBS} jobs`,
     async () => {
       const producer = open(new Queue('large', { connection: at(0) }));
@@ -59,8 +64,12 @@ export function longScriptCases(ports: () => number[]): void {
     },
     LIMIT_MS,
   );
+}
 
-  inTurn('job queues', it)(
+export function longScriptCases(ports: () => number[]): void {
+  const { at, open, errors } = useEmptyServer(ports);
+
+  it(
     'lets Bull add jobs in bulk and find its worker',
     async () => {
       const [producer, worker] = [0, -1].map((gateway) => open(new Bull('bulk', { redis: at(gateway) })));
@@ -74,7 +83,7 @@ export function longScriptCases(ports: () => number[]): void {
     LIMIT_MS,
   );
 
-  inTurn('job queues', it)(
+  it(
     `lets bee-queue save ${BEE_JOBS} jobs at once`,
     async () => {
       const producer = open(new BeeQueue('all', { redis: at(0), isWorker: false, getEvents: false }));
@@ -90,7 +99,7 @@ export function longScriptCases(ports: () => number[]): void {
     LIMIT_MS,
   );
 
-  inTurn('many keys', it)(
+  it(
     'runs scripts that write 20,000 keys, and sweep a part of them',
     async () => {
       const fill = "for i = 1, 20000 do redis.call('SET', 'site' .. i % 4 .. ':' .. i, i) end";
@@ -111,7 +120,7 @@ export function longScriptCases(ports: () => number[]): void {
     LIMIT_MS,
   );
 
-  inTurn('endless script', it)(
+  it(
     'ends an endless script with an error and without a change',
     async () => {
       const reply = await slowly(ports()[0], 'EVAL', "redis.call('SET', KEYS[1], 1) while true do end", '1', 'a');
@@ -124,7 +133,8 @@ export function longScriptCases(ports: () => number[]): void {
   );
 }
 
-export function longScriptClusterCases(ports: () => number[]): void {
+/** Fails each test of the current `describe` during which a node is marked down. */
+export function expectNoNodeDown(ports: () => number[]): void {
   const failures = async () =>
     JSON.stringify(await withRaw(ports()[0], (raw) => raw.run('CLUSTER', 'EVENTS', 'COUNT', '1000'))).match(
       /NodeDown/g,
@@ -133,8 +143,10 @@ export function longScriptClusterCases(ports: () => number[]): void {
   let earlierFailures;
   beforeEach(async () => void (earlierFailures = await failures()));
   afterEach(async () => expect(await failures()).toEqual(earlierFailures));
+}
 
-  longScriptCases(ports);
+export function lockKeepingCases(ports: () => number[]): void {
+  useEmptyServer(ports);
 
   it(
     'keeps the locks of a script across partitions while it computes',
@@ -145,6 +157,10 @@ export function longScriptClusterCases(ports: () => number[]): void {
     },
     LIMIT_MS,
   );
+}
+
+export function killCases(ports: () => number[]): void {
+  useEmptyServer(ports);
 
   it.each([
     ['SCRIPT', 'blocks a storage node', ['a'], ''],

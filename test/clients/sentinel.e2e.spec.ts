@@ -8,78 +8,28 @@ import { createSentinel } from 'redis';
 import { Program } from '../programs/program.js';
 import { makeCertificate } from '../support/certificates.js';
 import { freePort } from '../support/free-port.js';
-import { startCluster, startStandalone, temporaryFolder } from '../support/hypercache.js';
-import { NO_SLOW_NODES } from '../support/patience.js';
+import { startStandalone, temporaryFolder } from '../support/hypercache.js';
 import { describeWith } from '../support/prerequisites.js';
-import { RawConnection } from '../support/raw-connection.js';
 import { ROOT } from '../support/source-tree.js';
-import { areAllThreadsStopped } from '../support/stopped-threads.js';
-import { eventually, until } from '../support/until.js';
+import { eventually } from '../support/until.js';
+import {
+  host,
+  ignore,
+  LIMIT_MS,
+  name,
+  password,
+  PATIENCE_MS,
+  sentinelPassword,
+  sentinelPortOf,
+  tcpPortIn,
+  useSentinelGateways,
+} from './sentinel-gateways.js';
 
 const PYTHON = '/usr/bin/python3';
 const REDIS_PY = { name: 'redis-py', isPresent: spawnSync(PYTHON, ['-c', 'import redis']).status === 0 };
-const LIMIT_MS = 180_000;
-const PATIENCE_MS = 60_000;
-const host = '127.0.0.1';
-const name = 'mymaster';
-
-const sentinelPortOf = (service) =>
-  service.log().find(({ message }) => message === 'the Sentinel port is open').details.port;
-const tcpPortIn = (info) => Number(/tcp_port:(\d+)/.exec(info)[1]);
-const ignore = () => undefined;
 
 describeWith(['nats-server', 'redis-server', REDIS_PY], 'three gateways with a Sentinel port', () => {
-  const [password, sentinelPassword] = ['for data', 'for sentinels'];
-  const cleanups = [];
-  let cluster;
-  let sentinels;
-
-  async function connect(port) {
-    const raw = await RawConnection.open(port);
-    cleanups.push(() => raw.close());
-    await raw.run('AUTH', sentinelPassword);
-    return raw;
-  }
-
-  /** Waits until the running gateways know each other and name the same master, and returns it. */
-  async function agreedMaster() {
-    const running = cluster.gateways.filter((gateway) => gateway.running);
-    let master;
-    const check = async () => {
-      const raws = await Promise.all(running.map((gateway) => connect(sentinelPortOf(gateway))));
-      const addresses = await Promise.all(raws.map((raw) => raw.run('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', name)));
-      master = running.find(({ ports }) => `${ports.respPort}` === addresses[0][1]);
-      expect(addresses).toEqual(running.map(() => [host, `${master.ports.respPort}`]));
-      for (const raw of raws) expect(await raw.run('SENTINEL', 'SENTINELS', name)).toHaveLength(running.length - 1);
-    };
-    await eventually('the gateways agree', check, PATIENCE_MS);
-    return master;
-  }
-
-  /** The master is first, so that the clients lose their Sentinel together with it. */
-  function sentinelsFrom(master) {
-    const gateways = [master, ...cluster.gateways.filter((gateway) => gateway !== master)];
-    return gateways.map((gateway) => ({ host, port: sentinelPortOf(gateway) }));
-  }
-
-  beforeAll(async () => {
-    const environment = {
-      ...NO_SLOW_NODES,
-      HC_PASSWORD: password,
-      HC_SENTINEL_MASTER_NAMES: name,
-      HC_SENTINEL_PASSWORD: sentinelPassword,
-      HC_SENTINEL_EMULATE_REPLICATION: 'true',
-    };
-    cluster = await startCluster({ storageNodes: 1, gateways: 3, environment });
-    await cluster.whenReady();
-  }, LIMIT_MS);
-
-  beforeEach(async () => {
-    sentinels = sentinelsFrom(await agreedMaster());
-  }, LIMIT_MS);
-
-  afterEach(() => Promise.all(cleanups.splice(0).map((cleanup) => cleanup())));
-  afterAll(() => cluster?.stop());
+  const { cluster, sentinels, cleanups, connect, agreedMaster } = useSentinelGateways();
 
   /** Starts a master, its replica and three Sentinels, and returns the port of a Sentinel that knows all of them. */
   async function startRealSentinels() {
@@ -105,7 +55,7 @@ describeWith(['nats-server', 'redis-server', REDIS_PY], 'three gateways with a S
   it(
     'reply as a real Sentinel does, in RESP2 and RESP3',
     async () => {
-      const ports = [await startRealSentinels(), sentinels[0].port];
+      const ports = [await startRealSentinels(), sentinels()[0].port];
       const commands = [
         ...['masters', 'myid', 'nonsense', 'master'].map((each) => `sentinel ${each}`),
         ...['get-master-addr-by-name', 'master', 'sentinels', 'ckquorum', 'replicas', 'slaves'].flatMap((each) => [
@@ -148,7 +98,10 @@ describeWith(['nats-server', 'redis-server', REDIS_PY], 'three gateways with a S
   it(
     'serve a client that insists on a replica, and the admin commands',
     async () => {
-      const replica = new Redis({ sentinels, name, password, sentinelPassword, role: 'slave' }).on('error', ignore);
+      const replica = new Redis({ sentinels: sentinels(), name, password, sentinelPassword, role: 'slave' }).on(
+        'error',
+        ignore,
+      );
       cleanups.push(() => replica.disconnect());
       const { ports } = await agreedMaster();
       expect(tcpPortIn(await replica.info('server'))).not.toBe(ports.respPort);
@@ -162,46 +115,12 @@ describeWith(['nats-server', 'redis-server', REDIS_PY], 'three gateways with a S
   );
 
   it(
-    'let ioredis and node-redis with timeouts leave a frozen master that is also their first Sentinel',
-    async () => {
-      const frozen = await agreedMaster();
-      const nodes = sentinelsFrom(frozen);
-      const ioredis = new Redis({
-        sentinels: nodes,
-        name,
-        password,
-        sentinelPassword,
-        sentinelCommandTimeout: 2_000,
-        socketTimeout: 5_000,
-      }).on('error', ignore);
-      const nodeRedis = createSentinel({
-        name,
-        sentinelRootNodes: nodes,
-        scanInterval: 10_000,
-        nodeClientOptions: { password },
-        sentinelClientOptions: { password: sentinelPassword, pingInterval: 1_000, socket: { socketTimeout: 3_000 } },
-      }).on('error', ignore);
-      cleanups.push(
-        () => frozen.signal('SIGCONT'),
-        () => ioredis.disconnect(),
-        () => nodeRedis.destroy(),
-      );
-      await Promise.all([ioredis.ping(), nodeRedis.connect()]);
-      frozen.signal('SIGSTOP');
-      await until('the master is frozen', () => areAllThreadsStopped(frozen.pid));
-      const infos = await Promise.all([ioredis, nodeRedis].map((client) => client.info('server')));
-      expect(infos.map(tcpPortIn)).not.toContain(frozen.ports.respPort);
-    },
-    LIMIT_MS,
-  );
-
-  it(
     'let ioredis, node-redis and redis-py continue after the master is killed, and after the next one stops',
     async () => {
       // ioredis prints the errors of its failover detector's connections.
       const printed = mock.method(console, 'error', ignore);
       cleanups.push(() => printed.mock.restore());
-      const options = { sentinels, name, password, sentinelPassword, maxRetriesPerRequest: null };
+      const options = { sentinels: sentinels(), name, password, sentinelPassword, maxRetriesPerRequest: null };
       const ioredis = [{ protocol: 2 }, { protocol: 3, failoverDetector: true }].map((each) =>
         new Redis({ ...options, ...each }).on('error', ignore),
       );
@@ -215,12 +134,14 @@ describeWith(['nats-server', 'redis-server', REDIS_PY], 'three gateways with a S
       cleanups.push(() => (isOver = true));
       const nodeRedis = createSentinel({
         name,
-        sentinelRootNodes: sentinels,
+        sentinelRootNodes: sentinels(),
         nodeClientOptions: { password },
         sentinelClientOptions: { password: sentinelPassword },
       }).on('error', ignore);
       const python = new Program([PYTHON, 'sentinel_app.py'], {
-        SENTINEL_PORTS: sentinels.map(({ port }) => port).join(','),
+        SENTINEL_PORTS: sentinels()
+          .map(({ port }) => port)
+          .join(','),
         SENTINEL_PASSWORD: sentinelPassword,
         PASSWORD: password,
       });
@@ -249,7 +170,7 @@ describeWith(['nats-server', 'redis-server', REDIS_PY], 'three gateways with a S
       await expectClientsAt(master);
       for (const how of ['kill', 'terminate']) {
         const old = master;
-        const witnesses = cluster.gateways.filter((each) => each.running && (how === 'terminate' || each !== old));
+        const witnesses = cluster().gateways.filter((each) => each.running && (how === 'terminate' || each !== old));
         const subscribers = await Promise.all(witnesses.map(subscribe));
         await old[how]();
         master = await agreedMaster();
