@@ -2,7 +2,6 @@
 // worker at the last gateway, and one at the first.
 import { spawnSync } from 'node:child_process';
 import { withRaw } from '../client-cases/target.js';
-import { takeTurns } from '../support/rotation.js';
 import { Program } from './program.js';
 
 /** Debian's modules are not visible to another Python on the PATH. */
@@ -21,8 +20,16 @@ export const PROGRAM_PREREQUISITES = [
 
 const range = (length: number, from = 0): number[] => Array.from({ length }, (_, i) => from + i);
 
-export function programCases(respPorts: () => readonly number[]): void {
-  const inTurn = takeTurns('programs', ['Celery', 'RQ and PHP', 'Sidekiq and Django']);
+/** Workers log a server's error and continue, so correct results alone would hide it. */
+function expectHealthy(workers: Program[], clientError: RegExp): void {
+  for (const { output, isRunning } of workers) {
+    expect(output).not.toMatch(clientError);
+    expect(isRunning).toBe(true);
+  }
+}
+
+/** Empties the server before each test, and stops the test's programs after it. */
+function usePrograms(respPorts: () => readonly number[]) {
   const programs: Program[] = [];
   const portOf = (gateway: number): number => respPorts().at(gateway)!;
   const urlOf = (gateway: number): string => `redis://127.0.0.1:${portOf(gateway)}`;
@@ -40,18 +47,17 @@ export function programCases(respPorts: () => readonly number[]): void {
     return workers;
   }
 
-  /** Workers log a server's error and continue, so correct results alone would hide it. */
-  function expectHealthy(workers: Program[], clientError: RegExp): void {
-    for (const { output, isRunning } of workers) {
-      expect(output).not.toMatch(clientError);
-      expect(isRunning).toBe(true);
-    }
-  }
-
   beforeEach(async () => expect(await redis('FLUSHALL')).toBe('OK'));
   afterEach(() => Promise.all(programs.splice(0).map((program) => program.stop())));
 
-  inTurn('Celery', it)(
+  return { portOf, urlOf, redis, start, startWorkers };
+}
+
+/** Celery, and the redis-py client on which it is built. */
+export function celeryAndRedisPyCases(respPorts: () => readonly number[]): void {
+  const { urlOf, start, startWorkers } = usePrograms(respPorts);
+
+  it(
     'Celery runs tasks, groups, chords, chains and retries',
     async () => {
       const celery = [PYTHON, '-m', 'celery', '--app', 'celery_app', 'worker', '--loglevel', 'INFO', '--hostname'];
@@ -66,58 +72,6 @@ export function programCases(respPorts: () => readonly number[]): void {
         workers: ['worker@0', 'worker@1'],
       });
       expectHealthy(workers, /redis\.exceptions|ResponseError|Connection to broker lost/);
-    },
-    LIMIT_MS,
-  );
-
-  inTurn('RQ and PHP', it)(
-    'RQ runs jobs once, with dependencies, schedules and retries',
-    async () => {
-      const workerAt = (gateway: number) => ['rq', 'worker', '--with-scheduler', '--url', urlOf(gateway)];
-      const workers = await startWorkers((index) => workerAt(WORKER_GATEWAYS[index]), /Listening on/);
-      expect(await start(0, [PYTHON, 'rq_app.py']).result()).toEqual({
-        squares: range(20).map((i) => i * i),
-        dependent: 2_470,
-        scheduled: 400,
-        retried: 3,
-        runs: range(21),
-        failed: ['broken'],
-        queued: 0,
-        workers: 2,
-      });
-      expectHealthy(workers, /redis\.exceptions|Warning|Could not connect/);
-    },
-    LIMIT_MS,
-  );
-
-  inTurn('Sidekiq and Django', it)(
-    'Sidekiq runs jobs once, with schedules and dead jobs',
-    async () => {
-      const workers = await startWorkers(() => ['sidekiq', '--require', './sidekiq_app.rb'], /Upgrade to Sidekiq Pro/);
-      expect(await start(0, ['ruby', 'sidekiq_app.rb']).result()).toEqual({
-        runs: range(101),
-        dead: ['broken'],
-        processed: 102,
-        failed: 1,
-        queued: 0,
-        workers: 2,
-      });
-      expectHealthy(workers, /Redis::\w+Error| ERROR: /);
-    },
-    LIMIT_MS,
-  );
-
-  inTurn('Sidekiq and Django', it)(
-    'django-redis stores many keys, locks, and loses none of 400 concurrent increments',
-    async () => {
-      expect(await start(0, [PYTHON, 'django_app.py', urlOf(0), urlOf(-1)]).result()).toEqual({
-        items: range(50),
-        counts: range(400, 1),
-        counter: 400,
-        guarded: 40,
-        deleted: 50,
-        left: ['counter', 'guarded'],
-      });
     },
     LIMIT_MS,
   );
@@ -165,6 +119,63 @@ export function programCases(respPorts: () => readonly number[]): void {
     },
     LIMIT_MS,
   );
+}
+
+/** RQ, Sidekiq, Django and PHP. */
+export function frameworkCases(respPorts: () => readonly number[]): void {
+  const { portOf, urlOf, redis, start, startWorkers } = usePrograms(respPorts);
+
+  it(
+    'RQ runs jobs once, with dependencies, schedules and retries',
+    async () => {
+      const workerAt = (gateway: number) => ['rq', 'worker', '--with-scheduler', '--url', urlOf(gateway)];
+      const workers = await startWorkers((index) => workerAt(WORKER_GATEWAYS[index]), /Listening on/);
+      expect(await start(0, [PYTHON, 'rq_app.py']).result()).toEqual({
+        squares: range(20).map((i) => i * i),
+        dependent: 2_470,
+        scheduled: 400,
+        retried: 3,
+        runs: range(21),
+        failed: ['broken'],
+        queued: 0,
+        workers: 2,
+      });
+      expectHealthy(workers, /redis\.exceptions|Warning|Could not connect/);
+    },
+    LIMIT_MS,
+  );
+
+  it(
+    'Sidekiq runs jobs once, with schedules and dead jobs',
+    async () => {
+      const workers = await startWorkers(() => ['sidekiq', '--require', './sidekiq_app.rb'], /Upgrade to Sidekiq Pro/);
+      expect(await start(0, ['ruby', 'sidekiq_app.rb']).result()).toEqual({
+        runs: range(101),
+        dead: ['broken'],
+        processed: 102,
+        failed: 1,
+        queued: 0,
+        workers: 2,
+      });
+      expectHealthy(workers, /Redis::\w+Error| ERROR: /);
+    },
+    LIMIT_MS,
+  );
+
+  it(
+    'django-redis stores many keys, locks, and loses none of 400 concurrent increments',
+    async () => {
+      expect(await start(0, [PYTHON, 'django_app.py', urlOf(0), urlOf(-1)]).result()).toEqual({
+        items: range(50),
+        counts: range(400, 1),
+        counter: 400,
+        guarded: 40,
+        deleted: 50,
+        left: ['counter', 'guarded'],
+      });
+    },
+    LIMIT_MS,
+  );
 
   /** Starts PHP's web server with four processes, and returns the URL of the page. */
   async function startPhp(gateway: number): Promise<string> {
@@ -178,7 +189,7 @@ export function programCases(respPorts: () => readonly number[]): void {
     return `${(await server.untilPrinted(/http:\/\/127\.0\.0\.1:\d+(?=\))/))[0]}/session.php`;
   }
 
-  inTurn('RQ and PHP', it)(
+  it(
     'PHP loses no update of a session under concurrent requests',
     async () => {
       const pages = await Promise.all([0, -1].map(startPhp));
