@@ -6,7 +6,6 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Standalone, startStandalone, temporaryFolder } from '../support/hypercache.js';
 import { OLDEST_NODE } from '../support/installed-package.js';
-import { rotated } from '../support/rotation.js';
 import { readText, ROOT } from '../support/source-tree.js';
 import { eventually, until } from '../support/until.js';
 import { type BackendServer, command, startRedis } from './backend-servers.js';
@@ -154,7 +153,7 @@ describe('the packed library', () => {
     ['node16', 'node16', ['typed.mts', 'typed.cts']],
     ['bundler', 'preserve', ['typed.ts']],
   ];
-  it.each(rotated("module resolutions of the library's types", resolutions, { turns: 3 }))(
+  it.each(resolutions)(
     'has types that compile under %s without the peers',
     async (moduleResolution, module, files) => {
       const source = `import { type Cache, createCache } from '${NAME}';
