@@ -33,7 +33,7 @@ const queuePrimary = async () => serviceOf((await rig.get('cluster/partitions'))
 
 timed('a kill of the source aborts the spreading', async () => {
   await rig.startWith(GATHERED);
-  expect(await rig.killDuring(SPREAD, [await rig.queuePrimary()])).toMatch(UNCHANGED);
+  expect(await rig.killDuring(SPREAD, [await queuePrimary()])).toMatch(UNCHANGED);
   await rig.expectIntact(GATHERED);
 });
 
