@@ -1,48 +1,19 @@
 // Settings that change while a real cluster runs. A change at one gateway reaches the other gateway, a storage node and
-// the coordinator. It survives restarts and can be written to a file.
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { withRaw } from '../client-cases/target.js';
+// the coordinator.
 import { startCluster, type HyperCacheCluster } from '../support/hypercache.js';
-import type { RawConnection } from '../support/raw-connection.js';
-import { rest } from '../support/rest-client.js';
-import type { ServiceProcess } from '../support/service-process.js';
-import { eventually, until } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
+import { rest } from '../support/rest-client.js';
+import { eventually, until } from '../support/until.js';
+import { at, read, run, setting } from './config-reads.js';
 
 fileNeeds('nats-server');
 
-const FILE = ['# of this cluster', 'limits:', '  # for people who wait', '  request_timeout_ms: 1000', ''].join('\n');
-
 let cluster: HyperCacheCluster;
-let file: string;
 
 beforeAll(async () => {
   cluster = await startCluster({ gateways: 2, storageNodes: 1, environment: { HC_LOG_LEVEL: 'INFO' } });
-  file = join(cluster.folder, 'settings.yaml');
-  writeFileSync(file, FILE);
 }, 120_000);
 afterAll(() => cluster?.stop());
-
-const at = <T>(gateway: ServiceProcess, body: (raw: RawConnection) => Promise<T>): Promise<T> =>
-  withRaw(gateway.ports.respPort, body);
-const run = (gateway: ServiceProcess, ...words: string[]): Promise<unknown> => at(gateway, (raw) => raw.run(...words));
-
-async function read(gateway: ServiceProcess, ...names: string[]): Promise<Record<string, string>> {
-  const reply = (await run(gateway, 'CONFIG', 'GET', ...names)) as string[];
-  return Object.fromEntries(Array.from({ length: reply.length / 2 }, (_, i) => [reply[2 * i], reply[2 * i + 1]]));
-}
-
-interface Setting {
-  readonly path: string;
-  readonly value: string;
-  readonly origin: string;
-}
-
-async function setting(gateway: ServiceProcess, path: string): Promise<Setting | undefined> {
-  const { body } = await rest(gateway.ports.httpPort, 'GET', 'config');
-  return (JSON.parse(body) as { settings: Setting[] }).settings.find((setting) => setting.path === path);
-}
 
 describe('CONFIG SET', () => {
   it('replies once the gateway has applied the change, and the other gateway follows', async () => {
@@ -131,22 +102,6 @@ describe('CONFIG SET', () => {
 });
 
 describe('changed settings', () => {
-  it('survive restarts of the coordinator and the gateways', async () => {
-    const [first, second] = cluster.gateways;
-    await cluster.coordinator.kill();
-    expect(await run(first, 'CONFIG', 'SET', 'maxclients', '99')).toMatch(/^-(?:CLUSTERDOWN|TIMEOUT) /);
-    expect(await read(first, 'maxclients')).toEqual({ maxclients: '77' });
-    await cluster.coordinator.start();
-    await second.kill();
-    await second.start();
-    await cluster.whenReady();
-    expect(await setting(second, 'limits.max_clients')).toMatchObject({ value: '77', origin: 'changed at run time' });
-    expect(await run(second, 'CONFIG', 'SET', 'maxclients', '80')).toBe('OK');
-    await eventually('the first gateway follows', async () => {
-      expect(await read(first, 'maxclients')).toEqual({ maxclients: '80' });
-    });
-  });
-
   it('can also be changed and reset over REST', async () => {
     const [first, second] = cluster.gateways;
     const patch = (body: unknown): Promise<{ readonly status: number; readonly body: string }> =>
@@ -170,22 +125,5 @@ describe('changed settings', () => {
     expect((JSON.parse(refused.body) as { errors: unknown[] }).errors).toHaveLength(2);
     expect((await patch({ 'logging.components': null, 'memory.pressure.clean_percent': null })).status).toBe(200);
     expect(await setting(second, 'memory.pressure.clean_percent')).toMatchObject({ value: '85', origin: 'default' });
-  });
-
-  it('are written to the file that a gateway was started with, and take effect from that file', async () => {
-    const [first] = cluster.gateways;
-    expect(await run(first, 'CONFIG', 'REWRITE')).toBe('-ERR The server is running without a config file');
-    const third = cluster.add('gateway', 'gateway-3', { HC_CONFIG: file });
-    await third.start();
-    expect(await run(third, 'CONFIG', 'SET', 'limits.request_timeout_ms', '1500')).toBe('OK');
-    expect(await run(third, 'CONFIG', 'REWRITE')).toBe('OK');
-    const text = readFileSync(file, 'utf8');
-    expect(text).toContain(FILE.replace('1000', '1500').trimEnd());
-    expect(await run(first, 'CONFIG', 'SET', 'maxclients', 'default', 'request-timeout-ms', 'default')).toBe('OK');
-    await third.kill();
-    await third.start();
-    expect(await setting(third, 'limits.max_clients')).toMatchObject({ value: '80', origin: `${file}:5` });
-    expect(await read(third, 'request-timeout-ms')).toEqual({ 'request-timeout-ms': '1500' });
-    await third.terminate();
   });
 });

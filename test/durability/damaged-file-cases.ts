@@ -49,10 +49,9 @@ export const casesOf = (groups: readonly string[][]): DamageCase[] =>
   groups.flatMap((files, i) => DAMAGES.map((how, j) => ({ files, how, index: i, seed: SEED + 3 * i + j })));
 
 const standaloneCases = casesOf([...STORAGE_FILES, ...COORDINATOR_FILES.map((file) => [file])]);
-const hasData = ({ files }: DamageCase): boolean => /^(history\/\*\.ldb|events\/(log|checkpoint))/.test(files[0]);
-const isBasic = (each: DamageCase): boolean => hasData(each) && each.how === DAMAGES[0];
+const isBasic = ({ files, how }: DamageCase): boolean => files[0] === 'events/log/*.log' && how === 'flipped';
 
-/** A flipped bit in the tables of LevelDB, in the log and in a checkpoint. */
+/** A flipped bit in the log. */
 export const BASIC_STANDALONE_CASES = standaloneCases.filter(isBasic);
 export const FURTHER_STANDALONE_CASES = standaloneCases.filter((each) => !isBasic(each));
 
