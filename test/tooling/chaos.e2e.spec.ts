@@ -2,13 +2,10 @@
 // find lost acknowledged writes.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { explorationSize } from '../support/long-run.js';
 import { fileNeeds } from '../support/prerequisites.js';
 import { chaos, LIMIT_MS, resultsFolders, seedThat } from './chaos-runs.js';
 
 fileNeeds('nats-server');
-
-const MINUTES = explorationSize({ short: '0.2', long: '0.4' });
 
 const resultsFolder = resultsFolders();
 
@@ -21,7 +18,7 @@ describe('npm run chaos', () => {
     const size = ['--storage', '2', '--coordinators', '1', '--gateways', '1', '--clients', '8'];
     const seed = seedThat(['kill', 'pause'], cast);
     const results = resultsFolder();
-    const run = await chaos(['--minutes', MINUTES, '--seed', `${seed}`, '--faults', 'kill,pause', ...size, '--results', results]); // oxfmt-ignore
+    const run = await chaos(['--minutes', '0.4', '--seed', `${seed}`, '--faults', 'kill,pause', ...size, '--results', results]); // oxfmt-ignore
     expect(run.output).toMatch(/PASS: 64 keys are linearizable/);
     expect(run.output).toMatch(/its store is quorum, safe and noeviction/);
     expect(run.output).toMatch(/^transfers: [1-9]/m);
