@@ -1,4 +1,4 @@
-// Upstash's and Vercel's clients against `startServer()`. replication.e2e.spec.ts runs the same cases on a cluster.
+// Upstash's and Vercel's clients against `startServer()`. replication.long.e2e.spec.ts runs the same cases on a cluster.
 import { type EmbeddedServer, startServer } from '#libs/server/embedded';
 import { UPSTASH_CASES, upstashClient } from '../client-cases/upstash-cases.js';
 import { RUN_LIMIT_MS } from '../support/installed-package.js';
