@@ -27,7 +27,9 @@ export function itRecovers(releases: readonly Release[]): void {
         await eventually('there is a plan', () => recover(), RECOVERY_LIMIT_MS);
         expect(await recover('--yes')).toContain('The coordinators are recovered');
         await Promise.all(deployment.services.map((service) => service.whenReady()));
-        await expectContents(deployment.gateway, expected);
+        // Only the coordinators store the cluster's events.
+        const checks = expected.checks.filter(({ command }) => !command.join(' ').startsWith('CLUSTER EVENTS'));
+        await expectContents(deployment.gateway, { ...expected, checks });
       } finally {
         await deployment.stop();
       }
