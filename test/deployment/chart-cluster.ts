@@ -152,22 +152,6 @@ export function chartCluster() {
   const read = (store: string, keys: string[]) =>
     eventually('the keys are read', () => clients[store].mget(keys), 30_000);
 
-  async function addStoreWithOneReplica(): Promise<void> {
-    await clients['single'].call('STORE', 'CREATE', 'single', 'REPLICAS', '1');
-    await clients['single'].call('SELECT', 'single');
-    await fill('single');
-  }
-
-  async function whenSurplusNodesAreDown(): Promise<void> {
-    for (const node of storage.slice(3)) {
-      await eventually(
-        'the node is down',
-        async () => expect(await ringNode(node)).toMatchObject({ state: 'down', partitions: 0 }),
-        30_000,
-      );
-    }
-  }
-
   return {
     folder,
     secrets,
@@ -181,7 +165,6 @@ export function chartCluster() {
     ringNode,
     settled,
     read,
-    addStoreWithOneReplica,
-    whenSurplusNodesAreDown,
+    fill,
   };
 }

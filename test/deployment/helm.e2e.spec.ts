@@ -1,8 +1,8 @@
 // The chart passes `helm lint`, and gives each role settings that the release accepts.
-import { rmSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { loadConfig, storeDefaults, storeDefinition } from '#libs/server/config';
+import { describeConfig, loadConfig, storeDefaults, storeDefinition } from '#libs/server/config';
 import { ensureBuilt, temporaryFolder } from '../support/hypercache.js';
 import { runProgram } from '../support/programs.js';
 import { readText, ROOT } from '../support/source-tree.js';
@@ -75,6 +75,7 @@ describe('the Helm chart', () => {
     ensureBuilt();
     folder = temporaryFolder();
     secrets = userSecrets(folder);
+    writeFileSync(join(folder, 'empty.yaml'), '{}');
   }, 120_000);
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
@@ -85,12 +86,27 @@ describe('the Helm chart', () => {
     manifests.filter(({ kind }) => kind === wanted).map(({ metadata }) => metadata.name);
 
   it.each(Object.keys(VARIANTS))(
-    'passes lint and config check with %s',
+    'passes lint and gives each role valid settings with %s',
     async (variant) => {
       const [values, gatewayEnv] = VARIANTS[variant];
       expect(await helm(folder, ['lint', '--strict'], values)).toMatchObject({ code: 0 });
       const manifests = await render(folder, values);
       expect(envOf(manifests, 'gateway')).toMatchObject(gatewayEnv);
+      // This is what `config check` loads. Without a file, the checkout's own configuration would be read.
+      const argv = ['--config', join(folder, 'empty.yaml')];
+      for (const role of ROLES) {
+        const config = loadConfig({ argv, env: envOf(manifests, role), role: 'gateway' });
+        expect(config.origin.warnings).toEqual([]);
+        expect(describeConfig(config)).toHaveLength(config.stores.length + 1);
+      }
+    },
+    120_000,
+  );
+
+  it.each(['defaults', 'the production values'])(
+    'passes config check with %s',
+    async (variant) => {
+      const manifests = await render(folder, VARIANTS[variant][0]);
       for (const role of ROLES) {
         const { code, output } = await check(envOf(manifests, role));
         expect(output).toMatch(/^defaults and environment: ok/);

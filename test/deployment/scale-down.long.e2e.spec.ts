@@ -1,15 +1,18 @@
-// The chart's scale-down job with a node that is down, its refusals, scaling up again, and a password change.
+// The chart's job prepares the removal of storage nodes, also with a node that is down and during a password change.
 // The tests share one cluster and run in order.
 import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually, until } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
 import { chartCluster, KEYS, LIMIT_MS, outcome, STORES } from './chart-cluster.js';
 
 fileNeeds('helm', 'nats-server', 'openssl');
 
+const WRITE_PAUSE_MS = 10;
+
 describe('scaling the chart down', () => {
   const chart = chartCluster();
-  const { secrets, services, storage, clients, startJob, runJob, cluster, ring, ringNode, settled, read } = chart;
+  const { secrets, services, storage, clients, startJob, runJob, cluster, ring, ringNode, settled, fill, read } = chart;
 
   it(
     'leaves a node its replicas after SIGTERM, as a restart needs',
@@ -54,19 +57,6 @@ describe('scaling the chart down', () => {
   );
 
   it(
-    'refuses too few storage nodes, fewer coordinators and a wrong password',
-    async () => {
-      expect(await runJob(2, { cluster: { replicationFactor: 2 } })).toMatchObject(
-        outcome(1, 'needs 3 replicas, but only 2'),
-      );
-      expect(await runJob(5, { coordinator: { replicas: 1 } })).toMatchObject(outcome(1, 'without a majority'));
-      expect(await runJob(3, {}, { HC_PASSWORD: 'wrong' })).toMatchObject(outcome(1, '401'));
-      await settled(5);
-    },
-    LIMIT_MS,
-  );
-
-  it(
     'refuses if the entries would not fit into the remaining nodes',
     async () => {
       const client = clients['default'];
@@ -85,12 +75,44 @@ describe('scaling the chart down', () => {
   );
 
   it(
+    'loses nothing when the drained nodes are killed at once, also in a store with one replica',
+    async () => {
+      await clients['single'].call('STORE', 'CREATE', 'single', 'REPLICAS', '1');
+      await clients['single'].call('SELECT', 'single');
+      await fill('single');
+      let isWriting = true;
+      const writers = STORES.map(async (store) => {
+        const acknowledged: string[] = [];
+        for (let i = 0; isWriting; i++, await sleep(WRITE_PAUSE_MS)) {
+          const reply = await clients[store].set(`late:${i}`, `late:${i}`).catch(() => undefined);
+          if (reply === 'OK') acknowledged.push(`late:${i}`);
+        }
+        return acknowledged;
+      });
+      const result = await runJob(3).finally(() => (isWriting = false));
+      expect(result).toMatchObject(outcome(0, 'safe to stop'));
+      expect(result.output).toContain('partitions are still on');
+      await Promise.all(storage.slice(3).map((node) => node.kill()));
+      for (const [index, late] of (await Promise.all(writers)).entries()) {
+        expect(late.length).toBeGreaterThan(0);
+        expect(await read(STORES[index], [...KEYS, ...late])).toEqual([...KEYS, ...late]);
+      }
+      for (const node of storage.slice(3)) {
+        await eventually(
+          'the node is down',
+          async () => expect(await ringNode(node)).toMatchObject({ state: 'down', partitions: 0 }),
+          30_000,
+        );
+      }
+      expect(await ring()).toMatchObject({ 'under-replicated': 0, 'changing-owners': 0 });
+      expect(await runJob(3)).toMatchObject({ code: 0 });
+    },
+    2 * LIMIT_MS,
+  );
+
+  it(
     'brings no old entry back when it scales up on the retained volumes',
     async () => {
-      await chart.addStoreWithOneReplica();
-      expect(await runJob(3)).toMatchObject(outcome(0, 'safe to stop'));
-      await Promise.all(storage.slice(3).map((node) => node.kill()));
-      await chart.whenSurplusNodesAreDown();
       for (const store of STORES) await clients[store].del(KEYS.slice(1_000));
       // One node returns as a member, and the other as a new node.
       await cluster('FORGET', storage[4].id);

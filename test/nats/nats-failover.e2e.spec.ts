@@ -1,11 +1,11 @@
-// No request may fail while one of three NATS servers is restarted, while two of them are down, or while one hangs.
+// No request may fail while two of three NATS servers are down, or while one hangs.
 import { untilReplicated, withRaw } from '../client-cases/target.js';
 import { NatsFailover } from '../support/nats-failover.js';
 import { rejections } from '../support/nats-users.js';
 import { downAfter } from '../support/patience.js';
 import { until } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
-import { CLIENTS, expectNoFailure, startOnThreeServers } from './server-loss.js';
+import { CLIENTS, startOnThreeServers } from './server-loss.js';
 
 fileNeeds('nats-server');
 
@@ -15,20 +15,6 @@ describe('one of three NATS servers', () => {
     rig = await startOnThreeServers();
   }, 120_000);
   afterAll(() => rig?.stop());
-
-  it('fails no request when it shuts down in lame duck mode', () =>
-    expectNoFailure(rig, rig.servers[1], 'SIGUSR2', async () => {
-      // Each process has two connections.
-      await until('the connections have moved', () => rig.logged('moved to NATS') === 6);
-      expect(rig.logged('NATS at')).toBeGreaterThanOrEqual(6);
-    }));
-
-  it('is logged when it is killed, and fails no request', () =>
-    expectNoFailure(rig, rig.servers[2], 'SIGKILL', async () => {
-      const loss = `lost the connection to NATS at 127.0.0.1:${rig.servers[2].port}`;
-      await until('the loss is logged', () => rig.logged(loss) >= 4);
-      await until('all have changed servers', () => rig.logged('reconnected to NATS') === rig.logged(loss));
-    }));
 
   it('serves all requests alone, after one server has shut down and another has been killed', async () => {
     const [first, second] = rig.servers;

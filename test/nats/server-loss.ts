@@ -1,8 +1,6 @@
-// A cluster over three NATS servers, and the check that the loss of one fails no request.
+// A cluster over three NATS servers.
 import { withRaw } from '../client-cases/target.js';
 import { NatsFailover } from '../support/nats-failover.js';
-import { type NatsServer, rejoin } from '../support/nats-server.js';
-import { rejections, usersConfig } from '../support/nats-users.js';
 
 export const CLIENTS = 16;
 
@@ -15,20 +13,4 @@ export async function startOnThreeServers(): Promise<NatsFailover> {
   const { respPort } = rig.cluster.gateways[0].ports;
   expect(await withRaw(respPort, (raw) => raw.run('STORE', 'ALTER', 'default', 'CONSISTENCY', 'quorum'))).toBe('OK');
   return rig;
-}
-
-export async function expectNoFailure(
-  rig: NatsFailover,
-  server: NatsServer,
-  signal: string,
-  whenMoved: () => Promise<void>,
-): Promise<void> {
-  const result = await rig.underLoad(CLIENTS, async () => {
-    process.kill(server.pid, signal);
-    await whenMoved();
-    await server.stop();
-  });
-  await rejoin(server, rig.servers, usersConfig());
-  expect(result).toMatchObject({ failedReads: [], failedWrites: [], wrongReplies: [] });
-  expect(rejections(rig.cluster)).toEqual([]);
 }

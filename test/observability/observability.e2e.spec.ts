@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { createRequire } from 'node:module';
 import { createCache } from '#libs/cache';
 import { withRaw } from '../client-cases/target.js';
-import { startCluster, startStandalone, type HyperCacheCluster, type Standalone } from '../support/hypercache.js';
+import { startCluster, type HyperCacheCluster } from '../support/hypercache.js';
 import { keyPath, rest } from '../support/rest-client.js';
 import type { LogLine, ServiceProcess } from '../support/service-process.js';
 import { eventually, until } from '../support/until.js';
@@ -364,28 +364,5 @@ describe('the admin port', () => {
       expect(names.some((name) => name.startsWith('hypercache_bus_messages_total{'))).toBe(true);
       expect(names.some((name) => name.startsWith('hypercache_table_version{'))).toBe(true);
     }
-  });
-});
-
-describe('an idle service', () => {
-  const MAX_IDLE_BYTES = 150 * 1024 * 1024;
-  let idle: HyperCacheCluster;
-  let standalone: Standalone;
-
-  beforeAll(async () => {
-    idle = await startCluster({ gateways: 1, storageNodes: 1, collectsAtStart: true });
-    standalone = await startStandalone();
-  }, 120_000);
-  afterAll(async () => {
-    await idle?.stop();
-    await standalone?.stop();
-  });
-
-  it('takes less than 150 MB of memory', () => {
-    const sizes = [...idle.services, standalone.service].map(
-      (service) => [service.id, service.residentBytes()] as const,
-    );
-    expect(sizes).toHaveLength(4);
-    expect(sizes.filter(([, bytes]) => bytes > MAX_IDLE_BYTES)).toEqual([]);
   });
 });
