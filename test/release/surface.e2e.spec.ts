@@ -22,8 +22,8 @@ import {
 fileNeeds('nats-server');
 
 const LIMIT_MS = 360_000;
-/** The names that are gone since the newest release. A setting's variable and flag go with it. */
-const REMOVED = ['scripts.busy_reply_threshold'];
+/** The names that are gone since the newest release. A setting's variable goes with it. */
+const REMOVED = ['scripts.busy_reply_threshold', '--scripts-busy-reply-threshold'];
 
 const recorded = (file: string) => JSON.parse(readFileSync(join(FIXTURES, NEWEST_RELEASE.version, file), 'utf8'));
 

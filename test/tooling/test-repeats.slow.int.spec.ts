@@ -94,11 +94,11 @@ function runFailingOnce(specs) {
 }
 
 it(
-  'repeats the specs that missed a deadline, and names the largest',
+  'repeats the specs that missed a deadline, and names the slowest',
   () => {
     const { status, stdout } = runFailingOnce(DEADLINES);
     for (const name of Object.keys(DEADLINES)) expect(stdout).toContain(`flaky: test/${name}.`);
-    expect(stdout).toMatch(/^largest: test\/\S+ \(\d+ s of CPU, \d+ s elapsed\)$/m);
+    expect(stdout).toMatch(/^slowest: test\/\S+ \(\d+ s elapsed, \d+ s of CPU\)$/m);
     expect(status).toBe(0);
   },
   LIMIT_MS,
