@@ -1,4 +1,3 @@
-import { explorationSize } from '../../../../test/support/long-run.js';
 import { get } from './client-command.js';
 import type { ClusterSettings } from './cluster-settings.js';
 import { HealthStage } from './health-stage.support.spec.js';
@@ -159,30 +158,27 @@ describe('a storage node whose disk hangs', () => {
 });
 
 describe('a slow storage node', () => {
-  describe.each(explorationSize<ClusterSettings['consistency'][]>({ short: ['ONE'], long: ['ONE', 'QUORUM'] }))(
-    'at %s',
-    (consistency) => {
-      it.each<[Illness, string]>([
-        ['slow-disk', 'slow-disk'],
-        ['stutter', 'slow-processor'],
-        ['slow-link', 'slow-link'],
-        ['hung-syncs', 'overdue-sync'],
-      ])(
-        'gives up its primaries with %s, and loses no write',
-        (illness, reason) => {
-          const stage = new SickStage({ consistency });
-          stage.afflict('st2', illness, 30_000);
-          stage.run(11_000);
-          expect(stage.longestIn(2_000)).toBeLessThan(20);
-          expect(stage.demotions).toEqual([`NodeDemoted st2 ${reason}`]);
-          expect(stage.primariesOf('st2')).toBe(0);
-          expect(stage.cluster.leader?.coordinator?.counters.failovers).toBe(0);
-          stage.expectNoLoss();
-        },
-        TIMEOUT_MS,
-      );
-    },
-  );
+  describe.each(['ONE', 'QUORUM'] as const)('at %s', (consistency) => {
+    it.each<[Illness, string]>([
+      ['slow-disk', 'slow-disk'],
+      ['stutter', 'slow-processor'],
+      ['slow-link', 'slow-link'],
+      ['hung-syncs', 'overdue-sync'],
+    ])(
+      'gives up its primaries with %s, and loses no write',
+      (illness, reason) => {
+        const stage = new SickStage({ consistency });
+        stage.afflict('st2', illness, 30_000);
+        stage.run(11_000);
+        expect(stage.longestIn(2_000)).toBeLessThan(20);
+        expect(stage.demotions).toEqual([`NodeDemoted st2 ${reason}`]);
+        expect(stage.primariesOf('st2')).toBe(0);
+        expect(stage.cluster.leader?.coordinator?.counters.failovers).toBe(0);
+        stage.expectNoLoss();
+      },
+      TIMEOUT_MS,
+    );
+  });
 
   it(
     'loses no write at ONE if its link delays the transfer by more than a second',
