@@ -27,7 +27,7 @@ export interface Heartbeat {
   readonly stats: MemberStats;
   /** Progress of the moves of which this member is the source. */
   readonly moves: readonly MoveProgress[];
-  /** The capabilities of the member's release in addition to its feature level. Each name is a short token. */
+  /** The optional capabilities of the member's process, such as zstd. Each name is a short token. */
   readonly capabilities: readonly string[];
   /** Sent only by coordinators. */
   readonly raft?: RaftReport;

@@ -27,7 +27,7 @@ export interface GatewayOptions {
   readonly softwareVersion: string;
   /** The highest feature level that this process supports. Defaults to the level of its release. */
   readonly featureLevel?: number;
-  /** Capabilities to advertise in addition to those of the release. */
+  /** The optional capabilities that this process advertises. */
   readonly capabilities?: readonly string[];
   /** The Redis version reported to clients. Some clients adapt their behaviour to it. */
   readonly redisVersion: string;

@@ -46,7 +46,7 @@ export interface NodeReply {
    * The memory of the node's stores, or 0 if it holds no data. Present once this gateway has received its heartbeat.
    */
   readonly capacity_bytes?: number;
-  /** The capabilities of the node's release in addition to the cluster's feature level. */
+  /** The optional capabilities of the node's process, such as zstd. */
   readonly capabilities?: readonly string[];
 }
 

@@ -95,7 +95,7 @@ describe('stores and cluster over REST', () => {
           weight: 1,
           version: '0.1.0',
           capacity_bytes: 1_000,
-          capabilities: ['probes'],
+          capabilities: ['zstd'],
         },
         { id: 's2', state: 'down', held_back_ms: 9_000 },
       ],

@@ -393,7 +393,7 @@ export const SCHEMAS = {
       weight: decimal('Its share of the partitions, relative to others.'),
       version: text('Its software version.'),
       capacity_bytes: count('Memory that its stores may use together; 0 if it holds no data.'),
-      capabilities: list({ type: 'string' }, 'Features that its release supports beyond the cluster’s feature level.'),
+      capabilities: list({ type: 'string' }, 'The optional capabilities of its process, such as zstd.'),
     },
     ['held_back_ms', 'drained', 'copies', 'zone', 'weight', 'version', 'capacity_bytes', 'capabilities'],
   ),

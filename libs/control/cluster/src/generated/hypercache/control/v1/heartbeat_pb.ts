@@ -123,7 +123,7 @@ export type Heartbeat = Message<"hypercache.control.v1.Heartbeat"> & {
   raft?: RaftReport | undefined;
 
   /**
-   * The capabilities of the member's release in addition to its feature level.
+   * The optional capabilities of the member's process, such as zstd.
    *
    * @generated from field: repeated string capabilities = 17;
    */
