@@ -1,4 +1,4 @@
-// The web console in Chromium: long lists of changes, a gateway that hangs, and a cluster that drains and loses nodes.
+// The web console in Chromium: large collections and lists, a gateway that hangs, and a cluster that drains and loses nodes.
 import type { Page } from 'playwright-core';
 import { screenshot } from '../support/browser.js';
 import { RawConnection } from '../support/raw-connection.js';
@@ -21,6 +21,7 @@ const {
   goTo,
   submit,
   confirm,
+  showKey,
   visit,
   atWidth,
   namesIn,
@@ -33,6 +34,75 @@ describe('the console of a standalone server', () => {
     await logIn('default', PASSWORD);
     await button('Log out default').waitFor();
   }, LIMIT_MS);
+
+  scenario('searches large collections, in both orders', async () => {
+    const names = Array.from({ length: 3000 }, (_, index) => (index % 1400 === 7 ? `Rare-${index}` : `n-${index}`));
+    await redis.run('RPUSH', 'queue', ...names);
+    await redis.run('ZADD', 'ranks', ...names.flatMap((name, index) => [String(index), name]));
+    await redis.run('SADD', 'members', ...names);
+    const found = () =>
+      card('Selected key')
+        .getByText(/^Rare-/)
+        .allTextContents();
+    const rare = ['Rare-7', 'Rare-1407', 'Rare-2807'];
+    for (const [key, order] of [['members'], ['ranks', 'Highest first'], ['queue', 'Tail first']]) {
+      await showKey(key);
+      await page.getByLabel('Text in an element').fill('rARE');
+      await button('Find').click();
+      await page.getByText('Searched 3,000 elements.').waitFor();
+      expect((await found()).toSorted()).toEqual(rare.toSorted());
+      if (order === undefined) continue;
+      await button(order).click();
+      await eventually('the order is reversed', async () => expect(await found()).toEqual(rare.toReversed()), 60_000);
+    }
+    await screenshot(page, 'search');
+    await button('Edit', row('Selected key', 'Rare-1407')).click();
+    await confirm('Save', { Value: 'edited' });
+    expect(await run('LINDEX queue 1407')).toBe('edited');
+    await run('DEL queue ranks members');
+  });
+
+  scenario('pages through many keys, and shrinks a page of huge elements', async () => {
+    await run('SELECT 1');
+    await redis.run('MSET', ...Array.from({ length: 250 }, (_, index) => [`many:${index}`, 'v']).flat());
+    await redis.run('RPUSH', 'huge', 'a'.repeat(4_000_000), 'b'.repeat(4_000_000));
+    await run('SELECT 0');
+    await page.evaluate(`location.hash = '#/keys?store=default&database=1&key=${btoa('huge').replaceAll('=', '')}'`);
+    await row('Selected key', 'aaaa').getByText('3.81 MiB').waitFor();
+    await button('Next', card('Selected key')).click();
+    await row('Selected key', 'bbbb').waitFor();
+    const seen = new Set<string>();
+    await until(
+      'every key has been listed',
+      async () => {
+        await card('Keys').getByText('on this page').waitFor();
+        for (const key of await card('Keys').getByRole('link').allTextContents()) seen.add(key);
+        await button('Next', card('Keys')).press('Enter');
+        return seen.size === 251;
+      },
+      60_000,
+    );
+    await run('SELECT 1');
+    await run('FLUSHDB');
+    await run('SELECT 0');
+    await page.getByLabel('Database').selectOption('0');
+  });
+
+  scenario('creates a key, and restores a pattern after a preview', async () => {
+    const secondMs = Math.ceil(Date.now() / 1000) * 1000;
+    await until('the next second', () => Date.now() > secondMs + 1);
+    await button('New key').click();
+    await dialog().getByRole('combobox').selectOption('hash');
+    await confirm('Create', { Key: 'new:1', Field: 'f', Value: 'v' });
+    await button('Restore keys').click();
+    const time = new Date(secondMs).toLocaleString('sv').replace(' ', 'T').replace(/:00$/, '');
+    await submit('Preview', { Pattern: 'new:*', 'Local time': time });
+    await dialog().getByText('0 set, 1 deleted').waitFor();
+    expect(await namesIn('To be deleted')).toEqual(['new:1']);
+    expect(await run('HGET new:1 f')).toBe('v');
+    await confirm('Restore');
+    expect(await run('EXISTS new:1')).toBe(0);
+  });
 
   scenario('loads many changes in portions, and cuts the names of a preview short', async () => {
     await run('SELECT 2');
