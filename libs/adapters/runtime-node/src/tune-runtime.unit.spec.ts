@@ -1,9 +1,10 @@
 import { copyBytes, crc32 } from '#libs/foundation/kernel';
 import { tuneRuntime } from './tune-runtime.js';
 
+// The flags would stay set for all later specs of this worker. tune-runtime.int.spec.ts tests them in a child process.
 describe('tuneRuntime', () => {
   it('copies ranges of every length as before, also between views into larger buffers', () => {
-    tuneRuntime();
+    tuneRuntime({ setsFlags: false });
     for (const length of [0, 1, 31, 32, 33, 100, 5000]) {
       const source = new Uint8Array(new ArrayBuffer(8192), 7, 6000).map((_, i) => (i * 31) & 0xff);
       const target = new Uint8Array(new ArrayBuffer(8192), 3, 6000);
@@ -17,7 +18,7 @@ describe('tuneRuntime', () => {
   it('gives the same checksums as before', () => {
     const bytes = new Uint8Array(new ArrayBuffer(8192), 7, 6000).map((_, i) => (i * 31) & 0xff);
     const short = crc32(bytes, 3, 1000, 42);
-    tuneRuntime();
+    tuneRuntime({ setsFlags: false });
     expect(crc32(bytes, 3, 1000, 42)).toBe(short);
     expect(crc32(bytes, 1003, 4000, short)).toBe(crc32(bytes, 3, 5000, 42));
   });

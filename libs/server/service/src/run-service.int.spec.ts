@@ -56,6 +56,8 @@ const OPTIONS: RunOptions = {
   hasBusControllers: false,
   api: async (context) => ApiModule.register(context),
   greeting: () => 'hello\n',
+  // Otherwise each start would collect the whole heap of the Jest worker.
+  isShortLived: true,
 };
 
 /** A fake of `process`. */
@@ -175,7 +177,7 @@ describe('a running service', () => {
       return ApiModule.register(context);
     };
     const host = processWith();
-    await runService({ ...OPTIONS, api }, host);
+    await runService({ ...OPTIONS, api, isShortLived: false }, host);
     await stop(host);
     expect(seen).toStrictEqual([[], undefined]);
   });
