@@ -21,7 +21,7 @@ export class ManualNetwork implements Medium {
   /** Each subscriber's place in the order of subscription, by the tokens of its pattern that precede any wildcard. */
   private readonly subscribers = new Map<string, Map<Subscriber, number>>();
   private subscriptions = 0;
-  /** The subscribers of each subject, until a subscription changes. */
+  /** The subscribers of each subject, until a subscription that may match it changes. */
   private readonly receivers = new Map<string, readonly Subscriber[]>();
   private clients = 0;
 
@@ -68,12 +68,19 @@ export class ManualNetwork implements Medium {
     const prefix = literalPrefix(subscriber.pattern);
     const places = this.subscribers.get(prefix) ?? new Map<Subscriber, number>();
     this.subscribers.set(prefix, places.set(subscriber, this.subscriptions++));
-    this.receivers.clear();
+    this.forgetReceivers(subscriber, prefix);
   }
 
   remove(subscriber: Subscriber): void {
-    this.subscribers.get(literalPrefix(subscriber.pattern))?.delete(subscriber);
-    this.receivers.clear();
+    const prefix = literalPrefix(subscriber.pattern);
+    this.subscribers.get(prefix)?.delete(subscriber);
+    this.forgetReceivers(subscriber, prefix);
+  }
+
+  /** A pattern without a wildcard, such as the inbox of a request, affects only the subject that equals its prefix. */
+  private forgetReceivers({ pattern }: Subscriber, prefix: string): void {
+    if (pattern.some(isWildcard)) this.receivers.clear();
+    else this.receivers.delete(prefix);
   }
 
   /** Returns the payloads published to a subject. A subject that ends in `.` is matched as a prefix. */
@@ -123,8 +130,10 @@ export class ManualNetwork implements Medium {
   }
 }
 
+const isWildcard = (token: string): boolean => token === '*' || token === '>';
+
 function literalPrefix(pattern: readonly string[]): string {
-  const wildcard = pattern.findIndex((token) => token === '*' || token === '>');
+  const wildcard = pattern.findIndex(isWildcard);
   return (wildcard < 0 ? pattern : pattern.slice(0, wildcard)).join('.');
 }
 
