@@ -5,4 +5,5 @@ await repeatCompressed([
   'transactions/abort-on-error',
   'transactions/module-types',
   'transactions/multi-key/beside-standalone.slow.property',
+  'transactions/multi.slow',
 ]);

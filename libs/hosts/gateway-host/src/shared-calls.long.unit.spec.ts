@@ -1,6 +1,7 @@
 import { repeatWithSharedCalls } from './shared-calls.support.spec.js';
 
 await repeatWithSharedCalls([
+  'blocking/blocking-commands',
   'change-feed/change-feeds.slow',
   'diagnostics/hot-keys',
   'diagnostics/monitors',
@@ -14,4 +15,5 @@ await repeatWithSharedCalls([
   'tracing/request-traces.slow',
   'tracking/tracking.slow',
   'transactions/commit-faults.slow',
+  'transactions/cross-partition.slow',
 ]);

@@ -1,3 +1,3 @@
 import { repeatCompressed } from './forced-compression.support.spec.js';
 
-await repeatCompressed(['keyspace/database-swapper.slow', 'keyspace/range-writer']);
+await repeatCompressed(['keyspace/range-writer']);

@@ -1,3 +1,7 @@
 import { repeatCompressed } from './forced-compression.support.spec.js';
 
-await repeatCompressed(['transactions/drafts.slow.property', 'types/type-contract.slow']);
+await repeatCompressed([
+  'keyspace/database-swapper.slow',
+  'transactions/drafts.slow.property',
+  'types/type-contract.slow',
+]);

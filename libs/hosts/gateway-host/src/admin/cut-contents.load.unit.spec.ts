@@ -1,38 +1,9 @@
 /** A cut has what DUMP returned at its moment, whatever changes the store while it is read. */
 import { SeededRng } from '#libs/testing/test-ports';
 import { explorationSize } from '../../../../../test/support/long-run.js';
-import { Cluster, formed, manyKeys } from '../whole-stack.support.spec.js';
+import { formed, manyKeys } from '../whole-stack.support.spec.js';
+import { element, expectCutOutlasts, fill, standalone } from './cut-contents.support.spec.js';
 import { beginCut, connect, contentOf, heldBy, NOTHING_HELD } from './cuts-rig.support.spec.js';
-
-const LATER_MS = 4_000_000_000_000;
-/** Packed, large but copied, frozen, and longer than a chunk. */
-const SIZES = [3, 300, 1_500, 4_000];
-const element = (i: number): string => `${i}${'e'.repeat(90)}`;
-
-function standalone(options = {}): Cluster {
-  const cluster = new Cluster({ nodes: 1, partitionCount: 16, isStandalone: true, directPath: true, ...options });
-  cluster.addGateway('g1', { mode: 'standalone' });
-  cluster.advance(2_000);
-  return cluster;
-}
-
-function fill(cluster: Cluster): void {
-  const { ask } = connect(cluster);
-  for (const [i, size] of SIZES.entries()) {
-    const elements = Array.from({ length: size }, (_, n) => element(n));
-    ask(['RPUSH', `list${i}`, ...elements], ['SADD', `set${i}`, ...elements]);
-    ask(['HSET', `hash${i}`, ...elements.flatMap((each, n) => [`f${n}`, each])]);
-    ask(['ZADD', `zset${i}`, ...elements.flatMap((each, n) => [`${n / 3}`, each])]);
-    ask(...elements.map((each, n) => `XADD stream${i} ${n + 1}-1 field ${each}`));
-    ask(`XGROUP CREATE stream${i} readers 0`, `XREADGROUP GROUP readers first COUNT 2 STREAMS stream${i} >`);
-    ask(['BF.INSERT', `filter${i}`, 'CAPACITY', `${size * 100}`, 'ITEMS', ...elements]);
-    ask(`HPEXPIREAT hash${i} ${LATER_MS} FIELDS 1 f1`, `PEXPIREAT list${i} ${LATER_MS}`);
-    ask(['SET', `string${i}`, 's'.repeat([1, 9_000, 400_000, 5_000_000][i])]);
-  }
-  ask(...manyKeys(200).map((key) => `SET ${key} 1`));
-  ask(...[1, 2, 3].map((i) => ['SET', `{same}long${i}`, String(i).repeat(300_000)]));
-  ask('SELECT 1', 'SET key:1 other', 'RPUSH list0 other', 'SET only 1');
-}
 
 /** Commands that reach every way in which a primary changes an entry. Some of them fail, which does no harm. */
 function drawChange(rng: SeededRng): (string | string[])[] {
@@ -72,11 +43,11 @@ function drawChange(rng: SeededRng): (string | string[])[] {
 }
 
 const SERVERS = [
-  ['a standalone server', standalone, ['SWAPDB 0 1', 'FLUSHDB', 'FLUSHALL']],
-  ['a cluster', () => formed({ partitionCount: 16 }), ['FLUSHDB', 'FLUSHALL']],
+  ['a standalone server', standalone, 'SWAPDB 0 1'],
+  ['a cluster', () => formed({ partitionCount: 16 }), 'FLUSHALL'],
 ];
 
-describe.each(SERVERS)('on %s', (_, start, bulkChanges) => {
+describe.each(SERVERS)('on %s', (_, start, bulkChange) => {
   it.each(explorationSize({ short: [1], long: [1, 2, 3] }))(
     'two cuts keep their moments under random writes, with seed %i',
     (seed) => {
@@ -103,16 +74,7 @@ describe.each(SERVERS)('on %s', (_, start, bulkChanges) => {
     },
   );
 
-  it.each(bulkChanges)('a cut outlasts %s', (command) => {
-    const cluster = start();
-    fill(cluster);
-    const expected = contentOf(cluster);
-    const reading = beginCut(cluster).reading();
-    reading.step();
-    expect(connect(cluster).ask(command)).toEqual(['OK']);
-    expect(reading.finish().content).toEqual(expected);
-    expect(heldBy(cluster).frozen).toBe(0);
-  });
+  it(`a cut outlasts ${bulkChange}`, () => expectCutOutlasts(start(), bulkChange));
 });
 
 it('fails rather than save a large store that is flushed', () => {

@@ -340,21 +340,26 @@ describe('change feeds over RESP', () => {
     expect(after(cluster, 7_000, `XRANGE ${FEED} - +`)).toMatch(/^-CLUSTERDOWN /);
   });
 
-  it.each([
-    ['XREAD STREAMS __changes__:default other 0 0', /^-ERR change feeds and streams cannot be read in one command/],
-    ['XREAD STREAMS other __changes__:default 0 0', /^-ERR change feeds and streams cannot be read in one command/],
-    ['XADD __changes__:default * f v', /^-ERR XADD is not supported on a change feed/],
-    ['XGROUP SETID __changes__:default g 0', /^-ERR XGROUP SETID is not supported on a change feed/],
-    ['XLEN __changes__:default', /^-ERR XLEN is not supported on a change feed/],
-    ['XRANGE __changes__:nosuch - +', /^-ERR no such store/],
-    [`XRANGE ${FEED} x +`, /^-ERR Invalid stream ID/],
-    [`XRANGE ${FEED} - + COUNT`, /^-ERR syntax error/],
-    [`XREAD STREAMS ${FEED}`, /^-ERR wrong number|^-ERR Unbalanced/],
-    [`XREAD BLOCK -1 STREAMS ${FEED} $`, /^-ERR timeout is negative/],
-    [`XREAD COUNT x STREAMS ${FEED} $`, /^-ERR value is not an integer/],
-    [`XREAD COUNT 1 ${FEED} $`, /^-ERR syntax error/],
-  ])('%s is refused', (command, error) => {
-    expect(after(withFeed(), 10, command)).toMatch(error);
+  describe('with a bad command', () => {
+    let cluster: Cluster;
+    beforeAll(() => void (cluster = withFeed()));
+
+    it.each([
+      ['XREAD STREAMS __changes__:default other 0 0', /^-ERR change feeds and streams cannot be read in one command/],
+      ['XREAD STREAMS other __changes__:default 0 0', /^-ERR change feeds and streams cannot be read in one command/],
+      ['XADD __changes__:default * f v', /^-ERR XADD is not supported on a change feed/],
+      ['XGROUP SETID __changes__:default g 0', /^-ERR XGROUP SETID is not supported on a change feed/],
+      ['XLEN __changes__:default', /^-ERR XLEN is not supported on a change feed/],
+      ['XRANGE __changes__:nosuch - +', /^-ERR no such store/],
+      [`XRANGE ${FEED} x +`, /^-ERR Invalid stream ID/],
+      [`XRANGE ${FEED} - + COUNT`, /^-ERR syntax error/],
+      [`XREAD STREAMS ${FEED}`, /^-ERR wrong number|^-ERR Unbalanced/],
+      [`XREAD BLOCK -1 STREAMS ${FEED} $`, /^-ERR timeout is negative/],
+      [`XREAD COUNT x STREAMS ${FEED} $`, /^-ERR value is not an integer/],
+      [`XREAD COUNT 1 ${FEED} $`, /^-ERR syntax error/],
+    ])('%s is refused', (command, error) => {
+      expect(after(cluster, 10, command)).toMatch(error);
+    });
   });
 });
 

@@ -41,8 +41,9 @@ describe('a cluster under faults', () => {
   it('produces the same run for the same seed, with or without a transcript', () => {
     const plan = drawClusterPlan(7, 8);
     const lines: string[] = [];
-    expect(simulateCluster(plan, { logLine: (line) => lines.push(line) })).toEqual(simulateCluster(plan));
+    const result = simulateCluster(plan);
+    expect(simulateCluster(plan, { logLine: (line) => lines.push(line) })).toEqual(result);
     expect(lines.some((line) => line.includes('STEP'))).toBe(true);
-    expect(simulateCluster(drawClusterPlan(8, 8))).not.toEqual(simulateCluster(plan));
+    expect(simulateCluster(drawClusterPlan(8, 8))).not.toEqual(result);
   });
 });
