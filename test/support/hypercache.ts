@@ -34,7 +34,7 @@ export interface ClusterOptions {
   readonly collectsAtStart?: boolean;
 }
 
-/** Forming and moving the default of 256 takes seconds. The smoke, workload and upgrade specs keep that default. */
+/** Forming and moving the default of 256 takes seconds. The smoke, workload and long upgrade specs keep that default. */
 export const FEW_PARTITIONS = { HC_PARTITIONS: '16' };
 export const DEFAULT_PARTITIONS = { HC_PARTITIONS: '256' };
 
