@@ -46,6 +46,8 @@ const UNNEEDED_PACKAGES = [
   /^(?:@keyv\/redis|bee-queue|bentocache|bull|bullmq|cacheable|redis|socket\.io.*)$/,
   /^(?:react|react-dom|uplot|vite)$/,
 ];
+/** A build omits the programs whose sources are absent. */
+const UNNEEDED_FOLDERS = ['bench', 'chaos', 'console', 'test'];
 const NPM_CI = ['ci', '--include=dev', '--include=optional', '--ignore-scripts', '--prefer-offline'];
 
 /** A shallow clone or a source archive lacks the released commits. */
@@ -68,7 +70,7 @@ export async function buildRelease({ version, commit }: Release): Promise<string
     promisify(execFile)(program, args, { cwd });
   try {
     const archive = join(folder, 'source.tar');
-    await run('git', ['archive', '--output', archive, commit], ROOT);
+    await run('git', ['archive', '--output', archive, commit, ...UNNEEDED_FOLDERS.map((name) => `:!${name}`)], ROOT);
     await run('tar', ['-xf', archive]);
     rmSync(archive);
     if (hasPackagesOf(folder)) {
@@ -77,8 +79,6 @@ export async function buildRelease({ version, commit }: Release): Promise<string
       keepNeededPackages(join(folder, 'package.json'));
       await run('npm', [...NPM_CI, '--prefix', folder]);
     }
-    // Without its sources, a build omits the web console.
-    rmSync(join(folder, 'console'), { recursive: true, force: true });
     await run(process.execPath, RUN_BUILD);
     if (!existsSync(target)) renameSync(folder, target);
   } finally {
