@@ -39,8 +39,17 @@ export function indexesBytes(stores: readonly IndexedStore[]): number {
   const flushedBytes = stores
     .flatMap(({ flushedIndexes = [] }) => flushedIndexes)
     .reduce((sum, { name }) => sum + FLUSHED_BYTES + utf8Bytes(name).length, 0);
-  return stores
-    .flatMap(({ indexes = [] }) => indexes)
-    .flatMap(({ name, aliases, definition }) => ['', name, ...aliases, ...definition])
-    .reduce((sum, word) => sum + FIELD_BYTES + utf8Bytes(word).length, flushedBytes);
+  return stores.flatMap(({ indexes = [] }) => indexes).reduce((sum, index) => sum + indexBytes(index), flushedBytes);
+}
+
+/** Each change of an index measures all of them several times. */
+const indexSizes = new WeakMap<TableIndex, number>();
+
+function indexBytes(index: TableIndex): number {
+  const known = indexSizes.get(index);
+  if (known !== undefined) return known;
+  const words = ['', index.name, ...index.aliases, ...index.definition];
+  const bytes = words.reduce((sum, word) => sum + FIELD_BYTES + utf8Bytes(word).length, 0);
+  indexSizes.set(index, bytes);
+  return bytes;
 }

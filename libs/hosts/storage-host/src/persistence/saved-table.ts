@@ -81,7 +81,7 @@ export class SavedTable {
     }
     const table = decodeClusterTable(content);
     this.table = table;
-    this.facts = encodeClusterTable(logFactsOf(table));
+    this.facts = encodedFactsOf(table);
     this.clusterId = table.clusterId;
     this.raisedEpoch = lastRaise(table)?.epoch ?? 0;
     this.defaultStore = table.stores.find(({ id }) => id === DEFAULT_STORE_ID);
@@ -147,7 +147,7 @@ export class SavedTable {
   }
 
   save(table: ClusterTable, done: (error: Error | undefined) => void): void {
-    const facts = this.hasFactsOf(table) ? this.facts : encodeClusterTable(logFactsOf(table));
+    const facts = this.hasFactsOf(table) ? this.facts : encodedFactsOf(table);
     const isNeeded = this.needsSaving(table);
     this.disk.writeFileAtomic(TABLE_FILE, withChecksum(encodeClusterTable(table)), (error) => {
       if (error === undefined) {
@@ -166,7 +166,7 @@ export class SavedTable {
   /** Whether the file has the same stores and settings. */
   hasFactsOf(table: ClusterTable): boolean {
     if (this.known !== undefined && hasSameRest(this.known, table)) return true;
-    const bytes = encodeClusterTable(logFactsOf(table));
+    const bytes = encodedFactsOf(table);
     if (bytes.length !== this.facts.length || !equalBytes(bytes, 0, this.facts, 0, bytes.length)) return false;
     this.known = table;
     return true;
@@ -175,6 +175,15 @@ export class SavedTable {
 
 function adviceTo(resetStep: string): string {
   return `Bring the file back from a copy, or ${resetStep} and start once with HC_PERSISTENCE_ACCEPT_LOSS=yes: the node begins empty then.`;
+}
+
+/** A new table is compared several times before it is saved. */
+const encodedFacts = new WeakMap<ClusterTable, Uint8Array>();
+
+function encodedFactsOf(table: ClusterTable): Uint8Array {
+  let bytes = encodedFacts.get(table);
+  if (bytes === undefined) encodedFacts.set(table, (bytes = encodeClusterTable(logFactsOf(table))));
+  return bytes;
 }
 
 /** Returns the part of a table that is needed to read the log. */
