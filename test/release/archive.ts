@@ -3,24 +3,12 @@ import { join } from 'node:path';
 import { withRaw } from '../client-cases/target.js';
 import { startProgram } from '../support/programs.js';
 import type { ServiceProcess } from '../support/service-process.js';
-import { ROOT } from '../support/source-tree.js';
 import { eventually } from '../support/until.js';
 import { checksOf, expectChecks, expectContents, type Reading, restoreBackup, words, write } from './checks.js';
-import {
-  type ArchivedPoint,
-  deploy,
-  type Expected,
-  FIXTURES,
-  fixturesNamed,
-  hypercache,
-  restoreTargetOf,
-  unpack,
-} from './fixture.js';
-import { RELEASES } from './releases.js';
+import { type ArchivedPoint, type Expected, hypercache } from './fixture.js';
 
 export const ARCHIVE_FIXTURE = 'archive.tar.gz';
 export const ARCHIVE_FOLDER = 'archive';
-export const EARLIER_ARCHIVES = fixturesNamed(ARCHIVE_FIXTURE, RELEASES.slice(0, -1));
 
 const POINT_LINE = /^Point \d+ at (\S+Z)\b.*$/m;
 const STORE = 'points';
@@ -88,8 +76,8 @@ export async function writeEarlierPoints(gateway: ServiceProcess, folder: string
   return points;
 }
 
-/** Verifies all points of the archive, and restores the earlier ones with the gateway's own build. */
-export async function expectEarlierPointsRestored(
+/** Verifies the archive, and restores each of its points with the gateway's own build. */
+export async function expectPointsRestored(
   gateway: ServiceProcess,
   folder: string,
   expected: Expected,
@@ -102,28 +90,6 @@ export async function expectEarlierPointsRestored(
     await restoreBackup(gateway, folder, '--overwrite', '--to', time, ...flags);
     await expectChecks(gateway, checks);
   }
-}
-
-/** Also restores the latest point, which has the contents of the release's backup. */
-export async function expectPointsRestored(
-  gateway: ServiceProcess,
-  folder: string,
-  expected: Expected,
-  ...flags: string[]
-): Promise<void> {
-  await expectEarlierPointsRestored(gateway, folder, expected, ...flags);
   await restoreBackup(gateway, folder, '--overwrite', ...flags);
   await expectContents(gateway, expected);
-}
-
-/** Runs a check of an archive in the folder of the fixtures, with an empty standalone server of the current build. */
-export async function checkArchive(archive: string, check: typeof expectPointsRestored): Promise<void> {
-  const { folder, expected } = unpack(join(FIXTURES, archive));
-  const deployment = await deploy(ROOT, folder, restoreTargetOf(expected));
-  try {
-    await deployment.start();
-    await check(deployment.gateway, join(folder, ARCHIVE_FOLDER), expected, '--allow-weaker');
-  } finally {
-    await deployment.stop();
-  }
 }

@@ -2,17 +2,10 @@
 import { join } from 'node:path';
 import { ensureBuilt } from '../support/hypercache.js';
 import { ROOT } from '../support/source-tree.js';
-import {
-  ARCHIVE_FIXTURE,
-  checkArchive,
-  EARLIER_ARCHIVES,
-  expectEarlierPointsRestored,
-  expectPointsRestored,
-} from './archive.js';
+import { ARCHIVE_FIXTURE, ARCHIVE_FOLDER, expectPointsRestored } from './archive.js';
 import { expectContents, restoreBackup } from './checks.js';
 import { BACKUP_ARCHIVE, BACKUP_FILE, deploy, FIXTURES, fixturesNamed, restoreTargetOf, unpack } from './fixture.js';
 import { LIMIT_MS } from './folders.js';
-import { NEWEST_RELEASE } from './releases.js';
 
 beforeAll(ensureBuilt, LIMIT_MS);
 
@@ -32,14 +25,17 @@ it.each(fixturesNamed(BACKUP_ARCHIVE))(
   LIMIT_MS,
 );
 
-it.each(fixturesNamed(ARCHIVE_FIXTURE, [NEWEST_RELEASE]))(
+it.each(fixturesNamed(ARCHIVE_FIXTURE))(
   '%s is restored to each of its points',
-  (archive) => checkArchive(archive, expectPointsRestored),
-  LIMIT_MS,
-);
-
-it.each(EARLIER_ARCHIVES)(
-  '%s is intact, and is restored to its earlier points',
-  (archive) => checkArchive(archive, expectEarlierPointsRestored),
+  async (archive) => {
+    const { folder, expected } = unpack(join(FIXTURES, archive));
+    const deployment = await deploy(ROOT, folder, restoreTargetOf(expected));
+    try {
+      await deployment.start();
+      await expectPointsRestored(deployment.gateway, join(folder, ARCHIVE_FOLDER), expected, '--allow-weaker');
+    } finally {
+      await deployment.stop();
+    }
+  },
   LIMIT_MS,
 );
