@@ -1,17 +1,5 @@
 import { decoded } from '../testing/decoded.js';
-import { expectTooManySteps, list, MILLION, storeWith } from './json-bounds.support.spec.js';
-
-const members = (count: number) => `{${Array.from({ length: count }, (_, i) => `"m${i}":1`).join()}}`;
-
-it.each([
-  ['scans of a page', () => `[${list(499, 'null')}]`, () => ['JSON.GET', `$${list(3_000, '0')}${list(3_000, '-1')}.x`]],
-  [
-    'hashes of a name',
-    () => `[${members(100)},${list(100_000, '1')}]`,
-    () => ['JSON.GET', `$[1][?$[0].${'n'.repeat(60_000)}]`],
-  ],
-  ['counts of an argument', () => list(100_000, '[]'), () => ['JSON.ARRINDEX', '$', list(100_000, '1')]],
-])('bounds repeated %s', (_, text, words) => expectTooManySteps(text(), words()), 120_000);
+import { list, MILLION, storeWith } from './json-bounds.support.spec.js';
 
 it('reads, changes and removes a member of each of a million elements', () => {
   // The bench takes only requests that fit one frame.

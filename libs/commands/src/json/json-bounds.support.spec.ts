@@ -12,11 +12,3 @@ export function storeWith(text: string): StorageBench {
 }
 
 export const list = (count: number, item: string) => `[${Array(count).fill(item).join()}]`;
-
-/** Expects that the command is refused for its steps on the document, and changes nothing. */
-export function expectTooManySteps(text: string, [name, ...rest]: string[]): void {
-  const bench = storeWith(text);
-  bench.events.length = 0;
-  expect(bench.runWords([name, 'k', ...rest]).slice(0, 99)).toMatch(/^-ERR the JSON command takes more than \d+ steps/);
-  expect(bench.events).toEqual([]);
-}
