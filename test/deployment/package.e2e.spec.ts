@@ -23,6 +23,25 @@ const OLDEST_VERSION = semver.minVersion(JSON.parse(readText('package.json')).en
 const { installed, project, packedFiles } = packedInstall();
 
 const hypercache = (...args: string[]) => installed.run(['hypercache', ...args]);
+
+/** Runs command lines that must succeed, and returns their outputs. A process for each would load the program again. */
+async function inOneProcess(lines: string[][]): Promise<string[]> {
+  // A new query makes Node evaluate the installed entry point again.
+  const script = `for (const [index, words] of ${JSON.stringify(lines)}.entries()) {
+    process.argv = ['node', 'hypercache', ...words];
+    await import('./node_modules/hypercache/dist/apps/cli/src/main.js?' + index);
+    if (process.exitCode !== 0) throw new Error(words.join(' ') + ' has failed');
+    await new Promise((written) => process.stdout.write('\\0', written));
+  }`;
+  return (await installed.run(['node', '--input-type=module', '-e', script])).split('\0').slice(0, -1);
+}
+
+/** Like {@link inOneProcess}, and counts the commands as run. */
+function hypercacheEach(...lines: string[]): Promise<string[]> {
+  installed.commandLines.push(...lines);
+  return inOneProcess(lines.map((line) => line.split(' ')));
+}
+
 const readJson = (path: string) => JSON.parse(readFileSync(join(project, path), 'utf8'));
 
 describeWith([OLDEST_NODE], 'the Node of these tests', () => {
@@ -247,7 +266,9 @@ describe('the installed cluster', () => {
   let cluster;
   const state = () => readJson('cluster/cluster.json');
   const redis = (...words: string[]) => installed.redisCli(cluster.respPort, ...words);
-  const admin = (line: string) => hypercache(...line.split(' '), '--gateways', `127.0.0.1:${cluster.respPort}`);
+  const atGateway = (line: string) => `${line} --gateways 127.0.0.1:${cluster.respPort}`;
+  const admin = (line: string) => hypercache(...atGateway(line).split(' '));
+  const adminEach = (...lines: string[]) => hypercacheEach(...lines.map(atGateway));
 
   beforeAll(async () => {
     cluster = await launchCluster(installed);
@@ -272,15 +293,22 @@ describe('the installed cluster', () => {
   it(
     'is described by the admin commands',
     async () => {
-      expect(await admin('sanity --clients 2 --increments 10 --max-lag-ms 8000')).toMatch(/pass/i);
       const whenHealthy = (line: string) => eventually('the cluster is healthy', () => admin(line), PATIENCE_MS);
       expect(await whenHealthy('status')).toMatch(/^Storage nodes +3 of 3 up$/m);
       expect(await whenHealthy('doctor')).toContain('No problems found.');
-      for (const line of ['top --count 1 --interval 1', 'nodes', 'events'])
-        expect(await admin(line)).toContain('storage-');
-      expect(await admin('stores')).toContain('default');
-      expect(await admin('stores create team --user team')).toMatch(/^redis:\/\/team:/m);
-      expect(await admin('memory')).toContain('Store default:');
+      const lines = [
+        'stores',
+        'stores create team --user team',
+        'memory',
+        'top --count 1 --interval 1',
+        'nodes',
+        'events',
+      ];
+      const [stores, created, memory, ...others] = await adminEach(...lines);
+      expect(stores).toContain('default');
+      expect(created).toMatch(/^redis:\/\/team:/m);
+      expect(memory).toContain('Store default:');
+      expect(others).toEqual(Array(3).fill(expect.stringContaining('storage-')));
     },
     RUN_LIMIT_MS,
   );
@@ -302,27 +330,43 @@ describe('the installed cluster', () => {
   it(
     'works with the developer tools',
     async () => {
-      const url = ['--url', `http://127.0.0.1:${state().processes.find(({ role }) => role === 'gateway').ports.http}`];
+      const url = `--url http://127.0.0.1:${state().processes.find(({ role }) => role === 'gateway').ports.http}`;
       expect(await redis('CONFIG', 'SET', 'debug.performance_profiling', 'yes')).toBe('OK');
       expect(await hypercache('frames', '>', '--count', '5', '--data-dir', 'cluster')).toContain('subject=');
       await expect(hypercache('recover', '--data-dir', 'cluster')).rejects.toThrow('have a quorum');
-      await hypercache('profile', 'cpu', '--seconds', '1', '--output', 'profile.json', ...url);
+      const [, node, log] = await hypercacheEach(
+        `profile cpu --seconds 1 --output profile.json ${url}`,
+        `inspect node storage-1 ${url}`,
+        'inspect log cluster/storage-1',
+      );
       expect(readJson('profile.json').nodes[0].callFrame.functionName).toBe('(root)');
-      expect(JSON.parse(await hypercache('inspect', 'node', 'storage-1', ...url))).toHaveProperty('storage_node');
-      expect(await hypercache('inspect', 'log', 'cluster/storage-1')).toContain('key=greeting');
+      expect(JSON.parse(node)).toHaveProperty('storage_node');
+      expect(log).toContain('key=greeting');
+      expect(await redis('CONFIG', 'SET', 'debug.performance_profiling', 'no')).toBe('OK');
       expect(await redis('SAVE')).toBe('OK');
-      expect(await hypercache('inspect', 'checkpoint', 'cluster/storage-1')).toContain('key=greeting');
-      expect(await hypercache('inspect', 'folder', 'cluster/storage-1')).toContain('status=ok');
-      expect(await hypercache('inspect', 'raft', 'cluster/coordinator-1')).toContain('storage-1');
+      const [checkpoint, folder, raft] = await hypercacheEach(
+        'inspect checkpoint cluster/storage-1',
+        'inspect folder cluster/storage-1',
+        'inspect raft cluster/coordinator-1',
+      );
+      expect(checkpoint).toContain('key=greeting');
+      expect(folder).toContain('status=ok');
+      expect(raft).toContain('storage-1');
     },
+    RUN_LIMIT_MS,
+  );
+
+  // This follows the developer tools, which would otherwise read all that it writes.
+  it(
+    'passes the sanity check',
+    async () => expect(await admin('sanity --clients 2 --increments 10 --max-lag-ms 8000')).toMatch(/pass/i),
     RUN_LIMIT_MS,
   );
 
   it(
     'keeps its data through a failover and a drain',
     async () => {
-      for (const line of ['failover --partition 0', 'drain storage-1 --no-wait', 'drain storage-1 --undo'])
-        await admin(line);
+      await adminEach('failover --partition 0', 'drain storage-1 --no-wait', 'drain storage-1 --undo');
       expect(await redis('GET', 'greeting')).toBe('hello');
     },
     RUN_LIMIT_MS,
@@ -362,14 +406,7 @@ describe('every subcommand', () => {
         ...commands.map((command) => `${command} --help`),
         ...services.map((service) => `hypercache ${service} --help-all`),
       ];
-      // A process for each line would take a minute. A new query makes Node evaluate the installed entry point again.
-      const script = `for (const [index, line] of ${JSON.stringify(lines)}.entries()) {
-        process.argv = ['node', ...line.split(' ')];
-        await import('./node_modules/hypercache/dist/apps/cli/src/main.js?' + index);
-        if (process.exitCode !== 0) throw new Error(line + ' has failed');
-        await new Promise((written) => process.stdout.write('\\0', written));
-      }`;
-      const helps = (await installed.run(['node', '--input-type=module', '-e', script])).split('\0').slice(0, -1);
+      const helps = await inOneProcess(lines.map((line) => line.split(' ').slice(1)));
       expect(helps).toEqual(
         lines.map((line) => expect.stringMatching(`^Usage: ${line.replace(/ --.*/, '')} [^]*--help`)),
       );
