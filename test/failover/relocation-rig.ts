@@ -34,17 +34,16 @@ export class RelocationRig {
   driver: ServiceProcess;
   other: ServiceProcess;
 
-  async start(): Promise<void> {
+  async start(coordinators: number): Promise<void> {
     const elections = { HC_RAFT_ELECTION_TIMEOUT_MIN_MS: '1500', HC_RAFT_ELECTION_TIMEOUT_MAX_MS: '2500' };
     const shape = { HC_PARTITIONS: '8', HC_CLUSTER_REPLICATION_FACTOR: '3' };
     // A lock can be held through a failover, which is slow here. BullMQ does not repeat a script that fails with TRYAGAIN.
     const locks = { HC_TRANSACTIONS_LOCK_WAIT_MS: '30000' };
     const environment = { ...LONG_DEADLINES, ...NO_SLOW_NODES, ...downAfter(), ...elections, ...locks, ...shape };
-    this.cluster = await startCluster({ coordinators: 3, gateways: 2, environment });
+    this.cluster = await startCluster({ coordinators, gateways: 2, environment });
     [this.driver, this.other] = this.cluster.gateways;
     expect(await this.run('STORE ALTER default DURABLE yes')).toBe('OK');
     await this.whenSettled();
-    await this.addBallast();
     this.load = new QueueLoad({ producer: this.driver.ports.respPort, worker: this.other.ports.respPort });
   }
 

@@ -1,18 +1,18 @@
-// BullMQ runs on a durable store while its prefix is gathered and spread. The tests run in order on one cluster.
+// BullMQ runs on a durable store while its prefix is gathered.
 import { join } from 'node:path';
 import { ensureBuilt } from '../support/hypercache.js';
 import { fileNeeds } from '../support/prerequisites.js';
 import { runProgram } from '../support/programs.js';
 import { fillOtherQueues } from '../support/queue-load.js';
 import { ROOT } from '../support/source-tree.js';
-import { GATHERED, metricSum, RelocationRig, SPREAD, timed, TIMEOUT_MS } from './relocation-rig.js';
+import { metricSum, RelocationRig, timed, TIMEOUT_MS } from './relocation-rig.js';
 
 fileNeeds('nats-server');
 
 ensureBuilt();
 
 const rig = new RelocationRig();
-beforeAll(() => rig.start(), TIMEOUT_MS);
+beforeAll(() => rig.start(1), TIMEOUT_MS);
 afterAll(() => rig.stop(), TIMEOUT_MS);
 
 async function doctor(): Promise<string> {
@@ -34,10 +34,5 @@ timed("doctor's command keeps BullMQ's scripts in one partition", async () => {
   await rig.load.check();
   expect(await crossings()).toBe(before);
   expect(await doctor()).toContain('No problems found');
-});
-
-timed('clients get no error from changes without a fault', async () => {
-  await rig.relocate(SPREAD);
-  await rig.relocate(GATHERED);
   expect(rig.load.errors).toEqual([]);
 });

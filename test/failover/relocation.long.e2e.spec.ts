@@ -21,7 +21,8 @@ const rig = new RelocationRig();
 let queuePartition: number;
 
 beforeAll(async () => {
-  await rig.start();
+  await rig.start(3);
+  await rig.addBallast();
   await rig.relocate(GATHERED);
   const fields = (await rig.run(`EXPLAIN LLEN ${BALLAST.key}`)) as Printable[];
   queuePartition = Number(fields[fields.indexOf('partition') + 1]);
@@ -30,6 +31,12 @@ afterAll(() => rig.stop(), TIMEOUT_MS);
 
 const serviceOf = (name: string): ServiceProcess => rig.cluster.services.find(({ id }) => id === name)!;
 const queuePrimary = async () => serviceOf((await rig.get('cluster/partitions')).partitions[queuePartition].primary);
+
+timed('clients get no error from changes without a fault', async () => {
+  await rig.relocate(SPREAD);
+  await rig.relocate(GATHERED);
+  expect(rig.load.errors).toEqual([]);
+});
 
 timed('a kill of the source aborts the spreading', async () => {
   await rig.startWith(GATHERED);
