@@ -1,6 +1,6 @@
-// Runs `npm run chaos` as a process, and chooses seeds for short runs.
+// Runs `npm run chaos` as a process, chooses seeds for short runs, and checks a run with kills and pauses.
 import { spawn } from 'node:child_process';
-import { rmSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Cast, episodesOf } from '../../chaos/nemesis/draw-episode.js';
 import { Episode, FaultKind } from '../../chaos/nemesis/fault.js';
@@ -58,3 +58,21 @@ export function seedThat(kinds: readonly FaultKind[], cast: Cast): number {
 
 const lengthOf = ({ calmMs, faults }: Episode): number =>
   calmMs + Math.max(...faults.map(({ delayMs, lastsMs }) => delayMs + lastsMs)); // oxfmt-ignore
+
+const linesOf = (folder: string, file: string): string[] =>
+  readFileSync(join(folder, file), 'utf8').trimEnd().split('\n'); // oxfmt-ignore
+
+/** Kills and pauses processes for 24 s. With `--once`, the run ends before a gateway is killed for the transfers. */
+export async function expectCleanRun(results: string, ...flags: string[]): Promise<void> {
+  const cast = { storage: ['storage-1', 'storage-2'], coordinators: ['coordinator-1'], gateways: ['gateway-1'], newcomer: 'storage-3' }; // oxfmt-ignore
+  const size = ['--storage', '2', '--coordinators', '1', '--gateways', '1', '--clients', '8'];
+  const seed = seedThat(['kill', 'pause'], cast);
+  const run = await chaos(['--minutes', '0.4', ...flags, '--seed', `${seed}`, '--faults', 'kill,pause', ...size, '--results', results]); // oxfmt-ignore
+  expect(run.output).toMatch(/PASS: 64 keys are linearizable/);
+  expect(run.output).toMatch(/its store is quorum, safe and noeviction/);
+  expect(run.output).toMatch(/^transfers: [1-9]/m);
+  expect(run.code).toBe(0);
+  const history = linesOf(results, 'history.jsonl');
+  expect(history.filter((line) => line.includes('"outcome":"ok"')).length).toBeGreaterThan(500);
+  expect(linesOf(results, 'faults.jsonl').join()).toMatch(/storage-1/);
+}

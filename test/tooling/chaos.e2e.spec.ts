@@ -1,36 +1,20 @@
 // `npm run chaos` as a process. A short run with kills and pauses must have no findings. A run without persistence must
 // find lost acknowledged writes.
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { fileNeeds } from '../support/prerequisites.js';
-import { chaos, LIMIT_MS, resultsFolders, seedThat } from './chaos-runs.js';
+import { chaos, expectCleanRun, LIMIT_MS, resultsFolders, seedThat } from './chaos-runs.js';
 
 fileNeeds('nats-server');
 
 const resultsFolder = resultsFolders();
 
-const linesOf = (folder: string, file: string): string[] =>
-  readFileSync(join(folder, file), 'utf8').trimEnd().split('\n'); // oxfmt-ignore
-
 describe('npm run chaos', () => {
   it('has no findings when storage nodes are killed and paused', async () => {
-    const cast = { storage: ['storage-1', 'storage-2'], coordinators: ['coordinator-1'], gateways: ['gateway-1'], newcomer: 'storage-3' }; // oxfmt-ignore
-    const size = ['--storage', '2', '--coordinators', '1', '--gateways', '1', '--clients', '8'];
-    const seed = seedThat(['kill', 'pause'], cast);
-    const results = resultsFolder();
-    const run = await chaos(['--minutes', '0.4', '--seed', `${seed}`, '--faults', 'kill,pause', ...size, '--results', results]); // oxfmt-ignore
-    expect(run.output).toMatch(/PASS: 64 keys are linearizable/);
-    expect(run.output).toMatch(/its store is quorum, safe and noeviction/);
-    expect(run.output).toMatch(/^transfers: [1-9]/m);
-    expect(run.code).toBe(0);
-    const history = linesOf(results, 'history.jsonl');
-    expect(history.filter((line) => line.includes('"outcome":"ok"')).length).toBeGreaterThan(500);
-    expect(linesOf(results, 'faults.jsonl').join()).toMatch(/storage-1/);
+    await expectCleanRun(resultsFolder(), '--once');
   }, LIMIT_MS); // oxfmt-ignore
 
   it('detects the acknowledged writes that a kill loses without persistence', async () => {
     const cast = { storage: ['storage-1'], coordinators: ['coordinator-1'], gateways: ['gateway-1'], newcomer: 'storage-2' }; // oxfmt-ignore
-    const size = ['--storage', '1', '--coordinators', '1', '--gateways', '1', '--clients', '8'];
+    const size = ['--storage', '1', '--coordinators', '1', '--gateways', '1', '--clients', '8', '--transfers', '0'];
     const seed = seedThat(['kill'], cast);
     const args = ['--minutes', '0.1', '--seed', `${seed}`, '--faults', 'kill', ...size, '--results', resultsFolder()];
     const run = await chaos(args, { HC_PERSISTENCE: 'false' });
@@ -45,6 +29,5 @@ describe('npm run chaos', () => {
     const run = await chaos(['--faults', 'kill'], { NATS_SERVER: '/nowhere/nats-server' });
     expect(run.output).toMatch(/^chaos: NATS_SERVER: \/nowhere\/nats-server is no program that can be run$/m);
     expect(run.code).toBe(2);
-    expect((await chaos(['--faults', 'kill,meteor'])).code).toBe(2);
   }, LIMIT_MS); // oxfmt-ignore
 });

@@ -1,12 +1,22 @@
-// `npm run chaos` must have no findings under pressure, and with a store at ONE.
+// `npm run chaos` must have no findings with repeated faults, under pressure, and with a store at ONE.
 import { fileNeeds } from '../support/prerequisites.js';
-import { chaos, LIMIT_MS, resultsFolders, seedThat } from './chaos-runs.js';
+import { chaos, expectCleanRun, LIMIT_MS, resultsFolders, seedThat } from './chaos-runs.js';
 
 fileNeeds('nats-server');
 
 const resultsFolder = resultsFolders();
 
 describe('npm run chaos', () => {
+  it(
+    'has no findings when processes are killed and paused repeatedly',
+    () => expectCleanRun(resultsFolder()),
+    LIMIT_MS,
+  );
+
+  it('exits with 2 for an unknown fault', async () => {
+    expect((await chaos(['--faults', 'kill,meteor'])).code).toBe(2);
+  }, LIMIT_MS); // oxfmt-ignore
+
   it('has no findings under overload and memory pressure, and counts their effects', async () => {
     const size = ['--storage', '2', '--coordinators', '1', '--gateways', '1', '--clients', '8'];
     const run = await chaos(['--minutes', '2', '--once', '--seed', '1', '--faults', 'overload,memory', ...size, '--results', resultsFolder()]); // oxfmt-ignore
