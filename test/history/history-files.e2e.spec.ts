@@ -2,14 +2,14 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { bytesIn, filesIn, filesWith, flipBit } from '../support/file-damage.js';
+import { filesIn, flipBit } from '../support/file-damage.js';
 import { ensureBuilt } from '../support/hypercache.js';
 import { describeIfPermitted } from '../support/prerequisites.js';
 import { runProgram } from '../support/programs.js';
 import { describeWithVolumes, SmallVolume } from '../support/small-volume.js';
 import { ROOT } from '../support/source-tree.js';
 import { eventually, until } from '../support/until.js';
-import { HistoryServer, KEYS, middleOf } from './history-server.js';
+import { HistoryServer, KEYS } from './history-server.js';
 
 const MIB = 1024 * 1024;
 
@@ -20,9 +20,6 @@ beforeEach(() => {
   server = new HistoryServer();
 });
 afterEach(() => server.remove());
-
-const untilGone = (value: Buffer) =>
-  until('no file has the value', () => filesWith(server.folder, middleOf(value)).length === 0);
 
 describeIfPermitted({ name: '/proc', isPresent: existsSync('/proc/self/task') }, 'a server that stops', () => {
   it('leaves no hung child process that would keep its history locked', async () => {
@@ -70,29 +67,6 @@ it('keeps serving when a compaction meets a damaged key, and reports the damage'
   });
 });
 
-it('removes expired versions from the files, beside a longer history, and an ended history across a restart', async () => {
-  await server.start('2s');
-  expect(await server.run('STORE', 'CREATE', 'other', 'MAXMEMORY', '16mb', 'HISTORY', '1h')).toBe('OK');
-  await server.untilBegun('other');
-  const [kept] = await server.fill(1_000, 'other');
-  const [deleted] = await server.fill(20_000);
-  const filledMs = Date.now();
-  await until('the values are older than the retention', () => Date.now() > filledMs + 4_000);
-  expect(await server.run('DEL', ...KEYS)).toBe(KEYS.length);
-  await untilGone(deleted);
-  await until('the space is free', () => bytesIn(server.folder) < 2 * MIB);
-  await until(
-    'the size is reported',
-    async () => Number((await server.info()).history_disk_bytes) === bytesIn(server.folder),
-  );
-  expect(await server.all([['GETAT', KEYS[0], '-0s']], 'other')).toEqual([kept.toString('latin1')]);
-
-  expect(await server.run('STORE', 'ALTER', 'other', 'HISTORY', 'OFF')).toBe('OK');
-  await server.service.kill();
-  await server.service.start();
-  await untilGone(kept);
-});
-
 it('removes forgotten versions from the files', async () => {
   await server.start('24h');
   const [small, other] = await server.fill(1_000);
@@ -103,8 +77,8 @@ it('removes forgotten versions from the files', async () => {
     ['HISTORY', KEYS[0]],
   ]);
   expect(String(await server.run('HISTORY-FORGET', 'MATCH', KEYS[0]))).not.toMatch(/^-/);
-  await untilGone(small);
-  await untilGone(large);
+  await server.untilGone(small);
+  await server.untilGone(large);
   expect(await server.run('GETAT', KEYS[1], '-0s')).toBe(other.toString('latin1'));
 });
 

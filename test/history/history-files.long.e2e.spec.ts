@@ -1,10 +1,12 @@
-// An undo never uses a history whose files are damaged.
+// An undo never uses a history whose files are damaged, and expired versions leave the files.
 import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
-import { filesWith, flipBit } from '../support/file-damage.js';
+import { bytesIn, filesWith, flipBit } from '../support/file-damage.js';
 import { ensureBuilt } from '../support/hypercache.js';
 import { until } from '../support/until.js';
 import { HistoryServer, KEYS, middleOf } from './history-server.js';
+
+const MIB = 1024 * 1024;
 
 let server: HistoryServer;
 
@@ -51,4 +53,27 @@ it.each(DAMAGES)('refuses an undo after %s of a %s file, says why, and keeps rec
       ['GETAT', KEYS[0], '-0s'],
     ]),
   ).toEqual([null, 'OK', 'new']);
+});
+
+it('removes expired versions from the files, beside a longer history, and an ended history across a restart', async () => {
+  await server.start('2s');
+  expect(await server.run('STORE', 'CREATE', 'other', 'MAXMEMORY', '16mb', 'HISTORY', '1h')).toBe('OK');
+  await server.untilBegun('other');
+  const [kept] = await server.fill(1_000, 'other');
+  const [deleted] = await server.fill(20_000);
+  const filledMs = Date.now();
+  await until('the values are older than the retention', () => Date.now() > filledMs + 4_000);
+  expect(await server.run('DEL', ...KEYS)).toBe(KEYS.length);
+  await server.untilGone(deleted);
+  await until('the space is free', () => bytesIn(server.folder) < 2 * MIB);
+  await until(
+    'the size is reported',
+    async () => Number((await server.info()).history_disk_bytes) === bytesIn(server.folder),
+  );
+  expect(await server.all([['GETAT', KEYS[0], '-0s']], 'other')).toEqual([kept.toString('latin1')]);
+
+  expect(await server.run('STORE', 'ALTER', 'other', 'HISTORY', 'OFF')).toBe('OK');
+  await server.service.kill();
+  await server.service.start();
+  await server.untilGone(kept);
 });

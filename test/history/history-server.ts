@@ -39,6 +39,10 @@ export class HistoryServer {
     return until('the history has begun', async () => Number((await this.info(store)).history_since_ms) > 0);
   }
 
+  untilGone(value: Buffer): Promise<void> {
+    return until('no file has the value', () => filesWith(this.folder, middleOf(value)).length === 0);
+  }
+
   async start(retention: string): Promise<void> {
     await this.service.start();
     expect(await this.run('STORE', 'ALTER', 'default', 'HISTORY', retention)).toBe('OK');

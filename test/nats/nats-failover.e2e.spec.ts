@@ -1,38 +1,12 @@
-// No request may fail while two of three NATS servers are down, or while one hangs.
+// No request may fail while one of three NATS servers hangs.
 import { untilReplicated, withRaw } from '../client-cases/target.js';
 import { NatsFailover } from '../support/nats-failover.js';
-import { rejections } from '../support/nats-users.js';
 import { downAfter } from '../support/patience.js';
 import { until } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
-import { CLIENTS, startOnThreeServers } from './server-loss.js';
+import { CLIENTS } from './server-loss.js';
 
 fileNeeds('nats-server');
-
-describe('one of three NATS servers', () => {
-  let rig: NatsFailover;
-  beforeAll(async () => {
-    rig = await startOnThreeServers();
-  }, 120_000);
-  afterAll(() => rig?.stop());
-
-  it('serves all requests alone, after one server has shut down and another has been killed', async () => {
-    const [first, second] = rig.servers;
-    const result = await rig.underLoad(CLIENTS, async () => {
-      const [notices, moves] = [rig.logged('NATS at'), rig.logged('moved to NATS')];
-      process.kill(first.pid, 'SIGUSR2');
-      await until('the services have noticed', () => rig.logged('NATS at') > notices);
-      await until(
-        'they have changed servers',
-        () => rig.logged('moved to NATS') - moves === rig.logged('NATS at') - notices,
-      );
-      await first.stop();
-      await second.stop();
-    });
-    expect(result).toMatchObject({ failedReads: [], failedWrites: [], wrongReplies: [] });
-    expect(rejections(rig.cluster)).toEqual([]);
-  });
-});
 
 describe('a NATS server that hangs, with two of three storage nodes as its clients', () => {
   let rig: NatsFailover;

@@ -1,4 +1,4 @@
-// No request may fail while three NATS servers are restarted, one at a time.
+// No request may fail while three NATS servers are restarted, one at a time, or while two are down.
 import type { NatsFailover } from '../support/nats-failover.js';
 import { type NatsServer, rejoin } from '../support/nats-server.js';
 import { rejections, usersConfig } from '../support/nats-users.js';
@@ -53,5 +53,30 @@ describe('one of three NATS servers', () => {
         await until('they have changed servers', () => rig.logged(arrived) === rig.logged(leaving));
       });
     });
+  });
+});
+
+describe('the last of three NATS servers', () => {
+  let rig: NatsFailover;
+  beforeAll(async () => {
+    rig = await startOnThreeServers();
+  }, 120_000);
+  afterAll(() => rig?.stop());
+
+  it('serves all requests alone, after one server has shut down and another has been killed', async () => {
+    const [first, second] = rig.servers;
+    const result = await rig.underLoad(CLIENTS, async () => {
+      const [notices, moves] = [rig.logged('NATS at'), rig.logged('moved to NATS')];
+      process.kill(first.pid, 'SIGUSR2');
+      await until('the services have noticed', () => rig.logged('NATS at') > notices);
+      await until(
+        'they have changed servers',
+        () => rig.logged('moved to NATS') - moves === rig.logged('NATS at') - notices,
+      );
+      await first.stop();
+      await second.stop();
+    });
+    expect(result).toMatchObject({ failedReads: [], failedWrites: [], wrongReplies: [] });
+    expect(rejections(rig.cluster)).toEqual([]);
   });
 });
