@@ -9,22 +9,8 @@ import { eventually, until } from '../support/until.js';
 
 export const LIMIT_MS = 240_000;
 export const WAIT_MS = 60_000;
-export const FLAGS = [
-  '--resp-port',
-  '0',
-  '--http-port',
-  '0',
-  '--nats-port',
-  '0',
-  '--coordinators',
-  '3',
-  '--storage',
-  '3',
-  '--rf',
-  '3',
-];
-export const COORDINATORS = ['coordinator-1', 'coordinator-2', 'coordinator-3'];
-export const KEYS = Array.from({ length: 500 }, (_, index) => `key:${index}`);
+const FLAGS = '--resp-port 0 --http-port 0 --nats-port 0 --storage 3 --rf 3'.split(' ');
+const KEYS = Array.from({ length: 500 }, (_, index) => `key:${index}`);
 
 const hypercache = (...args: string[]) =>
   new Promise<{ code: unknown; text: string }>((resolve) => {
@@ -37,9 +23,16 @@ export const outcome = (code: number, text: string | RegExp) => ({ code, text: e
 /** A launcher cluster with a store, a user, a changed setting, a function and keys. */
 export class FilledCluster {
   script = new ClusterScript();
+  readonly coordinators: string[];
+  readonly flags: string[];
+
+  constructor(coordinators: number) {
+    this.coordinators = Array.from({ length: coordinators }, (_, index) => `coordinator-${index + 1}`);
+    this.flags = [...FLAGS, '--coordinators', String(coordinators)];
+  }
 
   async start(): Promise<void> {
-    await this.script.start(FLAGS);
+    await this.script.start(this.flags);
     expect(await this.redis('STORE', 'CREATE', 'orders', 'REPLICAS', '3', 'CONSISTENCY', 'QUORUM')).toBe('OK');
     expect(await this.redis('ACL', 'SETUSER', 'reader', 'on', '>secret', '~*', '+@read')).toBe('OK');
     expect(await this.redis('CONFIG', 'SET', 'slowlog-max-len', '77')).toBe('OK');
@@ -92,7 +85,7 @@ export class FilledCluster {
   }
 
   removeFolders() {
-    for (const id of COORDINATORS) rmSync(join(this.script.folder, id), { recursive: true });
+    for (const id of this.coordinators) rmSync(join(this.script.folder, id), { recursive: true });
   }
 
   async kill(ids: string[]) {
@@ -118,4 +111,35 @@ export class FilledCluster {
     expect(await this.redis('CONFIG', 'GET', 'slowlog-max-len')).toEqual(['slowlog-max-len', '77']);
     expect(await this.redis('FCALL', 'answer', '0')).toBe(42);
   }
+}
+
+export function describeStoppedCluster(coordinators: number): void {
+  describe(`a stopped cluster with --coordinators ${coordinators}`, () => {
+    const cluster = new FilledCluster(coordinators);
+    beforeAll(() => cluster.start(), LIMIT_MS);
+    afterAll(() => cluster.script.remove());
+
+    it(
+      'is recovered, and can then fail over',
+      async () => {
+        await cluster.script.stop('SIGTERM');
+        cluster.removeFolders();
+        cluster.script = new ClusterScript(cluster.script.folder);
+        await cluster.script.run(cluster.flags, /hypercache recover/);
+        await cluster.recoverWhenAllRun();
+        await until('the cluster is ready', () => /^Try: /m.test(cluster.script.output), WAIT_MS);
+        await cluster.untilHealthy();
+        await cluster.expectEverything();
+        await cluster.kill(['storage-2']);
+        await cluster.untilInfo(/cluster_state:ok.*down_nodes:storage-2/s);
+        await cluster.expectEverything();
+        await eventually(
+          'writes succeed',
+          async () => expect(await cluster.inStore('DEL', ...KEYS)).toEqual(expect.any(Number)),
+          WAIT_MS,
+        );
+      },
+      LIMIT_MS,
+    );
+  });
 }
