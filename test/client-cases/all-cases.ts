@@ -42,23 +42,23 @@ export function smokeCases(target: AskTarget): void {
   aclCases(target);
 }
 
-/** Further client libraries and the commands of the server as a whole. */
-export function featureCases(target: AskTarget): void {
+/** The cases that depend most on partitions and gateways: libraries with scripts, and the commands of the server as a whole. */
+export function distributedCases(target: AskTarget): void {
   flushBeforeEach(target);
-  nodeRedisCases(target);
   libraryCases(target);
-  passwordCases(target);
   dropInCases(target);
-  jsonCases(target);
-  migrateCases(target);
   serverCases(target);
   diagnosticsCases(target);
   bullmqCases(target);
 }
 
-/** Large values, long pipelines and Redis's own tools. */
-export function loadCases(target: AskTarget): void {
+/** Further clients and features, Redis's own tools, large values and long pipelines. */
+export function featureCases(target: AskTarget): void {
   flushBeforeEach(target);
+  nodeRedisCases(target);
+  passwordCases(target);
+  jsonCases(target);
+  migrateCases(target);
   redisToolsCases(target);
   sizeCases(target);
 }
