@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { makeCertificate } from '../support/certificates.js';
+import { freePort } from '../support/free-port.js';
 import { startStandalone } from '../support/hypercache.js';
 import { eventually } from '../support/until.js';
 import { withRaw } from '../client-cases/target.js';
@@ -13,6 +14,35 @@ fileNeeds('nats-server', 'openssl');
 
 describe('npm run sanity', () => {
   const { cluster, onCluster } = useSanityCluster();
+
+  it('finds the other gateways from one', async () => {
+    const [first, ...others] = cluster().gateways.map(({ ports }) => `127.0.0.1:${ports.respPort}`);
+    const { code, stdout } = await sanity('--gateways', first, '--password', 'secret', '--increments', '5');
+    for (const address of others) expect(stdout).toMatch(new RegExp(`^PASS {2}gateways: .*${address}.* answer$`, 'm'));
+    expect(stdout).toContain('2000 keys read at 3 gateways');
+    expect(code).toBe(0);
+  });
+
+  it('names a wrong password, address or flag', async () => {
+    const [{ ports }] = cluster().gateways;
+    const address = `127.0.0.1:${ports.respPort}`;
+    const wrongPassword = await sanity('--gateways', address, '--password', 'guess');
+    expect(wrongPassword).toMatchObject({ code: 1, stdout: expect.stringMatching(/^FAIL {2}gateways: .*WRONGPASS/) });
+    const unused = await freePort();
+    const nobody = await sanity('--gateways', `127.0.0.1:${unused}`);
+    expect(nobody).toMatchObject({
+      code: 1,
+      stdout: expect.stringMatching(`^FAIL {2}gateways: 127\\.0\\.0\\.1:${unused}: `),
+    });
+    expect(await sanity('--gateways', 'nowhere')).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('host:port'),
+    });
+    expect(await sanity('--help')).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('It stops and starts nothing'),
+    });
+  });
 
   it('accepts a storage node that is fully drained', async () => {
     const ask = (...words: string[]): Promise<unknown> =>
