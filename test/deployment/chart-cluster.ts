@@ -37,8 +37,8 @@ export const valuesFor = (replicas: number, more: object = {}): object => ({
 
 export const outcome = (code: number, text: string) => ({ code, output: expect.stringContaining(text) });
 
-/** Starts a cluster of five storage nodes for the tests of the calling suite, and writes `KEYS` to its store `default`. */
-export function chartCluster() {
+/** Starts a cluster for the tests of the calling suite, and writes `KEYS` to its store `default`. */
+export function chartCluster(storageNodes = 5) {
   const folder = temporaryFolder();
   const secrets: ReturnType<typeof userSecrets> = {};
   const services: ServiceProcess[] = [];
@@ -70,7 +70,7 @@ export function chartCluster() {
   beforeAll(async () => {
     ensureBuilt();
     Object.assign(secrets, userSecrets(folder));
-    const manifests = await render(folder, valuesFor(5));
+    const manifests = await render(folder, valuesFor(storageNodes));
     const localize = await startNats(manifests);
     const pods = (role: Role, count: number): ServiceProcess[] =>
       Array.from({ length: count }, (_, ordinal) => {
@@ -78,7 +78,7 @@ export function chartCluster() {
         expect(env['NATS_URL']).not.toContain('.svc');
         return new ServiceProcess(role, name, folder, env);
       });
-    storage.push(...pods('storage-node', 5));
+    storage.push(...pods('storage-node', storageNodes));
     [gateway] = pods('gateway', 1);
     services.push(...pods('coordinator', 3), ...storage, gateway);
     for (const service of services) service.skipsFirstCollection = true;
@@ -90,7 +90,7 @@ export function chartCluster() {
         tls: { ca, cert, key },
       });
     }
-    await settled(5);
+    await settled(storageNodes);
     await fill('default');
   }, 2 * LIMIT_MS);
 

@@ -7,12 +7,12 @@ import { render, workload } from './helm-chart.js';
 fileNeeds('helm', 'nats-server', 'openssl');
 
 describe('scaling the chart down', () => {
-  const { folder, services, runJob, settled } = chartCluster();
+  const { folder, services, runJob, settled } = chartCluster(3);
 
   it(
     'passes the readiness probes of its pods, with the permissions of its NATS users',
     async () => {
-      const manifests = await render(folder, valuesFor(5));
+      const manifests = await render(folder, valuesFor(3));
       for (const service of services) {
         const { path } =
           workload(manifests, service.role)?.spec.template.spec.containers[0].readinessProbe.httpGet ?? {};
@@ -29,12 +29,11 @@ describe('scaling the chart down', () => {
   it(
     'refuses too few storage nodes, fewer coordinators and a wrong password',
     async () => {
-      expect(await runJob(2, { cluster: { replicationFactor: 2 } })).toMatchObject(
-        outcome(1, 'needs 3 replicas, but only 2'),
-      );
-      expect(await runJob(5, { coordinator: { replicas: 1 } })).toMatchObject(outcome(1, 'without a majority'));
-      expect(await runJob(3, {}, { HC_PASSWORD: 'wrong' })).toMatchObject(outcome(1, '401'));
-      await settled(5);
+      const twoReplicas = { cluster: { replicationFactor: 2 } };
+      expect(await runJob(2, twoReplicas)).toMatchObject(outcome(1, 'needs 3 replicas, but only 2'));
+      expect(await runJob(3, { coordinator: { replicas: 1 } })).toMatchObject(outcome(1, 'without a majority'));
+      expect(await runJob(2, twoReplicas, { HC_PASSWORD: 'wrong' })).toMatchObject(outcome(1, '401'));
+      await settled(3);
     },
     LIMIT_MS,
   );

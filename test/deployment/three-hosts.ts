@@ -54,9 +54,10 @@ export function threeHosts() {
       HC_RESP_PORT: own('6379'),
       HC_HTTP_PORT: own('8080'),
     };
+    const NODE_COMPILE_CACHE = process.env['NODE_COMPILE_CACHE'] ?? join(folder, 'compiled');
     running.set(
       `${host} ${unit}`,
-      startProgram(command, join(folder, host), { ...env, ...listeners, ...FEW_PARTITIONS }),
+      startProgram(command, join(folder, host), { ...env, ...listeners, ...FEW_PARTITIONS, NODE_COMPILE_CACHE }),
     );
   }
 
