@@ -1,58 +1,22 @@
 // The built `hypercache` command: its usage errors, and how it starts and stops a service.
-import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { NODE_FLAGS, NODE_TUNABLES } from '#libs/server/launcher';
-import { watchForCrashes } from '../support/crashes.js';
-import { ensureBuilt, temporaryFolder } from '../support/hypercache.js';
 import { runProgram, startProgram } from '../support/programs.js';
 import { RawConnection } from '../support/raw-connection.js';
-import { readText, ROOT } from '../support/source-tree.js';
+import { readText } from '../support/source-tree.js';
 import { until } from '../support/until.js';
+import { CLI, FREE_PORTS, LIMIT_MS, useBuiltCommand } from './built-command.js';
 
-const CLI = join(ROOT, 'dist/apps/cli/src/main.js');
-const FREE_PORTS = ['--resp-port', '0', '--http-port', '0', '--admin-port', '0'];
-const LIMIT_MS = 120_000;
-
-let folder: string;
-let launcher: ChildProcess | undefined;
-
-beforeAll(ensureBuilt, 120_000);
-beforeEach(() => {
-  folder = realpathSync(temporaryFolder());
-});
-afterEach(() => {
-  launcher?.kill('SIGKILL');
-  rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
-});
-
-const run = (...args: string[]) => spawnSync(process.execPath, [CLI, ...args], { cwd: folder, encoding: 'utf8' });
-
-async function start(...args: string[]) {
-  const readyFile = join(folder, 'ready.json');
-  rmSync(readyFile, { force: true });
-  const child = spawn(process.execPath, [CLI, 'start', ...args, ...FREE_PORTS, '--log-level', 'INFO'], {
-    cwd: folder,
-    env: { HC_READY_FILE: readyFile },
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  launcher = child;
-  watchForCrashes(child);
-  let output = '';
-  child.stdout.on('data', (chunk) => (output += chunk));
-  // The service shares the launcher's stdout, so 'close' waits for both processes.
-  const closed = once(child, 'close');
-  await until('the service is ready', () => existsSync(readyFile) || child.exitCode !== null, LIMIT_MS);
-  const { pid: servicePid, respPort } = JSON.parse(readFileSync(readyFile, 'utf8'));
-  return { child, servicePid, respPort, closed, output: () => output };
-}
+const { folder, run, start, listsFlagsOf } = useBuiltCommand();
 
 describe('hypercache', () => {
   it.each(['--help', '--version', 'start --help', 'start --help-all', 'help'])(
     '%s ends quietly if its reader has closed the output',
     async (line) => {
-      const child = spawn(process.execPath, [CLI, ...line.split(' ')], { cwd: folder });
+      const child = spawn(process.execPath, [CLI, ...line.split(' ')], { cwd: folder() });
       child.stdout.destroy();
       let errors = '';
       child.stderr.on('data', (chunk) => (errors += chunk));
@@ -94,17 +58,7 @@ describe('hypercache', () => {
     ]);
   });
 
-  const services = [
-    ['start', 'standalone'],
-    ['gateway', 'gateway'],
-    ['storage-node', 'storage-node'],
-    ['coordinator', 'coordinator'],
-  ];
-  it.each(services)('%s --help lists the flags of the service', (name, role) => {
-    const { status, stdout } = run(name, '--help');
-    expect(status).toBe(0);
-    expect(stdout).toMatch(new RegExp(`^Usage: hypercache ${name} [^]*role ${role}[^]*--config <file>[^]*--help-all`));
-  });
+  listsFlagsOf(['start', 'standalone']);
 
   // A service parses its own flags, so these need a process. apps/cli/src/program.unit.spec.ts has the other commands.
   it('help start prints the same as start --help', () => {
@@ -122,18 +76,18 @@ describe('hypercache', () => {
   });
 
   it('checks the default configuration file of the working directory', () => {
-    const file = join(folder, 'configs/hypercache.yaml');
+    const file = join(folder(), 'configs/hypercache.yaml');
     expect(run('config', 'check', file)).toMatchObject({ status: 1, stderr: expect.stringContaining(file) });
     expect(run('config', 'check')).toMatchObject({
       status: 0,
       stdout: expect.stringMatching(/^defaults and environment: ok\n/),
     });
-    const options = { cwd: folder, encoding: 'utf8', env: { HC_RESP_PORT: 'x' } } as const;
+    const options = { cwd: folder(), encoding: 'utf8', env: { HC_RESP_PORT: 'x' } } as const;
     expect(spawnSync(process.execPath, [CLI, 'config', 'check'], options)).toMatchObject({
       status: 1,
       stderr: expect.stringContaining('(HC_RESP_PORT)'),
     });
-    mkdirSync(join(folder, 'configs'));
+    mkdirSync(join(folder(), 'configs'));
     writeFileSync(file, 'stores:\n  - {name: mine}\n');
     expect(run('config', 'check')).toMatchObject({ status: 0, stdout: expect.stringContaining('store mine:') });
   });
@@ -143,7 +97,7 @@ describe('hypercache start', () => {
   it(
     'runs from a redis.conf, rewrites it, and applies Redis flags to existing data',
     async () => {
-      const file = join(folder, 'redis.conf');
+      const file = join(folder(), 'redis.conf');
       writeFileSync(file, 'bind 127.0.0.1 -::1\nrequirepass "a b"\nmaxmemory 100mb\nmaxmemory-policy allkeys-lru\n');
       const session = async (flags: string[], ...commands: string[]) => {
         const { child, closed, respPort } = await start('redis.conf', ...flags);
@@ -170,10 +124,10 @@ describe('hypercache start', () => {
   it(
     'detaches with daemonize, keeps its pid file and its log file, and reports a failed start',
     async () => {
-      writeFileSync(join(folder, 'redis.conf'), 'daemonize yes\r\npidfile a.pid\r\nlogfile a.log\r\ndir data\r\n');
-      const [pidFile, logFile] = ['a.pid', 'a.log'].map((name) => join(folder, 'data', name));
+      writeFileSync(join(folder(), 'redis.conf'), 'daemonize yes\r\npidfile a.pid\r\nlogfile a.log\r\ndir data\r\n');
+      const [pidFile, logFile] = ['a.pid', 'a.log'].map((name) => join(folder(), 'data', name));
       const command = [process.execPath, CLI, 'start', 'redis.conf', ...FREE_PORTS];
-      const started = await runProgram(command, folder);
+      const started = await runProgram(command, folder());
       const pid = Number(readFileSync(pidFile, 'utf8'));
       try {
         expect(started).toMatchObject({ code: 0, stdout: expect.stringContaining(`as process ${pid}\n`) });
@@ -181,7 +135,7 @@ describe('hypercache start', () => {
         const client = await RawConnection.open(Number(/redis-cli -p (\d+)/.exec(started.stdout)?.[1]));
         expect(await client.run('INFO', 'server')).toContain(`process_id:${pid}\r`);
         client.close();
-        const second = await runProgram(command, folder);
+        const second = await runProgram(command, folder());
         expect(second).toMatchObject({ code: 1, output: expect.stringMatching(/^hypercache: .* in use/) });
         expect(readFileSync(pidFile, 'utf8')).toBe(`${pid}\n`);
         renameSync(logFile, `${logFile}.1`);
@@ -197,12 +151,14 @@ describe('hypercache start', () => {
   it(
     'stays in the foreground under systemd, notifies it, and only warns of files that it cannot write',
     async () => {
-      writeFileSync(join(folder, 'systemd-notify'), '#!/bin/sh\necho "$@" >new && mv new notified\n', { mode: 0o755 });
+      writeFileSync(join(folder(), 'systemd-notify'), '#!/bin/sh\necho "$@" >new && mv new notified\n', {
+        mode: 0o755,
+      });
       const flags = '--daemonize yes --supervised systemd --pidfile none/a.pid --logfile none/a.log'.split(' ');
-      const env = { PATH: `${folder}:${process.env['PATH']}`, NOTIFY_SOCKET: join(folder, 'notify.sock') };
-      const server = startProgram([process.execPath, CLI, 'start', ...flags, ...FREE_PORTS], folder, env);
-      await until('systemd is notified', () => existsSync(join(folder, 'notified')), LIMIT_MS);
-      expect(readFileSync(join(folder, 'notified'), 'utf8')).toBe('--ready\n');
+      const env = { PATH: `${folder()}:${process.env['PATH']}`, NOTIFY_SOCKET: join(folder(), 'notify.sock') };
+      const server = startProgram([process.execPath, CLI, 'start', ...flags, ...FREE_PORTS], folder(), env);
+      await until('systemd is notified', () => existsSync(join(folder(), 'notified')), LIMIT_MS);
+      expect(readFileSync(join(folder(), 'notified'), 'utf8')).toBe('--ready\n');
       expect(await server.stop('SIGTERM')).toMatchObject({
         code: 0,
         stdout: expect.stringMatching(/daemonize: is ignored.*logfile: .*ENOENT.*pidfile: .*ENOENT.*"stopped"/s),
@@ -231,27 +187,6 @@ describe('hypercache start', () => {
       child.kill('SIGINT');
       expect(await closed).toEqual([0, null]);
       expect(output()).toContain('"message":"stopped"');
-    },
-    LIMIT_MS,
-  );
-
-  it(
-    'stops the service gracefully when the launcher is killed',
-    async () => {
-      const { child, closed, output } = await start();
-      child.kill('SIGKILL');
-      await closed;
-      expect(output()).toContain('"message":"stopped"');
-    },
-    LIMIT_MS,
-  );
-
-  it(
-    'ends with the signal that killed the service',
-    async () => {
-      const { servicePid, closed } = await start();
-      process.kill(servicePid, 'SIGKILL');
-      expect(await closed).toEqual([null, 'SIGKILL']);
     },
     LIMIT_MS,
   );
