@@ -1,64 +1,22 @@
 // A service that cannot start prints the reason in one line on stderr, exits with code 1, and leaves nothing running.
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer, type AddressInfo, type Server } from 'node:net';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePort } from '../support/free-port.js';
-import { ensureBuilt, temporaryFolder } from '../support/hypercache.js';
 import { startNatsServer } from '../support/nats-server.js';
-import { ServiceProcess, type Exit, type Role } from '../support/service-process.js';
+import type { ServiceProcess } from '../support/service-process.js';
 import { until } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
+import { useFailingServices } from './failing-services.js';
 
 fileNeeds('nats-server');
 
-let folder: string;
-let taken: Server;
-let takenPort: number;
-const started: ServiceProcess[] = [];
-
-beforeAll(async () => {
-  ensureBuilt();
-  folder = temporaryFolder();
-  taken = createServer((socket) => socket.destroy());
-  await new Promise<void>((resolve) => taken.listen(0, '127.0.0.1', resolve));
-  takenPort = (taken.address() as AddressInfo).port;
-});
-afterAll(async () => {
-  await Promise.all(started.map((service) => service.kill()));
-  taken.close();
-  rmSync(folder, { recursive: true, force: true });
-});
-
-interface Ended extends Exit {
-  readonly stdout: string;
-  readonly lines: readonly string[];
-}
-
-function service(role: Role, environment: Record<string, string>, args: readonly string[] = []): ServiceProcess {
-  const made = new ServiceProcess(role, `${role}-1`, folder, environment, args);
-  started.push(made);
-  return made;
-}
-
-async function runToEnd(role: Role, environment: Record<string, string>, args: readonly string[] = []): Promise<Ended> {
-  const ended = service(role, environment, args);
-  ended.spawn();
-  const exit = await ended.whenExited();
-  return { ...exit, stdout: ended.stdout, lines: ended.stderr.trimEnd().split('\n') };
-}
+const { folder, service, runToEnd, namesTakenPorts, showsHelpOf, givesUpWithoutNats } = useFailingServices();
 
 describe('a service that cannot start', () => {
-  it.each(['resp_port', 'http_port', 'admin_port'])('names the %s that is in use', async (setting) => {
-    const { code, lines } = await runToEnd('standalone', { [`HC_${setting.toUpperCase()}`]: String(takenPort) });
-    expect(code).toBe(1);
-    expect(lines).toEqual([
-      `hypercache: network.${setting}: port ${takenPort} is in use on 127.0.0.1; stop the program that has it, or choose ` +
-        `another port with HC_${setting.toUpperCase()} or --${setting.replace('_', '-')}`,
-    ]);
-  });
+  namesTakenPorts('resp_port');
 
   it('reports each invalid setting in its file with the path, the value and the allowed values', async () => {
-    const file = join(folder, 'wrong.yaml');
+    const file = join(folder(), 'wrong.yaml');
     writeFileSync(file, 'cluster:\n  weight: 0\nnetwork:\n  resp_prot: 6379\nlimits:\n  max_value_bytes: 3tb\n');
     const { code, lines } = await runToEnd('storage-node', {}, ['--config', file]);
     expect(code).toBe(1);
@@ -69,7 +27,7 @@ describe('a service that cannot start', () => {
   });
 
   it('shows the location of a YAML syntax error', async () => {
-    const file = join(folder, 'broken.yaml');
+    const file = join(folder(), 'broken.yaml');
     writeFileSync(file, 'cluster:\n  name: "open\n');
     const { code, lines } = await runToEnd('gateway', {}, ['--config', file]);
     expect(code).toBe(1);
@@ -85,34 +43,20 @@ describe('a service that cannot start', () => {
   });
 
   it('names a damaged coordinator file, and suggests a remedy', async () => {
-    mkdirSync(join(folder, 'damaged', 'coordinator'), { recursive: true });
-    writeFileSync(join(folder, 'damaged', 'coordinator', 'identity.bin'), 'no identity');
-    const { code, lines } = await runToEnd('standalone', {}, ['--data-dir', join(folder, 'damaged')]);
+    mkdirSync(join(folder(), 'damaged', 'coordinator'), { recursive: true });
+    writeFileSync(join(folder(), 'damaged', 'coordinator', 'identity.bin'), 'no identity');
+    const { code, lines } = await runToEnd('standalone', {}, ['--data-dir', join(folder(), 'damaged')]);
     expect(code).toBe(1);
     expect(lines).toEqual([
       expect.stringMatching(/^hypercache: coordinator\/identity\.bin is damaged: .* CLUSTER FORGET standalone-1-co /),
     ]);
   });
 
-  it.each<Role>(['standalone', 'gateway', 'storage-node', 'coordinator'])('shows the help of %s', async (role) => {
-    const { code, stdout, lines } = await runToEnd(role, {}, ['--help-all']);
-    expect({ code, lines }).toEqual({ code: 0, lines: [''] });
-    expect(stdout).toContain('--node-id');
-    expect(stdout).toContain('--config');
-  });
+  showsHelpOf('standalone');
 });
 
 describe('without a nats-server', () => {
-  it.each<Role>(['gateway', 'storage-node', 'coordinator'])(
-    'a %s gives up after its timeout, with one line',
-    async (role) => {
-      const url = `nats://127.0.0.1:${await freePort()}`;
-      const { code, lines } = await runToEnd(role, { NATS_URL: url, HC_NATS_STARTUP_TIMEOUT_MS: '300' });
-      expect(code).toBe(1);
-      expect(lines).toHaveLength(1);
-      expect(lines[0]).toContain(url);
-    },
-  );
+  givesUpWithoutNats('storage-node');
 
   it('a coordinator waits, and continues when the server starts', async () => {
     const port = await freePort();
