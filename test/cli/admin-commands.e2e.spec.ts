@@ -1,14 +1,11 @@
 // The admin commands, run as an operator runs them, against a healthy cluster.
-import { eventually } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
-import { jsonLines, LIMIT_MS, pollCli, start, useAdminCluster } from './admin-cluster.js';
+import { LIMIT_MS, pollCli, start, useAdminCluster } from './admin-cluster.js';
 
 fileNeeds('nats-server');
 
-const ESCAPED_KEY = 'hot\u001b[2J\u0007key';
-
 describe('against a cluster', () => {
-  const { cluster, address, launch, run, json, node, redis, whenHealthy } = useAdminCluster();
+  const { cluster, address, run, json, whenHealthy } = useAdminCluster();
 
   it(
     'status, nodes, stores and doctor describe a healthy cluster',
@@ -33,33 +30,6 @@ describe('against a cluster', () => {
   );
 
   it(
-    'top prints plain frames to a pipe, and keeps the escapes in a key as text',
-    async () => {
-      const [text, data] = [launch('top', '--interval', '1'), launch('top', '--interval', '1', '--json')];
-      try {
-        await eventually(
-          'both show the reads',
-          async () => {
-            await redis('GET', ESCAPED_KEY);
-            expect(text.outcome.stdout).toContain('hot\\u001b[2J\\u0007key');
-            expect(text.outcome.stdout).toMatch(/^get +[\d.]+ +\d/m);
-            const frame = jsonLines(data.outcome.stdout).at(-1);
-            expect(frame.ops_per_second).toBeGreaterThan(0);
-            expect(frame.hot_keys.map(({ key }) => key)).toContain(ESCAPED_KEY);
-          },
-          60_000,
-        );
-      } finally {
-        for (const { child } of [text, data]) child.kill('SIGINT');
-      }
-      for (const { code, stdout } of await Promise.all([text.ended, data.ended])) {
-        expect([code, /\p{Cc}/u.test(stdout.replaceAll('\n', ''))]).toEqual([0, false]);
-      }
-    },
-    LIMIT_MS,
-  );
-
-  it(
     'takes the address and the login from a URL, or the port from --port',
     async () => {
       const port = String(cluster().gateways[0].ports.respPort);
@@ -70,29 +40,6 @@ describe('against a cluster', () => {
       const refused = await nodes('--gateways', `redis://:hunter2@${address()}`);
       expect(refused.code).toBe(4);
       expect(JSON.stringify(refused)).not.toContain('hunter2');
-    },
-    LIMIT_MS,
-  );
-
-  it(
-    'failover moves the primaries of a node, or of one partition',
-    async () => {
-      await whenHealthy();
-      expect(await json('failover', 'storage-1')).toEqual({
-        code: 0,
-        operation: 'failover',
-        node: 'storage-1',
-        state: 'done',
-      });
-      expect(await node('storage-1')).toMatchObject({ primaries: 0, partitions: 32 });
-      const [partition] = (await node('storage-2')).primary_of;
-      const moved = await run('failover', '--partition', String(partition), '--to', 'storage-3');
-      expect(moved).toMatchObject({ code: 0, stdout: `storage-3 is the primary of partition ${partition}.\n` });
-      expect(await run('failover', '7')).toMatchObject({
-        code: 1,
-        stderr: expect.stringContaining('no storage node "7"'),
-      });
-      await redis('CLUSTER', 'REBALANCE');
     },
     LIMIT_MS,
   );

@@ -4,12 +4,13 @@ import { join } from 'node:path';
 import { makeCertificate } from '../support/certificates.js';
 import { startStandalone, temporaryFolder } from '../support/hypercache.js';
 import { NO_SLOW_NODES, withSlowFailureDetector } from '../support/patience.js';
-import { until } from '../support/until.js';
+import { eventually, until } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
 import { jsonLines, LIMIT_MS, pollCli, start, useAdminCluster } from './admin-cluster.js';
 
 fileNeeds('nats-server', 'openssl');
 
+const ESCAPED_KEY = 'hot\u001b[2J\u0007key';
 const QUICK_SANITY = ['sanity', '--clients', '2', '--increments', '5', '--max-lag-ms', '8000'];
 const folder = temporaryFolder();
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -77,6 +78,56 @@ describe('against a cluster', () => {
         code: 3,
         findings: [{ code: 'gateway-unreachable' }],
       });
+    },
+    LIMIT_MS,
+  );
+
+  it(
+    'top prints plain frames to a pipe, and keeps the escapes in a key as text',
+    async () => {
+      const [text, data] = [launch('top', '--interval', '1'), launch('top', '--interval', '1', '--json')];
+      try {
+        await eventually(
+          'both show the reads',
+          async () => {
+            await redis('GET', ESCAPED_KEY);
+            expect(text.outcome.stdout).toContain('hot\\u001b[2J\\u0007key');
+            expect(text.outcome.stdout).toMatch(/^get +[\d.]+ +\d/m);
+            const frame = jsonLines(data.outcome.stdout).at(-1);
+            expect(frame.ops_per_second).toBeGreaterThan(0);
+            expect(frame.hot_keys.map(({ key }) => key)).toContain(ESCAPED_KEY);
+          },
+          60_000,
+        );
+      } finally {
+        for (const { child } of [text, data]) child.kill('SIGINT');
+      }
+      for (const { code, stdout } of await Promise.all([text.ended, data.ended])) {
+        expect([code, /\p{Cc}/u.test(stdout.replaceAll('\n', ''))]).toEqual([0, false]);
+      }
+    },
+    LIMIT_MS,
+  );
+
+  it(
+    'failover moves the primaries of a node, or of one partition',
+    async () => {
+      await whenHealthy();
+      expect(await json('failover', 'storage-1')).toEqual({
+        code: 0,
+        operation: 'failover',
+        node: 'storage-1',
+        state: 'done',
+      });
+      expect(await node('storage-1')).toMatchObject({ primaries: 0, partitions: 32 });
+      const [partition] = (await node('storage-2')).primary_of;
+      const moved = await run('failover', '--partition', String(partition), '--to', 'storage-3');
+      expect(moved).toMatchObject({ code: 0, stdout: `storage-3 is the primary of partition ${partition}.\n` });
+      expect(await run('failover', '7')).toMatchObject({
+        code: 1,
+        stderr: expect.stringContaining('no storage node "7"'),
+      });
+      await redis('CLUSTER', 'REBALANCE');
     },
     LIMIT_MS,
   );
