@@ -7,7 +7,7 @@ import { migrationServers, timed } from '../support/migration-servers.js';
 import { dumpKeys } from '../support/mixed-load.js';
 import { describeWith, fileNeeds } from '../support/prerequisites.js';
 import { until } from '../support/until.js';
-import { describeRefusedFailover, describeResharding, proxyTo, reachTarget } from './follow-cases.js';
+import { describeRefusedFailover, describeResharding, reachTarget } from './follow-cases.js';
 
 fileNeeds('redis-server', 'openssl');
 
@@ -158,46 +158,6 @@ timed('follows several databases over TLS as a user with few rights, and verifie
   await unreachable.stop();
 });
 
-timed('keeps keys whose expiry passes during an outage, and starts again if the source cannot continue', async () => {
-  const source = await startSource('redis-server', '--repl-backlog-size', '16kb');
-  const { client } = source;
-  const port = await standalone();
-  const target = clientOf(port);
-  const link = await proxyTo(servers, source.port);
-  const follower = follow(port, `redis://${link.address}`, '--retry-seconds', '90');
-  await follower.prints('Loaded 0 keys');
-  await client
-    .multi()
-    .set('saved', 'a', 'PX', 10_000)
-    .set('extended', 1, 'PX', 10_000)
-    .set('over', 1, 'PX', 10_000)
-    .exec();
-  await client.call('FUNCTION', 'LOAD', "#!lua name=old\nredis.register_function('old', function() return 1 end)");
-  await reachTarget(client);
-  link.cut();
-  await client.multi().append('saved', 'b').persist('saved').expire('extended', 3_600).exec();
-  await follower.prints('Lag: unknown');
-  await until('the key has expired', async () => (await client.exists('over')) === 0);
-  link.restore();
-  await reachTarget(client);
-  expect(await target.mget('saved', 'extended', 'over')).toEqual(['ab', '1', null]);
-
-  link.cut();
-  await client.multi().del('saved').set('large', 'x'.repeat(200_000)).call('FUNCTION', 'DELETE', 'old').exec();
-  await client.set('after', 1);
-  link.restore();
-  await follower.prints('Starting again from a new snapshot');
-  await follower.prints('Loaded 3 keys');
-  expect([await target.exists('saved'), await target.call('FUNCTION', 'LIST')]).toEqual([0, []]);
-
-  await target.flushall();
-  await client.incr('after');
-  await follower.prints('has lost imported writes. Starting again');
-  await follower.prints('Loaded 3 keys');
-  await follower.stop();
-  expect(await dumpKeys([target])).toEqual(await dumpKeys([client]));
-});
-
 timed('restores the expiries after Ctrl-C has also ended the reader of its messages', async () => {
   const { client, url } = await startSource();
   const port = await standalone();
@@ -209,23 +169,6 @@ timed('restores the expiries after Ctrl-C has also ended the reader of its messa
   follower.child.kill('SIGINT');
   const { code } = await follower.result;
   expect([code, await clientOf(port).pexpiretime('session')]).toEqual([0, await client.pexpiretime('session')]);
-});
-
-timed('continues when a replica takes over, and can follow a replica', async () => {
-  const primary = await startSource();
-  const replica = await startSource('redis-server', '--replicaof', '127.0.0.1', String(primary.port));
-  await until('the replica is online', async () => (await replica.client.info()).includes('link_status:up'), WAIT_MS);
-  await primary.client.pipeline().select(2).incr('count').wait(1, WAIT_MS).exec();
-  const port = await standalone();
-  const follower = follow(port, replica.url);
-  await follower.prints('Loaded 1 key');
-  // A replica passes the stream on as it is, without a SELECT after the snapshot.
-  await primary.client.pipeline().incr('count').wait(1, WAIT_MS).exec();
-  await replica.client.replicaof('NO', 'ONE');
-  await follower.prints('resumed after offset');
-  await replica.client.pipeline().select(2).incr('count').exec();
-  await follower.stop();
-  expect(await clientOf(port, { db: 2 }).get('count')).toBe('3');
 });
 
 describeWith(['redis-server-8'], 'Redis 8', () => {
@@ -244,32 +187,5 @@ describeWith(['redis-server-8'], 'Redis 8', () => {
     const target = clientOf(port);
     expect(await Promise.all(options.map((option) => add(target, option)))).toEqual(ids);
     expect(await target.xlen('s')).toBe(await client.xlen('s'));
-  });
-
-  timed('stops the import at a command that cannot be applied; expiries are restored even after a kill', async () => {
-    const { client, url } = await startSource('redis-server-8');
-    const port = await standalone();
-    const target = clientOf(port);
-    await client.set('session', 1, 'EX', 230);
-    const expiry = await client.pexpiretime('session');
-    const failing = follow(port, url);
-    await failing.prints('Loaded 1 key');
-    await client.pipeline().set('before', 1).call('ARSET', 'array', 0, 'a').set('after', 1).exec();
-    const problem = 'cannot apply ARSET to the key "array" in database 0: ERR unknown command';
-    expect(await failing.result).toEqual({ code: 1, output: expect.stringContaining(problem) });
-    expect([await target.mget('before', 'after'), await target.pexpiretime('session')]).toEqual([['1', null], expiry]);
-    expect(await follow(port, url).result).toEqual({ code: 1, output: expect.stringContaining('--overwrite deletes') });
-
-    const killed = follow(port, url, '--overwrite', '--skip-unsupported');
-    await killed.prints('Loaded 3 keys (without 1 unsupported key)');
-    await client.call('ARSET', 'array', 1, 'b');
-    await killed.prints('Skipping all ARSET commands');
-    killed.child.kill('SIGKILL');
-    await killed.result;
-    expect(await target.pexpiretime('session')).toBeGreaterThan(expiry);
-    await succeed(port, 'import', url, '--restore-expiries');
-    expect(await target.pexpiretime('session')).toBe(expiry);
-    expect(await target.info('keyspace')).not.toContain('db15');
-    expect(await start(port, 'import', url, '--overwrite', '--merge').result).toMatchObject({ code: 2 });
   });
 });

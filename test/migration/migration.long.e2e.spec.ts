@@ -1,9 +1,10 @@
-// The commands import, export, backup and restore with clusters, and with Redis 7.0 and Valkey as peers.
-import { readFileSync, statSync } from 'node:fs';
+// The commands import, export, backup and restore with clusters, with interruptions, and with Redis 7.0 and Valkey as peers.
+import { existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Redis } from 'ioredis';
+import { freePort } from '../support/free-port.js';
 import { migrationServers, timed } from '../support/migration-servers.js';
-import { until } from '../support/until.js';
+import { eventually, until } from '../support/until.js';
 import { fileNeeds } from '../support/prerequisites.js';
 import { describePeer, fill } from './peer-cases.js';
 
@@ -12,7 +13,7 @@ fileNeeds('nats-server', 'redis-cli', 'redis-server');
 /** Enough elements for collections that are both read and written in pieces. */
 const LARGE = 11_000;
 const servers = migrationServers();
-const { folder, launch, succeed, clientOf, startRedis, standalone, cluster } = servers;
+const { folder, launch, start, succeed, clientOf, startRedis, standalone, cluster } = servers;
 
 /** Returns the data that Redis's digest omits: expiry times, groups and functions. */
 async function contentOf(client: Redis) {
@@ -46,6 +47,50 @@ timed('copies every type from Redis into a cluster and back', async () => {
 
 describePeer('redis-server', servers);
 describePeer('valkey-server', servers);
+
+timed('imports all primaries of a Redis Cluster', async () => {
+  const nodes = [];
+  for (const [from, to] of [
+    [0, 8000],
+    [8001, 16_383],
+  ]) {
+    const busPort = await freePort();
+    const node = await startRedis('redis-server', '--cluster-enabled', 'yes', '--cluster-port', String(busPort));
+    await node.client.call('CLUSTER', 'ADDSLOTSRANGE', from, to);
+    nodes.push({ ...node, busPort });
+  }
+  const [first, second] = nodes;
+  await first.client.call('CLUSTER', 'MEET', '127.0.0.1', second.port, second.busPort);
+  await eventually('the cluster is up', () => Promise.all([first.client.set('b', '1'), second.client.set('a', '2')]));
+  await second.client.save();
+  const port = await standalone();
+  await succeed(port, 'import', first.url, '--verify');
+  expect(await clientOf(port).mget('b', 'a')).toEqual(['1', '2']);
+  expect(await succeed(port, 'import', second.file, '--merge')).toContain('Imported 1 key ');
+});
+
+timed('resumes after an interruption, and reports a source that dies', async () => {
+  const source = await startRedis();
+  await source.client.call('DEBUG', 'POPULATE', 60_000);
+  const port = await standalone();
+  const target = clientOf(port);
+  const stateFile = join(folder, 'hypercache-import.json');
+  const interrupted = start(port, 'import', source.url);
+  await until('a position is saved', () => existsSync(stateFile), 60_000);
+  interrupted.child.kill('SIGINT');
+  expect((await interrupted.result).output).toMatch(
+    /interrupted by SIGINT\. Imported [\d,]+ keys before that.*--resume/,
+  );
+  expect(await succeed(port, 'import', source.url, '--resume')).toMatch(/^Importing: [1-9][^]*Imported 60,000 keys/);
+  expect([await target.dbsize(), existsSync(stateFile)]).toEqual([60_000, false]);
+
+  const orphaned = start(port, 'import', source.url, '--overwrite', '--retry-seconds', '1');
+  await until('a position is saved', () => existsSync(stateFile), 60_000);
+  source.child.kill('SIGKILL');
+  const output = expect.stringMatching(new RegExp(`import: 127.0.0.1:${source.port}: .*Imported [\\d,]+ keys before`));
+  expect(await orphaned.result).toEqual({ code: 1, output });
+  rmSync(stateFile);
+});
 
 async function expectRestoredInto(startTarget: () => Promise<number>): Promise<void> {
   const source = await startRedis();
