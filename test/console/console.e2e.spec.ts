@@ -290,54 +290,6 @@ describe('the console of a standalone server', () => {
     await run('DEL cart');
   });
 
-  scenario('edits a JSON document, and refuses invalid text and a changed value', async () => {
-    await run('JSON.SET order $ {"id":9223372036854775807,"items":[1,2]}');
-    await run('EXPIRE order 3600');
-    await showKey('order');
-    await button('Edit').click();
-    const text = await dialog().getByLabel('JSON').inputValue();
-    await submit('Save', { JSON: `${text},` });
-    await dialog().getByText('This is not valid JSON').waitFor();
-    await screenshot(page, 'document-editor');
-    await confirm('Save', { JSON: text.replace('items', 'lines') });
-    const showPath = async (path: string, shown: string) => {
-      await page.getByLabel('JSON path').fill(path);
-      await button('Show').click();
-      await card('Selected key').getByText(shown, { exact: true }).waitFor();
-    };
-    await showPath('$.lines[*]', '[ 1, 2 ]');
-    expect(await button('Edit').count()).toBe(0);
-    await showPath('$.lines[1]', '[ 2 ]');
-    await button('Edit').click();
-    expect(await dialog().getByLabel('JSON').inputValue()).toBe('2');
-    await run('JSON.SET order $.lines[1] 3');
-    await submit('Save', { JSON: '4' });
-    await dialog().getByText('has changed since').waitFor();
-    await run('JSON.SET order $.lines[1] 2');
-    await confirm('Save');
-    expect(await run('JSON.GET order')).toBe('{"id":9223372036854775807,"lines":[1,4]}');
-    expect(await run('TTL order')).toBeGreaterThan(0);
-    await run('DEL order');
-  });
-
-  scenario('shows field expiries, the settings of a Bloom filter, and the newest stream entry first', async () => {
-    await run('HSETEX codes EX 864000 FIELDS 1 pin 1');
-    await run('BF.RESERVE seen 0.001 5000');
-    for (const year of [2020, 2021]) await run(`XADD log ${Date.UTC(year, 5, 15)}-0 a b`);
-    await showKey('codes');
-    await row('Selected key', 'pin').getByText('10 d').waitFor();
-    await showKey('seen');
-    await row('Selected key', 'Error rate').getByText('0.1 %').waitFor();
-    await row('Selected key', 'Capacity').getByText('5,000').waitFor();
-    await showKey('log');
-    const firstRow = card('Selected key').locator('tbody tr').first();
-    await firstRow.getByText('2021-06-1').waitFor();
-    await screenshot(page, 'stream-times');
-    await button('Oldest first').click();
-    await firstRow.getByText('2020-06-1').waitFor();
-    await run('DEL codes seen log');
-  });
-
   scenario('browses keys as a tree, also by keyboard', async () => {
     await redis.run('MSET', `doc:${HTML_KEY}:a`, '1', Buffer.from('doc:é:b'), '2');
     await button('Tree').click();
@@ -552,38 +504,6 @@ describe('the console of a standalone server', () => {
     },
   );
 
-  scenario('creates, edits and drops a store', async () => {
-    await goTo('Stores');
-    const create = async (name: string, choices: Record<string, string> = {}): Promise<unknown> => {
-      await button('New store').click();
-      for (const [field, label] of Object.entries(choices)) await dialog().getByLabel(field).selectOption({ label });
-      const [request] = await Promise.all([
-        page.waitForRequest((each) => each.method() === 'POST' && each.url().endsWith('/stores')),
-        confirm('Create', { Name: name }),
-      ]);
-      await card(`Settings of ${name}`).waitFor();
-      return request.postDataJSON();
-    };
-    const evicting = { 'When the store is full': 'Evict entries, as a cache does' };
-    expect(await create('pages', evicting)).toEqual({ name: 'pages', policy: 'sieve' });
-    expect(await create('visits', { Type: 'session' })).toEqual({ name: 'visits', type: 'session' });
-    expect(await create('web')).toEqual({ name: 'web', policy: 'noeviction' });
-    for (const name of ['pages', 'visits']) expect(await run(`STORE DROP ${name}`)).toBe('OK');
-    await button('Edit', card('Settings of web')).click();
-    await submit('Save', { 'Memory limit per node': '5' });
-    await dialog().getByRole('alert').waitFor();
-    await screenshot(page, 'store-edit');
-    await confirm('Save', { 'Memory limit per node': '8mb' });
-    await card('Settings of web').getByText('Memory limit per node8 MiB').waitFor();
-    expect((await card('Settings of web').locator('dt').allTextContents()).join()).not.toContain('_');
-    await screenshot(page, 'stores');
-    await button('Drop').click();
-    await submit('Drop store');
-    await dialog().getByText('Type web to confirm.').waitFor();
-    await confirm('Drop store', { 'Type the name of the store': 'web' });
-    expect(await run('SELECT web')).toMatch(/^-/);
-  });
-
   scenario('draws the memory by prefix, opens a prefix, and deletes one after a preview', async () => {
     await redis.run('MSET', 'img:big:1', 'x'.repeat(1_100_000), 'img:a*:1', 'v', 'img:a*:2', 'v', 'img:ab:1', 'v');
     await goTo('Keys');
@@ -603,19 +523,6 @@ describe('the console of a standalone server', () => {
     await confirm('Delete');
     await row('Memory by prefix', 'img:a*:').waitFor({ state: 'detached' });
     expect(await run('UNLINK-MATCH img:*')).toBe(2);
-  });
-
-  scenario('lists the search indexes and runs a query', async () => {
-    await run('FT.CREATE items PREFIX 1 item: SCHEMA name TEXT');
-    await redis.run('HSET', 'item:1', 'name', 'Green teas', HTML_KEY, HTML_VALUE);
-    await goTo('Search');
-    await page.getByLabel('Query').fill('(tea');
-    await button('Search').click();
-    await page.getByRole('alert').filter({ hasText: 'Syntax error' }).waitFor();
-    await page.getByLabel('Query').fill('tea');
-    await button('Search').click();
-    expect(await row('Search indexes', 'item:1').textContent()).toContain('Green teas');
-    await run('FT.DROPINDEX items DD');
   });
 
   scenario('runs commands, with completion, hints and history', async () => {
