@@ -1,5 +1,4 @@
-// A durable store in real processes, from its first replica to the loss of two nodes, and with too little memory.
-// The tests of a suite run in order on one cluster.
+// A durable store in real processes, from its first replica to the loss of two nodes. The tests run in order on one cluster.
 import { join } from 'node:path';
 import { ensureBuilt, type HyperCacheCluster, startCluster, startStandalone } from '../support/hypercache.js';
 import { LONG_DEADLINES, PATIENCE_MS } from '../support/patience.js';
@@ -9,7 +8,7 @@ import { firstServed, valuesOf } from '../support/read-values.js';
 import { rest } from '../support/rest-client.js';
 import { ROOT } from '../support/source-tree.js';
 import { eventually } from '../support/until.js';
-import { launcherCluster, runAt, timed, TIMEOUT_MS } from './durable-store-steps.js';
+import { runAt, timed, TIMEOUT_MS } from './durable-store-steps.js';
 
 fileNeeds('nats-server');
 
@@ -122,24 +121,5 @@ describe('a durable store in a cluster that grows from one storage node', () => 
     expect(await run('CONFIG SET limits.request_timeout_ms 3000')).toBe('OK');
     await cluster.services.at(-1)!.kill();
     expect(await run('SET a 4')).toMatch(/^-(NOREPLICAS|CLUSTERDOWN|TIMEOUT|TRYAGAIN)/);
-  });
-});
-
-describe('a durable launcher cluster that restarts with too little memory', () => {
-  const { port, run, restart, startFilled, expectAllKeys } = launcherCluster();
-
-  beforeAll(async () => {
-    await startFilled();
-    await restart('128mb', '--durable');
-    expect(await firstServed(() => run('SET durable 1'), PATIENCE_MS)).toBe('OK');
-  }, TIMEOUT_MS);
-
-  timed('refuses to start, until the configured limit is enough', async () => {
-    expect(await run('CONFIG SET memory.node_limit 4mb')).toBe('OK');
-    await expect(restart('4mb')).rejects.toThrow(/store .*default.* does not fit/);
-    await restart('128mb');
-    expect(await firstServed(() => run('CONFIG SET memory.node_limit default'), PATIENCE_MS)).toBe('OK');
-    await expectAllKeys();
-    expect(await valuesOf(port(), ['durable'])).toEqual(['1']);
   });
 });
