@@ -112,6 +112,8 @@ it('does not bring back old keys when the log is missing', async () => {
   write('dump.rdb', rdbOf({ a: '1' }));
   expect(await serve([], ['DEL a'])).toEqual([1]);
   rmSync(join(folder, 'events'), { recursive: true });
+  await expect(serve([], [])).rejects.toThrow('the log in the folder events is missing');
+  expect(await serve(['--persistence-accept-loss', 'yes'], ['GET a'])).toEqual([null]);
   expect(await serve([], ['GET a'])).toEqual([null]);
 });
 

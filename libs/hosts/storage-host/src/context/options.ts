@@ -101,7 +101,7 @@ export interface PersistenceOptions {
    * If there are no other owners, the node starts only with {@link acceptsLoss}.
    */
   readonly healsDamage?: boolean;
-  /** Whether the node may rejoin with an empty data folder or with the rest of a damaged WAL. Defaults to false. */
+  /** Whether the node may rejoin with an empty data folder, or with a damaged or missing WAL. Defaults to false. */
   readonly acceptsLoss?: boolean;
   /** The memory that the stores may use during replay, if that exceeds the node's limit. Defaults to 0. */
   readonly replayBytes?: number;

@@ -13,6 +13,7 @@ import { NODES, ReplicatedBench } from '../replication/replicated-bench.support.
 const PERSISTENCE = { sync: 'everysec', segmentBytes: MIB, checkpointBytes: 64 * MIB } as const;
 const FIRST_SEGMENT = 'events/log/0000000000000001.log';
 const FIRST_CHECKPOINT = 'events/checkpoint/0000000000000001.ckp';
+const LOG_IS_MISSING = /^the log in the folder events is missing.*HC_PERSISTENCE_ACCEPT_LOSS=yes/;
 const KEYS = Array.from({ length: 200 }, (_, i) => `key${i}`);
 
 class Rig extends ReplicatedBench {
@@ -310,21 +311,39 @@ describe('a node whose log was removed while it was down', () => {
     expect(bench.gateway('s1', 9, 'late').call(['get', 'key3'])).toEqual(['$3\r\nnew\r\n']);
   });
 
-  it('starts empty if it has never had co-owners, although a safe store asks for them', () => {
+  it('starts empty only with the override if it has never had co-owners, although a safe store asks for them', () => {
     const bench = new StorageBench();
     bench.stores = [{ ...DEFAULT_STORE, ...SAFE, replicas: 3 }];
     const disk = new MemoryDisk({ runLater: (turn) => bench.time.endOfTurn(turn) });
-    const start = (): void => {
-      bench.node('s1', { persistence: PERSISTENCE }, disk);
+    const start = (acceptsLoss = false): void => {
+      bench.node('s1', { persistence: { ...PERSISTENCE, acceptsLoss } }, disk);
       bench.publishTable();
     };
     start();
     bench.kill('s1');
     removeLog(bench, disk);
-    start();
+    for (let i = 0; i < 2; i++) {
+      bench.node('s1', { persistence: PERSISTENCE }, disk);
+      expect(bench.startErrors.pop()?.message).toMatch(LOG_IS_MISSING);
+    }
+    start(true);
     expect(bench.gateway('s1').call(['set', 'a', '1'], ['get', 'a'])).toEqual(['+OK\r\n', '$1\r\n1\r\n']);
     bench.time.advance(2_000);
     expect(bench.hosts.get('s1')?.notices()).toEqual([]);
+    bench.kill('s1');
+    start();
+    expect(bench.gateway('s1', 2, 'later').call(['get', 'a'])).toEqual(['$1\r\n1\r\n']);
+  });
+
+  it('refuses to start if one of its stores has a single replica', () => {
+    const rig = new Rig();
+    rig.bench.stores = [...rig.bench.stores, { ...DEFAULT_STORE, id: 1, name: 'single', replicas: 1 }];
+    rig.bench.publishTable();
+    rig.wait(1_000);
+    rig.bench.kill('s2');
+    rig.removeLog('s2');
+    rig.bench.node('s2', { persistence: PERSISTENCE }, rig.disks.get('s2'));
+    expect(rig.bench.startErrors.pop()?.message).toMatch(LOG_IS_MISSING);
   });
 
   describe('in an available store', () => {

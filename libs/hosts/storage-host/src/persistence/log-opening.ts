@@ -36,6 +36,10 @@ const NOT_APPLIED =
   'some changes in the log could not be applied: the system refused memory, or a value of a tiered store is unreadable. ' +
   'Fix that and start the node again, or start it once with HC_PERSISTENCE_ACCEPT_LOSS=yes to give those entries up.';
 
+const LOG_IS_MISSING =
+  'the log in the folder events is missing, and it had data that no other node has. Bring the folder back, ' +
+  'or start once with HC_PERSISTENCE_ACCEPT_LOSS=yes: the node then begins empty.';
+
 export interface LogOpeningParts {
   readonly disk: Disk;
   readonly clock: Clock;
@@ -188,7 +192,8 @@ export class LogOpening {
    * continue with nothing, so their groups stay whole, and `GroupLeadership` keeps them out of majorities.
    */
   private noteGone(table: ClusterTable, done: (error: Error | undefined) => void): void {
-    const { mark, logger, nodeId } = this.parts;
+    const { mark, logger, nodeId, savedTable, settings } = this.parts;
+    if (savedTable.hasUnreplicatedData && settings.acceptsLoss !== true) return done(new Error(LOG_IS_MISSING));
     this.lacksChanges = true;
     logger.log('WARN', 'PERSISTENCE', 'the log is gone: this node begins empty', { nodeId });
     // The seals cannot show whether it has had co-owners, because they may have been removed with the log.

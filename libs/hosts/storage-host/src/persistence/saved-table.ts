@@ -107,6 +107,16 @@ export class SavedTable {
     return laterId === lastId ? undefined : laterId;
   }
 
+  /** Whether the node may hold data that no other node has. A file with only the log facts cannot rule that out. */
+  get hasUnreplicatedData(): boolean {
+    if (this.table === undefined) return false;
+    const { nodes, partitions, stores } = this.table;
+    if (nodes.length === 0) return true;
+    const isOwn = (owners: readonly number[]): boolean => owners.some((index) => nodes[index].nodeId === this.nodeId);
+    const held = partitions.flatMap(({ owners, outgoing }) => [owners, outgoing]).filter(isOwn);
+    return held.some((owners) => owners.length === 1 || stores.some(({ replicas }) => replicas === 1));
+  }
+
   /** Returns the error for a folder that has a log but not this file. */
   missing(): Error {
     return new Error(

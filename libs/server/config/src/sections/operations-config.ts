@@ -96,7 +96,7 @@ export class PersistenceConfig {
 
   @BooleanSetting({
     doc:
-      'Whether a storage node may rejoin with an empty data folder, or start with the remainder of a damaged log. ' +
+      'Whether a storage node may rejoin with an empty data folder, or start with a damaged or missing log. ' +
       'Data that no other node has is then lost. If false, the former waits for its folder or for `CLUSTER FORGET`, ' +
       'and the latter does not start. A node that shares a `failover: safe` store never rejoins empty: it must be ' +
       'forgotten.',

@@ -62,9 +62,13 @@ export class FolderFaults {
     this.cluster.find(`${process} reports a rollback that did not happen: ${message}`);
   }
 
-  private inject({ machine: name, lagging, fault, forMs }: FolderStep, copy: FolderCopy): void {
+  private inject({ machine: name, lagging, fault: planned, forMs }: FolderStep, copy: FolderCopy): void {
     const { cluster } = this;
     const machine = cluster.machine(name);
+    // A node does not start without the log of an unreplicated store, so the operator replaces it.
+    const tables = [machine.storageNode?.persistence?.table, cluster.invariants.durableTable];
+    const isUnreplicated = tables.some((table) => table?.stores.some(({ replicas }) => replicas === 1));
+    const fault = planned === 'emptied' && isUnreplicated ? 'lost' : planned;
     for (const other of cluster.of('storage-node')) {
       if (other !== machine && other.name !== lagging) other.process?.pause(forMs);
     }
