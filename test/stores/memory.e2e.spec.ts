@@ -82,7 +82,7 @@ describe('a store with little memory', () => {
         expect(await used('ledger')).toBeLessThanOrEqual(MIB);
       });
       expect(new Set(errors)).toEqual(
-        new Set([`${OOM} To make the store a cache that evicts: STORE ALTER ledger POLICY sieve`]),
+        new Set([`${OOM} The store ledger does not evict: delete keys or raise its memory limit.`]),
       );
       expect(await metric('memory_refusals_total', 'store="ledger"')).toBe(errors.length);
       expect(await ledger.getBuffer('row:0')).toEqual(VALUE);

@@ -349,7 +349,7 @@ function* storeMemory(stores: readonly Store[]): Iterable<Finding> {
       severity: 'warning',
       code: 'store-full',
       problem: `Store ${String(store['name'])} is full, so writes wait for evictions or are refused.`,
-      action: 'Raise its memory limit, delete entries, choose a policy that evicts, or add storage nodes.',
+      action: 'Raise its memory limit, delete entries, or add storage nodes.',
       runbook: RUNBOOKS.storeMemory,
     };
   }

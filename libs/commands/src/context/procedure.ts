@@ -80,6 +80,8 @@ export interface ProcedureCaller {
   changeIndex(edit: IndexEdit): Task<ChangeOutcome>;
   /** Adds a marker for the request's database to the store, and logs who asked for it. */
   forgetHistory(pattern: string, atMs: number): Task<ChangeOutcome>;
+  /** Writes a warning to the gateway's log. */
+  warn(message: string): void;
   monotonicMs(): number;
   pause(delayMs: number): Task;
 }

@@ -2,7 +2,7 @@ import { decoded } from '../testing/decoded.js';
 import { StorageBench } from '../testing/storage-bench.support.spec.js';
 
 const REDIS_OOM = "-OOM command not allowed when used memory > 'maxmemory'.";
-const OOM = `${REDIS_OOM} To make the store a cache that evicts: STORE ALTER default POLICY sieve\r\n`;
+const OOM = `${REDIS_OOM} The store default does not evict: delete keys or raise its memory limit.\r\n`;
 const EXPIRY_OOM = `${REDIS_OOM} What the store keeps for expiries is used up too.\r\n`;
 
 let bench: StorageBench;

@@ -1,10 +1,12 @@
-import { type ClusterChange, DATABASES_PATH } from '#libs/control/cluster';
+import { type ClusterChange, DATABASES_PATH, DEFAULT_STORE_NAME, evictsMore } from '#libs/control/cluster';
 import { latin1Text, utf8Text } from '#libs/foundation/kernel';
 import { REQUIREPASS, requirepassChange } from '../acl/requirepass.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { fail, failWith } from '../context/replies.js';
 import { argumentBytes, argumentText, MAX_TEXT_BYTES, quotedText } from '../arguments/request.js';
+
+const EVICTION_WARNING = `CONFIG SET lets the store "${DEFAULT_STORE_NAME}" evict more keys when it is full, including jobs and locks`;
 
 /**
  * CONFIG SET name value…: applies all changes or none. Replies once the cluster has the change and this gateway has
@@ -63,12 +65,15 @@ function run(context: GatewayContext<'neededDatabases'>): void {
   if (changes.length === 0) return reply.ok();
   const change = changes.find((each) => each.type === 'ChangeSetting' && each.path === DATABASES_PATH);
   const databases = change?.type === 'ChangeSetting' ? Number(change.value) : Infinity;
+  const store = context.stores().find(({ name }) => name === DEFAULT_STORE_NAME);
+  const risksKeys = store && changes.some((each) => each.type === 'AlterStore' && evictsMore(store, each.changes));
   context.proceed('server', function* ({ caller }) {
     const needed = databases < settings.databases() ? yield* services.neededDatabases() : 0;
     if (needed > databases)
       return (later) =>
         later.error(failure('databases', `database ${needed - 1} of a store has keys; remove them first`));
     const outcome = yield* caller.change(...changes);
+    if (outcome.ok && risksKeys) caller.warn(EVICTION_WARNING);
     return (later) => {
       if (outcome.ok) later.ok();
       else later.error(refusal(outcome.code, outcome.reason));

@@ -1,21 +1,28 @@
 import {
   alteredStore,
+  evictsMore,
+  gatheringOf,
   hasLists,
   type PrefixLists,
+  QUEUE_AT_RISK,
+  QUEUE_PREFIXES,
   sharedFailoverWarning,
   type TableStore,
   togetherFaults,
   withOwnPrefixes,
   withoutPrefixes,
 } from '#libs/control/cluster';
-import { utf8Text } from '#libs/foundation/kernel';
+import { type Task, utf8Text } from '#libs/foundation/kernel';
+import { fieldsOf } from '#libs/protocol/rdb';
+import { RespError } from '#libs/protocol/resp';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
+import type { Procedure } from '../context/procedure.js';
 import { failWith } from '../context/replies.js';
 import { argumentBytes, argumentIs, argumentText, type Request } from '../arguments/request.js';
 import { writeData } from '../context/reply-data.js';
 import { word } from '../table/argument-docs.js';
-import { changeCluster, okWithWarning } from './change-reply.js';
+import { applyChanges, changeCluster, okWithWarning } from './change-reply.js';
 import { STORE_OPTION_DOCS } from './store-option-docs.js';
 import { storeOptions } from './store-options.js';
 import { namedStore } from '../table/request-uses.js';
@@ -35,7 +42,7 @@ export const storeAlter = defineGatewayCommand({
   uses: namedStore(2),
   summary: 'Changes a store. Omitted options keep their values.',
   complexity:
-    'O(1); a lower limit, another policy or more replicas take effect in steps. O(N) for other TOGETHER prefixes, where N is the number of keys.',
+    'O(1); a lower limit, another policy or more replicas take effect in steps. O(N) for other TOGETHER prefixes, or to look for a job queue before the store evicts more, where N is the number of keys.',
   arguments: [
     { name: 'name', type: 'string' },
     ...STORE_OPTION_DOCS,
@@ -64,10 +71,10 @@ function run(context: GatewayContext<'relocations'>): void {
   const { together, ...others } = changes;
   const [isDryRun, isForced] = [switches.includes('dryrun'), switches.includes('force')];
   const isOnlyPrefixes = together !== undefined && Object.keys(others).length === 0;
-  if (switches.length > 0 && !isOnlyPrefixes)
+  if (isDryRun && !isOnlyPrefixes)
     return void failWith(
       context,
-      'ERR STORE ALTER: DRYRUN and FORCE apply to TOGETHER or NOTOGETHER, without any other option',
+      'ERR STORE ALTER: DRYRUN applies to TOGETHER or NOTOGETHER, without any other option',
     );
   const edit = (from: TableStore): PrefixLists =>
     (isRemoval && count > 4 ? withoutPrefixes : withOwnPrefixes)(from, together ?? []);
@@ -95,7 +102,23 @@ function run(context: GatewayContext<'relocations'>): void {
   if (store !== undefined && isRemoval && count > 4) return context.reply.ok();
   const madeDurable = changes.durable === true ? store : undefined;
   const warning = madeDurable && sharedFailoverWarning(alteredStore(madeDurable, changes), stores);
-  changeCluster(context, [{ type: 'AlterStore', name, changes }], okWithWarning(warning));
+  const change = { type: 'AlterStore', name, changes } as const;
+  if (store === undefined || isForced || !evictsMore(store, changes))
+    return changeCluster(context, [change], okWithWarning(warning));
+  context.proceed(store, function* (procedure) {
+    if (yield* hasQueue(procedure)) throw new RespError(`ERR STORE ALTER: ${QUEUE_AT_RISK}; add FORCE to accept that`);
+    yield* applyChanges(procedure, [change]);
+    return okWithWarning(warning);
+  });
+}
+
+function* hasQueue(procedure: Procedure): Task<boolean> {
+  if (gatheringOf(procedure.store).prefixes.length > 0) return true;
+  for (const prefix of QUEUE_PREFIXES) {
+    const report = yield* procedure.run(['MEMORY', 'PREFIXES', 'PREFIX', prefix, 'COUNT', '1'], { repeats: 'never' });
+    if (Number(fieldsOf(report).get('bytes')) > 0) return true;
+  }
+  return false;
 }
 
 /** Returns the prefixes after NOTOGETHER. */

@@ -307,6 +307,7 @@ export { LIBRARY_POLICIES, type LoadLibraries, type ScriptChange } from './messa
 export { librariesBytes, type TableLibrary } from './scripts/library.js';
 export { DURABLE_NEEDS_CLUSTER } from './stores/durable-stores.js';
 export { NEW_STORE_DEFAULTS, newStore, type NewStoreDefaults, type NewStoreOptions } from './stores/new-store.js';
+export { evictsMore, QUEUE_AT_RISK, QUEUE_PREFIXES } from './stores/job-queues.js';
 export { outOfMemoryText } from './stores/out-of-memory-text.js';
 export { sharedFailoverWarning } from './stores/shared-failover.js';
 export { decodeDiskReport, encodeDiskReport } from './codec/disk-report-codec.js';

@@ -80,10 +80,10 @@ describe('the error of a full store', () => {
   const VALUE = 'x'.repeat(20_000);
 
   it.each([
-    [{}, `${OOM} To make the store a cache that evicts: STORE ALTER default POLICY sieve`],
+    [{}, `${OOM} The store default does not evict: delete keys or raise its memory limit.`],
     [{ durable: true }, OOM],
     [{ policy: 'lru', evictionScope: 'volatile' }, OOM],
-  ])('names the command that makes it a cache only if that applies: %j', (store, text) => {
+  ])('names the remedies only for a store that could be taken for a cache: %j', (store, text) => {
     const { run, a, b } = clusterWith({ ...store, memoryLimitBytes: LIMIT_BYTES });
     for (let i = 0; i < 60; i++) run(['SET', `${a}${i}`, VALUE]);
     run(...Array.from({ length: 200 }, (_, i) => ['SET', `fill:${i}`, 'x'.repeat(1_000)]));
@@ -205,4 +205,36 @@ it('refuses writes under a maxmemory of one byte, and keeps its entries, also th
     expect([write, run(write)]).toEqual([write, expect.stringMatching(/^-OOM command not allowed when used memory/)]);
   expect(run(`GET ${a}k`, `DEL ${b}k`)).toBe('$1\r\nv\r\n:1\r\n');
   expect(restartAll(cluster, {})).toBe(2 * 3);
+});
+
+describe('a change that lets a store evict more', () => {
+  const REFUSAL = /^-ERR STORE ALTER: the store seems to hold a job queue.* add FORCE/;
+  const policyOf = (run: (command: string) => string): string => run('CONFIG GET maxmemory-policy').split('\r\n')[4];
+
+  it('needs FORCE if the store has a job queue in any database', () => {
+    const { run } = clusterWith({});
+    run('SELECT 3');
+    for (const key of ['bull:mail:wait', 'rq:queue:default', 'arq:queue', 'queue:default', '_kombu.binding.celery']) {
+      run('FLUSHDB', `RPUSH ${key} 1`);
+      expect([key, run('STORE ALTER default POLICY sieve')]).toEqual([key, expect.stringMatching(REFUSAL)]);
+    }
+    expect(run('STORE ALTER default TYPE session')).toMatch(REFUSAL);
+    expect(policyOf(run)).toBe('noeviction');
+    expect(run('STORE ALTER default POLICY volatile-lru FORCE')).toBe('+OK\r\n');
+    expect(run('STORE ALTER default SCOPE all')).toMatch(REFUSAL);
+    expect(run('STORE ALTER default POLICY noeviction')).toBe('+OK\r\n');
+    run('FLUSHDB', 'SET bulletin 1');
+    expect(run('STORE ALTER default POLICY lru')).toBe('+OK\r\n');
+    expect(policyOf(run)).toBe('allkeys-lru');
+  });
+
+  it('is logged as a warning if CONFIG SET makes it', () => {
+    const { run, cluster } = clusterWith({});
+    run('RPUSH bull:mail:wait 1');
+    for (const policy of ['allkeys-lru', 'allkeys-lfu', 'noeviction'])
+      expect(run(`CONFIG SET maxmemory-policy ${policy}`)).toBe('+OK\r\n');
+    expect(cluster.logger.lines.filter(({ message }) => message.includes('including jobs'))).toMatchObject([
+      { level: 'WARN' },
+    ]);
+  });
 });

@@ -146,6 +146,7 @@ export class Procedures {
       changeIndex: (edit) => traced((done) => this.changeIndex(place, client(), edit, done)),
       forgetHistory: (pattern, atMs) =>
         traced((done) => this.forgetHistory(place, client(), { database, pattern, atMs }, done)),
+      warn: (message) => ports.logger.log('WARN', 'GATEWAY', message),
       monotonicMs: () => ports.clock.monotonicMs(),
       pause: (delayMs) =>
         waitFor((done) => {

@@ -7,7 +7,7 @@ import type { StorageHost, StorageOptions } from '../index.js';
 
 export const OOM = "-OOM command not allowed when used memory > 'maxmemory'.\r\n";
 /** The reply of the store `default` with the policy `noeviction`. */
-export const OOM_WITH_ADVICE = `${OOM.trimEnd()} To make the store a cache that evicts: STORE ALTER default POLICY sieve\r\n`;
+export const OOM_WITH_ADVICE = `${OOM.trimEnd()} The store default does not evict: delete keys or raise its memory limit.\r\n`;
 export const OK = '+OK\r\n';
 const FRAME = 50;
 /** Matches the timeout of a gateway. */

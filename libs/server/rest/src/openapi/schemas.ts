@@ -309,7 +309,9 @@ export const SCHEMAS = {
     {
       ...CHANGED_STORE_FIELDS,
       dry_run: flag('With `together`: changes nothing, and returns `plan`.'),
-      force: flag('With `together`: accepts a long pause, and the end of the history of moved keys.'),
+      force: flag(
+        'Lets a store with a job queue evict. With `together`, accepts a long pause and the end of the history of moved keys.',
+      ),
     },
     [...OPTIONAL_STORE_FIELDS, 'dry_run', 'force'],
   ),

@@ -18,13 +18,12 @@ export interface PlanReply {
   readonly needs_force: boolean;
 }
 
-/** Whether the body is for {@link changePrefixes}. Throws a 400 if it misuses `dry_run` or `force`. */
+/** Whether the body is for {@link changePrefixes}. Throws a 400 if it misuses `dry_run`. */
 export function changesPrefixes(commands: CommandRunner, name: string, body: StoreUpdateBody): boolean {
   const { together, ...others } = changesOf(body);
   if (together !== undefined && Object.keys(others).length === 0)
     return body.dry_run === true || !isSamePlacement(commands.store(name).together, together);
-  if (body.dry_run === true || body.force === true)
-    throw failure('INVALID_REQUEST', 'dry_run and force apply to together, without any other field');
+  if (body.dry_run === true) throw failure('INVALID_REQUEST', 'dry_run applies to together, without any other field');
   return false;
 }
 

@@ -1,6 +1,7 @@
 import { Controller, Delete, Get, HttpCode, Inject, Param, Patch, Post, Put, Req, Res } from '@nestjs/common';
 import {
   DEFAULT_STORE_NAME,
+  evictsMore,
   newStore,
   sharedFailoverWarning,
   type TableStore,
@@ -14,6 +15,7 @@ import { BodyReader } from '../http/request-body.js';
 import { contextOf, type RequestOrigin, type RestRequest, type RestResponse } from '../http/request-context.js';
 import { API_PREFIX, REST_BOUNDS, REST_OPTIONS, type RestOptions } from '../rest-options.js';
 import { changePrefixes, changesPrefixes, type PlanReply } from './prefix-change.js';
+import { checkForQueue } from './queue-check.js';
 import { changesOf, FilterBody, filterOf, StoreBody, type StoreChangesBody, StoreUpdateBody } from './store-body.js';
 import { outageOf, type StoreOutage } from './store-outage.js';
 import {
@@ -80,7 +82,9 @@ export class StoresController {
       const plan = await changePrefixes(this.commands, name, body, request);
       return { ...this.reply(this.commands.store(name), request), ...(plan && { plan }) };
     }
-    await this.commands.change([{ type: 'AlterStore', name, changes: changesOf(body) }], contextOf(request).origin);
+    const [store, changes, { origin }] = [this.commands.store(name), changesOf(body), contextOf(request)];
+    if (body.force !== true && evictsMore(store, changes)) await checkForQueue(this.commands, store, origin);
+    await this.commands.change([{ type: 'AlterStore', name, changes }], origin);
     return this.changeReply(name, body, request);
   }
 

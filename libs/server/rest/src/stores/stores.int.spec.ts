@@ -71,6 +71,17 @@ describe('stores over REST', () => {
     );
   });
 
+  it('begin to evict only with force if they hold a job queue', async () => {
+    const patch = (body: object) => send('PATCH', 'stores/sessions', body);
+    await patch({ policy: 'noeviction', idle_ttl_ms: null });
+    rest.gateway.replies.push('%1\r\n$5\r\nbytes\r\n:90\r\n');
+    expect(await patch({ policy: 'lru' })).toMatchObject({
+      status: 409,
+      json: { detail: expect.stringMatching(/job queue.*set force/) },
+    });
+    expect(await patch({ policy: 'lru', force: true })).toMatchObject({ status: 200, json: { policy: 'lru' } });
+  });
+
   it('change only in the given fields, and null removes a time to live', async () => {
     const body = { default_ttl_ms: null, policy: 'volatile-lfu', idle_ttl_ms: null };
     expect(await send('PATCH', 'stores/sessions', body)).toMatchObject({

@@ -220,6 +220,8 @@ export class FakeGateway implements RestGateway {
         return reply.integer(entries.delete(id) ? 1 : 0);
       case 'CONFIG':
         return reply.ok();
+      case 'MEMORY':
+        return reply.raw(latin1Bytes('%1\r\n$5\r\nbytes\r\n:0\r\n'));
       case 'HC.STOREREPORT':
         return reply.raw(latin1Bytes(storeReport(words[1])));
       case 'HC.DBSIZES': {

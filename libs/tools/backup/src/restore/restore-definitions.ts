@@ -1,5 +1,5 @@
 /** Gives a target the stores, search indexes and users of a backup. */
-import { INDEX_EXISTS, isSamePlacement, type TableIndex, togetherCommand } from '#libs/control/cluster';
+import { INDEX_EXISTS, isSamePlacement, QUEUE_AT_RISK, type TableIndex, togetherCommand } from '#libs/control/cluster';
 import { listOf, textOf } from '#libs/protocol/rdb';
 import { RespError } from '#libs/protocol/resp';
 import { type Connection, withSentence } from '#libs/tools/client';
@@ -39,7 +39,12 @@ export async function restoreStore(
   const isPlaced = (await restorePrefixes(target, wanted, existing, reporter)) === undefined;
   if (existing.ttl_prefixes.length > 0) await alter(prefixOptions(existing, true));
   if (existing.durable === 1 && wanted.durable !== 1) options.push('DURABLE', 'no');
-  await alter([...options, 'REPLICAS', String(wanted.replicas)]);
+  options.push('REPLICAS', String(wanted.replicas));
+  // The flush removes a job queue anyway. Earlier releases have no such check, and would refuse FORCE.
+  await alter(options).catch((error: unknown) => {
+    if (!String(error).includes(QUEUE_AT_RISK)) throw error;
+    return alter([...options, 'FORCE']);
+  });
   await target.call(['FLUSHALL'], { store: name, database: 0 });
   const refusal = isPlaced ? undefined : await restorePrefixes(target, wanted, existing, reporter);
   if (refusal !== undefined)
