@@ -58,7 +58,7 @@ repair: # Anti-entropy repair between replicas
 transactions: # Transactions
   max_queued_commands: 100000 # Commands that one client may queue after MULTI.
   max_bytes: 65mb # Size limit of one transaction. It applies separately to the queued commands, the published messages, the logged changes, and the values that are copied between partitions.
-  max_watched_keys: 100000 # Keys that one client may watch, and that one storage node tracks for WATCH. Beyond it, the node drops its oldest key, and EXEC fails for the clients that watch it.
+  max_watched_keys: 100000 # Keys that one client may watch, and that one storage node tracks for WATCH. Beyond it, the node drops its oldest key, and EXEC compares that key with its version at the WATCH.
   max_run_ms: 0 # Time for which a transaction or script may occupy a storage node before it is undone. 0 allows 10 s on a node and 30 s across partitions.
   lock_wait_ms: 5000 # Time for which a transaction across partitions waits for locks and retries before it fails with TRYAGAIN.
   lock_timeout_ms: 1000 # Time after which a storage node considers the gateway of an idle transaction gone. It then releases the locks, or asks another gateway to finish the transaction.

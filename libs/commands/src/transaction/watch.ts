@@ -18,7 +18,8 @@ export const watch = defineGatewayCommand<'transactions'>({
   since: '2.2.0',
   summary: 'Makes the next EXEC fail if one of the keys changes.',
   complexity: 'O(N) where N is the number of keys.',
-  differences: '`EXEC` also fails if the primary of a watched key changes, or an hour after the `WATCH`.',
+  differences:
+    '`EXEC` replies `EXECABORT` if it cannot know whether a watched key has changed, as after some failovers.',
   arguments: [{ name: 'key', type: 'key', multiple: true }],
   run: (context) => {
     const { session, services, request, reply } = context;

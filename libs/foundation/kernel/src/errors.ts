@@ -126,6 +126,12 @@ export const ERRORS = {
     httpStatus: 503,
     retriable: true,
   },
+  WATCH_LOST: {
+    prefix: 'EXECABORT',
+    text: 'Transaction discarded because it is unknown whether a watched key has changed; start again with WATCH',
+    httpStatus: 409,
+    retriable: false,
+  },
   PAUSED: {
     prefix: 'TRYAGAIN',
     text: 'Clients are paused by CLIENT PAUSE; the command was not executed',

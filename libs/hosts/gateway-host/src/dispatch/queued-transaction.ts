@@ -17,7 +17,7 @@ import {
   withoutHiddenKeys,
   wrongArityText,
 } from '#libs/commands';
-import { assert, concatBytes, latin1Bytes, NO_BYTES } from '#libs/foundation/kernel';
+import { assert, concatBytes, errorText, latin1Bytes, NO_BYTES } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
 import { encodeRequest, internalMessage } from '#libs/hosts/script-host';
 import { ReplyWriter, type RequestScanner, replyLength } from '#libs/protocol/resp';
@@ -272,7 +272,7 @@ export class QueuedTransaction implements Submission {
 
   private submit(): void {
     const { footprint, watches } = this;
-    if (watches?.isLost === true) return this.onEnd('watch_failed', NO_BYTES, 0, 0);
+    if (watches?.isLost === true) return this.fail(errorText('WATCH_LOST'));
     if (this.abortsOnError) {
       const planned = (this.sources as Source[]).filter((source) => source !== undefined);
       const error = planned.find((source) => typeof source === 'string');
@@ -280,9 +280,12 @@ export class QueuedTransaction implements Submission {
     }
     const items: TransactionItem[] = [];
     if (watches !== undefined) {
-      for (const [partition, watched] of watches.items) {
-        footprint.addPartition(partition);
-        for (const item of watched) items.push(item);
+      for (const watched of watches.items.values()) {
+        for (const item of watched) {
+          // The key may have moved since the WATCH.
+          footprint.addPartition(footprint.routing.partitionOf(watches.storeId, item.key, 0, item.key.length));
+          items.push(item);
+        }
       }
     }
     for (const source of this.sources as Source[]) if (typeof source === 'object') items.push(source);

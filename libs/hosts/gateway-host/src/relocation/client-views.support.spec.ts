@@ -54,20 +54,46 @@ export function testClientViews(ending: 'switch' | 'abort'): void {
     });
     beforeEach(() => expect([client.run('flushall'), cluster.alter('notogether')]).toEqual(['OK', 'OK']));
     const fill = () => each(client, (key) => `set ${key} 1`);
+    const homes = () => KEYS.map((key) => shards()[0].partitionOf(Buffer.from(key), 0, key.length));
 
-    it.each([false, true])('fails a stale WATCH of an absent key; moved back: %s', (movesBack) => {
+    it.each([false, true])(
+      'fails a stale WATCH of an absent key that has stayed or exists; moved back: %s',
+      (movesBack) => {
+        const watchers = KEYS.map(() => login());
+        const watch = () => watchers.map((watcher, i) => watcher.run(`watch ${KEYS[i]}`));
+        const exec = () => watchers.map((watcher, i) => watcher.all('multi', `exists ${KEYS[i]}`, 'exec')[2]);
+        const before = homes();
+        watch();
+        relocate();
+        fill();
+        client.run(['del', ...KEYS.slice(12)]);
+        if (movesBack) expect(cluster.alter('notogether')).toBe('OK');
+        login().run(['watch', ...KEYS]);
+        const isLost = homes().map((home, i) => ending === 'switch' && (movesBack || home !== before[i]));
+        expect(exec()).toEqual(KEYS.map((_, i) => (i >= 12 && isLost[i] ? [0] : null)));
+        client.run(['del', ...KEYS]);
+        watch();
+        expect(exec()).toEqual(KEYS.map(() => [0]));
+      },
+    );
+
+    it('fails a WATCH only if its key has changed', () => {
+      const members = Array.from({ length: 600 }, (_, i) => `member-${i}`).join(' ');
+      const create = (key, i) => [`exists ${key}`, `set ${key} 1`, `sadd ${key} ${members}`][i % 3];
+      const change = (key, i) => (i % 3 === 2 ? `srem ${key} member-1` : `set ${key} 1`);
+      each(client, create);
       const watchers = KEYS.map(() => login());
-      const watch = () => watchers.map((watcher, i) => watcher.run(`watch ${KEYS[i]}`));
-      const exec = () => watchers.map((watcher, i) => watcher.all('multi', `exists ${KEYS[i]}`, 'exec')[2]);
-      watch();
+      watchers.forEach((watcher, i) => watcher.run(`watch ${KEYS[i]}`));
+      const [before, after] = [(i) => i % 4 === 0, (i) => i % 4 === 1];
+      const oldHomes = homes();
+      KEYS.forEach((key, i) => before(i) && client.run(change(key, i)));
       relocate();
-      fill();
-      client.run(['del', ...KEYS]);
-      if (movesBack) expect(cluster.alter('notogether')).toBe('OK');
-      login().run(['watch', ...KEYS]);
-      expect(exec()).toEqual(KEYS.map(() => null));
-      watch();
-      expect(exec()).toEqual(KEYS.map(() => [0]));
+      cluster.advance(1_500);
+      KEYS.forEach((key, i) => after(i) && client.run(change(key, i)));
+      const replies = watchers.map((watcher, i) => watcher.all('multi', `incr runs:${i}`, 'exec')[2]);
+      const isUnknown = homes().map((home, i) => home !== oldHomes[i] && before(i) && i % 3 > 0);
+      const known = (i) => (before(i) || after(i) ? null : [1]);
+      expect(replies).toEqual(KEYS.map((_, i) => (isUnknown[i] ? expect.stringMatching(/^-EXECABORT/) : known(i))));
     });
 
     it('matches no earlier tag after a switch, even at the same version', () => {

@@ -154,7 +154,7 @@ export class SessionWatches {
   pending = 0;
   /** Called when the last of them has been answered. */
   onSettled: (() => void) | undefined;
-  /** True if a request has failed. EXEC then replies nil, as if a key had changed. */
+  /** True if a request has failed. EXEC then fails with `WATCH_LOST`. */
   isLost = false;
   /** The error of a WATCH that would fail again. EXEC then fails with it. */
   refusal: string | undefined;

@@ -321,7 +321,7 @@ describe('WATCH', () => {
     const { cluster, client, farKey, intercept } = rig();
     intercept('a', 'drop');
     client.call(`watch a; multi; incr ${farKey}; exec`);
-    expect(client.wait(2_500)).toMatch(/^-TIMEOUT.*\r\n\+OK\r\n\+QUEUED\r\n\*-1\r\n$/);
+    expect(client.wait(2_500)).toMatch(/^-TIMEOUT.*\r\n\+OK\r\n\+QUEUED\r\n-EXECABORT .*watched key.*\r\n$/);
     cluster.network.release();
     expect(client.call(`exists ${farKey}`)).toBe(':0\r\n');
   });

@@ -1,7 +1,7 @@
 /** A primary's steps in a change of prefixes. See docs/internals/relocation.md. */
 import type { PartitionRelocation, RelocationReply } from '#libs/commands';
 import { CLUSTER_LIMITS, isTogetherPrefix } from '#libs/control/cluster';
-import { EntryHeader, EntryView, parseEntryBody } from '#libs/data/engine';
+import { ABSENT, EntryHeader, EntryView, parseEntryBody } from '#libs/data/engine';
 import { type DatabaseKey, EVENT_KINDS, EventBatch, EventReader, FIRST_UNIT, keyOfRecord } from '#libs/data/events';
 import {
   ALL_DATABASES,
@@ -12,11 +12,14 @@ import {
   latin1Bytes,
   latin1Text,
 } from '#libs/foundation/kernel';
+import type { Clock } from '#libs/foundation/ports';
 import type { OperationScope } from '../keyspace/operation-scope.js';
 import type { NodeStores } from '../node/node-stores.js';
 import type { Freeze, KeyHomes } from '../stores/key-homes.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import { DraftApplier } from '../transactions/draft-applier.js';
+import { watchedKey, type WatchedKeys } from '../transactions/watched-keys.js';
+import { versionText } from '../transactions/watched-version.js';
 import type { Workspace } from '../transactions/workspace.js';
 import { MovingKeys } from './moving-keys.js';
 import { PartitionExport, SCANNED_ENTRIES } from './partition-export.js';
@@ -36,11 +39,13 @@ const COPIED_KINDS: readonly number[] = [
 export interface NodeRelocationsParts {
   readonly stores: NodeStores;
   readonly workspace: Workspace;
+  readonly watches: WatchedKeys;
+  readonly clock: Clock;
   /** No change on this node is later than this time. */
   latestMs(): number;
 }
 
-type Site = Pick<OperationScope, 'store' | 'partition' | 'nowMs'>;
+type Site = Pick<OperationScope, 'store' | 'partition' | 'nowMs' | 'ownership'>;
 
 interface Copy {
   readonly homes: KeyHomes;
@@ -125,7 +130,10 @@ export class NodeRelocations {
     const copy = this.freeze(site, id);
     if (copy === undefined) return ENDED;
     if (hasMovingLock(site, copy.homes)) return 'TRYAGAIN the outcome of a transaction is not known yet';
-    const reader = copy.exports.get(partition) ?? new PartitionExport(store, partition, copy.batch, this.listed(site));
+    const serialOf = (database: number, key: Uint8Array): number =>
+      this.parts.watches.serialOf(watchedKey(store, site.ownership, database, key));
+    const reader =
+      copy.exports.get(partition) ?? new PartitionExport(store, partition, copy.batch, this.listed(site), serialOf);
     copy.exports.set(partition, reader);
     copy.freeze.begun.add(partition);
     if (index !== reader.pieces) return 'ERR a piece of the copy was lost';
@@ -157,11 +165,31 @@ export class NodeRelocations {
     workspace.begin(store, nowMs, false);
     try {
       const apply = (): boolean => new DraftApplier(stores.events, stores.pressured).apply(store, records, nowMs);
-      return stores.events.signer.asServer('relocation', store.definition, apply)
-        ? [keys, this.parts.latestMs()]
-        : errorText('PARTITION_FULL');
+      if (!stores.events.signer.asServer('relocation', store.definition, apply)) return errorText('PARTITION_FULL');
     } finally {
       workspace.keep();
+    }
+    this.noteWatched(site, records);
+    return [keys, this.parts.latestMs()];
+  }
+
+  /** A copy has a new version, with which EXEC must compare the key after the switch. */
+  private noteWatched({ store, partition, ownership }: Site, records: Uint8Array): void {
+    const { watches, clock } = this.parts;
+    const reader = new EventReader();
+    for (reader.open(records); reader.advance();) {
+      const named = reader.sequence === 0 ? undefined : keyOfRecord(reader);
+      if (named === undefined) continue;
+      const { database, keyOffset, keyLength } = named;
+      const old = watchedKey(store, ownership, database, records.subarray(keyOffset, keyOffset + keyLength));
+      const moved = { ...old, partition, epoch: ownership.epochs[partition], switches: old.switches + 1 };
+      const ref = store.find(partition, database, old.key);
+      if (ref === ABSENT) continue;
+      watches.addArrival(old, reader.sequence, {
+        partition,
+        version: versionText(store, moved, ref),
+        watchedAtMs: clock.monotonicMs(),
+      });
     }
   }
 

@@ -33,6 +33,7 @@ export class PartitionExport {
     private readonly partition: number,
     private readonly batch: EventBatch,
     listed: readonly DatabaseKey[] | undefined,
+    private readonly watchSerialOf: (database: number, key: Uint8Array) => number,
   ) {
     this.keys = listed?.filter(({ database, key }) => store.find(partition, database, key) !== ABSENT) ?? [];
     this.cursor = listed === undefined ? 0 : SCAN_END;
@@ -81,19 +82,20 @@ export class PartitionExport {
     });
   }
 
-  /** Writes an entry, or its next unit. Returns whether the entry is complete. */
+  /** Writes an entry, or its next unit. Its sequence is the serial of the key's watch. Returns whether the entry is complete. */
   private write(ref: EntryRef, key: Uint8Array, home: number): boolean {
     const { store, partition, entry, batch, collection } = this;
     const { engine, definition } = store;
     engine.read(ref, entry);
     const { database } = entry;
+    const serial = this.watchSerialOf(database, key);
     if (isCollectionRoot(entry.buffer, entry)) {
       collection.bind(partition, database, key, 0, key.length);
-      (this.units ??= new UnitRecords(store, home, collection)).writeNext(batch, 0, collection);
+      (this.units ??= new UnitRecords(store, home, collection)).writeNext(batch, serial, collection);
       if (this.units.hasMore) return false;
       this.units = undefined;
     } else {
-      batch.begin(EVENT_KINDS.entrySet, 0, definition.id, home, 0);
+      batch.begin(EVENT_KINDS.entrySet, 0, definition.id, home, serial);
       batch.writer.bytes(entry.buffer, entry.bodyOffset, entry.bodyLength);
       batch.end();
     }

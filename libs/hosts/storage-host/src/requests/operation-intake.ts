@@ -151,6 +151,8 @@ export class OperationIntake {
     const relocations = (this.relocations = new NodeRelocations({
       stores: parts.nodeStores,
       workspace,
+      watches: transactions.watches,
+      clock: parts.ports.clock,
       latestMs: parts.latestMs,
     }));
     const executor = createExecutor(

@@ -2,7 +2,7 @@
  * The requests that run commands: `execute`, which commits at once, and `run`, which leaves a draft. Also the
  * registrations of WATCH, which both of them check.
  */
-import { ABSENT, requestOfWords } from '#libs/commands';
+import { ABSENT, type EntryRef, requestOfWords } from '#libs/commands';
 import { hasChangeIds, numberedChanges, withoutKeys } from '#libs/data/events';
 import type { Clock } from '#libs/foundation/ports';
 import type { ReplyWriter } from '#libs/protocol/resp';
@@ -29,7 +29,8 @@ import type { MessageRelay } from './message-relay.js';
 import type { CallAdmission, TransactionSite } from './call-admission.js';
 import type { TicketedReplies } from './ticketed-replies.js';
 import type { TransactionExecution } from './transaction-execution.js';
-import type { WatchedKey, WatchedKeys } from './watched-keys.js';
+import { type WatchedKey, watchedKey, type WatchedKeys } from './watched-keys.js';
+import { compareVersion, versionText } from './watched-version.js';
 import type { Workspace } from './workspace.js';
 
 /** The drafts and prepared transactions of one store may hold this many times `maxBytes`. */
@@ -122,8 +123,9 @@ export class TransactionSteps {
     }
     const at = beginTransactionReply(reply);
     for (const key of keys) {
-      const watched = this.watchedKey(site.store, database, key);
-      reply.bulkText(watches.add(watched, this.exists(site, watched), clock.monotonicMs()));
+      const watched = watchedKey(site.store, site.ownership, database, key);
+      const ref = this.find(site, watched);
+      reply.bulkText(watches.add(watched, ref !== ABSENT, versionText(site.store, watched, ref), clock.monotonicMs()));
     }
     endTransactionReply(reply, at, false);
     return undefined;
@@ -169,17 +171,23 @@ export class TransactionSteps {
   }
 
   private checkWatches(run: ItemExecution, items: readonly ReceivedItem[]): Interruption | undefined {
+    const { watches } = this.parts;
+    let isUnknown = false;
     for (let i = 0; i < items.length; i++) {
       const item = items[i];
       if (item.kind !== 'watch') continue;
       const interruption = this.parts.admission.admitKey(run, item.database, item.key);
       if (interruption !== undefined) return interruption;
-      const watched = this.watchedKey(run.store, item.database, item.key);
+      const watched = watchedKey(run.store, run.ownership, item.database, item.key);
       // The lookup removes a key that has expired, which counts as a change.
-      this.exists(run, watched);
-      if (!this.parts.watches.isUnchanged(watched, item.token)) return withStatus('watch-failed');
+      const ref = this.find(run, watched);
+      const verdict =
+        watches.verdictOf(watched, item.token) ??
+        compareVersion(run.store, watched, ref, watches.versionOf(watched, item.token));
+      if (verdict === 'changed') return withStatus('watch-failed');
+      isUnknown ||= verdict === 'unknown';
     }
-    return undefined;
+    return isUnknown ? withError('WATCH_LOST') : undefined;
   }
 
   private executeItems(
@@ -365,16 +373,10 @@ export class TransactionSteps {
     else workspace.keep();
   }
 
-  private exists({ store, nowMs }: TransactionSite, { partition, database, key }: WatchedKey): boolean {
+  private find({ store, nowMs }: TransactionSite, { partition, database, key }: WatchedKey): EntryRef {
     const { keyspace } = this.parts;
     keyspace.bind(store, requestOfWords([key]), database, partition, nowMs);
-    return keyspace.lookupInDatabase(0, database) !== ABSENT;
-  }
-
-  private watchedKey(store: StoreShards, database: number, key: Uint8Array): WatchedKey {
-    const partition = store.partitionOf(key, 0, key.length);
-    const { id: storeId, placement } = store.definition;
-    return { storeId, partition, epoch: this.epochOf(partition), switches: placement?.switches ?? 0, database, key };
+    return keyspace.lookupInDatabase(0, database);
   }
 
   private epochOf(partition: number): number {

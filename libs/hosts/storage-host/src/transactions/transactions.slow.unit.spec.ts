@@ -445,6 +445,13 @@ describe('keys of other partitions', () => {
 });
 
 describe('watch', () => {
+  const exceedBound = ({ gateway }) => ['b', 'c'].map((key) => watch(gateway, key));
+  const rewrite = ({ gateway }) => gateway.call(['set', 'a', '1', 'px', '1000']);
+  const raiseEpoch = ({ bench }) => {
+    bench.plan(0, { epoch: 2 });
+    bench.publishTable();
+  };
+
   it.each<[string, string, (node: ReturnType<typeof oneNode>) => void]>([
     ['nothing', OK, () => undefined],
     ['a change of another key', OK, ({ gateway }) => gateway.call(['set', 'b', '1'])],
@@ -452,13 +459,19 @@ describe('watch', () => {
     ['a write', 'watch-failed', ({ gateway }) => gateway.call(['set', 'a', '1'])],
     ['expiry', 'watch-failed', ({ time }) => time.advance(1_000)],
     ['a flush', 'watch-failed', ({ gateway }) => gateway.call({ command: ['flushdb'], partition: 0 })],
-    ['more keys than the bound', 'watch-failed', ({ gateway }) => ['b', 'c'].map((key) => watch(gateway, key))],
+    ['more keys than the bound', OK, exceedBound],
+    ['more keys than the bound and a write', 'watch-failed', (node) => [exceedBound(node), rewrite(node)]],
+    ['a new epoch', OK, raiseEpoch],
+    ['a new epoch and a write', 'watch-failed', (node) => [raiseEpoch(node), rewrite(node)]],
     [
-      'a new epoch',
-      'watch-failed',
-      ({ bench }) => {
-        bench.plan(0, { epoch: 2 });
-        bench.publishTable();
+      'more keys than the bound and so many writes that the version repeats',
+      expect.stringContaining('EXECABORT'),
+      (node) => {
+        const store = node.host.stores.get(0);
+        const written = store.sequenceIn(0);
+        exceedBound(node);
+        store.continueFrom(0, written + 2 ** 16 - 1);
+        rewrite(node);
       },
     ],
   ])('after %s gives %j', (_, expected, change) => {
@@ -466,7 +479,7 @@ describe('watch', () => {
     node.gateway.call(['set', 'a', '1', 'px', '1000']);
     const watched = watch(node.gateway, 'a');
     change(node);
-    expect(ask(node.gateway, 0, execute(watched, item('set', 'z', '1')))).toBe(expected);
+    expect(ask(node.gateway, 0, execute(watched, item('set', 'z', '1')))).toEqual(expected);
   });
 
   it('sees a write in the same frame, and keeps a key registered for its other clients', () => {

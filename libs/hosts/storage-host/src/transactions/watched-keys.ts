@@ -1,17 +1,24 @@
 /**
- * The keys that clients watch. A registration is in the primary's memory only, and has a token that no other registration
- * of the key has had. Any change removes it, so a key is unchanged exactly if its token is still registered. A
- * registration that is lost for another reason, such as a new epoch, therefore fails EXEC too.
+ * The keys that clients watch. A registration is in the primary's memory only, and has an id that no other has had. It
+ * knows whether its key has changed. A token is that id and the key's version, which decides if the registration is lost.
  */
 import { EVENT_KINDS, type EventBatch, EventReader, isUnwatched, keyOfRecord } from '#libs/data/events';
 import { ALL_DATABASES, SLOT_COUNT } from '#libs/foundation/kernel';
 import type { WatchItem } from '#libs/protocol/wire';
+import type { PartitionOwnership } from '../context/partition-ownership.js';
 import { keyName } from '../stores/key-name.js';
+import type { StoreShards } from '../stores/store-shards.js';
 
 /** A registration ends this long after its last WATCH, in case its gateway has died. */
 const WATCH_LIFETIME_MS = 3_600_000;
 /** A long key counts as one more key for each multiple of this length. */
 const BYTES_PER_WEIGHT = 256;
+/** A serial must stay below 2^53. */
+const SERIAL_EPOCHS = 2 ** 20;
+const SERIALS_PER_EPOCH = 2 ** 32;
+const VERSION_MARK = ':';
+
+export type Verdict = 'unchanged' | 'changed' | 'unknown';
 
 export interface WatchedKey {
   readonly storeId: number;
@@ -24,17 +31,32 @@ export interface WatchedKey {
   readonly key: Uint8Array;
 }
 
+type Home = Pick<WatchedKey, 'partition' | 'switches'>;
+
 interface Registration extends Omit<WatchedKey, 'key'> {
-  readonly token: string;
+  readonly id: string;
+  /** The part of the id that is unique in the partition. It is never 0. */
+  readonly serial: number;
+  switches: number;
   /** Whether the key exists. A flush does not change a key that does not. */
   readonly exists: boolean;
   clients: number;
   watchedAtMs: number;
 }
 
+interface Arrival {
+  readonly partition: number;
+  readonly version: string;
+  readonly watchedAtMs: number;
+}
+
 export class WatchedKeys {
   /** By key name, in the order of the last WATCH. */
   private readonly registrations = new Map<string, Registration>();
+  /** By id, the registrations whose keys have changed, until their clients end them. They have the same bounds. */
+  private readonly changed = new Map<string, Registration>();
+  /** By registration id, the versions with which a relocation has copied watched keys to this node. */
+  private readonly arrivals = new Map<string, Arrival>();
   /** The number of registrations in each partition. Events of other partitions are skipped without reading their keys. */
   private readonly counts = new Uint32Array(SLOT_COUNT);
   private readonly reader = new EventReader();
@@ -53,36 +75,64 @@ export class WatchedKeys {
   }
 
   /** Returns the key's token. Call it outside a workspace. */
-  add({ key, ...place }: WatchedKey, exists: boolean, nowMs: number): string {
+  add({ key, ...place }: WatchedKey, exists: boolean, version: string, nowMs: number): string {
     this.readEvents();
     const name = keyName(place.storeId, place.database, key, 0, key.length);
     const known = this.registrations.get(name);
     this.remove(name);
     const registration =
-      known?.epoch === place.epoch && known.switches === place.switches
+      known?.epoch === place.epoch && hasStayed(known, place)
         ? known
-        : { ...place, exists, token: this.nextToken(place), clients: 0, watchedAtMs: 0 };
+        : { ...place, exists, ...this.nextId(place), clients: 0, watchedAtMs: 0 };
+    registration.switches = place.switches;
     registration.clients++;
     registration.watchedAtMs = nowMs;
     this.registrations.set(name, registration);
     this.counts[place.partition]++;
     this.weight += weightOf(name);
     if (this.weight > this.maxKeys) this.removeOldestWhile(() => this.weight > this.maxKeys && this.size > 1);
-    return registration.token;
+    return registration.id + VERSION_MARK + version;
   }
 
-  /** Call it outside a workspace. */
-  isUnchanged({ storeId, epoch, switches, database, key }: WatchedKey, token: string): boolean {
+  /** Returns undefined if the token's registration is lost. Call it outside a workspace. */
+  verdictOf(now: WatchedKey, token: string): Verdict | undefined {
     this.readEvents();
+    const { storeId, database, key } = now;
+    const id = idOf(token);
+    const changed = this.changed.get(id);
+    // The old copy of a key that has moved is removed, which is no change.
+    if (changed !== undefined) return hasStayed(changed, now) ? 'changed' : undefined;
     const registration = this.registrations.get(keyName(storeId, database, key, 0, key.length));
-    return registration?.token === token && registration.epoch === epoch && registration.switches === switches;
+    const isValid = registration?.id === id && registration.epoch === now.epoch && hasStayed(registration, now);
+    return isValid ? 'unchanged' : undefined;
+  }
+
+  /** Returns the key's version at the WATCH, or that of its copy if it has moved since. A token of feature level 9 has none. */
+  versionOf({ storeId, partition }: WatchedKey, token: string): string {
+    const id = idOf(token);
+    const arrival = this.arrivals.get(`${storeId} ${id}`);
+    return arrival?.partition === partition ? arrival.version : token.slice(id.length + 1);
+  }
+
+  /** Returns the serial of a key's registration, or 0 if it has none. Call it outside a workspace. */
+  serialOf(now: WatchedKey): number {
+    if (this.size === 0) return 0;
+    this.readEvents();
+    const registration = this.registrations.get(keyName(now.storeId, now.database, now.key, 0, now.key.length));
+    return registration?.epoch === now.epoch && hasStayed(registration, now) ? registration.serial : 0;
+  }
+
+  /** Notes the copy of a key that has a registration with this serial in its present home. */
+  addArrival({ storeId, partition }: WatchedKey, serial: number, arrival: Arrival): void {
+    addBounded(this.arrivals, `${storeId} ${partition}.${serial}`, arrival, this.maxKeys);
   }
 
   /** Ends one client's interest in a key. */
   end(storeId: number, { database, key, token }: WatchItem): void {
     const name = keyName(storeId, database, key, 0, key.length);
-    const registration = this.registrations.get(name);
-    if (registration?.token === token && --registration.clients === 0) this.remove(name);
+    const id = idOf(token);
+    const registration = this.changed.get(id) ?? this.registrations.get(name);
+    if (registration?.id === id && --registration.clients === 0 && !this.changed.delete(id)) this.remove(name);
   }
 
   /** Call this just before the batch is reset. */
@@ -93,10 +143,14 @@ export class WatchedKeys {
 
   expire(nowMs: number): void {
     if (this.size > 0) this.removeOldestWhile(({ watchedAtMs }) => watchedAtMs + WATCH_LIFETIME_MS <= nowMs);
+    removeExpired(this.changed, nowMs);
+    removeExpired(this.arrivals, nowMs);
   }
 
-  private nextToken({ epoch, switches }: Omit<WatchedKey, 'key'>): string {
-    return `${epoch}.${++this.lastNumber}${switches === 0 ? '' : `.${switches}`}`;
+  /** Only one process leads a partition in an epoch. */
+  private nextId({ partition, epoch }: Omit<WatchedKey, 'key'>): Pick<Registration, 'id' | 'serial'> {
+    const serial = (epoch % SERIAL_EPOCHS) * SERIALS_PER_EPOCH + (this.lastNumber++ % SERIALS_PER_EPOCH) + 1;
+    return { id: `${partition}.${serial}`, serial };
   }
 
   private readEvents(): void {
@@ -112,17 +166,23 @@ export class WatchedKeys {
       if (key === undefined) continue;
       const name = keyName(storeId, key.database, buffer, key.keyOffset, key.keyLength);
       // An event in another partition concerns a relocation's copy of the key.
-      if (this.registrations.get(name)?.partition === partition) this.remove(name);
+      if (this.registrations.get(name)?.partition === partition) this.noteChange(name);
     }
-    if (cleared !== undefined) this.removeCleared(cleared);
+    if (cleared !== undefined) this.noteCleared(cleared);
   }
 
-  private removeCleared(cleared: ReadonlySet<string>): void {
+  private noteCleared(cleared: ReadonlySet<string>): void {
     for (const [name, { storeId, partition, database, exists }] of this.registrations) {
       const shard = `${storeId}/${partition}`;
       if (exists && (cleared.has(`${shard}/${database}`) || cleared.has(`${shard}/${ALL_DATABASES}`)))
-        this.remove(name);
+        this.noteChange(name);
     }
+  }
+
+  private noteChange(name: string): void {
+    const registration = this.registrations.get(name) as Registration;
+    this.remove(name);
+    addBounded(this.changed, registration.id, registration, this.maxKeys);
   }
 
   private removeOldestWhile(isDue: (oldest: Registration) => boolean): void {
@@ -139,6 +199,39 @@ export class WatchedKeys {
     this.counts[registration.partition]--;
     this.weight -= weightOf(name);
   }
+}
+
+/** Whether the key has been in one partition all the time. After two switches, it may have left and returned. */
+export function hasStayed(then: Home, now: Home): boolean {
+  return then.partition === now.partition && now.switches <= then.switches + 1;
+}
+
+export function watchedKey(
+  store: StoreShards,
+  { epochs }: PartitionOwnership,
+  database: number,
+  key: Uint8Array,
+): WatchedKey {
+  const partition = store.partitionOf(key, 0, key.length);
+  const { id: storeId, placement } = store.definition;
+  return { storeId, partition, epoch: epochs[partition], switches: placement?.switches ?? 0, database, key };
+}
+
+function addBounded<Value>(map: Map<string, Value>, id: string, value: Value, maxSize: number): void {
+  map.set(id, value);
+  if (map.size > maxSize) map.delete(map.keys().next().value as string);
+}
+
+function removeExpired(map: Map<string, { readonly watchedAtMs: number }>, nowMs: number): void {
+  for (const [id, { watchedAtMs }] of map) {
+    if (watchedAtMs + WATCH_LIFETIME_MS > nowMs) return;
+    map.delete(id);
+  }
+}
+
+function idOf(token: string): string {
+  const end = token.indexOf(VERSION_MARK);
+  return end < 0 ? token : token.slice(0, end);
 }
 
 function weightOf(name: string): number {

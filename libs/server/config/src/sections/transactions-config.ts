@@ -15,7 +15,7 @@ export class TransactionsConfig {
   maxBytes = 65 * MIB;
 
   @IntegerSetting({
-    doc: 'Keys that one client may watch, and that one storage node tracks for `WATCH`. Beyond it, the node drops its oldest key, and `EXEC` fails for the clients that watch it.',
+    doc: 'Keys that one client may watch, and that one storage node tracks for `WATCH`. Beyond it, the node drops its oldest key, and `EXEC` compares that key with its version at the `WATCH`.',
     min: 1,
     max: 10_000_000,
   })

@@ -112,7 +112,8 @@ export class TransactionClient {
     const { message } = reply;
     const code = errorCodeOf(message);
     if (code !== undefined && message.startsWith(errorText(code))) {
-      if (ERRORS[code].retriable || (code === 'NO_SUCH_KEY' && name === 'RENAMENX')) return 'failed';
+      if (ERRORS[code].retriable || code === 'WATCH_LOST' || (code === 'NO_SUCH_KEY' && name === 'RENAMENX'))
+        return 'failed';
       if (UNKNOWN_OUTCOMES.has(code)) return 'unknown';
     }
     this.report(`${name} replied -${message}`);

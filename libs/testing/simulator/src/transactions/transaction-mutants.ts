@@ -116,7 +116,7 @@ function dropsCommit(host: StorageHost): void {
 function ignoresEpochOfWatches(host: StorageHost): void {
   const { watches } = host['parts'].intake.transactions;
   const add = watches.add.bind(watches);
-  const isUnchanged = watches.isUnchanged.bind(watches);
+  const verdictOf = watches.verdictOf.bind(watches);
   watches.add = (key, ...rest) => add({ ...key, epoch: 0 }, ...rest);
-  watches.isUnchanged = (key, token) => isUnchanged({ ...key, epoch: 0 }, token);
+  watches.verdictOf = (key, token) => verdictOf({ ...key, epoch: 0 }, token);
 }

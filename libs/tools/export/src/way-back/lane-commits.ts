@@ -4,6 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { WantedKey } from '#libs/commands';
+import { errorText } from '#libs/foundation/kernel';
 import { isTransient, listOf, textOf, type Words } from '#libs/protocol/rdb';
 import { RespError, type RespValue } from '#libs/protocol/resp';
 import { type Connection, ConnectionLost, type Place, selectOf } from '#libs/tools/client';
@@ -123,6 +124,10 @@ function isUncached(reply: RespValue): boolean {
   return reply instanceof RespError && reply.code === 'NOSCRIPT';
 }
 
+function isWatchLost(reply: RespValue | undefined): boolean {
+  return reply instanceof RespError && reply.message === errorText('WATCH_LOST');
+}
+
 export async function commitByTransaction(
   server: Connection,
   place: Place,
@@ -147,8 +152,8 @@ export async function commitByTransaction(
     selected.size === 0 ? [] : [...selected, place.database].map((each) => selectOf({ ...place, database: each }));
   const opening = await sendOnce(server, place, [...trials, ['WATCH', marker], ['HGET', marker, 'token'], ['MULTI']]);
   if (textOf(opening.at(-2) ?? '') !== expected) throw server.failure(CHANGED);
-  const results = (await sendOnce(server, place, [...commands, ['EXEC']])).at(-1);
-  if (results === null) throw server.failure(CHANGED);
+  const results = (await sendOnce(server, place, [...commands, ['EXEC']], isWatchLost)).at(-1);
+  if (results === null || isWatchLost(results)) throw server.failure(CHANGED);
   return listOf(results).flatMap((reply, i) => {
     if (!(reply instanceof RespError)) return [];
     if (sent[i] === undefined)

@@ -8,6 +8,7 @@
  * A command that fails undoes its batch, so the marker never passes it, even if nobody receives the reply.
  */
 import { randomUUID } from 'node:crypto';
+import { errorText } from '#libs/foundation/kernel';
 import { isTransient, listOf, textOf, wordsOf } from '#libs/protocol/rdb';
 import { encodeCommand, RespError, type RespValue } from '#libs/protocol/resp';
 import { failedItemOf } from '#libs/protocol/wire';
@@ -164,7 +165,8 @@ export class BatchWriter {
       throw isTransient(replies[0]) ? new PositionLost(message) : new ToolError(message);
     }
     const result = replies[sent.length + 1];
-    if (result === null) return { kind: 'failed', problem: `the watch of the key ${this.marker} has ended` };
+    if (result === null || (isError(result) && result.message === errorText('WATCH_LOST')))
+      return { kind: 'failed', problem: `the watch of the key ${this.marker} has ended` };
     const results = isError(result) ? replies.slice(1, sent.length + 2) : listOf(result);
     const error = results.find(isError);
     if (isError(result) && isTransient(error!)) return { kind: 'failed', problem: error!.message };
