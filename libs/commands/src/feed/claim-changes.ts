@@ -12,18 +12,23 @@ import { refuse } from './stream-options.js';
 import { nameArgument, useFeedGroup } from './use-group.js';
 
 /** Each claimed change is a separate read from the storage nodes. */
-const MAX_CLAIMED_CHANGES = 1_000;
+const MAX_SCANNED_CHANGES = 1_000;
+/** XCLAIM has no cursor, so it takes as many ids as a group can have pending. */
+const MAX_NAMED_CHANGES = 10_000;
 
 export function claimChanges(context: GatewayContext<'feeds'>, claim: Claim | string): void {
   if (typeof claim === 'string') return refuse(context, claim);
+  if (claim.ids.length > MAX_NAMED_CHANGES)
+    return refuse(context, `ERR XCLAIM on a change feed takes at most ${MAX_NAMED_CHANGES} ids`);
   const ids = claim.ids.map(({ ms, sequence }) => ({ ms: Number(ms), sequence: Number(sequence) }));
   const choose: GroupClaim['choose'] = ({ pending, last }) => {
     const pendingIds = new Set(pending.map(({ id }) => idText(id)));
-    return [...new Map(ids.map((id) => [idText(id), id])).values()]
-      .filter((id) => pendingIds.has(idText(id)) || (claim.isForced && compareIds(id, last) <= 0))
-      .slice(0, MAX_CLAIMED_CHANGES);
+    return [...new Map(ids.map((id) => [idText(id), id])).values()].filter(
+      (id) => pendingIds.has(idText(id)) || (claim.isForced && compareIds(id, last) <= 0),
+    );
   };
-  useFeedGroup(context, 1, { type: 'claim', choose, ...deliveryOf(context, claim) }, (reply, result) =>
+  const ifTooLarge = claim.isIdOnly ? 'ids' : 'none';
+  useFeedGroup(context, 1, { type: 'claim', choose, ifTooLarge, ...deliveryOf(context, claim) }, (reply, result) =>
     replyClaimed(reply, result, claim.isIdOnly),
   );
 }
@@ -31,7 +36,7 @@ export function claimChanges(context: GatewayContext<'feeds'>, claim: Claim | st
 export function claimIdleChanges(context: GatewayContext<'feeds'>, scan: ClaimScan | string): void {
   if (typeof scan === 'string') return refuse(context, scan);
   const { nowMs } = context;
-  const count = Math.min(scan.count, MAX_CLAIMED_CHANGES);
+  const count = Math.min(scan.count, MAX_SCANNED_CHANGES);
   let cursor: ChangeId = FIRST_ID;
   const choose: GroupClaim['choose'] = ({ pending }) => {
     const idle = pending.filter(
@@ -43,7 +48,7 @@ export function claimIdleChanges(context: GatewayContext<'feeds'>, scan: ClaimSc
   const delivery = deliveryOf(context, { ...scan, deliveredAtMs: nowMs, deliveries: -1, isForced: false });
   useFeedGroup(context, 1, { type: 'claim', choose, ...delivery }, (reply, result) => {
     reply.arrayHeader(3);
-    reply.bulkText(idText(cursor));
+    reply.bulkText(idText(result.firstLeft ?? cursor));
     replyClaimed(reply, result, scan.isIdOnly);
     writeData(reply, (result.part?.gone ?? []).map(idText));
   });

@@ -37,6 +37,7 @@ export interface FeedPart {
 }
 
 export type FeedOutcome =
+  /** One part for each range. The last ranges have none if the earlier ones have filled a reply. */
   | { readonly ok: true; readonly parts: readonly FeedPart[] }
   /** Some changes after the requested id were trimmed. The feed is complete from `first` on. */
   | { readonly ok: false; readonly reason: 'trimmed'; readonly first: ChangeId }

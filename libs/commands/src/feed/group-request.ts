@@ -12,6 +12,8 @@ interface GroupName {
 /** Delivers pending changes again. */
 export interface GroupClaim {
   readonly consumer: string;
+  /** If the changes exceed one reply, it delivers the first ones (the default), or none, or all without their contents. */
+  readonly ifTooLarge?: 'first' | 'none' | 'ids';
   /** Returns the ids of the changes to read. */
   choose(state: GroupState): readonly ChangeId[];
   /** Returns a change's new delivery, or undefined if it is not to be delivered. The group may have changed since `choose`. */
@@ -50,6 +52,8 @@ export interface GroupResult {
   readonly part?: FeedPart;
   /** The ids of those changes, after a claim. */
   readonly ids?: readonly ChangeId[];
+  /** The first chosen change that a claim has left, because the reply was full. */
+  readonly firstLeft?: ChangeId | undefined;
   /** By name: all groups for `list`, and the group as it was before an `update`. */
   readonly groups?: ReadonlyMap<string, GroupState>;
 }
@@ -57,4 +61,4 @@ export interface GroupResult {
 export type GroupOutcome =
   | GroupResult
   | Extract<FeedOutcome, { ok: false }>
-  | { readonly ok: false; readonly reason: 'no group' | 'exists' | 'full' };
+  | { readonly ok: false; readonly reason: 'no group' | 'exists' | 'full' | 'too large' };

@@ -7,7 +7,7 @@ import { compareIds } from '../stream/stream-id.js';
 import type { PendingFilter } from '../stream/claim-options.js';
 import { type FeedConsumer, type GroupState, idleMsOf } from './group-state.js';
 import { refuse } from './stream-options.js';
-import { updateFeedGroup, useFeedGroup } from './use-group.js';
+import { isExactName, updateFeedGroup, useFeedGroup } from './use-group.js';
 
 const unchanged = (state: GroupState): GroupState => state;
 
@@ -18,8 +18,9 @@ export function listFeedPending(context: GatewayContext<'feeds'>, filter: Pendin
   const { nowMs } = context;
   const { start, end, minIdleMs, count } = filter;
   const owner = filter.consumer && utf8Text(latin1Bytes(filter.consumer));
+  const mayOwn = isExactName(latin1Bytes(filter.consumer ?? ''));
   updateFeedGroup(context, 1, unchanged, ({ pending }) =>
-    pending
+    (mayOwn ? pending : [])
       .filter(({ id }) => compareIds(id, start) >= 0 && compareIds(id, end) <= 0)
       .filter((each) => each.consumer === (owner ?? each.consumer) && idleMsOf(each, nowMs) >= minIdleMs)
       .slice(0, Math.max(0, count))

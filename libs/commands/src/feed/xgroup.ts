@@ -29,7 +29,7 @@ export function createFeedConsumer(context: GatewayContext<'feeds'>): void {
   const name = nameArgument(request, 4);
   const isNew = ({ consumers }: GroupState): boolean => consumers.every((each) => each.name !== name);
   const add = (state: GroupState): GroupState => (isNew(state) ? withConsumer(state, name, nowMs) : state);
-  updateFeedGroup(context, 2, add, (before) => Number(isNew(before)));
+  updateFeedGroup(context, 2, add, (before) => Number(isNew(before)), { hasConsumer: true });
 }
 
 /** XGROUP DELCONSUMER __changes__:store group consumer */
@@ -40,5 +40,6 @@ export function deleteFeedConsumer(context: GatewayContext<'feeds'>): void {
     pending: pending.filter(({ consumer }) => consumer !== name),
     consumers: consumers.filter((each) => each.name !== name),
   });
-  updateFeedGroup(context, 2, remove, (before) => before.pending.length - remove(before).pending.length);
+  const countOf = (before: GroupState): number => before.pending.length - remove(before).pending.length;
+  updateFeedGroup(context, 2, remove, countOf, { hasConsumer: true });
 }

@@ -1,7 +1,7 @@
 import { decodeChangesAsked, encodeChangesAnswer, FIRST_ID } from '#libs/data/change-feed';
 import { subjectsOf } from '#libs/protocol/wire';
 import { Cluster, formed, manyKeys } from '../whole-stack.support.spec.js';
-import { changesOf, connect } from './read-model.support.spec.js';
+import { changesOf, connect, standalone } from './read-model.support.spec.js';
 
 const FEED = '__changes__:default';
 
@@ -555,6 +555,58 @@ describe('consumer groups', () => {
     expect(run(`XACK ${FEED} g ${ids.join(' ')}`)).toBe(5);
     expect(run(`XCLAIM ${FEED} g a 0 ${ids[0]} ${ids[1]}0 RETRYCOUNT 7 IDLE 60000 FORCE JUSTID`)).toEqual([ids[0]]);
     expect(run(`XPENDING ${FEED} g IDLE 60000 - + 10`)).toEqual([[ids[0], 'a', expect.any(Number), 7]]);
+  });
+
+  it('skip no change in a claim that exceeds the size of a reply', () => {
+    const run = connect(standalone({ isKept: true }));
+    run('STORE ALTER default CHANGES values', `XGROUP CREATE ${FEED} g 0`);
+    // Each change has the old and the new value.
+    for (let i = 0; i < 150; i++) run(['SET', 'k', String(i).padEnd(120_000, 'x')]);
+    const take = (): string[] => run(`XREADGROUP GROUP g dead STREAMS ${FEED} >`)?.[0][1].map(([id]) => id) ?? [];
+    const ids: string[] = [];
+    for (let more = take(); more.length > 0; more = take()) ids.push(...more);
+    expect(ids).toHaveLength(150);
+
+    const [cursor, first] = run(`XAUTOCLAIM ${FEED} g a 0 0 COUNT 200`);
+    expect(first.length).toBeLessThan(150);
+    expect(cursor).toBe(ids[first.length]);
+    const [end, rest] = run(`XAUTOCLAIM ${FEED} g a 0 ${cursor} COUNT 200`);
+    expect([end, [...first, ...rest].map(([id]) => id)]).toEqual(['0-0', ids]);
+    expect(String(run(`XCLAIM ${FEED} g b 0 ${ids.join(' ')}`)).slice(0, 200)).toMatch(/^-ERR .*none was claimed/);
+    expect(run(`XPENDING ${FEED} g`)[3]).toEqual([['a', '150']]);
+    expect(run(`XCLAIM ${FEED} g b 0 ${ids.join(' ')} JUSTID`)).toEqual(ids);
+  });
+
+  it('claim all ids that XCLAIM names, or refuse the command', () => {
+    const run = connect(standalone());
+    run('STORE ALTER default CHANGES keys', `XGROUP CREATE ${FEED} g 0`);
+    run(['MSET', ...manyKeys(1_001).flatMap((key) => [key, '1'])]);
+    const ids = run(`XREADGROUP GROUP g dead COUNT 2000 STREAMS ${FEED} >`)[0][1].map(([id]) => id);
+    expect(run(`XCLAIM ${FEED} g a 0 ${ids.join(' ')}`)).toHaveLength(1_001);
+    expect(run(`XCLAIM ${FEED} g a 0${' 1-1'.repeat(10_001)}`)).toMatch(/^-ERR .*10000 ids/);
+  });
+
+  it('refuse names that would be stored as other names', () => {
+    const run = connect(withGroup());
+    const replacement = '\xef\xbf\xbd';
+    expect(run(`XGROUP CREATE ${FEED} ${replacement} 0`)).toBe('OK');
+    run(read(replacement));
+    for (const name of ['\xff', '\xef\xbb\xbfg']) {
+      for (const command of [
+        'XGROUP CREATE @ # 0',
+        'XGROUP DESTROY @ #',
+        'XGROUP CREATECONSUMER @ g #',
+        'XGROUP DELCONSUMER @ g #',
+        'XREADGROUP GROUP # a STREAMS @ >',
+        'XREADGROUP GROUP g # STREAMS @ 0',
+        'XCLAIM @ g # 0 1-1',
+        'XAUTOCLAIM @ g # 0 0',
+        'XACK @ # 1-1',
+      ])
+        expect(run(command.replace('@', FEED).replace('#', name))).toMatch(/^-ERR .*UTF-8/);
+    }
+    const pendingOf = (name: string): unknown[] => run(`XPENDING ${FEED} g - + 10 ${name}`);
+    expect([pendingOf(replacement).length, pendingOf('\xff').length]).toEqual([2, 0]);
   });
 
   it('take over the pending changes that release 0.7.0 has stored', () => {

@@ -109,8 +109,7 @@ export class ChangeFeeds {
       else if (until !== undefined && isSeen === true) parts.push({ ...nothingAt(until), gone: [until] });
       else return done({ ok: false, reason: 'trimmed', first: outcome.first });
       bytes += parts[parts.length - 1].changes.length;
-      if (bytes >= MAX_REPLY_BYTES) for (const upTo of positions.slice(parts.length)) parts.push(nothingAt(upTo));
-      if (parts.length === ranges.length) done({ ok: true, parts });
+      if (parts.length === ranges.length || bytes >= MAX_REPLY_BYTES) done({ ok: true, parts });
       else readRange(this.ports, ranges[parts.length], positions[parts.length], count, next);
     };
     readRange(this.ports, ranges[0], positions[0], count, next);

@@ -17,7 +17,7 @@ import {
   withPending,
 } from '#libs/commands';
 import type { TableStore } from '#libs/control/cluster';
-import { assertNever, concatBytes, type Task } from '#libs/foundation/kernel';
+import { assertNever, concatBytes, NO_BYTES, type Task } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
 import { RespError } from '#libs/protocol/resp';
 import type { FoundGroup, GroupEntries } from './group-entries.js';
@@ -167,14 +167,21 @@ export class ConsumerGroups {
     const chosen = claim.choose(group.state);
     if (chosen.length === 0) return NOTHING;
     const ranges = chosen.map((id) => ({ store, after: idPreceding(id), until: id, isSeen: true }));
-    const outcome = yield* this.readFeed({ ranges, count: 1, blockMs: undefined });
-    if (!outcome.ok) return outcome;
-    const partOf = new Map(outcome.parts.map((part, at) => [chosen[at], part]));
-    const gone = outcome.parts.flatMap((part) => part.gone ?? []);
+    const isIdOnly = claim.ifTooLarge === 'ids';
+    const parts: FeedPart[] = [];
+    do {
+      const outcome = yield* this.readFeed({ ranges: ranges.slice(parts.length), count: 1, blockMs: undefined });
+      if (!outcome.ok) return outcome;
+      for (const part of outcome.parts) parts.push(isIdOnly ? { ...part, changes: NO_BYTES } : part);
+    } while (isIdOnly && parts.length < chosen.length);
+    const firstLeft = chosen.at(parts.length);
+    if (firstLeft !== undefined && claim.ifTooLarge === 'none') return { ok: false, reason: 'too large' };
+    const partOf = new Map(parts.map((part, at) => [chosen[at], part]));
+    const gone = parts.flatMap((part) => part.gone ?? []);
     let delivered: PendingChange[] = [];
     const before = yield* this.update(key, (state) => {
       const pending = new Map(state.pending.map((each) => [idText(each.id), each]));
-      const found = chosen.filter((id) => partOf.get(id)!.count > 0);
+      const found = chosen.filter((_, at) => at < parts.length && parts[at].count > 0);
       delivered = found.flatMap((id) => claim.deliver(id, pending.get(idText(id))) ?? []);
       const removed = [...delivered.map(({ id }) => id), ...(trimmed === 'drop' ? gone : [])];
       return withConsumer(withPending(state, removed, delivered), claim.consumer, this.nowMs, delivered.length > 0);
@@ -182,7 +189,13 @@ export class ConsumerGroups {
     if (before === undefined) return NO_GROUP;
     const ids = delivered.map(({ id }) => id);
     const changes = concatBytes(ids.map((id) => partOf.get(id)!.changes));
-    return { ok: true, count: ids.length, ids, part: { upTo: before.last, changes, count: ids.length, gone } };
+    return {
+      ok: true,
+      count: ids.length,
+      ids,
+      firstLeft,
+      part: { upTo: before.last, changes, count: ids.length, gone },
+    };
   }
 }
 
