@@ -14,7 +14,7 @@ function asInRedis70(contents: unknown): unknown {
     JSON.stringify(contents, (name, value) => {
       // That format gives released entries to a consumer with an empty name.
       if (name === 'consumers') return value.filter((consumer) => consumer.name !== '');
-      return /^(expiries|active-time)$/.test(name) ? undefined : value;
+      return name === 'active-time' ? undefined : value;
     }),
   );
 }
@@ -28,11 +28,15 @@ export function exchangesPayloads(program?: string): void {
   const recorded: string[] = [];
   let info = '';
 
-  async function expectReadByServer(contents: unknown): Promise<void> {
+  async function expectReadByServer(contents): Promise<void> {
     const [reply] = await theirs([['RESTORE', KEY, '0', await dump(ours), 'REPLACE']]);
-    if (info.includes('redis_version:6.')) return expect(reply).toMatch(/version or checksum/);
+    // Valkey reports the version 7.2.
+    const lacksForm = contents.expiries?.some((timeMs) => timeMs > 0) && /redis_version:7\.[0-2]\./.test(info);
+    if (lacksForm || info.includes('redis_version:6.')) return expect(reply).toMatch(/version or checksum/);
     expect(reply).toBe('+OK\r\n');
-    expect(asInRedis70(await contentsOf(theirs))).toEqual(asInRedis70(contents));
+    const found = await contentsOf(theirs);
+    // A server without field expiry reports none.
+    expect(asInRedis70({ expiries: contents.expiries, ...found })).toEqual(asInRedis70(contents));
   }
 
   beforeAll(async () => {
@@ -65,9 +69,9 @@ export function exchangesPayloads(program?: string): void {
   });
 
   it.each([
-    ['a hash with field expiry', ['HSETEX k EX 1000 FIELDS 1 a 1', 'HSET k b 2']],
+    ['a hash with field expiry', ['HSETEX k EXAT 4102444800 FIELDS 1 a 1', 'HSET k b 2']],
     ['a stream with an inactive consumer', ['XGROUP CREATE k g $ MKSTREAM', 'XGROUP CREATECONSUMER k g c']],
-  ])('writes %s so that the server reads it', async (_, lines) => {
+  ])('writes %s so that the server reads it whole or refuses it', async (_, lines) => {
     await ours([['FLUSHALL'], ...lines.map((line) => line.split(' '))]);
     await expectReadByServer(await contentsOf(ours));
   });

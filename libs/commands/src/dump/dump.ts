@@ -26,10 +26,11 @@ export const dump = defineStorageCommand({
   differences:
     'It does not count as a use of the key. ' +
     'The payload is uncompressed and has the format of Redis 7.0, which later versions and Valkey also read. That ' +
-    'format has no field expiry, idempotent producers or active times of consumers. HyperCache appends and restores them, but ' +
-    'Redis and Valkey ignore them, so the fields of a hash do not expire there; MIGRATE keeps those expiries. They assign the stream entries that ' +
+    'format has no idempotent producers or active times of consumers. HyperCache appends and restores them, but ' +
+    'Redis and Valkey ignore them. They assign the stream entries that ' +
     'XNACK had released to a consumer with an empty name. Redis 8.8 and Valkey 9.1 cannot read a stream in that format ' +
     'if a field or value has exactly 16,378, 2,097,146 or 268,435,450 bytes; use MIGRATE or `hypercache export`. ' +
+    'A hash with field expiries has the format of Redis 7.4, which Valkey and earlier versions refuse; MIGRATE also serves Valkey 9. ' +
     SIZE_DIFFERENCE,
   complexity: 'O(N) where N is the size of the value.',
   arguments: [KEY],

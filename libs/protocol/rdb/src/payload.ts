@@ -1,10 +1,13 @@
 /**
  * The payload of DUMP and RESTORE: a type byte, a value, an optional appendix, a 2-byte version and a CRC-64.
  *
- * The appendix holds the times for which Redis 7.0's encodings have no place. Redis and Valkey ignore bytes between the
- * value and the version, so they accept the payload without those times. It is the mark `HCT1` and then 8 bytes per
- * hash field (its expiry, or 0) or per stream consumer (its active time, or -1). A stream's idempotent producers come
- * last, after the mark `HCP1`. Clients store payloads, so the layout must not change.
+ * Values have Redis 7.0's encodings. A hash with field expiries has that of Redis 7.4, so that a server either keeps the
+ * expiries or refuses the payload.
+ *
+ * The appendix holds what Redis 7.0's encodings have no place for. Redis and Valkey ignore bytes between the value and the
+ * version. It is the mark `HCT1` and then 8 bytes per stream consumer (its active time, or -1). Up to release 0.8.0, a hash
+ * has it too, with 8 bytes per field (its expiry, or 0). A stream's idempotent producers come last, after the mark `HCP1`.
+ * Clients store payloads, so the layout must not change.
  *
  * The payload of FUNCTION DUMP has a type byte and the code of each library, and the same version and checksum.
  */
@@ -45,9 +48,10 @@ export interface ServerFormats {
 /** Without `formats`, the payload is that of DUMP. */
 export function encodePayload(value: RdbValue, formats?: ServerFormats): Uint8Array {
   const out = new RdbWriter();
-  if (formats?.fieldExpiries !== undefined && value.type === 'hash' && hasFieldExpiries(value)) {
-    writeExpiringHash(out, value, formats.fieldExpiries);
-    return withFooter(out, FIELD_EXPIRY_VERSIONS[formats.fieldExpiries]);
+  if (value.type === 'hash' && hasFieldExpiries(value)) {
+    const format = formats?.fieldExpiries ?? 'redis';
+    writeExpiringHash(out, value, format);
+    return withFooter(out, FIELD_EXPIRY_VERSIONS[format]);
   }
   if (formats !== undefined) out.listpackFormat = formats.listpacks;
   if (formats?.hasProducers === true && value.type === 'stream' && value.producers !== undefined) {
@@ -71,7 +75,7 @@ export function valueNeedingFormats(payload: Uint8Array): RdbValue | undefined {
   const input = new RdbReader(payload.subarray(0, -FOOTER_BYTES), TRANSFER_LIMITS);
   const type = input.u8();
   const hasTimes = type === TYPES.hash && skipValue(input, type, WRITTEN_VERSION) && input.remaining > 0;
-  if (!hasTimes && type !== TYPES.streamV2) return undefined;
+  if (!hasTimes && type !== TYPES.hashExpiring && type !== TYPES.streamV2) return undefined;
   const value = decodePayload(payload, TRANSFER_LIMITS);
   return value.type !== 'stream' || value.producers !== undefined || needsMatchingFormat(value) ? value : undefined;
 }
@@ -145,9 +149,8 @@ function verifiedVersion(payload: Uint8Array): number {
   return version;
 }
 
-/** Returns no times if a reader's defaults are right: no expiry, and an active time that equals the seen time. */
+/** Returns no times if a reader's defaults are right: an active time that equals the seen time. */
 function appendixTimes(value: RdbValue): readonly number[] {
-  if (value.type === 'hash') return hasFieldExpiries(value) ? value.expiries : [];
   if (value.type !== 'stream') return [];
   const consumers = consumersOf(value);
   if (consumers.every(({ seenAtMs, activeAtMs }) => activeAtMs === seenAtMs)) return [];

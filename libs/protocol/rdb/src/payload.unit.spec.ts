@@ -3,7 +3,7 @@ import { latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { ByteStrings } from './byte-strings.js';
 import { crc64 } from './crc64.js';
 import { ListpackWriter } from './listpack.js';
-import { decodePayload, encodePayload } from './payload.js';
+import { decodePayload, encodePayload, valueNeedingFormats } from './payload.js';
 import { RdbReader } from './rdb-reader.js';
 import { readValue } from './read-value.js';
 import type { RdbValue } from './value.js';
@@ -173,4 +173,11 @@ describe('a stream', () => {
     expect(read(`${body.slice(0, -17)}\x00`).groups[0].pending).toEqual([{ ...pending, consumer: '' }]);
     expect(() => read(`${body.slice(0, -1)}\x02`)).toThrow('is not pending');
   });
+});
+
+it('reads the field expiries in the appendix of a payload of release 0.8.0', () => {
+  const bytes = Buffer.from(`\x04\x01\x01f\x01vHCT1\x05${'\0'.repeat(7)}\x0a${'\0'.repeat(9)}`, 'latin1');
+  bytes.writeBigUInt64LE(crc64(bytes.subarray(0, -8)), bytes.length - 8);
+  expect(decodePayload(new Uint8Array(bytes), OPTIONS)).toMatchObject({ type: 'hash', expiries: [5] });
+  expect(valueNeedingFormats(new Uint8Array(bytes))).toMatchObject({ expiries: [5] });
 });
