@@ -24,7 +24,9 @@ timed('imports from Memcached', async () => {
     await once(socket, 'data').finally(() => socket.destroy());
   });
   const port = await standalone();
-  const output = await succeed(port, 'import', `memcached://127.0.0.1:${memcachedPort}`, '--verify');
+  const command = ['import', `memcached://127.0.0.1:${memcachedPort}`, '--verify'];
+  expect(await start(port, ...command).result).toEqual({ code: 1, output: expect.stringContaining('--drop-flags') });
+  const output = await succeed(port, ...command, '--drop-flags');
   expect(output).toMatch(/1 item had client flags[^]*Verified 2,501 keys/);
   const target = clientOf(port);
   expect([await target.get('item%20'), await target.ttl('item%20')]).toEqual(['a\r\nb', -1]);

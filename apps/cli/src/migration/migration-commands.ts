@@ -82,6 +82,7 @@ export function addMigrationCommands(program: Command, { setExitCode }: Invocati
     .option('--verify-only', 'compare without importing')
     .option('--skip-unsupported', 'leave out keys that cannot be read, such as module types')
     .option('--allow-aof-base', 'import the base of an append-only file without its later writes')
+    .option('--drop-flags', 'import the items of Memcached without their client flags')
     .option('--skip-functions', 'leave out function libraries')
     .option('--allow-eviction', 'import into a store that evicts, also when it is full')
     .option('--source-cacert <file>', "CAs that sign the source's certificates (Node's own)")

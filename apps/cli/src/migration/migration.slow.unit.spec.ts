@@ -389,16 +389,27 @@ describe('import', () => {
     const listing = ['a%20b', 'gone'].map((key) => `key=${key} exp=-1 la=1 cas=1 fetch=no cls=1 size=70\n`).join('');
     const replies = new Map([
       ['lru_crawler metadump hash\r\n', `${listing}END\r\n`],
+      ['mg YSBi b f u\r\nmg gone f u\r\n', 'HD f4\r\nEN\r\n'],
       ['mg YSBi b v t f u\r\nmg gone v t f u\r\n', 'VA 3 t-1 f4\r\n1\r\n\r\nEN\r\n'],
     ]);
-    const socket: Duplex = new Duplex({
-      read: () => undefined,
-      write: (request: Buffer, _, done) => done(void socket.push(replies.get(request.toString()))),
-    });
+    const connect = async () => {
+      const socket: Duplex = new Duplex({
+        read: () => undefined,
+        write: (request: Buffer, _, done) => done(void socket.push(replies.get(request.toString()))),
+      });
+      return socket;
+    };
     const [target, warnings] = [new Rig(), [] as string[]];
-    const server = { name: 'memcached', connect: () => Promise.resolve(socket) };
-    const openSource = () => openMemcachedSource(server, { retryMs: 0, warn: (text) => warnings.push(text) });
-    await runImport(target.job, { sourceName: 'memcached', openSource, store: 'default', stateFile });
+    const run = (dropsFlags: boolean) => {
+      const options = { retryMs: 0, dropsFlags, warn: (text) => warnings.push(text) };
+      const openSource = () => openMemcachedSource({ name: 'memcached', connect }, options);
+      return runImport(target.job, { sourceName: 'memcached', openSource, store: 'default', stateFile });
+    };
+    await expect(run(false)).rejects.toThrow(/"a b" has the client flags 4.*--drop-flags.*No keys were imported/);
+    // The item gets its flags after the first pass.
+    replies.set('mg YSBi b f u\r\nmg gone f u\r\n', 'HD f0\r\nEN\r\n');
+    await expect(run(false)).rejects.toThrow(/--drop-flags.*Imported 0 keys/);
+    await run(true);
     expect(target.call(['GET', 'a b'])).toBe('$3\r\n1\r\n\r\n');
     expect(warnings).toEqual([expect.stringContaining('1 listed key'), expect.stringContaining('client flags')]);
   });

@@ -113,7 +113,15 @@ function openAt(address: SourceAddress, job: Job, flags: ImportFlags, database: 
     return openRdbSource(address.path, { needsAllKeys, allowsAofBase: flags.allowAofBase === true, warn, signal });
   }
   const serverAt = serversOf(address, flags);
-  const options = { retryMs, signal, interruption, serverAt, isNoTouch: true, warn };
+  const options = {
+    retryMs,
+    signal,
+    interruption,
+    serverAt,
+    isNoTouch: true,
+    dropsFlags: flags.dropFlags === true,
+    warn,
+  };
   return (address.kind === 'redis' ? openRedisSource : openMemcachedSource)(serverAt(undefined, address.port), options);
 }
 

@@ -1,6 +1,7 @@
 /**
  * Memcached 1.6 as a source. `lru_crawler metadump` lists the keys into a temporary file, because the crawler would wait
- * for a slow reader. The values are then read with meta commands.
+ * for a slow reader. The values are then read with meta commands. A first pass looks for client flags, so that an import
+ * that would lose them ends before it has changed the target.
  */
 import { randomUUID } from 'node:crypto';
 import { type FileHandle, open, unlink } from 'node:fs/promises';
@@ -27,6 +28,8 @@ const EXPIRY_PRECISION_MS = 3_000;
 
 export interface MemcachedOptions extends SilenceOptions {
   readonly retryMs: number;
+  /** Accepts items with client flags. */
+  readonly dropsFlags?: boolean;
   readonly warn: (text: string) => void;
 }
 
@@ -45,6 +48,7 @@ export async function openMemcachedSource(server: Server, options: MemcachedOpti
     const file = (list = await open(path, 'wx+', 0o600));
     await unlink(path);
     const keys = await client.listKeys(file, options.retryMs);
+    if (options.dropsFlags !== true) for await (const names of namesIn(file)) await client.checkFlags(names);
     return {
       // The next listing has another order, so no position stays valid.
       identity: randomUUID(),
@@ -62,13 +66,8 @@ export async function openMemcachedSource(server: Server, options: MemcachedOpti
   }
 }
 
-async function* batchesOf(
-  client: MemcachedClient,
-  list: FileHandle,
-  { warn }: MemcachedOptions,
-): AsyncGenerator<Batch> {
+async function* namesIn(list: FileHandle): AsyncGenerator<Buffer[]> {
   const lines = StreamReader.ofFile(list);
-  client.flaggedItems = client.missingItems = 0;
   for (let line = await lines.line(); line !== undefined;) {
     const names: Buffer[] = [];
     for (let bytes = 0; line !== undefined && names.length < MAX_BATCH_KEYS && bytes < MAX_BATCH_BYTES;) {
@@ -78,8 +77,17 @@ async function* batchesOf(
       bytes += Number(size);
       line = await lines.line();
     }
-    yield { place: PLACE, keys: await client.read(names) };
+    yield names;
   }
+}
+
+async function* batchesOf(
+  client: MemcachedClient,
+  list: FileHandle,
+  { warn }: MemcachedOptions,
+): AsyncGenerator<Batch> {
+  client.flaggedItems = client.missingItems = 0;
+  for await (const names of namesIn(list)) yield { place: PLACE, keys: await client.read(names) };
   const { flaggedItems, missingItems } = client;
   if (missingItems > 0) warn(`${counted(missingItems, 'listed key')} had expired or could not be found again.`);
   if (flaggedItems > 0) warn(`${counted(flaggedItems, 'item')} had client flags, which are not kept.`);
@@ -93,7 +101,7 @@ class MemcachedClient {
   constructor(
     private readonly name: string,
     private readonly socket: Duplex,
-    private readonly options: SilenceOptions,
+    private readonly options: MemcachedOptions,
   ) {
     // The reader reports errors. This listener covers the time before its first read.
     socket.on('error', () => undefined);
@@ -137,11 +145,26 @@ class MemcachedClient {
       const [length, seconds, flags] = item.slice(1).map(Number);
       const bytes = await this.input.bytes(length + 2);
       if (bytes === undefined) throw this.failure(`the connection was closed in the value of key ${keyText(key)}`);
-      if (flags !== 0) this.flaggedItems++;
+      this.admitFlags(key, flags);
       const expiresAtMs = seconds < 0 ? 0 : Date.now() + seconds * 1000;
       keys.push({ key, expiresAtMs, value: { type: 'string', bytes: bytes.subarray(0, length) } });
     }
     return keys;
+  }
+
+  async checkFlags(names: readonly Buffer[]): Promise<void> {
+    this.socket.write(names.map((name) => `mg ${keyArgument(name)} f u\r\n`).join(''), 'latin1');
+    // `read` reports any other reply.
+    for (const key of names) this.admitFlags(key, Number(/^\w\w f(\d+)/.exec(await this.line())?.[1] ?? 0));
+  }
+
+  private admitFlags(key: Buffer, flags: number): void {
+    if (flags === 0) return;
+    this.flaggedItems++;
+    if (this.options.dropsFlags === true) return;
+    throw this.failure(
+      `key ${keyText(key)} has the client flags ${flags}, which often mark a serialized or compressed value and cannot be kept; --drop-flags imports the values without them`,
+    );
   }
 
   private ask(command: string): Promise<string> {
