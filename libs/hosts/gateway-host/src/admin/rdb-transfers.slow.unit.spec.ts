@@ -67,6 +67,38 @@ describe('SYNC', () => {
     expect(reader.next()).toMatchObject({ value: { expiries: [4_000_000_000_000] } });
   });
 
+  it('fails if a named store has keys, unless the client is in one store or wants no keys', () => {
+    const cluster = formed({ nodes: 1 });
+    const replyTo = (...commands: string[]): string => {
+      const { post, socket } = cluster.client();
+      post(...commands);
+      cluster.advance(500);
+      return socket.text;
+    };
+    const users = ['team', 'default'].map((store) => `ACL SETUSER of-${store} on nopass store=${store} ~* +@all`);
+    replyTo('STORE CREATE team', ...users, 'SET a 1');
+    expect(recordsOf(replyTo(...REQUEST, 'PING'))).toEqual(['0 a']);
+    replyTo('SELECT team', 'SET b 1');
+    expect(replyTo(...REQUEST)).toMatch(/\n-ERR .*others with keys: team; .*hypercache export --store.*\r\n$/);
+    expect(recordsOf(replyTo('AUTH of-team x', ...REQUEST))).toEqual(['0 b']);
+    expect(recordsOf(replyTo('SELECT team', ...REQUEST))).toEqual(['0 b']);
+    expect(recordsOf(replyTo('AUTH of-default x', ...REQUEST))).toEqual(['0 a']);
+    expect(recordsOf(replyTo('REPLCONF rdb-filter-only functions', ...REQUEST))).toEqual([]);
+  });
+
+  it.each([
+    ['a Bloom filter', 'BF.ADD k a'],
+    ['a stream whose encoding depends on the server', `XADD k * f ${'x'.repeat(16_378)}`],
+  ])('breaks off a file that would have %s', (_, command) => {
+    const cluster = formed({ nodes: 1 });
+    const { post, socket } = cluster.client();
+    post(command, ...REQUEST);
+    cluster.advance(500);
+    expect(socket.text).toContain('$EOF:');
+    expect(socket.text).not.toMatch(/\$EOF:(\w{40})[^]*\1/);
+    expect(socket.isDestroyed).toBe(true);
+  });
+
   it('pauses while its client is behind, and limits the transfers', () => {
     const cluster = formed({ nodes: 1 });
     cluster.client().call('SET a 1');

@@ -12,7 +12,9 @@ import {
   fieldsOf,
   isTransient,
   listOf,
+  needsMatchingFormat,
   RdbFileWriter,
+  type RdbValue,
   textOf,
   type Words,
 } from '#libs/protocol/rdb';
@@ -161,7 +163,10 @@ class Transfer {
       const [keys] = reader.accept([chunk === null ? null : bulkOf(chunk)]);
       // An import sends each run of one database as a batch, so short runs would make it slow.
       keys.sort((a, b) => a.database - b.database);
-      for (const key of keys) writer.addKey(key.database, { ...key, expiresAtMs: key.effectiveExpiryMs });
+      for (const key of keys) {
+        checkLoadable(key.value);
+        writer.addKey(key.database, { ...key, expiresAtMs: key.effectiveExpiryMs });
+      }
       this.send(writer.take());
     }
   }
@@ -169,4 +174,16 @@ class Transfer {
   private send(bytes: Uint8Array): void {
     this.session.push(bytes, bytes.length);
   }
+}
+
+/** Throws for the values on which `hypercache export` needs a decision, since SYNC has no flags. */
+function checkLoadable(value: RdbValue): void {
+  if (value.type === 'module' && !value.format.isRedisFormat)
+    throw new FetchError(
+      `no other server can load a key of the type ${value.format.typeName}; use hypercache backup, or export --skip-unsupported`,
+    );
+  if (value.type === 'stream' && needsMatchingFormat(value))
+    throw new FetchError(
+      "the encoding of a stream depends on the server's version; use hypercache backup, or export --stream-format",
+    );
 }
