@@ -8,6 +8,7 @@ export function removeMembers(context: StorageContext, type: CollectionType): Ou
   const { keyspace, reply } = context;
   const { buffer, offsets, lengths, count } = context.request;
   if (keyspace.writeCollection(1, type) === undefined) return fail(context, 'WRONG_TYPE');
+  keyspace.noteMissedDeletion(1);
   const mutation = keyspace.mutation(1, type);
   for (let i = 2; i < count; i++) mutation.remove(buffer, offsets[i], lengths[i]);
   if (keyspace.mutate(mutation)) reply.integer(mutation.removed);

@@ -131,7 +131,7 @@ export interface Keyspace extends CollectionAccess {
   remove(keyIndex: number, ref: EntryRef, cause: RemovalCause): void;
   /** Deletes a key without reading its value. Returns false if the key does not exist. */
   delete(keyIndex: number): boolean;
-  /** Reports that a client has asked to delete an absent key, so that UNDO does not bring it back. */
+  /** Reports a request to remove a key or some of its elements. If the key is absent, UNDO does not bring it back. */
   noteMissedDeletion(keyIndex: number): void;
   /** Sets the entry's expiry; NO_EXPIRY removes it. Returns false as `setString` does. */
   setExpiry(keyIndex: number, ref: EntryRef, expiresAtMs: number): boolean;

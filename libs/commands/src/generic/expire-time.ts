@@ -37,6 +37,7 @@ export function executeExpire(
   if (expiresAtMs === NOT_AN_INTEGER) return fail(context, 'NOT_AN_INTEGER');
   if (expiresAtMs === INVALID_EXPIRY) return failWith(context, `ERR invalid expire time in '${commandName}' command`);
   const ref = keyspace.lookupForWrite(1);
+  if (ref === ABSENT && expiresAtMs <= nowMs) keyspace.noteMissedDeletion(1);
   if (
     ref === ABSENT ||
     (conditions !== 0 && !conditionsHold(conditions, keyspace.view(ref).expiresAtMs, expiresAtMs))

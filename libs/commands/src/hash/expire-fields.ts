@@ -34,6 +34,7 @@ export function expireFields(context: StorageContext, unit: TimeUnit): Outcome {
   if (typeof options === 'string') return failWith(context, options);
   const fields = new ChangedFields(context, hash);
   const isPast = expiresAtMs <= nowMs;
+  if (isPast) keyspace.noteMissedDeletion(1);
   if (isPast) fields.mutation.notify('hdel');
   reply.arrayHeader(options.count);
   for (let i = 0; i < options.count; i++) {

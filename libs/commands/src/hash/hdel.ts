@@ -28,6 +28,7 @@ function execute(context: StorageContext): Outcome {
   const { keyspace, reply } = context;
   const { buffer, offsets, lengths, count } = context.request;
   if (keyspace.writeCollection(1, HASH_TYPE) === undefined) return fail(context, 'WRONG_TYPE');
+  keyspace.noteMissedDeletion(1);
   const mutation = keyspace.mutation(1, HASH_TYPE);
   for (let i = 2; i < count; i++) mutation.remove(buffer, offsets[i], lengths[i]);
   if (keyspace.mutate(mutation)) reply.integer(mutation.removed);

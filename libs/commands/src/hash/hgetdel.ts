@@ -33,6 +33,7 @@ function execute(context: StorageContext): Outcome {
   if (hash === undefined) return fail(context, 'WRONG_TYPE');
   const list = parseFieldList(request);
   if (typeof list === 'string') return failWith(context, list);
+  keyspace.noteMissedDeletion(1);
   const fields = new ChangedFields(context, hash);
   reply.arrayHeader(list.count);
   for (let i = 0; i < list.count; i++) {

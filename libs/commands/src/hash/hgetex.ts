@@ -38,6 +38,7 @@ function execute(context: StorageContext): Outcome {
   const { expiry } = options;
   const fields = new ChangedFields(context, hash);
   const isPast = typeof expiry === 'number' && expiry <= nowMs;
+  if (isPast) keyspace.noteMissedDeletion(1);
   if (isPast) fields.mutation.notify('hdel');
   else if (expiry === 'persist') {
     fields.mutation.notify('hpersist');

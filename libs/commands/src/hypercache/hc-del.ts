@@ -36,6 +36,7 @@ function execute(context: StorageContext): Outcome {
   const ref = keyspace.lookupForWrite(1);
   if (ref === ABSENT) {
     if (conditional) return fail(context, 'PRECONDITION_FAILED');
+    keyspace.noteMissedDeletion(1);
     reply.integer(0);
     return 'done';
   }

@@ -35,6 +35,7 @@ function execute(context: StorageContext): Outcome {
   if (list === undefined) return fail(context, 'WRONG_TYPE');
   const isFromEnd = count < 0;
   const wanted = Math.abs(count) || list.count;
+  keyspace.noteMissedDeletion(1);
   const mutation = keyspace.mutation(1, LIST_TYPE);
   let rank = isFromEnd ? list.count - 1 : 0;
   let element = list.at(rank);

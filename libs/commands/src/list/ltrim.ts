@@ -36,6 +36,7 @@ function execute(context: StorageContext): Outcome {
   if (list === undefined) return fail(context, 'WRONG_TYPE');
   const first = rangeStart(start, list.count);
   const end = first + rangeLength(start, stop, list.count);
+  keyspace.noteMissedDeletion(1);
   const mutation = keyspace.mutation(1, LIST_TYPE);
   if (end < list.count) mutation.removeRange(end, list.count - end);
   if (first > 0) mutation.removeRange(0, first);

@@ -42,6 +42,7 @@ function execute(context: StorageContext): Outcome {
   if (source === undefined) return fail(context, 'WRONG_TYPE');
   const destination = source.count > 0 ? keyspace.writeCollection(2, SET_TYPE) : source;
   if (destination === undefined) return fail(context, 'WRONG_TYPE');
+  keyspace.noteMissedDeletion(1);
   const isMember = findArgument(source, request, 3) !== undefined;
   if (isMember && !argumentsAreEqual(request, 1, 2)) {
     const { buffer, offsets, lengths } = request;
@@ -65,12 +66,14 @@ function* runAcross(request: SpanningRequest): Steps {
     request.silentStep(1, ['sismember', source, member]),
     request.silentStep(2, ['scard', destination]),
   ];
+  const removal = ['srem', source, member];
+  // This removes nothing, but UNDO has to know of it after a flush.
+  if (isZeroReply(sourceSize)) yield [request.step(1, removal)];
   if (isErrorReply(sourceSize) || isZeroReply(sourceSize)) return sourceSize;
   if (isErrorReply(destinationSize)) return destinationSize;
   if (isZeroReply(isMember)) return isMember;
   const [added] = yield [allowedWhenFull(request.movingStep(2, ['sadd', destination, member]))];
   if (isErrorReply(added)) return added;
-  const removal = ['srem', source, member];
   yield [isZeroReply(added) ? request.step(1, removal) : request.movingStep(1, removal)];
   return isMember;
 }

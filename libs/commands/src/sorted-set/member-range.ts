@@ -94,6 +94,7 @@ export function removeRange(context: StorageContext, kind: RangeKind): Outcome {
   if (error !== undefined) return failWith(context, error);
   const set = keyspace.writeCollection(1, ZSET_TYPE);
   if (set === undefined) return fail(context, 'WRONG_TYPE');
+  keyspace.noteMissedDeletion(1);
   memberRange.locate(request, set);
   const mutation = keyspace.mutation(1, ZSET_TYPE);
   if (memberRange.count > 0) mutation.removeRange(memberRange.first, memberRange.count);

@@ -34,6 +34,7 @@ function execute(context: StorageContext): Outcome {
   if (stream === undefined) return 'done';
   const deletion = parseDeletion(context.request, 3);
   if (typeof deletion === 'string') return failWith(context, deletion);
+  context.keyspace.noteMissedDeletion(1);
   const group = stream.group(argumentText(context.request, 2));
   return group === undefined ? replyNoneFound(context, deletion) : deleteEntries(context, stream, deletion, group);
 }

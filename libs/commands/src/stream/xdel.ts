@@ -30,6 +30,7 @@ function execute(context: StorageContext): Outcome {
   if (stream === undefined) return 'done';
   const ids = stream.exists ? distinctIdArguments(context.request, 2) : [];
   if (ids === undefined) return failWith(context, INVALID_ID);
+  context.keyspace.noteMissedDeletion(1);
   const found = ids.filter((id) => stream.hasEntry(id));
   if (found.length > 0) {
     const changes = changeStream(context, 1);

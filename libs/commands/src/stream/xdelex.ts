@@ -33,5 +33,6 @@ function execute(context: StorageContext): Outcome {
   if (stream === undefined) return 'done';
   const deletion = parseDeletion(context.request, 2);
   if (typeof deletion === 'string') return failWith(context, deletion);
+  context.keyspace.noteMissedDeletion(1);
   return stream.exists ? deleteEntries(context, stream, deletion) : replyNoneFound(context, deletion);
 }

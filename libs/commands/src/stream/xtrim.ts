@@ -36,6 +36,7 @@ function execute(context: StorageContext): Outcome {
   if (typeof trim === 'string') return failWith(context, trim);
   const stream = readStreamForWrite(context, 1);
   if (stream === undefined) return 'done';
+  context.keyspace.noteMissedDeletion(1);
   const plan = trim.plan(stream);
   let removed = 0;
   if (plan.older.length > 0) {

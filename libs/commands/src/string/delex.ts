@@ -35,6 +35,7 @@ export const delex: StorageCommand = defineStorageCommand({
 function execute(context: StorageContext): Outcome {
   const { keyspace, request } = context;
   if (request.count !== 2 && request.count !== 4) return failWith(context, wrongArityText(delex));
+  keyspace.noteMissedDeletion(1);
   const isDeleted = request.count === 2 ? keyspace.delete(1) : deleteIfMet(context);
   if (typeof isDeleted === 'string') return failWith(context, isDeleted);
   context.reply.integer(isDeleted ? 1 : 0);

@@ -30,6 +30,7 @@ function execute(context: StorageContext): Outcome {
   const ref = keyspace.lookupForWrite(1);
   const value = stringValue(context, ref);
   if (value === undefined) return fail(context, 'WRONG_TYPE');
+  keyspace.noteMissedDeletion(1);
   const isEqual = ref !== ABSENT && equalsArgument(value, request, 2);
   if (isEqual) keyspace.remove(1, ref, 'deleted');
   reply.integer(isEqual ? 1 : 0);

@@ -29,6 +29,7 @@ function execute(context: StorageContext): Outcome {
   const { keyspace, reply } = context;
   const ref = keyspace.lookup(1);
   if (ref === ABSENT) {
+    keyspace.noteMissedDeletion(1);
     reply.nullBulk();
     return 'done';
   }

@@ -19,7 +19,7 @@
  * | changeNoted | see change-note.ts | see change-note.ts and change-origin.ts | Adds information to the previous event. |
  * | replyKept | | see kept-reply.ts | Keeps the reply of a command or transaction, usually of the one that caused the previous event. Snapshots contain it too. |
  * | transactionAdvanced | the stage | see transaction-record.ts | Changes the shard's state in a two-phase commit. Snapshots contain it too. |
- * | deletionMissed | | database u8, key | A DEL or UNLINK found nothing soon after a flush. Only histories read it. |
+ * | deletionMissed | | database u8, key | A removal, such as DEL or SREM, found no key soon after a flush. Only histories read it. |
  * | flushNoted | | none | A transaction has flushed the shard key by key. It changes no entry. |
  *
  * partitionDropped, snapshotBegun and snapshotEnded are local to a node's log: their group is 0, so they are never replicated.

@@ -34,6 +34,7 @@ function run(context: StorageContext): void {
   checkAtMost(request, 3);
   const pages = openForWrite(context);
   const matches = outermost(matchesIn(pages, pathArgument(request, 2)));
+  context.keyspace.noteMissedDeletion(1);
   reply.integer(matches.length);
   if (matches.length === 0) return;
   if (matches[0].parent === undefined) pages.clear();

@@ -114,6 +114,37 @@ describe.each(['key-by-key', 'whole'])('the conflicts of UNDO %s', (mode) => {
     for (const channel of ['__keyspace@0__:a', '__redis__:invalidate']) expect(messages).toContain(channel);
   });
 
+  it('include the other removals that find nothing after a flush, but no pops or errors', () => {
+    const removals = {
+      'set # 1': ['getdel #', 'delex #', 'delex # ifeq 1', 'delifeq # 1', 'hc.del #', 'expire # 0', 'pexpireat # 1'],
+      'sadd # a b': ['srem # a', 'smove # {#}to a', 'smove # elsewhere a'],
+      'zadd # 1 a 2 b': ['zrem # a', 'zremrangebyscore # 1 1', 'zremrangebyrank # 0 0', 'zremrangebylex # [a [a'],
+      'hset # a 1 b 2': ['hdel # a', 'hgetdel # fields 1 a', 'hexpire # 0 fields 1 a', 'hgetex # pxat 1 fields 1 a'],
+      'rpush # a b': ['lrem # 0 a', 'ltrim # 1 1'],
+      'xadd # 1 f v': ['xdel # 1', 'xdelex # ids 1 1', 'xtrim # maxlen 0'],
+      'json.set # $ [1]': ['json.del # $[0]'],
+    };
+    const others = {
+      'set # 1': ['expire # 100'],
+      'rpush # a b': ['lpop #', 'lrem # x a'],
+      'zadd # 1 a': ['zpopmin #', 'zremrangebyscore # x y'],
+    };
+    const casesOf = (commands) =>
+      Object.entries(commands).flatMap(([write, list]) =>
+        list.map((later) => {
+          const key = later.replaceAll(/\W+/g, '-');
+          return { key, write: write.replace('#', key), later: later.replaceAll('#', key) };
+        }),
+      );
+    const [removed, kept] = [removals, others].map(casesOf);
+    begin(...[...removed, ...kept].map(({ write }) => write));
+    bad.run('flushall');
+    app.all(...[...removed, ...kept].map(({ later }) => later));
+    const reply = undo();
+    expect(reply.conflict_keys?.toSorted()).toEqual(removed.map(({ key }) => key).toSorted());
+    expect(app.run('keys *').toSorted()).toEqual(kept.map(({ key }) => key).toSorted());
+  });
+
   it('exclude a missed deletion without a flush', () => {
     start();
     begin(SET_ALL);

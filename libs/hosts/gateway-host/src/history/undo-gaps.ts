@@ -18,8 +18,8 @@ const PAGE_CHANGES = '1000';
 const INDEX_DELAY_MS = 60_000;
 const CLOCK_SKEW_MS = 2_000;
 const FLUSH_WARNING =
-  'A flush is selected. Later removals that found nothing, such as SREM on an absent set, were not recorded, ' +
-  'so what they were meant to remove comes back. Only DEL and UNLINK are recorded, for a limited time.';
+  'A flush is selected. Removals that found no key, such as DEL or SREM, are conflicts only within an hour after it. ' +
+  'What a later one or UNLINK-MATCH was meant to remove comes back.';
 
 export interface GapFinderParts {
   readonly steps: RestoreSteps;

@@ -86,7 +86,7 @@ export class StorageKeyspace implements Keyspace {
     this.keys = lookup;
     this.expiry = expiry;
     this.scanner = new KeyScanner(scope, rng);
-    this.missed = new MissedDeletions(scope, events, history);
+    this.missed = new MissedDeletions(scope, lookup, events, history);
     this.rng = rng;
     this.events = events;
     const writerParts = { scope, lookup, expiry, admission, events, remover, pressured };

@@ -1,5 +1,7 @@
-/** Records the deletions that find nothing after a flush, so that undoing the flush does not bring their keys back. */
+/** Records the removals that find no key after a flush, so that undoing the flush does not bring back what they name. */
+import { ABSENT } from '#libs/commands';
 import { EVENT_KINDS, type EventBatch } from '#libs/data/events';
+import type { KeyLookup } from './key-lookup.js';
 import type { OperationScope } from './operation-scope.js';
 
 /** Deletions are recorded for this long after a shard's last flush. */
@@ -14,6 +16,7 @@ export interface PastFlushes {
 export class MissedDeletions {
   constructor(
     private readonly scope: OperationScope,
+    private readonly keys: KeyLookup,
     private readonly events: EventBatch,
     private readonly history?: () => PastFlushes | undefined,
   ) {}
@@ -25,6 +28,7 @@ export class MissedDeletions {
     if (historyMs === 0) return;
     const partition = scope.partitionOf(keyIndex);
     if (!this.isFlushed(partition, scope.nowMs - Math.min(AFTER_FLUSH_MS, historyMs))) return;
+    if (this.keys.findLive(partition, keyIndex, scope.database) !== ABSENT) return;
     events.begin(EVENT_KINDS.deletionMissed, 0, id, partition, store.nextSequence(partition));
     events.writer.u8(scope.database);
     events.writer.bytes(request.buffer, request.offsets[keyIndex], request.lengths[keyIndex]);

@@ -1,4 +1,4 @@
-import { requestOfWords } from '#libs/commands';
+import { ABSENT, requestOfWords } from '#libs/commands';
 import { EventBatch } from '#libs/data/events';
 import { MissedDeletions } from './missed-deletions.js';
 
@@ -13,6 +13,6 @@ it.each([
   const events = new EventBatch();
   const store = { definition: { id: 0, historyMs }, flushedAtMs: new Map([[0, 0]]), nextSequence: () => 1 };
   const scope = { store, nowMs, database: 0, request: requestOfWords([Uint8Array.of(1)]), partitionOf: () => 0 };
-  new MissedDeletions(scope as never, events).record(0);
+  new MissedDeletions(scope as never, { findLive: () => ABSENT } as never, events).record(0);
   expect([events.length > 0, events.count]).toEqual([isRecorded, 0]);
 });
