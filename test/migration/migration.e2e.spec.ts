@@ -10,7 +10,7 @@ import { describePeer } from './peer-cases.js';
 fileNeeds('nats-server', 'redis-cli', 'redis-server', 'memcached');
 
 const servers = migrationServers();
-const { succeed, clientOf, background, standalone } = servers;
+const { start, succeed, clientOf, background, standalone } = servers;
 
 describePeer('redis-server-8', servers);
 
