@@ -15,8 +15,8 @@ export interface NewStore {
 const PASSWORD_BYTES = 20;
 /** Without `@admin`, the user can change neither its store nor its rules. MIGRATE connects to any address. */
 const TEAM_RULES = ['~*', '&*', 'privatechannels', '+@all', '-@admin', '-migrate'];
-/** Libraries and dashboards use these commands of `@admin`. They show a confined user nothing of other stores. */
-const TEAM_EXCEPTIONS = ['+client|list', '+config|get', '+role'];
+/** Libraries, dashboards and `redis-cli --rdb` use these commands of `@admin`. They show a confined user nothing of other stores. */
+const TEAM_EXCEPTIONS = ['+client|list', '+config|get', '+role', '+sync', '+replconf'];
 
 export async function createStore(context: AdminContext, { store, options, user }: NewStore): Promise<number> {
   const { gateway, output } = context;

@@ -8,23 +8,30 @@ const TIMEOUT = new ReplyError('TIMEOUT no reply', 'TIMEOUT no reply');
 const LOST = new ConnectionError('the connection was lost');
 
 function rig(failures: Record<string, Error>, access = {}) {
-  const [sent, printed]: string[][] = [[], []];
+  const [sent, printed, rules]: string[][] = [[], [], []];
   const gateway = new GatewaySession({ gateways: [{ host: '::1', port: 7 }], ...access }, () => undefined);
   gateway.run = async (...words) => {
     const name = words.slice(0, 2).join(' ');
     sent.push(name);
+    if (name === 'ACL SETUSER') rules.push(...words.slice(3));
     if (name in failures) throw failures[name];
     return 'OK';
   };
   const output = new Output({ write: (text) => printed.push(text) }, { write: () => undefined }, false);
   const create = (user?: string) => createStore({ gateway, output }, { store: 'shop', options: [], user });
-  return { sent, printed, create };
+  return { sent, printed, rules, create };
 }
 
 describe('stores create', () => {
   it('creates no user without --user', async () => {
     const { sent, printed, create } = rig({});
     expect([await create(), sent, printed]).toEqual([0, ['STORE CREATE'], ['OK\n']]);
+  });
+
+  it('lets the user fetch its store with redis-cli --rdb', async () => {
+    const { rules, create } = rig({});
+    await create('ann');
+    expect(rules.slice(rules.indexOf('-@admin'))).toEqual(expect.arrayContaining(['+sync', '+replconf']));
   });
 
   it('prints a URL with TLS, an encoded user and an IPv6 address, even if INFO then fails', async () => {

@@ -91,7 +91,16 @@ describe('users of the cluster', () => {
   it('can be a hundred teams with the longest names of stores', () => {
     const [state] = filled(STATE, (i) => {
       const name = String(i).padStart(64, 'x');
-      const rules = ['privatechannels', '-@admin', '-migrate', '+client|list', '+config|get', '+role'] as const;
+      const rules = [
+        'privatechannels',
+        '-@admin',
+        '-migrate',
+        '+client|list',
+        '+config|get',
+        '+role',
+        '+sync',
+        '+replconf',
+      ] as const;
       return change({ ...ANN, name }, `store=${name}`, ...rules);
     });
     expect(state.table!.users!.length).toBeGreaterThanOrEqual(100);

@@ -75,7 +75,9 @@ describe('SYNC', () => {
       cluster.advance(500);
       return socket.text;
     };
-    const users = ['team', 'default'].map((store) => `ACL SETUSER of-${store} on nopass store=${store} ~* +@all`);
+    const users = ['team', 'default'].map(
+      (store) => `ACL SETUSER of-${store} on nopass store=${store} ~* +@all -@admin +sync +replconf`,
+    );
     replyTo('STORE CREATE team', ...users, 'SET a 1');
     expect(recordsOf(replyTo(...REQUEST, 'PING'))).toEqual(['0 a']);
     replyTo('SELECT team', 'SET b 1');
