@@ -15,7 +15,10 @@ export type KeyProbe = Pick<StorageContext, 'request' | 'keyspace' | 'nowMs'>;
 export interface BlockingPlan {
   /** Infinity blocks indefinitely. */
   readonly timeoutMs: number;
-  /** Requests of the same command, in order of preference. The first with a result ends the wait. */
+  /**
+   * Requests of the same command, in order of preference. The first with a result ends the wait. If one operation can cover
+   * all their keys, the client's request replaces them.
+   */
   readonly requests: readonly Words[];
   /** For a command that must see several keys at once. Such a plan has one request. */
   readonly spanning?: SpanningPlan;
@@ -29,7 +32,7 @@ export interface SpanningPlan {
   readonly runsWhenEmpty: boolean;
 }
 
-/** `plan` receives the client's request. The other methods receive one of the plan's requests. */
+/** `plan` receives the client's request. The other methods receive that, or one of the plan's requests. */
 export interface BlockingForm {
   /** Returns an error text for invalid arguments, and undefined if the request does not ask to block. */
   plan(request: Request): BlockingPlan | string | undefined;

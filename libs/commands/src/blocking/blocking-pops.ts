@@ -1,6 +1,7 @@
-/** The code shared by the blocking pops of lists and sorted sets. Each key becomes a request of its own. */
+/** The code shared by the blocking pops of lists and sorted sets. Across partitions, each key becomes a request of its own. */
 import { parseDouble } from '#libs/protocol/resp';
 import type { Request } from '../arguments/request.js';
+import { countArgument } from '../collection/collection-arguments.js';
 import { type MultiPop, parseMultiPop, popFromKeys, type PopSource } from '../collection/multi-pop.js';
 import type { CollectionType } from '../context/collections.js';
 import { failWith } from '../context/replies.js';
@@ -10,7 +11,7 @@ import type { Outcome, StorageCommand } from '../table/command.js';
 import { type BlockingForm, OTHER_TYPE, wordsOf } from './blocking-form.js';
 
 export const ACROSS_PARTITIONS =
-  'Outside a transaction or script, the keys are checked one after another, not atomically.';
+  'Outside a transaction or script, keys in several partitions are not locked between the check of their order and the pop.';
 export const TIMEOUT: ArgumentDoc = { name: 'timeout', type: 'double' };
 
 export type Handlers = Required<Pick<StorageCommand, 'execute' | 'blocking'>>;
@@ -25,12 +26,16 @@ export function timeoutArgument({ buffer, offsets, lengths }: Request, index: nu
   return timeoutMs < 0 ? 'ERR timeout is negative' : timeoutMs || Infinity;
 }
 
-/** The part of a form that waits for elements of one type at one key. */
-export function awaitingElements(type: CollectionType, keyIndex: number): Omit<BlockingForm, 'plan'> {
+/** The part of a form that waits for elements of one type at consecutive keys. */
+export function awaitingElements(
+  type: CollectionType,
+  firstKey: number,
+  keyCount: (request: Request) => number,
+): Omit<BlockingForm, 'plan'> {
   return {
-    awaitedKeys: () => [keyIndex],
+    awaitedKeys: (request) => Array.from({ length: keyCount(request) }, (_, i) => firstKey + i),
     line: () => `type ${type}`,
-    supply: ({ keyspace }) => keyspace.writeCollection(keyIndex, type)?.count ?? OTHER_TYPE,
+    supply: ({ keyspace }, keyIndex) => keyspace.writeCollection(keyIndex, type)?.count ?? OTHER_TYPE,
   };
 }
 
@@ -54,7 +59,7 @@ export function blockingPop(single: SinglePop): Handlers {
   };
   return {
     execute: (context) => popOne(context, single),
-    blocking: { ...awaitingElements(single.type, 1), plan, undo: single.undo },
+    blocking: { ...awaitingElements(single.type, 1, ({ count }) => count - 2), plan, undo: single.undo },
   };
 }
 
@@ -84,5 +89,10 @@ export function blockingMultiPop(multi: MultiPop, undo: Undo): Handlers {
     const timeoutMs = timeoutArgument(context.request, 1);
     return typeof timeoutMs === 'string' ? failWith(context, timeoutMs) : popFromKeys(context, multi, keys);
   };
-  return { execute, blocking: { ...awaitingElements(multi.type, 3), plan, undo } };
+  return { execute, blocking: { ...awaitingElements(multi.type, 3, multiPopKeyCount), plan, undo } };
+}
+
+/** Returns the `numkeys` of a valid BLMPOP or BZMPOP. */
+export function multiPopKeyCount(request: Request): number {
+  return countArgument(request, 2, 1)!;
 }

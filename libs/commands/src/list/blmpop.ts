@@ -1,5 +1,5 @@
 import { argumentIs } from '../arguments/request.js';
-import { ACROSS_PARTITIONS, blockingMultiPop, TIMEOUT } from '../blocking/blocking-pops.js';
+import { ACROSS_PARTITIONS, blockingMultiPop, multiPopKeyCount, TIMEOUT } from '../blocking/blocking-pops.js';
 import { COUNT_OPTION, NUMKEYS } from '../collection/collection-docs.js';
 import { KEYS, oneOf, word } from '../table/argument-docs.js';
 import { countedKeys } from '../table/command-row.js';
@@ -26,6 +26,7 @@ export const blmpop = defineStorageCommand({
   differences: ACROSS_PARTITIONS,
   ...blockingMultiPop(LIST_POP, (request, reply) => {
     const [key, elements] = reply as [Uint8Array, Uint8Array[]];
-    return [argumentIs(request, 4, 'left') ? 'lpush' : 'rpush', key, ...elements.toReversed()];
+    const isLeft = argumentIs(request, 3 + multiPopKeyCount(request), 'left');
+    return [isLeft ? 'lpush' : 'rpush', key, ...elements.toReversed()];
   }),
 });

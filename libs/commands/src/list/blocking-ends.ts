@@ -38,7 +38,7 @@ export function blockingMove(endsOf: (request: Request) => Ends): Handlers & { c
       return typeof move === 'string' ? errorReply(move) : yield* moveElementAcross(spanning, move.from, move.to);
     },
     blocking: {
-      ...awaitingElements(LIST_TYPE, 1),
+      ...awaitingElements(LIST_TYPE, 1, () => 1),
       plan: (request) => {
         const move = parse(request);
         if (typeof move === 'string') return move;

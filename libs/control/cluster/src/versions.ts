@@ -12,7 +12,10 @@ export const OLDEST_FEATURE_LEVEL = 9;
  * The stored and wire formats that the previous release cannot read, each with the cluster feature level that enables
  * it. Add a row for each new one, at the level after {@link OLDEST_FEATURE_LEVEL}.
  */
-const FEATURES = {} as const satisfies Record<string, number>;
+const FEATURES = {
+  /** An attempt of a blocking pop names several keys. */
+  popsOfSeveralKeys: 10,
+} as const satisfies Record<string, number>;
 export type Feature = keyof typeof FEATURES;
 
 /**

@@ -3,7 +3,7 @@
  * registrations and send hints. See docs/internals/blocking.md.
  */
 import { type BlockingPlan, type Request, requestOfWords, type StorageCommand, wordsOf } from '#libs/commands';
-import type { RoutingTable } from '#libs/control/cluster';
+import { isUsed, type RoutingTable } from '#libs/control/cluster';
 import { BOUNDS, errorText } from '#libs/foundation/kernel';
 import { encodeCommand } from '#libs/protocol/resp';
 import { decodeWaiters, encodeWaiters, FRAME_TYPES, type WaiterAddress } from '#libs/protocol/wire';
@@ -51,6 +51,8 @@ interface Entry extends Pick<BlockingRequest, 'sink' | 'position'> {
   isAnswered: boolean;
 }
 
+type Division = Pick<BlockedRequest, 'targets' | 'spanning'>;
+
 export class BlockedClients implements BlockedCommandHost {
   /** True while CLIENT PAUSE forbids new attempts that write. */
   isPaused = false;
@@ -87,19 +89,15 @@ export class BlockedClients implements BlockedCommandHost {
   /** Blocks the client until the command has its reply. Returns an error text instead if it cannot block. */
   begin({ session, command, request, sink, position }: BlockingRequest, plan: BlockingPlan): string | undefined {
     const { router, ports, connections } = this.parts;
-    const whole = this.targetsOf(session.storeId, command, plan.requests);
-    if (typeof whole === 'string') return whole;
-    const spans = router.options.mode !== 'standalone' && whole[0].partitions.length > 1;
-    const across = spans ? plan.spanning : undefined;
-    const targets = across === undefined ? whole : this.targetsOf(session.storeId, command, across.watches);
-    if (typeof targets === 'string') return targets;
-    const bytes = 2 * router.fields.length + targets.length * BOUNDS.blockedKeyBytes;
+    const copy = requestOfWords(wordsOf(request));
+    const divided = this.divide(session.storeId, command, copy, plan);
+    if (typeof divided === 'string') return divided;
+    const keyCount = Math.max(plan.requests.length, divided.targets.length);
+    const bytes = 2 * router.fields.length + keyCount * BOUNDS.blockedKeyBytes;
     if (this.bytes + bytes > BOUNDS.maxBlockedCommandBytes) return errorText('BUSY');
 
     const deadlineMs = ports.clock.monotonicMs() + plan.timeoutMs;
-    const copy = requestOfWords(wordsOf(request));
-    const spanning = across && new SpanningCommand(copy, across.runsWhenEmpty);
-    const asked = { session, command, request: copy, targets, spanning, deadlineMs };
+    const asked = { session, command, request: copy, ...divided, deadlineMs };
     const blocked = new BlockedCommand(asked, this);
     const { flags, database, storeId, trace } = router.fields;
     const waiter = this.nextNumber();
@@ -255,12 +253,8 @@ export class BlockedClients implements BlockedCommandHost {
     const [first] = asked.targets;
     if (first.partitions.length === 1 || options.mode === 'standalone') return asked;
     const request = requestOfWords(wordsOf(requestOf(first.bytes)));
-    const { watches, runsWhenEmpty } = (asked.command.blocking!.plan(request) as BlockingPlan).spanning!;
-    return {
-      ...asked,
-      targets: this.targetsOf(storeId, asked.command, watches) as Target[],
-      spanning: new SpanningCommand(request, runsWhenEmpty),
-    };
+    const plan = asked.command.blocking!.plan(request) as BlockingPlan;
+    return { ...asked, ...(this.divide(storeId, asked.command, request, plan) as Division) };
   }
 
   partitionsOf(blocked: BlockedCommand, { bytes }: Target): readonly number[] {
@@ -278,6 +272,20 @@ export class BlockedClients implements BlockedCommandHost {
         isChecked || probe !== 'none' ? routing?.nodes[routing.servingOf[partitions[0]]]?.nodeId : undefined;
       if (nodeId !== undefined) this.cancel(nodeId, { waiter, target: index });
     }
+  }
+
+  /** Returns the whole request as the only target if one attempt can cover all its keys. The request must be a copy. */
+  private divide(storeId: number, command: StorageCommand, request: Request, plan: BlockingPlan): Division | string {
+    const { routing, options } = this.parts.router;
+    const whole = this.targetsOf(storeId, command, [wordsOf(request)]);
+    if (typeof whole === 'string') return whole;
+    const { requests, spanning } = plan;
+    const isUnderstood = requests.length === 1 || isUsed('popsOfSeveralKeys', routing!.table.featureLevel);
+    if (options.mode === 'standalone' || (whole[0].partitions.length === 1 && isUnderstood)) return { targets: whole };
+    return {
+      targets: this.targetsOf(storeId, command, spanning?.watches ?? requests) as Target[],
+      spanning: spanning && new SpanningCommand(request, spanning.runsWhenEmpty),
+    };
   }
 
   private targetsOf(storeId: number, command: StorageCommand, requests: BlockingPlan['requests']): Target[] | string {

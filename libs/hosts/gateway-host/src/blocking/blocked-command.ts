@@ -1,7 +1,7 @@
 /**
  * The state machine of one blocking command at its gateway. It has at most one attempt in flight that can take elements, so it never
  * takes them from two keys. Probes take nothing, and overlap. An attempt whose outcome is unknown is repeated under the same number before any other is made.
- * A command whose keys are in several partitions takes its elements in a transaction instead; see `SpanningCommand`.
+ * A move or stream read across partitions takes its elements in a transaction instead; see `SpanningCommand`.
  */
 import { type ClientWait, isNilReply, type Request, type StorageCommand, wordsOf } from '#libs/commands';
 import { BOUNDS, classifyError, errorCodeOf, errorText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
@@ -27,8 +27,10 @@ export class Target {
   isHinted = false;
   /** True once a probe has found nothing to take, and has therefore resolved the arguments. */
   isPinned = false;
-  /** The probe that checks it together with the other targets, before its first attempt has ended. */
+  /** The probe that checks it together with other targets: before its first attempt, or before an attempt at a later one. */
   probe: 'none' | 'sent' | 'answered' = 'none';
+  /** True from when the earlier targets are probed again on its behalf, until its own next attempt or probe. */
+  isCandidate = false;
   /** When the next attempt is due. 0 means at once. */
   dueAtMs = 0;
 
@@ -87,6 +89,8 @@ export class BlockedCommand implements ClientWait {
   private ending: Uint8Array | undefined;
   /** The last error that did not end the wait. */
   private failure: Uint8Array | undefined;
+  /** The targets before the latest candidate, until all have answered their probes. */
+  private preferred: readonly Target[] | undefined;
   private untried: number;
   private isAnswered = false;
   private isReleased = false;
@@ -157,7 +161,8 @@ export class BlockedCommand implements ClientWait {
     const isPaused = this.host.isPaused && asked.command.flags.includes('write');
     if (spanning !== undefined && this.isWaiting && !isPaused && this.startTransaction(spanning, nowMs)) return;
     const endMs = this.endMs();
-    if (this.isWaiting && nowMs >= endMs) return this.finish(this.timeoutError() ?? NIL[asked.session.protocol]);
+    const isOverdue = nowMs >= endMs && (isPaused || !asked.targets.some(({ isCandidate }) => isCandidate));
+    if (this.isWaiting && isOverdue) return this.finish(this.timeoutError() ?? NIL[asked.session.protocol]);
     if (isPaused) {
       this.wakeAtMs = 0;
       return;
@@ -167,12 +172,18 @@ export class BlockedCommand implements ClientWait {
       this.wakeAtMs = Math.min(spanning.retryAtMs, endMs);
       return;
     }
+    if (this.preferred?.some(({ probe }) => probe !== 'answered') === true) return this.sendProbes(this.preferred);
+    this.preferred = undefined;
     const target = this.nextTarget();
     if (target.probe === 'sent') return;
-    if (this.probesFrom(target)) return this.sendProbes(target);
-    this.wakeAtMs = Math.min(target.dueAtMs, endMs);
-    if (target.dueAtMs > nowMs) return;
-    this.send({ target, mode: this.modeFor(target), number: this.host.nextNumber() });
+    if (this.probesFrom(target)) return this.sendProbes(asked.targets.slice(target.index));
+    if (target.dueAtMs > nowMs) {
+      this.wakeAtMs = Math.min(target.dueAtMs, endMs);
+      return;
+    }
+    const mode = this.modeFor(target);
+    if (mayTake(mode) && target.index > 0 && !target.isCandidate) return this.probeBefore(target);
+    this.send({ target, mode, number: this.host.nextNumber() });
   }
 
   /** The reply is valid during the call only. */
@@ -229,19 +240,29 @@ export class BlockedCommand implements ClientWait {
   /** The first pass follows the client's order. Later, the target that is due first is next, and ties keep that order. */
   private nextTarget(): Target {
     const { targets } = this.asked;
-    if (!this.isWaiting) return targets.find(({ isTried }) => !isTried) as Target;
+    if (!this.isWaiting)
+      return targets.find((each) => !each.isTried || (each.isHinted && each.dueAtMs === 0)) as Target;
     return targets.reduce((first, each) => (each.dueAtMs < first.dueAtMs ? each : first));
   }
 
   /** A pop tries its first key alone, so that a busy queue costs one round trip. */
   private probesFrom({ index, probe }: Target): boolean {
-    return probe === 'none' && this.untried > 1 && (index > 0 || this.asked.spanning !== undefined);
+    return probe === 'none' && (this.asked.spanning === undefined ? index > 0 : this.untried > 1);
   }
 
-  private sendProbes(first: Target): void {
-    for (const target of this.asked.targets.slice(first.index)) {
-      if (this.isReleased || target.probe !== 'none') return;
-      Object.assign(target, { probe: 'sent', dueAtMs: Infinity });
+  /** The write that has filled the candidate's key may have filled an earlier one too, since that was found empty. */
+  private probeBefore(candidate: Target): void {
+    Object.assign(candidate, { isCandidate: true, dueAtMs: 0 });
+    this.preferred = this.asked.targets.slice(0, candidate.index);
+    for (const target of this.preferred) target.probe = 'none';
+    this.sendProbes(this.preferred);
+  }
+
+  private sendProbes(targets: readonly Target[]): void {
+    for (const target of targets) {
+      if (this.isReleased) return;
+      if (target.probe !== 'none') continue;
+      Object.assign(target, { probe: 'sent', isCandidate: false, dueAtMs: Infinity });
       if (this.host.send(this, { target, mode: 'probe', number: this.host.nextNumber() })) continue;
       Object.assign(target, { probe: 'none', dueAtMs: 0 });
       this.wakeAtMs = 0;
@@ -252,8 +273,9 @@ export class BlockedCommand implements ClientWait {
   /** Only a key that is known to be empty needs no attempt of its own. */
   private onProbed(target: Target, reply: Uint8Array, nowMs: number): void {
     const line = latin1Text(reply, 1, reply.length - 3);
-    target.isChecked = line === BLOCKED_REPLY;
-    if (target.isChecked) return this.endAttempt(target, nowMs + BOUNDS.waiterRenewalMs);
+    target.isChecked ||= line === BLOCKED_REPLY;
+    if (line === BLOCKED_REPLY) return this.endAttempt(target, nowMs + BOUNDS.waiterRenewalMs);
+    target.isHinted ||= line === READY_REPLY;
     if (reply[0] === PLUS || ['final', 'refused'].includes(errorKind(line))) return this.makeDue(target);
     this.failure = reply.slice();
     this.endAttempt(target, nowMs + BOUNDS.attemptDelayMs);
@@ -263,6 +285,7 @@ export class BlockedCommand implements ClientWait {
     const { target } = attempt;
     const { isHinted, dueAtMs } = target;
     this.inFlight = attempt;
+    target.isCandidate = false;
     if (this.asked.spanning === undefined) target.isHinted = false;
     target.dueAtMs = this.wakeAtMs = Infinity;
     if (this.host.send(this, attempt)) return;
@@ -305,6 +328,7 @@ export class BlockedCommand implements ClientWait {
     if (!this.isAnswered || form?.undo === undefined) return this.finish(reply);
     const words = form.undo(requestOf(target.bytes), decodeReply(reply));
     const undo = new Target(target.index, encodeCommand(words), target.partitions);
+    if (undo.partitions.length > 1) undo.partitions = this.host.partitionsOf(this, undo);
     const attempt = { target: undo, mode: 'undo', number: this.host.nextNumber() } as const;
     this.unresolved = { attempt, sinceMs: nowMs, retryAtMs: 0 };
     this.host.schedule(this);
@@ -386,6 +410,10 @@ function errorKind(line: string): 'unknown' | 'transient' | 'refused' | 'final' 
   if (code === 'INTERNAL' || line.startsWith('OOM ')) return 'final';
   if (outcome !== 'not-executed') return outcome;
   return isTransient ? 'transient' : 'refused';
+}
+
+function mayTake(mode: AttemptMode): boolean {
+  return mode === 'first' || mode === 'take';
 }
 
 function errorReply(text: string): Uint8Array {

@@ -50,6 +50,8 @@ describe('blocking pops', () => {
       waiter.call(pop);
       shared.intercept('.re.g1.', 'keep');
       writer.call(push);
+      // The reply to the probe of the first key.
+      shared.deliverKept();
       expect(writer.call(read)).not.toBe(whole);
       waiter.close();
       shared.cluster.network.release();

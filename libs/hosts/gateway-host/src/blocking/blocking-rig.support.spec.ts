@@ -41,5 +41,14 @@ export function rig(options = {}, store = '') {
     intercept: (text: string, fate: 'drop' | 'keep'): void => {
       cluster.network.rule = ({ subject }) => (subject.includes(text) ? fate : 'deliver');
     },
+    /** Delivers the held messages, and keeps the rule for those that follow. */
+    deliverKept: (): void => {
+      const { network } = cluster;
+      const { rule } = network;
+      network.release((kept) => {
+        network.rule = (message) => (kept.includes(message) ? 'deliver' : rule(message));
+        return kept;
+      });
+    },
   };
 }

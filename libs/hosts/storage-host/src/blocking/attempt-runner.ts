@@ -68,23 +68,25 @@ export class AttemptRunner {
     return true;
   }
 
-  /** A first attempt also runs if there is nothing to take, because it may fail or create a consumer. */
+  /**
+   * A first attempt also runs if there is nothing to take, because it may fail or create a consumer. After a hint, the turn
+   * at any key is enough, because waiters that prefer each other's keys must not wait for each other.
+   */
   private mayExecute(attempt: Attempt, form: BlockingForm): boolean {
     if (attempt.mode === 'renew') return false;
     const { keyspace, hints } = this.parts;
     const { scope } = keyspace;
     const { request, nowMs } = scope;
-    let isEmpty = true;
     for (const keyIndex of form.awaitedKeys(request)) {
       const supply = form.supply({ request, keyspace, nowMs }, keyIndex);
       if (supply === OTHER_TYPE && attempt.mode !== 'take') return true;
       if (supply <= 0) continue;
-      isEmpty = false;
       const line = hints.registry.lineAt(scope, form, keyIndex);
       if (line === undefined || line.key.isShared || supply >= line.size + BACKLOG_ELEMENTS) return true;
-      if (hints.isNext(line, hints.registry.find(attempt))) return true;
+      if (hints.mayTake(line, hints.registry.find(attempt), supply)) return true;
+      if (attempt.mode !== 'take') return false;
     }
-    return attempt.mode === 'first' && isEmpty;
+    return attempt.mode === 'first';
   }
 
   private register(attempt: Attempt, form: BlockingForm, isReady = false): Outcome {

@@ -74,11 +74,15 @@ export class WaiterHints {
     this.silent.delete(incarnation);
   }
 
-  /** Whether no responsive waiter is ahead of `own`, which is undefined for a client that is not in the line. */
-  isNext(line: WaiterLine, own: Registration | undefined): boolean {
+  /**
+   * Whether the responsive waiters ahead of `own` leave an element for it. It is undefined for a client that is not in the
+   * line, which must not pass any of them.
+   */
+  mayTake(line: WaiterLine, own: Registration | undefined, supply: number): boolean {
+    let left = own === undefined ? 1 : supply;
     for (const { registration } of line.inOrder()) {
       if (registration === own) return true;
-      if (this.isResponsive(registration)) return false;
+      if (this.isResponsive(registration) && --left === 0) return false;
     }
     return true;
   }
