@@ -15,6 +15,8 @@ export const OLDEST_FEATURE_LEVEL = 9;
 const FEATURES = {
   /** An attempt of a blocking pop names several keys. */
   popsOfSeveralKeys: 10,
+  /** The reply to a blocking pop, and the attempt that undoes it, carry the key's expiry. */
+  expiryOfPops: 10,
 } as const satisfies Record<string, number>;
 export type Feature = keyof typeof FEATURES;
 

@@ -2,7 +2,8 @@
  * The messages of blocking commands; see docs/internals/blocking.md.
  *
  * An attempt is an ordinary operation with a trailer after its command: the marker u8, mode u8, gateway incarnation u64,
- * waiter u64, target u32, slot u32, number u64, start time u64, and the gateway's id as a length u8 and text.
+ * waiter u64, target u32, slot u32, number u64, start time u64, and the gateway's id as a length u8 and text. An undo
+ * may end with an expiry u64. The reply of a pop from a key with an expiry begins with that time, as a RESP integer.
  *
  * HINTS and CANCELLATIONS frames have the same body: the gateway's incarnation u64, the sender's id as a length u8 and
  * text, and then pairs of a waiter u64 and a target u32.
@@ -13,6 +14,8 @@ import { beginMessage, endMessage, expectEnd, openMessage } from './message-fram
 import { isSubjectToken } from './subjects.js';
 
 const MARKER = 0xb1;
+const COLON = 0x3a;
+const LINE_FEED = 0x0a;
 /** Keeps a frame below the smallest payload limit of a bus. */
 const MAX_WAITERS_PER_FRAME = 4096;
 
@@ -49,6 +52,8 @@ export interface Attempt extends WaiterAddress {
   readonly number: number;
   /** When the client blocked, in Unix milliseconds. It restores the order of waiters at a new primary. */
   readonly sinceMs: number;
+  /** For an undo: the expiry that the key gets if it has to be created again. */
+  readonly expiresAtMs?: number | undefined;
 }
 
 /** Returns the command followed by the attempt's trailer. */
@@ -64,6 +69,7 @@ export function encodeAttempt(command: Uint8Array, attempt: Attempt): Uint8Array
   writer.u53(attempt.number);
   writer.u53(attempt.sinceMs);
   writeNodeId(writer, attempt.gatewayId);
+  if (attempt.expiresAtMs !== undefined) writer.u53(attempt.expiresAtMs);
   return writer.written();
 }
 
@@ -82,9 +88,17 @@ export function decodeAttempt(buffer: Uint8Array, offset: number, length: number
     number: reader.u53(),
     sinceMs: reader.u53(),
     gatewayId: readNodeId(reader, buffer),
+    expiresAtMs: mode === 'undo' && reader.remaining > 0 ? reader.u53() : undefined,
   };
   expectEnd(reader, 'an attempt');
   return attempt;
+}
+
+/** Separates the result of an attempt into the client's reply and the expiry before it, if any. */
+export function splitResult(result: Uint8Array): { reply: Uint8Array; expiresAtMs?: number } {
+  if (result[0] !== COLON) return { reply: result };
+  const replyAt = result.indexOf(LINE_FEED) + 1;
+  return { reply: result.subarray(replyAt), expiresAtMs: Number(latin1Text(result, 1, replyAt - 3)) };
 }
 
 /**

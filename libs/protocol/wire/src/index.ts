@@ -87,6 +87,7 @@ export {
   type AttemptMode,
   BLOCKED_REPLY,
   READY_REPLY,
+  splitResult,
   decodeAttempt,
   decodeWaiters,
   encodeAttempt,

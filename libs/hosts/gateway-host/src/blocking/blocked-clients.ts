@@ -185,12 +185,12 @@ export class BlockedClients implements BlockedCommandHost {
   }
 
   send(blocked: BlockedCommand, open: OpenAttempt): boolean {
-    const { target, mode, number } = open;
+    const { target, mode, number, expiresAtMs } = open;
     const { ports, router, member } = this.parts;
     const { clock } = ports;
     const { waiter, slot, sinceMs, fields, isAnswered } = this.entries.get(blocked)!;
     const sender = { gatewayId: router.options.nodeId, incarnation: member.incarnation };
-    const attempt = { ...sender, mode, number, waiter, slot, sinceMs, target: target.index };
+    const attempt = { ...sender, mode, number, waiter, slot, sinceMs, expiresAtMs, target: target.index };
     const sink: ReplySink = {
       failsFast: true,
       isAttempt: true,

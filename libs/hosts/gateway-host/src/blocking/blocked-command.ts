@@ -6,7 +6,7 @@
 import { type ClientWait, isNilReply, type Request, type StorageCommand, wordsOf } from '#libs/commands';
 import { BOUNDS, classifyError, errorCodeOf, errorText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import { decodeReply, encodeCommand } from '#libs/protocol/resp';
-import { type AttemptMode, BLOCKED_REPLY, READY_REPLY } from '#libs/protocol/wire';
+import { type AttemptMode, BLOCKED_REPLY, READY_REPLY, splitResult } from '#libs/protocol/wire';
 import { errorWord } from '../context/error-word.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import { requestOf } from './attempt-sender.js';
@@ -45,6 +45,8 @@ export interface OpenAttempt {
   readonly target: Target;
   readonly mode: AttemptMode;
   readonly number: number;
+  /** For an undo: the expiry that the key had at the pop. */
+  readonly expiresAtMs?: number | undefined;
 }
 
 export interface BlockedCommandHost {
@@ -299,7 +301,7 @@ export class BlockedCommand implements ClientWait {
     const { attempt, sinceMs, retryAtMs } = unresolved;
     const hasExpired = nowMs >= sinceMs + this.host.recoveryMs;
     if (hasExpired || nowMs >= sinceMs + BOUNDS.maxUnknownPopWaitMs) this.answer(errorReply(errorText('TIMEOUT')));
-    if (hasExpired) return this.release('its partition was unavailable for too long');
+    if (hasExpired) return this.release('its partition was unavailable or full for too long');
     this.wakeAtMs = retryAtMs;
     if (nowMs < retryAtMs) return;
     const isOver = this.isAnswered || this.ending !== undefined || nowMs >= this.asked.deadlineMs;
@@ -322,14 +324,15 @@ export class BlockedCommand implements ClientWait {
     this.endAttempt(target, isReady ? nowMs : nowMs + BOUNDS.waiterRenewalMs);
   }
 
-  private onResult(target: Target, reply: Uint8Array, nowMs: number): void {
+  private onResult(target: Target, result: Uint8Array, nowMs: number): void {
+    const { reply, expiresAtMs } = splitResult(result);
     if (this.hasLeft) this.answer(NO_REPLY);
     const form = this.asked.command.blocking;
     if (!this.isAnswered || form?.undo === undefined) return this.finish(reply);
     const words = form.undo(requestOf(target.bytes), decodeReply(reply));
     const undo = new Target(target.index, encodeCommand(words), target.partitions);
     if (undo.partitions.length > 1) undo.partitions = this.host.partitionsOf(this, undo);
-    const attempt = { target: undo, mode: 'undo', number: this.host.nextNumber() } as const;
+    const attempt = { target: undo, mode: 'undo', number: this.host.nextNumber(), expiresAtMs } as const;
     this.unresolved = { attempt, sinceMs: nowMs, retryAtMs: 0 };
     this.host.schedule(this);
   }
@@ -337,7 +340,7 @@ export class BlockedCommand implements ClientWait {
   private onError(attempt: OpenAttempt, reply: Uint8Array, nowMs: number): void {
     const { target, mode } = attempt;
     const line = latin1Text(reply, 1, reply.length - 3);
-    const kind = errorKind(line);
+    const kind = mode === 'undo' && line.startsWith('OOM ') ? 'transient' : errorKind(line);
     const retryAtMs = nowMs + BOUNDS.attemptDelayMs;
     if (kind === 'final' || (kind === 'refused' && this.unresolved === undefined)) {
       return this.finish(reply, mode === 'undo' ? line : undefined);

@@ -2,7 +2,8 @@
  * Runs one attempt of a blocking command on the primary. It checks for elements and registers the waiter in one step, and
  * keeps the reply of an attempt that changed the shard. See docs/internals/blocking.md.
  */
-import { type BlockingForm, type Outcome, OTHER_TYPE, type StorageCommand } from '#libs/commands';
+import { type BlockingForm, NO_EXPIRY, type Outcome, OTHER_TYPE, type StorageCommand } from '#libs/commands';
+import { isUsed } from '#libs/control/cluster';
 import { type EventBatch, isDroppedWrite, writeKeptReply } from '#libs/data/events';
 import { BOUNDS, DecodeError, errorText, latin1Bytes } from '#libs/foundation/kernel';
 import type { ReplyWriter } from '#libs/protocol/resp';
@@ -43,6 +44,8 @@ export class AttemptRunner {
 
     const { length: replyAt, zeroCopyBytes } = reply;
     const eventsAt = events.length;
+    if (form?.undo !== undefined) this.writeExpiry(form);
+    keyspace.scope.restoredExpiryMs = attempt.expiresAtMs ?? NO_EXPIRY;
     const outcome = execute();
     if (outcome !== 'done' || keyspace.awaitsMemory) return outcome;
     const { buffer } = reply;
@@ -87,6 +90,21 @@ export class AttemptRunner {
       if (attempt.mode !== 'take') return false;
     }
     return attempt.mode === 'first';
+  }
+
+  /** Writes the expiry of the key from which the pop will take, because the key may be gone when the pop is undone. */
+  private writeExpiry(form: BlockingForm): void {
+    const { keyspace, reply } = this.parts;
+    const { request, nowMs, ownership } = keyspace.scope;
+    if (!isUsed('expiryOfPops', ownership.applied!.featureLevel)) return;
+    for (const keyIndex of form.awaitedKeys(request)) {
+      const supply = form.supply({ request, keyspace, nowMs }, keyIndex);
+      if (supply === 0) continue;
+      const expiresAtMs =
+        supply === OTHER_TYPE ? NO_EXPIRY : keyspace.view(keyspace.lookupForWrite(keyIndex)).expiresAtMs;
+      if (expiresAtMs !== NO_EXPIRY) reply.integer(expiresAtMs);
+      return;
+    }
   }
 
   private register(attempt: Attempt, form: BlockingForm, isReady = false): Outcome {

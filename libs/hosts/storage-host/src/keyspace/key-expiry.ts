@@ -46,12 +46,12 @@ export class KeyExpiry {
   }
 
   private currentExpiry(partition: number, keyIndex: number, createdAtMs: number): number {
-    const { store } = this.scope;
+    const { store, restoredExpiryMs } = this.scope;
     const ref = this.lookup.isFound(keyIndex)
       ? this.lookup.findAgain(partition, keyIndex)
       : this.peek(partition, keyIndex);
-    if (ref === ABSENT) return this.applyRules(keyIndex, NO_EXPIRY, createdAtMs);
-    return store.ttlRules.atMost(store.engine.expiresAtMs(ref), createdAtMs);
+    if (ref === ABSENT && restoredExpiryMs === NO_EXPIRY) return this.applyRules(keyIndex, NO_EXPIRY, createdAtMs);
+    return store.ttlRules.atMost(ref === ABSENT ? restoredExpiryMs : store.engine.expiresAtMs(ref), createdAtMs);
   }
 
   /** Finds a live entry, but leaves an expired one for the write to replace. */

@@ -1,4 +1,4 @@
-import { type Request, requestOfWords, type StorageCommand } from '#libs/commands';
+import { NO_EXPIRY, type Request, requestOfWords, type StorageCommand } from '#libs/commands';
 import { type EntryRef, EntryView } from '#libs/data/engine';
 import { assert, errorText } from '#libs/foundation/kernel';
 import type { PartitionOwnership } from '../context/partition-ownership.js';
@@ -41,6 +41,8 @@ export class OperationScope {
   isTooLarge = false;
   /** The key argument that the operation last looked up for a write, or 0. See {@link KeyLookup.findAgain}. */
   foundIndex = 0;
+  /** The expiry of a key that the operation creates by pushing back the elements of a blocking pop. */
+  restoredExpiryMs = NO_EXPIRY;
   /** The view through which commands read entries. Every read overwrites it. */
   readonly entry = new EntryView();
   /** If {@link partitions} has one element for each key, in their order: the arguments per key. Otherwise 0. */
@@ -66,6 +68,7 @@ export class OperationScope {
     this.partitions[0] = partition;
     this.partitionCount = 1;
     this.readsHeads = false;
+    this.restoredExpiryMs = NO_EXPIRY;
     this.foundIndex = 0;
     this.hashedIndex = 0;
     this.keyStep = 0;

@@ -407,7 +407,8 @@ export class OperationExecutor implements StorageContext {
       if (isFenced(call, command, store)) return this.refuseFenced(call, store, attempt);
       if (call.flowId !== 0 && awaitsSweep(command, store)) return 'deferred';
     }
-    const interruption = this.transactions.admission.isClear(store) ? undefined : this.admit(call, command, store);
+    const row = attempt?.mode === 'undo' ? allowedWhenFull(command) : command;
+    const interruption = this.transactions.admission.isClear(store) ? undefined : this.admit(call, row, store);
     if (interruption !== undefined) return this.interrupt(interruption);
     if (store.frameOperations++ === 0) this.nodeStores.enterFrame(store, call.partition);
     this.request = request;
@@ -419,7 +420,7 @@ export class OperationExecutor implements StorageContext {
     if (budget.mayDefer(call) && !budget.allows(call, this.estimator.estimate(command, this))) return 'deferred';
     store.engine.expectPrefetched(call.prefetchedFrom, call.prefetchedTo);
     const { length: eventsAt, count: changesBefore } = events;
-    const outcome = attempt === undefined ? this.runCommand(call, command, false) : this.runAttempt(attempt, command);
+    const outcome = attempt === undefined ? this.runCommand(call, command, false) : this.runAttempt(attempt, row);
     if (events.count > changesBefore + 1 && call.routeCount === 0) {
       joinCommandRecords(events, eventsAt, call.storeId, call.partition);
     }
@@ -658,6 +659,11 @@ function runsAgain({ flowId, flags }: Call, status: TransactionStatus): boolean 
 /** The command with a handler that only stores its result. Its notifications and signature keep the command's name. */
 function storing(command: StorageCommand, result: Uint8Array): StorageCommand {
   return { ...command, execute: (context) => storeSentResult(context, result) };
+}
+
+/** Elements that are pushed back were in the store before, so they may use its overdraft. */
+function allowedWhenFull(command: StorageCommand): StorageCommand {
+  return { ...command, flags: command.flags.filter((flag) => flag !== 'denyoom') };
 }
 
 function isTooWeak(call: Call, store: StoreShards): boolean {
