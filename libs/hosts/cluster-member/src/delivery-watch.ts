@@ -1,11 +1,12 @@
 /**
  * Finds the gateways that may have missed Pub/Sub messages of this member, and notifies them, so that they disconnect their
  * subscribers. Messages are not acknowledged, so an empty request follows them on the same connection. The bus keeps the
- * order, so a request that fails or is overtaken shows a loss, and one that is only late does not. See docs/internals/bus.md.
+ * order, so a request that fails or is overtaken shows a loss, and one that is only late does not. The first request
+ * introduces the member, so that a gateway also notices its crash. See docs/internals/bus.md.
  */
-import type { RoutingTable } from '#libs/control/cluster';
+import { isReachable, type RoutingTable } from '#libs/control/cluster';
 import { NO_BYTES } from '#libs/foundation/kernel';
-import type { Bus } from '#libs/foundation/ports';
+import type { Bus, Clock } from '#libs/foundation/ports';
 import { lossHeaders, type MissedKind, senderHeaders, type Subjects } from '#libs/protocol/wire';
 import type { AnnouncedSubscribers } from './announced-subscribers.js';
 
@@ -25,20 +26,29 @@ interface Receiver {
   /** True until the next check reports the loss. */
   hasMissed: boolean;
   dueMs: number;
+  /** `over` once a check has ended or the next one is due. A gateway that does not answer is not awaited any longer. */
+  introduction: 'none' | 'sent' | 'over';
 }
 
 export interface DeliveryWatchParts {
   readonly nodeId: string;
   readonly data: Bus;
+  readonly clock: Clock;
   readonly subjects: Subjects;
   readonly subscribers: Pick<AnnouncedSubscribers, 'remove'>;
   routing(): RoutingTable | undefined;
 }
 
 export class DeliveryWatch {
+  /** Called when {@link introduce} is worth calling again. */
+  onIntroduced: () => void = () => undefined;
   /** The other gateways of the followed table. */
   private receivers: readonly Receiver[] = [];
   private followed: RoutingTable | undefined;
+  /** The reachable receivers whose introduction is not over. */
+  private strangers: readonly Receiver[] = [];
+  /** True from when {@link introduce} has returned false until {@link onIntroduced}. */
+  private isAwaited = false;
   private sends = 0;
   /** Every check names this process, so that the gateways notice its crash. */
   private ownHeaders: Readonly<Record<string, string>> | undefined;
@@ -47,6 +57,19 @@ export class DeliveryWatch {
     private readonly kind: MissedKind,
     private readonly parts: DeliveryWatchParts,
   ) {}
+
+  /**
+   * Introduces this process to the gateways that do not know it as a sender. Until this returns true, they would not notice
+   * its crash, so no message may be acknowledged or committed.
+   */
+  introduce(): boolean {
+    this.followTable();
+    if (this.strangers.length === 0) return true;
+    for (const each of this.strangers)
+      if (each.introduction === 'none') this.check(each, this.parts.clock.monotonicMs());
+    this.isAwaited = true;
+    return false;
+  }
 
   /** Call this when messages have been passed to the bus. */
   onSent(): void {
@@ -71,10 +94,25 @@ export class DeliveryWatch {
 
   /** Call this periodically. */
   sweep(nowMs: number): void {
-    if (this.followed === undefined || this.parts.data.status !== 'connected') return;
+    if (this.followed === undefined) return;
     this.followTable();
+    for (const each of this.strangers)
+      if (each.introduction === 'sent' && nowMs >= each.dueMs) this.endIntroduction(each);
+    this.notify();
+    if (this.parts.data.status !== 'connected') return;
     for (const each of this.receivers)
       if (nowMs >= each.dueMs && (each.hasMissed || this.isUnconfirmed(each))) this.check(each, nowMs);
+  }
+
+  private endIntroduction(receiver: Receiver): void {
+    receiver.introduction = 'over';
+    this.strangers = this.strangers.filter((each) => each !== receiver);
+  }
+
+  private notify(): void {
+    if (!this.isAwaited || this.strangers.some(({ introduction }) => introduction === 'sent')) return;
+    this.isAwaited = false;
+    this.onIntroduced();
   }
 
   private isUnconfirmed({ checkedSends, issued, settled }: Receiver): boolean {
@@ -86,6 +124,7 @@ export class DeliveryWatch {
     const { nodeId, incarnation } = receiver;
     const headers = { ...this.ownHeaders, ...(receiver.hasMissed && lossHeaders(this.kind, incarnation)) };
     const number = ++receiver.issued;
+    if (receiver.introduction === 'none') receiver.introduction = 'sent';
     receiver.hasMissed = false;
     receiver.checkedSends = this.sends;
     receiver.dueMs = nowMs + CHECK_INTERVAL_MS;
@@ -99,6 +138,8 @@ export class DeliveryWatch {
         receiver.settled = number;
         // PUBLISH must not count subscribers that it cannot reach. Their gateway announces them again.
         if (!outcome.ok && outcome.reason === 'no-responders') subscribers.remove(nodeId);
+        this.endIntroduction(receiver);
+        this.notify();
       },
       headers,
     );
@@ -113,10 +154,15 @@ export class DeliveryWatch {
     const known = new Map(this.receivers.map((each) => [each.nodeId, each]));
     this.receivers = routing.nodes
       .filter(({ role, status, nodeId }) => role === 'gateway' && status !== 'left' && nodeId !== this.parts.nodeId)
-      .map(({ nodeId, incarnation }) => {
+      .map(({ nodeId, incarnation }): Receiver => {
         const receiver = known.get(nodeId);
         if (receiver?.incarnation === incarnation) return receiver;
-        return { nodeId, incarnation, checkedSends: this.sends, issued: 0, settled: 0, hasMissed: false, dueMs: 0 };
+        const checks = { checkedSends: this.sends, issued: 0, settled: 0, hasMissed: false, dueMs: 0 };
+        return { nodeId, incarnation, ...checks, introduction: 'none' };
       });
+    this.strangers = this.receivers.filter(
+      ({ nodeId, introduction }) =>
+        introduction !== 'over' && isReachable(routing.nodes[routing.nodeIndexOf(nodeId)].status),
+    );
   }
 }

@@ -182,6 +182,13 @@ export class StorageHost {
     const { events, subjects, watches } = this.parts;
     const sender = { bus, subject: subjects.keyspaceEvents, watch: watches.notifications };
     this.nodeStores.keyspaceEvents = keyspaceEventsFor(classes, { events, stores: this.stores, ...sender });
+    this.introduceNotifier();
+  }
+
+  /** Writes do not wait for the introduction, so it is made as early as possible. */
+  private introduceNotifier(): void {
+    const { options, watches } = this.parts;
+    if (this.nodeStores.keyspaceEvents !== undefined && !options.isStandalone) watches.notifications.introduce();
   }
 
   /** Restores the node's data from disk. Call {@link start} once the callback reports no error. */
@@ -295,6 +302,7 @@ export class StorageHost {
     this.timers.wake();
     state.routing = routing;
     this.onNewTable(routing.table);
+    this.introduceNotifier();
     roles.resize(routing.partitionCount);
     // A new epoch may have lost records.
     events.signer.redefineAll();

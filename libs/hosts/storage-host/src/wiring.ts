@@ -53,7 +53,7 @@ import { SwitchReadiness } from './topology/switch-readiness.js';
 import { TableIntake } from './topology/table-intake.js';
 import { MoveTraces } from './tracing/move-traces.js';
 import { OperationTraces } from './tracing/operation-traces.js';
-import { MessageRelay } from './transactions/message-relay.js';
+import { INTRODUCTION_WAIT, MessageRelay } from './transactions/message-relay.js';
 import { TurnPipeline } from './turn-pipeline.js';
 import { NodeIndexes } from './search/node-indexes.js';
 
@@ -289,12 +289,12 @@ function wireInputs(
   const { data, clock } = ports;
   const routing = (): RoutingTable | undefined => state.routing;
   const subscribers = new AnnouncedSubscribers({ data, clock, work: state.work, routing });
-  const sender = { nodeId: options.nodeId, data, subjects, subscribers, routing };
+  const sender = { nodeId: options.nodeId, data, clock, subjects, subscribers, routing };
   const watches = {
     messages: new DeliveryWatch('messages', sender),
     notifications: new DeliveryWatch('notifications', sender),
   };
-  const relay = new MessageRelay({ ...sender, clock, watch: watches.messages, work: state.work });
+  const relay = new MessageRelay({ ...sender, watch: watches.messages, work: state.work });
   const cuts = new NodeCuts(parts);
   const indexes = new NodeIndexes(parts);
   const latestMs = (): number => Math.ceil(Math.max(parts.hybridClock.wallMs, shardTimeMs()));
@@ -318,6 +318,7 @@ function wireInputs(
     requestTable: listener.onTableNeeded,
     endTurn,
   });
+  watches.messages.onIntroduced = () => intake.wake(INTRODUCTION_WAIT);
   pipeline.attachWaiters(intake.hints);
   pipeline.attachRelay(relay);
   pipeline.attachTracking(intake.tracking);

@@ -346,7 +346,7 @@ export class ClientConnections implements ClientRegistry {
       const session = dirty[i];
       session.isDirty = false;
       if (session.isAbandoned) session.output.clear();
-      else if (!this.partial.delays(session, dirty.length)) {
+      else if (!session.pacing.isOutputHeld && !this.partial.delays(session, dirty.length)) {
         // A reply to an internal caller can reset the statistics, so the total is read after the flush.
         const bytes = session.flush();
         this.parts.statistics.bytesOut += bytes;

@@ -19,6 +19,7 @@ const say = (key: string, text: string, write = "redis.call('INCR', KEYS[1]);") 
 ];
 const upTo = (count: number, prefix = ''): string[] => Array.from({ length: count }, (_, i) => `${prefix}${i + 1}`);
 const isRelayed = ({ subject }): boolean => subject.includes('.~messages:');
+const isDelivery = (message): boolean => isRelayed(message) && message.payload.length > 0;
 
 function start(options = {}) {
   const rig = coordinatorRig(options);
@@ -34,7 +35,12 @@ function start(options = {}) {
       );
   };
   const hold = (isHeld): void => void (cluster.network.rule = (message) => (isHeld(message) ? 'keep' : 'deliver'));
-  return { ...rig, listen, hold, one: cluster.client('g1'), two: cluster.client('g2') };
+  /** Like `listen` at g2, for a subscriber that is not closed when a sender crashes, and so shows what arrives later. */
+  const listenThroughCrash = () => {
+    cluster.gateways.get('g2')['parts'].pubsub.knownSenders.add = () => undefined;
+    return listen('g2');
+  };
+  return { ...rig, listen, listenThroughCrash, hold, one: cluster.client('g1'), two: cluster.client('g2') };
 }
 
 /** Delays what each member sends at random. As with the direct carrier, operations and replies have an order of their own. */
@@ -176,10 +182,10 @@ describe('messages of scripts and transactions', () => {
     ['commit', 2],
     ['re:commit', 2],
   ])('are not repeated if the primary fails at %s', (kind, keyCount) => {
-    const { cluster, keys, primaryOf, interceptOnce, cutOff, listen, one, two } = start({
+    const { cluster, keys, primaryOf, interceptOnce, cutOff, listenThroughCrash, one, two } = start({
       store: { consistency: 'quorum' },
     });
-    const heard = listen('g2');
+    const heard = listenThroughCrash();
     const script = numbered(keys.slice(0, keyCount));
     two.call(script);
     const isHit = interceptOnce(kind, 'drop', () => cutOff(primaryOf(keys[0])));
@@ -191,8 +197,8 @@ describe('messages of scripts and transactions', () => {
   });
 
   it('are published once by a script without writes that is repeated at a new primary', () => {
-    const { cluster, keys, primaryOf, interceptOnce, cutOff, listen, one } = start();
-    const heard = listen('g2');
+    const { cluster, keys, primaryOf, interceptOnce, cutOff, listenThroughCrash, one } = start();
+    const heard = listenThroughCrash();
     const primary = primaryOf(keys[0]);
     const script = say(keys[0], 'once', '');
     one.call(script);
@@ -227,9 +233,9 @@ describe('messages of scripts and transactions', () => {
   });
 
   it('of a failed primary do not arrive behind those of its successor', () => {
-    const { cluster, keys, primaryOf, cutOff, listen, hold, one, two } = start();
-    const heard = listen('g2');
-    hold(isRelayed);
+    const { cluster, keys, primaryOf, cutOff, listenThroughCrash, hold, one, two } = start();
+    const heard = listenThroughCrash();
+    hold(isDelivery);
     one.call(numbered([keys[0]]));
     cutOff(primaryOf(keys[0]));
     hold(() => false);
@@ -301,10 +307,10 @@ describe('around a stall', () => {
   });
 
   it('a node that has returned does not publish behind its successor', () => {
-    const { cluster, listen, hold, one, two, keys, primaryOf, until } = start();
-    const received = listen('g2');
+    const { cluster, listenThroughCrash, hold, one, two, keys, primaryOf, until } = start();
+    const received = listenThroughCrash();
     const nodeId = primaryOf(keys[0]);
-    hold(isRelayed);
+    hold(isDelivery);
     one.call(numbered([keys[0]]));
     cluster.network.rule = () => 'deliver';
     cluster.cutOff(nodeId, true);

@@ -54,6 +54,7 @@ describe('subscribers', () => {
     ['a script', [SCRIPT], true],
   ])('are closed if a message of %s is lost with the connection of its sender', (_, commands, isRelayed) => {
     const { cluster, primaryOf, treat, reconnect, closed, publisher } = start();
+    publisher.call(...commands);
     treat('drop');
     publisher.call(...commands);
     treat('deliver');
@@ -119,6 +120,67 @@ describe('subscribers', () => {
     cluster.addGateway('g3');
     cluster.advance(1_100);
     expect([closed(), later()]).toEqual([expected, NONE]);
+  });
+
+  it.each([
+    ['PUBLISH', ['PUBLISH c m'], false],
+    ['a script', [SCRIPT], true],
+  ])('are closed if a sender crashes just after its first message, from %s', (_, commands, isRelayed) => {
+    const { cluster, primaryOf, treat, closed, publisher } = start();
+    treat('drop', (message) => isMessage(message) && message.payload.length > 0);
+    const reply = publisher.call(...commands);
+    cluster.cutOff(isRelayed ? primaryOf('k') : 'g1', true);
+    cluster.advance(DOWN_MS);
+    expect([reply + publisher.socket.take(), closed()]).toEqual([':2\r\n', ALL]);
+  });
+
+  it.each([
+    ['PUBLISH', ['PUBLISH c m', ['ECHO', 'x'.repeat(200_000)]], ':2\r\n$200000'],
+    ['MULTI without keys', multi('SPUBLISH c m'), '*1\r\n:1\r\n'],
+    ['MULTI', [...multi('INCR k', 'PUBLISH c m'), 'INCR k'], '*2\r\n:1\r\n:2\r\n:2\r\n'],
+    ['MULTI across partitions', multi('INCR k', 'INCR other', 'PUBLISH c m'), '*3\r\n:1\r\n:1\r\n:2\r\n'],
+    ['a script', [SCRIPT, 'INCR k'], ':2\r\n:2\r\n'],
+  ])('know a sender before its first message from %s is acknowledged or committed', (_, commands, replies) => {
+    const { cluster, treat, publisher } = start();
+    treat('keep');
+    expect(publisher.call(...commands)).not.toContain(':');
+    expect(cluster.client('g2').call('GET k')).not.toContain('$1');
+    cluster.network.release();
+    expect(publisher.socket.take()).toContain(replies);
+  });
+
+  it('of keyspace notifications are closed if a node crashes with its first one', () => {
+    const { cluster, primaryOf, treat, closed, publisher } = start();
+    for (const { host, buses } of cluster.storage.values()) host.notifyKeyspaceEvents('KEA', buses[1]);
+    cluster.network.settle();
+    treat('drop');
+    expect(publisher.call('SET k v')).toBe('+OK\r\n');
+    cluster.cutOff(primaryOf('k'), true);
+    treat('deliver');
+    cluster.advance(DOWN_MS);
+    expect(closed()).toEqual([false, false, false, true]);
+  });
+
+  it('of a new gateway are closed if a sender crashes with its first message since', () => {
+    const { cluster, treat, publisher } = start();
+    publisher.call('PUBLISH c m');
+    cluster.addGateway('g3');
+    cluster.advance(1_100);
+    const subscriber = cluster.client('g3');
+    subscriber.call('SUBSCRIBE c');
+    treat('drop');
+    expect(publisher.call('PUBLISH c m')).toBe(':3\r\n');
+    cluster.cutOff('g1', true);
+    cluster.advance(DOWN_MS);
+    expect(subscriber.socket.isEnded).toBe(true);
+  });
+
+  it('that do not answer delay the first message of a sender for half a second', () => {
+    const { cluster, treat, publisher } = start();
+    treat('keep');
+    expect(publisher.call('PUBLISH c m')).toBe('');
+    cluster.advance(600);
+    expect(publisher.socket.take() + publisher.call('PUBLISH c m')).toBe(':2\r\n:2\r\n');
   });
 
   it.each([

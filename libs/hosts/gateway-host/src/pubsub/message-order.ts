@@ -5,7 +5,7 @@
  */
 import { isReachable } from '#libs/control/cluster';
 import { NO_BYTES } from '#libs/foundation/kernel';
-import { DELIVERY_TIMEOUT_MS, MessageDeliveries } from '#libs/hosts/cluster-member';
+import { DELIVERY_TIMEOUT_MS, type DeliveryWatch, MessageDeliveries } from '#libs/hosts/cluster-member';
 import { type AwaitedMessages, encodeAwaitedMessages, type MessageReceipt } from '#libs/protocol/wire';
 import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
@@ -14,6 +14,7 @@ import type { GatewaySession } from '../sessions/gateway-session.js';
 const MAX_RECEIPTS_PER_REQUEST = 8_192;
 
 export interface MessageOrderParts extends GatewayBase {
+  readonly watch: DeliveryWatch;
   /** Calls back once the messages that this gateway has published so far have left it. */
   whenSent(done: () => void): void;
 }
@@ -30,16 +31,21 @@ interface Relayed {
 
 export class MessageOrder {
   private readonly deliveries: MessageDeliveries;
-  /** The waits in progress. Each belongs to a transaction, which bounds them. */
+  /** The waits in progress. Each belongs to a transaction or a connection, which bounds them. */
   count = 0;
   /** The receipts of this turn, by node id. */
   private readonly unsent = new Map<string, Waiter[]>();
   /** The clients that have published through this gateway since their last {@link whenDelivered}. */
   private readonly publishers = new WeakSet<GatewaySession>();
   private readonly relayed = new Map<GatewaySession, Relayed>();
+  /** Each releases the output of a client that has published before the other gateways knew this one as a sender. */
+  private readonly heldOutputs: (() => void)[] = [];
 
   constructor(private readonly parts: MessageOrderParts) {
     this.deliveries = new MessageDeliveries(parts.data, parts.subjects);
+    parts.watch.onIntroduced = () => {
+      for (const release of this.heldOutputs.splice(0)) release();
+    };
   }
 
   /** Whether storage nodes relay the messages of transactions. */
@@ -52,9 +58,13 @@ export class MessageOrder {
     return this.deliveries.maxBytes;
   }
 
-  /** Call this when the gateway itself publishes for a client. */
+  /** Call this when the gateway itself publishes for a client. Its replies wait until a crash of the gateway would be noticed. */
   notePublisher(session: GatewaySession): void {
-    if (this.isRelaying) this.publishers.add(session);
+    if (!this.isRelaying) return;
+    this.publishers.add(session);
+    const { data, watch } = this.parts;
+    if (data.status !== 'connected' || watch.introduce() || session.pacing.isOutputHeld) return;
+    this.heldOutputs.push(this.begin(session.holdOutput()));
   }
 
   hasPublished(session: GatewaySession): boolean {

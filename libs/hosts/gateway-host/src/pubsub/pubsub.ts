@@ -108,9 +108,9 @@ export class PubSub {
   constructor(private readonly parts: PubSubParts) {
     const { data, timers, guard } = parts;
     this.announcer = new SubscriberAnnouncer(parts, this.listeners);
-    this.order = new MessageOrder({ ...parts, whenSent: (done) => this.whenAllSent(done) });
     this.announced = new AnnouncedSubscribers({ ...parts, work: parts.member.work });
     this.watch = new DeliveryWatch('messages', { ...parts, nodeId: parts.options.nodeId, subscribers: this.announced });
+    this.order = new MessageOrder({ ...parts, watch: this.watch, whenSent: (done) => this.whenAllSent(done) });
     this.view = new SubscriberView(
       this.listeners,
       this.announced,

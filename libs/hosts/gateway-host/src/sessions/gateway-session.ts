@@ -220,6 +220,15 @@ export class GatewaySession extends ClientState implements ClientSession, RunSin
     if (this.headPosition === this.closeAt) this.events.onOutput(this);
   }
 
+  /** Sends no replies to the client, and runs none of its later commands, until the returned function is called. */
+  holdOutput(): () => void {
+    this.pacing.isOutputHeld = true;
+    return () => {
+      this.pacing.isOutputHeld = false;
+      if (!this.isDirty && !this.isClosed) this.events.onOutput(this);
+    };
+  }
+
   get isClosing(): boolean {
     return this.closeAt >= 0;
   }

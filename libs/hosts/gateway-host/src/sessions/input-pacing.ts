@@ -13,6 +13,8 @@ export class InputPacing {
   isReadPaused = false;
   /** True while the client's commands run although it does not read its replies. See `OutputBudget`. */
   isOverdue = false;
+  /** True while the client's replies are held back. More of them would be written once their buffer is full. */
+  isOutputHeld = false;
   private stalled = false;
   private blocked = false;
   /** The command of which consecutive calls may be in flight. Any other command waits for them. */
@@ -41,9 +43,9 @@ export class InputPacing {
     return this.passable;
   }
 
-  /** Each of those can return megabytes. */
+  /** Each of the passable commands can return megabytes. */
   get mustStall(): boolean {
-    return this.passable >= BOUNDS.maxClientFeedReads;
+    return this.isOutputHeld || this.passable >= BOUNDS.maxClientFeedReads;
   }
 
   get hasDelayed(): boolean {

@@ -79,7 +79,8 @@ export class CommitProtocol {
     const draft = this.draftOf(call, step);
     const refusal = draft === undefined ? withStatus('lost') : this.checkLog();
     if (draft === undefined || refusal !== undefined) return refusal;
-    if (messages !== undefined && relay.isFull) return withError('NODE_BUSY');
+    const unrelayed = messages && relay.admit();
+    if (unrelayed !== undefined) return unrelayed;
     store.transactions.release(draft);
     draft.changes.endParts();
     if (step.signedParts) nameDraftChange(draft.changes.records, draft.id, step.signedParts);

@@ -19,6 +19,7 @@ import { channelKindOf, splitMessages } from '#libs/hosts/script-host';
 import { RequestScanner } from '#libs/protocol/resp';
 import { decodeAwaitedMessages, encodeDelivery, type MessageReceipt, type Subjects } from '#libs/protocol/wire';
 import type { Durability } from '../persistence/durability.js';
+import { type Interruption, withError } from './interruption.js';
 import type { TransactionExecution } from './transaction-execution.js';
 
 /** While the queued messages take this much memory, transactions that publish are refused. */
@@ -49,6 +50,10 @@ interface Entry {
   readonly successors: Entry[];
   readonly onEnd: (() => void)[];
 }
+
+/** The name under which transactions wait until the gateways know this node as a sender. No key has it. */
+export const INTRODUCTION_WAIT = 'introduction';
+const AWAITS_INTRODUCTION: Interruption = { kind: 'wait', outcome: 'wait-key', names: [INTRODUCTION_WAIT] };
 
 export interface MessageRelayParts {
   readonly nodeId: string;
@@ -81,8 +86,14 @@ export class MessageRelay {
     this.lastNumber = Math.floor(parts.clock.wallMs()) * NUMBERS_PER_MS;
   }
 
-  get isFull(): boolean {
+  private get isFull(): boolean {
     return this.queuedBytes >= MAX_QUEUED_BYTES;
+  }
+
+  /** Returns why a transaction with messages cannot commit now. */
+  admit(): Interruption | undefined {
+    if (this.isFull) return withError('NODE_BUSY');
+    return this.parts.watch.introduce() ? undefined : AWAITS_INTRODUCTION;
   }
 
   /** Separates the messages that fit a delivery from the other commands. */

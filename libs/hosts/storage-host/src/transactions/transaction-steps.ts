@@ -205,8 +205,9 @@ export class TransactionSteps {
       const interruption = runner.runAll(run, items);
       if (interruption !== undefined) return interruption;
       endTransactionReply(reply, at, workspace.recordBytes > 0);
-      if ((runner.afterCommitBytes > 0 || messages !== undefined) && !this.passOn(run, at, messages))
-        return withError('NODE_BUSY');
+      const unrelayed =
+        runner.afterCommitBytes > 0 || messages !== undefined ? this.passOn(run, at, messages) : undefined;
+      if (unrelayed !== undefined) return unrelayed;
       if (ticket !== undefined && workspace.recordBytes > 0) this.parts.replies.keep(run, ticket, at, zeroCopyBytes);
       else if (ticket !== undefined) this.parts.replies.keepUnlogged(run, ticket, at, zeroCopyBytes);
       workspace.keep();
@@ -217,20 +218,21 @@ export class TransactionSteps {
   }
 
   /**
-   * Gives the messages to the relay, and appends the other commands for after the commit to the reply at `at`. Returns false
-   * if the relay is full. A standalone gateway publishes by itself.
+   * Gives the messages to the relay, and appends the other commands for after the commit to the reply at `at`. Returns
+   * the relay's refusal, if any. A standalone gateway publishes by itself.
    */
-  private passOn(run: TransactionExecution, at: number, queued: Uint8Array | undefined): boolean {
+  private passOn(run: TransactionExecution, at: number, queued: Uint8Array | undefined): Interruption | undefined {
     const { relay, reply, workspace, items: runner } = this.parts;
     const commands = runner.commandsAfterCommit.written();
     const { messages, others } = run.spansAll ? { messages: [], others: [commands] } : relay.split(commands);
     if (queued !== undefined) for (const message of relay.split(queued).messages) messages.push(message);
     if (messages.length > 0) {
-      if (relay.isFull) return false;
+      const refusal = relay.admit();
+      if (refusal !== undefined) return refusal;
       addReceipt(reply, at, relay.add(run, messages, workspace.recordBytes > 0));
     }
     for (const command of others) reply.bytes(command);
-    return true;
+    return undefined;
   }
 
   /** Applies the draft to the step's keys, runs the items on top of it, and undoes both. The new records join the draft. */
