@@ -34,7 +34,7 @@ cluster: # Node identity, cluster formation and membership
   demote_slow_nodes: true # Whether a storage node that is much slower than its peers gives up its primaries until it has recovered.
   drain_timeout_ms: 30000 # How long a stopping storage node waits to transfer its partitions; 0 to stop at once. Data without another replica by then is unavailable until the node returns, and lost if persistence is off.
   max_clock_skew_ms: 500 # Maximum clock difference between a storage node and most others. Beyond it the node logs a warning and other owners take over its primaries. No node follows a clock that is further ahead.
-  # feature_level: 9 # Highest feature level that this node uses. A lower level on one node keeps the whole cluster writing formats that the previous release can read, which permits a rollback. Default: the highest that the release knows.
+  # feature_level: 10 # Highest feature level that this node uses. A lower level on one node keeps the whole cluster writing formats that the previous release can read, which permits a rollback. Default: the highest that the release knows.
   failure_detector: # Failure detection
     phi_threshold: 8 # Phi at which a node is suspected. Phi is -log10 of the probability that a heartbeat is this late.
     min_std_ms: 100 # Minimum standard deviation assumed for heartbeat intervals. It is never below a quarter of the interval.

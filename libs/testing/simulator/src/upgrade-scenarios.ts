@@ -1,5 +1,6 @@
 /** A rolling upgrade from the previous release's feature level to the next one. */
 import { OLDEST_FEATURE_LEVEL } from '#libs/control/cluster';
+import { latin1Text } from '#libs/foundation/kernel';
 import { get, set } from './client-command.js';
 import { ClusterLoad } from './cluster/cluster-load.js';
 import type { MachineRole, SimMachine } from './sim-machine.js';
@@ -13,6 +14,9 @@ const CLIENTS = 2;
 const LIMIT_MS = 10_000;
 /** Long enough for the coordinators to notice that a machine has gone or returned. */
 const STEP_MS = 1_000;
+const EXPIRY = '99999999999999';
+/** What the messages of {@link popJobs} contain only at the next level: both keys in an attempt, and an expiry before a reply. */
+const NEW_FORMS = ['{job}a\r\n$6\r\n{job}b', `:${EXPIRY}\r\n*2`];
 
 export const UPGRADE_SCENARIOS: readonly Scenario[] = [
   {
@@ -43,6 +47,8 @@ export const UPGRADE_SCENARIOS: readonly Scenario[] = [
       until(stage, 'the feed is on', () => cluster.invariants.durableTable?.stores[0].changes === 'values');
       const load = new ClusterLoad(cluster, cluster.rng.fork('load'));
       load.start(CLIENTS);
+      const firstLevels = watchNewForms(stage);
+      drive(cluster, cluster.rng.fork('pops'), popJobs(load));
       for (const machine of machines) upgrade(stage, machine);
       until(stage, 'every gateway and storage node has the raised level', () =>
         machines.every(({ gateway, storageNode }) => {
@@ -51,6 +57,9 @@ export const UPGRADE_SCENARIOS: readonly Scenario[] = [
         }),
       );
       cluster.queue.runFor(STEP_MS);
+      until(stage, 'the new forms are in use', () => firstLevels.size === NEW_FORMS.length);
+      for (const [form, level] of firstLevels)
+        stage.demand(level === NEXT_LEVEL, `${JSON.stringify(form)} was sent at level ${level}`);
       load.isOn = false;
       until(stage, 'the load has all its replies', () => load.unanswered === undefined);
       const reader = stage.client();
@@ -61,6 +70,30 @@ export const UPGRADE_SCENARIOS: readonly Scenario[] = [
 
 function* turnOnFeed(): Steps<void> {
   yield* repeat([['STORE', 'ALTER', 'default', 'CHANGES', 'values']]);
+}
+
+function* popJobs(load: ClusterLoad): Steps<void> {
+  while (load.isOn) {
+    yield [
+      ['RPUSH', '{job}b', 'x'],
+      ['PEXPIREAT', '{job}b', EXPIRY],
+      ['BLPOP', '{job}a', '{job}b', '0.1'],
+    ];
+    yield STEP_MS / 2;
+  }
+}
+
+/** Collects the cluster's level when each of {@link NEW_FORMS} is first sent. */
+function watchNewForms({ cluster }: Stage): ReadonlyMap<string, number | undefined> {
+  const levels = new Map<string, number | undefined>();
+  const { onPublished } = cluster.network;
+  cluster.network.onPublished = (from, subject, payload, replyTo) => {
+    onPublished?.(from, subject, payload, replyTo);
+    const text = latin1Text(payload, 0, payload.length);
+    for (const form of NEW_FORMS)
+      if (!levels.has(form) && text.includes(form)) levels.set(form, cluster.invariants.durableTable?.featureLevel);
+  };
+  return levels;
 }
 
 /** Crashes the machine's process, and starts one of the next level on the same disk. */
