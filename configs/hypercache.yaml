@@ -196,7 +196,7 @@ stores: # The stores. A store named default is added if it is not listed.
     engine: memory # memory, or tiered to move values to disk when memory is full.
     max_disk: 0 # Disk limit for a tiered store’s values on each storage node; 0 for no limit.
     history_ms: 0 # How long entry history is kept for HISTORY, GETAT and RESTORE-TO; 0 to disable.
-    max_history: 1gb # Disk limit for the history on each storage node, current values included.
+    max_history: 1gb # Disk limit for the history on each storage node, current values included. The default grows with the data.
     # consistency: # Default consistency level: how many replicas must have a write before it is acknowledged. Default: cluster.consistency; one with failover available, replica reads or near filters.
     # failover: # Behaviour when replicas are down. safe waits for a majority; available serves from the remaining ones and may lose writes. Default: safe; available with consistency one.
     conflicts: last-writer-wins # Which change wins when two nodes changed a key independently. merge adds up integer changes.

@@ -94,6 +94,7 @@ export interface StoreStatistics {
   readonly history_repairs: number;
   readonly history_lag_bytes: number;
   readonly history_needed_bytes: number;
+  readonly history_limit_bytes: number;
   readonly history_failing_nodes: number;
   readonly history_suspended_nodes: number;
   readonly history_disk_bytes: number;

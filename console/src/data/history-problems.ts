@@ -29,7 +29,8 @@ export function historyOutages(statistics: StoreStatistics): string[] {
 }
 
 /** Returns the outages, then the losses and the risks. */
-export function historyProblems(statistics: StoreStatistics, limitBytes: number): string[] {
+export function historyProblems(statistics: StoreStatistics, maxHistoryBytes: number): string[] {
+  const limitBytes = statistics.history_limit_bytes || maxHistoryBytes;
   const { history_lost_shards: lost, history_lost_ms: lostMs, history_loss_cause: cause } = statistics;
   const { history_cut_ms: cutMs, history_needed_bytes: neededBytes, history_repairs: repairs } = statistics;
   const isNearLimit = neededBytes > NEAR_LIMIT_RATIO * limitBytes && statistics.history_suspended_nodes === 0;

@@ -157,7 +157,8 @@ function* losses(store: Store): Iterable<Finding> {
 /** The findings about MAXHISTORY share one remedy, so only the worst is reported. */
 function* size(store: Store, nowMs: number): Iterable<Finding> {
   const name = String(store['name']);
-  const [neededBytes, limitBytes] = [figure(store, 'history_needed_bytes'), figure(store, 'max_history_bytes')];
+  const neededBytes = figure(store, 'history_needed_bytes');
+  const limitBytes = figure(store, 'history_limit_bytes') || figure(store, 'max_history_bytes');
   const [cutMs, retentionMs] = [figure(store, 'history_cut_ms'), figure(store, 'history_ms')];
   const limit = `${sizeText(limitBytes)} per storage node`;
   const raise = `Check the free disk space, and run STORE ALTER ${name} MAXHISTORY ${advisedLimit(neededBytes, limitBytes)}`;

@@ -22,6 +22,7 @@ const findingsOf = async (values: object, names?: string[]) => historyFindings(a
 it.each([
   ['a store without statistics', {}],
   ['a young history', { history_since_ms: NOW_MS, history_needed_bytes: 512 * MIB }],
+  ['a limit that has grown', { history_needed_bytes: 2000 * MIB, history_limit_bytes: 8000 * MIB }],
   ['heavy writes', { history_lag_bytes: 40 * MIB }],
   ['a join', { history_awaited_shards: 9, history_lag_bytes: 100 * MIB }],
   ['a history that is off', { history_ms: 0, history_lost_shards: 1 }],

@@ -70,6 +70,7 @@ export function trailingStatistics({ values }: StoreSummary): readonly Field[] {
     ['history_repairs', values.history_repairs],
     ['history_lag_bytes', values.history_lag_bytes],
     ['history_needed_bytes', values.history_needed_bytes],
+    ['history_limit_bytes', values.history_limit_bytes],
     ['history_failing_nodes', values.history_failing_nodes],
     ['history_suspended_nodes', values.history_suspended_nodes],
     ['history_disk_bytes', values.history_disk_bytes],

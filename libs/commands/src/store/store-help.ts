@@ -43,7 +43,7 @@ export const storeHelp = defineHelpCommand({ id: 917, container: 'store', group:
   '    * HISTORY <age>|OFF',
   '      How long earlier versions of entries are kept, such as 24h.',
   '    * MAXHISTORY <bytes>',
-  '      Disk limit for the history on each storage node.',
+  '      Disk limit for the history on each storage node. The default, 1gb, grows with the data.',
   '    * FILTER <rate>|ON|OFF',
   '      Answer look-ups of absent keys from a filter with this false positive rate.',
   '    * NEAR-FILTER-STALENESS-MS <milliseconds>',

@@ -73,6 +73,8 @@ export const STORE_VALUES = {
   history_lag_bytes: 'max',
   /** An estimate of what the current values alone take of the limit. */
   history_needed_bytes: 'max',
+  /** The limit in effect, which by default grows with the data. */
+  history_limit_bytes: 'max',
   /** 1 for a node whose history's disk fails or hangs, and for one whose current values exceed the limit. */
   history_failing_nodes: 'sum',
   history_suspended_nodes: 'sum',

@@ -107,7 +107,7 @@ export const DEFAULT_REPLICATION_FACTOR = 1;
 /** The lowest replication factor of a durable store. Three replicas keep a majority when one fails. */
 export const DURABLE_REPLICAS = 3;
 
-/** The default disk space for a store's history on each storage node. */
+/** The default disk space for a store's history on each storage node. Unlike other limits, it grows with the data. */
 export const DEFAULT_HISTORY_BYTES = 1024 * 1024 * 1024;
 
 const MINUTE_MS = 60_000;

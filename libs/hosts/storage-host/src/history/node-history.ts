@@ -19,6 +19,7 @@ import { HistoryLookup } from './history-lookup.js';
 import { FoundEntries } from './recording/found-entries.js';
 import { HistoryIndex } from './storage/history-index.js';
 import { HistoryDisk } from './storage/history-disk.js';
+import { HistoryLimits } from './upkeep/history-limits.js';
 import { HistoryPruner } from './upkeep/history-pruner.js';
 import { HistoryReclaimer } from './upkeep/history-reclaimer.js';
 import { InheritedHistories } from './transfer/inherited-histories.js';
@@ -63,6 +64,7 @@ export class NodeHistory implements EntryHistories {
   private readonly historyIndex: HistoryIndex;
   private readonly recorder: LogRecorder;
   private readonly found: FoundEntries;
+  private readonly limits: HistoryLimits;
   private readonly pruner: HistoryPruner;
   private readonly reclaimer: HistoryReclaimer;
   private readonly inherited: InheritedHistories;
@@ -90,12 +92,13 @@ export class NodeHistory implements EntryHistories {
     const { ports, stores, state } = parts;
     const disk = (this.disk = new HistoryDisk(ordered, ports.timers, ports.logger, state.work));
     const historyIndex = (this.historyIndex = new HistoryIndex(disk));
+    const limits = (this.limits = new HistoryLimits(historyIndex, ports.clock, ports.diskSpace));
     const layers = new VersionLayers(disk, historyIndex);
     const chains = new VersionChains(layers, () => this.routing.table.hashSeed);
     const incidents = (this.incidents = new HistoryIncidents(stores, ports.logger));
     const latestMs = (): number => this.latestMs();
     const isInherited = (partition: number): boolean => this.inherited.isAwaited(partition);
-    const stored = { ...parts, ...ports, disk, historyIndex, layers, chains, incidents, latestMs, isInherited };
+    const stored = { ...parts, ...ports, disk, historyIndex, limits, layers, chains, incidents, latestMs, isInherited };
     this.recorder = new LogRecorder({ ...stored, log, onStep: () => this.paceWriters() });
     const authors = new HistoryAuthors(layers, parts.commands);
     const reader = new HistoryReader(layers, chains, authors);
@@ -258,11 +261,14 @@ export class NodeHistory implements EntryHistories {
   /** Returns the stores that keep a history on this node. */
   private wanted(): readonly StoreShards[] {
     const { tooLarge } = this.pruner;
-    return [...this.parts.stores.byId.values()].filter(({ definition, engine }) => {
-      const { id, historyMs, maxHistoryBytes } = definition;
+    return [...this.parts.stores.byId.values()].filter((store) => {
+      const { id, historyMs, maxHistoryBytes } = store.definition;
       const before = tooLarge.get(id);
       const hasCapacity =
-        before !== undefined && (engine.usedBytes < before.usedBytes / 2 || maxHistoryBytes > before.maxHistoryBytes);
+        before !== undefined &&
+        (store.engine.usedBytes < before.usedBytes / 2 ||
+          maxHistoryBytes > before.maxHistoryBytes ||
+          this.limits.bytesOf(store) > 2 * before.limitBytes);
       if (hasCapacity) this.suspended.add(id);
       if (hasCapacity || historyMs === 0) tooLarge.delete(id);
       if (historyMs === 0) this.suspended.delete(id);

@@ -20,6 +20,7 @@ export const NO_HISTORY: HistoryValues = {
   history_file_repairs: 0,
   history_lag_bytes: 0,
   history_needed_bytes: 0,
+  history_limit_bytes: 0,
   history_failing_nodes: 0,
   history_suspended_nodes: 0,
   history_disk_bytes: 0,

@@ -203,7 +203,7 @@ export class StoreConfig {
   historyMs = 0;
 
   @BytesSetting({
-    doc: 'Disk limit for the history on each storage node, current values included.',
+    doc: 'Disk limit for the history on each storage node, current values included. The default grows with the data.',
     min: STORE_LIMITS.minMemoryBytes,
     max: MAX_MEMORY_BYTES,
   })

@@ -144,6 +144,7 @@ const STATISTICS_FIELDS = {
   history_repairs: count('The partition replicas whose history was repaired since their node started.'),
   history_lag_bytes: count('The most bytes of event log that any storage node has yet to add to its history.'),
   history_needed_bytes: count('An estimate of what the current values take of the size limit on the fullest node.'),
+  history_limit_bytes: count('The highest size limit in effect on a node. The default limit grows with the data.'),
   history_failing_nodes: count('The storage nodes whose history disk is full, fails or hangs.'),
   history_suspended_nodes: count('The storage nodes without a history, because the current values exceed its limit.'),
   history_disk_bytes: count('The size of the history files on all storage nodes. All stores share these files.'),

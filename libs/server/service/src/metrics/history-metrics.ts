@@ -16,7 +16,7 @@ export function addHistoryMetrics(registry: MetricsRegistry, host: StorageHost):
   ofStores(METRICS.historyRetention, ({ definition }) => definition.historyMs / 1000);
   ofStores(METRICS.historyBytes, (report) => report.history_bytes);
   ofStores(METRICS.historyNeeded, (report) => report.history_needed_bytes);
-  ofStores(METRICS.historyLimit, ({ definition }) => definition.maxHistoryBytes);
+  ofStores(METRICS.historyLimit, (report) => report.history_limit_bytes || report.definition.maxHistoryBytes);
   ofStores(METRICS.historyLost, (report) => report.history_lost_shards);
   ofStores(METRICS.historyDamaged, (report) => report.history_damaged_shards);
   registry.counter({

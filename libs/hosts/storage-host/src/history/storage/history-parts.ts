@@ -5,6 +5,7 @@ import type { NodeState } from '../../context/node-state.js';
 import type { StoragePorts } from '../../context/storage-ports.js';
 import type { NodeStores } from '../../node/node-stores.js';
 import type { HybridClock } from '../../persistence/hybrid-clock.js';
+import type { StoreShards } from '../../stores/store-shards.js';
 import type { HistoryDisk } from './history-disk.js';
 import type { HistoryIncidents } from './history-incidents.js';
 import type { HistoryIndex } from './history-index.js';
@@ -27,6 +28,8 @@ export interface HostParts {
 export interface HistoryParts extends HostParts, Pick<StoragePorts, 'data' | 'clock' | 'timers' | 'rng' | 'logger'> {
   readonly disk: HistoryDisk;
   readonly historyIndex: HistoryIndex;
+  /** The size limits that are in effect. */
+  readonly limits: { sample(store: StoreShards): void; bytesOf(store: StoreShards): number };
   readonly layers: VersionLayers;
   readonly chains: VersionChains;
   readonly incidents: HistoryIncidents;

@@ -69,7 +69,10 @@ export class HistoryPruner {
   /**
    * The stores that have no history because their current values alone exceed its limit. By id, the sizes at that time.
    */
-  readonly tooLarge = new Map<number, { readonly usedBytes: number; readonly maxHistoryBytes: number }>();
+  readonly tooLarge = new Map<
+    number,
+    { readonly usedBytes: number; readonly maxHistoryBytes: number; readonly limitBytes: number }
+  >();
   /** The share of the time for which each store's writers pause, until the running visit ends. */
   private readonly pauseShares = new Map<StoreHistory, number>();
   /** The stores that were above their limit after their last visit, and the shards whose last merge found bad data. */
@@ -82,6 +85,8 @@ export class HistoryPruner {
   /** Starts a visit of every shard, unless one is running. */
   step(): void {
     const stores = [...this.parts.historyIndex.stores.values()];
+    for (const store of this.parts.stores.byId.values())
+      if (store.definition.historyMs > 0) this.parts.limits.sample(store);
     if (this.isBusy) {
       for (const store of stores)
         this.pauseShares.set(store, Math.min(this.shareOfLimits(store) - BEHIND_FACTOR, MAX_PAUSE_SHARE));
@@ -106,8 +111,13 @@ export class HistoryPruner {
   /** A damaged shard cannot be merged, so pausing the writers would not help. */
   private shareOfLimits(store: StoreHistory): number {
     if (store.shards.some(({ health }) => health !== 'sound')) return 0;
-    const limitBytes = this.parts.stores.byId.get(store.storeId)?.definition.maxHistoryBytes ?? Infinity;
+    const limitBytes = this.limitOf(store);
     return store.shards.reduce((most, { runs }) => Math.max(most, runs.length / MAX_RUNS), store.bytes / limitBytes);
+  }
+
+  private limitOf({ storeId }: StoreHistory): number {
+    const store = this.parts.stores.byId.get(storeId);
+    return store === undefined ? Infinity : this.parts.limits.bytesOf(store);
   }
 
   private *pruneAll(stores: readonly StoreHistory[]): Task {
@@ -118,9 +128,8 @@ export class HistoryPruner {
   }
 
   private *prune(store: StoreHistory, definition: StoreDefinition): Task {
-    const { maxHistoryBytes } = definition;
     const visit = this.plan(store, definition);
-    const isHopeless = baseBytesOf(store) > maxHistoryBytes;
+    const isHopeless = baseBytesOf(store) > this.limitOf(store);
     let isAllTrimmed = true;
     for (const [partition, shard] of store.shards.entries()) {
       if (this.parts.historyIndex.stores.get(store.storeId) !== store) return;
@@ -133,10 +142,11 @@ export class HistoryPruner {
       }
     }
     if (visit.hasErased) yield* this.parts.historyIndex.packAll();
-    if (store.bytes > maxHistoryBytes) this.oversized.add(store);
+    const limitBytes = this.limitOf(store);
+    if (store.bytes > limitBytes) this.oversized.add(store);
     else this.oversized.delete(store);
     // The base was too large before, so everything was due, and it still is.
-    if (isHopeless && isAllTrimmed && visit.heldMs() === Infinity && baseBytesOf(store) > maxHistoryBytes)
+    if (isHopeless && isAllTrimmed && visit.heldMs() === Infinity && baseBytesOf(store) > limitBytes)
       this.giveUp(store);
   }
 
@@ -144,11 +154,11 @@ export class HistoryPruner {
     const { clock, shardTimeMs, latestMs } = this.parts;
     const { bytes } = store;
     const shards = this.parts.stores.byId.get(store.storeId);
-    const { maxHistoryBytes } = definition;
+    const limitBytes = this.limitOf(store);
     const historyMs = retentionAt(definition, clock.wallMs());
     const retainedMs = shardTimeMs() - historyMs;
-    const forcedMs = sizeHorizonMs(store, maxHistoryBytes, latestMs(), !this.oversized.has(store));
-    const isHoldRespected = bytes <= MAX_HELD_FACTOR * maxHistoryBytes;
+    const forcedMs = sizeHorizonMs(store, limitBytes, latestMs(), !this.oversized.has(store));
+    const isHoldRespected = bytes <= MAX_HELD_FACTOR * limitBytes;
     return {
       retainedMs,
       forcedMs,
@@ -258,7 +268,11 @@ export class HistoryPruner {
     const store = stores.byId.get(storeId);
     if (store === undefined || historyIndex.stores.get(storeId) !== history) return;
     const { maxHistoryBytes } = store.definition;
-    this.tooLarge.set(storeId, { usedBytes: store.engine.usedBytes, maxHistoryBytes });
+    this.tooLarge.set(storeId, {
+      usedBytes: store.engine.usedBytes,
+      maxHistoryBytes,
+      limitBytes: this.limitOf(history),
+    });
     for (const partition of begunIn(history))
       incidents.add('HistoryLost', { store: history, partition }, 'too-large', latestMs());
     historyIndex.drop(storeId);

@@ -131,7 +131,8 @@ export class HistoryReclaimer {
       // A restore or a damaged shard keeps a history from being trimmed to its limit.
       const isHeld =
         store.hold.heldMs(clock.monotonicMs()) !== Infinity || store.shards.some(({ needsRepair }) => needsRepair);
-      limit += Math.max(stores.byId.get(id)?.definition.maxHistoryBytes ?? 0, isHeld ? store.bytes : 0);
+      const shards = stores.byId.get(id);
+      limit += Math.max(shards === undefined ? 0 : this.parts.limits.bytesOf(shards), isHeld ? store.bytes : 0);
       counted += store.bytes;
     }
     this.isCrowded = bytes > Math.max(CROWDED_FACTOR * limit, counted + MIN_DEAD_SHARE * limit);

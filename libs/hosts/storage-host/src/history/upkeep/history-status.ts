@@ -93,6 +93,7 @@ export class HistoryStatus {
       history_file_repairs: this.parts.disk.salvages,
       history_lag_bytes: recorder.lagBytes,
       history_needed_bytes: neededBytesOf(store),
+      history_limit_bytes: this.parts.limits.bytesOf(store),
       history_disk_bytes: this.parts.reclaimer.diskBytes,
       history_failing_nodes: Number(this.failure !== undefined),
       history_suspended_nodes: Number(pruner.tooLarge.has(definition.id)),
