@@ -17,6 +17,8 @@ const FEATURES = {
   popsOfSeveralKeys: 10,
   /** The reply to a blocking pop, and the attempt that undoes it, carry the key's expiry. */
   expiryOfPops: 10,
+  /** A `run` of a transaction names a time, and its reply has the times of the step. */
+  transactionTimes: 10,
 } as const satisfies Record<string, number>;
 export type Feature = keyof typeof FEATURES;
 

@@ -8,6 +8,8 @@ const KIB = 1024;
 const MIB = 1024 * KIB;
 
 export const BOUNDS = {
+  /** A node ignores the time of a transaction that is further than this from its own. */
+  maxDraftLeadMs: 2_000,
   /** Maximum key length. */
   maxKeyBytes: 64 * KIB,
   /** Default maximum value length (`limits.max_value_bytes`). */

@@ -113,6 +113,8 @@ export {
 export {
   addDraftSize,
   addReceipt,
+  addStepTimes,
+  type StepTimes,
   type DraftSize,
   beginTransactionReply,
   endTransactionReply,

@@ -4,6 +4,7 @@
  * In place of those commands, a `run` of a shared commit lists the changes u8 for which it has added records with change ids.
  * A flag marks a receipt directly after the replies: a number u64, a length u8 and a node id.
  * Another flag marks the size of a draft in that place: its bytes u64 and the node's room u64.
+ * A third marks the times of a step after that: the node's time u64 and the next expiry u64.
  *
  * | status | requests | meaning |
  * |---|---|---|
@@ -39,6 +40,7 @@ const HAS_CHANGES = 1;
 const HAS_CHANGE_IDS = 2;
 const HAS_RECEIPT = 4;
 const HAS_SIZE = 8;
+const HAS_TIMES = 16;
 export const TRANSACTION_REPLY_HEADER_BYTES = 6;
 const HEADER_BYTES = TRANSACTION_REPLY_HEADER_BYTES;
 const PARTITION_BYTES = 2;
@@ -48,6 +50,13 @@ export interface DraftSize {
   readonly bytes: number;
   /** The memory that the whole transaction may take on this node. */
   readonly roomBytes: number;
+}
+
+export interface StepTimes {
+  /** The node's time. A key that the step has not found may have expired up to then. */
+  readonly nodeMs: number;
+  /** The earliest expiry of the keys and fields that the step has found, or the largest safe integer. */
+  readonly nextExpiryMs: number;
 }
 
 export interface TransactionReply {
@@ -65,6 +74,8 @@ export interface TransactionReply {
   readonly receipt?: MessageReceipt | undefined;
   /** For a `run` that a full store would refuse. */
   readonly size?: DraftSize | undefined;
+  /** For a `run` that asks for them. */
+  readonly times?: StepTimes | undefined;
 }
 
 /** Begins a reply and returns its offset. Write the RESP replies, then call {@link endTransactionReply}. */
@@ -95,6 +106,13 @@ export function addDraftSize(out: ByteWriter, at: number, { bytes, roomBytes }: 
   out.buffer[at + 1] |= HAS_SIZE;
   out.u53(bytes);
   out.u53(roomBytes);
+}
+
+/** Like {@link addReceipt}. Call it after {@link addDraftSize}. */
+export function addStepTimes(out: ByteWriter, at: number, { nodeMs, nextExpiryMs }: StepTimes): void {
+  out.buffer[at + 1] |= HAS_TIMES;
+  out.u53(nodeMs);
+  out.u53(nextExpiryMs);
 }
 
 /** Writes a reply that consists of a status. */
@@ -133,10 +151,12 @@ export function readTransactionReply(buffer: Uint8Array, offset: number, length:
   const rest = new ByteReader(buffer, repliesEnd, end - repliesEnd);
   const receipt = (buffer[offset + 1] & HAS_RECEIPT) === 0 ? undefined : { number: rest.u53(), nodeId: readText(rest) };
   const size = (buffer[offset + 1] & HAS_SIZE) === 0 ? undefined : { bytes: rest.u53(), roomBytes: rest.u53() };
+  const times = (buffer[offset + 1] & HAS_TIMES) === 0 ? undefined : { nodeMs: rest.u53(), nextExpiryMs: rest.u53() };
   return {
     status,
     receipt,
     size,
+    times,
     hasChanges: (buffer[offset + 1] & HAS_CHANGES) !== 0,
     hasChangeIds: (buffer[offset + 1] & HAS_CHANGE_IDS) !== 0 || undefined,
     replies: repliesEnd === offset + HEADER_BYTES ? NO_BYTES : buffer.subarray(offset + HEADER_BYTES, repliesEnd),

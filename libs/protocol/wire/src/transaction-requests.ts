@@ -5,7 +5,7 @@
  * | kind | fields | action |
  * |---|---|---|
  * | execute | flags u8, items | Runs the items and commits them, in one turn. |
- * | run | id, start time u64, step u32, flags u8, kept commands u32 if flagged, items | Locks the items' keys and runs the items on a draft. |
+ * | run | id, start time u64, step u32, flags u8, kept commands u32 and time u64 if flagged, items | Locks the items' keys and runs the items on a draft. |
  * | release | id, step u32 | Confirms that the draft still exists, and discards it. |
  * | prepare | id, step u32, home u16 | Logs the draft. From then on, only `resolve` ends it. |
  * | commit | id, step u32, count u16, participants u16 each | Applies the draft, and logs the decision if there are participants. |
@@ -78,6 +78,8 @@ export interface RunRequest<Item = TransactionItem> extends DraftStep {
    * locks. This applies even if the request then fails, and repeating it changes nothing.
    */
   readonly keptCommands?: number | undefined;
+  /** Asks for `StepTimes`. Unless it is 0, a new draft runs its commands at this Unix time instead of the node's. */
+  readonly timeMs?: number | undefined;
   readonly items: readonly Item[];
 }
 
@@ -118,7 +120,7 @@ const REQUEST_KINDS = [
   'unwatch',
 ] as const satisfies readonly TransactionRequest['kind'][];
 export const EXECUTE_CODE = REQUEST_KINDS.indexOf('execute');
-const RUN_FLAGS = { holdsNoLocks: 1, rewinds: 2, onlyReads: 4 } as const;
+const RUN_FLAGS = { holdsNoLocks: 1, rewinds: 2, onlyReads: 4, timed: 8 } as const;
 const SHARED_COMMIT = 0x80;
 const PUBLISHING_COMMIT = 0x40;
 
@@ -137,9 +139,11 @@ export function writeTransactionRequest(out: ByteWriter, request: StepRequest): 
       out.u8(
         (request.holdsNoLocks ? RUN_FLAGS.holdsNoLocks : 0) |
           (request.onlyReads === true ? RUN_FLAGS.onlyReads : 0) |
+          (request.timeMs === undefined ? 0 : RUN_FLAGS.timed) |
           (request.keptCommands === undefined ? 0 : RUN_FLAGS.rewinds),
       );
       if (request.keptCommands !== undefined) out.u32(request.keptCommands);
+      if (request.timeMs !== undefined) out.u53(request.timeMs);
       return writeItems(out, request.items);
     case 'release':
       return out.u32(request.step);
@@ -194,6 +198,7 @@ function readRequest(reader: ByteReader): StepRequest<ReceivedItem> {
         holdsNoLocks: (flags & RUN_FLAGS.holdsNoLocks) !== 0,
         onlyReads: (flags & RUN_FLAGS.onlyReads) !== 0 || undefined,
         keptCommands,
+        timeMs: (flags & RUN_FLAGS.timed) === 0 ? undefined : reader.u53(),
         items: readItems(reader),
       };
     }

@@ -1,8 +1,8 @@
 /** One attempt of a transaction across partitions. It has its own id, drafts and script runs, and commits at most once. */
 import type { CommandTable } from '#libs/commands';
-import { outOfMemoryText, type RoutingTable, type TableStore } from '#libs/control/cluster';
+import { isUsed, outOfMemoryText, type RoutingTable, type TableStore } from '#libs/control/cluster';
 import { concatBytes, errorText, NO_BYTES } from '#libs/foundation/kernel';
-import type { Clock, Rng, ScriptKind } from '#libs/foundation/ports';
+import type { Clock, Rng, ScriptKind, Timers } from '#libs/foundation/ports';
 import { KILLED, kindOf, type ExecutionLimits, type ScriptRunner, splitMessages } from '#libs/hosts/script-host';
 import { CONSISTENCY, consistencyOf, type TransactionReply, type WatchItem } from '#libs/protocol/wire';
 import { errorWord } from '../context/error-word.js';
@@ -21,6 +21,7 @@ import { Rewinds } from './rewinds.js';
 import { ScriptReplay } from './script-replay.js';
 import type { CrossPartitionReply, CrossPartitionRequest } from './transaction-request.js';
 import { errorReply, type TransactionFields, type TransactionSender } from './transaction-sender.js';
+import type { TransactionTime } from './transaction-time.js';
 import { type CommitResult, TwoPhaseCommit } from './two-phase-commit.js';
 
 /** All attempts of a gateway together may keep this multiple of `transactions.max_bytes`. */
@@ -36,6 +37,13 @@ const WORK_GAP_SHARE = 1 / 4;
 /** A script can be killed once it has had this much time in Lua, or has run this many commands. */
 const KILLABLE_LUA_MS = 150;
 const KILLABLE_COMMANDS = 32;
+/** An expiry between the steps is retried as quickly as a lost lock. */
+const EXPIRED_MEANWHILE: TransactionReply = {
+  status: 'conflict',
+  hasChanges: false,
+  replies: NO_BYTES,
+  afterCommit: NO_BYTES,
+};
 
 /** The components and state that all attempts of a gateway share. */
 export interface AttemptParts {
@@ -47,6 +55,7 @@ export interface AttemptParts {
   readonly scriptRunner: Pick<ScriptRunner, 'run'> | undefined;
   readonly lua: LuaBudget;
   readonly clock: Clock;
+  readonly timers: Timers;
   readonly rng: Rng;
   readonly samples: CrossingSamples;
   /** The replies and recorded calls that all attempts keep, and the memory of their waiting scripts. */
@@ -68,10 +77,13 @@ export interface AttemptPlan {
   /** Counts from 1. */
   readonly ordinal: number;
   readonly startedAtMs: number;
+  readonly time: TransactionTime;
   /** The keys to lock before all others. */
   readonly contended: Contended | undefined;
   /** Whether the store's prefixes have changed since the attempt began. */
   hasSwitched(): boolean;
+  /** Whether no attempt may start at this monotonic time. */
+  readonly isExpired: (atMs: number) => boolean;
   /** Returns an error once the transaction has no time left. */
   overdue(): TransactionReply | undefined;
   onReply(reply: CrossPartitionReply): void;
@@ -104,6 +116,7 @@ export class Attempt {
     const { storeId, trace, tracker, author } = request;
     const { maxBytes } = options.transactions;
     this.workingSinceMs = clock.monotonicMs();
+    plan.time.beginAttempt(this.workingSinceMs);
     const discard = (partition: number): void => resolver.discard({ storeId, id }, partition);
     this.drafts = new Drafts({
       sender,
@@ -111,6 +124,7 @@ export class Attempt {
       id,
       startedAtMs,
       onlyReads: request.onlyReads === true,
+      time: isUsed('transactionTimes', routing.table.featureLevel) ? plan.time : undefined,
       discard,
       onCall: (call) => this.samples.forEach((sample) => sample.add(call)),
     });
@@ -169,7 +183,7 @@ export class Attempt {
     });
     const run = (): void => {
       if (drafts.failure === undefined) this.beginPhase('run');
-      execution.run(program.run(request.items), (error) => this.onProgramEnd(error));
+      execution.run(program.run(request.items), (error) => this.settleTime(error));
     };
     if (contended === undefined) return run();
     this.beginPhase('lock');
@@ -247,6 +261,21 @@ export class Attempt {
       return errorReply(errorText('BUSY'));
     return this.plan.overdue();
   };
+
+  private settleTime(error: Uint8Array | undefined): void {
+    const { drafts } = this;
+    const { clock, timers } = this.parts;
+    const { time, isExpired } = this.plan;
+    const nowMs = clock.monotonicMs();
+    if (drafts.failure === undefined && error === undefined && time.planRepeat(nowMs, isExpired))
+      drafts.fail(EXPIRED_MEANWHILE);
+    const waitMs = drafts.failure === undefined ? time.waitMs(nowMs) : 0;
+    if (waitMs <= 0) return this.onProgramEnd(error);
+    drafts.suspend(
+      (done) => timers.after(waitMs, done),
+      () => this.onProgramEnd(error),
+    );
+  }
 
   private onProgramEnd(error: Uint8Array | undefined): void {
     const { drafts, program, beginPhase } = this;

@@ -14,6 +14,7 @@ import type {
 } from '#libs/protocol/wire';
 import { isTransient, outcomeOf } from './outcomes.js';
 import type { OnTransactionReply, TransactionFields, TransactionSender } from './transaction-sender.js';
+import type { TransactionTime } from './transaction-time.js';
 
 /** A request without the id and the step, which are added when it is sent. */
 export type DraftRequest =
@@ -44,6 +45,8 @@ export interface DraftsParts {
   readonly id: string;
   readonly startedAtMs: number;
   readonly onlyReads: boolean;
+  /** Undefined while the feature level does not allow it. */
+  readonly time: TransactionTime | undefined;
   /** Discards a draft, whether or not it is prepared. */
   discard(partition: number): void;
   /** Observes each call before it is sent. */
@@ -175,12 +178,13 @@ export class Drafts {
   }
 
   private complete(request: DraftRequest, { step }: Draft): StepRequest {
-    const { id, startedAtMs, onlyReads } = this.parts;
+    const { id, startedAtMs, onlyReads, time } = this.parts;
     if (request.kind === 'release') return { kind: 'release', id, step };
     if (request.kind === 'prepare')
       return { kind: 'prepare', id, step, home: request.home, signedParts: request.signedParts };
     const { holdsNoLocks, items, keptCommands } = request;
-    return { kind: 'run', id, step, startedAtMs, holdsNoLocks, onlyReads, items, keptCommands };
+    const timeMs = items.length === 0 ? undefined : time?.timeMs;
+    return { kind: 'run', id, step, startedAtMs, holdsNoLocks, onlyReads, items, keptCommands, timeMs };
   }
 
   /** The first of the drafts has the call. */
@@ -209,6 +213,7 @@ export class Drafts {
     if (reply.receipt !== undefined) this.receipts.push(reply.receipt);
     if (request.kind === 'run') {
       draft.step++;
+      if (reply.times !== undefined) this.parts.time?.onStep(reply.times, draft.idleSinceMs);
       this.hasLocks = true;
       if (request !== KEEP_ALIVE) this.progressedAtMs = draft.idleSinceMs;
       this.itemCount += request.items.length;

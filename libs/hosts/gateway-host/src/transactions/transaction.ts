@@ -4,7 +4,7 @@
  */
 import type { RoutingTable } from '#libs/control/cluster';
 import { backoffMs, errorText } from '#libs/foundation/kernel';
-import type { ScriptKind, Timers } from '#libs/foundation/ports';
+import type { ScriptKind } from '#libs/foundation/ports';
 import { type ExecutionLimits, runLimits } from '#libs/hosts/script-host';
 import type { TransactionReply } from '#libs/protocol/wire';
 import { errorWord } from '../context/error-word.js';
@@ -16,6 +16,7 @@ import { AT_ONE } from './resolver.js';
 import { Phases } from './phases.js';
 import type { CrossPartitionReply, CrossPartitionRequest } from './transaction-request.js';
 import { errorReply } from './transaction-sender.js';
+import { TransactionTime } from './transaction-time.js';
 
 /** The random delay before an attempt doubles up to these bounds. After a conflict, most of the wait is at the node. */
 const MAX_DELAY_MS = { conflict: 8, failure: 200 } as const;
@@ -28,7 +29,6 @@ const U32_RANGE = 2 ** 32;
 
 export interface TransactionParts extends AttemptParts {
   readonly router: OperationRouter;
-  readonly timers: Timers;
   readonly statistics: TransactionStatistics;
 }
 
@@ -46,6 +46,7 @@ export class Transaction {
   private extraWaitMs = 0;
   /** The gateway is stopping, so no attempt starts or runs after this time. */
   private stopByMs = Infinity;
+  private readonly time = new TransactionTime();
   private attempts = 0;
   private attempt: Attempt | undefined;
   private contended: Contended | undefined;
@@ -128,7 +129,9 @@ export class Transaction {
       id: `${this.name}.${ordinal}`,
       ordinal,
       startedAtMs,
+      time: this.time,
       contended,
+      isExpired: (atMs) => this.isExpired(atMs),
       hasSwitched: () =>
         (this.parts.router.routing?.switchesOf(request.storeId) ?? 0) > routing.switchesOf(request.storeId),
       overdue: () => this.overdue(),

@@ -25,8 +25,7 @@ export class FieldExpiry {
   isDue({ type, buffer, valueOffset, valueLength }: EntryView): boolean {
     if (type !== VALUE_TYPE.HASH) return false;
     const { store, nowMs } = this.scope;
-    const timeMs = store.engine.collections.hashes.nextExpiryMs(buffer, valueOffset, valueLength);
-    return timeMs !== 0 && timeMs <= nowMs;
+    return store.hasPassed(store.engine.collections.hashes.nextExpiryMs(buffer, valueOffset, valueLength), nowMs);
   }
 
   /** Removes expired fields from the key's entry, for which {@link isDue} holds. Returns how many are left. */
@@ -35,6 +34,8 @@ export class FieldExpiry {
     const { store, nowMs } = this.scope;
     const { hashes } = store.engine.collections;
     const expiredCount = hashes.countExpired(hash, nowMs);
+    // The next of the other fields may expire at any moment.
+    store.nextExpiryMs = Math.min(store.nextExpiryMs, nowMs + 1);
     // An empty replacement deletes a hash of any size at once.
     const isAll = expiredCount === hashes.count(hash);
     mutation.begin(keyIndex, VALUE_TYPE.HASH, isAll, KEEP_TTL);

@@ -32,7 +32,7 @@ export interface Draft {
   readonly startedAtMs: number;
   /** The transaction will change nothing. */
   readonly onlyReads: boolean;
-  /** The node's time at the first step. All steps use it, so no key expires between them. */
+  /** The time that the first step has asked for, or else the node's time then. All steps use it, so no key expires between them. */
   readonly nowMs: number;
   /** The monotonic time of the last step. */
   usedAtMs: number;

@@ -65,6 +65,8 @@ export class StoreShards {
   readonly flushSeenAtMs = new Map<number, number>();
   /** Set while a transaction runs. Every change must first save its entry here. */
   journal: RollbackJournal | undefined = undefined;
+  /** During a step of a draft, the earliest expiry of the live entries and fields that it has met. Otherwise none is earlier. */
+  nextExpiryMs = -Infinity;
   readonly statistics = new StoreStatistics();
   /** The store's share of the node's memory. NodeMemory maintains it and {@link marks}. */
   readonly share = new BudgetShare();
@@ -500,8 +502,14 @@ export class StoreShards {
   }
 
   isExpired(partition: number, ref: EntryRef, nowMs: number): boolean {
-    const effectiveExpiryMs = this.effectiveExpiryMs(partition, ref);
-    return effectiveExpiryMs !== 0 && effectiveExpiryMs <= nowMs;
+    return this.hasPassed(this.effectiveExpiryMs(partition, ref), nowMs);
+  }
+
+  /** Whether an expiry, which is 0 if there is none, has been reached. It maintains {@link nextExpiryMs}. */
+  hasPassed(expiryMs: number, nowMs: number): boolean {
+    if (expiryMs <= nowMs) return expiryMs !== 0;
+    if (expiryMs < this.nextExpiryMs) this.nextExpiryMs = expiryMs;
+    return false;
   }
 
   /** Whether the policy tracks when entries were last used. */

@@ -81,6 +81,8 @@ export interface ItemExecution extends TransactionSite {
   readonly gatewayId: string;
   /** The monotonic time from which the time limit counts. */
   readonly startedMs: number;
+  /** The commands run this long after `nowMs`. What cannot be undone, such as freeing memory, uses `nowMs`. */
+  readonly aheadMs: number;
   /** The store had no free memory at the start, and none could be freed. */
   readonly isOutOfMemory: boolean;
   /** An error reply interrupts the run. */
@@ -115,7 +117,7 @@ export class ItemRunner implements ScriptEnvironment {
   }
 
   get nowMs(): number {
-    return this.run.nowMs;
+    return this.run.nowMs + this.run.aheadMs;
   }
 
   get gatewayId(): string {
@@ -428,13 +430,13 @@ export class ItemRunner implements ScriptEnvironment {
     const { store } = run;
     const { buffer, offsets, lengths } = request;
     const count = hasImports ? 0 : keys.find(command, request);
-    if (count === 0) keyspace.bind(store, request, database, run.partition, run.nowMs);
+    if (count === 0) keyspace.bind(store, request, database, run.partition, this.nowMs);
     for (let i = 0; i < count; i++) {
       const partition = store.partitionOf(buffer, offsets[keys.at(i)], lengths[keys.at(i)]);
       const refusal = partitionRefusal(run, partition);
       if (refusal !== undefined) return this.withFirstPartition(refusal, partition);
       this.hasUsedKey = true;
-      if (i === 0) keyspace.bind(store, request, database, partition, run.nowMs);
+      if (i === 0) keyspace.bind(store, request, database, partition, this.nowMs);
       else if (partition !== keyspace.scope.partition) keyspace.addPartition(partition);
     }
     if (this.isClear) return undefined;
@@ -456,7 +458,7 @@ export class ItemRunner implements ScriptEnvironment {
     const interruption = changesShards(command) ? this.admitShardChange(command) : undefined;
     if (interruption !== undefined || !run.spansAll) return interruption;
     const { scope } = this.parts.keyspace;
-    scope.bind(store, request, scope.database, 0, run.nowMs);
+    scope.bind(store, request, scope.database, 0, this.nowMs);
     for (let partition = 0; partition < ownership.partitionCount; partition++) {
       if (!ownership.isServing(partition)) return withError('TRY_AGAIN');
       if (partition > 0) scope.addPartition(partition);
@@ -513,7 +515,7 @@ export class ItemRunner implements ScriptEnvironment {
     const partition = run.store.partitionOf(key, 0, key.length);
     const interruption = admission.admitKey(run, database, key);
     if (interruption !== undefined) return interruption;
-    keyspace.bind(run.store, request, database, partition, run.nowMs);
+    keyspace.bind(run.store, request, database, partition, this.nowMs);
     const ref = keyspace.lookupForWrite(0);
     const records = ref === ABSENT ? undefined : drafts.export(run.store, partition, ref, options.maxBytes);
     if (ref !== ABSENT && records === undefined) return withError('TRANSACTION_TOO_LARGE');

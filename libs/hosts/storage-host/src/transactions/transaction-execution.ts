@@ -18,7 +18,8 @@ export class TransactionExecution implements ItemExecution {
   flowId = 0;
   /** How long the gateway waits for the reply. */
   timeoutMs = 0;
-  /** These four are set before the request's items run. */
+  /** These five are set before the request's items run. */
+  aheadMs = 0;
   spansAll = false;
   abortsOnError = false;
   step: RunRequest<ReceivedItem> | undefined = undefined;

@@ -4,11 +4,13 @@
  */
 import { ABSENT, type EntryRef, requestOfWords } from '#libs/commands';
 import { hasChangeIds, numberedChanges, withoutKeys } from '#libs/data/events';
+import { BOUNDS } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import {
   addDraftSize,
   addReceipt,
+  addStepTimes,
   beginTransactionReply,
   endTransactionReply,
   type ExecuteRequest,
@@ -64,6 +66,7 @@ export class TransactionSteps {
   execute(call: TransactionExecution, request: ExecuteRequest<ReceivedItem>): Interruption | undefined {
     const { spansAll, abortsOnError, items } = request;
     call.abortsOnError = abortsOnError === true;
+    call.aheadMs = 0;
     const run = this.prepareRun(call, items, spansAll, undefined);
     const interruption =
       this.parts.items.preload(run, items) ??
@@ -90,19 +93,25 @@ export class TransactionSteps {
     if (draft === undefined && store.awaitsHistory && this.parts.items.hasPlainWrite(step.items))
       return withError('NODE_BUSY');
     if (step.keptCommands !== undefined && draft?.changes.rewind(step.keptCommands) !== true) return withStatus('lost');
-    if (draft !== undefined) call.nowMs = draft.nowMs;
+    const { nowMs: nodeMs } = call;
+    const { timeMs = 0 } = step;
+    const draftMs = draft?.nowMs ?? (Math.abs(timeMs - nodeMs) <= BOUNDS.maxDraftLeadMs ? timeMs : nodeMs);
+    call.nowMs = Math.min(draftMs, nodeMs);
+    call.aheadMs = draftMs - call.nowMs;
     call.abortsOnError = false;
     const run = this.prepareRun(call, step.items, false, step);
     admission.locked.clear();
+    store.nextExpiryMs = Number.MAX_SAFE_INTEGER;
     try {
       return (
         this.parts.items.preload(run, step.items) ??
         this.checkWatches(run, step.items) ??
         this.checkMemory(run, step.items) ??
-        this.extend(run, step, draft)
+        this.extend(run, step, draft, nodeMs)
       );
     } finally {
       admission.locked.clear();
+      store.nextExpiryMs = -Infinity;
     }
   }
 
@@ -181,6 +190,8 @@ export class TransactionSteps {
       const watched = watchedKey(run.store, run.ownership, item.database, item.key);
       // The lookup removes a key that has expired, which counts as a change.
       const ref = this.find(run, watched);
+      if (ref !== ABSENT && run.store.isExpired(watched.partition, ref, run.nowMs + run.aheadMs))
+        return withStatus('watch-failed');
       const verdict =
         watches.verdictOf(watched, item.token) ??
         compareVersion(run.store, watched, ref, watches.versionOf(watched, item.token));
@@ -240,6 +251,7 @@ export class TransactionSteps {
     run: ItemExecution,
     step: RunRequest<ReceivedItem>,
     earlier: Draft | undefined,
+    nodeMs: number,
   ): Interruption | undefined {
     const { workspace, reply, admission, clock } = this.parts;
     const { store, nowMs } = run;
@@ -281,6 +293,7 @@ export class TransactionSteps {
       const hasIds = store.definition.historyMs > 0 && hasChangeIds(records);
       endTransactionReply(reply, at, records.length > 0, hasIds);
       if (roomBytes !== undefined) addDraftSize(reply, at, { bytes: records.length + draft.grownBytes, roomBytes });
+      if (step.timeMs !== undefined) addStepTimes(reply, at, { nodeMs, nextExpiryMs: store.nextExpiryMs });
       if (hasIds) for (const change of numberedChanges(changes.records)) reply.u8(change);
       return undefined;
     } finally {
@@ -343,7 +356,7 @@ export class TransactionSteps {
   }
 
   private beginDraft(
-    { store, partition, nowMs }: ItemExecution,
+    { store, partition, nowMs, aheadMs }: ItemExecution,
     { id, startedAtMs, onlyReads }: RunRequest<ReceivedItem>,
   ): Draft {
     const draft: Draft = {
@@ -353,7 +366,7 @@ export class TransactionSteps {
       epoch: this.epochOf(partition),
       startedAtMs,
       onlyReads: onlyReads === true,
-      nowMs,
+      nowMs: nowMs + aheadMs,
       usedAtMs: 0,
       steps: 0,
       keys: [],
