@@ -15,6 +15,7 @@ export {
   settledPartition,
   type ClusterTable,
   CUTOVER_PATH_PREFIX,
+  STAMP_PATH_PREFIX,
   DIRECTIVE_PATH_PREFIX,
   LAST_BACKUP_PATH,
   type TableSetting,

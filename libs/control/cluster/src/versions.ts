@@ -19,6 +19,8 @@ const FEATURES = {
   expiryOfPops: 10,
   /** A `run` of a transaction names a time, and its reply has the times of the step. */
   transactionTimes: 10,
+  /** The table's settings include the stamps of changes at run time. */
+  settingStamps: 10,
 } as const satisfies Record<string, number>;
 export type Feature = keyof typeof FEATURES;
 

@@ -30,6 +30,7 @@ export { defaultStoreChanges } from './redis/default-store.js';
 export { renderConfigurationReference, renderDefaultFile } from './reference/reference.js';
 export { changeOf, rewriteText } from './runtime/rewrite.js';
 export { SettingsFile } from './runtime/settings-file.js';
+export { SettingOrder } from './runtime/setting-order.js';
 export { RuntimeConfig } from './runtime/runtime-config.js';
 export { configuredLogins, configuredUsers } from './sections/user-logins.js';
 export { defaultStore, storeDefinition } from './sections/stores-config.js';

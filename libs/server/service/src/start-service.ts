@@ -6,7 +6,7 @@ import 'reflect-metadata';
 import { NestFactory } from '@nestjs/core';
 import type { DynamicModule, INestApplicationContext, NestApplicationOptions, Type } from '@nestjs/common';
 import type { NestExpressApplication } from '@nestjs/platform-express';
-import { resolveNodeId, RuntimeConfig, type HyperCacheConfig, type Role } from '#libs/server/config';
+import { resolveNodeId, RuntimeConfig, SettingOrder, type HyperCacheConfig, type Role } from '#libs/server/config';
 import { FilesDisk, FolderVolume } from '#libs/adapters/disk-files';
 import { NestLoggerAdapter, type PinoLogger } from '#libs/adapters/logger-pino';
 import { loadCodec } from '#libs/adapters/codec-zstd';
@@ -114,7 +114,8 @@ export async function startService(
   const isStorage = definition.role === 'standalone' || definition.role === 'storage-node';
   const orderedPorts = isStorage ? orderedPortsOf(config, definition, logger) : {};
   const [digests, codec] = isStorage ? await Promise.all([loadDigests(), loadCodec()]) : [];
-  const settings = new RuntimeConfig(config);
+  const order = new SettingOrder(config, definition.role, (message) => logger.log('WARN', 'LIFECYCLE', message));
+  const settings = new RuntimeConfig(config, order);
   const timers = new CoalescedTimers();
   const tracing = { ...telemetryOptions(config, definition.role, nodeId), logger };
   const telemetry = await createTelemetry(tracing, definition.traceExporter);

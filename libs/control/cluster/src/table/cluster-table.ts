@@ -164,6 +164,8 @@ export const LAST_BACKUP_PATH = 'backup.last_completed_ms';
 export const CUTOVER_PATH_PREFIX = 'backup.cutover.';
 /** With the name of a Redis directive that has no effect, the entry that holds its value for CONFIG GET. */
 export const DIRECTIVE_PATH_PREFIX = 'redis.';
+/** With the path of a changed setting, the entry from which nodes tell whether their configuration is later. */
+export const STAMP_PATH_PREFIX = 'stamp.';
 
 /** A setting that was changed at run time. It overrides the nodes' configured value. */
 export interface TableSetting {

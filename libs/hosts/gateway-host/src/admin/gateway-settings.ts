@@ -1,5 +1,6 @@
 import {
   alteredStore,
+  CLUSTER_LIMITS,
   DATABASES_PATH,
   databasesOf,
   DEFAULT_STORE_ID,
@@ -9,6 +10,7 @@ import {
   type StoreChanges,
   type StoreDefinition,
   inWordsOf,
+  isUsed,
   requestedFactor,
   storeFaults,
   storeFromPreset,
@@ -49,7 +51,9 @@ export class GatewaySettings implements RuntimeSettings {
     private readonly source: SettingsSource,
     private readonly onReset: () => void,
     /** Returns undefined until the first cluster table arrives. */
-    private readonly table: () => Pick<ClusterTable, 'stores' | 'settings'> | undefined,
+    private readonly table: () =>
+      | Pick<ClusterTable, 'stores' | 'settings' | 'tableVersion' | 'featureLevel'>
+      | undefined,
     private readonly reportedLogging: () => LoggingNodes = () => 'unknown',
   ) {
     this.fixed = new Map([
@@ -120,7 +124,10 @@ export class GatewaySettings implements RuntimeSettings {
     const changed = new Map([...draft.ignored].filter(([name, value]) => shown.get(name) !== value));
     const ignored = directiveChanges(this.table(), changed);
     if (ignored instanceof SettingRefusal) return { ok: false, name: undefined, reason: ignored.reason };
-    return { ok: true, changes: [...[...settings, ...ignored].map(clusterChange), ...storeChange(draft.store)] };
+    const changes = [...[...settings, ...ignored].map(clusterChange), ...storeChange(draft.store)];
+    // One place is left for `requirepass`. A change without a stamp still applies.
+    const stamps = this.stampsOf(settings).slice(0, Math.max(0, CLUSTER_LIMITS.maxChangesAtOnce - changes.length - 1));
+    return { ok: true, changes: [...changes, ...stamps.map(clusterChange)] };
   }
 
   rewrite(): string | undefined {
@@ -132,6 +139,12 @@ export class GatewaySettings implements RuntimeSettings {
 
   resetStatistics(): void {
     this.onReset();
+  }
+
+  private stampsOf(settings: readonly SettingChange[]): readonly SettingChange[] {
+    const table = this.table();
+    if (table === undefined || !isUsed('settingStamps', table.featureLevel)) return [];
+    return this.source.stampsOf?.(settings, table) ?? [];
   }
 
   private add(draft: Draft, name: string, value: string): SettingRefusal | undefined {

@@ -1,5 +1,5 @@
 import type { DirectiveVerdict, SettingChange, SettingFault, SettingView } from '#libs/foundation/ports';
-import type { ClusterUser } from '#libs/control/cluster';
+import type { ClusterTable, ClusterUser } from '#libs/control/cluster';
 import type { ConfiguredUsers } from './options.js';
 
 /** Both methods return all configured users as they are with the file's new content, or the reason why they fail. */
@@ -21,6 +21,11 @@ export interface SettingsSource {
   nearestValue(name: string, value: string): string;
   /** Validates changes that are to be applied together. Returns an empty list if they are valid. */
   faultsOf(changes: readonly SettingChange[]): readonly SettingFault[];
+  /** Returns the entries of the table that record when these changes are made, and over which configuration. */
+  stampsOf?(
+    changes: readonly SettingChange[],
+    table: Pick<ClusterTable, 'settings' | 'tableVersion'>,
+  ): readonly SettingChange[];
   /**
    * Writes the run-time changes to the configuration file. `defaultStore` holds the settings of that store by their
    * Redis names. Returns the reason if that fails.

@@ -33,6 +33,10 @@ Send \`CONFIG SET <setting> <value> [<setting> <value> …]\` or \`PATCH /api/v1
 settings change or none does. The command returns once that gateway has applied the change, and the other nodes follow with the
 next cluster table. The change overrides the file, the environment and flags, and survives restarts.
 
+The later change wins. A node that starts with a new value for a setting uses that value and logs a warning, until the next \`CONFIG SET\`
+of the setting. Other nodes keep the change, and so does a node that starts without any value. A gateway's value counts as new if
+it differs from that of the gateway that made the change.
+
 \`\`\`sh
 redis-cli CONFIG SET logging.level DEBUG limits.request_timeout_ms 500
 redis-cli CONFIG GET 'logging.*'

@@ -5,11 +5,13 @@
 import { basename, join } from 'node:path';
 import {
   CLUSTER_LIMITS,
+  type ClusterTable,
   CUTOVER_PATH_PREFIX,
   DIRECTIVE_PATH_PREFIX,
   isArchivePath,
   LAST_BACKUP_PATH,
   OLD_BUSY_THRESHOLD_PATH,
+  STAMP_PATH_PREFIX,
   type TableSetting,
 } from '#libs/control/cluster';
 import type { DirectiveVerdict, SettingChange, SettingFault, SettingView } from '#libs/foundation/ports';
@@ -22,6 +24,7 @@ import { directiveValues } from '../redis/directive-values.js';
 import { nearestValue } from '../redis/nearest-values.js';
 import { directiveVerdict } from '../redis/run-time-directives.js';
 import { SETTINGS, SETTINGS_BY_PATH, type SettingRow } from '../schema/schema.js';
+import type { SettingOrder } from './setting-order.js';
 import { SettingsCopy, SettingsFile } from './settings-file.js';
 import { settingText } from '../schema/setting-text.js';
 import { suggestionText } from '../schema/suggestion.js';
@@ -36,14 +39,17 @@ export class RuntimeConfig {
    * other settings.
    */
   rejected: readonly string[] = [];
-  /** The settings that were changed cluster-wide. */
+  /** The settings that were changed cluster-wide, except those that this node's configuration has replaced. */
   overrides: readonly TableSetting[] = [];
   readonly aclFile: AclFile | undefined;
   private config: HyperCacheConfig;
   private readonly file: SettingsFile | SettingsCopy | undefined;
   private readonly listeners: ((config: HyperCacheConfig) => void)[] = [];
 
-  constructor(private readonly base: HyperCacheConfig) {
+  constructor(
+    private readonly base: HyperCacheConfig,
+    private readonly order?: SettingOrder,
+  ) {
     this.config = base;
     this.file = fileFor(base);
     this.aclFile = base.origin.aclFile && new AclFile(base.origin.aclFile);
@@ -89,6 +95,13 @@ export class RuntimeConfig {
     }
   }
 
+  stampsOf(
+    changes: readonly SettingChange[],
+    table: Pick<ClusterTable, 'settings' | 'tableVersion'>,
+  ): readonly SettingChange[] {
+    return this.order?.stampsOf(changes, table) ?? [];
+  }
+
   /**
    * Implements CONFIG REWRITE. Writes the overrides to the service's configuration file, or to a copy in the data
    * folder if that file ships with the release. Settings that were written earlier and have since been reset get their
@@ -107,7 +120,8 @@ export class RuntimeConfig {
 
   /** Applies the changed settings from the cluster table. */
   follow(settings: readonly TableSetting[]): void {
-    const overrides = settings.filter(({ path }) => configuresSomething(path));
+    const changed = settings.filter(({ path }) => configuresSomething(path));
+    const overrides = this.order?.inForce(changed, settings) ?? changed;
     if (sameSettings(overrides, this.overrides)) return;
     this.overrides = overrides;
     this.config = this.buildWithValidOverrides(overrides);
@@ -166,7 +180,7 @@ export class RuntimeConfig {
 
 function configuresSomething(path: string): boolean {
   if (path === LAST_BACKUP_PATH || path === OLD_BUSY_THRESHOLD_PATH || isArchivePath(path)) return false;
-  return !path.startsWith(CUTOVER_PATH_PREFIX) && !path.startsWith(DIRECTIVE_PATH_PREFIX);
+  return ![CUTOVER_PATH_PREFIX, DIRECTIVE_PATH_PREFIX, STAMP_PATH_PREFIX].some((prefix) => path.startsWith(prefix));
 }
 
 function viewOf({ path, properties, setting, defaultValue }: SettingRow, config: HyperCacheConfig): SettingView {
