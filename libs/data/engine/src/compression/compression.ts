@@ -13,7 +13,7 @@ import type { Dictionaries, Dictionary } from './dictionaries.js';
 import type { PlainValues } from './plain-values.js';
 import { ValueCompressor } from './value-compressor.js';
 
-/** A store holds at most five times its limit in plain bytes, so that its files and transfers stay in proportion. */
+/** A store accepts at most five times its limit in plain bytes, so that its files and transfers stay in proportion. */
 const MAX_SAVED_PER_LIMIT = 4;
 /** The estimated times to turn to a shard, and to look at a record. */
 const SHARD_MICROS = 2;
@@ -31,6 +31,8 @@ export class Compression {
   keptSavingBytes = 0;
   /** Whether {@link step} finishes a shard before it turns to the next, and so reaches its newer values sooner. */
   finishesShards = false;
+  /** Lifts the bound on the saving, for entries that were accepted under another limit. */
+  savesAll = false;
   private unfinishedShard = -1;
   private isEnabled = false;
   private isRenewalDue = false;
@@ -145,7 +147,7 @@ export class Compression {
   }
 
   private get maySave(): boolean {
-    return this.isEnabled && this.dictionaries.savedBytes < MAX_SAVED_PER_LIMIT * this.targetBytes;
+    return this.isEnabled && (this.savesAll || this.dictionaries.savedBytes < MAX_SAVED_PER_LIMIT * this.targetBytes);
   }
 
   /** Continues in the page that has the queue's mark. Returns whether the queue has further records. */

@@ -66,6 +66,15 @@ export class Compressor {
     return false;
   }
 
+  /** Like {@link shrink}, for entries that were accepted elsewhere or earlier. It may save more than new writes could. */
+  fit(store: StoreShards, goalBytes: number, maxMicros: number, nowMs: number): void {
+    const { compression } = store.engine;
+    if (compression === undefined) return;
+    compression.savesAll = true;
+    this.shrink(store, goalBytes, maxMicros, nowMs);
+    compression.savesAll = false;
+  }
+
   /** Runs one step of the background work: replacing dictionaries, or compressing above the first pressure level. */
   work(store: StoreShards, nowMs: number): boolean {
     if (this.shrink(store, store.marks.cleanBytes, STEP_MICROS, nowMs)) return true;

@@ -288,6 +288,11 @@ export class NodeMemory {
    * Returns false if the node still lacks the memory.
    */
   overcommit(store: StoreShards, bytes: number, nowMs: number): boolean {
+    const micros = writeWork(bytes) * MICROS_PER_WORK;
+    for (const each of this.stores) {
+      const fittingBytes = each.engine.usedBytes + this.limitBytes - this.usedBytes - bytes;
+      this.compressor.fit(each, Math.min(fittingBytes, this.budget.mostOf(each.share)), micros, nowMs);
+    }
     if (this.grant(store, bytes, nowMs, nodeOverdraft(this.stores, this.limitBytes, DECIDED_SHARE))) return true;
     this.refusedRecords++;
     this.sweepsSinceRefusal = 0;
