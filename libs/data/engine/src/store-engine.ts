@@ -563,6 +563,11 @@ export class StoreEngine {
     return this.entries.dictionaries.savedBytes;
   }
 
+  /** The plain size of all keys and values. Cleaning and compression do not change it. */
+  get contentBytes(): number {
+    return this.entries.payloadBytes + this.savedBytes + this.trees.usedBytes;
+  }
+
   /** Whether {@link reclaim} has collection nodes to free, which recovers memory without evicting anything. */
   get hasReleased(): boolean {
     return this.trees.hasReleased;

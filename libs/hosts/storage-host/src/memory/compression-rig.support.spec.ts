@@ -20,7 +20,7 @@ export const limited = (overrides: Partial<StoreOverrides> = {}, id = 0): TableS
   storeOf('general', { policy: 'noeviction', memoryLimitBytes: LIMIT, ...overrides }, id);
 
 export class CompressionRig {
-  readonly bench = new StorageBench(2);
+  readonly bench: StorageBench;
   host!: StorageHost;
   gateway!: TestGateway;
   /** The values that {@link fill} has stored, by key. */
@@ -32,7 +32,8 @@ export class CompressionRig {
   private starts = 0;
   private keys = 0;
 
-  constructor(stores = [limited()], options: Partial<StorageOptions> = {}) {
+  constructor(stores = [limited()], options: Partial<StorageOptions> = {}, partitionCount = 2) {
+    this.bench = new StorageBench(partitionCount);
     this.bench.stores = stores;
     this.bench.codec = {
       ...DEFLATE_CODEC,

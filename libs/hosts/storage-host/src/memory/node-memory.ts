@@ -37,6 +37,8 @@ const STEP_EVICTIONS = 32;
 const SLICE_RELEASED_PAGES = 16;
 /** Log pages cleaned per store and sweep, from the cleaning level on. */
 const SWEEP_PAGES = 4;
+/** The least gain for which a page is cleaned in order to keep replayed entries. */
+const REPACKING_GAIN_BYTES = 128;
 /** The memory that index, pages and segments need in a store with one entry: a share plus a constant. */
 const OVERHEAD_SHARE = 1 / 256;
 const OVERHEAD_BYTES = 16 * 1024;
@@ -71,6 +73,8 @@ export class NodeMemory {
   private readonly stores = new Set<StoreShards>();
   /** Stores that exceeded their target and are still above the eviction level. */
   private readonly shrinking = new Set<StoreShards>();
+  /** The least content that a cache has had since the replay, until it is written to below its eviction level. See {@link keepReplayed}. */
+  private readonly replayedBytes = new WeakMap<StoreShards, number>();
   private readonly dropped = new DroppedStores();
   /** Rotates the store with which a slice begins. */
   private turn = 0;
@@ -182,7 +186,10 @@ export class NodeMemory {
     for (const { share } of this.stores) share.canShrink = true;
     this.balance();
     this.sweepsSinceRefusal++;
-    for (const { engine, marks, share } of this.stores) {
+    for (const store of this.stores) {
+      const { engine, marks, share } = store;
+      const isRepacked = engine.usedBytes <= marks.evictBytes && engine.contentBytes !== this.replayedBytes.get(store);
+      if (isRepacked) this.replayedBytes.delete(store);
       // Entries may be packed less densely after a restart, and cleaning is the only way for a store without eviction
       // to shrink.
       const minGainBytes = engine.usedBytes > share.targetBytes ? 1 : undefined;
@@ -222,6 +229,42 @@ export class NodeMemory {
   /** Compresses for an entry of `bytes` that cannot wait, with work in proportion to them. */
   compressFor(store: StoreShards, bytes: number, nowMs: number): void {
     this.compressor.shrink(store, store.marks.backPressureBytes - bytes, writeWork(bytes) * MICROS_PER_WORK, nowMs);
+  }
+
+  /** Makes room for a replayed record without eviction, by the cleaning and compression that once ran in the background. */
+  repack(store: StoreShards, bytes: number, nowMs: number): void {
+    this.balance(store, bytes);
+    for (const each of this.stores) {
+      const { engine, marks, keepsAllInMemory } = each;
+      // A cache may have evicted most of its log's values without compressing them.
+      const goalBytes = keepsAllInMemory ? marks.cleanBytes : marks.backPressureBytes - (each === store ? bytes : 0);
+      if (!keepsAllInMemory && engine.usedBytes > goalBytes) engine.reclaim(1, REPACKING_GAIN_BYTES);
+      this.compressor.fit(each, goalBytes, writeWork(bytes) * MICROS_PER_WORK, nowMs);
+    }
+  }
+
+  /** Like {@link overcommit}, but only from the node's free memory. The store's limit may have been higher when the record was written. */
+  grantFree(store: StoreShards, bytes: number, nowMs: number): boolean {
+    const neededBytes = bytes + OVERHEAD_BYTES;
+    return this.usedBytes + neededBytes <= this.limitBytes && this.grant(store, neededBytes, nowMs);
+  }
+
+  /**
+   * Call this after a replay. It packs entries less densely, which can leave a full cache above its eviction level. Within
+   * its target, the cache then evicts only in proportion to what writes add.
+   */
+  keepReplayed(): void {
+    for (const store of this.stores)
+      if (store.tier === undefined && !store.keepsAllInMemory) this.replayedBytes.set(store, store.engine.contentBytes);
+  }
+
+  /** Returns the usage below which background eviction would remove replayed entries that no write has displaced. */
+  private replayedFloor(store: StoreShards): number {
+    const { engine, share, marks } = store;
+    const replayedBytes = Math.min(this.replayedBytes.get(store) ?? 0, engine.contentBytes);
+    if (replayedBytes === 0 || engine.usedBytes > share.targetBytes || marks.reservedBytes > 0) return 0;
+    this.replayedBytes.set(store, replayedBytes);
+    return engine.usedBytes - FREED_PER_BYTE * (engine.contentBytes - replayedBytes);
   }
 
   /** Releases the memory of dropped stores, one step at least. Returns true if work remains. */
@@ -409,9 +452,11 @@ export class NodeMemory {
     const { engine, marks, share } = store;
     if (engine.usedBytes <= marks.evictBytes) return false;
     if (this.compressor.shrink(store, marks.evictBytes, maxEntries * MICROS_PER_WORK, nowMs)) return true;
-    const goalBytes = evictsEarly(store, 0)
+    const levelBytes = evictsEarly(store, 0)
       ? marks.evictBytes
       : Math.max(0, store.growth.settledBytes(share.targetBytes) - marks.reservedBytes);
+    const goalBytes = Math.max(levelBytes, this.replayedFloor(store));
+    if (goalBytes > levelBytes && engine.reclaim(1, REPACKING_GAIN_BYTES) > 0) return true;
     if (engine.usedBytes <= goalBytes) return false;
     const allowed = store.ownPart.excess(goalBytes);
     const evicted = this.evictTo(store, goalBytes, maxEntries, nowMs, allowed);

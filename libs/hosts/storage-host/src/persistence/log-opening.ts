@@ -132,6 +132,7 @@ export class LogOpening {
       this.lacksChanges ||= mark.isRollback || report.lost !== undefined || (report.cut?.setAside.length ?? 0) > 0;
       if (restorer.damaged.size > 0) this.loseDamaged(restorer);
       if (restorer.short.size > 0) this.giveUp(restorer);
+      if (stores.remover.unrecorded === 0) stores.memory.keepReplayed();
       // Without a checkpoint, the entries evicted during replay would return at the next start.
       if (stores.remover.unrecorded > 0 && !lacksReplicas(restorer)) nodeLog.checkpoints.request();
       if (mark.problem !== undefined && !mark.isRollback && ownership !== undefined)

@@ -1,9 +1,9 @@
 /**
  * Decides how much memory the stores get while the log is replayed, and measures what they need.
  *
- * A cache, whose policy may evict any entry, stays within the node's limit. The other stores *keep* their entries, also
- * beyond that limit, and the end of the log decides whether they fit. Until then they evict nothing, because a later
- * record may remove a key's expiry.
+ * A cache, whose policy may evict any entry, evicts only at the node's limit, because the log has its earlier evictions.
+ * The other stores *keep* their entries, also beyond that limit, and the end of the log decides whether they fit. Until then
+ * they evict nothing, because a later record may remove a key's expiry.
  *
  * If the process cannot hold them either, whole groups are deferred. The start then fails, and further passes over the
  * log measure those groups.
@@ -117,7 +117,8 @@ export class ReplayMemory extends PressuredWrite {
   }
 
   override applyDecided(store: StoreShards, bytes: number, nowMs: number, apply: () => boolean): boolean {
-    if (super.applyDecided(store, bytes, nowMs, apply)) return true;
+    if (this.applyWithoutEviction(store, bytes, nowMs, apply) || super.applyDecided(store, bytes, nowMs, apply))
+      return true;
     if (!this.keeps(store)) return false;
     const { engine } = store;
     const { limitBytes } = engine;
@@ -128,7 +129,18 @@ export class ReplayMemory extends PressuredWrite {
   }
 
   override freeMemoryForDecided(store: StoreShards, bytes: number, nowMs: number): boolean {
+    if (store.hasCapacityFor(bytes)) return true;
+    const fits = (): boolean => store.engine.usedBytes + bytes <= store.engine.limitBytes;
+    if (this.applyWithoutEviction(store, bytes, nowMs, fits)) return true;
     return super.freeMemoryForDecided(store, bytes, nowMs) || this.keeps(store);
+  }
+
+  /** A tiered store moves values to disk instead, which loses nothing. */
+  private applyWithoutEviction(store: StoreShards, bytes: number, nowMs: number, apply: () => boolean): boolean {
+    if (store.tier !== undefined) return false;
+    const { memory } = this.stores;
+    memory.repack(store, bytes, nowMs);
+    return apply() || (memory.grantFree(store, bytes, nowMs) && apply());
   }
 
   private keeps(store: StoreShards): boolean {
