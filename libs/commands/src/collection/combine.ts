@@ -44,6 +44,7 @@ export function siteOf(context: StorageContext): CombineSite {
   const open = (keyIndex: number, type: CollectionType): Source | undefined => {
     const ref = keyspace.lookupInDatabase(keyIndex, database);
     const isSet = ref !== ABSENT && keyspace.view(ref).type === SET_TYPE;
+    keyspace.keepCollectionsOpen();
     const collection = keyspace.readCollection(keyIndex, isSet ? SET_TYPE : type);
     return collection && { collection, hasScores: !isSet, weight: 1 };
   };

@@ -155,6 +155,11 @@ export interface CollectionAccess {
   writeCollection(keyIndex: number, type: CollectionType): Collection | undefined;
   /** Opens an entry that a lookup has returned, without counting another use. Returns undefined if it has another type. */
   viewCollection(keyIndex: number, ref: number, type: CollectionType): Collection | undefined;
+  /**
+   * A command may use its first 16 collections together, and each later one until it reads another key. After this call
+   * it may use all together. Each compressed one then needs memory for its plain copy until the command ends.
+   */
+  keepCollectionsOpen(): void;
   /** Starts a mutation of a key that {@link writeCollection} has opened. */
   mutation(keyIndex: number, type: CollectionType): Mutation;
   /**

@@ -20,6 +20,12 @@ export function reopenStream({ keyspace }: StorageContext, keyIndex: number): St
   return new Stream(keyspace.writeCollection(keyIndex, STREAM_TYPE)!);
 }
 
+/** Like {@link reopenStream}, for a read. It counts no further use. */
+export function viewStream({ keyspace, database }: StorageContext, keyIndex: number): Stream {
+  const elements = keyspace.viewCollection(keyIndex, keyspace.lookupInDatabase(keyIndex, database), STREAM_TYPE)!;
+  return new Stream(elements, elements.hint);
+}
+
 export function changeStream({ keyspace }: StorageContext, keyIndex: number): StreamChanges {
   return new StreamChanges(keyspace, keyspace.mutation(keyIndex, STREAM_TYPE));
 }

@@ -6,10 +6,10 @@ import { streamKeys } from '../table/command-row.js';
 import type { Outcome } from '../table/command.js';
 import { BLOCKING_READ, positionAt } from './blocking-reads.js';
 import { defineStreamCommand } from './define-stream-command.js';
-import { readStream } from './open-stream.js';
+import { readStream, viewStream } from './open-stream.js';
 import { replyStreamKey, replyStreamsHeader } from './read-replies.js';
 import { parseReadRequest, READ_OPTIONS, STREAMS_ARGUMENT } from './read-request.js';
-import type { RankRange, Stream } from './stream.js';
+import type { RankRange } from './stream.js';
 import { readAcross } from './read-across.js';
 
 export const xread = defineStreamCommand(
@@ -39,19 +39,19 @@ function execute(context: StorageContext): Outcome {
   const { request, reply } = context;
   const read = parseReadRequest(request, 'xread');
   if (typeof read === 'string') return failWith(context, read);
-  const unread: { keyIndex: number; stream: Stream; entries: RankRange }[] = [];
+  const unread: { keyIndex: number; entries: RankRange }[] = [];
   for (let keyIndex = read.firstKey; keyIndex < read.firstKey + read.streams; keyIndex++) {
     const stream = readStream(context, keyIndex);
     if (stream === undefined) return 'done';
     const position = positionAt(request, stream, keyIndex + read.streams);
     if (typeof position === 'string') return failWith(context, position);
     const entries = stream.entriesAfter(position);
-    if (entries.count > 0) unread.push({ keyIndex, stream, entries });
+    if (entries.count > 0) unread.push({ keyIndex, entries });
   }
   replyStreamsHeader(reply, unread.length);
-  for (const { keyIndex, stream, entries } of unread) {
+  for (const { keyIndex, entries } of unread) {
     replyStreamKey(context, keyIndex);
-    stream.replyEntries(reply, entries, read.count);
+    viewStream(context, keyIndex).replyEntries(reply, entries, read.count);
   }
   return 'done';
 }

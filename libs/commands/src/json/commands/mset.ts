@@ -42,6 +42,7 @@ function run(context: StorageContext): void {
   }
   // A lookup can remove an expired key, which may move other entries. All keys are therefore looked up before any is read.
   for (const index of keyIndexes.values()) keyspace.lookupForWrite(index);
+  keyspace.keepCollectionsOpen();
   const documents = new Map<number, Pages>();
   firstIndexes.forEach((keyIndex, nth) => {
     if (!documents.has(keyIndex)) documents.set(keyIndex, openForWrite(context, keyIndex));

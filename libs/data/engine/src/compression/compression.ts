@@ -49,7 +49,7 @@ export class Compression {
 
   constructor(
     private readonly parts: EngineParts,
-    private readonly plain: PlainValues,
+    readonly plain: PlainValues,
   ) {
     this.dictionaries = parts.entries.dictionaries;
     this.compressor = new ValueCompressor(this.dictionaries, plain);

@@ -6,6 +6,9 @@
  *
  * A copy is found by a hash of the stored body, and is used only if that body is still the same. So it survives the cleaning
  * of its page, and no change of a store has to invalidate it.
+ *
+ * A view *holds* the slab of its latest copy. A held slab is set aside instead of overwritten, and returns to the ring once
+ * it is released. So the memory depends on the copies that are in use together, and not on the number of reads.
  */
 import { copyBytes, equalViews, viewedBytes, viewFor } from '#libs/foundation/kernel';
 import { isExpiringHash } from '../expiry/expiring-hashes.js';
@@ -28,7 +31,7 @@ const SLAB_BYTES = 256 * 1024;
 const RING_SHARE = 1 / 8;
 const MIN_SLABS = 4;
 const MAX_SLABS = 32;
-/** Copies in the oldest slabs are not used, so that no view shows a slab when its turn to be overwritten comes. */
+/** Copies in the oldest slabs are not used, so that a copy outlasts one further read even if nothing holds it. */
 const USED_SHARE = 7 / 8;
 const SLOT_BITS = 16;
 /** The hash covers this many bytes at the end of the key and of the value, where entries differ most. */
@@ -47,8 +50,7 @@ interface Codec {
 interface Slab {
   readonly bytes: Uint8Array;
   readonly view: DataView;
-  /** The last turn in which a view was pointed at it. */
-  turn: number;
+  holders: number;
 }
 
 export class PlainValues {
@@ -56,10 +58,13 @@ export class PlainValues {
   decompressions = 0;
   private readonly slabs: Slab[] = [];
   private readonly slabCount: number;
+  /** The slabs that were held when the ring needed them in this turn. */
+  private readonly spare: Slab[] = [];
+  /** The slabs that {@link keep} holds. */
+  private readonly kept: NonNullable<EntryView['slab']>[] = [];
   /** By the hash of a body, the position of its copy. Positions count all bytes that have passed through the ring. */
   private positions: Float64Array | undefined = undefined;
   private end = 0;
-  private turn = 0;
   private serials = 0;
 
   constructor(
@@ -73,9 +78,21 @@ export class PlainValues {
     return new Dictionary(bytes, ++this.serials);
   }
 
-  /** States that no view is in use. Until then, a slab that views may show is replaced instead of overwritten. */
+  /** Keeps the view's copy valid through further reads into the view, until {@link releaseKept}. */
+  keep({ slab }: EntryView): void {
+    if (slab === undefined) return;
+    slab.holders++;
+    this.kept.push(slab);
+  }
+
+  releaseKept(): void {
+    while (this.kept.length > 0) this.kept.pop()!.holders--;
+  }
+
+  /** Frees the memory beyond the ring. */
   endTurn(): void {
-    this.turn++;
+    this.releaseKept();
+    if (this.spare.length > 0) this.spare.length = 0;
   }
 
   /** Changes the view of a compressed body to that of the plain one. */
@@ -85,7 +102,9 @@ export class PlainValues {
     if (!this.isCopy(positions[slot], view, dictionary)) positions[slot] = this.add(view, dictionary);
     const slab = this.slabAt(positions[slot]);
     const { dictionary: number, savedBytes } = view;
-    slab.turn = this.turn;
+    if (view.slab !== undefined) view.slab.holders--;
+    view.slab = slab;
+    slab.holders++;
     view.buffer = slab.bytes;
     view.bodyOffset = offsetInSlab(positions[slot]) + HEAD_BYTES + view.bodyLength;
     parseEntryBody(slab.bytes, view.bodyOffset, SLAB_BYTES - view.bodyOffset, view);
@@ -133,12 +152,20 @@ export class PlainValues {
     if (this.end + length > slabEnd) {
       this.end = slabEnd;
       const index = (slabEnd / SLAB_BYTES) % this.slabCount;
-      if (index === this.slabs.length || this.slabs[index].turn === this.turn) {
-        const bytes = viewedBytes(SLAB_BYTES);
-        this.slabs[index] = { bytes, view: viewFor(bytes), turn: this.turn };
+      if (index === this.slabs.length) this.slabs.push(this.freeSlab());
+      else if (this.slabs[index].holders > 0) {
+        this.spare.push(this.slabs[index]);
+        this.slabs[index] = this.freeSlab();
       }
     }
     return (this.end += length) - length;
+  }
+
+  private freeSlab(): Slab {
+    const index = this.spare.findIndex(({ holders }) => holders === 0);
+    if (index >= 0) return this.spare.splice(index, 1)[0];
+    const bytes = viewedBytes(SLAB_BYTES);
+    return { bytes, view: viewFor(bytes), holders: 0 };
   }
 
   private slabAt(position: number): Slab {

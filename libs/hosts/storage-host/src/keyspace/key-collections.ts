@@ -14,6 +14,8 @@ import { UnexpiredFields } from './unexpired-fields.js';
 const POOLED_MUTATIONS = 2;
 /** Longer operations give a large collection, whose event contains all of them. */
 const LARGE_REPLACEMENT_BYTES = 64 * 1024;
+/** This many collections of a command stay readable while it opens others. */
+const KEPT_COLLECTIONS = 16;
 const UNUSED = -1;
 /** The value of a key that does not exist. It has the class of other values, which keeps their reader monomorphic. */
 const NO_VALUE = new EntryView();
@@ -24,6 +26,7 @@ export class KeyCollections {
   private readonly fieldExpiry: FieldExpiry;
   private readonly scope: OperationScope;
   private openCount = 0;
+  private keptCount = KEPT_COLLECTIONS;
   private readonly mutations = Array.from({ length: POOLED_MUTATIONS }, () => new KeyMutation());
   private mutationCount = 0;
   /** The reply's length when the operation first used a collection. */
@@ -55,6 +58,12 @@ export class KeyCollections {
     this.use();
     this.writer.openIndex = keyIndex;
     return this.openEntry(keyIndex, this.read(ref, this.writer.old), type);
+  }
+
+  /** Keeps all collections that the operation opens from now on readable. */
+  keepOpen(): void {
+    this.use();
+    this.keptCount = Infinity;
   }
 
   /** Removes some of the expired fields of a key argument. Returns whether more are left. */
@@ -96,7 +105,13 @@ export class KeyCollections {
   private openEntry(keyIndex: number, entry: EntryView, type: CollectionType): Collection | undefined {
     if (entry !== NO_VALUE && entry.type !== type) return undefined;
     if (this.fieldExpiry.isDue(entry)) return this.openExpiring(keyIndex, entry);
-    return this.scope.store.engine.collections.open(this.openCount++, type, entry);
+    return this.openNext(type, entry);
+  }
+
+  private openNext(type: CollectionType, entry: EntryView): Collection {
+    const { engine } = this.scope.store;
+    if (entry.isCompressed && this.openCount < this.keptCount) engine.compression?.plain.keep(entry);
+    return engine.collections.open(this.openCount++, type, entry);
   }
 
   private openExpiring(keyIndex: number, entry: EntryView): Collection {
@@ -105,7 +120,7 @@ export class KeyCollections {
     // The reply of a replica is discarded, and the primary serves the read.
     if (!isPrimary) scope.hasMetExpired = true;
     const leftCount = isPrimary ? this.fieldExpiry.remove(keyIndex, entry) : 0;
-    const hash = scope.store.engine.collections.open(this.openCount++, VALUE_TYPE.HASH, this.find(keyIndex));
+    const hash = this.openNext(VALUE_TYPE.HASH, this.find(keyIndex));
     return leftCount === 0 ? hash : new UnexpiredFields(hash, leftCount, scope.nowMs);
   }
 
@@ -135,6 +150,8 @@ export class KeyCollections {
     this.replyAt = this.reply.length;
     this.mutationCount = 0;
     this.openCount = 0;
+    this.keptCount = KEPT_COLLECTIONS;
+    this.scope.store.engine.compression?.plain.releaseKept();
     this.writer.openIndex = 0;
   }
 }

@@ -253,6 +253,10 @@ export class StorageKeyspace implements Keyspace {
     return this.collections.open(keyIndex, ref, type);
   }
 
+  keepCollectionsOpen(): void {
+    this.collections.keepOpen();
+  }
+
   readonly mutation = (keyIndex: number, type: CollectionType): Mutation => {
     return this.collections.begin(keyIndex, type, false, KEEP_TTL);
   };
