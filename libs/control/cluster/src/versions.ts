@@ -21,6 +21,8 @@ const FEATURES = {
   transactionTimes: 10,
   /** The table's settings include the stamps of changes at run time. */
   settingStamps: 10,
+  /** The frames SYNC and SYNCED. */
+  ownerSyncs: 10,
 } as const satisfies Record<string, number>;
 export type Feature = keyof typeof FEATURES;
 

@@ -21,17 +21,21 @@ const NO_GROUPS: readonly number[] = [];
 export class CommitTracker {
   /** The last committed sequence by group. 0 if no record of this epoch is committed, or this node does not lead. */
   readonly committed: Float64Array;
+  /** The last sequence that this node is known to have synced, by group that it owns alone and so does not track. */
+  readonly syncedAlone: Float64Array;
   /** The sequence of the EpochStarted of the epoch that this node leads, or Infinity if it leads none. */
   private readonly epochStarts: Float64Array;
   private readonly memberCounts: Uint8Array;
   /** 1 if the group has outgoing owners. */
   private readonly isReplacing: Uint8Array;
-  /** The distance between the members of a group in the next three arrays. */
+  /** The distance between the members of a group in the next four arrays. */
   private readonly stride: number;
   private readonly nodes: Uint16Array;
   private readonly roles: Uint8Array;
   /** The last durable sequence of each member. */
   private readonly durable: Float64Array;
+  /** The last sequence that each member is known to have synced. Members report that only on request. */
+  private readonly synced: Float64Array;
   private readonly sorted = new Float64Array(MEMBERS);
   private readonly isTouched: Uint8Array;
   private touched: number[] = [];
@@ -50,6 +54,8 @@ export class CommitTracker {
     this.nodes = new Uint16Array(this.stride * MEMBERS);
     this.roles = new Uint8Array(this.stride * MEMBERS);
     this.durable = new Float64Array(this.stride * MEMBERS);
+    this.synced = new Float64Array(this.stride * MEMBERS);
+    this.syncedAlone = new Float64Array(groupCount);
     this.isTouched = new Uint8Array(groupCount);
   }
 
@@ -66,12 +72,14 @@ export class CommitTracker {
     const members = [...new Set([...owners, ...outgoing])];
     assert(owners.length > 0 && members.length <= MEMBERS, `group ${group}: ${members.length} members`);
     const durable = members.map((node) => this.durableAt(group, node));
+    const synced = members.map((node) => this.synced[this.find(group, node)] ?? 0);
     this.memberCounts[group] = members.length;
     members.forEach((node, slot) => {
       const at = denseIndex(group) + slot * this.stride;
       this.nodes[at] = node;
       this.roles[at] = (owners.includes(node) ? OWNER : 0) | (outgoing.includes(node) ? OUTGOING : 0);
       this.durable[at] = durable[slot];
+      this.synced[at] = synced[slot];
     });
     this.isReplacing[group] = outgoing.length > 0 ? 1 : 0;
     this.touch(group);
@@ -106,7 +114,21 @@ export class CommitTracker {
   /** Resets the progress of a member that lost its data. Committed records stay committed. */
   forget(group: number, node: number): void {
     const at = this.find(group, node);
-    if (at >= 0) this.durable[at] = 0;
+    if (at >= 0) this.durable[at] = this.synced[at] = 0;
+  }
+
+  /** Records that `node` has synced all records up to `sequence`, which must be of the current epoch. */
+  noteSynced(group: number, node: number, sequence: number): void {
+    const at = this.find(group, node);
+    if (at >= 0) this.synced[at] = Math.max(this.synced[at], sequence);
+    else if (node === this.self) this.syncedAlone[group] = Math.max(this.syncedAlone[group], sequence);
+  }
+
+  /** Whether a majority of the owners, and of the outgoing owners, has synced the record. */
+  isSynced(group: number, sequence: number): boolean {
+    if (!this.leads(group)) return this.syncedAlone[group] >= sequence;
+    if (!this.isSyncedBy(group, OWNER, sequence)) return false;
+    return this.isReplacing[group] === 0 || this.isSyncedBy(group, OUTGOING, sequence);
   }
 
   /** Returns the last sequence that is durable on all owners, but at most the committed sequence. */
@@ -155,6 +177,14 @@ export class CommitTracker {
     for (let at = 0; at < touched.length; at++) this.isTouched[touched[at]] = 0;
     this.touched = [];
     return touched;
+  }
+
+  private isSyncedBy(group: number, role: number, sequence: number): boolean {
+    let lead = 0;
+    const end = this.memberCounts[group] * this.stride;
+    for (let at = denseIndex(group); at < end; at += this.stride)
+      if ((this.roles[at] & role) !== 0) lead += this.synced[at] >= sequence ? 1 : -1;
+    return lead > 0;
   }
 
   private durableAt(group: number, node: number): number {

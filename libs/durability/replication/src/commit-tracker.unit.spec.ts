@@ -132,6 +132,20 @@ describe('CommitTracker', () => {
     expect(tracker.committed[0]).toBe(10);
   });
 
+  it('counts a record as synced on a majority of the owners and of the outgoing owners, in one epoch', () => {
+    const tracker = new CommitTracker(GROUPS, SELF);
+    tracker.lead(0, 10, [1, 2, 4], [1, 2, 3]);
+    for (const node of [1, 2, 3, 4]) tracker.acknowledge(0, node, 12);
+    const after = (node: number): boolean => (tracker.noteSynced(0, node, 11), tracker.isSynced(0, 11));
+    expect([after(1), after(4), after(3), tracker.isSynced(0, 12)]).toEqual([false, false, true, false]);
+    tracker.configure(0, [4, 2, 1], []);
+    expect(tracker.isSynced(0, 11)).toBe(true);
+    tracker.forget(0, 4);
+    expect([tracker.isSynced(0, 11), after(2)]).toEqual([false, true]);
+    tracker.lead(0, 13, [4, 2, 1], []);
+    expect(tracker.isSynced(0, 11)).toBe(false);
+  });
+
   it('reports each group in which a member has advanced once', () => {
     const tracker = new CommitTracker(GROUPS, SELF);
     tracker.lead(0, 1, [1, 2, 3], []);

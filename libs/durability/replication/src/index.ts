@@ -33,6 +33,7 @@ export type { ReplicaHost, ReplicaOwnership } from './replica-side.js';
 export { REPLICATE_KINDS } from './replicate-format.js';
 export { ReplicateReader } from './replicate-reader.js';
 export { ReplicationLink } from './replication-link.js';
+export { decodeSyncFrame, encodeSyncFrame, type GroupRecord } from './sync-frames.js';
 export { WAIT_LEVELS, WaitList, type WaitListener } from './wait-list.js';
 export {
   addFigures,

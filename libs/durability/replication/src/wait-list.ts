@@ -1,7 +1,7 @@
 /**
- * Replies that wait for replication: until a record is committed (QUORUM), on all owners (ALL), or on a number of
- * replicas (WAIT). Replies are released in the order of their arrival. An overdue reply is released with the number of
- * nodes reached.
+ * Replies that wait for replication: until a record is committed (QUORUM), on all owners (ALL), on a number of
+ * replicas (WAIT), or synced by a majority (two-phase commit). Replies are released in the order of their arrival. An
+ * overdue reply is released with the number of nodes reached.
  *
  * The waits are adjacent in one array, which each acknowledgement scans. One acknowledgement covers many groups, and a scan
  * is faster than following a list for each of them through memory that is no longer in the CPU's cache.
@@ -15,6 +15,7 @@ const { maxFactor } = REPLICATION_BOUNDS;
 
 /** The levels for {@link WaitList.add}. `replicas(n)` waits for n replicas besides the primary. */
 export const WAIT_LEVELS = {
+  synced: -1,
   quorum: 0,
   all: 1,
   /** A count above the possible number of replicas is never reached. */
@@ -39,6 +40,7 @@ export interface WaitListener {
   onReached(token: number): void;
   /**
    * The deadline has passed. `reached` counts the owners that have the record, or at a `replicas` level the replicas.
+   * At `synced`, both numbers are 0.
    */
   onOverdue(token: number, reached: number, required: number): void;
   /** This node no longer leads the group, so the outcome of the record is unknown. */
@@ -65,10 +67,11 @@ export class WaitList {
   isReached(group: number, sequence: number, level: number): boolean {
     if (level === WAIT_LEVELS.quorum) return this.tracker.committed[group] >= sequence;
     if (level === WAIT_LEVELS.all) return this.tracker.atAll(group) >= sequence;
+    if (level === WAIT_LEVELS.synced) return this.tracker.isSynced(group, sequence);
     return this.tracker.atReplicas(group, level - 1) >= sequence;
   }
 
-  /** Whether any reply in the group waits at the `quorum` or `all` level. */
+  /** Whether any reply in the group waits at a level other than `replicas`. */
   isAwaited(group: number): boolean {
     const { waits } = this;
     for (let at = 0; at < this.count * WAIT_NUMBERS; at += WAIT_NUMBERS) {
@@ -82,7 +85,7 @@ export class WaitList {
    * reports it.
    */
   add(group: number, sequence: number, level: number, deadlineMs: number, bytes: number, token: number): boolean {
-    assert(level >= 0 && level < LEVELS, 'unknown level');
+    assert(level >= WAIT_LEVELS.synced && level < LEVELS, 'unknown level');
     const { count, bounds } = this;
     if (count === bounds.maxWaiting || (count > 0 && this.bytes + bytes > bounds.maxWaitingBytes)) return false;
     const at = count * WAIT_NUMBERS;
@@ -112,8 +115,8 @@ export class WaitList {
   }
 
   /**
-   * Releases the replies whose deadline has passed. `extensionMs` is added to the deadlines at `quorum` and `all`. The
-   * other levels keep theirs, because the client has chosen it.
+   * Releases the replies whose deadline has passed. `extensionMs` is added to the deadlines, except at the
+   * `replicas` levels, where the client has chosen them.
    */
   expire(nowMs: number, extensionMs = 0): void {
     if (nowMs < this.earliestMs && extensionMs >= this.extensionMs) return;
@@ -146,7 +149,8 @@ export class WaitList {
     const [group, level, sequence] = [waits[at + GROUP], waits[at + LEVEL], waits[at + SEQUENCE]];
     const token = this.remove(at);
     const owners = tracker.ownerCount(group);
-    if (level === WAIT_LEVELS.quorum) {
+    if (level === WAIT_LEVELS.synced) this.listener.onOverdue(token, 0, 0);
+    else if (level === WAIT_LEVELS.quorum) {
       this.listener.onOverdue(token, tracker.ownersWith(group, sequence, true), (owners >>> 1) + 1);
     } else if (level === WAIT_LEVELS.all) {
       this.listener.onOverdue(token, tracker.ownersWith(group, sequence, true), owners);

@@ -48,6 +48,8 @@ export const FRAME_TYPES = {
   RELEASED: 0x1a,
   FETCH: 0x1b,
   RECEIPT: 0x1c,
+  SYNC: 0x1d,
+  SYNCED: 0x1e,
   COMPARE: 0x24,
   COMPARED: 0x25,
   REPAIR: 0x26,

@@ -346,6 +346,8 @@ describe('the envelope', () => {
       CHANGES_ASKED: 32,
       CHANGES: 33,
       RECEIPT: 28,
+      SYNC: 29,
+      SYNCED: 30,
       COMPARE: 36,
       COMPARED: 37,
       REPAIR: 38,

@@ -1,6 +1,7 @@
 /** A rolling upgrade from the previous release's feature level to the next one. */
 import { OLDEST_FEATURE_LEVEL } from '#libs/control/cluster';
 import { latin1Text } from '#libs/foundation/kernel';
+import { FRAME_TYPES } from '#libs/protocol/wire';
 import { get, set } from './client-command.js';
 import { ClusterLoad } from './cluster/cluster-load.js';
 import type { MachineRole, SimMachine } from './sim-machine.js';
@@ -15,8 +16,10 @@ const LIMIT_MS = 10_000;
 /** Long enough for the coordinators to notice that a machine has gone or returned. */
 const STEP_MS = 1_000;
 const EXPIRY = '99999999999999';
-/** What the messages of {@link popJobs} contain only at the next level: both keys in an attempt, and an expiry before a reply. */
-const NEW_FORMS = ['{job}a\r\n$6\r\n{job}b', `:${EXPIRY}\r\n*2`];
+/** The magic, the format version and the type. */
+const SYNC_HEADER = `HYPC${String.fromCharCode(1, FRAME_TYPES.SYNC)}`;
+/** What the messages of {@link popJobs} contain only at the next level: both keys in an attempt, an expiry before a reply, and SYNC. */
+const NEW_FORMS = ['{job}a\r\n$6\r\n{job}b', `:${EXPIRY}\r\n*2`, SYNC_HEADER];
 
 export const UPGRADE_SCENARIOS: readonly Scenario[] = [
   {
@@ -78,6 +81,7 @@ function* popJobs(load: ClusterLoad): Steps<void> {
       ['RPUSH', '{job}b', 'x'],
       ['PEXPIREAT', '{job}b', EXPIRY],
       ['BLPOP', '{job}a', '{job}b', '0.1'],
+      ['MSET', ...KEYS.flatMap((key) => [`job-${key}`, 'done'])],
     ];
     yield STEP_MS / 2;
   }

@@ -171,8 +171,9 @@ export class LogWriter {
     if (failure !== undefined) return done(failure);
     if (this.sync.syncedTicket >= this.lastTicket) return done(undefined);
     this.waiters.add(this.lastTicket, done);
-    if (!this.pending.isEmpty) this.pump();
-    this.sync.request();
+    // The end of the write requests the sync. One that began earlier would only delay it.
+    if (this.pending.isEmpty) this.sync.request();
+    else this.pump();
   }
 
   /** Whether the log has lost data since a checkpoint started, which the checkpoint may reflect. */

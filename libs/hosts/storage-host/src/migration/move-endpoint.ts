@@ -5,8 +5,10 @@ import {
   decodePartAck,
   encodePartAck,
   FRAME_TYPES,
+  MOVE_KINDS,
   PartAssemblers,
   readFrameType,
+  readMoveHeader,
 } from '#libs/protocol/wire';
 import type { MoveSource } from './move-source.js';
 import type { MoveTarget } from './move-target.js';
@@ -24,7 +26,7 @@ export class MoveEndpoint {
     private readonly source: MoveSource,
     private readonly target: MoveTarget,
     /** Holds each acknowledgement until the chunk is durable. */
-    private readonly durability: Pick<Durability, 'acknowledge'>,
+    private readonly durability: Pick<Durability, 'acknowledge' | 'syncPolicy' | 'whenSynced'>,
   ) {}
 
   /** Throws DecodeError for a malformed message. */
@@ -44,8 +46,14 @@ export class MoveEndpoint {
     if (whole !== undefined && readFrameType(whole) === FRAME_TYPES.MOVE) this.answer(replyTo, whole);
   }
 
+  /** The source drops the partition after the last acknowledgement, so that one waits until a power cut would keep the copy. */
   private answer(replyTo: string, frame: Uint8Array): void {
-    const source = { send: (answer: Uint8Array) => this.bus.publish(replyTo, answer) };
-    this.durability.acknowledge(source, this.target.onFrame(frame));
+    const { bus, durability } = this;
+    const needsSync = readMoveHeader(frame).kind === MOVE_KINDS.end && durability.syncPolicy === 'everysec';
+    const send = (answer: Uint8Array): void => {
+      if (needsSync) durability.whenSynced((isSynced) => isSynced && bus.publish(replyTo, answer));
+      else bus.publish(replyTo, answer);
+    };
+    durability.acknowledge({ send }, this.target.onFrame(frame));
   }
 }

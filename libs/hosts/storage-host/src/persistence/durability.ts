@@ -58,6 +58,8 @@ export interface Durability {
    * first.
    */
   whenDurable(done: () => void): void;
+  /** Syncs everything so far, whatever the policy. Calls back with false if the log fails, is closed or lacks changes. */
+  whenSynced(done: (isSynced: boolean) => void): void;
   /** Reads a group's logged records after a position. `done` may be called later, or never if the node stops first. */
   readTail(read: TailRead, visit: TailVisitor, done: (outcome: TailOutcome) => void): void;
   /**
@@ -99,6 +101,7 @@ export const NO_LOG: Durability = {
   record: () => undefined,
   take: () => undefined,
   whenDurable: (done) => done(),
+  whenSynced: (done) => done(false),
   readTail: (_read, _visit, done) => done('gone'),
   findTail: (_group, _wallMs, done) => done(undefined),
 };

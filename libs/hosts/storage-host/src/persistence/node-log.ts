@@ -27,6 +27,9 @@ import { NodeCheckpoints, type NodeCheckpointsParts } from './node-checkpoints.j
 /** A log on a full disk counts as exhausted after failing for this long. A shorter failure ends when ballast is released. */
 const EXHAUSTED_AFTER_MS = 1_000;
 
+/** The most callers that wait for the next sync. Further ones fail, and repeat their requests. */
+const MAX_SYNC_WAITERS = 4_096;
+
 /** Is notified of the batches that the log accepts, and of their outcome. */
 export interface LogFollower {
   onLogged(events: EventBatch, wallMs: number, logical: number, ticket: Ticket): void;
@@ -78,6 +81,9 @@ export class NodeLog implements Durability, LogListener {
   private durableTicket: Ticket = 0;
   /** The callbacks of {@link whenDurable}, in ticket order. */
   private waiting: { readonly ticket: Ticket; readonly done: () => void }[] = [];
+  /** The callbacks of {@link whenSynced} that arrived during a sync, and share the next one. */
+  private syncWaiters: ((isSynced: boolean) => void)[] = [];
+  private isSyncing = false;
   /** Created on first use. */
   private tails: GroupTails | undefined;
   private workedAtMs: number | undefined;
@@ -177,6 +183,12 @@ export class NodeLog implements Durability, LogListener {
     else this.waiting.push({ ticket: lastTicket, done });
   }
 
+  whenSynced(done: (isSynced: boolean) => void): void {
+    if (this.syncWaiters.length >= MAX_SYNC_WAITERS) return done(false);
+    this.syncWaiters.push(done);
+    this.startSync();
+  }
+
   /**
    * Never calls back once the log is closed, because reporting an empty tail would cause needless snapshot transfers.
    */
@@ -255,6 +267,20 @@ export class NodeLog implements Durability, LogListener {
 
   onRemovalFailed(error: DiskError): void {
     this.logLine('WARN', 'a file of the log that nobody needs could not be removed', { error });
+  }
+
+  private startSync(): void {
+    const { log, syncWaiters: covered } = this;
+    if (this.isSyncing || covered.length === 0) return;
+    this.syncWaiters = [];
+    if (log === undefined) return covered.forEach((done) => done(false));
+    this.isSyncing = true;
+    log.whenSynced((error) => {
+      const isSynced = error === undefined && !this.lacksChanges;
+      for (const done of covered) done(isSynced);
+      this.isSyncing = false;
+      this.startSync();
+    });
   }
 
   private watchDisk(nowMs: number): void {

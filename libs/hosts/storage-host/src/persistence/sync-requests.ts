@@ -8,9 +8,6 @@ import { latin1Text } from '#libs/foundation/kernel';
 import type { Bus, BusMessage } from '#libs/foundation/ports';
 import type { NodeLog } from './node-log.js';
 
-/** Further requests get the reply 0, and their gateways repeat them. */
-const MAX_WAITING_REQUESTS = 4_096;
-
 export interface SyncRequestsParts {
   readonly bus: Bus;
   /** Undefined without persistence. */
@@ -20,39 +17,19 @@ export interface SyncRequestsParts {
 }
 
 export class SyncRequests {
-  /** The reply subjects of the requests that wait for the next sync. */
-  private waiting: string[] = [];
-  private isSyncing = false;
-
   constructor(private readonly parts: SyncRequestsParts) {}
 
   onRequest({ payload, replyTo }: BusMessage): void {
     const [clusterId, number, word] = latin1Text(payload, 0, payload.length).split(' ');
     // Another cluster can have the same name and node ids.
     if (replyTo === undefined || clusterId !== this.parts.clusterId()) return;
+    const { bus, log, relocations } = this.parts;
+    const reply = (isSynced: boolean): void => void bus.publish(replyTo, Uint8Array.of(Number(isSynced)));
     if (number !== undefined) {
-      const answer = this.parts.relocations.answer(Number(number), word);
-      if (answer !== 'sync' || this.parts.log === undefined) return this.reply([replyTo], answer !== false);
+      const answer = relocations.answer(Number(number), word);
+      if (answer !== 'sync' || log === undefined) return reply(answer !== false);
     }
-    if (this.waiting.length >= MAX_WAITING_REQUESTS) return this.reply([replyTo], false);
-    this.waiting.push(replyTo);
-    if (!this.isSyncing) this.sync();
-  }
-
-  private sync(): void {
-    const { log } = this.parts;
-    const covered = this.waiting;
-    this.waiting = [];
-    if (log?.events === undefined) return this.reply(covered, false);
-    this.isSyncing = true;
-    log.events.whenSynced((error) => {
-      this.isSyncing = false;
-      this.reply(covered, error === undefined && !log.lacksChanges);
-      if (this.waiting.length > 0) this.sync();
-    });
-  }
-
-  private reply(subjects: readonly string[], isSynced: boolean): void {
-    for (const subject of subjects) this.parts.bus.publish(subject, Uint8Array.of(Number(isSynced)));
+    if (log === undefined) reply(false);
+    else log.whenSynced(reply);
   }
 }

@@ -6,7 +6,7 @@
  * turn share a frame.
  */
 import { errorText, noReplicasText } from '#libs/foundation/kernel';
-import { type CommitTracker, WaitList, type WaitListener } from '#libs/durability/replication';
+import { type CommitTracker, WAIT_LEVELS, WaitList, type WaitListener } from '#libs/durability/replication';
 import { ReplyWriter } from '#libs/protocol/resp';
 import { beginRepliesFrame, beginReply, endReply, finishRepliesFrame, REPLY_STATUS } from '#libs/protocol/wire';
 import type { GatewayLink } from '../gateways/gateway-link.js';
@@ -24,6 +24,7 @@ interface Outgoing {
 /** The errors for replies whose outcome is unknown although no replica is missing. */
 const OTHER_PRIMARY = `${errorText('NO_REPLICAS')}: the partition's primary was decided anew; whether it stays is unknown`;
 const NO_LEASE = `${errorText('NO_REPLICAS')}: too few owners say that this is the primary`;
+const NOT_SYNCED = `${errorText('NO_REPLICAS')}: too few owners have synced their logs in time`;
 
 /** A frame of this size is sent before the turn ends. */
 const FRAME_BYTES = 256 * 1024;
@@ -74,23 +75,32 @@ export class CommittedReplies implements WaitListener {
   }
 
   /**
-   * Takes the record that begins at `at` out of the writer, and holds it until a WaitList level is reached. Returns false
-   * if too many replies are waiting.
+   * Takes the record that begins at `at` out of the writer, and holds it until a WaitList level is reached, and a majority
+   * has synced the records in `synced`. Returns false if too many replies are waiting.
    */
-  add(reply: WaitingReply, level: number, from: ReplyWriter, at: number): boolean {
-    const { waits, waiting } = this;
-    const { groups, sequences, count } = reply.observed;
+  add(reply: WaitingReply, level: number, from: ReplyWriter, at: number, synced?: ObservedGroups): boolean {
+    const { waiting } = this;
+    const { observed, deadlineMs } = reply;
     const recordBytes = from.length - at;
     const token = waiting.add(reply, from, at);
+    if (!this.addWaits(token, observed, level, deadlineMs, recordBytes)) return false;
+    if (synced !== undefined && !this.addWaits(token, synced, WAIT_LEVELS.synced, deadlineMs, recordBytes))
+      return false;
+    if (!waiting.isWaiting(token)) this.unleased.add(token);
+    return true;
+  }
+
+  private addWaits(token: number, observed: ObservedGroups, level: number, deadlineMs: number, bytes: number): boolean {
+    const { waits, waiting } = this;
+    const { groups, sequences, count } = observed;
     for (let i = 0; i < count; i++) {
       if (waits.isReached(groups[i], sequences[i], level)) continue;
-      if (!waits.add(groups[i], sequences[i], level, reply.deadlineMs, recordBytes, token)) {
+      if (!waits.add(groups[i], sequences[i], level, deadlineMs, bytes, token)) {
         waiting.finish(token);
         return false;
       }
       waiting.addWait(token);
     }
-    if (!waiting.isWaiting(token)) this.unleased.add(token);
     return true;
   }
 
@@ -139,7 +149,7 @@ export class CommittedReplies implements WaitListener {
   onOverdue(token: number, reached: number, required: number): void {
     if (!this.waiting.endWait(token)) return;
     if (this.waiting.at(token).isCount) this.answerCount(token);
-    else this.refuse(token, noReplicasText(reached, required));
+    else this.refuse(token, required === 0 ? NOT_SYNCED : noReplicasText(reached, required));
   }
 
   onAbandoned(token: number): void {

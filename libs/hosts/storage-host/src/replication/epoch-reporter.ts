@@ -3,8 +3,8 @@
  * begin. Each report is repeated until a table shows that it was received.
  *
  * Once an epoch is reported as served, the previous owners are removed, and their histories with them. So the report
- * waits until those histories have arrived here, as long as they make progress. It is sent at once if a previous owner is down,
- * because commits would wait for that owner.
+ * waits until those histories have arrived here, as long as they make progress, and until a majority of the new owners
+ * has synced what it took over. It is sent at once if a previous owner is down, because commits would wait for that owner.
  */
 import {
   CLUSTER_LIMITS,
@@ -35,6 +35,7 @@ export interface EpochReporterParts {
   readonly nodeId: string;
   readonly incarnation: number;
   readonly stores: Pick<NodeStores, 'entryHistory'>;
+  awaitsSyncs(partition: number): boolean;
 }
 
 export class EpochReporter {
@@ -82,7 +83,7 @@ export class EpochReporter {
     if (progress !== this.progress) [this.progress, this.arrivedAtMs] = [progress, nowMs];
     const due = [...this.pending].filter(([partition, report]) => !this.isEarly(partition, report, nowMs));
     if (due.length === 0) return;
-    this.hasNewReport = false;
+    this.hasNewReport = [...this.pending.keys()].some((partition) => this.parts.awaitsSyncs(partition));
     this.sentAtMs = nowMs;
     for (let at = 0; at < due.length; at += CLUSTER_LIMITS.maxEpochReports) {
       this.send(due.slice(at, at + CLUSTER_LIMITS.maxEpochReports));
@@ -94,7 +95,7 @@ export class EpochReporter {
     const { routing } = this;
     const outgoing = routing?.table.partitions[partition].outgoing ?? [];
     const areReachable = outgoing.every((node) => routing?.reachable[node] === 1);
-    return areReachable && this.isArriving(partition);
+    return areReachable && (this.isArriving(partition) || this.parts.awaitsSyncs(partition));
   }
 
   private isArriving(partition: number): boolean {

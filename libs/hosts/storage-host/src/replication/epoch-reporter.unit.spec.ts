@@ -9,7 +9,14 @@ describe('the report of a served epoch', () => {
       for (const { partition } of decodeEpochReports(bytes).served) reported.add(partition);
     };
     const stores = { entryHistory: { isArriving: (partition: number) => arriving.has(partition), arrivalProgress: 0 } };
-    const parts = { control: { request }, subject: 'epochs', nodeId: 's1', incarnation: 1, stores };
+    const parts = {
+      control: { request },
+      subject: 'epochs',
+      nodeId: 's1',
+      incarnation: 1,
+      stores,
+      awaitsSyncs: () => false,
+    };
     const reporter = new EpochReporter(parts as unknown as EpochReporterParts);
     const partitions = [0, 1, 2].map(() => ({ epoch: 2, outgoing: [0] }));
     reporter.follow({ table: { clusterId: 'x1', partitions }, reachable: [1] } as unknown as RoutingTable);

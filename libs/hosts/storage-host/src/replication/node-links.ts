@@ -13,6 +13,7 @@ import {
   type Subjects,
 } from '#libs/protocol/wire';
 import { hasReturned } from './group-roles.js';
+import type { OwnerSyncs } from './owner-syncs.js';
 import { PrimaryIntake, type PrimaryIntakeParts } from './primary-intake.js';
 import { ReplicaLink, type ReplicaLinkParts } from './replica-link.js';
 
@@ -26,6 +27,7 @@ export interface NodeLinksParts {
   readonly nodeId: string;
   readonly link: Omit<ReplicaLinkParts, 'incarnation'>;
   readonly intake: PrimaryIntakeParts;
+  readonly syncs: Pick<OwnerSyncs, 'onRequest' | 'onReply'>;
   nowMs(): number;
 }
 
@@ -151,6 +153,8 @@ export class NodeLinks {
     const type = readFrameType(payload);
     if (type === FRAME_TYPES.REPLICATE) return intake.receive(payload, this.parts.nowMs());
     if (type === FRAME_TYPES.REQUESTS) return intake.requests.onAnnounced(payload, this.parts.nowMs());
+    if (type === FRAME_TYPES.SYNC)
+      return this.parts.syncs.onRequest(payload, (frame) => bus.publish(subjects.replicated(peer, nodeId), frame));
     if (type !== FRAME_TYPES.PART) throw new DecodeError(`frame of type ${type} from a primary`);
     bus.publish(subjects.replicated(peer, nodeId), encodePartAck(payload));
     const whole = intake.assembler.accept(payload);
@@ -160,7 +164,9 @@ export class NodeLinks {
   private onAnswer(peer: string, payload: Uint8Array): void {
     const link = this.links.get(peer);
     if (link === undefined) return;
-    if (readFrameType(payload) !== FRAME_TYPES.PART_ACK) {
+    const type = readFrameType(payload);
+    if (type === FRAME_TYPES.SYNCED) return this.parts.syncs.onReply(peer, payload);
+    if (type !== FRAME_TYPES.PART_ACK) {
       link.link.receive(payload, this.parts.nowMs());
       if (this.parts.bus.isDrained && !link.sender.isBusy) link.link.onDrained();
       return;

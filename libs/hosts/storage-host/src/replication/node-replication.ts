@@ -48,6 +48,7 @@ import { IsolationWatch } from './isolation-watch.js';
 import { Learners } from './learners.js';
 import { NodeLinks, type NodeLinksParts } from './node-links.js';
 import { OwnProgress } from './own-progress.js';
+import { OwnerSyncs } from './owner-syncs.js';
 import { PartialCopies } from './partial-copies.js';
 import { type ReplicaReport, replicaReports, ReplicaLags } from './replica-lags.js';
 import { ReplicatedLog } from './replicated-log.js';
@@ -123,6 +124,7 @@ export class NodeReplication {
   private readonly log: ReplicatedLog;
   private readonly runs: RecordRuns;
   private readonly own: OwnProgress;
+  private readonly syncs: OwnerSyncs;
   private readonly growth: GrowthRounds;
   private readonly replicaLags: ReplicaLags;
   private resolver: DivergenceResolver | undefined;
@@ -168,11 +170,23 @@ export class NodeReplication {
     this.turns = new TurnCommits({ tracker, runs: this.runs, durability, nowMs, extensionMs: () => this.extensionMs });
     const prober = new Prober(ports.control, options.cluster);
     this.isolation = new IsolationWatch({ state, leadership: this.leadership, prober, logger: ports.logger });
+    this.syncs = new OwnerSyncs({
+      nodeId,
+      leadership: this.leadership,
+      durability,
+      featureLevel: () => this.routing?.table.featureLevel ?? 0,
+      send,
+      onSynced: () => {
+        this.replies.release();
+        this.takeAcknowledgements();
+      },
+    });
     this.gate = new ReplyGate(this.leadership, positions, this.replies, {
       clock: ports.clock,
       traces: parts.traces,
       fullOwners: this.fullOwners,
       isolation: this.isolation,
+      syncs: this.syncs,
     });
     this.links = new NodeLinks({
       bus: ports.data,
@@ -182,6 +196,7 @@ export class NodeReplication {
       nowMs,
       link: this.linkParts(),
       intake: this.intakeParts(),
+      syncs: this.syncs,
     });
     this.own = new OwnProgress(positions.groupCount, nodeId, this.leadership, this.log);
     this.futureHolders = new FutureHolders(this.leadership, this.links);
@@ -196,7 +211,9 @@ export class NodeReplication {
       moveTraces: parts.moveTraces,
       factors,
     });
-    this.reporter = new EpochReporter({ ...identity, subject: subjects.epochReports, stores });
+    const awaitsSyncs = (partition: number): boolean =>
+      stores.groupsIn(partition).some((group) => !this.syncs.hasSyncedStart(group));
+    this.reporter = new EpochReporter({ ...identity, subject: subjects.epochReports, stores, awaitsSyncs });
   }
 
   /** Without a resolver, a snapshot replaces a divergent replica and the records that only it has are lost. */
@@ -251,7 +268,7 @@ export class NodeReplication {
 
   /** Whether anything but lease renewals depends on {@link tick}. */
   get hasWork(): boolean {
-    return !this.isSteady || this.reporter.hasPending;
+    return !this.isSteady || this.reporter.hasPending || this.syncs.hasPending;
   }
 
   /** Applies a table that lists this process. Role changes are reported through {@link NodeReplicationParts.onRole}. */
@@ -338,6 +355,7 @@ export class NodeReplication {
 
   /** Acknowledges and commits what it can. The WAL must have received all events so far. May append new events. */
   endTurn(): void {
+    this.syncs.endTurn();
     if (this.isResting || this.isAlone) return;
     const { nowMs } = this;
     this.growth.endTurn(nowMs, this.parts.state.extensions);
@@ -361,6 +379,7 @@ export class NodeReplication {
     this.isolation.tick(nowMs);
     this.links.tick(nowMs, this.extensionMs);
     this.own.tick(this.onOwnDurable);
+    this.syncs.tick();
     for (const intake of this.links.intakes.values()) intake.tick(this.onDurable);
     this.resolver?.tick(this.routing);
     this.reporter.tick(nowMs);
@@ -450,7 +469,11 @@ export class NodeReplication {
     if (routing === undefined || isHandover(routing, partition) || !this.isServing(partition)) return;
     if (this.learners.follow(routing, partition)) this.scheduleTurn();
     const { epoch, outgoing } = routing.table.partitions[partition];
-    if (outgoing.length > 0) this.reporter.served(partition, epoch, this.nowMs);
+    if (outgoing.length === 0) return;
+    this.reporter.served(partition, epoch, this.nowMs);
+    for (const group of this.parts.stores.groupsIn(partition))
+      if (!this.syncs.hasSyncedStart(group)) this.syncs.request(group);
+    this.scheduleTurn();
   }
 
   private dropPartialCopy(routing: RoutingTable, group: number): void {

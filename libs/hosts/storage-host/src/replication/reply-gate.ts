@@ -19,7 +19,8 @@ import type { CommittedReplies } from './committed-replies.js';
 import type { FullOwners } from './full-owners.js';
 import type { GroupLeadership } from './group-leadership.js';
 import type { IsolationWatch } from './isolation-watch.js';
-import type { ObservedGroups } from './observed-groups.js';
+import { ObservedGroups } from './observed-groups.js';
+import type { OwnerSyncs } from './owner-syncs.js';
 import { WaitingReply } from './waiting-reply.js';
 
 /**
@@ -40,6 +41,7 @@ export interface AwaitedReplicas {
 export class ReplyGate {
   /** The reply of the current operation. */
   private readonly waiting = new WaitingReply();
+  private readonly synced = new ObservedGroups();
 
   constructor(
     private readonly leadership: GroupLeadership,
@@ -50,12 +52,14 @@ export class ReplyGate {
       readonly traces: Pick<OperationTraces, 'current'>;
       readonly fullOwners: FullOwners;
       readonly isolation: IsolationWatch;
+      readonly syncs: OwnerSyncs;
     },
   ) {}
 
   /**
    * If an executed operation's reply must wait, moves it out of the writer, where it starts at `at`. Returns false if
-   * it is sent with its frame. No reply waits at ONE, or if this node is the only owner.
+   * it is sent with its frame. No reply waits at ONE. If this node is the only owner, a reply waits only if it
+   * `needsSync`: it must hold after a power cut.
    */
   holds(
     reader: OperationsReader,
@@ -64,20 +68,23 @@ export class ReplyGate {
     reply: ReplyWriter,
     at: number,
     hasChanged: boolean,
+    needsSync: boolean,
   ): boolean {
     const level = levelOf(reader, store);
     if (level === CONSISTENCY.one) return false;
     const waitLevel = level === CONSISTENCY.all ? WAIT_LEVELS.all : WAIT_LEVELS.quorum;
     const observed = this.observedBy(reader, store);
-    if (observed.count === 0) return false;
+    const synced = needsSync && this.parts.syncs.isEnabled ? this.requestSyncs(reader, store) : undefined;
+    if (observed.count === 0 && synced === undefined) return false;
     // Read the time after the execution, because the lease must have held until then.
     const nowMs = this.parts.clock.monotonicMs();
-    if (this.replies.mayLeave(observed, waitLevel, nowMs)) return false;
-    const maxWaitMs = this.parts.fullOwners.isStalled(observed.groups[0]) ? STALLED_WAIT_MS : Infinity;
+    if (synced === undefined && this.replies.mayLeave(observed, waitLevel, nowMs)) return false;
+    const isStalled = observed.count > 0 && this.parts.fullOwners.isStalled(observed.groups[0]);
+    const maxWaitMs = isStalled ? STALLED_WAIT_MS : Infinity;
     const waiting = this.begin(reader, link, nowMs, Math.min(reader.deadlineMs * WAIT_SHARE, maxWaitMs));
     waiting.hasChanged = hasChanged;
     waiting.needsReplica = store.isDurable && !store.refusesWrites;
-    return this.hold(waiting, waitLevel, reply, at);
+    return this.hold(waiting, waitLevel, reply, at, synced);
   }
 
   /**
@@ -137,8 +144,8 @@ export class ReplyGate {
     return waiting;
   }
 
-  private hold(waiting: WaitingReply, level: number, reply: ReplyWriter, at: number): boolean {
-    if (this.replies.add(waiting, level, reply, at)) return true;
+  private hold(waiting: WaitingReply, level: number, reply: ReplyWriter, at: number, synced?: ObservedGroups): boolean {
+    if (this.replies.add(waiting, level, reply, at, synced)) return true;
     const refusedAt = beginReply(reply);
     reply.error(`${errorText('NO_REPLICAS')}: too many replies wait for replicas`);
     endReply(reply, refusedAt, waiting.operationId, REPLY_STATUS.executed);
@@ -153,6 +160,18 @@ export class ReplyGate {
     this.observe(reader.partition, store);
     for (let i = 0; i < reader.routeCount; i++) this.observe(reader.routePartition(i), store);
     return this.waiting.observed;
+  }
+
+  /** Returns the positions of all the operation's groups. Valid until the next call. */
+  private requestSyncs(reader: OperationsReader, store: StoreShards): ObservedGroups {
+    const { synced } = this;
+    synced.count = 0;
+    for (let i = 0; i <= reader.routeCount; i++) {
+      const group = store.groupIn(i === 0 ? reader.partition : reader.routePartition(i - 1));
+      synced.add(group, this.positions.sequences[group]);
+      this.parts.syncs.request(group);
+    }
+    return synced;
   }
 
   private observe(partition: number, store: StoreShards): void {

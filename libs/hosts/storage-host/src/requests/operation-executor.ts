@@ -254,6 +254,13 @@ export class OperationExecutor implements StorageContext {
     return awaited;
   }
 
+  /** Returns and clears whether the last operation's reply must hold after a power cut. */
+  takeSyncNeed(): boolean {
+    const { needsSync } = this.site;
+    this.site.needsSync = false;
+    return needsSync;
+  }
+
   /** Returns and clears the names of the keys that the last operation waits for, besides its own key arguments. */
   takeAwaitedKeys(): readonly string[] {
     const { awaitedKeys } = this;

@@ -1,6 +1,6 @@
 /**
  * A primary's part in two-phase commit. A gateway sends each step as an operation, and its reply waits until the records
- * are committed. See docs/internals/transactions.md.
+ * are committed, and for some steps synced. See docs/internals/transactions.md.
  *
  * - A prepared transaction ends only by `resolve`, never by a timeout or a new epoch.
  * - The home decides only while it has the draft. Once the draft is gone without a decision, the transaction has aborted.
@@ -13,6 +13,7 @@ import {
   type CommitRequest,
   type DraftStep,
   type MessageReceipt,
+  type TransactionRequest,
   writeTransactionStatus,
 } from '#libs/protocol/wire';
 import type { NodeStores } from '../node/node-stores.js';
@@ -38,6 +39,16 @@ export interface CommitProtocolParts {
   readonly reply: ReplyWriter;
   readonly replies: TicketedReplies;
   readonly relay: MessageRelay;
+}
+
+/**
+ * Whether another partition acts on the reply, so that a power cut must not undo what it reports. A prepared transaction
+ * whose abort is undone asks its home again.
+ */
+export function needsSync(request: TransactionRequest<unknown>): boolean {
+  if (request.kind === 'commit') return request.participants.length > 0;
+  if (request.kind === 'resolve') return request.isCommitted;
+  return request.kind === 'prepare' || request.kind === 'outcome';
 }
 
 /** Each method returns undefined if the reply is `done`. */

@@ -24,6 +24,8 @@ export class TransactionExecution implements ItemExecution {
   abortsOnError = false;
   step: RunRequest<ReceivedItem> | undefined = undefined;
   isOutOfMemory = false;
+  /** Set with a reply that must hold after a power cut. */
+  needsSync = false;
 
   constructor(readonly handlers: CommandHandlers) {}
 }

@@ -14,6 +14,8 @@ const VARIED = [
   'coordinator-leader-killed-under-load',
   'a-transaction-survives-a-crash-at-each-step',
   'a-repeated-transaction-takes-effect-once',
+  'each-step-of-a-commit-waits-for-syncs',
+  'a-power-cut-keeps-transactions-of-sole-owners-whole',
 ];
 
 const seedsOf = ({ name, seeds }: Scenario): number =>

@@ -68,7 +68,24 @@ export const TRANSACTION_MUTANTS: readonly TransactionMutant[] = [
     finding: /the sum of the accounts/,
     make: () => ({ gateway: skipsReadCheck }),
   },
+  {
+    name: 'skips-syncs',
+    description: 'answers the steps of a commit before a majority has synced them',
+    scenario: 'a-power-cut-keeps-transactions-of-sole-owners-whole',
+    finding: /the sum of the accounts/,
+    make: () => ({ storageNode: skipsSyncs }),
+  },
 ];
+
+function skipsSyncs(host: StorageHost): void {
+  const { transactions } = host['parts'].intake;
+  const handle = transactions.handle.bind(transactions);
+  transactions.handle = (call, request) => {
+    const interruption = handle(call, request);
+    call.needsSync = false;
+    return interruption;
+  };
+}
 
 function skipsReadCheck(host: GatewayHost): void {
   host['parts'].submitter.checkedReads.reachesBack = () => true;

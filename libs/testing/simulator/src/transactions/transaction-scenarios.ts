@@ -1,6 +1,7 @@
 /** One transfer, with a fault at a chosen step of its commit. */
 import type { ClusterSettings } from '../cluster-settings.js';
 import type { Scenario } from '../stage.js';
+import { POWER_CUT_SCENARIOS } from './power-cut-scenarios.js';
 import type { Reply } from './transaction-client.js';
 import { sumOf } from './transfers.js';
 import { isReplication, type TransactionStage, TransferStage } from './transfer-stage.js';
@@ -151,7 +152,7 @@ export const TRANSACTION_SCENARIOS: readonly Scenario[] = [
       transfer.leaveInDoubt();
       for (const account of [transfer.participant, transfer.home]) {
         fillLog(transfer, account);
-        transfer.movePrimary(account, nonOwnerOf(transfer, account));
+        transfer.movePrimary(account, transfer.nonOwnerOf(account));
       }
       transfer.verify();
     },
@@ -209,17 +210,11 @@ export const TRANSACTION_SCENARIOS: readonly Scenario[] = [
       );
     },
   },
+  ...POWER_CUT_SCENARIOS,
 ];
 
 /** Writes to the account's partition until checkpoints have replaced its earlier records. */
 function fillLog(transfer: TransferStage, account: string): void {
   for (let i = 0; i < 12; i++) transfer.repeat(['SET', `{${account}}filler`, FILLER]);
   transfer.cluster.queue.runFor(300);
-}
-
-/** Returns a storage node that has no replica of the account's partition. */
-function nonOwnerOf({ cluster }: TransferStage, account: string): string {
-  const table = cluster.invariants.durableTable;
-  const owners = table?.partitions[cluster.partitionOf(account)].owners.map((owner) => table.nodes[owner].nodeId);
-  return cluster.of('storage-node').find(({ name }) => owners?.includes(name) === false)?.name ?? '';
 }

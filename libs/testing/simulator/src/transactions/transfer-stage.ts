@@ -83,6 +83,14 @@ export class TransferStage {
     this.outcome = 'ok';
   }
 
+  /** Returns a storage node that has no replica of the account's partition. */
+  nonOwnerOf(account: string): string {
+    const { cluster } = this;
+    const table = cluster.invariants.durableTable;
+    const owners = table?.partitions[cluster.partitionOf(account)].owners.map((owner) => table.nodes[owner].nodeId);
+    return cluster.of('storage-node').find(({ name }) => owners?.includes(name) === false)?.name ?? '';
+  }
+
   /** Makes a node the primary of the account's partition. */
   movePrimary(account: string, target: string): void {
     const { cluster } = this;
@@ -117,16 +125,22 @@ export class TransferStage {
 
   /** Heals the network and checks the balances. Then restarts all processes that are down and checks every replica. */
   verify(): void {
-    const { cluster, stage, home, participant } = this;
+    const { cluster, home, participant } = this;
     cluster.network.healAll();
     this.checkBalances();
     for (const machine of cluster.machines.values()) if (machine.incarnations > 0) machine.start();
-    const problem = (): string | undefined => findLeftover(cluster) ?? findDivergence(cluster, [home, participant]);
+    this.awaitAgreement([home, participant]);
+    this.checkBalances();
+  }
+
+  /** Runs until no transaction is left, and all replicas of the accounts agree. */
+  awaitAgreement(accounts: readonly string[]): void {
+    const { cluster, stage } = this;
+    const problem = (): string | undefined => findLeftover(cluster) ?? findDivergence(cluster, accounts);
     stage.demand(
       cluster.runUntil(() => problem() === undefined),
       problem() ?? '',
     );
-    this.checkBalances();
   }
 
   private checkBalances(): void {
