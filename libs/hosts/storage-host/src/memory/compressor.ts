@@ -67,7 +67,7 @@ export class Compressor {
   }
 
   /** Like {@link shrink}, for entries that were accepted elsewhere or earlier. It may save more than new writes could. */
-  fit(store: StoreShards, goalBytes: number, maxMicros: number, nowMs: number): void {
+  shrinkAccepted(store: StoreShards, goalBytes: number, maxMicros: number, nowMs: number): void {
     const { compression } = store.engine;
     if (compression === undefined) return;
     compression.savesAll = true;

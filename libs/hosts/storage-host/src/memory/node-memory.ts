@@ -239,7 +239,7 @@ export class NodeMemory {
       // A cache may have evicted most of its log's values without compressing them.
       const goalBytes = keepsAllInMemory ? marks.cleanBytes : marks.backPressureBytes - (each === store ? bytes : 0);
       if (!keepsAllInMemory && engine.usedBytes > goalBytes) engine.reclaim(1, REPACKING_GAIN_BYTES);
-      this.compressor.fit(each, goalBytes, writeWork(bytes) * MICROS_PER_WORK, nowMs);
+      this.compressor.shrinkAccepted(each, goalBytes, writeWork(bytes) * MICROS_PER_WORK, nowMs);
     }
   }
 
@@ -334,7 +334,7 @@ export class NodeMemory {
     const micros = writeWork(bytes) * MICROS_PER_WORK;
     for (const each of this.stores) {
       const fittingBytes = each.engine.usedBytes + this.limitBytes - this.usedBytes - bytes;
-      this.compressor.fit(each, Math.min(fittingBytes, this.budget.mostOf(each.share)), micros, nowMs);
+      this.compressor.shrinkAccepted(each, Math.min(fittingBytes, this.budget.mostOf(each.share)), micros, nowMs);
     }
     if (this.grant(store, bytes, nowMs, nodeOverdraft(this.stores, this.limitBytes, DECIDED_SHARE))) return true;
     this.refusedRecords++;
