@@ -119,6 +119,25 @@ describe('SYNC', () => {
     expect([stuck.socket.text, stuck.socket.isDestroyed]).toEqual(['', true]);
   });
 
+  it('keeps a transfer for the operator while a team does not read its files', () => {
+    const cluster = formed({ nodes: 1 });
+    cluster.client().post('STORE CREATE team', 'ACL SETUSER team on nopass store=team ~* +@all');
+    cluster.advance(500);
+    const begin = (...login: string[]) => {
+      const { call, socket } = cluster.client();
+      const reply = call(...login, ...REQUEST);
+      socket.queuedBytes = 2 ** 21;
+      return { reply, socket };
+    };
+    const stuck = begin('AUTH team x');
+    expect(stuck.reply).toContain('$EOF');
+    expect(begin('AUTH team x').reply).toContain('-BUSY');
+    expect(begin().reply).toContain('$EOF');
+    stuck.socket.queuedBytes = 0;
+    cluster.advance(100);
+    expect(begin('AUTH team x').reply).toContain('$EOF');
+  });
+
   it('waits for a storage node that is unreachable, and sends each key once', () => {
     const cluster = formed();
     const client = cluster.client();

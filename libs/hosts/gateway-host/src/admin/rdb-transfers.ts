@@ -24,6 +24,8 @@ import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { PartitionSet } from '../sessions/partition-set.js';
 
 const MAX_TRANSFERS = 2;
+/** Confined users together leave a transfer to the operator. */
+const MAX_CONFINED_TRANSFERS = MAX_TRANSFERS - 1;
 /** No further keys are read while the client's socket holds more than this. */
 const MAX_QUEUED_BYTES = 1024 * 1024;
 /** A transfer fails if one step takes this long, because the client does not read or a partition is unavailable. */
@@ -42,19 +44,24 @@ export interface RdbTransfersParts extends GatewayBase {
 
 export class RdbTransfers {
   private count = 0;
+  private confinedCount = 0;
 
   constructor(private readonly parts: RdbTransfersParts) {}
 
   /** Returns the first line of the reply. The file follows once the client's earlier commands have been answered. */
   begin(procedure: Procedure, session: GatewaySession): Uint8Array {
-    if (this.count >= MAX_TRANSFERS) throw new RespError('BUSY this gateway is sending too many RDB files');
+    const isConfined = session.permissions?.allowsAllStores === false;
+    if (this.count >= MAX_TRANSFERS || (isConfined && this.confinedCount >= MAX_CONFINED_TRANSFERS))
+      throw new RespError('BUSY this gateway is sending too many RDB files');
     const { rng, logger, connections } = this.parts;
     const mark = Array.from({ length: END_MARK_CHARACTERS }, () => (rng.nextU32() & 15).toString(16)).join('');
     this.count++;
+    if (isConfined) this.confinedCount++;
     // The transfer ends by closing the connection, so the client is never unblocked.
     connections.block(session);
     startTask(new Transfer(this.parts, procedure, session, mark).run(), (reason) => {
       this.count--;
+      if (isConfined) this.confinedCount--;
       if (reason === undefined) return session.closeAfterReplies();
       const details = { remoteAddress: session.remoteAddress, reason };
       logger.log('WARN', 'GATEWAY', 'an RDB file was not sent completely', { details });
