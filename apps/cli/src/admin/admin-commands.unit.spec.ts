@@ -334,7 +334,7 @@ describe('doctor', () => {
     [refusal('CLUSTERDOWN no table'), 'gateway-not-ready', 1],
     [new ConnectionError('self-signed certificate'), 'tls-failed', 3],
     [new ConnectionError('ECONNREFUSED'), 'gateway-unreachable', 3],
-  ])('explains %s', async (error, code, exitCode) => {
+  ])('explains failure %#', async (error, code, exitCode) => {
     const { replies, context, json } = rig({ isJson: true });
     replies['STORE LIST'] = () => error;
     expect([await runDoctor(context), json().findings[0].code]).toEqual([exitCode, code]);
