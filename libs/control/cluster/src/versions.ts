@@ -21,7 +21,7 @@ const FEATURES = {
   transactionTimes: 10,
   /** The table's settings include the stamps of changes at run time. */
   settingStamps: 10,
-  /** The frames SYNC and SYNCED. */
+  /** The frames SYNC and SYNCED, and a `resolve` that shares a later sync. */
   ownerSyncs: 10,
 } as const satisfies Record<string, number>;
 export type Feature = keyof typeof FEATURES;

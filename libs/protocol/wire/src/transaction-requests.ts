@@ -9,7 +9,7 @@
  * | release | id, step u32 | Confirms that the draft still exists, and discards it. |
  * | prepare | id, step u32, home u16 | Logs the draft. From then on, only `resolve` ends it. |
  * | commit | id, step u32, count u16, participants u16 each | Applies the draft, and logs the decision if there are participants. |
- * | resolve | id, is committed u8 | Applies or discards a prepared draft. Discards one that is not prepared. |
+ * | resolve | id, decision u8 | Applies (1) or discards (0) a prepared draft. Discards one that is not prepared. With 2, it applies the draft, and its reply may wait for a later sync. |
  * | outcome | id | Reports the home's decision. Without one, discards the draft, so that there never is one. |
  * | forget | id | Removes the decision. |
  * | watch | database u8, count u32, keys | Registers the keys and returns a token for each. |
@@ -97,7 +97,12 @@ export type TransactionRequest<Item = TransactionItem> =
   | (DraftStep & { readonly kind: 'release' })
   | (DraftStep & { readonly kind: 'prepare'; readonly home: number })
   | CommitRequest
-  | { readonly kind: 'resolve'; readonly id: string; readonly isCommitted: boolean }
+  | {
+      readonly kind: 'resolve';
+      readonly id: string;
+      readonly isCommitted: boolean;
+      readonly syncsLater?: true | undefined;
+    }
   | { readonly kind: 'outcome'; readonly id: string }
   | { readonly kind: 'forget'; readonly id: string }
   | { readonly kind: 'watch'; readonly database: number; readonly keys: readonly Uint8Array[] }
@@ -158,7 +163,7 @@ export function writeTransactionRequest(out: ByteWriter, request: StepRequest): 
       writeSignedParts(out, request);
       return writeAnyTicket(out, request.ticket);
     case 'resolve':
-      return out.u8(request.isCommitted ? 1 : 0);
+      return out.u8(request.isCommitted ? (request.syncsLater ? 2 : 1) : 0);
     case 'outcome':
     case 'forget':
       return;
@@ -222,8 +227,13 @@ function readRequest(reader: ByteReader): StepRequest<ReceivedItem> {
         signedParts: readSignedParts(reader, code),
         ticket: readAnyTicket(reader),
       };
-    case 'resolve':
-      return { kind, id: readText(reader), isCommitted: reader.u8() === 1 };
+    case 'resolve': {
+      const id = readText(reader);
+      const decision = reader.u8();
+      return decision === 2
+        ? { kind, id, isCommitted: true, syncsLater: true }
+        : { kind, id, isCommitted: decision === 1 };
+    }
     case 'outcome':
     case 'forget':
       return { kind, id: readText(reader) };

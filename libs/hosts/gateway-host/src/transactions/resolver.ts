@@ -53,14 +53,19 @@ export class Resolver {
     );
   }
 
-  /** Calls back with true if a majority of each participant's owners has applied the decision. */
+  /**
+   * Calls back with true if a majority of each participant's owners has applied the decision. With `mayWait`, the nodes sync
+   * it together with the next commit.
+   */
   resolve(
     attempt: AttemptName,
     participants: readonly number[],
     decision: Decision,
     onResolved: (isComplete: boolean) => void,
+    mayWait = false,
   ): void {
-    const request = { kind: 'resolve', id: attempt.id, isCommitted: decision === 'committed' } as const;
+    const syncsLater = (mayWait && this.parts.sender.nodesSync) || undefined;
+    const request = { kind: 'resolve', id: attempt.id, isCommitted: decision === 'committed', syncsLater } as const;
     let left = participants.length;
     let isComplete = true;
     if (left === 0) return onResolved(true);

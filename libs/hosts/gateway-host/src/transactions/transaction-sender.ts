@@ -1,5 +1,6 @@
 /** Sends transaction requests as ordinary operations, so that routing, fencing and deadlines apply to them. */
 import { hcTx } from '#libs/commands';
+import { isUsed } from '#libs/control/cluster';
 import { ByteWriter, DecodeError, errorText, latin1Bytes, NO_BYTES } from '#libs/foundation/kernel';
 import {
   type Introduction,
@@ -45,6 +46,10 @@ export class TransactionSender {
   private readonly groups = new KeyGroups();
 
   constructor(private readonly router: OperationRouter) {}
+
+  get nodesSync(): boolean {
+    return isUsed('ownerSyncs', this.router.routing?.table.featureLevel ?? 0);
+  }
 
   /** Divides partitions into those that can share a `release`, `prepare` or `resolve` now, because one node serves them. */
   groupsOf(partitions: readonly number[]): number[][] {

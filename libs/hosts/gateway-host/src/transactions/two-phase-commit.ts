@@ -158,17 +158,17 @@ export class TwoPhaseCommit {
 
   /** `resolve` is sent before the client's reply, so that it precedes the client's next operations. */
   private finish(home: number, decision: Decision, result: CommitResult): void {
-    const { resolver, id, fields, phases, awaitsParticipants, onResult } = this.parts;
+    const { resolver, id, fields, phases, awaitsParticipants, hasSeveralClients, onResult } = this.parts;
     if (this.participants.length === 0) return onResult(result);
     phases.end();
     const phase = phases.detach('resolve');
     const attempt: AttemptName = { storeId: fields.storeId, id, trace: phase.trace, tracker: fields.tracker };
-    resolver.resolve(attempt, this.participants, decision, (isResolved) => {
+    const onResolved = (isResolved: boolean): void => {
       phase.end(isResolved ? undefined : 'unresolved');
-      if (this.mayForget(decision, isResolved))
-        resolver[this.parts.hasSeveralClients ? 'forgetSoon' : 'forget'](attempt, home);
+      if (this.mayForget(decision, isResolved)) resolver[hasSeveralClients ? 'forgetSoon' : 'forget'](attempt, home);
       if (awaitsParticipants) onResult(result);
-    });
+    };
+    resolver.resolve(attempt, this.participants, decision, onResolved, hasSeveralClients && !awaitsParticipants);
     if (!awaitsParticipants) onResult(result);
   }
 }

@@ -10,6 +10,9 @@ import { FRAME_TYPES } from '#libs/protocol/wire';
 import type { Durability } from '../persistence/durability.js';
 import type { GroupLeadership } from './group-leadership.js';
 
+/** Whether a reply waits for a sync. A `later` one is requested with the next `now` of any group, or with the next tick. */
+export type SyncNeed = 'none' | 'now' | 'later';
+
 export interface OwnerSyncsParts {
   readonly nodeId: string;
   readonly leadership: GroupLeadership;
@@ -26,6 +29,8 @@ export class OwnerSyncs {
   private readonly wanted = new Map<number, GroupRecord>();
   /** The groups whose owners are asked when the turn ends. */
   private readonly due = new Set<number>();
+  /** The groups that join {@link due} once it has another one. */
+  private readonly deferred = new Set<number>();
   private readonly writer = new ByteWriter();
 
   constructor(private readonly parts: OwnerSyncsParts) {}
@@ -41,12 +46,12 @@ export class OwnerSyncs {
   }
 
   /** Requests a sync of the group's records so far. The commit tracker shows the result. */
-  request(group: number): void {
+  request(group: number, isDeferred = false): void {
     const { positions, tracker } = this.parts.leadership;
     // A sole owner's earlier sync may have been of a partition that it has dropped since.
     tracker.syncedAlone[group] = 0;
     this.wanted.set(group, { group, epoch: positions.epochs[group], sequence: positions.sequences[group] });
-    this.due.add(group);
+    (isDeferred ? this.deferred : this.due).add(group);
   }
 
   /**
@@ -62,6 +67,8 @@ export class OwnerSyncs {
   endTurn(): void {
     if (this.due.size === 0) return;
     const { nodeId, leadership, send } = this.parts;
+    for (const group of this.deferred) this.due.add(group);
+    this.deferred.clear();
     const own = [...this.due].filter((group) => this.isPending(group)).flatMap((group) => this.wanted.get(group) ?? []);
     this.due.clear();
     const byReplica = new Map<string, GroupRecord[]>();

@@ -20,7 +20,7 @@ import type { FullOwners } from './full-owners.js';
 import type { GroupLeadership } from './group-leadership.js';
 import type { IsolationWatch } from './isolation-watch.js';
 import { ObservedGroups } from './observed-groups.js';
-import type { OwnerSyncs } from './owner-syncs.js';
+import type { OwnerSyncs, SyncNeed } from './owner-syncs.js';
 import { WaitingReply } from './waiting-reply.js';
 
 /**
@@ -59,7 +59,7 @@ export class ReplyGate {
   /**
    * If an executed operation's reply must wait, moves it out of the writer, where it starts at `at`. Returns false if
    * it is sent with its frame. No reply waits at ONE. If this node is the only owner, a reply waits only if it
-   * `needsSync`: it must hold after a power cut.
+   * needs a sync, because it must hold after a power cut.
    */
   holds(
     reader: OperationsReader,
@@ -68,13 +68,14 @@ export class ReplyGate {
     reply: ReplyWriter,
     at: number,
     hasChanged: boolean,
-    needsSync: boolean,
+    syncNeed: SyncNeed,
   ): boolean {
     const level = levelOf(reader, store);
     if (level === CONSISTENCY.one) return false;
     const waitLevel = level === CONSISTENCY.all ? WAIT_LEVELS.all : WAIT_LEVELS.quorum;
     const observed = this.observedBy(reader, store);
-    const synced = needsSync && this.parts.syncs.isEnabled ? this.requestSyncs(reader, store) : undefined;
+    const synced =
+      syncNeed !== 'none' && this.parts.syncs.isEnabled ? this.requestSyncs(reader, store, syncNeed) : undefined;
     if (observed.count === 0 && synced === undefined) return false;
     // Read the time after the execution, because the lease must have held until then.
     const nowMs = this.parts.clock.monotonicMs();
@@ -163,13 +164,13 @@ export class ReplyGate {
   }
 
   /** Returns the positions of all the operation's groups. Valid until the next call. */
-  private requestSyncs(reader: OperationsReader, store: StoreShards): ObservedGroups {
+  private requestSyncs(reader: OperationsReader, store: StoreShards, need: SyncNeed): ObservedGroups {
     const { synced } = this;
     synced.count = 0;
     for (let i = 0; i <= reader.routeCount; i++) {
       const group = store.groupIn(i === 0 ? reader.partition : reader.routePartition(i - 1));
       synced.add(group, this.positions.sequences[group]);
-      this.parts.syncs.request(group);
+      this.parts.syncs.request(group, need === 'later');
     }
     return synced;
   }

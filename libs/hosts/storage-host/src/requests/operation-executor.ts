@@ -51,6 +51,7 @@ import type { NodeStores } from '../node/node-stores.js';
 import type { StorageOptions } from '../context/options.js';
 import type { ChangeTimes } from '../stores/change-times.js';
 import type { ShardClock } from '../stores/shard-clock.js';
+import type { SyncNeed } from '../replication/owner-syncs.js';
 import type { AwaitedReplicas } from '../replication/reply-gate.js';
 import type { Durability } from '../persistence/durability.js';
 import type { StorageStatistics } from '../stats/statistics.js';
@@ -255,10 +256,10 @@ export class OperationExecutor implements StorageContext {
   }
 
   /** Returns and clears whether the last operation's reply must hold after a power cut. */
-  takeSyncNeed(): boolean {
-    const { needsSync } = this.site;
-    this.site.needsSync = false;
-    return needsSync;
+  takeSyncNeed(): SyncNeed {
+    const { syncNeed } = this.site;
+    this.site.syncNeed = 'none';
+    return syncNeed;
   }
 
   /** Returns and clears the names of the keys that the last operation waits for, besides its own key arguments. */

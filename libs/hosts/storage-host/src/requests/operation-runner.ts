@@ -245,11 +245,11 @@ export class OperationRunner {
     const { store } = call;
     const { executor, reply, events } = this.parts;
     const awaited = executor.takeAwaited();
-    const needsSync = executor.takeSyncNeed();
+    const syncNeed = executor.takeSyncNeed();
     if (gate === undefined || store === undefined || call.run !== undefined) return false;
     if (awaited !== undefined) return gate.holdsForReplicas(call, store, link, reply, replyAt, awaited);
     const hasChanged = events.length !== eventsAt;
-    const isHeld = gate.holds(call, store, link, reply, replyAt, hasChanged, needsSync);
+    const isHeld = gate.holds(call, store, link, reply, replyAt, hasChanged, syncNeed);
     if (isHeld) markAwaited(events, eventsAt);
     return isHeld;
   }

@@ -18,6 +18,7 @@ import {
 } from '#libs/protocol/wire';
 import type { NodeStores } from '../node/node-stores.js';
 import type { Durability } from '../persistence/durability.js';
+import type { SyncNeed } from '../replication/owner-syncs.js';
 import type { Draft, HeldNotification } from '../stores/shard-transactions.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { DraftApplier } from './draft-applier.js';
@@ -45,10 +46,10 @@ export interface CommitProtocolParts {
  * Whether another partition acts on the reply, so that a power cut must not undo what it reports. A prepared transaction
  * whose abort is undone asks its home again.
  */
-export function needsSync(request: TransactionRequest<unknown>): boolean {
-  if (request.kind === 'commit') return request.participants.length > 0;
-  if (request.kind === 'resolve') return request.isCommitted;
-  return request.kind === 'prepare' || request.kind === 'outcome';
+export function syncNeedOf(request: TransactionRequest<unknown>): SyncNeed {
+  if (request.kind === 'commit') return request.participants.length > 0 ? 'now' : 'none';
+  if (request.kind === 'resolve' && request.isCommitted) return request.syncsLater ? 'later' : 'now';
+  return request.kind === 'prepare' || request.kind === 'outcome' ? 'now' : 'none';
 }
 
 /** Each method returns undefined if the reply is `done`. */

@@ -14,7 +14,7 @@ import type { NodeStores } from '../node/node-stores.js';
 import type { Durability } from '../persistence/durability.js';
 import { lockName } from '../stores/key-name.js';
 import { AbandonedTransactions } from './abandoned-transactions.js';
-import { CommitProtocol, needsSync } from './commit-protocol.js';
+import { CommitProtocol, syncNeedOf } from './commit-protocol.js';
 import { DraftApplier } from './draft-applier.js';
 import { type Interruption, withError } from './interruption.js';
 import { ItemRunner } from './item-runner.js';
@@ -90,12 +90,12 @@ export class NodeTransactions {
     const ticket = request.kind === 'execute' || request.kind === 'commit' ? request.ticket : undefined;
     const recalled = ticket === undefined || this.replies.recall(call, ticket);
     if (recalled === false) return withError('TIMEOUT');
-    call.needsSync = needsSync(request);
+    call.syncNeed = syncNeedOf(request);
     if (recalled !== true) return void reply.bytes(recalled);
     const replyAt = reply.length;
     const interruption =
       call.partitions === undefined ? this.dispatch(call, request) : this.dispatchEach(call, call.partitions, request);
-    if (interruption !== undefined && interruption.kind !== 'status') call.needsSync = false;
+    if (interruption !== undefined && interruption.kind !== 'status') call.syncNeed = 'none';
     if (interruption !== undefined) reply.truncate(replyAt);
     else if (reply.length === replyAt) writeTransactionStatus(reply, 'done');
     return interruption;

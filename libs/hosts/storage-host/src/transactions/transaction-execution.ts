@@ -1,5 +1,6 @@
 import type { ReceivedItem, RunRequest } from '#libs/protocol/wire';
 import type { PartitionOwnership } from '../context/partition-ownership.js';
+import type { SyncNeed } from '../replication/owner-syncs.js';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { CommandHandlers, ItemExecution } from './item-runner.js';
 
@@ -25,7 +26,7 @@ export class TransactionExecution implements ItemExecution {
   step: RunRequest<ReceivedItem> | undefined = undefined;
   isOutOfMemory = false;
   /** Set with a reply that must hold after a power cut. */
-  needsSync = false;
+  syncNeed: SyncNeed = 'none';
 
   constructor(readonly handlers: CommandHandlers) {}
 }

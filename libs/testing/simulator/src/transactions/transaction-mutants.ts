@@ -82,7 +82,7 @@ function skipsSyncs(host: StorageHost): void {
   const handle = transactions.handle.bind(transactions);
   transactions.handle = (call, request) => {
     const interruption = handle(call, request);
-    call.needsSync = false;
+    call.syncNeed = 'none';
     return interruption;
   };
 }
