@@ -23,6 +23,8 @@ import { idText } from './pieces.js';
 
 /** A gateway reports expiries by its own clock, which can round them differently. */
 export const MIN_PRECISION_MS = 2;
+/** A replica whose clock is ahead by up to this much has already dropped the keys and fields that expire so soon. */
+const CLOCK_MARGIN_MS = 1_000;
 /** STOREDIST stores distances whose last digits depend on the math library. The longest is half the equator in feet. */
 const MAX_DISTANCE = 66_000_000;
 const DISTANCE_TOLERANCE = 1e-12;
@@ -96,17 +98,18 @@ export function differenceOf(
   precisionMs: number,
   isReplica: boolean,
 ): string | undefined {
+  const nowMs = Date.now() + (isReplica ? CLOCK_MARGIN_MS : 0);
+  if (copy === undefined && hasExpired(original, nowMs)) return undefined;
   if (copy === undefined || 'problem' in copy) return 'is missing';
   const [wanted, actual] = isReplica ? [original, copy].map(replicated) : [original, copy];
   if (actual.value.type !== wanted.value.type) return `is a ${actual.value.type} instead of a ${wanted.value.type}`;
-  const isSame = isEqual(wanted.value, actual.value) || (isReplica && isEquivalent(wanted.value, actual.value));
+  const isSame = isEqual(wanted.value, actual.value, nowMs) || (isReplica && isEquivalent(wanted.value, actual.value));
   if (!isSame) return 'has another value';
   const [wantedMs, actualMs] = [wanted, actual].map(({ expiresAtMs }) => Math.min(expiresAtMs, LATEST_EXACT_EXPIRY_MS));
   return Math.abs(actualMs - wantedMs) > precisionMs ? 'has another expiry' : undefined;
 }
 
-function isEqual(wanted: RdbValue, actual: RdbValue): boolean {
-  const nowMs = Date.now();
+function isEqual(wanted: RdbValue, actual: RdbValue, nowMs: number): boolean {
   const comparable =
     wanted.type === 'stream' && actual.type === 'stream' && wanted.lacksCounters === true
       ? { ...actual, entriesAdded: wanted.entriesAdded, maxDeletedId: wanted.maxDeletedId }

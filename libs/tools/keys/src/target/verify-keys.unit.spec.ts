@@ -1,10 +1,10 @@
 // Which differences a verification reports, for a copy and for a target that has replayed the source's commands.
 import { MODULE_FORMATS } from '#libs/commands';
-import { decodePayload, TRANSFER_LIMITS, withChecksum } from '#libs/protocol/rdb';
+import { ByteStrings, decodePayload, TRANSFER_LIMITS, withChecksum } from '#libs/protocol/rdb';
 import { Connection } from '#libs/tools/client';
 import { Rig } from '../../../../../test/migration/rig.js';
 import type { Source } from '../sources/source.js';
-import { verifyKeys } from './verify-keys.js';
+import { differenceOf, verifyKeys } from './verify-keys.js';
 
 let target: Rig;
 beforeAll(() => {
@@ -72,4 +72,19 @@ describe('a verification', () => {
     const [payload, commands] = [dumpAfter(`${command} ${wanted}`), [`${command} ${actual}`]];
     expect([await passes(payload, commands, false), await passes(payload, commands)]).toEqual([false, isPassed]);
   });
+});
+
+it('verifies a target whose clock is a little ahead', () => {
+  const hashOf = (...expiries: number[]) => {
+    const fields = new ByteStrings();
+    for (const i of expiries.keys()) fields.add(Uint8Array.of(i));
+    const value = { type: 'hash', fields, values: fields, expiries } as const;
+    return { key: Uint8Array.of(0), expiresAtMs: 0, value };
+  };
+  const differencesAt = (atMs: number) => [
+    differenceOf({ ...hashOf(0), expiresAtMs: atMs }, undefined, 0, true),
+    differenceOf(hashOf(0, atMs), hashOf(0), 0, true),
+  ];
+  expect(differencesAt(Date.now() + 900)).toEqual([undefined, undefined]);
+  expect(differencesAt(Date.now() + 60_000)).toEqual(['is missing', 'has another value']);
 });
