@@ -105,7 +105,7 @@ export function addMigrationCommands(program: Command, { setExitCode }: Invocati
     .option('--from-cutover', 'with --follow, start where import --follow ended, without a copy')
     .option('--overwrite', "with --follow, delete the target's keys first")
     .option('--verify', 'with --follow, compare every key with the target')
-    .option('--restore-expiries', 'with --follow, only let keys expire again after a failed export')
+    .option('--restore-expiries', 'with --follow, only hand the target over after a failed export')
     .option('--skip-functions', 'with --follow, leave out function libraries')
     .option('--allow-eviction', 'with --follow, accept a target that evicts keys')
     .option('--target-cacert <file>', "CAs that sign the target's certificates (Node's own)")

@@ -46,6 +46,7 @@ export { checkLibraries, hasExpired, KeyCopy, loadLibraries } from './target/cop
 export { createStore } from './target/create-store.js';
 export { checkPolicy, EvictionWatch, evictsMore, StoreEvicts } from './target/eviction-watch.js';
 export { ExpiryHold, held, isHeld, released, releasedKey } from './target/held-expiry.js';
+export { cappedFieldExpiry } from './target/latest-expiry.js';
 export { type Collection, elementCount, isLarge, piecesOf } from './target/pieces.js';
 export { hasLostKeys } from './target/sample-keys.js';
 export { differenceOf, MIN_PRECISION_MS, verifyKeys } from './target/verify-keys.js';

@@ -289,14 +289,14 @@ describeBesideRedis('export --follow to Redis', () => {
     TIMEOUT_MS,
   );
 
-  it('holds an expiry until the target is handed over, and keeps the target from another source', async () => {
+  it('hands the target over without the source, and keeps the target from another source', async () => {
     const source = new Rig();
     const soonMs = Date.now() + 100_000;
     source.call(`SET soon 1 PXAT ${soonMs}`, 'STORE CREATE other');
     const follower = follow(source);
     await follower.prints('Following');
     await follower.fail();
-    expect(await run('PEXPIRETIME soon')).not.toEqual([`:${soonMs}\r\n`]);
+    expect(await run('PEXPIRETIME soon')).toEqual([`:${soonMs}\r\n`]);
     expect(await follow(source, { store: 'other' }).result).toContain('had another source');
     await runReleaseTarget(source.job, optionsFor(serverOn(redis.port)));
     expect(await run('PEXPIRETIME soon', 'DBSIZE')).toEqual([`:${soonMs}\r\n`, ':1\r\n']);

@@ -26,7 +26,6 @@ const MAX_SKEW_MS = 60_000;
 export interface SessionOptions extends CommandOptions {
   readonly verify?: boolean;
   readonly skipFunctions?: boolean;
-  readonly leadMs?: number | undefined;
 }
 
 export interface SessionParts {
@@ -59,8 +58,7 @@ export class ExportSession {
       start,
     } = parts;
     const { target } = ledger;
-    const hold = Object.assign(new ExpiryHold(), { hasKeys: start.kind !== 'copy', hasFields: start.state.hasFields });
-    const commands = new TargetCommands(target, hold, job.reporter, options);
+    const commands = new TargetCommands(target, job.reporter, options);
     const cutover = new Cutover({
       source: {
         primaries: oneServer(job.server),
@@ -71,10 +69,9 @@ export class ExportSession {
       },
       target,
       places: target.places,
-      hold,
+      // It stays empty, because the target gets real expiries.
+      hold: new ExpiryHold(),
       verifies: options.verify === true,
-      leadMs: options.leadMs,
-      safeUntilMs: start.state.safeUntilMs ?? Infinity,
       reporter: job.reporter,
       signal,
       caughtUp: () => this.caughtUp(),
@@ -86,7 +83,7 @@ export class ExportSession {
     const partitionOf = (key: Uint8Array): number =>
       Math.floor((slotOfKey(key, 0, key.length, prefixes) * source.start.partitionCount) / SLOT_COUNT);
     this.cutover = cutover;
-    this.mirror = new Mirror({ job: { ...job, signal }, source, ledger, cutover, hold, commands, start, partitionOf });
+    this.mirror = new Mirror({ job: { ...job, signal }, source, ledger, cutover, commands, start, partitionOf });
     this.libraries = new LibrarySync(source, ledger, job.reporter, options.skipFunctions === true);
   }
 
@@ -98,6 +95,7 @@ export class ExportSession {
     } = this.parts;
     await this.libraries.run();
     if (start.kind === 'copy') return `Copied ${counted(await this.mirror.copy(), 'key')} to ${target.name}.`;
+    await this.mirror.releaseExpiries();
     const point = start.kind === 'cutover' ? 'the cutover' : `the position in ${target.name}`;
     return `Continuing from ${point}, as of ${new Date(start.state.from.ms).toISOString()}.`;
   }
@@ -120,11 +118,6 @@ export class ExportSession {
     if (ending.signal.reason !== stopped) throw ending.signal.reason;
     await ledger.confirm();
     this.cutover.report();
-  }
-
-  /** Hands the target over to its clients. */
-  async finish(): Promise<void> {
-    await this.parts.ledger.end(() => this.cutover.release());
   }
 
   private async applyFeed(greeting: string): Promise<void> {
@@ -164,7 +157,7 @@ export class ExportSession {
       const rate = Math.ceil((1000 * (mirror.changes - changes)) / (performance.now() - sinceMs));
       const { kind, text } = this.cutover.status;
       const isBehind = lagMs >= STATUS_INTERVAL_MS;
-      const readiness = isBehind && kind === 'ready' ? 'catching up' : text;
+      const readiness = isBehind && kind !== 'different' ? 'catching up' : text;
       const activity = isBehind ? 'behind' : rate === 0 ? 'idle' : 'busy';
       job.reporter.status(
         `Lag: ${(lagMs / 1000).toFixed(1)} s; ${counted(rate, 'change')}/s; ${readiness}`,

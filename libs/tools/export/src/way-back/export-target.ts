@@ -2,7 +2,7 @@
 import { MAX_DATABASES } from '#libs/foundation/kernel';
 import { listOf, textOf } from '#libs/protocol/rdb';
 import { Connection, isExpected, type Place, type Server } from '#libs/tools/client';
-import { KeySpace, oneServer, type ServerAt, type Side, slotOf, Topology } from '#libs/tools/import';
+import { KeySpace, oneServer, releasePage, type ServerAt, type Side, slotOf, Topology } from '#libs/tools/import';
 import {
   checkStoreNames,
   type Job,
@@ -82,6 +82,18 @@ export async function withKeys<Result>(
   } finally {
     keys.close();
   }
+}
+
+/** Gives real times to the expiries that an export of a release up to 0.8.0 has held. */
+export function releaseExpiries(target: ExportTarget, { reporter, signal }: Job): Promise<void> {
+  return withKeys(target, signal, async (space) => {
+    reporter.begin('Restoring expiries', await space.count());
+    for await (const page of space.pages()) {
+      for await (const part of space.split(page)) await releasePage(part.connection, part, target.hasFieldExpiries);
+      reporter.advance(page.keys.length);
+    }
+    reporter.end();
+  });
 }
 
 function inspect(job: Job, options: TargetOptions, seed: Server): Promise<ExportTarget> {

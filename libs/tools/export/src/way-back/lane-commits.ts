@@ -15,6 +15,8 @@ export interface TargetWrite {
   readonly subject: WantedKey;
   readonly place: Place;
   readonly words: Words;
+  /** Whether it must be in the same commit as the previous write. */
+  readonly isJoined?: boolean;
 }
 
 export interface LaneCommit {
@@ -26,12 +28,14 @@ export interface LaneCommit {
   readonly writes: readonly TargetWrite[];
 }
 
-/** A command that failed in a commit that succeeded. */
+/** A command that failed in a commit that succeeded, or a probe whose key was missing. */
 export interface FailedWrite {
   readonly write: TargetWrite;
   readonly message: string;
 }
 
+const PROBE = 'EXISTS';
+const MISSING = 'the key is missing';
 const CHANGED = 'the position at the target has changed';
 /** Besides the transient errors, these follow a failover or a slot migration. */
 const REDIRECTIONS: ReadonlySet<string> = new Set(['MOVED', 'ASK', 'READONLY']);
@@ -58,11 +62,21 @@ for line in string.gmatch(ARGV[4], '[%d ]+') do
   end
   local hasRun, reply = pcall(run, words)
   if not hasRun then reply = { err = tostring(reply) } end
+  if words[1] == '${PROBE}' and reply == 0 then reply = { err = '${MISSING}' } end
   if type(reply) == 'table' and reply.err then failures[#failures + 1] = { index, reply.err } end
   index = index + 1
 end
 return failures`;
 const SCRIPT_SHA = createHash('sha1').update(SCRIPT).digest('hex');
+
+/** A *probe* precedes the commands that need a key which may have expired at the target. It fails if the key is missing. */
+export function probeOf(key: Uint8Array): Words {
+  return [PROBE, key];
+}
+
+export function isProbe({ words }: TargetWrite): boolean {
+  return words[0] === PROBE;
+}
 
 /** Returns the keys that a script must declare for the writes, besides its marker. */
 export function declaredKeys(marker: string, writes: readonly TargetWrite[]): Uint8Array[] {
@@ -155,6 +169,7 @@ export async function commitByTransaction(
   const results = (await sendOnce(server, place, [...commands, ['EXEC']], isWatchLost)).at(-1);
   if (results === null || isWatchLost(results)) throw server.failure(CHANGED);
   return listOf(results).flatMap((reply, i) => {
+    if (reply === 0 && sent[i] !== undefined && isProbe(sent[i])) return [{ write: sent[i], message: MISSING }];
     if (!(reply instanceof RespError)) return [];
     if (sent[i] === undefined)
       throw new Refusal(server.failure(`cannot write the key ${marker}: ${reply.message}`).message);

@@ -20,14 +20,7 @@ import {
 } from './lane-commits.js';
 import { type ExportState, type Marker, markerNames, markerOf, SOLE_MARKER, type Token, tokenText } from './markers.js';
 
-const ENDED: ExportState = {
-  phase: 'ended',
-  source: '',
-  from: FIRST_ID,
-  safeUntilMs: null,
-  repairsUntilMs: 0,
-  hasFields: false,
-};
+const ENDED: ExportState = { phase: 'ended', source: '', from: FIRST_ID, safeUntilMs: null };
 
 /** RENAME has two keys. */
 export const MAX_KEYS_PER_WRITE = 2;
@@ -173,11 +166,11 @@ export class Ledger {
     }
   }
 
-  /** Keeps any run from continuing, lets the keys expire, and removes the markers. */
-  async end(releaseExpiries: () => Promise<void>): Promise<void> {
+  /** Keeps any run from continuing, and removes the markers. `releaseExpiries` runs between the two. */
+  async end(releaseExpiries?: () => Promise<void>): Promise<void> {
     await this.commit({ state: ENDED, upTo: FIRST_ID });
     await this.removeFormer();
-    await releaseExpiries();
+    await releaseExpiries?.();
     // Each primary's first marker goes last, because it has the state of the last round.
     for (const { connection, lanes } of this.primaries) {
       const [first, ...others] = lanes.map((lane) => ['DEL', this.names[lane]]);

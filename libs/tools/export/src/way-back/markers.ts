@@ -28,12 +28,11 @@ export interface ExportState {
   readonly source: string;
   /** Before the round began, all lanes had the changes up to this id, or listed their keys as stale. */
   readonly from: ChangeId;
-  /** No key expires at the target before this time. JSON has null for infinity. */
+  /**
+   * No key expires at the target before this time. It is 0 unless expiries may still be held, as they are by releases up to 0.8.0.
+   * JSON has null for infinity.
+   */
   readonly safeUntilMs: number | null;
-  /** Changes until this time of the source may concern keys that have expired at the target. */
-  readonly repairsUntilMs: number;
-  /** Whether expiries of hash fields may be held. */
-  readonly hasFields: boolean;
 }
 
 export interface Token {
@@ -51,6 +50,10 @@ export interface Marker {
    * number of those lanes. Release 0.5.0 omits that number, and writes the others only if the primary has all slots.
    */
   readonly rounds: readonly [sum: number, own: number, lanes?: number] | undefined;
+}
+
+export function mayHoldExpiries({ safeUntilMs }: ExportState): boolean {
+  return safeUntilMs !== 0;
 }
 
 export function isExportMarker(key: Uint8Array): boolean {

@@ -4,15 +4,15 @@ import { type ChangeId, ChangeReader, compareIds, earlierId, idBeforeTurnOf } fr
 import { encodeCommand } from '#libs/protocol/resp';
 import { Backoff, counted } from '#libs/tools/client';
 import { countKeys, type Cutover } from '#libs/tools/import';
-import { CutLost, type ExpiryHold, type Job, MAX_LISTED_KEYS, placesOf } from '#libs/tools/keys';
+import { CutLost, type Job, MAX_LISTED_KEYS, placesOf } from '#libs/tools/keys';
 import { ChangePlanner } from './change-planner.js';
 import { removeCutover } from './cutover-record.js';
-import { withKeys } from './export-target.js';
+import { releaseExpiries, withKeys } from './export-target.js';
 import { CopyNeeded, Refusal } from './failures.js';
 import { Flushes } from './flushes.js';
-import type { FailedWrite, TargetWrite } from './lane-commits.js';
+import { type FailedWrite, isProbe, type TargetWrite } from './lane-commits.js';
 import { type Ledger, MAX_KEYS_PER_WRITE, type Round } from './ledger.js';
-import { type ExportState, isExportMarker } from './markers.js';
+import { type ExportState, isExportMarker, mayHoldExpiries } from './markers.js';
 import { MAX_STALE_KEYS, StaleKeys } from './stale-keys.js';
 import type { StartPoint } from './start-point.js';
 import { type Coverage, type FeedPage, type StoreReader } from './store-reader.js';
@@ -30,7 +30,6 @@ export interface MirrorParts {
   readonly source: StoreReader;
   readonly ledger: Ledger;
   readonly cutover: Cutover;
-  readonly hold: ExpiryHold;
   readonly commands: TargetCommands;
   readonly start: StartPoint;
   readonly partitionOf: (key: Uint8Array) => number;
@@ -51,11 +50,11 @@ export class Mirror {
   private warnings = 0;
 
   constructor(private readonly parts: MirrorParts) {
-    const { ledger, commands, start } = parts;
+    const { source, ledger, commands, start } = parts;
     this.state = start.state;
     this.roundWrites = Math.min(ROUND_WRITES, ledger.target.maxLaneKeys / MAX_KEYS_PER_WRITE);
     this.stale = new StaleKeys(ledger);
-    this.planner = new ChangePlanner(ledger, this.stale, commands, start.state.repairsUntilMs);
+    this.planner = new ChangePlanner(ledger, this.stale, commands, source);
   }
 
   /** Writes the markers, after which no write of an earlier run can commit. */
@@ -69,6 +68,14 @@ export class Mirror {
     await ledger.removeFormer();
     await removeCutover(source, ledger.target);
     if (start.kind === 'copy') await this.commitAll(start.stale.map((subject) => this.stale.unlist(subject)));
+  }
+
+  /** Call it after the claim, so that no earlier run can hold an expiry again. */
+  async releaseExpiries(): Promise<void> {
+    if (!mayHoldExpiries(this.state)) return;
+    await releaseExpiries(this.parts.ledger.target, this.parts.job);
+    this.state = { ...this.state, safeUntilMs: 0 };
+    await this.commit({ all: 'keep' });
   }
 
   /** Replaces the target's keys, and returns their number. */
@@ -148,19 +155,21 @@ export class Mirror {
     } while (hasMore);
   }
 
-  /** A command fails if the target's key is not as expected, for example because the target has evicted it. */
+  /** A command fails if the target's key is not as expected, for example because it has expired or was evicted there. */
   private async advance(changes: readonly TargetWrite[], upTo: ChangeId): Promise<void> {
     const writes = this.withinLimit(changes).concat(this.stale.settle(upTo, ROUND_WRITES));
     const isDue = writes.length > 0 || performance.now() - this.committedAtMs >= IDLE_ROUND_MS;
     const failures = isDue ? await this.commit({ writes, upTo }) : [];
-    for (const failure of failures) {
+    for (const failure of unexplained(failures)) {
       if (++this.warnings <= MAX_LISTED_KEYS)
         this.parts.job.reporter.warn(`${this.textOf(failure)}. Copying the key again.`);
     }
     // RENAME may have passed a wrong value on. No other command reads a second key.
     const renames = failures.length === 0 ? [] : writes.filter(({ words }) => words[0] === 'RENAME');
     const suspects = [...failures.map(({ write }) => write), ...renames];
-    await this.commitAll(suspects.map(({ subject }) => this.stale.want(subject)));
+    // The commands after a failed probe may have built a part of the value.
+    const removals = failures.filter(({ write }) => isProbe(write)).map(({ write }) => this.removalOf(write.subject));
+    await this.commitAll([...suspects.map(({ subject }) => this.stale.want(subject)), ...removals]);
     // Until the failed keys are listed, a later run must treat all keys of this round as failed.
     this.state = { ...this.state, from: upTo };
   }
@@ -215,7 +224,9 @@ export class Mirror {
       if (isExportMarker(key)) return [];
       const subject = this.subjectOf(database, key);
       const place = commands.placeOf(subject);
-      return commands.ofValue(subject, value, expiresAtMs).map((words) => ({ subject, place, words }));
+      return commands
+        .ofValue(subject, value, expiresAtMs)
+        .flatMap((unit) => unit.map((words, i) => ({ subject, place, words, isJoined: i > 0 })));
     });
   }
 
@@ -227,35 +238,42 @@ export class Mirror {
     return { subject, place: this.parts.commands.placeOf(subject), words: ['UNLINK', subject.key] };
   }
 
-  /** Runs a task that chooses expiries and applies its writes, and reports those to the cutover. */
+  /** Runs a task that applies writes, and reports those to the cutover. */
   private noted(task: () => Promise<readonly TargetWrite[]>): Promise<void> {
     return this.parts.cutover.write(async () =>
       (await task()).map(({ place, words }) => ({ place, bytes: encodeCommand(words) })),
     );
   }
 
-  /** Applies writes that do not move the position, in as many rounds as they need. All must succeed. Returns them. */
+  /** Applies writes that do not move the position, in as many rounds as they need. All must succeed, unless their key has expired. Returns them. */
   private async commitAll(writes: readonly TargetWrite[]): Promise<readonly TargetWrite[]> {
     for (let start = 0, end = 0; start < writes.length; start = end) {
       for (let bytes = 0; end < writes.length && end - start < this.roundWrites && bytes < ROUND_BYTES; end++) {
         for (const word of writes[end].words) bytes += word.length;
       }
-      const [failure] = await this.commit({ writes: writes.slice(start, end) });
+      while (writes[end]?.isJoined === true) end++;
+      const [failure] = unexplained(await this.commit({ writes: writes.slice(start, end) }));
       if (failure !== undefined) throw new Refusal(this.textOf(failure));
     }
     return writes;
   }
 
   private commit(round: Partial<Round>): Promise<FailedWrite[]> {
-    const { job, ledger, cutover, hold } = this.parts;
+    const { job, ledger } = this.parts;
     job.signal.throwIfAborted();
     this.committedAtMs = performance.now();
-    const state = { ...this.state, safeUntilMs: cutover.safeUntilMs, hasFields: hold.hasFields };
-    return ledger.commit({ state, upTo: state.from, ...round });
+    return ledger.commit({ state: this.state, upTo: this.state.from, ...round });
   }
 
   private textOf({ write, message }: FailedWrite): string {
     const { ledger, commands } = this.parts;
     return `${ledger.target.name}: cannot apply ${String(write.words[0])} to the ${commands.nameOf(write.subject)}: ${message}`;
   }
+}
+
+/** Leaves out the failures of the keys that a probe has found missing, because those have expired. */
+function unexplained(failures: readonly FailedWrite[]): FailedWrite[] {
+  const nameOf = ({ write }: FailedWrite): string => wantedKeyText(write.subject);
+  const missing = new Set(failures.filter(({ write }) => isProbe(write)).map(nameOf));
+  return failures.filter((failure) => !missing.has(nameOf(failure)));
 }

@@ -6,13 +6,13 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RespError } from '#libs/protocol/resp';
 import { Backoff, Connection, counted, isExpected, selectOf, withSentence } from '#libs/tools/client';
-import { ExpiryMissed, releasePage } from '#libs/tools/import';
 import { evictsMore, type Job, listStores, placesOf, sizesOf, type StoreFields } from '#libs/tools/keys';
 import { checkOnlyDefaultStore } from '../omissions.js';
 import { ExportSession, type SessionOptions } from './export-session.js';
-import { discoverTarget, type ExportTarget, type TargetOptions, withKeys } from './export-target.js';
+import { discoverTarget, type ExportTarget, releaseExpiries, type TargetOptions } from './export-target.js';
 import { CopyNeeded, Refusal } from './failures.js';
 import { Ledger } from './ledger.js';
+import { mayHoldExpiries } from './markers.js';
 import { findStart, type StartOptions } from './start-point.js';
 import { StoreReader } from './store-reader.js';
 
@@ -21,9 +21,8 @@ const MAX_COPIES = 5;
 const SETTLE_POLL_MS = 1_000;
 const ADVICE = {
   untouched: 'No keys were exported.',
-  claimed:
-    'Repeat the command to continue. To use the target as it is, add --restore-expiries, or some keys will not expire.',
-  finishing: 'Some keys do not expire until you repeat the command with --restore-expiries.',
+  claimed: 'Repeat the command to continue. To use the target as it is, add --restore-expiries.',
+  finishing: "Repeat the command with --restore-expiries to remove the export's position from the target.",
 } as const;
 
 export type ExportFollowOptions = TargetOptions &
@@ -41,26 +40,19 @@ export function runExportFollow(job: Job, options: ExportFollowOptions): Promise
 
 /** `hypercache export --follow --restore-expiries`: hands the target over as it is, without the source. */
 export async function runReleaseTarget(job: Job, options: TargetOptions): Promise<void> {
-  const { reporter, signal } = job;
+  const { reporter } = job;
   const target = await discoverTarget(job, options);
   const ledger = new Ledger(target, newRunName());
-  const release = (): Promise<void> =>
-    withKeys(target, signal, async (space) => {
-      reporter.begin('Restoring expiries', await space.count());
-      for await (const page of space.pages()) {
-        for await (const part of space.split(page)) await releasePage(part.connection, part, target.hasFieldExpiries);
-        reporter.advance(page.keys.length);
-      }
-    });
   try {
     await ledger.open();
-    if (ledger.found.flat().some(({ state }) => state.phase === 'copying'))
-      reporter.warn('The copy is incomplete, so keys are missing.');
-    await ledger.end(release);
+    const states = ledger.found.flat().map(({ state }) => state);
+    if (states.some(({ phase }) => phase === 'copying')) reporter.warn('The copy is incomplete, so keys are missing.');
+    const isReal = states.length > 0 && states.every((state) => state.phase === 'following' && !mayHoldExpiries(state));
+    await ledger.end(isReal ? undefined : () => releaseExpiries(target, job));
   } finally {
     ledger.close();
   }
-  reporter.result('Restored the expiries.');
+  reporter.result(`${target.name} is ready for its clients.`);
 }
 
 /** Throws if the target has no place for a database that has keys. */
@@ -117,14 +109,10 @@ class ExportRun {
     const { job } = this;
     const isFinal = error instanceof Refusal || job.signal.aborted || this.knownRuns === undefined;
     if (isFinal || !isExpected(error)) throw error;
-    if (error instanceof CopyNeeded || error instanceof ExpiryMissed) {
+    if (error instanceof CopyNeeded) {
       if (this.copies >= MAX_COPIES) throw error;
       job.reporter.warn(`Copying again, because ${error.message}.`);
-      this.options = {
-        ...this.options,
-        needsCopy: true,
-        ...(error instanceof ExpiryMissed && { leadMs: error.nextLeadMs }),
-      };
+      this.options = { ...this.options, needsCopy: true };
       return false;
     }
     if (this.backoff === undefined) job.reporter.warn(`${error.message}. Retrying; no change will be applied twice.`);
@@ -162,7 +150,7 @@ class ExportRun {
       job.signal.removeEventListener('abort', interrupt);
       await session.follow(greeting);
       this.stage = 'finishing';
-      await session.finish();
+      await ledger.end();
     } finally {
       job.signal.removeEventListener('abort', interrupt);
       ending.abort();

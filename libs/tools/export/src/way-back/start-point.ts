@@ -2,20 +2,14 @@
 import type { WantedKey } from '#libs/commands';
 import { earlierId } from '#libs/data/change-feed';
 import { counted } from '#libs/tools/client';
-import { callEach, callPerKey, fieldReleases, mayHavePassed } from '#libs/tools/import';
-import { held, isHeld, type Job } from '#libs/tools/keys';
+import type { Job } from '#libs/tools/keys';
 import { recordedCutover } from './cutover-record.js';
-import { type ExportTarget, withKeys } from './export-target.js';
+import { withKeys } from './export-target.js';
 import { Refusal } from './failures.js';
 import type { Ledger } from './ledger.js';
-import { type ExportState, hasLostCommits, hasMovedLanes, latestOf, type Marker } from './markers.js';
+import { type ExportState, hasLostCommits, hasMovedLanes, latestOf, type Marker, mayHoldExpiries } from './markers.js';
 import { isSameStore, PREFIXES_CHANGED, type StoreReader } from './store-reader.js';
 
-/** Expiries within this time are held at the start. The `ExpiryKeeper` has time for the later ones. */
-const NEAR_MS = 300_000;
-const NEAR_PER_KEY_MS = 0.3;
-/** The target's clock may be ahead of the source's by this much. */
-const CLOCK_MARGIN_MS = 10_000;
 const SLOTS_MOVED =
   'Slots of the target have moved. If a shard behind a proxy has lost writes before that, only --verify finds them.';
 
@@ -46,14 +40,7 @@ export async function findStart(
   }
   const markers = found.flat();
   const stale = [...new Set(markers)].flatMap((marker) => marker.stale);
-  const fresh: ExportState = {
-    phase: 'copying',
-    source: identity,
-    from: closed,
-    safeUntilMs: null,
-    repairsUntilMs: 0,
-    hasFields: false,
-  };
+  const fresh: ExportState = { phase: 'copying', source: identity, from: closed, safeUntilMs: 0 };
   const copy: StartPoint = { kind: 'copy', state: fresh, stale };
   if (
     markers.length > 0 &&
@@ -69,21 +56,13 @@ export async function findStart(
       return copy;
     }
     if (found.some(hasMovedLanes)) job.reporter.warn(SLOTS_MOVED);
-    const state = resumedState(found);
-    return {
-      kind: 'markers',
-      stale,
-      state: mayHavePassed(state.safeUntilMs ?? Infinity) ? await holdExpiries(job, source, target, state) : state,
-    };
+    return { kind: 'markers', stale, state: resumedState(found) };
   }
   if (markers.length === 0 && options.fromCutover === true) {
     const from = await recordedCutover(source, target);
+    // Release 0.8.0 holds expiries before it writes a marker.
     if (from !== undefined)
-      return {
-        kind: 'cutover',
-        stale,
-        state: await holdExpiries(job, source, target, { ...fresh, phase: 'following', from }),
-      };
+      return { kind: 'cutover', stale, state: { ...fresh, phase: 'following', from, safeUntilMs: null } };
     const problem =
       'no import has recorded a cutover from this target, or it has restarted, failed over or been exported to since';
     throw new Refusal(`${target.name}: ${problem}; use --overwrite in place of --from-cutover`);
@@ -101,45 +80,9 @@ export async function findStart(
 function resumedState(found: readonly (readonly Marker[])[]): ExportState {
   const states = found.flatMap((own) => (hasLostCommits(own) ? own : [latestOf(own)])).map(({ state }) => state);
   return {
-    ...states[0],
+    phase: 'following',
+    source: states[0].source,
     from: states.map(({ from }) => from).reduce(earlierId),
-    safeUntilMs: Math.min(...states.map(({ safeUntilMs }) => safeUntilMs ?? Infinity)),
-    repairsUntilMs: Math.max(...states.map(({ repairsUntilMs }) => repairsUntilMs)),
-    hasFields: states.some(({ hasFields }) => hasFields),
+    safeUntilMs: states.some(mayHoldExpiries) ? null : 0,
   };
-}
-
-/** Holds the near expiries of a target whose keys have been expiring. Those that are gone are repaired by their next change. */
-async function holdExpiries(
-  job: Job,
-  source: StoreReader,
-  target: ExportTarget,
-  state: ExportState,
-): Promise<ExportState> {
-  const { reporter, signal } = job;
-  let { hasFields } = state;
-  const holdField = (timeMs: number): number => {
-    hasFields = true;
-    return isHeld(timeMs) ? timeMs : held(timeMs);
-  };
-  return withKeys(target, signal, async (space) => {
-    const count = await space.count();
-    const safeUntilMs = Math.ceil(Date.now() + NEAR_MS + NEAR_PER_KEY_MS * count);
-    reporter.begin('Holding expiries', count);
-    for await (const page of space.pages()) {
-      for await (const { connection, place, keys } of space.split(page)) {
-        const times = (await callPerKey(connection, place, 'PEXPIRETIME', keys)).map(Number);
-        const holds = keys.flatMap((key, i) =>
-          times[i] > 0 && times[i] < safeUntilMs ? [['PEXPIREAT', key, String(held(times[i]))]] : [],
-        );
-        await callEach(connection, place, holds);
-        if (!target.hasFieldExpiries) continue;
-        for await (const changes of fieldReleases(connection, place, keys, holdField))
-          await callEach(connection, place, changes);
-      }
-      reporter.advance(page.keys.length);
-    }
-    reporter.end();
-    return { ...state, safeUntilMs, hasFields, repairsUntilMs: (await source.position()).latest.ms + CLOCK_MARGIN_MS };
-  });
 }
