@@ -146,3 +146,14 @@ describe('the file that Redis would have loaded', () => {
     expect(() => find(names, isAppendOnly)).toThrow(flag);
   });
 });
+
+it('serves after persistence was turned on or off, and still misses a deleted log', async () => {
+  const [on, off] = ['true', 'false'].map((value) => ['--persistence', value]);
+  expect(await serve(off, ['INCR a'])).toEqual([1]);
+  expect(await serve(on, ['INCR a', 'INCR a'])).toEqual([1, 2]);
+  expect(await serve(on, ['INCR a'])).toEqual([3]);
+  expect(await serve(off, ['INCR a'])).toEqual([1]);
+  expect(await serve(on, ['INCR a'])).toEqual([4]);
+  rmSync(join(folder, 'events'), { recursive: true });
+  await expect(serve(on, [])).rejects.toThrow('the log in the folder events is missing');
+});

@@ -23,6 +23,8 @@ const FEATURES = {
   settingStamps: 10,
   /** The frames SYNC and SYNCED, and a `resolve` that shares a later sync. */
   ownerSyncs: 10,
+  /** The table marks the storage nodes without persistence. */
+  volatileNodes: 10,
 } as const satisfies Record<string, number>;
 export type Feature = keyof typeof FEATURES;
 

@@ -35,6 +35,21 @@ describe('a whole cluster', () => {
     expect(two.call('dbsize', 'randomkey')).toBe(':0\r\n$-1\r\n');
   });
 
+  it('admits a node that turns persistence on, and from then on needs its data folder', () => {
+    const cluster = formed();
+    const restart = (): void => {
+      cluster.stopStorage('s2');
+      cluster.disks.delete('s2');
+      cluster.addStorage('s2');
+      cluster.advance(5_000);
+    };
+    cluster.isKept = true;
+    restart();
+    expect(cluster.client().call(...manyKeys(100).map((key) => ['set', key, '1']))).toBe('+OK\r\n'.repeat(100));
+    restart();
+    expect(cluster.storage.get('s2')!.host.member.whyNoMember).toContain('empty data folder');
+  });
+
   it('iterates over all keys with SCAN', () => {
     const cluster = formed();
     const client = cluster.client();

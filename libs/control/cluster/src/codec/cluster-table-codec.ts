@@ -197,6 +197,7 @@ export function toNode(message: NodeMessage): TableNode {
     status: toName(NODE_STATUSES, message.status, 'status'),
     ...(message.raftId === 0 ? {} : { raftId: message.raftId }),
     ...(message.readsZstd ? { readsZstd: true } : {}),
+    ...(message.isVolatile ? { isVolatile: true } : {}),
   };
 }
 

@@ -28,11 +28,11 @@ export function nodeOf(table: ClusterTable, nodeId: string): TableNode | undefin
 
 /**
  * Whether a process that wants to take over a node id lacks data that the cluster relies on. An empty data folder is
- * acceptable if the process named in the table used that same folder: that process stopped before it stored anything.
+ * acceptable if the process named in the table stored nothing: it had no persistence, or it used that same folder.
  */
 export function lacksFolder(table: ClusterTable, nodeId: string, folder: FolderReport): boolean {
   const known = nodeOf(table, nodeId);
-  if (known === undefined || folder.keptClusterId !== '') return false;
+  if (known === undefined || known.isVolatile === true || folder.keptClusterId !== '') return false;
   return folder.predecessors?.includes(known.incarnation) !== true && sharesOf(table, nodeId) > 0;
 }
 

@@ -56,6 +56,8 @@ export interface TableNode {
   readonly raftId?: number;
   /** Set if the process can read zstd-compressed frames. */
   readonly readsZstd?: true;
+  /** Set if the process is a storage node without persistence, so that its successor needs no data folder. */
+  readonly isVolatile?: true;
 }
 
 export interface TablePartition {

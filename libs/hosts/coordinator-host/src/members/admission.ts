@@ -8,6 +8,7 @@ import {
   FULL_STOP_UPGRADE,
   isLive,
   isReachable,
+  isUsed,
   lacksFolder,
   numberedStores,
   OLDEST_FEATURE_LEVEL,
@@ -92,7 +93,8 @@ export class Admission {
     if (this.stateManager.state.table !== undefined) return;
     const members = this.formation.due(nowMs);
     if (members === undefined) return;
-    const nodes = members.map(nodeOf);
+    const featureLevel = this.levels.foundingLevel(members);
+    const nodes = members.map((member) => this.nodeOf(member, featureLevel));
     const indexOf = new Map(nodes.map((node, index) => [node.nodeId, index]));
     const stores = numberedStores(foundingStores(this.options.stores, members, this.log));
     const storageNodes = foundingOwners(stores, members, this.log);
@@ -111,7 +113,7 @@ export class Admission {
       nodes,
       owners: placement.map((ids) => ids.map((id) => indexOf.get(id) as number)),
       stores,
-      featureLevel: this.levels.foundingLevel(members),
+      featureLevel,
     });
     // The rebalancer may run before the next heartbeats, and must know which founders have no persistence.
     for (const member of members)
@@ -193,12 +195,23 @@ export class Admission {
     if (!isCurrent || !isLive(known.status) || known.weight !== heartbeat.weight) {
       if (known !== undefined && !isCurrent && isReachable(known.status)) this.failures.replaced(known.nodeId, nowMs);
       const promotes = this.failures.mayPromote(table, nowMs);
-      const outcome = this.stateManager.apply({ type: 'Announce', node: nodeOf(heartbeat), promotes });
+      const node = this.nodeOf(heartbeat, table.featureLevel);
+      const outcome = this.stateManager.apply({ type: 'Announce', node, promotes });
       if (!outcome.ok) return outcome.reason;
     }
     this.listener.onMemberHeartbeat(heartbeat, nowMs);
     if (heartbeat.state === 'draining') this.drain(heartbeat);
     return undefined;
+  }
+
+  /**
+   * A standalone server records that it has no persistence at any level, because its level rises only after the admission. An older
+   * release ignores the field, and has no other coordinator to disagree with.
+   */
+  private nodeOf(heartbeat: Heartbeat, featureLevel: number): TableNode {
+    const isRecorded = this.options.isStandalone || isUsed('volatileNodes', featureLevel);
+    const isVolatile = isRecorded && heartbeat.stats.details?.isLogging === false;
+    return { ...nodeOf(heartbeat), ...(isVolatile && { isVolatile }) };
   }
 
   /** Drains a storage node that is about to stop. If no node can take over, the node detects that itself. */
