@@ -28,7 +28,7 @@ function unfinished(place: Place): Finding {
   return {
     severity: 'warning',
     code: 'import-unfinished',
-    problem: `An import into the store ${place.store} has not finished, so keys may expire about 1,700 years late. It left the ${marker}.`,
+    problem: `An import into the store ${place.store} has not finished, so the copy may be incomplete. Until a gateway restores them, keys may expire about 1,700 years late. It left the ${marker}.`,
     action: 'Repeat the import command to continue, or add --restore-expiries to keep the copy as it is.',
     runbook: RUNBOOKS.killedImport,
   };

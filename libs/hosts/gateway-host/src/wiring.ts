@@ -30,6 +30,7 @@ import type { ChangeCluster, GatewayBase } from './context/gateway-base.js';
 import { Restores } from './history/restores.js';
 import { takeCut } from './admin/cut-taker.js';
 import { Saves } from './admin/saves.js';
+import { LapsedImports } from './admin/lapsed-imports.js';
 import { type NodeStats, StorageReports } from './admin/storage-reports.js';
 import { GatewayUserStorage } from './admin/user-storage.js';
 import { BlockedClients } from './blocking/blocked-clients.js';
@@ -159,6 +160,7 @@ interface LongRunning {
   readonly restores: Restores;
   readonly relocations: Relocations;
   readonly gatherer: QueueGatherer;
+  readonly lapsedImports: LapsedImports;
   readonly procedures: Procedures;
   readonly keyMigrations: KeyMigrations;
   readonly cursors: SearchCursors;
@@ -492,7 +494,7 @@ function wirePause(base: Base, dataPath: DataPath, scriptCalls: ScriptItems): Pi
 function wireLongRunning(
   base: Base,
   { connections, diagnostics, router }: DataPath,
-  { change, scripts }: Admin,
+  { change, scripts, reports }: Admin,
 ): LongRunning {
   const { ports, options, clock, nested } = base;
   const feeds = new GatewayFeeds({
@@ -514,7 +516,12 @@ function wireLongRunning(
     isRestoring: () =>
       restores.count > 0 || [...connections.sessions()].some(({ name }) => name === RESTORE_CLIENT_NAME),
   });
-  return { feeds, relocations, gatherer, restores, procedures, keyMigrations, cursors };
+  const lapsedImports = new LapsedImports({
+    ...base,
+    reports,
+    procedureIn: (store) => procedures.own(store, base.commands.byName('pexpireat') as CommandRow),
+  });
+  return { feeds, relocations, gatherer, lapsedImports, restores, procedures, keyMigrations, cursors };
 }
 
 function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: LongRunning): Runners {

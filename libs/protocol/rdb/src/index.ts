@@ -12,6 +12,19 @@ export { bulkOf, type Fetch, FetchError, fieldsOf, isTransient, listOf, textOf, 
 export { RdbFileReader, type RdbRecord, type ServerVersion } from './file-reader.js';
 export { RdbFileWriter } from './file-writer.js';
 export { RdbError, type RdbFault } from './format.js';
+export {
+  decodeLease,
+  encodeLease,
+  fieldChanges,
+  hashScans,
+  held,
+  IMPORT_LEASE,
+  type ImportLease,
+  isHeld,
+  keyReleases,
+  MARKER_PREFIX,
+  released,
+} from './held-expiries.js';
 export type { ListpackFormat } from './listpack.js';
 export {
   decodeFunctions,

@@ -105,6 +105,7 @@ function fromDetails({ figures, ...details }: StorageDetails): MessageInitShape<
     served: details.served.map((store) => ({
       storeId: store.storeId,
       ...fromCounts(store, SERVED_COUNTS),
+      leaseDatabases: [...(store.leaseDatabases ?? [])],
       databases: (store.databases ?? []).map((each) => ({
         database: each.database,
         ...fromCounts(each, DATABASE_COUNTS),
@@ -124,9 +125,12 @@ function fromDetails({ figures, ...details }: StorageDetails): MessageInitShape<
 
 function toDetails(message: DetailsMessage): StorageDetails {
   check(message.served.length <= CLUSTER_LIMITS.maxStores, 'served keys of too many stores');
-  const listed = message.served.flatMap(({ databases }) => databases);
+  const listed = message.served.flatMap((store) => [
+    ...store.databases.map(({ database }) => database),
+    ...store.leaseDatabases,
+  ]);
   check(
-    listed.every(({ database }) => database < CLUSTER_LIMITS.maxDatabases),
+    listed.every((database) => database < CLUSTER_LIMITS.maxDatabases),
     'invalid database',
   );
   check(message.databaseExpiringHashes.length <= CLUSTER_LIMITS.maxDatabases, 'too many databases');
@@ -135,6 +139,7 @@ function toDetails(message: DetailsMessage): StorageDetails {
     served: message.served.map((store) => ({
       storeId: store.storeId,
       ...toCounts(store, SERVED_COUNTS),
+      ...(store.leaseDatabases.length > 0 && { leaseDatabases: store.leaseDatabases }),
       ...(store.databases.length > 0 && {
         databases: store.databases.map((each) => ({ database: each.database, ...toCounts(each, DATABASE_COUNTS) })),
       }),

@@ -214,6 +214,8 @@ export interface StorageDetails extends PersistenceStats {
     readonly databases?: readonly Readonly<
       Record<'database' | 'keys' | 'expiringKeys' | 'expiringHashes' | 'ttlMs', number>
     >[];
+    /** The databases in which the node serves the lease of an import. Absent if there is none. */
+    readonly leaseDatabases?: readonly number[];
   })[];
   /** How many of {@link MemberStats.databaseKeys} have an expiry. */
   readonly databaseExpiringKeys: readonly number[];

@@ -1,4 +1,5 @@
 /** Builds the statistics that a storage node reports in heartbeats and in the reply to HC.NODESTATS. */
+import { ABSENT } from '#libs/commands';
 import {
   CLUSTER_LIMITS,
   DEFAULT_STORE_ID,
@@ -7,7 +8,9 @@ import {
   type StoreStats,
 } from '#libs/control/cluster';
 import { groupOf } from '#libs/durability/replication';
+import { latin1Bytes } from '#libs/foundation/kernel';
 import type { ProcessUsage } from '#libs/foundation/ports';
+import { IMPORT_LEASE } from '#libs/protocol/rdb';
 import type { PartitionOwnership } from '../context/partition-ownership.js';
 import type { NodeStores } from '../node/node-stores.js';
 import type { Durability } from '../persistence/durability.js';
@@ -15,6 +18,8 @@ import type { StoreShards } from '../stores/store-shards.js';
 import type { TrackingTable } from '../tracking/tracking-table.js';
 import { infoFigures, meanTtlMs, sampleTtlsMs } from './info-figures.js';
 import { neededDatabases } from './needed-databases.js';
+
+const LEASE = latin1Bytes(IMPORT_LEASE);
 
 export interface MemberStatsParts {
   readonly stores: NodeStores;
@@ -93,8 +98,9 @@ function servedStores(
 ): StorageDetails['served'] {
   let room: number = CLUSTER_LIMITS.maxReportedDatabases;
   return all.map((store) => {
-    const total = servedKeys(store, ownership);
     const used = store.databases();
+    const leaseDatabases = withLease(store, ownership, used);
+    const total = { ...servedKeys(store, ownership), ...(leaseDatabases.length > 0 && { leaseDatabases }) };
     if (total.storeId === DEFAULT_STORE_ID || (used.at(-1) ?? 0) === 0 || used.length > room) return total;
     room -= used.length;
     const { keys, expiring, hashes } = countDatabases(store, ownership);
@@ -108,6 +114,18 @@ function servedStores(
     }));
     return { ...total, databases };
   });
+}
+
+/** Returns those of the databases in which the node serves the lease of an import. */
+function withLease(store: StoreShards, ownership: PartitionOwnership, databases: readonly number[]): number[] {
+  if (databases.length === 0) return [];
+  const partition = store.partitionOf(LEASE, 0, LEASE.length);
+  if (!ownership.decides(partition, store.factor)) return [];
+  return databases.filter((database) =>
+    [store.entries, store.tier].some(
+      (keys) => (keys?.find(partition, database, LEASE, 0, LEASE.length) ?? ABSENT) !== ABSENT,
+    ),
+  );
 }
 
 function servedKeys(store: StoreShards, ownership: PartitionOwnership): StorageDetails['served'][number] {

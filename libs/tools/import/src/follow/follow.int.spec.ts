@@ -316,6 +316,23 @@ describeBesideRedis('import --follow', () => {
     expect(await follow(target).result).toContain('commands need an empty target');
   });
 
+  it('starts again if the gateway has restored the expiries while it was frozen', async () => {
+    const soonMs = Date.now() + 200_000;
+    await run(`SET soon 1 PXAT ${soonMs}`);
+    const target = new Rig();
+    const follower = follow(target, { verify: true });
+    await follower.prints('ready for the cutover');
+    target.advance(70_000);
+    expect(expiryOf(target, 'soon')).toBe(soonMs);
+    await run('INCR soon');
+    await follower.prints('Starting again from a new snapshot');
+    await until('the expiry is held', () => expiryOf(target, 'soon') === held(soonMs));
+    await run('WAIT 1 0');
+    expect(await follower.stop()).toBe(options.source);
+    expect([target.call('GET soon'), expiryOf(target, 'soon')]).toEqual(['$1\r\n2\r\n', soonMs]);
+    expect(target.output).not.toContain('different numbers of keys');
+  });
+
   it('reports a stop before the snapshot, and writes nothing', async () => {
     await run('CONFIG SET repl-diskless-sync-delay 60');
     const target = new Rig();

@@ -120,7 +120,8 @@ class Session {
       signal: this.ending.signal,
       caughtUp: () => this.caughtUp(),
       isMarker,
-      markerCount: () => this.followers.length,
+      // The lease counts too.
+      markerCount: () => this.followers.length + 1,
     });
     const inTurn = <Result>(task: () => Promise<Result>): Promise<Result> => {
       const turn = this.lastTurn.then(task);

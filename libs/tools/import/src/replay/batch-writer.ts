@@ -27,6 +27,9 @@ import type { Job } from '#libs/tools/keys';
 
 export { MARKER_PREFIX } from './import-traces.js';
 
+/** The first marker has this value if another one was written before it. */
+export const UNWRITTEN = 'unwritten';
+
 export interface Write {
   readonly place: Place;
   /** One command in RESP. */
@@ -57,7 +60,7 @@ type Outcome =
   | { readonly kind: 'refused'; readonly reason: ToolError }
   | { readonly kind: 'failed'; readonly problem: string };
 
-const [MULTI, EXEC] = [encodeCommand(['MULTI']), encodeCommand(['EXEC'])];
+const [MULTI, EXEC, UNWATCH] = ['MULTI', 'EXEC', 'UNWATCH'].map((name) => encodeCommand([name]));
 /** Its reply is ignored. If the user may not send it, a batch commits with its errors. */
 const ABORT_ON_ERROR = encodeCommand(['CLIENT', 'CAPA', 'ABORT-ON-ERROR']);
 
@@ -81,7 +84,7 @@ export class BatchWriter {
     this.watch = [encodeCommand(['WATCH', marker]), encodeCommand(['GET', marker])];
   }
 
-  /** Writes the marker. Call it before the first batch, and after anything that removes the marker. */
+  /** Writes the marker. Call it only if none of its keys is left, because it hides a loss of the former value. */
   async mark(): Promise<void> {
     this.watched = undefined;
     this.confirmed = this.newValue();
@@ -153,7 +156,9 @@ export class BatchWriter {
 
   private async attempt({ commands, sent, value }: Transaction): Promise<Outcome> {
     const problem =
-      this.watched === undefined ? this.readMarker(await this.send([ABORT_ON_ERROR, ...this.watch])) : undefined;
+      this.watched === undefined
+        ? this.readMarker(await this.send([ABORT_ON_ERROR, UNWATCH, ...this.watch]))
+        : undefined;
     if (problem !== undefined) return { kind: 'failed', problem };
     if (this.watched === value) return { kind: 'applied' };
     this.checkMarker();
@@ -216,7 +221,7 @@ export class BatchWriter {
   private checkMarker(): void {
     const { watched, target } = this;
     if (watched === this.confirmed) return;
-    if (typeof watched === 'string' && !watched.startsWith(this.run)) {
+    if (typeof watched === 'string' && watched !== UNWRITTEN && !watched.startsWith(this.run)) {
       throw new TakenOver(`${target.server.name}: another import has taken over`);
     }
     throw new PositionLost(`${target.server.name} has lost imported writes`);

@@ -1,8 +1,9 @@
 /** How other programs recognize an import that replays commands. */
+import { MARKER_PREFIX } from '#libs/protocol/rdb';
 import type { Place } from '#libs/tools/client';
 
-export const MARKER_PREFIX = 'hypercache:import:';
-/** This key exists for as long as expiries may be held. */
+export { MARKER_PREFIX };
+/** This key exists until the import has ended, or a gateway has begun to restore its expiries. */
 export const FIRST_MARKER = `${MARKER_PREFIX}0`;
 
 /** Returns the name of the connections of the import whose markers are in this place. */

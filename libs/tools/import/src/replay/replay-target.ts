@@ -3,11 +3,13 @@ import { randomUUID } from 'node:crypto';
 import { loadDigests } from '#libs/adapters/digests-wasm';
 import { latin1Text } from '#libs/foundation/kernel';
 import type { Digests } from '#libs/foundation/ports';
+import { IMPORT_LEASE } from '#libs/protocol/rdb';
 import { RespError } from '#libs/protocol/resp';
 import { Connection, isExpected, ToolError, withSentence } from '#libs/tools/client';
 import { checkPolicy, ExpiryHold, type Job } from '#libs/tools/keys';
 import { MARKER_PREFIX, TakenOver } from './batch-writer.js';
 import { FIRST_MARKER, importClientName } from './import-traces.js';
+import { Lease } from './lease.js';
 import { Scope, type ScopeOptions } from './scope.js';
 import { countKeys, releaseExpiries, removeKeys } from './target-keys.js';
 
@@ -29,6 +31,7 @@ export class ReplayTarget {
   readonly hold = new ExpiryHold();
   /** The markers that replayers have written. */
   readonly markers = new Set<string>();
+  readonly lease: Lease;
   readonly libraryNames = new Set<string>();
   /** The start of the temporary names of the keys that are set aside. */
   readonly asidePrefix = `${MARKER_PREFIX}${randomUUID()}`;
@@ -36,12 +39,15 @@ export class ReplayTarget {
   release: (() => Promise<void>) | undefined;
 
   private constructor(
+    job: Job,
     readonly options: ReplayOptions,
     readonly digests: Digests,
     readonly scope: Scope,
     /** Whether a replayer must remove keys before its first snapshot. */
     public mayHaveKeys: boolean,
-  ) {}
+  ) {
+    this.lease = new Lease(job, scope, this.markers);
+  }
 
   /** Checks the target, calls `replay`, and releases the expiries afterwards, also after a failure. */
   static async run<Result>(
@@ -55,8 +61,11 @@ export class ReplayTarget {
       target = await ReplayTarget.open(job, options);
       result = await replay(target);
     } catch (error) {
+      await target?.lease.stop();
       if (error instanceof TakenOver) throw error;
       if (target === undefined || target.markers.size === 0) throw withSentence(error, 'No keys were imported.');
+      // Keys of an earlier import may be left, whose lease this one has replaced.
+      target.hold.hasFields ||= target.mayHaveKeys;
       const unfinished = await target.finish(job).catch((failure: unknown) => failure);
       if (isExpected(unfinished)) job.reporter.warn(unfinished.message);
       throw withSentence(error, 'The copy is incomplete; repeat the command with --overwrite to start again.');
@@ -78,7 +87,9 @@ export class ReplayTarget {
         const problem = `${scope.describeKeys(keys)}, and commands need an empty target`;
         throw connection.failure(`${problem}; --overwrite deletes the keys`);
       }
-      return new ReplayTarget(options, await loadDigests(), scope, keys > 0);
+      const target = new ReplayTarget(job, options, await loadDigests(), scope, keys > 0);
+      if (keys > 0) await target.lease.checkFree(connection);
+      return target;
     });
   }
 
@@ -90,7 +101,8 @@ export class ReplayTarget {
   /** Whether the import itself needs the key, so that no flush of a share may remove it. */
   uses(key: Uint8Array): boolean {
     return (
-      this.isAside(key) || (isMarker(key) && [FIRST_MARKER, ...this.markers].includes(latin1Text(key, 0, key.length)))
+      this.isAside(key) ||
+      (isMarker(key) && [FIRST_MARKER, IMPORT_LEASE, ...this.markers].includes(latin1Text(key, 0, key.length)))
     );
   }
 
@@ -112,7 +124,7 @@ export class ReplayTarget {
     if (others.length > 0) await connection.call(['DEL', ...others], this.scope.markerPlace);
   }
 
-  /** An interruption does not end this step, because keys would never expire without it. */
+  /** An interruption does not end this step, because the copy must be ready when the command ends. */
   private async finish(job: Job): Promise<void> {
     const { hold, scope } = this;
     try {
@@ -122,15 +134,20 @@ export class ReplayTarget {
         if (this.release !== undefined) await this.release();
         else if (hold.hasKeys || hold.hasFields)
           await releaseExpiries(connection, scope.places, hold.hasFields, job.reporter);
-        await connection.call(['DEL', FIRST_MARKER], scope.markerPlace);
+        await this.lease.stop();
+        await connection.call(['DEL', FIRST_MARKER, IMPORT_LEASE], scope.markerPlace);
       });
     } catch (error) {
-      throw withSentence(error, 'Imported keys do not expire until you repeat the command with --restore-expiries.');
+      await this.lease.stop();
+      throw withSentence(
+        error,
+        'The target restores the held expiries after a minute; --restore-expiries does so at once.',
+      );
     }
   }
 }
 
-/** `hypercache import --restore-expiries`: does the last step of a replay that was killed or has lost its target. */
+/** `hypercache import --restore-expiries`: does the last step of a killed replay without waiting for its lease. */
 export async function runRestoreExpiries(job: Job, options: ReplayOptions): Promise<void> {
   await Connection.use(job.server, job, async (connection) => {
     const scope = await Scope.open(connection, options);

@@ -1,6 +1,7 @@
 /** Applies the snapshot and then the commands of one primary, or of an append-only file, to HyperCache. */
 import { assertNever, SLOT_COUNT } from '#libs/foundation/kernel';
-import { type CommandStreamReader, RdbError } from '#libs/protocol/rdb';
+import { type CommandStreamReader, IMPORT_LEASE, RdbError } from '#libs/protocol/rdb';
+import { RespError } from '#libs/protocol/resp';
 import { Connection, counted, type Place, ToolError } from '#libs/tools/client';
 import {
   type Batch,
@@ -12,7 +13,7 @@ import {
   type Source,
   totalKeys,
 } from '#libs/tools/keys';
-import { BatchWriter, MARKER_PREFIX, type Write, type WriteUnit } from './batch-writer.js';
+import { BatchWriter, MARKER_PREFIX, UNWRITTEN, type Write, type WriteUnit } from './batch-writer.js';
 import { type EmptiedDocuments, ruleOfServer } from './emptied-documents.js';
 import { FIRST_MARKER, importClientName } from './import-traces.js';
 import { LibraryMirror } from './library-mirror.js';
@@ -80,6 +81,7 @@ export class Replayer {
     const { scope, options } = this.target;
     this.translator.emptiedDocuments = emptied;
     this.writer.adopt(markerValue);
+    await this.target.lease.take(this.connection);
     if (options.allowEviction !== true) await this.evictions.add(scope.store);
   }
 
@@ -105,9 +107,11 @@ export class Replayer {
     markers.add(writer.marker);
     this.cutover?.invalidate();
     // The former position must be gone before the first key is. A full store refuses the write, but not the deletion.
-    if (hasKeys) await writer.mark().catch(() => connection.call(['DEL', writer.marker], scope.markerPlace));
-    await this.asBatch(() => (hasKeys ? this.flush(scope.places) : writer.mark()).then(() => []));
-    if (writer.marker !== FIRST_MARKER) await connection.call(['SET', FIRST_MARKER, '', 'NX'], scope.markerPlace);
+    if (hasKeys) await this.mark().catch(() => connection.call(['DEL', writer.marker], scope.markerPlace));
+    await this.asBatch(() => (hasKeys ? this.flush(scope.places) : this.mark()).then(() => []));
+    if (hasKeys) await target.lease.removeOthers(connection);
+    if (writer.marker !== FIRST_MARKER)
+      await connection.call(['SET', FIRST_MARKER, UNWRITTEN, 'NX'], scope.markerPlace);
     if (options.allowEviction !== true) await this.evictions.add(scope.store);
     const copy = new KeyCopy(
       connection,
@@ -215,9 +219,7 @@ export class Replayer {
       case 'trim':
         return this.removeSlots(this.target.scope.places, filterOf(action.ranges));
       case 'swap':
-        await this.connection.call(['DEL', this.writer.marker], this.target.scope.markerPlace);
-        await this.writer.writeAlone(action.write);
-        return this.writer.mark();
+        return this.swap(action.write, action.other);
       case 'function':
         return this.libraries?.apply(action.words).catch((error: unknown) => {
           throw error instanceof RdbError ? new ToolError(`cannot apply FUNCTION RESTORE: ${error.message}`) : error;
@@ -227,11 +229,35 @@ export class Replayer {
     }
   }
 
-  /** A primary of a cluster flushes only the keys of its own slots. */
-  private async flush(places: readonly Place[]): Promise<void> {
-    if (this.share.ownsSlot !== undefined) await this.removeSlots(places, () => true);
-    else await flushPlaces(this.connection, places);
+  /** A gateway deletes the marker when it restores expiries, so the lease must change after the marker is written. */
+  private async mark(): Promise<void> {
     await this.writer.mark();
+    await this.target.lease.take(this.connection);
+  }
+
+  /** A primary of a cluster flushes only the keys of its own slots. While other databases keep keys, the marker stays. */
+  private async flush(places: readonly Place[]): Promise<void> {
+    const { places: all, markerPlace } = this.target.scope;
+    const isPartial = places.length < all.length;
+    if (this.share.ownsSlot !== undefined || (isPartial && places.includes(markerPlace)))
+      await this.removeSlots(places, () => true);
+    else await flushPlaces(this.connection, places, markerPlace);
+    if (!isPartial) await this.mark();
+  }
+
+  /** If the swap takes the marker and the lease to another database, they return together. */
+  private async swap(write: Write, other: Place): Promise<void> {
+    const { connection, writer } = this;
+    const { lease, scope } = this.target;
+    const [away, ...others] = [write.place, other].filter((place) => place !== scope.markerPlace);
+    if (others.length > 0) return writer.writeAlone(write);
+    await lease.stop();
+    await writer.writeAlone(write);
+    const moves = [writer.marker, IMPORT_LEASE].map((key) => ['MOVE', key, String(scope.markerPlace.database)]);
+    const [replies] = await connection.run([[['UNWATCH'], ['MULTI'], ...moves, ['EXEC']]], away);
+    const error = replies.flat().find((reply) => reply instanceof RespError);
+    if (error !== undefined) throw connection.failure(`cannot move the key ${writer.marker}: ${error.message}`);
+    await lease.take(connection);
   }
 
   private removeSlots(places: readonly Place[], hasSlot: SlotFilter): Promise<void> {

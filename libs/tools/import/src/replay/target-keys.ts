@@ -1,19 +1,21 @@
 /** Passes over all keys of the target: removing those of a source, and releasing held expiries. */
-import { bulkOf, listOf, scanKeys, textOf, type Words } from '#libs/protocol/rdb';
+import { type Fetch, fieldChanges, hashScans, keyReleases, released, scanKeys, type Words } from '#libs/protocol/rdb';
 import { RespError, type RespValue } from '#libs/protocol/resp';
 import { type Connection, keyAt, type Place } from '#libs/tools/client';
-import { isHeld, released, type Reporter, sizesOf, totalKeys } from '#libs/tools/keys';
-
-const FIELDS_PER_PAGE = '1000';
+import { type Reporter, sizesOf, totalKeys } from '#libs/tools/keys';
 
 export async function countKeys(target: Connection, places: readonly Place[]): Promise<number> {
   return totalKeys({ sizes: await sizesOf(target, places) });
 }
 
-/** The first place is flushed even without keys, because that drops the search indexes of database 0. */
-export async function flushPlaces(target: Connection, places: readonly Place[]): Promise<void> {
+/**
+ * The first place is flushed even without keys, because that drops the search indexes of database 0. The place of a lease
+ * comes last, so that no held expiry outlasts the lease.
+ */
+export async function flushPlaces(target: Connection, places: readonly Place[], last?: Place): Promise<void> {
   const used = places.length > 1 ? (await sizesOf(target, places)).map(({ place }) => place) : [];
-  for (const place of new Set([places[0], ...used])) await target.call(['FLUSHDB'], place);
+  const ordered = [...new Set([places[0], ...used])].toSorted((a, b) => Number(a === last) - Number(b === last));
+  for (const place of ordered) await target.call(['FLUSHDB'], place);
 }
 
 /** Yields the keys of the places, a page at a time. */
@@ -63,12 +65,7 @@ export async function releasePage(
 ): Promise<void> {
   if (hasFields)
     for await (const releases of fieldReleases(target, place, keys)) await callEach(target, place, releases);
-  const times = await callPerKey(target, place, 'PEXPIRETIME', keys);
-  // XX and LT spare a key that a client has meanwhile made persistent, or given an earlier expiry.
-  const releases = keys.flatMap((key, i) =>
-    isHeld(Number(times[i])) ? [['PEXPIREAT', key, String(released(Number(times[i]))), 'XX', 'LT']] : [],
-  );
-  await callEach(target, place, releases);
+  await callEach(target, place, await fetchEach(target, place, keyReleases(keys)));
 }
 
 /** Yields the commands that release the held fields of the hashes among the keys, or change their expiries otherwise. */
@@ -78,27 +75,17 @@ export async function* fieldReleases(
   keys: readonly Uint8Array[],
   change: (timeMs: number) => number = released,
 ): AsyncGenerator<Words[]> {
-  const types = await callPerKey(target, place, 'TYPE', keys);
-  let scans = keys.filter((_, i) => types[i] === 'hash').map((key) => ({ key, cursor: '0' }));
-  while (scans.length > 0) {
-    const requests = scans.map(({ key, cursor }) => ['HSCAN', key, cursor, 'COUNT', FIELDS_PER_PAGE, 'NOVALUES']);
-    const pages = (await callEach(target, place, requests)).map(listOf).map(([cursor, fields], i) => ({
-      key: scans[i].key,
-      cursor: textOf(cursor),
-      fields: listOf(fields).map(bulkOf),
-    }));
-    const found = pages.filter(({ fields }) => fields.length > 0);
-    const reads = found.map(({ key, fields }) => ['HPEXPIRETIME', key, 'FIELDS', String(fields.length), ...fields]);
-    yield (await callEach(target, place, reads)).flatMap((times, i) =>
-      listOf(times)
-        .map(Number)
-        .flatMap((timeMs, at) =>
-          timeMs > 0 && change(timeMs) !== timeMs ? [[change(timeMs), found[i].fields[at]] as const] : [],
-        )
-        .map(([timeMs, field]) => ['HPEXPIREAT', found[i].key, String(timeMs), 'XX', 'FIELDS', '1', field]),
-    );
-    scans = pages.filter(({ cursor }) => cursor !== '0');
+  for (let scans = await fetchEach(target, place, hashScans(keys)); scans.length > 0;) {
+    const { commands, rest } = await fetchEach(target, place, fieldChanges(scans, change));
+    yield commands;
+    scans = rest;
   }
+}
+
+async function fetchEach<Result>(server: Connection, place: Place, steps: Fetch<Result>): Promise<Result> {
+  let step = steps.next();
+  while (step.done !== true) step = steps.next(await callEach(server, place, step.value));
+  return step.value;
 }
 
 /** Runs repeatable commands whose second word is a key, and throws on the first error reply. */

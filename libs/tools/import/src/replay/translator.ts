@@ -17,7 +17,7 @@ export type SlotRange = readonly [first: number, last: number];
 export type Action =
   | { readonly kind: 'flush'; readonly places: readonly Place[] }
   | { readonly kind: 'trim'; readonly ranges: SlotRange[] }
-  | { readonly kind: 'swap'; readonly write: Write }
+  | { readonly kind: 'swap'; readonly write: Write; readonly other: Place }
   | { readonly kind: 'function'; readonly words: readonly Uint8Array[] };
 
 export type Step = Write | Action;
@@ -117,7 +117,7 @@ export class Translator {
     const [first, second] = databases.map((database) => this.target.scope.placeOf(database));
     if (first === second) return;
     if (first === undefined || second === undefined) throw needsOtherDatabase('SWAPDB');
-    steps.push({ kind: 'swap', write: { place: first, bytes: command.bytes } });
+    steps.push({ kind: 'swap', write: { place: first, bytes: command.bytes }, other: second });
   }
 
   /** MOVE and COPY can name a second database. */

@@ -5,29 +5,10 @@
  * KEEPTTL, and needs no state outside the target.
  */
 import { MAX_EXPIRES_AT_MS } from '#libs/foundation/kernel';
-import type { RdbKey, RdbValue } from '#libs/protocol/rdb';
+import { held, isHeld, type RdbKey, type RdbValue, released } from '#libs/protocol/rdb';
 import { cappedFieldExpiry } from './latest-expiry.js';
 
-/** Later expiries, from the year 2248 on, cannot pass during an import and stay as they are. */
-const SPAN_MS = 2 ** 43;
-/**
- * Held times are in the years 3642 to 3921: below the limit of 2^46 ms for hash fields, and clear of the round years
- * that programs use for "never". A real expiry in this range moves to its end.
- */
-const SHIFT_MS = 2 ** 46 - 2 * SPAN_MS;
-
-export function isHeld(timeMs: number): boolean {
-  return timeMs >= SHIFT_MS && timeMs < SHIFT_MS + SPAN_MS;
-}
-
-export function held(timeMs: number): number {
-  if (timeMs < SPAN_MS) return Math.max(timeMs, 1) + SHIFT_MS;
-  return isHeld(timeMs) ? SHIFT_MS + SPAN_MS : timeMs;
-}
-
-export function released(timeMs: number): number {
-  return isHeld(timeMs) ? timeMs - SHIFT_MS : timeMs;
-}
+export { held, isHeld, released };
 
 /** Holds expiries, and remembers which kinds a release has to look for. */
 export class ExpiryHold {
