@@ -260,7 +260,7 @@ describe('REST after a restart', () => {
     writeFileSync(file, "security:\n  users:\n    - { name: conf, password: pw, rules: '~c* +get' }\n");
     await restart({ HC_PASSWORD: 'secret', HC_REST_OPEN: 'true' }, ['--config', file]);
     expect(await status(undefined, `GET ${KEYS}/w1`)).toBe(200);
-    expect(await status('proxy:user', `GET ${KEYS}/w1`)).toBe(200);
+    expect(await status('proxy:user', `GET ${KEYS}/w1`)).toBe(401);
     expect(await status('app:pw', `GET ${KEYS}/w1`)).toBe(403);
     expect([await status('conf:pw', `GET ${KEYS}/c1`), await status('conf:pw', `GET ${KEYS}/a1`)]).toEqual([404, 403]);
   }, 30_000);
@@ -285,5 +285,25 @@ describe('REST after a restart', () => {
     await restart({ HC_REST_TOKENS: TOKEN });
     const logins = [undefined, 'default:any', TOKEN, 'old:pw'];
     expect(await Promise.all(logins.map((login) => status(login, 'GET config')))).toEqual([401, 401, 200, 200]);
+  }, 30_000);
+});
+
+describe('a server whose user default needs no password', () => {
+  const statuses = (login: string): Promise<number[]> =>
+    Promise.all([
+      status(login, 'GET stores'),
+      fetch(url('/upstash/dbsize'), { headers: { authorization: `Bearer ${login}` } }).then((reply) => reply.status),
+    ]);
+
+  it('serves no wrong login as default, not even that of the last deleted user', async () => {
+    await restart({ HC_DATA_DIR: join(folder, 'open') });
+    expect(await statuses('any')).toEqual([200, 200]);
+    await run('ACL SETUSER team on >pw ~* +@all');
+    for (const login of ['taem:pw', 'team', 'pw', ':pw', 'team:wrong'])
+      expect([login, ...(await statuses(login))]).toEqual([login, 401, 401]);
+    for (const login of ['team:pw', 'default:any']) expect(await statuses(login)).toEqual([200, 200]);
+    expect(await status(undefined, 'GET stores')).toBe(200);
+    await run('ACL DELUSER team');
+    expect([await statuses('team:pw'), await statuses('any')].flat()).toEqual([401, 401, 200, 200]);
   }, 30_000);
 });

@@ -37,7 +37,7 @@ async function stop(): Promise<void> {
 }
 
 /** An array is sent as JSON. */
-function request(path: string, body?: unknown, { token = 'any', headers = {}, ...init } = {}) {
+function request(path: string, body?: unknown, { token = 'default:any', headers = {}, ...init } = {}) {
   const content = body !== undefined && { method: 'POST', body: Array.isArray(body) ? JSON.stringify(body) : body };
   return fetch(urlOf(path), { ...content, ...init, headers: { authorization: `Bearer ${token}`, ...headers } });
 }
@@ -210,7 +210,8 @@ describe('on a server without a login', () => {
       expect(await as('reader:p:w', path)).toEqual(refused(400, 'NOPERM'));
     expect(await as('reader:p:w', '/stores/other/get/a1')).toEqual(refused(403, 'NOPERM'));
     expect(await as('reader:wrong', '/set/a1/x')).toEqual(refused(401, 'WRONGPASS'));
-    expect(await as('nobody:x', '/acl/whoami')).toEqual(result('default'));
+    for (const token of ['nobody:x', 'reader', 'pw', ':pw'])
+      expect(await as(token, '/set/a1/x')).toEqual(refused(401, 'WRONGPASS'));
     expect(await run('GET a1')).toBe('mine');
   });
 
@@ -256,7 +257,9 @@ describe('on a server without a login', () => {
 
   it('disconnects a subscriber that does not read', async () => {
     const socket = connect(service.report.httpPort, '127.0.0.1').on('error', () => undefined);
-    socket.write('GET /upstash/subscribe/slow HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer any\r\n\r\n');
+    socket.write(
+      'GET /upstash/subscribe/slow HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer default:any\r\n\r\n',
+    );
     await untilReply('PUBLISH slow x', (count) => expect(count).toBe(1));
     const message = 'x'.repeat(MIB);
     let receivers: unknown = 1;

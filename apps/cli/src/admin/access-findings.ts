@@ -18,7 +18,7 @@ const DEFAULT_USER_OPEN: Finding = {
   severity: 'notice',
   code: 'default-user-open',
   problem:
-    'Users with limited rights protect nothing, because the user default needs no login. A Redis client without a login has all rights, and without REST tokens so has any HTTP token.',
+    'Users with limited rights protect nothing, because the user default needs no login. A Redis client without a login has all rights, and without REST tokens so has an HTTP client.',
   action: 'Give the user default a password with security.password.',
   runbook: RUNBOOKS.users,
 };

@@ -20,7 +20,7 @@ export interface EmbeddedServer extends AsyncDisposable {
   readonly port: number;
   /** The origin of the REST API and the web console. */
   readonly httpUrl: string;
-  /** The URL for `@upstash/redis` and `@vercel/kv`. Without a login, the server accepts any token. */
+  /** The URL for `@upstash/redis` and `@vercel/kv`. Without users or a password, any token without a colon works. */
   readonly upstashUrl: string;
   /** The id of the server's process. */
   readonly pid: number;

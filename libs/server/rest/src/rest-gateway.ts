@@ -70,7 +70,8 @@ export interface RestConnection {
 
 /** The gateway's users. Names and passwords have one character per byte, and `client` describes the request in ACL LOG. */
 export interface RestCallers {
-  has(name: string): boolean;
+  /** Whether any user besides `default` exists, even a disabled one. */
+  hasOtherUsers(): boolean;
   needsNoPassword(name: string): boolean;
   /** Whether `logIn` would succeed. A refusal is not logged. */
   accepts(name: string, password: string): boolean;

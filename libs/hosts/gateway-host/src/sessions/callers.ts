@@ -34,8 +34,8 @@ export class Callers {
     private readonly clock: Clock,
   ) {}
 
-  has(name: string): boolean {
-    return this.users.has(name);
+  hasOtherUsers(): boolean {
+    return this.users.hasOtherUsers;
   }
 
   needsNoPassword(name: string): boolean {

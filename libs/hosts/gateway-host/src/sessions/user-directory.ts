@@ -103,6 +103,11 @@ export class UserDirectory {
     return !this.isOpen || !isUnrestricted(this.users.get(DEFAULT_USER)?.rules);
   }
 
+  /** Whether any user besides `default`, which cannot be removed, exists. */
+  get hasOtherUsers(): boolean {
+    return this.users.size > 1;
+  }
+
   /** Ordered by name. */
   all(): readonly KnownUser[] {
     return Array.from(this.users.values(), (user) => ({

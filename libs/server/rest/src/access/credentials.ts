@@ -39,19 +39,16 @@ export class Credentials {
     this.digests = options.tokens.map(digest);
   }
 
-  /** Throws a 401 if the request needs credentials and has no valid ones. */
+  /** Throws a 401 if the request has invalid credentials, or needs some and has none. */
   callerOf(request: Request): RestCaller {
     const { headers } = request;
     const { authorization } = headers;
     const hasOwnForm = headers['x-requested-with'] === OWN_LOGIN_FORM;
-    const { options } = this;
-    const { callers } = options.gateway;
     const client = clientOf(request);
     const login = basicLogin(authorization ?? '');
-    const isOpen = !requiresLogin(options);
-    // An open server ignores credentials that are not meant for it, such as those that a proxy passes on.
-    if (login !== undefined && (!isOpen || callers.has(login.name))) return this.user(login, client, hasOwnForm);
-    if (isOpen) return this.anonymous(client);
+    if (login !== undefined) return this.user(login, client, hasOwnForm);
+    const isOpen = authorization ? () => this.ignoresTokens : () => !requiresLogin(this.options);
+    if (isOpen()) return this.anonymous(client, isOpen);
     const token = BEARER.exec(authorization ?? '')?.[1];
     if (token === undefined) throw this.unauthorized(NO_CREDENTIALS, hasOwnForm);
     if (this.isKnown(token)) return ALL_RIGHTS;
@@ -68,27 +65,33 @@ export class Credentials {
     if (this.isKnown(token)) return ALL_RIGHTS;
     const { callers } = this.options.gateway;
     const client = clientOf(request);
-    const asDefault = { name: 'default', password: token };
     // A `default` without a password accepts every token, also one that names a user with fewer rights.
     const isPassword = !callers.needsNoPassword('default') && callers.accepts('default', token);
-    const login = isPassword ? asDefault : splitLogin(token);
-    if (!requiresLogin(this.options) && (login === undefined || !callers.has(login.name)))
-      return this.anonymous(client);
-    return this.user(login ?? asDefault, client, true);
+    const login = isPassword ? { name: 'default', password: token } : splitLogin(token);
+    if (login === undefined && this.ignoresTokens) return this.anonymous(client, () => this.ignoresTokens);
+    return this.user(login ?? { name: '', password: token }, client, true);
   }
 
-  private anonymous(client: string): RestCaller {
-    return { ...this.options.gateway.callers.anonymous(client), isAdmitted: () => !requiresLogin(this.options) };
+  /** An open server accepts any token, unless it could be the name or the password of a user with fewer rights. */
+  private get ignoresTokens(): boolean {
+    return !requiresLogin(this.options) && !this.options.gateway.callers.hasOtherUsers();
   }
 
-  private user({ name, password }: BasicLogin, client: string, hasOwnForm: boolean): RestCaller {
+  private anonymous(client: string, isAdmitted: () => boolean): RestCaller {
+    return { ...this.options.gateway.callers.anonymous(client), isAdmitted };
+  }
+
+  /** An empty user name stands for `default`, as in a Redis URL. An unknown one is always refused: it may be a deleted user. */
+  private user({ name: given, password }: BasicLogin, client: string, hasOwnForm: boolean): RestCaller {
     const { callers } = this.options.gateway;
-    // Otherwise the user `default`, which has no password unless one is set, would make the tokens pointless.
-    const bypassesTokens = (): boolean => this.digests.length > 0 && callers.needsNoPassword(name);
+    const name = given || 'default';
+    // Otherwise a `default` without a password would make the tokens pointless, and accept the password of another user.
+    const needsPassword = (): boolean => this.digests.length > 0 || (given === '' && callers.hasOtherUsers());
+    const isRefused = (): boolean => needsPassword() && callers.needsNoPassword(name);
     const caller = callers.logIn(name, password, client);
-    if (caller === undefined || bypassesTokens())
+    if (caller === undefined || isRefused())
       throw this.unauthorized('invalid user or password, or the user is disabled', hasOwnForm);
-    return { ...caller, isAdmitted: () => caller.isAdmitted() && !bypassesTokens() };
+    return { ...caller, isAdmitted: () => caller.isAdmitted() && !isRefused() };
   }
 
   /** Compares all digests, so that the time taken reveals nothing about a token or its place in the list. */
@@ -119,10 +122,9 @@ function basicLogin(authorization: string): BasicLogin | undefined {
   return splitLogin(Buffer.from(BASIC.exec(authorization)?.[1] ?? '', 'base64').toString('latin1'));
 }
 
-/** An empty user name stands for `default`, as in a Redis URL. */
 function splitLogin(text: string): BasicLogin | undefined {
   const colon = text.indexOf(':');
-  return colon < 0 ? undefined : { name: text.slice(0, colon) || 'default', password: text.slice(colon + 1) };
+  return colon < 0 ? undefined : { name: text.slice(0, colon), password: text.slice(colon + 1) };
 }
 
 function digest(token: string): Buffer {

@@ -80,7 +80,7 @@ export class FakeGateway implements RestGateway {
   readonly commands = COMMANDS;
   /** Knows only `default`, with all rights. Specs of users and rules use a real gateway. */
   readonly callers: RestCallers = {
-    has: () => false,
+    hasOtherUsers: () => false,
     needsNoPassword: () => false,
     accepts: () => false,
     logIn: () => undefined,
