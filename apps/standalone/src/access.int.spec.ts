@@ -307,3 +307,21 @@ describe('a server whose user default needs no password', () => {
     expect([await statuses('team:pw'), await statuses('any')].flat()).toEqual([401, 401, 200, 200]);
   }, 30_000);
 });
+
+describe('one start without the configuration', () => {
+  it('brings back no user that was off or deleted, and no replaced password', async () => {
+    const names = ['locked', 'deleted', 'changed', 'both'];
+    const bare = { HC_DATA_DIR: join(folder, 'bare') };
+    const users = JSON.stringify(names.map((name) => ({ name, password: 'pw' })));
+    const configured = { ...bare, HC_PASSWORD: 'secret', HC_SECURITY_USERS: users };
+    await restart(configured);
+    for (const line of ['SETUSER locked off', 'DELUSER deleted', 'SETUSER changed resetpass >new', 'SETUSER both off'])
+      await run(`ACL ${line}`);
+    await restart(bare);
+    await run('ACL DELUSER both');
+    expect(await admin.run('ACL', 'USERS')).toEqual(['default']);
+    await restart(configured);
+    const logins = [...names.map((name) => `${name}:pw`), 'changed:new'];
+    expect(await Promise.all(logins.map((login) => status(login, 'GET stores')))).toEqual([401, 401, 401, 401, 200]);
+  }, 30_000);
+});

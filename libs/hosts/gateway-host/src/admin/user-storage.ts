@@ -4,6 +4,7 @@
  */
 import type { UserChange, UserFilePlan, UserStorage } from '#libs/commands';
 import {
+  basisOf,
   type ChangeOutcome,
   CLUSTER_LIMITS,
   type ClusterChange,
@@ -50,7 +51,7 @@ export class GatewayUserStorage implements UserStorage {
     const { users, options, logger } = this.parts;
     for (const stored of this.hasTable ? [] : users.stored) {
       const { name, basis } = stored;
-      if (basis === SUPERSEDED || !users.isOutdated(stored)) continue;
+      if (basis === SUPERSEDED || !users.isOutdated(stored) || (!stored.isEnabled && !users.has(name))) continue;
       const state = users.get(name)?.isEnabled === false ? '; the user stays off' : '';
       logger.log('WARN', 'GATEWAY', `the configuration of the user "${name}" replaces its changes at run time${state}`);
     }
@@ -71,18 +72,24 @@ export class GatewayUserStorage implements UserStorage {
     const stored = this.storedOf(initial.name);
     const isOutdated = stored !== undefined && users.isOutdated(stored);
     const start = isOutdated ? replacingEdits(users.get(initial.name) ?? blankUser(initial.name)) : [];
+    // The coordinator would refuse `new` for the stored changes of a user that is no longer configured.
+    const isNew = isOutdated && !users.has(initial.name);
     return {
       type: 'ChangeUser',
       initial: { ...initial, basis: this.basisFor(initial.name) },
-      edits: [...start, ...edits],
+      edits: [...start, ...edits.filter((edit) => !isNew || edit !== 'new')],
     };
   }
 
   removal(name: string): readonly ClusterChange[] {
     const { users } = this.parts;
     if (users.configuration.users.has(name)) return [replacement(removedUser(name), this.basisFor(name))];
-    // Another gateway may still have the user in its configuration.
-    return this.storedOf(name)?.isRemoved === true ? [] : [{ type: 'RemoveUser', name }];
+    // Another gateway, or the next start, may have the user in its configuration.
+    const stored = this.storedOf(name);
+    if (stored !== undefined && !stored.isEnabled && users.isOutdated(stored)) return [];
+    const basis = stored?.basis ?? NOT_CONFIGURED;
+    if (basis !== NOT_CONFIGURED) return [replacement(removedUser(name), basis)];
+    return stored?.isRemoved === true ? [] : [{ type: 'RemoveUser', name }];
   }
 
   load(): UserFilePlan | string {
@@ -142,9 +149,13 @@ export class GatewayUserStorage implements UserStorage {
     const own = users.configuration.basisOf(name);
     if (basis === undefined) return [rebased(user, own)];
     if (!users.isOutdated(user)) return [];
-    if (this.isAlone && (isEnabled || isRemoved === true || !users.has(name))) return [{ type: 'RemoveUser', name }];
-    // Gateways that have not restarted yet keep the user. One that was started without its users must not end the override.
-    return basis === SUPERSEDED || own === NOT_CONFIGURED ? [] : [rebased(user, SUPERSEDED)];
+    // A start without the user ends no override, because the next one may have the configuration again. A user that
+    // ACL SAVE has written overrides nothing.
+    if (own === NOT_CONFIGURED)
+      return this.isAlone && isEnabled && basis === basisOf(user) ? [{ type: 'RemoveUser', name }] : [];
+    if (this.isAlone && (isEnabled || isRemoved === true)) return [{ type: 'RemoveUser', name }];
+    // Gateways that have not restarted yet keep the user.
+    return basis === SUPERSEDED ? [] : [rebased(user, SUPERSEDED)];
   }
 
   /** The other gateways still have the earlier configuration, so each difference from it is stored. */

@@ -103,6 +103,24 @@ describe('a user that was changed at run time', () => {
     expect(['g4', 'g5', 'g6'].map(accepted)).toEqual([[], ['changed'], ['changed']]);
   });
 
+  it('stays deleted if a gateway without the configuration deletes it', () => {
+    const { start, at, accepted } = withBob('old');
+    start('g4');
+    at('g2', 'acl setuser bob resetpass >changed');
+    expect(at('g4', 'acl deluser bob')).toBe(':1\r\n');
+    start('g5', 'old');
+    expect(['g2', 'g4', 'g5'].map(accepted)).toEqual([[], [], []]);
+  });
+
+  it('can be created anew where the configuration no longer has it', () => {
+    const { start, at, accepted } = withBob('old');
+    at('g2', 'acl setuser bob off');
+    start('g4');
+    expect(at('g4', 'acl setuser bob new on >later')).toBe('+OK\r\n');
+    expect(at('g4', 'acl setuser bob new')).toContain('exists already');
+    expect(accepted('g4')).toEqual(['later']);
+  });
+
   it('keeps the password of default if a gateway starts without any', () => {
     const { cluster, start } = withBob('old');
     start('g4', undefined, { users: new Map([['default', 'old']]) });
