@@ -1,7 +1,7 @@
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
 import { fail, failWith } from '../context/replies.js';
-import { authenticate, DEFAULT_USER } from './authenticate.js';
+import { authenticate, DEFAULT_USER, failLogin } from './authenticate.js';
 
 /** AUTH [username] password */
 export const auth = defineGatewayCommand({
@@ -28,11 +28,11 @@ function run(context: GatewayContext): void {
   const { reply, request } = context;
   if (request.count > 3) {
     fail(context, 'SYNTAX');
-  } else if (request.count === 2 && !context.passwordRequired) {
+  } else if (request.count === 2 && !context.passwordRequired && context.cluster.tableVersion > 0) {
     failWith(context, NO_PASSWORD_TEXT);
   } else {
     const accepted = request.count === 2 ? authenticate(context, DEFAULT_USER, 1) : authenticate(context, 1, 2);
     if (accepted) reply.ok();
-    else fail(context, 'WRONG_PASS');
+    else failLogin(context);
   }
 }

@@ -1,4 +1,5 @@
 import type { GatewayContext } from '../context/gateway-context.js';
+import { fail } from '../context/replies.js';
 import { argumentText, MAX_TEXT_BYTES } from '../arguments/request.js';
 
 /** The `userIndex` for AUTH with only a password. */
@@ -18,4 +19,9 @@ export function authenticate(context: GatewayContext, userIndex: number, passwor
   session.user = user;
   session.authenticated = true;
   return true;
+}
+
+/** Replies to a failed login. Without the cluster table, the gateway cannot tell that it is wrong. */
+export function failLogin(context: GatewayContext): void {
+  fail(context, context.cluster.tableVersion === 0 ? 'LOADING' : 'WRONG_PASS');
 }

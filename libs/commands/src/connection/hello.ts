@@ -7,7 +7,7 @@ import { integerArgument } from '../arguments/number-arguments.js';
 import { fail, failWith } from '../context/replies.js';
 import { argumentIs, argumentText, quotedText } from '../arguments/request.js';
 import { writeModules } from '../server/module.js';
-import { authenticate } from './authenticate.js';
+import { authenticate, failLogin } from './authenticate.js';
 import { attributeError } from './client-attribute.js';
 
 /** HELLO [protover [AUTH username password] [SETNAME clientname]]: agrees on RESP2 or RESP3. */
@@ -66,7 +66,7 @@ function run(context: GatewayContext): void {
   }
   if (options.user !== 0) {
     const { user } = options;
-    if (!authenticate(context, user, user + 1)) return void fail(context, 'WRONG_PASS');
+    if (!authenticate(context, user, user + 1)) return failLogin(context);
   }
   if (!session.authenticated) return void failWith(context, NOT_AUTHENTICATED);
   if (options.name !== 0) {

@@ -32,6 +32,7 @@ function run(context: GatewayContext<'info' | 'currentInfo'>): void {
   }
   const sections = selectSections(services.info, names);
   const viewer = { mode: modeShownTo(context), ownStore: context.session.ownStore };
+  if (context.cluster.tableVersion === 0) return reply.verbatim('txt', utf8Bytes(startingInfo(services.info, viewer)));
   const answer = (writer: ReplyWriter, source: ServerInfo): void =>
     writer.verbatim('txt', utf8Bytes(sections.map((section) => renderSection(source, section, viewer)).join('\r\n')));
   if (!sections.some((section) => services.info.storageSections.includes(section))) return answer(reply, services.info);
@@ -39,6 +40,12 @@ function run(context: GatewayContext<'info' | 'currentInfo'>): void {
     const current = yield* services.currentInfo(sections, viewer.ownStore);
     return (later) => answer(later, current);
   });
+}
+
+/** Without the cluster table, the gateway does not know who may read more than what clients need to recognize it and wait. */
+function startingInfo(source: ServerInfo, viewer: InfoViewer): string {
+  const identity = source.render('server', viewer).filter(([field]) => /_(?:version|mode)$/.test(field));
+  return `# Server\r\n${identity.map(([field, value]) => `${field}:${value}\r\n`).join('')}\r\n# Persistence\r\nloading:1\r\n`;
 }
 
 /** Returns the named sections in the server's order. `default`, `all` and `everything` each select several. */

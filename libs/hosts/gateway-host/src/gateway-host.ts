@@ -26,7 +26,6 @@ import {
   type InternalConnection,
   type InternalPeer,
 } from './dispatch/internal-client.js';
-import { loadingRefusal } from './health/loading-phase.js';
 import type { NodeTraffic } from './in-flight/node-traffic.js';
 import type { NearFilters } from './near-filter/near-filters.js';
 import type { PubSub } from './pubsub/pubsub.js';
@@ -293,7 +292,7 @@ export class GatewayHost {
     const { injectedError } = this;
     runner.injectError = loading.isActive
       ? (command, session) =>
-          (isConnection(session.socket) ? loadingRefusal(command) : undefined) ?? injectedError?.(command, session)
+          (isConnection(session.socket) ? loading.refusalOf(command) : undefined) ?? injectedError?.(command, session)
       : injectedError;
   }
 

@@ -244,6 +244,8 @@ export class CommandContext implements GatewayContext<ServiceName> {
     if (!users.admits(login)) {
       const event = { object: session.lastCommandName, username: user, clientInfo: clientLine(session, nowMs) };
       users.log.add({ reason: 'auth', ...event }, nowMs);
+      // The first table may have this user, whose later commands must not run as `default`.
+      if (this.cluster.tableVersion === 0 && session.login === WITHOUT_PASSWORD) this.closeClient(session.id);
       return false;
     }
     session.login = login;

@@ -5,7 +5,7 @@ import { Cluster, formed } from '../whole-stack.support.spec.js';
 const LOADING = '-LOADING Redis is loading the dataset in memory\r\n';
 
 describe('a gateway that starts', () => {
-  it('replies LOADING until the storage nodes have started, and serves operators meanwhile', () => {
+  it('replies LOADING until the storage nodes have started', () => {
     const cluster = new Cluster({ nodes: 0, expectedNodes: 3 });
     const gateway = cluster.addGateway();
     const { call } = cluster.client();
@@ -14,8 +14,7 @@ describe('a gateway that starts', () => {
     for (const command of ['ping', 'get k', 'set k v', 'dbsize', 'eval return 0']) expect(call(command)).toBe(LOADING);
     expect(call('multi', 'set k v', 'exec')).toMatch(/LOADING[^]*EXECABORT/);
     expect(call('info')).toContain('\r\nloading:1\r\n');
-    for (const command of ['auth default x', 'hello', 'select 0', 'cluster info', 'cluster_info', 'store info default'])
-      expect(call(command)).not.toContain('LOADING');
+    for (const command of ['auth default x', 'hello', 'select 0']) expect(call(command)).not.toContain('LOADING');
     expect(gateway.ownFaults()).not.toEqual([]);
 
     for (const nodeId of ['s1', 's2', 's3']) cluster.addStorage(nodeId);
@@ -26,6 +25,37 @@ describe('a gateway that starts', () => {
     const atOnce = other('set k v');
     cluster.advance(1_000);
     expect(atOnce + socket.take()).toBe('+OK\r\n');
+  });
+
+  it('serves nothing but the setup of a connection until it knows the users', () => {
+    const bench = new GatewayBench({ noTable: true, maxLoadingMs: 10_000 });
+    bench.time.advance(15_000);
+    const served = bench.gateway.commands
+      .all()
+      .filter(({ name, arity }) => {
+        const words = name.split('|');
+        while (words.length < Math.abs(arity)) words.push('0');
+        return !/^-(?:LOADING|EXECABORT .*LOADING|ERR unknown subcommand|ERR wrong number)/.test(
+          bench.client().call(words),
+        );
+      })
+      .map(({ name }) => name);
+    expect(served.toSorted().join(' ')).toBe(
+      'auth client|setinfo client|setname hello info quit readonly reset select',
+    );
+    const fields = bench
+      .client()
+      .call('info everything')
+      .match(/^\w+(?=:)/gm);
+    expect(fields.filter((field) => !/_(?:version|mode)$/.test(field))).toEqual(['loading']);
+  });
+
+  it('does not call a login wrong before it knows the users, nor continue it as default', () => {
+    const bench = new GatewayBench({ noTable: true, maxLoadingMs: 10_000 });
+    for (const login of ['auth team pw', 'hello 3 auth team pw']) {
+      const client = bench.client();
+      expect([client.call(login), client.socket.isEnded]).toEqual([LOADING, true]);
+    }
   });
 
   it('does so for at most 10 s after its first table', () => {
@@ -43,7 +73,7 @@ describe('a gateway that starts', () => {
     expect(client.call(['get', bench.keyIn(0)])).toMatch(/^-CLUSTERDOWN/);
   });
 
-  it('does not trust a table that lists a dead primary as up', () => {
+  it('does not trust a table that lists a dead primary as up, and serves operators meanwhile', () => {
     const cluster = formed();
     cluster.cutOff('s1', true);
     const gateway = cluster.addGateway('g2');
@@ -51,6 +81,8 @@ describe('a gateway that starts', () => {
     expect(gateway.routing?.servingOf).not.toContain(-1);
     const { call } = cluster.client('g2');
     expect([call('ping'), gateway.ready]).toEqual([LOADING, false]);
+    for (const command of ['cluster info', 'cluster_info', 'store info default'])
+      expect(cluster.client('g2').call(command)).not.toContain('LOADING');
     cluster.cutOff('s1', false);
     cluster.advance(1_000);
     expect([call('ping'), gateway.ready]).toEqual(['+PONG\r\n', true]);
@@ -72,7 +104,7 @@ describe('a gateway that starts', () => {
     bench.network.settle();
     expect(replies).toEqual(['-CLUSTERDOWN The cluster is down\r\n']);
     bench.gateway.injectErrors(() => 'ERR no');
-    expect(bench.client().call('ping', 'time')).toBe(`${LOADING}-ERR no\r\n`);
+    expect(bench.client().call('ping', 'select 0')).toBe(`${LOADING}-ERR no\r\n`);
     bench.gateway.injectErrors(undefined);
     expect(bench.client().call('ping')).toBe(LOADING);
   });

@@ -246,16 +246,16 @@ describe('channels', () => {
     expect(cluster.network.published.filter(({ subject }) => subject.includes('.ps.'))).toHaveLength(before);
   });
 
-  it('stay local to a gateway that reaches only a cluster other than its configured one', () => {
+  it('do not pass a gateway that reaches only a cluster other than its configured one', () => {
     const cluster = twoGateways();
     const stranger = cluster.addGateway('g3', { clusterId: 'f'.repeat(32) });
     cluster.advance(3_000);
     const [here, there] = [cluster.client('g1'), cluster.client('g3')];
     here.call('subscribe c');
-    there.call('subscribe c');
-    expect(cluster.client('g3').call('publish c theirs')).toBe(':1\r\n');
+    expect(there.call('subscribe c')).toMatch(/^-LOADING/);
+    expect(cluster.client('g3').call('publish c theirs')).toMatch(/^-LOADING/);
     expect(cluster.client('g1').call('publish c ours')).toBe(':1\r\n');
-    expect([here, there].map(({ socket }) => plain(socket.take()))).toEqual(['message c ours', 'message c theirs']);
+    expect([here, there].map(({ socket }) => plain(socket.take()))).toEqual(['message c ours', '']);
     expect(cluster.client('g3').call('set k v')).toMatch(/^-LOADING/);
     expect(stranger.unreadyReasons().join()).toMatch(/^no cluster table yet, but those of another cluster/);
   });

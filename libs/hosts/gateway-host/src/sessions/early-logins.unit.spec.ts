@@ -26,6 +26,15 @@ describe('a login before the first table', () => {
     expect(clients.map(({ session }) => session.isClosed)).toEqual([true, true, true, false]);
   });
 
+  it('may have only the password that the cluster turns out to require', () => {
+    const bench = new GatewayBench({ noTable: true, maxLoadingMs: 10_000 });
+    const [right, wrong] = [bench.client(), bench.client()];
+    expect([right.call('auth secret'), wrong.call('auth guess')]).toEqual(['+OK\r\n', '+OK\r\n']);
+    sendTable(bench, 'default', 'secret');
+    bench.network.settle();
+    expect([right.session.isClosed, wrong.session.isClosed]).toEqual([false, true]);
+  });
+
   it('is disconnected if its configured password was revoked, even if it has logged out since', () => {
     const bench = new GatewayBench({ noTable: true, users: new Map(Object.entries({ bob: 'old', ann: 'pw' })) });
     const clients = [['auth bob old'], ['auth bob old', 'reset'], ['auth ann pw', 'auth bob guess'], ['ping']].map(

@@ -13,7 +13,7 @@ import { routeCommand } from './route-commands.js';
 export class AccessGuard implements CanActivate {
   private readonly credentials: Credentials;
 
-  constructor(@Inject(REST_OPTIONS) private readonly options: RestOptions) {
+  constructor(@Inject(REST_OPTIONS) options: RestOptions) {
     this.credentials = new Credentials(options);
   }
 
@@ -23,10 +23,6 @@ export class AccessGuard implements CanActivate {
     request.caller = this.credentials.callerOf(request);
     const command = routeCommand(method, routeOf(request));
     if (command === undefined) throw failure('NO_PERMISSION', 'no rights are defined for this route');
-    // The cluster's users are unknown until its table arrives, and a slow body could delay the change until after that.
-    if (method !== 'GET' && method !== 'HEAD' && this.options.gateway.routing === undefined) {
-      throw failure('CLUSTER_DOWN', 'this gateway has no cluster table yet');
-    }
     if (!request.caller.isRestricted()) return true;
     const store = String(request.params['store'] ?? request.caller.ownStore() ?? DEFAULT_STORE_NAME);
     authorize(request, command(request, store), store);

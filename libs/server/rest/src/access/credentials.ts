@@ -41,6 +41,7 @@ export class Credentials {
 
   /** Throws a 401 if the request has invalid credentials, or needs some and has none. */
   callerOf(request: Request): RestCaller {
+    this.requireUsers();
     const { headers } = request;
     const { authorization } = headers;
     const hasOwnForm = headers['x-requested-with'] === OWN_LOGIN_FORM;
@@ -60,6 +61,7 @@ export class Credentials {
    * `user:password`. Throws a 401 without the header even on an open server, because a link or an image cannot set it.
    */
   bearerOf(request: Request): RestCaller {
+    this.requireUsers();
     const token = BEARER_PASSWORD.exec(request.headers.authorization ?? '')?.[1];
     if (token === undefined) throw this.unauthorized('send a token (Authorization: Bearer)', true);
     if (this.isKnown(token)) return ALL_RIGHTS;
@@ -70,6 +72,11 @@ export class Credentials {
     const login = isPassword ? { name: 'default', password: token } : splitLogin(token);
     if (login === undefined && this.ignoresTokens) return this.anonymous(client, () => this.ignoresTokens);
     return this.user(login ?? { name: '', password: token }, client, true);
+  }
+
+  /** The users that were changed at run time arrive with the cluster table. */
+  private requireUsers(): void {
+    if (this.options.gateway.routing === undefined) throw failure('LOADING', 'this gateway has no cluster table yet');
   }
 
   /** An open server accepts any token, unless it could be the name or the password of a user with fewer rights. */

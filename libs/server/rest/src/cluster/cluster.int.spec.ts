@@ -147,16 +147,19 @@ describe('stores and cluster over REST', () => {
     });
   });
 
-  it('knows only itself before it has a table', async () => {
+  it('replies LOADING before it has a table, because it does not know the users', async () => {
     const { routing } = rest.gateway;
     rest.gateway.routing = undefined;
-    expect(await get('cluster')).toMatchObject({ partitions: { served: 0 }, nodes: [{ id: 'gw-1', partitions: 0 }] });
-    const response = await rest.fetch('/api/v1/cluster/partitions');
-    const ring = await rest.fetch('/api/v1/cluster/ring');
-    const store = await rest.fetch('/api/v1/stores/unknown-as-yet');
+    const paths = ['cluster', 'cluster/partitions', 'cluster/ring', 'stores/unknown-as-yet', 'config', 'session'];
+    const responses = await Promise.all([
+      ...paths.map((path) => rest.fetch(`/api/v1/${path}`)),
+      rest.fetch('/upstash/publish/news/x', { headers: { authorization: 'Bearer team:pw' } }),
+    ]);
     rest.gateway.routing = routing;
-    expect([response.status, ring.status, store.status]).toEqual([503, 503, 503]);
-    expect(response.headers.get('retry-after')).toBe('1');
+    for (const response of responses) {
+      expect([response.status, response.headers.get('retry-after')]).toEqual([503, '1']);
+      expect(await response.text()).toContain('LOADING');
+    }
   });
 
   it('sends security headers and does not name its framework', async () => {

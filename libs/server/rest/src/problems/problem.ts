@@ -45,6 +45,7 @@ const HTTP_PROBLEMS = {
 /** Titles for HTTP clients, which replace the RESP texts in the kernel's table. */
 const TITLES: Partial<Record<ErrorCode, string>> = {
   NO_PERMISSION: 'The user may not do this',
+  LOADING: 'The gateway is starting',
   UNKNOWN_STORE: 'There is no such store',
   NO_SUCH_KEY: 'There is no such key',
   PRECONDITION_FAILED: 'The entry is not the expected version',

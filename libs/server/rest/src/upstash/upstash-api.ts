@@ -132,7 +132,8 @@ export class UpstashApi implements OnModuleDestroy {
     const { problem, headers } = isExpected
       ? error
       : failure('INTERNAL', 'see the gateway’s log for this X-Request-Id');
-    sendError(response.set(headers), problem.status, `${ERROR_WORDS[problem.status] ?? 'ERR'} ${problem.detail}`);
+    const word = problem.code === 'LOADING' ? 'LOADING' : (ERROR_WORDS[problem.status] ?? 'ERR');
+    sendError(response.set(headers), problem.status, `${word} ${problem.detail}`);
   }
 }
 
