@@ -25,6 +25,8 @@ const FEATURES = {
   ownerSyncs: 10,
   /** The table marks the storage nodes without persistence. */
   volatileNodes: 10,
+  /** The table's settings record that the gateways need a login. */
+  gatewayLogin: 10,
 } as const satisfies Record<string, number>;
 export type Feature = keyof typeof FEATURES;
 

@@ -483,6 +483,7 @@ export class GatewayHost {
     this.parts.scripts.onTable(routing.table);
     changes.onTable(routing.tableVersion);
     this.parts.userStorage.onTable();
+    this.parts.loginRecord.onTable();
     this.updateLoading();
   }
 

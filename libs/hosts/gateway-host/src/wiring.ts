@@ -36,6 +36,7 @@ import { GatewayUserStorage } from './admin/user-storage.js';
 import { BlockedClients } from './blocking/blocked-clients.js';
 import { GatewayFeeds } from './change-feed/gateway-feeds.js';
 import { ClusterPort } from './cluster-port/cluster-port.js';
+import { LoginRecord } from './cluster-port/login-record.js';
 import type { GatewayOptions } from './context/options.js';
 import { NO_SETTINGS } from './context/settings-source.js';
 import { LuaBudget } from './context/lua-budget.js';
@@ -145,6 +146,7 @@ interface Admin {
   readonly nodeStats: NodeStatsRequests;
   readonly reports: StorageReports;
   readonly userStorage: GatewayUserStorage;
+  readonly loginRecord: LoginRecord;
   readonly changes: ClusterChanges;
   readonly questions: ClusterQuestions;
   readonly scripts: GatewayScripts;
@@ -461,6 +463,7 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
     view,
     settings,
     userStorage,
+    loginRecord: new LoginRecord({ ...base, users: connections.users, change }),
     info,
     nodeStats,
     reports,

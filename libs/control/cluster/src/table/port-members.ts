@@ -1,7 +1,14 @@
 /** A storage node's cluster port is a member of its own: a gateway without REST, whose id is derived from the node's. */
-import type { TableNode } from './cluster-table.js';
+import type { ClusterTable, TableNode } from './cluster-table.js';
 
 const SUFFIX = '--port';
+
+/** The entry among a table's settings that exists while the gateways are configured with a login. It configures nothing. */
+export const GATEWAY_LOGIN_PATH = 'security.gateway_login';
+
+export function hasGatewayLogin({ settings }: Pick<ClusterTable, 'settings'>): boolean {
+  return settings.some(({ path }) => path === GATEWAY_LOGIN_PATH);
+}
 
 export function portIdOf(storageNodeId: string): string {
   return storageNodeId + SUFFIX;

@@ -3,6 +3,7 @@ import {
   overrideAdvice,
   DEFAULT_STORE_ID,
   DEFAULT_STORE_NAME,
+  hasGatewayLogin,
   type RoutingTable,
   type TableStore,
 } from '#libs/control/cluster';
@@ -32,6 +33,8 @@ const MIN_UNREAD_BYTES = 16 * 1024;
 const READ_AHEAD_OPERATIONS = 4096;
 /** The store of a new connection. It is known before the first table. */
 const DEFAULT_STORE = { name: DEFAULT_STORE_NAME, id: DEFAULT_STORE_ID };
+const PORT_LOCKED =
+  'the cluster port refuses the user "default", because the gateways need a login: give this node their security settings';
 
 export interface ClientConnectionsParts {
   readonly options: GatewayOptions;
@@ -100,9 +103,12 @@ export class ClientConnections implements ClientRegistry {
   onTable({ table }: RoutingTable): void {
     const isFirst = !this.hasTable;
     this.hasTable = true;
-    if (this.users.follow(table.users)) {
+    const wasLocked = this.users.isLocked;
+    if (this.users.follow(table.users, this.parts.options.storageNodeId !== undefined && hasGatewayLogin(table))) {
+      const becameLocked = this.users.isLocked && !wasLocked;
       if (isFirst) this.warnOfOverriddenUsers();
-      this.applyUsers(isFirst);
+      if (becameLocked) this.parts.logger.log('WARN', 'GATEWAY', PORT_LOCKED);
+      this.applyUsers(isFirst || becameLocked);
     }
     // A confined client never selects its store, so it follows the name when the store is created.
     const ids = new Map(table.stores.map(({ name, id }) => [name, id]));

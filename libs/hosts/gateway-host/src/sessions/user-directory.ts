@@ -73,6 +73,10 @@ export class UserDirectory {
   configuration: UserConfiguration;
   /** The users in the cluster table. */
   stored = NO_USERS;
+  /** Whether `default` is off, because it would have all rights without a login here, but not at the gateways. */
+  isLocked = false;
+  /** Set only at a cluster port. */
+  private hasGatewayLogin = false;
   private users: ReadonlyMap<string, ClusterUser>;
   /** The stored users of the first table that were made for another configuration. Undefined until that table arrives. */
   private outdated: ReadonlyMap<string, ClusterUser> | undefined;
@@ -146,10 +150,11 @@ export class UserDirectory {
   }
 
   /** Applies the users of a cluster table. Returns false if they are the same as in the previous table. */
-  follow(changed = NO_USERS): boolean {
+  follow(changed = NO_USERS, hasGatewayLogin = false): boolean {
     this.outdated ??= this.outdatedAmong(changed);
-    if (changed === this.stored) return false;
+    if (changed === this.stored && hasGatewayLogin === this.hasGatewayLogin) return false;
     this.stored = changed;
+    this.hasGatewayLogin = hasGatewayLogin;
     this.configure(this.configuration);
     return true;
   }
@@ -163,6 +168,11 @@ export class UserDirectory {
       if (user === undefined) users.delete(stored.name);
       else users.set(stored.name, user);
     }
+    const everybody = users.get(DEFAULT_USER);
+    this.isLocked =
+      this.hasGatewayLogin && everybody?.isEnabled === true && everybody.isOpen && isUnrestricted(everybody.rules);
+    if (this.isLocked)
+      users.set(DEFAULT_USER, { name: DEFAULT_USER, isEnabled: false, isOpen: false, passwordHashes: [] });
     // New permissions drop the caches of a user's BCAST clients, so an unchanged user keeps its own.
     for (const [name, before] of this.users) {
       const user = users.get(name);

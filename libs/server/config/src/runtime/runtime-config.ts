@@ -8,6 +8,7 @@ import {
   type ClusterTable,
   CUTOVER_PATH_PREFIX,
   DIRECTIVE_PATH_PREFIX,
+  GATEWAY_LOGIN_PATH,
   isArchivePath,
   LAST_BACKUP_PATH,
   OLD_BUSY_THRESHOLD_PATH,
@@ -179,7 +180,8 @@ export class RuntimeConfig {
 }
 
 function configuresSomething(path: string): boolean {
-  if (path === LAST_BACKUP_PATH || path === OLD_BUSY_THRESHOLD_PATH || isArchivePath(path)) return false;
+  if ([LAST_BACKUP_PATH, OLD_BUSY_THRESHOLD_PATH, GATEWAY_LOGIN_PATH].includes(path) || isArchivePath(path))
+    return false;
   return ![CUTOVER_PATH_PREFIX, DIRECTIVE_PATH_PREFIX, STAMP_PATH_PREFIX].some((prefix) => path.startsWith(prefix));
 }
 
