@@ -24,6 +24,7 @@ ENV NODE_ENV=production \
     NODE_OPTIONS=--max-semi-space-size=4 \
     GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.mmap_threshold=4194304 \
     GLIBCXX_TUNABLES=glibcxx.eh_pool.obj_count=0 \
+    HC_IMAGE=1 \
     HC_HOST=0.0.0.0 \
     HC_ADMIN_PORT=6380 \
     HC_DATA_DIR=/data

@@ -103,6 +103,9 @@ x-gateway: &gateway
     HC_ADVERTISE_HOST: ${HC_ADVERTISE_HOST:-127.0.0.1}
     HC_ADVERTISE_RESP_PORT: ${HC_RESP_PORT:-6379}
     HC_ADVERTISE_HTTP_PORT: ${HC_HTTP_PORT:-8080}
+    # Without a password, a gateway refuses to start if its ports are published beyond loopback.
+    HC_BIND: ${HC_BIND:-127.0.0.1}
+    HC_SECURITY_PROTECTED_MODE: ${HC_SECURITY_PROTECTED_MODE:-}
     HC_PASSWORD: ${HC_PASSWORD:-}
     HC_REST_TOKENS: ${HC_REST_TOKENS:-}
     HC_HTTP_ALLOWED_HOSTS: ${HC_HTTP_ALLOWED_HOSTS:-}

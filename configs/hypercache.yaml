@@ -139,7 +139,7 @@ security: # Authentication at the gateway
   # users: [] # Additional users, each with name, password or login, and optional rules. Default: none.
   # rest_tokens: [] # Bearer tokens that REST accepts, each with all rights. If there are any, every REST request needs a login. Default: none.
   rest_open: false # Serves REST requests without credentials as the user default, even if that user needs a password. Cannot be combined with security.rest_tokens.
-  # protected_mode: false # Refuses Redis and REST clients from other machines while the user default needs no password. Default: on if the directive bind is given and HC_HOST, which the images set, is not.
+  # protected_mode: true # Refuses Redis and REST clients from other machines while the user default needs no password. Default: true, except in the container images.
 
 sentinel: # Discovery for clients that are configured for Redis Sentinel
   # master_names: [] # Master names that clients may ask for, such as mymaster. All name the same gateway. Setting one opens the Sentinel port. Default: none: no Sentinel port.

@@ -111,6 +111,8 @@ export class ChaosCluster {
         ...STORE_FLAGS[size.store ?? 'default'],
         ...pressureFlags(size.faults),
         ...(size.tiered === true ? tierFlags(copies) : []),
+        // The clients of a run with cuts are in another network namespace.
+        ...(this.isProduction ? [] : ['--protected-mode', 'no']),
         '--replication-factor',
         `${copies}`,
         ...(size.carrier ? ['--binary-enabled', 'true'] : []),

@@ -24,7 +24,7 @@ async function status(path: string): Promise<number> {
 }
 
 beforeAll(async () => {
-  service = await startInProcess({ HC_DATA_DIR: folder }, ['--protected-mode', 'yes', '--unixsocket', socketPath]);
+  service = await startInProcess({ HC_DATA_DIR: folder }, ['--unixsocket', socketPath]);
   local = await RawConnection.open(service.report.respPort);
   await local.run('PING');
   // The getter `remoteAddress` cannot be replaced, but it calls this method.
@@ -41,6 +41,14 @@ describe('protected mode', () => {
   it.each(['127.0.0.1', '::1', '::ffff:127.0.0.1'])('accepts %s', async (address) => {
     peer = address;
     expect([await ping(), await status('/api/v1/stores')]).toEqual(['+PONG\r\n', 200]);
+  });
+
+  it('accepts a client of this machine that connects to an external address', async () => {
+    peer = '192.0.2.1';
+    const own = mock.method(Socket.prototype as never, '_getsockname', () => ({ address: peer }));
+    const replies = [await ping(), await status('/api/v1/stores')];
+    own.mock.restore();
+    expect(replies).toEqual(['+PONG\r\n', 200]);
   });
 
   it('refuses another machine, except for health checks and the Unix socket', async () => {

@@ -1,3 +1,4 @@
+import type { Socket } from 'node:net';
 import type { ClientSocketHandler } from '#libs/foundation/ports';
 import type { BindAddress, ServerTls } from './socket-server.js';
 
@@ -30,8 +31,8 @@ export interface RespListenerOptions<Session> {
    * Returns whether the session is waiting for published messages. Such a connection is exempt from the idle timeout.
    */
   readonly isListening?: (session: Session) => boolean;
-  /** Returns the error line with which a new TCP connection from this address is refused, if it is. */
-  readonly refusalOf?: (remoteAddress: string) => string | undefined;
+  /** Returns the error line with which a new TCP connection is refused, if it is. */
+  readonly refusalOf?: (socket: Socket) => string | undefined;
   /** Called for each connection that is rejected because of `maxClients` or `refusalOf`. */
   readonly onRefused?: () => void;
   /** Called when a handler throws, which is a bug. Only that connection is closed. If unset, the error is rethrown. */

@@ -157,7 +157,7 @@ export class RespListener<Session> {
     if (!this.server.isListening) return void socket.destroy();
     if (this.connections.size + this.server.pendingHandshakes >= this.options.maxClients)
       return this.refuse(socket, TOO_MANY_CLIENTS);
-    const refusal = isUnix ? undefined : this.options.refusalOf?.(socket.remoteAddress ?? '');
+    const refusal = isUnix ? undefined : this.options.refusalOf?.(socket);
     if (refusal !== undefined) return this.refuse(socket, refusal);
     if (this.isTuned) socket.setKeepAlive(this.options.keepAliveMs > 0, this.options.keepAliveMs);
     this.traffic.accepted++;

@@ -16,6 +16,7 @@ import type { SecurityConfig } from './sections/security-config.js';
 import { SourceBuilder, type Layer, type LayerValue, type Source } from './sources/layer.js';
 import { usesTls } from './sections/nats-config.js';
 import { memoryWarnings, processMemoryWarnings } from './machine/machine-memory.js';
+import { applyImageDefault, checkPublishedPorts, protectedModeWarnings } from './machine/protected-mode.js';
 import { withAclText } from './redis/acl-text.js';
 import { combineSources } from './redis/combine.js';
 import type { RedisSource } from './redis/directives.js';
@@ -47,7 +48,9 @@ export function loadConfig({ argv, env, role, commandName }: ConfigSources): Hyp
     environment: readEnvironment(env),
     flags: commandLine,
   });
+  applyImageDefault(sources.layer, env);
   const config = configOf(sources, role, file);
+  checkPublishedPorts(config, env);
   const { enabled, dataDir } = config.persistence;
   // A folder from an earlier run may hold users and passwords, which must stay in force.
   const hasFolder = sources.layer.has(DATA_DIR) || existsSync(dataDir);
@@ -97,6 +100,7 @@ function configOf(
     promisedDatabases: source.promisedDatabases,
     warnings: [
       ...warnings,
+      ...protectedModeWarnings(config, role),
       ...memoryWarnings(config),
       ...(holdsStores ? processMemoryWarnings(config) : []),
       ...carrierWarnings(config, role),

@@ -1,3 +1,4 @@
+import type { Socket } from 'node:net';
 import type { Clock, Logger, Telemetry } from '#libs/foundation/ports';
 import type { BrowserPolicy } from './http/browser-policy.js';
 import type { RunTool } from './diagnostics/node-tools.js';
@@ -16,8 +17,8 @@ export interface RestOptions {
   /** The version that the documentation shows. */
   readonly softwareVersion: string;
   readonly browsers: BrowserPolicy;
-  /** Whether protected mode refuses a client with this address at the moment. */
-  readonly isProtectedFrom?: (address: string) => boolean;
+  /** Whether protected mode refuses this client at the moment. */
+  readonly isProtectedFrom?: (socket: Socket) => boolean;
   /** The folder of the built web console. Undefined turns the console off. */
   readonly consoleFolder?: string | undefined;
   /** The address of a trace viewer, with the placeholder `{trace_id}` (`http.trace_url`). */

@@ -7,7 +7,6 @@ import type { Directive } from './conf-lines.js';
 import { applyDefaultStore } from './default-store.js';
 import { Merge, type Sources } from './merge.js';
 import { isIgnored, USED_AT_START } from './names.js';
-import { applyProtectedMode } from './protected-mode.js';
 import { redisFilesOf } from './redis-files.js';
 import { directiveVerdict } from './run-time-directives.js';
 import { applySocket } from './socket.js';
@@ -20,7 +19,6 @@ export function combineSources(sources: Sources): Merge {
   applyDefaultStore(merge);
   applyTls(merge);
   applyUsers(merge);
-  applyProtectedMode(merge);
   checkWriteGuard(merge);
   applySocket(merge);
   applyDatabases(merge);

@@ -263,8 +263,8 @@ describe('Redis directives', () => {
     ['bind 0.0.0.0\nrequirepass a', {}, true, false],
     ['bind 127.0.0.1', {}, true, false],
     ['bind 0.0.0.0\nprotected-mode no', {}, false, false],
-    ['bind 0.0.0.0', { HC_HOST: '0.0.0.0' }, false, false],
-    ['protected-mode Yes', { HC_HOST: '0.0.0.0' }, true, true],
+    ['bind 0.0.0.0', { HC_HOST: '0.0.0.0', HC_IMAGE: '1' }, false, false],
+    ['protected-mode Yes', { HC_HOST: '0.0.0.0', HC_IMAGE: '1' }, true, true],
   ])('%j with %j: protected mode is %s, and a warning %s', (text, env, isOn, warns) => {
     const argv = text.split('\n').flatMap((line) => flags(`--${line}`));
     for (const { security, origin } of [folder.load(conf(text, { env })), folder.load({ argv, env })]) {

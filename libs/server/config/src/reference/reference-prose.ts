@@ -41,7 +41,7 @@ A redis.conf is recognized by its content and follows Redis's quoting rules. Eac
 | appendfsync, maxclients, timeout, tcp-keepalive, loglevel, notify-keyspace-events | As in \`CONFIG SET\` |
 | tls-port | Replaces \`port\`, and turns on TLS for both RESP and REST |
 | tls-cert-file, tls-key-file, tls-key-file-pass, tls-ca-cert-file, tls-auth-clients, tls-protocols | Set \`tls.resp\` and \`tls.rest\`; need \`tls-port\` |
-| protected-mode | Sets \`security.protected_mode\`. With \`bind\` it is on by default, except in the images |
+| protected-mode | Sets \`security.protected_mode\`. It is on by default, except in the images |
 | user, aclfile | Add to \`security.users\`. The login of \`default\` overrides \`requirepass\` if it is off or has hashes. If there are other users, \`default\` needs a password; only a line of its own, in a file without plain passwords, keeps it open. \`ACL LOAD\` and \`ACL SAVE\` read and write the ACL file |
 | include | Reads the named files at that place. A relative path starts at the preceding \`dir\` |
 | proto-max-bulk-len | Sets \`limits.max_value_bytes\`, up to 512mb |

@@ -25,6 +25,7 @@ is no file, it validates the defaults and the environment.
 A setting marked "run time" can be [changed on all nodes without a restart](#changes-at-run-time).
 
 If \`HC_READY_FILE\` is set, the service writes its role, node id, process id and ports to that file as JSON once it is ready.
+The images set \`HC_IMAGE\`, and Compose passes on \`HC_BIND\`. They decide the default of [protected mode](../operations/security.md#protected-mode).
 `;
 
 const RUN_TIME = `## Changes at run time

@@ -32,7 +32,7 @@ export class UserConfig {
   rules = '';
 }
 
-/** Authentication for the gateway. Without a password or users, any client that can reach its ports has access. */
+/** Authentication for the gateway. Without a password or users, every client that protected mode admits has access. */
 export class SecurityConfig {
   @TextSetting({
     doc: 'Password of the user `default`, also used by `AUTH password`.',
@@ -74,8 +74,8 @@ export class SecurityConfig {
 
   @BooleanSetting({
     doc: 'Refuses Redis and REST clients from other machines while the user `default` needs no password.',
-    defaultText: 'on if the directive `bind` is given and `HC_HOST`, which the images set, is not',
+    defaultText: '`true`, except in the container images',
     runtime: true,
   })
-  protectedMode = false;
+  protectedMode = true;
 }

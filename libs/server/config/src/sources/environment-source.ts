@@ -13,7 +13,7 @@ import { addText } from './text-value.js';
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Variables that have the prefix of settings but are not settings. */
-export const OTHER_VARIABLES: readonly string[] = ['HC_CONFIG', 'HC_READY_FILE'];
+export const OTHER_VARIABLES: readonly string[] = ['HC_CONFIG', 'HC_READY_FILE', 'HC_IMAGE', 'HC_BIND'];
 
 const KNOWN = [...SETTINGS.flatMap((row) => [...row.variables, ...row.fileVariables]), ...OTHER_VARIABLES];
 

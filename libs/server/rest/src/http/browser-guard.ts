@@ -3,7 +3,7 @@
  * headers that the browser adds. A page that points its own DNS name at this machine (DNS rebinding) counts as the same
  * origin for the browser, so it is recognized by the Host header.
  */
-import { isIP } from 'node:net';
+import { isIP, type Socket } from 'node:net';
 import cors from 'cors';
 import type { Request, RequestHandler } from 'express';
 import type { BrowserPolicy } from './browser-policy.js';
@@ -33,12 +33,12 @@ const HOST_HEADER = /^(?:\[([^\]]+)\]|([^:]+))(?::\d*)?$/;
 
 /**
  * `requiresLogin` is asked for each request. A rebound page has no credentials, so a login replaces the Host check.
- * `isProtectedFrom` applies protected mode to the client's address.
+ * `isProtectedFrom` applies protected mode to the client's connection.
  */
 export function browserGuard(
   policy: BrowserPolicy,
   requiresLogin: () => boolean,
-  isProtectedFrom?: (address: string) => boolean,
+  isProtectedFrom?: (socket: Socket) => boolean,
 ): RequestHandler {
   const origins = new Set(policy.allowedOrigins.map(normalizedOrigin));
   const hosts = new Set(policy.knownHosts.map(normalizedHost));
@@ -60,7 +60,7 @@ export function browserGuard(
         // Upstash's clients show only this field.
         ...(isUpstashUrl(request.url) && { error: `NOPERM ${reason.detail}` }),
       });
-    if (isProtectedFrom?.(request.socket.remoteAddress ?? '') === true && !HEALTH_PATHS.includes(request.path)) {
+    if (isProtectedFrom?.(request.socket) === true && !HEALTH_PATHS.includes(request.path)) {
       return refuse(problem('PROTECTED_MODE', 'give the user default a password, or turn off security.protected_mode'));
     }
     const { host, origin } = request.headers;

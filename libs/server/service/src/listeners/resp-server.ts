@@ -54,8 +54,8 @@ export class RespServer {
       highWaterBytes: HIGH_WATER_BYTES,
       isIdle: (session) => gateway.isIdle(session) && faults?.delays.holds(session.socket) !== true,
       isListening: (session) => session.subscriptions !== undefined || session.isMonitor,
-      refusalOf: (address) =>
-        isProtectedFrom(address, settings.current, gateway.requiresLogin) ? PROTECTED_MODE_ERROR : undefined,
+      refusalOf: (socket) =>
+        isProtectedFrom(socket, settings.current, gateway.requiresLogin) ? PROTECTED_MODE_ERROR : undefined,
       onRefused: () => void gateway.statistics.connectionsRefused++,
       onHandlerError: (error, remoteAddress) => {
         logger.log('ERROR', 'RESP_SERVER', 'a connection was closed by a defect', {

@@ -22,7 +22,7 @@ export function makeRest(context: ServiceContext, app: INestApplicationContext):
     maxValueBytes: config.limits.maxValueBytes,
     softwareVersion,
     browsers: browserPolicy(config, 'rest'),
-    isProtectedFrom: (address) => isProtectedFrom(address, settings.current, hasTokens || host.requiresLogin),
+    isProtectedFrom: (socket) => isProtectedFrom(socket, settings.current, hasTokens || host.requiresLogin),
     consoleFolder: config.http.console ? consoleFolder() : undefined,
     traceUrl: config.http.traceUrl,
     clock,
