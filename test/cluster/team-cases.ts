@@ -92,8 +92,20 @@ class Team {
 export function teamCases(ports: () => readonly number[], declareFaults: () => void): void {
   const teams: Team[] = [];
   const run = (...words: string[]) => withRaw(ports()[0], (raw) => raw.run(...words));
-  const create = (gateway: number, ...args: string[]) =>
+  const createAt = (gateway: number, ...args: string[]) =>
     hypercache('stores', 'create', ...args, '--gateways', `127.0.0.1:${ports()[gateway]}`);
+  /** The other cases need no login, so `default` has a password only meanwhile. */
+  const create = (gateway: number, ...args: string[]) =>
+    withRaw(ports()[gateway], async (raw) => {
+      expect(await raw.run('CONFIG', 'SET', 'requirepass', 'secret')).toBe('OK');
+      try {
+        return await createAt(gateway, ...args, '--password', 'secret');
+      } finally {
+        expect(await raw.run('CONFIG', 'SET', 'requirepass', '')).toBe('OK');
+        const isOpen = async (port: number) => expect(await withRaw(port, (other) => other.run('PING'))).toBe('PONG');
+        await eventually('no gateway needs a login', () => Promise.all(ports().map(isOpen)), PATIENCE_MS);
+      }
+    });
   const workAll = () => Promise.all(teams.map((team) => team.work()));
   afterAll(() => Promise.all(teams.map((team) => team.stop())));
 
@@ -101,10 +113,11 @@ export function teamCases(ports: () => readonly number[], declareFaults: () => v
     it(
       'use ioredis, node-redis, redis-py, BullMQ, Celery and Sidekiq from their printed URLs',
       async () => {
+        await expect(createAt(0, 'shop', '--user', 'shop')).rejects.toThrow('CONFIG SET requirepass');
         for (const [gateway, name] of ['billing', 'shop'].entries()) {
           const { stdout, stderr } = await create(gateway, name, '--maxmemory', '4mb', '--user', name);
           expect(stdout).toMatch(new RegExp(`^redis://${name}:[0-9a-f]{40}@127\\.0\\.0\\.1:${ports()[gateway]}\\n$`));
-          expect(stderr).toContain('the user default needs no login');
+          expect(stderr).toContain(`Created the store ${name} and the user ${name}.`);
           teams.push(new Team(name, stdout.trim()));
         }
         await Promise.all(teams.map((team) => team.connect()));
@@ -125,7 +138,8 @@ export function teamCases(ports: () => readonly number[], declareFaults: () => v
       }
       const before = await Promise.all([run('ACL', 'LIST'), run('STORE', 'LIST')]);
       await expect(create(0, 'other', '--user', 'shop')).rejects.toThrow("the user 'shop' exists already");
-      await expect(create(0, 'shop', '--user', 'other')).rejects.toThrow('No user was created.');
+      await expect(create(0, 'shop', '--user', 'other')).rejects.toThrow('confined to the name shop: shop.');
+      await expect(create(0, 'default', '--user', 'other')).rejects.toThrow('No user was created.');
       expect(await Promise.all([run('ACL', 'LIST'), run('STORE', 'LIST')])).toEqual(before);
     });
   });

@@ -296,15 +296,19 @@ describe('the installed cluster', () => {
       const whenHealthy = (line: string) => eventually('the cluster is healthy', () => admin(line), PATIENCE_MS);
       expect(await whenHealthy('status')).toMatch(/^Storage nodes +3 of 3 up$/m);
       expect(await whenHealthy('doctor')).toContain('No problems found.');
-      const lines = [
+      const [stores, memory, ...others] = await adminEach(
         'stores',
-        'stores create team --user team',
         'memory',
         'top --count 1 --interval 1',
         'nodes',
         'events',
-      ];
-      const [stores, created, memory, ...others] = await adminEach(...lines);
+      );
+      const created = await withRaw(cluster.respPort, async (raw) => {
+        expect(await raw.run('CONFIG', 'SET', 'requirepass', 'secret')).toBe('OK');
+        return admin('stores create team --user team --password secret').finally(() =>
+          raw.run('CONFIG', 'SET', 'requirepass', ''),
+        );
+      });
       expect(stores).toContain('default');
       expect(created).toMatch(/^redis:\/\/team:/m);
       expect(memory).toContain('Store default:');

@@ -1,9 +1,9 @@
 /** `hypercache stores create`: creates a store and, for a team, a user that is confined to it. */
 import { randomBytes } from 'node:crypto';
-import { passwordHash } from '#libs/control/cluster';
-import { accessFindings, readOwnInfo } from './access-findings.js';
+import { confiningStore, NO_RIGHTS, passwordHash, type UserRules, withRule } from '#libs/control/cluster';
+import { listOf, textOf } from '#libs/protocol/rdb';
 import type { AdminContext } from './admin-context.js';
-import { AdminError, EXIT_CODES, failureOf, isTransient } from './failures.js';
+import { AdminError, EXIT_CODES, failureOf, isTransient, unlessRefused } from './failures.js';
 
 export interface NewStore {
   readonly store: string;
@@ -21,6 +21,9 @@ const TEAM_EXCEPTIONS = ['+client|list', '+config|get', '+role', '+sync', '+repl
 export async function createStore(context: AdminContext, { store, options, user }: NewStore): Promise<number> {
   const { gateway, output } = context;
   const create = (): Promise<unknown> => gateway.run('STORE', 'CREATE', store, ...options);
+  const listing = gateway.run('ACL', 'LIST');
+  const lines = await (user === undefined ? unlessRefused(listing, /^NOPERM/) : listing);
+  checkUsers(listOf(lines ?? []).map(textOf), store, user !== undefined);
   if (user === undefined) {
     output.result({ store }, [String(await create())]);
     return EXIT_CODES.ok;
@@ -44,11 +47,28 @@ export async function createStore(context: AdminContext, { store, options, user 
   output.result({ store, user, password, url }, [url]);
   output.note(`Created the store ${store} and the user ${user}. Keep the URL: its password cannot be shown again.`);
   if (reply !== 'OK') output.note(String(reply).replace(/^OK /, ''));
-  const open = accessFindings(await readOwnInfo(gateway).catch(() => '')).find(
-    ({ code }) => code === 'default-user-open',
-  );
-  if (open !== undefined) output.note(`Warning: ${open.problem} ${open.action}`);
   return EXIT_CODES.ok;
+}
+
+/** Throws if others could use the new store. `lines` are those of ACL LIST. */
+function checkUsers(lines: readonly string[], store: string, isForTeam: boolean): void {
+  const enabled = lines.map((line) => line.match(/\(.*?\)(?= \(|$)|\S+/g) ?? []).filter((words) => words[2] === 'on');
+  if (isForTeam && enabled.some(([, name, , login]) => name === 'default' && login === 'nopass')) {
+    throw new AdminError(
+      'problem',
+      'Nothing was created, because the user default needs no password, so anyone could read and drop the store. ' +
+        'Set one with "redis-cli CONFIG SET requirepass PASSWORD", and give it to this command in HC_PASSWORD.',
+    );
+  }
+  const rulesOf = (words: readonly string[]): UserRules =>
+    words.slice(3).reduce((rules, word) => withRule(rules, word) ?? rules, NO_RIGHTS);
+  const names = enabled.filter((words) => confiningStore(rulesOf(words)) === store).map(([, name]) => name);
+  if (names.length === 0) return;
+  throw new AdminError(
+    'problem',
+    `Nothing was created, because these users are confined to the name ${store}: ${names.join(', ')}. ` +
+      'Choose another name, or remove them with ACL DELUSER. To create the store for them, use STORE CREATE.',
+  );
 }
 
 function withAdvice(error: unknown, ...advice: readonly (string | false)[]): AdminError {

@@ -7,11 +7,14 @@ import { Output } from './output.js';
 const TIMEOUT = new ReplyError('TIMEOUT no reply', 'TIMEOUT no reply');
 const LOST = new ConnectionError('the connection was lost');
 
-function rig(failures: Record<string, Error>, access = {}) {
+const CLOSED = `user default on #${'0'.repeat(64)} ~* &* +@all`;
+
+function rig(failures: Record<string, Error>, access = {}, users = [CLOSED]) {
   const [sent, printed, rules]: string[][] = [[], [], []];
   const gateway = new GatewaySession({ gateways: [{ host: '::1', port: 7 }], ...access }, () => undefined);
   gateway.run = async (...words) => {
     const name = words.slice(0, 2).join(' ');
+    if (name === 'ACL LIST' && !(name in failures)) return users;
     sent.push(name);
     if (name === 'ACL SETUSER') rules.push(...words.slice(3));
     if (name in failures) throw failures[name];
@@ -34,10 +37,36 @@ describe('stores create', () => {
     expect(rules.slice(rules.indexOf('-@admin'))).toEqual(expect.arrayContaining(['+sync', '+replconf']));
   });
 
-  it('prints a URL with TLS, an encoded user and an IPv6 address, even if INFO then fails', async () => {
-    const { printed, create } = rig({ 'INFO hypercache': LOST }, { tls: {} });
+  it('prints a URL with TLS, an encoded user and an IPv6 address', async () => {
+    const { printed, create } = rig({}, { tls: {} });
     expect(await create('a@b')).toBe(0);
     expect(printed).toEqual([expect.stringMatching(/^rediss:\/\/a%40b:[0-9a-f]{40}@\[::1\]:7\n$/)]);
+  });
+
+  it('creates no team while the user default needs no password', async () => {
+    const { sent, create } = rig({}, {}, ['user default on nopass ~* &* +@all']);
+    await expect(create('ann')).rejects.toThrow(/Nothing was created.*CONFIG SET requirepass/);
+    expect(sent).toEqual([]);
+    expect(await create()).toBe(0);
+    expect(await rig({}, {}, ['user default off nopass ~* &* +@all']).create('ann')).toBe(0);
+  });
+
+  it.each(['ann', undefined])('refuses a name that confines an enabled user, with the new user %s', async (user) => {
+    const others = [CLOSED, 'user eve off store=shop +@all', 'user ops on store=shop* +@all', 'user x on store=x +get'];
+    const former = [
+      'user bob on resetstores store=shop ~* +@all',
+      'user cat on -@all (~* resetstores store=shop +get)',
+    ];
+    const { sent, create } = rig({}, {}, [...others, ...former]);
+    await expect(create(user)).rejects.toThrow(/confined to the name shop: bob, cat\. /);
+    expect(sent).toEqual([]);
+    expect(await rig({}, {}, others).create(user)).toBe(0);
+  });
+
+  it('needs the right to list users only for a team', async () => {
+    const { create } = rig({ 'ACL LIST': new ReplyError('NOPERM acl|list', 'NOPERM acl|list') });
+    await expect(create('ann')).rejects.toThrow('NOPERM');
+    expect(await create()).toBe(0);
   });
 
   it.each([
