@@ -187,6 +187,14 @@ describe('REST with a password', () => {
     expect(await (await send('team:pw', 'GET session')).text()).not.toMatch(/GET config|\/state/);
   });
 
+  it('turns off and names the users of a dropped store', async () => {
+    await run('STORE CREATE leaving');
+    await run('ACL SETUSER leaver on >pw store=leaving ~* +@all');
+    const response = await send('old:pw', 'DELETE stores/leaving');
+    expect([response.status, await response.text()]).toEqual([200, '{"disabled_users":["leaver"]}']);
+    expect(await status('leaver:pw', 'GET session')).toBe(401);
+  });
+
   it('gives advice only with the right to STORE ADVICE', async () => {
     await run('ACL SETUSER advised on >pw ~* +store|list');
     expect(await status('advised:pw', 'GET cluster/advice')).toBe(403);

@@ -115,6 +115,7 @@ export type {
   KnownUser,
   RuntimeSettings,
   SettingsPlan,
+  StoreDropPlan,
   UserChange,
   UserFilePlan,
   UserStorage,

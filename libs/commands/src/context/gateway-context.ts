@@ -57,12 +57,20 @@ export interface UserFilePlan {
   undo?(): void;
 }
 
+/** Drops a store, and turns off its users, so that they cannot use a later store of that name. */
+export interface StoreDropPlan {
+  readonly users: readonly string[];
+  /** Each step is atomic, and the last one drops the store. There are several only if the users exceed one request. */
+  readonly steps: readonly (readonly ClusterChange[])[];
+}
+
 /** Relates the users in the cluster table to those of this gateway's configuration. */
 export interface UserStorage {
   /** Completes a change, so that it applies to the user as this gateway knows it, and lasts until its configuration changes. */
   edit(change: UserChange): ClusterChange;
   /** Returns the changes that delete a user, even a configured one. */
   removal(name: string): readonly ClusterChange[];
+  storeDrop(store: string): StoreDropPlan;
   /** These read and write the ACL file. They return the reason if that fails. */
   load(): UserFilePlan | string;
   save(): UserFilePlan | string;

@@ -345,6 +345,7 @@ export class GatewayBench {
       userStorage: {
         edit: (change) => change,
         removal: (name) => [{ type: 'RemoveUser', name }],
+        storeDrop: (name) => ({ users: [], steps: [[{ type: 'DropStore', name }]] }),
         load: () => 'there is no ACL file',
         save: () => 'there is no ACL file',
       },

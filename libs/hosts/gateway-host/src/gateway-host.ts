@@ -1,4 +1,4 @@
-import type { CommandTable } from '#libs/commands';
+import type { CommandTable, StoreDropPlan } from '#libs/commands';
 import {
   type Requester,
   NO_NODE,
@@ -367,6 +367,10 @@ export class GatewayHost {
    */
   change(changes: readonly ClusterChange[], onOutcome: (outcome: ChangeOutcome) => void, requester?: Requester): void {
     this.parts.change(changes, onOutcome, requester);
+  }
+
+  storeDrop(name: string): StoreDropPlan {
+    return this.parts.userStorage.storeDrop(name);
   }
 
   /** Calls a method of this host as declared work, without allocating a closure. */

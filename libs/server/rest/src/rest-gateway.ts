@@ -16,6 +16,7 @@ import type {
   NearFilterFigures,
   RepairView,
   VisibleKeys,
+  StoreDropPlan,
 } from '#libs/commands';
 import type { ClientSocket, SettingChange, SettingFault, SettingView, TraceContext } from '#libs/foundation/ports';
 import type { RepairAsked } from '#libs/durability/replication';
@@ -37,6 +38,7 @@ export interface RestGateway {
   nearFilter(storeId: number): NearFilterFigures;
   /** Changes stores atomically. Calls back once, when this gateway sees the change or at the gateway's deadline. */
   change(changes: readonly ClusterChange[], onOutcome: (outcome: ChangeOutcome) => void, requester?: Requester): void;
+  storeDrop(name: string): StoreDropPlan;
   /** Fetches the cluster events that a coordinator retains. Calls back once. */
   events(request: EventsRequest, onOutcome: (outcome: EventsOutcome) => void): void;
   /** Fetches the progress of the storage nodes' replica comparison, or starts one. Calls back once. */

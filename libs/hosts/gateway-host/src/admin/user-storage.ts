@@ -2,13 +2,15 @@
  * Builds the changes to the users in the cluster table. Each stored user records the configured one that it overrides (its
  * basis), so that a gateway which starts with another configuration can tell that the configuration is newer.
  */
-import type { UserChange, UserFilePlan, UserStorage } from '#libs/commands';
+import type { StoreDropPlan, UserChange, UserFilePlan, UserStorage } from '#libs/commands';
 import {
   basisOf,
   type ChangeOutcome,
   CLUSTER_LIMITS,
   type ClusterChange,
   type ClusterUser,
+  confiningStore,
+  DEFAULT_STORE_NAME,
   isSameUser,
   newUser,
   NO_RIGHTS,
@@ -90,6 +92,22 @@ export class GatewayUserStorage implements UserStorage {
     const basis = stored?.basis ?? NOT_CONFIGURED;
     if (basis !== NOT_CONFIGURED) return [replacement(removedUser(name), basis)];
     return stored?.isRemoved === true ? [] : [{ type: 'RemoveUser', name }];
+  }
+
+  /** The gateway plans this, because the coordinators do not know the configured users. */
+  storeDrop(name: string): StoreDropPlan {
+    const known = name === DEFAULT_STORE_NAME ? [] : this.parts.users.all();
+    const users = known
+      .filter(({ isEnabled, rules }) => isEnabled && confiningStore(rules) === name)
+      .map((user) => user.name);
+    const changes = users.map((user) => {
+      const initial = this.parts.users.configuration.users.has(user) ? this.parts.users.get(user) : undefined;
+      return this.edit({ type: 'ChangeUser', initial: initial ?? blankUser(user), edits: ['off'] });
+    });
+    changes.push({ type: 'DropStore', name });
+    const steps: ClusterChange[][] = [];
+    while (changes.length > 0) steps.unshift(changes.splice(-CLUSTER_LIMITS.maxChangesAtOnce));
+    return { users, steps };
   }
 
   load(): UserFilePlan | string {

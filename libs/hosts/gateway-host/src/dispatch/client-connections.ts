@@ -110,10 +110,20 @@ export class ClientConnections implements ClientRegistry {
       if (becameLocked) this.parts.logger.log('WARN', 'GATEWAY', PORT_LOCKED);
       this.applyUsers(isFirst || becameLocked);
     }
-    // A confined client never selects its store, so it follows the name when the store is created.
+    // A confined client never selects its store, so it follows the name when the store is created. The next store may
+    // belong to others, so the client needs a login that is still valid.
     const ids = new Map(table.stores.map(({ name, id }) => [name, id]));
-    for (const session of this.open.values())
-      if (session.ownStore === session.store) session.storeId = ids.get(session.store) ?? session.storeId;
+    for (const session of this.open.values()) {
+      const id = ids.get(session.store);
+      if (session.ownStore !== session.store || id === session.storeId) continue;
+      if (session.authenticated && !this.hasValidLogin(session)) this.dismiss(session);
+      else session.storeId = id ?? session.storeId;
+    }
+  }
+
+  /** A session of an HTTP request has a user, but not its credentials. */
+  private hasValidLogin({ user, login }: GatewaySession): boolean {
+    return login?.name === user ? this.users.admits(login) : this.users.get(user)?.isEnabled === true;
   }
 
   /**

@@ -102,7 +102,7 @@ describe('the store of a connection', () => {
   it('fails while the store is missing, and continues in a new one of that name', () => {
     const { change, logIn, read } = setUp();
     const early = logIn();
-    change('store drop billing');
+    change('store drop billing keepusers');
     const late = logIn();
     expect(early.call('set k v')).toMatch(/^-ERR unknown store/);
     expect(late.call('set k v', 'select 0', 'flushall', 'auth ann pw', 'get k')).toBe(
@@ -124,6 +124,66 @@ describe('the store of a connection', () => {
     cluster.advance(2000);
     expect(cat.socket.take()).toMatch(/^\+OK\r\n\+OK\r\n-(CLUSTERDOWN|LOADING)/);
     expect([cat.call('set k v'), read('billing 1', 'get k')]).toEqual([OK, bulk('v')]);
+  });
+});
+
+describe('STORE DROP', () => {
+  const REFUSED = /^-WRONGPASS/;
+
+  it("turns off the store's users, also configured ones, and closes their connections at every gateway", () => {
+    const { cluster, admin, change, logIn } = setUp();
+    const rules = ['store=billing', '~*', '+@all'].reduce(withRule, NO_RIGHTS);
+    const users = new Map(['cat', 'ops'].map((name) => [name, 'pw']));
+    cluster.addGateway('g2', { users, userRules: new Map([['cat', rules]]) });
+    cluster.advance(2000);
+    change('acl setuser dan on >pw store=billing +@all', 'acl setuser wide on >pw store=billing store=other +@all');
+    const former = [logIn(), logIn('ann', 'g2'), logIn('cat', 'g2'), logIn('dan')];
+    const [ops, ...others] = [logIn('ops', 'g2'), logIn('bob'), logIn('wide')];
+    change('acl setuser dan off');
+    ops.post('store drop billing');
+    cluster.advance(200);
+    expect(ops.socket.take()).toBe('+OK Warning: the users of this store were turned off: ann, cat\r\n');
+    expect([...former, ...others].map(({ session }) => session.isClosed)).toEqual([
+      true,
+      true,
+      true,
+      true,
+      false,
+      false,
+    ]);
+    change('store create billing');
+    for (const user of ['ann', 'cat']) expect(cluster.client('g2').call(`auth ${user} pw`)).toMatch(REFUSED);
+    change('acl setuser ann on');
+    expect([logIn().call('set k v'), admin.call('store drop billing keep')]).toEqual([OK, '-ERR syntax error\r\n']);
+  });
+
+  it('turns off more users than one change holds, and replies to one of them', () => {
+    const { cluster, admin, change, logIn } = setUp();
+    change(...Array.from({ length: 70 }, (_, i) => `acl setuser u${i} on store=billing +get`));
+    const ann = logIn();
+    ann.post('store drop billing');
+    cluster.advance(400);
+    expect([ann.socket.take(), ann.socket.isEnded]).toEqual([
+      expect.stringMatching(/^\+OK .*: ann, u0, .*u9\r/),
+      true,
+    ]);
+    expect(admin.call('acl list').match(/user \w+ on/g)).toEqual(['user bob on', 'user default on', 'user root on']);
+  });
+
+  it('turns off nobody if it fails', () => {
+    const { cluster, admin, change } = setUp();
+    change('acl setuser cat on store=default +get', 'acl setuser dan on store=later +get');
+    admin.post('store drop default', 'store drop later');
+    cluster.advance(400);
+    expect(admin.socket.take()).toMatch(/^-ERR .*cannot be dropped\r\n-ERR there is no store "later"; stores: /);
+    expect(admin.call('acl list')).not.toContain(' off ');
+  });
+
+  it('keeps a connection with an earlier password out of the next store', () => {
+    const { change, logIn } = setUp();
+    const ann = logIn();
+    change('acl setuser ann resetpass >next', 'store drop billing keepusers', 'store create billing');
+    expect(ann.session.isClosed).toBe(true);
   });
 });
 

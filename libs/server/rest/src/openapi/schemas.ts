@@ -189,6 +189,9 @@ export const SCHEMAS = {
     },
     ['errors', 'correlation_id'],
   ),
+  DroppedStore: object('The result of dropping a store that had users.', {
+    disabled_users: list(text('A name.'), 'The users that were confined to the store, and are now off.'),
+  }),
   FieldFault: object(
     'A field that is not valid.',
     {

@@ -166,6 +166,9 @@ function describeChanging(): void {
     'drop',
     ...operation('stores', 'dropStore', 'Drop a store with all its entries', 'The store `default` cannot be dropped.'),
     storeParameter('web'),
+    jsonResponse(200, 'The store was dropped, and its users were turned off', 'DroppedStore', {
+      disabled_users: ['web'],
+    }),
     ApiResponse({ status: 204, description: 'The store was dropped' }),
     ...problemResponses(
       UNKNOWN,

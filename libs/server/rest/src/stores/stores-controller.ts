@@ -1,4 +1,4 @@
-import { Controller, Delete, Get, HttpCode, Inject, Param, Patch, Post, Put, Req, Res } from '@nestjs/common';
+import { Controller, Delete, Get, Inject, Param, Patch, Post, Put, Req, Res } from '@nestjs/common';
 import {
   DEFAULT_STORE_NAME,
   evictsMore,
@@ -89,9 +89,16 @@ export class StoresController {
   }
 
   @Delete(':store')
-  @HttpCode(204)
-  async drop(@Param('store') name: string, @Req() request: RestRequest): Promise<void> {
-    await this.commands.change([{ type: 'DropStore', name }], contextOf(request).origin);
+  async drop(
+    @Param('store') name: string,
+    @Req() request: RestRequest,
+    @Res({ passthrough: true }) response: RestResponse,
+  ): Promise<{ readonly disabled_users: readonly string[] } | undefined> {
+    const { users, steps } = this.options.gateway.storeDrop(name);
+    for (const changes of steps) await this.commands.change(changes, contextOf(request).origin);
+    if (users.length > 0) return { disabled_users: users };
+    response.status(204);
+    return undefined;
   }
 
   @Get(':store/stats')

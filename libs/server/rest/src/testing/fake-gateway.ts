@@ -29,6 +29,7 @@ import {
   type MoveView,
   type NearFilterFigures,
   type RepairView,
+  type StoreDropPlan,
 } from '#libs/commands';
 import { errorText, type ErrorCode, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
 import type { RepairAsked } from '#libs/durability/replication';
@@ -156,6 +157,10 @@ export class FakeGateway implements RestGateway {
     this.asked.push(...changes);
     const outcome = this.outcomes.shift() ?? this.decided(changes);
     setImmediate(() => onOutcome(outcome));
+  }
+
+  storeDrop(name: string): StoreDropPlan {
+    return { users: [], steps: [[{ type: 'DropStore', name }]] };
   }
 
   private decided(changes: readonly ClusterChange[]): ChangeOutcome {

@@ -54,6 +54,7 @@ function restGateway(host: GatewayHost, settings: RuntimeConfig): RestGateway {
     keyCount: (store) => host.info.keyCount(store),
     nearFilter: (storeId) => host.nearFilters.figuresOf(storeId),
     change: (changes, onOutcome, requester) => host.change(changes, onOutcome, requester),
+    storeDrop: (name) => host.storeDrop(name),
     events: host.questions.events,
     repairs: host.questions.repairs,
     readFeeds: (request, onOutcome) => host.feeds.read(request, onOutcome),

@@ -49,6 +49,17 @@ describe('a flush on both sides of a cut', () => {
   });
 });
 
+it('keeps the users of a store that it drops and creates anew', async () => {
+  const rig = new Rig();
+  rig.call('STORE CREATE team');
+  await runBackup(rig.job, file, ['team']);
+  rig.call('ACL SETUSER ann on >pw store=team ~* +@all');
+  let isDropped = false;
+  rig.fault = (request, replies) => ((isDropped ||= request.includes('DROP') && !request.includes('DRYRUN')), replies);
+  await restore(rig, { overwrite: true });
+  expect([isDropped, rig.call('ACL LIST')]).toEqual([true, expect.stringContaining('user ann on ')]);
+});
+
 it("names the settings that a restore changes, or keeps the target's", async () => {
   const source = new Rig();
   source.call('SET a 1', 'STORE CREATE other TTL 5000', 'FT.CREATE index SCHEMA field TAG');

@@ -26,7 +26,7 @@ export async function restoreStore(
   const { name } = wanted;
   const options = [...changeableOptions(wanted), ...prefixOptions(wanted)];
   if (existing === undefined || !isRestoredInPlace(existing, wanted)) {
-    if (existing !== undefined) await change(target, ['STORE', 'DROP', name], false);
+    if (existing !== undefined) await change(target, ['STORE', 'DROP', name, 'KEEPUSERS'], false);
     return change(target, ['STORE', 'CREATE', name, ...options, ...fixedOptions(wanted)], true).catch(
       (error: unknown) => {
         throw existing === undefined ? error : withSentence(error, `The previous store ${name} was already dropped.`);
@@ -92,6 +92,9 @@ export async function restoreIndexes(target: Connection, { name: store, indexes 
 async function change(target: Connection, words: readonly string[], shouldExist: boolean): Promise<void> {
   const reply = await target.reply(words);
   if (!(reply instanceof RespError)) return;
+  // Release 0.8.0 has no KEEPUSERS, and always keeps them.
+  if (words[3] === 'KEEPUSERS' && reply.message.includes('wrong number of arguments'))
+    return change(target, words.slice(0, 3), shouldExist);
   if ((await listStores(target)).some(({ name }) => name === words[2]) === shouldExist) return;
   throw target.failure(`${words.slice(0, 3).join(' ')}: ${reply.message}`);
 }
