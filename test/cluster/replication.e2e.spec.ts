@@ -33,7 +33,7 @@ describe('a cluster with three replicas', () => {
     }, TIMEOUT_MS);
 
     teamCases(
-      () => gateways.map(({ ports }) => ports.respPort),
+      () => gateways,
       () =>
         queueFailoverCases(
           () => cluster,

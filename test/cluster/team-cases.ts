@@ -11,6 +11,7 @@ import { PROGRAM_PREREQUISITES, PYTHON } from '../programs/program-cases.js';
 import { Program } from '../programs/program.js';
 import { PATIENCE_MS } from '../support/patience.js';
 import { describeWith } from '../support/prerequisites.js';
+import type { ServiceProcess } from '../support/service-process.js';
 import { ROOT } from '../support/source-tree.js';
 import { eventually, until } from '../support/until.js';
 
@@ -37,7 +38,7 @@ class Team {
 
   constructor(
     readonly name: string,
-    private readonly url: string,
+    readonly url: string,
   ) {
     this.ioredis = new Redis(url).on('error', ignore);
     this.nodeRedis = createClient({ url }).on('error', ignore);
@@ -89,7 +90,8 @@ class Team {
 }
 
 /** `declareFaults` declares cases that run while the teams are connected. They must end with a storage node killed. */
-export function teamCases(ports: () => readonly number[], declareFaults: () => void): void {
+export function teamCases(gateways: () => readonly ServiceProcess[], declareFaults: () => void): void {
+  const ports = () => gateways().map((gateway) => gateway.ports.respPort);
   const teams: Team[] = [];
   const run = (...words: string[]) => withRaw(ports()[0], (raw) => raw.run(...words));
   const createAt = (gateway: number, ...args: string[]) =>
@@ -154,6 +156,32 @@ export function teamCases(ports: () => readonly number[], declareFaults: () => v
         for (const { name } of teams) expect(await run('CLIENT', 'KILL', 'USER', name)).toBeGreaterThan(5);
         await workAll();
         expect(await run('EXISTS', 'tasks', 'runs', 'bull:jobs:id')).toBe(0);
+      },
+      LIMIT_MS,
+    );
+
+    it(
+      'learn no name of an unavailable store from any route that reads',
+      async () => {
+        const base = `http://127.0.0.1:${gateways()[0].ports.httpPort}`;
+        const { username, password } = new URL(teams[0].url);
+        const headers = { authorization: `Basic ${btoa(`${username}:${password}`)}` };
+        const { paths } = await (await fetch(`${base}/docs-json`)).json();
+        expect(await run('STORE', 'CREATE', 'SECRET', 'REPLICAS', '1')).toBe('OK');
+        try {
+          const isRefused = async () => expect(await run('CLUSTER', 'INFO')).toMatch(/refused_stores:.*SECRET/);
+          await eventually('the store is unavailable', isRefused, PATIENCE_MS);
+          const served: string[] = [];
+          for (const route of Object.keys(paths).filter((each) => 'get' in paths[each])) {
+            const path = route.replace('{store}', teams[0].name).replaceAll(/{\w+}/g, 'x');
+            const response = await fetch(base + path, { headers });
+            expect([path, await response.text()]).toEqual([path, expect.not.stringContaining('SECRET')]);
+            if (response.ok) served.push(path);
+          }
+          expect(served).toContain('/api/v1/cluster');
+        } finally {
+          await run('STORE', 'DROP', 'SECRET');
+        }
       },
       LIMIT_MS,
     );

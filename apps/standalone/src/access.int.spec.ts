@@ -2,7 +2,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { mock } from 'node:test';
 import type { RunningService } from '#libs/server/service';
+import { GatewayClusterView } from '../../../libs/hosts/gateway-host/src/admin/gateway-cluster-view.js';
 import { RawConnection } from '../../../test/support/raw-connection.js';
 import { startInProcess } from './in-process.support.spec.js';
 
@@ -186,6 +188,30 @@ describe('REST with a password', () => {
       expect([route, await status('reader:pw', route), await status('team:pw', route)]).toEqual([route, 200, 403]);
     expect(await (await send('team:pw', 'GET session')).text()).not.toMatch(/GET config|\/state/);
   });
+
+  it('names no other store on any route to a team whose store is missing, while stores are unavailable', async () => {
+    await run('STORE CREATE SECRET');
+    await run('ACL SETUSER homeless on >pw store=x ~* &* +@all');
+    const outage = { state: 'ok', partitions: 0, slots: 0, refusedStores: ['SECRET', 'x'] };
+    const coverage = mock.method(GatewayClusterView.prototype, 'coverage', () => outage);
+    const headers = { authorization: 'Bearer homeless:pw' };
+    const leaks: string[] = [];
+    const check = async (name: string, response: Response) => {
+      expect([name, response.status]).not.toEqual([name, 401]);
+      if ((await response.text()).includes('SECRET')) leaks.push(name);
+    };
+    for (const route of await allRoutes()) {
+      for (const body of /^(GET|HEAD)/.test(route) ? [undefined] : [{}, { keys: ['k'] }, { enabled: true }])
+        await check(route, await send('homeless:pw', route, body));
+    }
+    for (const path of ['/upstash/get/k', '/upstash/stores/x/get/k', '/upstash/stores/y/get/k'])
+      await check(path, await fetch(url(path), { headers }));
+    const refusedFor = async (login: string) => (await (await send(login, 'GET cluster')).json()).refused_stores;
+    const refused = [await refusedFor('homeless:pw'), await refusedFor('old:pw')];
+    coverage.mock.restore();
+    await run('STORE DROP SECRET');
+    expect([[...new Set(leaks)], refused]).toEqual([[], [['x'], outage.refusedStores]]);
+  }, 30_000);
 
   it('turns off and names the users of a dropped store', async () => {
     await run('STORE CREATE leaving');

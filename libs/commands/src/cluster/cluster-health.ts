@@ -15,6 +15,6 @@ export const clusterHealth = defineGatewayCommand({
   complexity: 'O(1)',
   tips: ['nondeterministic_output'],
   run: (context) => {
-    if (isRealCluster(context)) context.reply.verbatim('txt', latin1Bytes(renderClusterInfo(context.cluster)));
+    if (isRealCluster(context)) context.reply.verbatim('txt', latin1Bytes(renderClusterInfo(context)));
   },
 });

@@ -22,7 +22,7 @@ export const clusterInfo = defineGatewayCommand({
 });
 
 function run(context: GatewayContext): void {
-  if (isClusterMode(context)) context.reply.verbatim('txt', latin1Bytes(renderClusterInfo(context.cluster)));
+  if (isClusterMode(context)) context.reply.verbatim('txt', latin1Bytes(renderClusterInfo(context)));
 }
 
 /** The number of replicas that stores ask for, the number that is possible, and the reason for any shortage. */
@@ -77,7 +77,7 @@ function sicknessFields(cluster: ClusterView): readonly (readonly [string, strin
   ];
 }
 
-export function renderClusterInfo(cluster: ClusterView): string {
+export function renderClusterInfo({ cluster, session }: GatewayContext): string {
   // A slot is ok if every store is served in it.
   const { state, slots: ok, refusedStores, cause } = cluster.coverage();
   const shards = announcedShards(cluster);
@@ -107,7 +107,10 @@ export function renderClusterInfo(cluster: ClusterView): string {
         .map(({ nodeId, forMs }) => `${nodeId}=${forMs}`)
         .join(','),
     ],
-    ['hypercache_refused_stores', refusedStores.join(',')],
+    [
+      'hypercache_refused_stores',
+      refusedStores.filter((name) => session.permissions?.allowsStore(name) !== false).join(','),
+    ],
     ...(cause === undefined
       ? []
       : ([

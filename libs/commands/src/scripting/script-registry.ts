@@ -11,11 +11,15 @@ export interface ScriptRegistry {
   /** Ordered by name. */
   readonly libraries: readonly TableLibrary[];
   /** Compiles a script and caches it at every gateway. */
-  load(source: Uint8Array, done: (loaded: { readonly sha: string } | string) => void): void;
+  load(
+    source: Uint8Array,
+    ownStore: string | undefined,
+    done: (loaded: { readonly sha: string } | string) => void,
+  ): void;
   /** Reports which of the scripts any gateway has. */
   exist(shas: readonly string[], done: (found: readonly boolean[]) => void): void;
-  /** Finds the source of a script at any gateway. */
-  sourceOf(sha: string, done: (source: Uint8Array | undefined) => void): void;
+  /** Finds the source of a script at any gateway. With `ownStore`, a user that is confined to it must have sent the script. */
+  sourceOf(sha: string, ownStore: string | undefined, done: (source: Uint8Array | undefined) => void): void;
   /** Runs the top level of each library to find its functions. It does not load the libraries. */
   compileLibraries(sources: readonly Uint8Array[], done: (libraries: readonly TableLibrary[] | string) => void): void;
   /** Stops the scripts or the functions that have been running for long, anywhere in the cluster. */

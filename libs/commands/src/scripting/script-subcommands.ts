@@ -129,9 +129,10 @@ export const scriptHelp = defineHelpCommand({ id: 1036, container: 'script', gro
 function load(context: RegistryContext): void {
   const { request } = context;
   const { scripts } = context.services;
+  const { ownStore } = context.session;
   const source = argumentBytes(request, 2);
   context.proceed('server', function* () {
-    const loaded = yield* waitFor<{ readonly sha: string } | string>((done) => scripts.load(source, done));
+    const loaded = yield* waitFor<{ readonly sha: string } | string>((done) => scripts.load(source, ownStore, done));
     return (reply) => (typeof loaded === 'string' ? reply.error(loaded) : reply.bulkText(loaded.sha));
   });
 }
@@ -139,10 +140,11 @@ function load(context: RegistryContext): void {
 function show(context: RegistryContext): void {
   const { request } = context;
   const { scripts } = context.services;
+  const { ownStore } = context.session;
   const sha = request.lengths[2] === SHA_CHARS ? argumentText(request, 2).toLowerCase() : undefined;
   context.proceed('server', function* () {
     const source = yield* waitFor<Uint8Array | undefined>((done) =>
-      sha === undefined ? done(undefined) : scripts.sourceOf(sha, done),
+      sha === undefined ? done(undefined) : scripts.sourceOf(sha, ownStore, done),
     );
     return (reply) => (source === undefined ? reply.error('NOSCRIPT No matching script.') : reply.bulk(source));
   });

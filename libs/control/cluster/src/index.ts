@@ -310,6 +310,7 @@ export { DURABLE_NEEDS_CLUSTER } from './stores/durable-stores.js';
 export { NEW_STORE_DEFAULTS, newStore, type NewStoreDefaults, type NewStoreOptions } from './stores/new-store.js';
 export { evictsMore, QUEUE_AT_RISK, QUEUE_PREFIXES } from './stores/job-queues.js';
 export { outOfMemoryText } from './stores/out-of-memory-text.js';
+export { withoutStoreList } from './listed-names.js';
 export { sharedFailoverWarning } from './stores/shared-failover.js';
 export { decodeDiskReport, encodeDiskReport } from './codec/disk-report-codec.js';
 export { type DiskStats, diskStatsOf } from './messages/disk-report.js';

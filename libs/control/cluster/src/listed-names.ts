@@ -4,3 +4,8 @@ const MAX_LISTED_NAMES = 10;
 export function listedNames(names: readonly string[]): string {
   return names.slice(0, MAX_LISTED_NAMES).join(', ') + (names.length > MAX_LISTED_NAMES ? ', ...' : '');
 }
+
+/** Removes the list of all stores from the error about an unknown one, for a user with limited rights. */
+export function withoutStoreList(error: string): string {
+  return error.replace(/; stores: [^"]*$/, '');
+}

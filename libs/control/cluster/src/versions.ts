@@ -27,6 +27,8 @@ const FEATURES = {
   volatileNodes: 10,
   /** The table's settings record that the gateways need a login. */
   gatewayLogin: 10,
+  /** The query `script-sent`, and the store in a `script-offer`. */
+  scriptSenders: 10,
 } as const satisfies Record<string, number>;
 export type Feature = keyof typeof FEATURES;
 

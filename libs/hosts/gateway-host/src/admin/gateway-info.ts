@@ -53,7 +53,7 @@ export class GatewayInfo implements ServerInfo {
     ['CPU', (nodes) => this.cpu(nodes)],
     ['modules', modulesSection],
     ['commandstats', () => this.commandStats()],
-    ['errorstats', () => errorSection(this.parts.statistics)],
+    ['errorstats', (_nodes, _, { ownStore }) => errorSection(this.parts.statistics, this.parts.stores(), ownStore)],
     ['latencystats', (_, latencies) => latencySection(latencies)],
     ['cluster', (_nodes, _latencies, { mode }) => [['cluster_enabled', Number(mode === 'cluster')]]],
     ['keyspace', (nodes, _, { ownStore }) => keyspaceSection(nodes, this.parts.stores(), ownStore)],

@@ -12,6 +12,11 @@ export const LATENCY_BUCKETS_SECONDS = [
 const BUCKETS = LATENCY_BUCKETS_SECONDS.length + 1;
 const BOUNDS_MS = Float64Array.from(LATENCY_BUCKETS_SECONDS, (seconds) => seconds * 1000);
 
+interface ErrorReceiver {
+  readonly ownStore: string | undefined;
+  readonly storeId: number;
+}
+
 /**
  * The counters of a gateway, as plain numbers and typed arrays. The hot path increments them, and the metrics adapter
  * reads them on each scrape. The arrays are indexed by command id.
@@ -22,6 +27,8 @@ export class GatewayStatistics {
   /** The errors of commands that were refused before they ran. They are also counted in `errors`. */
   readonly rejected: Float64Array;
   readonly errorReplies = new ErrorCounts();
+  /** The error replies to confined users, by the id of their store. A code can be a key or the name of an index. */
+  readonly errorRepliesByStore = new Map<number, ErrorCounts>();
   readonly transactions = new TransactionStatistics();
   readonly localTimes: LocalTimes;
   readonly times: CommandTimes;
@@ -94,6 +101,14 @@ export class GatewayStatistics {
     return total;
   }
 
+  countErrorReply(client: ErrorReceiver, buffer: Uint8Array, offset: number, length: number): void {
+    this.errorReplies.add(buffer, offset, length);
+    if (client.ownStore === undefined) return;
+    let counts = this.errorRepliesByStore.get(client.storeId);
+    if (counts === undefined) this.errorRepliesByStore.set(client.storeId, (counts = new ErrorCounts()));
+    counts.add(buffer, offset, length);
+  }
+
   /** As in Redis, a command that was refused has not been processed. */
   totalProcessed(): number {
     return this.rejected.reduce((total, count) => total - count, this.totalRequests());
@@ -105,6 +120,7 @@ export class GatewayStatistics {
     this.errors.fill(0);
     this.rejected.fill(0);
     this.errorReplies.reset();
+    this.errorRepliesByStore.clear();
     this.times.seconds.fill(0);
     this.latencyCounts.fill(0);
     this.latencySumSeconds.fill(0);

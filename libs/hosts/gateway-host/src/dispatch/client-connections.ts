@@ -83,7 +83,8 @@ export class ClientConnections implements ClientRegistry {
   private current: GatewaySession | undefined;
   private readonly sessionEvents: SessionEvents = {
     onOutput: (session) => this.markDirty(session),
-    onError: (buffer, offset, length) => this.parts.statistics.errorReplies.add(buffer, offset, length),
+    onError: (session, buffer, offset, length) =>
+      this.parts.statistics.countErrorReply(session, buffer, offset, length),
     replyCapacity: (session) => this.replyCapacity(session),
     onReplyTooLarge: (session) => this.closeOverLimit(session),
   };
@@ -110,6 +111,9 @@ export class ClientConnections implements ClientRegistry {
       if (becameLocked) this.parts.logger.log('WARN', 'GATEWAY', PORT_LOCKED);
       this.applyUsers(isFirst || becameLocked);
     }
+    const { errorRepliesByStore } = this.parts.statistics;
+    for (const id of errorRepliesByStore.keys())
+      if (!table.stores.some((store) => store.id === id)) errorRepliesByStore.delete(id);
     // A confined client never selects its store, so it follows the name when the store is created. The next store may
     // belong to others, so the client needs a login that is still valid.
     const ids = new Map(table.stores.map(({ name, id }) => [name, id]));

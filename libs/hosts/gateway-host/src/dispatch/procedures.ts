@@ -20,6 +20,7 @@ import {
   type ForgetMarker,
   type IndexEdit,
   type TableStore,
+  withoutStoreList,
 } from '#libs/control/cluster';
 import { latin1Bytes, startTask, type Task, utf8Text, waitFor } from '#libs/foundation/kernel';
 import type { ClientSocket } from '#libs/foundation/ports';
@@ -165,7 +166,8 @@ export class Procedures {
     session.awaitsChange = true;
     const onOutcome = (outcome: ChangeOutcome): void => {
       session.awaitsChange = false;
-      done(outcome);
+      const isShown = outcome.ok || session.permissions?.allowsAllStores !== false;
+      done(isShown ? outcome : { ...outcome, reason: withoutStoreList(outcome.reason) });
     };
     this.parts.change(changes, onOutcome, requester);
   }

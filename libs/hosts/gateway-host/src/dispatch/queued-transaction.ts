@@ -385,7 +385,7 @@ export class QueuedTransaction implements Submission {
     this.audit(this.next - 1, errorWord(itemReplies, at, length));
     if (itemReplies[at] === MINUS) {
       this.parts.completions.countError(id);
-      this.parts.statistics.errorReplies.add(itemReplies, at, length);
+      this.parts.statistics.countErrorReply(this.session, itemReplies, at, length);
     } else if (listsKeys !== undefined && permissions !== undefined && !permissions.showsAllKeys(store)) {
       this.add(withoutHiddenKeys(itemReplies.subarray(at, at + length), listsKeys, permissions, store));
       this.copiedTo = at + length;
@@ -453,7 +453,8 @@ export class QueuedTransaction implements Submission {
 
   private add(buffer: Uint8Array, offset = 0, length = buffer.length): void {
     this.copyItemReplies();
-    if (length > 0 && buffer[offset] === MINUS) this.parts.statistics.errorReplies.add(buffer, offset, length);
+    if (length > 0 && buffer[offset] === MINUS)
+      this.parts.statistics.countErrorReply(this.session, buffer, offset, length);
     this.append(buffer, offset, length);
   }
 

@@ -3,7 +3,7 @@
  * libraries are in the cluster table. See docs/internals/scripts.md.
  */
 import { changeErrorText, type RegistryChange, type ScriptRegistry } from '#libs/commands';
-import { CLUSTER_LIMITS, type ClusterTable, librariesBytes, type TableLibrary } from '#libs/control/cluster';
+import { CLUSTER_LIMITS, type ClusterTable, isUsed, librariesBytes, type TableLibrary } from '#libs/control/cluster';
 import { errorText, latin1Bytes, latin1Text, parseScriptShebang, sha1Hex } from '#libs/foundation/kernel';
 import type { ScriptKind } from '#libs/foundation/ports';
 import { flagBits } from '#libs/hosts/script-host';
@@ -43,7 +43,8 @@ export class GatewayScripts implements ScriptRegistry {
       queries,
       cache: this.cache,
       generation: () => this.table?.scriptGeneration ?? 0,
-      accept: (source, isLoaded) => void this.remember(source, isLoaded),
+      accept: (source, isLoaded, storeId) => void this.remember(source, isLoaded, storeId),
+      knowSenders: () => isUsed('scriptSenders', this.table?.featureLevel ?? 0),
     });
     this.killer = new ScriptKiller(parts);
     const tableVersion = (): number => this.table?.tableVersion ?? 0;
@@ -70,11 +71,15 @@ export class GatewayScripts implements ScriptRegistry {
     if (table.libraries !== before?.libraries) this.functions = undefined;
   }
 
-  /** Compiles a script unless it is cached, and caches it if it fits. Keeps `source`. Returns the text of an error. */
-  remember(source: Uint8Array, isLoaded: boolean): CachedScript | string {
+  /**
+   * Compiles a script unless it is cached, and caches it if it fits. Keeps `source`. Returns the text of an error.
+   * `storeId` is set if a confined user has sent it.
+   */
+  remember(source: Uint8Array, isLoaded: boolean, storeId?: number): CachedScript | string {
     const sha = sha1Hex(source);
     const script = this.cache.get(sha) ?? this.compile(sha, source);
     if (typeof script !== 'string') this.cache.add(script, isLoaded);
+    this.cache.addSender(sha, storeId);
     return script;
   }
 
@@ -90,11 +95,12 @@ export class GatewayScripts implements ScriptRegistry {
     else lua.schedule(run);
   }
 
-  load(source: Uint8Array, done: (loaded: CachedScript | string) => void): void {
+  load(source: Uint8Array, ownStore: string | undefined, done: (loaded: CachedScript | string) => void): void {
     if (!this.cache.admits(source.length)) return done(TOO_LARGE);
+    const storeId = this.idOf(ownStore);
     this.whenReady(() => {
-      const script = this.remember(source, true);
-      if (typeof script !== 'string' && this.hasPeers) this.exchange.offer(source);
+      const script = this.remember(source, true, storeId);
+      if (typeof script !== 'string' && this.hasPeers) this.exchange.offer(source, storeId);
       done(script);
     }, done);
   }
@@ -105,7 +111,14 @@ export class GatewayScripts implements ScriptRegistry {
     this.exchange.findHeld(missing, (held) => done(shas.map((sha, i) => isCached[i] || held.has(sha))));
   }
 
-  sourceOf(sha: string, done: (source: Uint8Array | undefined) => void): void {
+  sourceOf(sha: string, ownStore: string | undefined, done: (source: Uint8Array | undefined) => void): void {
+    if (ownStore !== undefined) {
+      const storeId = this.idOf(ownStore);
+      if (storeId === undefined) return done(undefined);
+      return this.exchange.findSender(sha, storeId, (isSent) =>
+        isSent ? this.sourceOf(sha, undefined, done) : done(undefined),
+      );
+    }
     const finish = (): void => done(this.cache.get(sha)?.source);
     if (this.hasPeers && this.cache.get(sha) === undefined) this.exchange.fetch(sha, finish);
     else finish();
@@ -159,6 +172,10 @@ export class GatewayScripts implements ScriptRegistry {
   get maxLibrariesBytes(): number {
     const shareBytes = Math.floor(this.parts.ports.control.maxPayloadBytes * LIBRARY_SHARE_OF_MESSAGE);
     return Math.min(shareBytes, CLUSTER_LIMITS.maxLibrariesBytes);
+  }
+
+  private idOf(store: string | undefined): number | undefined {
+    return this.table?.stores.find(({ name }) => name === store)?.id;
   }
 
   private get librariesTooLarge(): string {

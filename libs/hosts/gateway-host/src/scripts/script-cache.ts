@@ -3,6 +3,7 @@
  * from EVAL each keep half of the bounds, so that endless distinct EVAL bodies do not evict loaded scripts. Within each
  * class, a script that was used since the last eviction pass gets a second chance.
  */
+import { CLUSTER_LIMITS } from '#libs/control/cluster';
 import { equalViews, latin1Bytes, latin1Text, viewFor } from '#libs/foundation/kernel';
 import type { CallableCode } from '#libs/hosts/script-host';
 import type { ScriptOptions } from '../context/options.js';
@@ -22,6 +23,8 @@ export interface CachedScript extends CallableCode {
 
 interface Entry extends CachedScript {
   isUsed: boolean;
+  /** The ids of the stores whose confined users have sent the source, oldest first. */
+  senders: Set<number> | undefined;
   readonly sourceView: DataView;
   readonly shaView: DataView;
 }
@@ -117,6 +120,7 @@ export class ScriptCache {
       declaresWrites,
       isConfined,
       isUsed: false,
+      senders: undefined,
       sourceView: viewFor(source),
       shaView: viewFor(latin1Bytes(sha)),
     };
@@ -130,6 +134,19 @@ export class ScriptCache {
     }
     // An eviction pass moves used scripts to the end, so the new script would otherwise be the next victim.
     queue.moveToEnd(entry);
+  }
+
+  /** Records that a user who is confined to the store has sent the source. */
+  addSender(sha: string, storeId: number | undefined): void {
+    if (storeId === undefined) return;
+    const entry = this.entry(sha);
+    if (entry === undefined) return;
+    const senders = (entry.senders ??= new Set()).add(storeId);
+    if (senders.size > CLUSTER_LIMITS.maxStores) senders.delete([...senders][0]);
+  }
+
+  hasSender(sha: string, storeId: number): boolean {
+    return this.entry(sha)?.senders?.has(storeId) === true;
   }
 
   clear(): void {

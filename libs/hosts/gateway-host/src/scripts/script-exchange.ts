@@ -24,7 +24,9 @@ export interface ScriptExchangeParts {
   readonly cache: ScriptCache;
   generation(): number;
   /** Compiles and caches the source of another gateway. */
-  accept(source: Uint8Array, isLoaded: boolean): void;
+  accept(source: Uint8Array, isLoaded: boolean, storeId?: number): void;
+  /** Whether all gateways know which stores have sent a script. */
+  knowSenders(): boolean;
 }
 
 interface Fetch {
@@ -37,6 +39,7 @@ interface Fetch {
 export class ScriptExchange {
   private readonly askPiece: Query;
   private readonly askHolders: Query;
+  private readonly askSent: Query;
   private readonly sendOffer: Query;
   private openOffers = 0;
   private openFetches = 0;
@@ -48,6 +51,7 @@ export class ScriptExchange {
     const { queries } = parts;
     this.askPiece = queries.defineRemote('script-piece', (row) => this.piece(row), { endsAtFirstRow: true });
     this.askHolders = queries.defineRemote('script-holders', (row) => this.held(row));
+    this.askSent = queries.defineRemote('script-sent', (row) => this.sent(row), { endsAtFirstRow: true });
     this.sendOffer = queries.defineRemote('script-offer', (row) => this.onOffer(row));
   }
 
@@ -72,10 +76,20 @@ export class ScriptExchange {
     askFrom(0);
   }
 
-  offer(source: Uint8Array): void {
+  /** Calls back with whether a confined user of the store has sent the script to any gateway. */
+  findSender(sha: string, storeId: number, done: (isSent: boolean) => void): void {
+    const { cache, queries, generation, knowSenders } = this.parts;
+    if (cache.hasSender(sha, storeId)) done(true);
+    else if (queries.hasOthers && knowSenders())
+      this.askSent([generation(), sha, storeId], (rows) => done(rows.length > 0));
+    else done(false);
+  }
+
+  offer(source: Uint8Array, storeId: number | undefined): void {
     if (source.length > PIECE_BYTES || this.openOffers >= MAX_OPEN_OFFERS) return;
     this.openOffers++;
-    this.sendOffer([this.parts.generation(), latin1Text(source, 0, source.length)], () => this.openOffers--);
+    const sender = storeId !== undefined && this.parts.knowSenders() ? [storeId] : [];
+    this.sendOffer([this.parts.generation(), latin1Text(source, 0, source.length), ...sender], () => this.openOffers--);
   }
 
   /** A fetch can end at once, so this loops instead of recursing. */
@@ -138,9 +152,15 @@ export class ScriptExchange {
     return shas.filter((sha) => this.parts.cache.get(sha) !== undefined).map((sha) => [sha]);
   }
 
-  /** Takes a generation and a source. */
+  /** Takes a generation, a SHA1 and a store id. Replies with a row if a confined user of that store has sent the script. */
+  private sent(query: Row): readonly Row[] {
+    return this.isCurrent(query) && this.parts.cache.hasSender(textAt(query, 1), numberAt(query, 2)) ? [[1]] : [];
+  }
+
+  /** Takes a generation, a source and, if a confined user has loaded it, the id of its store. */
   private onOffer(query: Row): readonly Row[] {
-    if (numberAt(query, 0) === this.parts.generation()) this.parts.accept(latin1Bytes(textAt(query, 1)), true);
+    const storeId = query.length > 2 ? numberAt(query, 2) : undefined;
+    if (numberAt(query, 0) === this.parts.generation()) this.parts.accept(latin1Bytes(textAt(query, 1)), true, storeId);
     return [];
   }
 

@@ -55,7 +55,8 @@ export class ScriptItems implements ScriptCalls {
       isResp3: context.isResp3,
     };
     if (code !== undefined) return this.itemOf(call, code);
-    return command.callsBy === 'sha' ? this.bySha(call) : this.bySource(call);
+    if (command.callsBy === 'sha') return this.bySha(call);
+    return this.bySource(call, session.ownStore === undefined ? undefined : session.storeId);
   }
 
   release(item: ScriptItem): void {
@@ -85,15 +86,18 @@ export class ScriptItems implements ScriptCalls {
     return ((code?.flagBits ?? 0) & flagBits(['no-writes'])) === 0;
   }
 
-  private bySource(call: ScriptCall): ScriptLookup | ScriptFetch {
+  private bySource(call: ScriptCall, ownStoreId: number | undefined): ScriptLookup | ScriptFetch {
     const { request } = call;
     const { scripts } = this;
     const recent = scripts.cache.findRecentSource(request.buffer, request.offsets[1], request.lengths[1]);
-    if (recent !== undefined) return this.itemOf(call, recent);
+    if (recent !== undefined) {
+      scripts.cache.addSender(recent.sha, ownStoreId);
+      return this.itemOf(call, recent);
+    }
     const source = argumentBytes(request, 1);
     if (!scripts.isBusy || scripts.cache.get(sha1Hex(source)) !== undefined)
-      return this.lookupOf(call, scripts.remember(source, false));
-    return this.later(call, (found) => found(scripts.remember(source, false)));
+      return this.lookupOf(call, scripts.remember(source, false, ownStoreId));
+    return this.later(call, (found) => found(scripts.remember(source, false, ownStoreId)));
   }
 
   /** While the gateway is busy, an earlier command of the same transaction may still be waiting to compile the script. */

@@ -1,7 +1,7 @@
 /** No command lets a confined user see or change another store, even if its rules allow all commands, keys and channels. */
 import { ALL_COMMANDS, CommandTable, Permissions, requestOfWords } from '#libs/commands';
 import { NO_RIGHTS, withRule } from '#libs/control/cluster';
-import { latin1Bytes } from '#libs/foundation/kernel';
+import { latin1Bytes, sha1Hex } from '#libs/foundation/kernel';
 import {
   FAMILIES,
   GENERIC,
@@ -35,16 +35,16 @@ const REVIEWED = {
     hc.backup|begin hc.backup|position hc.backup|changes hc.backup|fix hc.backup|cutover hc.backup|logs`,
   "It limits itself to the user's store and its clients.": `
     info config|get hotkeys store|list store|advice memory|stats cluster|repairs client|list client|kill client|unblock
-    client|tracking`,
+    client|tracking script|show cluster|info cluster|health`,
   'It needs an id or a digest that only the owner knows, or adds a script.':
-    'hc.backup|renew hc.backup|end script|load script|exists script|show',
+    'hc.backup|renew hc.backup|end script|load script|exists',
   'Channel rules govern it, and notifications are filtered.': `
     subscribe unsubscribe psubscribe punsubscribe ssubscribe sunsubscribe publish spublish pubsub|channels pubsub|numsub
     pubsub|numpat pubsub|shardchannels pubsub|shardnumsub`,
   'It describes the processes or rights, and nothing of a store.': `
     role lastsave hc.lastcheckpoint acl|dryrun latency|latest latency|history latency|graph latency|doctor
-    latency|histogram cluster|info cluster|slots cluster|shards cluster|ring cluster|nodes cluster|myid cluster|myshardid
-    cluster|replicas cluster|slaves cluster|health cluster|moves cluster|leader cluster|epoch cluster|members`,
+    latency|histogram cluster|slots cluster|shards cluster|ring cluster|nodes cluster|myid cluster|myshardid
+    cluster|replicas cluster|slaves cluster|moves cluster|leader cluster|epoch cluster|members`,
 };
 
 it('has reviewed every command that a confined user may run outside its store', () => {
@@ -58,6 +58,8 @@ it('has reviewed every command that a confined user may run outside its store', 
   const reviewed = Object.values(REVIEWED).flatMap((names) => names.trim().split(/\s+/));
   expect(allowed.map(({ name }) => name).toSorted()).toEqual(reviewed.toSorted());
 });
+
+const SECRET_SCRIPT = 'return"SECRET"';
 
 const TEMPLATES = [
   ...Object.values(FAMILIES).map(({ templates }) => templates),
@@ -76,17 +78,20 @@ const TEMPLATES = [
       'config|get': ['*'],
       'acl|setuser': ['ann allstores'],
       info: ['everything'],
+      'script|show': [sha1Hex(latin1Bytes(SECRET_SCRIPT))],
+      'store|drop': ['team keepusers'],
+      'store|alter': ['team ttl 0', 'team together a:', 'team durable yes'],
       hotkeys: ['store other'],
       replconf: ['capa eof rdb-only 1 ; sync'],
     }),
   );
 
-/** The requests of the command's templates, and some that fill its arguments with the names of other stores. */
+/** The requests of the command's templates, and some that fill its arguments with the names of stores. */
 function linesOf({ name, arity }): string[][][] {
   const words = name.split('|');
   const least = Math.abs(arity) - words.length;
   const filled = (arity < 0 ? [least, least + 1] : [least]).flatMap((count) =>
-    ['default', 'other'].map((word) => `${word} `.repeat(count)),
+    ['default', 'other', 'team'].map((word) => `${word} `.repeat(count)),
   );
   const forms = TEMPLATES.filter((row) => row.name === name).flatMap((row) => row.forms);
   const wordOf = (word: string): string =>
@@ -99,44 +104,59 @@ function linesOf({ name, arity }): string[][][] {
   );
 }
 
-it.each(['exists', 'is missing'])('keeps every command away from the other stores if its own %s', (own) => {
-  const { cluster, run, session } = pipelineRig('standalone', 'history', false, { partitionCount: 4 });
-  run('store create other history 1h', `acl setuser ann on >pw ${RULES}`, 'client setname SECRET');
+const STATES = ['its own exists', 'its own is missing', 'a node is down'];
+
+it.each(STATES)('keeps every command away from the other stores if %s', (state) => {
+  const hasOwn = state !== 'its own is missing';
+  const isNodeDown = state === 'a node is down';
+  const rig = pipelineRig(isNodeDown ? 'cluster' : 'standalone', 'history', false, { partitionCount: 4 });
+  const { cluster, run, session } = rig;
+  const replicas = `replicas ${isNodeDown ? 3 : 1}`;
+  run(`store create other history 1h ${replicas}`, `acl setuser ann on >pw ${RULES}`, 'client setname SECRET');
+  run('store create SECRET replicas 1', ['eval', "return redis.error_reply('SECRET error')", '0']);
   run(
     'acl setuser SECRET on',
     ['function', 'load', `${SCRIPT_WORDS.$library} -- SECRET`],
-    'script load return"SECRET"',
+    `script load ${SECRET_SCRIPT}`,
   );
   cluster.advance(2000);
   for (const { host, buses } of cluster.storage.values()) host.notifyKeyspaceEvents('KEA', buses[1]);
   const inOthers = (...lines: string[]) =>
     ['default 0', 'default 1', 'other 0'].flatMap((place) => run(`select ${place}`, ...lines));
   inOthers('set shared SECRET', 'hset SECRET f SECRET', 'ft.create SECRET schema f text');
-  const state = () => [
+  const others = () => [
     inOthers('get shared', 'hgetall SECRET', 'dbsize', 'ft._list'),
     run('function list withcode', 'acl list', 'config get *', `script exists ${sha}`),
     cluster.gateways.get('g1')!.routing!.table.stores.filter(({ name }) => name !== 'team'),
   ];
-  const [sha] = run('script load return"SECRET"');
-  const before = state();
+  const [sha] = run(`script load ${SECRET_SCRIPT}`);
+  if (isNodeDown) {
+    cluster.cutOff('s3', true);
+    cluster.advance(20_000);
+    expect(run('cluster info')[0]).toContain('hypercache_refused_stores:SECRET');
+  }
+  const before = others();
   expect(JSON.stringify(before[0]).match(/SECRET/g)).toHaveLength(8);
 
   const leaks: string[] = [];
   for (const row of COMMANDS) {
-    const exists = cluster.gateways.get('g1')!.routing!.table.stores.some(({ name }) => name === 'team');
-    if (exists !== (own === 'exists')) run(exists ? 'store drop team' : 'store create team history 1h');
     for (const lines of linesOf(row)) {
+      const exists = cluster.gateways.get('g1')!.routing!.table.stores.some(({ name }) => name === 'team');
+      if (exists !== hasOwn)
+        run(exists ? 'store drop team' : `store create team history 1h ${replicas}`, 'acl setuser ann on');
       const ann = cluster.client();
       ann.post('hello 3 auth ann pw', ...lines);
       cluster.advance(row.route === 'gateway' ? 20 : 0);
       // A listener would get this write's notification, invalidation or line of MONITOR.
       if (row.route === 'gateway') run('hset SECRET f SECRET');
       cluster.network.settle();
-      if (ann.socket.take().includes('SECRET')) leaks.push(lines.join(' ; '));
+      const replies = ann.socket.take();
+      expect(replies).not.toMatch(/^-WRONGPASS/);
+      if (replies.includes('SECRET')) leaks.push(lines.join(' ; '));
       cluster.gateways.get('g1')!.sockets.onClose(ann.session);
     }
   }
   expect(leaks).toEqual([]);
   expect(session.isClosed).toBe(false);
-  expect(state()).toEqual(before);
+  expect(others()).toEqual(before);
 });

@@ -1,5 +1,6 @@
 /** To a user whose rules name one store, that store is the whole server. */
 import { confiningStore, NO_RIGHTS, withRule } from '#libs/control/cluster';
+import { latin1Bytes, sha1Hex } from '#libs/foundation/kernel';
 import { standalone } from '../standalone.support.spec.js';
 import { formed } from '../whole-stack.support.spec.js';
 
@@ -163,10 +164,7 @@ describe('STORE DROP', () => {
     const ann = logIn();
     ann.post('store drop billing');
     cluster.advance(400);
-    expect([ann.socket.take(), ann.socket.isEnded]).toEqual([
-      expect.stringMatching(/^\+OK .*: ann, u0, .*u9\r/),
-      true,
-    ]);
+    expect([ann.socket.take(), ann.socket.isEnded]).toEqual([expect.stringMatching(/^\+OK .*: ann, u0, .*u9\r/), true]);
     expect(admin.call('acl list').match(/user \w+ on/g)).toEqual(['user bob on', 'user default on', 'user root on']);
   });
 
@@ -188,6 +186,49 @@ describe('STORE DROP', () => {
 });
 
 describe('the server that a confined user sees', () => {
+  const codesOf = (info: string) => info.match(/(?<=errorstat_)\w+:count=\d+/g) ?? [];
+  const failing = (code: string) => ['eval', `return redis.error_reply('${code} x')`, '0'];
+
+  it("has only the errors of its store's users", () => {
+    const { admin, change, logIn } = setUp();
+    const ann = logIn();
+    logIn('bob').call(failing('THEIRS'), 'multi', failing('QUEUED'), 'exec');
+    ann.call(failing('OWN'), 'multi', failing('OWN'), 'select 99', 'exec');
+    const own = ['ERR:count=1', 'OWN:count=2'];
+    expect(codesOf(logIn().call('info errorstats'))).toEqual(own);
+    expect(codesOf(ann.call(['eval', "return redis.call('info', 'errorstats')", '0']))).toEqual(own);
+    expect(codesOf(admin.call('info errorstats'))).toEqual([...own, 'QUEUED:count=1', 'THEIRS:count=1']);
+    change('store drop billing keepusers', 'store create billing');
+    expect(codesOf(ann.call('info errorstats'))).toEqual([]);
+    admin.call('config resetstat');
+    expect(codesOf(logIn('bob').call('info errorstats'))).toEqual([]);
+  });
+
+  it("shows only the scripts that its store's users have sent, at any gateway", () => {
+    const { cluster, change, logIn } = setUp();
+    cluster.addGateway('g2', { clientIdBase: 1000 });
+    cluster.advance(2000);
+    const [ann, bob] = [logIn(), logIn('bob')];
+    const sources = ['return 1', 'return 2', 'return 3', 'return 4'];
+    const shas = sources.map((source) => sha1Hex(latin1Bytes(source)));
+    ann.call(['eval', sources[0], '0'], ['script', 'load', sources[1]], ['eval', sources[2], '0']);
+    bob.call(['eval', sources[2], '0'], ['script', 'load', sources[3]], `evalsha ${shas[0]} 0`);
+    const shownTo = (client) =>
+      shas.map((sha) => /return (\d)|NOSCRIPT/.exec(client.call(`script show ${sha}`))![1] ?? '-');
+    for (const gateway of ['g1', 'g2'])
+      expect(['ann', 'bob', 'root'].map((user) => shownTo(logIn(user, gateway)).join(''))).toEqual([
+        '123-',
+        '--34',
+        '1234',
+      ]);
+    const far = logIn('ann', 'g2');
+    cluster.cutOff('g1', true);
+    expect(far.call(`script show ${shas[1]}`)).toBe(bulk(sources[1]));
+    cluster.cutOff('g1', false);
+    change('store drop billing keepusers', 'store create billing');
+    expect(shownTo(ann).join('')).toBe('----');
+  });
+
   it('has the keys, memory and policy of its store', () => {
     const { cluster, admin, logIn } = setUp();
     admin.call('mset a 1 b 2 c 3', 'select 7', 'set a 1', 'select other', 'set a 1');

@@ -18,7 +18,7 @@ export interface SessionEvents {
   /** Called when the session has bytes to send at the end of the turn. */
   onOutput(session: GatewaySession): void;
   /** Called with each error reply. The range is valid during the call only. */
-  onError(buffer: Uint8Array, offset: number, length: number): void;
+  onError(session: GatewaySession, buffer: Uint8Array, offset: number, length: number): void;
   /** See {@link FlowClient}. */
   replyCapacity(session: GatewaySession): number;
   onReplyTooLarge(session: GatewaySession): void;
@@ -235,7 +235,7 @@ export class GatewaySession extends ClientState implements ClientSession, RunSin
 
   onReply(position: number, buffer: Uint8Array, offset: number, length: number): void {
     if (this.isClosed) return;
-    if (length > 0 && buffer[offset] === MINUS) this.events.onError(buffer, offset, length);
+    if (length > 0 && buffer[offset] === MINUS) this.events.onError(this, buffer, offset, length);
     if (position !== this.headPosition) {
       this.early.add(this.headPosition, position, buffer, offset, length);
       // There is nothing to send yet, but buffered replies count towards the output limit, which the flush checks.

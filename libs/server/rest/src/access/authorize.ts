@@ -1,6 +1,7 @@
 /** Checks commands against the rights of a request's user. */
+import { withoutStoreList } from '#libs/control/cluster';
 import { assert, utf8Bytes } from '#libs/foundation/kernel';
-import { failure, type ProblemException } from '../problems/problem.js';
+import { failure, type Problem, type ProblemException } from '../problems/problem.js';
 import type { RestRequest } from '../http/request-context.js';
 import type { RestCaller } from '../rest-gateway.js';
 import type { Words } from './route-commands.js';
@@ -39,4 +40,10 @@ function bytesOfWords(words: Words): readonly Uint8Array[] {
 export function authorize(request: RestRequest, words: Words, store: string): void {
   const refusal = forbidden(request, words, store);
   if (refusal !== undefined) throw refusal;
+}
+
+/** Returns the problem as the request's user may see it. */
+export function shownProblem({ caller }: RestRequest, problem: Problem): Problem {
+  const hidesStores = problem.code === 'UNKNOWN_STORE' && caller?.isRestricted() === true;
+  return hidesStores ? { ...problem, detail: withoutStoreList(problem.detail) } : problem;
 }

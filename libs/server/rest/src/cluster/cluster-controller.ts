@@ -1,4 +1,4 @@
-import { Controller, Get, Inject } from '@nestjs/common';
+import { Controller, Get, Inject, Req } from '@nestjs/common';
 import {
   clusterReply,
   leaderReply,
@@ -7,6 +7,8 @@ import {
   type PartitionReply,
   partitionReplies,
 } from './cluster-replies.js';
+import { callerOf } from '../access/authorize.js';
+import type { RestRequest } from '../http/request-context.js';
 import { failure } from '../problems/problem.js';
 import { API_PREFIX, REST_OPTIONS, type RestOptions } from '../rest-options.js';
 import { ringReply, type RingReply } from './ring-reply.js';
@@ -24,9 +26,10 @@ export class ClusterController {
   constructor(@Inject(REST_OPTIONS) private readonly options: RestOptions) {}
 
   @Get()
-  cluster(): ClusterReply {
+  cluster(@Req() request: RestRequest): ClusterReply {
     const { view, routing } = this.options.gateway;
-    return clusterReply(view, routing);
+    const reply = clusterReply(view, routing);
+    return { ...reply, refused_stores: reply.refused_stores.filter((name) => callerOf(request).allowsStore(name)) };
   }
 
   @Get('leader')

@@ -5,6 +5,7 @@
 import { type ArgumentsHost, Catch, HttpException, Inject, Injectable } from '@nestjs/common';
 import { BaseExceptionFilter, HttpAdapterHost } from '@nestjs/core';
 import type { Response } from 'express';
+import { shownProblem } from '../access/authorize.js';
 import { NotModified } from '../conditional/precondition-interceptor.js';
 import { failure, type Problem, problem, PROBLEM_CONTENT_TYPE, ProblemException, problemOfStatus } from './problem.js';
 import { contextOf, type RestRequest } from '../http/request-context.js';
@@ -36,7 +37,11 @@ export class ProblemFilter extends BaseExceptionFilter {
     }
     for (const [name, value] of Object.entries(failed.headers)) response.setHeader(name, value);
     const hint = isFromUpstashClient(request) && { error: UPSTASH_HINT };
-    sendProblem(response, { ...failed.problem, correlation_id: contextOf(request).correlationId, ...hint });
+    sendProblem(response, {
+      ...shownProblem(request, failed.problem),
+      correlation_id: contextOf(request).correlationId,
+      ...hint,
+    });
   }
 
   private problemOf(error: unknown, request: RestRequest): ProblemException {

@@ -5,7 +5,7 @@
  */
 import { Inject, Injectable, type OnModuleDestroy } from '@nestjs/common';
 import { DEFAULT_STORE_NAME } from '#libs/control/cluster';
-import { authorize } from '../access/authorize.js';
+import { authorize, shownProblem } from '../access/authorize.js';
 import { ALL_RIGHTS, Credentials } from '../access/credentials.js';
 import { CommandRunner } from '../commands/command-runner.js';
 import { BodyReader } from '../http/request-body.js';
@@ -133,7 +133,7 @@ export class UpstashApi implements OnModuleDestroy {
       ? error
       : failure('INTERNAL', 'see the gateway’s log for this X-Request-Id');
     const word = problem.code === 'LOADING' ? 'LOADING' : (ERROR_WORDS[problem.status] ?? 'ERR');
-    sendError(response.set(headers), problem.status, `${word} ${problem.detail}`);
+    sendError(response.set(headers), problem.status, `${word} ${shownProblem(request, problem).detail}`);
   }
 }
 

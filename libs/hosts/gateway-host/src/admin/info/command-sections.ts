@@ -1,4 +1,5 @@
 import type { CommandDirectory, CommandLatency } from '#libs/commands';
+import type { TableStore } from '#libs/control/cluster';
 import type { GatewayStatistics } from '../../context/statistics.js';
 import type { Rows } from './rows.js';
 
@@ -16,9 +17,15 @@ export function commandSection(commands: CommandDirectory, statistics: GatewaySt
   });
 }
 
-/** INFO errorstats: this gateway's error replies, by their first word. */
-export function errorSection({ errorReplies }: GatewayStatistics): Rows {
-  return errorReplies.all().map(({ code, count }) => [`errorstat_${code}`, `count=${count}`]);
+/** INFO errorstats: this gateway's error replies, by their first word. A confined user sees those to its store's users. */
+export function errorSection(
+  statistics: GatewayStatistics,
+  stores: readonly TableStore[],
+  ownStore: string | undefined,
+): Rows {
+  const own = stores.find(({ name }) => name === ownStore);
+  const counts = ownStore === undefined ? statistics.errorReplies : own && statistics.errorRepliesByStore.get(own.id);
+  return (counts?.all() ?? []).map(({ code, count }) => [`errorstat_${code}`, `count=${count}`]);
 }
 
 const PERCENTILES = [50, 99, 99.9];
