@@ -249,6 +249,7 @@ function StoreActions({ store, onChange }: { readonly store: Store; readonly onC
         <Allowed route="DELETE stores/{store}">
           <DialogButton label="Drop" title={`Drop ${store.name}?`} confirm="Drop store" isDestructive action={drop}>
             <p>All its entries and their history are deleted. This cannot be undone.</p>
+            <p>Users that are confined to it are turned off.</p>
             <label>
               Type the name of the store
               <input name="name" autoComplete="off" />
