@@ -2,6 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { mock } from 'node:test';
+import { RespError } from '#libs/protocol/resp';
 import { Connection } from '#libs/tools/client';
 import { listStores } from '#libs/tools/keys';
 import { Rig } from '../../../../../test/migration/rig.js';
@@ -58,6 +60,20 @@ it('keeps the users of a store that it drops and creates anew', async () => {
   rig.fault = (request, replies) => ((isDropped ||= request.includes('DROP') && !request.includes('DRYRUN')), replies);
   await restore(rig, { overwrite: true });
   expect([isDropped, rig.call('ACL LIST')]).toEqual([true, expect.stringContaining('user ann on ')]);
+});
+
+it('replaces a store at a server without KEEPUSERS', async () => {
+  const rig = new Rig();
+  rig.call('STORE CREATE team');
+  await runBackup(rig.job, file, ['team']);
+  rig.call('SELECT team', 'SET later 1');
+  const { reply } = Connection.prototype;
+  const old = mock.method(Connection.prototype, 'reply', async function (words, place) {
+    if (words.includes('KEEPUSERS')) return new RespError("ERR wrong number of arguments for 'store|drop' command");
+    return reply.call(this, words, place);
+  });
+  await restore(rig, { overwrite: true }).finally(() => old.mock.restore());
+  expect(rig.call('SELECT team', 'DBSIZE')).toBe(':0\r\n');
 });
 
 it("names the settings that a restore changes, or keeps the target's", async () => {
