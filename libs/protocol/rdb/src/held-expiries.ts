@@ -18,6 +18,9 @@ export const MARKER_PREFIX = 'hypercache:import:';
 /** An import gives this key a new value every few seconds. It is in the database of the markers. */
 export const IMPORT_LEASE = `${MARKER_PREFIX}lease`;
 
+/** The value of the markers once a gateway has restored an expiry. */
+export const LAPSED = 'lapsed';
+
 export interface ImportLease {
   /** Whether the import writes to all databases of the store, or only to that of the lease. */
   readonly hasAllDatabases: boolean;

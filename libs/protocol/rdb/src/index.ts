@@ -22,6 +22,7 @@ export {
   type ImportLease,
   isHeld,
   keyReleases,
+  LAPSED,
   MARKER_PREFIX,
   released,
 } from './held-expiries.js';

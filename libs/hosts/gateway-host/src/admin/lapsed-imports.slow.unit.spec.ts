@@ -1,4 +1,4 @@
-import { held, IMPORT_LEASE, MARKER_PREFIX } from '#libs/protocol/rdb';
+import { held, IMPORT_LEASE, LAPSED, MARKER_PREFIX } from '#libs/protocol/rdb';
 import { Cluster, manyKeys } from '../whole-stack.support.spec.js';
 
 const LATER_MS = 4_000_000_000_000;
@@ -27,8 +27,9 @@ it('stops restoring when the lease is renewed, and continues after the next laps
   cluster.advance(70_000);
   const early = restored();
   expect([isRenewed, early < keys.length]).toEqual([true, true]);
-  expect(client.call(['EXISTS', ...markers])).toBe(early > 0 ? ':0\r\n' : ':2\r\n');
+  const lapsed = () => client.call(['MGET', ...markers]).split(LAPSED).length - 1;
+  expect(lapsed()).toBe(early > 0 ? 2 : 0);
 
   cluster.advance(60_000);
-  expect([restored(), client.call(['EXISTS', IMPORT_LEASE, ...markers])]).toEqual([keys.length, ':0\r\n']);
+  expect([restored(), lapsed(), client.call(['EXISTS', IMPORT_LEASE])]).toEqual([keys.length, 2, ':0\r\n']);
 });

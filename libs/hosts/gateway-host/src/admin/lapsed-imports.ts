@@ -2,7 +2,7 @@
  * Restores the expiries that an import has held, once it no longer renews its lease. The storage nodes report the
  * databases that have a lease, so nothing is polled while there is no import.
  *
- * Expiries change only in transactions that watch the lease and delete the import's markers. An import that renews the
+ * Expiries change only in transactions that watch the lease and overwrite the import's markers. An import that renews the
  * lease therefore stops the restoration, and its next batch fails if any expiry has changed.
  */
 import { accepted, type Conversation, type Procedure, settled } from '#libs/commands';
@@ -16,6 +16,7 @@ import {
   IMPORT_LEASE,
   type ImportLease,
   keyReleases,
+  LAPSED,
   listOf,
   MARKER_PREFIX,
   released,
@@ -80,7 +81,7 @@ export class LapsedImports {
     }
     const lease = decodeLease(value);
     if (lease === undefined) return;
-    // A transaction also has SELECT and DEL.
+    // A transaction also has SELECT and MSET.
     const commitSize = Math.max(1, Math.min(MAX_RELEASES_PER_COMMIT, options.transactions.maxQueuedCommands - 2));
     const result = yield* settled(new Restoration(procedure, { ...lease, value, database }, commitSize).run());
     const details = { store: store.name, database };
@@ -140,7 +141,14 @@ class Restoration {
     const markers = Array.from({ length: lease.markerCount }, (_, index) => `${MARKER_PREFIX}${index}`);
     for (let at = 0; at < commands.length; at += commitSize) {
       const part = commands.slice(at, at + commitSize);
-      if (!(yield* this.commit(database, [...part, this.selectOf(lease.database), ['DEL', ...markers]]))) return;
+      const commit = (last: Words): Task<boolean> =>
+        this.commit(database, [...part, this.selectOf(lease.database), last]);
+      let isCommitted = yield* settled(commit(['MSET', ...markers.flatMap((marker) => [marker, LAPSED])]));
+      // A full store refuses the write, but not the deletion.
+      if (isCommitted instanceof RespError && isCommitted.message.includes('OOM'))
+        isCommitted = yield* commit(['DEL', ...markers]);
+      if (isCommitted instanceof RespError) throw isCommitted;
+      if (!isCommitted) return;
       this.restored += part.length;
     }
   }

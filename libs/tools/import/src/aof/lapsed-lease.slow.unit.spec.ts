@@ -1,4 +1,5 @@
 // What the gateway does with the held expiries of an import that has stopped, and what that import does afterwards.
+import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,6 +7,7 @@ import { mock } from 'node:test';
 import { encodeCommand } from '#libs/protocol/resp';
 import { held } from '#libs/tools/keys';
 import { Rig } from '../../../../../test/migration/rig.js';
+import { FIRST_MARKER } from '../replay/import-traces.js';
 import { runAofImport } from './run-aof-import.js';
 
 const LATER_MS = 4_000_000_000_000;
@@ -66,7 +68,19 @@ it('restores the expiries of keys and fields in all databases, also after a rest
   target.advance(LAPSE_MS);
   expect(new Set(many.map((_, i) => numberAt(0, `PEXPIRETIME k${i}`)))).toEqual(new Set([LATER_MS]));
   expect(['f', 'g'].map((field) => numberAt(3, `HPEXPIRETIME h FIELDS 1 ${field}`))).toEqual([LATER_MS, -1]);
-  expect([numberAt(0, 'EXISTS past'), numberAt(15, 'DBSIZE')]).toEqual([0, 0]);
+  // Only the marker is left, by which `doctor` reports the unfinished import.
+  const left = [numberAt(15, 'DBSIZE'), numberAt(15, `EXISTS ${FIRST_MARKER}`)];
+  expect([numberAt(0, 'EXISTS past'), left]).toEqual([0, [1, 1]]);
+});
+
+it('restores the expiries in a full store', async () => {
+  target = new Rig('standalone');
+  await replayAndDie([EXPIRING]);
+  target.call('CONFIG SET maxmemory 1mb');
+  for (let i = 0; !target.call(`SET k${i} ${randomBytes(i < 90 ? 5_000 : 100).toString('hex')}`).includes('OOM'); i++);
+  target.call('CONFIG SET maxmemory 512kb');
+  target.advance(LAPSE_MS);
+  expect([numberAt(0, 'PEXPIRETIME a'), numberAt(15, 'DBSIZE')]).toEqual([LATER_MS, 0]);
 });
 
 it.each([
@@ -78,7 +92,8 @@ it.each([
   await replayAndDie(['SELECT 1', EXPIRING, 'SELECT 0', ...commands], { store: 'jobs' });
   target.advance(LAPSE_MS);
   expect(numberAt(`jobs ${database}`, 'PEXPIRETIME a')).toBe(LATER_MS);
-  expect(numberAt('jobs 0', 'DBSIZE') + numberAt('jobs 1', 'DBSIZE')).toBe(2);
+  expect(numberAt('jobs 0', 'DBSIZE') + numberAt('jobs 1', 'DBSIZE')).toBe(3);
+  expect(numberAt('jobs 0', `EXISTS ${FIRST_MARKER}`)).toBe(1);
 });
 
 it.each([

@@ -316,7 +316,7 @@ describeBesideRedis('import --follow', () => {
     expect(await follow(target).result).toContain('commands need an empty target');
   });
 
-  it('starts again if the gateway has restored the expiries while it was frozen', async () => {
+  it('stops, and deletes no key, if the gateway has restored the expiries while it was frozen', async () => {
     const soonMs = Date.now() + 200_000;
     await run(`SET soon 1 PXAT ${soonMs}`);
     const target = new Rig();
@@ -324,13 +324,10 @@ describeBesideRedis('import --follow', () => {
     await follower.prints('ready for the cutover');
     target.advance(70_000);
     expect(expiryOf(target, 'soon')).toBe(soonMs);
+    target.call('SET theirs 1');
     await run('INCR soon');
-    await follower.prints('Starting again from a new snapshot');
-    await until('the expiry is held', () => expiryOf(target, 'soon') === held(soonMs));
-    await run('WAIT 1 0');
-    expect(await follower.stop()).toBe(options.source);
-    expect([target.call('GET soon'), expiryOf(target, 'soon')]).toEqual(['$1\r\n2\r\n', soonMs]);
-    expect(target.output).not.toContain('different numbers of keys');
+    expect(await follower.result).toMatch(/has restored the held expiries.*--overwrite/);
+    expect([target.call('EXISTS soon theirs'), expiryOf(target, 'soon')]).toEqual([':2\r\n', soonMs]);
   });
 
   it('reports a stop before the snapshot, and writes nothing', async () => {

@@ -9,7 +9,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { errorText } from '#libs/foundation/kernel';
-import { isTransient, listOf, textOf, wordsOf } from '#libs/protocol/rdb';
+import { isTransient, LAPSED, listOf, textOf, wordsOf } from '#libs/protocol/rdb';
 import { encodeCommand, RespError, type RespValue } from '#libs/protocol/resp';
 import { failedItemOf } from '#libs/protocol/wire';
 import {
@@ -221,6 +221,11 @@ export class BatchWriter {
   private checkMarker(): void {
     const { watched, target } = this;
     if (watched === this.confirmed) return;
+    // Clients may use the target by now, so a new snapshot needs the operator's consent.
+    if (watched === LAPSED)
+      throw new ToolError(
+        `${target.server.name} has restored the held expiries, because the import was silent for a minute`,
+      );
     if (typeof watched === 'string' && watched !== UNWRITTEN && !watched.startsWith(this.run)) {
       throw new TakenOver(`${target.server.name}: another import has taken over`);
     }

@@ -34,7 +34,7 @@ export class Lease {
     await this.write(connection);
     this.timer ??= setInterval(() => {
       const renewal = Connection.use(this.job.server, { ...this.job, retryMs: 0 }, (own) => this.write(own));
-      // If the lease lapses, the next batch finds its marker missing.
+      // If the lease lapses, the next batch finds its marker changed.
       this.renewals = Promise.allSettled([this.renewals, renewal]).then(() => undefined);
     }, RENEWAL_INTERVAL_MS);
   }

@@ -229,7 +229,7 @@ export class Replayer {
     }
   }
 
-  /** A gateway deletes the marker when it restores expiries, so the lease must change after the marker is written. */
+  /** A gateway overwrites the marker when it restores expiries, so the lease must change after the marker is written. */
   private async mark(): Promise<void> {
     await this.writer.mark();
     await this.target.lease.take(this.connection);
