@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { mock } from 'node:test';
+import { GatewayClusterView } from '#libs/hosts/gateway-host';
 import type { RunningService } from '#libs/server/service';
-import { GatewayClusterView } from '../../../libs/hosts/gateway-host/src/admin/gateway-cluster-view.js';
 import { RawConnection } from '../../../test/support/raw-connection.js';
 import { startInProcess } from './in-process.support.spec.js';
 

@@ -1,3 +1,4 @@
+export { GatewayClusterView } from './admin/gateway-cluster-view.js';
 export type { ExecuteOptions } from './dispatch/internal-client.js';
 export { GatewayHost } from './gateway-host.js';
 export type { SentinelServer } from './sentinel/sentinel-server.js';
