@@ -5,6 +5,7 @@
  * unaccounted for.
  */
 import { performance } from 'node:perf_hooks';
+import { getHeapStatistics } from 'node:v8';
 import { collectGarbage, collectGarbageInSteps } from '#libs/adapters/runtime-node';
 import { asLongWork, type LongWork, NO_LONG_WORK, type Timers } from '#libs/foundation/ports';
 
@@ -34,10 +35,13 @@ const SURGE_BYTES = 160 * 1024 * 1024;
 const SURGE_STEP_BYTES = 48 * 1024 * 1024;
 /** The step grows with the buffers in use, so that a process with many of them is not collected all the time. */
 const SURGE_STEP_SHARE = 1 / 4;
+/** On saturated cores, a collection in steps can take 20 s while the heap keeps growing. It is finished at once after this growth. */
+const MAX_HEAP_GROWTH_BYTES = 48 * 1024 * 1024;
 
 export interface BufferRuntime {
   /** Returns the bytes of buffers that are not known to be in use. */
   looseBytes(): number;
+  heapBytes(): number;
   /** The share of the time since the last call that the process was busy. */
   busyShare(): number;
   /** Whether partitions are moving. That makes garbage all the time, and leaves few idle processors for a collection. */
@@ -56,6 +60,8 @@ export class BufferGarbage {
   private idleChecks = 0;
   private checksSinceCollection = REST_CHECKS;
   private isCollecting = false;
+  /** Finite only during a collection in steps. */
+  private maxHeapBytes = Infinity;
 
   /** The buffers of a service that has just started are in use. Finding that out would stop it for about 0.1 s. */
   constructor(private readonly runtime: BufferRuntime) {
@@ -74,6 +80,7 @@ export class BufferGarbage {
     if (this.checks < (isIdle ? 1 : BUSY_CHECKS) || (!isIdle && runtime.isRebalancing?.() === true)) return;
     // Even a process that counts as idle may serve hundreds of requests per second.
     this.isCollecting = true;
+    this.maxHeapBytes = runtime.heapBytes() + MAX_HEAP_GROWTH_BYTES;
     runtime.collectInSteps(() => {
       this.isCollecting = false;
       this.onCollected();
@@ -85,7 +92,8 @@ export class BufferGarbage {
     const bytes = runtime.looseBytes();
     this.keptBytes = Math.min(this.keptBytes, bytes);
     const stepBytes = Math.max(SURGE_STEP_BYTES, this.keptBytes * SURGE_STEP_SHARE);
-    if (bytes < SURGE_BYTES || bytes - this.keptBytes < stepBytes) return;
+    const isOvertaken = this.maxHeapBytes < Infinity && runtime.heapBytes() > this.maxHeapBytes;
+    if (!isOvertaken && (bytes < SURGE_BYTES || bytes - this.keptBytes < stepBytes)) return;
     runtime.collect();
     this.onCollected();
   }
@@ -93,6 +101,7 @@ export class BufferGarbage {
   private onCollected(): void {
     this.keptBytes = this.runtime.looseBytes();
     this.checks = this.checksSinceCollection = 0;
+    this.maxHeapBytes = Infinity;
   }
 }
 
@@ -105,6 +114,7 @@ export function watchBufferGarbage(
   let before = performance.eventLoopUtilization();
   const garbage = new BufferGarbage({
     looseBytes: () => process.memoryUsage().arrayBuffers - usedBytes(),
+    heapBytes: () => getHeapStatistics().total_heap_size,
     busyShare: () => {
       const now = performance.eventLoopUtilization();
       const { utilization } = performance.eventLoopUtilization(now, before);

@@ -13,9 +13,14 @@ class FakeRuntime {
   busy = 0;
   collections = 0;
   hasMoves = false;
+  heap = 60 * MIB;
 
   looseBytes(): number {
     return this.usedBytes + this.garbageBytes;
+  }
+
+  heapBytes(): number {
+    return this.heap;
   }
 
   busyShare(): number {
@@ -134,6 +139,20 @@ describe('garbage that holds buffers', () => {
     Object.assign(runtime, { busy: 1, garbageBytes: 100 * MIB, hasMoves: true });
     garbage.checkSurge();
     expect(runtime.collections).toBe(1);
+  });
+
+  it('is collected at once if the heap outgrows a collection in steps', () => {
+    const runtime = new FakeRuntime();
+    const garbage = new BufferGarbage(runtime);
+    const collectionsAt = (heapMib: number): number => {
+      runtime.heap = heapMib * MIB;
+      garbage.checkSurge();
+      return runtime.collections;
+    };
+    expect(collectionsAt(200)).toBe(0);
+    Object.assign(runtime, { garbageBytes: 20 * MIB, collectInSteps: () => undefined });
+    garbage.check();
+    expect([248, 249, 400].map(collectionsAt)).toEqual([0, 1, 1]);
   });
 
   it('is not collected if there is little, or if the buffers are in use', () => {
