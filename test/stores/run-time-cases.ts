@@ -2,7 +2,8 @@
 // another, and survive a restart of the coordinator.
 import { withRaw } from '../client-cases/target.js';
 import type { HyperCacheCluster } from '../support/hypercache.js';
-import { fieldsOf, type RawConnection } from '../support/raw-connection.js';
+import { PATIENCE_MS } from '../support/patience.js';
+import { fieldsOf, printable, type RawConnection } from '../support/raw-connection.js';
 import { rest } from '../support/rest-client.js';
 import type { ServiceProcess } from '../support/service-process.js';
 import { eventually } from '../support/until.js';
@@ -91,7 +92,11 @@ export function runTimeCases(cluster: () => HyperCacheCluster): void {
       const [first, second] = cluster().gateways;
       expect(await run(first, 'STORE', 'ALTER', 'web', 'TTL', '60000', 'TTLPREFIX', 'cart:', '5000')).toBe('OK');
       await cluster().coordinator.kill();
-      expect(await run(first, 'STORE', 'CREATE', 'late')).toMatch(/^-(?:CLUSTERDOWN|TIMEOUT) /);
+      // The refusal comes at the request's deadline, which a stall of the gateway extends.
+      await at(first, async (raw) => {
+        raw.send('STORE', 'CREATE', 'late');
+        expect(printable(await raw.reply(2 * PATIENCE_MS))).toMatch(/^-(?:CLUSTERDOWN|TIMEOUT) /);
+      });
       await inStore(first, 'web', async (raw) => expect(await raw.run('GET', 'key:7')).toBe('a'));
       await cluster().coordinator.start();
       await cluster().whenReady();
@@ -105,7 +110,7 @@ export function runTimeCases(cluster: () => HyperCacheCluster): void {
       await eventually('changes are made again', async () =>
         expect(await run(second, 'STORE', 'ALTER', 'web', 'TTL', '0')).toBe('OK'),
       );
-    }, 60_000);
+    }, 180_000);
 
     it('are changed over REST as well', async () => {
       const [first, second] = cluster().gateways;
