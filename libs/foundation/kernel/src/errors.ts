@@ -126,6 +126,12 @@ export const ERRORS = {
     httpStatus: 503,
     retriable: true,
   },
+  EXPIRY_UNSETTLED: {
+    prefix: 'TRYAGAIN',
+    text: 'Keys expired while the transaction ran, and its partitions found no common time; nothing was changed',
+    httpStatus: 503,
+    retriable: true,
+  },
   WATCH_LOST: {
     prefix: 'EXECABORT',
     text: 'Transaction discarded because it is unknown whether a watched key has changed; start again with WATCH',

@@ -265,10 +265,10 @@ export class Attempt {
   private settleTime(error: Uint8Array | undefined): void {
     const { drafts } = this;
     const { clock, timers } = this.parts;
-    const { time, isExpired } = this.plan;
+    const { time, isExpired, request } = this.plan;
     const nowMs = clock.monotonicMs();
-    if (drafts.failure === undefined && error === undefined && time.planRepeat(nowMs, isExpired))
-      drafts.fail(EXPIRED_MEANWHILE);
+    if (drafts.failure === undefined && error === undefined && time.straddlesExpiry && request.isBlind !== true)
+      drafts.fail(time.planRepeat(nowMs, isExpired) ? EXPIRED_MEANWHILE : errorReply(errorText('EXPIRY_UNSETTLED')));
     const waitMs = drafts.failure === undefined ? time.waitMs(nowMs) : 0;
     if (waitMs <= 0) return this.onProgramEnd(error);
     drafts.suspend(

@@ -53,6 +53,7 @@ export class JobCommitter {
         abortsOnError,
         hasSeveralClients,
         onlyReads,
+        isBlind: jobs.every((job) => job.submission.origin.command.name === 'mset'),
         onStuck,
       },
       (reply) => {

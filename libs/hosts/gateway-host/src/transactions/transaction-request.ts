@@ -18,6 +18,8 @@ export interface CrossPartitionRequest extends Omit<TransactionFields, 'flow'> {
   readonly onStuck?: (() => void) | undefined;
   /** See `RunRequest.onlyReads`. */
   readonly onlyReads?: boolean;
+  /** True if neither the replies nor the changes depend on what the keys hold, as for MSET. */
+  readonly isBlind?: boolean;
   /** The transactions that share the commit, if there are several. The items of the first have the `change` 1. */
   readonly members?: readonly Pick<CrossPartitionRequest, 'kind' | 'author'>[] | undefined;
 }

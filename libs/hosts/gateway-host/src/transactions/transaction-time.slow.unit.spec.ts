@@ -67,6 +67,49 @@ describe('a transaction across partitions', () => {
   });
 });
 
+describe('with clocks that differ by a minute', () => {
+  const skewed = sharedRig();
+  const HOUR_MS = 3_600_000;
+  let isSkewed = false;
+
+  /** The first key has the given time to live. The primary of the second is ahead. */
+  function startSkewed(ttlMs: number) {
+    const rig = skewed();
+    const [near, far] = rig.keys;
+    if (!isSkewed) {
+      const steps = rig.cluster.storage.get(rig.primaryOf(far)).host['parts'].intake.transactions['steps'];
+      const run = steps.run.bind(steps);
+      steps.run = (call, step) => run(Object.assign(call, { nowMs: call.nowMs + 60_000 }), step);
+      isSkewed = true;
+    }
+    const client = rig.cluster.client();
+    client.call(`SET ${near} 1 PX ${ttlMs}`, `SET ${far} 1 PX ${HOUR_MS}`);
+    const run = (...commands): string => {
+      client.post(...commands);
+      rig.until(() => client.session.awaitedReplies === 0 && rig.leftovers().length === 0);
+      return execReply(client.socket.take());
+    };
+    return { rig, near, far, run };
+  }
+
+  it('a transaction fails unexecuted if an expiry lies between the clocks', () => {
+    const { rig, near, far, run } = startSkewed(30_000);
+    expect(run(...multi(`INCR ${near}`, `INCR ${far}`))).toMatch(/^-TRYAGAIN Keys expired .*nothing was changed/);
+    expect(rig.valuesOf(near, far)).toEqual(['1', '1']);
+  });
+
+  it('a transaction commits if every expiry is later than both clocks', () => {
+    const { near, far, run } = startSkewed(HOUR_MS);
+    expect(run(...multi(`INCR ${near}`, `INCR ${far}`))).toBe('*2\r\n:2\r\n:2\r\n');
+  });
+
+  it('an MSET commits, because no expiry changes its result', () => {
+    const { rig, near, far, run } = startSkewed(30_000);
+    run(`MSET ${near} 2 ${far} 2`);
+    expect(rig.valuesOf(near, far)).toEqual(['2', '2']);
+  });
+});
+
 describe('the time of a transaction that meets an expiry in every attempt', () => {
   const EPOCH_MS = 1_000_000;
 

@@ -42,9 +42,14 @@ export class TransactionTime {
     this.maxOffsetMs = Math.max(this.maxOffsetMs, nodeMs - nowMs);
   }
 
-  /** After the last step, returns whether the attempt must be repeated. If so, it chooses the time for that. */
+  /** Whether one step has found a key or a field that had expired by the time of another. */
+  get straddlesExpiry(): boolean {
+    return this.nextExpiryMs <= this.latestMs;
+  }
+
+  /** After the last step, returns whether the attempt must and can be repeated. If so, it chooses the time for that. */
   planRepeat(nowMs: number, isExpired: (atMs: number) => boolean): boolean {
-    if (this.nextExpiryMs > this.latestMs || this.repeats === MAX_REPEATS || this.leadMs === LEAD_MS.max) return false;
+    if (!this.straddlesExpiry || this.repeats === MAX_REPEATS || this.leadMs === LEAD_MS.max) return false;
     const isSkewed = this.maxOffsetMs - this.minOffsetMs > MAX_SKEW_MS;
     const leadMs = Math.min(LEAD_MS.min + 2 * Math.max(nowMs - this.beganMs, this.leadMs), LEAD_MS.max);
     if ((isSkewed && this.repeats > 0) || isExpired(nowMs + leadMs + MAX_DELAY_MS)) return false;

@@ -156,7 +156,9 @@ export class Transaction {
     const failsFast =
       this.attempt?.needsAllOwners === true && isPlain(this.request) && errorCodeOfReply(failure) !== 'KEY_MOVING';
     this.attempt = undefined;
-    if (!isTransient(failure)) return this.reply(asDefinite(failure));
+    // The attempts have used up their repeats for an expiry.
+    const isFinal = !isTransient(failure) || errorCodeOfReply(failure) === 'EXPIRY_UNSETTLED';
+    if (isFinal) return this.reply(asDefinite(failure));
     const cause = failure.status === 'conflict' ? 'conflict' : 'failure';
     if (this.request.members !== undefined && (cause === 'failure' || this.attempts >= MAX_SHARED_ATTEMPTS))
       return this.reply(timedOut(failure));
