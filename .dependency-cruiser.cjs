@@ -89,9 +89,12 @@ const HOST_FOLDERS = {
   ],
 };
 
+const GATEWAY = 'libs/hosts/gateway-host/src';
 const HISTORY = 'libs/hosts/storage-host/src/history';
 /** The same order for other folders, by their parent. */
 const OTHER_FOLDERS = {
+  [`${GATEWAY}/transactions`]: ['requests', 'multi-key', 'program', 'commit', 'jobs'],
+  [`${GATEWAY}/dispatch`]: ['tracing', 'planning', 'nested', 'services', 'local', 'multi', 'running', 'connections'],
   [HISTORY]: ['storage', 'recording', 'reading', 'restoring', 'transfer', 'upkeep'],
   'libs/tools': ['client', 'keys', 'import', 'export', 'backup'],
   'libs/tools/keys/src': ['job', 'sources', 'target'],

@@ -25,14 +25,14 @@ import {
   type ExecuteOptions,
   type InternalConnection,
   type InternalPeer,
-} from './dispatch/internal-client.js';
+} from './dispatch/nested/internal-client.js';
 import type { NodeTraffic } from './in-flight/node-traffic.js';
 import type { NearFilters } from './near-filter/near-filters.js';
 import type { PubSub } from './pubsub/pubsub.js';
 import { SentinelServer } from './sentinel/sentinel-server.js';
 import { Callers } from './sessions/callers.js';
 import type { GatewaySession } from './sessions/gateway-session.js';
-import { RECOVERY_QUEUE } from './transactions/recovery.js';
+import { RECOVERY_QUEUE } from './transactions/commit/recovery.js';
 import { wireGateway, type GatewayParts } from './wiring.js';
 
 /** The interval at which the gateway checks deadlines and resumes paused connections. */

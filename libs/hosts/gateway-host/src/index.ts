@@ -1,5 +1,5 @@
 export { GatewayClusterView } from './admin/gateway-cluster-view.js';
-export type { ExecuteOptions } from './dispatch/internal-client.js';
+export type { ExecuteOptions } from './dispatch/nested/internal-client.js';
 export { GatewayHost } from './gateway-host.js';
 export type { SentinelServer } from './sentinel/sentinel-server.js';
 export type { GatewaySession } from './sessions/gateway-session.js';

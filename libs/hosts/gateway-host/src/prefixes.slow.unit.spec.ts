@@ -3,7 +3,7 @@ import { mock } from 'node:test';
 import { storeFromPreset } from '#libs/control/cluster';
 import { encodeCommand } from '#libs/protocol/resp';
 import { parsed } from './diagnostics.support.spec.js';
-import { NestedCommands } from './dispatch/nested-commands.js';
+import { NestedCommands } from './dispatch/nested/nested-commands.js';
 import { formed } from './whole-stack.support.spec.js';
 
 const MIB = 2 ** 20;

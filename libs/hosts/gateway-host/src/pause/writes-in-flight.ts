@@ -2,8 +2,8 @@ import { type CommandTable, hcTx } from '#libs/commands';
 import type { BlockedClients } from '../blocking/blocked-clients.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
-import type { CrossPartition } from '../transactions/cross-partition.js';
-import type { Submitter } from '../transactions/submitter.js';
+import type { CrossPartition } from '../transactions/commit/cross-partition.js';
+import type { Submitter } from '../transactions/jobs/submitter.js';
 
 export interface WritePaths {
   readonly commands: CommandTable;

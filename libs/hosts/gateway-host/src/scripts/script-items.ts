@@ -15,7 +15,7 @@ import type { ScriptItem } from '#libs/protocol/wire';
 import type { GatewayPorts } from '../context/gateway-ports.js';
 import { identityOf } from '../sessions/client-identity.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
-import type { ScriptCalls, ScriptContext, ScriptFetch, ScriptLookup } from '../transactions/script-calls.js';
+import type { ScriptCalls, ScriptContext, ScriptFetch, ScriptLookup } from '../transactions/jobs/script-calls.js';
 import type { GatewayScripts } from './gateway-scripts.js';
 import { type CachedScript, SHA_CHARS } from './script-cache.js';
 

@@ -4,7 +4,7 @@ import type { ScriptItem } from '#libs/protocol/wire';
 import { SHARED_SCRIPTS } from '../../../../../test/support/shared-scripts.js';
 import { Footprint } from '../sessions/footprint.js';
 import { coordinatorRig, withoutPauses } from '../transactions/coordinator-rig.support.spec.js';
-import { ScriptRoutes } from '../transactions/script-routes.js';
+import { ScriptRoutes } from '../transactions/jobs/script-routes.js';
 import { formed } from '../whole-stack.support.spec.js';
 
 const BODY = "local n for _, key in ipairs(ARGV) do n = redis.call('INCR', key) end return n";

@@ -3,7 +3,7 @@ import { hexText } from '#libs/foundation/kernel';
 import { encodeUnresolved, subjectsOf } from '#libs/protocol/wire';
 import { GATEWAY_DEFAULTS } from '../context/options.js';
 import { bulk, coordinatorRig, execReply, multi, sharedRig } from './coordinator-rig.support.spec.js';
-import { MAX_RUNNING_TRANSACTIONS } from './cross-partition.js';
+import { MAX_RUNNING_TRANSACTIONS } from './commit/cross-partition.js';
 
 const withLimits = (limits) => ({ gateway: { transactions: { ...GATEWAY_DEFAULTS.transactions, ...limits } } });
 

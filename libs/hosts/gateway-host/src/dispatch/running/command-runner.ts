@@ -1,0 +1,542 @@
+/** Dispatches the command in the scanner: refuses it, runs it at the gateway, or sends it to the storage nodes of its keys. */
+import {
+  arityMatches,
+  BY_KEYS,
+  type Command,
+  type CommandOrder,
+  type CommandRow,
+  type CommandTable,
+  consistency,
+  exec,
+  isForListeners,
+  isQueued,
+  isScriptCall,
+  levelArgument,
+  missingDatabaseOf,
+  missingDatabaseText,
+  multi,
+  notForListenersText,
+  ONE_STORE,
+  type StorageCommand,
+  unknownCommandText,
+  unknownLevelText,
+  usesAllKeys,
+  usesDatabase,
+  wrongArityText,
+} from '#libs/commands';
+import { BOUNDS, DEFAULT_DATABASES, equalsIgnoreCase, errorText, latin1Bytes } from '#libs/foundation/kernel';
+import type { Clock, Logger } from '#libs/foundation/ports';
+import { type ReplyWriter, RequestScanner } from '#libs/protocol/resp';
+import { CONSISTENCY, consistencyFlags, OPERATION_FLAGS } from '#libs/protocol/wire';
+import type { BlockedClients, BlockingRequest } from '../../blocking/blocked-clients.js';
+import type { ClusterPort } from '../../cluster-port/cluster-port.js';
+import type { CommandContext } from '../local/command-context.js';
+import type { CommandPlanner } from '../planning/command-planner.js';
+import { errorWord } from '../../context/error-word.js';
+import { auditedCall } from '../../diagnostics/command-audit.js';
+import type { GatewayDiagnostics } from '../../diagnostics/gateway-diagnostics.js';
+import type { NearFilters } from '../../near-filter/near-filters.js';
+import { underOnePlacement } from '../../relocation/one-placement.js';
+import type { Completions } from '../../routing/completions.js';
+import { NO_STORE_ID } from '../../sessions/client-state.js';
+import type { GatewaySession } from '../../sessions/gateway-session.js';
+import type { OperationRouter } from '../../routing/operation-router.js';
+import type { ReplySink } from '../../sessions/reply-sink.js';
+import type { GatewayStatistics } from '../../context/statistics.js';
+import { isTracingWrapper, notExplainableText, unwrap } from '../tracing/command-wrappers.js';
+import type { AwaitReply, LocalCommands } from '../local/local-commands.js';
+import { orderOf, PipelineOrder } from '../planning/pipeline-order.js';
+import { PipelinedTransactions } from '../multi/pipelined-transactions.js';
+import { execAbortText, QueuedTransaction } from '../multi/queued-transaction.js';
+import type { SessionTransaction } from '../../sessions/session-transaction.js';
+import type { ClientTransactions } from '../../transactions/jobs/client-transactions.js';
+import { KEY_TOO_LONG } from '../../sessions/footprint.js';
+import type { TurnTasks } from '../multi/turn-tasks.js';
+import type { RequestTracer } from '../tracing/request-tracer.js';
+import { RunExtender } from './run-extender.js';
+import type { ScriptCalls, ScriptFetch, ScriptLookup } from '../../transactions/jobs/script-calls.js';
+import type { SubmittedRequest } from '../../transactions/jobs/single-item.js';
+import type { Submitter } from '../../transactions/jobs/submitter.js';
+import { withVisibleKeys } from './visible-keys.js';
+
+/** Redis closes a connection that sends one of these, because it is an HTTP request. */
+const HTTP_WORDS = ['post', 'host:'];
+
+/** Redis treats a monitor as a replica, hence the wording. */
+const NOT_FOR_MONITORS = "ERR Replica can't interact with the keyspace";
+const EARLIER_ERRORS = 'EXECABORT Transaction discarded because of previous errors.';
+const QUEUED = latin1Bytes('+QUEUED\r\n');
+const NESTED_LEVEL = 'ERR CONSISTENCY: a command has one level';
+
+export interface CommandRunnerParts {
+  readonly table: CommandTable;
+  readonly scanner: RequestScanner;
+  readonly reply: ReplyWriter;
+  readonly context: CommandContext;
+  readonly router: OperationRouter;
+  readonly port: ClusterPort | undefined;
+  readonly near: NearFilters;
+  readonly local: LocalCommands;
+  readonly completions: Completions;
+  readonly planner: CommandPlanner;
+  readonly blocked: BlockedClients;
+  readonly submitter: Submitter;
+  readonly transactions: ClientTransactions;
+  readonly tasks: TurnTasks;
+  readonly scriptCalls: ScriptCalls;
+  readonly statistics: GatewayStatistics;
+  readonly diagnostics: GatewayDiagnostics;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly tracer: RequestTracer;
+}
+
+export class CommandRunner {
+  /** By command id, 1 for those that write. */
+  private readonly writes: Uint8Array;
+  /** By command id, 1 for those that replicas can answer. */
+  private readonly replicaReads: Uint8Array;
+  private readonly order: PipelineOrder;
+  readonly extender: RunExtender;
+  readonly pipelined: PipelinedTransactions;
+  /** Set only while the gateway is loading, or a test makes commands fail. Returns the error that refuses a command. */
+  injectError: ((command: Command, session: GatewaySession) => string | undefined) | undefined = undefined;
+
+  constructor(private readonly parts: CommandRunnerParts) {
+    const { table } = parts;
+    this.order = new PipelineOrder(table, parts.scanner, parts.router, parts.submitter.shared, parts.planner);
+    this.extender = new RunExtender(parts);
+    this.pipelined = new PipelinedTransactions(parts);
+    this.writes = new Uint8Array(table.maxId + 1);
+    this.replicaReads = new Uint8Array(table.maxId + 1);
+    for (const { id, flags, needsPrimary } of table.all()) {
+      this.writes[id] = flags.includes('write') ? 1 : 0;
+      this.replicaReads[id] = flags.includes('readonly') && needsPrimary !== true ? 1 : 0;
+    }
+  }
+
+  /** Call this before each chunk of a session's input is executed. */
+  beginInput(session: GatewaySession): void {
+    this.extender.close();
+    this.pipelined.settle();
+    this.parts.tracer.beginInput(session);
+    this.parts.submitter.shared.beginInput(session);
+  }
+
+  endInput(): void {
+    this.pipelined.settle();
+    this.parts.submitter.shared.endInput();
+  }
+
+  /**
+   * Returns false if the command must wait for the client's earlier ones, and has returned to its input. `turnMs` and
+   * `wallMs` are the monotonic and the wall-clock time of the turn.
+   */
+  run(session: GatewaySession, turnMs: number, wallMs: number): boolean {
+    const command = this.parts.table.lookup(this.parts.scanner);
+    this.extender.close();
+    if (this.pipelined.owed > 0 && this.pipelined.take(session, command, turnMs)) {
+      session.countCommand((command as Command).name);
+      return true;
+    }
+    if (!this.order.admit(session, command)) return false;
+    this.start(session, command, turnMs, wallMs, false);
+    return true;
+  }
+
+  /** A wrapped command is never redirected. */
+  private start(
+    session: GatewaySession,
+    command: Command | undefined,
+    turnMs: number,
+    wallMs: number,
+    isWrapped: boolean,
+  ): void {
+    const { scanner, port, router } = this.parts;
+    session.countCommand(command?.name ?? session.lastCommandName);
+    session.tracking?.beginCommand(command, session.transaction !== undefined);
+    session.lastCommandAtMs = wallMs;
+    if (command === undefined) return this.refuseUnknown(session);
+    const refusal = this.refusalOf(session, command, wallMs);
+    if (refusal !== undefined) return this.refuse(session, refusal, command);
+    if (session.transaction !== undefined) {
+      if (command === exec) return this.runQueued(session, session.transaction, turnMs);
+      if (isQueued(command, scanner)) return this.queue(session, command);
+    } else if (port !== undefined && !isWrapped) {
+      const reads = this.replicaReads[command.id] === 1 ? router.reads : undefined;
+      const redirect = port.redirectOf(session, command, scanner, reads);
+      if (redirect !== undefined) return this.refuse(session, redirect, command);
+    }
+    if (command.route !== 'gateway') {
+      this.send(session, command, turnMs, isWrapped);
+      if (command.order !== BY_KEYS) this.order.onStarted(session, command, command.order);
+    } else if (command === multi && this.mayBatch(session, isWrapped) && this.pipelined.begin(session)) return;
+    else if (isScriptCall(command)) this.runScript(session, command, turnMs);
+    else if (command === consistency && scanner.count > 2) this.runAtLevel(session, turnMs, wallMs);
+    else if (isTracingWrapper(command)) this.runWrapped(session, command, turnMs, wallMs);
+    else if (this.isExplaining) this.refuse(session, notExplainableText(command), command);
+    else this.runHere(session, command, turnMs);
+  }
+
+  /** The gateway's admission step. Returns the error if the client may not run the command. */
+  private refusalOf(session: GatewaySession, command: Command, wallMs: number): string | undefined {
+    const { scanner, context, router } = this.parts;
+    if (!arityMatches(command, scanner.count) && !failsAtExec(session, command, scanner.count))
+      return wrongArityText(command);
+    if (!session.authenticated && !command.flags.includes('no_auth')) return errorText('NO_AUTH');
+    const denial = session.permissions && context.refusalOf(session, command, scanner, wallMs);
+    if (denial !== undefined) return denial;
+    if (session.subscriptions !== undefined && session.protocol === 2 && !isForListeners(command))
+      return notForListenersText(command);
+    const injected = this.injectError?.(command, session);
+    if (injected !== undefined) return injected;
+    if (session.storeId === NO_STORE_ID && usesDatabase(command))
+      return router.routing ? `${errorText('UNKNOWN_STORE')} '${session.store}'` : errorText('CLUSTER_DOWN');
+    if (this.lacksDatabase(session) && usesDatabase(command))
+      return router.routing
+        ? missingDatabaseText(session.missingDatabase ?? session.database)
+        : errorText('CLUSTER_DOWN');
+    return session.isMonitor && (command.route !== 'gateway' || isScriptCall(command)) ? NOT_FOR_MONITORS : undefined;
+  }
+
+  /** A database that was selected is missing if the number has been lowered, or was not yet known then. */
+  private lacksDatabase({ database, missingDatabase }: GatewaySession): boolean {
+    return missingDatabase !== undefined || database >= (this.parts.router.routing?.databases ?? DEFAULT_DATABASES);
+  }
+
+  /** Whether the checks that this command has passed also stand for the client's next commands in the same input. */
+  private mayBatch(session: GatewaySession, isWrapped: boolean): boolean {
+    const { port, near, router, tracer, diagnostics } = this.parts;
+    const examinesCommands =
+      port !== undefined ||
+      this.lacksDatabase(session) ||
+      near.isActive ||
+      router.reads.isActive ||
+      diagnostics.monitors.isActive ||
+      this.injectError !== undefined;
+    return !isWrapped && !examinesCommands && tracer.followsOnlySamples && session.isBatchable;
+  }
+
+  private get isExplaining(): boolean {
+    return this.parts.tracer.caller?.isExplained === true;
+  }
+
+  /** Queues a command after MULTI. It counts as a call once it runs. */
+  private queue(session: GatewaySession, command: Command): void {
+    const { scanner, transactions, tracer, context } = this.parts;
+    if (this.isExplaining)
+      return this.refuse(session, 'ERR EXPLAIN inside a transaction applies to EXEC only', command);
+    // At EXEC, the commands after a failed SELECT would run in the previous database.
+    const missing = command.name === 'select' ? missingDatabaseOf(scanner, context.settings) : undefined;
+    if (missing !== undefined) {
+      session.missingDatabase = missing;
+      return this.refuse(session, missingDatabaseText(missing), command);
+    }
+    const leavesStore = command.name === 'auth' && this.parts.context.leavesStore(session, scanner);
+    const refusal = leavesStore ? ONE_STORE : transactions.queue(session, command, scanner);
+    if (refusal !== undefined) return this.refuse(session, refusal, command);
+    tracer.logLocal(session, command)?.onReply(QUEUED);
+    session.answer(QUEUED, QUEUED.length);
+  }
+
+  /** EXEC runs at its own consistency level if it has one, and otherwise at that of MULTI. */
+  private runQueued(session: GatewaySession, transaction: SessionTransaction, turnMs: number): void {
+    const { transactions, diagnostics, scanner } = this.parts;
+    if (transaction.isAborted) {
+      transactions.discard(session);
+      diagnostics.countCall(session, exec, scanner);
+      return this.answerError(session, EARLIER_ERRORS, exec);
+    }
+    diagnostics.countCall(session, exec);
+    const { watches, levelFlags } = session;
+    const flags = levelFlags === session.defaultLevelFlags ? transaction.levelFlags : levelFlags;
+    transactions.detach(session);
+    session.levelFlags = flags;
+    const origin = this.beginUnit(session, exec, turnMs);
+    session.levelFlags = levelFlags;
+    new QueuedTransaction(this.parts, origin, transaction, watches).start();
+  }
+
+  /** Takes the place of a transaction or script in the order of replies, and begins its trace. */
+  private beginUnit(session: GatewaySession, command: Command, startedMs: number): SubmittedRequest {
+    const { router, tracer, scanner } = this.parts;
+    const wantsReply = session.takeWantsReply();
+    if (!wantsReply) session.readsPrimary = true;
+    const position = wantsReply ? session.takePosition() : 0;
+    router.fields.trace = undefined;
+    const sink = tracer.follow(wantsReply ? session : session.awaitUnwanted(), session, command, startedMs);
+    const { trace } = router.fields;
+    return { session, command, request: scanner, sink, position, startedMs, flags: session.levelFlags, trace };
+  }
+
+  /** Runs EVAL, FCALL or one of their forms as a transaction. */
+  private runScript(session: GatewaySession, command: Command, turnMs: number): void {
+    const { scanner, submitter, scriptCalls, diagnostics } = this.parts;
+    const { refusal } = submitter;
+    if (refusal !== undefined) return this.refuse(session, refusal, command);
+    diagnostics.countCall(session, command, scanner);
+    const submitted = this.beginUnit(session, command, turnMs);
+    const found = scriptCalls.toItem(session, command, scanner, session);
+    if (typeof found === 'function') this.fetchScript(submitted, found);
+    else this.submitScript(submitted, found);
+  }
+
+  private fetchScript(submitted: SubmittedRequest, fetch: ScriptFetch): void {
+    const { scanner } = this.parts;
+    const request = new RequestScanner();
+    const bytes = scanner.buffer.slice(scanner.commandOffset, scanner.commandOffset + scanner.commandLength);
+    request.scan(bytes, 0, bytes.length);
+    submitted.session.holdLaterCommands();
+    fetch((build) => {
+      this.submitScript({ ...submitted, request, startedMs: this.parts.clock.monotonicMs() }, build());
+    });
+  }
+
+  private submitScript(submitted: SubmittedRequest, found: ScriptLookup): void {
+    if (typeof found === 'string') this.fail(submitted, found);
+    else this.parts.submitter.submitRequest(submitted, found, this.parts.scriptCalls);
+  }
+
+  /** Runs the command inside TRACEPARENT or EXPLAIN. */
+  private runWrapped(session: GatewaySession, wrapper: Command, turnMs: number, wallMs: number): void {
+    const { scanner, tracer } = this.parts;
+    const outer = tracer.caller;
+    const inner = unwrap(wrapper, scanner, outer);
+    if (typeof inner === 'string') return this.refuse(session, inner, wrapper);
+    this.parts.diagnostics.countCall(session, wrapper);
+    tracer.caller = inner;
+    try {
+      this.start(session, this.parts.table.lookup(scanner), turnMs, wallMs, true);
+    } finally {
+      tracer.caller = outer;
+    }
+  }
+
+  /** Runs the command inside CONSISTENCY at the given level. */
+  private runAtLevel(session: GatewaySession, turnMs: number, wallMs: number): void {
+    const { scanner, table } = this.parts;
+    const level = levelArgument(scanner, 1);
+    if (level === undefined) return this.refuse(session, unknownLevelText(scanner, 1), consistency);
+    scanner.dropArguments(2);
+    const inner = table.lookup(scanner);
+    if (inner === consistency) return this.refuse(session, NESTED_LEVEL, consistency);
+    this.parts.diagnostics.countCall(session, consistency);
+    session.levelFlags = consistencyFlags(CONSISTENCY[level === 'default' ? 'store' : level]);
+    this.start(session, inner, turnMs, wallMs, true);
+    session.levelFlags = session.defaultLevelFlags;
+  }
+
+  /** A web page can make a browser send commands as HTTP headers, so such a connection is closed, as in Redis. */
+  private refuseUnknown(session: GatewaySession): void {
+    const { scanner, table, logger } = this.parts;
+    const [offset] = scanner.offsets;
+    const [length] = scanner.lengths;
+    const isHttp = HTTP_WORDS.some((word) => equalsIgnoreCase(scanner.buffer, offset, length, word));
+    if (!isHttp) return this.refuse(session, unknownCommandText(table, scanner), undefined);
+    logger.log(
+      'WARN',
+      'RESP_SERVER',
+      `${session.remoteAddress} speaks HTTP to the RESP port: possibly an attack, closed`,
+    );
+    this.parts.context.closeClient(session.id);
+  }
+
+  /** Replies with an error instead of running the command. That fails an open transaction, and for EXEC ends it. */
+  refuse(session: GatewaySession, text: string, command: Command | undefined): void {
+    if (command !== undefined) this.parts.diagnostics.countCall(session, command);
+    this.refuseCounted(session, text, command);
+  }
+
+  private refuseCounted(session: GatewaySession, text: string, command: Command | undefined): void {
+    const { statistics, transactions } = this.parts;
+    if (command !== undefined) statistics.rejected[command.id]++;
+    if (command === exec) transactions.discard(session);
+    else if (session.transaction !== undefined) transactions.abort(session, session.transaction);
+    this.answerError(session, command === exec ? execAbortText(text) : text, command);
+  }
+
+  private answerError(session: GatewaySession, text: string, command: Command | undefined): void {
+    const reply = this.errorReply(command, text);
+    this.parts.tracer.logLocal(session, command)?.onReply(reply.toBytes());
+    session.answer(reply.buffer, reply.length);
+  }
+
+  /** As {@link answerError}, for a command that has its place in the order of replies. */
+  private fail({ command, sink, position }: BlockingRequest | SubmittedRequest, text: string): void {
+    const reply = this.errorReply(command, text);
+    sink.onReply(position, reply.buffer, 0, reply.length);
+  }
+
+  private errorReply(command: CommandRow | undefined, text: string): ReplyWriter {
+    const { reply, completions } = this.parts;
+    if (command !== undefined) completions.countError(command.id);
+    reply.reset();
+    reply.error(text);
+    return reply;
+  }
+
+  private runHere(session: GatewaySession, command: Command, turnMs: number): void {
+    const { context, scanner: request, reply, statistics, diagnostics, tracer, local } = this.parts;
+    const modeBefore = session.replyMode;
+    const order = orderOf(command, request);
+    diagnostics.countCall(session, command, request);
+    statistics.localTimes.add(command.id);
+    try {
+      const trace = tracer.enterLocal(session, command, turnMs);
+      const logged = tracer.logLocal(session, command, trace);
+      const awaitReply = local.run({ session, command, request, isQueued: false, trace, logged });
+      request.authenticated = session.authenticated;
+      if (awaitReply !== undefined) return this.answerLater(session, awaitReply, order);
+      session.pacing.countLocalReply(reply.length);
+      if (context.channels.isConfirming) return this.confirmSubscriptions(session);
+      if (reply.length > 0 && (modeBefore === 'on' || session.replyMode === 'on')) {
+        session.onReply(session.takePosition(), reply.buffer, 0, reply.length);
+      }
+      const setsMode = command.name === 'client|reply' && reply.length === 0;
+      if (modeBefore === 'skip' && session.replyMode === 'skip' && !setsMode) session.replyMode = 'on';
+    } finally {
+      tracer.leaveLocal();
+      this.order.onStarted(session, command, order);
+    }
+  }
+
+  /** CLIENT REPLY suppresses neither messages nor the confirmations of subscriptions. */
+  private confirmSubscriptions(session: GatewaySession): void {
+    const { context, reply } = this.parts;
+    session.takeWantsReply();
+    const position = session.takePosition();
+    session.holdMessagesUntil(position);
+    const answer = reply.toBytes();
+    context.whenListening(() => session.onReply(position, answer, 0, answer.length));
+  }
+
+  /** Reserves the command's position for a reply that is built later. */
+  private answerLater(session: GatewaySession, awaitReply: AwaitReply, { against }: CommandOrder): void {
+    const { reply } = this.parts;
+    const wantsReply = session.takeWantsReply();
+    const position = wantsReply ? session.takePosition() : 0;
+    const sink = wantsReply ? session : session.awaitUnwanted();
+    const isPassable = against === 'earlier-commands';
+    if (isPassable) session.pacing.countPassable(1);
+    if (against === 'nothing') session.holdLaterCommands();
+    awaitReply(() => {
+      if (isPassable) session.pacing.countPassable(-1);
+      session.pacing.countLocalReply(reply.length);
+      sink.onReply(position, reply.buffer, 0, reply.length);
+    });
+  }
+
+  /** Returns true if a near filter shows that the command's key is absent, and the client has its reply. */
+  private answerFromFilter(session: GatewaySession, command: StorageCommand): boolean {
+    const reply = this.parts.near.intercept(session, command);
+    if (reply === undefined || this.isExplaining) return false;
+    const logged = this.parts.tracer.logLocal(session, command);
+    logged?.onFiltered();
+    logged?.onReply(reply);
+    session.answer(reply, reply.length);
+    return true;
+  }
+
+  private send(session: GatewaySession, command: StorageCommand, turnMs: number, isWrapped: boolean): void {
+    const { scanner, router, planner, tracer, diagnostics, near } = this.parts;
+    const { routing } = router;
+    const firstKey = command.keys.first;
+    diagnostics.countCall(session, command, scanner);
+    if (near.isActive && this.answerFromFilter(session, command)) return;
+    if (routing === undefined) return this.refuseCounted(session, errorText('CLUSTER_DOWN'), command);
+    if (firstKey > 0 && scanner.lengths[firstKey] > BOUNDS.maxKeyBytes)
+      return this.refuseCounted(session, KEY_TOO_LONG, command);
+    const wantsReply = session.takeWantsReply();
+    const position = wantsReply ? session.takePosition() : 0;
+    this.fillFields(session, command);
+    let sink: ReplySink = wantsReply ? session : session.awaitUnwanted();
+    sink = tracer.follow(sink, session, command, turnMs);
+    const isWrite = this.writes[command.id] === 1;
+    if (router.authors.isActive && (isWrite || command.showsAuthors === true))
+      router.setAuthor(router.authors.of(session, session.storeId));
+    // Without the reply, the session cannot know when replicas have the write.
+    if (isWrite && !wantsReply) session.readsPrimary = true;
+    if (command.blocking !== undefined && this.block({ session, command, request: scanner, sink, position })) return;
+    session.tracking?.mark(router.fields, command, scanner, position);
+    if (command.route === 'key' && command.keys.isSingleKey) {
+      const partition = routing.partitionOf(
+        session.storeId,
+        scanner.buffer,
+        scanner.offsets[firstKey],
+        scanner.lengths[firstKey],
+      );
+      if (isWrite) {
+        if (session.reads !== undefined) router.reads.beforeWrite(session, partition);
+        session.noteWrite(partition);
+      }
+      const mayAskReplica = router.reads.isActive && this.replicaReads[command.id] === 1;
+      if (router.fields.length >= BOUNDS.largeBytes) this.sendLarge(session, sink, position, partition);
+      else if (mayAskReplica && router.reads.send(session, sink, position, partition, turnMs)) return;
+      else if (sink !== session || !router.runs.send(session, position, partition, turnMs, scanner))
+        router.send(sink, position, partition, turnMs);
+      else if (session.overlap !== undefined || session.checkedSlots.hasAny) return;
+      else if (command.order === BY_KEYS && this.mayBatch(session, isWrapped)) this.extender.open(session, isWrite);
+      return;
+    }
+    if (command.listsKeys !== undefined) sink = withVisibleKeys(sink, session, command.listsKeys);
+    if (command.route === 'all') {
+      const trace = tracer.continuationOf(router.fields.trace);
+      sink = this.parts.context.procedures.withIndexesFlushed(sink, session, command, trace);
+      sink = this.audited(sink, session, command);
+      if (usesAllKeys(command)) sink = underOnePlacement(sink, router, command);
+    }
+    const version = session.protocol;
+    const writer = isWrite ? session : undefined;
+    if (isWrite && session.reads !== undefined) router.reads.beforeWrite(session);
+    const among = this.parts.port?.scopeOf(session, command);
+    planner.plan({ session, command, scanner, sink, position, version, startedMs: turnMs, writer }, routing, among);
+  }
+
+  private audited(sink: ReplySink, session: GatewaySession, command: Command): ReplySink {
+    const call = auditedCall(session, command, this.parts.scanner);
+    if (call === undefined) return sink;
+    const onReply: ReplySink['onReply'] = (position, buffer, offset, length) => {
+      this.parts.diagnostics.audit.onEnd(call, errorWord(buffer, offset, length));
+      sink.onReply(position, buffer, offset, length);
+    };
+    return { onReply };
+  }
+
+  /** Returns false if the request does not ask to block. */
+  private block(asked: BlockingRequest): boolean {
+    const plan = asked.command.blocking?.plan(asked.request);
+    if (plan === undefined) return false;
+    const error = typeof plan === 'string' ? plan : this.parts.blocked.begin(asked, plan);
+    if (error !== undefined) this.fail(asked, error);
+    return true;
+  }
+
+  /** A large command uses a link of its own, so it waits for the replies to its client's earlier commands. */
+  private sendLarge(session: GatewaySession, client: ReplySink, position: number, partition: number): void {
+    const { router, clock, near } = this.parts;
+    const sink = near.isActive ? near.noteOnReply(client, session.storeId, partition) : client;
+    const command = router.large.take(partition);
+    const send = (): void => router.large.send(command, sink, position, clock.monotonicMs());
+    if (session.hasEndedEarlierCommands) send();
+    else session.pacing.delay(send);
+  }
+
+  private fillFields(session: GatewaySession, command: StorageCommand): void {
+    const { router, scanner } = this.parts;
+    const { fields } = router;
+    fields.commandId = command.id;
+    fields.flags = session.levelFlags | (session.isResp3 ? OPERATION_FLAGS.resp3 : 0);
+    fields.database = session.database;
+    fields.storeId = session.storeId;
+    fields.trace = undefined;
+    if (fields.buffer !== scanner.buffer) fields.buffer = scanner.buffer;
+    fields.offset = scanner.commandOffset;
+    fields.length = scanner.commandLength;
+    router.deferred.join(session.flow);
+  }
+}
+
+/** Redis queues an MSET whose last key has no value, and reports the error at EXEC. */
+function failsAtExec({ transaction }: GatewaySession, { arity }: Command, count: number): boolean {
+  return transaction !== undefined && arity < 0 && count >= -arity;
+}

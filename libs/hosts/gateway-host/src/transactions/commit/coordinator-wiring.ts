@@ -1,0 +1,52 @@
+import { hcTx } from '#libs/commands';
+import { databasesOf } from '#libs/control/cluster';
+import { type GatewayAnswers, ScriptRunner } from '#libs/hosts/script-host';
+import type { GatewayBase } from '../../context/gateway-base.js';
+import type { CrossingSamples } from '../../diagnostics/advice/crossing-samples.js';
+import type { PubSub } from '../../pubsub/pubsub.js';
+import type { OperationRouter } from '../../routing/operation-router.js';
+import { CrossPartition } from './cross-partition.js';
+import { Recovery } from './recovery.js';
+import { Resolver } from './resolver.js';
+import { stableReceivers } from './stable-receivers.js';
+import { TransactionSender } from '../requests/transaction-sender.js';
+
+export interface CoordinatorInputs extends GatewayBase {
+  readonly answers: GatewayAnswers;
+  readonly router: OperationRouter;
+  readonly pubsub: PubSub;
+  readonly samples: CrossingSamples;
+}
+
+/** Constructs the components that run and recover transactions across partitions. */
+export function wireCoordinator(inputs: CoordinatorInputs): { crossPartition: CrossPartition; recovery: Recovery } {
+  const { ports, commands, turn, lua, router, samples } = inputs;
+  const { clock, timers, rng, logger, scripts } = ports;
+  const statistics = inputs.statistics.transactions;
+  const shared = {
+    sender: new TransactionSender(router),
+    options: router.options,
+    clock,
+    timers,
+    turn,
+    order: inputs.pubsub.order,
+  };
+  const resolver = new Resolver(shared);
+  const scriptRunner =
+    scripts &&
+    new ScriptRunner({
+      scripts,
+      commands,
+      logger,
+      work: ports.longWork,
+      gateway: inputs.answers,
+      databases: () => databasesOf(inputs.member.routing?.table),
+      receivers: stableReceivers(inputs.pubsub),
+    });
+  const onLongWork = (workingMs: number, nowMs: number): void => inputs.member.reportBusy(hcTx.id, workingMs, nowMs);
+  const parts = { ...shared, commands, router, resolver, scriptRunner, lua, rng, statistics, samples, onLongWork };
+  return {
+    crossPartition: new CrossPartition(parts),
+    recovery: new Recovery({ resolver, statistics, logger, routing: () => router.routing }),
+  };
+}

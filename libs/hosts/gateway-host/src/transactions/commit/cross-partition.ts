@@ -1,0 +1,117 @@
+/**
+ * The coordinator of a gateway's transactions across partitions. It admits them, names them and keeps their drafts
+ * alive. As in Redis, a transaction runs to its end even if its client disconnects.
+ */
+import { errorText, hexText } from '#libs/foundation/kernel';
+import type { ScriptKind } from '#libs/foundation/ports';
+import { timedOut, Transaction, type TransactionParts } from './transaction.js';
+import type { CrossPartitionReply, CrossPartitionRequest } from './transaction-request.js';
+import { errorReply } from '../requests/transaction-sender.js';
+
+export type { CrossPartitionReply, CrossPartitionRequest };
+
+/** Further transactions wait, which counts against `transactions.lock_wait_ms`. */
+export const MAX_RUNNING_TRANSACTIONS = 1_024;
+/** Further transactions fail with BUSY. */
+const MAX_WAITING_TRANSACTIONS = 16_384;
+/** A script can be killed once it has run for this long, like one that a busy process reports. */
+const KILLABLE_AFTER_MS = 150;
+/** The gateway is reported as busy once a transaction has been working for this share of the request timeout. */
+const LONG_WORK_SHARE = 1 / 2;
+/** The random part of an id, which distinguishes gateways and their restarts. */
+const PREFIX_BYTES = 10;
+
+export interface CrossPartitionParts extends Omit<TransactionParts, 'held'> {
+  readonly turn: { open(): void };
+  /** Called periodically while a transaction works for long, so that the commands that wait for its locks do not time out. */
+  onLongWork(workingMs: number, nowMs: number): void;
+}
+
+export class CrossPartition {
+  private readonly shared: TransactionParts;
+  private readonly running = new Set<Transaction>();
+  /** In order of arrival. */
+  private readonly waiting = new Set<Transaction>();
+  private prefix: string | undefined;
+  private lastNumber = 0;
+  private isAdmitting = false;
+  /** Set once the gateway is stopping. */
+  private stopByMs = Infinity;
+
+  constructor(private readonly parts: CrossPartitionParts) {
+    this.shared = { ...parts, held: { bytes: 0, suspendedBytes: 0 } };
+  }
+
+  /** The transactions without a reply, and the requests that follow a reply. */
+  get count(): number {
+    return this.running.size + this.waiting.size + this.parts.resolver.count;
+  }
+
+  /** Calls back exactly once, possibly before it returns. */
+  run(request: CrossPartitionRequest, onReply: (reply: CrossPartitionReply) => void): void {
+    const transaction = new Transaction(this.shared, this.nextName(), request, (reply) => {
+      this.running.delete(transaction);
+      this.waiting.delete(transaction);
+      // The reply may come from a timer, outside of any turn.
+      this.parts.turn.open();
+      onReply(reply);
+      this.admit();
+    });
+    if (this.waiting.size >= MAX_WAITING_TRANSACTIONS) return transaction.reply(errorReply(errorText('BUSY')));
+    transaction.endBy(this.stopByMs);
+    this.waiting.add(transaction);
+    this.admit();
+  }
+
+  sweep(nowMs: number): void {
+    let workingMs = 0;
+    for (const transaction of this.running) {
+      transaction.keepAlive(nowMs);
+      workingMs = Math.max(workingMs, transaction.workingMs(nowMs));
+    }
+    if (workingMs >= LONG_WORK_SHARE * this.parts.options.requestTimeoutMs) this.parts.onLongWork(workingMs, nowMs);
+    for (const transaction of this.waiting) {
+      if (!transaction.isExpired(nowMs)) break;
+      transaction.reply(timedOut());
+    }
+  }
+
+  /** Stops the scripts of this kind that have run for long. The short ones of other clients continue. Returns whether it stopped any. */
+  kill(kind: ScriptKind): boolean {
+    const beforeMs = this.parts.clock.monotonicMs() - KILLABLE_AFTER_MS;
+    this.parts.turn.open();
+    return [...this.running].filter((transaction) => transaction.kill(kind, beforeMs)).length > 0;
+  }
+
+  /** Gives the transactions one request timeout to reach their commit. The others are aborted. */
+  stop(): void {
+    const { clock, options } = this.parts;
+    this.stopByMs = clock.monotonicMs() + options.requestTimeoutMs;
+    for (const transaction of [...this.running, ...this.waiting]) transaction.endBy(this.stopByMs);
+  }
+
+  /** A transaction can end while it starts, so this must not recurse. */
+  private admit(): void {
+    if (this.isAdmitting) return;
+    this.isAdmitting = true;
+    try {
+      for (const transaction of this.waiting) {
+        if (this.running.size >= MAX_RUNNING_TRANSACTIONS) break;
+        this.waiting.delete(transaction);
+        this.running.add(transaction);
+        transaction.start();
+      }
+    } finally {
+      this.isAdmitting = false;
+    }
+  }
+
+  private nextName(): string {
+    if (this.prefix === undefined) {
+      const bytes = new Uint8Array(PREFIX_BYTES);
+      this.parts.rng.fill(bytes);
+      this.prefix = hexText(bytes);
+    }
+    return `${this.prefix}.${(++this.lastNumber).toString(36)}`;
+  }
+}

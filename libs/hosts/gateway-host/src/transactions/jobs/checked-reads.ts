@@ -1,0 +1,257 @@
+/**
+ * Makes a read such as MGET atomic without locks. Each share's reply says for how long its keys have been unchanged. If
+ * every age exceeds the time since the read began, all shares have seen the state of that moment.
+ *
+ * If only one share is younger, as with a hot key, the others are asked for their ages again. If they still reach back to
+ * the start, all have seen the state in which the young one was read. In any other case, the read is repeated under locks.
+ *
+ * A repeat returns a later state. So the connection's later commands on its keys wait (pipeline-order.ts), except for
+ * further checked reads, which are repeated behind it.
+ */
+import type { StorageCommand } from '#libs/commands';
+import type { RoutingTable } from '#libs/control/cluster';
+import { BufferPool, copyBytes, NO_BYTES } from '#libs/foundation/kernel';
+import { ReplyWriter, RequestScanner } from '#libs/protocol/resp';
+import { AGE_REQUESTS, type AgeRequest, type CommandItem } from '#libs/protocol/wire';
+import type { TransactionStatistics } from '../../context/transaction-statistics.js';
+import type { AgeCheck, Gather } from '../../routing/gather.js';
+import type { OperationRouter } from '../../routing/operation-router.js';
+import { writeShare } from '../../routing/share-writer.js';
+import { Footprint } from '../../sessions/footprint.js';
+import type { GatewaySession } from '../../sessions/gateway-session.js';
+import type { ReplySink } from '../../sessions/reply-sink.js';
+import type { KeySlots } from '../../sessions/slot-set.js';
+import { SingleItem, type SubmittedRequest } from './single-item.js';
+import { levelFlagsOf, type Submission } from './submission.js';
+import type { TransactionFields } from '../requests/transaction-sender.js';
+
+/** An age counts with this share, because the clocks of two machines may run at different rates. */
+const TRUSTED_AGE_SHARE = 0.8;
+/** After this many failed checks in a row, a connection's next reads take locks at once. */
+const MAX_FAILED_CHECKS = 8;
+const LOCKED_READS = 256;
+const MINUS = 0x2d;
+const POOL = new BufferPool();
+
+/** Sends a command that the gateway has kept to the primaries of its keys, each its own share. */
+export type SendShares = (
+  origin: Pick<SubmittedRequest, 'session' | 'command' | 'sink' | 'position'>,
+  item: CommandItem,
+  fields: TransactionFields,
+  check?: AgeCheck,
+) => void;
+
+export interface CheckedReadsParts {
+  readonly router: OperationRouter;
+  readonly statistics: TransactionStatistics;
+  readonly sendShares: SendShares;
+  /** Runs one connection's reads as transactions, in order, and calls back when all have ended. */
+  repeat(reads: readonly Submission[], onEnd: () => void): void;
+}
+
+/** The checked reads of one connection. */
+class Line {
+  /** The first read that is undecided or behind one that is, and the last of all. */
+  first: CheckedRead | undefined = undefined;
+  last: CheckedRead | undefined = undefined;
+  /** The reads before {@link first} whose repeat has not begun. */
+  stale: CheckedRead[] = [];
+  isRepeating = false;
+  /** Whether one of the reads before {@link first} was stale. */
+  hasStale = false;
+  failedChecks = 0;
+  lockedReadsLeft = 0;
+
+  constructor(readonly session: GatewaySession) {}
+}
+
+/** It is the sink of its gather. */
+export class CheckedRead implements ReplySink, AgeCheck {
+  /** A `held` read is valid unless an earlier one turns out to be stale. */
+  state: 'undecided' | 'held' | 'stale' | 'answered' = 'undecided';
+  asks: AgeRequest = AGE_REQUESTS.withReply;
+  next: CheckedRead | undefined = undefined;
+  /** Whether an earlier read of the line may have one of its keys. */
+  isDependent = false;
+  keyCount = 0;
+  shareCount = 0;
+  youngCount = 0;
+  /** The keys of the first young share. */
+  youngElements: readonly number[] | undefined = undefined;
+  /** Pooled copies. */
+  command: Uint8Array;
+  readonly commandLength: number;
+  reply = NO_BYTES;
+  replyLength = 0;
+  readonly storeId: number;
+  readonly database: number;
+  readonly isResp3: boolean;
+
+  constructor(
+    private readonly reads: CheckedReads,
+    readonly line: Line,
+    readonly origin: SubmittedRequest,
+    { buffer, commandOffset, commandLength }: RequestScanner,
+  ) {
+    this.command = POOL.take(commandLength);
+    this.commandLength = commandLength;
+    copyBytes(buffer, commandOffset, this.command, 0, commandLength);
+    this.storeId = origin.session.storeId;
+    this.database = origin.session.database;
+    this.isResp3 = origin.session.isResp3;
+  }
+
+  get failsFast(): boolean {
+    return this.origin.sink.failsFast === true;
+  }
+
+  onAge(ageMs: number, gather: Gather, part: number): void {
+    this.shareCount++;
+    if (this.reads.reachesBack(ageMs, this.origin.startedMs)) return;
+    if (++this.youngCount === 1) this.youngElements = gather.elementsOf(part);
+  }
+
+  onReply(_position: number, buffer: Uint8Array, offset: number, length: number): void {
+    this.reads.onReply(this, buffer, offset, length);
+  }
+
+  itemOf(command: Uint8Array): CommandItem {
+    return { kind: 'command', database: this.database, isResp3: this.isResp3, command, isPlain: true };
+  }
+
+  keepReply(buffer: Uint8Array, offset: number, length: number): void {
+    this.reply = POOL.take(length);
+    this.replyLength = length;
+    copyBytes(buffer, offset, this.reply, 0, length);
+  }
+
+  dropReply(): void {
+    POOL.giveBack(this.reply);
+    this.reply = NO_BYTES;
+  }
+
+  answer(buffer = this.reply, offset = 0, length = this.replyLength): void {
+    this.state = 'answered';
+    this.origin.sink.onReply(this.origin.position, buffer, offset, length);
+    this.dropReply();
+    POOL.giveBack(this.command);
+  }
+}
+
+export class CheckedReads {
+  private readonly lines = new WeakMap<GatewaySession, Line>();
+  private readonly scanner = new RequestScanner();
+  private readonly writer = new ReplyWriter();
+
+  constructor(private readonly parts: CheckedReadsParts) {}
+
+  /** Returns undefined if the read should take locks at once. */
+  begin(origin: SubmittedRequest, request: RequestScanner, keys: KeySlots): CheckedRead | undefined {
+    const { session } = origin;
+    let line = this.lines.get(session);
+    if (line === undefined) this.lines.set(session, (line = new Line(session)));
+    if (line.lockedReadsLeft > 0) return void line.lockedReadsLeft--;
+    const read = new CheckedRead(this, line, origin, request);
+    read.isDependent = session.checkedSlots.meets(keys);
+    read.keyCount = keys.count;
+    session.checkedSlots.add(keys);
+    if (line.first === undefined) line.first = read;
+    else (line.last as CheckedRead).next = read;
+    return (line.last = read);
+  }
+
+  /** Whether the age in the reply that has just arrived covers the time since `startedMs`. */
+  reachesBack(ageMs: number, startedMs: number): boolean {
+    return ageMs * TRUSTED_AGE_SHARE > this.parts.router.completions.nowMs - startedMs;
+  }
+
+  onReply(read: CheckedRead, buffer: Uint8Array, offset: number, length: number): void {
+    const { line, youngCount } = read;
+    const isError = buffer[offset] === MINUS;
+    const isSecond = read.asks === AGE_REQUESTS.only;
+    // No transaction could return a longer reply.
+    const isTooLarge = length > this.parts.router.options.transactions.maxBytes;
+    const isValid = isSecond ? youngCount === 0 && !isError : youngCount === 0 || read.shareCount === 1;
+    if (isError && !isSecond) read.answer(buffer, offset, length);
+    else if (isValid || isTooLarge) {
+      if (isValid) line.failedChecks = 0;
+      else this.parts.statistics.fallbacks.split++;
+      const isSafe = !read.isDependent || (line.first === read && !line.hasStale);
+      if (!isSecond && !isSafe) read.keepReply(buffer, offset, length);
+      if (!isSafe) read.state = 'held';
+      else if (isSecond) read.answer();
+      else read.answer(buffer, offset, length);
+    } else if (youngCount === 1 && !isSecond && !(read.isDependent && line.hasStale)) {
+      read.keepReply(buffer, offset, length);
+      return this.askAgain(read);
+    } else this.fail(read);
+    this.advance(line);
+  }
+
+  /** Asks for the ages of the keys that are not in the young share. */
+  private askAgain(read: CheckedRead): void {
+    const { scanner, writer } = this;
+    const { origin, storeId } = read;
+    const young = new Set(read.youngElements);
+    const others: number[] = [];
+    scanner.scan(read.command, 0, read.commandLength);
+    for (let i = 0; i < scanner.count - 1; i++) if (!young.has(i)) others.push(i);
+    writer.reset();
+    writeShare(writer, scanner, (origin.command as StorageCommand).keys.step, others);
+    read.asks = AGE_REQUESTS.only;
+    read.youngCount = 0;
+    this.parts.sendShares(
+      { session: origin.session, command: origin.command, sink: read, position: 0 },
+      read.itemOf(writer.written()),
+      { storeId, levelFlags: levelFlagsOf(origin), trace: origin.trace },
+      read,
+    );
+  }
+
+  private fail(read: CheckedRead): void {
+    const { line } = read;
+    read.state = 'stale';
+    read.dropReply();
+    line.session.holdLaterCommands();
+    if (++line.failedChecks < MAX_FAILED_CHECKS) return;
+    line.failedChecks = 0;
+    line.lockedReadsLeft = LOCKED_READS;
+  }
+
+  /** Ends or repeats the reads that no undecided one precedes. */
+  private advance(line: Line): void {
+    for (let read = line.first; read !== undefined && read.state !== 'undecided'; read = line.first) {
+      line.first = read.next;
+      if (read.state === 'answered') continue;
+      if (read.state === 'held' && !line.hasStale) read.answer();
+      else {
+        read.dropReply();
+        line.hasStale = true;
+        line.stale.push(read);
+      }
+    }
+    if (line.isRepeating) return;
+    if (line.stale.length > 0) return this.repeat(line);
+    if (line.first !== undefined) return;
+    line.last = undefined;
+    line.hasStale = false;
+    line.session.checkedSlots.clear();
+  }
+
+  private repeat(line: Line): void {
+    const { stale } = line;
+    line.stale = [];
+    line.isRepeating = true;
+    this.parts.statistics.fallbacks.locked_read += stale.length;
+    const submissions = stale.map((read) => {
+      const footprint = new Footprint(this.parts.router.routing as RoutingTable, read.storeId);
+      footprint.keyCount = read.keyCount;
+      const item = read.itemOf(read.command.subarray(0, read.commandLength));
+      return new SingleItem('command', { ...read.origin, isCounted: true }, footprint, [item], undefined);
+    });
+    this.parts.repeat(submissions, () => {
+      line.isRepeating = false;
+      this.advance(line);
+    });
+  }
+}

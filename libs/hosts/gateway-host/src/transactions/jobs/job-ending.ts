@@ -1,0 +1,135 @@
+/** Ends a job: publishes its messages, counts it, and passes its reply on. */
+import type { Denial } from '#libs/commands';
+import { latin1Bytes } from '#libs/foundation/kernel';
+import type { Clock } from '#libs/foundation/ports';
+import { channelKindOf, readAuditReport, readCallReport, readDenial, requestWords } from '#libs/hosts/script-host';
+import { RequestScanner } from '#libs/protocol/resp';
+import type { MessageReceipt, TransactionReply } from '#libs/protocol/wire';
+import { errorWord } from '../../context/error-word.js';
+import type { GatewayStatistics } from '../../context/statistics.js';
+import type { TransactionOutcome } from '../../context/transaction-statistics.js';
+import type { GatewayDiagnostics } from '../../diagnostics/gateway-diagnostics.js';
+import { publicationOf } from '../../pubsub/message-writer.js';
+import type { PubSub } from '../../pubsub/pubsub.js';
+import type { OperationRouter } from '../../routing/operation-router.js';
+import { CommandSteps } from '../../sessions/command-steps.js';
+import type { GatewaySession } from '../../sessions/gateway-session.js';
+import type { Job } from './job.js';
+import { outcomeOf } from '../requests/outcomes.js';
+import type { ScriptPipelines } from './script-pipelines.js';
+import { argumentsOf } from './single-item.js';
+import type { Submission } from './submission.js';
+
+const MINUS = 0x2d;
+
+export interface JobEndingParts {
+  readonly router: OperationRouter;
+  readonly pubsub: PubSub;
+  readonly diagnostics: Pick<GatewayDiagnostics, 'audit' | 'monitors' | 'drawScriptSample' | 'observeScriptCall'>;
+  readonly statistics: GatewayStatistics;
+  readonly clock: Clock;
+  readonly pipelines: ScriptPipelines;
+  /** ACL rules refused a command inside a script. */
+  onScriptDenial(session: GatewaySession, denial: Denial): void;
+}
+
+export class JobEnding {
+  constructor(private readonly parts: JobEndingParts) {}
+
+  finish(job: Job, reply: TransactionReply): void {
+    if (reply.receipt !== undefined) return this.finishWhenRelayed(job, reply, reply.receipt);
+    if (reply.afterCommit.length > 0) this.publish(reply.afterCommit, job);
+    this.end(job, outcomeOf(reply), reply.replies, 0, reply.replies.length, this.parts.clock.monotonicMs());
+  }
+
+  /** The reply waits, so that no later message of the client can overtake those of the job. */
+  private finishWhenRelayed(job: Job, reply: TransactionReply, receipt: MessageReceipt): void {
+    const { session } = job.submission.origin;
+    const [replies, afterCommit] = [new Uint8Array(reply.replies), new Uint8Array(reply.afterCommit)];
+    const rest = { ...reply, replies, afterCommit, receipt: undefined };
+    this.parts.pipelines.noteEnded(session, job.commandNumber);
+    this.parts.pubsub.order.confirmFor(session, receipt, () => this.finish(job, rest));
+  }
+
+  /** Like {@link finish}, for a reply without messages. */
+  end(job: Job, outcome: TransactionOutcome, buffer: Uint8Array, offset: number, length: number, nowMs: number): void {
+    const { submission } = job;
+    job.releaseTicket();
+    if (outcome === 'committed' && (job.target === 'guessed' || job.target === 'first-key'))
+      job.route?.noteRun(submission.footprint, job.partition);
+    this.parts.pipelines.noteEnded(submission.origin.session, job.commandNumber);
+    const isError =
+      outcome === 'committed' ? submission.kind !== 'multi' && buffer[offset] === MINUS : outcome !== 'watch_failed';
+    this.record(job, outcome, isError ? errorWord(buffer, offset, length) : undefined, nowMs);
+    submission.onEnd(outcome, buffer, offset, length);
+    if (job.target !== 'across' && job.hasItems) submission.release();
+    job.endTask?.();
+    if (job.followers === 'scripts') this.parts.pipelines.remove(submission.origin.session);
+    job.onEnded?.();
+  }
+
+  /** Publishes the messages that no node has relayed, whose ACL rules have been checked, and passes on the reports of scripts. */
+  private publish(commands: Uint8Array, { submission, sampleWeight, client, store }: Job): void {
+    const { pubsub, diagnostics } = this.parts;
+    const { session } = submission.origin;
+    const scanner = new RequestScanner();
+    for (let at = 0, taken = 0; (taken = scanner.scan(commands, at, commands.length)) > 0; at += taken) {
+      const call = readCallReport(scanner, diagnostics.monitors.isActive);
+      if (call !== undefined) {
+        diagnostics.observeScriptCall(submission.footprint.storeId, call, sampleWeight);
+        continue;
+      }
+      const audited = readAuditReport(scanner);
+      if (audited !== undefined) diagnostics.audit.onEnd({ ...audited, client, store }, '');
+      const denial = readDenial(scanner);
+      if (denial !== undefined) {
+        this.parts.onScriptDenial(session, denial);
+        continue;
+      }
+      const kind = channelKindOf(scanner);
+      const publication = publicationOf(scanner);
+      if (kind === undefined) continue;
+      pubsub.order.notePublisher(session);
+      pubsub.publishCommitted(kind, publication);
+    }
+  }
+
+  /** Counts the transaction as one call of the client's command. */
+  private record(job: Job, outcome: TransactionOutcome, error: string | undefined, nowMs: number): void {
+    const { submission, target } = job;
+    const { kind, origin } = submission;
+    const { statistics } = this.parts;
+    const { completions } = this.parts.router;
+    const { command, startedMs } = origin;
+    if (target !== 'across') statistics.transactions.observe(kind, 'local', outcome, nowMs - startedMs);
+    if (error !== undefined) completions.countError(command.id);
+    if (origin.isCounted === true) return;
+    statistics.observeLatency(command.id, nowMs - startedMs);
+    // The steps of a commit across partitions have other sinks, and may serve several jobs.
+    const owner = target === 'across' ? undefined : job;
+    statistics.observeCall(command.id, owner, startedMs, nowMs);
+    completions.begin(nowMs);
+    // The slow log does not share the time of a timeout.
+    if (error === 'TIMEOUT' || !completions.takesTransaction(origin, owner))
+      this.recordSlow(submission, owner, error ?? '');
+  }
+
+  private recordSlow(submission: Submission, owner: Job | undefined, error: string): void {
+    const { completions } = this.parts.router;
+    const { session, command, startedMs, trace } = submission.origin;
+    const { storeId } = submission.footprint;
+    const words = (): readonly Uint8Array[] => wordsOf(command.name, submission);
+    const steps = new CommandSteps(startedMs);
+    completions.endSlowly({ steps, owner, commandId: command.id, storeId, words, trace, client: session, error });
+  }
+}
+
+/** The words for the slow log. */
+function wordsOf(name: string, submission: Submission): readonly Uint8Array[] {
+  const item = name === 'exec' ? undefined : submission.items.at(0);
+  if (item?.kind === 'script') return requestWords(item);
+  if (item?.kind !== 'command') return [latin1Bytes(name.toUpperCase())];
+  const scanner = new RequestScanner();
+  scanner.scan(item.command, 0, item.command.length);
+  return argumentsOf(scanner);
+}

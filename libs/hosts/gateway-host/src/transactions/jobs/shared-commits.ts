@@ -1,0 +1,292 @@
+/**
+ * Lets transactions across partitions share one two-phase commit. A client's consecutive ones form a group while one chunk
+ * of its input is executed. At the end of a turn, the groups that are due start together, unless the running commits
+ * have many keys: they then wait for those, and more groups join them. A commit is atomic, so no client sees a later member before an
+ * earlier one. If it definitely fails, the members run singly: each takes the way that it would have taken alone, when its
+ * client has room for the reply.
+ */
+import type { Timers } from '#libs/foundation/ports';
+import type { Tracker } from '#libs/protocol/wire';
+import type { GatewaySession } from '../../sessions/gateway-session.js';
+import type { Target } from './job.js';
+import { levelFlagsOf, type Submission } from './submission.js';
+
+/** A group takes no more transactions once it has this many, or their commands have this many bytes or keys. */
+export const MAX_SHARING = 128;
+const MAX_GROUP_BYTES = 256 * 1_024;
+const MAX_GROUP_KEYS = 2_048;
+/** The groups of one commit may have twice as much together, but a member's number is one byte. */
+const GROUPS_PER_COMMIT = 2;
+const MAX_MEMBERS = 255;
+/** A commit starts only while the running ones have fewer keys than this. Large commits would mostly meet each other's locks. */
+const MAX_RUNNING_KEYS = 32;
+
+/** After a commit of this many clients, the next one waits for most of them, for at most this share of that commit's time. */
+const CROWD = 8;
+const LINGER_SHARE = 1 / 4;
+const MAX_LINGER_MS = 10;
+
+export interface Sharer {
+  readonly submission: Submission;
+  readonly tracker: Tracker | undefined;
+  readonly target: Target;
+}
+
+export interface SharedCommitsParts<Job> {
+  /** Whether all commands of the client have ended, apart from its latest `count`. */
+  mayStart(session: GatewaySession, count: number): boolean;
+  /** Whether the gateway has too many operations in flight. */
+  isSaturated(): boolean;
+  /**
+   * Runs the jobs in one commit and ends them. If there are several and nothing has changed, it ends none and reports false.
+   * Calls `onStuck` if the commit waits for a lock or a node for long.
+   */
+  commit(jobs: readonly Job[], onEnd: (hasEnded: boolean) => void, onStuck: () => void): void;
+  /** Starts a member of a failed commit. The client's earlier commands have ended. */
+  startSingly(job: Job, onEnded: () => void, onStuck: () => void): void;
+  /** Starts a job that shares nothing, once the earlier ones have ended. */
+  startAlone(job: Job): void;
+  readonly turn: { readonly nowMs: number; open(): void };
+  readonly timers: Timers;
+}
+
+class Group<Job extends Sharer> {
+  /** Those that have not started singly. */
+  readonly members: Job[] = [];
+  bytes = 0;
+  keys = 0;
+  hasFailed = false;
+  /** The client's next transaction, if it could not join. No further command runs before it. */
+  next: Job | undefined = undefined;
+
+  /** `onRepeated` is set for reads that are repeated. */
+  constructor(
+    readonly session: GatewaySession,
+    readonly onRepeated?: () => void,
+  ) {}
+
+  /** Whether the group neither waits for its client's other commands nor holds them, because their keys keep them in order. */
+  get runsBeside(): boolean {
+    return this.onRepeated !== undefined || this.session.overlap?.written.hasAny === true;
+  }
+
+  get isFull(): boolean {
+    return this.members.length >= MAX_SHARING || this.bytes >= MAX_GROUP_BYTES || this.keys >= MAX_GROUP_KEYS;
+  }
+
+  add(job: Job): void {
+    this.members.push(job);
+    this.keys += job.submission.footprint.keyCount;
+    for (const item of job.submission.items) if (item.kind === 'command') this.bytes += item.command.length;
+  }
+}
+
+export class SharedCommits<Job extends Sharer> {
+  /** The client whose input is being executed, and the group that its next transaction may join. */
+  private reading: GatewaySession | undefined = undefined;
+  private gathering: Group<Job> | undefined = undefined;
+  private readonly groups = new Map<GatewaySession, Group<Job>>();
+  /** The groups that wait for their clients' earlier commands, or for them to read. */
+  private readonly waiting = new Set<Group<Job>>();
+  /** The groups that wait for a commit. Each client has at most two: one of transactions, and one of repeated reads. */
+  private due: Group<Job>[] = [];
+  /** The keys of the commits that are running and not stuck. */
+  private runningKeys = 0;
+  /** While this is set, a commit starts only once that many groups are due. */
+  private linger: { readonly groups: number } | undefined = undefined;
+
+  constructor(private readonly parts: SharedCommitsParts<Job>) {}
+
+  /** While this is true, the client may start only commands that become transactions. */
+  get isGathering(): boolean {
+    return this.gathering !== undefined;
+  }
+
+  get waitingCount(): number {
+    return this.waiting.size + this.due.length;
+  }
+
+  beginInput(session: GatewaySession): void {
+    this.endInput();
+    this.reading = session;
+  }
+
+  endInput(): void {
+    this.reading = undefined;
+    if (this.gathering !== undefined) this.close(this.gathering);
+  }
+
+  /** Returns false if the job is not a part of a group, and need not wait for one. */
+  take(job: Job): boolean {
+    const isAcross = job.target === 'across';
+    if (!isAcross && this.groups.size === 0) return false;
+    const { session, isCounted } = job.submission.origin;
+    const maySharePlace = isCounted !== true && mayShare(job);
+    let group = this.groups.get(session);
+    if (group === undefined) {
+      if (!isAcross || session !== this.reading || !maySharePlace) return false;
+      this.gathering = group = new Group(session);
+      this.groups.set(session, group);
+    }
+    if (group === this.gathering && maySharePlace && isAlike(job, group.members.at(0) ?? job)) {
+      group.add(job);
+      if (!group.isFull) return true;
+    } else group.next = job;
+    if (group === this.gathering) this.close(group);
+    return true;
+  }
+
+  /** Runs reads of one client in order, without waiting for its other commands. Calls back when all have ended. */
+  repeat(jobs: readonly Job[], onEnd: () => void, from = 0): void {
+    if (from === jobs.length) return onEnd();
+    let end = from;
+    const group = new Group<Job>(jobs[from].submission.origin.session, () => this.repeat(jobs, onEnd, end));
+    while (end < jobs.length && !group.isFull && isAlike(jobs[end], jobs[from])) group.add(jobs[end++]);
+    this.continue(group);
+  }
+
+  /** Continues the groups whose clients' earlier commands have been answered. */
+  step(): void {
+    if (this.waiting.size > 0) for (const group of this.waiting) this.startIfDue(group);
+    if (this.mayStartCommit) this.parts.turn.open();
+  }
+
+  /** Call this before the turn's frames are sent. */
+  startCommits(): void {
+    while (this.mayStartCommit) {
+      this.linger = undefined;
+      if (this.due[0].hasFailed) this.startSingly(this.due.shift() as Group<Job>);
+      else this.commit(this.takeDue());
+    }
+  }
+
+  private get mayStartCommit(): boolean {
+    return (
+      this.due.length >= (this.linger?.groups ?? 1) && this.runningKeys < MAX_RUNNING_KEYS && !this.parts.isSaturated()
+    );
+  }
+
+  private startSingly(group: Group<Job>): void {
+    const job = group.members.shift() as Job;
+    const release = this.countRunning(job.submission.footprint.keyCount);
+    const onEnded = (): void => {
+      release();
+      this.continue(group);
+    };
+    this.parts.startSingly(job, onEnded, release);
+  }
+
+  private commit(groups: readonly Group<Job>[]): void {
+    const release = this.countRunning(groups.reduce((sum, { keys }) => sum + keys, 0));
+    const jobs: Job[] = [];
+    for (const { members } of groups) jobs.push(...members);
+    const startedMs = this.parts.turn.nowMs;
+    const onEnd = (hasEnded: boolean): void => {
+      release();
+      if (hasEnded && groups.length >= CROWD && jobs.length < MAX_SHARING)
+        this.awaitReturn(groups.length, this.parts.turn.nowMs - startedMs);
+      for (const group of groups) {
+        group.hasFailed = !hasEnded;
+        if (hasEnded) this.end(group);
+        else this.continue(group);
+      }
+    };
+    this.parts.commit(jobs, onEnd, release);
+  }
+
+  /** Clients that send one request at a time would otherwise alternate between two commits, each in most partitions. */
+  private awaitReturn(clients: number, tookMs: number): void {
+    const { timers, turn } = this.parts;
+    const linger = (this.linger = { groups: this.due.length + Math.ceil((clients * 3) / 4) });
+    timers.after(Math.min(MAX_LINGER_MS, tookMs * LINGER_SHARE), () => {
+      if (this.linger !== linger) return;
+      this.linger = undefined;
+      turn.open();
+    });
+  }
+
+  /** Returns a function that lets other commits start. It may be called again. */
+  private countRunning(keys: number): () => void {
+    let counted = keys;
+    this.runningKeys += keys;
+    return () => {
+      this.runningKeys -= counted;
+      counted = 0;
+      if (this.due.length > 0) this.parts.turn.open();
+    };
+  }
+
+  /** Removes the first group that is due, and the later ones that can share its commit. */
+  private takeDue(): Group<Job>[] {
+    const [first, ...others] = this.due;
+    const taken = [first];
+    let { bytes, keys } = first;
+    let count = first.members.length;
+    const isOpen = first.members.every(isAnonymous);
+    this.due = others.filter((group) => {
+      const { members } = group;
+      const fits =
+        count + members.length <= MAX_MEMBERS &&
+        bytes + group.bytes <= GROUPS_PER_COMMIT * MAX_GROUP_BYTES &&
+        keys + group.keys <= GROUPS_PER_COMMIT * MAX_GROUP_KEYS;
+      if (!isOpen || !fits || group.hasFailed || !isAlike(members[0], first.members[0]) || !members.every(isAnonymous))
+        return true;
+      taken.push(group);
+      count += members.length;
+      bytes += group.bytes;
+      keys += group.keys;
+      return false;
+    });
+    return taken;
+  }
+
+  private close(group: Group<Job>): void {
+    this.gathering = undefined;
+    if (!group.runsBeside) group.session.holdLaterCommands();
+    this.continue(group);
+  }
+
+  private continue(group: Group<Job>): void {
+    if (group.members.length === 0) return this.end(group);
+    this.waiting.add(group);
+    this.startIfDue(group);
+  }
+
+  private startIfDue(group: Group<Job>): void {
+    const { session, members, next } = group;
+    const count = members.length + (next === undefined ? 0 : 1);
+    if (!group.runsBeside && !this.parts.mayStart(session, count)) return;
+    if (group.hasFailed && session.replyCapacity === 0) return;
+    this.waiting.delete(group);
+    this.due.push(group);
+    this.parts.turn.open();
+  }
+
+  private end(group: Group<Job>): void {
+    if (group.onRepeated !== undefined) return group.onRepeated();
+    this.groups.delete(group.session);
+    group.session.overlap?.written.clear();
+    if (group.next !== undefined) this.parts.startAlone(group.next);
+  }
+}
+
+/** Only commands that name all their keys can share. */
+function mayShare({ submission }: Sharer): boolean {
+  const { footprint } = submission;
+  if (footprint.isOpen || footprint.hasOwnOrder || submission.isAlone || submission.abortsOnError) return false;
+  return submission.items.every(({ kind }) => kind === 'command');
+}
+
+/** Whether two transactions have the same options. */
+function isAlike({ submission, tracker }: Sharer, other: Sharer): boolean {
+  return (
+    submission.footprint.storeId === other.submission.footprint.storeId &&
+    levelFlagsOf(submission.origin) === levelFlagsOf(other.submission.origin) &&
+    tracker?.registersReads === other.tracker?.registersReads
+  );
+}
+
+/** A commit has one tracker and one trace, which must not be those of another client. */
+function isAnonymous({ submission, tracker }: Sharer): boolean {
+  return tracker === undefined && submission.origin.trace === undefined;
+}
