@@ -39,7 +39,7 @@ export type RestoreFlags = JobFlags &
     'check' | 'overwrite' | 'replaceUsers' | 'verify' | 'allowEviction' | 'single' | 'keepSettings' | 'allowWeaker'
   > & {
     readonly [Name in 'replicas' | 'to' | 'clusterId']?: string;
-  };
+  } & Switches<'missing' | 'dryRun'> & { readonly match?: readonly string[] };
 
 export type SourceAddress =
   | { readonly kind: 'file'; readonly path: string }
@@ -101,6 +101,18 @@ export function parseReplicas(text: string | undefined): Map<string, number> {
     return [match[1], requireInteger('--replicas', match[2], { min: 1, max: MAX_REPLICATION_FACTOR })];
   });
   return new Map(pairs);
+}
+
+/** A restore of chosen keys must say what happens to those that exist, and changes nothing but keys. */
+export function checkKeyChoice(flags: RestoreFlags): void {
+  const { match, missing, overwrite } = flags;
+  if (match === undefined && missing !== true) return refuseFlags(flags, ['dryRun'], 'without --match or --missing');
+  const others = ['check', 'replicas', 'keepSettings', 'allowWeaker', 'replaceUsers'] as const;
+  refuseFlags(flags, others, 'with --match or --missing');
+  if (flags.dryRun === true) refuseFlags(flags, ['verify'], 'with --dry-run');
+  if (missing === true) refuseFlags(flags, ['overwrite', 'verify'], 'with --missing');
+  else if (overwrite !== true)
+    throw new UsageError(['--match: add --missing to keep the keys that exist, or --overwrite to replace them']);
 }
 
 export function refuseFlags<Flags>(flags: Flags, names: readonly (keyof Flags & string)[], context: string): void {

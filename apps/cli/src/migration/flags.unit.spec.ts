@@ -25,6 +25,13 @@ it.each([
   expect(() => ('to' in flags ? startRestore : startBackup)('folder', flags)).toThrow(text),
 );
 
+it.each([
+  [{ match: ['a*'] }, '--match: add --missing'],
+  [{ missing: true, overwrite: true }, '--overwrite: cannot be used with --missing'],
+  [{ dryRun: true, overwrite: true }, '--dry-run: cannot be used without'],
+  [{ match: ['a*'], overwrite: true, replaceUsers: true }, '--replace-users: cannot be used with --match'],
+])('restore refuses %j', (flags, text) => expect(() => startRestore('file', flags)).toThrow(text));
+
 describe('--to', () => {
   const read = (text: string) => timeFlag('--to', text, Date.parse('2027-01-03T13:00:00Z'));
 

@@ -50,12 +50,20 @@ input, which is first copied to the temporary folder.
 
 The source can also be s3://bucket/name, or the archive of backup --follow. An
 archive is restored to its latest point, or to the latest one up to --to. After
-the cluster has lost data, --to is required. A time without a zone is UTC.`;
+the cluster has lost data, --to is required. A time without a zone is UTC.
+
+With --missing, the command puts back only the keys that are gone, while clients
+keep working. It never changes a key that exists. With --match and --overwrite,
+it replaces the matching keys. Neither changes settings, users or functions.`;
 
 const STREAM_FORMAT = '8.8 for Redis 8.8, Valkey 9.1 and later; 7.0 for earlier servers';
 const FIELD_EXPIRIES = 'write the expiries of hash fields for Redis 7.4 or Valkey 9, or drop them';
 const KEY_BY_KEY = 'read without a cut: outlasts failovers, but is not one moment';
 const ALLOW_EVICTION = 'continue when a full store evicts keys';
+
+function collect(value: string, earlier: readonly string[] = []): string[] {
+  return [...earlier, value];
+}
 
 function jobCommand(program: Command, name: string, summary: string, description: string): Command {
   const level = new Option('--consistency <level>', 'consistency level of the reads and writes');
@@ -136,8 +144,11 @@ export function addMigrationCommands(program: Command, { setExitCode }: Invocati
     .option('--to <time>', 'latest time to restore, such as 2027-01-31T09:30:00Z or now-10m')
     .option('--cluster-id <id>', 'cluster to restore, if the archive has several')
     .option('--store <name,...>', 'restore only these stores, without users and functions')
+    .option('--match <pattern>', 'restore only keys that match, as in SCAN; can be repeated', collect)
+    .option('--missing', 'restore only keys that do not exist')
+    .option('--dry-run', 'with --match or --missing, only count the keys')
     .option('--replicas <store=n,...>', 'replication factors in place of those in the backup')
-    .option('--overwrite', "delete the target's keys in the restored stores, and its functions")
+    .option('--overwrite', "delete the target's keys and functions; with --match, only replace keys")
     .option('--keep-settings', "keep the settings of the target's stores, such as MAXMEMORY")
     .option('--allow-weaker', "also apply settings that are less safe than the target's")
     .option('--single', 'take the single backup, if an archive has the same address')

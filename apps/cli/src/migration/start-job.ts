@@ -37,6 +37,7 @@ import { togetherPrefixes } from '../together-prefixes.js';
 import { requireInteger, UsageError } from '../usage-error.js';
 import {
   type BackupFlags,
+  checkKeyChoice,
   durationFlag,
   type ImportFlags,
   type JobFlags,
@@ -186,6 +187,7 @@ function resultsOf(path: string): Writable {
 }
 
 export function startRestore(path: string, flags: RestoreFlags): Promise<number> {
+  checkKeyChoice(flags);
   if (flags.keepSettings === true && flags.allowWeaker === true)
     throw new UsageError(['--allow-weaker: cannot be used with --keep-settings']);
   const to = flags.to === undefined ? undefined : timeFlag('--to', flags.to);

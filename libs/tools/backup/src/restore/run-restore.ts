@@ -26,11 +26,12 @@ import { type ObjectStore, Refusal } from '../objects/object-store.js';
 import { clusterReportOf } from '../file/cluster-report.js';
 import { checkDurableStores, clusterDefaults, warnOfFewReplicas } from './restore-replicas.js';
 import { isRestoredInPlace, restoredSettings, settingsWarnings } from './restore-settings.js';
+import { checkPlaces, choosesKeys, type KeyChoice, restoreKeys } from './restore-keys.js';
 import { checkRights, mayAlterStore } from './restore-rights.js';
 import { restoreIndexes, restoreStore, restoreUsers } from './restore-definitions.js';
 import { contentsText } from '../file/run-backup.js';
 
-export interface RestoreOptions extends PointChoice {
+export interface RestoreOptions extends PointChoice, KeyChoice {
   /** Restores only these stores, and no users or function libraries. Empty for everything. */
   readonly stores: readonly string[];
   /** Replication factors by store name, in place of those in the backup. */
@@ -47,8 +48,6 @@ export interface RestoreOptions extends PointChoice {
   /** Stores that exist get the backup's settings even where those are weaker. */
   readonly allowWeaker?: boolean;
   readonly replaceUsers?: boolean;
-  readonly allowEviction?: boolean;
-  readonly verify?: boolean;
 }
 
 export async function runRestore(job: Job, path: string, options: RestoreOptions): Promise<void> {
@@ -75,6 +74,11 @@ export async function runRestore(job: Job, path: string, options: RestoreOptions
       );
     }
     target = await Connection.open(job.server, { ...job, clientName: RESTORE_CLIENT_NAME });
+    if (choosesKeys(options)) {
+      const stores = await checkPlaces(job, target, backup, options);
+      isChanging = true;
+      return await restoreKeys(job, { backup, target, stores }, options);
+    }
     const existing = await listStores(target);
     if (await namesOwnStore(target, options)) options = { ...options, isOwnStore: true };
     const { plan, warnings } = await planOf(target, existing, chosen, options);

@@ -10,6 +10,7 @@ import type { StoreFields } from '../job/store-definitions.js';
 import { CompressionPace } from './compression-pace.js';
 import { EvictionWatch } from './eviction-watch.js';
 import { KeyWriter } from './key-writer.js';
+import { LiveKeyWriter, type LiveOptions } from './live-key-writer.js';
 import { Overdraft } from './overdraft.js';
 
 export interface CopyOptions {
@@ -17,6 +18,8 @@ export interface CopyOptions {
   readonly allowsEviction: boolean;
   /** Whether the keys have fitted under the same limits before. See overdraft.ts. */
   readonly mayOverdraw?: boolean;
+  /** Set if clients are using the stores. */
+  readonly live?: LiveOptions;
   /** Called once all keys before the position are written. */
   readonly onPosition?: (position: string) => Promise<void>;
 }
@@ -35,12 +38,20 @@ export class KeyCopy {
   ) {
     const sender = options.mayOverdraw === true ? new Overdraft(target, stores) : target;
     const paced = options.allowsEviction ? sender : new CompressionPace(target, stores, sender, job.signal);
-    this.writer = new KeyWriter(target, stores, job.signal, paced);
+    this.writer =
+      options.live === undefined
+        ? new KeyWriter(target, stores, job.signal, paced)
+        : new LiveKeyWriter(target, stores, job.signal, paced, options.live);
     this.evictions = new EvictionWatch(target);
   }
 
   get written(): number {
     return this.writer.written;
+  }
+
+  /** The number of keys that the stores had already. Only counted if they are in use. */
+  get existing(): number {
+    return this.writer instanceof LiveKeyWriter ? this.writer.existing : 0;
   }
 
   /** A sentence about the keys that were left out, with a leading space. Empty if there were none. */

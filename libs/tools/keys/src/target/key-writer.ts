@@ -15,9 +15,17 @@ import { type Collection, COUNT_COMMANDS, elementCount, isLarge, piecesOf } from
 import type { UnitSender } from './unit-sender.js';
 
 /** How often a collection is written from its start if it turns out incomplete, as after a failover. */
-const MAX_COLLECTION_ATTEMPTS = 3;
+export const MAX_COLLECTION_ATTEMPTS = 3;
 /** The reply to an XADD that an earlier attempt has executed. The final count finds entries that are missing instead. */
 const REPEATED_ENTRY = 'ERR The ID specified in XADD is equal or smaller';
+
+/** How a large collection is put together from its pieces. */
+interface Assembly extends Pick<RdbKey, 'key' | 'expiresAtMs'> {
+  /** The key that receives the pieces. */
+  readonly name: Uint8Array;
+  /** The command that keeps that key from expiring between pieces. */
+  readonly keep: Words | undefined;
+}
 
 export class KeyWriter {
   /** The number of keys that the target has acknowledged. */
@@ -25,7 +33,7 @@ export class KeyWriter {
   private readonly storesWithTtls: ReadonlySet<string>;
 
   constructor(
-    private readonly target: Connection,
+    protected readonly target: Connection,
     stores: readonly StoreFields[],
     private readonly signal: AbortSignal,
     private readonly sender: UnitSender,
@@ -40,28 +48,32 @@ export class KeyWriter {
       small.map((key) => this.unitOf(place, key)),
       place,
     );
-    const errors = results.map(firstError);
-    this.written += errors.filter((error) => error === undefined).length;
+    const errors = results.map((replies) => this.count(replies));
     for (const [i, error] of errors.entries()) if (error !== undefined) throw this.refusal(place, small[i].key, error);
     for (const key of keys) if (isLarge(key.value)) await this.writeLarge(place, key, key.value);
   }
 
-  private unitOf({ store }: Place, { key, value, expiresAtMs }: RdbKey): Unit {
-    const write: Words =
-      value.type === 'string'
-        ? ['SET', key, value.bytes, ...(expiresAtMs === 0 ? [] : ['PXAT', String(expiresAtMs)])]
-        : ['RESTORE', key, String(expiresAtMs), encodePayload(value), 'REPLACE', 'ABSTTL'];
-    return expiresAtMs === 0 && this.storesWithTtls.has(store) ? [write, ['PERSIST', key]] : [write];
+  protected unitOf(place: Place, key: RdbKey): Unit {
+    const write = wholeWrite(key, true);
+    return this.needsPersist(place, key) ? [write, ['PERSIST', key.key]] : [write];
   }
 
-  private async writeLarge(place: Place, { key, expiresAtMs }: RdbKey, value: Collection): Promise<void> {
+  /** Whether the store would give the key an expiry that it does not have. */
+  protected needsPersist({ store }: Place, { expiresAtMs }: RdbKey): boolean {
+    return expiresAtMs === 0 && this.storesWithTtls.has(store);
+  }
+
+  /** Counts the key of a unit, or returns its error. */
+  protected count(replies: readonly RespValue[]): string | undefined {
+    const error = firstError(replies);
+    if (error === undefined) this.written++;
+    return error;
+  }
+
+  protected async writeLarge(place: Place, { key, expiresAtMs }: RdbKey, value: Collection): Promise<void> {
+    const keep = this.storesWithTtls.has(place.store) ? ['PERSIST', key] : undefined;
     try {
-      for (let attempt = 1; !(await this.writePieces(place, key, value)); attempt++) {
-        if (attempt < MAX_COLLECTION_ATTEMPTS) continue;
-        const problem = `it lacks some of its ${counted(elementCount(value), 'element')}; the store may be full`;
-        throw this.refusal(place, key, problem);
-      }
-      await this.run(place, key, [expiresAtMs === 0 ? ['PERSIST', key] : ['PEXPIREAT', key, String(expiresAtMs)]]);
+      await this.assemble(place, { key, name: key, keep, expiresAtMs }, value);
       this.written++;
     } catch (error) {
       // Do not leave a part of the collection behind. If the target is unreachable, the next run replaces it.
@@ -70,15 +82,25 @@ export class KeyWriter {
     }
   }
 
-  /** Returns whether the key has all elements afterwards. */
-  private async writePieces(place: Place, key: Uint8Array, value: Collection): Promise<boolean> {
-    await this.run(place, key, [['DEL', key]]);
-    for (const unit of piecesOf(key, value)) {
-      this.signal.throwIfAborted();
-      await this.run(place, key, this.storesWithTtls.has(place.store) ? withPersist(key, unit) : unit);
+  protected async assemble(place: Place, assembly: Assembly, value: Collection): Promise<void> {
+    const { key, name, expiresAtMs } = assembly;
+    for (let attempt = 1; !(await this.writePieces(place, assembly, value)); attempt++) {
+      if (attempt < MAX_COLLECTION_ATTEMPTS) continue;
+      const problem = `it lacks some of its ${counted(elementCount(value), 'element')}; the store may be full`;
+      throw this.refusal(place, key, problem);
     }
-    if (value.type === 'module') return this.hasChunks(place, key, value);
-    const count = Number((await this.run(place, key, [[COUNT_COMMANDS[value.type], key]]))[0]);
+    await this.run(place, key, [expiresAtMs === 0 ? ['PERSIST', name] : ['PEXPIREAT', name, String(expiresAtMs)]]);
+  }
+
+  /** Returns whether the collection has all elements afterwards. */
+  private async writePieces(place: Place, { key, name, keep }: Assembly, value: Collection): Promise<boolean> {
+    await this.run(place, key, [['DEL', name]]);
+    for (const unit of piecesOf(name, value)) {
+      this.signal.throwIfAborted();
+      await this.run(place, key, keep === undefined ? unit : withKeep(keep, unit));
+    }
+    if (value.type === 'module') return this.hasChunks(place, name, value);
+    const count = Number((await this.run(place, key, [[COUNT_COMMANDS[value.type], name]]))[0]);
     const lasting =
       value.type === 'hash' ? value.expiries.filter((timeMs) => timeMs === 0).length : elementCount(value);
     return count >= lasting && count <= elementCount(value);
@@ -103,18 +125,26 @@ export class KeyWriter {
     return replies;
   }
 
-  private refusal(place: Place, key: Uint8Array, problem: string): Error {
+  protected refusal(place: Place, key: Uint8Array, problem: string): Error {
     return this.target.failure(`cannot write ${keyAt(key, place)}: ${problem}`);
   }
 }
 
+/** The command that writes a key in one step. */
+export function wholeWrite({ key, value, expiresAtMs }: RdbKey, replaces: boolean): Words {
+  if (value.type !== 'string')
+    return ['RESTORE', key, String(expiresAtMs), encodePayload(value), ...(replaces ? ['REPLACE'] : []), 'ABSTTL'];
+  const expiry = expiresAtMs === 0 ? [] : ['PXAT', String(expiresAtMs)];
+  return ['SET', key, value.bytes, ...expiry, ...(replaces ? [] : ['NX'])];
+}
+
 /**
- * Removes the store's default TTL right after the first command that can create the key, so that the key cannot expire
+ * Replaces the store's default TTL right after the first command that can create the key, so that the key cannot expire
  * between pieces. Every piece needs this, because a hash is deleted if all its fields so far have expired.
  */
-function withPersist(key: Uint8Array, unit: Unit): Unit {
+function withKeep(keep: Words, unit: Unit): Unit {
   const creating = unit.findIndex(([command]) => command !== 'DEL' && command !== 'LTRIM');
-  return unit.toSpliced(creating + 1, 0, ['PERSIST', key]);
+  return unit.toSpliced(creating + 1, 0, keep);
 }
 
 function firstError(replies: readonly RespValue[]): string | undefined {
