@@ -207,6 +207,8 @@ export interface StorageContext {
   readonly sendsResult?: boolean;
   readonly limits: { readonly maxValueBytes: number };
   readonly encodingThresholds: EncodingThresholds;
+  /** The cluster's feature level. */
+  readonly featureLevel: number;
   /** Undefined if the node was built without hash functions. */
   readonly digests: { xxh3(bytes: Uint8Array): string } | undefined;
   /** The history of entries. Undefined if the node has no persistence. */

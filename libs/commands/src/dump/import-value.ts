@@ -1,4 +1,5 @@
 /** Stores a value that the RDB library has read. */
+import { levelError } from '#libs/control/cluster';
 import { assertNever, MAX_EXPIRES_AT_MS } from '#libs/foundation/kernel';
 import {
   isPlaceholder,
@@ -39,7 +40,10 @@ export function importValue(context: StorageContext, value: RdbValue, expiresAtM
 function importModuleValue(context: StorageContext, { format, strings }: RdbModuleValue, expiresAtMs: number): boolean {
   const moduleType = MODULE_TYPES.find((row) => row.format === format)!;
   const mutation = context.keyspace.replacement(1, moduleType.type, expiresAtMs);
-  const error = moduleType.load(strings, mutation, context);
+  const { feature } = moduleType;
+  const error =
+    (feature && levelError(`the type ${format.typeName}`, feature, context.featureLevel)) ??
+    moduleType.load(strings, mutation, context);
   if (error !== undefined) context.reply.error(error);
   return error === undefined && restoreWith(context, mutation);
 }

@@ -2,9 +2,11 @@
  * A module type is a type that Redis gets from a module, such as a Bloom filter. Its value is an ordered map, as a stream
  * is, so storage, replication and repair handle it without knowing the type. Its commands give the elements a meaning.
  */
+import { type Feature, levelError } from '#libs/control/cluster';
 import { assert } from '#libs/foundation/kernel';
 import type { ByteStrings, ModuleFormat } from '#libs/protocol/rdb';
 import { type ModuleTypeCode, type Mutation, type OrderedElements, STREAM_TYPE } from '../context/collections.js';
+import { failWith } from '../context/replies.js';
 import type { StorageContext } from '../context/storage-context.js';
 import type { Command, StorageCommand } from '../table/command.js';
 import { defineStorageCommand } from '../table/define-command.js';
@@ -17,6 +19,8 @@ export interface ModuleIdentity {
   readonly type: ModuleTypeCode;
   /** The ACL category of its commands. */
   readonly category: string;
+  /** For a type that the previous release lacks. Its commands and RESTORE refuse it until the cluster has this feature. */
+  readonly feature?: Feature;
 }
 
 /** A row of the registry. */
@@ -44,6 +48,18 @@ type StorageRow = Parameters<typeof defineStorageCommand>[0];
 type WithoutGroup<Row> = Row extends unknown ? Omit<Row, 'group'> : never;
 
 /** Defines a command of a module type. */
-export function defineModuleCommand({ category }: ModuleIdentity, row: WithoutGroup<StorageRow>): StorageCommand {
-  return defineStorageCommand({ ...row, group: 'module', categories: [...(row.categories ?? []), category] });
+export function defineModuleCommand(
+  { category, feature }: ModuleIdentity,
+  row: WithoutGroup<StorageRow>,
+): StorageCommand {
+  const command = { ...row, group: 'module', categories: [...(row.categories ?? []), category] } as const;
+  if (feature === undefined) return defineStorageCommand(command);
+  const name = row.name.toUpperCase();
+  return defineStorageCommand({
+    ...command,
+    execute(context) {
+      const error = levelError(name, feature, context.featureLevel);
+      return error === undefined ? row.execute(context) : failWith(context, error);
+    },
+  });
 }

@@ -5,6 +5,13 @@ import { JSON_MODULE } from '../json/index.js';
 import { ACL_CATEGORIES } from '../table/command-row.js';
 import type { ModuleType } from './module-type.js';
 
+/**
+ * | type         | number | command ids  |
+ * | ------------ | ------ | ------------ |
+ * | Bloom filter | 1      | 1400 to 1419 |
+ * | JSON         | 2      | 1420 to 1499 |
+ * | sketches     | 8 to 11 | 2200 to 2299 |
+ */
 export const MODULE_TYPES: readonly ModuleType[] = [BLOOM_MODULE, JSON_MODULE];
 
 /** The version of each built-in module, by its name. MODULE LIST, HELLO and INFO report these. */

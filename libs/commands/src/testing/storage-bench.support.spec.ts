@@ -31,6 +31,8 @@ export class StorageBench {
   /** The wall clock. Only move it forward. */
   nowMs = 1_700_000_000_000;
   maxValueBytes = 1024 * 1024;
+  /** Replaces the cluster's level. */
+  featureLevel: number | undefined;
   storeReports: readonly StoreReport[] = [];
   statisticsResets = 0;
   saveProgress: SaveProgress = 'saved';
@@ -122,6 +124,7 @@ export class StorageBench {
       nodeId,
       limits: { maxValueBytes: this.maxValueBytes },
       encodingThresholds: context.encodingThresholds,
+      featureLevel: this.featureLevel ?? context.featureLevel,
       storeReports: () => this.storeReports,
       digests: context.digests,
       nodeStats: context.nodeStats,

@@ -200,6 +200,7 @@ export {
   FULL_STOP_UPGRADE,
   isOldTable,
   isUsed,
+  levelError,
   OLDEST_FEATURE_LEVEL,
   ZSTD,
 } from './versions.js';

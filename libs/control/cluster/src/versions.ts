@@ -29,6 +29,8 @@ const FEATURES = {
   gatewayLogin: 10,
   /** The query `script-sent`, and the store in a `script-offer`. */
   scriptSenders: 10,
+  /** Cuckoo filters, count-min sketches, Top-K lists and t-digests, with their commands. */
+  sketches: 10,
 } as const satisfies Record<string, number>;
 export type Feature = keyof typeof FEATURES;
 
@@ -41,6 +43,12 @@ export const FEATURE_LEVEL = Math.max(OLDEST_FEATURE_LEVEL, ...Object.values<num
 export function isUsed(feature: Feature, level: number): boolean {
   // The lookup by name is slow for callers on the request path, and most clusters are at the latest level.
   return level >= FEATURE_LEVEL || level >= FEATURES[feature];
+}
+
+/** Returns the text of an error while the cluster may have nodes that lack the command or type `name`. */
+export function levelError(name: string, feature: Feature, level: number): string | undefined {
+  if (isUsed(feature, level)) return undefined;
+  return `ERR ${name} needs feature level ${FEATURES[feature]}: upgrade all nodes and remove cluster.feature_level`;
 }
 
 /** No member runs with such a table. The coordinators raise it after a full stop. */

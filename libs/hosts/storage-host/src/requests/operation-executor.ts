@@ -213,6 +213,10 @@ export class OperationExecutor implements StorageContext {
     return this.nodeStores.encodingThresholds;
   }
 
+  get featureLevel(): number {
+    return this.keyspace.scope.ownership.applied!.featureLevel;
+  }
+
   get history(): EntryHistory | undefined {
     const { nodeStores, keyspace, request, database, nowMs } = this;
     const { store, partitions } = keyspace.scope;
