@@ -257,7 +257,7 @@ persistence: # The write-ahead log and checkpoints
   appendfsync: everysec # When the log is synced to disk: before each write is acknowledged, every second, or when the OS decides.
   segment_bytes: 64mb # Approximate size of a log segment. The log is trimmed by whole segments.
   checkpoint_bytes: 256mb # Log growth that triggers a checkpoint. The log must also be as large as the last checkpoint.
-  retention_bytes: 256mb # Log retained before the last checkpoint, for lagging replicas and change feed readers.
+  retention_bytes: 256mb # Log retained before the last checkpoint, for lagging replicas and change feed readers. Unless it is 0, a node also keeps the files that replay the last 15 minutes, within a tenth of the volume.
   on_damage: heal # What a storage node does with a damaged log at startup. heal reads up to the damage and takes snapshots from other owners. refuse exits, as a node without replicas does unless accept_loss is set.
   accept_loss: false # Whether a storage node may rejoin with an empty data folder, or start with a damaged or missing log. Data that no other node has is then lost. If false, the former waits for its folder or for CLUSTER FORGET, and the latter does not start. A node that shares a failover: safe store never rejoins empty: it must be forgotten.
   accept_rollback: false # Whether a storage node trusts a data folder that is older than what it had acknowledged. If false, the node catches up from other owners before it votes or leads. Set it for one start after restoring most nodes from backups. Writes made after the backups are then lost.

@@ -10,6 +10,7 @@ import { assert } from '#libs/foundation/kernel';
 import type { Disk } from '#libs/foundation/ports';
 import { CheckpointManager, type CheckpointInfo } from './checkpoints/checkpoint-manager.js';
 import type { CheckpointCallback, CheckpointWriter } from './checkpoints/checkpoint-writer.js';
+import { NO_WINDOW, type ReplayWindow } from './checkpoints/earlier-checkpoints.js';
 import { EventLogError, ioError } from './event-log-error.js';
 import { FileNames } from './format/file-names.js';
 import type { RecoveredLog } from './files/folder-order.js';
@@ -134,11 +135,11 @@ export class EventLog {
 
   /**
    * Drives syncs, retries and deferred work. Call this about 20 times per second with a monotonic time. While
-   * `isSpaceScarce`, no segments are kept for retention.
+   * `isSpaceScarce`, no files are kept for retention.
    */
-  tick(nowMs: number, isSpaceScarce = false): void {
+  tick(nowMs: number, isSpaceScarce = false, window: ReplayWindow = NO_WINDOW): void {
     if (this.log === undefined) return;
-    this.log.checkpointManager.tick(nowMs, isSpaceScarce);
+    this.log.checkpointManager.tick(nowMs, isSpaceScarce, window);
     this.log.writer.tick(nowMs);
   }
 
@@ -263,7 +264,7 @@ export class EventLog {
   }
 
   private start(
-    { report, logId, table: segments, checkpoint, lastCheckpoint, order }: RecoveredLog,
+    { report, logId, table: segments, checkpoint, earlier, lastCheckpoint, order }: RecoveredLog,
     done: OpenCallback,
   ): void {
     const { disk, names, settings, statistics, listener } = this;
@@ -274,7 +275,12 @@ export class EventLog {
     const writer = new LogWriter({ ...parts, order, nextCheckpoint });
     const latest = (): LogTime => ({ wallMs: this.latestWallMs, logical: this.latestLogical });
     const isCut = report.lost !== undefined;
-    const checkpointManager = new CheckpointManager({ ...parts, writer, latest }, checkpoint, lastCheckpoint, isCut);
+    const checkpointManager = new CheckpointManager(
+      { ...parts, writer, latest, earlier },
+      checkpoint,
+      lastCheckpoint,
+      isCut,
+    );
     this.log = { logId, segments, writer, checkpointManager };
     writer.start((error) => {
       this.phase = error === undefined ? 'open' : 'closed';

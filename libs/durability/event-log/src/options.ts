@@ -19,7 +19,7 @@ export interface EventLogOptions {
   /**
    * Retention of segments that recovery no longer needs, so that lagging readers can resume. Such a segment is kept
    * while the newer ones of them total less than `retentionBytes`.
-   * Retention also applies across restarts.
+   * Retention also applies across restarts. 0 also turns off the window that `tick` is given.
    */
   readonly retentionBytes?: number;
   /** Whether such segments are always kept at startup, so that a reader can pin them and resume. */

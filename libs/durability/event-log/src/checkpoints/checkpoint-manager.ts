@@ -5,6 +5,7 @@
  */
 import type { Disk, DiskError } from '#libs/foundation/ports';
 import { CheckpointWriter, type CheckpointCallback, type CheckpointHooks } from './checkpoint-writer.js';
+import { EarlierCheckpoints, NO_WINDOW, type ReplayBase, type ReplayWindow } from './earlier-checkpoints.js';
 import { EventLogError } from '../event-log-error.js';
 import type { FileNames } from '../format/file-names.js';
 import type { LogListener } from '../log-listener.js';
@@ -17,12 +18,7 @@ import { RetryClock } from '../files/retry-clock.js';
 import type { SegmentTable } from '../segments/segment-table.js';
 
 /** Describes the current checkpoint, from which recovery would start. */
-export interface CheckpointInfo {
-  /** 0 if there is no checkpoint. */
-  readonly number: number;
-  /** The segment at which replay starts. */
-  readonly firstSegment: number;
-  readonly bytes: number;
+export interface CheckpointInfo extends ReplayBase {
   /** An upper bound on the time of everything logged before `firstSegment`. Infinity if there is no checkpoint. */
   readonly latestMs: number;
 }
@@ -37,6 +33,8 @@ export interface CheckpointManagerParts {
   readonly statistics: LogStatistics;
   readonly listener: LogListener;
   readonly latest: () => LogTime;
+  /** The earlier checkpoints that recovery has left, oldest first. */
+  readonly earlier: readonly ReplayBase[];
 }
 
 export class CheckpointManager {
@@ -48,6 +46,8 @@ export class CheckpointManager {
   private onCounted: (() => void) | undefined;
   private isTrimming = false;
   private isSpaceScarce = false;
+  private window = NO_WINDOW;
+  private readonly earlier: EarlierCheckpoints;
   /**
    * Complete checkpoints that a failed manifest write may have named. They are kept until the next one becomes current.
    */
@@ -67,6 +67,7 @@ export class CheckpointManager {
   ) {
     const { segments } = parts;
     this.manifest = new ManifestStore(parts);
+    this.earlier = new EarlierCheckpoints(segments, [...parts.earlier]);
     this.behindBytes = segments.totalBytes - segments.bytesBefore(current.firstSegment);
   }
 
@@ -79,11 +80,12 @@ export class CheckpointManager {
   }
 
   /** Also aborts a checkpoint in progress if the log has since lost data that the checkpoint may reflect. */
-  tick(nowMs: number, isSpaceScarce: boolean): void {
+  tick(nowMs: number, isSpaceScarce: boolean, window: ReplayWindow): void {
+    this.window = window;
     this.isSpaceScarce = isSpaceScarce;
     this.nowMs = nowMs;
     const { writer } = this.parts;
-    if (writer.isRefusing || isSpaceScarce) this.trim();
+    if (this.removeEarlier() || !this.mayRetain) this.trim();
     const { inProgress } = this;
     // Only without a checkpoint in progress, because its manifest will record the durable position too.
     if (inProgress === undefined) return this.manifest.noteIdle(nowMs, this.current);
@@ -129,7 +131,7 @@ export class CheckpointManager {
           answer(error ?? loss, writer.syncedTo, latest());
         }),
       onEnd: (error) => {
-        const info = { number, firstSegment, bytes: checkpoint.bytes, latestMs };
+        const info = { number, firstSegment, bytes: checkpoint.bytes, latestMs, endedAtMs: latest().wallMs };
         if (error === undefined) this.count(info, behindBytes, done);
         else this.giveUp(number, error, done);
       },
@@ -155,7 +157,7 @@ export class CheckpointManager {
   trim(): void {
     if (this.isTrimming || this.isRetaining) return;
     const { disk, names, segments, listener } = this.parts;
-    const number = segments.takeRemovable(this.current.firstSegment);
+    const number = segments.takeRemovable(Math.min(this.current.firstSegment, this.earlier.firstSegment));
     if (number === undefined) return;
     this.isTrimming = true;
     disk.remove(names.segment(number), (error) => {
@@ -165,17 +167,28 @@ export class CheckpointManager {
     });
   }
 
-  /**
-   * Whether to retain the oldest segment although replay does not need it. If the log cannot be written or the disk is
-   * nearly full, freeing space takes priority.
-   */
+  /** If the log cannot be written or the disk is nearly full, freeing space takes priority. */
+  private get mayRetain(): boolean {
+    return !this.parts.writer.isRefusing && !this.isSpaceScarce;
+  }
+
+  /** Whether to retain the oldest segment although replay does not need it. */
   private get isRetaining(): boolean {
-    const { segments, settings, writer } = this.parts;
-    if (writer.isRefusing || this.isSpaceScarce) return false;
+    const { segments, settings } = this.parts;
     const { retentionBytes } = settings;
-    if (retentionBytes === 0) return false;
+    if (!this.mayRetain || retentionBytes === 0) return false;
     const oldestBytes = segments.find(segments.first)?.bytes ?? 0;
     return segments.bytesBefore(this.current.firstSegment) - oldestBytes < retentionBytes;
+  }
+
+  /** Removes the earlier checkpoints that are no longer kept. Returns whether there were any. */
+  private removeEarlier(): boolean {
+    const window = this.mayRetain && this.parts.settings.retentionBytes > 0 ? this.window : NO_WINDOW;
+    for (let hasRemoved = false; ; hasRemoved = true) {
+      const number = this.earlier.takeRemovable(this.current, window);
+      if (number === undefined) return hasRemoved;
+      if (number > 0) this.removeCheckpoint(number);
+    }
   }
 
   private count(info: CheckpointInfo, behindBytes: number, done: CheckpointCallback): void {
@@ -184,7 +197,7 @@ export class CheckpointManager {
         this.unnamed.push(info.number);
         return this.failed(error, done);
       }
-      const { number: old } = this.current;
+      this.earlier.add(this.current);
       this.inProgress = undefined;
       this.current = info;
       this.isOutdated = false;
@@ -192,7 +205,8 @@ export class CheckpointManager {
       this.retry.succeeded();
       this.parts.statistics.checkpoints++;
       this.parts.writer.checkpointed(info.number);
-      for (const number of [old, ...this.unnamed.splice(0)]) if (number > 0) this.removeCheckpoint(number);
+      this.removeEarlier();
+      for (const number of this.unnamed.splice(0)) this.removeCheckpoint(number);
       this.trim();
       done(undefined);
       this.onCounted?.();

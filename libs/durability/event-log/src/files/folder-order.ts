@@ -6,6 +6,7 @@
 import type { Disk, DiskCallback, DiskStep } from '#libs/foundation/ports';
 import { EVENT_LOG_BOUNDS } from '../bounds.js';
 import type { CheckpointInfo } from '../checkpoints/checkpoint-manager.js';
+import type { ReplayBase } from '../checkpoints/earlier-checkpoints.js';
 import { EventLogError } from '../event-log-error.js';
 import { damagedName, type FileNames } from '../format/file-names.js';
 import type { FoundCheckpoint, FoundLog } from './log-folder.js';
@@ -40,6 +41,7 @@ export interface ReadLog {
   readonly durable: LogPosition;
   /** The checkpoints that were tried and found unusable. */
   readonly passedOver: readonly PassedCheckpoint[];
+  readonly isRetaining: boolean;
   /** Older segments that are retained. */
   readonly retained: readonly SegmentInfo[];
 }
@@ -49,6 +51,8 @@ export interface RecoveredLog {
   readonly logId: number;
   readonly table: SegmentTable;
   readonly checkpoint: CheckpointInfo;
+  /** The earlier checkpoints whose log is retained, oldest first. */
+  readonly earlier: readonly ReplayBase[];
   /** The highest checkpoint number ever used. */
   readonly lastCheckpoint: number;
   /** The cleanup steps. They must finish before anything is written or treated as durable. */
@@ -63,6 +67,7 @@ export function recoveredLog(disk: Disk, names: FileNames, read: ReadLog): Recov
     firstSegment: table.first,
     bytes: checkpoint?.fileBytes ?? 0,
     latestMs: checkpoint?.footer.latest.wallMs ?? Infinity,
+    endedAtMs: checkpoint?.footer.latest.wallMs ?? 0,
   };
   const manifest = {
     logId,
@@ -71,16 +76,30 @@ export function recoveredLog(disk: Disk, names: FileNames, read: ReadLog): Recov
     durable: table.end,
     isClosed: false,
   };
+  const earlier = earlierCheckpoints(read);
   const hasFirst = found.segments.some(({ number }) => number === info.firstSegment);
   const order = new ResumableSteps([
     ...settling(disk, plan),
     (next) => ensureSegment(disk, names.segment(info.firstSegment), hasFirst, plan, next),
     (next) => disk.writeFileAtomic(names.manifest, encodeManifest(manifest), next),
-    ...tidying(disk, names, read),
+    ...tidying(disk, names, read, earlier),
   ]);
   const report = reportOf(read, plan, names);
   table.prepend(read.retained);
-  return { report, logId, table, checkpoint: info, lastCheckpoint: found.lastCheckpoint, order };
+  return { report, logId, table, checkpoint: info, earlier, lastCheckpoint: found.lastCheckpoint, order };
+}
+
+function earlierCheckpoints(read: ReadLog): readonly ReplayBase[] {
+  const { found, checkpoint, table, retained, passedOver, isRetaining } = read;
+  if (checkpoint === undefined || !isRetaining) return [];
+  const oldestSegment = retained[0]?.number ?? table.first;
+  const checkpoints = found.complete
+    .filter(({ number }) => number < checkpoint.number && !passedOver.some((each) => each.number === number))
+    .map(({ number, head: { firstSegment }, fileBytes: bytes, footer }) => {
+      return { number, firstSegment, bytes, endedAtMs: footer.latest.wallMs };
+    });
+  const start = { number: 0, firstSegment: 1, bytes: 0, endedAtMs: 0 };
+  return [start, ...checkpoints].filter(({ firstSegment }) => firstSegment >= oldestSegment);
 }
 
 function isDamage({ kind }: ReplayEnd): boolean {
@@ -154,12 +173,13 @@ function unusableCheckpoints({ found, passedOver }: ReadLog, names: FileNames): 
 }
 
 /** Sets unusable checkpoints aside and removes all obsolete files. */
-function tidying(disk: Disk, names: FileNames, read: ReadLog): readonly DiskStep[] {
+function tidying(disk: Disk, names: FileNames, read: ReadLog, earlier: readonly ReplayBase[]): readonly DiskStep[] {
   const { found, checkpoint, table, retained } = read;
   const { complete, incomplete, segments } = found;
   const aside = unusableCheckpoints(read, names).map(({ number }) => number);
   const others = [...complete, ...incomplete].map(({ number }) => number);
-  const old = others.filter((number) => number !== checkpoint?.number && !aside.includes(number));
+  const kept = [checkpoint?.number, ...earlier.map(({ number }) => number), ...aside];
+  const old = others.filter((number) => !kept.includes(number));
   const firstSegment = retained[0]?.number ?? table.first;
   const removals = [
     ...old.map((number) => names.checkpoint(number)),

@@ -236,7 +236,7 @@ export class Recovery {
     if (this.visitor.onEnd?.() === false)
       return this.refuse(new EventLogError('declined', names.logFolder, 0, 'its records were not accepted'));
     const retained = isRetaining ? segmentsBefore(table, found.segments, summary.durable) : [];
-    const read = { ...summary, found, logId, isBlank, table, checkpoint, end, passedOver, retained };
+    const read = { ...summary, found, logId, isBlank, table, checkpoint, end, passedOver, isRetaining, retained };
     this.done(undefined, recoveredLog(disk, names, read));
   }
 

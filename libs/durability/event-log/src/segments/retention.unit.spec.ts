@@ -1,3 +1,4 @@
+import { checkpointsIn } from '../format/file-names.js';
 import { LogRig, numbersIn, range } from '../log-rig.support.spec.js';
 
 /** Returns everything that a reader gets, starting at the oldest segment. */
@@ -27,6 +28,67 @@ function opened(options: ConstructorParameters<typeof LogRig>[0]): LogRig {
   rig.open();
   return rig;
 }
+
+describe('a log with a window of moments to replay', () => {
+  const ROOMY = 1e9;
+  /** Checkpoints 1 to 3 end at the times of records 20, 40 and 60. */
+  function written(maxBytes: number, retentionBytes = 1) {
+    const rig = opened({ retentionBytes });
+    const keepFrom = (record: number, isScarce = false): void => {
+      rig.log.tick(50, isScarce, { fromMs: 1_000_000 + record, maxBytes });
+      rig.settle();
+    };
+    keepFrom(0);
+    for (const last of [20, 40, 60]) {
+      rig.appendEach(range(last - 19, last));
+      rig.checkpoint([last], last);
+    }
+    const checkpoints = (): readonly number[] => {
+      let names: readonly string[] = [];
+      rig.disk.list('events/checkpoint', (_error, found) => (names = found));
+      rig.settle();
+      return checkpointsIn(names);
+    };
+    return { rig, keepFrom, checkpoints };
+  }
+
+  it.each([false, true])('keeps the newest checkpoint before it, and all log since (restarts: %s)', (restarts) => {
+    const { rig, keepFrom, checkpoints } = written(ROOMY);
+    for (const [from, numbers, after] of [
+      [19, [1, 2, 3], 0],
+      [39, [1, 2, 3], 20],
+      [40, [2, 3], 40],
+      [60, [3], 60],
+    ] as const) {
+      if (restarts) rig.reopen();
+      keepFrom(from);
+      expect(checkpoints()).toEqual(numbers);
+      expect(kept(rig)).toEqual(expect.arrayContaining(range(after + 1, 60)));
+      expect(kept(rig)).not.toContain(after - 15);
+    }
+  });
+
+  it('covers less time within its space', () => {
+    const { rig, checkpoints } = written(2_000);
+    expect(checkpoints()).toEqual([2, 3]);
+    expect(kept(rig)).toEqual(expect.arrayContaining(range(41, 60)));
+  });
+
+  it('is not shortened by a series of checkpoints', () => {
+    const { rig, checkpoints } = written(8_000);
+    for (let i = 0; i < 10; i++) rig.checkpoint(range(1, 60), 60);
+    expect(checkpoints().length).toBeLessThan(7);
+    expect(kept(rig)).toEqual(range(1, 60));
+  });
+
+  it('keeps nothing without retention, or when space is scarce', () => {
+    expect(written(ROOMY, 0).checkpoints()).toEqual([3]);
+    const { rig, keepFrom, checkpoints } = written(ROOMY);
+    keepFrom(0, true);
+    expect(checkpoints()).toEqual([3]);
+    expect(rig.log.firstSegment).toBe(rig.log.checkpoint.firstSegment);
+  });
+});
 
 describe('a log that retains segments', () => {
   it('keeps the configured bytes after each checkpoint, and at most one segment more', () => {

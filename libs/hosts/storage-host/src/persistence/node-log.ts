@@ -27,6 +27,9 @@ import { NodeCheckpoints, type NodeCheckpointsParts } from './node-checkpoints.j
 /** A log on a full disk counts as exhausted after failing for this long. A shorter failure ends when ballast is released. */
 const EXHAUSTED_AFTER_MS = 1_000;
 
+/** The log keeps the files from which any moment of this period can be replayed, within this share of the volume. */
+const REPLAY_WINDOW = { ms: 15 * 60_000, volumeShare: 1 / 10 } as const;
+
 /** The most callers that wait for the next sync. Further ones fail, and repeat their requests. */
 const MAX_SYNC_WAITERS = 4_096;
 
@@ -210,7 +213,9 @@ export class NodeLog implements Durability, LogListener {
   tick(nowMs: number): void {
     const { log } = this;
     if (log === undefined) return;
-    log.tick(nowMs, this.parts.diskSpace?.isScarce);
+    const { diskSpace, wallClock } = this.parts;
+    const maxBytes = REPLAY_WINDOW.volumeShare * (diskSpace?.capacityBytes ?? 0);
+    log.tick(nowMs, diskSpace?.isScarce, { fromMs: wallClock.wallMs() - REPLAY_WINDOW.ms, maxBytes });
     this.watchDisk(nowMs);
     if (log.hasLargeBatch) this.held.sendProgress();
   }

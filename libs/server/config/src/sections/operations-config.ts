@@ -80,7 +80,9 @@ export class PersistenceConfig {
   checkpointBytes = 256 * 1_024 ** 2;
 
   @BytesSetting({
-    doc: 'Log retained before the last checkpoint, for lagging replicas and change feed readers.',
+    doc:
+      'Log retained before the last checkpoint, for lagging replicas and change feed readers. Unless it is 0, a node also ' +
+      'keeps the files that replay the last 15 minutes, within a tenth of the volume.',
     min: 0,
     max: 1_024 ** 4,
   })
