@@ -98,7 +98,7 @@ const OTHER_FOLDERS = {
   [HISTORY]: ['storage', 'recording', 'reading', 'restoring', 'transfer', 'upkeep'],
   'libs/tools': ['client', 'keys', 'import', 'export', 'backup'],
   'libs/tools/keys/src': ['job', 'sources', 'target'],
-  'libs/tools/import/src': ['replay', 'copy', 'cutover', 'aof', 'follow'],
+  'libs/tools/import/src': ['replay', 'copy', 'cutover', 'aof', 'follow', 'check'],
   'libs/tools/backup/src': ['objects', 'file', 'archive', 'restore'],
 };
 

@@ -232,4 +232,5 @@ export type { UndoGaps } from './history/restore-request.js';
 export type { PartitionRelocation, RelocationPlan, RelocationReply, RelocationRequest } from './context/relocations.js';
 export { usesAllKeys } from './store/hc-relocate.js';
 export { READS_ALL_KEYS } from './table/request-uses.js';
+export { MAX_NAME_BYTES as MAX_STREAM_NAME_BYTES } from './stream/stream-layout.js';
 export { RESTORE_CLIENT_NAME } from './context/relocations.js';

@@ -20,7 +20,7 @@ export type JobFlags = ConnectionFlags & {
 type Switches<Name extends string> = { readonly [Each in Name]?: boolean };
 
 export type ImportFlags = JobFlags &
-  Switches<'resume' | 'verify' | 'verifyOnly' | 'skipUnsupported' | 'skipFunctions' | 'allowEviction'> &
+  Switches<'check' | 'resume' | 'verify' | 'verifyOnly' | 'skipUnsupported' | 'skipFunctions' | 'allowEviction'> &
   Switches<'allowAofBase' | 'dropFlags' | 'follow' | 'overwrite' | 'merge' | 'restoreExpiries' | 'allDatabases'> & {
     readonly [Name in 'database' | 'sourceCacert' | 'sourceCert' | 'sourceKey' | 'sourceSni']?: string;
   } & { readonly stateFile: string; readonly together?: readonly string[] };

@@ -18,6 +18,11 @@ For the append-only files of a cluster, name those of all its primaries.
 An address can end with :port. HC_SOURCE_PASSWORD replaces the password in it.
 Writes that reach the source during the import may be missed.
 
+With --check, the command reads the source, and lists the keys, commands, search
+indexes, directives and ACL rules that HyperCache would not take, and the memory
+that it needs. It exits with 1 if there are any. It checks a target only if you
+pass --gateways or --port.
+
 With --follow, the command attaches to Redis or Valkey as a replica. It copies
 all keys, and applies later writes until you stop it with Ctrl-C.
 Copied keys expire only when the source says so, until it has stopped.
@@ -76,6 +81,7 @@ export function addMigrationCommands(program: Command, { setExitCode }: Invocati
   const jobs = (): Promise<typeof import('./start-job.js')> => import('./start-job.js');
   jobCommand(program, 'import', 'copy data from Redis, Valkey, Memcached or their files', IMPORT)
     .argument('<source...>')
+    .option('--check', 'only list what would be lost or refused; writes nothing')
     .option('--store <name>', "store to import into (default, or the user's own)")
     .addOption(togetherOption('create that store with key prefixes that each share a partition; "" for all keys'))
     .option('--database <n>', 'import only this database of the source')

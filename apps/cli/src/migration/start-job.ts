@@ -17,8 +17,10 @@ import {
   runAofImport,
   runFollow,
   runImport,
+  runImportCheck,
   runRestoreExpiries,
   type ServerAt,
+  type SourceHooks,
   verifyCopy,
 } from '#libs/tools/import';
 import {
@@ -72,6 +74,7 @@ export function startImport(texts: readonly string[], flags: ImportFlags): Promi
   };
   if (database !== undefined) refuseFlags(flags, ['allDatabases'], 'with one chosen database');
   if (flags.merge === true) refuseFlags(flags, ['overwrite', 'follow'], 'with --merge');
+  if (flags.check === true) return startCheck(addresses, flags, database);
   if (flags.restoreExpiries === true)
     return start('import', flags, async (job) => runRestoreExpiries(job, await optionsOf(job)));
   if (flags.follow === true) {
@@ -87,7 +90,7 @@ export function startImport(texts: readonly string[], flags: ImportFlags): Promi
   const sourceName = address.kind === 'file' ? address.path : addressText(address);
   return start('import', flags, async (job) => {
     const options = await optionsOf(job);
-    if (paths.length > 1 || (paths.length === 1 && (await isAppendOnly(paths[0])))) {
+    if (await areAppendOnly(paths)) {
       refuseFlags(flags, ['resume', 'merge', 'verify', 'verifyOnly'], 'with an append-only file');
       await prepare(job, options.store);
       return runAofImport(job, paths, options);
@@ -95,6 +98,31 @@ export function startImport(texts: readonly string[], flags: ImportFlags): Promi
     await prepare(job, options.store);
     return runImport(job, { ...options, sourceName, openSource: () => openAt(address, job, flags, database) });
   });
+}
+
+function startCheck(addresses: readonly SourceAddress[], flags: ImportFlags, database?: number): Promise<number> {
+  refuseFlags(flags, ['follow', 'resume', 'verify', 'verifyOnly', 'restoreExpiries', 'together'], 'with --check');
+  const [address] = addresses;
+  const paths = addresses.flatMap((each) => (each.kind === 'file' ? [each.path] : []));
+  // Before a migration, the default address is likely to be that of the source.
+  const hasTarget = (flags.gateways ?? flags.port) !== undefined;
+  return start('import', flags, async (job) => {
+    const own = hasTarget ? await impliedStore(job, flags) : undefined;
+    const open = (hooks: SourceHooks): Promise<Source> =>
+      openAt(address, job, { ...flags, skipUnsupported: true }, database, hooks);
+    const source = (await areAppendOnly(paths)) ? paths : open;
+    const store = flags.store ?? own ?? 'default';
+    const options = { ...flags, source, hasTarget, database, store, isOwnStore: own !== undefined };
+    if (address.kind !== 'redis') return runImportCheck(job, options);
+    // Loaded on demand, because it imports all settings.
+    const { checkDirectives } = await import('#libs/server/config');
+    const at = serversOf(address, flags);
+    return runImportCheck(job, { ...options, server: { seed: at(undefined, address.port), at, checkDirectives } });
+  });
+}
+
+async function areAppendOnly(paths: readonly string[]): Promise<boolean> {
+  return paths.length > 1 || (paths.length === 1 && (await isAppendOnly(paths[0])));
 }
 
 /** Returns the store of a confined user who has named none. The job itself reports why a gateway cannot be asked. */
@@ -106,12 +134,23 @@ async function impliedStore(job: Job, { store }: { readonly store?: string }): P
   });
 }
 
-function openAt(address: SourceAddress, job: Job, flags: ImportFlags, database: number | undefined): Promise<Source> {
+function openAt(
+  address: SourceAddress,
+  job: Job,
+  flags: ImportFlags,
+  database: number | undefined,
+  hooks?: SourceHooks,
+): Promise<Source> {
   const { retryMs, signal, interruption, reporter } = job;
-  const warn = (line: string): void => reporter.warn(line);
+  const messages = hooks ?? { warn: (line: string): void => reporter.warn(line) };
   if (address.kind === 'file') {
     const needsAllKeys = (index: number): boolean => flags.skipUnsupported !== true && (database ?? index) === index;
-    return openRdbSource(address.path, { needsAllKeys, allowsAofBase: flags.allowAofBase === true, warn, signal });
+    return openRdbSource(address.path, {
+      needsAllKeys,
+      allowsAofBase: flags.allowAofBase === true,
+      ...messages,
+      signal,
+    });
   }
   const serverAt = serversOf(address, flags);
   const options = {
@@ -121,7 +160,7 @@ function openAt(address: SourceAddress, job: Job, flags: ImportFlags, database: 
     serverAt,
     isNoTouch: true,
     dropsFlags: flags.dropFlags === true,
-    warn,
+    ...messages,
   };
   return (address.kind === 'redis' ? openRedisSource : openMemcachedSource)(serverAt(undefined, address.port), options);
 }

@@ -107,7 +107,7 @@ describe('RESTORE', () => {
 
   it.each([
     ['\x07\x00\x0a\x00', 'Bad data format: the module type AAAAAAAAA is not supported'],
-    ['\x1c\x01\x00\x00\x03\x01x\x0e\x00', 'Bad data format: RDB type 28 is not supported'],
+    ['\x1c\x01\x00\x00\x03\x01x\x0e\x00', 'Bad data format: RDB type 28 (array) is not supported'],
     ['\x63\x00\x0a\x00', 'Bad data format: RDB type 99 is not supported'],
     ['\x00\x01v\x63\x00', 'DUMP payload version or checksum are wrong'],
   ])('explains why it refuses %j', (body, error) => {

@@ -47,7 +47,7 @@ export class RdbFileReader {
   isAofBase = false;
   /** True if Valkey was receiving slots, so that the file has a part of their keys. */
   hasSlotImport = false;
-  /** True if the file has the section of a search module, which holds its indexes, if any. */
+  /** True if the file has the definitions of search indexes. */
   hasSearchData = false;
   /** True if keys have their idle time or frequency, which only a server with an LRU or LFU policy saves. */
   hasUsage = false;
@@ -172,8 +172,7 @@ export class RdbFileReader {
         if (this.version >= VALKEY_VERSION) throw unknownType(opcode);
         return void this.templates.set(...readTemplate(input));
       case OPCODES.moduleData:
-        if (SEARCH_MODULES.includes(skipModuleData(input))) this.hasSearchData = true;
-        return undefined;
+        return this.readModuleData();
       case OPCODES.keyMetadata:
         return this.version >= VALKEY_VERSION ? this.readSlotImport() : this.readKeyMetadata();
       default:
@@ -192,6 +191,12 @@ export class RdbFileReader {
     if (name === 'valkey-ver') this.server = { name: 'valkey', major: Number.parseInt(value, 10) };
     if (name === 'aof-base') this.isAofBase = value !== '0';
     if (name === 'repl-stream-db') this.streamDatabase = Math.max(0, Number(value) || 0);
+  }
+
+  /** An index has a name, so a section without strings has no index. */
+  private readModuleData(): undefined {
+    const { name, hasStrings } = skipModuleData(this.input);
+    this.hasSearchData ||= hasStrings && SEARCH_MODULES.includes(name);
   }
 
   private readKeyMetadata(): undefined {

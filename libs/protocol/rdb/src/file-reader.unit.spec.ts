@@ -107,7 +107,7 @@ describe('an RDB file', () => {
     ['\x03\x01k\x02\x01a\xfd\x01b\x011', ['a score is not a number']],
     ['\x01\x01k\x02\xc3\x02\x03\x20\x00\x01b', [expect.stringContaining('before its start')]],
     ['\x09\x01k\x02\x01\x05', ['the data is truncated']],
-    ['\x1c\x01k\x02\x01\x00\x00\x03\x01x\x01\x0112345678', ['RDB type 28 is not supported']],
+    ['\x1c\x01k\x02\x01\x00\x00\x03\x01x\x01\x0112345678', ['RDB type 28 (array) is not supported']],
     ['\xf3\x01meta\x02\x05\x00\x00\x01k\x01v', ['the metadata of modules is not supported']],
   ])('continues after the key %j, without its expiry', (record, problems) => {
     const file = latin1Bytes(`REDIS0012\xfd\x02\0\0\0${record}\x00\x01z\x01v\xff${'\0'.repeat(8)}`);
@@ -124,7 +124,10 @@ describe('an RDB file', () => {
     const pathHash = '\x17\x01p\x02\x01a\x01\x01f\x01v\x01b\x02\x01f\x01v\x01g\x01w';
     const file = latin1Bytes(`VALKEY081\xf3\x03job\x01\x01\x02${pathHash}\x00\x01z\x01v\xff${'\0'.repeat(8)}`);
     for (const chunkBytes of [1, 100])
-      expect(read(file, chunkBytes).map(summaryOf)).toEqual(['RDB type 23 is not supported', '0 z string 0']);
+      expect(read(file, chunkBytes).map(summaryOf)).toEqual([
+        'RDB type 23 (path hash) is not supported',
+        '0 z string 0',
+      ]);
   });
 
   it('may have the hash templates of Redis 8.10', () => {

@@ -111,8 +111,8 @@ export class RdbError extends Error {
 }
 
 /** A newer server may have added the type, so it is no sign of damage. */
-export function unknownType(type: number): RdbError {
-  return new RdbError('unsupported', `RDB type ${type} is not supported`);
+export function unknownType(type: number, name?: string): RdbError {
+  return new RdbError('unsupported', `RDB type ${type}${name === undefined ? '' : ` (${name})`} is not supported`);
 }
 
 /** Throws an {@link RdbError} for corrupt input unless the condition holds. */

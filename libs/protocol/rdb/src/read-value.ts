@@ -52,6 +52,10 @@ const REDIS_READERS: ReadonlyMap<number, Read> = new Map<number, Read>([
 ]);
 const VALKEY_READERS: ReadonlyMap<number, Read> = new Map([[TYPES.valkeyHashExpiring, readValkeyHash]]);
 
+/** The types that are known, but have no reader. */
+const REDIS_NAMES: ReadonlyMap<number, string> = new Map([[TYPES.array, 'array']]);
+const VALKEY_NAMES: ReadonlyMap<number, string> = new Map([[TYPES.valkeyPathHash, 'path hash']]);
+
 const MODULE_TYPES: ReadonlySet<number> = new Set([TYPES.moduleV1, TYPES.moduleMetadata]);
 const PLAIN_NODE = 1;
 const PACKED_NODE = 2;
@@ -77,7 +81,7 @@ export function readValueOrEmpty(input: RdbReader, type: number, version: number
   const read = READERS.get(type) ?? (version >= VALKEY_VERSION ? VALKEY_READERS : REDIS_READERS).get(type);
   if (read === undefined) {
     if (MODULE_TYPES.has(type)) throw new RdbError('unsupported', 'module types are not supported');
-    throw unknownType(type);
+    throw unknownType(type, version >= VALKEY_VERSION ? VALKEY_NAMES.get(type) : REDIS_NAMES.get(type));
   }
   input.beginValue();
   const value = read(input);

@@ -68,11 +68,9 @@ export function skipValue(input: RdbReader, type: number, version: number): bool
   return skip !== undefined;
 }
 
-/** Skips a module's id and its fields. Returns the name of its type. */
-export function skipModuleData(input: RdbReader): string {
-  const name = moduleNameOf(BigInt(input.unsigned()));
-  skipModuleFields(input);
-  return name;
+/** Skips a module's id and its fields. Returns the name of its type, and whether a field is a string. */
+export function skipModuleData(input: RdbReader): { readonly name: string; readonly hasStrings: boolean } {
+  return { name: moduleNameOf(BigInt(input.unsigned())), hasStrings: skipModuleFields(input) };
 }
 
 /** Skips the data that modules have attached to the next key. */
@@ -80,7 +78,8 @@ export function skipKeyMetadata(input: RdbReader): void {
   repeated(() => input.bytes(METADATA_CLASS_BYTES), skipModuleFields)(input);
 }
 
-function skipModuleFields(input: RdbReader): void {
+function skipModuleFields(input: RdbReader): boolean {
+  let hasStrings = false;
   for (let opcode = input.unsigned(); opcode !== MODULE_OPCODES.end; opcode = input.unsigned()) {
     if (opcode === MODULE_OPCODES.signed || opcode === MODULE_OPCODES.unsigned) input.unsigned();
     else if (opcode === MODULE_OPCODES.float) input.bytes(4);
@@ -88,8 +87,10 @@ function skipModuleFields(input: RdbReader): void {
     else {
       check(opcode === MODULE_OPCODES.string, 'a field of a module has an unknown type');
       input.skipString();
+      hasStrings = true;
     }
   }
+  return hasStrings;
 }
 
 function sequence(...parts: readonly Skip[]): Skip {

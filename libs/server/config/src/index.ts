@@ -19,7 +19,7 @@ export {
   reachableHost,
   type ListenAddress,
 } from './machine/listen-addresses.js';
-export { DEFAULT_CONFIG_FILE, loadConfig, loadEmbeddedConfig } from './load-config.js';
+export { checkDirectives, DEFAULT_CONFIG_FILE, loadConfig, loadEmbeddedConfig } from './load-config.js';
 export { machineMemoryBytes, nodeMemoryBytes } from './machine/machine-memory.js';
 export { advisedMemoryBytes, fittingNodeLimitBytes } from './machine/memory-advice.js';
 export { NatsConfig, usesTls } from './sections/nats-config.js';

@@ -19,7 +19,8 @@ import { memoryWarnings, processMemoryWarnings } from './machine/machine-memory.
 import { applyImageDefault, checkPublishedPorts, protectedModeWarnings } from './machine/protected-mode.js';
 import { withAclText } from './redis/acl-text.js';
 import { combineSources } from './redis/combine.js';
-import type { RedisSource } from './redis/directives.js';
+import { readDirectives, type RedisSource } from './redis/directives.js';
+import { isDirective } from './redis/names.js';
 import { processDirectivesOf } from './redis/process-directives.js';
 import { redisFilesOf } from './redis/redis-files.js';
 import { reasonOf } from './sources/system-error.js';
@@ -81,6 +82,26 @@ export function loadEmbeddedConfig(settings: Readonly<Record<string, unknown>>):
     throw new ConfigError(['persistence.enabled: needs the option dataDir']);
   config.origin = { ...config.origin, isDiskless: !hasFolder };
   return config;
+}
+
+/**
+ * Returns the errors that the start of a server would report for these directives, each a name and its words. A running Redis
+ * also lists the directives that its file lacks, so unknown names are set apart.
+ */
+export function checkDirectives(lines: readonly (readonly string[])[]): {
+  errors: readonly string[];
+  unknown: string[];
+} {
+  const given = lines.map(([name, ...words]) => ({ name, words, origin: name === 'user' ? `user ${words[0]}` : name }));
+  const file = readDirectives(given.filter(({ name }) => isDirective(name)));
+  const unknown = given.map(({ name }) => name).filter((name) => !isDirective(name));
+  try {
+    configOf(combineSources({ file, environment: new SourceBuilder(), flags: readDirectives([]) }), 'gateway');
+    return { errors: [], unknown };
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    return { errors: error.lines, unknown };
+  }
 }
 
 function configOf(

@@ -1,6 +1,7 @@
 /** Copies a server or a file into HyperCache, and can keep following the server. See docs/internals/following.md. */
 export { isAppendOnly } from './aof/aof-files.js';
 export { runAofImport } from './aof/run-aof-import.js';
+export { type CheckOptions, runImportCheck, type SourceHooks } from './check/run-check.js';
 export { type ImportOptions, runImport } from './copy/run-import.js';
 export { Cutover } from './cutover/cutover.js';
 export { KeySet } from './cutover/key-set.js';

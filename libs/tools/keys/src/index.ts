@@ -13,6 +13,7 @@ export {
   placementOf,
   placesOf,
   prefixOptions,
+  readStatistics,
   type StoreFields,
 } from './job/store-definitions.js';
 export {
@@ -39,6 +40,7 @@ export {
   openRedisSource,
   policyOf,
   RELATIVE_EXPIRY_PRECISION_MS,
+  warnOfIndexes,
 } from './sources/server-source.js';
 export { type Batch, MAX_BATCH_BYTES, MAX_BATCH_KEYS, type Source, totalKeys } from './sources/source.js';
 export { positionOf, type StorePosition } from './sources/store-position.js';
@@ -47,6 +49,6 @@ export { createStore } from './target/create-store.js';
 export { checkPolicy, EvictionWatch, evictsMore, StoreEvicts } from './target/eviction-watch.js';
 export { ExpiryHold, held, isHeld, released, releasedKey } from './target/held-expiry.js';
 export { cappedFieldExpiry } from './target/latest-expiry.js';
-export { type Collection, elementCount, isLarge, piecesOf } from './target/pieces.js';
+export { bytesOf, type Collection, elementCount, isLarge, piecesOf, stringsOf } from './target/pieces.js';
 export { hasLostKeys } from './target/sample-keys.js';
 export { differenceOf, MIN_PRECISION_MS, verifyKeys } from './target/verify-keys.js';

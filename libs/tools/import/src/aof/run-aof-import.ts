@@ -95,7 +95,7 @@ async function replay(job: Job, target: ReplayTarget, { files, snapshot, share }
 }
 
 /** Like Redis, this accepts an incomplete command or transaction only at the end of the last file. */
-async function checkCommands(
+export async function checkCommands(
   { signal, reporter }: Job,
   file: AofFile,
   isLast: boolean,

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { Duplex } from 'node:stream';
 import { mock } from 'node:test';
-import { tcpServer, ToolError } from '#libs/tools/client';
+import { Connection, tcpServer, ToolError } from '#libs/tools/client';
 import { held, type Job } from '#libs/tools/keys';
 import { describeBesideRedis, RealRedis } from '../../../../../test/support/real-redis.js';
 import { until } from '../../../../../test/support/until.js';
@@ -83,6 +83,18 @@ describeBesideRedis('import --follow', () => {
     expect(await follower.stop()).toBe(options.source);
     expect(target.call('SELECT jobs 9', 'PEXPIRETIME late')).toBe(`:${LATER_MS}\r\n`);
     expect(target.call('HC.DBSIZES')).toBe('*0\r\n');
+  });
+
+  it('names the search indexes that it leaves out', async () => {
+    const { reply } = Connection.prototype;
+    mock.method(Connection.prototype, 'reply', async function (words, place) {
+      return words[0] === 'FT._LIST' ? ['people', 'places'] : reply.call(this, words, place);
+    });
+    const target = new Rig();
+    const follower = follow(target);
+    await follower.prints('Loaded 1 key from');
+    await follower.stop();
+    expect(target.output).toContain('search indexes are left out; create them with FT.CREATE: people, places');
   });
 
   it('refuses to evict what the source keeps, and to replace a library', async () => {

@@ -1,7 +1,7 @@
 /** `hypercache import --follow`: follows every primary of the source, shows the lag, and ends when the user stops it. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Connection, counted, type Server, ToolError, withSentence } from '#libs/tools/client';
-import { type Job, policyOf } from '#libs/tools/keys';
+import { type Job, policyOf, warnOfIndexes } from '#libs/tools/keys';
 import { Cutover } from '../cutover/cutover.js';
 import { ExpiryMissed } from '../cutover/expiry-keeper.js';
 import { oneServer } from '../cutover/key-space.js';
@@ -44,7 +44,11 @@ export async function runFollow(job: Job, options: FollowOptions): Promise<Serve
   });
   const continues = next.resumptions !== undefined;
   const { commands, cutover } = await ReplayTarget.run(job, { ...options, continues }, async (target) => {
-    target.checkPolicy(await Connection.use(options.source, { retryMs: job.retryMs, signal: job.signal }, policyOf));
+    const ofSource = { retryMs: job.retryMs, signal: job.signal };
+    target.checkPolicy(await Connection.use(options.source, ofSource, policyOf));
+    await Connection.use(options.source, ofSource, (source) =>
+      warnOfIndexes(source, (text) => job.reporter.warn(text)),
+    );
     inherit(target, next.resumptions ?? []);
     for (;;) {
       const session = new Session(job, target, next);

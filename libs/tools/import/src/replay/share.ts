@@ -25,6 +25,13 @@ export function isKnown({ name, bytes }: StreamCommand): boolean {
   return name === 'RESTORE-ASKING' || TABLE.lookup(scanWords(bytes)) !== undefined;
 }
 
+/** Takes a name as in INFO commandstats, such as `client|list`. */
+export function hasCommand(name: string): boolean {
+  // Some commands read their subcommand as an argument.
+  const parent = TABLE.byName(name.split('|')[0]);
+  return TABLE.byName(name) !== undefined || (parent !== undefined && TABLE.subcommands(parent).length === 0);
+}
+
 /** Returns the slot of each key, or nothing for an unknown command. A cluster's commands have all keys in one slot. */
 export function slotsOfCommand({ name, bytes }: StreamCommand): number[] {
   return keysOfCommand(name, bytes).map(slotOf);

@@ -32,6 +32,7 @@ const HARMLESS: ReadonlySet<string> = new Set([
 ]);
 /** The commands of modules other than JSON, and of the arrays and vector sets of Redis 8. */
 const UNSUPPORTED = /^(?:(?!JSON\.).+\..+|AR[A-Z]+|VADD|VREM|VSETATTR)$/;
+const FLUSH_SLOT = 'CLUSTER FLUSHSLOT';
 const SENTINEL_CHANNEL = '__SENTINEL__:HELLO';
 
 export class Translator {
@@ -144,15 +145,26 @@ export class Translator {
   }
 }
 
+/** Whether a replay knows what to do with the command. It can still fail on its keys. */
+export function isReplayable(command: StreamCommand): boolean {
+  const { name } = command;
+  if (name !== 'CLUSTER' && name !== 'REPLCONF' && name !== 'SCRIPT') return name === 'TRIMSLOTS' || isKnown(command);
+  return subcommandOf(command) === FLUSH_SLOT || HARMLESS.has(subcommandOf(command));
+}
+
+function subcommandOf(command: StreamCommand): string {
+  return `${command.name} ${textOf(wordsOf(command)[1])}`.trimEnd();
+}
+
 function numberOf(word: Uint8Array): number {
   return Number(textOf(word));
 }
 
 function translateSubcommand(command: StreamCommand, steps: Step[]): void {
   const words = wordsOf(command);
-  const name = `${command.name} ${textOf(words[1])}`.trimEnd();
+  const name = subcommandOf(command);
   if (HARMLESS.has(name)) return;
-  if (name !== 'CLUSTER FLUSHSLOT') throw unknownEffect(name);
+  if (name !== FLUSH_SLOT) throw unknownEffect(name);
   if (!isSlot(words[2])) throw new ToolError(`cannot apply ${name}: its slot is not valid`);
   steps.push({ kind: 'trim', ranges: [[numberOf(words[2]), numberOf(words[2])]] });
 }

@@ -11,6 +11,9 @@ const CHUNK_BYTES = 256 * 1024;
 const UNREADABLE_ADVICE =
   'import from a running server instead, without --follow; --skip-unsupported then leaves out the keys of unknown types';
 
+const INDEXES_LEFT_OUT =
+  'its search indexes are left out; FT._LIST at the source names them, and FT.CREATE creates them';
+
 export interface OpenFile {
   readonly path: string;
   readonly handle: FileHandle;
@@ -32,6 +35,8 @@ interface SurveyOptions {
   readonly allowsSlotImport?: boolean;
   readonly signal?: AbortSignal;
   readonly warn?: (line: string) => void;
+  /** Receives the warning about search indexes instead. */
+  readonly onIndexes?: (line: string) => void;
 }
 
 export interface RdbSourceOptions extends SurveyOptions {
@@ -83,8 +88,7 @@ export async function rdbSourceOf(file: OpenFile, options: SurveyOptions): Promi
   if (reader.hasSlotImport && options.allowsSlotImport !== true) {
     throw new ToolError(`${file.path}: the file was saved during a slot migration; save it again after that has ended`);
   }
-  if (reader.hasSearchData)
-    options.warn?.('If the source has search indexes, they are left out; create them with FT.CREATE.');
+  if (reader.hasSearchData) (options.onIndexes ?? options.warn)?.(`${file.path}: ${INDEXES_LEFT_OUT}`);
   if (reader.isAofBase) await options.onAofBase?.();
   if (unreadable !== undefined)
     throw new ToolError(`${file.path}: ${unreadable}; --skip-unsupported leaves such keys out`);

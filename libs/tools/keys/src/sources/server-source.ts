@@ -37,6 +37,8 @@ export interface RedisSourceOptions extends ConnectionOptions {
   /** Returns another node of the cluster, with the same credentials. The host is undefined if it is that of the first node. */
   readonly serverAt: (host: string | undefined, port: number) => Server;
   readonly warn: (text: string) => void;
+  /** Receives the warning about search indexes instead. */
+  readonly onIndexes?: (text: string) => void;
 }
 
 /**
@@ -83,7 +85,7 @@ export async function openRedisSource(server: Server, options: RedisSourceOption
     const hasExpireTime = listOf(await first.call(['COMMAND', 'INFO', 'PEXPIRETIME']))[0] !== null;
     const layout = async (): Promise<string> =>
       JSON.stringify([isCluster ? await slotsOf(first) : [], isHyperCache ? [] : await runIdsOf(nodes)]);
-    await warnOfIndexes(nodes[0], options.warn);
+    await warnOfIndexes(nodes[0], options.onIndexes ?? options.warn);
     const layoutAtStart = await layout();
     return {
       identity: JSON.stringify([layoutAtStart, parts.map(({ place }) => place.database)]),
@@ -123,7 +125,7 @@ export async function librariesIfAny(connection: Connection, warn: (text: string
   return [];
 }
 
-async function warnOfIndexes(connection: Connection, warn: (text: string) => void): Promise<void> {
+export async function warnOfIndexes(connection: Connection, warn: (text: string) => void): Promise<void> {
   const names = await connection.reply(['FT._LIST']);
   if (!Array.isArray(names) || names.length === 0) return;
   warn(

@@ -141,11 +141,11 @@ function* split(count: number, sizeOf: (index: number) => number): Generator<num
   }
 }
 
-function stringsOf(value: Collection): ByteStrings[] {
+export function stringsOf(value: Collection): ByteStrings[] {
   if (value.type === 'hash') return [value.fields, value.values];
   return [value.type === 'zset' ? value.members : 'strings' in value ? value.strings : value.elements];
 }
 
-function bytesOf(value: Collection): number {
+export function bytesOf(value: Collection): number {
   return stringsOf(value).reduce((sum, list) => sum + list.offsetOf(list.count), 0);
 }
