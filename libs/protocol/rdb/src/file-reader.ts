@@ -37,6 +37,8 @@ const TRAILER_BYTES = 41;
 const AOF_START = /^(?:\*\d|#TS:)/;
 /** The start of a file that Valkey has compressed as a whole. */
 const COMPRESSED_START = 'VCS';
+const COMPRESSED_PROBLEM =
+  'files that Valkey has compressed with lz4 or zstd are not supported; run CONFIG SET rdbcompression yes there, and then BGSAVE or BGREWRITEAOF';
 /** Types count up from 0, and opcodes down from 255. No key follows an unknown byte above this one. */
 const MAX_KEY_TYPE = 63;
 
@@ -51,6 +53,8 @@ export class RdbFileReader {
   hasSearchData = false;
   /** True if keys have their idle time or frequency, which only a server with an LRU or LFU policy saves. */
   hasUsage = false;
+  /** True if Redis would never evict some of the keys. */
+  hasProtectedKeys = false;
   /** The database that is selected where the replication stream continues after this snapshot. */
   streamDatabase = 0;
   /** The server that has written the file, if the file names it. */
@@ -132,7 +136,7 @@ export class RdbFileReader {
   private readHeader(): undefined {
     const text = textOf(this.input.bytes(HEADER_BYTES));
     check(!AOF_START.test(text), 'this is not an RDB file, but an append-only file');
-    if (text.startsWith(COMPRESSED_START)) throw new RdbError('unsupported', 'compressed RDB files are not supported');
+    if (text.startsWith(COMPRESSED_START)) throw new RdbError('unsupported', COMPRESSED_PROBLEM);
     const header = /^(?:REDIS(\d{4})|VALKEY(\d{3}))$/.exec(text);
     check(header !== null, 'this is not an RDB file');
     const version = Number(header[1] ?? header[2]);
@@ -168,6 +172,9 @@ export class RdbFileReader {
       case OPCODES.frequency:
         this.hasUsage = true;
         return void (opcode === OPCODES.idleTime ? input.unsigned() : input.u8());
+      case OPCODES.noEviction:
+        if (this.version >= VALKEY_VERSION) throw unknownType(opcode);
+        return void (this.hasProtectedKeys = true);
       case OPCODES.hashTemplate:
         if (this.version >= VALKEY_VERSION) throw unknownType(opcode);
         return void this.templates.set(...readTemplate(input));

@@ -115,6 +115,12 @@ describe('an RDB file', () => {
       expect(read(file, chunkBytes).map(summaryOf)).toEqual([...problems, '0 z string 0']);
   });
 
+  it('may protect a key from eviction, as Redis 8.12 does', () => {
+    const file = latin1Bytes(`REDIS0016\xfd\x02\0\0\0\xf1\x00\x01k\x01v\x00\x01z\x01v\xff${'\0'.repeat(8)}`);
+    for (const chunkBytes of [1, 100])
+      expect(read(file, chunkBytes).map(summaryOf)).toEqual(['0 k string 2000', '0 z string 0']);
+  });
+
   it('continues after a slot import of Valkey', () => {
     const file = latin1Bytes(`VALKEY080\xf3\x03job\x02\x01\x02\x05\x7f\xff\x00\x01z\x01v\xff${'\0'.repeat(8)}`);
     for (const chunkBytes of [1, 100]) expect(read(file, chunkBytes).map(summaryOf)).toEqual(['0 z string 0']);
@@ -142,7 +148,8 @@ describe('an RDB file', () => {
   it.each([
     'REDIS0015\x28\x01k',
     'REDIS0015\x6b\xbf',
-    'REDIS0015\xf1\xfe',
+    'REDIS0015\xf0\xfe',
+    'VALKEY081\xf1\xfe',
     'VALKEY081\xf2\x01',
     'VCS\x01\x01\0\x01\x04\x22',
   ])('is unsupported, and not damaged, if it starts with %j', (start) => {

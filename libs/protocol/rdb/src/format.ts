@@ -48,6 +48,8 @@ export const TYPES = {
 
 /** The bytes that take the place of a type in a file, and start something other than a key. */
 export const OPCODES = {
+  /** Only from Redis. It has no data, and protects the next key from eviction. */
+  noEviction: 241,
   /** Only in a file of Redis. */
   hashTemplate: 242,
   /** In a file of Valkey, it starts a slot import instead. */

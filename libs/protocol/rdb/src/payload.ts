@@ -13,7 +13,16 @@
  */
 import { equalBytes, latin1Bytes } from '#libs/foundation/kernel';
 import { crc64 } from './crc64.js';
-import { check, isKnownVersion, PRODUCERS_VERSION, RdbError, TYPES, WRITTEN_VERSION } from './format.js';
+import {
+  check,
+  isKnownVersion,
+  OPCODES,
+  PRODUCERS_VERSION,
+  RdbError,
+  TYPES,
+  VALKEY_VERSION,
+  WRITTEN_VERSION,
+} from './format.js';
 import type { ListpackFormat } from './listpack.js';
 import { readProducers, writeProducers } from './producers.js';
 import { RdbReader, type ReadOptions, TRANSFER_LIMITS } from './rdb-reader.js';
@@ -117,7 +126,12 @@ function withFooter(out: RdbWriter, version: number = WRITTEN_VERSION): Uint8Arr
 export function decodePayload(payload: Uint8Array, options: ReadOptions): RdbValue {
   const version = verifiedVersion(payload);
   const input = new RdbReader(payload.subarray(0, -FOOTER_BYTES), options);
-  const value = readValue(input, input.u8(), version);
+  const first = input.u8();
+  const value = readValue(
+    input,
+    first === OPCODES.noEviction && version < VALKEY_VERSION ? input.u8() : first,
+    version,
+  );
   if (takesMark(input, TIMES_MARK)) readTimes(input, value);
   if (value.type === 'stream' && takesMark(input, PRODUCERS_MARK)) value.producers = readProducers(input);
   check(input.remaining === 0, 'bytes follow the value');
@@ -125,7 +139,8 @@ export function decodePayload(payload: Uint8Array, options: ReadOptions): RdbVal
 }
 
 /** Whether the payload has one of the types with which Redis and Valkey store the expiries of hash fields. */
-export function mayHaveFieldExpiries([type]: Uint8Array): boolean {
+export function mayHaveFieldExpiries([first, second]: Uint8Array): boolean {
+  const type = first === OPCODES.noEviction ? second : first;
   return type >= TYPES.hashExpiringPreview && type <= TYPES.hashListpackExpiring;
 }
 

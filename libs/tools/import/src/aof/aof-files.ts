@@ -8,6 +8,8 @@ const MAX_MANIFEST_BYTES = 1024 * 1024;
 /** Enough for the auxiliary fields at the start of an RDB file. */
 const HEAD_BYTES = 512;
 const COMMANDS_START = /^(?:\*\d|#TS:)/;
+/** The last is the start of an RDB file that Valkey has compressed as a whole. */
+const SNAPSHOT_START = /^(?:REDIS|VALKEY|VCS)/;
 /** The auxiliary field, with the integer 1, that marks an RDB file as the start of an append-only file. */
 const AOF_MARKS = ['aof-base\xc0\x01', 'aof-preamble\xc0\x01'];
 const PART_NAME = /\.\d+\.(?:base\.rdb|base\.aof|incr\.aof)$/;
@@ -40,7 +42,7 @@ export async function openAofFiles(path: string): Promise<AofFile[]> {
       const handle = await open(part);
       files.push({ path: part, handle, bytes: (await handle.stat()).size });
     }
-    const hasSnapshot = files.length > 0 && /^(?:REDIS|VALKEY)/.test(await headOf(files[0].handle));
+    const hasSnapshot = files.length > 0 && SNAPSHOT_START.test(await headOf(files[0].handle));
     const snapshotBytes = hasSnapshot ? await commandsOffset(files[0]) : 0;
     return files.map((file, i) => ({ ...file, snapshotBytes: i === 0 ? snapshotBytes : 0 }));
   } catch (error) {

@@ -24,6 +24,7 @@ const ACK_INTERVAL_MS = 1_000;
 const RECONNECT_DELAY_MS = 100;
 /** Each snapshot costs the source a fork, so a transfer that keeps breaking is not repeated for long. */
 const MAX_TRANSFER_ATTEMPTS = 5;
+const TRANSFER_ADVICE = "the source's log may say why, and import --check finds keys of a type that is too new";
 
 export interface FollowContext {
   /** Its signal stops the followers. */
@@ -130,7 +131,7 @@ export class Follower {
         signal.throwIfAborted();
         if (!(error instanceof ConnectionLost)) throw error;
         const problem = `${link.name}: the transfer of the snapshot has failed: ${error.message}`;
-        if (attempt === MAX_TRANSFER_ATTEMPTS) throw new ToolError(`${problem}; the source's log may say why`);
+        if (attempt === MAX_TRANSFER_ATTEMPTS) throw new ToolError(`${problem}; ${TRANSFER_ADVICE}`);
         reporter.warn(`${problem}. Asking for a new one.`);
       }
     }

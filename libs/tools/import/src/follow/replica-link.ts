@@ -11,8 +11,8 @@ import { append } from './temporary-file.js';
 
 /** A primary sends a line every second while it prepares a snapshot, and by default a PING every 10 s afterwards. */
 const MAX_SILENCE_MS = 60_000;
-/** Valkey writes only the types that this version of itself can load. */
-const VALKEY_VERSION = '9.1.0';
+/** Valkey writes only the types that this version of itself can load, and ends the transfer at any other. */
+const VALKEY_VERSION = '9.2.0';
 const TRANSFER_HEADER = /^\$(?:EOF:(.{40})|(\d{1,15}))$/;
 
 /** A point in the history of a primary. */

@@ -64,6 +64,9 @@ const [MULTI, EXEC, UNWATCH] = ['MULTI', 'EXEC', 'UNWATCH'].map((name) => encode
 /** Its reply is ignored. If the user may not send it, a batch commits with its errors. */
 const ABORT_ON_ERROR = encodeCommand(['CLIENT', 'CAPA', 'ABORT-ON-ERROR']);
 
+const UNKNOWN_COMMAND_ADVICE =
+  '--skip-unsupported leaves out the commands of unsupported types; an import of an RDB file, or of the server without --follow, replays no commands';
+
 export class BatchWriter {
   /** Whether a unit that exceeds the target's limits is applied in parts. */
   dividesUnits = false;
@@ -238,7 +241,8 @@ export class BatchWriter {
 
   private refusal(refused: Write | WriteUnit, message: string): ToolError {
     const what = 'bytes' in refused ? describe(refused) : `a transaction of ${counted(refused.length, 'command')}`;
-    return this.target.failure(`cannot apply ${what}: ${message}`);
+    const advice = message.startsWith('ERR unknown command') ? `; ${UNKNOWN_COMMAND_ADVICE}` : '';
+    return this.target.failure(`cannot apply ${what}: ${message.trimEnd()}${advice}`);
   }
 }
 
@@ -257,7 +261,7 @@ function usesStore(write: Write): boolean {
 }
 
 /** The commands whose key is their third word. */
-const KEY_IS_THIRD: ReadonlySet<string> = new Set(['XGROUP', 'BITOP', 'MSETEX', 'LMPOP', 'ZMPOP']);
+const KEY_IS_THIRD: ReadonlySet<string> = new Set(['XGROUP', 'BITOP', 'MSETEX', 'LMPOP', 'ZMPOP', 'BLESS']);
 
 export function describe(write: Write): string {
   const words = wordsOf(write);

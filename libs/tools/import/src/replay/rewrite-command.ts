@@ -14,6 +14,7 @@ import {
 } from '#libs/protocol/rdb';
 import type { ExpiryHold } from '#libs/tools/keys';
 import type { ReplayTarget } from './replay-target.js';
+import { rewriteListMove } from './rewrite-list-move.js';
 import { rewriteStreamCommand } from './rewrite-stream-command.js';
 import { textOf } from './word-text.js';
 
@@ -38,6 +39,7 @@ const REWRITES = new Map<string, Rewrite>([
   ]),
   ['HPEXPIREAT', holdFieldExpiry],
   ['HSETEX', (words, hold) => [withExpiry(words, 2, (timeMs) => hold.ofField(timeMs), 2)]],
+  ['LMOVEM', rewriteListMove],
   ['RESTORE', holdRestore],
   ['RESTORE-ASKING', holdRestore],
   // In a transaction on a cluster, a command with keys in several partitions takes a round trip of its own.

@@ -13,16 +13,20 @@ export interface Share {
 }
 
 const TABLE = new CommandTable(ALL_COMMANDS);
-const RESTORE = TABLE.byName('restore');
+/** The commands that a replay rewrites, each with a command that has its keys at the same positions. */
+const REWRITTEN = new Map([
+  ['RESTORE-ASKING', TABLE.byName('restore')],
+  ['LMOVEM', TABLE.byName('lmove')],
+]);
 let indexes = new Int32Array(64);
 
 export function slotOf(key: Uint8Array): number {
   return slotOfKey(key, 0, key.length);
 }
 
-/** Whether HyperCache has the command. */
+/** Whether HyperCache has the command, or a replay rewrites it. */
 export function isKnown({ name, bytes }: StreamCommand): boolean {
-  return name === 'RESTORE-ASKING' || TABLE.lookup(scanWords(bytes)) !== undefined;
+  return REWRITTEN.has(name) || TABLE.lookup(scanWords(bytes)) !== undefined;
 }
 
 /** Takes a name as in INFO commandstats, such as `client|list`. */
@@ -40,7 +44,7 @@ export function slotsOfCommand({ name, bytes }: StreamCommand): number[] {
 /** Returns views of the keys of a command in RESP, or nothing for an unknown command. */
 export function keysOfCommand(name: string, bytes: Uint8Array): Uint8Array[] {
   const words = scanWords(bytes);
-  const row = name === 'RESTORE-ASKING' ? RESTORE : TABLE.lookup(words);
+  const row = REWRITTEN.get(name) ?? TABLE.lookup(words);
   if (indexes.length < words.count) indexes = new Int32Array(words.count);
   const keys: Uint8Array[] = [];
   for (let i = 0, count = row === undefined ? 0 : keyIndexes(row, words, indexes); i < count; i++) {

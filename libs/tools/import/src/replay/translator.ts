@@ -30,8 +30,8 @@ const HARMLESS: ReadonlySet<string> = new Set([
   'CLUSTER SETSLOT',
   'CLUSTER SYNCSLOTS',
 ]);
-/** The commands of modules other than JSON, and of the arrays and vector sets of Redis 8. */
-const UNSUPPORTED = /^(?:(?!JSON\.).+\..+|AR[A-Z]+|VADD|VREM|VSETATTR)$/;
+/** The commands of modules other than JSON, of Redis's arrays, vector sets and protection from eviction, and of Valkey's path hashes. */
+const UNSUPPORTED = /^(?:(?!JSON\.).+\..+|AR[A-Z]+|PH(?:M?SET|DEL[A-Z]*)|BLESS|VADD|VREM|VSETATTR)$/;
 const FLUSH_SLOT = 'CLUSTER FLUSHSLOT';
 const SENTINEL_CHANNEL = '__SENTINEL__:HELLO';
 
@@ -132,6 +132,10 @@ export class Translator {
       if (to !== undefined) throw needsOtherDatabase(describe({ place: { store: 'default', database }, bytes }));
     } else if (to === undefined) {
       if (name === 'MOVE') steps.push({ place: from, bytes: encodeCommand(['DEL', words[1]]) });
+    } else if (name === 'MOVE' && words.length === 4 && textOf(words[3]) === 'REPLACE') {
+      // Valkey 9.2 propagates the command only if it has moved the key.
+      steps.push({ place: to, bytes: encodeCommand(['DEL', words[1]]) });
+      steps.push({ place: from, bytes: encodeCommand(words.slice(0, 3)) });
     } else {
       const isWithin = name === 'COPY' && option >= 0 && from === to;
       steps.push({ place: from, bytes: isWithin ? encodeCommand(words.toSpliced(option, 2)) : bytes });

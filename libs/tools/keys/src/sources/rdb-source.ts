@@ -96,7 +96,7 @@ export async function rdbSourceOf(file: OpenFile, options: SurveyOptions): Promi
     identity: file.path,
     sizes: [...counts].map(([database, keys]) => ({ place: { store: 'default', database }, keys })),
     libraries,
-    policy: reader.hasUsage ? 'allkeys-lru' : undefined,
+    policy: reader.hasUsage && !reader.hasProtectedKeys ? 'allkeys-lru' : undefined,
     expiryPrecisionMs: 0,
     streamDatabase: reader.streamDatabase,
     server: reader.server,
