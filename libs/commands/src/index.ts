@@ -23,6 +23,7 @@ export { DATABASE_ERRORS, databaseArgument, isDatabaseError } from './arguments/
 export { isScriptCall, type ScriptCallCommand } from './scripting/script-call-command.js';
 export type { RegistryChange, ScriptRegistry } from './scripting/script-registry.js';
 export { changeErrorText } from './store/change-reply.js';
+export { BLIND_SCOPE, keyScopesOf, patternsInStore } from './acl/key-scopes.js';
 export { Permissions } from './acl/permissions.js';
 export type { VisibleKeys } from './acl/visible-keys.js';
 export { parseConfiguredRules } from './acl/read-rules.js';

@@ -23,6 +23,10 @@ export class AllowedCommands {
     return words !== undefined && request.count > 1 && words.some((word) => argumentIs(request, 1, word));
   }
 
+  allowsSomeCall({ id }: CommandRow): boolean {
+    return this.ids.has(id) || this.firstArguments.has(id);
+  }
+
   private apply(name: string, isAllowed: boolean): void {
     const { table } = this;
     if (name.startsWith('@')) {

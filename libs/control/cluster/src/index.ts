@@ -85,6 +85,7 @@ export {
 export { CLUSTER_LIMITS } from './limits.js';
 export { shareDecodedMessages } from './codec/shared-decoding.js';
 export { NODE_STATUSES, type Endpoints, type MemberRole, type NodeStatus, type ReportedState } from './table/member.js';
+export { KEY_SCOPES_PATH_PREFIX, KEY_SCOPES_PATHS, piecesOfScopes, recordedScopes } from './users/recorded-scopes.js';
 export { GATEWAY_LOGIN_PATH, hasGatewayLogin, portIdOf, portOf, storageIdOf } from './table/port-members.js';
 export {
   decodeEpochReports,

@@ -31,6 +31,8 @@ const FEATURES = {
   scriptSenders: 10,
   /** Cuckoo filters, count-min sketches, Top-K lists and t-digests, with their commands. */
   sketches: 10,
+  /** The table's settings record the key scopes of configured users, and the query `key-scopes`. */
+  keyScopes: 10,
 } as const satisfies Record<string, number>;
 export type Feature = keyof typeof FEATURES;
 

@@ -21,6 +21,7 @@ export { checkEntryValue } from './collections/entry-value-check.js';
 export { checkPacked } from './collections/packed-check.js';
 export type { CompressionMode } from './compression/compression.js';
 export type { Dictionary } from './compression/dictionaries.js';
+export { BLIND_ZONE, OPEN_ZONE, type ZoneOfKey } from './compression/dictionary-zones.js';
 export { PlainValues } from './compression/plain-values.js';
 export { BudgetShare } from './memory/budget-share.js';
 export { NodeBudget } from './memory/node-budget.js';

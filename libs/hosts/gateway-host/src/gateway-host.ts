@@ -93,6 +93,7 @@ export class GatewayHost {
       events: {
         onEndOfTurn: () => this.declared(this.endTurn, undefined, undefined),
         onTable: (routing) => this.onTable(routing),
+        onConfigured: () => this.recordScopes(),
         onUsers: () => this.routing && this.checkWaitingClients(this.routing),
         onIdLost: (to) => this.onIdLost(to),
         sentinel: () => this.view.sentinels.report,
@@ -289,18 +290,27 @@ export class GatewayHost {
    */
   private applyRefusals(): void {
     const { runner, loading } = this.parts;
+    const { unrecorded } = this.parts.scopeRecord;
     const { injectedError } = this;
-    runner.injectError = loading.isActive
-      ? (command, session) =>
-          (isConnection(session.socket) ? loading.refusalOf(command) : undefined) ?? injectedError?.(command, session)
-      : injectedError;
+    const waits = ({ socket, user, permissions }: GatewaySession): boolean =>
+      (loading.isActive && isConnection(socket)) || (permissions !== undefined && unrecorded.has(user));
+    runner.injectError =
+      loading.isActive || unrecorded.size > 0
+        ? (command, session) =>
+            (waits(session) ? loading.refusalOf(command) : undefined) ?? injectedError?.(command, session)
+        : injectedError;
+  }
+
+  private recordScopes(): void {
+    this.parts.scopeRecord.update();
+    this.applyRefusals();
   }
 
   private updateLoading(): void {
     const { loading, ports } = this.parts;
     if (!loading.isActive || this.routing === undefined) return;
     const hasPrimaries = this.view.hasRunningPrimaries();
-    loading.update(hasPrimaries, ports.clock.monotonicMs());
+    loading.update(hasPrimaries && this.parts.scopeRecord.unrecorded.size === 0, ports.clock.monotonicMs());
     if (loading.isActive) return;
     this.applyRefusals();
     if (!hasPrimaries) ports.logger.log('WARN', 'GATEWAY', `the gateway stops replying LOADING, but ${NO_PRIMARY}`);
@@ -488,6 +498,7 @@ export class GatewayHost {
     changes.onTable(routing.tableVersion);
     this.parts.userStorage.onTable();
     this.parts.loginRecord.onTable();
+    this.recordScopes();
     this.updateLoading();
   }
 

@@ -36,6 +36,7 @@ import { GatewayUserStorage } from './admin/user-storage.js';
 import { BlockedClients } from './blocking/blocked-clients.js';
 import { GatewayFeeds } from './change-feed/gateway-feeds.js';
 import { ClusterPort } from './cluster-port/cluster-port.js';
+import { ScopeRecord } from './admin/scope-record.js';
 import { LoginRecord } from './cluster-port/login-record.js';
 import type { GatewayOptions } from './context/options.js';
 import { NO_SETTINGS } from './context/settings-source.js';
@@ -99,6 +100,8 @@ export interface GatewayEvents extends Pick<ClusterMemberHost, 'onTable' | 'onId
   onEndOfTurn(): void;
   /** The users have changed without a new table. */
   onUsers(): void;
+  /** The configured users have changed. Unlike {@link onUsers}, it is called before any of their commands runs. */
+  onConfigured(): void;
 }
 
 export interface GatewayInputs extends Pick<GatewayBase, 'ports' | 'options' | 'commands' | 'lifecycle'> {
@@ -147,6 +150,7 @@ interface Admin {
   readonly reports: StorageReports;
   readonly userStorage: GatewayUserStorage;
   readonly loginRecord: LoginRecord;
+  readonly scopeRecord: ScopeRecord;
   readonly changes: ClusterChanges;
   readonly questions: ClusterQuestions;
   readonly scripts: GatewayScripts;
@@ -447,14 +451,17 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
       }),
       requester,
     );
+  const scopeRecord = new ScopeRecord({ ...base, users: connections.users, queries: diagnostics.queries, change });
   const userStorage = new GatewayUserStorage({
     users: connections.users,
     options,
     file: source.aclFile,
     logger,
     change,
+    scopeChanges: () => scopeRecord.pending,
     onConfigured: () => {
       connections.applyUsers();
+      base.events.onConfigured();
       timers.after(0, () => base.events.onUsers());
     },
   });
@@ -464,6 +471,7 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
     settings,
     userStorage,
     loginRecord: new LoginRecord({ ...base, users: connections.users, change }),
+    scopeRecord,
     info,
     nodeStats,
     reports,

@@ -98,6 +98,7 @@ export class StorageBench {
   stores: readonly TableStore[] = [DEFAULT_STORE];
   /** The cluster-wide settings that were changed at runtime. */
   settings: readonly TableSetting[] = [];
+  users: ClusterTable['users'];
   /** The codec of nodes that start from now on. Without one, they compress nothing. */
   codec: Codec | undefined = undefined;
   /** The time for which the nodes have been idle. */
@@ -268,6 +269,7 @@ export class StorageBench {
       })),
       stores: this.stores,
       settings: this.settings,
+      users: this.users,
     };
   }
 

@@ -213,7 +213,7 @@ function wireCore(
   const snapshotBudget = new SnapshotBudget(options.moveBytesPerSecond, ports.clock);
   const statistics = new StorageStatistics(commands.maxId + 1);
   const events = new EventBatch();
-  const stores = new NodeStores(events, statistics, options, ports);
+  const stores = new NodeStores(events, statistics, options, ports, commands);
   const diskWaits = new DiskWaits(ports.clock, state.work);
   stores.openTier(ports, diskWaits, listener.onKeyReady);
   return {

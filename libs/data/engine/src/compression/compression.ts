@@ -10,6 +10,7 @@ import { PAGE_SHIFT } from '../records/record-log.js';
 import { SHARD_WORDS } from '../records/shard-state.js';
 import { isHole, storedLength } from '../records/stored-record.js';
 import type { Dictionaries, Dictionary } from './dictionaries.js';
+import type { ZoneOfKey } from './dictionary-zones.js';
 import type { PlainValues } from './plain-values.js';
 import { ValueCompressor } from './value-compressor.js';
 
@@ -36,6 +37,8 @@ export class Compression {
   private unfinishedShard = -1;
   private isEnabled = false;
   private isRenewalDue = false;
+  private hasInherited = false;
+  private compressesBlind = false;
   /** Whether a renewal has passed plain values that the store was not allowed to compress. */
   private hasPassedPlain = false;
   /**
@@ -63,11 +66,11 @@ export class Compression {
 
   /** The memory that the store may use in the long run. */
   get targetBytes(): number {
-    return this.compressor.classes.limitBytes;
+    return this.compressor.zones.limitBytes;
   }
 
   set targetBytes(bytes: number) {
-    this.compressor.classes.limitBytes = bytes;
+    this.compressor.zones.limitBytes = bytes;
   }
 
   /** The estimated time of all compression so far. */
@@ -95,17 +98,46 @@ export class Compression {
     const { dictionaries } = this;
     this.isRenewalDue = dictionaries.staleCount > 0;
     if (this.isRenewalDue) return;
-    this.compressor.classes.clear();
+    this.compressor.zones.clear();
     dictionaries.markAllStale();
     this.learningRecords = dictionaries.staleCount > 0 ? this.parts.entries.count : undefined;
     this.parts.log.examined.clear();
   }
 
-  /** Makes a dictionary from the bytes in a checkpoint. Classes of values borrow it until they have their own. */
+  /** Makes a dictionary from the bytes in a checkpoint. The classes of its zone borrow it until they have their own. */
   load(bytes: Uint8Array): Dictionary {
-    return bytes.length === 0
-      ? this.dictionaries.none
-      : (this.compressor.classes.latest = this.plain.dictionary(bytes));
+    if (bytes.length === 0) return this.dictionaries.none;
+    const dictionary = this.plain.dictionary(bytes);
+    this.compressor.zones.lend(dictionary);
+    return dictionary;
+  }
+
+  /** Compressed values keep their dictionaries, so the store needs no more memory. `hasLostZones` if a rule has ended. */
+  setZones(zoneOf: ZoneOfKey | undefined, hasLostZones: boolean): void {
+    const { zones } = this.compressor;
+    zones.zoneOf = zoneOf;
+    if (!hasLostZones) return;
+    zones.prune();
+    this.parts.log.examined.clear();
+  }
+
+  /**
+   * Call this before each record of a replay or a transfer. Its value may have been compressed under earlier rules, so
+   * the blind zone is compressed too once the store exceeds its target.
+   */
+  inherit(): void {
+    if (this.compressor.zones.zoneOf === undefined) return;
+    this.hasInherited = true;
+    if (this.compressesBlind || this.parts.budget.usedBytes <= this.targetBytes) return;
+    this.compressesBlind = true;
+    this.parts.log.examined.clear();
+  }
+
+  /** Call this periodically. It ends the effect of {@link inherit} once the records have stopped and the store fits. */
+  settle(): void {
+    if (!this.hasInherited && (this.parts.budget.usedBytes <= this.targetBytes || !this.hasWork))
+      this.compressesBlind = false;
+    this.hasInherited = false;
   }
 
   /** Changes the view of a compressed body to that of the plain one. */
@@ -116,10 +148,12 @@ export class Compression {
   /** Returns the compressed form of a body that is about to be stored, if it needs one. Release its dictionary afterwards. */
   onArrival(buffer: Uint8Array, header: EntryHeader): EntryView | undefined {
     const { compressor } = this;
-    const isShort =
-      this.parts.budget.usedBytes >= this.arrivalBytes || this.dictionaries.savedBytes < this.keptSavingBytes;
+    const isRestored = this.dictionaries.savedBytes < this.keptSavingBytes;
+    const isShort = isRestored || this.parts.budget.usedBytes >= this.arrivalBytes;
     const isDue = compressor.isForced || (isShort && this.maySave);
-    return isDue && compressor.compress(buffer, header) !== undefined ? compressor.result : undefined;
+    return isDue && compressor.compress(buffer, header, isRestored || this.compressesBlind) !== undefined
+      ? compressor.result
+      : undefined;
   }
 
   /** Examines the next records of one shard, for about `maxMicros` at most. Returns the estimated time that it took. */
@@ -192,7 +226,7 @@ export class Compression {
       entry.dictionary = PLAIN;
       entry.savedBytes = 0;
     }
-    const dictionary = compressor.compress(entry.buffer, entry);
+    const dictionary = compressor.compress(entry.buffer, entry, isStale || this.compressesBlind);
     if (dictionary === undefined && !isStale) return true;
     const body = dictionary === undefined ? entry : compressor.result;
     const isPostponed = this.learningRecords !== undefined && isStale && body.bodyLength > storedBytes;

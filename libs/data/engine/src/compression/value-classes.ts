@@ -1,5 +1,5 @@
 /**
- * Chooses the dictionary for each value, and keeps the dictionaries in line with the data.
+ * Chooses the dictionary for each value of one zone, and keeps the dictionaries in line with the data.
  *
  * Values are classed by their type, the start of their key and the start of a JSON text, so that a node which receives
  * several kinds at once gives each its own dictionary. The classes take turns at a trial: it samples their values, builds
@@ -8,13 +8,12 @@
 import { type EntryHeader, VALUE_TYPE } from '../records/record.js';
 import { buildDictionary, MAX_SAMPLE_BYTES } from './build-dictionary.js';
 import type { Dictionaries, Dictionary } from './dictionaries.js';
-import type { PlainValues } from './plain-values.js';
 
 const CLASS_BITS = 5;
 const KEY_START_BYTES = 16;
 const JSON_START_BYTES = 6;
 const MAX_DICTIONARY_BYTES = 32 * 1024;
-/** A sample has this share of the store's limit, within the bounds. */
+/** A sample has this share of the limit, within the bounds. */
 const SAMPLE_SHARE = 1 / 64;
 const MIN_SAMPLE_BYTES = 4 * 1024;
 /** A sample has at least this many values, and is at least this many times as long as its dictionary. */
@@ -49,7 +48,7 @@ interface Trial {
 }
 
 export class ValueClasses {
-  /** The store's memory limit. */
+  /** The zone's share of the store's memory limit. */
   limitBytes = 0;
   /** The newest dictionary, which a class without one borrows. */
   latest: Dictionary;
@@ -60,7 +59,7 @@ export class ValueClasses {
 
   constructor(
     private readonly dictionaries: Dictionaries,
-    private readonly plain: PlainValues,
+    private readonly create: (bytes: Uint8Array) => Dictionary,
     private readonly compress: (value: Uint8Array, dictionary: Uint8Array) => Uint8Array,
   ) {
     this.latest = dictionaries.none;
@@ -138,7 +137,7 @@ export class ValueClasses {
   private end({ owner, bytes, currentBytes, candidateBytes }: Trial): void {
     this.trial = undefined;
     owner.trialAtBytes = this.seenBytes + TRIAL_PAUSE * this.sampleBytes;
-    if (candidateBytes < currentBytes * BETTER_SHARE) this.assign(owner, this.plain.dictionary(bytes));
+    if (candidateBytes < currentBytes * BETTER_SHARE) this.assign(owner, this.create(bytes));
   }
 
   private assign(owner: ValueClass, dictionary: Dictionary): void {

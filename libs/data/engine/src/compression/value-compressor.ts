@@ -11,8 +11,8 @@ import {
   type ValueType,
 } from '../records/record.js';
 import type { Dictionaries, Dictionary } from './dictionaries.js';
+import { DictionaryZones } from './dictionary-zones.js';
 import { plainStartBytes, type PlainValues } from './plain-values.js';
-import { ValueClasses } from './value-classes.js';
 
 const MIN_VALUE_BYTES = 64;
 const MAX_VALUE_BYTES = 64 * 1024;
@@ -33,7 +33,7 @@ const BYTES_PER_MICRO = 80;
 export class ValueCompressor {
   /** The result of the last successful {@link compress}. Its body starts at offset 0. */
   readonly result = new EntryView();
-  readonly classes: ValueClasses;
+  readonly zones: DictionaryZones;
   /** The estimated time of all work so far. */
   workMicros = 0;
   /** For tests: compresses every value that the format allows, even if it grows. */
@@ -45,16 +45,21 @@ export class ValueCompressor {
     private readonly dictionaries: Dictionaries,
     private readonly plain: PlainValues,
   ) {
-    this.classes = new ValueClasses(dictionaries, plain, (value, dictionary) => this.callCodec(value, dictionary));
+    this.zones = new DictionaryZones(dictionaries, plain, (value, dictionary) => this.callCodec(value, dictionary));
   }
 
-  /** Returns the dictionary of {@link result}, which the caller must release, or undefined if the value is to stay plain. */
-  compress(buffer: Uint8Array, header: EntryHeader): Dictionary | undefined {
-    const { classes, isForced } = this;
+  /**
+   * Returns the dictionary of {@link result}, which the caller must release, or undefined if the value is to stay plain.
+   * `isNeeded` is set for a value that the store has accepted before, and could not hold plain.
+   */
+  compress(buffer: Uint8Array, header: EntryHeader, isNeeded: boolean): Dictionary | undefined {
+    const { isForced } = this;
     const { keyLength, valueOffset, valueLength } = header;
     if (valueLength < (isForced ? 1 : MIN_VALUE_BYTES) || valueLength > MAX_VALUE_BYTES) return undefined;
     if (keyLength > MAX_KEY_BYTES || isRoot(buffer, header)) return undefined;
     if (!isForced && this.isNoise(buffer, valueOffset, valueLength)) return undefined;
+    const classes = this.zones.classesOf(buffer, header, isNeeded);
+    if (classes === undefined) return undefined;
     const owner = classes.of(buffer, header);
     if (!isForced && owner.failures >= MAX_FAILURES && ++owner.failures % RETRY_EVERY !== 0) return undefined;
     const start = plainStartBytes(buffer, header);

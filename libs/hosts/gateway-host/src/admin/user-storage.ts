@@ -33,6 +33,8 @@ export interface GatewayUserStorageParts {
   readonly file: AclFile | undefined;
   readonly logger: Logger;
   change(changes: readonly ClusterChange[], onOutcome: (outcome: ChangeOutcome) => void): void;
+  /** The changes that must be made before the configured users are served. */
+  scopeChanges(): readonly ClusterChange[];
   /** Called when the users have changed without a new table. */
   onConfigured(): void;
 }
@@ -125,7 +127,10 @@ export class GatewayUserStorage implements UserStorage {
       if (fault !== undefined) return `${fault}, unless the gateways are restarted to read it`;
     }
     this.configure(next);
-    return { changes, undo: () => this.configure(before) };
+    return {
+      changes: [...changes, ...(this.isAlone ? this.parts.scopeChanges() : [])],
+      undo: () => this.configure(before),
+    };
   }
 
   save(): UserFilePlan | string {

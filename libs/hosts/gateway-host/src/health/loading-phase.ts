@@ -25,9 +25,9 @@ export class LoadingPhase {
   }
 
   /** Call this while the phase is active and the gateway has a table. */
-  update(hasPrimaries: boolean, nowMs: number): void {
+  update(isReady: boolean, nowMs: number): void {
     this.endMs ??= nowMs + this.maxMs;
-    this.isActive = !hasPrimaries && nowMs < this.endMs;
+    this.isActive = !isReady && nowMs < this.endMs;
   }
 
   /** Returns the error for a command that may not run during the phase. */

@@ -15,9 +15,10 @@ interface ParsedSubject {
 }
 const NO_REPLY: ParsedSubject = { subject: '', link: undefined, token: '' };
 
-/** The meaning of an operation depends on the store definitions and the settings. */
+/** The meaning of an operation depends on the store definitions and the settings, and its compression on the users. */
 function hasSameStores({ table: before }: RoutingTable, { table }: RoutingTable): boolean {
-  return JSON.stringify([before.stores, before.settings]) === JSON.stringify([table.stores, table.settings]);
+  const [old, now] = [before, table].map(({ stores, settings, users }) => JSON.stringify([stores, settings, users]));
+  return old === now;
 }
 
 /**

@@ -129,6 +129,7 @@ export class MoveTarget {
     while (reader.advance()) {
       if (reader.partition !== partition) throw new DecodeError('a move carries entries of one partition');
       const store = this.parts.stores.byId.get(reader.storeId);
+      store?.engine.compression?.inherit();
       if (store === undefined || !applier.apply(store, reader, this.parts.shardTimeMs())) return false;
     }
     this.parts.events.addRecords(frame, MOVE_HEADER_BYTES, frame.length - MOVE_HEADER_BYTES);

@@ -1,4 +1,4 @@
-import { DEFAULT_ENCODING_THRESHOLDS } from '#libs/commands';
+import { type CommandDirectory, DEFAULT_ENCODING_THRESHOLDS } from '#libs/commands';
 import { factorInEpoch, type TableStore } from '#libs/control/cluster';
 import { PlainValues } from '#libs/data/engine';
 import type { EventBatch } from '#libs/data/events';
@@ -11,6 +11,7 @@ import type { KeyspaceNotifier } from './keyspace-notifier.js';
 import { ExpiryWriter } from '../keyspace/expiry-writer.js';
 import type { EntryHistories } from './asked-operation.js';
 import { LifetimeWalk } from '../keyspace/lifetime-walk.js';
+import { KeyZones } from '../memory/key-zones.js';
 import { NodeMemory } from '../memory/node-memory.js';
 import type { StorageOptions } from '../context/options.js';
 import { PressuredWrite } from '../memory/pressured-write.js';
@@ -33,6 +34,7 @@ export class NodeStores {
   readonly memory: NodeMemory;
   readonly pressured: PressuredWrite;
   readonly lifetimes: LifetimeWalk;
+  readonly zones: KeyZones;
   readonly plainValues: PlainValues | undefined;
   /** Undefined if the node has no disk tier. Tiered stores then use memory only. */
   tier: NodeTier | undefined;
@@ -65,9 +67,11 @@ export class NodeStores {
       codec,
       clock,
     }: Pick<StoragePorts, 'logger' | 'codec'> & { readonly clock: Pick<Clock, 'monotonicMs' | 'idleMs'> },
+    commands: CommandDirectory,
   ) {
     this.logger = logger;
     this.plainValues = codec && new PlainValues(codec, options.nodeMemoryBytes);
+    this.zones = new KeyZones(this.byId, commands, clock);
     this.remover = new EntryRemover(events, statistics);
     this.memory = new NodeMemory(options.nodeMemoryBytes, options.pressureLevels, this.remover, clock);
     this.pressured = new PressuredWrite(events, this.memory);
@@ -98,6 +102,7 @@ export class NodeStores {
     this.tier?.add(store);
     // Tiered stores move their values to disk instead.
     store.engine.compression?.setMode(definition.engine === 'tiered' ? 'off' : this.options.compression);
+    this.zones.divide(store);
     for (const text of this.lackOfDisk(store)) this.logger.log('WARN', 'STORAGE_ENGINE', text);
     this.factors[definition.id] = store.factor;
     this.byId.set(definition.id, store);
@@ -279,9 +284,11 @@ export class NodeStores {
     this.tier?.sweep(this.byId);
     steps += this.buildFilters();
     this.memory.sweep();
+    this.zones.sweep();
     this.plainValues?.endTurn();
     for (const store of this.byId.values()) {
       store.followForgetMarkers();
+      store.engine.compression?.settle();
       this.reportPressure(store);
     }
     this.reportLackingReplicas();

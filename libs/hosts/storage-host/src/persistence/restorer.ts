@@ -153,6 +153,7 @@ export class Restorer implements RecoveryVisitor {
     if (reader.kind === DICTIONARY_RECORD_KIND) return this.compressed.addDictionary(store, reader);
     const { memory } = this.parts;
     if (memory.skips(store, reader.partition)) return;
+    store.engine.compression?.inherit();
     const { usedBytes } = store.engine;
     const failedReads = store.tier?.disk.failedReads;
     const applier = reader.kind === COMPRESSED_RECORD_KIND ? this.compressed : this.applier;

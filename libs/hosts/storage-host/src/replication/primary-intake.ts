@@ -200,6 +200,8 @@ export class PrimaryIntake implements ReplicaHost {
     if (store === undefined) return REFUSAL_REASONS.notOwner;
     if (parts.partialCopies.leavesOut(group, store)) return undefined;
     this.lookAhead.prepare(store, reader);
+    // Only the records of a snapshot have no group.
+    if (reader.group === 0) store.engine.compression?.inherit();
     try {
       parts.applier.hasMetMismatch = false;
       if (!parts.applier.apply(store, reader, wallMs)) return REFUSAL_REASONS.outOfMemory;

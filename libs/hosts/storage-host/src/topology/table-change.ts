@@ -127,6 +127,7 @@ export function applyStores(table: ClusterTable, nodeStores: NodeStores): void {
   const { byId: stores, memory } = nodeStores;
   nodeStores.isSwitching = table.switchEpoch !== undefined;
   nodeStores.raisedEpoch = lastRaise(table)?.epoch ?? 0;
+  nodeStores.zones.follow(table);
   const defined = new Set(table.stores.map((store) => store.id));
   for (const [id, store] of stores) {
     if (defined.has(id)) continue;

@@ -9,6 +9,7 @@ import {
   CUTOVER_PATH_PREFIX,
   DIRECTIVE_PATH_PREFIX,
   GATEWAY_LOGIN_PATH,
+  KEY_SCOPES_PATH_PREFIX,
   isArchivePath,
   LAST_BACKUP_PATH,
   OLD_BUSY_THRESHOLD_PATH,
@@ -182,7 +183,9 @@ export class RuntimeConfig {
 function configuresSomething(path: string): boolean {
   if ([LAST_BACKUP_PATH, OLD_BUSY_THRESHOLD_PATH, GATEWAY_LOGIN_PATH].includes(path) || isArchivePath(path))
     return false;
-  return ![CUTOVER_PATH_PREFIX, DIRECTIVE_PATH_PREFIX, STAMP_PATH_PREFIX].some((prefix) => path.startsWith(prefix));
+  return ![CUTOVER_PATH_PREFIX, DIRECTIVE_PATH_PREFIX, KEY_SCOPES_PATH_PREFIX, STAMP_PATH_PREFIX].some((prefix) =>
+    path.startsWith(prefix),
+  );
 }
 
 function viewOf({ path, properties, setting, defaultValue }: SettingRow, config: HyperCacheConfig): SettingView {

@@ -1,0 +1,89 @@
+/**
+ * Puts the keys of each store in compression zones, by the users that may write there without reading all of it. A zone
+ * stands for those of them that may read its keys. Its dictionaries are therefore safe for them under any later rules too.
+ */
+import { type CommandDirectory, keyScopesOf, patternsInStore } from '#libs/commands';
+import { type ClusterTable, recordedScopes } from '#libs/control/cluster';
+import { BLIND_ZONE, OPEN_ZONE, type ZoneOfKey } from '#libs/data/engine';
+import { latin1Bytes, sha1Hex } from '#libs/foundation/kernel';
+import type { Clock } from '#libs/foundation/ports';
+import { globMatch } from '#libs/protocol/resp';
+import type { StoreShards } from '../stores/store-shards.js';
+
+/** A scope still counts for this long after it has left the table, because a gateway may have an older table. */
+const LINGER_MS = 60_000;
+const ZONE_HEX_DIGITS = 12;
+const ZONE_COUNT = 16 ** ZONE_HEX_DIGITS;
+
+export class KeyZones {
+  private table: Pick<ClusterTable, 'users' | 'settings'> | undefined;
+  /** The scopes, each with the time until which it counts. */
+  private readonly scopes = new Map<string, number>();
+
+  constructor(
+    private readonly stores: ReadonlyMap<number, StoreShards>,
+    private readonly commands: CommandDirectory,
+    private readonly clock: Pick<Clock, 'monotonicMs'>,
+  ) {}
+
+  follow({ users, settings }: ClusterTable): void {
+    if (users === this.table?.users && settings === this.table?.settings) return;
+    this.table = { users, settings };
+    const { scopes } = this;
+    const { size } = scopes;
+    const endMs = this.clock.monotonicMs() + LINGER_MS;
+    for (const [scope, untilMs] of scopes) scopes.set(scope, Math.min(untilMs, endMs));
+    for (const scope of [...keyScopesOf(users ?? [], this.commands).values(), ...recordedScopes(this.table)])
+      scopes.set(scope, Infinity);
+    if (scopes.size > size) for (const store of this.stores.values()) this.divide(store);
+  }
+
+  sweep(): void {
+    const { scopes } = this;
+    const ended = [...scopes].filter(([, untilMs]) => untilMs <= this.clock.monotonicMs()).map(([scope]) => scope);
+    if (ended.length === 0) return;
+    for (const scope of ended) scopes.delete(scope);
+    for (const store of this.stores.values())
+      if (ended.some((scope) => divides(patternsInStore(scope, store.definition.name)))) this.divide(store, true);
+  }
+
+  divide({ engine, definition }: StoreShards, hasLostScope = false): void {
+    const all = Array.from(this.scopes.keys(), (scope) => patternsInStore(scope, definition.name));
+    engine.compression?.setZones(zonesOf(all.filter(divides)), hasLostScope);
+  }
+}
+
+type Patterns = ReturnType<typeof patternsInStore>;
+
+function divides({ readable, writable }: Patterns): boolean {
+  return writable.length > 0 && !readable.includes('*');
+}
+
+/** A key's zone is the sum of a hash for each distinct set of patterns that may read it. */
+function zonesOf(users: readonly Patterns[]): ZoneOfKey | undefined {
+  if (users.length === 0) return undefined;
+  const byReadable = new Map<string, Patterns>();
+  for (const { readable, writable } of users) {
+    const name = readable.toSorted().join(' ');
+    byReadable.set(name, { readable, writable: [...writable, ...(byReadable.get(name)?.writable ?? [])] });
+  }
+  const readers = Array.from(byReadable, ([name, { readable, writable }]) => ({
+    hash: Number.parseInt(sha1Hex(latin1Bytes(name)).slice(0, ZONE_HEX_DIGITS), 16),
+    readable: readable.map(latin1Bytes),
+    writeOnly: writable.filter((pattern) => !readable.includes(pattern)).map(latin1Bytes),
+  }));
+  return (buffer, offset, length) => {
+    let zone = OPEN_ZONE;
+    for (const { hash, readable, writeOnly } of readers) {
+      if (matchesAny(readable, buffer, offset, length)) zone = (zone + hash) % ZONE_COUNT;
+      // `allkeys` covers the empty key, which `*` does not match.
+      else if (length === 0 || matchesAny(writeOnly, buffer, offset, length)) return BLIND_ZONE;
+    }
+    return zone;
+  };
+}
+
+function matchesAny(globs: readonly Uint8Array[], buffer: Uint8Array, offset: number, length: number): boolean {
+  for (const glob of globs) if (globMatch(glob, buffer, offset, length)) return true;
+  return false;
+}
