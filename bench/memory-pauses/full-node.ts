@@ -3,6 +3,7 @@
  * needs. After each frame, background eviction removes the excess over the eviction threshold. Every frame holds one
  * set, so the set waits for exactly its share of the evictions.
  */
+import { CommandTable } from '#libs/commands';
 import { storeFromPreset } from '#libs/control/cluster';
 import { encodeEntryBody, VALUE_TYPE } from '#libs/data/engine';
 import { EVENT_KINDS, EventBatch } from '#libs/data/events';
@@ -56,10 +57,16 @@ export class FullNode {
     private readonly expires = false,
   ) {
     const options = { ...STORAGE_DEFAULTS, ...NO_CLUSTER, nodeMemoryBytes: limitBytes };
-    this.stores = new NodeStores(this.events, new StorageStatistics(0), options, {
-      clock: { monotonicMs: () => performance.now() },
-      logger: { isEnabled: () => false, log: () => undefined },
-    });
+    this.stores = new NodeStores(
+      this.events,
+      new StorageStatistics(0),
+      options,
+      {
+        clock: { monotonicMs: () => performance.now() },
+        logger: { isEnabled: () => false, log: () => undefined },
+      },
+      new CommandTable([]),
+    );
     this.store = new StoreShards(
       { id: 0, ...storeFromPreset('general', { name: 'full' }) },
       PARTITIONS,

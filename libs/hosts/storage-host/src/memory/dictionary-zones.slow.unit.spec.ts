@@ -1,6 +1,8 @@
 /** A user with key patterns tries to learn a token from the saving that its own values bring. */
 import { type ClusterUser, NO_RIGHTS, withRule } from '#libs/control/cluster';
+import { DEFLATE_CODEC } from '#libs/testing/test-ports';
 import { compressible } from '../../../../../test/support/values.js';
+import { StorageBench } from '../storage-bench.support.spec.js';
 import { CompressionRig, LIMIT, limited } from './compression-rig.support.spec.js';
 import { OK } from './memory-rig.support.spec.js';
 
@@ -119,6 +121,35 @@ describe('dictionaries and access rules', () => {
     rig.wait(1_000);
     expect(rig.damagedKeys()).toEqual([]);
     expect(rig.store().engine.usedBytes).toBeLessThan(1.25 * LIMIT);
+  });
+
+  it.each([
+    ['a move', 1, { movingTo: 's2', moveId: 1 }],
+    ['a new replica', 2, { owners: ['s1'], movingTo: 's2', moveId: 1 }],
+  ])('fits the values from before a write-only user on an equal node after %s', (_, replicas, plan) => {
+    const bench = new StorageBench(4);
+    const wait = (ms: number): void => {
+      for (let passed = 0; passed < ms; passed += 10) {
+        bench.time.advance(10);
+        bench.network.settle();
+      }
+    };
+    bench.codec = DEFLATE_CODEC;
+    bench.stores = [limited({ replicas })];
+    const [source, target] = ['s1', 's2'].map((node) => bench.node(node, { nodeMemoryBytes: replicas * LIMIT }));
+    bench.publishTable();
+    const gateway = bench.gateway();
+    for (let i = 0; i < 2_000; i++) {
+      gateway.call({ command: ['set', `key:${i}`, compressible(i)] });
+      if (i % 20 === 0) wait(10);
+    }
+    bench.users = [userOf('%W~*\n+@all', 0)];
+    for (const partition of bench.partitions.keys()) bench.plan(partition, plan);
+    bench.publishTable();
+    wait(3_000);
+    const [before, after] = [source, target].map(({ stores }) => stores.get(0).engine);
+    expect([before.stats().entries, after.stats().entries]).toEqual([2_000, 2_000]);
+    expect(after.usedBytes).toBeLessThanOrEqual(LIMIT);
   });
 
   it('stops compressing for a write-only user once the replayed values fit', () => {

@@ -16,7 +16,7 @@ const ZONE_HEX_DIGITS = 12;
 const ZONE_COUNT = 16 ** ZONE_HEX_DIGITS;
 
 export class KeyZones {
-  private table: Pick<ClusterTable, 'users' | 'settings'> | undefined;
+  private table: ClusterTable | undefined;
   /** The scopes, each with the time until which it counts. */
   private readonly scopes = new Map<string, number>();
 
@@ -26,16 +26,17 @@ export class KeyZones {
     private readonly clock: Pick<Clock, 'monotonicMs'>,
   ) {}
 
-  follow({ users, settings }: ClusterTable): void {
+  follow(table: ClusterTable): void {
+    const { users, settings } = table;
     if (users === this.table?.users && settings === this.table?.settings) return;
-    this.table = { users, settings };
+    this.table = table;
     const { scopes } = this;
-    const { size } = scopes;
     const endMs = this.clock.monotonicMs() + LINGER_MS;
     for (const [scope, untilMs] of scopes) scopes.set(scope, Math.min(untilMs, endMs));
-    for (const scope of [...keyScopesOf(users ?? [], this.commands).values(), ...recordedScopes(this.table)])
-      scopes.set(scope, Infinity);
-    if (scopes.size > size) for (const store of this.stores.values()) this.divide(store);
+    const current = [...keyScopesOf(users ?? [], this.commands).values(), ...recordedScopes(table)];
+    const added = current.filter((scope) => !scopes.has(scope));
+    for (const scope of current) scopes.set(scope, Infinity);
+    for (const store of this.storesDividedBy(added)) this.divide(store);
   }
 
   sweep(): void {
@@ -43,13 +44,18 @@ export class KeyZones {
     const ended = [...scopes].filter(([, untilMs]) => untilMs <= this.clock.monotonicMs()).map(([scope]) => scope);
     if (ended.length === 0) return;
     for (const scope of ended) scopes.delete(scope);
-    for (const store of this.stores.values())
-      if (ended.some((scope) => divides(patternsInStore(scope, store.definition.name)))) this.divide(store, true);
+    for (const store of this.storesDividedBy(ended)) this.divide(store, true);
   }
 
   divide({ engine, definition }: StoreShards, hasLostScope = false): void {
     const all = Array.from(this.scopes.keys(), (scope) => patternsInStore(scope, definition.name));
     engine.compression?.setZones(zonesOf(all.filter(divides)), hasLostScope);
+  }
+
+  private storesDividedBy(scopes: readonly string[]): readonly StoreShards[] {
+    return [...this.stores.values()].filter(({ definition }) =>
+      scopes.some((scope) => divides(patternsInStore(scope, definition.name))),
+    );
   }
 }
 
