@@ -18,6 +18,8 @@ export interface ScriptRegistry {
   ): void;
   /** Reports which of the scripts any gateway has. */
   exist(shas: readonly string[], done: (found: readonly boolean[]) => void): void;
+  /** A confined user may call a script by its SHA1 only if its own store's users or an unconfined user have sent it. */
+  mayCall(sha: string, ownStore: string | undefined, done: (isAllowed: boolean) => void): void;
   /** Finds the source of a script at any gateway. With `ownStore`, a user that is confined to it must have sent the script. */
   sourceOf(sha: string, ownStore: string | undefined, done: (source: Uint8Array | undefined) => void): void;
   /** Runs the top level of each library to find its functions. It does not load the libraries. */

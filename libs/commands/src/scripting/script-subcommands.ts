@@ -153,14 +153,18 @@ function show(context: RegistryContext): void {
 function exists(context: RegistryContext): void {
   const { request } = context;
   const { scripts } = context.services;
+  const { ownStore } = context.session;
   const shas = Array.from({ length: request.count - 2 }, (_, i) =>
     request.lengths[i + 2] === SHA_CHARS ? argumentText(request, i + 2).toLowerCase() : '',
   );
   context.proceed('server', function* () {
     const found = yield* waitFor<readonly boolean[]>((done) => scripts.exist(shas, done));
+    const callable = new Set(shas.filter((_, i) => found[i]));
+    for (const sha of ownStore === undefined ? [] : callable)
+      if (!(yield* waitFor<boolean>((done) => scripts.mayCall(sha, ownStore, done)))) callable.delete(sha);
     return (reply) => {
       reply.arrayHeader(found.length);
-      for (const isFound of found) reply.integer(Number(isFound));
+      for (const sha of shas) reply.integer(Number(callable.has(sha)));
     };
   });
 }

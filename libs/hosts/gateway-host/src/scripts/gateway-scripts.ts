@@ -9,7 +9,7 @@ import type { ScriptKind } from '#libs/foundation/ports';
 import { flagBits } from '#libs/hosts/script-host';
 import type { ChangeCluster } from '../context/gateway-base.js';
 import { areConfined } from './confined-calls.js';
-import { type CachedScript, ScriptCache, SHA_CHARS } from './script-cache.js';
+import { type CachedScript, ScriptCache, SHA_CHARS, UNCONFINED } from './script-cache.js';
 import { ScriptExchange } from './script-exchange.js';
 import { ScriptKiller, type ScriptKillerParts } from './script-killer.js';
 import { TableConfirmations } from './table-confirmations.js';
@@ -43,8 +43,8 @@ export class GatewayScripts implements ScriptRegistry {
       queries,
       cache: this.cache,
       generation: () => this.table?.scriptGeneration ?? 0,
-      accept: (source, isLoaded, storeId) => void this.remember(source, isLoaded, storeId),
-      knowSenders: () => isUsed('scriptSenders', this.table?.featureLevel ?? 0),
+      accept: (source, isLoaded, sender) => void this.remember(source, isLoaded, sender),
+      knowSenders: () => this.knowsSenders,
     });
     this.killer = new ScriptKiller(parts);
     const tableVersion = (): number => this.table?.tableVersion ?? 0;
@@ -64,6 +64,11 @@ export class GatewayScripts implements ScriptRegistry {
     return this.parts.queries.hasOthers;
   }
 
+  /** Whether all gateways record who has sent a script. */
+  get knowsSenders(): boolean {
+    return isUsed('scriptSenders', this.table?.featureLevel ?? 0);
+  }
+
   onTable(table: ClusterTable): void {
     const before = this.table;
     this.table = table;
@@ -73,13 +78,13 @@ export class GatewayScripts implements ScriptRegistry {
 
   /**
    * Compiles a script unless it is cached, and caches it if it fits. Keeps `source`. Returns the text of an error.
-   * `storeId` is set if a confined user has sent it.
+   * `sender` is omitted for a script that was fetched from another gateway.
    */
-  remember(source: Uint8Array, isLoaded: boolean, storeId?: number): CachedScript | string {
+  remember(source: Uint8Array, isLoaded: boolean, sender?: number): CachedScript | string {
     const sha = sha1Hex(source);
     const script = this.cache.get(sha) ?? this.compile(sha, source);
     if (typeof script !== 'string') this.cache.add(script, isLoaded);
-    this.cache.addSender(sha, storeId);
+    if (sender !== undefined) this.cache.addSender(sha, sender);
     return script;
   }
 
@@ -99,7 +104,7 @@ export class GatewayScripts implements ScriptRegistry {
     if (!this.cache.admits(source.length)) return done(TOO_LARGE);
     const storeId = this.idOf(ownStore);
     this.whenReady(() => {
-      const script = this.remember(source, true, storeId);
+      const script = this.remember(source, true, ownStore === undefined ? UNCONFINED : storeId);
       if (typeof script !== 'string' && this.hasPeers) this.exchange.offer(source, storeId);
       done(script);
     }, done);
@@ -111,12 +116,20 @@ export class GatewayScripts implements ScriptRegistry {
     this.exchange.findHeld(missing, (held) => done(shas.map((sha, i) => isCached[i] || held.has(sha))));
   }
 
+  mayCall(sha: string, ownStore: string | undefined, done: (isAllowed: boolean) => void): void {
+    if (ownStore === undefined || !this.knowsSenders) return done(true);
+    this.exchange.findSender(sha, [this.idOf(ownStore) ?? UNCONFINED, UNCONFINED], (sender) => {
+      if (sender !== undefined) this.cache.addSender(sha, sender);
+      done(sender !== undefined);
+    });
+  }
+
   sourceOf(sha: string, ownStore: string | undefined, done: (source: Uint8Array | undefined) => void): void {
     if (ownStore !== undefined) {
       const storeId = this.idOf(ownStore);
       if (storeId === undefined) return done(undefined);
-      return this.exchange.findSender(sha, storeId, (isSent) =>
-        isSent ? this.sourceOf(sha, undefined, done) : done(undefined),
+      return this.exchange.findSender(sha, [storeId], (sender) =>
+        sender === undefined ? done(undefined) : this.sourceOf(sha, undefined, done),
       );
     }
     const finish = (): void => done(this.cache.get(sha)?.source);

@@ -9,6 +9,8 @@ import type { CallableCode } from '#libs/hosts/script-host';
 import type { ScriptOptions } from '../context/options.js';
 
 export const SHA_CHARS = 40;
+/** The sender for all users that are not confined to a store. Every user may call their scripts. */
+export const UNCONFINED = CLUSTER_LIMITS.maxStoreId + 1;
 /** The memory that a script counts for in addition to its source. */
 const SCRIPT_OVERHEAD_BYTES = 256;
 /** The size of the two tables that find a recent script without building a string or hashing its source. */
@@ -19,11 +21,12 @@ const SAMPLED_BYTES = 32;
 export interface CachedScript extends CallableCode {
   /** The script has a shebang without the flag `no-writes`. */
   readonly declaresWrites: boolean;
+  /** The ids of the stores whose confined users have sent the source, and {@link UNCONFINED}, oldest first. */
+  readonly senders?: ReadonlySet<number> | undefined;
 }
 
 interface Entry extends CachedScript {
   isUsed: boolean;
-  /** The ids of the stores whose confined users have sent the source, oldest first. */
   senders: Set<number> | undefined;
   readonly sourceView: DataView;
   readonly shaView: DataView;
@@ -136,17 +139,15 @@ export class ScriptCache {
     queue.moveToEnd(entry);
   }
 
-  /** Records that a user who is confined to the store has sent the source. */
-  addSender(sha: string, storeId: number | undefined): void {
-    if (storeId === undefined) return;
+  addSender(sha: string, sender: number): void {
     const entry = this.entry(sha);
     if (entry === undefined) return;
-    const senders = (entry.senders ??= new Set()).add(storeId);
-    if (senders.size > CLUSTER_LIMITS.maxStores) senders.delete([...senders][0]);
+    const senders = (entry.senders ??= new Set()).add(sender);
+    if (senders.size > CLUSTER_LIMITS.maxStores + 1) senders.delete([...senders].filter((id) => id !== UNCONFINED)[0]);
   }
 
-  hasSender(sha: string, storeId: number): boolean {
-    return this.entry(sha)?.senders?.has(storeId) === true;
+  hasSender(sha: string, sender: number): boolean {
+    return this.entry(sha)?.senders?.has(sender) === true;
   }
 
   clear(): void {

@@ -8,7 +8,7 @@
 import { latin1Bytes, latin1Text, sha1Hex } from '#libs/foundation/kernel';
 import type { GatewayQueries, Query } from '../diagnostics/gateway-queries.js';
 import { numberAt, type Row, textAt } from '../diagnostics/rows.js';
-import type { ScriptCache } from './script-cache.js';
+import { type ScriptCache, UNCONFINED } from './script-cache.js';
 
 /** A source is sent in pieces that fit the smallest bus message. Only a script of one piece is offered. */
 const PIECE_BYTES = 96 * 1024;
@@ -24,7 +24,7 @@ export interface ScriptExchangeParts {
   readonly cache: ScriptCache;
   generation(): number;
   /** Compiles and caches the source of another gateway. */
-  accept(source: Uint8Array, isLoaded: boolean, storeId?: number): void;
+  accept(source: Uint8Array, isLoaded: boolean, sender?: number): void;
   /** Whether all gateways know which stores have sent a script. */
   knowSenders(): boolean;
 }
@@ -76,13 +76,12 @@ export class ScriptExchange {
     askFrom(0);
   }
 
-  /** Calls back with whether a confined user of the store has sent the script to any gateway. */
-  findSender(sha: string, storeId: number, done: (isSent: boolean) => void): void {
+  /** Calls back with one of the senders that has sent the script to any gateway, or with undefined. */
+  findSender(sha: string, senders: readonly number[], done: (sender: number | undefined) => void): void {
     const { cache, queries, generation, knowSenders } = this.parts;
-    if (cache.hasSender(sha, storeId)) done(true);
-    else if (queries.hasOthers && knowSenders())
-      this.askSent([generation(), sha, storeId], (rows) => done(rows.length > 0));
-    else done(false);
+    const known = senders.find((sender) => cache.hasSender(sha, sender));
+    if (known !== undefined || !queries.hasOthers || !knowSenders()) return done(known);
+    this.askSent([generation(), sha, ...senders], (rows) => done(rows.length > 0 ? numberAt(rows[0], 0) : undefined));
   }
 
   offer(source: Uint8Array, storeId: number | undefined): void {
@@ -152,15 +151,16 @@ export class ScriptExchange {
     return shas.filter((sha) => this.parts.cache.get(sha) !== undefined).map((sha) => [sha]);
   }
 
-  /** Takes a generation, a SHA1 and a store id. Replies with a row if a confined user of that store has sent the script. */
+  /** Takes a generation, a SHA1 and senders. Replies with a row for each of them that has sent the script. */
   private sent(query: Row): readonly Row[] {
-    return this.isCurrent(query) && this.parts.cache.hasSender(textAt(query, 1), numberAt(query, 2)) ? [[1]] : [];
+    const senders = this.isCurrent(query) ? query.slice(2).map(Number) : [];
+    return senders.filter((sender) => this.parts.cache.hasSender(textAt(query, 1), sender)).map((sender) => [sender]);
   }
 
   /** Takes a generation, a source and, if a confined user has loaded it, the id of its store. */
   private onOffer(query: Row): readonly Row[] {
-    const storeId = query.length > 2 ? numberAt(query, 2) : undefined;
-    if (numberAt(query, 0) === this.parts.generation()) this.parts.accept(latin1Bytes(textAt(query, 1)), true, storeId);
+    const sender = query.length > 2 ? numberAt(query, 2) : UNCONFINED;
+    if (numberAt(query, 0) === this.parts.generation()) this.parts.accept(latin1Bytes(textAt(query, 1)), true, sender);
     return [];
   }
 

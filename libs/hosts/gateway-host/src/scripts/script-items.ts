@@ -17,7 +17,7 @@ import { identityOf } from '../sessions/client-identity.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { ScriptCalls, ScriptContext, ScriptFetch, ScriptLookup } from '../transactions/jobs/script-calls.js';
 import type { GatewayScripts } from './gateway-scripts.js';
-import { type CachedScript, SHA_CHARS } from './script-cache.js';
+import { type CachedScript, SHA_CHARS, UNCONFINED } from './script-cache.js';
 
 const NO_SCRIPT = 'NOSCRIPT No matching script. Please use EVAL.';
 const NO_FUNCTION = 'ERR Function not found';
@@ -55,8 +55,8 @@ export class ScriptItems implements ScriptCalls {
       isResp3: context.isResp3,
     };
     if (code !== undefined) return this.itemOf(call, code);
-    if (command.callsBy === 'sha') return this.bySha(call);
-    return this.bySource(call, session.ownStore === undefined ? undefined : session.storeId);
+    if (command.callsBy === 'sha') return this.bySha(call, session);
+    return this.bySource(call, senderOf(session));
   }
 
   release(item: ScriptItem): void {
@@ -64,12 +64,12 @@ export class ScriptItems implements ScriptCalls {
   }
 
   /** A script that is loaded inside MULTI can be called later in the same transaction. */
-  beforeExec(_session: GatewaySession, command: CommandRow, request: Request): void {
+  beforeExec(session: GatewaySession, command: CommandRow, request: Request): void {
     if (command.name !== 'script|load') return;
     const source = argumentBytes(request, 2);
     // If this is refused, the command still loads the script after the commit.
     this.scripts.whenReady(
-      () => void this.scripts.remember(source, true),
+      () => void this.scripts.remember(source, true, senderOf(session)),
       () => undefined,
     );
   }
@@ -86,34 +86,40 @@ export class ScriptItems implements ScriptCalls {
     return ((code?.flagBits ?? 0) & flagBits(['no-writes'])) === 0;
   }
 
-  private bySource(call: ScriptCall, ownStoreId: number | undefined): ScriptLookup | ScriptFetch {
+  private bySource(call: ScriptCall, sender: number): ScriptLookup | ScriptFetch {
     const { request } = call;
     const { scripts } = this;
     const recent = scripts.cache.findRecentSource(request.buffer, request.offsets[1], request.lengths[1]);
     if (recent !== undefined) {
-      scripts.cache.addSender(recent.sha, ownStoreId);
+      if (recent.senders?.has(sender) !== true) scripts.cache.addSender(recent.sha, sender);
       return this.itemOf(call, recent);
     }
     const source = argumentBytes(request, 1);
     if (!scripts.isBusy || scripts.cache.get(sha1Hex(source)) !== undefined)
-      return this.lookupOf(call, scripts.remember(source, false, ownStoreId));
-    return this.later(call, (found) => found(scripts.remember(source, false, ownStoreId)));
+      return this.lookupOf(call, scripts.remember(source, false, sender));
+    return this.later(call, (found) => found(scripts.remember(source, false, sender)));
   }
 
   /** While the gateway is busy, an earlier command of the same transaction may still be waiting to compile the script. */
-  private bySha(call: ScriptCall): ScriptLookup | ScriptFetch {
+  private bySha(call: ScriptCall, { ownStore, storeId }: GatewaySession): ScriptLookup | ScriptFetch {
     const { request } = call;
     const { scripts } = this;
     const { cache, exchange } = scripts;
     const code = cache.findSha(request.buffer, request.offsets[1]);
-    if (code !== undefined) return this.itemOf(call, code);
+    if (code !== undefined && (ownStore === undefined || this.isKnownTo(code, storeId))) return this.itemOf(call, code);
     if (!scripts.hasPeers && !scripts.isBusy) return NO_SCRIPT;
     const sha = argumentText(request, 1).toLowerCase();
     return this.later(call, (found) => {
-      const finish = (): void => found(cache.get(sha) ?? NO_SCRIPT);
+      const finish = (): void =>
+        scripts.mayCall(sha, ownStore, (isAllowed) => found((isAllowed ? cache.get(sha) : undefined) ?? NO_SCRIPT));
       if (scripts.hasPeers && cache.get(sha) === undefined) exchange.fetch(sha, finish);
       else finish();
     });
+  }
+
+  /** Whether this gateway knows that the store's confined users may call the script. */
+  private isKnownTo({ senders }: CachedScript, storeId: number): boolean {
+    return senders?.has(storeId) === true || senders?.has(UNCONFINED) === true || !this.scripts.knowsSenders;
   }
 
   /** Copies the call, and looks for its code once the gateway has time to compile it. */
@@ -140,6 +146,10 @@ export class ScriptItems implements ScriptCalls {
     if (call.command.isReadOnly && code.declaresWrites) return DECLARES_WRITES;
     return this.encoder.encode(call, code, this.ports.rng.nextU32(), !isNew);
   }
+}
+
+function senderOf({ ownStore, storeId }: GatewaySession): number {
+  return ownStore === undefined ? UNCONFINED : storeId;
 }
 
 /** Returns the request's `numkeys`, or the text of an error. */

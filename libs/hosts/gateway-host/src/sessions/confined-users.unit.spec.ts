@@ -229,6 +229,27 @@ describe('the server that a confined user sees', () => {
     expect(shownTo(ann).join('')).toBe('----');
   });
 
+  it("calls no script by its SHA1 that only another store's users have sent, at any gateway", () => {
+    const { cluster, admin, logIn } = setUp();
+    cluster.addGateway('g2', { clientIdBase: 1000 });
+    cluster.advance(2000);
+    const shas = [1, 2, 3, 4, 5].map((n) => sha1Hex(latin1Bytes(`return ${n}`)));
+    logIn().call(['eval', 'return 1', '0'], ['script', 'load', 'return 2']);
+    admin.call(['eval', 'return 3', '0'], ['script', 'load', 'return 4']);
+    const bob = logIn('bob');
+    expect(bob.call('multi', ['script', 'load', 'return 5'], `evalsha ${shas[4]} 0`, 'exec')).toMatch(/:5\r\n$/);
+    for (const gateway of ['g2', 'g1'])
+      for (const [user, expected] of Object.entries({ ann: '1234-', bob: '--345', root: '12345' })) {
+        const client = logIn(user, gateway);
+        const exists = client.call(['script', 'exists', ...shas]).match(/(?<=:)\d/g)!;
+        const results = shas.map((sha) => /^:(\d)|^-NOSCRIPT/.exec(client.call(`evalsha ${sha} 0`))![1] ?? '-');
+        expect([results.join(''), exists.join('')]).toEqual([
+          expected,
+          expected.replace(/\d/g, '1').replace(/-/g, '0'),
+        ]);
+      }
+  });
+
   it('has the keys, memory and policy of its store', () => {
     const { cluster, admin, logIn } = setUp();
     admin.call('mset a 1 b 2 c 3', 'select 7', 'set a 1', 'select other', 'set a 1');
