@@ -19,7 +19,7 @@ import { memoryWarnings, processMemoryWarnings } from './machine/machine-memory.
 import { applyImageDefault, checkPublishedPorts, protectedModeWarnings } from './machine/protected-mode.js';
 import { withAclText } from './redis/acl-text.js';
 import { combineSources } from './redis/combine.js';
-import { readDirectives, type RedisSource } from './redis/directives.js';
+import { readDirectives, type RedisSource, settingOf } from './redis/directives.js';
 import { isDirective } from './redis/names.js';
 import { processDirectivesOf } from './redis/process-directives.js';
 import { redisFilesOf } from './redis/redis-files.js';
@@ -94,7 +94,7 @@ export function checkDirectives(lines: readonly (readonly string[])[]): {
 } {
   const given = lines.map(([name, ...words]) => ({ name, words, origin: name === 'user' ? `user ${words[0]}` : name }));
   const file = readDirectives(given.filter(({ name }) => isDirective(name)));
-  const unknown = given.map(({ name }) => name).filter((name) => !isDirective(name));
+  const unknown = given.map(({ name }) => name).filter((name) => !isDirective(name) && settingOf(name) === undefined);
   try {
     configOf(combineSources({ file, environment: new SourceBuilder(), flags: readDirectives([]) }), 'gateway');
     return { errors: [], unknown };
