@@ -178,3 +178,14 @@ it('restores a large string and a large stream without the default TTL of its st
   expect([rig.call('STRLEN large'), rig.call('TTL large')]).toEqual([':1000001\r\n', ':-1\r\n']);
   expect([rig.call('DUMP stream') === stream, rig.call('TTL stream')]).toEqual([true, ':-1\r\n']);
 });
+
+it('names the indexes that a flush has dropped', async () => {
+  const rig = new Rig();
+  rig.call('HSET a name ann', 'FT.CREATE people SCHEMA name TAG');
+  await runBackup(rig.job, file, []);
+  await restore(rig, { missing: true });
+  expect(rig.output).not.toContain('FT.CREATE');
+  rig.call('FLUSHALL');
+  await restore(rig, { missing: true });
+  expect([rig.output, rig.call('FT._LIST')]).toEqual([expect.stringContaining('FT.CREATE: people'), '*0\r\n']);
+});

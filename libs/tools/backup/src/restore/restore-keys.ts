@@ -1,4 +1,5 @@
 /** `hypercache restore` with `--match` or `--missing`: puts chosen keys into stores that are in use, and changes nothing else. */
+import type { TableIndex } from '#libs/control/cluster';
 import { utf8Bytes } from '#libs/foundation/kernel';
 import { globMatch } from '#libs/protocol/resp';
 import { type Connection, counted, keyAt, type Place, withSentence } from '#libs/tools/client';
@@ -70,9 +71,24 @@ export async function restoreKeys(
   }
   if (choice.verify === true) await verifyKeys(matching(job, backup, choice), target, stores, job);
   if (copy.written + copy.existing + copy.expired === 0) reporter.warn('No key of the backup matches.');
+  warnOfIndexes(job, backup, stores);
   const existing = counted(copy.existing, 'existing key');
   const outcome = live.replaces ? `in place of ${existing}` : `beside ${existing}`;
   reporter.result(`${restored()} from ${backup.manifest.startedAt}, ${outcome}.${copy.leftOut}`);
+}
+
+/** A flush drops the indexes with the keys. */
+function warnOfIndexes({ reporter }: Job, { manifest, sizes }: Backup, stores: readonly StoreFields[]): void {
+  const namesOf = ({ indexes = [] }: StoreFields): string[] =>
+    indexes.map((text) => (JSON.parse(text) as TableIndex).name);
+  for (const store of stores.filter(({ name }) => sizes.some(({ place }) => place.store === name))) {
+    const earlier = manifest.stores.filter(({ name }) => name === store.name).flatMap(namesOf);
+    const lost = earlier.filter((name) => !namesOf(store).includes(name));
+    if (lost.length === 0) continue;
+    reporter.warn(
+      `The store ${store.name} lacks search indexes of the backup; create them with FT.CREATE: ${lost.join(', ')}`,
+    );
+  }
 }
 
 /** Returns the chosen keys, in batches that are not empty. The other keys count as progress. */
