@@ -1,6 +1,7 @@
 // A pipeline has the replies and the effects of the same commands sent one by one to a twin server.
 import fc from 'fast-check';
 import { ALL_COMMANDS } from '#libs/commands';
+import { BOUNDS } from '#libs/foundation/kernel';
 import { explorationSize } from '../../../../test/support/long-run.js';
 import {
   EXEMPT,
@@ -29,6 +30,10 @@ const keysOf = (family: string) => ['a', 'b', '7'].map((name) => `${family}:${na
 const ALL_KEYS = Object.keys(FAMILIES).flatMap(keysOf);
 
 const CONSTANTS = { ...SCRIPT_WORDS, $dump: DUMP, $slot: '0' };
+
+function picker(seed: number) {
+  return (list) => list[Math.floor(((seed = (Math.imul(seed, 1664525) + 1013904223) >>> 0) / 2 ** 32) * list.length)];
+}
 
 /** Returns the commands of one template of one of the rows. `pick` chooses from a list. */
 function expand(rows, family: string, pick): { name: string; words: unknown[] }[] {
@@ -130,8 +135,7 @@ describe.each(['standalone', 'cluster'] as const)('a pipeline to a %s server', (
     const [piped, single] = [pipelineRig(mode, store, true), pipelineRig(mode, store)];
     const families = [...Object.keys(FAMILIES), ...new Array(4).fill(store === 'indexed' ? 'hash' : 'string')];
     const check = (seed: number) => {
-      const pick = (list) =>
-        list[Math.floor(((seed = (Math.imul(seed, 1664525) + 1013904223) >>> 0) / 2 ** 32) * list.length)];
+      const pick = picker(seed);
       const family = pick(families);
       const commands = pipelineOf(family, store, pick);
       const withTime = (time: string) =>
@@ -156,5 +160,90 @@ describe.each(['standalone', 'cluster'] as const)('a pipeline to a %s server', (
     // The twins keep their history from run to run, so a failure cannot be shrunk.
     fc.assert(fc.property(fc.noBias(fc.nat()), check), { numRuns: RUNS, endOnFailure: true });
     if (store in FIGURES) expect(piped.figure(FIGURES[store])).toBeGreaterThan(0);
+  });
+});
+
+describe('a pipeline at QUORUM across partitions', () => {
+  const KEYS = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'].map((name) => `q:${name}`);
+  /** Another client keeps writing the same values to these, so reads that include them fail their checks. */
+  const HOT = ['hot:1', 'hot:2', 'hot:3', 'hot:4'];
+  const WRITE_HOT = HOT.map((key) => `set ${key} 0`);
+  const WORDS = {
+    $hot: HOT,
+    $large: ['x'.repeat(BOUNDS.largeBytes)],
+    $declared: ["return redis.call('APPEND', KEYS[1], 's')"],
+    $undeclared: ["return redis.call('APPEND', KEYS[1], 'u') + redis.call('APPEND', ARGV[1], 'u')"],
+  };
+  /** `@` is a key, and `#` a value that no other command writes. */
+  const PLAIN = ['get @', 'get @', 'set @ #', 'append @ #', 'mset @ # @ #', 'del @ @', 'mget @ @ $hot $hot'];
+  const OTHER = [
+    'exists @ @ $hot',
+    'rename @ @',
+    'msetnx @ # @ #',
+    'consistency one mget @ @',
+    'consistency one mset @ # @ #',
+    'consistency all mget @ $hot $hot',
+    'consistency all del @ @',
+    'multi ; append @ # ; get @ ; exec',
+    'eval $declared 1 @',
+    'eval $undeclared 1 @ @',
+    'publish news #',
+    'dbsize',
+    'ping',
+  ];
+  const LARGE = ['set @ $large', 'mset @ $large @ #', 'multi ; set @ $large ; exec'];
+  const lineOf = (value) => JSON.stringify(value).replace(/x{100,}/g, (run) => `x×${run.length}`);
+  let rigs;
+  beforeAll(() => {
+    rigs = [pipelineRig('cluster', 'plain', true), pipelineRig('standalone', 'plain')];
+    expect(rigs[0].run('store alter default consistency quorum')).toEqual(['OK']);
+  });
+
+  /** Each returns what the other client sends in a given millisecond. */
+  const DISTURBANCES = {
+    'a second writer': (ms) => (ms < 60 ? WRITE_HOT : []),
+    pauses: (ms, pick) => (ms % 20 === 0 && ms < 100 ? [`client pause 12 ${pick(['write', 'all'])}`] : []),
+    relocations: (ms, _, run) => (ms === 4 ? [`store alter default ${run % 2 ? 'notogether' : 'together q:'}`] : []),
+    'large commands': (ms) => (ms < 20 ? WRITE_HOT : []),
+  };
+
+  it.each(Object.keys(DISTURBANCES))('has the results of single commands with %s', (disturbance) => {
+    const [piped, single] = rigs;
+    const other = piped.connectClient();
+    const { fallbacks } = piped.cluster.gateways.get('g1').statistics.transactions;
+    const lockedBefore = fallbacks.locked_read;
+    const hasLarge = disturbance === 'large commands';
+    let run = 0;
+    const check = (seed: number) => {
+      const pick = picker(seed);
+      let values = 0;
+      const wordOf = (word) =>
+        word === '@' ? pick(KEYS) : word === '#' ? `v${values++}` : pick(WORDS[word] ?? [word]);
+      const sources = [PLAIN, PLAIN, PLAIN, pick([PLAIN, OTHER])];
+      const commands = Array.from({ length: 40 }, (_, i) =>
+        pick(hasLarge && i === 30 ? LARGE : pick(sources)).split(' ; '),
+      )
+        .flat()
+        .map((line) => line.split(' ').map(wordOf));
+      commands.push(['mget', ...KEYS]);
+      for (const rig of rigs) rig.run('flushall', ...WRITE_HOT);
+      const wanted = commands.map((words) => single.run(words)[0]);
+      for (let ms = 0, sent = 0; sent < commands.length; ms++) {
+        const disturbing = DISTURBANCES[disturbance](ms, pick, run);
+        if (disturbing.length > 0) other.post(...disturbing);
+        const chunk = commands.slice(sent, (sent += pick([0, 1, 3, 12])));
+        if (chunk.length > 0) piped.post(...chunk);
+        piped.cluster.advance(1);
+      }
+      const linesOf = (replies) => replies.map((reply, i) => `${lineOf(commands[i])} -> ${lineOf(reply)}`);
+      expect(linesOf(piped.finish())).toEqual(linesOf(wanted));
+      const disturbed = other.finish();
+      expect(disturbed.filter((reply) => reply !== 'OK')).toEqual([]);
+      if (disturbed.length > 0) run++;
+    };
+    fc.assert(fc.property(fc.noBias(fc.nat()), check), { numRuns: hasLarge ? RUNS / 2 : 2 * RUNS, endOnFailure: true });
+    if (disturbance === 'relocations') other.run('store alter default notogether');
+    expect(run).toBeGreaterThan(0);
+    if (disturbance === 'a second writer') expect(fallbacks.locked_read).toBeGreaterThan(lockedBefore);
   });
 });
