@@ -63,13 +63,11 @@ export class AttemptSender {
     if (isFull || session?.flow.isDeferring === true) return false;
     if (partitions.length > 1 && partitions.some((partition) => router.routes.isHeld(partition))) return false;
     const command = commands.lookup(requestOf(bytes))!;
-    const buffer = encodeAttempt(bytes, attempt);
     // Renewals would add to the request's trace without bound.
     const trace = attempt.mode === 'first' || attempt.mode === 'probe' ? fields.trace : undefined;
-    const { author, ...own } = fields;
-    Object.assign(router.fields, own, { commandId: command.id, trace, buffer, offset: 0, length: buffer.length });
-    router.setAuthor(author && router.authors.keep(author));
-    router.deferred.join(session?.flow);
+    router.prepare(command.id, fields.flags, fields.storeId, fields.database, session?.flow);
+    router.setCommand(encodeAttempt(bytes, attempt));
+    router.setCaller(trace, undefined, fields.author && router.authors.keep(fields.author));
     if (attempt.mode !== 'renew' && attempt.mode !== 'probe' && command.flags.includes('denyoom'))
       near.noteAny(fields.storeId, partitions);
     if (session !== undefined && command.flags.includes('write')) {

@@ -174,17 +174,8 @@ export class NearFilters {
 
   /** The request is an ordinary operation, so it is ordered after every earlier write except large ones. */
   private ask(store: NearStore, partition: number, epoch: number, nowMs: number): void {
-    const command = encodeCommand(store.ask(partition, epoch, nowMs));
-    const { fields } = this.router;
-    fields.commandId = hcFiltercopy.id;
-    fields.flags = 0;
-    fields.database = 0;
-    fields.storeId = store.storeId;
-    fields.flow = undefined;
-    fields.trace = undefined;
-    fields.buffer = command;
-    fields.offset = 0;
-    fields.length = command.length;
+    this.router.prepare(hcFiltercopy.id, 0, store.storeId, 0, undefined);
+    this.router.setCommand(encodeCommand(store.ask(partition, epoch, nowMs)));
     this.router.send(store, partition, partition, nowMs);
   }
 

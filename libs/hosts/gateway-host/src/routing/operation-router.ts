@@ -27,8 +27,10 @@ import {
   RepliesReader,
   REPLY_STATUS,
   type ScannedCalls,
+  setTracker,
   type SharedCalls,
   type Subjects,
+  type Tracker,
 } from '#libs/protocol/wire';
 import { CallRuns } from '../in-flight/call-runs.js';
 import { InFlightOperations, NO_CALL, OPERATION_STATES, READ_PLACES } from '../in-flight/in-flight-operations.js';
@@ -81,7 +83,7 @@ export class OperationRouter {
   readonly hops: TracedHops;
   readonly failover: FailoverWait;
   readonly authors: ClientAuthors;
-  /** Filled by the caller before each send. */
+  /** The next operation to send. {@link prepare} begins it. */
   readonly fields = noFields<ClientFlow>();
   routing: RoutingTable | undefined;
   routes = new PartitionRoutes(1);
@@ -141,7 +143,30 @@ export class OperationRouter {
     return this.operations.count + operations <= this.operations.capacity;
   }
 
-  /** Adds the author, if there is one, to the operation in `fields`. Call this after setting the flags. */
+  /** Begins the operation in `fields`, without a trace, a tracker or an author. {@link setCommand} must follow. */
+  prepare(commandId: number, flags: number, storeId: number, database: number, flow: ClientFlow | undefined): void {
+    const { fields } = this;
+    fields.commandId = commandId;
+    fields.flags = flags;
+    fields.storeId = storeId;
+    fields.database = database;
+    fields.trace = undefined;
+    this.deferred.join(flow);
+  }
+
+  setCommand(buffer: Uint8Array, offset = 0, length = buffer.length): void {
+    const { fields } = this;
+    if (fields.buffer !== buffer) fields.buffer = buffer;
+    fields.offset = offset;
+    fields.length = length;
+  }
+
+  setCaller(trace: Uint8Array | undefined, tracker?: Tracker, author?: Introduction): void {
+    this.fields.trace = trace;
+    setTracker(this.fields, tracker);
+    this.setAuthor(author);
+  }
+
   setAuthor(author: Introduction | undefined): void {
     if (author === undefined) return;
     this.fields.flags |= OPERATION_FLAGS.authored;

@@ -172,7 +172,8 @@ export class ScanWalk implements ReplySink {
     const option = Number.isSafeInteger(Math.ceil(count)) ? ['COUNT', String(Math.ceil(count))] : [];
     const command = encodeCommand([words[0], pages.cursorText(position), ...words.slice(2), ...option]);
     this.hops++;
-    Object.assign(router.fields, this.fields, { buffer: command, offset: 0, length: command.length });
+    Object.assign(router.fields, this.fields);
+    router.setCommand(command);
     router.sendMulti(this, part, partitions, router.clock.monotonicMs());
   }
 

@@ -11,7 +11,7 @@ import {
 } from '#libs/foundation/kernel';
 import type { Rng } from '#libs/foundation/ports';
 import { parseInteger, ReplyWriter, RequestScanner, type RespVersion } from '#libs/protocol/resp';
-import { fieldsOfRecord, OPERATION_FLAGS, OperationsReader, setTracker } from '#libs/protocol/wire';
+import { fieldsOfRecord, OPERATION_FLAGS, OperationsReader } from '#libs/protocol/wire';
 import { type AgeCheck, Gather } from '../../routing/gather.js';
 import { KeyGroups } from '../../routing/key-groups.js';
 import { writeShare } from '../../routing/share-writer.js';
@@ -102,18 +102,12 @@ export class CommandPlanner {
 
   readonly sendShares: SendShares = ({ session, command, sink, position }, item, sent, check) => {
     const { router, keptScanner: scanner } = this;
-    const { fields } = router;
     const routing = router.routing as RoutingTable;
     assert(command.route === 'split', 'only such a command has shares');
     scanner.scan(item.command, 0, item.command.length);
-    fields.commandId = command.id;
-    fields.flags = sent.levelFlags | (item.isResp3 ? OPERATION_FLAGS.resp3 : 0);
-    fields.database = item.database;
-    fields.storeId = sent.storeId;
-    fields.trace = sent.trace;
-    setTracker(fields, sent.tracker);
-    router.setAuthor(sent.author);
-    router.deferred.join(sent.flow);
+    const flags = sent.levelFlags | (item.isResp3 ? OPERATION_FLAGS.resp3 : 0);
+    router.prepare(command.id, flags, sent.storeId, item.database, sent.flow);
+    router.setCaller(sent.trace, sent.tracker, sent.author);
     const writer = command.flags.includes('write') ? session : undefined;
     const [version, startedMs] = [item.isResp3 ? 3 : 2, router.clock.monotonicMs()] as const;
     const request = {
@@ -358,10 +352,7 @@ export class CommandPlanner {
     writer.reset();
     writeShare(writer, scanner, command.keys.step, elements);
     if (check !== undefined) writer.u8(check.asks);
-    const { fields } = this.router;
-    fields.buffer = writer.buffer;
-    fields.offset = 0;
-    fields.length = writer.length;
+    this.router.setCommand(writer.buffer, 0, writer.length);
   }
 }
 

@@ -448,7 +448,9 @@ export class CommandRunner {
       return this.refuseCounted(session, KEY_TOO_LONG, command);
     const wantsReply = session.takeWantsReply();
     const position = wantsReply ? session.takePosition() : 0;
-    this.fillFields(session, command);
+    const flags = session.levelFlags | (session.isResp3 ? OPERATION_FLAGS.resp3 : 0);
+    router.prepare(command.id, flags, session.storeId, session.database, session.flow);
+    router.setCommand(scanner.buffer, scanner.commandOffset, scanner.commandLength);
     let sink: ReplySink = wantsReply ? session : session.awaitUnwanted();
     sink = tracer.follow(sink, session, command, turnMs);
     const isWrite = this.writes[command.id] === 1;
@@ -519,20 +521,6 @@ export class CommandRunner {
     const send = (): void => router.large.send(command, sink, position, clock.monotonicMs());
     if (session.hasEndedEarlierCommands) send();
     else session.pacing.delay(send);
-  }
-
-  private fillFields(session: GatewaySession, command: StorageCommand): void {
-    const { router, scanner } = this.parts;
-    const { fields } = router;
-    fields.commandId = command.id;
-    fields.flags = session.levelFlags | (session.isResp3 ? OPERATION_FLAGS.resp3 : 0);
-    fields.database = session.database;
-    fields.storeId = session.storeId;
-    fields.trace = undefined;
-    if (fields.buffer !== scanner.buffer) fields.buffer = scanner.buffer;
-    fields.offset = scanner.commandOffset;
-    fields.length = scanner.commandLength;
-    router.deferred.join(session.flow);
   }
 }
 

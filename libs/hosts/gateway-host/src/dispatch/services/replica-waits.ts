@@ -122,9 +122,9 @@ export class ReplicaWaits {
       const [storeId, partitions] = existing.includes(asked)
         ? asked
         : (existing.at(0) ?? [DEFAULT_STORE_ID, undefined]);
-      Object.assign(router.fields, { commandId: row.id, flags: 0, database: 0, storeId, trace });
-      Object.assign(router.fields, { buffer: command, offset: 0, length: command.length });
-      router.deferred.join(wait.flow);
+      router.prepare(row.id, 0, storeId, 0, wait.flow);
+      router.setCommand(command);
+      router.setCaller(trace);
       const operation = { command: row, sink: wait, position, writer: undefined };
       planner.planAll({ ...operation, version: 2, startedMs: nowMs }, routing, partitions);
     });

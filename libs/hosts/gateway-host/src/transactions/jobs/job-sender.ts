@@ -1,7 +1,7 @@
 /** Sends a job as one `execute`, in its client's flow if that is possible. */
 import { hcTx } from '#libs/commands';
 import { BOUNDS } from '#libs/foundation/kernel';
-import { ExecuteWriter, setTracker } from '#libs/protocol/wire';
+import { ExecuteWriter } from '#libs/protocol/wire';
 import type { OperationRouter } from '../../routing/operation-router.js';
 import type { Job } from './job.js';
 import { levelFlagsOf } from './submission.js';
@@ -27,26 +27,16 @@ export class JobSender {
     const { router } = this;
     const { submission, tracker, endTask } = job;
     const { footprint, origin } = submission;
-    const { fields, repeats, deferred } = router;
     // In the flow's lane, the new ticket of a redirected script would outrank those of the deferred commands behind it.
     const owner = job.target === 'first-key' ? undefined : origin.session.flow;
-    if (this.needsTicket(job)) job.ticket ??= repeats.takeTicket(owner, job.partition, origin.startedMs);
+    if (this.needsTicket(job)) job.ticket ??= router.repeats.takeTicket(owner, job.partition, origin.startedMs);
     const spansAll = router.options.mode === 'standalone' && (footprint.spans || footprint.isOpen);
     const writer = submission.encoded ?? this.encode(job);
     const { buffer, length } = writer.finish(spansAll, job.ticket, submission.abortsOnError, submission.messages);
-    fields.commandId = hcTx.id;
-    fields.flags = levelFlagsOf(origin);
-    fields.database = 0;
-    fields.storeId = footprint.storeId;
-    fields.trace = origin.trace;
-    fields.buffer = buffer;
-    fields.offset = 0;
-    fields.length = length;
-    deferred.join(origin.session.flow);
-    setTracker(fields, tracker);
-    router.setAuthor(job.author);
-    // The flow waits for the task, so it could not send the operation again.
-    if (endTask !== undefined) fields.flow = undefined;
+    // A flow that waits for the job as its task could not send the operation again.
+    router.prepare(hcTx.id, levelFlagsOf(origin), footprint.storeId, 0, endTask ? undefined : origin.session.flow);
+    router.setCommand(buffer, 0, length);
+    router.setCaller(origin.trace, tracker, job.author);
   }
 
   /** Call this after {@link fill}. The deadline counts from `nowMs`. */

@@ -5,7 +5,6 @@ import { ByteWriter, DecodeError, errorText, latin1Bytes, NO_BYTES } from '#libs
 import {
   type Introduction,
   readTransactionReply,
-  setTracker,
   type StepRequest,
   type Tracker,
   type TransactionReply,
@@ -85,18 +84,9 @@ export class TransactionSender {
         : new DecodingSink(onReply, request.kind === 'watch');
     writer.reset();
     writeTransactionRequest(writer, request.kind === 'commit' ? { ...request, ticket: sink.ticket } : request);
-    const operation = router.fields;
-    operation.commandId = hcTx.id;
-    operation.flags = fields.levelFlags;
-    setTracker(operation, fields.tracker);
-    router.setAuthor(fields.author);
-    operation.database = 0;
-    operation.storeId = fields.storeId;
-    operation.trace = fields.trace;
-    operation.buffer = writer.buffer;
-    operation.offset = 0;
-    operation.length = writer.length;
-    router.deferred.join(fields.flow);
+    router.prepare(hcTx.id, fields.levelFlags, fields.storeId, 0, fields.flow);
+    router.setCommand(writer.buffer, 0, writer.length);
+    router.setCaller(fields.trace, fields.tracker, fields.author);
     if (typeof partitions === 'number') router.send(sink, 0, partition, router.clock.monotonicMs());
     else router.sendMulti(sink, 0, partitions, router.clock.monotonicMs());
   }
