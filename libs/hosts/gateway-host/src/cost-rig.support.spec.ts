@@ -21,7 +21,7 @@ export function costRig(partitionCount: number, store: 'plain' | 'history' = 'pl
   /** Delivers the messages in generations, each of which is one hop after the last. */
   const countHops = () => {
     let hops = 0;
-    for (let ms = 0; session.awaitedReplies > 0 || session.pacing.isStalled;) {
+    for (let ms = 0; session.awaitedReplies > 0 || session.schedule.isStalled;) {
       if (network.kept.length === 0) {
         if (ms++ > MAX_WAIT_MS) throw new Error(`no reply to ${session.lastCommandName}`);
         cluster.advance(1);

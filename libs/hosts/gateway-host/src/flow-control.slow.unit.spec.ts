@@ -5,6 +5,7 @@ import type { BusMessage } from '#libs/foundation/ports';
 import { bulk } from './gateway-bench.support.spec.js';
 import type { GatewayHost, GatewayOptions } from './index.js';
 import { Cluster } from './whole-stack.support.spec.js';
+import { WAITS } from './sessions/schedule.js';
 
 const MIB = 1024 * 1024;
 const VALUE = 'v'.repeat(100_000);
@@ -204,7 +205,7 @@ describe('a client that reads', () => {
     const client = slowClient();
     client.post(...gets(200), 'set {big}k v', 'wait 0 100');
     cluster.advance(500);
-    expect(client.session.pacing.awaitsReplies).toBe(true);
+    expect(client.session.schedule.waitsFor(WAITS.replies)).toBe(true);
     readAll(client);
     expect(client.text()).toMatch(/V\r\n\+OK\r\n:\d\r\n$/);
   });

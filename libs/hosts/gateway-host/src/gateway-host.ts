@@ -274,7 +274,7 @@ export class GatewayHost {
    */
   isIdle(session: GatewaySession): boolean {
     return (
-      session.unanswered === 0 && !session.pacing.isStalled && session.queuedReplyBytes === session.socket.queuedBytes
+      session.unanswered === 0 && !session.schedule.isStalled && session.queuedReplyBytes === session.socket.queuedBytes
     );
   }
 

@@ -53,7 +53,7 @@ export function pipelineRig(
     const { session, socket, post } = cluster.client();
     const finish = () => {
       cluster.network.settle();
-      for (let ms = 0; session.awaitedReplies > 0 || session.pacing.isStalled; ms++) {
+      for (let ms = 0; session.awaitedReplies > 0 || session.schedule.isStalled; ms++) {
         if (ms > MAX_WAIT_MS) throw new Error(`no reply to ${session.lastCommandName}`);
         cluster.advance(1);
       }

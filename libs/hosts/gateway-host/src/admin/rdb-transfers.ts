@@ -21,6 +21,7 @@ import {
 import { RespError, type RespValue } from '#libs/protocol/resp';
 import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
+import { WAITS } from '../sessions/schedule.js';
 import type { PartitionSet } from '../sessions/partition-set.js';
 
 const MAX_TRANSFERS = 2;
@@ -37,7 +38,7 @@ const MAX_QUICK_POLLS = 1_000;
 const END_MARK_CHARACTERS = 40;
 
 export interface RdbTransfersParts extends GatewayBase {
-  readonly connections: { block(session: GatewaySession): void; close(session: GatewaySession): void };
+  readonly connections: { close(session: GatewaySession): void };
   /** The partitions that a cluster port advertises. */
   readonly scope: () => PartitionSet | undefined;
 }
@@ -58,7 +59,7 @@ export class RdbTransfers {
     this.count++;
     if (isConfined) this.confinedCount++;
     // The transfer ends by closing the connection, so the client is never unblocked.
-    connections.block(session);
+    session.schedule.hold(WAITS.release);
     startTask(new Transfer(this.parts, procedure, session, mark).run(), (reason) => {
       this.count--;
       if (isConfined) this.confinedCount--;

@@ -10,6 +10,7 @@ import { decodeWaiters, encodeWaiters, FRAME_TYPES, type WaiterAddress } from '#
 import type { GatewayBase } from '../context/gateway-base.js';
 import { hasSameRoute } from '../in-flight/partition-routes.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
+import { WAITS } from '../sessions/schedule.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
 import { AttemptSender, type AttemptSenderParts, type RequestFields, requestOf } from './attempt-sender.js';
 import {
@@ -25,7 +26,7 @@ import { SpanningCommand } from './spanning-command.js';
 const STOPPING_RECOVERY_MS = 3_000;
 
 export interface BlockedClientsParts extends GatewayBase, AttemptSenderParts {
-  readonly connections: Record<'block' | 'unblock', (session: GatewaySession) => void>;
+  readonly connections: { unblock(session: GatewaySession): void };
   /** Runs a command as a transaction. The sink gets its reply, possibly before the call returns. */
   readonly transact: (request: BlockingRequest & Pick<RequestFields, 'flags' | 'trace'>) => void;
 }
@@ -88,7 +89,7 @@ export class BlockedClients implements BlockedCommandHost {
 
   /** Blocks the client until the command has its reply. Returns an error text instead if it cannot block. */
   begin({ session, command, request, sink, position }: BlockingRequest, plan: BlockingPlan): string | undefined {
-    const { router, ports, connections } = this.parts;
+    const { router, ports } = this.parts;
     const copy = requestOfWords(wordsOf(request));
     const divided = this.divide(session.storeId, command, copy, plan);
     if (typeof divided === 'string') return divided;
@@ -116,7 +117,7 @@ export class BlockedClients implements BlockedCommandHost {
     this.byWaiter.set(waiter, blocked);
     this.bytes += bytes;
     session.wait = blocked;
-    connections.block(session);
+    session.schedule.hold(WAITS.release);
     // The first attempt keeps its place among the operations of other clients.
     blocked.step(ports.clock.monotonicMs());
     return undefined;

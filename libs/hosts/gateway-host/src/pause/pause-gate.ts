@@ -7,6 +7,7 @@ import type { ClientWait } from '#libs/commands';
 import type { RequestScanner } from '#libs/protocol/resp';
 import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
+import { WAITS } from '../sessions/schedule.js';
 import type { HeldCommands, HeldScope } from './held-commands.js';
 import { modeAt, NEVER_PAUSED, type PauseState } from './pause-state.js';
 
@@ -17,7 +18,7 @@ const HELD: ClientWait = { isWaiting: true, interrupt: () => false };
 
 export interface PauseGateParts extends Omit<GatewayBase, 'commands'> {
   readonly commands: HeldCommands;
-  readonly connections: Record<'block' | 'unblock', (session: GatewaySession) => void>;
+  readonly connections: { unblock(session: GatewaySession): void };
   /** Until the pause has settled, blocked clients may take the elements of earlier writes. */
   readonly blocked: { isPaused: boolean };
   /** `caller` is a REST request, and `nested` a step of a command that has already begun. */
@@ -49,12 +50,12 @@ export class PauseGate {
 
   /** Returns true if it has held back the scanner's command. The caller must then stop executing the client's input. */
   hold(session: GatewaySession, scanner: RequestScanner): boolean {
-    const { commands, connections, options, clock } = this.parts;
+    const { commands, options, clock } = this.parts;
     const kind = this.parts.kindOf(session);
     if (!commands.includes(kind === 'nested' ? 'writes' : this.scope, session, scanner)) return false;
     session.input.putBack(scanner);
     session.wait ??= HELD;
-    connections.block(session);
+    session.schedule.hold(WAITS.release);
     this.held.set(session, kind === 'connection' ? Infinity : clock.monotonicMs() + options.requestTimeoutMs);
     return true;
   }

@@ -21,6 +21,6 @@ export function hasWritesInFlight(paths: WritePaths): boolean {
   if (submitter.waitingCount + crossPartition.count + scriptCalls.fetchCount > 0) return true;
   const mayWrite = (id: number): boolean => id === hcTx.id || commands.byId(id)?.flags.includes('write') === true;
   if (router.operations.hasCommand(mayWrite) || router.deferred.hasCommand(mayWrite)) return true;
-  for (const { pacing } of connections.sessions()) if (pacing.hasDelayed) return true;
+  for (const { schedule } of connections.sessions()) if (schedule.sendLarge !== undefined) return true;
   return blocked.hasUnresolvedAttempts;
 }

@@ -10,13 +10,15 @@ import type { GatewayBase } from '../context/gateway-base.js';
 import { unwrapped } from '../pause/held-commands.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
+import { WAITS } from '../sessions/schedule.js';
 
 /** Commands are held for this long, or for `limits.max_pause_ms` if that is longer. */
 const MIN_HOLD_MS = 15_000;
 
 export interface RelocationGateParts extends GatewayBase {
   readonly router: OperationRouter;
-  readonly connections: Record<'block' | 'unblock', (session: GatewaySession) => void> & {
+  readonly connections: {
+    unblock(session: GatewaySession): void;
     sessions(): Iterable<GatewaySession>;
   };
 }
@@ -53,8 +55,7 @@ export class RelocationGate {
     for (const { id } of routing.table.stores.filter(
       (each) => before.switchesOf(each.id) !== routing.switchesOf(each.id),
     ))
-      for (const session of connections.sessions())
-        if (session.storeId === id && !session.isSettled) session.holdLaterCommands();
+      for (const session of connections.sessions()) if (session.storeId === id) session.schedule.holdLaterCommands();
     if (pending?.id === this.current?.id) return;
     this.release();
     this.isActive = pending !== undefined;
@@ -65,7 +66,7 @@ export class RelocationGate {
         prefixes: slotPrefixesOf({ name: store.name, together: pending.together }),
         beganAtMs: router.clock.monotonicMs(),
         endsAtMs: router.clock.monotonicMs() + Math.max(MIN_HOLD_MS, router.failover.maxPauseMs()),
-        unsent: [...connections.sessions()].filter(hasUnsent),
+        unsent: [...connections.sessions()].filter(({ schedule }) => schedule.hasUnsent),
       };
   }
 
@@ -77,7 +78,7 @@ export class RelocationGate {
     if (command === undefined || !(command === exec ? this.hasAffected(session) : this.isAffected(command, request)))
       return false;
     session.input.putBack(scanner);
-    this.parts.connections.block(session);
+    session.schedule.hold(WAITS.release);
     this.held.add(session);
     return true;
   }
@@ -87,7 +88,7 @@ export class RelocationGate {
     const { current } = this;
     const { router, commands } = this.parts;
     if (current?.id !== id) return false;
-    current.unsent = current.unsent.filter(hasUnsent);
+    current.unsent = current.unsent.filter(({ schedule }) => schedule.hasUnsent);
     if (current.unsent.length > 0) return false;
     current.ordinal ??= router.operations.nextOrdinal();
     return !router.operations.hasCommand(
@@ -141,8 +142,4 @@ export class RelocationGate {
     }
     return false;
   }
-}
-
-function hasUnsent({ flow, pacing }: GatewaySession): boolean {
-  return flow.isDeferring || pacing.hasDelayed;
 }

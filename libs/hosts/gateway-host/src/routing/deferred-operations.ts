@@ -160,7 +160,11 @@ export class DeferredOperations {
   /** Whether two consecutive operations may be in one round. */
   private mayFollow(flow: ClientFlow, previous: Deferred, next: Deferred): boolean {
     if ('run' in previous || 'run' in next) return false;
-    return !flow.isOrdered || this.isOneRoute([previous, next].flatMap(({ record }) => this.partitionsOf(record)));
+    // Behind pipelined scripts, no operation may be in flight on a second link.
+    return (
+      flow.schedule.scripts === undefined ||
+      this.isOneRoute([previous, next].flatMap(({ record }) => this.partitionsOf(record)))
+    );
   }
 
   private partitionsOf(record: Uint8Array): readonly number[] {

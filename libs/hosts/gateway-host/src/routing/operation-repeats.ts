@@ -56,7 +56,7 @@ export class OperationRepeats {
     const { failover, operations } = this.router;
     if (!failover.isOn) return undefined;
     if (flow !== undefined) noteWrite(flow);
-    if (flow !== undefined && flow.inFlight > 0) flow.reads.onWriteBehind();
+    if (flow !== undefined && flow.inFlight > 0) flow.schedule.reads.onWriteBehind();
     return operations.tickets.lanes.take(this.ownerOf(flow), partition, operations.nextOrdinal(), nowMs);
   }
 
@@ -70,11 +70,11 @@ export class OperationRepeats {
     if (sink.failsFast === true && (isRead || !this.isPipelinedAttempt(sink, flow))) return;
     if (!isRead) noteWrite(flow);
     // A later read with a kept reply could return an older state than an earlier read that runs again.
-    const isWanted = !isRead || (flow.reads.takeTicket() && !flow.reads.has(partition));
+    const isWanted = !isRead || (flow.schedule.reads.takeTicket() && !flow.schedule.reads.has(partition));
     const ticket =
       isWanted && mayHaveTicket(fields) ? operations.tickets.issue(slot, this.ownerOf(flow), partition) : undefined;
-    if (ticket === undefined) return isRead ? flow.reads.add(partition) : undefined;
-    if (!isRead && ticket.opensLane === false) flow.reads.onWriteBehind();
+    if (ticket === undefined) return isRead ? flow.schedule.reads.add(partition) : undefined;
+    if (!isRead && ticket.opensLane === false) flow.schedule.reads.onWriteBehind();
     fields.ticket = ticket;
     fields.flags |= OPERATION_FLAGS.ticketed;
   }
@@ -102,7 +102,7 @@ export class OperationRepeats {
     for (let i = 0; i < count; i++) {
       const ticket = operations.tickets.issue(slot, owner, partitions[i]);
       if (ticket === undefined) return operations.tickets.release(slot);
-      if (ticket.opensLane === false) flow.reads.onWriteBehind();
+      if (ticket.opensLane === false) flow.schedule.reads.onWriteBehind();
       const copy = (this.shareTickets[i] ??= { lane: 0, slot: 0, number: 0, mode: 'first', opensLane: false });
       copy.lane = ticket.lane;
       copy.slot = ticket.slot;
@@ -129,7 +129,7 @@ export class OperationRepeats {
     const { flow, storeId } = this.router.fields;
     if (flow === undefined || !this.covers(storeId) || !this.isRead(slot)) return;
     if (count > 1) this.policy.onReadOfSeveralPartitions(flow.order);
-    for (let i = 0; i < count; i++) flow.reads.add(partitions[i]);
+    for (let i = 0; i < count; i++) flow.schedule.reads.add(partitions[i]);
   }
 
   /**
@@ -138,7 +138,7 @@ export class OperationRepeats {
    */
   splitsRead(partitionCount: number): boolean {
     const { fields } = this.router;
-    const reads = fields.flow?.reads;
+    const reads = fields.flow?.schedule.reads;
     if (reads === undefined || partitionCount === 1 || !this.events.isRead(fields.commandId)) return false;
     if (!reads.wantsTickets && !(this.waitsForReplicas(fields.flags, fields.storeId) && reads.takeSplit()))
       return false;
@@ -162,7 +162,7 @@ export class OperationRepeats {
   /** Whether the operation is a read without a ticket, for which the later writes of its connection wait. */
   holdsWrites(slot: number): boolean {
     const { flows, partitions, firstCalls } = this.router.operations;
-    const isRecorded = firstCalls[slot] === NO_CALL && flows[slot]?.reads.has(partitions[slot]) === true;
+    const isRecorded = firstCalls[slot] === NO_CALL && flows[slot]?.schedule.reads.has(partitions[slot]) === true;
     return isRecorded && this.isRead(slot) && this.ticketOf(slot) === undefined;
   }
 
@@ -191,7 +191,8 @@ export class OperationRepeats {
     const decisions = parts.map((part) => this.policy.onSilence(part, silence));
     if (decisions.includes('fail')) return undefined;
     if (silence.holdsWrites) {
-      for (const each of operation.partitions) operations.flows[slot]?.reads.onRepeated(each, routes.generation[each]);
+      for (const each of operation.partitions)
+        operations.flows[slot]?.schedule.reads.onRepeated(each, routes.generation[each]);
     }
     const record = records.copyOf(slot);
     for (const [index, decision] of decisions.entries()) {
@@ -205,7 +206,7 @@ export class OperationRepeats {
   overtakesRead(slot: number): boolean {
     const { operations, records, routes } = this.router;
     if (!this.holdsWrites(slot) || operations.readPlaces[slot] === READ_PLACES.replica) return false;
-    const { reads } = operations.flows[slot] as ClientFlow;
+    const { reads } = (operations.flows[slot] as ClientFlow).schedule;
     let overtakes = false;
     records.forEachPartition(slot, (each) => (overtakes ||= reads.awaitsRepeat(each, routes.generation[each])));
     return overtakes;
@@ -285,8 +286,8 @@ export class OperationRepeats {
   }
 }
 
-function noteWrite({ client, reads }: ClientFlow): void {
-  if (client.awaitedReplies > 1) reads.onPipelinedWrite();
+function noteWrite({ client, schedule }: ClientFlow): void {
+  if (client.awaitedReplies > 1) schedule.reads.onPipelinedWrite();
 }
 
 /** A transaction request carries its own ticket. A tracked read gets none, because a kept reply would register no key at the new primary. */

@@ -6,8 +6,8 @@
 import { backoffMs } from '#libs/foundation/kernel';
 import type { OperationFlow } from '#libs/protocol/wire';
 import { ConnectionOrder } from '../retries/retry-policy.js';
-import { PendingReads } from './pending-reads.js';
 import type { HeldTicket, ReplySink } from './reply-sink.js';
+import type { Schedule } from './schedule.js';
 
 /** An estimate of the memory of a deferred operation, apart from its record. */
 const OPERATION_BYTES = 192;
@@ -51,7 +51,6 @@ export class ClientFlow implements OperationFlow {
   /** Names the flow as the owner of tickets. It is 0 until the first one. */
   laneOwner = 0;
   readonly order = new ConnectionOrder();
-  readonly reads = new PendingReads();
   maxReplyBytes = 0;
   /** True while the flow holds the gateway's grant for a huge reply. */
   isGranted = false;
@@ -59,8 +58,6 @@ export class ClientFlow implements OperationFlow {
   inFlight = 0;
   /** True from the first deferral until all deferred operations are answered. No new command may run meanwhile. */
   isDeferring = false;
-  /** True while the client has pipelined scripts. No operation may then be in flight on a second link. */
-  isOrdered = false;
   /** The memory that the deferred operations take. */
   deferredBytes = 0;
   /** The operations deferred in this round, in any order. They all precede those in {@link waiting}. */
@@ -72,7 +69,10 @@ export class ClientFlow implements OperationFlow {
   private failedRounds = 0;
   private nextRoundAtMs = 0;
 
-  constructor(readonly client: FlowClient) {}
+  constructor(
+    readonly client: FlowClient,
+    readonly schedule: Schedule,
+  ) {}
 
   /** True once an operation of this round has been deferred. Later operations must not overtake it. */
   get isFenced(): boolean {

@@ -8,7 +8,7 @@ import { ClientState } from './client-state.js';
 import { EarlyReplies, type LateCommand } from './early-replies.js';
 import { InputPacing } from './input-pacing.js';
 import { type ReplySink, type RunSink, UnwantedReplies } from './reply-sink.js';
-import { type Overlap, SlotSet } from './slot-set.js';
+import { Schedule } from './schedule.js';
 import { UnreadInput } from './unread-input.js';
 import { WrittenPartitions } from './written-partitions.js';
 
@@ -32,10 +32,8 @@ export class GatewaySession extends ClientState implements ClientSession, RunSin
   readonly input: ConnectionInput;
   /** The input that follows {@link input}. It is empty unless the session is stalled. */
   readonly unread = new UnreadInput();
-  readonly flow: ClientFlow = new ClientFlow(this);
-  /** The keys of the reads that may be repeated under locks. See checked-reads.ts. */
-  readonly checkedSlots = new SlotSet();
-  overlap: Overlap | undefined = undefined;
+  readonly schedule: Schedule = new Schedule(this);
+  readonly flow: ClientFlow = new ClientFlow(this, this.schedule);
   readonly pacing = new InputPacing();
   readonly output: ClientOutput;
   wait: ClientWait | undefined = undefined;
@@ -54,8 +52,6 @@ export class GatewaySession extends ClientState implements ClientSession, RunSin
   /** Undefined until the client suppresses a reply with CLIENT REPLY. */
   private unwanted: UnwantedReplies | undefined = undefined;
   private closeAt = -1;
-  /** The position of the last command that is executed in its turn, or -1. */
-  private lastInTurn = -1;
   /** The position that the next pub/sub message must follow, or -1 if there is none. */
   private messagesAfter = -1;
 
@@ -127,7 +123,7 @@ export class GatewaySession extends ClientState implements ClientSession, RunSin
 
   /** True if commands wait for backpressure to end. */
   get hasPendingCommands(): boolean {
-    return this.flow.isDeferring || (this.pacing.isStalled && this.queuedRequestBytes > 0);
+    return this.flow.isDeferring || (this.schedule.isStalled && this.queuedRequestBytes > 0);
   }
 
   get replyCapacity(): number {
@@ -146,25 +142,6 @@ export class GatewaySession extends ClientState implements ClientSession, RunSin
   /** The number of commands whose replies have not arrived, including suppressed replies. */
   get awaitedReplies(): number {
     return this.unanswered - this.early.count - this.owedReplies + (this.unwanted?.awaited ?? 0);
-  }
-
-  /** Whether all commands have ended, apart from those that later ones may pass. */
-  get isSettled(): boolean {
-    return this.awaitedReplies <= this.pacing.passableCommands;
-  }
-
-  /** The same for the commands before the latest, which has its place in the order of replies. */
-  get hasEndedEarlierCommands(): boolean {
-    return this.hasEndedAllBut(1);
-  }
-
-  hasEndedAllBut(count: number): boolean {
-    return this.awaitedReplies <= this.pacing.passableCommands + count;
-  }
-
-  /** Executes no more of the client's commands until those that have started have ended. Nothing needs to release it. */
-  holdLaterCommands(): void {
-    if (!this.isSettled) this.pacing.awaitReplies();
   }
 
   /** Whether the next command, or an unfinished one, has no place in the order of replies. */
@@ -204,7 +181,7 @@ export class GatewaySession extends ClientState implements ClientSession, RunSin
 
   /** Returns the sink for the next command's reply when the client has suppressed it. */
   awaitUnwanted(): ReplySink {
-    this.unwanted ??= new UnwantedReplies(() => this.pacing.isStalled && this.events.onOutput(this));
+    this.unwanted ??= new UnwantedReplies(() => this.schedule.isStalled && this.events.onOutput(this));
     this.unwanted.awaited++;
     return this.unwanted;
   }
@@ -261,13 +238,8 @@ export class GatewaySession extends ClientState implements ClientSession, RunSin
    * first.
    */
   answerInTurn(command: LateCommand): void {
-    this.lastInTurn = this.takePosition();
-    this.early.addOther(this.lastInTurn, command);
-  }
-
-  /** Whether a command of {@link answerInTurn} has not been executed yet. */
-  get hasCommandInTurn(): boolean {
-    return this.lastInTurn >= 0 && (this.lastInTurn - this.headPosition) >>> 0 < this.unanswered;
+    this.schedule.lastInTurn = this.takePosition();
+    this.early.addOther(this.schedule.lastInTurn, command);
   }
 
   /** Holds back pub/sub messages until the subscription confirmation at this position has been written. */
@@ -298,7 +270,7 @@ export class GatewaySession extends ClientState implements ClientSession, RunSin
   close(): void {
     this.isClosed = true;
     this.output.clear();
-    this.pacing.takeDelayed();
+    this.schedule.sendLarge = undefined;
     this.early.clear();
     this.input.clear();
     this.unread.clear();

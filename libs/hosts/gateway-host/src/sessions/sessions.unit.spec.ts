@@ -332,7 +332,7 @@ describe('clients that exceed a limit', () => {
     client.call('get a', 'get b');
     client.post('get c', 'get d');
     bench.network.settle();
-    expect(client.session.pacing.isStalled).toBe(true);
+    expect(client.session.schedule.isStalled).toBe(true);
     const { length } = bench.node().received;
     client.post('get e');
     bench.network.settle();

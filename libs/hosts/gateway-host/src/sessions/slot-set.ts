@@ -35,19 +35,3 @@ export class SlotSet {
     this.routing = undefined;
   }
 }
-
-/** What a connection has in flight, once it has pipelined a write such as DEL across partitions. See pipeline-order.ts. */
-export class Overlap {
-  /** The plain commands since the connection last had nothing in flight. */
-  readonly used = new SlotSet();
-  /** Whether there may have been other commands since then. */
-  hasOthers = true;
-  /** The writes whose commit runs beside those commands. */
-  readonly written = new SlotSet();
-
-  clear(): void {
-    this.used.clear();
-    this.written.clear();
-    this.hasOthers = false;
-  }
-}

@@ -94,7 +94,7 @@ describeBesideRedis('transactions compared with redis-server 7.0', () => {
       const compare = async (...lines: string[]): Promise<void> => {
         history.push(`${ours.session.id}: ${lines.join('; ')}`);
         let reply = ours.call(...lines);
-        for (let ms = 0; ms < 200 && (ours.session.unanswered > 0 || ours.session.pacing.isStalled); ms += 25) {
+        for (let ms = 0; ms < 200 && (ours.session.unanswered > 0 || ours.session.schedule.isStalled); ms += 25) {
           cluster.advance(25);
           reply += ours.socket.take();
         }

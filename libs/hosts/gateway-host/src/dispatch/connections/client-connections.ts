@@ -15,6 +15,7 @@ import type { PauseGate } from '../../pause/pause-gate.js';
 import type { RelocationGate } from '../../relocation/relocation-gate.js';
 import type { CommandRunner } from '../running/command-runner.js';
 import { GatewaySession, type SessionEvents } from '../../sessions/gateway-session.js';
+import { WAITS } from '../../sessions/schedule.js';
 import { hasOtherChannels } from '../../sessions/session-subscriptions.js';
 import type { GatewayOptions } from '../../context/options.js';
 import type { OutputBudget } from '../../sessions/output-budget.js';
@@ -223,7 +224,7 @@ export class ClientConnections implements ClientRegistry {
     this.parts.statistics.bytesIn += chunk.length;
     session.receivedBytes += chunk.length;
     session.output.mayWait = session.unanswered === 0 && session.output.length === 0;
-    if (session.pacing.isStalled || this.stallIfNeeded(session)) return this.keepForLater(session, chunk);
+    if (session.schedule.isStalled || this.stallIfNeeded(session)) return this.keepForLater(session, chunk);
     this.execute(session, chunk);
   }
 
@@ -245,14 +246,9 @@ export class ClientConnections implements ClientRegistry {
     this.current = undefined;
   }
 
-  /** Executes no more of a client's commands until {@link unblock}; others are not held up. */
-  block(session: GatewaySession): void {
-    session.pacing.setBlocked(true);
-  }
-
-  /** The client continues at the next {@link resumeStalled}. */
+  /** Ends a wait for `release`. The client continues at the next {@link resumeStalled}. */
   unblock(session: GatewaySession): void {
-    session.pacing.setBlocked(false);
+    session.schedule.release(WAITS.release);
     if (!session.isClosed) this.stalled.add(session);
   }
 
@@ -265,16 +261,22 @@ export class ClientConnections implements ClientRegistry {
   }
 
   private resume(session: GatewaySession): void {
-    if (!session.pacing.isStalled || session.pacing.isBlocked || session.isClosed) return;
-    if (session.hasEndedEarlierCommands && !this.parts.isSaturated()) session.pacing.takeDelayed()?.();
+    const { schedule } = session;
+    const { sendLarge } = schedule;
+    if (!schedule.isStalled || schedule.waitsFor(WAITS.release) || session.isClosed) return;
+    if (sendLarge !== undefined && schedule.hasEndedAllBut(1) && !this.parts.isSaturated()) {
+      schedule.sendLarge = undefined;
+      sendLarge();
+    }
     if (this.mayResume(session)) {
-      session.pacing.resume();
+      schedule.release(WAITS.replies);
+      schedule.release(WAITS.room);
       this.executeBuffered(session);
     }
     if (session.isAbandoned && !isFinishingInput(session)) return this.disconnect(session);
     // A client that awaits replies is looked at again when one arrives.
-    const isAwaiting = session.pacing.awaitsReplies && !session.isSettled && !session.pacing.hasDelayed;
-    if (!session.pacing.isStalled || isAwaiting) this.stalled.delete(session);
+    const isAwaiting = schedule.waitsFor(WAITS.replies) && !schedule.isSettled && schedule.sendLarge === undefined;
+    if (!schedule.isStalled || isAwaiting) this.stalled.delete(session);
     this.updateReading(session);
   }
 
@@ -283,17 +285,18 @@ export class ClientConnections implements ClientRegistry {
     let chunk: Uint8Array | undefined = NO_BYTES;
     while (chunk !== undefined && this.acceptsInput(session)) {
       this.execute(session, chunk);
-      if (session.unread.bytes > 0 && session.awaitedReplies >= READ_AHEAD_OPERATIONS) session.pacing.stall();
-      chunk = session.pacing.isStalled ? undefined : session.unread.take();
+      if (session.unread.bytes > 0 && session.awaitedReplies >= READ_AHEAD_OPERATIONS)
+        session.schedule.hold(WAITS.room);
+      chunk = session.schedule.isStalled ? undefined : session.unread.take();
     }
   }
 
   private mayResume(session: GatewaySession): boolean {
-    if (this.yielded.has(session) || session.flow.isDeferring || session.pacing.mustStall) return false;
-    if (session.pacing.awaitsReplies && !session.isSettled) return false;
+    if (this.yielded.has(session) || session.flow.isDeferring || mustStall(session)) return false;
+    if (session.schedule.waitsFor(WAITS.replies) && !session.schedule.isSettled) return false;
     if (session.unread.bytes > 0 && session.awaitedReplies > READ_AHEAD_OPERATIONS / 2) return false;
     // A client that has reached a limit resumes at half of it.
-    const share = session.pacing.awaitsReplies ? 1 : 1 / 2;
+    const share = session.schedule.waitsFor(WAITS.replies) ? 1 : 1 / 2;
     const { maxPipelinedCommands } = this.parts.options;
     if (session.unanswered >= maxPipelinedCommands || session.unanswered > maxPipelinedCommands * share) return false;
     return !this.parts.isSaturated() && session.queuedReplyBytes <= this.stallBytes(session) * share;
@@ -375,8 +378,8 @@ export class ClientConnections implements ClientRegistry {
         this.closeSlow(session);
       else this.limits.onOutput(session);
       this.parts.budget.update(session);
-      if (session.pacing.isStalled) this.updateReading(session);
-      if (session.pacing.awaitsReplies && !session.isClosed) this.stalled.add(session);
+      if (session.schedule.isStalled) this.updateReading(session);
+      if (session.schedule.waitsFor(WAITS.replies) && !session.isClosed) this.stalled.add(session);
     }
   }
 
@@ -404,7 +407,7 @@ export class ClientConnections implements ClientRegistry {
     if (!this.runner.run(session, nowMs, wallMs)) return false;
     if (this.runner.pipelined.owed > 0) return true;
     if (this.parts.scanner.commandLength >= BOUNDS.largeBytes) this.holdBehindLarge(session);
-    if (session.isClosed || session.isClosing || session.pacing.isStalled) return false;
+    if (session.isClosed || session.isClosing || session.schedule.isStalled) return false;
     if (this.closing.length > 0 && this.closing.includes(session)) return false;
     if (!session.pacing.takeYield()) return !this.stallIfNeeded(session);
     this.yielded.add(session);
@@ -414,8 +417,8 @@ export class ClientConnections implements ClientRegistry {
 
   /** A large command uses a link of its own, so later commands could overtake it. */
   private holdBehindLarge(session: GatewaySession): void {
-    session.holdLaterCommands();
-    if (session.pacing.isStalled) this.stall(session);
+    session.schedule.holdLaterCommands();
+    if (session.schedule.isStalled) this.stall(session);
   }
 
   private keepForLater(session: GatewaySession, chunk: Uint8Array): void {
@@ -427,7 +430,7 @@ export class ClientConnections implements ClientRegistry {
   }
 
   private updateReading(session: GatewaySession): void {
-    const isPaused = session.pacing.isStalled && !this.readsAhead(session);
+    const isPaused = session.schedule.isStalled && !this.readsAhead(session);
     if (isPaused === session.pacing.isReadPaused || session.isClosed || session.isAbandoned) return;
     session.pacing.isReadPaused = isPaused;
     if (isPaused) session.socket.pauseReading();
@@ -441,8 +444,8 @@ export class ClientConnections implements ClientRegistry {
    */
   private readsAhead(session: GatewaySession): boolean {
     const { budget } = this.parts;
-    const { isBlocked, awaitsReplies, mustStall } = session.pacing;
-    const isWaiting = isBlocked || awaitsReplies || mustStall;
+    const { schedule } = session;
+    const isWaiting = schedule.waitsFor(WAITS.release) || schedule.waitsFor(WAITS.replies) || mustStall(session);
     if (isWaiting && session.queuedRequestBytes <= BOUNDS.maxBlockedInputBytes) return true;
     if (session.socket.queuedBytes === 0 || !session.authenticated || budget.isFull) return false;
     return session.unread.bytes < budget.readAheadBytes;
@@ -459,7 +462,7 @@ export class ClientConnections implements ClientRegistry {
   private stallIfNeeded(session: GatewaySession): boolean {
     const { maxPipelinedCommands } = this.parts.options;
     const mustWait =
-      session.pacing.mustStall ||
+      mustStall(session) ||
       session.flow.isDeferring ||
       this.parts.isSaturated() ||
       session.unanswered >= maxPipelinedCommands ||
@@ -469,7 +472,7 @@ export class ClientConnections implements ClientRegistry {
   }
 
   private stall(session: GatewaySession): void {
-    session.pacing.stall();
+    session.schedule.hold(WAITS.room);
     this.updateReading(session);
     this.stalled.add(session);
   }
@@ -508,11 +511,16 @@ export class ClientConnections implements ClientRegistry {
   }
 }
 
+/** Whether the client's output is held, or it has too many reads of change feeds, each of which can return megabytes. */
+function mustStall({ pacing, schedule }: GatewaySession): boolean {
+  return pacing.isOutputHeld || schedule.passable >= BOUNDS.maxClientFeedReads;
+}
+
 /** Whether a client that has gone has commands that wait for its earlier ones. A blocking command ends them. */
 function isFinishingInput(session: GatewaySession): boolean {
-  const { isAbandoned, isClosing, pacing, wait, queuedRequestBytes } = session;
-  const isBlocked = pacing.isBlocked || wait !== undefined;
-  return isAbandoned && !isClosing && !isBlocked && pacing.awaitsReplies && queuedRequestBytes > 0;
+  const { isAbandoned, isClosing, schedule, wait, queuedRequestBytes } = session;
+  const isBlocked = schedule.waitsFor(WAITS.release) || wait !== undefined;
+  return isAbandoned && !isClosing && !isBlocked && schedule.waitsFor(WAITS.replies) && queuedRequestBytes > 0;
 }
 
 function hasLostChannel(session: GatewaySession): boolean {

@@ -57,5 +57,5 @@ export class PartialOutputs {
 function mayWait(session: GatewaySession): boolean {
   const { flow, output } = session;
   if (flow.inFlight === 0 || !output.mayWait || output.length === 0 || output.length > MAX_WAITING_BYTES) return false;
-  return session.unanswered > 0 && session.isBatchable && !session.pacing.isStalled;
+  return session.unanswered > 0 && session.isBatchable && !session.schedule.isStalled;
 }

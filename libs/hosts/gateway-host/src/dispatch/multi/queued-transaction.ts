@@ -165,7 +165,7 @@ export class QueuedTransaction implements Submission {
     this.encoded = this.queue.request;
     this.owed = owed;
     this.session.owedReplies += owed;
-    if (this.isAlone) this.session.holdLaterCommands();
+    if (this.isAlone) this.session.schedule.holdLaterCommands();
     this.parts.submitter.submit(this);
   }
 
@@ -205,7 +205,7 @@ export class QueuedTransaction implements Submission {
     }
     const isPending = watches !== undefined && watches.pending > 0;
     this.awaited = fetches.length + (isPending ? 1 : 0);
-    if (this.awaited > 0 || this.isAlone) this.session.holdLaterCommands();
+    if (this.awaited > 0 || this.isAlone) this.session.schedule.holdLaterCommands();
     if (this.awaited === 0) return this.submit();
     if (isPending) watches.onSettled = () => this.onAwaited();
     for (const fetch of fetches) fetch();

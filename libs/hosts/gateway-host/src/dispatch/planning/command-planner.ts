@@ -70,7 +70,7 @@ export class CommandPlanner {
     /** In a standalone server, operations over several partitions are atomic. */
     private readonly isStandalone: boolean,
     limits: { readonly maxBulkBytes: number; readonly maxArguments: number },
-    private readonly submitter: () => Pick<Submitter, 'submitRequest' | 'shared' | 'checkedReads'>,
+    private readonly submitter: () => Pick<Submitter, 'submitRequest' | 'checkedReads'>,
   ) {
     this.keptScanner = new RequestScanner(limits);
   }
@@ -153,11 +153,11 @@ export class CommandPlanner {
     const { distinct, router } = this;
     distinct.collect(this.found.partitions, count);
     if (command.route === 'key' && !this.isStandalone) {
-      if (distinct.count > 1 || readsOtherKeys || this.submitter().shared.isGathering)
+      if (distinct.count > 1 || readsOtherKeys || session.schedule.isGathering)
         return this.submitter().submitRequest(this.submittedOf(request));
     }
     if (command.route === 'split' && this.makesAtomic(session, scanner.commandLength)) {
-      if (distinct.count > 1 || this.submitter().shared.isGathering) return this.planAtomic(request, routing, count);
+      if (distinct.count > 1 || session.schedule.isGathering) return this.planAtomic(request, routing, count);
     }
     this.noteWrites(request);
     if (this.isStandalone && readsOtherKeys) distinct.collect([...routing.servingOf.keys()], routing.partitionCount);
@@ -175,7 +175,7 @@ export class CommandPlanner {
     const submitter = this.submitter();
     const { session, scanner, writer } = request;
     const submitted = this.submittedOf(request);
-    const takesLocks = writer !== undefined || submitter.shared.isGathering;
+    const takesLocks = writer !== undefined || session.schedule.isGathering;
     const read = takesLocks ? undefined : submitter.checkedReads.begin(submitted, scanner, this.found);
     if (read !== undefined)
       return this.split(request, routing, count, this.router.repeats.splitsRead(this.distinct.count), read, read);

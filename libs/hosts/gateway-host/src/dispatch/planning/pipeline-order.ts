@@ -21,7 +21,7 @@ import { NO_BYTES } from '#libs/foundation/kernel';
 import type { RequestScanner } from '#libs/protocol/resp';
 import type { OperationRouter } from '../../routing/operation-router.js';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
-import { Overlap } from '../../sessions/slot-set.js';
+import { KeysInFlight } from '../../sessions/schedule.js';
 import type { CommandPlanner } from './command-planner.js';
 import { RequestSlots } from './request-slots.js';
 
@@ -39,60 +39,57 @@ export class PipelineOrder {
     private readonly table: CommandTable,
     private readonly scanner: RequestScanner,
     private readonly router: Pick<OperationRouter, 'routing'>,
-    private readonly shared: { readonly isGathering: boolean },
     private readonly planner: Pick<CommandPlanner, 'makesAtomic'>,
   ) {}
 
   /** Returns false if the scanner's command must wait. It is then scanned again once the earlier commands have ended. */
   admit(session: GatewaySession, command: Command | undefined): boolean {
-    const { flow, overlap } = session;
-    if (flow.reads.hasAny && flow.inFlight === 0) flow.reads.clear();
+    const overlap = session.schedule.keys;
+    session.schedule.forgetEnded();
     if (overlap === undefined ? this.mayStart(session, command) : this.mayStartBeside(session, overlap, command))
       return true;
-    if (this.shared.isGathering) session.overlap ??= new Overlap();
+    if (session.schedule.isGathering) session.schedule.keys ??= new KeysInFlight();
     session.input.putBack(this.scanner);
-    session.holdLaterCommands();
+    session.schedule.holdLaterCommands();
     return false;
   }
 
   /** Call this when a command has started, with the result of {@link orderOf}. */
   onStarted(session: GatewaySession, command: Command, order: CommandOrder): void {
-    if (order.against === 'other-commands') session.pacing.series = command;
-    else if (order.against === 'connection') session.holdLaterCommands();
+    if (order.against === 'other-commands') session.schedule.series = command;
+    else if (order.against === 'connection') session.schedule.holdLaterCommands();
   }
 
   private mayStart(session: GatewaySession, command: Command | undefined): boolean {
-    const { pacing, flow } = session;
+    const { series, scripts } = session.schedule;
     const isPlain =
-      command?.order === BY_KEYS && pacing.series === undefined && !flow.isOrdered && !this.shared.isGathering;
+      command?.order === BY_KEYS && series === undefined && scripts === undefined && !session.schedule.isGathering;
     if (isPlain && !this.followsRead(session, command, this.scanner, false)) return true;
-    if (session.isSettled) pacing.series = undefined;
-    return session.isSettled || this.mayOverlap(session, command, this.scanner, 0, false);
+    return session.schedule.isSettled || this.mayOverlap(session, command, this.scanner, 0, false);
   }
 
   /**
    * Lets the commit of writes such as DEL run beside the connection's earlier plain commands and its later reads, if they have
    * other keys. Later writes wait, because they often announce the data, as an LPUSH after an MSET does.
    */
-  private mayStartBeside(session: GatewaySession, overlap: Overlap, command: Command | undefined): boolean {
-    const { scanner, shared } = this;
-    const { used, written } = overlap;
-    if (session.isSettled) overlap.clear();
+  private mayStartBeside(session: GatewaySession, overlap: KeysInFlight, command: Command | undefined): boolean {
+    const { scanner } = this;
+    const { used, committing: written } = overlap;
     const isPlain = command?.order === BY_KEYS && command.route !== 'gateway' && command.blocking === undefined;
     const keys = isPlain && session.transaction === undefined ? this.keysOf(session, command, scanner) : undefined;
     const isRead = command?.flags.includes('readonly') === true;
     const isAtomic = command?.route === 'split' && this.planner.makesAtomic(session, scanner.commandLength);
     const joins = written.hasAny
-      ? shared.isGathering
-      : !shared.isGathering && !overlap.hasOthers && !isRead && keys?.spans;
+      ? session.schedule.isGathering
+      : !session.schedule.isGathering && !overlap.hasOthers && !isRead && keys?.spans;
     if (keys !== undefined && isAtomic && joins === true && !used.meets(keys)) {
       written.add(keys);
       return true;
     }
     if (keys !== undefined && written.hasAny && isRead && command?.route === 'key' && command.keys.isSingleKey) {
-      if (written.meets(keys) || session.checkedSlots.meets(keys)) return false;
+      if (written.meets(keys) || session.schedule.checked.meets(keys)) return false;
     } else {
-      if (written.hasAny && (used.hasAny || !shared.isGathering)) return false;
+      if (written.hasAny && (used.hasAny || !session.schedule.isGathering)) return false;
       // The commit has no commands beside it yet, so it can still hold all later ones.
       written.clear();
       if (!this.mayStart(session, command)) return false;
@@ -109,13 +106,14 @@ export class PipelineOrder {
     depth: number,
     hasOwnLevel: boolean,
   ): boolean {
-    if (this.shared.isGathering) return command !== undefined && this.becomesTransaction(session, command, request);
+    if (session.schedule.isGathering)
+      return command !== undefined && this.becomesTransaction(session, command, request);
     // A script's messages must not pass an earlier PUBLISH.
-    if (session.hasCommandInTurn && command !== undefined && isScriptCall(command)) return false;
+    if (session.schedule.hasCommandInTurn && command !== undefined && isScriptCall(command)) return false;
     if (command !== undefined && this.followsRead(session, command, request, hasOwnLevel)) return false;
     // Only a script may follow scripts that could use undeclared keys. See ScriptPipelines.
-    if (session.flow.isOrdered) return command !== undefined && isScriptCall(command);
-    const { series } = session.pacing;
+    if (session.schedule.scripts !== undefined) return command !== undefined && isScriptCall(command);
+    const { series } = session.schedule;
     if (command === undefined) return series === undefined;
     const order = orderOf(command, request);
     if (order.against === 'wrapped') {
@@ -147,8 +145,8 @@ export class PipelineOrder {
    * A command that becomes a checked read or a transaction across partitions keeps that order by itself.
    */
   private followsRead(session: GatewaySession, command: Command, request: Request, hasOwnLevel: boolean): boolean {
-    const { checkedSlots, flow } = session;
-    const mayPassRead = flow.reads.hasAny && (command.route === 'gateway' || !command.flags.includes('readonly'));
+    const { checked: checkedSlots, reads } = session.schedule;
+    const mayPassRead = reads.hasAny && (command.route === 'gateway' || !command.flags.includes('readonly'));
     const isAtomic =
       command.route === 'split' && !hasOwnLevel && this.planner.makesAtomic(session, this.scanner.commandLength);
     if (!mayPassRead && !checkedSlots.hasAny) return false;
@@ -157,15 +155,15 @@ export class PipelineOrder {
     )
       return false;
     if (isAtomic && this.spansPartitions(session, command, request)) {
-      if (mayPassRead) session.overlap ??= new Overlap();
+      if (mayPassRead) session.schedule.keys ??= new KeysInFlight();
       return false;
     }
     const keys = command.route === 'gateway' ? undefined : this.keysOf(session, command, request);
     if (keys === undefined ? checkedSlots.hasAny : checkedSlots.meets(keys)) return true;
     let passesRead = mayPassRead && keys === undefined;
     for (let i = 0; mayPassRead && keys !== undefined && i < keys.count; i++)
-      passesRead ||= flow.reads.has(keys.partitions[i]);
-    if (passesRead) flow.reads.onWriteBehind();
+      passesRead ||= reads.has(keys.partitions[i]);
+    if (passesRead) reads.onWriteBehind();
     return passesRead;
   }
 

@@ -104,7 +104,7 @@ export class CommandRunner {
 
   constructor(private readonly parts: CommandRunnerParts) {
     const { table } = parts;
-    this.order = new PipelineOrder(table, parts.scanner, parts.router, parts.submitter.shared, parts.planner);
+    this.order = new PipelineOrder(table, parts.scanner, parts.router, parts.planner);
     this.extender = new RunExtender(parts);
     this.pipelined = new PipelinedTransactions(parts);
     this.writes = new Uint8Array(table.maxId + 1);
@@ -286,7 +286,7 @@ export class CommandRunner {
     const request = new RequestScanner();
     const bytes = scanner.buffer.slice(scanner.commandOffset, scanner.commandOffset + scanner.commandLength);
     request.scan(bytes, 0, bytes.length);
-    submitted.session.holdLaterCommands();
+    submitted.session.schedule.holdLaterCommands();
     fetch((build) => {
       this.submitScript({ ...submitted, request, startedMs: this.parts.clock.monotonicMs() }, build());
     });
@@ -417,10 +417,10 @@ export class CommandRunner {
     const position = wantsReply ? session.takePosition() : 0;
     const sink = wantsReply ? session : session.awaitUnwanted();
     const isPassable = against === 'earlier-commands';
-    if (isPassable) session.pacing.countPassable(1);
-    if (against === 'nothing') session.holdLaterCommands();
+    if (isPassable) session.schedule.passable++;
+    if (against === 'nothing') session.schedule.holdLaterCommands();
     awaitReply(() => {
-      if (isPassable) session.pacing.countPassable(-1);
+      if (isPassable) session.schedule.passable--;
       session.pacing.countLocalReply(reply.length);
       sink.onReply(position, reply.buffer, 0, reply.length);
     });
@@ -476,7 +476,7 @@ export class CommandRunner {
       else if (mayAskReplica && router.reads.send(session, sink, position, partition, turnMs)) return;
       else if (sink !== session || !router.runs.send(session, position, partition, turnMs, scanner))
         router.send(sink, position, partition, turnMs);
-      else if (session.overlap !== undefined || session.checkedSlots.hasAny) return;
+      else if (session.schedule.keys !== undefined || session.schedule.checked.hasAny) return;
       else if (command.order === BY_KEYS && this.mayBatch(session, isWrapped)) this.extender.open(session, isWrite);
       return;
     }
@@ -519,8 +519,8 @@ export class CommandRunner {
     const sink = near.isActive ? near.noteOnReply(client, session.storeId, partition) : client;
     const command = router.large.take(partition);
     const send = (): void => router.large.send(command, sink, position, clock.monotonicMs());
-    if (session.hasEndedEarlierCommands) send();
-    else session.pacing.delay(send);
+    if (session.schedule.hasEndedAllBut(1)) send();
+    else session.schedule.sendLarge = send;
   }
 }
 

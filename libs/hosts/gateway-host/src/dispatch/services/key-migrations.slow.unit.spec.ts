@@ -1,6 +1,7 @@
 import { encodeCommand } from '#libs/protocol/resp';
 import { standalone } from '../../standalone.support.spec.js';
 import { formed, manyKeys } from '../../whole-stack.support.spec.js';
+import { WAITS } from '../../sessions/schedule.js';
 
 const OK = '+OK\r\n';
 const MIGRATE = 'migrate target 6379';
@@ -28,7 +29,7 @@ function rig(kind = 'standalone') {
   };
   const client = cluster.client();
   const finish = (beforeAnswer = () => undefined) => {
-    for (let round = 0; round < 1_000 && (client.session.pacing.awaitsReplies || round === 0); round++) {
+    for (let round = 0; round < 1_000 && (client.session.schedule.waitsFor(WAITS.replies) || round === 0); round++) {
       beforeAnswer();
       answer();
     }

@@ -152,9 +152,9 @@ export class CheckedReads {
     if (line === undefined) this.lines.set(session, (line = new Line(session)));
     if (line.lockedReadsLeft > 0) return void line.lockedReadsLeft--;
     const read = new CheckedRead(this, line, origin, request);
-    read.isDependent = session.checkedSlots.meets(keys);
+    read.isDependent = session.schedule.checked.meets(keys);
     read.keyCount = keys.count;
-    session.checkedSlots.add(keys);
+    session.schedule.checked.add(keys);
     if (line.first === undefined) line.first = read;
     else (line.last as CheckedRead).next = read;
     return (line.last = read);
@@ -212,7 +212,7 @@ export class CheckedReads {
     const { line } = read;
     read.state = 'stale';
     read.dropReply();
-    line.session.holdLaterCommands();
+    line.session.schedule.holdLaterCommands();
     if (++line.failedChecks < MAX_FAILED_CHECKS) return;
     line.failedChecks = 0;
     line.lockedReadsLeft = LOCKED_READS;
@@ -235,7 +235,7 @@ export class CheckedReads {
     if (line.first !== undefined) return;
     line.last = undefined;
     line.hasStale = false;
-    line.session.checkedSlots.clear();
+    line.session.schedule.checked.clear();
   }
 
   private repeat(line: Line): void {

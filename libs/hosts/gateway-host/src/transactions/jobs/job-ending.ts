@@ -16,7 +16,6 @@ import { CommandSteps } from '../../sessions/command-steps.js';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
 import type { Job } from './job.js';
 import { outcomeOf } from '../requests/outcomes.js';
-import type { ScriptPipelines } from './script-pipelines.js';
 import { argumentsOf } from './single-item.js';
 import type { Submission } from './submission.js';
 
@@ -28,7 +27,6 @@ export interface JobEndingParts {
   readonly diagnostics: Pick<GatewayDiagnostics, 'audit' | 'monitors' | 'drawScriptSample' | 'observeScriptCall'>;
   readonly statistics: GatewayStatistics;
   readonly clock: Clock;
-  readonly pipelines: ScriptPipelines;
   /** ACL rules refused a command inside a script. */
   onScriptDenial(session: GatewaySession, denial: Denial): void;
 }
@@ -47,24 +45,25 @@ export class JobEnding {
     const { session } = job.submission.origin;
     const [replies, afterCommit] = [new Uint8Array(reply.replies), new Uint8Array(reply.afterCommit)];
     const rest = { ...reply, replies, afterCommit, receipt: undefined };
-    this.parts.pipelines.noteEnded(session, job.commandNumber);
+    session.schedule.scripts?.noteEnded(job.commandNumber);
     this.parts.pubsub.order.confirmFor(session, receipt, () => this.finish(job, rest));
   }
 
   /** Like {@link finish}, for a reply without messages. */
   end(job: Job, outcome: TransactionOutcome, buffer: Uint8Array, offset: number, length: number, nowMs: number): void {
     const { submission } = job;
+    const { schedule } = job.session;
     job.releaseTicket();
     if (outcome === 'committed' && (job.target === 'guessed' || job.target === 'first-key'))
       job.route?.noteRun(submission.footprint, job.partition);
-    this.parts.pipelines.noteEnded(submission.origin.session, job.commandNumber);
+    schedule.scripts?.noteEnded(job.commandNumber);
     const isError =
       outcome === 'committed' ? submission.kind !== 'multi' && buffer[offset] === MINUS : outcome !== 'watch_failed';
     this.record(job, outcome, isError ? errorWord(buffer, offset, length) : undefined, nowMs);
     submission.onEnd(outcome, buffer, offset, length);
     if (job.target !== 'across' && job.hasItems) submission.release();
     job.endTask?.();
-    if (job.followers === 'scripts') this.parts.pipelines.remove(submission.origin.session);
+    if (job.followers === 'scripts' && schedule.scripts && --schedule.scripts.count === 0) schedule.scripts = undefined;
     job.onEnded?.();
   }
 

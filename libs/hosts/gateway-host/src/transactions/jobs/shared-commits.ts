@@ -67,7 +67,7 @@ class Group<Job extends Sharer> {
 
   /** Whether the group neither waits for its client's other commands nor holds them, because their keys keep them in order. */
   get runsBeside(): boolean {
-    return this.onRepeated !== undefined || this.session.overlap?.written.hasAny === true;
+    return this.onRepeated !== undefined || this.session.schedule.keys?.committing.hasAny === true;
   }
 
   get isFull(): boolean {
@@ -97,11 +97,6 @@ export class SharedCommits<Job extends Sharer> {
 
   constructor(private readonly parts: SharedCommitsParts<Job>) {}
 
-  /** While this is true, the client may start only commands that become transactions. */
-  get isGathering(): boolean {
-    return this.gathering !== undefined;
-  }
-
   get waitingCount(): number {
     return this.waiting.size + this.due.length;
   }
@@ -127,6 +122,7 @@ export class SharedCommits<Job extends Sharer> {
       if (!isAcross || session !== this.reading || !maySharePlace) return false;
       this.gathering = group = new Group(session);
       this.groups.set(session, group);
+      session.schedule.isGathering = true;
     }
     if (group === this.gathering && maySharePlace && isAlike(job, group.members.at(0) ?? job)) {
       group.add(job);
@@ -242,7 +238,8 @@ export class SharedCommits<Job extends Sharer> {
 
   private close(group: Group<Job>): void {
     this.gathering = undefined;
-    if (!group.runsBeside) group.session.holdLaterCommands();
+    group.session.schedule.isGathering = false;
+    if (!group.runsBeside) group.session.schedule.holdLaterCommands();
     this.continue(group);
   }
 
@@ -265,7 +262,7 @@ export class SharedCommits<Job extends Sharer> {
   private end(group: Group<Job>): void {
     if (group.onRepeated !== undefined) return group.onRepeated();
     this.groups.delete(group.session);
-    group.session.overlap?.written.clear();
+    group.session.schedule.keys?.committing.clear();
     if (group.next !== undefined) this.parts.startAlone(group.next);
   }
 }

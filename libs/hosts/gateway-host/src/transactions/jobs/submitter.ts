@@ -35,6 +35,7 @@ import {
 import { UNKNOWN_OUTCOME } from '../../in-flight/reply-tickets.js';
 import { Footprint, KEY_TOO_LONG } from '../../sessions/footprint.js';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
+import { ScriptPipeline } from '../../sessions/script-pipeline.js';
 import { CheckedReads } from './checked-reads.js';
 import { decideRetry } from './decide-retry.js';
 import { Job } from './job.js';
@@ -42,7 +43,6 @@ import { JobCommitter, type JobCommitterParts } from './job-committer.js';
 import { JobEnding, type JobEndingParts } from './job-ending.js';
 import { JobSender } from './job-sender.js';
 import type { ScriptLinks } from './script-links.js';
-import { ScriptPipelines } from './script-pipelines.js';
 import { ScriptRoutes } from './script-routes.js';
 import { SharedCommits, type SharedCommitsParts } from './shared-commits.js';
 import { commandItem, type ScriptOwner, SingleItem, type SubmittedRequest } from './single-item.js';
@@ -52,14 +52,13 @@ import { decodeTransactionReply, errorReply } from '../requests/transaction-send
 const NOTHING_DONE: TransactionReply = { status: 'done', hasChanges: false, replies: NO_BYTES, afterCommit: NO_BYTES };
 
 export interface SubmitterParts
-  extends JobCommitterParts, Omit<JobEndingParts, 'pipelines'>, Pick<SharedCommitsParts<Job>, 'turn' | 'timers'> {
+  extends JobCommitterParts, JobEndingParts, Pick<SharedCommitsParts<Job>, 'turn' | 'timers'> {
   readonly scriptLinks: ScriptLinks;
 }
 
 export class Submitter {
   /** The jobs that wait for their clients' earlier commands. Each client has at most one. */
   private readonly waiting = new Set<Job>();
-  private readonly pipelines = new ScriptPipelines();
   private readonly routes = new ScriptRoutes();
   private readonly sender: JobSender;
   private readonly ending: JobEnding;
@@ -71,7 +70,7 @@ export class Submitter {
     const { router, turn, sendShares } = parts;
     const statistics = parts.statistics.transactions;
     this.sender = new JobSender(router);
-    this.ending = new JobEnding({ ...parts, pipelines: this.pipelines });
+    this.ending = new JobEnding(parts);
     this.committer = new JobCommitter(parts, this.ending);
     this.shared = new SharedCommits<Job>({
       turn,
@@ -138,12 +137,11 @@ export class Submitter {
     if (this.shared.take(job)) return;
     if (this.mustWait(job)) return this.startAlone(job);
     if (job.isEmpty) return this.ending.finish(job, NOTHING_DONE);
-    const { flow } = session;
-    if (flow.isDeferring || (flow.isOrdered && !this.mayFollowScripts(job))) return this.startAlone(job);
+    if (session.flow.isDeferring || !this.mayFollowScripts(job)) return this.startAlone(job);
     this.sender.fill(job);
     if (router.fields.length >= BOUNDS.largeBytes || router.operations.isFull) return this.startAlone(job);
     // A near filter must not answer a later read before it has heard of the writes.
-    if (footprint.mayWrite && near.covers(footprint.storeId)) session.holdLaterCommands();
+    if (footprint.mayWrite && near.covers(footprint.storeId)) session.schedule.holdLaterCommands();
     else if (footprint.isOpen && !isStandalone) this.keepOrder(job);
     // If it must wait, its node defers what follows, because that may use one of its undeclared keys.
     if (footprint.isOpen && isStandalone) router.fields.flags |= OPERATION_FLAGS.ordered;
@@ -216,27 +214,32 @@ export class Submitter {
   }
 
   private mayFollowScripts({ submission, session, partition }: Job): boolean {
-    const link = this.parts.scriptLinks.pipelineLink(submission.footprint.storeId, partition);
-    return this.pipelines.accepts(session, link, partition);
+    const { storeId } = submission.footprint;
+    return (
+      session.schedule.scripts?.accepts(this.parts.scriptLinks.pipelineLink(storeId, partition), partition) ?? true
+    );
   }
 
   /** Keeps the client's later commands behind a transaction that may need more partitions than it has declared. */
   private keepOrder(job: Job): void {
     const { router, scriptLinks } = this.parts;
     const { session } = job;
-    if (!session.flow.isOrdered && this.sender.needsTicket(job) && mayOverlap(job)) job.followers = 'all';
+    if (session.schedule.scripts === undefined && this.sender.needsTicket(job) && mayOverlap(job))
+      job.followers = 'all';
     else {
       const link = scriptLinks.pipelineLink(job.submission.footprint.storeId, job.partition);
-      if (link === undefined || !mayLead(job)) return session.holdLaterCommands();
+      if (link === undefined || !mayLead(job)) return session.schedule.holdLaterCommands();
       job.followers = 'scripts';
-      this.pipelines.add(session, link, job.target === 'guessed' ? job.partition : undefined);
+      const scripts = (session.schedule.scripts ??= new ScriptPipeline(link));
+      scripts.count++;
+      if (job.target === 'guessed') scripts.partition ??= job.partition;
     }
     // A waiting script is queued under the keys that it has reached so far, so its node must defer what follows.
     router.fields.flags |= OPERATION_FLAGS.ordered;
   }
 
   private startAlone(job: Job): void {
-    job.session.holdLaterCommands();
+    job.session.schedule.holdLaterCommands();
     if (this.mayStart(job.session, 1)) this.start(job);
     else this.waiting.add(job);
   }
@@ -244,7 +247,7 @@ export class Submitter {
   /** The transaction of a client that has disconnected still runs, after its earlier operations. */
   private mayStart(session: GatewaySession, count: number): boolean {
     if (this.parts.router.isSaturated || session.flow.isDeferring) return false;
-    return session.isClosed ? session.flow.inFlight === 0 : session.hasEndedAllBut(count);
+    return session.isClosed ? session.flow.inFlight === 0 : session.schedule.hasEndedAllBut(count);
   }
 
   private start(job: Job): void {
@@ -315,7 +318,7 @@ export class Submitter {
     job.releaseTicket();
     job.target = 'across';
     this.runAgain(job, job.followers === 'scripts', () => {
-      if (!this.pipelines.isPassed(job.session, job.commandNumber)) return this.start(job);
+      if (!isPassed(job)) return this.start(job);
       job.target = target;
       this.ending.finish(job, failure);
     });
@@ -334,6 +337,12 @@ export class Submitter {
       },
     });
   }
+}
+
+/** Whether a later command than the job has ended, or may have run and waits to be repeated. */
+function isPassed({ session, commandNumber }: Job): boolean {
+  if (session.flow.hasDeferred((each) => 'sink' in each && each.sink.ticket?.isRepeated === true)) return true;
+  return (session.schedule.scripts?.lastEnded ?? 0) > commandNumber;
 }
 
 function noteSpans(job: Job): void {
