@@ -47,7 +47,7 @@ import { ClientQueries } from './diagnostics/client-queries.js';
 import { GatewayDiagnostics } from './diagnostics/gateway-diagnostics.js';
 import { ClientConnections } from './dispatch/connections/client-connections.js';
 import { CommandContext } from './dispatch/local/command-context.js';
-import { CommandPlanner } from './dispatch/planning/command-planner.js';
+import { CommandSplitter } from './routing/command-splitter.js';
 import { CommandRunner } from './dispatch/running/command-runner.js';
 import { InternalClient } from './dispatch/nested/internal-client.js';
 import { KeyMigrations } from './dispatch/services/key-migrations.js';
@@ -79,6 +79,7 @@ import { ScriptItems } from './scripts/script-items.js';
 import { SentinelGroup } from './sentinel/sentinel-group.js';
 import { OutputBudget } from './sessions/output-budget.js';
 import { LocalTraces } from './tracing/local-traces.js';
+import { CheckedReads } from './transactions/jobs/checked-reads.js';
 import { ClientTransactions } from './transactions/jobs/client-transactions.js';
 import { wireCoordinator } from './transactions/commit/coordinator-wiring.js';
 import type { CrossPartition } from './transactions/commit/cross-partition.js';
@@ -128,12 +129,13 @@ interface DataPath {
   readonly redirects: Redirects;
   readonly router: OperationRouter;
   readonly retries: RetryTimer;
-  readonly planner: CommandPlanner;
+  readonly splitter: CommandSplitter;
   readonly waits: ReplicaWaits;
   readonly nearFilters: NearFilters;
   readonly connections: ClientConnections;
   readonly blocked: BlockedClients;
   readonly submitter: Submitter;
+  readonly checkedReads: CheckedReads;
   readonly scriptLinks: ScriptLinks;
   readonly transactions: ClientTransactions;
   readonly recovery: Recovery;
@@ -234,7 +236,6 @@ function wireBase(inputs: GatewayInputs): Base {
 function wireDataPath(base: Base): DataPath {
   const { options, commands, subjects, statistics, turn, member, scanner, stores } = base;
   const { data, clock, timers, rng, logger } = base;
-  const { mode } = options;
   const pubsub: PubSub = new PubSub({
     ...base,
     sessions: () => connections.sessions(),
@@ -271,7 +272,7 @@ function wireDataPath(base: Base): DataPath {
         return report?.work === 'script' || report?.work === 'function' ? hcTx.id : report?.commandId;
       },
       onDirty: () => turn.open(),
-      onMultiRejected: (plan) => planner.replan(plan),
+      onMultiRejected: (plan) => splitter.replan(plan),
       onHeld: retries.arm,
       onNewerTable: () => member.requestTable(),
       isOutputFull: () => budget.isFull,
@@ -280,15 +281,8 @@ function wireDataPath(base: Base): DataPath {
     },
     base.ports.sharedCalls,
   );
-  const planner = new CommandPlanner(
-    router,
-    commands,
-    rng,
-    mode === 'standalone',
-    requestLimits(options),
-    () => submitter,
-  );
-  const waits = new ReplicaWaits(router, planner, clock, options, base.localTraces);
+  const splitter = new CommandSplitter(router, commands, rng, requestLimits(options));
+  const waits = new ReplicaWaits(router, splitter, clock, options, base.localTraces);
   const nearFilters = new NearFilters(commands, scanner, router, clock, logger);
   const connections = new ClientConnections({
     options,
@@ -343,11 +337,12 @@ function wireDataPath(base: Base): DataPath {
     scriptLinks,
     turn,
     timers,
-    sendShares: planner.sendShares,
+    splitter,
   });
   const transactions: ClientTransactions = new ClientTransactions(router, submitter, budget, base.localTraces);
   return {
     submitter,
+    checkedReads: new CheckedReads({ router, statistics: statistics.transactions, splitter, submitter }),
     scriptLinks,
     transactions,
     recovery,
@@ -358,7 +353,7 @@ function wireDataPath(base: Base): DataPath {
     redirects,
     router,
     retries,
-    planner,
+    splitter,
     waits,
     nearFilters,
     connections,
@@ -536,9 +531,8 @@ function wireLongRunning(
 }
 
 function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: LongRunning): Runners {
-  const { options, commands: table, statistics, scanner, reply } = base;
-  const { clock, logger } = base.ports;
-  const { router, planner, nearFilters, connections, pubsub, diagnostics } = dataPath;
+  const { options, commands: table, scanner, reply, clock } = base;
+  const { router, nearFilters, connections, pubsub, diagnostics } = dataPath;
   const context = new CommandContext({
     clock: base.ports.clock,
     reply,
@@ -559,26 +553,17 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
   const tasks = new TurnTasks(base.turn, (session, error) => connections.closeFailed(session, error));
   const slowTraces = new SlowTraces(base.ports.telemetry, router, base.subjects);
   diagnostics.slow.onSlow = (request) => slowTraces.keep(request);
+  const local = new LocalCommands({ context, reply, completions, diagnostics, clock });
   const parts = {
+    ...base,
+    ...dataPath,
+    ...admin,
     table,
-    scanner,
-    reply,
-    context,
-    router,
-    completions,
-    port: base.port,
     near: nearFilters,
-    local: new LocalCommands({ context, reply, completions, diagnostics, clock }),
-    planner,
-    blocked: dataPath.blocked,
-    submitter: dataPath.submitter,
-    transactions: dataPath.transactions,
+    context,
+    completions,
+    local,
     tasks,
-    scriptCalls: admin.scriptCalls,
-    statistics,
-    diagnostics,
-    clock,
-    logger,
     tracer,
   };
   return { runner: new CommandRunner(parts), tracer, context, tasks };

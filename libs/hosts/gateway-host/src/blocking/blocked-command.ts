@@ -9,6 +9,7 @@ import { decodeReply, encodeCommand } from '#libs/protocol/resp';
 import { type AttemptMode, BLOCKED_REPLY, READY_REPLY, splitResult } from '#libs/protocol/wire';
 import { errorWord } from '../context/error-word.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
+import { errorLine } from '../sessions/reply-sink.js';
 import { requestOf } from './attempt-sender.js';
 import type { SpanningCommand } from './spanning-command.js';
 
@@ -125,7 +126,7 @@ export class BlockedCommand implements ClientWait {
 
   interrupt(error?: string): boolean {
     if (this.isEnding) return false;
-    this.ending = error === undefined ? NIL[this.asked.session.protocol] : errorReply(error);
+    this.ending = error === undefined ? NIL[this.asked.session.protocol] : errorLine(error);
     this.host.schedule(this);
     return true;
   }
@@ -300,7 +301,7 @@ export class BlockedCommand implements ClientWait {
   private recover(unresolved: NonNullable<BlockedCommand['unresolved']>, nowMs: number): void {
     const { attempt, sinceMs, retryAtMs } = unresolved;
     const hasExpired = nowMs >= sinceMs + this.host.recoveryMs;
-    if (hasExpired || nowMs >= sinceMs + BOUNDS.maxUnknownPopWaitMs) this.answer(errorReply(errorText('TIMEOUT')));
+    if (hasExpired || nowMs >= sinceMs + BOUNDS.maxUnknownPopWaitMs) this.answer(errorLine(errorText('TIMEOUT')));
     if (hasExpired) return this.release('its partition was unavailable or full for too long');
     this.wakeAtMs = retryAtMs;
     if (nowMs < retryAtMs) return;
@@ -417,8 +418,4 @@ function errorKind(line: string): 'unknown' | 'transient' | 'refused' | 'final' 
 
 function mayTake(mode: AttemptMode): boolean {
   return mode === 'first' || mode === 'take';
-}
-
-function errorReply(text: string): Uint8Array {
-  return latin1Bytes(`-${text.replaceAll(/[\r\n]/g, ' ')}\r\n`);
 }

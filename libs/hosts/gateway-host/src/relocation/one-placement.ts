@@ -1,7 +1,7 @@
 import type { StorageCommand } from '#libs/commands';
-import { errorText, latin1Bytes } from '#libs/foundation/kernel';
+import { errorText } from '#libs/foundation/kernel';
 import type { OperationRouter } from '../routing/operation-router.js';
-import type { ReplySink } from '../sessions/reply-sink.js';
+import { replyError, type ReplySink } from '../sessions/reply-sink.js';
 
 /** Fails a command for all partitions if the store's prefixes change before its reply. A key may have moved between its parts. */
 export function underOnePlacement(sink: ReplySink, router: OperationRouter, command: StorageCommand): ReplySink {
@@ -10,10 +10,7 @@ export function underOnePlacement(sink: ReplySink, router: OperationRouter, comm
   return {
     onReply: (position, buffer, offset, length) => {
       if ((router.routing?.switchesOf(storeId) ?? 0) <= switches) return sink.onReply(position, buffer, offset, length);
-      const error = latin1Bytes(
-        `-${errorText(command.flags.includes('write') ? 'PARTLY_EXECUTED' : 'KEY_MOVING')}\r\n`,
-      );
-      sink.onReply(position, error, 0, error.length);
+      replyError({ sink, position }, errorText(command.flags.includes('write') ? 'PARTLY_EXECUTED' : 'KEY_MOVING'));
     },
   };
 }

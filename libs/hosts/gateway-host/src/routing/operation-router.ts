@@ -50,7 +50,14 @@ import type { ClientFlow } from '../sessions/client-flow.js';
 import { Completions } from './completions.js';
 import { DeferredOperations } from './deferred-operations.js';
 import { FailoverWait } from './failover-wait.js';
-import { type HeldTicket, NO_TICKETS, type ReplySink, type RunSink } from '../sessions/reply-sink.js';
+import {
+  errorLine,
+  type HeldTicket,
+  NO_TICKETS,
+  replyError,
+  type ReplySink,
+  type RunSink,
+} from '../sessions/reply-sink.js';
 import { meansNotExecuted } from './gather.js';
 import { LostMessages } from './lost-messages.js';
 import { OperationRepeats } from './operation-repeats.js';
@@ -818,7 +825,7 @@ export class OperationRouter {
     const sink = operations.sinks[slot] as ReplySink;
     const position = operations.positions[slot];
     const isRead = code === 'TIMEOUT' && this.events.isRead(operations.commandIds[slot]);
-    const line = errorLine(code);
+    const line = errorLine(errorText(code));
     this.completions.begin(this.clock.monotonicMs());
     this.completions.endOperation(this, slot, line, 0, line.length);
     this.uncountHeld(operations.records[slot]);
@@ -829,15 +836,10 @@ export class OperationRouter {
 
   private answerError(sink: ReplySink, position: number, code: ErrorCode): void {
     if (ERRORS[code].prefix === 'CLUSTERDOWN') this.statistics.clusterDown++;
-    const line = errorLine(code);
-    sink.onReply(position, line, 0, line.length);
+    replyError({ sink, position }, errorText(code));
   }
 }
 
 function sizeOf(record: Uint8Array): 'small' | 'large' {
   return record.length < BOUNDS.largeBytes ? 'small' : 'large';
-}
-
-function errorLine(code: ErrorCode): Uint8Array {
-  return latin1Bytes(`-${errorText(code)}\r\n`);
 }

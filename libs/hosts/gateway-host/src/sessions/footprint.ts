@@ -1,6 +1,7 @@
 import { BY_KEYS, type CommandRow, holdsFor, KeyIndexes, type Request } from '#libs/commands';
 import type { RoutingTable } from '#libs/control/cluster';
 import { BOUNDS } from '#libs/foundation/kernel';
+import type { RequestKeys } from './request-keys.js';
 
 export const KEY_TOO_LONG = `ERR key exceeds ${BOUNDS.maxKeyBytes} bytes`;
 const NO_PARTITION = -1;
@@ -36,8 +37,11 @@ export class Footprint {
     return Math.max(this.first, 0);
   }
 
-  /** Adds a storage command or a script call. Returns false if a key of a storage command is too long. */
-  addRequest(command: CommandRow, request: Request): boolean {
+  /**
+   * Adds a storage command or a script call. `planned` has its keys, if they have been found already. Returns false if a key of a
+   * storage command is too long.
+   */
+  addRequest(command: CommandRow, request: Request, planned?: RequestKeys): boolean {
     const isScript = command.route === 'gateway';
     this.mayWrite ||= isScript ? !command.flags.includes('readonly') : command.flags.includes('write');
     if (isScript || holdsFor(command.readsOtherKeys, request)) this.isOpen = true;
@@ -45,8 +49,12 @@ export class Footprint {
     if (!isScript && command.order !== BY_KEYS) this.hasOwnOrder = this.needsConnection = true;
     if (command.crossesDatabases === true) this.needsConnection = true;
     const { buffer, offsets, lengths } = request;
-    const count = KEYS.find(command, request);
+    const count = planned?.count ?? KEYS.find(command, request);
     this.keyCount += count;
+    if (planned !== undefined) {
+      for (let i = 0; i < count && !this.spans; i++) this.addPartition(planned.partitions[i]);
+      return !planned.hasLongKey;
+    }
     for (let i = 0; i < count; i++) {
       const key = KEYS.at(i);
       if (lengths[key] > BOUNDS.maxKeyBytes) {

@@ -1,3 +1,4 @@
+import { ReplyWriter } from '#libs/protocol/resp';
 import type { Ticket } from '#libs/protocol/wire';
 import type { CommandSteps } from './command-steps.js';
 import type { SplitCommand } from './split-command.js';
@@ -38,6 +39,18 @@ export interface ReplySink {
   /** Called if the operation will be sent again. Later operations in other partitions may run before it. */
   onRejected?(): void;
   onReply(position: number, buffer: Uint8Array, offset: number, length: number): void;
+}
+
+/** `text` has no `-`. The writer replaces what would end the line. */
+export function errorLine(text: string): Uint8Array {
+  const writer = new ReplyWriter(0);
+  writer.error(text);
+  return writer.written();
+}
+
+export function replyError({ sink, position }: { sink: ReplySink; position: number }, text: string): void {
+  const line = errorLine(text);
+  sink.onReply(position, line, 0, line.length);
 }
 
 /** A client connection, which can also take the replies to consecutive commands at once. */

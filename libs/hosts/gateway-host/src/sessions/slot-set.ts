@@ -1,12 +1,6 @@
 import type { RoutingTable } from '#libs/control/cluster';
 import { PartitionSet } from './partition-set.js';
-
-/** The slots of one command's keys, each shifted by its key's length and ending, so that keys with one hash tag mostly differ. */
-export interface KeySlots {
-  readonly routing: RoutingTable;
-  readonly slots: Uint16Array;
-  readonly count: number;
-}
+import type { RequestKeys } from './request-keys.js';
 
 /** The slots of some commands of a connection. They are forgotten together. */
 export class SlotSet {
@@ -19,13 +13,13 @@ export class SlotSet {
   }
 
   /** Another table may give a key another slot, so all of its slots count. */
-  meets({ routing, slots, count }: KeySlots): boolean {
+  meets({ routing, slots, count }: RequestKeys): boolean {
     if (routing !== this.routing) return this.hasAny;
     for (let i = 0; i < count; i++) if (this.slots.has(slots[i])) return true;
     return false;
   }
 
-  add({ routing, slots, count }: KeySlots): void {
+  add({ routing, slots, count }: RequestKeys): void {
     for (let i = 0; i < count; i++) this.slots.add(slots[i]);
     this.routing ??= routing;
   }

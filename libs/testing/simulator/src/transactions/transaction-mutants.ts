@@ -88,7 +88,7 @@ function skipsSyncs(host: StorageHost): void {
 }
 
 function skipsReadCheck(host: GatewayHost): void {
-  host['parts'].submitter.checkedReads.reachesBack = () => true;
+  host['parts'].checkedReads.reachesBack = () => true;
 }
 
 function forgetsReplies(host: StorageHost): void {

@@ -31,6 +31,7 @@ import type { OperationRouter } from '../../routing/operation-router.js';
 import { type ClientIdentity, identityOf } from '../../sessions/client-identity.js';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
 import { TURN_REPLY_BYTES } from '../../sessions/input-pacing.js';
+import { errorLine } from '../../sessions/reply-sink.js';
 import type { SessionTransaction, SessionWatches } from '../../sessions/session-transaction.js';
 import type { LocalTrace } from '../../tracing/local-traces.js';
 import type { ClientTransactions } from '../../transactions/jobs/client-transactions.js';
@@ -489,8 +490,4 @@ export class QueuedTransaction implements Submission {
 
 function commandItem(command: Uint8Array, { database, isResp3 }: QueuedContext): TransactionItem {
   return { kind: 'command', database, isResp3, command };
-}
-
-function errorLine(text: string): Uint8Array {
-  return latin1Bytes(`-${text.replaceAll(/[\r\n]/g, ' ')}\r\n`);
 }

@@ -10,7 +10,6 @@ import {
   type CommandTable,
   consistency,
   exec,
-  holdsFor,
   isQueued,
   isScriptCall,
   multi,
@@ -19,11 +18,10 @@ import {
 } from '#libs/commands';
 import { NO_BYTES } from '#libs/foundation/kernel';
 import type { RequestScanner } from '#libs/protocol/resp';
-import type { OperationRouter } from '../../routing/operation-router.js';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
 import { KeysInFlight } from '../../sessions/schedule.js';
-import type { CommandPlanner } from './command-planner.js';
-import { RequestSlots } from './request-slots.js';
+import type { CommandPlan } from './command-plan.js';
+import type { RequestKeys } from '../../sessions/request-keys.js';
 
 /** The most consecutive calls of one command that are in flight, if they overlap only each other. */
 export const MAX_SERIES_COMMANDS = 64;
@@ -33,13 +31,11 @@ const MAX_WRAPPERS = 3;
 export class PipelineOrder {
   /** The wrapped command's part of the scanner's request. */
   private readonly wrapped = { buffer: NO_BYTES, count: 0, offsets: new Int32Array(16), lengths: new Int32Array(16) };
-  private readonly found = new RequestSlots();
 
   constructor(
     private readonly table: CommandTable,
     private readonly scanner: RequestScanner,
-    private readonly router: Pick<OperationRouter, 'routing'>,
-    private readonly planner: Pick<CommandPlanner, 'makesAtomic'>,
+    private readonly plan: CommandPlan,
   ) {}
 
   /** Returns false if the scanner's command must wait. It is then scanned again once the earlier commands have ended. */
@@ -73,12 +69,11 @@ export class PipelineOrder {
    * other keys. Later writes wait, because they often announce the data, as an LPUSH after an MSET does.
    */
   private mayStartBeside(session: GatewaySession, overlap: KeysInFlight, command: Command | undefined): boolean {
-    const { scanner } = this;
     const { used, committing: written } = overlap;
     const isPlain = command?.order === BY_KEYS && command.route !== 'gateway' && command.blocking === undefined;
-    const keys = isPlain && session.transaction === undefined ? this.keysOf(session, command, scanner) : undefined;
+    const keys = isPlain && session.transaction === undefined ? this.keys : undefined;
     const isRead = command?.flags.includes('readonly') === true;
-    const isAtomic = command?.route === 'split' && this.planner.makesAtomic(session, scanner.commandLength);
+    const isAtomic = command?.route === 'split' && this.plan.isMadeAtomic;
     const joins = written.hasAny
       ? session.schedule.isGathering
       : !session.schedule.isGathering && !overlap.hasOthers && !isRead && keys?.spans;
@@ -135,7 +130,7 @@ export class PipelineOrder {
   /** Whether the command does nothing but take part in a transaction, which may share the commit that is being gathered. */
   private becomesTransaction(session: GatewaySession, command: Command, request: Request): boolean {
     if (session.transaction !== undefined) return command === exec || isQueued(command, request);
-    if (command.route === 'split') return this.planner.makesAtomic(session, this.scanner.commandLength);
+    if (command.route === 'split') return this.plan.isMadeAtomic;
     if (command.route !== 'key') return command === multi;
     return !command.keys.isSingleKey && command.order === BY_KEYS && command.blocking === undefined;
   }
@@ -147,18 +142,17 @@ export class PipelineOrder {
   private followsRead(session: GatewaySession, command: Command, request: Request, hasOwnLevel: boolean): boolean {
     const { checked: checkedSlots, reads } = session.schedule;
     const mayPassRead = reads.hasAny && (command.route === 'gateway' || !command.flags.includes('readonly'));
-    const isAtomic =
-      command.route === 'split' && !hasOwnLevel && this.planner.makesAtomic(session, this.scanner.commandLength);
+    const isAtomic = command.route === 'split' && !hasOwnLevel && this.plan.isMadeAtomic;
     if (!mayPassRead && !checkedSlots.hasAny) return false;
     if (
       command.route === 'gateway' ? command !== multi && !isScriptCall(command) : !arityMatches(command, request.count)
     )
       return false;
-    if (isAtomic && this.spansPartitions(session, command, request)) {
+    if (isAtomic) {
       if (mayPassRead) session.schedule.keys ??= new KeysInFlight();
       return false;
     }
-    const keys = command.route === 'gateway' ? undefined : this.keysOf(session, command, request);
+    const keys = command.route === 'gateway' ? undefined : this.keys;
     if (keys === undefined ? checkedSlots.hasAny : checkedSlots.meets(keys)) return true;
     let passesRead = mayPassRead && keys === undefined;
     for (let i = 0; mayPassRead && keys !== undefined && i < keys.count; i++)
@@ -167,22 +161,8 @@ export class PipelineOrder {
     return passesRead;
   }
 
-  /** For a command of the route `split`. It usually hashes only two keys. */
-  private spansPartitions({ storeId }: GatewaySession, { keys: { step } }: Command, request: Request): boolean {
-    const { routing } = this.router;
-    const { buffer, offsets, lengths, count } = request;
-    const first = routing?.partitionOf(storeId, buffer, offsets[1], lengths[1]);
-    for (let i = 1 + step; i < count; i += step)
-      if (routing?.partitionOf(storeId, buffer, offsets[i], lengths[i]) !== first) return true;
-    return false;
-  }
-
-  /** Returns undefined if the command may use keys that it does not name. The result is valid until the next call. */
-  private keysOf({ storeId }: GatewaySession, command: Command, request: Request): RequestSlots | undefined {
-    const { routing } = this.router;
-    if (routing === undefined || !arityMatches(command, request.count) || holdsFor(command.readsOtherKeys, request))
-      return undefined;
-    return this.found.find(routing, storeId, command, request).count > 0 ? this.found : undefined;
+  private get keys(): RequestKeys | undefined {
+    return this.plan.namesAllKeys ? this.plan.keys : undefined;
   }
 
   private unwrap({ buffer, count, offsets, lengths }: Request, at: number): Request {

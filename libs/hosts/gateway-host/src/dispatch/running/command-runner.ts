@@ -4,14 +4,12 @@ import {
   BY_KEYS,
   type Command,
   type CommandOrder,
-  type CommandRow,
   type CommandTable,
   consistency,
   exec,
   isForListeners,
   isQueued,
   isScriptCall,
-  levelArgument,
   missingDatabaseOf,
   missingDatabaseText,
   multi,
@@ -27,11 +25,13 @@ import {
 import { BOUNDS, DEFAULT_DATABASES, equalsIgnoreCase, errorText, latin1Bytes } from '#libs/foundation/kernel';
 import type { Clock, Logger } from '#libs/foundation/ports';
 import { type ReplyWriter, RequestScanner } from '#libs/protocol/resp';
-import { CONSISTENCY, consistencyFlags, OPERATION_FLAGS } from '#libs/protocol/wire';
+import { OPERATION_FLAGS } from '#libs/protocol/wire';
 import type { BlockedClients, BlockingRequest } from '../../blocking/blocked-clients.js';
 import type { ClusterPort } from '../../cluster-port/cluster-port.js';
 import type { CommandContext } from '../local/command-context.js';
-import type { CommandPlanner } from '../planning/command-planner.js';
+import type { CommandSplitter } from '../../routing/command-splitter.js';
+import type { CheckedReads } from '../../transactions/jobs/checked-reads.js';
+import { CommandPlan, levelFlagsIn } from '../planning/command-plan.js';
 import { errorWord } from '../../context/error-word.js';
 import { auditedCall } from '../../diagnostics/command-audit.js';
 import type { GatewayDiagnostics } from '../../diagnostics/gateway-diagnostics.js';
@@ -41,11 +41,11 @@ import type { Completions } from '../../routing/completions.js';
 import { NO_STORE_ID } from '../../sessions/client-state.js';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
 import type { OperationRouter } from '../../routing/operation-router.js';
-import type { ReplySink } from '../../sessions/reply-sink.js';
+import { errorLine, replyError, type ReplySink } from '../../sessions/reply-sink.js';
 import type { GatewayStatistics } from '../../context/statistics.js';
 import { isTracingWrapper, notExplainableText, unwrap } from '../tracing/command-wrappers.js';
 import type { AwaitReply, LocalCommands } from '../local/local-commands.js';
-import { orderOf, PipelineOrder } from '../planning/pipeline-order.js';
+import { PipelineOrder } from '../planning/pipeline-order.js';
 import { PipelinedTransactions } from '../multi/pipelined-transactions.js';
 import { execAbortText, QueuedTransaction } from '../multi/queued-transaction.js';
 import type { SessionTransaction } from '../../sessions/session-transaction.js';
@@ -55,7 +55,7 @@ import type { TurnTasks } from '../multi/turn-tasks.js';
 import type { RequestTracer } from '../tracing/request-tracer.js';
 import { RunExtender } from './run-extender.js';
 import type { ScriptCalls, ScriptFetch, ScriptLookup } from '../../transactions/jobs/script-calls.js';
-import type { SubmittedRequest } from '../../transactions/jobs/single-item.js';
+import type { SubmittedCall, SubmittedRequest } from '../../transactions/jobs/single-item.js';
 import type { Submitter } from '../../transactions/jobs/submitter.js';
 import { withVisibleKeys } from './visible-keys.js';
 
@@ -78,7 +78,8 @@ export interface CommandRunnerParts {
   readonly near: NearFilters;
   readonly local: LocalCommands;
   readonly completions: Completions;
-  readonly planner: CommandPlanner;
+  readonly splitter: CommandSplitter;
+  readonly checkedReads: CheckedReads;
   readonly blocked: BlockedClients;
   readonly submitter: Submitter;
   readonly transactions: ClientTransactions;
@@ -92,10 +93,7 @@ export interface CommandRunnerParts {
 }
 
 export class CommandRunner {
-  /** By command id, 1 for those that write. */
-  private readonly writes: Uint8Array;
-  /** By command id, 1 for those that replicas can answer. */
-  private readonly replicaReads: Uint8Array;
+  private readonly plan: CommandPlan;
   private readonly order: PipelineOrder;
   readonly extender: RunExtender;
   readonly pipelined: PipelinedTransactions;
@@ -104,15 +102,10 @@ export class CommandRunner {
 
   constructor(private readonly parts: CommandRunnerParts) {
     const { table } = parts;
-    this.order = new PipelineOrder(table, parts.scanner, parts.router, parts.planner);
+    this.plan = new CommandPlan(table, parts.scanner, parts.router);
+    this.order = new PipelineOrder(table, parts.scanner, this.plan);
     this.extender = new RunExtender(parts);
     this.pipelined = new PipelinedTransactions(parts);
-    this.writes = new Uint8Array(table.maxId + 1);
-    this.replicaReads = new Uint8Array(table.maxId + 1);
-    for (const { id, flags, needsPrimary } of table.all()) {
-      this.writes[id] = flags.includes('write') ? 1 : 0;
-      this.replicaReads[id] = flags.includes('readonly') && needsPrimary !== true ? 1 : 0;
-    }
   }
 
   /** Call this before each chunk of a session's input is executed. */
@@ -139,6 +132,7 @@ export class CommandRunner {
       session.countCommand((command as Command).name);
       return true;
     }
+    this.plan.read(session, command);
     if (!this.order.admit(session, command)) return false;
     this.start(session, command, turnMs, wallMs, false);
     return true;
@@ -153,6 +147,8 @@ export class CommandRunner {
     isWrapped: boolean,
   ): void {
     const { scanner, port, router } = this.parts;
+    // The wrapper has been removed from the scanner, which has moved the arguments.
+    if (isWrapped) this.plan.read(session, command);
     session.countCommand(command?.name ?? session.lastCommandName);
     session.tracking?.beginCommand(command, session.transaction !== undefined);
     session.lastCommandAtMs = wallMs;
@@ -163,7 +159,7 @@ export class CommandRunner {
       if (command === exec) return this.runQueued(session, session.transaction, turnMs);
       if (isQueued(command, scanner)) return this.queue(session, command);
     } else if (port !== undefined && !isWrapped) {
-      const reads = this.replicaReads[command.id] === 1 ? router.reads : undefined;
+      const reads = this.plan.mayAskReplica ? router.reads : undefined;
       const redirect = port.redirectOf(session, command, scanner, reads);
       if (redirect !== undefined) return this.refuse(session, redirect, command);
     }
@@ -315,13 +311,13 @@ export class CommandRunner {
   /** Runs the command inside CONSISTENCY at the given level. */
   private runAtLevel(session: GatewaySession, turnMs: number, wallMs: number): void {
     const { scanner, table } = this.parts;
-    const level = levelArgument(scanner, 1);
-    if (level === undefined) return this.refuse(session, unknownLevelText(scanner, 1), consistency);
+    const levelFlags = levelFlagsIn(scanner);
+    if (levelFlags === undefined) return this.refuse(session, unknownLevelText(scanner, 1), consistency);
     scanner.dropArguments(2);
     const inner = table.lookup(scanner);
     if (inner === consistency) return this.refuse(session, NESTED_LEVEL, consistency);
     this.parts.diagnostics.countCall(session, consistency);
-    session.levelFlags = consistencyFlags(CONSISTENCY[level === 'default' ? 'store' : level]);
+    session.levelFlags = levelFlags;
     this.start(session, inner, turnMs, wallMs, true);
     session.levelFlags = session.defaultLevelFlags;
   }
@@ -356,29 +352,22 @@ export class CommandRunner {
   }
 
   private answerError(session: GatewaySession, text: string, command: Command | undefined): void {
-    const reply = this.errorReply(command, text);
-    this.parts.tracer.logLocal(session, command)?.onReply(reply.toBytes());
-    session.answer(reply.buffer, reply.length);
+    const line = errorLine(text);
+    if (command !== undefined) this.parts.completions.countError(command.id);
+    this.parts.tracer.logLocal(session, command)?.onReply(line);
+    session.answer(line, line.length);
   }
 
   /** As {@link answerError}, for a command that has its place in the order of replies. */
-  private fail({ command, sink, position }: BlockingRequest | SubmittedRequest, text: string): void {
-    const reply = this.errorReply(command, text);
-    sink.onReply(position, reply.buffer, 0, reply.length);
-  }
-
-  private errorReply(command: CommandRow | undefined, text: string): ReplyWriter {
-    const { reply, completions } = this.parts;
-    if (command !== undefined) completions.countError(command.id);
-    reply.reset();
-    reply.error(text);
-    return reply;
+  private fail(call: BlockingRequest | SubmittedRequest, text: string): void {
+    this.parts.completions.countError(call.command.id);
+    replyError(call, text);
   }
 
   private runHere(session: GatewaySession, command: Command, turnMs: number): void {
     const { context, scanner: request, reply, statistics, diagnostics, tracer, local } = this.parts;
     const modeBefore = session.replyMode;
-    const order = orderOf(command, request);
+    const order = this.plan.order as CommandOrder;
     diagnostics.countCall(session, command, request);
     statistics.localTimes.add(command.id);
     try {
@@ -438,60 +427,71 @@ export class CommandRunner {
   }
 
   private send(session: GatewaySession, command: StorageCommand, turnMs: number, isWrapped: boolean): void {
-    const { scanner, router, planner, tracer, diagnostics, near } = this.parts;
-    const { routing } = router;
-    const firstKey = command.keys.first;
+    const { scanner, router, tracer, diagnostics, near } = this.parts;
+    const { keys, isWrite, mayAskReplica } = this.plan;
     diagnostics.countCall(session, command, scanner);
     if (near.isActive && this.answerFromFilter(session, command)) return;
-    if (routing === undefined) return this.refuseCounted(session, errorText('CLUSTER_DOWN'), command);
-    if (firstKey > 0 && scanner.lengths[firstKey] > BOUNDS.maxKeyBytes)
-      return this.refuseCounted(session, KEY_TOO_LONG, command);
+    if (router.routing === undefined) return this.refuseCounted(session, errorText('CLUSTER_DOWN'), command);
+    if (keys.hasLongKey) return this.refuseCounted(session, KEY_TOO_LONG, command);
     const wantsReply = session.takeWantsReply();
     const position = wantsReply ? session.takePosition() : 0;
     const flags = session.levelFlags | (session.isResp3 ? OPERATION_FLAGS.resp3 : 0);
     router.prepare(command.id, flags, session.storeId, session.database, session.flow);
     router.setCommand(scanner.buffer, scanner.commandOffset, scanner.commandLength);
-    let sink: ReplySink = wantsReply ? session : session.awaitUnwanted();
-    sink = tracer.follow(sink, session, command, turnMs);
-    const isWrite = this.writes[command.id] === 1;
+    const sink = tracer.follow(wantsReply ? session : session.awaitUnwanted(), session, command, turnMs);
     if (router.authors.isActive && (isWrite || command.showsAuthors === true))
       router.setAuthor(router.authors.of(session, session.storeId));
     // Without the reply, the session cannot know when replicas have the write.
     if (isWrite && !wantsReply) session.readsPrimary = true;
     if (command.blocking !== undefined && this.block({ session, command, request: scanner, sink, position })) return;
     session.tracking?.mark(router.fields, command, scanner, position);
-    if (command.route === 'key' && command.keys.isSingleKey) {
-      const partition = routing.partitionOf(
-        session.storeId,
-        scanner.buffer,
-        scanner.offsets[firstKey],
-        scanner.lengths[firstKey],
-      );
-      if (isWrite) {
-        if (session.reads !== undefined) router.reads.beforeWrite(session, partition);
-        session.noteWrite(partition);
-      }
-      const mayAskReplica = router.reads.isActive && this.replicaReads[command.id] === 1;
-      if (router.fields.length >= BOUNDS.largeBytes) this.sendLarge(session, sink, position, partition);
-      else if (mayAskReplica && router.reads.send(session, sink, position, partition, turnMs)) return;
-      else if (sink !== session || !router.runs.send(session, position, partition, turnMs, scanner))
-        router.send(sink, position, partition, turnMs);
-      else if (session.schedule.keys !== undefined || session.schedule.checked.hasAny) return;
-      else if (command.order === BY_KEYS && this.mayBatch(session, isWrapped)) this.extender.open(session, isWrite);
+    if (command.route !== 'key' || !command.keys.isSingleKey) {
+      const { trace } = router.fields;
+      const outer = this.wrapSink(sink, session, command);
+      return this.sendToSeveral({
+        session,
+        command,
+        request: scanner,
+        sink: outer,
+        position,
+        startedMs: turnMs,
+        flags,
+        trace,
+      });
+    }
+    const partition = keys.partitions[0];
+    if (isWrite) {
+      if (session.reads !== undefined) router.reads.beforeWrite(session, partition);
+      session.noteWrite(partition);
+    }
+    if (router.fields.length >= BOUNDS.largeBytes) this.sendLarge(session, sink, position, partition);
+    else if (mayAskReplica && router.reads.isActive && router.reads.send(session, sink, position, partition, turnMs))
       return;
-    }
-    if (command.listsKeys !== undefined) sink = withVisibleKeys(sink, session, command.listsKeys);
-    if (command.route === 'all') {
-      const trace = tracer.continuationOf(router.fields.trace);
-      sink = this.parts.context.procedures.withIndexesFlushed(sink, session, command, trace);
-      sink = this.audited(sink, session, command);
-      if (usesAllKeys(command)) sink = underOnePlacement(sink, router, command);
-    }
-    const version = session.protocol;
-    const writer = isWrite ? session : undefined;
+    else if (sink !== session || !router.runs.send(session, position, partition, turnMs, scanner))
+      router.send(sink, position, partition, turnMs);
+    else if (session.schedule.keys !== undefined || session.schedule.checked.hasAny) return;
+    else if (command.order === BY_KEYS && this.mayBatch(session, isWrapped)) this.extender.open(session, isWrite);
+  }
+
+  /** Sends a command that may have several keys, or has none. */
+  private sendToSeveral(call: SubmittedCall): void {
+    const { router, splitter, checkedReads, submitter, port } = this.parts;
+    const { way, keys, isWrite } = this.plan;
+    const { session, command } = call;
     if (isWrite && session.reads !== undefined) router.reads.beforeWrite(session);
-    const among = this.parts.port?.scopeOf(session, command);
-    planner.plan({ session, command, scanner, sink, position, version, startedMs: turnMs, writer }, routing, among);
+    if (way === 'checked') checkedReads.send(call, keys);
+    else if (way === 'executed' || way === 'committed') submitter.submitPlanned(call, keys);
+    else splitter.send(call, keys, port?.scopeOf(session, command));
+  }
+
+  /** Adds the steps that the reply to a command for all keys must pass. */
+  private wrapSink(client: ReplySink, session: GatewaySession, command: StorageCommand): ReplySink {
+    const { router, tracer, context } = this.parts;
+    let sink = command.listsKeys === undefined ? client : withVisibleKeys(client, session, command.listsKeys);
+    if (command.route !== 'all') return sink;
+    sink = context.procedures.withIndexesFlushed(sink, session, command, tracer.continuationOf(router.fields.trace));
+    sink = this.audited(sink, session, command);
+    return usesAllKeys(command) ? underOnePlacement(sink, router, command) : sink;
   }
 
   private audited(sink: ReplySink, session: GatewaySession, command: Command): ReplySink {

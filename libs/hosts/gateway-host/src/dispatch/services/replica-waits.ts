@@ -3,7 +3,7 @@ import { DEFAULT_STORE_ID } from '#libs/control/cluster';
 import { BOUNDS, type Task, waitFor } from '#libs/foundation/kernel';
 import type { Clock } from '#libs/foundation/ports';
 import { encodeCommand, RespError } from '#libs/protocol/resp';
-import type { CommandPlanner } from '../planning/command-planner.js';
+import type { CommandSplitter } from '../../routing/command-splitter.js';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
 import type { OperationRouter } from '../../routing/operation-router.js';
 import type { GatewayOptions } from '../../context/options.js';
@@ -27,7 +27,7 @@ export class ReplicaWaits {
 
   constructor(
     private readonly router: OperationRouter,
-    private readonly planner: CommandPlanner,
+    private readonly splitter: CommandSplitter,
     private readonly clock: Clock,
     private readonly options: GatewayOptions,
     private readonly localTraces: LocalTraces,
@@ -104,7 +104,7 @@ export class ReplicaWaits {
 
   /** WAIT uses separate frames, because a frame takes up its link's credit until all its operations are answered. */
   private ask(wait: ReplicaWait, nowMs: number): void {
-    const { router, planner, options } = this;
+    const { router, splitter, options } = this;
     const { routing } = router;
     const nodes = routing?.nodes.length ?? 0;
     if (routing === undefined || this.asking * nodes > router.operations.capacity * SHARE_IN_FLIGHT) return;
@@ -125,8 +125,7 @@ export class ReplicaWaits {
       router.prepare(row.id, 0, storeId, 0, wait.flow);
       router.setCommand(command);
       router.setCaller(trace);
-      const operation = { command: row, sink: wait, position, writer: undefined };
-      planner.planAll({ ...operation, version: 2, startedMs: nowMs }, routing, partitions);
+      splitter.sendToAll({ command: row, sink: wait, position, startedMs: nowMs }, partitions);
     });
     router.flush();
   }

@@ -8,22 +8,22 @@
  * A repeat returns a later state. So the connection's later commands on its keys wait (pipeline-order.ts), except for
  * further checked reads, which are repeated behind it.
  */
-import type { StorageCommand } from '#libs/commands';
 import type { RoutingTable } from '#libs/control/cluster';
 import { BufferPool, copyBytes, NO_BYTES } from '#libs/foundation/kernel';
 import { ReplyWriter, RequestScanner } from '#libs/protocol/resp';
-import { AGE_REQUESTS, type AgeRequest, type CommandItem } from '#libs/protocol/wire';
+import { AGE_REQUESTS, type AgeRequest, OPERATION_FLAGS } from '#libs/protocol/wire';
 import type { TransactionStatistics } from '../../context/transaction-statistics.js';
+import type { CommandSplitter } from '../../routing/command-splitter.js';
 import type { AgeCheck, Gather } from '../../routing/gather.js';
 import type { OperationRouter } from '../../routing/operation-router.js';
 import { writeShare } from '../../routing/share-writer.js';
 import { Footprint } from '../../sessions/footprint.js';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
 import type { ReplySink } from '../../sessions/reply-sink.js';
-import type { KeySlots } from '../../sessions/slot-set.js';
-import { SingleItem, type SubmittedRequest } from './single-item.js';
-import { levelFlagsOf, type Submission } from './submission.js';
-import type { TransactionFields } from '../requests/transaction-sender.js';
+import type { RequestKeys } from '../../sessions/request-keys.js';
+import { SingleItem, type SubmittedCall } from './single-item.js';
+import { levelFlagsOf } from './submission.js';
+import type { Submitter } from './submitter.js';
 
 /** An age counts with this share, because the clocks of two machines may run at different rates. */
 const TRUSTED_AGE_SHARE = 0.8;
@@ -33,20 +33,11 @@ const LOCKED_READS = 256;
 const MINUS = 0x2d;
 const POOL = new BufferPool();
 
-/** Sends a command that the gateway has kept to the primaries of its keys, each its own share. */
-export type SendShares = (
-  origin: Pick<SubmittedRequest, 'session' | 'command' | 'sink' | 'position'>,
-  item: CommandItem,
-  fields: TransactionFields,
-  check?: AgeCheck,
-) => void;
-
 export interface CheckedReadsParts {
   readonly router: OperationRouter;
   readonly statistics: TransactionStatistics;
-  readonly sendShares: SendShares;
-  /** Runs one connection's reads as transactions, in order, and calls back when all have ended. */
-  repeat(reads: readonly Submission[], onEnd: () => void): void;
+  readonly splitter: CommandSplitter;
+  readonly submitter: Submitter;
 }
 
 /** The checked reads of one connection. */
@@ -90,9 +81,9 @@ export class CheckedRead implements ReplySink, AgeCheck {
   constructor(
     private readonly reads: CheckedReads,
     readonly line: Line,
-    readonly origin: SubmittedRequest,
-    { buffer, commandOffset, commandLength }: RequestScanner,
+    readonly origin: SubmittedCall,
   ) {
+    const { buffer, commandOffset, commandLength } = origin.request;
     this.command = POOL.take(commandLength);
     this.commandLength = commandLength;
     copyBytes(buffer, commandOffset, this.command, 0, commandLength);
@@ -113,10 +104,6 @@ export class CheckedRead implements ReplySink, AgeCheck {
 
   onReply(_position: number, buffer: Uint8Array, offset: number, length: number): void {
     this.reads.onReply(this, buffer, offset, length);
-  }
-
-  itemOf(command: Uint8Array): CommandItem {
-    return { kind: 'command', database: this.database, isResp3: this.isResp3, command, isPlain: true };
   }
 
   keepReply(buffer: Uint8Array, offset: number, length: number): void {
@@ -145,19 +132,21 @@ export class CheckedReads {
 
   constructor(private readonly parts: CheckedReadsParts) {}
 
-  /** Returns undefined if the read should take locks at once. */
-  begin(origin: SubmittedRequest, request: RequestScanner, keys: KeySlots): CheckedRead | undefined {
-    const { session } = origin;
+  /** Sends the read in `router.fields`, or lets it take locks at once. */
+  send(call: SubmittedCall, keys: RequestKeys): void {
+    const { session } = call;
     let line = this.lines.get(session);
     if (line === undefined) this.lines.set(session, (line = new Line(session)));
-    if (line.lockedReadsLeft > 0) return void line.lockedReadsLeft--;
-    const read = new CheckedRead(this, line, origin, request);
+    if (line.lockedReadsLeft > 0 && line.lockedReadsLeft-- > 0) return this.parts.submitter.submitPlanned(call, keys);
+    const read = new CheckedRead(this, line, call);
     read.isDependent = session.schedule.checked.meets(keys);
     read.keyCount = keys.count;
     session.schedule.checked.add(keys);
     if (line.first === undefined) line.first = read;
     else (line.last as CheckedRead).next = read;
-    return (line.last = read);
+    line.last = read;
+    const { command, request, position, startedMs } = call;
+    this.parts.splitter.sendChecked({ session, command, request, sink: read, position, startedMs }, keys, read);
   }
 
   /** Whether the age in the reply that has just arrived covers the time since `startedMs`. */
@@ -197,15 +186,20 @@ export class CheckedReads {
     scanner.scan(read.command, 0, read.commandLength);
     for (let i = 0; i < scanner.count - 1; i++) if (!young.has(i)) others.push(i);
     writer.reset();
-    writeShare(writer, scanner, (origin.command as StorageCommand).keys.step, others);
+    writeShare(writer, scanner, origin.command.keys.step, others);
     read.asks = AGE_REQUESTS.only;
     read.youngCount = 0;
-    this.parts.sendShares(
-      { session: origin.session, command: origin.command, sink: read, position: 0 },
-      read.itemOf(writer.written()),
-      { storeId, levelFlags: levelFlagsOf(origin), trace: origin.trace },
-      read,
+    const { router, splitter } = this.parts;
+    const { session, command, flags, trace } = origin;
+    router.prepare(
+      command.id,
+      levelFlagsOf(origin) | (flags & OPERATION_FLAGS.resp3),
+      storeId,
+      read.database,
+      undefined,
     );
+    router.setCaller(trace);
+    splitter.sendKept({ session, command, sink: read, position: 0 }, writer.written(), read);
   }
 
   private fail(read: CheckedRead): void {
@@ -246,10 +240,12 @@ export class CheckedReads {
     const submissions = stale.map((read) => {
       const footprint = new Footprint(this.parts.router.routing as RoutingTable, read.storeId);
       footprint.keyCount = read.keyCount;
-      const item = read.itemOf(read.command.subarray(0, read.commandLength));
+      const { database, isResp3 } = read;
+      const command = read.command.subarray(0, read.commandLength);
+      const item = { kind: 'command', database, isResp3, command, isPlain: true } as const;
       return new SingleItem('command', { ...read.origin, isCounted: true }, footprint, [item], undefined);
     });
-    this.parts.repeat(submissions, () => {
+    this.parts.submitter.repeat(submissions, () => {
       line.isRepeating = false;
       this.advance(line);
     });

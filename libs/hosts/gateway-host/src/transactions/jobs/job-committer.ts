@@ -1,25 +1,25 @@
 /** Runs jobs in one two-phase commit, and ends each with its own replies. */
+import type { StorageCommand } from '#libs/commands';
 import { replyLength } from '#libs/protocol/resp';
-import type { CommandItem, TransactionItem, TransactionReply } from '#libs/protocol/wire';
+import { type CommandItem, OPERATION_FLAGS, type TransactionItem, type TransactionReply } from '#libs/protocol/wire';
 import type { GatewayStatistics } from '../../context/statistics.js';
 import type { NearFilters } from '../../near-filter/near-filters.js';
+import type { CommandSplitter } from '../../routing/command-splitter.js';
 import type { OperationRouter } from '../../routing/operation-router.js';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
 import type { ReplySink } from '../../sessions/reply-sink.js';
-import type { SendShares } from './checked-reads.js';
 import type { CrossPartition } from '../commit/cross-partition.js';
 import { mustSplit } from './decide-retry.js';
 import type { Job } from './job.js';
 import type { JobEnding } from './job-ending.js';
 import { levelFlagsOf, plainItemOf } from './submission.js';
-import type { TransactionFields } from '../requests/transaction-sender.js';
 
 export interface JobCommitterParts {
   readonly router: OperationRouter;
   readonly near: NearFilters;
   readonly crossPartition: CrossPartition;
   readonly statistics: GatewayStatistics;
-  readonly sendShares: SendShares;
+  readonly splitter: CommandSplitter;
 }
 
 export class JobCommitter {
@@ -39,12 +39,15 @@ export class JobCommitter {
     const items = members === undefined ? submission.items : jobs.flatMap(numberedItems);
     const trace = jobs.find((job) => job.submission.origin.trace !== undefined)?.submission.origin.trace;
     const awaitsParticipants = router.reads.isActive || near.covers(storeId) || tracker !== undefined;
-    const fields = { storeId, levelFlags: levelFlagsOf(origin), trace, tracker, author };
     const onlyReads = jobs.every((job) => job.isRead && plainItemOf(job.submission) !== undefined);
     const hasSeveralClients = jobs.some(({ session }) => session !== origin.session);
     crossPartition.run(
       {
-        ...fields,
+        storeId,
+        levelFlags: levelFlagsOf(origin),
+        trace,
+        tracker,
+        author,
         kind,
         items,
         messages,
@@ -60,7 +63,7 @@ export class JobCommitter {
         if (members !== undefined && reply.status !== 'done' && reply.written.length === 0) return onEnd?.(false);
         if (mustSplit(jobs[0], reply)) {
           onStuck?.();
-          return this.split(jobs[0], fields, onEnd);
+          return this.split(jobs[0], onEnd);
         }
         noteWrites(jobs, reply.written);
         near.noteAny(storeId, reply.written);
@@ -73,17 +76,22 @@ export class JobCommitter {
   }
 
   /** Runs a plain command that is too large for a transaction as it would run at ONE. Its operations count as its call. */
-  private split(job: Job, fields: TransactionFields, onEnd: ((hasEnded: boolean) => void) | undefined): void {
+  private split(job: Job, onEnd: ((hasEnded: boolean) => void) | undefined): void {
     const { session, submission } = job;
     const onReply: ReplySink['onReply'] = (_position, buffer, offset, length) => {
       submission.onEnd('committed', buffer, offset, length);
       job.onEnded?.();
       onEnd?.(true);
     };
-    this.parts.statistics.transactions.fallbacks.split++;
+    const { router, splitter, statistics } = this.parts;
+    const command = submission.origin.command as StorageCommand;
+    const item = plainItemOf(submission) as CommandItem;
+    const flags = levelFlagsOf(submission.origin) | (item.isResp3 ? OPERATION_FLAGS.resp3 : 0);
     const flow = session.flow.isDeferring ? undefined : session.flow;
-    const origin = { session, command: submission.origin.command, sink: { onReply }, position: 0 };
-    this.parts.sendShares(origin, plainItemOf(submission) as CommandItem, { ...fields, flow });
+    statistics.transactions.fallbacks.split++;
+    router.prepare(command.id, flags, submission.footprint.storeId, item.database, flow);
+    router.setCaller(submission.origin.trace, job.tracker, job.author);
+    splitter.sendKept({ session, command, sink: { onReply }, position: 0 }, item.command);
   }
 }
 

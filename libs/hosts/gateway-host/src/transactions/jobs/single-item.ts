@@ -3,6 +3,7 @@ import { argumentBytes, type Request } from '#libs/commands';
 import { encodeCommand } from '#libs/protocol/resp';
 import type { TransactionItem } from '#libs/protocol/wire';
 import type { TransactionKind, TransactionOutcome } from '../../context/transaction-statistics.js';
+import type { RoutedCall } from '../../routing/command-splitter.js';
 import type { Footprint } from '../../sessions/footprint.js';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
 import type { ReplySink } from '../../sessions/reply-sink.js';
@@ -15,6 +16,9 @@ export interface SubmittedRequest extends TransactionOrigin {
   readonly request: Request;
   readonly sink: ReplySink;
 }
+
+/** A storage command that is still in the scanner. */
+export type SubmittedCall = SubmittedRequest & RoutedCall;
 
 export type ScriptOwner = Pick<ScriptCalls, 'release'>;
 

@@ -23,7 +23,7 @@
  * | commit | job-committer.ts | end, or wait again if a shared commit has failed |
  * | end | job-ending.ts | |
  */
-import { assertNever, BOUNDS, errorText, NO_BYTES } from '#libs/foundation/kernel';
+import { assertNever, BOUNDS, errorText, NO_BYTES, shortLivedCopy } from '#libs/foundation/kernel';
 import { requestCallReports, withSources } from '#libs/hosts/script-host';
 import {
   isDoneWithRepliesOnly,
@@ -35,8 +35,9 @@ import {
 import { UNKNOWN_OUTCOME } from '../../in-flight/reply-tickets.js';
 import { Footprint, KEY_TOO_LONG } from '../../sessions/footprint.js';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
+import { replyError } from '../../sessions/reply-sink.js';
+import type { RequestKeys } from '../../sessions/request-keys.js';
 import { ScriptPipeline } from '../../sessions/script-pipeline.js';
-import { CheckedReads } from './checked-reads.js';
 import { decideRetry } from './decide-retry.js';
 import { Job } from './job.js';
 import { JobCommitter, type JobCommitterParts } from './job-committer.js';
@@ -45,7 +46,7 @@ import { JobSender } from './job-sender.js';
 import type { ScriptLinks } from './script-links.js';
 import { ScriptRoutes } from './script-routes.js';
 import { SharedCommits, type SharedCommitsParts } from './shared-commits.js';
-import { commandItem, type ScriptOwner, SingleItem, type SubmittedRequest } from './single-item.js';
+import { commandItem, type ScriptOwner, SingleItem, type SubmittedCall, type SubmittedRequest } from './single-item.js';
 import { plainItemOf, type Submission } from './submission.js';
 import { decodeTransactionReply, errorReply } from '../requests/transaction-sender.js';
 
@@ -64,10 +65,9 @@ export class Submitter {
   private readonly ending: JobEnding;
   private readonly committer: JobCommitter;
   readonly shared: SharedCommits<Job>;
-  readonly checkedReads: CheckedReads;
 
   constructor(private readonly parts: SubmitterParts) {
-    const { router, turn, sendShares } = parts;
+    const { router, turn } = parts;
     const statistics = parts.statistics.transactions;
     this.sender = new JobSender(router);
     this.ending = new JobEnding(parts);
@@ -88,12 +88,6 @@ export class Submitter {
       },
       startAlone: (job) => this.startAlone(job),
     });
-    const repeat = (reads: readonly Submission[], onEnd: () => void): void =>
-      this.shared.repeat(
-        reads.map((read) => this.jobOf(read)),
-        onEnd,
-      );
-    this.checkedReads = new CheckedReads({ router, statistics, sendShares, repeat });
   }
 
   get waitingCount(): number {
@@ -125,6 +119,23 @@ export class Submitter {
     if (!footprint.addRequest(command, request)) return replyError(submitted, KEY_TOO_LONG);
     const kind = item?.kind === 'script' ? 'script' : 'command';
     this.submit(new SingleItem(kind, submitted, footprint, [item ?? commandItem(session, request)], owner));
+  }
+
+  /** As {@link submitRequest}, for a storage command whose keys have been found and are valid. */
+  submitPlanned(call: SubmittedCall, keys: RequestKeys): void {
+    const { session, command, request } = call;
+    const { database, isResp3 } = session;
+    const footprint = new Footprint(keys.routing, session.storeId);
+    footprint.addRequest(command, request, keys);
+    const bytes = shortLivedCopy(request.buffer, request.commandOffset, request.commandLength);
+    const item = { kind: 'command', database, isResp3, command: bytes, isPlain: command.route === 'split' } as const;
+    this.submit(new SingleItem('command', call, footprint, [item], undefined));
+  }
+
+  /** Runs one client's reads under locks, in order, without waiting for its other commands. Calls back when all have ended. */
+  repeat(reads: readonly Submission[], onEnd: () => void): void {
+    const jobs = reads.map((read) => this.jobOf(read));
+    this.shared.repeat(jobs, onEnd);
   }
 
   /** Call this only without a {@link refusal}, and before any later command of the client has been executed. */
@@ -362,9 +373,4 @@ function mayLead({ script, route, target }: Job): boolean {
 /** Whether any command may follow the job, because it cannot need other partitions. */
 function mayOverlap(job: Job): boolean {
   return job.target === 'declared' && job.script?.isConfined === true && mayLead(job);
-}
-
-function replyError({ sink, position }: SubmittedRequest, text: string): void {
-  const { replies } = errorReply(text);
-  sink.onReply(position, replies, 0, replies.length);
 }
