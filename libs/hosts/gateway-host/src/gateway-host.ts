@@ -263,7 +263,7 @@ export class GatewayHost {
     this.parts.blocked.stop();
     this.parts.router.failover.stop();
     this.parts.pauseGate.stop();
-    this.parts.connections.relocation.release();
+    this.parts.relocationGate.release();
     this.parts.crossPartition.stop();
     this.parts.keyMigrations.stop();
   }
@@ -467,8 +467,8 @@ export class GatewayHost {
   }
 
   private get hasWork(): boolean {
-    const { pauseGate, connections } = this.parts;
-    return this.requestsInFlight > 0 || pauseGate.isActive || connections.relocation.isActive;
+    const { pauseGate, relocationGate } = this.parts;
+    return this.requestsInFlight > 0 || pauseGate.isActive || relocationGate.isActive;
   }
 
   private get requestsInFlight(): number {

@@ -48,6 +48,7 @@ import { GatewayDiagnostics } from './diagnostics/gateway-diagnostics.js';
 import { ClientConnections } from './dispatch/connections/client-connections.js';
 import { CommandContext } from './dispatch/local/command-context.js';
 import { CommandSplitter } from './routing/command-splitter.js';
+import { PipelineOrder } from './dispatch/planning/pipeline-order.js';
 import { CommandRunner } from './dispatch/running/command-runner.js';
 import { InternalClient } from './dispatch/nested/internal-client.js';
 import { KeyMigrations } from './dispatch/services/key-migrations.js';
@@ -167,6 +168,7 @@ interface LongRunning {
   readonly feeds: GatewayFeeds;
   readonly restores: Restores;
   readonly relocations: Relocations;
+  readonly relocationGate: RelocationGate;
   readonly gatherer: QueueGatherer;
   readonly lapsedImports: LapsedImports;
   readonly procedures: Procedures;
@@ -191,7 +193,6 @@ export function wireGateway(inputs: GatewayInputs): GatewayParts {
   const runners = wireRunners(base, dataPath, admin, longRunning);
   dataPath.connections.runner = runners.runner;
   dataPath.diagnostics.audit.change = admin.change;
-  dataPath.connections.pause = admin.pauseGate;
   dataPath.scriptLinks.missesHeartbeats = (nodeId) => admin.view.isSilent(nodeId);
   const { commands: table, answers } = base;
   answers.answer = new ServerReports({ table, cluster: admin.view, info: admin.info, pubsub: dataPath.pubsub }).answer;
@@ -485,7 +486,7 @@ function wirePause(base: Base, dataPath: DataPath, scriptCalls: ScriptItems): Pi
   const paths = { ...dataPath, commands, scriptCalls };
   const gate = new PauseGate({
     ...base,
-    commands: new HeldCommands(commands, scriptCalls),
+    commands: new HeldCommands(scriptCalls),
     connections,
     blocked,
     kindOf: ({ socket }) => {
@@ -511,7 +512,7 @@ function wireLongRunning(
   const cursors = new SearchCursors(options.nodeId, clock, diagnostics.queries);
   const procedures = new Procedures({ ...base, connections, cursors, scripts, change });
   const [restores, keyMigrations] = [new Restores(base), new KeyMigrations(ports)];
-  const gate = (connections.relocation = new RelocationGate({ ...base, router, connections }));
+  const gate = new RelocationGate({ ...base, router, connections });
   const relocations = new Relocations({ ...base, gate, queries: diagnostics.queries, change });
   const gatherer = new QueueGatherer({
     ...base,
@@ -527,7 +528,17 @@ function wireLongRunning(
     reports,
     procedureIn: (store) => procedures.own(store, base.commands.byName('pexpireat') as CommandRow),
   });
-  return { feeds, relocations, gatherer, lapsedImports, restores, procedures, keyMigrations, cursors };
+  return {
+    feeds,
+    relocations,
+    relocationGate: gate,
+    gatherer,
+    lapsedImports,
+    restores,
+    procedures,
+    keyMigrations,
+    cursors,
+  };
 }
 
 function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: LongRunning): Runners {
@@ -553,20 +564,32 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
   const tasks = new TurnTasks(base.turn, (session, error) => connections.closeFailed(session, error));
   const slowTraces = new SlowTraces(base.ports.telemetry, router, base.subjects);
   diagnostics.slow.onSlow = (request) => slowTraces.keep(request);
-  const local = new LocalCommands({ context, reply, completions, diagnostics, clock });
+  // Every command reads this object. A spread of the larger ones would make it a dictionary.
   const parts = {
-    ...base,
-    ...dataPath,
-    ...admin,
     table,
-    near: nearFilters,
+    scanner,
+    reply,
     context,
+    router,
     completions,
-    local,
+    port: base.port,
+    near: nearFilters,
+    local: new LocalCommands({ context, reply, completions, diagnostics, clock }),
+    splitter: dataPath.splitter,
+    checkedReads: dataPath.checkedReads,
+    blocked: dataPath.blocked,
+    submitter: dataPath.submitter,
+    transactions: dataPath.transactions,
     tasks,
+    scriptCalls: admin.scriptCalls,
+    statistics: base.statistics,
+    diagnostics,
+    clock,
+    logger: base.logger,
     tracer,
   };
-  return { runner: new CommandRunner(parts), tracer, context, tasks };
+  const order = new PipelineOrder(scanner, admin.pauseGate, longRunning.relocationGate);
+  return { runner: new CommandRunner(parts, order), tracer, context, tasks };
 }
 
 function wireServices(

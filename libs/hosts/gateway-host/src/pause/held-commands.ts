@@ -1,17 +1,5 @@
 /** Decides which commands a pause holds back. */
-import {
-  arityMatches,
-  type Command,
-  type CommandTable,
-  consistency,
-  exec,
-  explain,
-  isScriptCall,
-  type Request,
-  type ScriptCallCommand,
-  tailRequest,
-  traceparent,
-} from '#libs/commands';
+import { arityMatches, type Command, exec, isScriptCall, type Request, type ScriptCallCommand } from '#libs/commands';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 
 /**
@@ -25,20 +13,13 @@ export type HeldScope = 'writes' | 'transactions' | 'all';
 const LIKE_WRITES = new Set(['publish', 'spublish', 'pfcount', 'store|drop']);
 /** A pause survives the restart of a gateway, so an operator needs these to end one that is too long. */
 const NEVER_HELD = new Set(['auth', 'client|unpause']);
-/** CONSISTENCY, TRACEPARENT and EXPLAIN can each wrap a command once. */
-const MAX_WRAPPERS = 3;
 
 export class HeldCommands {
-  constructor(
-    private readonly table: CommandTable,
-    private readonly scripts: { mayWrite(command: ScriptCallCommand, request: Request): boolean },
-  ) {}
+  constructor(private readonly scripts: { mayWrite(command: ScriptCallCommand, request: Request): boolean }) {}
 
   /** As in Redis, a command that is refused gets its error at once. */
-  includes(scope: HeldScope, session: GatewaySession, outer: Request): boolean {
-    const request = unwrapped(this.table, outer);
-    const command = this.table.lookup(request);
-    if (command === undefined || !arityMatches(command, request.count)) return false;
+  includes(scope: HeldScope, session: GatewaySession, command: Command, request: Request): boolean {
+    if (!arityMatches(command, request.count)) return false;
     if (!session.authenticated && !command.flags.includes('no_auth')) return false;
     if (session.permissions?.denial(command, request, session.store) !== undefined) return false;
     if (scope === 'all') return !NEVER_HELD.has(command.name);
@@ -61,16 +42,4 @@ export class HeldCommands {
 function mayTransact(command: Command): boolean {
   if (command.route === 'key') return !command.keys.isSingleKey;
   return command.group === 'transactions' || isScriptCall(command);
-}
-
-/** Returns the command inside any wrappers. */
-export function unwrapped(table: CommandTable, outer: Request): Request {
-  let request = outer;
-  for (let i = 0; i < MAX_WRAPPERS; i++) {
-    const command = table.lookup(request);
-    const ownWords = command === explain ? 1 : command === consistency || command === traceparent ? 2 : 0;
-    if (ownWords === 0 || request.count <= ownWords) break;
-    request = tailRequest(request, ownWords);
-  }
-  return request;
 }

@@ -3,11 +3,9 @@
  * connection is blocked until the pause changes. See docs/internals/architecture.md.
  */
 import { errorText, latin1Bytes } from '#libs/foundation/kernel';
-import type { ClientWait } from '#libs/commands';
-import type { RequestScanner } from '#libs/protocol/resp';
+import type { ClientWait, Command, Request } from '#libs/commands';
 import type { GatewayBase } from '../context/gateway-base.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
-import { WAITS } from '../sessions/schedule.js';
 import type { HeldCommands, HeldScope } from './held-commands.js';
 import { modeAt, NEVER_PAUSED, type PauseState } from './pause-state.js';
 
@@ -48,14 +46,12 @@ export class PauseGate {
     return this.mode !== 'none' && !this.isSettling;
   }
 
-  /** Returns true if it has held back the scanner's command. The caller must then stop executing the client's input. */
-  hold(session: GatewaySession, scanner: RequestScanner): boolean {
+  /** If this returns true, the gate keeps the session until it releases or dismisses it. */
+  holds(session: GatewaySession, command: Command, request: Request): boolean {
     const { commands, options, clock } = this.parts;
     const kind = this.parts.kindOf(session);
-    if (!commands.includes(kind === 'nested' ? 'writes' : this.scope, session, scanner)) return false;
-    session.input.putBack(scanner);
+    if (!commands.includes(kind === 'nested' ? 'writes' : this.scope, session, command, request)) return false;
     session.wait ??= HELD;
-    session.schedule.hold(WAITS.release);
     this.held.set(session, kind === 'connection' ? Infinity : clock.monotonicMs() + options.requestTimeoutMs);
     return true;
   }
@@ -114,7 +110,7 @@ export class PauseGate {
     this.release();
   };
 
-  /** Lets the held commands pass through {@link hold} again, under the current rules. */
+  /** Lets the held commands pass through {@link holds} again, under the current rules. */
   private release(): void {
     this.isActive = this.mode !== 'none' || this.isUnsure;
     this.parts.blocked.isPaused = this.isSettled;

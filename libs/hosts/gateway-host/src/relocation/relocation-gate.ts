@@ -5,12 +5,9 @@
 import { arityMatches, type Command, exec, isScriptCall, KeyIndexes, type Request, usesAllKeys } from '#libs/commands';
 import { type RoutingTable, slotPrefixesOf } from '#libs/control/cluster';
 import { slotOfKey, type SlotPrefixes } from '#libs/foundation/kernel';
-import type { RequestScanner } from '#libs/protocol/resp';
 import type { GatewayBase } from '../context/gateway-base.js';
-import { unwrapped } from '../pause/held-commands.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
-import { WAITS } from '../sessions/schedule.js';
 
 /** Commands are held for this long, or for `limits.max_pause_ms` if that is longer. */
 const MIN_HOLD_MS = 15_000;
@@ -70,15 +67,10 @@ export class RelocationGate {
       };
   }
 
-  /** Returns true if it has held back the scanner's command. The caller must then stop executing the client's input. */
-  hold(session: GatewaySession, scanner: RequestScanner): boolean {
+  /** If this returns true, the gate keeps the session until it releases it. */
+  holds(session: GatewaySession, command: Command, request: Request): boolean {
     if (session.storeId !== this.current?.storeId || !session.authenticated) return false;
-    const request = unwrapped(this.parts.commands, scanner);
-    const command = this.parts.commands.lookup(request);
-    if (command === undefined || !(command === exec ? this.hasAffected(session) : this.isAffected(command, request)))
-      return false;
-    session.input.putBack(scanner);
-    session.schedule.hold(WAITS.release);
+    if (!(command === exec ? this.hasAffected(session) : this.isAffected(command, request))) return false;
     this.held.add(session);
     return true;
   }

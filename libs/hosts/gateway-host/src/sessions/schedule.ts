@@ -2,7 +2,7 @@
  * What one connection has in flight, and why its next command waits. pipeline-order.ts decides from this record whether a
  * command starts. See "Pipeline order" in docs/internals/architecture.md.
  */
-import type { Command } from '#libs/commands';
+import type { Command, CommandOrder } from '#libs/commands';
 import { PendingReads } from './pending-reads.js';
 import type { ScriptPipeline } from './script-pipeline.js';
 import { SlotSet } from './slot-set.js';
@@ -87,6 +87,12 @@ export class Schedule {
     keys.used.clear();
     keys.committing.clear();
     keys.hasOthers = false;
+  }
+
+  /** Call this when a command has started, with the order of its request. */
+  onStarted(command: Command, { against }: CommandOrder): void {
+    if (against === 'other-commands') this.series = command;
+    else if (against === 'connection') this.holdLaterCommands();
   }
 
   get isStalled(): boolean {

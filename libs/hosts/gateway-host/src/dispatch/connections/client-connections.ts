@@ -11,8 +11,6 @@ import { BufferPool, BOUNDS, NO_BYTES, registeredView, registerInput } from '#li
 import type { ClientSocket, Clock, Logger, Timers } from '#libs/foundation/ports';
 import { feed, type RequestScanner } from '#libs/protocol/resp';
 import type { ClientRegistry } from '../local/command-context.js';
-import type { PauseGate } from '../../pause/pause-gate.js';
-import type { RelocationGate } from '../../relocation/relocation-gate.js';
 import type { CommandRunner } from '../running/command-runner.js';
 import { GatewaySession, type SessionEvents } from '../../sessions/gateway-session.js';
 import { WAITS } from '../../sessions/schedule.js';
@@ -65,9 +63,6 @@ export interface ClientConnectionsParts {
 export class ClientConnections implements ClientRegistry {
   /** Set once, when the gateway is wired. */
   runner!: CommandRunner;
-  /** Set once, as {@link runner} is. */
-  pause!: PauseGate;
-  relocation!: RelocationGate;
   readonly users: UserDirectory;
   private readonly open = new Map<number, GatewaySession>();
   private readonly stalled = new Set<GatewaySession>();
@@ -400,10 +395,8 @@ export class ClientConnections implements ClientRegistry {
   /** The function is bound once, so that no chunk allocates a closure. */
   private readonly onCommand = (): boolean => {
     const session = this.current as GatewaySession;
-    if (this.pause.isActive && this.pause.hold(session, this.parts.scanner)) return false;
-    if (this.relocation.isActive && this.relocation.hold(session, this.parts.scanner)) return false;
     const { nowMs, wallMs } = this.parts.turn;
-    if (this.runner.extender.extend(session, nowMs)) return true;
+    if (this.runner.extendBatch(session, nowMs)) return true;
     if (!this.runner.run(session, nowMs, wallMs)) return false;
     if (this.runner.pipelined.owed > 0) return true;
     if (this.parts.scanner.commandLength >= BOUNDS.largeBytes) this.holdBehindLarge(session);

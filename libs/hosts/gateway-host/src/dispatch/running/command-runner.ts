@@ -45,7 +45,7 @@ import { errorLine, replyError, type ReplySink } from '../../sessions/reply-sink
 import type { GatewayStatistics } from '../../context/statistics.js';
 import { isTracingWrapper, notExplainableText, unwrap } from '../tracing/command-wrappers.js';
 import type { AwaitReply, LocalCommands } from '../local/local-commands.js';
-import { PipelineOrder } from '../planning/pipeline-order.js';
+import type { PipelineOrder } from '../planning/pipeline-order.js';
 import { PipelinedTransactions } from '../multi/pipelined-transactions.js';
 import { execAbortText, QueuedTransaction } from '../multi/queued-transaction.js';
 import type { SessionTransaction } from '../../sessions/session-transaction.js';
@@ -94,16 +94,16 @@ export interface CommandRunnerParts {
 
 export class CommandRunner {
   private readonly plan: CommandPlan;
-  private readonly order: PipelineOrder;
-  readonly extender: RunExtender;
+  private readonly extender: RunExtender;
   readonly pipelined: PipelinedTransactions;
   /** Set only while the gateway is loading, or a test makes commands fail. Returns the error that refuses a command. */
   injectError: ((command: Command, session: GatewaySession) => string | undefined) | undefined = undefined;
 
-  constructor(private readonly parts: CommandRunnerParts) {
-    const { table } = parts;
-    this.plan = new CommandPlan(table, parts.scanner, parts.router);
-    this.order = new PipelineOrder(table, parts.scanner, this.plan);
+  constructor(
+    private readonly parts: CommandRunnerParts,
+    private readonly order: PipelineOrder,
+  ) {
+    this.plan = new CommandPlan(parts.table, parts.scanner, parts.router);
     this.extender = new RunExtender(parts);
     this.pipelined = new PipelinedTransactions(parts);
   }
@@ -121,19 +121,24 @@ export class CommandRunner {
     this.parts.submitter.shared.endInput();
   }
 
+  /** Returns true if the scanner's command has joined the client's command batch, and needs no {@link run}. */
+  extendBatch(session: GatewaySession, turnMs: number): boolean {
+    return !this.order.isGated && this.extender.extend(session, turnMs);
+  }
+
   /**
-   * Returns false if the command must wait for the client's earlier ones, and has returned to its input. `turnMs` and
+   * Returns false if the command must wait, and has returned to its input. `turnMs` and
    * `wallMs` are the monotonic and the wall-clock time of the turn.
    */
   run(session: GatewaySession, turnMs: number, wallMs: number): boolean {
     const command = this.parts.table.lookup(this.parts.scanner);
     this.extender.close();
-    if (this.pipelined.owed > 0 && this.pipelined.take(session, command, turnMs)) {
+    if (this.pipelined.owed > 0 && this.pipelined.take(session, this.order.isGated ? undefined : command, turnMs)) {
       session.countCommand((command as Command).name);
       return true;
     }
     this.plan.read(session, command);
-    if (!this.order.admit(session, command)) return false;
+    if (!this.order.admit(session, this.plan)) return false;
     this.start(session, command, turnMs, wallMs, false);
     return true;
   }
@@ -165,7 +170,7 @@ export class CommandRunner {
     }
     if (command.route !== 'gateway') {
       this.send(session, command, turnMs, isWrapped);
-      if (command.order !== BY_KEYS) this.order.onStarted(session, command, command.order);
+      if (command.order !== BY_KEYS) session.schedule.onStarted(command, command.order);
     } else if (command === multi && this.mayBatch(session, isWrapped) && this.pipelined.begin(session)) return;
     else if (isScriptCall(command)) this.runScript(session, command, turnMs);
     else if (command === consistency && scanner.count > 2) this.runAtLevel(session, turnMs, wallMs);
@@ -385,7 +390,7 @@ export class CommandRunner {
       if (modeBefore === 'skip' && session.replyMode === 'skip' && !setsMode) session.replyMode = 'on';
     } finally {
       tracer.leaveLocal();
-      this.order.onStarted(session, command, order);
+      session.schedule.onStarted(command, order);
     }
   }
 
