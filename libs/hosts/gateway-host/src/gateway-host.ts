@@ -474,7 +474,7 @@ export class GatewayHost {
   private get requestsInFlight(): number {
     const { router, changes, questions, waits, blocked } = this.parts;
     const inFlight = router.operations.count + router.deferred.count + changes.count + questions.count + waits.count;
-    const transactions = this.parts.submitter.waitingCount + this.parts.tasks.count + this.parts.crossPartition.count;
+    const transactions = this.parts.submitter.pendingCount + this.parts.tasks.count;
     const queries = this.parts.diagnostics.queries.count + this.parts.scripts.confirmations.count;
     return inFlight + blocked.count + this.parts.procedures.count + transactions + queries;
   }

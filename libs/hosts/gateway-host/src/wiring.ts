@@ -564,7 +564,6 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
   const tasks = new TurnTasks(base.turn, (session, error) => connections.closeFailed(session, error));
   const slowTraces = new SlowTraces(base.ports.telemetry, router, base.subjects);
   diagnostics.slow.onSlow = (request) => slowTraces.keep(request);
-  // Every command reads this object. A spread of the larger ones would make it a dictionary.
   const parts = {
     table,
     scanner,

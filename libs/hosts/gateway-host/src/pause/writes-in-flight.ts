@@ -2,7 +2,6 @@ import { type CommandTable, hcTx } from '#libs/commands';
 import type { BlockedClients } from '../blocking/blocked-clients.js';
 import type { OperationRouter } from '../routing/operation-router.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
-import type { CrossPartition } from '../transactions/commit/cross-partition.js';
 import type { Submitter } from '../transactions/jobs/submitter.js';
 
 export interface WritePaths {
@@ -10,15 +9,14 @@ export interface WritePaths {
   readonly router: OperationRouter;
   readonly blocked: BlockedClients;
   readonly submitter: Submitter;
-  readonly crossPartition: CrossPartition;
   readonly scriptCalls: { readonly fetchCount: number };
   readonly connections: { sessions(): Iterable<GatewaySession> };
 }
 
 /** Whether a command that the gateway has accepted may still change an entry. No command may be on the call stack. */
 export function hasWritesInFlight(paths: WritePaths): boolean {
-  const { commands, router, blocked, submitter, crossPartition, scriptCalls, connections } = paths;
-  if (submitter.waitingCount + crossPartition.count + scriptCalls.fetchCount > 0) return true;
+  const { commands, router, blocked, submitter, scriptCalls, connections } = paths;
+  if (submitter.pendingCount + scriptCalls.fetchCount > 0) return true;
   const mayWrite = (id: number): boolean => id === hcTx.id || commands.byId(id)?.flags.includes('write') === true;
   if (router.operations.hasCommand(mayWrite) || router.deferred.hasCommand(mayWrite)) return true;
   for (const { schedule } of connections.sessions()) if (schedule.sendLarge !== undefined) return true;

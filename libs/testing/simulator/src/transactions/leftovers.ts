@@ -3,8 +3,7 @@ import type { SimCluster } from '../sim-cluster.js';
 /** Describes a lock, draft, prepared or decided transaction that some process still has. Undefined if there is none. */
 export function findLeftover({ machines }: SimCluster): string | undefined {
   for (const { name, gateway, storageNode } of machines.values()) {
-    const { crossPartition, submitter } = gateway?.['parts'] ?? {};
-    if ((crossPartition?.count ?? 0) + (submitter?.waitingCount ?? 0) > 0) return `${name} still runs a transaction`;
+    if ((gateway?.['parts'].submitter.pendingCount ?? 0) > 0) return `${name} still runs a transaction`;
     for (const { transactions } of storageNode?.stores.values() ?? []) {
       const [left] = transactions.all();
       if (left !== undefined) return `${name} keeps a ${left.stage} transaction in partition ${left.partition}`;

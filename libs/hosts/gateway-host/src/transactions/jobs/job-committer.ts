@@ -2,34 +2,25 @@
 import type { StorageCommand } from '#libs/commands';
 import { replyLength } from '#libs/protocol/resp';
 import { type CommandItem, OPERATION_FLAGS, type TransactionItem, type TransactionReply } from '#libs/protocol/wire';
-import type { GatewayStatistics } from '../../context/statistics.js';
-import type { NearFilters } from '../../near-filter/near-filters.js';
-import type { CommandSplitter } from '../../routing/command-splitter.js';
-import type { OperationRouter } from '../../routing/operation-router.js';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
 import type { ReplySink } from '../../sessions/reply-sink.js';
-import type { CrossPartition } from '../commit/cross-partition.js';
 import { mustSplit } from './decide-retry.js';
 import type { Job } from './job.js';
 import type { JobEnding } from './job-ending.js';
+import type { JobParts } from './job-parts.js';
 import { levelFlagsOf, plainItemOf } from './submission.js';
-
-export interface JobCommitterParts {
-  readonly router: OperationRouter;
-  readonly near: NearFilters;
-  readonly crossPartition: CrossPartition;
-  readonly statistics: GatewayStatistics;
-  readonly splitter: CommandSplitter;
-}
 
 export class JobCommitter {
   constructor(
-    private readonly parts: JobCommitterParts,
+    private readonly parts: JobParts,
     private readonly ending: JobEnding,
   ) {}
 
-  /** See `SharedCommitsParts.commit`. */
-  commit(jobs: readonly Job[], onEnd?: (hasEnded: boolean) => void, onStuck = jobs[0].onStuck): void {
+  /**
+   * Ends the jobs and reports true. If there are several and nothing has changed, it ends none and reports false. Calls `onStuck`
+   * if the commit waits for a lock or a node for long.
+   */
+  commit(jobs: readonly Job[], onEnd?: (hasEnded: boolean) => void, onStuck = jobs[0].place?.onStuck): void {
     const { crossPartition, near, router } = this.parts;
     const [{ submission, tracker, author, route }] = jobs;
     const { kind, origin, footprint, abortsOnError, messages } = submission;
@@ -41,6 +32,7 @@ export class JobCommitter {
     const awaitsParticipants = router.reads.isActive || near.covers(storeId) || tracker !== undefined;
     const onlyReads = jobs.every((job) => job.isRead && plainItemOf(job.submission) !== undefined);
     const hasSeveralClients = jobs.some(({ session }) => session !== origin.session);
+    for (const job of jobs) job.stage = 'committing';
     crossPartition.run(
       {
         storeId,
@@ -79,8 +71,9 @@ export class JobCommitter {
   private split(job: Job, onEnd: ((hasEnded: boolean) => void) | undefined): void {
     const { session, submission } = job;
     const onReply: ReplySink['onReply'] = (_position, buffer, offset, length) => {
+      job.stage = 'ended';
       submission.onEnd('committed', buffer, offset, length);
-      job.onEnded?.();
+      job.place?.onEnd();
       onEnd?.(true);
     };
     const { router, splitter, statistics } = this.parts;

@@ -1,38 +1,22 @@
 /** Ends a job: publishes its messages, counts it, and passes its reply on. */
-import type { Denial } from '#libs/commands';
-import { latin1Bytes } from '#libs/foundation/kernel';
-import type { Clock } from '#libs/foundation/ports';
+import { assert, latin1Bytes } from '#libs/foundation/kernel';
 import { channelKindOf, readAuditReport, readCallReport, readDenial, requestWords } from '#libs/hosts/script-host';
 import { RequestScanner } from '#libs/protocol/resp';
 import type { MessageReceipt, TransactionReply } from '#libs/protocol/wire';
 import { errorWord } from '../../context/error-word.js';
-import type { GatewayStatistics } from '../../context/statistics.js';
 import type { TransactionOutcome } from '../../context/transaction-statistics.js';
-import type { GatewayDiagnostics } from '../../diagnostics/gateway-diagnostics.js';
 import { publicationOf } from '../../pubsub/message-writer.js';
-import type { PubSub } from '../../pubsub/pubsub.js';
-import type { OperationRouter } from '../../routing/operation-router.js';
 import { CommandSteps } from '../../sessions/command-steps.js';
-import type { GatewaySession } from '../../sessions/gateway-session.js';
 import type { Job } from './job.js';
+import type { JobParts } from './job-parts.js';
 import { outcomeOf } from '../requests/outcomes.js';
 import { argumentsOf } from './single-item.js';
 import type { Submission } from './submission.js';
 
 const MINUS = 0x2d;
 
-export interface JobEndingParts {
-  readonly router: OperationRouter;
-  readonly pubsub: PubSub;
-  readonly diagnostics: Pick<GatewayDiagnostics, 'audit' | 'monitors' | 'drawScriptSample' | 'observeScriptCall'>;
-  readonly statistics: GatewayStatistics;
-  readonly clock: Clock;
-  /** ACL rules refused a command inside a script. */
-  onScriptDenial(session: GatewaySession, denial: Denial): void;
-}
-
 export class JobEnding {
-  constructor(private readonly parts: JobEndingParts) {}
+  constructor(private readonly parts: JobParts) {}
 
   finish(job: Job, reply: TransactionReply): void {
     if (reply.receipt !== undefined) return this.finishWhenRelayed(job, reply, reply.receipt);
@@ -53,6 +37,8 @@ export class JobEnding {
   end(job: Job, outcome: TransactionOutcome, buffer: Uint8Array, offset: number, length: number, nowMs: number): void {
     const { submission } = job;
     const { schedule } = job.session;
+    assert(job.stage !== 'ended', 'a job has one reply');
+    job.stage = 'ended';
     job.releaseTicket();
     if (outcome === 'committed' && (job.target === 'guessed' || job.target === 'first-key'))
       job.route?.noteRun(submission.footprint, job.partition);
@@ -62,9 +48,8 @@ export class JobEnding {
     this.record(job, outcome, isError ? errorWord(buffer, offset, length) : undefined, nowMs);
     submission.onEnd(outcome, buffer, offset, length);
     if (job.target !== 'across' && job.hasItems) submission.release();
-    job.endTask?.();
     if (job.followers === 'scripts' && schedule.scripts && --schedule.scripts.count === 0) schedule.scripts = undefined;
-    job.onEnded?.();
+    job.place?.onEnd();
   }
 
   /** Publishes the messages that no node has relayed, whose ACL rules have been checked, and passes on the reports of scripts. */

@@ -1,4 +1,4 @@
-/** A submission in progress. See submitter.ts for its stages. */
+/** A submission in progress. */
 import type { Introduction, ScriptItem, Tracker, TransactionItem } from '#libs/protocol/wire';
 import { type ClientIdentity, identityOf } from '../../sessions/client-identity.js';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
@@ -12,17 +12,38 @@ export type Target = 'declared' | 'guessed' | 'first-key' | 'across';
 /** The commands that may follow a script before it has its reply, although it could need other partitions. */
 export type Followers = 'none' | 'scripts' | 'all';
 
+export type Stage =
+  /** submitter.ts has chosen its target. It may be a member of a group in shared-commits.ts. */
+  | 'routed'
+  /** job-runner.ts keeps it until its client's earlier commands have ended. */
+  | 'waiting'
+  /** Its `execute` is in flight. After the reply, decide-retry.ts ends it or starts it again. */
+  | 'executing'
+  /** The same, and the node can defer its client's later operations behind it. */
+  | 'executing-in-flow'
+  /** job-committer.ts runs it across partitions. If a shared commit fails, it starts again by itself. */
+  | 'committing'
+  | 'ended';
+
+/** A job's place among the deferred operations of its flow, or among the members of a failed shared commit. */
+export interface Place {
+  readonly kind: 'task' | 'member';
+  /** Starts the next operation or member. */
+  onEnd(): void;
+  /** Called when a member's commit is stuck, so that other clients' commits can start. */
+  readonly onStuck?: () => void;
+}
+
 /** It is also the sink of its `execute`. */
 export class Job implements ReplySink {
   readonly countsAsCall = false;
+  stage: Stage = 'routed';
   target: Target = 'declared';
   /** The partition of the `execute`. */
   partition: number;
   /** Set for a script call in a cluster. */
   route: ScriptRoute | undefined = undefined;
   followers: Followers = 'none';
-  /** True if the `execute` is part of its client's flow. */
-  isInFlow = false;
   /** True if a later command of the client may have run before this one. */
   mayBeOvertaken = false;
   /** False once the submission's items have been released, so that the job cannot run again. */
@@ -37,12 +58,8 @@ export class Job implements ReplySink {
   readonly store: string;
   /** The number of its client's commands up to it. */
   readonly commandNumber: number;
-  /** Set while the job has its flow to itself. It lets the flow continue. */
-  endTask: (() => void) | undefined = undefined;
-  /** Set if the job has left a shared commit. It starts the next member. */
-  onEnded: (() => void) | undefined = undefined;
-  /** Set with that. It lets the commits of other clients start. */
-  onStuck: (() => void) | undefined = undefined;
+  /** Set while others wait for the job. It then starts and runs again without waiting itself. */
+  place: Place | undefined = undefined;
   /** Set while the shard is asked to keep the reply. */
   ticket: HeldTicket | undefined = undefined;
 

@@ -5,11 +5,11 @@
  * earlier one. If it definitely fails, the members run singly: each takes the way that it would have taken alone, when its
  * client has room for the reply.
  */
-import type { Timers } from '#libs/foundation/ports';
-import type { Tracker } from '#libs/protocol/wire';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
-import type { Target } from './job.js';
-import { levelFlagsOf, type Submission } from './submission.js';
+import type { Job } from './job.js';
+import type { JobParts } from './job-parts.js';
+import type { JobRunner } from './job-runner.js';
+import { levelFlagsOf } from './submission.js';
 
 /** A group takes no more transactions once it has this many, or their commands have this many bytes or keys. */
 export const MAX_SHARING = 128;
@@ -26,31 +26,7 @@ const CROWD = 8;
 const LINGER_SHARE = 1 / 4;
 const MAX_LINGER_MS = 10;
 
-export interface Sharer {
-  readonly submission: Submission;
-  readonly tracker: Tracker | undefined;
-  readonly target: Target;
-}
-
-export interface SharedCommitsParts<Job> {
-  /** Whether all commands of the client have ended, apart from its latest `count`. */
-  mayStart(session: GatewaySession, count: number): boolean;
-  /** Whether the gateway has too many operations in flight. */
-  isSaturated(): boolean;
-  /**
-   * Runs the jobs in one commit and ends them. If there are several and nothing has changed, it ends none and reports false.
-   * Calls `onStuck` if the commit waits for a lock or a node for long.
-   */
-  commit(jobs: readonly Job[], onEnd: (hasEnded: boolean) => void, onStuck: () => void): void;
-  /** Starts a member of a failed commit. The client's earlier commands have ended. */
-  startSingly(job: Job, onEnded: () => void, onStuck: () => void): void;
-  /** Starts a job that shares nothing, once the earlier ones have ended. */
-  startAlone(job: Job): void;
-  readonly turn: { readonly nowMs: number; open(): void };
-  readonly timers: Timers;
-}
-
-class Group<Job extends Sharer> {
+class Group {
   /** Those that have not started singly. */
   readonly members: Job[] = [];
   bytes = 0;
@@ -81,21 +57,24 @@ class Group<Job extends Sharer> {
   }
 }
 
-export class SharedCommits<Job extends Sharer> {
+export class SharedCommits {
   /** The client whose input is being executed, and the group that its next transaction may join. */
   private reading: GatewaySession | undefined = undefined;
-  private gathering: Group<Job> | undefined = undefined;
-  private readonly groups = new Map<GatewaySession, Group<Job>>();
+  private gathering: Group | undefined = undefined;
+  private readonly groups = new Map<GatewaySession, Group>();
   /** The groups that wait for their clients' earlier commands, or for them to read. */
-  private readonly waiting = new Set<Group<Job>>();
+  private readonly waiting = new Set<Group>();
   /** The groups that wait for a commit. Each client has at most two: one of transactions, and one of repeated reads. */
-  private due: Group<Job>[] = [];
+  private due: Group[] = [];
   /** The keys of the commits that are running and not stuck. */
   private runningKeys = 0;
   /** While this is set, a commit starts only once that many groups are due. */
   private linger: { readonly groups: number } | undefined = undefined;
 
-  constructor(private readonly parts: SharedCommitsParts<Job>) {}
+  constructor(
+    private readonly parts: JobParts,
+    private readonly runner: JobRunner,
+  ) {}
 
   get waitingCount(): number {
     return this.waiting.size + this.due.length;
@@ -136,7 +115,7 @@ export class SharedCommits<Job extends Sharer> {
   repeat(jobs: readonly Job[], onEnd: () => void, from = 0): void {
     if (from === jobs.length) return onEnd();
     let end = from;
-    const group = new Group<Job>(jobs[from].submission.origin.session, () => this.repeat(jobs, onEnd, end));
+    const group = new Group(jobs[from].submission.origin.session, () => this.repeat(jobs, onEnd, end));
     while (end < jobs.length && !group.isFull && isAlike(jobs[end], jobs[from])) group.add(jobs[end++]);
     this.continue(group);
   }
@@ -151,28 +130,34 @@ export class SharedCommits<Job extends Sharer> {
   startCommits(): void {
     while (this.mayStartCommit) {
       this.linger = undefined;
-      if (this.due[0].hasFailed) this.startSingly(this.due.shift() as Group<Job>);
+      if (this.due[0].hasFailed) this.startSingly(this.due.shift() as Group);
       else this.commit(this.takeDue());
     }
   }
 
   private get mayStartCommit(): boolean {
     return (
-      this.due.length >= (this.linger?.groups ?? 1) && this.runningKeys < MAX_RUNNING_KEYS && !this.parts.isSaturated()
+      this.due.length >= (this.linger?.groups ?? 1) &&
+      this.runningKeys < MAX_RUNNING_KEYS &&
+      !this.parts.router.isSaturated
     );
   }
 
-  private startSingly(group: Group<Job>): void {
+  private startSingly(group: Group): void {
     const job = group.members.shift() as Job;
     const release = this.countRunning(job.submission.footprint.keyCount);
-    const onEnded = (): void => {
+    const onEnd = (): void => {
       release();
       this.continue(group);
     };
-    this.parts.startSingly(job, onEnded, release);
+    this.parts.statistics.transactions.fallbacks.unshared++;
+    job.place = { kind: 'member', onEnd, onStuck: release };
+    // An `execute` takes no locks.
+    if (job.target !== 'across') release();
+    this.runner.start(job);
   }
 
-  private commit(groups: readonly Group<Job>[]): void {
+  private commit(groups: readonly Group[]): void {
     const release = this.countRunning(groups.reduce((sum, { keys }) => sum + keys, 0));
     const jobs: Job[] = [];
     for (const { members } of groups) jobs.push(...members);
@@ -187,7 +172,7 @@ export class SharedCommits<Job extends Sharer> {
         else this.continue(group);
       }
     };
-    this.parts.commit(jobs, onEnd, release);
+    this.runner.committer.commit(jobs, onEnd, release);
   }
 
   /** Clients that send one request at a time would otherwise alternate between two commits, each in most partitions. */
@@ -213,7 +198,7 @@ export class SharedCommits<Job extends Sharer> {
   }
 
   /** Removes the first group that is due, and the later ones that can share its commit. */
-  private takeDue(): Group<Job>[] {
+  private takeDue(): Group[] {
     const [first, ...others] = this.due;
     const taken = [first];
     let { bytes, keys } = first;
@@ -236,46 +221,46 @@ export class SharedCommits<Job extends Sharer> {
     return taken;
   }
 
-  private close(group: Group<Job>): void {
+  private close(group: Group): void {
     this.gathering = undefined;
     group.session.schedule.isGathering = false;
     if (!group.runsBeside) group.session.schedule.holdLaterCommands();
     this.continue(group);
   }
 
-  private continue(group: Group<Job>): void {
+  private continue(group: Group): void {
     if (group.members.length === 0) return this.end(group);
     this.waiting.add(group);
     this.startIfDue(group);
   }
 
-  private startIfDue(group: Group<Job>): void {
+  private startIfDue(group: Group): void {
     const { session, members, next } = group;
     const count = members.length + (next === undefined ? 0 : 1);
-    if (!group.runsBeside && !this.parts.mayStart(session, count)) return;
+    if (!group.runsBeside && !this.runner.mayStart(session, count)) return;
     if (group.hasFailed && session.replyCapacity === 0) return;
     this.waiting.delete(group);
     this.due.push(group);
     this.parts.turn.open();
   }
 
-  private end(group: Group<Job>): void {
+  private end(group: Group): void {
     if (group.onRepeated !== undefined) return group.onRepeated();
     this.groups.delete(group.session);
     group.session.schedule.keys?.committing.clear();
-    if (group.next !== undefined) this.parts.startAlone(group.next);
+    if (group.next !== undefined) this.runner.startAlone(group.next);
   }
 }
 
 /** Only commands that name all their keys can share. */
-function mayShare({ submission }: Sharer): boolean {
+function mayShare({ submission }: Job): boolean {
   const { footprint } = submission;
   if (footprint.isOpen || footprint.hasOwnOrder || submission.isAlone || submission.abortsOnError) return false;
   return submission.items.every(({ kind }) => kind === 'command');
 }
 
 /** Whether two transactions have the same options. */
-function isAlike({ submission, tracker }: Sharer, other: Sharer): boolean {
+function isAlike({ submission, tracker }: Job, other: Job): boolean {
   return (
     submission.footprint.storeId === other.submission.footprint.storeId &&
     levelFlagsOf(submission.origin) === levelFlagsOf(other.submission.origin) &&
@@ -284,6 +269,6 @@ function isAlike({ submission, tracker }: Sharer, other: Sharer): boolean {
 }
 
 /** A commit has one tracker and one trace, which must not be those of another client. */
-function isAnonymous({ submission, tracker }: Sharer): boolean {
+function isAnonymous({ submission, tracker }: Job): boolean {
   return tracker === undefined && submission.origin.trace === undefined;
 }

@@ -11,87 +11,36 @@
  * A command such as MSET or DEL is in the last row even in one partition, because it gets here only if it may share a commit.
  * An `execute` that could overtake or be overtaken, because it is large or a partition is held, also waits and holds. So does
  * one whose messages could overtake a PUBLISH of its client.
- *
- * A job passes these stages:
- *
- * | stage | in | next |
- * |---|---|---|
- * | route | `route`, script-routes.ts | order |
- * | order | `submit`, shared-commits.ts | execute at once, or wait |
- * | wait | `startAlone` | execute or commit, once the client's earlier commands have ended |
- * | execute | job-sender.ts | end, or wait again as decide-retry.ts says |
- * | commit | job-committer.ts | end, or wait again if a shared commit has failed |
- * | end | job-ending.ts | |
  */
-import { assertNever, BOUNDS, errorText, NO_BYTES, shortLivedCopy } from '#libs/foundation/kernel';
-import { requestCallReports, withSources } from '#libs/hosts/script-host';
-import {
-  isDoneWithRepliesOnly,
-  OPERATION_FLAGS,
-  TRANSACTION_REPLY_HEADER_BYTES,
-  type TransactionItem,
-  type TransactionReply,
-} from '#libs/protocol/wire';
-import { UNKNOWN_OUTCOME } from '../../in-flight/reply-tickets.js';
+import { BOUNDS, errorText, shortLivedCopy } from '#libs/foundation/kernel';
+import { requestCallReports } from '#libs/hosts/script-host';
+import { OPERATION_FLAGS, type TransactionItem } from '#libs/protocol/wire';
 import { Footprint, KEY_TOO_LONG } from '../../sessions/footprint.js';
-import type { GatewaySession } from '../../sessions/gateway-session.js';
 import { replyError } from '../../sessions/reply-sink.js';
 import type { RequestKeys } from '../../sessions/request-keys.js';
 import { ScriptPipeline } from '../../sessions/script-pipeline.js';
-import { decideRetry } from './decide-retry.js';
 import { Job } from './job.js';
-import { JobCommitter, type JobCommitterParts } from './job-committer.js';
-import { JobEnding, type JobEndingParts } from './job-ending.js';
-import { JobSender } from './job-sender.js';
-import type { ScriptLinks } from './script-links.js';
+import type { JobParts } from './job-parts.js';
+import { JobRunner } from './job-runner.js';
 import { ScriptRoutes } from './script-routes.js';
-import { SharedCommits, type SharedCommitsParts } from './shared-commits.js';
+import { SharedCommits } from './shared-commits.js';
 import { commandItem, type ScriptOwner, SingleItem, type SubmittedCall, type SubmittedRequest } from './single-item.js';
 import { plainItemOf, type Submission } from './submission.js';
-import { decodeTransactionReply, errorReply } from '../requests/transaction-sender.js';
-
-const NOTHING_DONE: TransactionReply = { status: 'done', hasChanges: false, replies: NO_BYTES, afterCommit: NO_BYTES };
-
-export interface SubmitterParts
-  extends JobCommitterParts, JobEndingParts, Pick<SharedCommitsParts<Job>, 'turn' | 'timers'> {
-  readonly scriptLinks: ScriptLinks;
-}
 
 export class Submitter {
-  /** The jobs that wait for their clients' earlier commands. Each client has at most one. */
-  private readonly waiting = new Set<Job>();
   private readonly routes = new ScriptRoutes();
-  private readonly sender: JobSender;
-  private readonly ending: JobEnding;
-  private readonly committer: JobCommitter;
-  readonly shared: SharedCommits<Job>;
+  private readonly runner: JobRunner;
+  readonly shared: SharedCommits;
 
-  constructor(private readonly parts: SubmitterParts) {
-    const { router, turn } = parts;
-    const statistics = parts.statistics.transactions;
-    this.sender = new JobSender(router);
-    this.ending = new JobEnding(parts);
-    this.committer = new JobCommitter(parts, this.ending);
-    this.shared = new SharedCommits<Job>({
-      turn,
-      timers: parts.timers,
-      mayStart: (session, count) => this.mayStart(session, count),
-      isSaturated: () => router.isSaturated,
-      commit: (jobs, onEnd, onStuck) => this.committer.commit(jobs, onEnd, onStuck),
-      startSingly: (job, onEnded, onStuck) => {
-        statistics.fallbacks.unshared++;
-        job.onEnded = onEnded;
-        job.onStuck = onStuck;
-        // An `execute` takes no locks.
-        if (job.target !== 'across') onStuck();
-        this.start(job);
-      },
-      startAlone: (job) => this.startAlone(job),
-    });
+  constructor(private readonly parts: JobParts) {
+    this.runner = new JobRunner(parts);
+    this.shared = new SharedCommits(parts, this.runner);
   }
 
-  get waitingCount(): number {
-    return this.waiting.size + this.shared.waitingCount + this.parts.pubsub.order.count;
+  /** The unfinished transactions and relayed messages that the router's operations may not show. */
+  get pendingCount(): number {
+    const { crossPartition, pubsub } = this.parts;
+    return this.runner.waitingCount + this.shared.waitingCount + crossPartition.count + pubsub.order.count;
   }
 
   /** The reason why no transaction can run now, if there is one. */
@@ -146,11 +95,11 @@ export class Submitter {
     const job = this.jobOf(submission);
     const { isStandalone } = this;
     if (this.shared.take(job)) return;
-    if (this.mustWait(job)) return this.startAlone(job);
-    if (job.isEmpty) return this.ending.finish(job, NOTHING_DONE);
-    if (session.flow.isDeferring || !this.mayFollowScripts(job)) return this.startAlone(job);
-    this.sender.fill(job);
-    if (router.fields.length >= BOUNDS.largeBytes || router.operations.isFull) return this.startAlone(job);
+    if (this.mustWait(job)) return this.runner.startAlone(job);
+    if (job.isEmpty) return this.runner.start(job);
+    if (session.flow.isDeferring || !this.mayFollowScripts(job)) return this.runner.startAlone(job);
+    this.runner.fill(job);
+    if (router.fields.length >= BOUNDS.largeBytes || router.operations.isFull) return this.runner.startAlone(job);
     // A near filter must not answer a later read before it has heard of the writes.
     if (footprint.mayWrite && near.covers(footprint.storeId)) session.schedule.holdLaterCommands();
     else if (footprint.isOpen && !isStandalone) this.keepOrder(job);
@@ -158,19 +107,14 @@ export class Submitter {
     if (footprint.isOpen && isStandalone) router.fields.flags |= OPERATION_FLAGS.ordered;
     // The router has its own copy for retries.
     job.hasItems = submission.encoded === undefined || footprint.isOpen;
-    this.sender.send(job, origin.startedMs);
+    this.runner.send(job, origin.startedMs);
     if (!job.hasItems) submission.release();
   }
 
   /** Starts the jobs whose clients' earlier commands have been answered. */
   step(): void {
     this.shared.step();
-    if (this.waiting.size === 0) return;
-    for (const job of this.waiting) {
-      if (!this.mayStart(job.session, 1)) continue;
-      this.waiting.delete(job);
-      this.start(job);
-    }
+    this.runner.step();
   }
 
   private jobOf(submission: Submission): Job {
@@ -181,7 +125,7 @@ export class Submitter {
       footprint.storeId,
       isPlain ? undefined : origin.command,
     );
-    const job = new Job(submission, author, this.onExecuted);
+    const job = new Job(submission, author, this.runner.onExecuted);
     if (footprint.isOpen) this.observeScripts(job);
     if (isPlain) job.target = 'across';
     else if (!this.isStandalone) this.route(job);
@@ -235,7 +179,7 @@ export class Submitter {
   private keepOrder(job: Job): void {
     const { router, scriptLinks } = this.parts;
     const { session } = job;
-    if (session.schedule.scripts === undefined && this.sender.needsTicket(job) && mayOverlap(job))
+    if (session.schedule.scripts === undefined && this.runner.needsTicket(job) && mayOverlap(job))
       job.followers = 'all';
     else {
       const link = scriptLinks.pipelineLink(job.submission.footprint.storeId, job.partition);
@@ -248,120 +192,6 @@ export class Submitter {
     // A waiting script is queued under the keys that it has reached so far, so its node must defer what follows.
     router.fields.flags |= OPERATION_FLAGS.ordered;
   }
-
-  private startAlone(job: Job): void {
-    job.session.schedule.holdLaterCommands();
-    if (this.mayStart(job.session, 1)) this.start(job);
-    else this.waiting.add(job);
-  }
-
-  /** The transaction of a client that has disconnected still runs, after its earlier operations. */
-  private mayStart(session: GatewaySession, count: number): boolean {
-    if (this.parts.router.isSaturated || session.flow.isDeferring) return false;
-    return session.isClosed ? session.flow.inFlight === 0 : session.schedule.hasEndedAllBut(count);
-  }
-
-  private start(job: Job): void {
-    if (!job.mayPublish) return this.run(job);
-    this.parts.pubsub.order.whenDelivered(job.session, () => {
-      const mayWait = job.endTask === undefined && job.onEnded === undefined;
-      if (this.parts.router.isSaturated && mayWait) this.waiting.add(job);
-      else this.run(job);
-    });
-  }
-
-  private run(job: Job): void {
-    if (job.isEmpty) return this.ending.finish(job, NOTHING_DONE);
-    if (job.target === 'across') return this.committer.commit([job]);
-    const nowMs = this.parts.clock.monotonicMs();
-    if (job.ticket?.isRepeated === true && job.ticket.isExpired(nowMs))
-      return this.ending.finish(job, errorReply(UNKNOWN_OUTCOME));
-    this.sender.fill(job);
-    this.sender.send(job, nowMs);
-  }
-
-  /** Only a node reports `done`, so the completions have the time of its frame. */
-  private readonly onExecuted = (job: Job, buffer: Uint8Array, offset: number, length: number): void => {
-    const { near, router } = this.parts;
-    if (near.isActive || !isDoneWithRepliesOnly(buffer, offset, length))
-      return this.onDecoded(job, decodeTransactionReply(buffer, offset, length));
-    const skipped = TRANSACTION_REPLY_HEADER_BYTES;
-    this.ending.end(job, 'committed', buffer, offset + skipped, length - skipped, router.completions.nowMs);
-  };
-
-  private onDecoded(job: Job, reply: TransactionReply): void {
-    if (reply.status === 'spans') noteSpans(job);
-    const retry = decideRetry(job, reply);
-    switch (retry.kind) {
-      case 'none':
-        if (reply.hasChanges || reply.status === 'error') this.noteWrites(job);
-        return this.ending.finish(job, retry.reply);
-      case 'refused':
-        return this.ending.finish(job, retry.reply);
-      case 'with-sources':
-        job.withSources = withSources(job.submission.items);
-        return this.runAgain(job, true);
-      case 'at-first-key':
-        job.partition = retry.partition;
-        job.target = 'first-key';
-        return this.runAgain(job, job.followers !== 'none');
-      case 'across':
-        job.target = 'across';
-        return this.runAgain(job, job.followers !== 'none');
-      case 'fall-back':
-        if (retry.hasOutgrownNode && job.route !== undefined) job.route.hasOutgrownNode = true;
-        return this.fallBack(job, { ...reply, replies: new Uint8Array(reply.replies) });
-      default:
-        return assertNever(retry);
-    }
-  }
-
-  private noteWrites({ submission: { footprint }, partition }: Job): void {
-    const { near, router } = this.parts;
-    if (!near.isActive || !footprint.mayWrite) return;
-    const isAnywhere = this.isStandalone && (footprint.spans || footprint.isOpen);
-    near.noteAny(footprint.storeId, isAnywhere ? [...router.routes.outstanding.keys()] : [partition]);
-  }
-
-  /** Runs a script across partitions, or ends it with its failure if a later one has run. */
-  private fallBack(job: Job, failure: TransactionReply): void {
-    const { target } = job;
-    job.releaseTicket();
-    job.target = 'across';
-    this.runAgain(job, job.followers === 'scripts', () => {
-      if (!isPassed(job)) return this.start(job);
-      job.target = target;
-      this.ending.finish(job, failure);
-    });
-  }
-
-  /** Starts a job that has changed nothing again, before the client's later commands. `resume` does that in a deferred flow. */
-  private runAgain(job: Job, defersFlow: boolean, resume = (): void => this.start(job)): void {
-    const { router } = this.parts;
-    if (job.endTask !== undefined || job.onEnded !== undefined) return resume();
-    if (!job.isInFlow || !defersFlow) return this.startAlone(job);
-    router.deferred.addTask(job.session.flow, {
-      ordinal: router.answeredOrdinal,
-      run: (done) => {
-        job.endTask = done;
-        resume();
-      },
-    });
-  }
-}
-
-/** Whether a later command than the job has ended, or may have run and waits to be repeated. */
-function isPassed({ session, commandNumber }: Job): boolean {
-  if (session.flow.hasDeferred((each) => 'sink' in each && each.sink.ticket?.isRepeated === true)) return true;
-  return (session.schedule.scripts?.lastEnded ?? 0) > commandNumber;
-}
-
-function noteSpans(job: Job): void {
-  const { route } = job;
-  job.releaseTicket();
-  route?.noteMiss();
-  // An overlapped script spans only if it was wrongly taken as confined. It still runs, and is not overlapped again.
-  if (job.target === 'declared' && route !== undefined) route.hasLeftDeclared = true;
 }
 
 /** Whether later scripts may follow the job before it has its reply. It must be a call that leaves its source out. */
