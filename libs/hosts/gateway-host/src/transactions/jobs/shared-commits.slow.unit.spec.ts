@@ -7,6 +7,24 @@ const increments = ([a, b]) => multi(`INCR ${a}`, `INCR ${b}`);
 const replyOf = (count) => `+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:${count}\r\n:${count}\r\n`;
 const times = (count, each) => Array.from({ length: count }, (_, i) => each(i + 1)).flat();
 
+describe('beside the stuck commits of another store', () => {
+  it('an MSET and a DEL commit at once', () => {
+    const rig = coordinatorRig({ store: { consistency: 'quorum' } });
+    const [stuck, client] = [rig.cluster.client(), rig.cluster.client()];
+    const [a, b] = rig.keys;
+    client.post('STORE CREATE other');
+    rig.cluster.advance(2_000);
+    expect([client.socket.take(), client.call('SELECT other')]).toEqual(['+OK\r\n', '+OK\r\n']);
+    const write = ['MSET', ...times(40, (i) => [`key${i}`, 'v'])];
+    // The other gateway keeps its locks, so this one's commit waits for them.
+    rig.interceptOnce('commit', 'keep');
+    expect([rig.cluster.client('g2').call(write), stuck.call(write)]).toEqual(['', '']);
+    // The clock stands still, so neither can have waited until the first commit counted as stuck.
+    expect([client.call(`MSET ${a} 1 ${b} 1`), client.call(`DEL ${a} ${b}`)]).toEqual(['+OK\r\n', ':2\r\n']);
+    expect([commitsOf(rig), stuck.socket.take()]).toEqual([3, '']);
+  });
+});
+
 describe('a pipeline across partitions', () => {
   it.each([
     [100, 1],

@@ -1,6 +1,6 @@
 /**
  * Lets transactions across partitions share one two-phase commit. A client's consecutive ones form a group while one chunk
- * of its input is executed. At the end of a turn, the groups that are due start together, unless the running commits
+ * of its input is executed. At the end of a turn, the groups that are due start together, unless their store's commits
  * have many keys: they then wait for those, and more groups join them. A commit is atomic, so no client sees a later member before an
  * earlier one. If it definitely fails, the members run singly: each takes the way that it would have taken alone, when its
  * client has room for the reply.
@@ -18,7 +18,7 @@ const MAX_GROUP_KEYS = 2_048;
 /** The groups of one commit may have twice as much together, but a member's number is one byte. */
 const GROUPS_PER_COMMIT = 2;
 const MAX_MEMBERS = 255;
-/** A commit starts only while the running ones have fewer keys than this. Large commits would mostly meet each other's locks. */
+/** A commit starts only while its store's running ones have fewer keys than this. Large commits would mostly meet each other's locks. */
 const MAX_RUNNING_KEYS = 32;
 
 /** After a commit of this many clients, the next one waits for most of them, for at most this share of that commit's time. */
@@ -57,6 +57,48 @@ class Group {
   }
 }
 
+/** The commits of one store. They can meet only each other's locks, so no other store waits for them. */
+class CommitQueue {
+  /** The groups that wait for a commit. Each client has at most two: one of transactions, and one of repeated reads. */
+  due: Group[] = [];
+  /** The keys of the commits that are running and not stuck. */
+  runningKeys = 0;
+  /** While this is set, a commit starts only once that many groups are due. */
+  linger: { readonly groups: number } | undefined = undefined;
+
+  get mayStart(): boolean {
+    return this.due.length >= (this.linger?.groups ?? 1) && this.runningKeys < MAX_RUNNING_KEYS;
+  }
+
+  get isIdle(): boolean {
+    return this.due.length === 0 && this.runningKeys === 0 && this.linger === undefined;
+  }
+
+  /** Removes the first group that is due, and the later ones that can share its commit. */
+  takeDue(): Group[] {
+    const [first, ...others] = this.due;
+    const taken = [first];
+    let { bytes, keys } = first;
+    let count = first.members.length;
+    const isOpen = first.members.every(isAnonymous);
+    this.due = others.filter((group) => {
+      const { members } = group;
+      const fits =
+        count + members.length <= MAX_MEMBERS &&
+        bytes + group.bytes <= GROUPS_PER_COMMIT * MAX_GROUP_BYTES &&
+        keys + group.keys <= GROUPS_PER_COMMIT * MAX_GROUP_KEYS;
+      if (!isOpen || !fits || group.hasFailed || !isAlike(members[0], first.members[0]) || !members.every(isAnonymous))
+        return true;
+      taken.push(group);
+      count += members.length;
+      bytes += group.bytes;
+      keys += group.keys;
+      return false;
+    });
+    return taken;
+  }
+}
+
 export class SharedCommits {
   /** The client whose input is being executed, and the group that its next transaction may join. */
   private reading: GatewaySession | undefined = undefined;
@@ -64,12 +106,8 @@ export class SharedCommits {
   private readonly groups = new Map<GatewaySession, Group>();
   /** The groups that wait for their clients' earlier commands, or for them to read. */
   private readonly waiting = new Set<Group>();
-  /** The groups that wait for a commit. Each client has at most two: one of transactions, and one of repeated reads. */
-  private due: Group[] = [];
-  /** The keys of the commits that are running and not stuck. */
-  private runningKeys = 0;
-  /** While this is set, a commit starts only once that many groups are due. */
-  private linger: { readonly groups: number } | undefined = undefined;
+  /** By store, while it has a commit or a group that waits for one. */
+  private readonly queues = new Map<number, CommitQueue>();
 
   constructor(
     private readonly parts: JobParts,
@@ -77,7 +115,9 @@ export class SharedCommits {
   ) {}
 
   get waitingCount(): number {
-    return this.waiting.size + this.due.length;
+    let count = this.waiting.size;
+    for (const { due } of this.queues.values()) count += due.length;
+    return count;
   }
 
   beginInput(session: GatewaySession): void {
@@ -123,29 +163,27 @@ export class SharedCommits {
   /** Continues the groups whose clients' earlier commands have been answered. */
   step(): void {
     if (this.waiting.size > 0) for (const group of this.waiting) this.startIfDue(group);
-    if (this.mayStartCommit) this.parts.turn.open();
+    if (this.queues.size === 0 || this.parts.router.isSaturated) return;
+    for (const queue of this.queues.values()) if (queue.mayStart) this.parts.turn.open();
   }
 
   /** Call this before the turn's frames are sent. */
   startCommits(): void {
-    while (this.mayStartCommit) {
-      this.linger = undefined;
-      if (this.due[0].hasFailed) this.startSingly(this.due.shift() as Group);
-      else this.commit(this.takeDue());
+    if (this.queues.size === 0) return;
+    for (const [storeId, queue] of this.queues) {
+      while (queue.mayStart && !this.parts.router.isSaturated) {
+        queue.linger = undefined;
+        if (queue.due[0].hasFailed) this.startSingly(queue);
+        else this.commit(queue);
+      }
+      if (queue.isIdle) this.queues.delete(storeId);
     }
   }
 
-  private get mayStartCommit(): boolean {
-    return (
-      this.due.length >= (this.linger?.groups ?? 1) &&
-      this.runningKeys < MAX_RUNNING_KEYS &&
-      !this.parts.router.isSaturated
-    );
-  }
-
-  private startSingly(group: Group): void {
+  private startSingly(queue: CommitQueue): void {
+    const group = queue.due.shift() as Group;
     const job = group.members.shift() as Job;
-    const release = this.countRunning(job.submission.footprint.keyCount);
+    const release = this.countRunning(queue, job.submission.footprint.keyCount);
     const onEnd = (): void => {
       release();
       this.continue(group);
@@ -157,15 +195,17 @@ export class SharedCommits {
     this.runner.start(job);
   }
 
-  private commit(groups: readonly Group[]): void {
-    const release = this.countRunning(groups.reduce((sum, { keys }) => sum + keys, 0));
+  private commit(queue: CommitQueue): void {
+    const groups = queue.takeDue();
+    const keyCount = groups.reduce((sum, { keys }) => sum + keys, 0);
+    const release = this.countRunning(queue, keyCount);
     const jobs: Job[] = [];
     for (const { members } of groups) jobs.push(...members);
     const startedMs = this.parts.turn.nowMs;
     const onEnd = (hasEnded: boolean): void => {
       release();
       if (hasEnded && groups.length >= CROWD && jobs.length < MAX_SHARING)
-        this.awaitReturn(groups.length, this.parts.turn.nowMs - startedMs);
+        this.awaitReturn(this.queueOf(groups[0]), groups.length, this.parts.turn.nowMs - startedMs);
       for (const group of groups) {
         group.hasFailed = !hasEnded;
         if (hasEnded) this.end(group);
@@ -176,49 +216,32 @@ export class SharedCommits {
   }
 
   /** Clients that send one request at a time would otherwise alternate between two commits, each in most partitions. */
-  private awaitReturn(clients: number, tookMs: number): void {
+  private awaitReturn(queue: CommitQueue, clients: number, tookMs: number): void {
     const { timers, turn } = this.parts;
-    const linger = (this.linger = { groups: this.due.length + Math.ceil((clients * 3) / 4) });
+    const linger = (queue.linger = { groups: queue.due.length + Math.ceil((clients * 3) / 4) });
     timers.after(Math.min(MAX_LINGER_MS, tookMs * LINGER_SHARE), () => {
-      if (this.linger !== linger) return;
-      this.linger = undefined;
+      if (queue.linger !== linger) return;
+      queue.linger = undefined;
       turn.open();
     });
   }
 
-  /** Returns a function that lets other commits start. It may be called again. */
-  private countRunning(keys: number): () => void {
+  /** Returns a function that lets the store's other commits start. It may be called again. */
+  private countRunning(queue: CommitQueue, keys: number): () => void {
     let counted = keys;
-    this.runningKeys += keys;
+    queue.runningKeys += keys;
     return () => {
-      this.runningKeys -= counted;
+      queue.runningKeys -= counted;
       counted = 0;
-      if (this.due.length > 0) this.parts.turn.open();
+      if (queue.due.length > 0) this.parts.turn.open();
     };
   }
 
-  /** Removes the first group that is due, and the later ones that can share its commit. */
-  private takeDue(): Group[] {
-    const [first, ...others] = this.due;
-    const taken = [first];
-    let { bytes, keys } = first;
-    let count = first.members.length;
-    const isOpen = first.members.every(isAnonymous);
-    this.due = others.filter((group) => {
-      const { members } = group;
-      const fits =
-        count + members.length <= MAX_MEMBERS &&
-        bytes + group.bytes <= GROUPS_PER_COMMIT * MAX_GROUP_BYTES &&
-        keys + group.keys <= GROUPS_PER_COMMIT * MAX_GROUP_KEYS;
-      if (!isOpen || !fits || group.hasFailed || !isAlike(members[0], first.members[0]) || !members.every(isAnonymous))
-        return true;
-      taken.push(group);
-      count += members.length;
-      bytes += group.bytes;
-      keys += group.keys;
-      return false;
-    });
-    return taken;
+  private queueOf({ members }: Group): CommitQueue {
+    const { storeId } = members[0].submission.footprint;
+    let queue = this.queues.get(storeId);
+    if (queue === undefined) this.queues.set(storeId, (queue = new CommitQueue()));
+    return queue;
   }
 
   private close(group: Group): void {
@@ -240,7 +263,7 @@ export class SharedCommits {
     if (!group.runsBeside && !this.runner.mayStart(session, count)) return;
     if (group.hasFailed && session.replyCapacity === 0) return;
     this.waiting.delete(group);
-    this.due.push(group);
+    this.queueOf(group).due.push(group);
     this.parts.turn.open();
   }
 
