@@ -1,6 +1,6 @@
 /**
  * The one place where a gateway learns of slow requests. The router reports each slow operation, whether it was answered
- * or failed. A command that is split into shares is recorded when its last share ends, and one that runs in steps is
+ * or failed. A command that is split into sub-requests is recorded when its last sub-request ends, and one that runs in steps is
  * reported as a whole. The command runner reports the commands that the gateway executes itself.
  */
 import { type CommandRow, type Request, requestOfWords, shownWords } from '#libs/commands';
@@ -123,7 +123,7 @@ export class SlowRequests implements SlowOperations {
     const sink = operations.sinks[slot];
     const { steps, split } = sink ?? {};
     if (steps !== undefined) return steps.noteSlow(nodeId, durationMs);
-    if (split?.isLastShare === false) return;
+    if (split?.isLastSubRequest === false) return;
     const command = this.parts.commands.byId(commandId);
     if (command === undefined) return;
     const session = sessionOf(operations, slot);

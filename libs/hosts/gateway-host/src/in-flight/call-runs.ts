@@ -36,13 +36,13 @@ export interface RunRoutes {
   readonly routes: PartitionRoutes;
   readonly options: GatewayOptions;
   linkFor(partition: number): NodeLink | undefined;
-  placed(slot: number, link: NodeLink, recordOffset: number): void;
+  placed(entry: number, link: NodeLink, recordOffset: number): void;
   flushLink(link: NodeLink): void;
 }
 
 export class CallRuns {
-  /** The latest run: its slot, frame, record and first call, and what its next call must match. */
-  private slot = 0;
+  /** The latest run: its entry, frame, record and first call, and what its next call must match. */
+  private entry = 0;
   private frame: InFlightFrame | undefined = undefined;
   private recordOffset = 0;
   private first = 0;
@@ -76,7 +76,7 @@ export class CallRuns {
       scope === this.scope &&
       fields.database === this.database &&
       fields.authorId === this.authorId &&
-      operations.sinks[this.slot] === sink;
+      operations.sinks[this.entry] === sink;
     if (isContinued) {
       this.extend(fields.commandId, partition, command);
       return true;
@@ -87,11 +87,19 @@ export class CallRuns {
     this.database = fields.database;
     this.authorId = fields.authorId as number;
     this.nodeIndex = (router.routing as RoutingTable).servingOf[partition];
-    const slot = operations.allocate(sink, position, fields.commandId, partition, startedMs, this.ordinal, fields.flow);
-    const calls = this.begin(link, slot);
+    const entry = operations.allocate(
+      sink,
+      position,
+      fields.commandId,
+      partition,
+      startedMs,
+      this.ordinal,
+      fields.flow,
+    );
+    const calls = this.begin(link, entry);
     this.append(fields.commandId, partition, command);
-    calls.setOperationId(this.first, operations.ids[slot]);
-    router.placed(slot, link, this.recordOffset);
+    calls.setOperationId(this.first, operations.ids[entry]);
+    router.placed(entry, link, this.recordOffset);
     return true;
   }
 
@@ -130,61 +138,61 @@ export class CallRuns {
   }
 
   /** Writes a run's header. */
-  private begin({ writer, current, spareCalls }: NodeLink, slot: number): ScannedCalls {
+  private begin({ writer, current, spareCalls }: NodeLink, entry: number): ScannedCalls {
     const { operations, fields, options } = this.router;
     const { commandId, length } = fields;
     fields.commandId = RUN_COMMAND_ID;
     fields.length = 0;
-    this.recordOffset = appendOperation(writer, fields, operations.ids[slot], 0, 0, 0, options.requestTimeoutMs);
+    this.recordOffset = appendOperation(writer, fields, operations.ids[entry], 0, 0, 0, options.requestTimeoutMs);
     fields.commandId = commandId;
     fields.length = length;
     const calls = (current.calls ??= spareCalls.pop() ?? new ScannedCalls(this.onCut));
-    this.first = operations.firstCalls[slot] = calls.count;
-    this.slot = slot;
+    this.first = operations.firstCalls[entry] = calls.count;
+    this.entry = entry;
     this.frame = current;
     return calls;
   }
 
   /**
-   * Gives each call of a sent operation its own slot, and returns the slots in order. The node may already have written one
+   * Gives each call of a sent operation its own entry, and returns the entries in order. The node may already have written one
    * reply record for all of them, so the caller must end or renew each.
    */
-  dissolve(slot: number): readonly number[] {
+  dissolve(entry: number): readonly number[] {
     const { operations } = this.router;
-    const first = operations.firstCalls[slot];
-    const calls = operations.frames[slot]?.calls;
-    const slots = [slot];
-    if (first === NO_CALL || calls === undefined) return slots;
+    const first = operations.firstCalls[entry];
+    const calls = operations.frames[entry]?.calls;
+    const entries = [entry];
+    if (first === NO_CALL || calls === undefined) return entries;
     for (let index = first + 1, end = calls.runEndOf(first); index < end; index++) {
       calls.cut(index - 1, index);
-      slots.push(operations.slotOf(calls.operationIdOf(index)));
+      entries.push(operations.entryOf(calls.operationIdOf(index)));
     }
-    return slots;
+    return entries;
   }
 
   /** An operation that has timed out keeps its id, so the node's replies are ignored. */
   private readonly onCut = (calls: ScannedCalls, id: number, index: number): number => {
     const { operations } = this.router;
-    const slot = operations.slotOf(id);
-    if (slot < 0) return id;
-    const frame = operations.frames[slot] as InFlightFrame;
-    const distance = index - operations.firstCalls[slot];
+    const entry = operations.entryOf(id);
+    if (entry < 0) return id;
+    const frame = operations.frames[entry] as InFlightFrame;
+    const distance = index - operations.firstCalls[entry];
     // The call has been counted since it joined its run.
     operations.count--;
     const rest = operations.allocate(
-      operations.sinks[slot] as ReplySink,
-      (operations.positions[slot] + distance) >>> 0,
+      operations.sinks[entry] as ReplySink,
+      (operations.positions[entry] + distance) >>> 0,
       calls.commandIdOf(index),
       calls.partitionOf(index),
-      operations.startedMs[slot],
-      operations.ordinals[slot] + distance,
-      operations.flows[slot],
+      operations.startedMs[entry],
+      operations.ordinals[entry] + distance,
+      operations.flows[entry],
     );
-    if (operations.countsFromMs[slot] !== operations.startedMs[slot])
-      operations.postpone(rest, operations.countsFromMs[slot]);
+    if (operations.countsFromMs[entry] !== operations.startedMs[entry])
+      operations.postpone(rest, operations.countsFromMs[entry]);
     operations.state[rest] = OPERATION_STATES.sent;
     operations.frames[rest] = frame;
-    operations.recordOffsets[rest] = operations.recordOffsets[slot];
+    operations.recordOffsets[rest] = operations.recordOffsets[entry];
     operations.firstCalls[rest] = index;
     frame.remaining++;
     return operations.ids[rest];

@@ -1,5 +1,5 @@
 import { assert } from '#libs/foundation/kernel';
-import { FreeSlots } from './free-slots.js';
+import { FreeEntries } from './free-entries.js';
 import type { InFlightFrame } from './node-link.js';
 import { OperationTickets } from './operation-tickets.js';
 import type { ReplyTickets } from './reply-tickets.js';
@@ -21,11 +21,11 @@ const MAX_ID = 0x7fff_ffff;
 const MAX_INSERTION_HINTS = 1_024;
 
 /**
- * The unanswered operations, stored as a struct of arrays so that adding and removing one allocates nothing. The slots
+ * The unanswered operations, stored as a struct of arrays so that adding and removing one allocates nothing. The entries
  * form a linked list ordered by start time, so overdue operations are found without scanning the others.
  */
 export class InFlightOperations {
-  /** Each call of a run counts, and each ticket of a share, so that a slot is free for it if it has to go alone. */
+  /** Each call of a run counts, and each ticket of a sub-request, so that an entry is free for it if it has to go alone. */
   count = 0;
   lastOrdinal = 0;
   readonly state: Uint8Array;
@@ -50,31 +50,31 @@ export class InFlightOperations {
   readonly sinks: (ReplySink | undefined)[];
   readonly flows: (ClientFlow | undefined)[];
   readonly frames: (InFlightFrame | undefined)[];
-  /** The tickets of a plain command. They are released with the slot. */
+  /** The tickets of a plain command. They are released with the entry. */
   readonly tickets: OperationTickets;
   /** The record of a held operation. */
   readonly records: (Uint8Array | undefined)[];
 
-  /** 1 if a reply to an earlier id of the slot may still arrive. */
+  /** 1 if a reply to an earlier id of the entry may still arrive. */
   private readonly renewed: Uint8Array;
   /** What the operation adds to the count, besides itself. */
   private readonly reserved: Uint16Array;
   private readonly next: Int32Array;
   private readonly previous: Int32Array;
-  /** By time, the slot that was last inserted before the tail with that time. It may have been removed since. */
+  /** By time, the entry that was last inserted before the tail with that time. It may have been removed since. */
   private readonly insertionHints = new Map<number, number>();
-  /** The low bits of an operation id are its slot. The other bits count the slot's uses, so an id is not reused soon. */
-  private readonly slotMask: number;
+  /** The low bits of an operation id are its entry. The other bits count the entry's uses, so an id is not reused soon. */
+  private readonly entryMask: number;
   private head = NONE;
   private tail = NONE;
-  private readonly free: FreeSlots;
+  private readonly free: FreeEntries;
 
   constructor(
     readonly capacity: number,
     lanes: ReplyTickets,
   ) {
     assert(capacity > 0 && capacity <= MAX_CAPACITY, `in-flight operations must lie between 1 and ${MAX_CAPACITY}`);
-    this.slotMask = (1 << (32 - Math.clz32(capacity - 1))) - 1;
+    this.entryMask = (1 << (32 - Math.clz32(capacity - 1))) - 1;
     this.state = new Uint8Array(capacity);
     this.ids = new Uint32Array(capacity);
     this.positions = new Uint32Array(capacity);
@@ -96,8 +96,8 @@ export class InFlightOperations {
     this.reserved = new Uint16Array(capacity);
     this.next = new Int32Array(capacity);
     this.previous = new Int32Array(capacity);
-    this.free = new FreeSlots(capacity);
-    for (let slot = 0; slot < capacity; slot++) this.ids[slot] = slot;
+    this.free = new FreeEntries(capacity);
+    for (let entry = 0; entry < capacity; entry++) this.ids[entry] = entry;
   }
 
   get isFull(): boolean {
@@ -108,7 +108,7 @@ export class InFlightOperations {
     return ++this.lastOrdinal;
   }
 
-  /** Allocates a slot, whose other fields the caller fills in. A free slot must exist. */
+  /** Allocates an entry, whose other fields the caller fills in. A free entry must exist. */
   allocate(
     sink: ReplySink,
     position: number,
@@ -118,81 +118,83 @@ export class InFlightOperations {
     ordinal: number,
     flow?: ClientFlow,
   ): number {
-    const slot = this.free.take();
-    this.advanceId(slot);
-    this.sinks[slot] = sink;
-    this.flows[slot] = flow;
+    const entry = this.free.take();
+    this.advanceId(entry);
+    this.sinks[entry] = sink;
+    this.flows[entry] = flow;
     if (flow !== undefined) flow.inFlight++;
-    this.positions[slot] = position;
-    this.commandIds[slot] = commandId;
-    this.partitions[slot] = partition;
-    this.multi[slot] = 0;
-    this.firstCalls[slot] = NO_CALL;
-    this.readPlaces[slot] = READ_PLACES.primary;
-    this.startedMs[slot] = startedMs;
-    this.countsFromMs[slot] = startedMs;
-    this.ordinals[slot] = ordinal;
-    this.link(slot);
+    this.positions[entry] = position;
+    this.commandIds[entry] = commandId;
+    this.partitions[entry] = partition;
+    this.multi[entry] = 0;
+    this.firstCalls[entry] = NO_CALL;
+    this.readPlaces[entry] = READ_PLACES.primary;
+    this.startedMs[entry] = startedMs;
+    this.countsFromMs[entry] = startedMs;
+    this.ordinals[entry] = ordinal;
+    this.link(entry);
     this.count++;
-    return slot;
+    return entry;
   }
 
-  /** Keeps further slots free until the operation ends. */
-  reserve(slot: number, count: number): void {
-    this.reserved[slot] = count;
+  /** Keeps further entries free until the operation ends. */
+  reserve(entry: number, count: number): void {
+    this.reserved[entry] = count;
     this.count += count;
   }
 
-  /** Returns the slot of an operation id, or -1 if the operation has been answered or abandoned. */
-  slotOf(id: number): number {
-    const slot = id & this.slotMask;
-    return slot < this.capacity && this.ids[slot] === id && this.state[slot] !== OPERATION_STATES.free ? slot : NONE;
+  /** Returns the entry of an operation id, or -1 if the operation has been answered or abandoned. */
+  entryOf(id: number): number {
+    const entry = id & this.entryMask;
+    return entry < this.capacity && this.ids[entry] === id && this.state[entry] !== OPERATION_STATES.free
+      ? entry
+      : NONE;
   }
 
   /**
-   * Ends an operation that will get no further reply. Unless it was renewed, its slot is reused soon, while it is
+   * Ends an operation that will get no further reply. Unless it was renewed, its entry is reused soon, while it is
    * still in the CPU cache.
    */
-  release(slot: number): void {
-    if (this.renewed[slot] === 1) return this.retire(slot);
-    this.clear(slot);
-    this.free.release(slot);
+  release(entry: number): void {
+    if (this.renewed[entry] === 1) return this.retire(entry);
+    this.clear(entry);
+    this.free.release(entry);
   }
 
   /**
-   * Ends an operation whose reply may still arrive. Its slot is reused last, so that its id does not recur before that
+   * Ends an operation whose reply may still arrive. Its entry is reused last, so that its id does not recur before that
    * reply.
    */
-  retire(slot: number): void {
-    this.clear(slot);
-    this.renewed[slot] = 0;
-    this.free.retire(slot);
+  retire(entry: number): void {
+    this.clear(entry);
+    this.renewed[entry] = 0;
+    this.free.retire(entry);
   }
 
   /**
    * Turns a sent operation into a held one with a new id and the same position. Replies to the old id are then ignored.
    */
-  renew(slot: number): void {
-    this.state[slot] = OPERATION_STATES.held;
-    this.advanceId(slot);
-    this.frames[slot] = undefined;
-    this.firstCalls[slot] = NO_CALL;
-    this.renewed[slot] = 1;
+  renew(entry: number): void {
+    this.state[entry] = OPERATION_STATES.held;
+    this.advanceId(entry);
+    this.frames[entry] = undefined;
+    this.firstCalls[entry] = NO_CALL;
+    this.renewed[entry] = 1;
   }
 
   /** Gives an operation as much time as if it had started later. */
-  postpone(slot: number, countsFromMs: number): void {
-    this.unlink(slot);
-    this.countsFromMs[slot] = countsFromMs;
-    this.link(slot);
+  postpone(entry: number, countsFromMs: number): void {
+    this.unlink(entry);
+    this.countsFromMs[entry] = countsFromMs;
+    this.link(entry);
   }
 
   hasCommand(matches: (commandId: number) => boolean, beforeOrdinal = Infinity): boolean {
-    for (let slot = this.head; slot !== NONE; slot = this.next[slot]) {
-      if (this.ordinals[slot] >= beforeOrdinal) continue;
-      if (matches(this.commandIds[slot])) return true;
-      const first = this.firstCalls[slot];
-      const calls = first === NO_CALL ? undefined : this.frames[slot]?.calls;
+    for (let entry = this.head; entry !== NONE; entry = this.next[entry]) {
+      if (this.ordinals[entry] >= beforeOrdinal) continue;
+      if (matches(this.commandIds[entry])) return true;
+      const first = this.firstCalls[entry];
+      const calls = first === NO_CALL ? undefined : this.frames[entry]?.calls;
       for (let i = first + 1; calls !== undefined && i < calls.runEndOf(first); i++) {
         if (matches(calls.commandIdOf(i))) return true;
       }
@@ -200,69 +202,69 @@ export class InFlightOperations {
     return false;
   }
 
-  /** Returns the slot of the operation that times out first, or -1. */
+  /** Returns the entry of the operation that times out first, or -1. */
   oldest(): number {
     return this.head;
   }
 
-  private advanceId(slot: number): void {
-    this.ids[slot] = (this.ids[slot] + this.slotMask + 1) & MAX_ID;
+  private advanceId(entry: number): void {
+    this.ids[entry] = (this.ids[entry] + this.entryMask + 1) & MAX_ID;
   }
 
-  private clear(slot: number): void {
-    this.unlink(slot);
-    this.state[slot] = OPERATION_STATES.free;
-    const flow = this.flows[slot];
+  private clear(entry: number): void {
+    this.unlink(entry);
+    this.state[entry] = OPERATION_STATES.free;
+    const flow = this.flows[entry];
     if (flow !== undefined) flow.inFlight--;
-    this.tickets.release(slot);
-    this.flows[slot] = undefined;
-    this.sinks[slot] = undefined;
-    this.frames[slot] = undefined;
-    this.records[slot] = undefined;
+    this.tickets.release(entry);
+    this.flows[entry] = undefined;
+    this.sinks[entry] = undefined;
+    this.frames[entry] = undefined;
+    this.records[entry] = undefined;
     this.count--;
-    if (this.multi[slot] === 0) return;
-    this.count -= this.reserved[slot];
-    this.reserved[slot] = 0;
+    if (this.multi[entry] === 0) return;
+    this.count -= this.reserved[entry];
+    this.reserved[entry] = 0;
   }
 
   /**
-   * Inserts a slot in order of start time. New operations go at the tail, and retried ones return to their position.
+   * Inserts an entry in order of start time. New operations go at the tail, and retried ones return to their position.
    */
-  private link(slot: number): void {
+  private link(entry: number): void {
     let after = this.tail;
     const { countsFromMs } = this;
-    if (after !== NONE && countsFromMs[after] > countsFromMs[slot]) after = this.predecessorOf(slot);
+    if (after !== NONE && countsFromMs[after] > countsFromMs[entry]) after = this.predecessorOf(entry);
     const before = after === NONE ? this.head : this.next[after];
-    this.previous[slot] = after;
-    this.next[slot] = before;
-    if (after === NONE) this.head = slot;
-    else this.next[after] = slot;
-    if (before === NONE) this.tail = slot;
-    else this.previous[before] = slot;
+    this.previous[entry] = after;
+    this.next[entry] = before;
+    if (after === NONE) this.head = entry;
+    else this.next[after] = entry;
+    if (before === NONE) this.tail = entry;
+    else this.previous[before] = entry;
   }
 
   /**
-   * Returns the slot after which this one belongs, given that the tail is later. A sweep may postpone thousands of operations to
+   * Returns the entry after which this one belongs, given that the tail is later. A sweep may postpone thousands of operations to
    * the same few times, and a search from the tail for each would block the gateway for seconds.
    */
-  private predecessorOf(slot: number): number {
+  private predecessorOf(entry: number): number {
     const { countsFromMs, insertionHints } = this;
-    const ms = countsFromMs[slot];
-    let after = insertionHints.get(ms) ?? slot;
-    if (after !== slot && this.state[after] !== OPERATION_STATES.free && countsFromMs[after] === ms) {
+    const ms = countsFromMs[entry];
+    let after = insertionHints.get(ms) ?? entry;
+    if (after !== entry && this.state[after] !== OPERATION_STATES.free && countsFromMs[after] === ms) {
       while (countsFromMs[this.next[after]] === ms) after = this.next[after];
     } else {
       after = this.tail;
       while (after !== NONE && countsFromMs[after] > ms) after = this.previous[after];
     }
     if (insertionHints.size >= MAX_INSERTION_HINTS) insertionHints.clear();
-    insertionHints.set(ms, slot);
+    insertionHints.set(ms, entry);
     return after;
   }
 
-  private unlink(slot: number): void {
-    const before = this.previous[slot];
-    const after = this.next[slot];
+  private unlink(entry: number): void {
+    const before = this.previous[entry];
+    const after = this.next[entry];
     if (before === NONE) this.head = after;
     else this.next[before] = after;
     if (after === NONE) this.tail = before;

@@ -5,7 +5,7 @@ import type { ReplySink } from '../sessions/reply-sink.js';
 const SINK: ReplySink = { onReply: () => undefined };
 
 interface Model {
-  readonly slot: number;
+  readonly entry: number;
   readonly id: number;
   readonly startedMs: number;
   readonly order: number;
@@ -15,8 +15,8 @@ interface Model {
 function check(operations: InFlightOperations, model: readonly Model[], retired: readonly number[]): void {
   expect(operations.count).toBe(model.length);
   expect(operations.isFull).toBe(model.length === operations.capacity);
-  for (const { id, slot } of model) expect(operations.slotOf(id)).toBe(slot);
-  for (const id of retired) expect(operations.slotOf(id)).toBe(-1);
+  for (const { id, entry } of model) expect(operations.entryOf(id)).toBe(entry);
+  for (const id of retired) expect(operations.entryOf(id)).toBe(-1);
   const oldest = operations.oldest();
   const leastMs = Math.min(...model.map(({ startedMs }) => startedMs));
   if (model.length === 0) expect(oldest).toBe(-1);
@@ -43,26 +43,26 @@ describe('InFlightOperations', () => {
         for (const [order, each] of steps.entries()) {
           if (each.kind === 'allocate') {
             if (operations.isFull) continue;
-            const slot = operations.allocate(SINK, order, 1, 2, each.startedMs, operations.nextOrdinal());
-            operations.state[slot] = OPERATION_STATES.sent;
-            expect(model.some((other) => other.slot === slot)).toBe(false);
-            model.push({ slot, id: operations.ids[slot], startedMs: each.startedMs, order });
+            const entry = operations.allocate(SINK, order, 1, 2, each.startedMs, operations.nextOrdinal());
+            operations.state[entry] = OPERATION_STATES.sent;
+            expect(model.some((other) => other.entry === entry)).toBe(false);
+            model.push({ entry, id: operations.ids[entry], startedMs: each.startedMs, order });
           } else if (model.length > 0) {
             const [picked] = model.splice(each.pick % model.length, 1);
             gone.push(picked.id);
-            operations[each.kind](picked.slot);
+            operations[each.kind](picked.entry);
             if (each.kind === 'renew') {
-              expect(operations.state[picked.slot]).toBe(OPERATION_STATES.held);
-              model = [...model, { ...picked, id: operations.ids[picked.slot] }];
-            } else expect(operations.sinks[picked.slot]).toBeUndefined();
+              expect(operations.state[picked.entry]).toBe(OPERATION_STATES.held);
+              model = [...model, { ...picked, id: operations.ids[picked.entry] }];
+            } else expect(operations.sinks[picked.entry]).toBeUndefined();
           }
           check(operations, model, gone);
         }
         const order = model.map(({ startedMs }) => startedMs).toSorted((a, b) => a - b);
         const drained: number[] = [];
-        for (let slot = operations.oldest(); slot >= 0; slot = operations.oldest()) {
-          drained.push(operations.startedMs[slot]);
-          operations.release(slot);
+        for (let entry = operations.oldest(); entry >= 0; entry = operations.oldest()) {
+          drained.push(operations.startedMs[entry]);
+          operations.release(entry);
         }
         expect(drained).toEqual(order);
       }),
@@ -78,26 +78,26 @@ describe('InFlightOperations', () => {
     operations[end](late);
     if (end === 'renew') operations.release(late);
     for (let i = 0; i < 40_000; i++) {
-      const slot = operations.allocate(SINK, 0, 0, 0, 0, 1);
-      operations.state[slot] = OPERATION_STATES.sent;
-      expect(operations.ids[slot]).not.toBe(lateId);
-      operations.release(slot);
+      const entry = operations.allocate(SINK, 0, 0, 0, 0, 1);
+      operations.state[entry] = OPERATION_STATES.sent;
+      expect(operations.ids[entry]).not.toBe(lateId);
+      operations.release(entry);
     }
-    const slots = Array.from({ length: 4 }, () => operations.allocate(SINK, 0, 0, 0, 0, 1));
-    expect(slots).toContain(late);
+    const entries = Array.from({ length: 4 }, () => operations.allocate(SINK, 0, 0, 0, 0, 1));
+    expect(entries).toContain(late);
     expect(operations.isFull).toBe(true);
-    operations.retire(slots[0]);
-    expect(operations.allocate(SINK, 0, 0, 0, 0, 1)).toBe(slots[0]);
+    operations.retire(entries[0]);
+    expect(operations.allocate(SINK, 0, 0, 0, 0, 1)).toBe(entries[0]);
   });
 
   it.each([50_000, 2 ** 18])('keep ids below 2^31, and repeat one only after 8,192 uses: capacity %i', (capacity) => {
     const operations = new InFlightOperations(capacity);
     operations.allocate(SINK, 0, 0, 0, 0, 1);
-    const slot = operations.allocate(SINK, 0, 0, 0, 0, 2);
-    const ids = Array.from({ length: 40_000 }, () => (operations.renew(slot), operations.ids[slot]));
+    const entry = operations.allocate(SINK, 0, 0, 0, 0, 2);
+    const ids = Array.from({ length: 40_000 }, () => (operations.renew(entry), operations.ids[entry]));
     expect(ids.filter((id) => id >= 2 ** 31)).toEqual([]);
     expect(new Set(ids.slice(-8_192)).size).toBe(8_192);
-    expect(operations.slotOf(ids.at(-1))).toBe(slot);
+    expect(operations.entryOf(ids.at(-1))).toBe(entry);
   });
 
   it('stay ordered when operations are postponed, and keep the arrival order for equal times', () => {
@@ -105,24 +105,24 @@ describe('InFlightOperations', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
         const operations = new InFlightOperations(80);
-        const model: { slot: number; ms: number }[] = [];
+        const model: { entry: number; ms: number }[] = [];
         for (const [kind, ms, pick] of steps) {
           if (kind === 'allocate') {
-            const slot = operations.allocate(SINK, 0, 0, 0, ms, 1);
-            operations.state[slot] = OPERATION_STATES.sent;
-            model.push({ slot, ms });
+            const entry = operations.allocate(SINK, 0, 0, 0, ms, 1);
+            operations.state[entry] = OPERATION_STATES.sent;
+            model.push({ entry, ms });
           } else if (model.length > 0) {
-            const [{ slot }] = model.splice(pick % model.length, 1);
-            if (kind === 'release') operations.release(slot);
+            const [{ entry }] = model.splice(pick % model.length, 1);
+            if (kind === 'release') operations.release(entry);
             else {
-              operations.postpone(slot, ms);
-              model.push({ slot, ms });
+              operations.postpone(entry, ms);
+              model.push({ entry, ms });
             }
           }
         }
-        for (const { slot } of model.toSorted((a, b) => a.ms - b.ms)) {
-          expect(operations.oldest()).toBe(slot);
-          operations.release(slot);
+        for (const { entry } of model.toSorted((a, b) => a.ms - b.ms)) {
+          expect(operations.oldest()).toBe(entry);
+          operations.release(entry);
         }
         expect(operations.oldest()).toBe(-1);
       }),
@@ -150,6 +150,6 @@ describe('InFlightOperations', () => {
     expect(() => operations.allocate(SINK, 0, 0, 0, 0, 2)).toThrow('no room');
     expect(() => new InFlightOperations(0)).toThrow('between 1 and');
     expect(() => new InFlightOperations(2 ** 18 + 1)).toThrow('between 1 and');
-    expect(operations.slotOf(0xffffffff)).toBe(-1);
+    expect(operations.entryOf(0xffffffff)).toBe(-1);
   });
 });

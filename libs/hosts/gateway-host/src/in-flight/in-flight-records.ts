@@ -12,50 +12,50 @@ export class InFlightRecords {
   /**
    * Returns a copy of a sent operation's record. A large record is alone in its frame and is returned without copying.
    */
-  copyOf(slot: number): Uint8Array {
-    const record = this.viewOf(slot);
+  copyOf(entry: number): Uint8Array {
+    const record = this.viewOf(entry);
     return record.length >= BOUNDS.largeBytes ? record : record.slice();
   }
 
   /** Like {@link copyOf}, but valid only until the operation is settled. */
-  viewOf(slot: number): Uint8Array {
+  viewOf(entry: number): Uint8Array {
     const { frames, firstCalls, recordOffsets } = this.operations;
-    const bytes = frames[slot]?.bytes as Uint8Array;
-    const calls = firstCalls[slot] === NO_CALL ? undefined : frames[slot]?.calls;
-    if (calls !== undefined) return calls.recordOf(firstCalls[slot], bytes, recordOffsets[slot]);
-    this.reader.openRecord(bytes, recordOffsets[slot]);
+    const bytes = frames[entry]?.bytes as Uint8Array;
+    const calls = firstCalls[entry] === NO_CALL ? undefined : frames[entry]?.calls;
+    if (calls !== undefined) return calls.recordOf(firstCalls[entry], bytes, recordOffsets[entry]);
+    this.reader.openRecord(bytes, recordOffsets[entry]);
     const { recordOffset, recordLength } = this.reader;
     return bytes.subarray(recordOffset, recordOffset + recordLength);
   }
 
   /** Returns a reader of a sent or held operation's header. It is valid until the next call. */
-  headerOf(slot: number): OperationsReader {
+  headerOf(entry: number): OperationsReader {
     const { records, frames, recordOffsets } = this.operations;
-    const held = records[slot];
-    this.reader.openRecord(held ?? (frames[slot]?.bytes as Uint8Array), held === undefined ? recordOffsets[slot] : 0);
+    const held = records[entry];
+    this.reader.openRecord(held ?? (frames[entry]?.bytes as Uint8Array), held === undefined ? recordOffsets[entry] : 0);
     return this.reader;
   }
 
   /** Visits every partition that a sent operation covers. */
-  forEachPartition(slot: number, visit: (partition: number) => void): void {
+  forEachPartition(entry: number, visit: (partition: number) => void): void {
     const { operations } = this;
-    visit(operations.partitions[slot]);
-    if (operations.multi[slot] === 0) return;
+    visit(operations.partitions[entry]);
+    if (operations.multi[entry] === 0) return;
     const reader = new OperationsReader();
-    reader.openRecord(operations.frames[slot]?.bytes as Uint8Array, operations.recordOffsets[slot]);
+    reader.openRecord(operations.frames[entry]?.bytes as Uint8Array, operations.recordOffsets[entry]);
     for (let i = 0; i < reader.routeCount; i++) visit(reader.routePartition(i));
   }
 
   /** Subtracts one from the count of every partition that a sent operation covers. */
-  uncount(slot: number, counts: Int32Array): void {
+  uncount(entry: number, counts: Int32Array): void {
     const { operations, reader } = this;
-    reader.openRecord(operations.frames[slot]?.bytes as Uint8Array, operations.recordOffsets[slot]);
+    reader.openRecord(operations.frames[entry]?.bytes as Uint8Array, operations.recordOffsets[entry]);
     counts[reader.partition]--;
     for (let i = 0; i < reader.routeCount; i++) counts[reader.routePartition(i)]--;
   }
 
-  /** Returns the slots of a frame's operations that have no answer yet. */
-  slotsIn(frame: InFlightFrame): readonly number[] {
+  /** Returns the entries of a frame's operations that have no answer yet. */
+  entriesIn(frame: InFlightFrame): readonly number[] {
     const { operations } = this;
     const { bytes, calls } = frame;
     const reader = new OperationsReader();
@@ -63,6 +63,8 @@ export class InFlightRecords {
     reader.open(bytes as Uint8Array);
     while (reader.advance()) ids.add(reader.operationId);
     for (let i = 0; calls !== undefined && i < calls.count; i = calls.runEndOf(i)) ids.add(calls.operationIdOf(i));
-    return [...ids].map((id) => operations.slotOf(id)).filter((slot) => slot >= 0 && operations.frames[slot] === frame);
+    return [...ids]
+      .map((id) => operations.entryOf(id))
+      .filter((entry) => entry >= 0 && operations.frames[entry] === frame);
   }
 }

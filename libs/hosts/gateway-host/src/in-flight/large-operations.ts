@@ -33,9 +33,9 @@ export interface OperationRoutes {
   readonly routes: PartitionRoutes;
   linkFor(partition: number): NodeLink | undefined;
   timeLeftMs(fromMs: number, nowMs: number): number;
-  hold(slot: number, record: Uint8Array): void;
-  fail(slot: number, code: ErrorCode): void;
-  failSent(slot: number, code: ErrorCode): void;
+  hold(entry: number, record: Uint8Array): void;
+  fail(entry: number, code: ErrorCode): void;
+  failSent(entry: number, code: ErrorCode): void;
 }
 
 export interface LargeCommand {
@@ -60,36 +60,36 @@ export class LargeOperations {
   send({ commandId, partition, record }: LargeCommand, sink: ReplySink, position: number, startedMs: number): void {
     const { router } = this;
     const { operations } = router;
-    const slot = operations.allocate(sink, position, commandId, partition, startedMs, operations.nextOrdinal());
+    const entry = operations.allocate(sink, position, commandId, partition, startedMs, operations.nextOrdinal());
     const isHeld = router.routes.isHeld(partition);
     const link = isHeld ? undefined : router.linkFor(partition);
     // Waiting for the earlier commands of its link must not use up the time that its own replication needs.
     const earlierBytes = link === undefined ? 0 : router.links.largeOf(link).inFlightBytes;
-    operations.postpone(slot, startedMs + this.transferMs(earlierBytes + record.length));
-    if (isHeld) return router.hold(slot, record);
-    this.place(slot, record, startedMs);
+    operations.postpone(entry, startedMs + this.transferMs(earlierBytes + record.length));
+    if (isHeld) return router.hold(entry, record);
+    this.place(entry, record, startedMs);
   }
 
   /** Sends a record in a frame of its own. */
-  place(slot: number, record: Uint8Array, nowMs: number): void {
+  place(entry: number, record: Uint8Array, nowMs: number): void {
     const { router } = this;
     const { operations, routes, links } = router;
-    const partition = operations.partitions[slot];
+    const partition = operations.partitions[entry];
     const link = router.linkFor(partition);
-    if (link === undefined) return router.fail(slot, 'CLUSTER_DOWN');
+    if (link === undefined) return router.fail(entry, 'CLUSTER_DOWN');
     const { epochOf } = router.routing as RoutingTable;
-    const deadlineMs = router.timeLeftMs(operations.countsFromMs[slot], nowMs);
-    const id = operations.ids[slot];
+    const deadlineMs = router.timeLeftMs(operations.countsFromMs[entry], nowMs);
+    const id = operations.ids[entry];
     const frame = frameAround(record, id, epochOf[partition], routes.generation[partition], deadlineMs);
     routes.outstanding[partition]++;
-    router.hops.onSent(slot, links.largeOf(link), record, 0);
+    router.hops.onSent(entry, links.largeOf(link), record, 0);
     links.largeOf(link).introductions.add(authorOfRecord(frame, OPERATIONS_HEADER_BYTES), router.authors);
     const refused = links.largeOf(link).sendAlone(frame, (sent) => {
-      operations.state[slot] = OPERATION_STATES.sent;
-      operations.frames[slot] = sent;
-      operations.recordOffsets[slot] = OPERATIONS_HEADER_BYTES;
+      operations.state[entry] = OPERATION_STATES.sent;
+      operations.frames[entry] = sent;
+      operations.recordOffsets[entry] = OPERATIONS_HEADER_BYTES;
     });
-    if (refused !== undefined) router.failSent(slot, 'BUSY');
+    if (refused !== undefined) router.failSent(entry, 'BUSY');
   }
 
   /**
@@ -97,13 +97,13 @@ export class LargeOperations {
    * reported that other values go first. The extension is limited to the transfer time of the longest value. On a link
    * for large operations, the limit covers all values that may wait together.
    */
-  extendDeadline(slot: number, nowMs: number): boolean {
+  extendDeadline(entry: number, nowMs: number): boolean {
     const { operations, options } = this.router;
-    const link = operations.frames[slot]?.link;
-    if (link === undefined || link.partAtMs <= operations.countsFromMs[slot]) return false;
+    const link = operations.frames[entry]?.link;
+    if (link === undefined || link.partAtMs <= operations.countsFromMs[entry]) return false;
     const values = link.isForLarge ? BOUNDS.maxWaitingValues : 1;
-    if (operations.startedMs[slot] + values * this.transferMs(options.maxValueBytes) <= nowMs) return false;
-    operations.postpone(slot, link.partAtMs);
+    if (operations.startedMs[entry] + values * this.transferMs(options.maxValueBytes) <= nowMs) return false;
+    operations.postpone(entry, link.partAtMs);
     return true;
   }
 

@@ -36,9 +36,9 @@ export class TracedHops {
   /** The requests without a reply, by request number. */
   readonly requests = new Map<number, RequestTrace>();
   private readonly hops = new Map<number, SentHop>();
-  /** By slot, the latest steps that nodes have reported, and the ordinal of their operation. */
+  /** By entry, the latest steps that nodes have reported, and the ordinal of their operation. */
   private readonly reports = new Map<number, { readonly ordinal: number; readonly steps: readonly StepTiming[] }>();
-  /** By slot, 1 if it is in `hops`. */
+  /** By entry, 1 if it is in `hops`. */
   private readonly hasHop: Uint8Array;
 
   constructor(
@@ -55,62 +55,62 @@ export class TracedHops {
   }
 
   /** Call this before the record is sent. It makes the hop's span the parent of the node's spans. */
-  onSent(slot: number, link: NodeLink, buffer: Uint8Array, recordOffset: number): void {
-    this.end(slot, 'not executed');
+  onSent(entry: number, link: NodeLink, buffer: Uint8Array, recordOffset: number): void {
+    this.end(entry, 'not executed');
     const offset = requestContextOffset(buffer, recordOffset);
     if (offset < 0) return;
     const { nodeId } = link;
-    const target = { nodeId, subject: this.subjects.operations(nodeId), partition: this.operations.partitions[slot] };
+    const target = { nodeId, subject: this.subjects.operations(nodeId), partition: this.operations.partitions[entry] };
     const request = this.requests.get(requestNumberOf(buffer, offset));
     const hop = request?.beginHop(target, this.clock.monotonicMs());
     if (request === undefined || hop === undefined) return;
     if (hop.span !== undefined) rewriteParentSpan(buffer, offset, hop.span.context.spanId);
-    this.hops.set(slot, { hop, request });
-    this.hasHop[slot] = 1;
+    this.hops.set(entry, { hop, request });
+    this.hasHop[entry] = 1;
   }
 
   /** Takes a TIMINGS frame. Throws DecodeError. */
   onTimings(link: NodeLink, frame: Uint8Array): void {
     const { incarnation, operationId, steps } = decodeTimings(frame);
-    const slot = incarnation === link.incarnation ? this.operations.slotOf(operationId) : -1;
-    if (slot < 0) return;
-    const hop = this.hops.get(slot)?.hop;
+    const entry = incarnation === link.incarnation ? this.operations.entryOf(operationId) : -1;
+    if (entry < 0) return;
+    const hop = this.hops.get(entry)?.hop;
     if (hop !== undefined) hop.steps = steps;
     const [oldest] = this.reports.keys();
-    if (!this.reports.delete(slot) && this.reports.size >= MAX_REPORTS) this.reports.delete(oldest);
-    this.reports.set(slot, { ordinal: this.operations.ordinals[slot], steps });
+    if (!this.reports.delete(entry) && this.reports.size >= MAX_REPORTS) this.reports.delete(oldest);
+    this.reports.set(entry, { ordinal: this.operations.ordinals[entry], steps });
   }
 
-  /** Returns the steps that the node has reported for the operation in a slot. */
-  takeReportedSteps(slot: number): readonly StepTiming[] {
-    const report = this.reports.get(slot);
-    this.reports.delete(slot);
-    return report?.ordinal === this.operations.ordinals[slot] ? report.steps : [];
+  /** Returns the steps that the node has reported for the operation in an entry. */
+  takeReportedSteps(entry: number): readonly StepTiming[] {
+    const report = this.reports.get(entry);
+    this.reports.delete(entry);
+    return report?.ordinal === this.operations.ordinals[entry] ? report.steps : [];
   }
 
   /** Ends the hop of an operation with the status of its reply record. */
-  onReply(slot: number, status: number): void {
-    if (this.hasHop[slot] === 0) return;
+  onReply(entry: number, status: number): void {
+    if (this.hasHop[entry] === 0) return;
     const reason = whyNotExecuted(status);
-    this.end(slot, reason && 'not executed', reason);
+    this.end(entry, reason && 'not executed', reason);
   }
 
   /** Call this before the operation is retried or failed. */
-  onNoReply(slot: number, cause: keyof typeof SILENCES): void {
-    if (cause !== 'no-responders') return this.end(slot, 'no reply', SILENCES[cause]);
-    const sent = this.take(slot);
+  onNoReply(entry: number, cause: keyof typeof SILENCES): void {
+    if (cause !== 'no-responders') return this.end(entry, 'no reply', SILENCES[cause]);
+    const sent = this.take(entry);
     sent?.request.endUnreached(sent.hop, this.clock.monotonicMs(), SILENCES[cause]);
   }
 
   /** Ends the hop of an operation, if it has one. */
-  end(slot: number, error?: string, reason?: string): void {
-    if (this.hasHop[slot] === 1) this.take(slot)?.hop.end(this.clock.monotonicMs(), error, reason);
+  end(entry: number, error?: string, reason?: string): void {
+    if (this.hasHop[entry] === 1) this.take(entry)?.hop.end(this.clock.monotonicMs(), error, reason);
   }
 
-  private take(slot: number): SentHop | undefined {
-    const sent = this.hops.get(slot);
-    this.hasHop[slot] = 0;
-    this.hops.delete(slot);
+  private take(entry: number): SentHop | undefined {
+    const sent = this.hops.get(entry);
+    this.hasHop[entry] = 0;
+    this.hops.delete(entry);
     return sent;
   }
 }

@@ -24,9 +24,9 @@ const MAX_REPORT_WAIT_MS = 500;
 /** The router's common functions, and those for rerouting an operation. */
 export interface ReadRoutes extends OperationRoutes {
   readonly records: InFlightRecords;
-  readonly repeats: { noteWithoutTicket(slot: number, partitions: ArrayLike<number>, count: number): void };
-  placed(slot: number, link: NodeLink, recordOffset: number): void;
-  resend(slot: number, partition: number, nowMs: number): void;
+  readonly repeats: { noteWithoutTicket(entry: number, partitions: ArrayLike<number>, count: number): void };
+  placed(entry: number, link: NodeLink, recordOffset: number): void;
+  resend(entry: number, partition: number, nowMs: number): void;
   settlePartition(partition: number, nowMs: number): void;
 }
 
@@ -138,23 +138,23 @@ export class ReplicaReads {
    * If the operation is an unanswered replica read, redirects it to the primary and returns true. The read keeps its
    * position in the partition's order.
    */
-  retryAtPrimary(slot: number): boolean {
+  retryAtPrimary(entry: number): boolean {
     const { operations, routes, records, links } = this.router;
-    if (operations.readPlaces[slot] !== READ_PLACES.replica) return false;
+    if (operations.readPlaces[entry] !== READ_PLACES.replica) return false;
     const nowMs = this.clock.monotonicMs();
-    const frame = operations.frames[slot] as InFlightFrame;
-    const partition = operations.partitions[slot];
-    const record = records.copyOf(slot);
+    const frame = operations.frames[entry] as InFlightFrame;
+    const partition = operations.partitions[entry];
+    const record = records.copyOf(entry);
     redirectToPrimary(record);
     // The bus may still hold the frame's bytes.
     frame.isLost = true;
     this.primaryOnlyUntilMs[partition] = nowMs + PRIMARY_ONLY_MS;
-    operations.readPlaces[slot] = READ_PLACES.returned;
-    operations.renew(slot);
-    const id = operations.ids[slot];
-    this.router.hold(slot, record);
+    operations.readPlaces[entry] = READ_PLACES.returned;
+    operations.renew(entry);
+    const id = operations.ids[entry];
+    this.router.hold(entry, record);
     // If too much was held already, `hold` has failed the operation.
-    if (!routes.isHeld(partition) && operations.slotOf(id) === slot) this.router.resend(slot, partition, nowMs);
+    if (!routes.isHeld(partition) && operations.entryOf(id) === entry) this.router.resend(entry, partition, nowMs);
     links.settle(frame);
     this.router.settlePartition(partition, nowMs);
     return true;
@@ -164,17 +164,17 @@ export class ReplicaReads {
   sweep(nowMs: number): void {
     const { operations, links, records } = this.router;
     while (this.reports.length > 0 && this.reports[0].dueMs <= nowMs) {
-      const slot = operations.slotOf(this.reports[0].id);
+      const entry = operations.entryOf(this.reports[0].id);
       this.reports.shift();
-      if (slot >= 0) this.retryAtPrimary(slot);
+      if (entry >= 0) this.retryAtPrimary(entry);
     }
     if (!this.isActive) return;
-    const isOverdue = (slot: number): boolean => nowMs - operations.startedMs[slot] >= SILENT_MS;
+    const isOverdue = (entry: number): boolean => nowMs - operations.startedMs[entry] >= SILENT_MS;
     for (const link of links.all()) {
       if (link.frames.size === 0 || nowMs - link.lastReplyAtMs < SILENT_MS) continue;
       for (const frame of link.frames.toArray()) {
-        for (const slot of records.slotsIn(frame)) {
-          if (isOverdue(slot) && this.retryAtPrimary(slot)) link.noteDelay(SILENT_MS);
+        for (const entry of records.entriesIn(frame)) {
+          if (isOverdue(entry) && this.retryAtPrimary(entry)) link.noteDelay(SILENT_MS);
         }
       }
     }
@@ -195,17 +195,17 @@ export class ReplicaReads {
     const { router } = this;
     const { operations, fields, routes, options } = router;
     const ordinal = operations.nextOrdinal();
-    const slot = operations.allocate(sink, position, fields.commandId, partition, startedMs, ordinal, fields.flow);
-    operations.readPlaces[slot] = READ_PLACES.replica;
+    const entry = operations.allocate(sink, position, fields.commandId, partition, startedMs, ordinal, fields.flow);
+    operations.readPlaces[entry] = READ_PLACES.replica;
     this.partition[0] = partition;
-    router.repeats.noteWithoutTicket(slot, this.partition, 1);
+    router.repeats.noteWithoutTicket(entry, this.partition, 1);
     fields.flags |= OPERATION_FLAGS.replica;
-    const id = operations.ids[slot];
+    const id = operations.ids[entry];
     const epoch = router.routing?.epochOf[partition] ?? 0;
     const generation = routes.generation[partition];
     const at = appendOperation(link.writer, fields, id, partition, epoch, generation, options.requestTimeoutMs);
     routes.outstanding[partition]++;
-    router.placed(slot, link, at);
+    router.placed(entry, link, at);
     return id;
   }
 

@@ -26,7 +26,7 @@ import { KeyGroups } from './key-groups.js';
 import type { OperationRouter } from './operation-router.js';
 import type { RejectedPlan } from './router-events.js';
 import { ScanWalk } from './scan-walk.js';
-import { writeShare } from './share-writer.js';
+import { writeSubRequest } from './sub-request-writer.js';
 
 /** Runs the requests of a `numkeys` command that name no key: the count is 0, or invalid and the handler rejects it. */
 const KEYLESS_PARTITION = 0;
@@ -130,7 +130,8 @@ export class CommandSplitter {
     const keys = command.route === 'all' ? undefined : this.scanKept(command, buffer, commandOffset, commandLength);
     const gather = sink instanceof Gather ? sink : this.newGather(command, rejected, keys?.count ?? 0);
     if (keys !== undefined) this.holdSubRequests(rejected, command, keys, gather);
-    else for (const partition of reader.partitions()) router.holdShare(rejected, gather, gather.addPart(), partition);
+    else
+      for (const partition of reader.partitions()) router.holdSubRequest(rejected, gather, gather.addPart(), partition);
     if (gather === sink) gather.dropPart(position);
     else gather.seal();
   }
@@ -192,7 +193,7 @@ export class CommandSplitter {
   private split(call: RoutedCall, keys: RequestKeys, isApart: boolean, check?: AgeCheck): void {
     const { command, request, startedMs } = call;
     const { groups, distinct, router, routing } = this;
-    const hasTicketPerKey = isApart && isWrite(command) && router.repeats.allowsShares(call.sink);
+    const hasTicketPerKey = isApart && isWrite(command) && router.repeats.allowsSubRequests(call.sink);
     groups.clear();
     for (let i = 0; i < keys.count; i++) {
       const partition = keys.partitions[i];
@@ -238,7 +239,7 @@ export class CommandSplitter {
       for (let i = 0; i < keys.count; i++) if (keys.partitions[i] === partition) elements.push(i);
       this.setSubRequest(command, this.keptScanner, elements, gather);
       const positions = elementsBefore === undefined ? elements : elements.map((element) => elementsBefore[element]);
-      this.router.holdShare(rejected, gather, gather.addPart(positions), partition, tickets.shift());
+      this.router.holdSubRequest(rejected, gather, gather.addPart(positions), partition, tickets.shift());
     }
     // The keys of a dropped store can have other partitions than before.
     for (const ticket of tickets) ticket.release();
@@ -265,7 +266,7 @@ export class CommandSplitter {
   ): void {
     const { writer } = this;
     writer.reset();
-    writeShare(writer, request, command.keys.step, keys);
+    writeSubRequest(writer, request, command.keys.step, keys);
     if (check !== undefined) writer.u8(check.asks);
     this.router.setCommand(writer.buffer, 0, writer.length);
   }

@@ -45,12 +45,12 @@ export class Completions {
     }
   }
 
-  /** Records the reply to an operation, which may be an error of the router. The operation must still have its slot. */
-  endOperation(router: RoutedOperations, slot: number, buffer: Uint8Array, offset: number, length: number): void {
+  /** Records the reply to an operation, which may be an error of the router. The operation must still have its entry. */
+  endOperation(router: RoutedOperations, entry: number, buffer: Uint8Array, offset: number, length: number): void {
     const { operations } = router;
-    if (buffer[offset] === MINUS) this.countError(operations.commandIds[slot]);
-    if (this.nowMs - operations.startedMs[slot] < this.slowMs) return;
-    this.slow.onSlowOperation(router, slot, this.nowMs, errorWord(buffer, offset, length));
+    if (buffer[offset] === MINUS) this.countError(operations.commandIds[entry]);
+    if (this.nowMs - operations.startedMs[entry] < this.slowMs) return;
+    this.slow.onSlowOperation(router, entry, this.nowMs, errorWord(buffer, offset, length));
   }
 
   /** Whether {@link endSlowly} must be called for a command that is not one operation. */
@@ -59,10 +59,10 @@ export class Completions {
   }
 
   /** Whether a run can end as a whole. One with a costly call, or that the slow log may record, cannot. */
-  takesRun(router: RoutedOperations, slot: number, calls: number): boolean {
-    const startedMs = router.operations.startedMs[slot];
-    if (this.statistics.costs.ownMs(router.operations.ordinals[slot], startedMs, calls) > 0) return false;
-    return !this.isSlow(startedMs) || this.slow.onSlowRun(router, slot, this.nowMs);
+  takesRun(router: RoutedOperations, entry: number, calls: number): boolean {
+    const startedMs = router.operations.startedMs[entry];
+    if (this.statistics.costs.ownMs(router.operations.ordinals[entry], startedMs, calls) > 0) return false;
+    return !this.isSlow(startedMs) || this.slow.onSlowRun(router, entry, this.nowMs);
   }
 
   /** Whether a transaction can end without {@link endSlowly}. One that the slow log may record cannot. */

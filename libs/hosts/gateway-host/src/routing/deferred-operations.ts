@@ -1,6 +1,6 @@
 /**
  * Collects the operations that storage nodes have deferred, and sends them again as their clients read the earlier
- * replies. A deferred operation holds no slot and has no deadline, so a client that does not read delays only itself.
+ * replies. A deferred operation holds no entry and has no deadline, so a client that does not read delays only itself.
  * See docs/internals/flow-control.md.
  */
 import { hcTx } from '#libs/commands';
@@ -69,18 +69,18 @@ export class DeferredOperations {
     if (this.events.isOutputFull()) fields.flags |= OPERATION_FLAGS.outputFull;
   }
 
-  /** Moves an operation that was not executed from its slot to its flow. */
-  add(slot: number, flow: ClientFlow, record: Uint8Array, needsGrant = false): void {
+  /** Moves an operation that was not executed from its entry to its flow. */
+  add(entry: number, flow: ClientFlow, record: Uint8Array, needsGrant = false): void {
     const { operations } = this.router;
-    const sink = operations.sinks[slot] as ReplySink;
+    const sink = operations.sinks[entry] as ReplySink;
     redirectToPrimary(record);
     flow.defer({
       record,
       sink,
-      position: operations.positions[slot],
-      ordinal: operations.ordinals[slot],
+      position: operations.positions[entry],
+      ordinal: operations.ordinals[entry],
       needsGrant,
-      tickets: operations.tickets.detach(slot),
+      tickets: operations.tickets.detach(entry),
     });
     this.flows.add(flow);
   }
@@ -130,10 +130,10 @@ export class DeferredOperations {
     const needsGrant = next.needsGrant && !flow.client.isClosed;
     const { capacity, count } = this.router.operations;
     const maxCount = Math.min(this.capacityOf(flow, next, needsGrant), capacity - count);
-    let slots = slotsOf(next);
+    let entries = entriesOf(next);
     const round = flow.takeRound(nowMs, maxCount, (previous, each) => {
-      slots += slotsOf(each);
-      return count + slots <= capacity && this.mayFollow(flow, previous, each);
+      entries += entriesOf(each);
+      return count + entries <= capacity && this.mayFollow(flow, previous, each);
     });
     if (round.length === 0) return false;
     if (needsGrant) {
@@ -222,7 +222,7 @@ export class DeferredOperations {
   }
 }
 
-/** A share takes a slot for each of its tickets. */
-function slotsOf(deferred: Deferred): number {
+/** A sub-request takes an entry for each of its tickets. */
+function entriesOf(deferred: Deferred): number {
   return 'run' in deferred ? 1 : Math.max(1, deferred.tickets?.length ?? 0);
 }

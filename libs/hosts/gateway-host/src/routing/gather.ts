@@ -115,7 +115,7 @@ export class Gather implements ReplySink, SplitCommand {
     return this;
   }
 
-  get isLastShare(): boolean {
+  get isLastSubRequest(): boolean {
     return this.sealed && this.countsAsCall;
   }
 

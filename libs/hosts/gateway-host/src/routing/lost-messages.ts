@@ -26,11 +26,11 @@ export interface RetryingRouter {
   readonly records: InFlightRecords;
   readonly reads: ReplicaReads;
   readonly repeats: OperationRepeats;
-  forEachIn(frame: InFlightFrame, visit: (slot: number) => void): void;
+  forEachIn(frame: InFlightFrame, visit: (entry: number) => void): void;
   /** Queues a sent operation to be sent again. */
-  reject(slot: number, nowMs: number): void;
+  reject(entry: number, nowMs: number): void;
   /** Queues an operation whose outcome is unknown to be sent again, if that is safe. Returns whether it is. */
-  repeat(slot: number, cause: 'lost-reply', nowMs: number): boolean;
+  repeat(entry: number, cause: 'lost-reply', nowMs: number): boolean;
 }
 
 interface Doubt {
@@ -59,7 +59,7 @@ export class LostMessages {
       // If replies have overtaken this notice, the router has not recorded which operations they put out of order.
       if (!isMissed || frame.sequence < link.answered) continue;
       frame.isLost = true;
-      this.router.forEachIn(frame, (slot) => this.router.reject(slot, nowMs));
+      this.router.forEachIn(frame, (entry) => this.router.reject(entry, nowMs));
     }
   }
 
@@ -68,7 +68,7 @@ export class LostMessages {
     const { records, repeats } = this.router;
     for (const frame of link.frames.toArray()) {
       if (frame.remaining === 0) continue;
-      for (const slot of records.slotsIn(frame)) if (repeats.holdsWrites(slot)) this.retry(slot, nowMs);
+      for (const entry of records.entriesIn(frame)) if (repeats.holdsWrites(entry)) this.retry(entry, nowMs);
     }
   }
 
@@ -96,10 +96,10 @@ export class LostMessages {
   private retryUnanswered(frame: InFlightFrame, nowMs: number): void {
     frame.isLost = true;
     // A run is not dissolved: it has no ticket, and a client that awaits one reply has no run of several calls.
-    for (const slot of this.router.records.slotsIn(frame)) this.retry(slot, nowMs);
+    for (const entry of this.router.records.entriesIn(frame)) this.retry(entry, nowMs);
   }
 
-  private retry(slot: number, nowMs: number): void {
-    if (!this.router.reads.retryAtPrimary(slot)) this.router.repeat(slot, 'lost-reply', nowMs);
+  private retry(entry: number, nowMs: number): void {
+    if (!this.router.reads.retryAtPrimary(entry)) this.router.repeat(entry, 'lost-reply', nowMs);
   }
 }

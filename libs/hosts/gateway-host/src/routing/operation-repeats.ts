@@ -29,8 +29,8 @@ export class OperationRepeats {
   private readonly ticketedStores = new Uint8Array(0x1_0000);
   /** By store id, 1 if the store's consistency level is above ONE. */
   private readonly waitingStores = new Uint8Array(0x1_0000);
-  /** The tickets of the latest share. The objects are reused. */
-  private readonly shareTickets: Ticket[] = [];
+  /** The tickets of the latest sub-request. The objects are reused. */
+  private readonly subRequestTickets: Ticket[] = [];
   private lastOwner = 0;
 
   constructor(
@@ -61,18 +61,18 @@ export class OperationRepeats {
   }
 
   /** Adds a ticket to the new operation in the router's fields if it needs one, or records it as a read without one. */
-  issue(slot: number, sink: ReplySink): void {
+  issue(entry: number, sink: ReplySink): void {
     const { fields, operations } = this.router;
     const { flow } = fields;
     if (flow === undefined || !this.covers(fields.storeId) || sink.ticket !== undefined) return;
-    const partition = operations.partitions[slot];
-    const isRead = this.isRead(slot);
+    const partition = operations.partitions[entry];
+    const isRead = this.isRead(entry);
     if (sink.failsFast === true && (isRead || !this.isPipelinedAttempt(sink, flow))) return;
     if (!isRead) noteWrite(flow);
     // A later read with a kept reply could return an older state than an earlier read that runs again.
     const isWanted = !isRead || (flow.schedule.reads.takeTicket() && !flow.schedule.reads.has(partition));
     const ticket =
-      isWanted && mayHaveTicket(fields) ? operations.tickets.issue(slot, this.ownerOf(flow), partition) : undefined;
+      isWanted && mayHaveTicket(fields) ? operations.tickets.issue(entry, this.ownerOf(flow), partition) : undefined;
     if (ticket === undefined) return isRead ? flow.schedule.reads.add(partition) : undefined;
     if (!isRead && ticket.opensLane === false) flow.schedule.reads.onWriteBehind();
     fields.ticket = ticket;
@@ -87,47 +87,47 @@ export class OperationRepeats {
     return sink.isAttempt === true && flow.inFlight > 1;
   }
 
-  /** Whether the write in the router's fields may be sent in shares: an operation per node, with a ticket for each key. */
-  allowsShares(sink: ReplySink): boolean {
+  /** Whether the write in the router's fields may be sent in sub-requests: an operation per node, with a ticket for each key. */
+  allowsSubRequests(sink: ReplySink): boolean {
     const { fields } = this.router;
     return fields.flow !== undefined && sink.failsFast !== true && mayHaveTicket(fields);
   }
 
-  /** Like {@link issue}, for a share. */
-  issueForShare(slot: number, partitions: ArrayLike<number>, count: number): void {
+  /** Like {@link issue}, for a sub-request. */
+  issueForSubRequest(entry: number, partitions: ArrayLike<number>, count: number): void {
     const { fields, operations } = this.router;
     const flow = fields.flow as ClientFlow;
     const owner = this.ownerOf(flow);
     noteWrite(flow);
     for (let i = 0; i < count; i++) {
-      const ticket = operations.tickets.issue(slot, owner, partitions[i]);
-      if (ticket === undefined) return operations.tickets.release(slot);
+      const ticket = operations.tickets.issue(entry, owner, partitions[i]);
+      if (ticket === undefined) return operations.tickets.release(entry);
       if (ticket.opensLane === false) flow.schedule.reads.onWriteBehind();
-      const copy = (this.shareTickets[i] ??= { lane: 0, slot: 0, number: 0, mode: 'first', opensLane: false });
+      const copy = (this.subRequestTickets[i] ??= { lane: 0, slot: 0, number: 0, mode: 'first', opensLane: false });
       copy.lane = ticket.lane;
       copy.slot = ticket.slot;
       copy.number = ticket.number;
       copy.opensLane = ticket.opensLane === true;
     }
-    operations.reserve(slot, count - 1);
-    fields.tickets = this.shareTickets;
+    operations.reserve(entry, count - 1);
+    fields.tickets = this.subRequestTickets;
     fields.flags |= OPERATION_FLAGS.ticketed;
   }
 
   /** Gives the operation in the router's fields the tickets of its earlier attempt. */
-  restore(slot: number, tickets: readonly HeldTicket[]): void {
+  restore(entry: number, tickets: readonly HeldTicket[]): void {
     const { fields, operations } = this.router;
-    operations.tickets.attach(slot, tickets);
-    operations.reserve(slot, tickets.length - 1);
+    operations.tickets.attach(entry, tickets);
+    operations.reserve(entry, tickets.length - 1);
     fields.ticket = tickets[0];
     fields.tickets = tickets;
     fields.flags |= OPERATION_FLAGS.ticketed;
   }
 
   /** Like {@link issue}, for an operation that can have no ticket, because it has several partitions or goes to a replica. */
-  noteWithoutTicket(slot: number, partitions: ArrayLike<number>, count: number): void {
+  noteWithoutTicket(entry: number, partitions: ArrayLike<number>, count: number): void {
     const { flow, storeId } = this.router.fields;
-    if (flow === undefined || !this.covers(storeId) || !this.isRead(slot)) return;
+    if (flow === undefined || !this.covers(storeId) || !this.isRead(entry)) return;
     if (count > 1) this.policy.onReadOfSeveralPartitions(flow.order);
     for (let i = 0; i < count; i++) flow.schedule.reads.add(partitions[i]);
   }
@@ -155,134 +155,136 @@ export class OperationRepeats {
   }
 
   /** Whether a plain write may have taken effect at an earlier attempt, so that no error may say otherwise. */
-  mayHaveWritten(slot: number): boolean {
-    return this.router.operations.tickets.isRepeated(slot) && !this.isRead(slot);
+  mayHaveWritten(entry: number): boolean {
+    return this.router.operations.tickets.isRepeated(entry) && !this.isRead(entry);
   }
 
   /** Whether the operation is a read without a ticket, for which the later writes of its connection wait. */
-  holdsWrites(slot: number): boolean {
+  holdsWrites(entry: number): boolean {
     const { flows, partitions, firstCalls } = this.router.operations;
-    const isRecorded = firstCalls[slot] === NO_CALL && flows[slot]?.schedule.reads.has(partitions[slot]) === true;
-    return isRecorded && this.isRead(slot) && this.ticketOf(slot) === undefined;
+    const isRecorded = firstCalls[entry] === NO_CALL && flows[entry]?.schedule.reads.has(partitions[entry]) === true;
+    return isRecorded && this.isRead(entry) && this.ticketOf(entry) === undefined;
   }
 
   /** Whether the node of a sent operation was busy with the same command. */
-  isSuspect(slot: number): boolean {
+  isSuspect(entry: number): boolean {
     const { commandIds, frames } = this.router.operations;
-    return commandIds[slot] === this.events.busyCommandOf((frames[slot] as InFlightFrame).link.nodeId);
+    return commandIds[entry] === this.events.busyCommandOf((frames[entry] as InFlightFrame).link.nodeId);
   }
 
   /** Returns the record with which a sent operation whose outcome is unknown may be held, if any. */
-  recordToRepeat(slot: number, cause: Silence['cause'], mayWait: boolean, nowMs: number): Uint8Array | undefined {
+  recordToRepeat(entry: number, cause: Silence['cause'], mayWait: boolean, nowMs: number): Uint8Array | undefined {
     const { operations, records, routes } = this.router;
-    const frame = operations.frames[slot] as InFlightFrame;
-    const operation = this.describe(slot, nowMs);
+    const frame = operations.frames[entry] as InFlightFrame;
+    const operation = this.describe(entry, nowMs);
     const silence: Silence = {
       cause,
       mayWait,
-      isSuspect: this.isSuspect(slot),
+      isSuspect: this.isSuspect(entry),
       isInLastFrame: frame.sequence > frame.link.answered,
-      isAlone: operations.sinks[slot]?.awaitsOneReply === true,
-      holdsWrites: this.holdsWrites(slot),
+      isAlone: operations.sinks[entry]?.awaitsOneReply === true,
+      holdsWrites: this.holdsWrites(entry),
     };
-    // A share is repeated partition by partition.
-    const isShare = operations.tickets.of(slot).length > 1;
-    const parts = isShare ? operation.partitions.map((each) => ({ ...operation, partitions: [each] })) : [operation];
+    // A sub-request is repeated partition by partition.
+    const isSubRequest = operations.tickets.of(entry).length > 1;
+    const parts = isSubRequest
+      ? operation.partitions.map((each) => ({ ...operation, partitions: [each] }))
+      : [operation];
     const decisions = parts.map((part) => this.policy.onSilence(part, silence));
     if (decisions.includes('fail')) return undefined;
     if (silence.holdsWrites) {
       for (const each of operation.partitions)
-        operations.flows[slot]?.schedule.reads.onRepeated(each, routes.generation[each]);
+        operations.flows[entry]?.schedule.reads.onRepeated(each, routes.generation[each]);
     }
-    const record = records.copyOf(slot);
+    const record = records.copyOf(entry);
     for (const [index, decision] of decisions.entries()) {
       if (decision === 'repeat' || decision === 'ask') this.policy.onDoubt(parts[index], 'repeated');
-      this.mark(slot, record, decision, index);
+      this.mark(entry, record, decision, index);
     }
     return record;
   }
 
   /** Whether the reply to this sent read would overtake a read of its connection that waits to run again, and so fail it. */
-  overtakesRead(slot: number): boolean {
+  overtakesRead(entry: number): boolean {
     const { operations, records, routes } = this.router;
-    if (!this.holdsWrites(slot) || operations.readPlaces[slot] === READ_PLACES.replica) return false;
-    const { reads } = (operations.flows[slot] as ClientFlow).schedule;
+    if (!this.holdsWrites(entry) || operations.readPlaces[entry] === READ_PLACES.replica) return false;
+    const { reads } = (operations.flows[entry] as ClientFlow).schedule;
     let overtakes = false;
-    records.forEachPartition(slot, (each) => (overtakes ||= reads.awaitsRepeat(each, routes.generation[each])));
+    records.forEachPartition(entry, (each) => (overtakes ||= reads.awaitsRepeat(each, routes.generation[each])));
     return overtakes;
   }
 
   /** Returns the record with which a held operation may be sent, if any. */
-  recordToResend(slot: number, nowMs: number): Uint8Array | undefined {
+  recordToResend(entry: number, nowMs: number): Uint8Array | undefined {
     const { operations, records, failover } = this.router;
-    const operation = this.describe(slot, nowMs);
+    const operation = this.describe(entry, nowMs);
     const decision = this.policy.onRelease(operation, {
-      isRepeated: this.ticketOf(slot)?.isRepeated === true,
-      isUnordered: operations.readPlaces[slot] === READ_PLACES.returned,
+      isRepeated: this.ticketOf(entry)?.isRepeated === true,
+      isUnordered: operations.readPlaces[entry] === READ_PLACES.returned,
       pausesAreOn: failover.isOn,
     });
     if (decision === 'fail') return undefined;
-    if (decision !== 'ask' && !this.events.isRead(operations.commandIds[slot]) && this.policy.isPassed(operation))
-      this.events.onWriteResent(records.headerOf(slot).storeId, operation.partitions);
-    return this.mark(slot, operations.records[slot] as Uint8Array, decision);
+    if (decision !== 'ask' && !this.events.isRead(operations.commandIds[entry]) && this.policy.isPassed(operation))
+      this.events.onWriteResent(records.headerOf(entry).storeId, operation.partitions);
+    return this.mark(entry, operations.records[entry] as Uint8Array, decision);
   }
 
   /** Records that a sent operation may have overtaken earlier ones that wait for a retry. */
-  notePassed(slot: number): void {
+  notePassed(entry: number): void {
     const { operations, records } = this.router;
-    records.forEachPartition(slot, (each) => this.policy.onPassed(each, operations.ordinals[slot]));
+    records.forEachPartition(entry, (each) => this.policy.onPassed(each, operations.ordinals[entry]));
   }
 
-  noteAbandoned(slot: number, nowMs: number): void {
-    const operation = this.describe(slot, nowMs);
-    const isRepeated = operation.ticket === 'valid' && this.router.operations.sinks[slot]?.isAttempt === true;
+  noteAbandoned(entry: number, nowMs: number): void {
+    const operation = this.describe(entry, nowMs);
+    const isRepeated = operation.ticket === 'valid' && this.router.operations.sinks[entry]?.isAttempt === true;
     this.policy.onDoubt(operation, isRepeated ? 'repeated' : 'abandoned');
   }
 
   /** Records the reply to an operation, or to one call of a run. */
-  noteAnswered(slot: number, partition: number, ordinal: number): void {
+  noteAnswered(entry: number, partition: number, ordinal: number): void {
     const { policy } = this;
     const { operations, records } = this.router;
-    const connection = operations.flows[slot]?.order;
+    const connection = operations.flows[entry]?.order;
     policy.onAnswered(connection, partition, ordinal);
-    if (operations.multi[slot] === 0) return;
-    const header = records.headerOf(slot);
+    if (operations.multi[entry] === 0) return;
+    const header = records.headerOf(entry);
     for (let i = 0; i < header.routeCount; i++) policy.onAnswered(connection, header.routePartition(i), ordinal);
   }
 
-  private describe(slot: number, nowMs: number): Operation {
+  private describe(entry: number, nowMs: number): Operation {
     const { operations, records } = this.router;
     const partitions: number[] = [];
-    records.forEachPartition(slot, (each) => partitions.push(each));
-    const isExpired = this.ticketOf(slot)?.isExpired(nowMs);
+    records.forEachPartition(entry, (each) => partitions.push(each));
+    const isExpired = this.ticketOf(entry)?.isExpired(nowMs);
     const ticket = isExpired === true ? 'expired' : 'valid';
     return {
-      connection: operations.flows[slot]?.order,
-      ordinal: operations.ordinals[slot],
+      connection: operations.flows[entry]?.order,
+      ordinal: operations.ordinals[entry],
       partitions,
-      isRead: this.isRead(slot),
+      isRead: this.isRead(entry),
       ticket: isExpired === undefined ? 'none' : ticket,
     };
   }
 
-  private mark(slot: number, record: Uint8Array, decision: Decision, index = 0): Uint8Array {
-    if (decision === 'send-unordered') this.router.operations.readPlaces[slot] = READ_PLACES.returned;
-    else if (decision !== 'send') this.ticketOf(slot, index)?.repeat(record, decision === 'repeat');
+  private mark(entry: number, record: Uint8Array, decision: Decision, index = 0): Uint8Array {
+    if (decision === 'send-unordered') this.router.operations.readPlaces[entry] = READ_PLACES.returned;
+    else if (decision !== 'send') this.ticketOf(entry, index)?.repeat(record, decision === 'repeat');
     return record;
   }
 
-  private ticketOf(slot: number, index = 0): HeldTicket | undefined {
+  private ticketOf(entry: number, index = 0): HeldTicket | undefined {
     const { tickets, sinks } = this.router.operations;
-    return tickets.of(slot).at(index) ?? sinks[slot]?.ticket;
+    return tickets.of(entry).at(index) ?? sinks[entry]?.ticket;
   }
 
   private ownerOf(flow: ClientFlow | undefined): number {
     return flow === undefined ? ++this.lastOwner : (flow.laneOwner ||= ++this.lastOwner);
   }
 
-  isRead(slot: number): boolean {
+  isRead(entry: number): boolean {
     const { sinks, commandIds } = this.router.operations;
-    return this.events.isRead(commandIds[slot]) || sinks[slot]?.isRead === true;
+    return this.events.isRead(commandIds[entry]) || sinks[entry]?.isRead === true;
   }
 }
 

@@ -200,28 +200,28 @@ export class OperationRouter {
   ): void => {
     const { operations, fields } = this;
     const ordinal = operations.nextOrdinal();
-    const slot = operations.allocate(sink, position, fields.commandId, partition, startedMs, ordinal, fields.flow);
-    if (tickets.length > 0) this.repeats.restore(slot, tickets);
-    else this.repeats.issue(slot, sink);
+    const entry = operations.allocate(sink, position, fields.commandId, partition, startedMs, ordinal, fields.flow);
+    if (tickets.length > 0) this.repeats.restore(entry, tickets);
+    else this.repeats.issue(entry, sink);
     const link = this.routes.isHeld(partition) ? undefined : this.linkFor(partition);
     if (link === undefined) {
       const record = this.encodeRecord(partition);
-      if (!this.mustWait(partition, sink.failsFast)) return this.fail(slot, 'CLUSTER_DOWN');
+      if (!this.mustWait(partition, sink.failsFast)) return this.fail(entry, 'CLUSTER_DOWN');
       if (!this.routes.isHeld(partition)) this.routes.hold(partition, 0);
-      return this.hold(slot, record);
+      return this.hold(entry, record);
     }
     const { epochOf } = this.routing as RoutingTable;
-    const id = operations.ids[slot];
+    const id = operations.ids[entry];
     const generation = this.routes.generation[partition];
     const { requestTimeoutMs } = this.options;
     const at = appendOperation(link.writer, fields, id, partition, epochOf[partition], generation, requestTimeoutMs);
     fields.flags &= ~OPERATION_FLAGS.ticketed;
     this.routes.outstanding[partition]++;
-    this.placed(slot, link, at);
+    this.placed(entry, link, at);
   };
 
   /**
-   * Like {@link send}, for several partitions. One node must serve all of them, and none may be held. A share, which has one
+   * Like {@link send}, for several partitions. One node must serve all of them, and none may be held. A sub-request, which has one
    * key in each partition, gets `new` tickets.
    */
   readonly sendMulti = (
@@ -237,15 +237,15 @@ export class OperationRouter {
     const { operations, fields } = this;
     const first = partitions[0];
     const ordinal = operations.nextOrdinal();
-    const slot = operations.allocate(sink, position, fields.commandId, first, startedMs, ordinal, fields.flow);
-    operations.multi[slot] = 1;
-    if (tickets === 'new') this.repeats.issueForShare(slot, partitions, count);
-    else if (tickets.length > 0) this.repeats.restore(slot, tickets);
-    else this.repeats.noteWithoutTicket(slot, partitions, count);
+    const entry = operations.allocate(sink, position, fields.commandId, first, startedMs, ordinal, fields.flow);
+    operations.multi[entry] = 1;
+    if (tickets === 'new') this.repeats.issueForSubRequest(entry, partitions, count);
+    else if (tickets.length > 0) this.repeats.restore(entry, tickets);
+    else this.repeats.noteWithoutTicket(entry, partitions, count);
     const link = this.linkFor(first);
     if (link === undefined) {
       fields.flags &= ~OPERATION_FLAGS.ticketed;
-      return this.fail(slot, 'CLUSTER_DOWN');
+      return this.fail(entry, 'CLUSTER_DOWN');
     }
     const { epochOf } = this.routing as RoutingTable;
     const { routes, moreRoutes } = this;
@@ -257,7 +257,7 @@ export class OperationRouter {
     }
     const { requestTimeoutMs } = this.options;
     const generation = this.routes.generation[first];
-    const id = operations.ids[slot];
+    const id = operations.ids[entry];
     const at = appendOperation(
       link.writer,
       fields,
@@ -271,11 +271,11 @@ export class OperationRouter {
     );
     fields.flags &= ~OPERATION_FLAGS.ticketed;
     for (let i = 0; i < count; i++) this.routes.outstanding[partitions[i]]++;
-    this.placed(slot, link, at);
+    this.placed(entry, link, at);
   };
 
-  /** Holds one partition's share of a rejected operation, at the original's position in the order. */
-  holdShare(plan: RejectedPlan, sink: ReplySink, position: number, partition: number, ticket?: HeldTicket): void {
+  /** Holds one partition's sub-request of a rejected operation, at the original's position in the order. */
+  holdSubRequest(plan: RejectedPlan, sink: ReplySink, position: number, partition: number, ticket?: HeldTicket): void {
     const { operations } = this;
     if (!this.hasCapacity(1)) {
       const code = ticket?.isRepeated === true ? 'TIMEOUT' : 'BUSY';
@@ -283,7 +283,7 @@ export class OperationRouter {
       this.answeredOrdinal = operations.nextOrdinal();
       return this.answerError(sink, position, code);
     }
-    const slot = operations.allocate(
+    const entry = operations.allocate(
       sink,
       position,
       plan.commandId,
@@ -292,9 +292,9 @@ export class OperationRouter {
       plan.ordinal,
       plan.flow,
     );
-    if (ticket !== undefined) this.repeats.restore(slot, [ticket]);
+    if (ticket !== undefined) this.repeats.restore(entry, [ticket]);
     this.routes.hold(partition, this.clock.monotonicMs() + this.options.retryMs);
-    this.hold(slot, this.encodeRecord(partition));
+    this.hold(entry, this.encodeRecord(partition));
   }
 
   /** Records a command whose sink has {@link ReplySink.steps}. Call this once, before its reply is passed on. */
@@ -336,9 +336,9 @@ export class OperationRouter {
   private onCost(link: NodeLink, frame: Uint8Array): void {
     const { operations } = this;
     const { incarnation, operationId, call, ms } = decodeCost(frame);
-    const slot = operations.slotOf(operationId);
-    if (incarnation !== link.incarnation || slot < 0) return;
-    const owner = costOwnerOf(operations.sinks[slot] as ReplySink, operations.ordinals[slot] + call);
+    const entry = operations.entryOf(operationId);
+    if (incarnation !== link.incarnation || entry < 0) return;
+    const owner = costOwnerOf(operations.sinks[entry] as ReplySink, operations.ordinals[entry] + call);
     this.statistics.costs.add(link.nodeId, owner, ms, this.clock.monotonicMs());
   }
 
@@ -368,13 +368,13 @@ export class OperationRouter {
     const nowMs = this.clock.monotonicMs();
     for (const frame of this.links.lostFrames(before, routing)) {
       frame.isLost = true;
-      this.forEachIn(frame, (slot) => {
-        this.hops.onNoReply(slot, 'node-lost');
-        if (this.reads.retryAtPrimary(slot) || this.repeat(slot, 'lost-node', nowMs)) return;
-        if (this.repeats.isSuspect(slot)) this.busyLossAtMs = nowMs;
+      this.forEachIn(frame, (entry) => {
+        this.hops.onNoReply(entry, 'node-lost');
+        if (this.reads.retryAtPrimary(entry) || this.repeat(entry, 'lost-node', nowMs)) return;
+        if (this.repeats.isSuspect(entry)) this.busyLossAtMs = nowMs;
         // It may have run before earlier operations that wait for a retry.
-        this.repeats.notePassed(slot);
-        this.abandon(slot, nowMs);
+        this.repeats.notePassed(entry);
+        this.abandon(entry, nowMs);
       });
     }
   }
@@ -399,17 +399,17 @@ export class OperationRouter {
     this.lost.sweep(nowMs);
     let isFlushed = false;
     for (;;) {
-      const slot = operations.oldest();
-      if (slot < 0 || operations.countsFromMs[slot] + this.options.requestTimeoutMs + extensionMs > nowMs) return;
-      if (this.large.extendDeadline(slot, nowMs)) continue;
+      const entry = operations.oldest();
+      if (entry < 0 || operations.countsFromMs[entry] + this.options.requestTimeoutMs + extensionMs > nowMs) return;
+      if (this.large.extendDeadline(entry, nowMs)) continue;
       // Ending an operation can release held ones into a new frame, whose records are readable only once it is sent.
-      const frame = operations.frames[slot];
+      const frame = operations.frames[entry];
       if (!isFlushed || (frame !== undefined && frame.bytes === undefined)) {
         isFlushed = true;
         this.flush();
         continue;
       }
-      for (const each of this.runs.dissolve(slot)) {
+      for (const each of this.runs.dissolve(entry)) {
         this.hops.onNoReply(each, 'overdue');
         const isHeld = operations.state[each] === OPERATION_STATES.held;
         if (isHeld ? this.prolong(each, nowMs) : this.repeat(each, 'no-reply', nowMs)) continue;
@@ -430,10 +430,10 @@ export class OperationRouter {
 
   private onUnsent(frame: InFlightFrame, nowMs: number): void {
     frame.isLost = true;
-    this.forEachIn(frame, (slot) => {
-      this.hops.onNoReply(slot, 'unsent');
-      if (this.bus.status !== 'connected' && this.mayWait(slot, nowMs)) this.reject(slot, nowMs);
-      else this.failSent(slot, 'CLUSTER_DOWN');
+    this.forEachIn(frame, (entry) => {
+      this.hops.onNoReply(entry, 'unsent');
+      if (this.bus.status !== 'connected' && this.mayWait(entry, nowMs)) this.reject(entry, nowMs);
+      else this.failSent(entry, 'CLUSTER_DOWN');
     });
   }
 
@@ -441,38 +441,38 @@ export class OperationRouter {
   private keepWaiting(partition: number, nowMs: number): boolean {
     let isAnyLeft = false;
     for (const id of this.routes.takeQueue(partition)) {
-      const slot = this.operations.slotOf(id);
-      if (slot < 0) continue;
-      if (this.mayWait(slot, nowMs)) {
+      const entry = this.operations.entryOf(id);
+      if (entry < 0) continue;
+      if (this.mayWait(entry, nowMs)) {
         this.routes.enqueue(partition, id);
         isAnyLeft = true;
-      } else this.fail(slot, 'CLUSTER_DOWN');
+      } else this.fail(entry, 'CLUSTER_DOWN');
     }
     return isAnyLeft;
   }
 
-  private mayWait(slot: number, nowMs: number): boolean {
+  private mayWait(entry: number, nowMs: number): boolean {
     const { operations, failover } = this;
-    if (!failover.isOn || operations.sinks[slot]?.failsFast === true) return false;
-    if (nowMs >= operations.startedMs[slot] + failover.maxPauseMs()) return false;
-    return failover.expects(this.records.headerOf(slot).storeId, operations.partitions[slot], nowMs);
+    if (!failover.isOn || operations.sinks[entry]?.failsFast === true) return false;
+    if (nowMs >= operations.startedMs[entry] + failover.maxPauseMs()) return false;
+    return failover.expects(this.records.headerOf(entry).storeId, operations.partitions[entry], nowMs);
   }
 
   /** Restarts the timeout of an operation that may wait for a failover. Returns whether it may. */
-  private prolong(slot: number, nowMs: number): boolean {
-    if (!this.mayWait(slot, nowMs)) return false;
+  private prolong(entry: number, nowMs: number): boolean {
+    if (!this.mayWait(entry, nowMs)) return false;
     this.failover.restarts++;
-    if (nowMs > this.operations.countsFromMs[slot]) this.operations.postpone(slot, nowMs);
+    if (nowMs > this.operations.countsFromMs[entry]) this.operations.postpone(entry, nowMs);
     return true;
   }
 
   /** Holds a sent operation whose outcome is unknown, so that it is sent again. Returns false if that is not safe. */
-  repeat(slot: number, cause: Silence['cause'], nowMs: number): boolean {
-    const record = this.repeats.recordToRepeat(slot, cause, this.mayWait(slot, nowMs), nowMs);
+  repeat(entry: number, cause: Silence['cause'], nowMs: number): boolean {
+    const record = this.repeats.recordToRepeat(entry, cause, this.mayWait(entry, nowMs), nowMs);
     if (record === undefined) return false;
-    (this.operations.frames[slot] as InFlightFrame).isLost = true;
-    this.prolong(slot, nowMs);
-    this.reject(slot, nowMs, record);
+    (this.operations.frames[entry] as InFlightFrame).isLost = true;
+    this.prolong(entry, nowMs);
+    this.reject(entry, nowMs, record);
     return true;
   }
 
@@ -480,12 +480,12 @@ export class OperationRouter {
    * Returns true if the client does not get the current error reply. "Not executed" says nothing about the earlier attempts of a
    * repeated write.
    */
-  private replacesError(slot: number, nowMs: number): boolean {
+  private replacesError(entry: number, nowMs: number): boolean {
     const { buffer, replyOffset, replyLength } = this.replies;
     const error = buffer.subarray(replyOffset, replyOffset + replyLength);
-    if (NO_REPLICAS.every((byte, i) => error[i] === byte)) return this.replacesNoReplicas(slot, error, nowMs);
-    if (!this.repeats.mayHaveWritten(slot) || !meansNotExecuted(error)) return false;
-    this.abandon(slot, nowMs);
+    if (NO_REPLICAS.every((byte, i) => error[i] === byte)) return this.replacesNoReplicas(entry, error, nowMs);
+    if (!this.repeats.mayHaveWritten(entry) || !meansNotExecuted(error)) return false;
+    this.abandon(entry, nowMs);
     return true;
   }
 
@@ -493,27 +493,27 @@ export class OperationRouter {
    * The node has executed the operation, but has not reached its level. It is repeated if possible. Otherwise a write gets
    * TIMEOUT with the node's details, because clients take NOREPLICAS to mean "not executed" and send the write again.
    */
-  private replacesNoReplicas(slot: number, error: Uint8Array, nowMs: number): boolean {
-    const { storeId, flags } = this.records.headerOf(slot);
+  private replacesNoReplicas(entry: number, error: Uint8Array, nowMs: number): boolean {
+    const { storeId, flags } = this.records.headerOf(entry);
     const mayRepeat =
-      this.failover.isOn && this.failover.expectsQuorum(storeId, this.operations.partitions[slot], flags);
-    if (mayRepeat && this.repeat(slot, 'no-reply', nowMs)) return true;
-    if (this.repeats.isRead(slot)) return false;
+      this.failover.isOn && this.failover.expectsQuorum(storeId, this.operations.partitions[entry], flags);
+    if (mayRepeat && this.repeat(entry, 'no-reply', nowMs)) return true;
+    if (this.repeats.isRead(entry)) return false;
     const line = concatBytes([REPLICA_TIMEOUT, error.subarray(NO_REPLICAS.length)]);
-    this.complete(slot, line, 0, line.length, nowMs);
+    this.complete(entry, line, 0, line.length, nowMs);
     return true;
   }
 
   /** Fails a sent operation that may have been executed. */
-  private abandon(slot: number, nowMs: number): void {
-    if (this.failover.isOn) this.repeats.noteAbandoned(slot, nowMs);
-    this.failSent(slot, 'TIMEOUT');
+  private abandon(entry: number, nowMs: number): void {
+    if (this.failover.isOn) this.repeats.noteAbandoned(entry, nowMs);
+    this.failSent(entry, 'TIMEOUT');
   }
 
   /** Visits each unanswered operation of a frame, and each call of its runs. The visitor must end or renew them. */
-  forEachIn(frame: InFlightFrame, visit: (slot: number) => void): void {
+  forEachIn(frame: InFlightFrame, visit: (entry: number) => void): void {
     // Visiting may settle the frame, whose buffer is then reused.
-    for (const slot of this.records.slotsIn(frame).flatMap((each) => this.runs.dissolve(each))) visit(slot);
+    for (const entry of this.records.entriesIn(frame).flatMap((each) => this.runs.dissolve(each))) visit(entry);
   }
 
   linkFor(partition: number): NodeLink | undefined {
@@ -522,12 +522,12 @@ export class OperationRouter {
     return node === NO_NODE ? undefined : this.links.at(node);
   }
 
-  placed(slot: number, link: NodeLink, recordOffset: number): void {
+  placed(entry: number, link: NodeLink, recordOffset: number): void {
     const { operations } = this;
-    operations.state[slot] = OPERATION_STATES.sent;
-    operations.frames[slot] = link.current;
-    operations.recordOffsets[slot] = recordOffset;
-    if (this.hops.isActive) this.hops.onSent(slot, link, link.writer.buffer, recordOffset);
+    operations.state[entry] = OPERATION_STATES.sent;
+    operations.frames[entry] = link.current;
+    operations.recordOffsets[entry] = recordOffset;
+    if (this.hops.isActive) this.hops.onSent(entry, link, link.writer.buffer, recordOffset);
     if (this.authors.isActive) link.introductions.add(authorOfRecord(link.writer, recordOffset), this.authors);
     link.current.remaining++;
     link.pending++;
@@ -558,26 +558,26 @@ export class OperationRouter {
     registerInput(frame, replies.view);
     while (replies.advance()) {
       const { status, replyOffset, replyLength } = replies;
-      const slot = operations.slotOf(replies.operationId);
-      const sentIn = slot < 0 ? undefined : operations.frames[slot];
+      const entry = operations.entryOf(replies.operationId);
+      const sentIn = entry < 0 ? undefined : operations.frames[entry];
       const isAwaited = sentIn?.bytes !== undefined && sentIn.link === link;
       if (!isAwaited || status !== REPLY_STATUS.executedRun) countedBytes += countedReplyBytes(replyLength);
       if (!isAwaited) continue;
-      startedMs = operations.startedMs[slot];
+      startedMs = operations.startedMs[entry];
       if (sentIn.sequence > link.answered) link.answered = sentIn.sequence;
       const isExecuted = status === REPLY_STATUS.executed || status === REPLY_STATUS.executedRun;
-      this.hops.onReply(slot, status);
-      if (!isExecuted && !this.onUnusualStatus(slot, status, nowMs)) continue;
-      if (frame[replyOffset] !== MINUS) succeededFromMs = operations.countsFromMs[slot];
-      else if (status === REPLY_STATUS.executed && this.replacesError(slot, nowMs)) continue;
-      const overtakes = this.routes.heldCount > 0 && this.repeats.overtakesRead(slot);
-      if (overtakes && this.repeat(slot, 'no-reply', nowMs)) continue;
-      const first = operations.firstCalls[slot];
-      if (status === REPLY_STATUS.executedRun) countedBytes += this.completeRun(slot, sentIn, nowMs);
+      this.hops.onReply(entry, status);
+      if (!isExecuted && !this.onUnusualStatus(entry, status, nowMs)) continue;
+      if (frame[replyOffset] !== MINUS) succeededFromMs = operations.countsFromMs[entry];
+      else if (status === REPLY_STATUS.executed && this.replacesError(entry, nowMs)) continue;
+      const overtakes = this.routes.heldCount > 0 && this.repeats.overtakesRead(entry);
+      if (overtakes && this.repeat(entry, 'no-reply', nowMs)) continue;
+      const first = operations.firstCalls[entry];
+      if (status === REPLY_STATUS.executedRun) countedBytes += this.completeRun(entry, sentIn, nowMs);
       else if (first === NO_CALL || sentIn.calls?.runEndOf(first) === first + 1)
-        this.complete(slot, frame, replyOffset, replyLength, nowMs);
+        this.complete(entry, frame, replyOffset, replyLength, nowMs);
       // One error stands for all calls of a run if the log has failed.
-      else for (const each of this.runs.dissolve(slot)) this.complete(each, frame, replyOffset, replyLength, nowMs);
+      else for (const each of this.runs.dissolve(entry)) this.complete(each, frame, replyOffset, replyLength, nowMs);
     }
     link.onReplies(startedMs, nowMs);
     if (this.extensionMs > 0 && nowMs - succeededFromMs > this.options.requestTimeoutMs) {
@@ -590,37 +590,38 @@ export class OperationRouter {
 
   /** Ends an operation with its node's reply. */
   private readonly complete = (
-    slot: number,
+    entry: number,
     buffer: Uint8Array,
     offset: number,
     length: number,
     nowMs: number,
   ): void => {
     const { operations, completions } = this;
-    const sink = operations.sinks[slot] as ReplySink;
-    completions.onAnswered(sink, operations.commandIds[slot], operations.startedMs[slot], operations.ordinals[slot]);
-    completions.endOperation(this, slot, buffer, offset, length);
-    const position = operations.positions[slot];
-    if (this.routes.heldCount > 0 && operations.readPlaces[slot] !== READ_PLACES.replica) this.repeats.notePassed(slot);
-    if (this.failover.isOn) this.repeats.noteAnswered(slot, operations.partitions[slot], operations.ordinals[slot]);
+    const sink = operations.sinks[entry] as ReplySink;
+    completions.onAnswered(sink, operations.commandIds[entry], operations.startedMs[entry], operations.ordinals[entry]);
+    completions.endOperation(this, entry, buffer, offset, length);
+    const position = operations.positions[entry];
+    if (this.routes.heldCount > 0 && operations.readPlaces[entry] !== READ_PLACES.replica)
+      this.repeats.notePassed(entry);
+    if (this.failover.isOn) this.repeats.noteAnswered(entry, operations.partitions[entry], operations.ordinals[entry]);
     // The sink may fence its flow, as a script does that must run again. Held operations are released only after that.
-    const partition = operations.partitions[slot];
+    const partition = operations.partitions[entry];
     const keepsHeld = this.routes.heldCount > 0 && this.routes.isHeld(partition);
     if (keepsHeld) this.routes.outstanding[partition]++;
-    this.settle(slot, nowMs);
-    this.answeredOrdinal = operations.ordinals[slot];
-    operations.release(slot);
+    this.settle(entry, nowMs);
+    this.answeredOrdinal = operations.ordinals[entry];
+    operations.release(entry);
     sink.onReply(position, buffer, offset, length);
     if (keepsHeld) this.settlePartition(partition, nowMs);
   };
 
   /** Ends a run with the replies in the current record. Returns the bytes that count for the receipt. */
-  private completeRun(slot: number, frame: InFlightFrame, nowMs: number): number {
+  private completeRun(entry: number, frame: InFlightFrame, nowMs: number): number {
     const { operations, completions, routes } = this;
     const { buffer, replyOffset, replyLength } = this.replies;
     const calls = frame.calls as ScannedCalls;
-    const sink = operations.sinks[slot] as RunSink;
-    const first = operations.firstCalls[slot];
+    const sink = operations.sinks[entry] as RunSink;
+    const first = operations.firstCalls[entry];
     const end = calls.runEndOf(first);
     let countedBytes = 0;
     let hasErrors = false;
@@ -629,48 +630,48 @@ export class OperationRouter {
       if (buffer[at] === MINUS) hasErrors = true;
     }
     frame.link.meanReplyBytes = (replyLength / (end - first)) | 0;
-    const isUsual = !hasErrors && routes.heldCount === 0 && sink.head === operations.positions[slot];
-    if (!isUsual || !completions.takesRun(this, slot, end - first)) {
-      this.completeEach(this.runs.dissolve(slot), calls, nowMs);
+    const isUsual = !hasErrors && routes.heldCount === 0 && sink.head === operations.positions[entry];
+    if (!isUsual || !completions.takesRun(this, entry, end - first)) {
+      this.completeEach(this.runs.dissolve(entry), calls, nowMs);
       return countedBytes;
     }
-    completions.onRunAnswered(calls, first, operations.startedMs[slot]);
+    completions.onRunAnswered(calls, first, operations.startedMs[entry]);
     for (let i = first; i < end; i++) routes.outstanding[calls.partitionOf(i)]--;
     if (this.failover.isOn)
       for (let i = first; i < end; i++)
-        this.repeats.noteAnswered(slot, calls.partitionOf(i), operations.ordinals[slot] + i - first);
+        this.repeats.noteAnswered(entry, calls.partitionOf(i), operations.ordinals[entry] + i - first);
     this.links.settle(frame);
     operations.count -= end - first - 1;
-    operations.release(slot);
+    operations.release(entry);
     sink.onNextReplies(end - first, buffer, replyOffset, replyLength);
     return countedBytes;
   }
 
-  private completeEach(slots: readonly number[], calls: ScannedCalls, nowMs: number): void {
+  private completeEach(entries: readonly number[], calls: ScannedCalls, nowMs: number): void {
     let offset = this.replies.replyOffset;
-    for (const slot of slots) {
-      const length = calls.replyLengthOf(this.operations.firstCalls[slot]);
-      this.complete(slot, this.replies.buffer, offset, length, nowMs);
+    for (const entry of entries) {
+      const length = calls.replyLengthOf(this.operations.firstCalls[entry]);
+      this.complete(entry, this.replies.buffer, offset, length, nowMs);
       offset += length;
     }
   }
 
   /** Handles a status other than `executed`. Returns true if the record still holds a reply for the client. */
-  private onUnusualStatus(slot: number, status: number, nowMs: number): boolean {
-    const flow = this.operations.flows[slot];
+  private onUnusualStatus(entry: number, status: number, nowMs: number): boolean {
+    const flow = this.operations.flows[entry];
     if (status === REPLY_STATUS.tooLarge) {
       flow?.client.onReplyTooLarge();
       return true;
     }
     const needsGrant = status === REPLY_STATUS.needsGrant;
     if ((status !== REPLY_STATUS.deferred && !needsGrant) || flow === undefined) {
-      this.reject(slot, nowMs);
+      this.reject(entry, nowMs);
       return false;
     }
     // Settling can release held operations, which must find the flow fenced.
-    this.deferred.add(slot, flow, this.records.copyOf(slot), needsGrant);
-    this.settle(slot, nowMs);
-    this.operations.release(slot);
+    this.deferred.add(entry, flow, this.records.copyOf(entry), needsGrant);
+    this.settle(entry, nowMs);
+    this.operations.release(entry);
     return false;
   }
 
@@ -680,52 +681,52 @@ export class OperationRouter {
     if (frame === undefined) return;
     frame.hadNoResponders = true;
     const nowMs = this.clock.monotonicMs();
-    this.forEachIn(frame, (slot) => {
-      this.hops.onNoReply(slot, 'no-responders');
-      this.reject(slot, nowMs);
+    this.forEachIn(frame, (entry) => {
+      this.hops.onNoReply(entry, 'no-responders');
+      this.reject(entry, nowMs);
     });
     link.abandon(frame);
   }
 
   /** Holds an operation that was definitely not executed, so that it is sent again in its original order. */
-  reject(slot: number, nowMs: number, copy?: Uint8Array): void {
-    this.operations.sinks[slot]?.onRejected?.();
-    this.operations.frames[slot]?.link.introductions.forget();
-    if (this.reads.retryAtPrimary(slot)) return;
-    const record = copy ?? this.records.copyOf(slot);
-    this.records.forEachPartition(slot, (each) => this.routes.hold(each, nowMs + this.options.retryMs));
-    this.settle(slot, nowMs);
-    if (this.operations.multi[slot] === 1) return this.replan(slot, record);
-    this.operations.renew(slot);
-    this.hold(slot, record);
+  reject(entry: number, nowMs: number, copy?: Uint8Array): void {
+    this.operations.sinks[entry]?.onRejected?.();
+    this.operations.frames[entry]?.link.introductions.forget();
+    if (this.reads.retryAtPrimary(entry)) return;
+    const record = copy ?? this.records.copyOf(entry);
+    this.records.forEachPartition(entry, (each) => this.routes.hold(each, nowMs + this.options.retryMs));
+    this.settle(entry, nowMs);
+    if (this.operations.multi[entry] === 1) return this.replan(entry, record);
+    this.operations.renew(entry);
+    this.hold(entry, record);
   }
 
-  private replan(slot: number, record: Uint8Array): void {
+  private replan(entry: number, record: Uint8Array): void {
     const { operations } = this;
     const plan: RejectedPlan = {
       record,
-      commandId: operations.commandIds[slot],
-      sink: operations.sinks[slot] as ReplySink,
-      position: operations.positions[slot],
-      startedMs: operations.startedMs[slot],
-      ordinal: operations.ordinals[slot],
-      flow: operations.flows[slot],
-      tickets: operations.tickets.detach(slot),
+      commandId: operations.commandIds[entry],
+      sink: operations.sinks[entry] as ReplySink,
+      position: operations.positions[entry],
+      startedMs: operations.startedMs[entry],
+      ordinal: operations.ordinals[entry],
+      flow: operations.flows[entry],
+      tickets: operations.tickets.detach(entry),
     };
     // A read of a lost node may still be answered.
-    operations.retire(slot);
+    operations.retire(entry);
     this.events.onMultiRejected(plan);
   }
 
-  hold(slot: number, record: Uint8Array): void {
+  hold(entry: number, record: Uint8Array): void {
     const { operations } = this;
-    operations.state[slot] = OPERATION_STATES.held;
-    if (this.failover.gaps.errorOf(operations.partitions[slot]) !== undefined) return this.fail(slot, 'CLUSTER_DOWN');
+    operations.state[entry] = OPERATION_STATES.held;
+    if (this.failover.gaps.errorOf(operations.partitions[entry]) !== undefined) return this.fail(entry, 'CLUSTER_DOWN');
     const heldBytes = this.heldBytes[sizeOf(record)];
-    if (heldBytes > 0 && heldBytes + record.length > this.options.maxHeldBytes) return this.fail(slot, 'BUSY');
-    operations.records[slot] = record;
+    if (heldBytes > 0 && heldBytes + record.length > this.options.maxHeldBytes) return this.fail(entry, 'BUSY');
+    operations.records[entry] = record;
     this.heldBytes[sizeOf(record)] += record.length;
-    this.routes.enqueue(operations.partitions[slot], operations.ids[slot]);
+    this.routes.enqueue(operations.partitions[entry], operations.ids[entry]);
   }
 
   private uncountHeld(record: Uint8Array | undefined): void {
@@ -737,38 +738,38 @@ export class OperationRouter {
     if (this.failover.isOn && this.linkFor(partition) === undefined && this.keepWaiting(partition, nowMs))
       return this.routes.hold(partition, nowMs + NO_PRIMARY_CHECK_MS);
     const { operations } = this;
-    const waiting = this.routes.takeQueue(partition).map((id) => operations.slotOf(id));
-    const slots = waiting
-      .filter((slot) => slot >= 0)
+    const waiting = this.routes.takeQueue(partition).map((id) => operations.entryOf(id));
+    const entries = waiting
+      .filter((entry) => entry >= 0)
       .toSorted((a, b) => operations.ordinals[a] - operations.ordinals[b]);
     this.routes.open(partition);
-    for (const slot of slots) this.resend(slot, partition, nowMs);
+    for (const entry of entries) this.resend(entry, partition, nowMs);
   }
 
-  resend(slot: number, partition: number, nowMs: number): void {
+  resend(entry: number, partition: number, nowMs: number): void {
     const { operations } = this;
     const link = this.linkFor(partition);
-    if (link === undefined) return this.fail(slot, 'CLUSTER_DOWN');
-    const record = this.repeats.recordToResend(slot, nowMs);
-    if (record === undefined) return this.fail(slot, 'TRY_AGAIN');
-    this.prolong(slot, nowMs);
-    this.uncountHeld(operations.records[slot]);
-    operations.records[slot] = undefined;
+    if (link === undefined) return this.fail(entry, 'CLUSTER_DOWN');
+    const record = this.repeats.recordToResend(entry, nowMs);
+    if (record === undefined) return this.fail(entry, 'TRY_AGAIN');
+    this.prolong(entry, nowMs);
+    this.uncountHeld(operations.records[entry]);
+    operations.records[entry] = undefined;
     this.statistics.retries++;
-    const flow = operations.flows[slot];
+    const flow = operations.flows[entry];
     if (flow?.isFenced === true) {
       // A new primary has no fence for the flow, and would execute this operation before the deferred ones.
-      this.deferred.add(slot, flow, record);
-      return operations.release(slot);
+      this.deferred.add(entry, flow, record);
+      return operations.release(entry);
     }
     // Only the records of large single-key commands have headroom. All others keep using the ordinary link.
-    if (hasHeadroom(record)) return this.large.place(slot, record, nowMs);
+    if (hasHeadroom(record)) return this.large.place(entry, record, nowMs);
     const { epochOf } = this.routing as RoutingTable;
-    const deadlineMs = this.timeLeftMs(operations.countsFromMs[slot], nowMs);
+    const deadlineMs = this.timeLeftMs(operations.countsFromMs[entry], nowMs);
     const generation = this.routes.generation[partition];
-    const at = appendRerouted(link.writer, record, operations.ids[slot], epochOf[partition], generation, deadlineMs);
+    const at = appendRerouted(link.writer, record, operations.ids[entry], epochOf[partition], generation, deadlineMs);
     this.routes.outstanding[partition]++;
-    this.placed(slot, link, at);
+    this.placed(entry, link, at);
   }
 
   /** Returns the time that a node has for an operation whose timeout counts from `fromMs`. */
@@ -787,17 +788,17 @@ export class OperationRouter {
   }
 
   /** Removes a finished operation from the counts of its frame and its partitions. */
-  private settle(slot: number, nowMs: number): void {
-    const frame = this.operations.frames[slot] as InFlightFrame;
-    this.hops.end(slot, 'no reply');
-    if (this.operations.multi[slot] === 0) this.settlePartition(this.operations.partitions[slot], nowMs);
-    else this.settleAll(slot, nowMs);
+  private settle(entry: number, nowMs: number): void {
+    const frame = this.operations.frames[entry] as InFlightFrame;
+    this.hops.end(entry, 'no reply');
+    if (this.operations.multi[entry] === 0) this.settlePartition(this.operations.partitions[entry], nowMs);
+    else this.settleAll(entry, nowMs);
     this.links.settle(frame);
   }
 
-  private settleAll(slot: number, nowMs: number): void {
-    if (this.routes.heldCount === 0) this.records.uncount(slot, this.routes.outstanding);
-    else this.records.forEachPartition(slot, (partition) => this.settlePartition(partition, nowMs));
+  private settleAll(entry: number, nowMs: number): void {
+    if (this.routes.heldCount === 0) this.records.uncount(entry, this.routes.outstanding);
+    else this.records.forEachPartition(entry, (partition) => this.settlePartition(partition, nowMs));
   }
 
   settlePartition(partition: number, nowMs: number): void {
@@ -805,32 +806,32 @@ export class OperationRouter {
     if (left === 0 && this.routes.isHeld(partition)) this.releaseIfReady(partition, nowMs);
   }
 
-  failSent(slot: number, code: ErrorCode): void {
-    (this.operations.frames[slot] as InFlightFrame).isLost = true;
-    this.settle(slot, this.clock.monotonicMs());
-    this.fail(slot, code);
+  failSent(entry: number, code: ErrorCode): void {
+    (this.operations.frames[entry] as InFlightFrame).isLost = true;
+    this.settle(entry, this.clock.monotonicMs());
+    this.fail(entry, code);
   }
 
-  private failHeld(slot: number): void {
-    const isServed = this.linkFor(this.operations.partitions[slot]) !== undefined;
-    this.fail(slot, isServed ? 'TRY_AGAIN' : 'CLUSTER_DOWN');
+  private failHeld(entry: number): void {
+    const isServed = this.linkFor(this.operations.partitions[entry]) !== undefined;
+    this.fail(entry, isServed ? 'TRY_AGAIN' : 'CLUSTER_DOWN');
   }
 
   /** Replies with an error. A sent operation must be settled first. */
-  fail(slot: number, cause: ErrorCode): void {
+  fail(entry: number, cause: ErrorCode): void {
     const { operations } = this;
-    const gap = cause === 'CLUSTER_DOWN' ? this.failover.gaps.errorOf(operations.partitions[slot]) : undefined;
-    const code = this.repeats.mayHaveWritten(slot) ? 'TIMEOUT' : (gap ?? cause);
-    this.answeredOrdinal = operations.ordinals[slot];
-    const sink = operations.sinks[slot] as ReplySink;
-    const position = operations.positions[slot];
-    const isRead = code === 'TIMEOUT' && this.events.isRead(operations.commandIds[slot]);
+    const gap = cause === 'CLUSTER_DOWN' ? this.failover.gaps.errorOf(operations.partitions[entry]) : undefined;
+    const code = this.repeats.mayHaveWritten(entry) ? 'TIMEOUT' : (gap ?? cause);
+    this.answeredOrdinal = operations.ordinals[entry];
+    const sink = operations.sinks[entry] as ReplySink;
+    const position = operations.positions[entry];
+    const isRead = code === 'TIMEOUT' && this.events.isRead(operations.commandIds[entry]);
     const line = errorLine(errorText(code));
     this.completions.begin(this.clock.monotonicMs());
-    this.completions.endOperation(this, slot, line, 0, line.length);
-    this.uncountHeld(operations.records[slot]);
-    if (code === 'TIMEOUT') operations.retire(slot);
-    else operations.release(slot);
+    this.completions.endOperation(this, entry, line, 0, line.length);
+    this.uncountHeld(operations.records[entry]);
+    if (code === 'TIMEOUT') operations.retire(entry);
+    else operations.release(entry);
     this.answerError(sink, position, isRead ? 'READ_TIMEOUT' : code);
   }
 

@@ -7,7 +7,7 @@ import type { CommandSteps } from '../sessions/command-steps.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { HeldTicket, ReplySink } from '../sessions/reply-sink.js';
 
-/** A rejected operation over several partitions. Its planner plans it again, one partition at a time. */
+/** A rejected operation over several partitions. The splitter plans it again, one partition at a time. */
 export interface RejectedPlan {
   readonly record: Uint8Array;
   readonly commandId: number;
@@ -16,7 +16,7 @@ export interface RejectedPlan {
   readonly startedMs: number;
   readonly ordinal: number;
   readonly flow: ClientFlow | undefined;
-  /** Those of a share, in the order of its keys. */
+  /** Those of a sub-request, in the order of its keys. */
   readonly tickets: readonly HeldTicket[];
 }
 
@@ -46,13 +46,13 @@ export interface TimedCommand {
 /** Is notified of each operation that ends, with a reply or an error, after at least `thresholdMs`. */
 export interface SlowOperations {
   readonly thresholdMs: number;
-  /** Called while the operation still has its slot. `error` is the first word of an error reply, or empty. */
-  onSlowOperation(router: RoutedOperations, slot: number, nowMs: number, error: string): void;
+  /** Called while the operation still has its entry. `error` is the first word of an error reply, or empty. */
+  onSlowOperation(router: RoutedOperations, entry: number, nowMs: number, error: string): void;
   onSlowCommand(command: EndedCommand, nowMs: number): void;
   /** Takes a slow command that ran as one transaction. Returns false if it must be reported, because it may be recorded. */
   onSlowTransaction(origin: TimedCommand, owner: CostOwner | undefined, nowMs: number): boolean;
   /** Takes all calls of a slow run together. Returns false if each must be reported, because it may be recorded. */
-  onSlowRun(router: RoutedOperations, slot: number, nowMs: number): boolean;
+  onSlowRun(router: RoutedOperations, entry: number, nowMs: number): boolean;
 }
 
 export type RoutedOperations = Pick<OperationRoutes, 'operations' | 'routing'> & { readonly records: InFlightRecords };

@@ -27,7 +27,7 @@ export interface ReplySink {
   readonly countsAsCall?: boolean;
   /** Set if the sink sends the command's operations one after another, and reports the end of the command itself. */
   readonly steps?: CommandSteps;
-  /** Set if the sink combines the replies to the shares of one command. */
+  /** Set if the sink combines the replies to the sub-requests of one command. */
   readonly split?: SplitCommand;
   /** True if the sink has its own retries or deadline, so that its operations do not wait for a failover. */
   readonly failsFast?: boolean;

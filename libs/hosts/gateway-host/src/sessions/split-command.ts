@@ -1,4 +1,4 @@
-/** What the slow log needs to record a command once, although several operations carry its shares. */
+/** What the slow log needs to record a command once, although several operations carry its sub-requests. */
 import type { Request, ShownLimits } from '#libs/commands';
 import { BufferPool, copyBytes } from '#libs/foundation/kernel';
 
@@ -6,11 +6,11 @@ import { BufferPool, copyBytes } from '#libs/foundation/kernel';
 export const SLOW_LOG_WORDS: ShownLimits = { maxWords: 32, maxWordBytes: 128, maxBytes: Infinity };
 
 export interface SplitCommand {
-  /** Whether the share that ends next is the last one, and therefore the slowest. */
-  readonly isLastShare: boolean;
-  /** The first word of an error that an earlier share got, or empty. */
+  /** Whether the sub-request that ends next is the last one, and therefore the slowest. */
+  readonly isLastSubRequest: boolean;
+  /** The first word of an error that an earlier sub-request got, or empty. */
   readonly earlierError: string;
-  /** Undefined if each share has all arguments. */
+  /** Undefined if each sub-request has all arguments. */
   readonly head: RequestHead | undefined;
 }
 

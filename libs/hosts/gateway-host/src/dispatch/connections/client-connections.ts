@@ -275,7 +275,7 @@ export class ClientConnections implements ClientRegistry {
     this.updateReading(session);
   }
 
-  /** Input that was read ahead runs in portions, so that it does not take all slots of the gateway in one turn. */
+  /** Input that was read ahead runs in portions, so that it does not fill the operation table in one turn. */
   private executeBuffered(session: GatewaySession): void {
     let chunk: Uint8Array | undefined = NO_BYTES;
     while (chunk !== undefined && this.acceptsInput(session)) {

@@ -53,7 +53,7 @@ import type { ClientTransactions } from '../../transactions/jobs/client-transact
 import { KEY_TOO_LONG } from '../../sessions/footprint.js';
 import type { TurnTasks } from '../multi/turn-tasks.js';
 import type { RequestTracer } from '../tracing/request-tracer.js';
-import { RunExtender } from './run-extender.js';
+import { BatchExtender } from './batch-extender.js';
 import type { ScriptCalls, ScriptFetch, ScriptLookup } from '../../transactions/jobs/script-calls.js';
 import type { SubmittedCall, SubmittedRequest } from '../../transactions/jobs/single-item.js';
 import type { Submitter } from '../../transactions/jobs/submitter.js';
@@ -94,7 +94,7 @@ export interface CommandRunnerParts {
 
 export class CommandRunner {
   private readonly plan: CommandPlan;
-  private readonly extender: RunExtender;
+  private readonly extender: BatchExtender;
   readonly pipelined: PipelinedTransactions;
   /** Set only while the gateway is loading, or a test makes commands fail. Returns the error that refuses a command. */
   injectError: ((command: Command, session: GatewaySession) => string | undefined) | undefined = undefined;
@@ -104,7 +104,7 @@ export class CommandRunner {
     private readonly order: PipelineOrder,
   ) {
     this.plan = new CommandPlan(parts.table, parts.scanner, parts.router);
-    this.extender = new RunExtender(parts);
+    this.extender = new BatchExtender(parts);
     this.pipelined = new PipelinedTransactions(parts);
   }
 

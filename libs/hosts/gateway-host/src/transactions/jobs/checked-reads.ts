@@ -1,8 +1,8 @@
 /**
- * Makes a read such as MGET atomic without locks. Each share's reply says for how long its keys have been unchanged. If
- * every age exceeds the time since the read began, all shares have seen the state of that moment.
+ * Makes a read such as MGET atomic without locks. Each sub-request's reply says for how long its keys have been unchanged. If
+ * every age exceeds the time since the read began, all sub-requests have seen the state of that moment.
  *
- * If only one share is younger, as with a hot key, the others are asked for their ages again. If they still reach back to
+ * If only one sub-request is younger, as with a hot key, the others are asked for their ages again. If they still reach back to
  * the start, all have seen the state in which the young one was read. In any other case, the read is repeated under locks.
  *
  * A repeat returns a later state. So the connection's later commands on its keys wait (pipeline-order.ts), except for
@@ -16,7 +16,7 @@ import type { TransactionStatistics } from '../../context/transaction-statistics
 import type { CommandSplitter } from '../../routing/command-splitter.js';
 import type { AgeCheck, Gather } from '../../routing/gather.js';
 import type { OperationRouter } from '../../routing/operation-router.js';
-import { writeShare } from '../../routing/share-writer.js';
+import { writeSubRequest } from '../../routing/sub-request-writer.js';
 import { Footprint } from '../../sessions/footprint.js';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
 import type { ReplySink } from '../../sessions/reply-sink.js';
@@ -65,9 +65,9 @@ export class CheckedRead implements ReplySink, AgeCheck {
   /** Whether an earlier read of the line may have one of its keys. */
   isDependent = false;
   keyCount = 0;
-  shareCount = 0;
+  subRequestCount = 0;
   youngCount = 0;
-  /** The keys of the first young share. */
+  /** The keys of the first young sub-request. */
   youngElements: readonly number[] | undefined = undefined;
   /** Pooled copies. */
   command: Uint8Array;
@@ -97,7 +97,7 @@ export class CheckedRead implements ReplySink, AgeCheck {
   }
 
   onAge(ageMs: number, gather: Gather, part: number): void {
-    this.shareCount++;
+    this.subRequestCount++;
     if (this.reads.reachesBack(ageMs, this.origin.startedMs)) return;
     if (++this.youngCount === 1) this.youngElements = gather.elementsOf(part);
   }
@@ -160,7 +160,7 @@ export class CheckedReads {
     const isSecond = read.asks === AGE_REQUESTS.only;
     // No transaction could return a longer reply.
     const isTooLarge = length > this.parts.router.options.transactions.maxBytes;
-    const isValid = isSecond ? youngCount === 0 && !isError : youngCount === 0 || read.shareCount === 1;
+    const isValid = isSecond ? youngCount === 0 && !isError : youngCount === 0 || read.subRequestCount === 1;
     if (isError && !isSecond) read.answer(buffer, offset, length);
     else if (isValid || isTooLarge) {
       if (isValid) line.failedChecks = 0;
@@ -177,7 +177,7 @@ export class CheckedReads {
     this.advance(line);
   }
 
-  /** Asks for the ages of the keys that are not in the young share. */
+  /** Asks for the ages of the keys that are not in the young sub-request. */
   private askAgain(read: CheckedRead): void {
     const { scanner, writer } = this;
     const { origin, storeId } = read;
@@ -186,7 +186,7 @@ export class CheckedReads {
     scanner.scan(read.command, 0, read.commandLength);
     for (let i = 0; i < scanner.count - 1; i++) if (!young.has(i)) others.push(i);
     writer.reset();
-    writeShare(writer, scanner, origin.command.keys.step, others);
+    writeSubRequest(writer, scanner, origin.command.keys.step, others);
     read.asks = AGE_REQUESTS.only;
     read.youngCount = 0;
     const { router, splitter } = this.parts;

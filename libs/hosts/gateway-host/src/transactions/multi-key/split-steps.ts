@@ -13,7 +13,7 @@ import { ReplyWriter } from '#libs/protocol/resp';
 import type { CommandItem } from '#libs/protocol/wire';
 import { Gather } from '../../routing/gather.js';
 import { KeyGroups } from '../../routing/key-groups.js';
-import { writeShare } from '../../routing/share-writer.js';
+import { writeSubRequest } from '../../routing/sub-request-writer.js';
 
 const GROUPS = new KeyGroups();
 const WRITER = new ReplyWriter(4_096);
@@ -43,7 +43,7 @@ export function splitSteps(
   const ends = new Array<number>(GROUPS.count);
   WRITER.reset();
   for (let group = 0; group < GROUPS.count; group++) {
-    writeShare(WRITER, request, step, GROUPS.elements[group]);
+    writeSubRequest(WRITER, request, step, GROUPS.elements[group]);
     ends[group] = WRITER.length;
     merged.gather.addPart(GROUPS.elements[group]);
   }

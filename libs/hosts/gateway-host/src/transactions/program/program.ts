@@ -28,7 +28,7 @@ export class Program {
   readonly afterCommit = new ByteWriter();
   /** The commands that have not run yet. */
   private wave = new Wave();
-  /** The first error of a plain write. Its other shares may have succeeded. */
+  /** The first error of a plain write. Its other sub-requests may have succeeded. */
   private plainError: Uint8Array | undefined = undefined;
   private keyScanner: RequestScanner | undefined;
   private readonly calledPartitions = new Set<number>();

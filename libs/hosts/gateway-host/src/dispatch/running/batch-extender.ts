@@ -1,5 +1,5 @@
 /**
- * Adds a client's next commands to its run without repeating the checks of the client. The previous command of the same
+ * Adds a client's next commands to its command batch without repeating the checks of the client. The previous command of the same
  * input has passed them, and only a command that runs at the gateway, or a reply, could change their outcome.
  */
 import { arityMatches, BY_KEYS, type CommandTable } from '#libs/commands';
@@ -10,7 +10,7 @@ import type { OperationRouter } from '../../routing/operation-router.js';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
 import type { RequestTracer } from '../tracing/request-tracer.js';
 
-export interface RunExtenderParts {
+export interface BatchExtenderParts {
   readonly table: CommandTable;
   readonly scanner: RequestScanner;
   readonly router: OperationRouter;
@@ -18,18 +18,18 @@ export interface RunExtenderParts {
   readonly tracer: RequestTracer;
 }
 
-/** What a command is to a run: it needs other steps, or it reads or writes one key. */
+/** What a command is to a batch: it needs other steps, or it reads or writes one key. */
 const KINDS = { other: 0, read: 1, write: 2 } as const;
 
-export class RunExtender {
+export class BatchExtender {
   /** By command id. */
   private readonly kinds: Uint8Array;
   /** The commands that may still be added before a limit of the client or the gateway must be checked again. */
   private left = 0;
-  /** False if a write would need an author, and the run has none. */
+  /** False if a write would need an author, and the batch has none. */
   private takesWrites = true;
 
-  constructor(private readonly parts: RunExtenderParts) {
+  constructor(private readonly parts: BatchExtenderParts) {
     this.kinds = new Uint8Array(parts.table.maxId + 1);
     for (const command of parts.table.all()) {
       if (command.route !== 'key' || !command.keys.isSingleKey || command.blocking !== undefined) continue;
@@ -38,7 +38,7 @@ export class RunExtender {
     }
   }
 
-  /** Call this when a command that may begin a batch has joined a run. */
+  /** Call this when a command that may begin a batch has been sent in one. */
   open(session: GatewaySession, isWrite: boolean): void {
     const { operations, options, authors } = this.parts.router;
     this.takesWrites = isWrite || !authors.covers(session.storeId);

@@ -7,7 +7,12 @@ const CRLF_BYTES = 2;
  * Appends a command of the route `split` with some of its keys, each with the values that follow it. `step` is the number of
  * arguments for each key. The request must have been scanned from RESP.
  */
-export function writeShare(writer: ReplyWriter, request: Request, step: number, elements: readonly number[]): void {
+export function writeSubRequest(
+  writer: ReplyWriter,
+  request: Request,
+  step: number,
+  elements: readonly number[],
+): void {
   const { buffer, offsets, lengths } = request;
   writer.arrayHeader(1 + elements.length * step);
   writer.bulk(buffer, offsets[0], lengths[0]);

@@ -1,14 +1,14 @@
 /**
- * Hands out the lowest free slot, so that the operations of a frame lie close together in every array. A stack of free slots
+ * Hands out the lowest free entry, so that the operations of a frame lie close together in every array. A stack of free entries
  * gets shuffled by the order of replies, and each operation then misses the processor's cache once per array.
  */
 import { assert } from '#libs/foundation/kernel';
 
-export class FreeSlots {
-  /** One bit per free slot, and one per word of those that is not 0. */
+export class FreeEntries {
+  /** One bit per free entry, and one per word of those that is not 0. */
   private readonly words: Int32Array;
   private readonly summary: Int32Array;
-  /** A queue of the slots that are taken only if no other is free. */
+  /** A queue of the entries that are taken only if no other is free. */
   private readonly retired: Int32Array;
   private firstRetired = 0;
   private retiredCount = 0;
@@ -17,10 +17,10 @@ export class FreeSlots {
     this.words = new Int32Array(Math.ceil(capacity / 32));
     this.summary = new Int32Array(Math.ceil(this.words.length / 32));
     this.retired = new Int32Array(capacity);
-    for (let slot = 0; slot < capacity; slot++) this.release(slot);
+    for (let entry = 0; entry < capacity; entry++) this.release(entry);
   }
 
-  /** A free slot must exist. */
+  /** A free entry must exist. */
   take(): number {
     const { words, summary } = this;
     let at = 0;
@@ -31,22 +31,22 @@ export class FreeSlots {
     return 32 * word + bit;
   }
 
-  release(slot: number): void {
-    this.words[slot >> 5] |= 1 << slot;
-    this.summary[slot >> 10] |= 1 << (slot >> 5);
+  release(entry: number): void {
+    this.words[entry >> 5] |= 1 << entry;
+    this.summary[entry >> 10] |= 1 << (entry >> 5);
   }
 
-  /** Frees a slot that is to be reused as late as possible. */
-  retire(slot: number): void {
-    this.retired[(this.firstRetired + this.retiredCount++) % this.retired.length] = slot;
+  /** Frees an entry that is to be reused as late as possible. */
+  retire(entry: number): void {
+    this.retired[(this.firstRetired + this.retiredCount++) % this.retired.length] = entry;
   }
 
   private takeRetired(): number {
     assert(this.retiredCount > 0, 'no room for another operation');
-    const slot = this.retired[this.firstRetired];
+    const entry = this.retired[this.firstRetired];
     this.firstRetired = (this.firstRetired + 1) % this.retired.length;
     this.retiredCount--;
-    return slot;
+    return entry;
   }
 }
 
