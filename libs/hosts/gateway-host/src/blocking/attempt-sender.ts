@@ -1,12 +1,14 @@
 /** Sends the attempts of blocked commands as operations, with the store, database and level of the client's request. */
-import { type CommandTable, keyIndexes, type Request, type StorageCommand } from '#libs/commands';
-import { assert, BOUNDS } from '#libs/foundation/kernel';
+import { type CommandTable, type Request, type StorageCommand } from '#libs/commands';
+import { assert } from '#libs/foundation/kernel';
 import { RequestScanner } from '#libs/protocol/resp';
 import { type Attempt, encodeAttempt, type Introduction } from '#libs/protocol/wire';
 import type { NearFilters } from '../near-filter/near-filters.js';
 import type { OperationRouter } from '../routing/operation-router.js';
+import { KEY_TOO_LONG } from '../sessions/footprint.js';
 import type { GatewaySession } from '../sessions/gateway-session.js';
 import type { ReplySink } from '../sessions/reply-sink.js';
+import { RequestKeys } from '../sessions/request-keys.js';
 
 /** The operation fields of the client's request. */
 export type RequestFields = Pick<OperationRouter['fields'], 'flags' | 'database' | 'storeId' | 'trace'> & {
@@ -30,6 +32,7 @@ export interface OutgoingAttempt {
 }
 
 const SCANNER = new RequestScanner();
+const KEYS = new RequestKeys();
 
 /** Parses a command that the gateway has encoded itself. The result is valid until the next call. */
 export function requestOf(bytes: Uint8Array): Request {
@@ -43,16 +46,9 @@ export class AttemptSender {
   /** Returns the distinct partitions of a request's keys, or an error text if a key is too long. */
   partitionsOf(storeId: number, command: StorageCommand, bytes: Uint8Array): number[] | string {
     const { routing } = this.parts.router;
-    const request = requestOf(bytes);
     assert(routing !== undefined, 'a command blocks only with a cluster table');
-    const keys = new Int32Array(request.count);
-    const { buffer, offsets, lengths } = request;
-    const found = keys.subarray(0, keyIndexes(command, request, keys));
-    if (found.some((key) => lengths[key] > BOUNDS.maxKeyBytes)) return `ERR key exceeds ${BOUNDS.maxKeyBytes} bytes`;
-    const partitions = new Set(
-      Array.from(found, (key) => routing.partitionOf(storeId, buffer, offsets[key], lengths[key])),
-    );
-    return [...partitions];
+    const { hasLongKey, partitions, count } = KEYS.find(routing, storeId, command, requestOf(bytes));
+    return hasLongKey ? KEY_TOO_LONG : [...new Set(partitions.subarray(0, count))];
   }
 
   /** Returns false if the attempt must wait, because the router is full or it would overtake a deferred operation. */

@@ -24,19 +24,13 @@ export class HeldCommands {
     if (session.permissions?.denial(command, request, session.store) !== undefined) return false;
     if (scope === 'all') return !NEVER_HELD.has(command.name);
     if (scope === 'transactions' && mayTransact(command)) return true;
-    return command === exec ? this.hasQueuedWrite(session) : this.mayWrite(command, request);
+    return command === exec ? session.transaction?.some(this.mayWrite) === true : this.mayWrite(command, request);
   }
 
-  private hasQueuedWrite({ transaction }: GatewaySession): boolean {
-    if (transaction === undefined) return false;
-    const { commands, count } = transaction;
-    return commands.some((command, index) => index < count && this.mayWrite(command, transaction.scanAt(index)));
-  }
-
-  private mayWrite(command: Command, request: Request): boolean {
+  private readonly mayWrite = (command: Command, request: Request): boolean => {
     if (isScriptCall(command)) return !command.isReadOnly && this.scripts.mayWrite(command, request);
     return command.flags.includes('write') || LIKE_WRITES.has(command.name);
-  }
+  };
 }
 
 function mayTransact(command: Command): boolean {

@@ -112,15 +112,10 @@ export class RelocationGate {
   }
 
   private hasAffected({ transaction, watches }: GatewaySession): boolean {
-    if (transaction === undefined) return false;
-    const { commands, count } = transaction;
-    return (
-      watches !== undefined ||
-      commands.some((command, index) => index < count && this.isAffected(command, transaction.scanAt(index)))
-    );
+    return transaction !== undefined && (watches !== undefined || transaction.some(this.isAffected));
   }
 
-  private isAffected(command: Command, request: Request): boolean {
+  private readonly isAffected = (command: Command, request: Request): boolean => {
     if (!arityMatches(command, request.count)) return false;
     if (command.route === 'all' || command.route === 'cursor') return usesAllKeys(command);
     // In a cluster, a script that meets a moving key waits for it across partitions.
@@ -133,5 +128,5 @@ export class RelocationGate {
       if (next !== routing.partitionOf(storeId, buffer, offsets[key], lengths[key])) return true;
     }
     return false;
-  }
+  };
 }

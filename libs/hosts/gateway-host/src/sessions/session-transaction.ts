@@ -126,6 +126,11 @@ export class SessionTransaction implements ClientTransaction {
     return SCANNER;
   }
 
+  /** Whether a queued command matches. Its request is valid during the call only. */
+  some(matches: (command: Command, request: RequestScanner) => boolean): boolean {
+    return this.commands.some((command, index) => index < this.count && matches(command, this.scanAt(index)));
+  }
+
   get count(): number {
     return this.request.count;
   }
