@@ -273,9 +273,7 @@ export class GatewayHost {
    * be closed.
    */
   isIdle(session: GatewaySession): boolean {
-    return (
-      session.unanswered === 0 && !session.schedule.isStalled && session.queuedReplyBytes === session.socket.queuedBytes
-    );
+    return session.schedule.isIdle && session.queuedReplyBytes === session.socket.queuedBytes;
   }
 
   /** Lets a test refuse commands with errors of its choice. Undefined ends that. */

@@ -3,6 +3,7 @@
  * command starts. See "Pipeline order" in docs/internals/architecture.md.
  */
 import type { Command, CommandOrder } from '#libs/commands';
+import { PartitionSet } from './partition-set.js';
 import { PendingReads } from './pending-reads.js';
 import type { ScriptPipeline } from './script-pipeline.js';
 import { SlotSet } from './slot-set.js';
@@ -30,6 +31,8 @@ export class KeysInFlight {
   readonly used = new SlotSet();
   /** The keys of the writes such as DEL whose commit runs beside those commands. */
   readonly committing = new SlotSet();
+  /** The partitions of both kinds of keys. */
+  readonly partitions = new PartitionSet();
   /** Whether there may have been commands that are not plain. */
   hasOthers = true;
 }
@@ -67,6 +70,21 @@ export class Schedule {
     return this.client.awaitedReplies <= this.passable + count;
   }
 
+  /**
+   * Whether a command in flight may use the partition, so that a read of it must go to its primary to stay in order. Ask before
+   * the read is recorded. The answer becomes exact for plain commands once the connection has settled after the first call.
+   */
+  mayUse(partition: number): boolean {
+    if (this.isSettled) return false;
+    const keys = (this.keys ??= new KeysInFlight());
+    return keys.hasOthers || keys.partitions.has(partition);
+  }
+
+  /** Whether every command has been executed, and has its reply in the output. */
+  get isIdle(): boolean {
+    return this.client.unanswered === 0 && !this.isStalled;
+  }
+
   /** Whether a command has been planned, but its operation is not in the router's table. */
   get hasUnsent(): boolean {
     return this.client.flow.isDeferring || this.sendLarge !== undefined;
@@ -86,6 +104,7 @@ export class Schedule {
     if (keys === undefined) return;
     keys.used.clear();
     keys.committing.clear();
+    keys.partitions.clear();
     keys.hasOthers = false;
   }
 

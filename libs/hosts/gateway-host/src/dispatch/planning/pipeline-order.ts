@@ -19,7 +19,7 @@ export interface Gate {
 }
 
 /** With `commit-beside`, the command starts too. Its commit neither waits for the commands in flight nor holds later reads. */
-export type Verdict = 'start' | 'commit-beside' | 'wait' | 'wait-for-read';
+type Verdict = 'start' | 'commit-beside' | 'wait' | 'wait-for-read';
 
 export class PipelineOrder {
   constructor(
@@ -62,7 +62,7 @@ function holds(gate: Gate, session: GatewaySession, { command, request }: Comman
 }
 
 /** The first case that applies decides. This changes nothing. */
-export function decideStart(plan: CommandPlan, session: GatewaySession): Verdict {
+function decideStart(plan: CommandPlan, session: GatewaySession): Verdict {
   const { schedule } = session;
   const { keys, checked, isGathering, series } = schedule;
   const { command } = plan;
@@ -128,9 +128,11 @@ function seriesLimit(last: Command, next: Command): number {
 }
 
 function recordKeys(keys: KeysInFlight, plan: CommandPlan, verdict: Verdict): void {
+  const { isPlain } = plan;
+  for (let i = 0; isPlain && i < plan.keys.count; i++) keys.partitions.add(plan.keys.partitions[i]);
   if (verdict === 'commit-beside') return keys.committing.add(plan.keys);
   // The commit has had no commands beside it, so it can still wait for the earlier ones and hold all later ones.
   if (keys.committing.hasAny && !isSingleRead(plan)) keys.committing.clear();
-  if (plan.isPlain) keys.used.add(plan.keys);
+  if (isPlain) keys.used.add(plan.keys);
   else keys.hasOthers = true;
 }
