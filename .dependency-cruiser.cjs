@@ -85,6 +85,7 @@ const HOST_FOLDERS = {
     'relocation',
     'requests',
     'health',
+    'erasure',
     'topology',
   ],
 };

@@ -235,3 +235,5 @@ export { usesAllKeys } from './store/hc-relocate.js';
 export { READS_ALL_KEYS } from './table/request-uses.js';
 export { MAX_NAME_BYTES as MAX_STREAM_NAME_BYTES } from './stream/stream-layout.js';
 export { RESTORE_CLIENT_NAME } from './context/relocations.js';
+export type { ShardErasure } from './context/shard-erasure.js';
+export { erasingNodes } from './history/erasing-nodes.js';

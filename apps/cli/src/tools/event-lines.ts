@@ -1,5 +1,6 @@
 /** Describes event records, as they occur in log segments, checkpoints, replication and partition moves. */
 import { TYPE_NAMES } from '#libs/commands';
+import type { ErasedKeys } from '#libs/control/cluster';
 import { EntryHeader, parseEntryBody } from '#libs/data/engine';
 import {
   EVENT_KINDS,
@@ -9,6 +10,8 @@ import {
   isInTransaction,
   isJoinedToNext,
   isLastChange,
+  isStagingKey,
+  keyOfRecord,
   readChangeNote,
   readEpochStarted,
   readKeyedBody,
@@ -36,12 +39,16 @@ export interface DecodeOptions {
   readonly showsValues: boolean;
   /** A store that is not listed prints as its id. */
   readonly storeNames: ReadonlyMap<number, string>;
+  /** By store id. Erased values are never shown. */
+  readonly erased?: ReadonlyMap<number, ErasedKeys>;
 }
 
 export interface ByteRange {
   readonly buffer: Uint8Array;
   readonly offset: number;
   readonly length: number;
+  /** The time of the records, if it is known. */
+  readonly wallMs?: number;
 }
 
 /** The bits of a record's detail without the flag for awaited writes. */
@@ -51,10 +58,13 @@ const DETAIL_BITS = 0x7f;
 export function* eventLines(range: ByteRange, options: DecodeOptions, common: object = {}): Generator<Line> {
   const record = new EventReader();
   record.open(range.buffer, range.offset, range.length);
-  while (record.advance()) {
+  for (let isHidden = false; record.advance();) {
     const { kind, storeId, partition, epoch, sequence } = record;
     const belongsToStore = roleOfKind(kind) === 'data' || roleOfKind(kind) === 'note';
     const signature = signatureOf(record);
+    // A note has the previous value of the record before it.
+    if (kind !== EVENT_KINDS.changeNoted)
+      isHidden = mayBeErased(record, options.erased?.get(storeId), range.wallMs ?? 1);
     const fields = {
       ...common,
       kind: nameOf(RECORD_KINDS, kind),
@@ -67,10 +77,17 @@ export function* eventLines(range: ByteRange, options: DecodeOptions, common: ob
       inTransaction: isInTransaction(record) || undefined,
       lastChange: isLastChange(record) || undefined,
       author: signature && readSignature(signature).authorId,
-      ...bodyFields(record, options.showsValues),
+      ...bodyFields(record, options.showsValues && !isHidden),
     };
     yield { type: 'event', fields, isDetail: true };
   }
+}
+
+function mayBeErased(record: EventRecord, erased: ErasedKeys | undefined, wallMs: number): boolean {
+  if (erased === undefined || erased.lastMs < wallMs) return false;
+  const key = keyOfRecord(record);
+  if (key === undefined || isStagingKey(record.buffer, key)) return true;
+  return erased.untilMs(key.database, record.buffer.subarray(key.keyOffset, key.keyOffset + key.keyLength), wallMs) > 0;
 }
 
 function bodyFields(record: EventRecord, showsValues: boolean): object {

@@ -1,4 +1,6 @@
-import { EventBatch, joinRecords, writeTransactionRecord } from '#libs/data/events';
+import { ErasedKeys } from '#libs/control/cluster';
+import { utf8Bytes } from '#libs/foundation/kernel';
+import { EventBatch, joinRecords, writeChangeNote, writeTransactionRecord } from '#libs/data/events';
 import { eventLines } from './event-lines.js';
 
 it('prints the flags of joined records and the steps of a two-phase commit', () => {
@@ -16,4 +18,19 @@ it('prints the flags of joined records and the steps of a two-phase commit', () 
     { key: 'k', joinedToNext: true, inTransaction: true, lastChange: true },
     { stage: 'decided', participants: [1, 2], joinedToNext: undefined, inTransaction: true, lastChange: undefined },
   ]);
+});
+
+it('shows no value of an erased key up to its marker', () => {
+  const batch = new EventBatch();
+  for (const key of ['u', 'v']) {
+    batch.entryRemoved(0, 0, 1, 'deleted', 0, utf8Bytes(key), 0, 1);
+    writeChangeNote(batch, 0, 0, 2, undefined, utf8Bytes(`of-${key}`));
+  }
+  const erased = new Map([[0, new ErasedKeys({ forgetMarkers: [{ database: 0, pattern: 'u', atMs: 100 }] })]]);
+  const shownAt = (wallMs: number) => {
+    const range = { buffer: batch.writer.buffer, offset: 0, length: batch.length, wallMs };
+    const lines = [...eventLines(range, { showsValues: true, storeNames: new Map(), erased })];
+    return lines.flatMap(({ fields }) => fields.previous ?? []);
+  };
+  expect([shownAt(100), shownAt(101)]).toEqual([['of-v'], ['of-u', 'of-v']]);
 });

@@ -8,6 +8,7 @@ import type { PartitionRelocation } from './relocations.js';
 import type { EncodingThresholds } from './encoding-thresholds.js';
 import type { Request } from '../arguments/request.js';
 import type { StoreReport } from '../store/store-report.js';
+import type { ShardErasure } from './shard-erasure.js';
 import type { NodeSearch } from '../search/node-search.js';
 
 /** The type code of strings. collections.ts has the others. */
@@ -213,6 +214,7 @@ export interface StorageContext {
   readonly digests: { xxh3(bytes: Uint8Array): string } | undefined;
   /** The history of entries. Undefined if the node has no persistence. */
   readonly history: EntryHistory | undefined;
+  readonly erasure: ShardErasure;
   /** The id of this storage node. */
   readonly nodeId: string;
   /** Builds this node's report on each store. */

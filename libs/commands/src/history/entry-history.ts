@@ -139,8 +139,6 @@ export interface ForgettablePage {
 }
 
 export interface EntryHistory {
-  /** No change on this node is later than this time. */
-  readonly latestMs: number;
   forgettable(step: ForgettableStep): HistoryAnswer<ForgettablePage>;
   /** Returns the time of the latest marker that has been applied to the operation's partition, with all earlier ones. */
   forgottenUntil(): HistoryAnswer<number>;

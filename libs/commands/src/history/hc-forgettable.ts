@@ -1,4 +1,5 @@
 import { hexText } from '#libs/foundation/kernel';
+import { integerArgument } from '../arguments/number-arguments.js';
 import { argumentIs } from '../arguments/request.js';
 import { fail, failWith } from '../context/replies.js';
 import { writeData } from '../context/reply-data.js';
@@ -18,6 +19,7 @@ import { NO_HISTORY } from './no-history.js';
  * - HC.FORGETTABLE cursor from pattern: the next position (nil at the end), then keys that have superseded versions. `from` is a
  *   position in hex, or `-` for the start.
  * - HC.FORGETTABLE cursor LATEST: a time that no change so far exceeds. It works even if the history fails.
+ * - HC.FORGETTABLE cursor EXPIRED time: 1 if entries that had expired by that time have yet to be removed, and otherwise 0.
  * - HC.FORGETTABLE cursor APPLIED: the time of the last marker that has been applied.
  */
 export const hcForgettable = defineStorageCommand({
@@ -44,14 +46,19 @@ export const hcForgettable = defineStorageCommand({
 });
 
 function execute(context: StorageContext): Outcome {
-  const { request, reply, history } = context;
-  if (history === undefined) return failWith(context, NO_HISTORY);
-  if (request.count === 3 && argumentIs(request, 2, 'latest')) {
-    reply.integer(history.latestMs);
-    return 'done';
+  const { request, reply, history, erasure, nowMs } = context;
+  const answer = (value: number): Outcome => replyWith(context, { ok: true, value }, () => reply.integer(value));
+  const isStep = (name: string, count = 3): boolean => request.count === count && argumentIs(request, 2, name);
+  if (isStep('latest')) return answer(erasure.latestMs);
+  if (isStep('expired', 4)) {
+    const byMs = integerArgument(request, 3);
+    return byMs === undefined
+      ? fail(context, 'NOT_AN_INTEGER')
+      : answer(Number(erasure.hasExpired(Math.min(byMs, nowMs))));
   }
-  if (request.count === 3 && argumentIs(request, 2, 'applied'))
-    return replyWith(context, history.forgottenUntil(), (ms) => reply.integer(ms));
+  if (isStep('applied') && !erasure.hasHistory) return answer(erasure.markerMs);
+  if (history === undefined) return failWith(context, NO_HISTORY);
+  if (isStep('applied')) return replyWith(context, history.forgottenUntil(), (ms) => reply.integer(ms));
   const from = hexArgument(request, 2);
   if (request.count !== 4 || from === 'malformed' || patternError(request, 3) !== undefined)
     return fail(context, 'SYNTAX');

@@ -1,8 +1,9 @@
 /**
  * HISTORY-FORGET MATCH pattern [DRYRUN]: erases the superseded versions of the matching keys of the connection's database. It
- * counts those keys, adds a marker to the cluster table, and waits until every primary has applied it. The other owners apply it
- * before they serve their history.
+ * counts those that the history has, adds a marker to the cluster table, and waits until every primary has applied it. The other
+ * owners apply it before they serve their history or feed. Each node then removes the values from its files.
  */
+import { isUsed } from '#libs/control/cluster';
 import { CURSOR_PREFIX_SPAN, latin1Text, type Task, utf8Bytes } from '#libs/foundation/kernel';
 import type { Words } from '#libs/protocol/rdb';
 import { RespError, type RespValue } from '#libs/protocol/resp';
@@ -24,6 +25,7 @@ const MAX_MOVED_NAMES_BYTES = 32 * 1024 * 1024;
 const MAX_PARALLEL = 16;
 /** Erasing rewrites a shard, and first waits for its transfers. */
 const MAX_ERASE_STALL_MS = 60_000;
+const NEEDS_UPGRADE = 'ERR a store without a history can erase values only once the upgrade of the cluster is complete';
 
 export const historyForget: GatewayCommand = defineGatewayCommand({
   id: 983,
@@ -34,7 +36,8 @@ export const historyForget: GatewayCommand = defineGatewayCommand({
   since: 'hypercache',
   uses: (request, name) => [{ kind: 'entries', name }, ...writesOf(optionsOf(request).get('match'))],
   categories: ['keyspace', 'dangerous'],
-  summary: 'Erases the earlier versions of all matching keys from the history. Current values stay.',
+  summary:
+    'Erases the earlier versions of all matching keys from the history, the feeds and the files. Current values stay.',
   complexity: 'O(N) where N is the size of the history of the partitions that have such versions.',
   arguments: [{ name: 'pattern', type: 'pattern', token: 'MATCH' }, word('DRYRUN', { optional: true })],
   run,
@@ -59,6 +62,7 @@ function run(context: GatewayContext): void {
   const query: Query = {
     partitionCount: cluster.partitionCount,
     pattern,
+    needsHistory: !isUsed('erasureWithoutHistory', cluster.featureLevel),
     isDryRun: options.has('dryrun'),
     shows: context.visibleKeys()?.readableBy(historyForget, request, session.store) ?? (() => true),
   };
@@ -68,6 +72,8 @@ function run(context: GatewayContext): void {
 interface Query {
   readonly partitionCount: number;
   readonly pattern: string;
+  /** True while the cluster may have nodes that erase nothing in other stores. */
+  readonly needsHistory: boolean;
   readonly isDryRun: boolean;
   shows(key: Uint8Array): boolean;
 }
@@ -84,6 +90,7 @@ class Erasure {
   /** A key whose TOGETHER prefix has changed has versions in several partitions. */
   private readonly movedNames = new Set<string>();
   private movedNamesBytes = 0;
+  private expiryEndMs: number | undefined;
 
   constructor(
     private readonly procedure: Procedure,
@@ -93,8 +100,10 @@ class Erasure {
   *run(): Task<WriteReply> {
     const { procedure, query, names, errors } = this;
     const startedAtMs = procedure.caller.monotonicMs();
-    yield* this.sweep((ask) => this.count(ask));
-    const isMarked = !query.isDryRun && procedure.store.historyMs > 0 && (yield* this.erase());
+    if (procedure.store.historyMs > 0) yield* this.sweep((ask) => this.count(ask));
+    else if (query.needsHistory) throw new RespError(NEEDS_UPGRADE);
+    else if (!query.isDryRun) yield* this.sweep((ask) => this.awaitExpiry(ask));
+    const isMarked = !query.isDryRun && (yield* this.erase());
     const [error] = errors.values();
     const unconfirmed = `; every owner will erase the versions, but ${errors.size} of ${query.partitionCount} partitions have not confirmed it`;
     if (error !== undefined) throw new RespError(isMarked ? error + unconfirmed : error);
@@ -115,6 +124,18 @@ class Erasure {
         if (this.namesBytes <= MAX_NAMES_BYTES) this.names.push(Uint8Array.from(key));
       }
       from = next;
+    }
+  }
+
+  /** An expired entry counts as deleted, so its removal must precede the marker. With a history, the count removes it. */
+  private *awaitExpiry(ask: Ask): Task {
+    const { caller } = this.procedure;
+    const byMs = String(Number(yield* ask('LATEST')));
+    const endMs = (this.expiryEndMs ??= caller.monotonicMs() + MAX_ERASE_STALL_MS);
+    while (Number(yield* ask('EXPIRED', byMs)) > 0) {
+      if (caller.monotonicMs() > endMs)
+        throw new RespError('TIMEOUT expired keys are still being removed: run the command again for those');
+      yield* caller.pause(RETRY_DELAY_MS);
     }
   }
 

@@ -3,6 +3,7 @@ import { RespError } from '#libs/protocol/resp';
 import { READS_STATISTICS } from '../table/command-order.js';
 import { defineGatewayCommand } from '../table/define-command.js';
 import type { GatewayContext } from '../context/gateway-context.js';
+import { erasingNodes } from '../history/erasing-nodes.js';
 import { definitionFields, type Field, placementFields, raiseFields, replyFields } from './definition-reply.js';
 import { knownStore, shownStore } from './known-store.js';
 import { statisticsFields, trailingStatistics } from './statistics-reply.js';
@@ -45,6 +46,8 @@ function run(context: GatewayContext<'relocations'>): void {
           ['relocation_ms', context.services.relocations.ageMs],
           ['relocation_gateway', pending.gatewayId],
         ];
+  const erasing = erasingNodes(store, context.cluster);
+  const erasure: readonly Field[] = erasing === undefined ? [] : [['erasing_nodes', erasing]];
   context.proceed('server', function* ({ caller }) {
     const value = yield* caller.ask(['HC.STOREREPORT', store.name]);
     return (reply) => {
@@ -62,6 +65,7 @@ function run(context: GatewayContext<'relocations'>): void {
         ...relocation,
         ...placementFields(store),
         ...gatheringFields(store),
+        ...erasure,
       ]);
     };
   });

@@ -131,6 +131,9 @@ export class StorageBench {
       resetStatistics: () => void this.statisticsResets++,
       checkpoints: { savedAtMs: nowMs, request: () => this.checkpointAnswer, save: () => this.saveProgress },
       cuts: context.cuts,
+      get erasure() {
+        return context.erasure;
+      },
       endKey: () => undefined,
       awaitReplicas: (count, timeoutMs) => reply.integer(Math.min(count, timeoutMs)),
       // A reused scratch buffer holds old bytes, so a command must not rely on zeros.

@@ -346,4 +346,4 @@ export {
 } from './stores/gathered-prefixes.js';
 export type { GatheredPrefix } from './table/cluster-table.js';
 export { DATABASES_PATH, databasesOf } from './table/databases.js';
-export { ErasedKeys, lastMarkerMs } from './stores/erased-keys.js';
+export { ErasedKeys, ERASURE_DELAY_MS, lastMarkerMs } from './stores/erased-keys.js';

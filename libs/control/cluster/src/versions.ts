@@ -33,6 +33,8 @@ const FEATURES = {
   sketches: 10,
   /** The table's settings record the key scopes of configured users, and the query `key-scopes`. */
   keyScopes: 10,
+  /** The step `EXPIRED` of HC.FORGETTABLE, and markers in a store without a history. */
+  erasureWithoutHistory: 10,
 } as const satisfies Record<string, number>;
 export type Feature = keyof typeof FEATURES;
 

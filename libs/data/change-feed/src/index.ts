@@ -40,6 +40,7 @@ export {
   type ChangesAsked,
   type EarlierOwner,
 } from './feed-messages.js';
+export { withoutErased } from './erased-changes.js';
 export { feedStartOf } from './feed-start.js';
 export { latestOf, mergeAnswers, type MergedChanges } from './merge-answers.js';
 export { REPLAY_FORMS, type ReplayForm } from './replay-builder.js';

@@ -13,6 +13,7 @@ import type { CheckpointCallback, CheckpointWriter } from './checkpoints/checkpo
 import { NO_WINDOW, type ReplayWindow } from './checkpoints/earlier-checkpoints.js';
 import { EventLogError, ioError } from './event-log-error.js';
 import { FileNames } from './format/file-names.js';
+import type { CleanFiles } from './files/erased-files.js';
 import type { RecoveredLog } from './files/folder-order.js';
 import type { LogListener, Ticket } from './log-listener.js';
 import type { LogPosition, LogTime } from './log-position.js';
@@ -178,6 +179,19 @@ export class EventLog {
   beginCheckpoint(onCapacity: () => void, done: CheckpointCallback): CheckpointWriter | undefined {
     assert(this.phase === 'open', 'the log is not open');
     return this.opened.checkpointManager.begin(onCapacity, done);
+  }
+
+  /** Returns a segment that has nothing of what has been written so far. It has begun once {@link end} reaches it. */
+  beginSegment(): number {
+    return this.opened.writer.endSegment();
+  }
+
+  /**
+   * Deletes the files before these, whatever the retention, and those that recovery has set aside. Calls back with false if some
+   * remain, as while a reader has pinned them. Call it again then.
+   */
+  eraseBefore(clean: CleanFiles, done: (isErased: boolean) => void): void {
+    this.opened.checkpointManager.eraseBefore(clean, done);
   }
 
   /** The position up to which the log has been written. */

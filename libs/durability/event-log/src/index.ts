@@ -7,6 +7,7 @@ export type { ShardStart } from './format/checkpoint-format.js';
 export type { CheckpointWriter } from './checkpoints/checkpoint-writer.js';
 export { EventLog, type LogState } from './event-log.js';
 export { EventLogError } from './event-log-error.js';
+export type { CleanFiles } from './files/erased-files.js';
 export { GroupTails } from './reading/group-tails.js';
 export { REFUSED, type LogDiskObserver, type LogFailure, type LogListener, type Ticket } from './log-listener.js';
 export type { LogPosition } from './log-position.js';

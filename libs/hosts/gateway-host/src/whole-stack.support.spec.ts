@@ -4,7 +4,7 @@ import { CoordinatorHost } from '#libs/hosts/coordinator-host';
 import { GatewayAnswers } from '#libs/hosts/script-host';
 import { type DiskFault, MemoryDisk } from '#libs/testing/disk-memory';
 import { MemoryOrderedStores } from '#libs/testing/ordered-memory';
-import { type Bus, type Codec, NO_LONG_WORK } from '#libs/foundation/ports';
+import { type Bus, type Codec, type DiskSpace, NO_LONG_WORK } from '#libs/foundation/ports';
 import { encodeCommand } from '#libs/protocol/resp';
 import { SharedCalls } from '#libs/protocol/wire';
 import { STORAGE_DEFAULTS, StorageHost, type StorageOptions } from '#libs/hosts/storage-host';
@@ -54,6 +54,7 @@ export class Cluster {
   private pausedDiskWork: (() => void)[] | undefined;
   private readonly isKept: boolean;
   private readonly codec: Codec | undefined;
+  private readonly diskSpace: DiskSpace | undefined;
   /** For each node, returns its ordered stores as a new process finds them. */
   private readonly reopeners = new Map<string, () => MemoryOrderedStores>();
   /** Connects the gateways to the target of MIGRATE. By default, no connection can be made. */
@@ -87,11 +88,13 @@ export class Cluster {
     stores = undefined as StoreDefinition[] | undefined,
     storageScripts = SHARED_SCRIPTS,
     codec = undefined as Codec | undefined,
+    diskSpace = undefined as DiskSpace | undefined,
     storage = {} as Partial<StorageOptions>,
     coordinator: coordinatorOptions = {},
   } = {}) {
     this.isKept = isKept;
     this.codec = codec;
+    this.diskSpace = diskSpace;
     this.isStandalone = isStandalone;
     this.sharedCalls = sharesCalls ? new SharedCalls() : undefined;
     this.storageScripts = storageScripts;
@@ -178,6 +181,7 @@ export class Cluster {
         ...(this.isKept && disks),
         digests: SHARED_DIGESTS,
         codec: this.codec,
+        diskSpace: this.diskSpace,
         ...forcedCompression().ports,
         scripts: this.storageScripts,
         gatewayAnswers: this.gatewayAnswers,
@@ -239,6 +243,10 @@ export class Cluster {
     this.storage.get(nodeId)!.host.stop(() => undefined);
     this.advance(100);
     this.disks.set(nodeId, { disk: this.disks.get(nodeId)!.disk, ordered: this.reopeners.get(nodeId)!() });
+  }
+
+  diskOf(nodeId: string): MemoryDisk {
+    return this.disks.get(nodeId)!.disk;
   }
 
   /** The disks of the storage nodes finish nothing until {@link resumeDisks}. */

@@ -1,5 +1,5 @@
 import type { CommandTable } from '#libs/commands';
-import { type ClusterTable, lastRaise, type RoutingTable } from '#libs/control/cluster';
+import { type ClusterTable, lastMarkerMs, lastRaise, type RoutingTable } from '#libs/control/cluster';
 import type { EventBatch } from '#libs/data/events';
 import type { SyncPolicy } from '#libs/durability/event-log';
 import { OWNERSHIP_BOUNDS } from '#libs/durability/ownership';
@@ -320,12 +320,20 @@ export class StorageHost {
     // So they do for a key in its new partition.
     for (const { placement } of routing.table.stores)
       if (placement?.atMs && state.isMember) this.parts.hybridClock.witness(placement.atMs + 1, 0);
+    if (state.isMember) this.passMarkers(routing.table);
     history?.follow(routing);
     intake.missed.onTable(state.isMember, this.member.incarnation);
     // Operations that waited for this table resume here, so the roles, the feed and the history must be up to date.
     intake.onTable(state.ownership, state.isMember, routing.tableVersion);
     pipeline.endTurn();
     drain.check(routing);
+  }
+
+  /** Dates this node's next changes after the markers of HISTORY-FORGET, which would otherwise erase them. */
+  private passMarkers({ stores }: ClusterTable): void {
+    const { hybridClock, options, shardTimeMs } = this.parts;
+    const markerMs = Math.max(0, ...stores.map(lastMarkerMs));
+    if (markerMs > 0) hybridClock.witnessWithin(markerMs + 1, 0, shardTimeMs() + options.maxClockSkewMs);
   }
 
   /** Returns undefined if there are more partitions than the ownership protocol supports. Each then has one owner. */
@@ -351,6 +359,7 @@ export class StorageHost {
     this.parts.vitals.tick(nowMs, intervalMs);
     this.persistence?.tick(nowMs);
     history?.tick(nowMs);
+    this.parts.erasure.tick(nowMs);
     moveSource.tick(nowMs);
     this.parts.roles.dropSome();
     drain.check(this.routing);

@@ -21,6 +21,7 @@ import { DiskWaits } from './context/disk-waits.js';
 import { NodeState } from './context/node-state.js';
 import type { StorageOptions } from './context/options.js';
 import type { StoragePorts } from './context/storage-ports.js';
+import { NodeErasure } from './erasure/node-erasure.js';
 import { DelayWatch } from './health/delay-watch.js';
 import { NodeEvents } from './health/node-events.js';
 import { VitalsWatch } from './health/vitals-watch.js';
@@ -132,6 +133,7 @@ interface MembershipParts {
   readonly vitals: VitalsWatch;
   readonly nodeEvents: NodeEvents;
   readonly readiness: SwitchReadiness;
+  readonly erasure: NodeErasure;
 }
 
 /** The components that exist for the whole life of the process. */
@@ -402,5 +404,5 @@ function wireMembership(parts: Omit<StorageParts, keyof MembershipParts>, listen
     incarnation,
     parts.hybridClock,
   );
-  return { tables, drain, heartbeat, member, delays, vitals, nodeEvents, readiness };
+  return { tables, drain, heartbeat, member, delays, vitals, nodeEvents, readiness, erasure: new NodeErasure(parts) };
 }

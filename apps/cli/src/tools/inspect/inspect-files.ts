@@ -1,9 +1,11 @@
 /** `hypercache inspect folder`, `log`, `checkpoint` and `raft`: chooses the files that a path stands for. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
+import { ErasedKeys } from '#libs/control/cluster';
 import { decodeManifest, FileNames } from '#libs/durability/event-log';
 import { decodeSavedTable, LOG_FOLDER, TABLE_FILE } from '#libs/hosts/storage-host';
 import { ToolError } from '#libs/tools/client';
+import type { DecodeOptions } from '../event-lines.js';
 import type { Printer } from '../printer.js';
 import { tableFields } from '../raft-lines.js';
 import { FileReport, ifReadable } from './file-report.js';
@@ -57,7 +59,7 @@ function savedTableFields(bytes: Uint8Array): object {
 
 async function inspectLog({ part, path, showsValues }: InspectOptions, report: FileReport): Promise<void> {
   const listing = listLog(join(path, LOG_FOLDER));
-  const files = new LogFiles(listing, report, { showsValues, storeNames: storeNamesIn(path) });
+  const files = new LogFiles(listing, report, { showsValues, ...storesIn(path) });
   if (part !== 'log') {
     for (const file of listing.missingCheckpoints) report.add('checkpoint', file, { status: 'missing' });
     for (const file of listing.checkpoints) await files.checkpoint(file);
@@ -78,13 +80,16 @@ async function inspectOneFile({ part, path, showsValues }: InspectOptions, repor
   );
   const file: ListedFile = listed ?? { path, number: undefined, bytes: statSync(path).size };
   const context = listing !== undefined && listed !== undefined ? listing : { manifest: undefined, segments: [file] };
-  const storeNames = listing === undefined ? new Map() : storeNamesIn(dirname(logFolder));
-  const files = new LogFiles(context, report, { showsValues, storeNames });
+  const stores = listing === undefined ? { storeNames: new Map() } : storesIn(dirname(logFolder));
+  const files = new LogFiles(context, report, { showsValues, ...stores });
   await (part === 'log' ? files.segment(file) : files.checkpoint(file));
 }
 
 /** Without a readable table, stores print as their ids. */
-function storeNamesIn(folder: string): ReadonlyMap<number, string> {
+function storesIn(folder: string): Omit<DecodeOptions, 'showsValues'> {
   const table = ifReadable(() => decodeSavedTable(readFileSync(join(folder, TABLE_FILE))));
-  return new Map(table?.stores.map(({ id, name }) => [id, name]));
+  return {
+    storeNames: new Map(table?.stores.map(({ id, name }) => [id, name])),
+    erased: new Map(table?.stores.map((store) => [store.id, new ErasedKeys(store)])),
+  };
 }

@@ -52,7 +52,7 @@ export class LogFiles {
         end,
         (buffer, view, at, length, offset) => {
           const time = timeText(batchWallMs(view, at));
-          const records = { buffer, offset: at + BATCH_HEADER_BYTES, length };
+          const records = { buffer, offset: at + BATCH_HEADER_BYTES, length, wallMs: batchWallMs(view, at) };
           totals.records += this.report.records(
             eventLines(records, this.options, { time, batch: `${head.number}:${offset}` }),
           );

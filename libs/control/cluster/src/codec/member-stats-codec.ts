@@ -91,7 +91,11 @@ export function fromStats(stats: MemberStats): MessageInitShape<typeof MemberSta
   return {
     ...fromCounts(stats, MEMBER_COUNTS),
     databaseKeys: stats.databaseKeys.map(toCount),
-    stores: stats.stores.map((store) => ({ storeId: store.storeId, ...fromCounts(store, STORE_COUNTS) })),
+    stores: stats.stores.map((store) => ({
+      storeId: store.storeId,
+      ...fromCounts(store, STORE_COUNTS),
+      erasedAtMs: toCount(store.erasedAtMs ?? 0),
+    })),
     logRefuses: stats.logRefuses,
     ...(stats.disk && { disk: fromDiskStats(stats.disk) }),
     ...(stats.details && { details: fromDetails(stats.details) }),
@@ -173,7 +177,11 @@ export function toStats(message: StatsMessage): MemberStats {
   return {
     ...toCounts(message, MEMBER_COUNTS),
     databaseKeys: message.databaseKeys.map((keys) => toNumber(keys, 'keys of a database')),
-    stores: message.stores.map((store) => ({ storeId: store.storeId, ...toCounts(store, STORE_COUNTS) })),
+    stores: message.stores.map((store) => ({
+      storeId: store.storeId,
+      ...toCounts(store, STORE_COUNTS),
+      ...(store.erasedAtMs > 0n && { erasedAtMs: toNumber(store.erasedAtMs, 'erased at ms') }),
+    })),
     logRefuses: message.logRefuses,
     ...(message.disk && { disk: toDiskStats(message.disk) }),
     ...(message.details && { details: toDetails(message.details) }),

@@ -285,6 +285,8 @@ export interface StoreStats {
   readonly expiringKeys: number;
   readonly usedBytes: number;
   readonly limitBytes: number;
+  /** The time of the latest marker whose erased values are in none of the node's files. */
+  readonly erasedAtMs?: number;
 }
 
 export interface MoveProgress {

@@ -2,6 +2,7 @@
 import { CLUSTER_LIMITS, libraryCapacityBytes } from '../limits.js';
 import type { ForgetHistory } from '../messages/cluster-change.js';
 import { librariesBytes } from '../scripts/library.js';
+import { ERASURE_DELAY_MS } from '../stores/erased-keys.js';
 import { foldedBefore, markersBytes, withMarker } from '../stores/forget-markers.js';
 import { retentionAt } from '../stores/history-retention.js';
 import type { ForgetMarker } from '../stores/store-definition.js';
@@ -24,11 +25,13 @@ export function decideForgetMarker(
   const fits = (forgetMarkers: readonly ForgetMarker[]): boolean =>
     forgetMarkers.length <= maxForgetMarkers && markersBytes([{ ...store, forgetMarkers }]) <= capacityBytes;
   const all = withMarker(store.forgetMarkers ?? [], change.marker);
-  const forgetMarkers = fits(all) ? all : foldedBefore(all, change.marker.atMs - retentionAt(store, wallMs));
+  // A folded marker hides the values of all keys, so it must precede the log that the nodes still have.
+  const keptMs = Math.max(retentionAt(store, wallMs), 2 * ERASURE_DELAY_MS);
+  const forgetMarkers = fits(all) ? all : foldedBefore(all, change.marker.atMs - keptMs);
   if (fits(forgetMarkers)) return { type: 'StoreAltered', store: { ...store, forgetMarkers }, requestId };
   return refused(
     'full',
-    `nothing was erased: within its retention, this store can forget at most ${maxForgetMarkers} patterns with ${capacityBytes} bytes in all; ` +
+    `nothing was erased: within its retention or 30 minutes, this store can forget at most ${maxForgetMarkers} patterns with ${capacityBytes} bytes in all; ` +
       'wait, shorten the retention, or use MATCH *',
   );
 }

@@ -3,6 +3,9 @@ import { ALL_DATABASES, latin1Bytes } from '#libs/foundation/kernel';
 import { globMatch } from '#libs/protocol/resp';
 import type { ForgetMarker, StoreDefinition } from './store-definition.js';
 
+/** A node keeps the files that have erased values for this long, so that the feeds of all stores can catch up. */
+export const ERASURE_DELAY_MS = 15 * 60_000;
+
 type MarkedStore = Pick<StoreDefinition, 'forgetMarkers'>;
 
 /** Returns the time of the store's latest marker, or 0. */
@@ -11,10 +14,13 @@ export function lastMarkerMs({ forgetMarkers }: MarkedStore): number {
 }
 
 export class ErasedKeys {
+  /** Up to this time, a record without a key, such as a kept reply, may have an erased value. */
+  readonly lastMs: number;
   /** Latest first. */
   private readonly markers: readonly (ForgetMarker & { readonly glob: Uint8Array })[];
 
   constructor({ forgetMarkers = [] }: MarkedStore) {
+    this.lastMs = lastMarkerMs({ forgetMarkers });
     this.markers = forgetMarkers.map((marker) => ({ ...marker, glob: latin1Bytes(marker.pattern) })).toReversed();
   }
 

@@ -3,10 +3,12 @@
  * removed. Recovery depends on this order: the checkpoint becomes durable, then the manifest names it, then older
  * checkpoints and segments are removed.
  */
+import { assert } from '#libs/foundation/kernel';
 import type { Disk, DiskError } from '#libs/foundation/ports';
 import { CheckpointWriter, type CheckpointCallback, type CheckpointHooks } from './checkpoint-writer.js';
 import { EarlierCheckpoints, NO_WINDOW, type ReplayBase, type ReplayWindow } from './earlier-checkpoints.js';
 import { EventLogError } from '../event-log-error.js';
+import { type CleanFiles, removeErasedFiles } from '../files/erased-files.js';
 import type { FileNames } from '../format/file-names.js';
 import type { LogListener } from '../log-listener.js';
 import type { LogTime } from '../log-position.js';
@@ -47,6 +49,8 @@ export class CheckpointManager {
   private isTrimming = false;
   private isSpaceScarce = false;
   private window = NO_WINDOW;
+  /** No earlier file is retained. */
+  private clean: CleanFiles = { segment: 0, checkpoint: 0 };
   private readonly earlier: EarlierCheckpoints;
   /**
    * Complete checkpoints that a failed manifest write may have named. They are kept until the next one becomes current.
@@ -153,6 +157,17 @@ export class CheckpointManager {
     this.onCounted = () => this.noteClosed(done);
   }
 
+  /** Ends the retention of the earlier files, and calls back with whether all of them are gone. */
+  eraseBefore(clean: CleanFiles, done: (isErased: boolean) => void): void {
+    const { disk, names, segments } = this.parts;
+    assert(clean.checkpoint <= this.current.number, 'recovery needs the current checkpoint');
+    this.clean = clean;
+    this.removeEarlier();
+    this.trim();
+    if (segments.first < clean.segment) done(false);
+    else removeErasedFiles(disk, names, clean, (error) => done(error === undefined));
+  }
+
   /** Removes, one at a time, the segments that are not needed for replay, readers or retention. */
   trim(): void {
     if (this.isTrimming || this.isRetaining) return;
@@ -176,7 +191,7 @@ export class CheckpointManager {
   private get isRetaining(): boolean {
     const { segments, settings } = this.parts;
     const { retentionBytes } = settings;
-    if (!this.mayRetain || retentionBytes === 0) return false;
+    if (!this.mayRetain || retentionBytes === 0 || segments.first < this.clean.segment) return false;
     const oldestBytes = segments.find(segments.first)?.bytes ?? 0;
     return segments.bytesBefore(this.current.firstSegment) - oldestBytes < retentionBytes;
   }
@@ -185,7 +200,7 @@ export class CheckpointManager {
   private removeEarlier(): boolean {
     const window = this.mayRetain && this.parts.settings.retentionBytes > 0 ? this.window : NO_WINDOW;
     for (let hasRemoved = false; ; hasRemoved = true) {
-      const number = this.earlier.takeRemovable(this.current, window);
+      const number = this.earlier.takeRemovable(this.current, window, this.clean.checkpoint);
       if (number === undefined) return hasRemoved;
       if (number > 0) this.removeCheckpoint(number);
     }

@@ -41,11 +41,11 @@ export class EarlierCheckpoints {
     this.kept.push(checkpoint);
   }
 
-  /** Forgets one checkpoint that the window does not need or has no room for, and returns its number. */
-  takeRemovable(current: ReplayBase, { fromMs, maxBytes }: ReplayWindow): number | undefined {
+  /** Forgets one checkpoint that the window does not need or has no room for, or that is erased, and returns its number. */
+  takeRemovable(current: ReplayBase, { fromMs, maxBytes }: ReplayWindow, firstClean: number): number | undefined {
     const { kept } = this;
     if (kept.length === 0) return undefined;
-    if ((kept[1] ?? current).endedAtMs <= fromMs) return kept.shift()?.number;
+    if (kept[0].number < firstClean || (kept[1] ?? current).endedAtMs <= fromMs) return kept.shift()?.number;
     const bytes = kept.reduce((sum, each) => sum + each.bytes, this.logBetween(kept[0], current));
     if (bytes <= maxBytes && kept.length <= MAX_CHECKPOINTS) return undefined;
     // A checkpoint that closely follows another frees its space without shortening the window.

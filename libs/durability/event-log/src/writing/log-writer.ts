@@ -60,6 +60,8 @@ export class LogWriter {
   private durableTicket: Ticket = 0;
   /** The position up to which the log is durable and complete. */
   private wholeTo: LogPosition;
+  /** A segment that is to begin although its predecessor is not full. */
+  private wantedSegment = 0;
   private nowMs = 0;
   private lastSyncMs = -Infinity;
   /** When no sync was last seen to be in progress, or a delay was last counted. */
@@ -176,6 +178,15 @@ export class LogWriter {
     else this.pump();
   }
 
+  /** Ends the segment that has been written to, and returns the number of the next. Its header is written even without a batch. */
+  endSegment(): number {
+    const { active, supply, nextNumber } = this;
+    this.wantedSegment = nextNumber;
+    if (active !== undefined && active.number < nextNumber && !supply.isPreparing(nextNumber))
+      supply.prepare(nextNumber);
+    return nextNumber;
+  }
+
   /** Whether the log has lost data since a checkpoint started, which the checkpoint may reflect. */
   hasLostSince(checkpoint: number): boolean {
     return this.health.neededCheckpoint > checkpoint;
@@ -220,8 +231,9 @@ export class LogWriter {
       pending.beginWrite();
       this.flightTicket += pending.flightBatches;
     }
-    const isProbe = this.health.failure !== undefined && segment.bytes === 0;
-    if (pending.flightBatches === 0 && !isProbe) return;
+    const needsHeader =
+      segment.bytes === 0 && (this.health.failure !== undefined || segment.number === this.wantedSegment);
+    if (pending.flightBatches === 0 && !needsHeader) return;
     // The next tick continues the checksum. A closing log gets no more ticks, so it finishes the checksum now.
     if (!pending.check(segment, this.isClosing)) return;
     const bytes = pending.sealFor(segment, sync.durableSegment, sync.durableBytes);
@@ -249,6 +261,7 @@ export class LogWriter {
     if (segment !== this.active) return this.pump();
     if (error !== undefined) return this.appendFailed(error);
     const { statistics, policy, sync, health } = this;
+    const isWantedHeader = segment.bytes === 0 && segment.number === this.wantedSegment;
     segment.bytes += this.flightBytes;
     this.parts.segments.grow(segment.number, segment.bytes, segment.head.neededCheckpoint > 0);
     this.pending.endWrite();
@@ -258,7 +271,7 @@ export class LogWriter {
     statistics.writtenBytes += this.flightBytes;
     this.prepareNext(segment);
     this.parts.listener.onWritten(this.writtenTicket);
-    if (policy === 'always' || health.failure !== undefined || !this.waiters.isEmpty) sync.request();
+    if (policy === 'always' || health.failure !== undefined || !this.waiters.isEmpty || isWantedHeader) sync.request();
     this.reportDurable();
     this.pump();
   };
@@ -298,8 +311,8 @@ export class LogWriter {
   private segmentToWrite(): OpenSegment | undefined {
     const { active, supply } = this;
     if (active === undefined) return this.health.mayTry(this.nowMs) ? this.beginSegment() : undefined;
-    const isDue = active.bytes >= this.parts.settings.segmentBytes && !this.sync.hasRetiring;
-    if (isDue && supply.isReady(active.number + 1)) return this.rotate();
+    const isDue = active.bytes >= this.parts.settings.segmentBytes || active.number < this.wantedSegment;
+    if (isDue && !this.sync.hasRetiring && supply.isReady(active.number + 1)) return this.rotate();
     return active.bytes + this.pending.bytes > EVENT_LOG_BOUNDS.maxSegmentBytes ? undefined : active;
   }
 

@@ -112,14 +112,11 @@ describe('HISTORY-FORGET', () => {
     expect(fields(bob.run('history-forget match u:*'))).toMatchObject({ forgotten: 2 });
   });
 
-  it('refuses bad input, and a store without a history', () => {
+  it('refuses bad input', () => {
     const { admin, past } = leak();
     for (const words of ['dryrun match', 'match * dry', 'match a match *', '* dryrun'])
       expect(admin.run(`history-forget ${words}`)).toBe('-ERR syntax error');
     expect(admin.all('multi', 'history-forget match *', 'discard')[1]).toMatch(/not allowed inside a transaction/);
     expect(past('u:1')).toBe('secret');
-    expect(admin.all('store create plain', 'select plain', 'history-forget match *')[2]).toMatch(
-      /no history.*begins one$/,
-    );
   });
 });

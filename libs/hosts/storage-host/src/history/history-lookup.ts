@@ -93,7 +93,7 @@ export class HistoryLookup implements EntryHistory {
     return this.asked.author?.seesAuthors === true;
   }
 
-  get latestMs(): number {
+  private get latestMs(): number {
     return this.parts.latestMs();
   }
 

@@ -173,6 +173,17 @@ export class NodeHistory implements EntryHistories {
     return this.receiver.lacksHistory(store, partition) || this.inherited.isAwaited(partition);
   }
 
+  hasAppliedMarkers(storeId: number): boolean {
+    if (this.state !== 'open') return this.state === 'unused';
+    const store = this.historyIndex.stores.get(storeId);
+    return store?.shards.every(({ sinceMs }, at) => sinceMs === 0 || store.dueMarkers(at).length === 0) ?? true;
+  }
+
+  /** Returns a function that tells whether the versions that have been erased so far have left the files. */
+  purge(): () => boolean {
+    return this.state === 'open' ? this.reclaimer.purgeSoon() : () => true;
+  }
+
   get isSending(): boolean {
     return this.sender.isSending;
   }

@@ -171,6 +171,7 @@ export class EventApplier implements EventVisitor<boolean, number> {
   onReplyKept(record: EventRecord): boolean {
     const { buffer, bodyOffset, bodyLength } = record;
     readKeptReplyHead(record, this.keptHead);
+    if (record.group === 0) this.store.hasCopiedReplies = true;
     this.store.keptReplies.add(
       this.keptHead,
       buffer,

@@ -92,6 +92,7 @@ export class NodeLog implements Durability, LogListener {
   private workedAtMs: number | undefined;
   private isExhausted = false;
   private wasDiskFull = false;
+  private earliestReceivedMs = Infinity;
 
   constructor(private readonly parts: NodeLogParts) {
     this.checkpoints = new NodeCheckpoints(parts);
@@ -176,7 +177,15 @@ export class NodeLog implements Durability, LogListener {
 
   take(records: Uint8Array, offset: number, length: number, wallMs: number, logical: number): void {
     this.parts.clock.witness(wallMs, logical);
+    if (wallMs < this.earliestReceivedMs) this.earliestReceivedMs = wallMs;
     if (this.log !== undefined) this.noteChange(this.enqueue(this.log, records, offset, length, wallMs, logical));
+  }
+
+  /** Returns the earliest time of the records that other nodes have sent since the last call. */
+  takeEarliestReceivedMs(): number {
+    const ms = this.earliestReceivedMs;
+    this.earliestReceivedMs = Infinity;
+    return ms;
   }
 
   whenDurable(done: () => void): void {

@@ -85,9 +85,9 @@ export function memberStats({
   };
 }
 
-function storeStats({ definition, engine }: StoreShards): StoreStats {
+function storeStats({ definition, engine, erasedAtMs }: StoreShards): StoreStats {
   const { entries: keys, expiring: expiringKeys, usedBytes, limitBytes } = engine.stats();
-  return { storeId: definition.id, keys, expiringKeys, usedBytes, limitBytes };
+  return { storeId: definition.id, keys, expiringKeys, usedBytes, limitBytes, ...(erasedAtMs > 0 && { erasedAtMs }) };
 }
 
 /** Lists the databases of named stores too, because INFO in a script has only the heartbeats. */

@@ -5,6 +5,7 @@ import {
   type Cuts,
   type EncodingThresholds,
   type EntryHistory,
+  type ShardErasure,
   hcTx,
   type NodeSearch,
   type Outcome,
@@ -16,7 +17,7 @@ import {
   type StoreReport,
   storeSentResult,
 } from '#libs/commands';
-import type { MemberStats } from '#libs/control/cluster';
+import { lastMarkerMs, type MemberStats } from '#libs/control/cluster';
 import { BLANK_CHANGE_ID, type EventBatch, joinCommandRecords } from '#libs/data/events';
 import { assertNever, BOUNDS, DecodeError, type ErrorCode, errorText } from '#libs/foundation/kernel';
 import type { Clock, Digests, Logger } from '#libs/foundation/ports';
@@ -116,6 +117,7 @@ export interface OperationExecutorParts {
   readonly logger: Logger;
   readonly durability: Durability;
   readonly shardClock: ShardClock;
+  readonly latestMs: () => number;
   readonly nodeStats: (storeId?: number) => MemberStats;
   /** Whether the node holds a huge reply for any gateway. */
   readonly isSendingHugeReply: () => boolean;
@@ -155,6 +157,7 @@ export class OperationExecutor implements StorageContext {
   private readonly logger: Logger;
   private readonly durability: Durability;
   private readonly shardClock: ShardClock;
+  private readonly latestMs: () => number;
   private readonly isSendingHugeReply: () => boolean;
   private deferralStatus: number = REPLY_STATUS.deferred;
   private awaitedKeys = NO_NAMES;
@@ -194,6 +197,7 @@ export class OperationExecutor implements StorageContext {
     this.digests = parts.digests;
     this.durability = parts.durability;
     this.shardClock = parts.shardClock;
+    this.latestMs = parts.latestMs;
     this.isSendingHugeReply = parts.isSendingHugeReply;
     this.limits = { maxValueBytes: parts.options.maxValueBytes };
     const { commands, options } = parts;
@@ -224,6 +228,16 @@ export class OperationExecutor implements StorageContext {
     const { author } = this.events.signer;
     const asked = { store, partition: partitions[0], request, database, nowMs, author, awaitKey };
     return nodeStores.entryHistory?.of({ ...asked, waitsAlone: readsOnlyHistory(this.running?.command) });
+  }
+
+  get erasure(): ShardErasure {
+    const { definition, engine, tier } = this.keyspace.scope.store;
+    return {
+      latestMs: this.latestMs(),
+      markerMs: lastMarkerMs(definition),
+      hasHistory: definition.historyMs > 0,
+      hasExpired: (byMs) => engine.collector.isDue(byMs) || tier?.keys.collector.isDue(byMs) === true,
+    };
   }
 
   get cuts(): Cuts {

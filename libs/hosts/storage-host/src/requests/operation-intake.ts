@@ -334,6 +334,7 @@ function createExecutor(
     changeTimes: parts.changeTimes,
     traces: parts.traces,
     cuts: parts.cuts,
+    latestMs: parts.latestMs,
     indexes: parts.indexes,
     clock,
     digests: ports.digests,

@@ -171,6 +171,12 @@ export class KeptReplies {
     this.cells.shrink();
   }
 
+  /** Returns a function that tells whether one of the present replies may still be kept. */
+  watchPresent(): () => boolean {
+    const { nowMs } = this;
+    return () => this.earliestMs <= nowMs;
+  }
+
   /** Discards the replies of a shard that a client has flushed. */
   flush(partition: number): void {
     for (const entry of this.entriesIn(partition)) if (entry.hasReply) this.discard(entry);

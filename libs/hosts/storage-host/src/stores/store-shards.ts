@@ -1,4 +1,4 @@
-import { STORE_LIMITS, outOfMemoryText, slotPrefixesOf, type TableStore } from '#libs/control/cluster';
+import { lastMarkerMs, STORE_LIMITS, outOfMemoryText, slotPrefixesOf, type TableStore } from '#libs/control/cluster';
 import {
   ABSENT,
   BudgetShare,
@@ -105,6 +105,10 @@ export class StoreShards {
   isShort = false;
   /** The number of operations on this store in the current frame. */
   frameOperations = 0;
+  /** The time of the latest marker whose erased values are in none of this node's files. NodeErasure maintains it. */
+  erasedAtMs = 0;
+  /** Set when a snapshot brings a kept reply, which may have an erased value. NodeErasure resets it. */
+  hasCopiedReplies = false;
   /** Whether memory is reserved for writes that other primaries have accepted, because nothing can be evicted. */
   private isBounded = false;
   /** What compression had saved when the current frame began. */
@@ -307,7 +311,7 @@ export class StoreShards {
   }
 
   private get latestForgetMs(): number {
-    return this.definition.forgetMarkers?.reduce((ms, { atMs }) => Math.max(ms, atMs), 0) ?? 0;
+    return lastMarkerMs(this.definition);
   }
 
   noteFlush(partition: number, timeMs: number): void {

@@ -3,6 +3,7 @@
  * Writes are queued and batched, and unwritten values are read from the queue. The reads of a turn are batched too.
  * Every read is checked against its stub.
  */
+import { compareBytes, type Task, waitFor } from '#libs/foundation/kernel';
 import type {
   Clock,
   DiskCallback,
@@ -103,6 +104,23 @@ export class ValueDisk {
   /** Whether changes are written about as fast as they arrive. Background work waits while they are not. */
   get keepsUp(): boolean {
     return !this.isBusy && !this.isFull;
+  }
+
+  /** Whether values that may be deleted have yet to be found or deleted. */
+  get hasGarbage(): boolean {
+    return this.orphans !== undefined || this.fault !== undefined || !this.retention.garbage.isDrained;
+  }
+
+  /** Removes deleted values from some files. Returns the key at which to continue, or else whether it has reached the end. */
+  *purge(from = ALL_IDS.from): Task<Uint8Array | boolean> {
+    const { store } = this;
+    const { to } = ALL_IDS;
+    if (store === undefined) return false;
+    return yield* waitFor((done) =>
+      store.purge({ from, to }, (error, end) =>
+        done(error === undefined && (compareBytes(end, 0, end.length, to, 0, to.length) >= 0 || end)),
+      ),
+    );
   }
 
   /** Queues a new value, and returns its id. */

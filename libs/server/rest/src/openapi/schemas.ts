@@ -95,6 +95,9 @@ const STORE_FIELDS = {
 };
 
 const STATE_FIELDS = {
+  erasing_nodes: count(
+    'The storage nodes whose files may still hold erased values. Present only once the store has erased any.',
+  ),
   gathered: list(
     { type: 'string' },
     'The prefixes of `together` that the cluster has added for queues. Present only if there are any.',

@@ -19,7 +19,7 @@ import {
 
 const STORE = storeReply(
   { id: 1, ...storeFromPreset('session', { name: 'web', memoryLimitBytes: 268_435_456 }) },
-  { raiseStatus: () => '' },
+  { raiseStatus: () => '', members: () => [] },
 );
 const { filter: FILTER } = STORE;
 const STATISTICS = statisticsReply(

@@ -9,6 +9,7 @@ import {
   NO_NEAR_FILTER,
   statisticsFields,
   type StoreSummary,
+  erasingNodes,
   trailingStatistics,
 } from '#libs/commands';
 
@@ -46,6 +47,8 @@ export interface StoreReply {
   /** Both are present only if they are not empty. */
   readonly gathered?: readonly string[];
   readonly history_ended?: readonly { readonly prefix: string; readonly at_ms: number }[];
+  /** Present only once HISTORY-FORGET has been used in the store. */
+  readonly erasing_nodes?: number;
   readonly durable: boolean;
   /** Only in the reply to a request that makes the store durable. */
   readonly warning?: string;
@@ -61,9 +64,10 @@ export interface FilterDetailReply extends FilterReply {
   readonly statistics_error?: string;
 }
 
-export function storeReply(store: TableStore, cluster: Pick<ClusterView, 'raiseStatus'>): StoreReply {
+export function storeReply(store: TableStore, cluster: Pick<ClusterView, 'raiseStatus' | 'members'>): StoreReply {
   const gathered = gatheringOf(store).prefixes.map(({ prefix }) => prefix);
   const moved = store.historyMs > 0 ? (store.placement?.moved ?? []) : [];
+  const erasing = erasingNodes(store, cluster);
   return {
     name: store.name,
     type: store.type,
@@ -89,6 +93,7 @@ export function storeReply(store: TableStore, cluster: Pick<ClusterView, 'raiseS
     together: store.together,
     ...(gathered.length > 0 && { gathered }),
     ...(moved.length > 0 && { history_ended: moved.map(({ prefix, atMs }) => ({ prefix, at_ms: atMs })) }),
+    ...(erasing !== undefined && { erasing_nodes: erasing }),
     durable: store.durable,
     filter: filterReply(store),
   };

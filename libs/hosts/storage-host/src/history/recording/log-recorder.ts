@@ -103,12 +103,15 @@ export class LogRecorder implements HistoryVisitor, LogReaderVisitor {
     this.isBusy = true;
     const asked = this.waiting.length;
     const { end } = events;
+    const { segment } = reader.position;
     reader.read(this, (error, isAtEnd) => {
       if (reader !== this.reader) return;
       this.isCaughtUp = isAtEnd || !isBefore(reader.position, end);
       if (error !== undefined) return this.fail(error);
       if (!this.isCaughtUp) this.piecesBehind++;
-      if (!isAtEnd) return asLongWork(this.parts.state.work, 'records', () => this.write(reader));
+      // The mark must leave a segment with the reader, even for one without batches, because the segment may be deleted.
+      if (!isAtEnd || reader.position.segment > segment)
+        return asLongWork(this.parts.state.work, 'records', () => this.write(reader));
       this.isBusy = false;
       this.wake(asked);
     });

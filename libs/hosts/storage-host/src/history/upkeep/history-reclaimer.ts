@@ -53,6 +53,9 @@ export class HistoryReclaimer {
   private dueAtMs = Infinity;
   private retryAtMs = 0;
   private isInRound = false;
+  /** The rounds that purge all deleted rows are numbered. These are the last that began and the last that succeeded. */
+  private lastBegun = 0;
+  private lastPurged = 0;
   private pause: { readonly fromMs: number; readonly purgeMs: number; readonly end: () => void } | undefined;
 
   constructor(private readonly parts: HistoryParts) {}
@@ -70,6 +73,13 @@ export class HistoryReclaimer {
   purgeAll(): void {
     this.parts.disk.dead.add(ALL_KEYS);
     this.schedule(MIN_DELAY_MS);
+  }
+
+  /** Asks for a round. Returns a function that tells whether the rows deleted so far have left the files. */
+  purgeSoon(): () => boolean {
+    const { lastBegun } = this;
+    this.schedule(MIN_DELAY_MS);
+    return () => this.lastPurged > lastBegun;
   }
 
   /** Call this several times a second. */
@@ -145,6 +155,7 @@ export class HistoryReclaimer {
 
   private *purgeDead(): Task {
     const { disk, historyIndex } = this.parts;
+    const number = ++this.lastBegun;
     yield* historyIndex.packAll();
     yield* disk.whenWritten(disk.lastTicket);
     let ranges = disk.dead.take();
@@ -153,6 +164,7 @@ export class HistoryReclaimer {
         ranges = yield* this.purgeStart(ranges);
         if (this.isCrowded) yield* this.purgeDensest();
       }
+      this.lastPurged = number;
     } finally {
       for (const range of ranges) disk.dead.add(range);
     }

@@ -25,6 +25,8 @@ export interface CommittedFeedsParts {
   closed(): ChangeId;
   /** Returns the sink for a store's changes in a partition. Undefined if changes are not published. */
   readonly sinkOf: ((store: TableStore, partition: number) => ChangeSink) | undefined;
+  /** Returns a store's changes without its erased values. */
+  shown(storeId: number, changes: Uint8Array): Uint8Array;
 }
 
 type LevelAsked = Omit<CommittedAsked, 'factor'>;
@@ -42,7 +44,7 @@ export class CommittedFeeds {
 
   constructor(private readonly parts: CommittedFeedsParts) {
     const { pendingTurns } = this;
-    const { replication, partitionCount, data, subjects, clock, timers, closed, sinkOf } = parts;
+    const { replication, partitionCount, data, subjects, clock, timers, closed, sinkOf, shown } = parts;
     const { leadership, records } = replication;
     const peers = new PeerRecords({
       data,
@@ -53,7 +55,7 @@ export class CommittedFeeds {
     const groups = new LedGroups({ leadership, records, peers, pendingTurns, partitionCount });
     this.groups = groups;
     this.changes = new CommittedChanges({ groups, partitionCount, closed, nowMs: () => clock.monotonicMs() });
-    if (sinkOf !== undefined) this.outlets = new CommittedOutlets({ groups, partitionCount, timers, sinkOf });
+    if (sinkOf !== undefined) this.outlets = new CommittedOutlets({ groups, partitionCount, timers, sinkOf, shown });
   }
 
   /** Call this for each table, with its stores that have a feed and a replication factor above one. */

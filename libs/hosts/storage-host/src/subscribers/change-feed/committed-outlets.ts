@@ -14,6 +14,8 @@ export interface CommittedOutletsParts {
   readonly timers: Timers;
   /** Returns the sink for a store's changes in a partition. */
   sinkOf(store: TableStore, partition: number): ChangeSink;
+  /** Returns a store's changes without its erased values. */
+  shown(storeId: number, changes: Uint8Array): Uint8Array;
 }
 
 interface StoreOutlets {
@@ -72,7 +74,7 @@ export class CommittedOutlets {
   }
 
   private adjust({ store, extractor, open }: StoreOutlets): void {
-    const { groups, timers, sinkOf } = this.parts;
+    const { groups, timers, sinkOf, shown } = this.parts;
     const raised = store.raises === undefined ? FIRST_ID : lastIdIn(store.raises[store.raises.length - 1].atMs);
     const from = laterId(raised, feedStartOf(store));
     const led = new Set(groups.of(store.replicas));
@@ -92,6 +94,7 @@ export class CommittedOutlets {
         timers,
         from,
         valuesAfterMs: store.valuesAfterMs ?? 0,
+        shown: (changes) => shown(store.id, changes),
       });
       open.set(group, { outlet, generation: groups.generationOf(group) });
     }

@@ -36,6 +36,8 @@ export interface GroupOutletParts {
   /** The store's changes up to this id precede its feed, or were published from another group. */
   readonly from: ChangeId;
   readonly valuesAfterMs: number;
+  /** Returns the changes without their erased values. */
+  shown(changes: Uint8Array): Uint8Array;
 }
 
 export class GroupOutlet {
@@ -67,7 +69,6 @@ export class GroupOutlet {
       if (!isAvailable) return this.begin();
       const changes = new ByteWriter();
       found.take(after, LAST_ID, Infinity, changes);
-      hideValuesUpTo(changes.written(), this.parts.valuesAfterMs);
       if (changes.length > 0) return this.give(changes.written());
       this.isBusy = false;
       if (!lane.isHeldUp) this.wake();
@@ -96,7 +97,9 @@ export class GroupOutlet {
   }
 
   private give(changes: Uint8Array): void {
-    this.parts.sink.take(changes, (isTaken) => {
+    const shown = this.parts.shown(changes);
+    hideValuesUpTo(shown, this.parts.valuesAfterMs);
+    this.parts.sink.take(shown, (isTaken) => {
       if (!isTaken) return this.later(() => this.give(changes));
       this.isBusy = false;
       this.wake();

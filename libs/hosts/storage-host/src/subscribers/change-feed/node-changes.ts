@@ -24,6 +24,7 @@ import {
   laterId,
   latestId,
   TAIL_BYTES,
+  withoutErased,
 } from '#libs/data/change-feed';
 import { feedSwitchMsOf, raiseSince, type RoutingTable, type TableStore } from '#libs/control/cluster';
 import { EventLogError } from '#libs/durability/event-log';
@@ -237,13 +238,24 @@ export class NodeChanges implements LogFollower {
       return done({ ...this.nothing(after), earlier: [], upTo });
     }
     if (feed === undefined || this.parts.state.isFrozen) return done(this.nothing(after));
-    if (isReplay) return this.readChanges(feed, asked, done);
+    const shown = (answer: ChangesAnswer): ChangesAnswer => ({
+      ...answer,
+      changes: this.withoutErased(storeId, answer.changes, isReplay),
+    });
+    if (isReplay) return this.readChanges(feed, asked, (answer) => done(shown(answer)));
     const start = feedStartOf(feed.store);
     this.readChanges(feed, asked, (answer) => {
       if (compareIds(after, start) < 0) return done({ ...this.nothing(after), first: laterId(start, answer.first) });
-      hideValuesUpTo(answer.changes, feed.store.valuesAfterMs ?? 0);
-      done(answer);
+      const visible = shown(answer);
+      hideValuesUpTo(visible.changes, feed.store.valuesAfterMs ?? 0);
+      done(visible);
     });
+  }
+
+  /** Uses the present markers, because a read may have begun before the latest. */
+  private withoutErased(storeId: number, changes: Uint8Array, isReplay = false): Uint8Array {
+    const store = this.parts.stores.get(storeId)?.definition;
+    return store === undefined ? changes : withoutErased(changes, store, isReplay);
   }
 
   private readChanges(feed: Feed, asked: ChangesAsked, done: (answer: ChangesAnswer) => void): void {
@@ -373,7 +385,8 @@ export class NodeChanges implements LogFollower {
       ((store: TableStore, partition: number): ChangeSink =>
         publisher.sink(store, partition, { clock, timers, closed }));
     const sinkOf = publishers?.sinkOf.bind(publishers) ?? toBus;
-    return new CommittedFeeds({ replication, partitionCount, data, subjects, clock, timers, closed, sinkOf });
+    const shown = this.withoutErased.bind(this);
+    return new CommittedFeeds({ replication, partitionCount, data, subjects, clock, timers, closed, sinkOf, shown });
   }
 
   /** Returns the highest id that a change up to now can have. */
