@@ -87,6 +87,7 @@ const HOST_FOLDERS = {
     'health',
     'erasure',
     'topology',
+    'past',
   ],
 };
 

@@ -310,7 +310,7 @@ describe('the console of a cluster', () => {
   scenario('finds who deleted keys, and undoes their changes without losing later writes', async () => {
     const values = () => run('MGET user:1 user:2 user:3 user:4 price junk');
     await goTo('Changes');
-    await page.getByText('This store keeps no history.').waitFor();
+    await page.getByText(/This store keeps no history.*backup --from-log.*restore --missing/).waitFor();
     await run('STORE ALTER default HISTORY 1h');
     const hasBegun = async () => /history_since_ms,[1-9]/.test(String(await run('STORE INFO default')));
     await until('every partition has a history', hasBegun, 60_000);

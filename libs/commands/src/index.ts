@@ -173,6 +173,7 @@ export type { Request } from './arguments/request.js';
 export { inOptionWords } from './store/option-words.js';
 export { policyRows, type PolicyRow } from './store/store-policies.js';
 export { type Field } from './store/definition-reply.js';
+export { listedFields } from './store/store-list.js';
 export { type HistoryValues, type StoreReport, type StoreValues } from './store/store-report.js';
 export {
   filterStatistics,

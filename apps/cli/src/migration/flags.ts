@@ -27,8 +27,9 @@ export type ImportFlags = JobFlags &
 
 export type BackupFlags = JobFlags &
   Switches<'keyByKey' | 'follow' | 'release'> & {
-    readonly [Name in 'name' | 'every' | 'keep' | 'sseKmsKeyId']?: string;
+    readonly [Name in 'name' | 'every' | 'keep' | 'sseKmsKeyId' | 'at' | 'match']?: string;
   } & {
+    readonly fromLog?: readonly string[];
     readonly sse?: Encryption['method'];
   };
 

@@ -47,7 +47,12 @@ variables give the credentials, the region and the endpoint.
 With --follow, the command keeps an archive in a folder or under s3://bucket/path
 until it is stopped: a full backup, and then the changed keys at each interval.
 After a crash, the same command continues the archive. If the cluster loses its
-data, the archive holds the last point before that until --release.`;
+data, the archive holds the last point before that until --release.
+
+With --from-log and --at, the command replays data folders up to a past moment,
+and needs no server. Give the folder of a standalone server or of the launcher,
+or those of the storage nodes. They may be in use, and are not changed. Without
+--at and a file, it lists the moments at which many keys were deleted.`;
 
 const RESTORE = `Loads a backup into a standalone server or a cluster of any size. It checks the
 whole file first, and refuses a target that is not empty. The file - is standard
@@ -133,9 +138,12 @@ export function addMigrationCommands(program: Command, { setExitCode }: Invocati
     .option('--skip-json', 'leave out JSON keys, for a server without that module')
     .action(async (path: string, flags: ExportFlags) => setExitCode(await (await jobs()).startExport(path, flags)));
   jobCommand(program, 'backup', 'write a backup of a running cluster or server', BACKUP)
-    .argument('<file>')
+    .argument('[file]')
     .option('--store <name,...>', 'back up only these stores, without users and functions')
     .option('--key-by-key', KEY_BY_KEY)
+    .option('--from-log <folder...>', 'read a past moment from the logs in these data folders')
+    .option('--at <time>', 'with --from-log, the moment, such as 2027-01-31T09:30:00Z or now-10m')
+    .option('--match <pattern>', 'with --at, back up only the keys that match')
     .option('--follow', 'keep an archive of all stores, until interrupted')
     .option('--every <duration>', 'with --follow, the time between points (1m)')
     .option('--keep <duration>', 'with --follow, how far back a restore can go (7d)')
@@ -143,7 +151,9 @@ export function addMigrationCommands(program: Command, { setExitCode }: Invocati
     .option('--release', 'only release the points that an archive holds after a loss')
     .addOption(new Option('--sse <method>', 'server-side encryption in the bucket').choices(['AES256', 'aws:kms']))
     .option('--sse-kms-key-id <id>', 'key for --sse aws:kms')
-    .action(async (path: string, flags: BackupFlags) => setExitCode(await (await jobs()).startBackup(path, flags)));
+    .action(async (path: string | undefined, flags: BackupFlags) =>
+      setExitCode(await (await jobs()).startBackup(path, flags)),
+    );
   jobCommand(program, 'restore', 'load a backup', RESTORE)
     .argument('<file>')
     .option('--check', 'only check the file or archive, without connecting')

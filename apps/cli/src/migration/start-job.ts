@@ -188,7 +188,10 @@ export function startExport(path: string, flags: ExportFollowFlags): Promise<num
   return start('export', flags, run, resultsOf(path));
 }
 
-export function startBackup(path: string, flags: BackupFlags): Promise<number> {
+export function startBackup(path: string | undefined, flags: BackupFlags): Promise<number> {
+  if (flags.fromLog !== undefined) return startFromLog(path, flags.fromLog, flags);
+  refuseFlags(flags, ['at', 'match'], 'without --from-log');
+  if (path === undefined) throw new UsageError(["missing required argument 'file'"]);
   if (flags.release === true) {
     refuseFlags(flags, ['follow', 'every', 'keep', 'name', 'store', 'keyByKey'], 'with --release');
     return start('backup', flags, async (job) => releaseLosses(job, await openObjects(path, job)));
@@ -205,6 +208,28 @@ export function startBackup(path: string, flags: BackupFlags): Promise<number> {
   const run = async (job: Job): Promise<void> => {
     const stores = (flags.store ?? (await impliedStore(job, flags)))?.split(',') ?? [];
     return runBackup({ ...job, encryption }, path, stores, flags.keyByKey);
+  };
+  return start('backup', flags, run, resultsOf(path));
+}
+
+async function startFromLog(path: string | undefined, folders: readonly string[], flags: BackupFlags): Promise<number> {
+  refuseFlags(flags, ['follow', 'release', 'every', 'keep', 'name', 'keyByKey'], 'with --from-log');
+  if (!isBucketUrl(path ?? '')) refuseFlags(flags, ['sse', 'sseKmsKeyId'], 'without s3://');
+  const { backUpMoment, listDeletions } = await import('./from-log/run-from-log.js');
+  const selection = { folders, storeNames: flags.store?.split(',') ?? [] };
+  if (flags.at === undefined) {
+    refuseFlags(flags, ['match'], 'without --at');
+    if (path !== undefined) throw new UsageError(['--at: is needed to write a file; omit the file to list moments']);
+    return start('backup', flags, (job) => listDeletions(job, selection));
+  }
+  if (path === undefined) throw new UsageError(['--at: needs a file to write; name it before --from-log']);
+  const { ms, warning } = timeFlag('--at', flags.at);
+  const encryption = parseEncryption(flags);
+  const codec = await (await import('#libs/adapters/codec-zstd')).loadCodec();
+  const run = (job: Job): Promise<void> => {
+    if (warning !== undefined) job.reporter.warn(warning);
+    const atMs = Math.min(ms, Date.now());
+    return backUpMoment({ ...job, encryption, codec }, path, { ...selection, atMs, pattern: flags.match });
   };
   return start('backup', flags, run, resultsOf(path));
 }

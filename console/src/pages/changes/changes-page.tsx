@@ -116,7 +116,11 @@ function ChangesCard({ selection, onUndo }: ChangesCardProps): ReactNode {
         )}
         <Outages store={selection.store} />
         {isHistoryOff(list.error) ? (
-          <Empty>This store keeps no history. You can turn it on in the store’s settings.</Empty>
+          <Empty>
+            This store keeps no history. You can turn it on in the store’s settings. Unless the store is tiered,
+            recently deleted keys are still in the log: <code>hypercache backup --from-log</code> finds them, and{' '}
+            <code>hypercache restore --missing</code> puts them back.
+          </Empty>
         ) : (
           <Loaded resource={list}>
             {(data) => (

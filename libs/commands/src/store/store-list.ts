@@ -20,15 +20,15 @@ export const storeList = defineGatewayCommand({
     const stores = context.stores().map((store) => shownStore(context, store));
     reply.arrayHeader(stores.length);
     for (const store of stores) {
-      const fields = [...definitionFields(store), ...indexFields(context, store), ...placementFields(store)];
-      fields.push(['databases', context.settings.databases()]);
-      replyFields(reply, fields);
+      const showsIndexes = context.visibleKeys()?.showsAllKeys(store.name) !== false;
+      replyFields(reply, listedFields(store, context.settings.databases(), showsIndexes));
     }
   },
 });
 
 /** Backups take the search indexes from here, each as JSON. Their user may read all keys. */
-function indexFields(context: GatewayContext, { name, indexes }: TableStore): readonly Field[] {
-  if (indexes === undefined || context.visibleKeys()?.showsAllKeys(name) === false) return [];
-  return [['indexes', new Set(indexes.map((index) => JSON.stringify(index)))]];
+export function listedFields(store: TableStore, databases: number, showsIndexes = true): readonly Field[] {
+  const indexes = showsIndexes ? store.indexes?.map((index) => JSON.stringify(index)) : undefined;
+  const indexFields: readonly Field[] = indexes === undefined ? [] : [['indexes', new Set(indexes)]];
+  return [...definitionFields(store), ...indexFields, ...placementFields(store), ['databases', databases]];
 }

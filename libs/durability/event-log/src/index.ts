@@ -14,6 +14,7 @@ export type { LogPosition } from './log-position.js';
 export type { LogReader, LogReaderVisitor } from './reading/log-reader.js';
 export type { EventLogOptions, SyncPolicy } from './options.js';
 export { RetryClock } from './files/retry-clock.js';
+export { type PastBase, type PastVisitor, replayPast } from './recovery/past-replay.js';
 export { ReplayFilter } from './recovery/replay-filter.js';
 export type { LogCut, OnDamage, RecoveryReport, RecoveryVisitor } from './recovery/recovery-visitor.js';
 

@@ -15,4 +15,6 @@ export {
   TransactionClient,
   type Words,
 } from './transactions/transaction-client.js';
+export { SIMULATION_EPOCH_MS } from './sim-time.js';
+export { replyConnectionOf } from './transactions/reply-connection.js';
 export { Transfers } from './transactions/transfers.js';

@@ -17,6 +17,7 @@ export {
   type StoreFields,
 } from './job/store-definitions.js';
 export {
+  batchesOf,
   beginCut,
   checkPlacements,
   CutLost,

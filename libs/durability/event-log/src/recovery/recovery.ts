@@ -28,7 +28,7 @@ export type RecoveryCallback = (error: EventLogError | undefined, log: Recovered
 type ReplaySummary = Pick<ReadLog, 'batches' | 'latest' | 'durable' | 'path'>;
 
 /** The state from which replay starts. */
-type Base = FoundCheckpoint | 'nothing';
+export type Base = FoundCheckpoint | 'nothing';
 
 const NOTHING_READ = { batches: 0, latest: { wallMs: 0, logical: 0 }, durable: LOG_START };
 
@@ -49,7 +49,8 @@ export class Recovery {
     private readonly done: RecoveryCallback,
   ) {}
 
-  run(): void {
+  /** `chooseBases` returns the bases in the order in which to try them. */
+  run(chooseBases: (found: FoundLog) => readonly Base[] = basesOf): void {
     new LogFolder(this.disk, this.names).inspect((error, found) => {
       if (error !== undefined) return this.refuse(error);
       this.found = found;
@@ -58,7 +59,7 @@ export class Recovery {
       this.logId = (typeof manifest === 'object' ? manifest.logId : heads[0]) ?? this.newLogId;
       const foreign = this.foreignFile();
       if (foreign !== undefined) return this.refuse(foreign);
-      const read = (): void => this.tryNext(basesOf(found));
+      const read = (): void => this.tryNext(chooseBases(found));
       if (this.isBlank && this.visitor.onBlank !== undefined) this.visitor.onBlank(read);
       else read();
     });

@@ -165,7 +165,11 @@ describe('the history of a cluster’s entries', () => {
     expect(client.call('history a')).toBe(
       '-ERR the store keeps no history: STORE ALTER default HISTORY 24h begins one\r\n',
     );
+    const hint = /backup --from-log.*restore --missing/;
+    for (const command of ['restore-to -1s match *', 'undo from -1s match *'])
+      expect(later(cluster, command)).toMatch(hint);
     expect(later(cluster, 'store alter default history 1d maxhistory 2mb')).toBe(OK);
+    expect(later(cluster, 'restore-to -1h match *')).toMatch(new RegExp(`^-TRIMMED .*${hint.source}`));
     expect(client.call('getat a -0s')).toBe('$1\r\n1\r\n');
     expect(client.call('history a')).toContain('found');
     expect(later(cluster, 'store alter default history off')).toBe(OK);

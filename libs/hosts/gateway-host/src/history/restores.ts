@@ -27,6 +27,11 @@ import { UndoRoom } from './undo-room.js';
 
 /** The number of partitions that are restored concurrently. A piece spends most of its time waiting for the disk. */
 const PARALLEL = 16;
+/** The refusal of a store whose history is off. Tiered stores and nodes without persistence have no values in a log. */
+const HISTORY_OFF = / begins one$/;
+const FROM_LOG =
+  "Recently deleted keys are still in the log: 'hypercache backup --from-log <data folder>' lists the deletions and with --at saves the keys, " +
+  "and 'hypercache restore --missing' puts them back";
 
 export class Restores {
   /** The restores and undos that are running, apart from dry runs. */
@@ -140,10 +145,10 @@ class RestoreJob {
     yield* this.inPartitions('check', this.procedure.caller.database, function* (work) {
       const error = yield* settled(steps.run(work, (piece) => (facts[work.partition] = piece.facts)));
       if (error === undefined) return;
-      if (firstMs(error) === 0) throw error;
+      if (firstMs(error) === 0) throw HISTORY_OFF.test(error.message) ? withLogHint(error) : error;
       if (trimmed === undefined || firstMs(error) > firstMs(trimmed)) trimmed = error;
     });
-    if (trimmed !== undefined) throw trimmed;
+    if (trimmed !== undefined) throw withLogHint(trimmed);
   }
 
   private through(mode: RestoreMode, database: number): Task {
@@ -187,4 +192,8 @@ class RestoreJob {
     if (this.whole !== undefined && !isByKey) options.push('GROUP', this.whole);
     return options;
   };
+}
+
+function withLogHint({ message }: RespError): RespError {
+  return new RespError(`${message}. ${FROM_LOG}`);
 }

@@ -61,7 +61,10 @@ export class NodeStores {
   constructor(
     readonly events: EventBatch,
     readonly statistics: StorageStatistics,
-    private readonly options: StorageOptions,
+    private readonly options: Pick<
+      StorageOptions,
+      'nodeMemoryBytes' | 'pressureLevels' | 'compression' | 'reclaimPages' | 'filterSweepKeys'
+    >,
     {
       logger,
       codec,

@@ -37,31 +37,65 @@ export async function runBackup(
   storeNames: readonly string[],
   isKeyByKey = false,
 ): Promise<void> {
-  const output = isBucketUrl(path) ? await bucketOutput(path, job, storeNames) : outputAt(path, job.signal);
+  const output = await backupOutput(job, path, () =>
+    Connection.use(job.server, job, (connection) => estimateBytes(connection, storeNames)),
+  );
   for (let attempt = 1; ; attempt++) {
     try {
       return await writeBackup(job, output, storeNames, isKeyByKey);
     } catch (error) {
-      if (error instanceof UnconfirmedUpload) throw withSentence(error, 'The object may have been written.');
       // Standard output cannot take back what it has been given.
       const isRepeatable = error instanceof CutLost && path !== STANDARD_STREAM && attempt < MAX_ATTEMPTS;
-      if (!isRepeatable) throw withSentence(error, output.failureText);
+      if (!isRepeatable) throw failureOf(error, output);
       job.reporter.warn(`The backup starts again: ${error.message}.`);
     }
   }
 }
 
-async function bucketOutput(url: string, job: Job & BucketOptions, storeNames: readonly string[]): Promise<Output> {
+/** Writes a backup of keys that were read without a server. */
+export async function saveBackup(
+  job: Job & BucketOptions,
+  path: string,
+  manifest: Manifest,
+  batches: AsyncIterable<BackupKeys>,
+): Promise<void> {
+  const output = await backupOutput(job, path, async () => undefined);
+  const text = await writeKeys(output, manifest, batches).catch((error: unknown) => {
+    throw failureOf(error, output);
+  });
+  job.reporter.result(text);
+}
+
+function failureOf(error: unknown, { failureText }: Output): unknown {
+  return withSentence(error, error instanceof UnconfirmedUpload ? 'The object may have been written.' : failureText);
+}
+
+/** Returns the sentence that reports the result. */
+async function writeKeys(output: Output, manifest: Manifest, batches: AsyncIterable<BackupKeys>): Promise<string> {
+  let count = 0;
+  async function* counting(): AsyncGenerator<BackupKeys> {
+    for await (const batch of batches) {
+      count += batch.keys.length;
+      yield batch;
+    }
+  }
+  const bytes = await output.write(encodeBackup(manifest, counting()));
+  return `Backed up ${contentsText(count, manifest)} to ${output.name} (${counted(bytes, 'byte')}).`;
+}
+
+async function backupOutput(
+  job: Job & BucketOptions,
+  url: string,
+  estimate: () => Promise<number | undefined>,
+): Promise<Output> {
+  if (!isBucketUrl(url)) return outputAt(url, job.signal);
   const { bucket, path } = await openBucket(url, job);
   if (path === '' || path.endsWith('/'))
     throw new ToolError(`${url} names no object; add a name, or --follow for an archive`);
   return {
     name: url,
     failureText: 'No object was written.',
-    async write(chunks) {
-      const estimate = await Connection.use(job.server, job, (connection) => estimateBytes(connection, storeNames));
-      return bucket.upload(path, compressed(chunks), partBytesFor(estimate));
-    },
+    write: async (chunks) => bucket.upload(path, compressed(chunks), partBytesFor(await estimate())),
   };
 }
 
@@ -98,17 +132,11 @@ async function writeBackup(
     if (namesOf(manifest.stores).join() !== names.join()) {
       throw connection.failure('a store was created or dropped while the backup began; repeat it');
     }
-    let count = 0;
     async function* batches(from: StoresSource, through: Connection): AsyncGenerator<BackupKeys> {
-      for await (const batch of readKeys(from, 'Backing up', job)) {
-        count += batch.keys.length;
-        yield batch;
-      }
+      yield* readKeys(from, 'Backing up', job);
       await checkPlacements(through, stores);
     }
-    const bytes = await output.write(encodeBackup(manifest, batches(source, connection)));
-    const contents = contentsText(count, manifest);
-    job.reporter.result(`Backed up ${contents} to ${output.name} (${counted(bytes, 'byte')}).${pauseText(source)}`);
+    job.reporter.result((await writeKeys(output, manifest, batches(source, connection))) + pauseText(source));
     if (storeNames.length === 0) await recordBackup(job, connection);
   } finally {
     await source?.close();

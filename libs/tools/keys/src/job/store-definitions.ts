@@ -65,7 +65,11 @@ export async function ownStoreOf(connection: Connection): Promise<string | undef
 }
 
 /** Throws if one of the names is not that of a store. */
-export function checkStoreNames(names: readonly string[], stores: readonly StoreFields[], owner: string): void {
+export function checkStoreNames(
+  names: readonly string[],
+  stores: readonly Pick<StoreFields, 'name'>[],
+  owner: string,
+): void {
   const unknown = names.find((name) => !stores.some((store) => store.name === name));
   if (unknown !== undefined) throw new ToolError(`${owner} has no store ${unknown}`);
 }

@@ -174,7 +174,11 @@ export async function checkPlacements(connection: Connection, before: readonly S
   }
 }
 
-function* batchesOf(store: string, found: readonly CutKey[], ignoresIdle: boolean): Generator<Batch> {
+export function* batchesOf(
+  store: string,
+  found: readonly CutKey[],
+  ignoresIdle: boolean,
+): Generator<Pick<Batch, 'place'> & { readonly keys: readonly CutKey[] }> {
   const byDatabase = new Map<number, CutKey[]>();
   for (const key of found) {
     if (!byDatabase.has(key.database)) byDatabase.set(key.database, []);
