@@ -1,5 +1,6 @@
 // node-redis over RESP2 and RESP3: automatic pipelining, its iterator, and type mappings.
 import { createClient, RESP_TYPES } from 'redis';
+import { nodeRedisSketchCases } from './node-redis-sketch-cases.js';
 import { type AskTarget, expectTtl } from './target.js';
 
 export function nodeRedisCases(target: AskTarget): void {
@@ -62,6 +63,8 @@ export function nodeRedisCases(target: AskTarget): void {
         }
         expect(await bf.mExists('seen:copy', ['a', 'd', 'e'])).toEqual([true, true, false]);
       }));
+
+    nodeRedisSketchCases(connected);
 
     it('pipelines concurrent commands', () =>
       connected(async (client) => {

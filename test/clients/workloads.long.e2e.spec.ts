@@ -7,6 +7,7 @@ import {
 } from '../client-cases/long-script-cases.js';
 import { celeryAndRedisPyCases, frameworkCases, PROGRAM_PREREQUISITES } from '../programs/program-cases.js';
 import { REDISVL_PYTHON, redisvlCases } from '../programs/redisvl-cases.js';
+import { redisPySketchCases } from '../programs/sketch-cases.js';
 import { type Standalone, startStandalone } from '../support/hypercache.js';
 import { describeWith, fileNeeds } from '../support/prerequisites.js';
 import { useWorkloadCluster } from './workload-cluster.js';
@@ -30,6 +31,7 @@ describe('on a standalone server', () => {
   describeWith(PROGRAM_PREREQUISITES, 'Celery and redis-py', () => celeryAndRedisPyCases(ports));
   describeWith(PROGRAM_PREREQUISITES, 'frameworks in other languages', () => frameworkCases(ports));
   describeWith([REDISVL_PYTHON], 'RedisVL', () => redisvlCases(ports));
+  describeWith([REDISVL_PYTHON], 'a recent redis-py', () => redisPySketchCases(ports));
 });
 
 describe('on a cluster with two gateways and three replicas', () => {
@@ -46,4 +48,5 @@ describe('on a cluster with two gateways and three replicas', () => {
   });
   describeWith(PROGRAM_PREREQUISITES, 'frameworks in other languages', () => frameworkCases(ports));
   describeWith([REDISVL_PYTHON], 'RedisVL', () => redisvlCases(ports));
+  describeWith([REDISVL_PYTHON], 'a recent redis-py', () => redisPySketchCases(ports));
 });

@@ -65,23 +65,29 @@ describe('the console of a standalone server', () => {
     await run('DEL order');
   });
 
-  scenario('shows field expiries, the settings of a Bloom filter, and the newest stream entry first', async () => {
-    await run('HSETEX codes EX 864000 FIELDS 1 pin 1');
-    await run('BF.RESERVE seen 0.001 5000');
-    for (const year of [2020, 2021]) await run(`XADD log ${Date.UTC(year, 5, 15)}-0 a b`);
-    await showKey('codes');
-    await row('Selected key', 'pin').getByText('10 d').waitFor();
-    await showKey('seen');
-    await row('Selected key', 'Error rate').getByText('0.1 %').waitFor();
-    await row('Selected key', 'Capacity').getByText('5,000').waitFor();
-    await showKey('log');
-    const firstRow = card('Selected key').locator('tbody tr').first();
-    await firstRow.getByText('2021-06-1').waitFor();
-    await screenshot(page, 'stream-times');
-    await button('Oldest first').click();
-    await firstRow.getByText('2020-06-1').waitFor();
-    await run('DEL codes seen log');
-  });
+  scenario(
+    'shows field expiries, the settings of filters and sketches, and the newest stream entry first',
+    async () => {
+      await run('HSETEX codes EX 864000 FIELDS 1 pin 1');
+      await run('BF.RESERVE seen 0.001 5000');
+      for (const year of [2020, 2021]) await run(`XADD log ${Date.UTC(year, 5, 15)}-0 a b`);
+      await showKey('codes');
+      await row('Selected key', 'pin').getByText('10 d').waitFor();
+      await showKey('seen');
+      await row('Selected key', 'Error rate').getByText('0.1 %').waitFor();
+      await row('Selected key', 'Capacity').getByText('5,000').waitFor();
+      await run('CMS.INITBYDIM views 2000 7');
+      await showKey('views');
+      await row('Selected key', 'Width').getByText('2,000').waitFor();
+      await showKey('log');
+      const firstRow = card('Selected key').locator('tbody tr').first();
+      await firstRow.getByText('2021-06-1').waitFor();
+      await screenshot(page, 'stream-times');
+      await button('Oldest first').click();
+      await firstRow.getByText('2020-06-1').waitFor();
+      await run('DEL codes seen log');
+    },
+  );
 
   scenario('creates, edits and drops a store', async () => {
     await goTo('Stores');

@@ -88,7 +88,7 @@ it('reads sorted sets and streams from their end', async () => {
 
 it('adds the details that the user has a right to, and logs no refusal', async () => {
   const lines = ['HSET h a 1 b 2', 'HEXPIRE h 3600 FIELDS 1 b', 'BF.RESERVE f 0.02 50 NONSCALING', 'ACL LOG RESET'];
-  lines.push('ACL SETUSER some on >pw %R~* ~h +@read +hdel -hpttl -bf.debug');
+  lines.push('ACL SETUSER some on >pw %R~* ~h +@read +hdel -hpttl -bf.debug -topk.info', 'TOPK.RESERVE top 3');
   for (const line of lines) await redis.run(...line.split(' '));
   const some = { authorization: `Basic ${btoa('some:pw')}` };
   const ttls = async (headers) =>
@@ -107,6 +107,8 @@ it('adds the details that the user has a right to, and logs no refusal', async (
     error_rate: 0.02,
   });
   expect(await details('f', some)).toMatchObject({ allowed_writes: [], bloom: { error_rate: null } });
+  expect((await details('top', {})).sketch).toEqual({ k: 3, width: 8, depth: 7, decay: 0.9 });
+  expect((await details('top', some)).sketch).toBeUndefined();
   expect((await details('h', some)).allowed_writes).toEqual(['HDEL']);
   expect(await redis.run('ACL', 'LOG')).toEqual([]);
 });

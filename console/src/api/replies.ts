@@ -168,6 +168,7 @@ export interface KeyMetadata {
   readonly preview?: string;
   readonly allowed_writes?: readonly string[];
   readonly bloom?: BloomSettings;
+  readonly sketch?: Readonly<Record<string, number>>;
 }
 
 export interface BloomSettings {

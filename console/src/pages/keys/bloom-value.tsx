@@ -1,7 +1,7 @@
 import type { ReactNode } from 'react';
 import type { BloomSettings } from '../../api/replies.js';
 import { formatCount, formatPercent } from '../../data/format.js';
-import { Table } from '../../parts/layout.js';
+import { PropertyTable } from './property-table.js';
 
 export function BloomValue({ settings }: { readonly settings: BloomSettings }): ReactNode {
   const rows = {
@@ -11,14 +11,5 @@ export function BloomValue({ settings }: { readonly settings: BloomSettings }): 
     'Sub-filters': settings.filters,
     Expansion: settings.expansion ?? 'Does not grow',
   };
-  return (
-    <Table columns={['Property', 'Value']} empty="">
-      {Object.entries(rows).map(([name, value]) => (
-        <tr key={name}>
-          <th scope="row">{name}</th>
-          <td>{value}</td>
-        </tr>
-      ))}
-    </Table>
-  );
+  return <PropertyTable rows={rows} />;
 }

@@ -20,6 +20,7 @@ import { DOCUMENT_TYPE, DocumentValue } from './document-value.js';
 import { KeyHistory } from './key-history.js';
 import { TypeBadge } from './key-rows.js';
 import { AllowedWrites, MayWrite } from './may-write.js';
+import { SketchValue } from './sketch-value.js';
 import { StreamGroups } from './stream-groups.js';
 import { readString, type StringEntry, StringValue } from './string-value.js';
 
@@ -96,6 +97,7 @@ export function KeyDetail({ address, onListChange, onChange }: KeyDetailProps): 
                   </p>
                   {data.string && <StringValue address={address} entry={data.string} onChange={reload} />}
                   {data.bloom && <BloomValue settings={data.bloom} />}
+                  {data.sketch && <SketchValue info={data.sketch} />}
                   {data.type === DOCUMENT_TYPE && (
                     <DocumentValue address={address} bytes={data.length} revision={revision} onChange={reload} />
                   )}

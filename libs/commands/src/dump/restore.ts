@@ -28,7 +28,7 @@ export const restore = defineStorageCommand({
   since: '2.6.0',
   summary: 'Creates a key from a payload that DUMP returned on HyperCache, Redis 6 to 8 or Valkey.',
   differences:
-    'The arrays of Redis 8.8, its Bloom filters and the module types that HyperCache lacks are refused. A payload is always checked in full. IDLETIME and FREQ ' +
+    'The arrays of Redis 8.8, its filters and sketches, and the module types that HyperCache lacks are refused. A payload is always checked in full. IDLETIME and FREQ ' +
     'are validated and have no effect. ' +
     'The payload must fit `limits.max_value_bytes`. ' +
     SIZE_DIFFERENCE,

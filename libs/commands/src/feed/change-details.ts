@@ -19,7 +19,7 @@ export interface ChangeDetails {
   readonly commands?: readonly (readonly string[])[];
   /** In place of `commands` if a word is not valid UTF-8. Every word is then encoded. */
   readonly commands_base64?: readonly (readonly string[])[];
-  /** Present if the change, its value or the previous string is too long, and for a Bloom filter. */
+  /** Present if the change, its value or the previous string is too long, and for a filter or sketch. */
   readonly values_left_out?: true;
 }
 

@@ -21,7 +21,8 @@ const OTHER_KEYS = 320;
 const FLOORS = { roundTrips: 1, busBytes: 1_000, logBytes: 200, visits: 30 };
 
 /** The work or the result of these commands grows with a value or with the other keys on Redis too. */
-const AS_ON_REDIS = 'lcs bitop lrem sdiffstore zdiffstore sunionstore zunionstore copy pfcount pfmerge flushall';
+const AS_ON_REDIS =
+  'lcs bitop lrem sdiffstore zdiffstore sunionstore zunionstore copy pfcount pfmerge cms.merge flushall';
 /** The other exemptions. The data types guide has the same list. */
 const EXEMPT = {
   'It copies the value to the partition of its new name.': 'rename renamenx',
@@ -30,7 +31,7 @@ const EXEMPT = {
     'memory|prefixes store|advice history-forget history-scan restore-to undo',
 };
 /** These run another command, have channels for keys, or are steps that only the gateway and the tools send. */
-const NOT_MEASURED = /^(watch$|s(un)?subscribe$|hc\.|migrate$|bf.loadchunk$)/;
+const NOT_MEASURED = /^(watch$|s(un)?subscribe$|hc\.|migrate$|\w+\.loadchunk$)/;
 
 /** These replace the shared templates, whose results would be large, or which have none. */
 const SMALL_FORMS = {
@@ -68,6 +69,10 @@ const FILLERS = {
   stream: (key, count) => range(count, (i) => ['xadd', key, `3-${i + 1}`, 'f', name(i)]),
   sketch: (key, count) => [['pfadd', key, ...range(count, name)]],
   bloom: (key, count) => [['bf.madd', key, ...range(count, name)]],
+  cuckoo: (key, count) => [['cf.insert', key, 'items', ...range(count, name)]],
+  counts: (key, count) => [['cms.incrby', key, ...range(count, (i) => [name(i), 1]).flat()]],
+  top: (key, count) => [['topk.add', key, ...range(count, name)]],
+  digest: (key, count) => [['tdigest.add', key, ...range(count, (i) => i)]],
   json: (key, count) => [['json.set', key, '$.more', JSON.stringify(range(count, name))]],
 };
 /** Keys of different partitions. */

@@ -189,6 +189,49 @@ export const FAMILIES = {
       'bf.scandump': ['@ 0'],
     },
   },
+  cuckoo: {
+    create: ['cf.reserve @ 4000', 'cf.add @ a'],
+    templates: {
+      'cf.add cf.addnx cf.exists cf.mexists cf.count cf.del': ['@ $v'],
+      'cf.info cf.debug cf.compact': ['@'],
+      'cf.insert cf.insertnx': ['@ items $v'],
+      'cf.reserve': ['@ 100'],
+      'cf.scandump': ['@ 0'],
+    },
+  },
+  counts: {
+    create: ['cms.initbydim @ 1000 7', 'cms.incrby @ a 1'],
+    templates: {
+      'cms.incrby': ['@ $v $n'],
+      'cms.query': ['@ $v'],
+      'cms.info': ['@'],
+      'cms.initbydim': ['@ 1000 7'],
+      'cms.initbyprob': ['@ 0.002 0.01'],
+      'cms.merge': ['@ 2 @ @ weights 1 $n'],
+      'cms.scandump': ['@ 0'],
+    },
+  },
+  top: {
+    // With a decay of 1, no result depends on chance.
+    create: ['topk.reserve @ 1000 1000 4 1', 'topk.add @ a'],
+    templates: {
+      'topk.add topk.query topk.count': ['@ $v'],
+      'topk.incrby': ['@ $v $n'],
+      'topk.list topk.info': ['@'],
+      'topk.reserve': ['@ 2 8 4 1'],
+      'topk.scandump': ['@ 0'],
+    },
+  },
+  digest: {
+    create: ['tdigest.create @ compression 10', 'tdigest.add @ 1 2'],
+    templates: {
+      'tdigest.add tdigest.cdf tdigest.rank tdigest.revrank tdigest.byrank tdigest.byrevrank': ['@ $n'],
+      'tdigest.create tdigest.reset tdigest.min tdigest.max tdigest.info': ['@'],
+      'tdigest.quantile': ['@ 0.5'],
+      'tdigest.trimmed_mean': ['@ 0.1 0.9'],
+      'tdigest.merge': ['@ 2 @ @'],
+    },
+  },
   json: {
     create: ['json.set @ $ {"a":[1,2],"n":1,"s":"x","b":true}'],
     templates: {
@@ -309,7 +352,8 @@ export const EXEMPT = {
     'quit reset shutdown monitor sync replconf subscribe unsubscribe psubscribe punsubscribe ssubscribe sunsubscribe',
   'It holds back the commands of all clients.': 'client|pause',
   'It needs a second server, or a file.': 'migrate config|rewrite acl|load acl|save',
-  'It takes a payload or an id that only another command can produce.': 'bf.loadchunk function|restore ft.cursor',
+  'It takes a payload or an id that only another command can produce.':
+    'bf.loadchunk cf.loadchunk cms.loadchunk topk.loadchunk function|restore ft.cursor',
   'It starts work in the background whose progress the next call reports.':
     'save bgsave bgrewriteaof hfilter hset_filter',
   'It changes the members or the placement of the cluster.':

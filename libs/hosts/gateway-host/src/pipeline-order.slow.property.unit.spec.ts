@@ -85,6 +85,10 @@ const READS = {
   zset: ['zrange', '0', '-1', 'withscores'],
   stream: ['xrange', '-', '+'],
   'MBbloom--': ['bf.card'],
+  MBbloomCF: ['cf.debug'],
+  'CMSk-TYPE': ['cms.query', 'a', 'b'],
+  'TopK-TYPE': ['topk.list', 'withcount'],
+  'TDIS-TYPE': ['tdigest.trimmed_mean', '0', '1'],
   'ReJSON-RL': ['json.get'],
 };
 

@@ -14,6 +14,7 @@ const MAX_PIECE_ELEMENTS = 2048;
 const PIECE_BYTES = 1024 * 1024;
 /** A key can be replaced by another type while it is read. The read then starts again. */
 const MAX_ATTEMPTS = 3;
+const KEY_REPLACED = /^(WRONGTYPE|NOGROUP|ERR no such key|ERR not found|\w+: key does not exist)/;
 const NO_FIELD = -2;
 
 interface PieceOptions {
@@ -37,8 +38,7 @@ export function* fetchInPieces(
       const [after] = yield [['HENTRY', key]];
       return { value, hasChanged: versionOf(before) !== versionOf(after) };
     } catch (error) {
-      const isReplaced =
-        error instanceof FetchError && /^(WRONGTYPE|NOGROUP|ERR no such key|ERR not found)/.test(error.message);
+      const isReplaced = error instanceof FetchError && KEY_REPLACED.test(error.message);
       if (!isReplaced || attempt === MAX_ATTEMPTS) throw error;
     }
   }

@@ -17,7 +17,11 @@ export function readModuleValue(input: RdbReader): RdbModuleValue {
   const id = BigInt(input.unsigned());
   const [name, version] = [moduleNameOf(id), Number(id & 1023n)];
   const format = input.options.modules?.find((each) => each.name === name);
-  if (format === undefined) throw new RdbError('unsupported', `the module type ${name} is not supported`);
+  if (format === undefined) {
+    const isKnown = input.options.modules?.some(({ typeName }) => typeName === name) === true;
+    const subject = `${isKnown ? "Redis's stored form of " : ''}the module type ${name}`;
+    throw new RdbError('unsupported', `${subject} is not supported`);
+  }
   const convert = format.converters?.get(version);
   if (version !== format.version && convert === undefined) {
     throw new RdbError('unsupported', `version ${version} of the module type ${name} is not supported`);

@@ -11,6 +11,8 @@ export interface ContractType {
   readonly name: string;
   /** The reply of TYPE, for a module type. */
   readonly moduleType?: string;
+  /** For a type that is never packed. */
+  readonly isAlwaysLarge?: true;
   /** Creates an empty value, for a type whose size does not follow from its elements. */
   create?(elements: number): string[];
   /** The least memory of a value, if it is not that of its elements' text. */
@@ -82,6 +84,17 @@ export const CONTRACT_TYPES: readonly ContractType[] = [
     add: (ids) => [['json.arrappend', '$', ...ids.map((id) => JSON.stringify(textOf(id).repeat(3)))]],
     remove: () => ['json.del', '$[0]'],
     notifications: ['json.arrappend', 'json.del'],
+  },
+  {
+    // It stands for all sketches, and its decay is random.
+    name: 'Top-K list',
+    moduleType: 'TopK-TYPE',
+    isAlwaysLarge: true,
+    create: (elements) => ['topk.reserve', `${elements}`, '400', '4', '0.9'],
+    textCopies: 3,
+    add: (ids) => [['topk.incrby', ...ids.flatMap((id) => [textOf(id), `${id}`])]],
+    remove: (id) => ['topk.add', textOf(id)],
+    notifications: ['topk.incrby', 'topk.add'],
   },
 ];
 

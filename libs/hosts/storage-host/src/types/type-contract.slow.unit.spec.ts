@@ -13,7 +13,7 @@ const SIZES = { packed: 4, tree: 300 };
 const GROUP = groupOf(PARTITION, 3);
 const CASES = CONTRACT_TYPES.flatMap((type) =>
   Object.entries(SIZES).map(([form, elements]) => ({ name: type.name, type, form, elements })),
-);
+).filter(({ type, form }) => form === 'tree' || !type.isAlwaysLarge);
 
 function checkpointsOf(rig, node) {
   return rig.host(node).persistence.log.checkpoints;

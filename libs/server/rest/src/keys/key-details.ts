@@ -1,4 +1,4 @@
-/** The optional part of a key's metadata: the changes that the caller may make, and the settings of a Bloom filter. */
+/** The optional part of a key's metadata: the changes that the caller may make, and the settings of a filter or sketch. */
 import { utf8Text } from '#libs/foundation/kernel';
 import type { RespValue } from '#libs/protocol/resp';
 import type { Words } from '../access/route-commands.js';
@@ -16,6 +16,13 @@ export const WRITE_COMMANDS = [
   ...EDIT_COMMANDS,
 ];
 
+const SKETCH_INFO_COMMANDS = new Map([
+  ['MBbloomCF', 'CF.INFO'],
+  ['CMSk-TYPE', 'CMS.INFO'],
+  ['TopK-TYPE', 'TOPK.INFO'],
+  ['TDIS-TYPE', 'TDIGEST.INFO'],
+]);
+
 interface BloomSettings {
   readonly capacity: number;
   readonly items: number;
@@ -27,6 +34,7 @@ interface BloomSettings {
 export interface KeyDetails {
   readonly allowed_writes: readonly string[];
   readonly bloom?: BloomSettings;
+  readonly sketch?: Readonly<Record<string, number>>;
 }
 
 interface Commands {
@@ -36,10 +44,17 @@ interface Commands {
 
 export async function keyDetails(key: Uint8Array, type: string, commands: Commands): Promise<KeyDetails> {
   const showsBloom = type === 'MBbloom--' && commands.allows(['BF.INFO', key]);
+  const sketchInfo = SKETCH_INFO_COMMANDS.get(type);
+  const showsSketch = sketchInfo !== undefined && commands.allows([sketchInfo, key]);
   return {
     allowed_writes: WRITE_COMMANDS.filter((name) => commands.allows([name, key])),
     ...(showsBloom && { bloom: await bloomSettings(key, commands) }),
+    ...(showsSketch && { sketch: numbersOf(await commands.run([sketchInfo, key])) }),
   };
+}
+
+function numbersOf(map: RespValue): Record<string, number> {
+  return Object.fromEntries((map as [string, RespValue][]).map(([name, value]) => [name, Number(value)]));
 }
 
 async function bloomSettings(key: Uint8Array, { allows, run }: Commands): Promise<BloomSettings> {

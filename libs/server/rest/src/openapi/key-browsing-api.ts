@@ -40,7 +40,7 @@ export function describeKeyBrowsing(): void {
       { type: 'integer', minimum: 1, maximum: MAX_PREVIEW_BYTES },
       1024,
     ),
-    flagQuery('details', 'Also return `allowed_writes` and `bloom`.', false),
+    flagQuery('details', 'Also return `allowed_writes`, `bloom` and `sketch`.', false),
     jsonResponse(200, 'The metadata', 'KeyMetadata', { type: 'string', ttl_ms: 59_957, length: 3, preview: 'QWRh' }),
     ...problemResponses(NO_SUCH_KEY, ...DATA_PROBLEMS),
   );

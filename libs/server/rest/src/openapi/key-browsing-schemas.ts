@@ -26,8 +26,13 @@ export const KEY_BROWSING_SCHEMAS = {
         expansion: nullable('integer', 'The growth from one sub-filter to the next; null if it does not grow.'),
         error_rate: nullable('number', 'The rate of false positives; null without the right to BF.DEBUG.'),
       }),
+      sketch: {
+        type: 'object',
+        additionalProperties: { type: 'number' },
+        description: 'The reply of CF.INFO, CMS.INFO, TOPK.INFO or TDIGEST.INFO, if the caller may run it.',
+      },
     },
-    ['preview', 'allowed_writes', 'bloom'],
+    ['preview', 'allowed_writes', 'bloom', 'sketch'],
   ),
   Ttl: object('A time to live.', {
     ttl_ms: { type: 'integer', minimum: 1, maximum: REST_BOUNDS.maxTtlMs, description: 'Milliseconds from now.' },

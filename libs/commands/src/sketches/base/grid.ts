@@ -1,0 +1,77 @@
+/**
+ * The matrix of a count-min sketch or a Top-K list, in which an item has one cell per row.
+ *
+ * A page holds 8 columns of a band of up to 5 rows. An item uses one page per band, so it costs a fifth of the lookups
+ * that independent rows would. The rows of a band share their page's load, but an item still collides in all of them
+ * less often than the 2^-rows that a count-min sketch promises. With more rows or fewer columns per page, it would not.
+ */
+import type { Request } from '../../arguments/request.js';
+import { ItemHash } from '../../bloom/item-hash.js';
+import { MAX_PAGES, Sketch } from './sketch.js';
+
+const COLUMN_BITS = 3;
+const COLUMNS = 2 ** COLUMN_BITS;
+const MAX_BAND_ROWS = 5;
+/** Enough for any probability that a double can express. It bounds the work per item. */
+export const MAX_DEPTH = 2048;
+
+/** The first fields of the header. */
+export const WIDTH = 0;
+export const DEPTH = 1;
+
+/** Whether a grid can have this size. Both numbers must be positive integers. */
+export function fitsGrid(width: number, depth: number): boolean {
+  return depth <= MAX_DEPTH && Math.ceil(width / COLUMNS) * Math.ceil(depth / MAX_BAND_ROWS) <= MAX_PAGES;
+}
+
+export abstract class Grid extends Sketch {
+  protected depth = 0;
+  protected readonly hash = new ItemHash();
+  private bandRows = 0;
+  private bandPages = 0;
+  private row = 0;
+  /** The offset of the current row in its page, and the columns of the band's remaining rows. */
+  private rowAt = 0;
+  private columns = 0;
+
+  constructor(
+    fieldCount: number,
+    private readonly cellBytes: number,
+  ) {
+    super(fieldCount);
+  }
+
+  protected override layOut(): void {
+    this.depth = this.get(DEPTH);
+    const bands = Math.ceil(this.depth / MAX_BAND_ROWS);
+    this.bandRows = Math.ceil(this.depth / bands);
+    this.bandPages = Math.ceil(this.get(WIDTH) / COLUMNS);
+    this.pageBytes = this.bandRows * COLUMNS * this.cellBytes;
+    this.pageCount = bands * this.bandPages;
+  }
+
+  protected override hasValidHeader(): boolean {
+    return this.isInteger(WIDTH, 1) && this.isInteger(DEPTH, 1, MAX_DEPTH);
+  }
+
+  /** Starts the walk over the cells of the item in an argument. */
+  protected beginItem({ buffer, offsets, lengths }: Request, index: number): void {
+    this.hash.absorb(buffer, offsets[index], lengths[index]);
+    this.hash.beginLayer(0);
+    this.row = 0;
+  }
+
+  /** Returns the offset in `copies` of the item's cell in the next row. */
+  protected nextCell(): number {
+    const { hash, bandRows, bandPages, cellBytes } = this;
+    const row = this.row++;
+    if (row % bandRows === 0) {
+      this.rowAt = this.page((row / bandRows) * bandPages + hash.next(bandPages));
+      this.columns = hash.next(COLUMNS ** MAX_BAND_ROWS);
+    }
+    const at = this.rowAt + (this.columns & (COLUMNS - 1)) * cellBytes;
+    this.rowAt += COLUMNS * cellBytes;
+    this.columns >>>= COLUMN_BITS;
+    return at;
+  }
+}

@@ -1,0 +1,180 @@
+/**
+ * A sketch as a series of chunks, for DUMP, RESTORE, SCANDUMP and LOADCHUNK. Clients store chunks, so their layout must
+ * not change.
+ *
+ *     "HCSH" | type u8 | header | checksum                                               the first chunk
+ *     "HCSE" | type u8 | per element: key and value length u32, key, value | checksum    the others
+ *
+ * Numbers are little-endian, and the checksum is that of a Bloom filter's chunks. The chunks have the pages and the
+ * elements after them. A cursor is 1 plus a page number, or beyond all page numbers, 1 plus a position in those elements.
+ */
+import { ByteWriter, crc32, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
+import { ByteStrings } from '#libs/protocol/rdb';
+import { integerArgument } from '../../arguments/number-arguments.js';
+import { BAD_CHUNK, DAMAGED_CHUNK, verified } from '../../bloom/chunks.js';
+import type { StorageContext } from '../../context/storage-context.js';
+import type { ModuleType } from '../../module-types/module-type.js';
+import type { ArgumentDoc } from '../../table/command-row.js';
+import { defineSketchCommand, type SketchKind, type SketchRow, withinBounds, WRONG_TYPE } from './sketch-command.js';
+import { MAX_PAGES, numberInKey, PAGE_PREFIX } from './sketch.js';
+
+const HEADER_MARK = 'HCSH';
+const ELEMENTS_MARK = 'HCSE';
+const BODY_AT = 5;
+const LENGTHS_BYTES = 8;
+const CHUNK_BYTES = 64 * 1024;
+const BAD_POSITION = 'Invalid position';
+const BAD_PAYLOAD = 'ERR Bad data format';
+const ITERATOR: ArgumentDoc = { name: 'iterator', type: 'integer' };
+
+export interface SketchModuleOptions {
+  /** The reply of TYPE, and the name in a serialized value. */
+  readonly typeName: string;
+  readonly name: string;
+  readonly rows: readonly SketchRow[];
+  /** For a type whose values can exceed one payload: the prefix, first id and origin of SCANDUMP and LOADCHUNK. */
+  readonly chunks?: { readonly prefix: string; readonly firstId: number; readonly since: string };
+}
+
+/** Builds a type's row of the registry. */
+export function sketchModule(kind: SketchKind, { typeName, name, rows, chunks }: SketchModuleOptions): ModuleType {
+  const { sketch, notFound: _, ...identity } = kind;
+  const prefix = chunks?.prefix.toUpperCase();
+  return {
+    ...identity,
+    module: { name: 'bf', version: 80_000 },
+    commands: [...rows, ...(chunks ? chunkRows(kind, chunks) : [])].map((row) => defineSketchCommand(kind, row)),
+    format: {
+      typeName,
+      name,
+      version: 1,
+      isRedisFormat: false,
+      ...(chunks && { chunks: { read: `${prefix}.SCANDUMP`, write: `${prefix}.LOADCHUNK` } }),
+    },
+    save(elements) {
+      const strings = new ByteStrings();
+      const out = new ByteWriter();
+      sketch.open(elements, false);
+      for (let cursor = writeChunk(kind, 0, out); cursor !== 0; cursor = writeChunk(kind, cursor, out))
+        strings.add(out.buffer, 0, out.length);
+      return strings;
+    },
+    load(strings, mutation) {
+      const error = withinBounds(() => (loadAll(kind, strings) ? undefined : BAD_PAYLOAD), undefined);
+      if (error === undefined) sketch.store(mutation);
+      return error;
+    },
+  };
+}
+
+function chunkRows(kind: SketchKind, { prefix, firstId, since }: Required<SketchModuleOptions>['chunks']): SketchRow[] {
+  const shared = {
+    since,
+    complexity: 'O(N) where N is the size of the chunk.',
+    differences: 'The chunks have a format of their own, so they cannot be exchanged with Redis.',
+  };
+  return [
+    {
+      ...shared,
+      id: firstId,
+      name: `${prefix}.scandump`,
+      arity: 3,
+      effect: 'read',
+      summary: `Returns a chunk for ${prefix.toUpperCase()}.LOADCHUNK. Iterator 0 starts and ends the scan.`,
+      arguments: [ITERATOR],
+      run: (context) => scanDump(kind, context),
+    },
+    {
+      ...shared,
+      id: firstId + 1,
+      name: `${prefix}.loadchunk`,
+      arity: 4,
+      effect: 'update',
+      refuses: { otherType: WRONG_TYPE },
+      summary: `Stores a chunk that ${prefix.toUpperCase()}.SCANDUMP returned. The first chunk replaces the value.`,
+      arguments: [ITERATOR, { name: 'data', type: 'string' }],
+      run: (context) => loadChunk(kind, context),
+    },
+  ];
+}
+
+function scanDump(kind: SketchKind, { reply, request }: StorageContext): string | void {
+  const cursor = integerArgument(request, 2) ?? -1;
+  if (cursor < 0) return BAD_POSITION;
+  const out = new ByteWriter();
+  const next = writeChunk(kind, cursor, out);
+  reply.arrayHeader(2);
+  reply.integer(next);
+  if (next === 0) reply.nullBulk();
+  else reply.bulk(out.buffer, 0, out.length);
+}
+
+/** A chunk states its own position, so the iterator is only validated. */
+function loadChunk(kind: SketchKind, { reply, request }: StorageContext): string | void {
+  const iterator = integerArgument(request, 2) ?? 0;
+  if (iterator <= 0) return BAD_POSITION;
+  if (iterator > 1 && !kind.sketch.exists) return kind.notFound;
+  const chunk = verified(request.buffer.subarray(request.offsets[3], request.offsets[3] + request.lengths[3]));
+  if (chunk === undefined) return DAMAGED_CHUNK;
+  const isFirst = hasMark(kind, chunk, HEADER_MARK);
+  if (!(isFirst ? loadHeader(kind, chunk) : kind.sketch.exists && loadElements(kind, chunk))) return BAD_CHUNK;
+  reply.ok();
+}
+
+/** Puts the open sketch's chunk at a cursor into `out`, and returns the next cursor. Returns 0 if no chunk is left. */
+function writeChunk(kind: SketchKind, cursor: number, out: ByteWriter): number {
+  out.reset();
+  out.bytes(latin1Bytes(cursor === 0 ? HEADER_MARK : ELEMENTS_MARK));
+  out.u8(kind.type);
+  if (cursor === 0) out.bytes(kind.sketch.header);
+  const next = cursor === 0 ? 1 : writeElements(kind, cursor - 1, out);
+  out.u32(crc32(out.buffer, 0, out.length));
+  return next;
+}
+
+function writeElements({ sketch }: SketchKind, position: number, out: ByteWriter): number {
+  const elements = sketch.elements!;
+  const pagesEnd = sketch.rankOfPage(MAX_PAGES);
+  let rank = position < MAX_PAGES ? sketch.rankOfPage(position) : pagesEnd + position - MAX_PAGES;
+  let next = 0;
+  let element = rank < elements.count ? elements.at(rank) : undefined;
+  for (; element !== undefined && out.length < CHUNK_BYTES; element = elements.next(), rank++) {
+    const { keyBuffer, keyOffset, keyLength, valueBuffer, valueOffset, valueLength } = element;
+    out.u32(keyLength);
+    out.u32(valueLength);
+    out.bytes(keyBuffer, keyOffset, keyLength);
+    out.bytes(valueBuffer, valueOffset, valueLength);
+    next = 2 + (keyBuffer[keyOffset] === PAGE_PREFIX ? numberInKey(keyBuffer, keyOffset) : MAX_PAGES + rank - pagesEnd);
+  }
+  return next;
+}
+
+function loadAll(kind: SketchKind, chunks: ByteStrings): boolean {
+  for (let i = 0; i < chunks.count; i++) {
+    const chunk = verified(chunks.at(i));
+    if (chunk === undefined || !(i === 0 ? loadHeader(kind, chunk) : loadElements(kind, chunk))) return false;
+  }
+  return chunks.count > 0 && kind.sketch.hasValidPages();
+}
+
+function loadHeader(kind: SketchKind, chunk: Uint8Array): boolean {
+  return hasMark(kind, chunk, HEADER_MARK) && kind.sketch.createFrom(chunk.subarray(BODY_AT));
+}
+
+function loadElements(kind: SketchKind, chunk: Uint8Array): boolean {
+  if (!hasMark(kind, chunk, ELEMENTS_MARK)) return false;
+  const view = new DataView(chunk.buffer, chunk.byteOffset);
+  let at = BODY_AT;
+  while (at + LENGTHS_BYTES <= chunk.length) {
+    const keyAt = at + LENGTHS_BYTES;
+    const valueAt = keyAt + view.getUint32(at, true);
+    at = valueAt + view.getUint32(at + 4, true);
+    if (at > chunk.length) return false;
+    if (!kind.sketch.loadElement(chunk.subarray(keyAt, valueAt), chunk.subarray(valueAt, at))) return false;
+  }
+  return at === chunk.length;
+}
+
+function hasMark({ type }: SketchKind, chunk: Uint8Array, mark: string): boolean {
+  return chunk[mark.length] === type && latin1Text(chunk, 0, mark.length) === mark;
+}

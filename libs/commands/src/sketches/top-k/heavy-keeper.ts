@@ -1,0 +1,122 @@
+/**
+ * A Top-K list with the HeavyKeeper algorithm (Gong and others, 2018). A cell is a fingerprint and a count, both
+ * little-endian u32. Another item decrements the count with the probability decay^count, and takes the cell at 0.
+ *
+ * Only the primary draws random numbers. Replicas and replays get the resulting pages.
+ */
+import { latin1Text } from '#libs/foundation/kernel';
+import type { Request } from '../../arguments/request.js';
+import type { Mutation } from '../../context/collections.js';
+import type { Keyspace, StorageContext } from '../../context/storage-context.js';
+import { Grid } from '../base/grid.js';
+import { numberInKey } from '../base/sketch.js';
+import { COUNT_BYTES, ITEM_PREFIX, TopList } from './top-list.js';
+
+export const K = 2;
+export const DECAY = 3;
+export const MAX_K = 2 ** 31 - 1;
+const CELL_BYTES = 8;
+const COUNT_AT = 4;
+const MAX_COUNT = 2 ** 32 - 1;
+const RANDOM_STEPS = 2 ** 30;
+
+export class HeavyKeeper extends Grid {
+  readonly list = new TopList();
+  private fingerprint = 0;
+
+  constructor() {
+    super(DECAY + 1, CELL_BYTES);
+  }
+
+  /** Counts the item in an argument. Returns the item that it has expelled from the list, if any. */
+  add({ keyspace, request }: StorageContext, index: number, increment: number): string | undefined {
+    if (increment === 0) return undefined;
+    let estimate = 0;
+    this.beginItem(request, index);
+    for (let row = 0; row < this.depth; row++)
+      estimate = Math.max(estimate, this.addTo(this.nextCell(), increment, keyspace));
+    return estimate < this.list.leastCount ? undefined : this.list.offer(itemOf(request, index), estimate);
+  }
+
+  /** The list keeps an item's highest estimate, which decay does not lower. */
+  count(request: Request, index: number): number {
+    let estimate = this.list.storedCountOf(itemOf(request, index));
+    this.beginItem(request, index);
+    for (let row = 0; row < this.depth; row++) {
+      const at = this.nextCell();
+      const { view } = this.copies;
+      if (view.getUint32(at, true) === this.fingerprint)
+        estimate = Math.max(estimate, view.getUint32(at + COUNT_AT, true));
+    }
+    return estimate;
+  }
+
+  override store(mutation: Mutation): void {
+    super.store(mutation);
+    this.list.store(mutation);
+  }
+
+  /** Chunks leave out the ranking, so it cannot disagree with the items. */
+  override loadElement(key: Uint8Array, value: Uint8Array): boolean {
+    if (key[0] !== ITEM_PREFIX) return super.loadElement(key, value);
+    if (value.length !== COUNT_BYTES) return false;
+    this.list.offer(latin1Text(key, 1, key.length - 1), numberInKey(value, -1));
+    return true;
+  }
+
+  protected override layOut(): void {
+    super.layOut();
+    this.list.open(this.elements, this.get(K));
+  }
+
+  protected override hasValidHeader(): boolean {
+    return super.hasValidHeader() && this.isInteger(K, 1, MAX_K) && isDecay(this.get(DECAY));
+  }
+
+  protected override beginItem(request: Request, index: number): void {
+    super.beginItem(request, index);
+    this.fingerprint = this.hash.next(2 ** 32);
+  }
+
+  /** Returns the cell's new count if it is the item's, and otherwise 0. */
+  private addTo(at: number, increment: number, keyspace: Keyspace): number {
+    const { view } = this.copies;
+    const before = view.getUint32(at + COUNT_AT, true);
+    let count = before;
+    let left = increment;
+    if (count > 0 && view.getUint32(at, true) !== this.fingerprint) {
+      while (count > 0 && left > 0) {
+        left -= this.attemptsToDecay(count, left, keyspace);
+        if (left >= 0) count--;
+      }
+      if (count > 0) {
+        view.setUint32(at + COUNT_AT, count, true);
+        if (count < before) this.touch(at);
+        return 0;
+      }
+      // The attempt that has emptied the cell also counts for the item.
+      left++;
+    }
+    count = Math.min(count + left, MAX_COUNT);
+    view.setUint32(at, this.fingerprint, true);
+    view.setUint32(at + COUNT_AT, count, true);
+    this.touch(at);
+    return count;
+  }
+
+  /** Draws how many attempts the next decrement takes, so that a large increment needs few random numbers. */
+  private attemptsToDecay(count: number, available: number, keyspace: Keyspace): number {
+    const chance = this.get(DECAY) ** count;
+    const random = (keyspace.randomBelow(RANDOM_STEPS) + 0.5) / RANDOM_STEPS;
+    if (random < chance) return 1;
+    return available === 1 ? Infinity : Math.ceil(Math.log1p(-random) / Math.log1p(-chance));
+  }
+}
+
+export function isDecay(value: number): boolean {
+  return value > 0 && value <= 1;
+}
+
+export function itemOf({ buffer, offsets, lengths }: Request, index: number): string {
+  return latin1Text(buffer, offsets[index], lengths[index]);
+}
