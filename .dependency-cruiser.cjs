@@ -41,6 +41,7 @@ const HOST_FOLDERS = {
     'cluster-port',
     'routing',
     'near-filter',
+    'hot-reads',
     'blocking',
     'pubsub',
     'change-feed',
@@ -59,6 +60,7 @@ const HOST_FOLDERS = {
   'storage-host': [
     'context',
     'stats',
+    'leases',
     'tier',
     'stores',
     'memory',

@@ -18,6 +18,7 @@ export const bitcount = defineStorageCommand({
   flags: ['readonly'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   group: 'bitmap',
   since: '2.6.0',
   summary: 'Counts the bits that are 1 in a string, or in a range of it.',

@@ -16,6 +16,7 @@ export const bitfieldRo = defineStorageCommand({
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   group: 'bitmap',
   since: '6.0.0',
   summary: 'Reads integer fields in a string.',

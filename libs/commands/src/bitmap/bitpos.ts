@@ -18,6 +18,7 @@ export const bitpos = defineStorageCommand({
   flags: ['readonly'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   group: 'bitmap',
   since: '2.8.7',
   summary: 'Returns the offset of the first 0 or 1 bit in a string, or in a range of it.',

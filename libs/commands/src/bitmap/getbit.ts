@@ -17,6 +17,7 @@ export const getbit = defineStorageCommand({
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   group: 'bitmap',
   since: '2.2.0',
   summary: 'Returns one bit of a string. Bits past its end are 0.',

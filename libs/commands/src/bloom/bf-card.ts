@@ -16,6 +16,7 @@ export const bfCard = defineModuleCommand(BLOOM_IDENTITY, {
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RO']],
+  dependsOnlyOnValue: true,
   since: '8.0.0',
   summary: 'Returns the number of items that were new when they were added to a Bloom filter.',
   complexity: 'O(L) where L is the number of sub-filters.',

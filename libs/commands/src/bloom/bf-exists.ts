@@ -13,6 +13,7 @@ export const bfExists = defineModuleCommand(BLOOM_IDENTITY, {
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   since: '8.0.0',
   summary: 'Returns whether a Bloom filter may contain an item.',
   complexity: PER_ITEM,

@@ -13,6 +13,7 @@ export const bfMexists = defineModuleCommand(BLOOM_IDENTITY, {
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   since: '8.0.0',
   summary: 'Returns for each item whether a Bloom filter may contain it.',
   complexity: PER_ITEM,

@@ -20,6 +20,7 @@ export const geodist = defineStorageCommand({
   flags: ['readonly'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   group: 'geo',
   since: '3.2.0',
   summary: 'Returns the distance between two members of a geospatial index.',

@@ -18,6 +18,7 @@ export const geohash = defineStorageCommand({
   flags: ['readonly'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   group: 'geo',
   since: '3.2.0',
   summary: 'Returns the geohashes of members of a geospatial index.',

@@ -19,6 +19,7 @@ export const geopos = defineStorageCommand({
   flags: ['readonly'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   group: 'geo',
   since: '3.2.0',
   summary: 'Returns the positions of members of a geospatial index.',

@@ -14,6 +14,7 @@ export const geosearch = defineStorageCommand({
   flags: ['readonly'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   differences: WORKING_SET_DIFFERENCE,
   group: 'geo',
   since: '6.2.0',

@@ -16,6 +16,7 @@ export const hexists = defineStorageCommand({
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RO']],
+  dependsOnlyOnValue: true,
   group: 'hash',
   since: '2.0.0',
   summary: 'Returns whether a hash has a field.',

@@ -16,6 +16,7 @@ export const hget = defineStorageCommand({
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   group: 'hash',
   since: '2.0.0',
   summary: 'Returns the value of a field of a hash.',

@@ -12,6 +12,7 @@ export const hkeys = defineStorageCommand({
   flags: ['readonly'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   group: 'hash',
   since: '2.0.0',
   summary: 'Returns all fields of a hash.',

@@ -15,6 +15,7 @@ export const hlen = defineStorageCommand({
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RO']],
+  dependsOnlyOnValue: true,
   countsElements: true,
   group: 'hash',
   since: '2.0.0',

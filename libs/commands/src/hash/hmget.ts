@@ -16,6 +16,7 @@ export const hmget = defineStorageCommand({
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   group: 'hash',
   since: '2.0.0',
   summary: 'Returns the values of fields of a hash.',

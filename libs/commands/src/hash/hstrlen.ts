@@ -16,6 +16,7 @@ export const hstrlen = defineStorageCommand({
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RO']],
+  dependsOnlyOnValue: true,
   group: 'hash',
   since: '3.2.0',
   summary: 'Returns the length of the value of a field of a hash.',

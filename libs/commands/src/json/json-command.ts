@@ -14,7 +14,7 @@ import { JsonError } from './value/json-error.js';
 import { resetScratch } from './value/span.js';
 
 type JsonRow = Pick<CommandRow, 'id' | 'name' | 'arity' | 'summary' | 'complexity' | 'arguments'> &
-  Partial<Pick<StorageCommand, 'keys' | 'keyAccess' | 'differences' | 'crossPartition'>> & {
+  Partial<Pick<StorageCommand, 'keys' | 'keyAccess' | 'differences' | 'crossPartition' | 'dependsOnlyOnValue'>> & {
     /** Writes the reply, or throws JsonError. */
     readonly run: (context: StorageContext) => void;
   };

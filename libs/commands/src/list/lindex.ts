@@ -17,6 +17,7 @@ export const lindex = defineStorageCommand({
   flags: ['readonly'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   absentReply: 'null',
   group: 'list',
   since: '1.0.0',

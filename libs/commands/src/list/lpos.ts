@@ -20,6 +20,7 @@ export const lpos = defineStorageCommand({
   flags: ['readonly'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   group: 'list',
   since: '6.0.6',
   summary: 'Returns the indexes of matching elements of a list.',

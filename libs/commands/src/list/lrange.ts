@@ -18,6 +18,7 @@ export const lrange = defineStorageCommand({
   flags: ['readonly'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   group: 'list',
   since: '1.0.0',
   summary: 'Returns a range of elements of a list.',

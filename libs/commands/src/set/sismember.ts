@@ -17,6 +17,7 @@ export const sismember = defineStorageCommand({
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RO']],
+  dependsOnlyOnValue: true,
   absentReply: 'zero',
   group: 'set',
   since: '1.0.0',

@@ -16,6 +16,7 @@ export const smembers = defineStorageCommand({
   flags: ['readonly'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   differences: 'A small set of integers is not returned in ascending order, which Redis does but does not promise.',
   group: 'set',
   since: '1.0.0',

@@ -17,6 +17,7 @@ export const smismember = defineStorageCommand({
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   group: 'set',
   since: '6.2.0',
   summary: 'Tests whether a set has each of several members.',

@@ -13,6 +13,7 @@ export const zcard = defineStorageCommand({
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RO']],
+  dependsOnlyOnValue: true,
   countsElements: true,
   absentReply: 'zero',
   group: 'sorted-set',

@@ -12,6 +12,7 @@ export const zcount = defineStorageCommand({
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   group: 'sorted-set',
   since: '2.0.0',
   summary: 'Counts the members of a sorted set in a range of scores.',

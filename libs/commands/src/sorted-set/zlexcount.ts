@@ -12,6 +12,7 @@ export const zlexcount = defineStorageCommand({
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   group: 'sorted-set',
   since: '2.8.9',
   summary: 'Counts the members of a sorted set in a lexicographic range.',

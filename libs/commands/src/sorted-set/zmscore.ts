@@ -17,6 +17,7 @@ export const zmscore = defineStorageCommand({
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   group: 'sorted-set',
   since: '6.2.0',
   summary: 'Returns the scores of several members of a sorted set.',

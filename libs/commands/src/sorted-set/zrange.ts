@@ -15,6 +15,7 @@ export const zrange = defineStorageCommand({
   flags: ['readonly'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   group: 'sorted-set',
   since: '1.2.0',
   summary: 'Returns a range of a sorted set, by rank, by score or lexicographically.',

@@ -15,6 +15,7 @@ export const zrangebyscore = defineStorageCommand({
   flags: ['readonly'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   group: 'sorted-set',
   since: '1.0.5',
   summary: 'Returns the members of a sorted set in a range of scores.',

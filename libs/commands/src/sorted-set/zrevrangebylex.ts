@@ -15,6 +15,7 @@ export const zrevrangebylex = defineStorageCommand({
   flags: ['readonly'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   group: 'sorted-set',
   since: '2.8.9',
   summary: 'Returns the members of a sorted set in a lexicographic range, in reverse order.',

@@ -15,6 +15,7 @@ export const zrevrangebyscore = defineStorageCommand({
   flags: ['readonly'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   group: 'sorted-set',
   since: '2.2.0',
   summary: 'Returns the members of a sorted set in a range of scores, from the highest down.',

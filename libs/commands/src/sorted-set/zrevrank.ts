@@ -15,6 +15,7 @@ export const zrevrank = defineStorageCommand({
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   group: 'sorted-set',
   since: '2.0.0',
   summary: 'Returns the rank of a member, counted from the highest score.',

@@ -17,6 +17,7 @@ export const zscore = defineStorageCommand({
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   absentReply: 'null',
   group: 'sorted-set',
   since: '1.2.0',

@@ -15,6 +15,7 @@ export const digest = defineStorageCommand({
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   group: 'string',
   since: '8.4.0',
   summary: 'Returns the 64-bit XXH3 hash of a string value, as 16 hexadecimal digits.',

@@ -13,6 +13,7 @@ export const get = defineStorageCommand({
   name: 'get',
   arity: 2,
   route: 'key',
+  dependsOnlyOnValue: true,
   absentReply: 'null',
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,

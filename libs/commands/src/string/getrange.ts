@@ -17,6 +17,7 @@ export const getrange = defineStorageCommand({
   flags: ['readonly'],
   keys: ONE_KEY,
   keyAccess: [['RO', 'access']],
+  dependsOnlyOnValue: true,
   group: 'string',
   since: '2.4.0',
   summary: 'Returns a part of the string value of a key.',

@@ -12,6 +12,7 @@ export const strlen = defineStorageCommand({
   name: 'strlen',
   arity: 2,
   route: 'key',
+  dependsOnlyOnValue: true,
   absentReply: 'zero',
   flags: ['readonly', 'fast'],
   keys: ONE_KEY,

@@ -7,6 +7,7 @@ export const substr = defineStorageCommand({
   id: 318,
   name: 'substr',
   flags: ['readonly'],
+  dependsOnlyOnValue: true,
   since: '1.0.0',
   deprecated: { since: '2.0.0', replacedBy: '`GETRANGE`' },
 });

@@ -257,6 +257,8 @@ export interface CommandRow {
   readonly includesReplicaNodes?: true;
   /** The read returns metadata that replicas lack, so it always runs on the primary. */
   readonly needsPrimary?: true;
+  /** The read's reply depends only on its arguments and the value of its one key, so a gateway may keep it under a lease. */
+  readonly dependsOnlyOnValue?: true;
   /** The reply depends on whether the client may see the authors of changes, so the operation names its author although it is a read. */
   readonly showsAuthors?: true;
   /**

@@ -6,7 +6,7 @@ import { assert } from '#libs/foundation/kernel';
 import type { ServiceName } from '../context/gateway-services.js';
 import { hasKeys } from './command-keys.js';
 import { BY_KEYS, WHOLE_CONNECTION } from './command-order.js';
-import { type CommandFlag, type CommandRow, NO_KEYS, type Notifications } from './command-row.js';
+import { type CommandFlag, type CommandRow, NO_KEYS, type Notifications, ONE_KEY } from './command-row.js';
 import type { ContainerCommand, GatewayCommand, StorageCommand } from './command.js';
 
 type DefaultedFields = 'order' | 'keys' | 'keyAccess' | 'arguments' | 'categories' | 'tips';
@@ -42,6 +42,7 @@ const FIELDS: object = {
   readsSlot: undefined,
   needsStandalone: undefined,
   needsPrimary: undefined,
+  dependsOnlyOnValue: undefined,
   showsAuthors: undefined,
   failsFast: undefined,
   includesReplicaNodes: undefined,
@@ -120,6 +121,10 @@ function assertRoute(command: StorageCommand): void {
   const { name, route, keys } = command;
   const merges = route === 'split' || route === 'all';
   assert(merges === (command.merge !== undefined), `${name}: the split and all routes, and no others, need a merge`);
+  assert(
+    command.dependsOnlyOnValue === undefined || (keys === ONE_KEY && command.flags.includes('readonly')),
+    `${name}: only a read of one key can depend only on its value`,
+  );
   assert(route !== 'key' || hasKeys(command), `${name}: the key route needs keys`);
   // The gateway rebuilds each node's share from the name and the keys with their values, and drops anything else.
   assert(route !== 'split' || (keys.first === 1 && keys.last === -1), `${name}: the split route takes only keys`);

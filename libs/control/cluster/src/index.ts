@@ -347,3 +347,4 @@ export {
 export type { GatheredPrefix } from './table/cluster-table.js';
 export { DATABASES_PATH, databasesOf } from './table/databases.js';
 export { ErasedKeys, ERASURE_DELAY_MS, lastMarkerMs } from './stores/erased-keys.js';
+export { allowsHotReads, hasSameStore } from './stores/hot-stores.js';

@@ -35,6 +35,8 @@ const FEATURES = {
   keyScopes: 10,
   /** The step `EXPIRED` of HC.FORGETTABLE, and markers in a store without a history. */
   erasureWithoutHistory: 10,
+  /** The frames LEASE and REVOCATIONS, and reads that ask for a lease. */
+  hotReads: 10,
 } as const satisfies Record<string, number>;
 export type Feature = keyof typeof FEATURES;
 

@@ -136,12 +136,13 @@ export class LeaseGrantor {
     }
   }
 
-  /** Returns the seals that may now be confirmed. Each is returned once per request. */
-  takeDue(nowMs: number): readonly DueSeal[] {
+  /** Returns the seals that may now be confirmed, of the partitions that `isFree` accepts. Each is returned once per request. */
+  takeDue(nowMs: number, isFree: (partition: number) => boolean = () => true): readonly DueSeal[] {
     const due: DueSeal[] = [];
     for (const [partition, to] of this.requesters) {
       const epoch = this.known[partition];
       if (this.saved[partition] < epoch || !this.rules.hasRunOut(this.promisedUntilMs[partition], nowMs)) continue;
+      if (!isFree(partition)) continue;
       due.push({ partition, epoch, to });
       this.requesters.delete(partition);
     }

@@ -57,6 +57,8 @@ export class OwnershipNode {
   private readonly promotions = new Map<number, Promotion>();
   /** Those of the promotions that do not serve yet. */
   private readonly unfinished = new Set<Promotion>();
+  /** The releases that wait for {@link ShardLog.revokeReads}. */
+  private readonly heldReleases: Parameters<OwnershipNode['release']>[] = [];
   private readonly stepDowns: GracefulStepDowns;
   private effects: OwnershipEffect[] = [];
   private renewAtMs: number;
@@ -172,9 +174,11 @@ export class OwnershipNode {
 
   /**
    * Notifies these nodes that this node no longer leads the partition in this epoch, so that they may seal immediately.
-   * This also frees nodes that are not owners but replicated from it as learners.
+   * This also frees nodes that are not owners but replicated from it as learners. It first waits until no gateway
+   * answers reads in this node's place.
    */
   release(partition: number, epoch: number, owners: readonly string[]): void {
+    if (!this.revokeReads(partition)) return void this.heldReleases.push([partition, epoch, owners]);
     for (const owner of owners) {
       if (owner === this.self) this.grantor.release(partition, epoch);
       else this.outbox.release(owner, { partition, epoch });
@@ -242,9 +246,11 @@ export class OwnershipNode {
 
   /**
    * Completes graceful step-downs whose pending work is done, and processes the assignments and seal requests that they
-   * deferred. Call it whenever records may have been committed.
+   * deferred. Call it whenever records may have been committed, or leases on reads may have ended.
    */
   finishStepDowns(nowMs: number): void {
+    for (const release of this.heldReleases.splice(0)) this.release(...release);
+    this.answerSeals(nowMs);
     for (const { assignment, seal } of this.stepDowns.takeEnded(nowMs)) {
       if (assignment !== undefined && assignment.epoch > this.assigned[assignment.partition])
         this.follow(assignment, nowMs);
@@ -255,7 +261,9 @@ export class OwnershipNode {
 
   /** Whether no promotion, step-down or seal is in progress. Only lease renewals then depend on {@link tick}. */
   get isSteady(): boolean {
-    return this.unfinished.size === 0 && this.stepDowns.isEmpty && this.grantor.isSteady;
+    return (
+      this.unfinished.size === 0 && this.stepDowns.isEmpty && this.grantor.isSteady && this.heldReleases.length === 0
+    );
   }
 
   /** Whether {@link takeEffects} would return any. */
@@ -291,6 +299,9 @@ export class OwnershipNode {
     if (own.length > 0) this.effects = this.effects.filter((effect) => !isOwn(effect));
     return own;
   }
+
+  /** A sole owner has promised nothing, so only this delays its seal. */
+  private readonly revokeReads = (partition: number): boolean => this.log.revokeReads?.(partition) ?? true;
 
   private promotionOf(partition: number, epoch: number): Promotion | undefined {
     const promotion = this.promotions.get(partition);
@@ -374,7 +385,7 @@ export class OwnershipNode {
 
   private answerSeals(nowMs: number): void {
     if (this.grantor.isSteady) return;
-    for (const { partition, epoch, to } of this.grantor.takeDue(nowMs)) {
+    for (const { partition, epoch, to } of this.grantor.takeDue(nowMs, this.revokeReads)) {
       if (!this.log.isHeld(partition)) continue;
       const last = this.log.lastPosition(partition);
       if (to === this.self && !this.log.isWhole(partition)) this.promotionOf(partition, epoch)?.onIncomplete(nowMs);

@@ -44,6 +44,11 @@ export interface ShardLog {
   /** Whether anything is waiting for records that this node wrote as primary to be committed. */
   isAwaited(partition: number): boolean;
   /**
+   * Revokes the leases on reads that this node has granted to others as primary, if it ever does. Returns false until they have
+   * ended. They must end by themselves before the primary's own lease does.
+   */
+  revokeReads?(partition: number): boolean;
+  /**
    * Whether this node holds, or is about to hold, the partition. If not, it neither seals nor grants leases: the
    * requester may take it for an owner that had records, while this process may have replaced that owner with no data.
    */

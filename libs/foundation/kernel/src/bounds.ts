@@ -90,6 +90,8 @@ export const BOUNDS = {
   /** The default and the highest limit on a gateway's distinct BCAST prefixes. All of them must fit in one frame. */
   trackedPrefixes: 1_024,
   maxTrackedPrefixes: 3_000,
+  /** The default memory of a gateway for the replies to hot reads. */
+  hotReadBytes: 64 * MIB,
   maxTrackedPrefixBytes: 256,
   waiterRenewalMs: 10_000,
   /** How long later waiters wait for a client that has received a hint. The hint is then sent again. */

@@ -409,6 +409,7 @@ export class GatewayHost {
     this.parts.diagnostics.tick(nowMs, intervalMs);
     if (!isStopping) this.view.sweep(nowMs, intervalMs);
     if (!isStopping) nearFilters.step(nowMs);
+    this.parts.hotReads.sweep(nowMs);
     waits.step(nowMs, isStopping);
     this.parts.clientPause.sweep(nowMs);
     this.parts.relocations.sweep(nowMs);
@@ -454,6 +455,7 @@ export class GatewayHost {
     nested.run(this);
     blocked.endTurn();
     this.parts.submitter.shared.startCommits();
+    this.parts.hotReads.endTurn();
     router.flush();
     pubsub.flush();
     this.parts.diagnostics.monitors.flush();
@@ -487,7 +489,15 @@ export class GatewayHost {
       nested.run(this);
       this.parts.clientPause.join();
     }
-    for (const part of [view, router, nearFilters, connections, this.parts.relocations, this.parts.gatherer])
+    for (const part of [
+      view,
+      router,
+      nearFilters,
+      this.parts.hotReads,
+      connections,
+      this.parts.relocations,
+      this.parts.gatherer,
+    ])
       part.onTable(routing);
     this.checkWaitingClients(routing);
     this.pubsub.onTable();

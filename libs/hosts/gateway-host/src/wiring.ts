@@ -63,6 +63,7 @@ import { SlowTraces } from './dispatch/tracing/slow-traces.js';
 import { TurnTasks } from './dispatch/multi/turn-tasks.js';
 import { HealthAnnouncer } from './health/health-announcer.js';
 import { LoadingPhase } from './health/loading-phase.js';
+import { HotReads } from './hot-reads/hot-reads.js';
 import { NearFilters } from './near-filter/near-filters.js';
 import { ClusterPause } from './pause/cluster-pause.js';
 import { HeldCommands } from './pause/held-commands.js';
@@ -133,6 +134,7 @@ interface DataPath {
   readonly splitter: CommandSplitter;
   readonly waits: ReplicaWaits;
   readonly nearFilters: NearFilters;
+  readonly hotReads: HotReads;
   readonly connections: ClientConnections;
   readonly blocked: BlockedClients;
   readonly submitter: Submitter;
@@ -275,6 +277,7 @@ function wireDataPath(base: Base): DataPath {
       onDirty: () => turn.open(),
       onMultiRejected: (plan) => splitter.replan(plan),
       onHeld: retries.arm,
+      onRevocations: (link, frame): void => hotReads.onRevocations(link, frame),
       onNewerTable: () => member.requestTable(),
       isOutputFull: () => budget.isFull,
       admitsHugeReply: (ownBytes) => budget.admitsHugeReply(ownBytes),
@@ -285,6 +288,7 @@ function wireDataPath(base: Base): DataPath {
   const splitter = new CommandSplitter(router, commands, rng, requestLimits(options));
   const waits = new ReplicaWaits(router, splitter, clock, options, base.localTraces);
   const nearFilters = new NearFilters(commands, scanner, router, clock, logger);
+  const hotReads = new HotReads({ ...base, router });
   const connections = new ClientConnections({
     options,
     commands,
@@ -357,6 +361,7 @@ function wireDataPath(base: Base): DataPath {
     splitter,
     waits,
     nearFilters,
+    hotReads,
     connections,
     blocked,
   };
@@ -573,6 +578,7 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
     completions,
     port: base.port,
     near: nearFilters,
+    hot: dataPath.hotReads,
     local: new LocalCommands({ context, reply, completions, diagnostics, clock }),
     splitter: dataPath.splitter,
     checkedReads: dataPath.checkedReads,
@@ -593,15 +599,17 @@ function wireRunners(base: Base, dataPath: DataPath, admin: Admin, longRunning: 
 
 function wireServices(
   base: Base,
-  { connections, waits, diagnostics, nearFilters, transactions, tracking, redirects }: DataPath,
+  { connections, waits, diagnostics, nearFilters, hotReads, transactions, tracking, redirects }: DataPath,
   { questions, info, nodeStats, reports, scripts, clientPause }: Admin,
   { feeds, restores, relocations, keyMigrations }: LongRunning,
 ): GatewayServices {
   const { rng, staleRdbFile, stopProcess } = base.ports;
   const { queries } = diagnostics;
   const clients = new ClientQueries({ ...base, queries, connections });
-  const fetchStats = (waitsWhileBusy: boolean, store?: string): Task<NodeStats> =>
-    waitFor((done) => nodeStats.fetch(waitsWhileBusy, done, store));
+  const fetchStats = (waitsWhileBusy: boolean, store?: string): Task<NodeStats> => {
+    hotReads.reportReads();
+    return waitFor((done) => nodeStats.fetch(waitsWhileBusy, done, store));
+  };
   return {
     clusterEvents: (request) => waitFor((done) => questions.events(request, done)),
     repairs: (begin) => waitFor((done) => questions.repairs(begin, done)),

@@ -39,7 +39,7 @@ export interface TurnPipelineParts {
   readonly moveSource: Pick<MoveSource, 'follow'>;
   readonly changes: Pick<NodeChanges, 'onTurn'>;
   readonly durability: Pick<Durability, 'record' | 'whenDurable'>;
-  readonly stores: Pick<NodeStores, 'keyspaceEvents'>;
+  readonly stores: Pick<NodeStores, 'keyspaceEvents' | 'leases'>;
   readonly statistics: Pick<StorageStatistics, 'events' | 'eventBytes'>;
   readonly work: Pick<LongWork, 'begin' | 'end'>;
   /** Observes each batch that is not empty. The batch is reused, so the observer must copy what it keeps. */
@@ -96,6 +96,7 @@ export class TurnPipeline {
     try {
       while (this.isDue) {
         this.isDue = false;
+        this.parts.stores.leases.flush();
         this.waiters?.onTurn(this.parts.events);
         this.applied();
         this.durable();

@@ -26,7 +26,7 @@ function setUp({ isReplicated = true } = {}) {
     moveSource: { follow: step('move') },
     changes: { onTurn: step('feed') },
     durability: { record: step('log'), whenDurable: step('notify when durable') },
-    stores: { keyspaceEvents },
+    stores: { keyspaceEvents, leases: { flush: () => undefined } },
   } as unknown as TurnPipelineParts);
   const replication = {
     ship: step('ship'),

@@ -13,7 +13,7 @@ import {
   drawIncarnation,
   eventPublisher,
 } from '#libs/hosts/cluster-member';
-import { type MissedKind, type Subjects, subjectsOf } from '#libs/protocol/wire';
+import { KEY_CELLS, type MissedKind, NODE_CELL, type Subjects, subjectsOf } from '#libs/protocol/wire';
 import { RelocationRequests } from './relocation/relocation-requests.js';
 import { NodeCuts } from './backup/node-cuts.js';
 import { NodeConflicts } from './conflicts/node-conflicts.js';
@@ -48,6 +48,7 @@ import { NodeChanges } from './subscribers/change-feed/node-changes.js';
 import { historyOf, type NodeHistory } from './history/index.js';
 import { Drain } from './topology/drain.js';
 import { HeartbeatReport } from './topology/heartbeat-report.js';
+import { LeasedTables } from './topology/leased-tables.js';
 import { PartitionRoles } from './topology/partition-roles.js';
 import { storageMember } from './topology/storage-member.js';
 import { SwitchReadiness } from './topology/switch-readiness.js';
@@ -191,6 +192,12 @@ export function wireReplication(parts: StorageParts, seals: Seals): ReplicationP
   const repair = new NodeRepair({ ...shared, options: options.repair, hybridClock, endTurn });
   const reads = new ReplicaReads({ ...shared, state });
 
+  stores.leases.primaryUntilMs = (partition) => replication.leadership.certainUntilMs(partition);
+  stores.leases.onRevoked = (cells) => {
+    intake.onRevoked(cells);
+    // Seals, repair and conflict resolution wait for whole partitions.
+    if (cells.some((cell) => cell >= KEY_CELLS)) replication.scheduleTurn();
+  };
   replication.attachResolver(conflicts);
   roles.attachReplication(replication);
   parts.traces.attachReplication(replication.tracing.replicaSteps);
@@ -216,6 +223,7 @@ function wireCore(
   const statistics = new StorageStatistics(commands.maxId + 1);
   const events = new EventBatch();
   const stores = new NodeStores(events, statistics, options, ports, commands);
+  shardClock.beforeJump = (allow) => stores.leases.whenRevoked(NODE_CELL, allow);
   const diskWaits = new DiskWaits(ports.clock, state.work);
   stores.openTier(ports, diskWaits, listener.onKeyReady);
   return {
@@ -317,10 +325,12 @@ function wireInputs(
     statistics: parts.statistics,
     shardClock: parts.shardClock,
     subjects,
+    routing,
     requestTable: listener.onTableNeeded,
     endTurn,
   });
   watches.messages.onIntroduced = () => intake.wake(INTRODUCTION_WAIT);
+  stores.leases.onRevoked = (cells) => intake.onRevoked(cells);
   pipeline.attachWaiters(intake.hints);
   pipeline.attachRelay(relay);
   pipeline.attachTracking(intake.tracking);
@@ -357,11 +367,12 @@ function wireInputs(
 function wireMembership(parts: Omit<StorageParts, keyof MembershipParts>, listener: NodeListener): MembershipParts {
   const { ports, options, state, stores, persistence } = parts;
   const { incarnation } = state;
+  const leased = new LeasedTables(state, stores.leases, options.isStandalone === true, listener.onTable);
   const tables = new TableIntake({
     persistence: persistence?.tables,
     disk: ports.disk,
     isListed: (routing) => state.isListedIn(routing),
-    follow: listener.onTable,
+    follow: (routing) => leased.take(routing),
     onFailed: listener.onFailed,
   });
   const drain = new Drain({

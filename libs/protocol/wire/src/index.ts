@@ -172,3 +172,26 @@ export { DirectSubjects, directSignalPrefixOf } from './direct-subjects.js';
 export { AGE_BYTES, AGE_REQUESTS, type AgeRequest, readAgeMs, writeAge } from './key-ages.js';
 export { markTicket, readTicket, type Ticket, TICKET_BYTES, TICKET_SLOT_AT, type TicketMode } from './ticket.js';
 export { type Introduction, readIntroductions, writeIntroduction } from './introductions.js';
+export {
+  decodeLeaseReport,
+  decodeRevocations,
+  encodeLeaseReport,
+  encodeRevocations,
+  type Grant,
+  KEY_CELLS,
+  LEASE_CELLS,
+  LEASE_REQUEST,
+  type LeaseReport,
+  MAX_LEASE_RECORD_BYTES,
+  MAX_LEASED_REPLY_BYTES,
+  NODE_CELL,
+  partitionCell,
+  readGrant,
+  readUses,
+  type Revocations,
+  storeCell,
+  writeDecline,
+  writeGrant,
+  writeKeyUse,
+  writeReadCounts,
+} from './lease-frames.js';

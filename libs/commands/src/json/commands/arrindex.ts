@@ -12,6 +12,7 @@ export const jsonArrindex = defineJsonRead({
   id: 1437,
   name: 'json.arrindex',
   arity: -4,
+  dependsOnlyOnValue: true,
   summary: 'Finds a value in the arrays at a path. The index `stop` is excluded, and 0 means the end.',
   complexity: 'O(N) where N is the size of the arrays.',
   arguments: [

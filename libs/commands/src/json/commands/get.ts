@@ -22,6 +22,7 @@ export const jsonGet = defineJsonRead({
   id: 1423,
   name: 'json.get',
   arity: -2,
+  dependsOnlyOnValue: true,
   summary: 'Returns the values at paths as JSON text. For several paths, it returns an object with a member for each.',
   complexity: 'O(N) where N is the size of the returned values.',
   differences: 'The option FORMAT takes only STRING, which is the default.',

@@ -15,6 +15,7 @@ export const jsonArrlen = defineJsonRead({
   ...ROW,
   id: 1438,
   name: 'json.arrlen',
+  dependsOnlyOnValue: true,
   summary: 'Returns the lengths of the arrays at a path.',
   run: (context) => run(context, 'array', replyChildCount),
 });
@@ -23,6 +24,7 @@ export const jsonStrlen = defineJsonRead({
   ...ROW,
   id: 1439,
   name: 'json.strlen',
+  dependsOnlyOnValue: true,
   summary: 'Returns the lengths in bytes of the strings at a path.',
   run: (context) => run(context, 'string', (reply, { text }) => reply.integer(lengthOf(text))),
 });
@@ -31,6 +33,7 @@ export const jsonObjlen = defineJsonRead({
   ...ROW,
   id: 1440,
   name: 'json.objlen',
+  dependsOnlyOnValue: true,
   summary: 'Counts the members of the objects at a path.',
   run: (context) => run(context, 'object', replyChildCount),
 });
@@ -39,6 +42,7 @@ export const jsonObjkeys = defineJsonRead({
   ...ROW,
   id: 1441,
   name: 'json.objkeys',
+  dependsOnlyOnValue: true,
   summary: 'Returns the names in the objects at a path.',
   complexity: 'O(N log N) where N is the number of members.',
   run: (context) => run(context, 'object', replyNames),

@@ -9,6 +9,7 @@ export const jsonType = defineJsonRead({
   id: 1442,
   name: 'json.type',
   arity: -2,
+  dependsOnlyOnValue: true,
   summary: 'Returns the types of the values at a path.',
   complexity: PER_MATCH,
   arguments: [KEY, OPTIONAL_PATH],

@@ -89,6 +89,8 @@ export interface GatewayOptions {
   readonly maxClients: number;
   /** The limit on the distinct prefixes of this gateway's BCAST clients. */
   readonly maxTrackedPrefixes: number;
+  /** The memory for the replies to hot reads. With 0, the gateway answers none. */
+  readonly hotReadBytes: number;
   /** Client ids follow this number. Defaults to 0. */
   readonly clientIdBase?: number;
   /** Whose clients PUBSUB, the receiver counts of PUBLISH and the CLIENT commands cover. */
@@ -157,6 +159,7 @@ export type GatewayTuning = Pick<
   | 'maxClients'
   | 'clientScope'
   | 'maxTrackedPrefixes'
+  | 'hotReadBytes'
   | 'slowLogMicros'
   | 'slowLogLength'
   | 'gathersQueues'
@@ -190,6 +193,7 @@ export const GATEWAY_DEFAULTS = {
   clientScope: 'cluster',
   gathersQueues: true,
   maxTrackedPrefixes: BOUNDS.trackedPrefixes,
+  hotReadBytes: BOUNDS.hotReadBytes,
   slowLogMicros: 10_000,
   slowLogLength: 128,
   tracesKeys: false,

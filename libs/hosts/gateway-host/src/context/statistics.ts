@@ -55,6 +55,9 @@ export class GatewayStatistics {
   overdueFrames = 0;
   /** Commands that were passed by reference to the storage node in this process. */
   localCalls = 0;
+  /** The reads that the gateway could answer under a lease, and those that it has answered so. */
+  leasableReads = 0;
+  hotReads = 0;
   malformedFrames = 0;
   framesIn = 0;
   framesOut = 0;
@@ -127,6 +130,8 @@ export class GatewayStatistics {
     this.connectionsOpened = 0;
     this.connectionsRefused = 0;
     this.slowClientsClosed = 0;
+    this.leasableReads = 0;
+    this.hotReads = 0;
     this.bytesIn = 0;
     this.bytesOut = 0;
   }

@@ -159,10 +159,15 @@ export class NodeLink {
     return this.unreportedBytes >= BOUNDS.receiptBytes;
   }
 
+  /** Sends a message that has no operations at once, ahead of any frames that wait. */
+  sendAside(message: Uint8Array): boolean {
+    return this.transmit(message, NO_FRAME);
+  }
+
   /** Returns budget to the node, if enough replies have arrived. */
   sendReceipt(): void {
     if (this.unreportedBytes < BOUNDS.receiptBytes) return;
-    if (this.transmit(encodeReceipt(this.unreportedBytes), NO_FRAME)) this.unreportedBytes = 0;
+    if (this.sendAside(encodeReceipt(this.unreportedBytes))) this.unreportedBytes = 0;
   }
 
   /**
@@ -274,7 +279,7 @@ export class NodeLink {
     this.partAtMs = nowMs;
     if (type === FRAME_TYPES.PART) {
       const whole = this.assembler.accept(message);
-      this.transmit(encodePartAck(message), NO_FRAME);
+      this.sendAside(encodePartAck(message));
       if (whole !== undefined && readFrameType(whole) !== FRAME_TYPES.REPLIES)
         throw new DecodeError('parts of another frame type');
       return whole;

@@ -48,9 +48,11 @@ export class Completions {
   /** Records the reply to an operation, which may be an error of the router. The operation must still have its entry. */
   endOperation(router: RoutedOperations, entry: number, buffer: Uint8Array, offset: number, length: number): void {
     const { operations } = router;
-    if (buffer[offset] === MINUS) this.countError(operations.commandIds[entry]);
-    if (this.nowMs - operations.startedMs[entry] < this.slowMs) return;
-    this.slow.onSlowOperation(router, entry, this.nowMs, errorWord(buffer, offset, length));
+    const isError = buffer[offset] === MINUS;
+    const isSlow = this.isSlow(operations.startedMs[entry]);
+    if ((!isError && !isSlow) || operations.sinks[entry]?.isOwn === true) return;
+    if (isError) this.countError(operations.commandIds[entry]);
+    if (isSlow) this.slow.onSlowOperation(router, entry, this.nowMs, errorWord(buffer, offset, length));
   }
 
   /** Whether {@link endSlowly} must be called for a command that is not one operation. */

@@ -325,6 +325,7 @@ export class OperationRouter {
     if (message.noResponders) return this.onNoResponders(link, link.replySubjects.sequenceOf(Number(token)));
     const type = readFrameType(message.payload);
     if (type === FRAME_TYPES.TIMINGS) return this.hops.onTimings(link, message.payload);
+    if (type === FRAME_TYPES.REVOCATIONS) return this.events.onRevocations(link, message.payload);
     if (type === FRAME_TYPES.COST) return this.onCost(link, message.payload);
     if (type === FRAME_TYPES.MISSED) {
       return this.lost.onMissed(link, decodeMissed(message.payload), this.clock.monotonicMs());

@@ -1,6 +1,7 @@
 import type { CommandRow } from '#libs/commands';
 import type { CostOwner } from '../context/node-costs.js';
 import type { InFlightRecords } from '../in-flight/in-flight-records.js';
+import type { NodeLink } from '../in-flight/node-link.js';
 import type { OperationRoutes } from '../in-flight/large-operations.js';
 import type { ClientFlow } from '../sessions/client-flow.js';
 import type { CommandSteps } from '../sessions/command-steps.js';
@@ -70,6 +71,8 @@ export interface RouterEvents {
   onMultiRejected(plan: RejectedPlan): void;
   /** Called when a partition's operations are held. The host must call {@link OperationRouter.retry} until none are. */
   onHeld(): void;
+  /** Throws DecodeError. */
+  onRevocations(link: NodeLink, frame: Uint8Array): void;
   /** Called when a node reports a newer table than this gateway has. */
   onNewerTable(): void;
   /** Whether the gateway has no free memory for long replies. */

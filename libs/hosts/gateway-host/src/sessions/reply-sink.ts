@@ -31,6 +31,8 @@ export interface ReplySink {
   readonly split?: SplitCommand;
   /** True if the sink has its own retries or deadline, so that its operations do not wait for a failover. */
   readonly failsFast?: boolean;
+  /** True if no client has asked for the operation, so that it counts neither as an error nor as slow. */
+  readonly isOwn?: boolean;
   /** True for an attempt of a blocking command, which finds out by itself whether it has run. */
   readonly isAttempt?: boolean;
   /** True for a transaction request that changes nothing. */

@@ -3,8 +3,9 @@
  * command starts. See "Pipeline order" in docs/internals/architecture.md.
  */
 import type { Command, CommandOrder } from '#libs/commands';
-import { PartitionSet } from './partition-set.js';
+import { PartitionUses } from './partition-uses.js';
 import { PendingReads } from './pending-reads.js';
+import type { RequestKeys } from './request-keys.js';
 import type { ScriptPipeline } from './script-pipeline.js';
 import { SlotSet } from './slot-set.js';
 import type { ReplyOrder } from './unanswered-keys.js';
@@ -22,6 +23,7 @@ export type Wait = (typeof WAITS)[keyof typeof WAITS];
 
 export interface ScheduledClient extends ReplyOrder {
   readonly awaitedReplies: number;
+  readonly suppressesReplies: boolean;
   readonly flow: { readonly inFlight: number; readonly isDeferring: boolean };
 }
 
@@ -31,8 +33,6 @@ export class KeysInFlight {
   readonly used = new SlotSet();
   /** The keys of the writes such as DEL whose commit runs beside those commands. */
   readonly committing = new SlotSet();
-  /** The partitions of both kinds of keys. */
-  readonly partitions = new PartitionSet();
   /** Whether there may have been commands that are not plain. */
   hasOthers = true;
 }
@@ -44,6 +44,8 @@ export class Schedule {
   readonly checked = new SlotSet();
   /** Undefined until the connection has pipelined a write across partitions, so that others do not pay for it. */
   keys: KeysInFlight | undefined = undefined;
+  /** Undefined until the gateway could have answered a read behind other commands. */
+  uses: PartitionUses | undefined = undefined;
   /** The command of which consecutive calls may be in flight. Any other command waits for them. */
   series: Command | undefined = undefined;
   /** Set while scripts are in flight that may use undeclared keys. */
@@ -70,14 +72,11 @@ export class Schedule {
     return this.client.awaitedReplies <= this.passable + count;
   }
 
-  /**
-   * Whether a command in flight may use the partition, so that a read of it must go to its primary to stay in order. Ask before
-   * the read is recorded. The answer becomes exact for plain commands once the connection has settled after the first call.
-   */
-  mayUse(partition: number): boolean {
-    if (this.isSettled) return false;
-    const keys = (this.keys ??= new KeysInFlight());
-    return keys.hasOthers || keys.partitions.has(partition);
+  /** Whether a command in flight may use a partition of these keys, so that a read of them must go to the primary to stay in order. */
+  mayUse(keys: RequestKeys): boolean {
+    return (
+      !this.isSettled && (this.client.suppressesReplies || (this.uses ??= new PartitionUses(this.client)).meets(keys))
+    );
   }
 
   /** Whether every command has been executed, and has its reply in the output. */
@@ -104,7 +103,6 @@ export class Schedule {
     if (keys === undefined) return;
     keys.used.clear();
     keys.committing.clear();
-    keys.partitions.clear();
     keys.hasOthers = false;
   }
 

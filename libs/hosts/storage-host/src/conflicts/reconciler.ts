@@ -18,7 +18,7 @@ import type { Position } from '#libs/durability/ownership';
 import { factorOf, partitionOf, type TailOutcome, type TailRead, type TailVisitor } from '#libs/durability/replication';
 import type { RequestOutcome } from '#libs/foundation/ports';
 import type { DeadlineExtensions } from '#libs/hosts/cluster-member';
-import type { Subjects } from '#libs/protocol/wire';
+import { partitionCell, type Subjects } from '#libs/protocol/wire';
 import type { NodeStores } from '../node/node-stores.js';
 import type { StoragePorts } from '../context/storage-ports.js';
 import type { SettledOutcome } from '../stats/store-statistics.js';
@@ -60,7 +60,7 @@ export class Reconciler {
 
   get wantsTurn(): boolean {
     if (this.active.size === 0 || this.parts.stores.isSwitching) return false;
-    for (const reconciliation of this.active.values()) if (reconciliation.wantsTurn) return true;
+    for (const reconciliation of this.active.values()) if (this.mayStep(reconciliation)) return true;
     return false;
   }
 
@@ -106,7 +106,7 @@ export class Reconciler {
     for (const reconciliation of this.active.values()) {
       if (!this.parts.leads(reconciliation.group)) this.active.delete(reconciliation.group);
       else {
-        reconciliation.step();
+        if (this.mayStep(reconciliation)) reconciliation.step();
         if (reconciliation.phase === 'over') this.end(reconciliation);
       }
     }
@@ -121,6 +121,11 @@ export class Reconciler {
       if (nowMs - reconciliation.sinceMs >= limitMs) reconciliation.giveUp('too-slow');
       else if (reconciliation.phase === 'asking' && !reconciliation.isAsked) this.ask(reconciliation);
     }
+  }
+
+  /** A step may change any key of its partition, so gateways must not have them. */
+  private mayStep({ wantsTurn, group }: Reconciliation): boolean {
+    return wantsTurn && this.parts.stores.leases.revoke(partitionCell(partitionOf(group)));
   }
 
   private get nowMs(): number {

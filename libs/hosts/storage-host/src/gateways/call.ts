@@ -1,7 +1,7 @@
 /** One operation of a gateway, decoded and scanned once. Every later step of the request path reads it from here. */
 import { arityMatches, type CommandTable, type StorageCommand } from '#libs/commands';
 import { type FoundArguments, RequestScanner } from '#libs/protocol/resp';
-import { OperationsReader, type ScannedCalls } from '#libs/protocol/wire';
+import { LEASE_REQUEST, OperationsReader, type ScannedCalls } from '#libs/protocol/wire';
 import type { StorageOptions } from '../context/options.js';
 import type { StoreShards } from '../stores/store-shards.js';
 
@@ -82,6 +82,11 @@ export class Call extends OperationsReader {
     run.read(index, this);
     this.index = index;
     this.load(run, run.argumentsEndOf(index - 1), run.argumentsEndOf(index));
+  }
+
+  get asksForLease(): boolean {
+    const { scannedBytes } = this;
+    return this.commandLength === scannedBytes + 1 && this.buffer[this.commandOffset + scannedBytes] === LEASE_REQUEST;
   }
 
   /** True if the call's reply belongs in the record of the previous call. */

@@ -104,7 +104,7 @@ export class WriteAdmission {
       const name = keyName(definition.id, database, buffer, offsets[keyIndex], lengths[keyIndex]);
       this.pressured.awaited.add(name, store, bytes);
       this.awaitsMemory = true;
-    } else if (mayWait && store.awaitsReplication(bytes)) {
+    } else if (mayWait && store.awaitsPeers(bytes)) {
       this.awaitsMemory = this.awaitsReplication = true;
     } else if (outcome === 'busy') {
       reply.error(errorText('NODE_BUSY'));

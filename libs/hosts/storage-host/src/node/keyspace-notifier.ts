@@ -10,6 +10,8 @@ export interface KeyspaceNotifier extends MutationListener {
   /** Reports the events so far, and holds all further notifications until {@link takeHeld}. */
   hold(): void;
   readonly heldCount: number;
+  /** Whether a read of a missing key causes a notification. */
+  readonly reportsMisses: boolean;
   /** Also skips the events that have not been reported, which may have been undone. */
   takeHeld(): readonly HeldNotification[];
   publish(notifications: readonly HeldNotification[]): void;

@@ -11,6 +11,7 @@ import type { KeyspaceNotifier } from './keyspace-notifier.js';
 import { ExpiryWriter } from '../keyspace/expiry-writer.js';
 import type { EntryHistories } from './asked-operation.js';
 import { LifetimeWalk } from '../keyspace/lifetime-walk.js';
+import { KeyLeases } from '../leases/key-leases.js';
 import { KeyZones } from '../memory/key-zones.js';
 import { NodeMemory } from '../memory/node-memory.js';
 import type { StorageOptions } from '../context/options.js';
@@ -35,6 +36,7 @@ export class NodeStores {
   readonly pressured: PressuredWrite;
   readonly lifetimes: LifetimeWalk;
   readonly zones: KeyZones;
+  readonly leases: KeyLeases;
   readonly plainValues: PlainValues | undefined;
   /** Undefined if the node has no disk tier. Tiered stores then use memory only. */
   tier: NodeTier | undefined;
@@ -75,6 +77,7 @@ export class NodeStores {
     this.logger = logger;
     this.plainValues = codec && new PlainValues(codec, options.nodeMemoryBytes);
     this.zones = new KeyZones(this.byId, commands, clock);
+    this.leases = new KeyLeases(clock);
     this.remover = new EntryRemover(events, statistics);
     this.memory = new NodeMemory(options.nodeMemoryBytes, options.pressureLevels, this.remover, clock);
     this.pressured = new PressuredWrite(events, this.memory);
@@ -101,6 +104,7 @@ export class NodeStores {
       positions,
       disk,
       this.plainValues,
+      this.leases,
     );
     this.tier?.add(store);
     // Tiered stores move their values to disk instead.

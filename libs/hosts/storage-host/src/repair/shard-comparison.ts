@@ -11,6 +11,7 @@
 import { SCAN_END } from '#libs/data/engine';
 import type { RepairFigures } from '#libs/durability/replication';
 import { CURSOR_PREFIX_SPAN } from '#libs/foundation/kernel';
+import { partitionCell } from '#libs/protocol/wire';
 import type { StoreShards } from '../stores/store-shards.js';
 import type { Answer, DigestAnswer, EntriesAnswer, OwnersEntry, Question } from './compare-messages.js';
 import type { EntryHealer } from './entry-healer.js';
@@ -202,11 +203,13 @@ export class ShardComparison {
     parts.figures.different += verdicts.length;
     const healNext = (at: number): void => {
       if (at === verdicts.length) return healed();
-      if (!parts.mayWrite()) return this.done(false);
-      this.healOne(verdicts[at], (isHealed) => {
-        parts.findings.add(verdicts[at], isHealed);
-        parts.figures[isHealed ? 'healed' : 'unhealed']++;
-        healNext(at + 1);
+      this.whenUnleased(() => {
+        if (!parts.mayWrite()) return this.done(false);
+        this.healOne(verdicts[at], (isHealed) => {
+          parts.findings.add(verdicts[at], isHealed);
+          parts.figures[isHealed ? 'healed' : 'unhealed']++;
+          healNext(at + 1);
+        });
       });
     };
     healNext(0);
@@ -239,10 +242,16 @@ export class ShardComparison {
     const winner = replicas.findIndex((copy) => copy !== undefined && isSame(copy, right));
     parts.ask(question, (answers) => {
       const answer = answers === false ? undefined : answers[winner - 1];
-      if (answer?.kind !== 'body' || answer.body.length === 0 || !parts.isSettled()) return done(false);
-      if (!isSame(own.entry(store, partition, database, key, round), replicas[0])) return done(true);
-      done(healer.settleRelocated(store, partition, database, key) ?? healer.put(store, partition, answer.body));
+      this.whenUnleased(() => {
+        if (answer?.kind !== 'body' || answer.body.length === 0 || !parts.isSettled()) return done(false);
+        if (!isSame(own.entry(store, partition, database, key, round), replicas[0])) return done(true);
+        done(healer.settleRelocated(store, partition, database, key) ?? healer.put(store, partition, answer.body));
+      });
     });
+  }
+
+  private whenUnleased(change: () => void): void {
+    this.parts.store.leases.whenRevoked(partitionCell(this.parts.partition), change);
   }
 }
 

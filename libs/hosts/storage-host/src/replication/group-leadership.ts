@@ -21,6 +21,7 @@ import {
   type TailRequest,
 } from '#libs/durability/ownership';
 import { CommitTracker, factorOf, groupOf, type GroupPositions, partitionOf } from '#libs/durability/replication';
+import { partitionCell } from '#libs/protocol/wire';
 import type { NodeStores } from '../node/node-stores.js';
 import { assignmentOf, isHolder, isShared, isStillUp } from './group-roles.js';
 import { NodeNumbers } from './node-numbers.js';
@@ -229,6 +230,14 @@ export class GroupLeadership implements ShardLog {
     return this.isAlone(group) || this.node.holds(group, this.parts.nowMs());
   }
 
+  /** Returns until when {@link isCertain} holds for all groups of the partition, unless this node stops by itself. */
+  certainUntilMs(partition: number): number {
+    const { node } = this;
+    const untilMs = (group: number): number => (this.isAlone(group) ? Infinity : node.validUntilMs[group]);
+    const groups = this.parts.stores.groupsIn(partition);
+    return Math.min(...groups.map((group) => (node.isServing(group) ? untilMs(group) : -Infinity)));
+  }
+
   /** Whether this node is the only owner of a group that it leads. */
   isAlone(group: number): boolean {
     return !this.assignments.has(group);
@@ -263,6 +272,10 @@ export class GroupLeadership implements ShardLog {
 
   isAwaited(group: number): boolean {
     return this.parts.isAwaited(group);
+  }
+
+  revokeReads(group: number): boolean {
+    return this.parts.stores.leases.revoke(partitionCell(partitionOf(group)));
   }
 
   /** Data recovered from the log counts even before a table lists this process, unless the folder is being checked. */

@@ -4,6 +4,7 @@ import { beginReply, endReply, OPERATION_FLAGS, readTicket, REPLY_STATUS } from 
 import type { RouteVerdict } from '../context/partition-ownership.js';
 import type { Call } from '../gateways/call.js';
 import type { GatewayLink } from '../gateways/gateway-link.js';
+import type { KeyLeases } from '../leases/key-leases.js';
 import type { Durability } from '../persistence/durability.js';
 import type { ReplyGate } from '../replication/reply-gate.js';
 import type { StorageStatistics } from '../stats/statistics.js';
@@ -16,6 +17,7 @@ const ONLY_REPLICA_LACKS_CHANGES = '0 of 1 copies have every change on disk; wha
 
 export interface OperationAdmissionParts {
   readonly table: TableView;
+  readonly leases: KeyLeases;
   readonly durability: Durability;
   readonly executor: OperationExecutor;
   readonly reply: ReplyWriter;
@@ -40,13 +42,14 @@ export class OperationAdmission {
 
   /** Checks the operation's route, that this node is not cut off, and the log's backpressure. */
   admit(link: GatewayLink, call: Call, isLogFull: boolean, nowMs: number): boolean {
-    const { table } = this.parts;
+    const { table, leases } = this.parts;
     const verdict =
       table.allows(call) && !predatesSwitch(call)
         ? link.check(call, table.ownership, (call.store?.factor ?? 1) > 1)
         : 'stale';
-    if (verdict !== 'serve' || this.isCutOff(call, nowMs)) {
-      this.rejectRoute(link, call, verdict);
+    const isInherited = verdict === 'serve' && leases.inherited.size > 0 && this.isInherited(call);
+    if (verdict !== 'serve' || isInherited || this.isCutOff(call, nowMs)) {
+      this.rejectRoute(link, call, isInherited ? 'moving' : verdict);
       return false;
     }
     if (isLogFull) this.parts.executor.refuse(call, 'NODE_BUSY');
@@ -65,6 +68,12 @@ export class OperationAdmission {
     if (!this.parts.durability.lacksChanges || !this.readReliesOnLog(call)) return true;
     this.parts.executor.refuse(call, 'NO_REPLICAS', ONLY_REPLICA_LACKS_CHANGES);
     return false;
+  }
+
+  /** Even a read waits for an earlier primary's leases, because this node may lack what that one had. */
+  private isInherited(call: Call): boolean {
+    const { inherited } = this.parts.leases;
+    return call.command?.ignoresEntries !== true && call.partitions().some((partition) => inherited.has(partition));
   }
 
   private isCutOff(call: Call, nowMs: number): boolean {

@@ -434,7 +434,10 @@ export class OperationExecutor implements StorageContext {
       if (call.flowId !== 0 && awaitsSweep(command, store)) return 'deferred';
     }
     const row = attempt?.mode === 'undo' ? allowedWhenFull(command) : command;
-    const interruption = this.transactions.admission.isClear(store) ? undefined : this.admit(call, row, store);
+    const { admission } = this.transactions;
+    const interruption =
+      (admission.isClear(store) ? undefined : this.admit(call, row, store)) ??
+      admission.revokeLeases(store, command, request);
     if (interruption !== undefined) return this.interrupt(interruption);
     if (store.frameOperations++ === 0) this.nodeStores.enterFrame(store, call.partition);
     this.request = request;
@@ -644,6 +647,12 @@ export class OperationExecutor implements StorageContext {
     if (lacking.every((partition) => firstPlaces[partition] < factor)) return 'wait-copy';
     this.reply.error(errorText('COPIES_AWAY'));
     return 'done';
+  }
+
+  /** Begins the revocations that a call will need once it runs. */
+  revokeAhead({ command, store, request, scannedBytes }: Call): void {
+    if (command !== undefined && store !== undefined && scannedBytes > 0)
+      this.transactions.admission.revokeLeases(store, command, request);
   }
 
   /** Writes an error reply without executing the operation. `details` follows the error's text. */

@@ -1,11 +1,12 @@
 /** Receives the frames of operations from gateways, and builds the parts that execute them. */
 import type { CommandTable } from '#libs/commands';
+import type { RoutingTable } from '#libs/control/cluster';
 import type { EventBatch } from '#libs/data/events';
 import { BOUNDS } from '#libs/foundation/kernel';
 import { type BusMessage, NO_LONG_WORK } from '#libs/foundation/ports';
 import type { AnnouncedSubscribers } from '#libs/hosts/cluster-member';
 import { ReplyWriter } from '#libs/protocol/resp';
-import type { Subjects } from '#libs/protocol/wire';
+import { FRAME_TYPES, readFrameType, type Subjects } from '#libs/protocol/wire';
 import { NodeRelocations } from '../relocation/node-relocations.js';
 import type { NodeCuts } from '../backup/node-cuts.js';
 import { AttemptRunner } from '../blocking/attempt-runner.js';
@@ -24,6 +25,7 @@ import type { ReplicaReads } from '../replica-reads/replica-reads.js';
 import type { ReplyGate } from '../replication/reply-gate.js';
 import type { StorageStatistics } from '../stats/statistics.js';
 import type { ChangeTimes } from '../stores/change-times.js';
+import { leaseName } from '../stores/key-name.js';
 import type { ShardClock } from '../stores/shard-clock.js';
 import type { OperationTraces } from '../tracing/operation-traces.js';
 import { KeyTracking } from '../tracking/key-tracking.js';
@@ -34,6 +36,7 @@ import { CostReports } from './cost-reports.js';
 import { FrameCalls } from './frame-calls.js';
 import { reassembleFrame } from './frame-reassembly.js';
 import { FrameSequencer } from './frame-sequencer.js';
+import { LeasedReads } from './leased-reads.js';
 import { MalformedFrames } from './malformed-frames.js';
 import { memberStats } from './member-stats.js';
 import { OperationAdmission } from './operation-admission.js';
@@ -64,6 +67,7 @@ export interface OperationIntakeParts {
   readonly subjects: Subjects;
   readonly subscribers: AnnouncedSubscribers;
   readonly relay: MessageRelay;
+  routing(): RoutingTable | undefined;
   /** Asks the coordinator for a newer cluster table. */
   requestTable(): void;
   /** Called when the turn's events are complete. */
@@ -93,6 +97,7 @@ export class OperationIntake {
   private readonly deadlines: WaitDeadlines;
   private readonly admission: OperationAdmission;
   private readonly replicaReads: ReplicaReadHandler;
+  private readonly leasedReads: LeasedReads;
   private readonly runner: OperationRunner;
   private readonly sequencer: FrameSequencer;
   private isWaking = false;
@@ -170,8 +175,16 @@ export class OperationIntake {
     this.executor = executor;
     this.waiting = waiting;
     this.deadlines = new WaitDeadlines({ clock, options, table, waiting, memoryWaits: memory.awaited });
-    this.admission = new OperationAdmission({ table, durability, executor, reply, statistics });
+    this.admission = new OperationAdmission({
+      table,
+      leases: nodeStores.leases,
+      durability,
+      executor,
+      reply,
+      statistics,
+    });
     this.replicaReads = new ReplicaReadHandler({ table, executor, reply, statistics });
+    this.leasedReads = new LeasedReads({ ...parts, executor, table, reply, rng: ports.rng });
     const endTurn = (): void => {
       parts.endTurn();
       this.wakeUnlocked();
@@ -190,6 +203,7 @@ export class OperationIntake {
       admission: this.admission,
       executor,
       ticketed: new TicketedCalls({ executor, replies: transactions.replies, reply, events }),
+      leasedReads: this.leasedReads,
       replicaReads: this.replicaReads,
       waiting,
       held,
@@ -233,6 +247,7 @@ export class OperationIntake {
     this.links.frames.rewind();
     const link = this.links.of(message.replyTo, ports.clock.monotonicMs());
     this.malformed.guard(() => {
+      if (readFrameType(message.payload) === FRAME_TYPES.LEASE) return this.leasedReads.onReport(link, message.payload);
       const frame = reassembleFrame(link, message.payload, statistics);
       if (frame !== undefined) this.sequencer.receive(link, frame);
     });
@@ -268,6 +283,11 @@ export class OperationIntake {
     runner.resume(typeof names === 'string' ? waiting.take(names) : names.flatMap((name) => waiting.take(name)));
   }
 
+  /** Runs the operations that wait for the revocation of these cells. */
+  onRevoked(cells: readonly number[]): void {
+    if (!this.waiting.isEmpty) this.wake(cells.map(leaseName));
+  }
+
   /**
    * Enforces the deadlines of waiting operations, parked frames and unacknowledged reply parts. `extensionMs` is added to
    * the deadlines that depend on other members.
@@ -275,6 +295,7 @@ export class OperationIntake {
   tick(nowMs: number, extensionMs: number): void {
     const { waiting, deadlines, runner } = this;
     this.parts.traces.tick(nowMs);
+    this.parts.nodeStores.leases.tick(nowMs);
     this.tracking.tick(nowMs - extensionMs);
     this.transactions.tick(nowMs, extensionMs);
     if (this.hints.tick()) this.parts.endTurn();

@@ -12,6 +12,7 @@ import {
   OPERATION_FLAGS,
   type OperationsReader,
   readIntroductions,
+  storeCell,
 } from '#libs/protocol/wire';
 import type { HeldOperation, HeldOperations } from '../blocking/held-operations.js';
 import type { Call } from '../gateways/call.js';
@@ -21,18 +22,23 @@ import type { NodeStores } from '../node/node-stores.js';
 import type { Durability } from '../persistence/durability.js';
 import type { ReplyGate } from '../replication/reply-gate.js';
 import type { StorageStatistics } from '../stats/statistics.js';
+import { isLeaseName } from '../stores/key-name.js';
 import type { ShardClock } from '../stores/shard-clock.js';
 import type { OperationTraces } from '../tracing/operation-traces.js';
 import type { KeyTracking } from '../tracking/key-tracking.js';
 import type { CostReports } from './cost-reports.js';
 import type { FrameCalls } from './frame-calls.js';
+import type { LeasedReads } from './leased-reads.js';
 import type { OperationAdmission } from './operation-admission.js';
 import type { Execution, OperationExecutor } from './operation-executor.js';
 import type { ReplicaReadHandler } from './replica-read-handler.js';
 import type { TableView } from './table-view.js';
 import type { TicketedCalls } from './ticketed-calls.js';
 import type { WaitDeadlines } from './wait-deadlines.js';
-import { usesOtherKeys, type WaitingOperation, type WaitingOperations } from './waiting-operations.js';
+import { type LeaseWait, usesOtherKeys, type WaitingOperation, type WaitingOperations } from './waiting-operations.js';
+
+/** An operation that has met new leases this often, as a script with random keys does, revokes its whole store. */
+const MAX_LEASE_ROUNDS = 4;
 
 export interface OperationRunnerParts {
   readonly clock: Clock;
@@ -48,6 +54,7 @@ export interface OperationRunnerParts {
   readonly admission: OperationAdmission;
   readonly executor: OperationExecutor;
   readonly ticketed: TicketedCalls;
+  readonly leasedReads: LeasedReads;
   readonly replicaReads: ReplicaReadHandler;
   readonly waiting: WaitingOperations;
   readonly held: HeldOperations;
@@ -123,13 +130,13 @@ export class OperationRunner {
       this.parts.events.signer.introduce(id, details).seesAuthors = seesAuthors;
   }
 
-  /** Runs dequeued operations as one turn, with one frame per reply. Those that still have to wait are queued again. */
+  /** Runs dequeued operations as one turn. Those that still have to wait are queued again. */
   resume(operations: readonly WaitingOperation[]): void {
     if (operations.length > 0) asLongWork(this.parts.work, 'command', () => this.runResumed(operations));
   }
 
   private runResumed(operations: readonly WaitingOperation[]): void {
-    const { clock, shardClock, admission, waiting, reply } = this.parts;
+    const { clock, shardClock, admission, waiting, reply, statistics } = this.parts;
     const nowMs = shardClock.nowMs();
     const beginMs = (this.beginMs = clock.monotonicMs());
     this.receivedAtMs = beginMs;
@@ -139,11 +146,11 @@ export class OperationRunner {
       const { link, incarnation } = operation;
       if (incarnation !== link.incarnation) continue;
       if (count === 0) beginRepliesFrame(reply);
+      if (operation.leaseWait !== undefined) statistics.leaseWaitMs += beginMs - operation.leaseWait.sinceMs;
       const call = waiting.open(operation);
       this.isLogFull = admission.isLogFull(call.recordLength);
       if (this.run(link, call, nowMs, operation)) count++;
-      // The operations of a tiered store resume in batches, whose replies share frames.
-      const next = call.store?.tier === undefined ? undefined : operations.at(nth + 1);
+      const next = operations.at(nth + 1);
       const sharesFrame = next?.link === link && next.incarnation === incarnation;
       if (count === 0 || (sharesFrame && reply.length + reply.zeroCopyBytes < BOUNDS.flushFrameBytes)) continue;
       this.sendReplies(link, incarnation, count);
@@ -213,14 +220,22 @@ export class OperationRunner {
     if (!admission.admit(link, call, this.isLogFull, this.beginMs)) return true;
     if (!admission.admitConsistency(call)) return true;
     if (resumed === undefined && waiting.wouldOvertake(link, call)) return this.defer(link, call, false);
+    if (resumed?.isBehindFlow !== false && waiting.isFlowHeld(link, call)) {
+      this.parts.executor.revokeAhead(call);
+      return !this.enqueue(link, call, 'wait-key', 'flow', resumed);
+    }
     const replyAt = reply.length;
     const eventsAt = events.length;
+    if (call.asksForLease)
+      return !this.parts.leasedReads.run(link, call, nowMs) || !this.holdReply(link, call, replyAt, events.length);
     const outcome = waiting.delaysFilterCopy(call) ? 'wait-key' : this.execute(link, call, nowMs);
     if (outcome === 'done') return !this.holdReply(link, call, replyAt, eventsAt);
     if (outcome === 'deferred') return this.defer(link, call);
     // The operations that wait already are what it waits for, so they still run.
     if (outcome === 'crowded') return this.defer(link, call, resumed !== undefined);
-    return !this.enqueue(link, call, outcome, resumed);
+    const names = this.parts.executor.takeAwaitedKeys();
+    if (waiting.wouldTangleFlow(link, call, names)) return this.defer(link, call);
+    return !this.enqueue(link, call, outcome, names, resumed);
   }
 
   private execute({ budget }: GatewayLink, call: Call, nowMs: number): Execution {
@@ -255,19 +270,32 @@ export class OperationRunner {
   }
 
   /** Queues the operation; a resumed one keeps its deadlines. Returns false, with an error reply, if it cannot wait. */
-  private enqueue(link: GatewayLink, call: Call, outcome: Outcome, resumed: WaitingOperation | undefined): boolean {
+  private enqueue(
+    link: GatewayLink,
+    call: Call,
+    outcome: Outcome,
+    names: readonly string[] | 'flow',
+    resumed: WaitingOperation | undefined,
+  ): boolean {
     const { waiting, deadlines, executor } = this.parts;
     call.leaveRun();
     // A failover could not repeat a waiting share if later operations had passed it in any of its partitions.
     const isShare = call.routeCount > 0 && (call.flags & OPERATION_FLAGS.ticketed) !== 0;
     if (isShare || usesOtherKeys(call)) link.budget.fence(call, link.lastSeenMs, false);
     const term = resumed ?? deadlines.termOf(call);
-    const names = executor.takeAwaitedKeys();
+    const leaseWait = names !== 'flow' && names.some(isLeaseName) ? this.nextLeaseWait(call, resumed) : undefined;
     const awaitsTransfer = outcome === 'wait-copy';
     const isTooLate = awaitsTransfer && deadlines.isTooLateForTransfer(term);
-    if (!isTooLate && waiting.add(call, link, term, names) !== undefined) return true;
+    if (!isTooLate && waiting.add(call, link, term, names, leaseWait) !== undefined) return true;
     executor.refuse(call, awaitsTransfer ? 'COPIES_RETURNING' : 'NODE_BUSY');
     return false;
+  }
+
+  private nextLeaseWait({ storeId }: Call, resumed: WaitingOperation | undefined): LeaseWait {
+    const rounds = (resumed?.leaseWait?.rounds ?? 0) + 1;
+    if (rounds === 1) this.parts.statistics.leaseWaits++;
+    if (rounds > MAX_LEASE_ROUNDS) this.parts.nodeStores.leases.revoke(storeCell(storeId));
+    return { sinceMs: this.beginMs, rounds };
   }
 
   private sendReplies(link: GatewayLink, incarnation: number, count: number): void {

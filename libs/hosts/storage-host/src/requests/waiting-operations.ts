@@ -3,7 +3,7 @@ import { BOUNDS } from '#libs/foundation/kernel';
 import { OPERATION_FLAGS } from '#libs/protocol/wire';
 import type { Call } from '../gateways/call.js';
 import type { GatewayLink } from '../gateways/gateway-link.js';
-import { keyName } from '../stores/key-name.js';
+import { isLeaseName, keyName } from '../stores/key-name.js';
 
 export interface WaitingTerm {
   /** The wall-clock time at which the operation began to wait. It is compared with the ages of transactions. */
@@ -26,6 +26,17 @@ export interface WaitingOperation extends WaitingTerm {
   readonly partitions: readonly number[];
   deadlineMs: number;
   readonly names: readonly string[];
+  /** True if it waits only for an earlier operation of its flow. */
+  readonly isBehindFlow: boolean;
+  /** Set if it waits for a revocation itself. */
+  readonly leaseWait: LeaseWait | undefined;
+}
+
+export interface LeaseWait {
+  /** On the monotonic clock. */
+  readonly sinceMs: number;
+  /** How often the operation has waited so in a row. */
+  readonly rounds: number;
 }
 
 /** Operations that share keys, in execution order. */
@@ -33,6 +44,8 @@ interface Queue {
   operations: WaitingOperation[];
   /** The names of all their keys, each with the earliest `sinceMs` of the operations that wait for it. */
   readonly names: Map<string, number>;
+  /** Whether a revocation will wake it. */
+  awaitsLease: boolean;
 }
 
 const WAITING_SHARE = 1 / 2;
@@ -62,13 +75,20 @@ export function readsOnlyHistory(command: Call['command']): boolean {
   return command?.order === READS_HISTORY;
 }
 
+function flowName({ incarnation }: GatewayLink, flowId: number): string {
+  return `flow ${incarnation} ${flowId}`;
+}
+
 /**
- * The wait queues: operations that wait for memory, the disk, a commit or a transaction's lock. A later operation on
+ * The wait queues: operations that wait for memory, the disk, a commit, a lock or a revocation. A later operation on
  * any of their keys queues behind them, which preserves the order per key. Operations on other keys, or without keys,
  * are not delayed. A queue is woken as a whole, by the name of any of its keys.
  *
  * Invariant: a key name maps to one queue, which holds every waiting operation on that key. An operation that shares
  * keys with several queues merges them.
+ *
+ * Revocations are frequent, so they must not reorder a connection. An operation in a queue that awaits one holds its
+ * flow: the flow's later operations join that queue, but delay no other operation on their own keys.
  *
  * While nothing waits, the cost is one comparison per operation.
  */
@@ -101,6 +121,20 @@ export class WaitingOperations {
     return !this.isEmpty && usesOtherKeys(call) && this.flows.get(link)?.has(call.flowId) === true;
   }
 
+  /** Whether an earlier operation holds the call's flow. */
+  isFlowHeld(link: GatewayLink, { flowId }: Call): boolean {
+    return !this.isEmpty && this.flows.get(link)?.has(flowId) === true && this.queues.has(flowName(link, flowId));
+  }
+
+  /** Whether the call would hold its flow, but could not keep its order with the operations of the flow that wait already. */
+  wouldTangleFlow(link: GatewayLink, call: Call, otherNames: readonly string[]): boolean {
+    return this.flows.get(link)?.has(call.flowId) === true && this.awaitsLease(this.namesOf(call).concat(otherNames));
+  }
+
+  private awaitsLease(names: readonly string[]): boolean {
+    return names.some((name) => isLeaseName(name) || this.queues.get(name)?.awaitsLease === true);
+  }
+
   private countInFlow({ link, flowId }: WaitingOperation, change: 1 | -1): void {
     if (flowId === 0) return;
     const counts = this.flows.get(link) ?? new Map<number, number>();
@@ -128,18 +162,20 @@ export class WaitingOperations {
 
   /**
    * Queues an operation and returns the name of its first key, by which it can be woken. Returns undefined if the
-   * queues are full or the operation has no keys. `otherNames` are keys besides its key arguments.
+   * queues are full or the operation has no keys. `otherNames` are keys besides its key arguments. With `flow`, it
+   * waits only for the operation that holds its flow.
    */
   add(
     call: Call,
     link: GatewayLink,
     { sinceMs, deadlineMs, latestMs }: WaitingTerm,
-    otherNames: readonly string[] = [],
+    otherNames: readonly string[] | 'flow' = [],
+    leaseWait?: LeaseWait,
   ): string | undefined {
     const { buffer, recordOffset, recordLength, storeId } = call;
     if (this.bytes > 0 && this.bytes + recordLength > this.maxBytes()) return undefined;
-    const waitsAlone = otherNames.length > 0 && readsOnlyHistory(call.command);
-    const names = waitsAlone ? otherNames : this.namesOf(call).concat(otherNames);
+    const isBehindFlow = otherNames === 'flow';
+    const names = isBehindFlow ? [flowName(link, call.flowId)] : this.namesFor(call, link, otherNames);
     if (names.length === 0) return undefined;
     const partitions = call.partitions();
     const isLarge = recordLength >= BOUNDS.largeBytes;
@@ -155,8 +191,16 @@ export class WaitingOperations {
       deadlineMs,
       latestMs,
       names,
+      isBehindFlow,
+      leaseWait,
     });
     return names[0];
+  }
+
+  private namesFor(call: Call, link: GatewayLink, otherNames: readonly string[]): readonly string[] {
+    if (otherNames.length > 0 && readsOnlyHistory(call.command)) return otherNames;
+    const names = this.namesOf(call).concat(otherNames);
+    return call.flowId !== 0 && this.awaitsLease(names) ? [...names, flowName(link, call.flowId)] : names;
   }
 
   /** Removes the queue of a key and returns its operations in order. */
@@ -210,9 +254,10 @@ export class WaitingOperations {
 
   private append(operation: WaitingOperation): void {
     const { names } = operation;
-    const [queue = { operations: [], names: new Map<string, number>() }, ...others] = new Set(
+    const [queue = { operations: [], names: new Map<string, number>(), awaitsLease: false }, ...others] = new Set(
       names.map((name) => this.queues.get(name)).filter((each) => each !== undefined),
     );
+    queue.awaitsLease ||= this.awaitsLease(names);
     for (const other of others) {
       queue.operations = queue.operations.concat(other.operations);
       for (const [name, sinceMs] of other.names) this.hold(name, queue, sinceMs);

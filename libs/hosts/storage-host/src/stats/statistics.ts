@@ -18,6 +18,9 @@ export class StorageStatistics {
   /** Reads served as a replica, and reads rejected because the replica was or might have been too stale. */
   replicaReads = 0;
   replicaReadsRefused = 0;
+  /** Operations that have waited for gateways to give up their leases, and the time that they have waited. */
+  leaseWaits = 0;
+  leaseWaitMs = 0;
   /** Malformed frames, and frames that arrived twice or late. */
   malformedFrames = 0;
   duplicateFrames = 0;

@@ -1,6 +1,7 @@
 import type { RemovalCause } from '#libs/commands';
 import { ABSENT, EntryView, type EntryRef } from '#libs/data/engine';
 import type { EventBatch } from '#libs/data/events';
+import { partitionCell } from '#libs/protocol/wire';
 import { ChangeNotes } from './change-notes.js';
 import type { StorageStatistics } from '../stats/statistics.js';
 import type { StoreShards } from './store-shards.js';
@@ -87,7 +88,7 @@ export class EntryRemover {
   /** Evicts an entry from memory. If a tiered store moves it to disk instead, no event is recorded. */
   evict(store: StoreShards, partition: number, ref: EntryRef, cause: EvictionCause): void {
     if (this.isPinned(store, ref)) return;
-    const isKept = this.isRelocated(store, partition, ref);
+    const isKept = this.isRelocated(store, partition, ref) || this.isLeased(store, partition, ref);
     const demotion = store.tier?.demote(partition, ref, !isKept && this.mayDrop(store, partition)) ?? 'refused';
     if (demotion !== 'refused' || isKept) return;
     this.removeOwn(store, partition, ref, 'evicted');
@@ -114,9 +115,10 @@ export class EntryRemover {
     return !isExpired;
   }
 
-  /** Like {@link removeFromDisk}, unless a transaction needs the entry. */
+  /** Like {@link removeFromDisk}, unless a transaction needs the entry, or a gateway would miss its eviction. */
   removeUnlocked(store: StoreShards, partition: number, ref: EntryRef, cause: RemovalCause): void {
-    if (!this.isPinned(store, -ref) && !this.isRelocated(store, partition, -ref))
+    if (this.isPinned(store, -ref) || this.isRelocated(store, partition, -ref)) return;
+    if (cause === 'expired' || !this.isLeased(store, partition, -ref))
       this.removeFromDisk(store, store.tier!, partition, ref, cause);
   }
 
@@ -151,6 +153,13 @@ export class EntryRemover {
     const { entry } = this;
     store.readHead(ref, entry);
     return transactions.isLocked(entry.buffer, entry.keyOffset, entry.keyLength);
+  }
+
+  private isLeased(store: StoreShards, partition: number, ref: EntryRef): boolean {
+    const { entry } = this;
+    if (!store.leases.has(partitionCell(partition)) && store.leases.inherited.size === 0) return false;
+    store.readHead(ref, entry);
+    return store.isLeased(partition, entry.buffer, entry.keyOffset, entry.keyLength);
   }
 
   /** Such an entry may still move to the disk tier. */

@@ -14,3 +14,14 @@ export function keyNameOfText(storeId: number, database: number, key: string): s
 export function lockName(storeId: number, key: string): string {
   return keyNameOfText(storeId, 0, key);
 }
+
+const LEASE_PREFIX = 'lease ';
+
+/** Returns the name by which operations wait for the revocation of a cell. */
+export function leaseName(cell: number): string {
+  return LEASE_PREFIX + cell;
+}
+
+export function isLeaseName(name: string): boolean {
+  return name.startsWith(LEASE_PREFIX);
+}

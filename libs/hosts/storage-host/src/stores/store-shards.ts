@@ -12,7 +12,8 @@ import {
 import { type EventBatch, type KeptReplyHead, writeKeptReply } from '#libs/data/events';
 import { groupOf, GroupPositions } from '#libs/durability/replication';
 import { ALL_DATABASES, partitionShift, slotOfKey, type SlotPrefixes } from '#libs/foundation/kernel';
-import { CONSISTENCY, type Consistency } from '#libs/protocol/wire';
+import { CONSISTENCY, type Consistency, partitionCell } from '#libs/protocol/wire';
+import { KeyLeases, NO_CELL } from '../leases/key-leases.js';
 import { ChangeDescriber } from './change-describer.js';
 import type { ChangeObserver } from './change-observer.js';
 import { FilteredEngine } from './filtered-engine.js';
@@ -65,7 +66,7 @@ export class StoreShards {
   readonly flushSeenAtMs = new Map<number, number>();
   /** Set while a transaction runs. Every change must first save its entry here. */
   journal: RollbackJournal | undefined = undefined;
-  /** During a step of a draft, the earliest expiry of the live entries and fields that it has met. Otherwise none is earlier. */
+  /** During a step of a draft or a read for a lease, the earliest expiry of the live entries and fields that it has met. Otherwise none is earlier. */
   nextExpiryMs = -Infinity;
   readonly statistics = new StoreStatistics();
   /** The store's share of the node's memory. NodeMemory maintains it and {@link marks}. */
@@ -115,6 +116,8 @@ export class StoreShards {
   private savedBeforeFrame = 0;
   /** The time of the latest HISTORY-FORGET for which this process has replaced the dictionaries. */
   private forgottenAtMs = 0;
+  /** The cell of the last entry that eviction has skipped because of a lease. */
+  private skippedCell = NO_CELL;
   private prefixes: SlotPrefixes | undefined;
   private readonly partitionShift: number;
 
@@ -126,6 +129,7 @@ export class StoreShards {
     private readonly positions = new GroupPositions(partitionCount),
     disk?: ValueDisk,
     plainValues?: PlainValues,
+    readonly leases = new KeyLeases({ monotonicMs: () => 0 }),
   ) {
     const { memoryLimitBytes } = definition;
     // This limit fixes the size of the segments, which must also suit a later one. NodeMemory then sets the exact limit.
@@ -282,6 +286,7 @@ export class StoreShards {
     length: number,
     isEvicted = false,
   ): void {
+    this.leases.beforeChange(this.definition.id, partition, key, offset, length);
     if (this.observers.length === 0) return;
     for (const observer of this.observers)
       observer.beforeChange(partition, database, key.subarray(offset, offset + length), isEvicted);
@@ -361,6 +366,15 @@ export class StoreShards {
     return (
       this.transactions.isLocked(key, offset, length) || this.homes?.isPinned(partition, key, offset, length) === true
     );
+  }
+
+  /** Whether a key cannot be evicted yet, because a gateway may have its value. That lease is then revoked. */
+  isLeased(partition: number, key: Uint8Array, offset: number, length: number): boolean {
+    const { leases } = this;
+    const isInherited = leases.inherited.size > 0 && leases.inherited.has(partition);
+    const cell = isInherited ? partitionCell(partition) : leases.revokeKey(this.definition.id, key, offset, length);
+    if (cell !== NO_CELL) this.skippedCell = cell;
+    return cell !== NO_CELL;
   }
 
   /** Returns a key's entry, or ABSENT. An entry on disk has a negative reference. */
@@ -460,8 +474,12 @@ export class StoreShards {
     return this.keepsAllInMemory ? Math.min(limitBytes, share.targetBytes * (1 - REPACKING_SHARE)) : limitBytes;
   }
 
-  /** Whether a refused write of `bytes` will fit once the other primaries have received this node's earlier writes. */
-  awaitsReplication(bytes: number): boolean {
+  /**
+   * Whether a refused write of `bytes` may fit once the other primaries have received this node's earlier writes, or gateways
+   * have given up the keys that are to be evicted.
+   */
+  awaitsPeers(bytes: number): boolean {
+    if (this.leases.isRevoking(this.skippedCell)) return true;
     if (!this.isBounded) return false;
     const { growth, share, engine } = this;
     const neededBytes = engine.usedBytes + bytes + WRITE_GRAIN_BYTES;

@@ -20,14 +20,15 @@ import { ABSENT, EntryView } from '#libs/data/engine';
 import type { EventBatch } from '#libs/data/events';
 import { factorOf } from '#libs/durability/replication';
 import { errorText, latin1Bytes, latin1Text } from '#libs/foundation/kernel';
-import type { ReceivedItem, RunRequest } from '#libs/protocol/wire';
+import { type ReceivedItem, type RunRequest, storeCell } from '#libs/protocol/wire';
 import type { PartitionOwnership } from '../context/partition-ownership.js';
+import { NO_CELL } from '../leases/key-leases.js';
 import type { NodeStores } from '../node/node-stores.js';
 import type { Durability } from '../persistence/durability.js';
 import { keyName, keyNameOfText, lockName } from '../stores/key-name.js';
 import type { LockHolder } from '../stores/shard-transactions.js';
 import type { StoreShards } from '../stores/store-shards.js';
-import { CROWDED, type Interruption, outOfMemory, withError, withStatus } from './interruption.js';
+import { awaitingLease, CROWDED, type Interruption, outOfMemory, withError, withStatus } from './interruption.js';
 import type { Workspace } from './workspace.js';
 
 const MGET = latin1Bytes('MGET');
@@ -148,6 +149,28 @@ export class CallAdmission {
     if (interruption?.kind !== 'wait' || kind !== 'transaction') return interruption;
     const keys = Array.from({ length: count }, (_, i) => argumentBytes(request, this.keys.at(i)));
     return { ...interruption, names: namesOf(store, database, keys) };
+  }
+
+  /**
+   * Revokes the leases on what a command outside a transaction may change, and returns what it must wait for. A transaction can
+   * be undone, so it revokes only what it does change.
+   */
+  revokeLeases(
+    { leases, definition }: StoreShards,
+    command: StorageCommand,
+    request: Request,
+  ): Interruption | undefined {
+    const whole = storeCell(definition.id);
+    if (!leases.has(whole) || !command.flags.includes('write')) return undefined;
+    if (command.route === 'all' || command.route === 'cursor')
+      return leases.revoke(whole) ? undefined : awaitingLease(whole);
+    const { buffer, offsets, lengths } = request;
+    let awaited = NO_CELL;
+    for (let i = this.keys.find(command, request) - 1; i >= 0; i--) {
+      const key = this.keys.at(i);
+      awaited = Math.max(awaited, leases.revokeKey(definition.id, buffer, offsets[key], lengths[key]));
+    }
+    return awaited === NO_CELL ? undefined : awaitingLease(awaited);
   }
 
   /** As {@link admit}, for a key that is watched or exported. */

@@ -1,6 +1,7 @@
 import type { Outcome } from '#libs/commands';
 import { type ErrorCode, errorText } from '#libs/foundation/kernel';
 import type { TransactionStatus } from '#libs/protocol/wire';
+import { leaseName } from '../stores/key-name.js';
 import type { StoreShards } from '../stores/store-shards.js';
 
 /** Why a command or a transaction request ends without a change. */
@@ -30,3 +31,7 @@ export const REPLICATION_WAIT = 'replication';
 
 /** A write lacks only the memory that is reserved for replication. An operation of a client is deferred instead of queued. */
 export const AWAITS_REPLICATION: Interruption = { kind: 'wait', outcome: 'wait-memory', names: [REPLICATION_WAIT] };
+
+export function awaitingLease(cell: number): Interruption {
+  return { kind: 'wait', outcome: 'wait-key', names: [leaseName(cell)] };
+}

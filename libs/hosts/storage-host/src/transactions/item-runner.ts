@@ -36,12 +36,13 @@ import {
 } from '#libs/protocol/wire';
 import type { TransactionOptions } from '../context/options.js';
 import type { StorageKeyspace } from '../keyspace/keyspace.js';
+import { NO_CELL } from '../leases/key-leases.js';
 import { MIN_AWAITED_BYTES } from '../memory/memory-waiters.js';
 import type { NodeStores } from '../node/node-stores.js';
 import { keyName } from '../stores/key-name.js';
 import type { DraftApplier } from './draft-applier.js';
 import type { StoreShards } from '../stores/store-shards.js';
-import { type Interruption, outOfMemory, withError, withStatus } from './interruption.js';
+import { awaitingLease, type Interruption, outOfMemory, withError, withStatus } from './interruption.js';
 import { type CallAdmission, partitionRefusal, type TransactionSite } from './call-admission.js';
 import type { Workspace } from './workspace.js';
 
@@ -134,6 +135,8 @@ export class ItemRunner implements ScriptEnvironment {
     this.deadline.begin(runLimits(options).runMs, run.startedMs);
     this.repliesAt = this.parts.reply.length;
     if (this.afterCommitBytes > 0) this.commandsAfterCommit.reset();
+    const { leases } = run.store;
+    leases.contested = NO_CELL;
     for (let i = 0; i < items.length; i++) {
       const item = items[i];
       const replyAt = this.parts.reply.length;
@@ -150,7 +153,8 @@ export class ItemRunner implements ScriptEnvironment {
       this.parts.reply.truncate(replyAt);
       this.parts.reply.error(interruption.kind === 'error' ? interruption.text : CANNOT_WAIT);
     }
-    return undefined;
+    // The items have run to their end, so that all their keys are revoked in one round.
+    return leases.contested === NO_CELL ? undefined : awaitingLease(leases.contested);
   }
 
   private checkReply(index: number, replyAt: number): Interruption | undefined {

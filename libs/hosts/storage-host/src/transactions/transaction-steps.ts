@@ -172,7 +172,7 @@ export class TransactionSteps {
 
   private checkMemory(run: ItemExecution, items: readonly ReceivedItem[]): Interruption | undefined {
     if (!run.isOutOfMemory) return undefined;
-    if (run.store.awaitsReplication(totalBytes(items))) return AWAITS_REPLICATION;
+    if (run.store.awaitsPeers(totalBytes(items))) return AWAITS_REPLICATION;
     const wait = this.parts.items.needsMemory(items) ? this.parts.items.awaitCompression(run.store) : undefined;
     if (wait !== undefined || !this.parts.items.failsForMemory(run, items)) return wait;
     run.store.statistics.refusals++;

@@ -101,6 +101,14 @@ export class LimitsConfig {
   })
   trackingMaxPrefixes: number = BOUNDS.trackedPrefixes;
 
+  @BytesSetting({
+    doc: 'Memory per gateway for the replies to hot reads, which it answers itself and never stale. 0 turns that off.',
+    min: 0,
+    max: 16 * GIB,
+    runtime: true,
+  })
+  hotReadBytes: number = BOUNDS.hotReadBytes;
+
   @IntegerSetting({ doc: 'Maximum operations in flight per gateway, over all clients.', min: 1, max: 16 * MIB })
   maxInFlightOperations: number = BOUNDS.maxInFlightOperations;
 

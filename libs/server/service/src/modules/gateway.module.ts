@@ -141,6 +141,7 @@ export function gatewayTuning({ cluster, limits, diagnostics, tracing }: HyperCa
     clientScope: cluster.clientScope,
     gathersQueues: cluster.gatherQueues,
     maxTrackedPrefixes: limits.trackingMaxPrefixes,
+    hotReadBytes: limits.hotReadBytes,
     slowNodeMs: diagnostics.slowNodeMs,
     slowLogMicros: diagnostics.slowlogLogSlowerThan,
     tracesKeys: tracing.includeKeys,

@@ -128,11 +128,9 @@ function seriesLimit(last: Command, next: Command): number {
 }
 
 function recordKeys(keys: KeysInFlight, plan: CommandPlan, verdict: Verdict): void {
-  const { isPlain } = plan;
-  for (let i = 0; isPlain && i < plan.keys.count; i++) keys.partitions.add(plan.keys.partitions[i]);
   if (verdict === 'commit-beside') return keys.committing.add(plan.keys);
   // The commit has had no commands beside it, so it can still wait for the earlier ones and hold all later ones.
   if (keys.committing.hasAny && !isSingleRead(plan)) keys.committing.clear();
-  if (isPlain) keys.used.add(plan.keys);
+  if (plan.isPlain) keys.used.add(plan.keys);
   else keys.hasOthers = true;
 }

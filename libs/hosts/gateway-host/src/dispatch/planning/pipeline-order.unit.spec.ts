@@ -13,7 +13,13 @@ function send(pipeline: string, before = '') {
   const lines = linesOf(pipeline);
   const { totalCommands } = client.session;
   client.post(...lines);
-  return { rig, session: client.session, waiting: lines.length - (client.session.totalCommands - totalCommands) };
+  return {
+    rig,
+    client,
+    linesOf,
+    session: client.session,
+    waiting: lines.length - (client.session.totalCommands - totalCommands),
+  };
 }
 
 /** After this pipeline, the connection records its keys. */
@@ -46,18 +52,21 @@ describe('the last command of a pipeline', () => {
 });
 
 describe('a schedule', () => {
+  const mayUse = ({ rig, session }) =>
+    rig.keys.map((key) => session.schedule.mayUse({ count: 1, partitions: [rig.partitionOf(key)] }));
+
   it.each([
     ['PING', [false, false, false]],
     ['SET A 1; GET B', [true, true, false]],
     ['DEL A C', [true, false, true]],
-    ['SET A 1; CONSISTENCY ALL GET B', [true, true, true]],
+    ['SET A 1; CONSISTENCY ALL GET B', [true, true, false]],
+    ['SET A 1; MULTI; SET A 2; EXEC', [true, true, true]],
+    ['CLIENT REPLY OFF; SET A 1', [true, true, true]],
   ])('knows the partitions that may be in use after %s', (pipeline, expected) => {
-    const { rig, session } = send(pipeline, RECORDS_KEYS);
-    expect(rig.keys.map((key) => session.schedule.mayUse(rig.partitionOf(key)))).toEqual(expected);
-  });
-
-  it('counts every partition as used until it records keys', () => {
-    const { rig, session } = send('SET A 1');
-    expect(session.schedule.mayUse(rig.partitionOf(rig.keys[1]))).toBe(true);
+    const { rig, session, client, linesOf } = send('SET A 0');
+    expect(mayUse({ rig, session })).toEqual([true, true, true]);
+    rig.cluster.network.settle();
+    client.post(...linesOf(pipeline));
+    expect(mayUse({ rig, session })).toEqual(expected);
   });
 });

@@ -35,6 +35,7 @@ import { CommandPlan, levelFlagsIn } from '../planning/command-plan.js';
 import { errorWord } from '../../context/error-word.js';
 import { auditedCall } from '../../diagnostics/command-audit.js';
 import type { GatewayDiagnostics } from '../../diagnostics/gateway-diagnostics.js';
+import type { HotReads } from '../../hot-reads/hot-reads.js';
 import type { NearFilters } from '../../near-filter/near-filters.js';
 import { underOnePlacement } from '../../relocation/one-placement.js';
 import type { Completions } from '../../routing/completions.js';
@@ -76,6 +77,7 @@ export interface CommandRunnerParts {
   readonly router: OperationRouter;
   readonly port: ClusterPort | undefined;
   readonly near: NearFilters;
+  readonly hot: HotReads;
   readonly local: LocalCommands;
   readonly completions: Completions;
   readonly splitter: CommandSplitter;
@@ -112,6 +114,7 @@ export class CommandRunner {
   beginInput(session: GatewaySession): void {
     this.extender.close();
     this.pipelined.settle();
+    this.parts.hot.beginInput();
     this.parts.tracer.beginInput(session);
     this.parts.submitter.shared.beginInput(session);
   }
@@ -431,6 +434,21 @@ export class CommandRunner {
     return true;
   }
 
+  /** Returns true if the gateway has a leased reply to the read, and the client has got it. */
+  private answerHot(session: GatewaySession, command: StorageCommand, turnMs: number): boolean {
+    const { hot, scanner, tracer, statistics } = this.parts;
+    if (session.replyMode !== 'on' || this.isExplaining || !hot.find(session, command, scanner, this.plan.keys))
+      return false;
+    const { buffer, offset, length } = hot.reply;
+    const position = session.takePosition();
+    session.schedule.uses?.record(position, undefined);
+    session.pacing.countLocalReply(length);
+    statistics.localTimes.add(command.id);
+    statistics.observeLatency(command.id, 0);
+    tracer.follow(session, session, command, turnMs).onReply(position, buffer, offset, length);
+    return true;
+  }
+
   private send(session: GatewaySession, command: StorageCommand, turnMs: number, isWrapped: boolean): void {
     const { scanner, router, tracer, diagnostics, near } = this.parts;
     const { keys, isWrite, mayAskReplica } = this.plan;
@@ -438,8 +456,10 @@ export class CommandRunner {
     if (near.isActive && this.answerFromFilter(session, command)) return;
     if (router.routing === undefined) return this.refuseCounted(session, errorText('CLUSTER_DOWN'), command);
     if (keys.hasLongKey) return this.refuseCounted(session, KEY_TOO_LONG, command);
+    if (this.plan.isRead && this.answerHot(session, command, turnMs)) return;
     const wantsReply = session.takeWantsReply();
     const position = wantsReply ? session.takePosition() : 0;
+    if (wantsReply && this.plan.namesAllKeys) session.schedule.uses?.record(position, keys);
     const flags = session.levelFlags | (session.isResp3 ? OPERATION_FLAGS.resp3 : 0);
     router.prepare(command.id, flags, session.storeId, session.database, session.flow);
     router.setCommand(scanner.buffer, scanner.commandOffset, scanner.commandLength);
@@ -494,6 +514,7 @@ export class CommandRunner {
     const { router, tracer, context } = this.parts;
     let sink = command.listsKeys === undefined ? client : withVisibleKeys(client, session, command.listsKeys);
     if (command.route !== 'all') return sink;
+    this.parts.hot.reportReads();
     sink = context.procedures.withIndexesFlushed(sink, session, command, tracer.continuationOf(router.fields.trace));
     sink = this.audited(sink, session, command);
     return usesAllKeys(command) ? underOnePlacement(sink, router, command) : sink;

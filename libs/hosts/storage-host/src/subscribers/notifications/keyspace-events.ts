@@ -58,6 +58,10 @@ export class KeyspaceEvents {
     this.notifier = new EventNotifier(this.writer, parts.stores);
   }
 
+  get reportsMisses(): boolean {
+    return this.writer.wants(EVENT_CLASSES.miss);
+  }
+
   /** Executes the command and collects its notifications. */
   execute(command: StorageCommand, context: StorageContext, store: StoreShards): Outcome {
     const { writer } = this;
