@@ -126,6 +126,7 @@ limits: # Limits on clients, requests and buffers
   max_pipelined_commands: 65536 # Unfinished commands per client at which the gateway stops reading from it.
   tracking_table_max_keys: 1000000 # Keys that a storage node tracks for client-side caching, counted once per client; 0 for the highest limit.
   tracking_max_prefixes: 1024 # Maximum distinct prefixes of CLIENT TRACKING BCAST per gateway.
+  hot_read_bytes: 64mb # Memory per gateway for the replies to hot reads, which it answers itself and never stale. 0 turns that off.
   max_in_flight_operations: 65536 # Maximum operations in flight per gateway, over all clients.
   pause_client_output_bytes: 4mb # Queued reply bytes per client at which the gateway stops executing its commands.
   max_client_output_bytes: 256mb # Reply bytes at which a client is disconnected: in one reply, or owed to a client that has stopped reading. A single value always fits.

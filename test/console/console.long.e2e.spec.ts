@@ -304,7 +304,7 @@ describe('the console of a cluster', () => {
       await run('MGET a b');
       return /^[1-9].*\/s \| .* p99 \| .* % \| .*iB$/.test(await figures());
     };
-    await until('all four charts have a value', isCharted, 60_000);
+    await until('the charts of traffic and memory have a value', isCharted, 60_000);
     for (const role of ['storage', 'gateway', 'coordinator'])
       await row('Nodes', role)
         .filter({ hasText: /MiB\d+ %/ })

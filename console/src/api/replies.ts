@@ -80,6 +80,10 @@ export interface StoreStatistics {
   readonly compression_saved_bytes: number;
   readonly hits: number;
   readonly misses: number;
+  /** The hits and misses that gateways have answered themselves. */
+  readonly hot_reads: number;
+  readonly lease_waits: number;
+  readonly lease_wait_us: number;
   readonly evicted: number;
   /** 0 until every partition has a history. */
   readonly history_since_ms: number;

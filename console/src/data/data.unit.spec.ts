@@ -20,7 +20,7 @@ import { commandOf, completionsOf } from './completion.js';
 import { formatBytes, formatExactTime, formatMs } from './format.js';
 import { formattedJson } from './json.js';
 import { KeyTree, MAX_FOLDER_ENTRIES } from './key-tree.js';
-import { hitRatioBetween, trafficBetween } from './rates.js';
+import { hitRatioBetween, hotReadsBetween, trafficBetween } from './rates.js';
 import { replyText } from './reply-text.js';
 import { filterProblem } from './filter-problem.js';
 import { amountOf, DURATION, SIZE, TTL } from './quantities.js';
@@ -106,6 +106,14 @@ describe('rates', () => {
     expect(trafficBetween(reading, [], 2).perSecond).toBeNull();
     expect(hitRatioBetween([{ hits: 5, misses: 5 }], [{ hits: 8, misses: 6 }])).toBe(0.75);
     expect(hitRatioBetween([{ hits: 5, misses: 5 }], [{ hits: 1, misses: 9 }])).toBeNull();
+  });
+
+  it('give the share of hot reads and the mean wait for gateways', () => {
+    const before = [{ hits: 5, misses: 5, hot_reads: 2, lease_waits: 1, lease_wait_us: 900 }];
+    const after = [{ hits: 11, misses: 7, hot_reads: 8, lease_waits: 3, lease_wait_us: 3_900 }];
+    expect(hotReadsBetween(before, after)).toEqual({ hotShare: 0.75, leaseWaitMs: 1.5 });
+    expect(hotReadsBetween(after, after)).toEqual({ hotShare: null, leaseWaitMs: null });
+    expect(hotReadsBetween(after, before)).toEqual({ hotShare: null, leaseWaitMs: null });
   });
 
   it('are shown in a fitting unit', () => {

@@ -4,6 +4,8 @@ import type { CommandLatency, StoreStatistics } from '../api/replies.js';
 /** The commands behind the overview's own polling. */
 const POLLING_COMMANDS = ['latency|histogram', 'hc.storereport'];
 
+type Summed = 'hits' | 'misses' | 'hot_reads' | 'lease_waits' | 'lease_wait_us' | 'used_bytes';
+
 export interface Traffic {
   readonly perSecond: number | null;
   readonly p50Ms: number | null;
@@ -31,7 +33,20 @@ export function hitRatioBetween(before: readonly StoreStatistics[], after: reado
   return hits < 0 || misses < 0 || hits + misses === 0 ? null : hits / (hits + misses);
 }
 
-export function sum(stores: readonly StoreStatistics[], field: 'hits' | 'misses' | 'used_bytes'): number {
+/** The share of reads that gateways have answered, and the mean wait of the writes that have waited for gateways. */
+export function hotReadsBetween(
+  before: readonly StoreStatistics[],
+  after: readonly StoreStatistics[],
+): Record<'hotShare' | 'leaseWaitMs', number | null> {
+  const growth = (field: Summed): number => sum(after, field) - sum(before, field);
+  const quotient = (part: number, whole: number): number | null => (part < 0 || whole <= 0 ? null : part / whole);
+  return {
+    hotShare: quotient(growth('hot_reads'), growth('hits') + growth('misses')),
+    leaseWaitMs: quotient(growth('lease_wait_us') / 1000, growth('lease_waits')),
+  };
+}
+
+export function sum(stores: readonly StoreStatistics[], field: Summed): number {
   return stores.reduce((total, store) => total + store[field], 0);
 }
 

@@ -5,7 +5,7 @@ import { get } from '../../api/client.js';
 import type { CommandLatency, StoreStatistics } from '../../api/replies.js';
 import { POLL_MS, type Resource, useResource } from '../../api/use-resource.js';
 import { formatBytes, formatCompact, formatMs, formatPercent } from '../../data/format.js';
-import { hitRatioBetween, sum, trafficBetween } from '../../data/rates.js';
+import { hitRatioBetween, hotReadsBetween, sum, trafficBetween } from '../../data/rates.js';
 import { Chart, type ChartDefinition } from '../../parts/chart.js';
 import { Failure } from '../../parts/feedback.js';
 import { Card } from '../../parts/layout.js';
@@ -15,6 +15,8 @@ const WINDOW_SECONDS = 300;
 const THROUGHPUT: ChartDefinition = { series: ['commands/s'], format: formatCompact };
 const LATENCY: ChartDefinition = { series: ['p50', 'p99'], format: formatMs };
 const HIT_RATIO: ChartDefinition = { series: ['hits per read'], format: formatPercent, max: 1 };
+const HOT_READS: ChartDefinition = { series: ['answered by gateways'], format: formatPercent, max: 1 };
+const LEASE_WAIT: ChartDefinition = { series: ['mean per waiting write'], format: formatMs };
 const MEMORY: ChartDefinition = { series: ['all stores and replicas'], format: formatBytes };
 
 type Sample<Field extends string> = Readonly<Record<Field, number | null>> & { readonly atSeconds: number };
@@ -48,12 +50,15 @@ export function Metrics(): ReactNode {
   const stores = useSamples('cluster/stats', (reply: { stores: StoreStatistics[] }, previous) => ({
     hitRatio: previous === undefined ? null : hitRatioBetween(previous.stores, reply.stores),
     usedBytes: sum(reply.stores, 'used_bytes'),
+    ...hotReadsBetween(previous?.stores ?? reply.stores, reply.stores),
   }));
   return (
     <div className="metrics">
       <Metric title="Throughput" definition={THROUGHPUT} samples={traffic} fields="perSecond" unit="/s" />
       <Metric title="Command time" definition={LATENCY} samples={traffic} fields="p50Ms p99Ms" unit=" p99" />
       <Metric title="Hit ratio" definition={HIT_RATIO} samples={stores} fields="hitRatio" />
+      <Metric title="Hot reads" definition={HOT_READS} samples={stores} fields="hotShare" />
+      <Metric title="Wait for gateways" definition={LEASE_WAIT} samples={stores} fields="leaseWaitMs" />
       <Metric title="Memory" definition={MEMORY} samples={stores} fields="usedBytes" />
     </div>
   );

@@ -37,6 +37,22 @@ export const METRICS = {
     name: 'hypercache_replica_reads_total',
     help: 'Reads sent to a replica, by outcome: answered, or refused because the replica may be too stale.',
   },
+  hotReads: {
+    name: 'hypercache_hot_reads_total',
+    help: 'Reads that qualify as hot reads, by outcome: answered by the gateway, or forwarded to a storage node.',
+  },
+  hotReadBytes: {
+    name: 'hypercache_hot_read_bytes',
+    help: 'Memory of the replies that the gateway keeps for hot reads.',
+  },
+  leaseWaits: {
+    name: 'hypercache_lease_waits_total',
+    help: 'Writes that have waited for gateways to give up a hot key, by store.',
+  },
+  leaseWaitSeconds: {
+    name: 'hypercache_lease_wait_seconds_total',
+    help: 'Time that writes have waited for gateways to give up a hot key, by store.',
+  },
   hitRatio: {
     name: 'hypercache_cache_hit_ratio',
     help: 'Fraction of key reads that were hits, 0 to 1.',

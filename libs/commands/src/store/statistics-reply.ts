@@ -78,6 +78,9 @@ export function trailingStatistics({ values }: StoreSummary): readonly Field[] {
     ['compressed_items', values.compressed_items],
     ['compression_saved_bytes', values.compression_saved_bytes],
     ['compression_renewing_nodes', values.compression_renewing_nodes],
+    ['hot_reads', values.hot_reads],
+    ['lease_waits', values.lease_waits],
+    ['lease_wait_us', values.lease_wait_us],
   ];
 }
 

@@ -286,7 +286,7 @@ describe('statistics', () => {
   it.each([
     ['STORE INFO', 'history_bytes'],
     ['HSTATS', 'near_filter_refreshes'],
-  ])('end with the state of the history and of compression in %s, after %s', (command, previous) => {
+  ])('end with the history, compression and hot reads in %s, after %s', (command, previous) => {
     const common = {
       history_lost_shards: 1,
       history_damaged_shards: 2,
@@ -301,6 +301,9 @@ describe('statistics', () => {
       compressed_items: 5,
       compression_saved_bytes: 700,
       compression_renewing_nodes: 1,
+      hot_reads: 5,
+      lease_waits: 2,
+      lease_wait_us: 300,
     };
     const own = [
       { history_cut_ms: 5_000, history_lost_ms: 900, history_loss_code: 7 },
@@ -328,6 +331,9 @@ describe('statistics', () => {
       ['compressed_items', 15],
       ['compression_saved_bytes', 2_100],
       ['compression_renewing_nodes', 3],
+      ['hot_reads', 15],
+      ['lease_waits', 6],
+      ['lease_wait_us', 900],
     ]);
   });
 

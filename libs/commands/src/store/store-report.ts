@@ -25,6 +25,10 @@ export const STORE_VALUES = {
   misses: 'sum',
   sets: 'sum',
   deletes: 'sum',
+  /** The hits and misses that gateways have answered, and the operations that have waited for their leases. */
+  hot_reads: 'sum',
+  lease_waits: 'sum',
+  lease_wait_us: 'sum',
   expired: 'sum',
   evicted_pressure: 'sum',
   evicted_limit: 'sum',

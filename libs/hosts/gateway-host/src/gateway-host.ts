@@ -147,6 +147,11 @@ export class GatewayHost {
     return this.parts.stores();
   }
 
+  /** The memory of the replies that the gateway keeps for hot reads. */
+  get hotReadBytes(): number {
+    return this.parts.hotReads.usedBytes;
+  }
+
   /** True while the user `default` needs a password or is disabled. */
   get requiresLogin(): boolean {
     return !this.parts.connections.users.isOpen;

@@ -425,6 +425,7 @@ function wireAdmin(base: Base, dataPath: DataPath): Admin {
     users: connections.users,
     listeners: pubsub.listeners,
     tracking: dataPath.tracking,
+    hotReads: dataPath.hotReads,
   });
   const nodeStats = new NodeStatsRequests({ ...base, router, reports, isSilent: (nodeId) => view.isSilent(nodeId) });
   diagnostics.advisor.fetchNodes = (done) => nodeStats.fetch(false, (stats) => done(nodeMemoryOf(stats, stores())));

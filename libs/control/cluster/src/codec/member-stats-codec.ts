@@ -71,6 +71,8 @@ const FIGURE_COUNTS = {
   sampledExpiries: 'sampled expiries',
   staleExpiries: 'stale expiries',
   cappedExpirySlices: 'capped expiry slices',
+  leaseWaits: 'lease waits',
+  leaseWaitUs: 'lease wait us',
   savingMs: 'saving ms',
   scheduledSaves: 'scheduled saves',
   pendingLogBytes: 'pending log bytes',

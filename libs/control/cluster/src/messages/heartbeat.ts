@@ -263,6 +263,9 @@ export interface InfoFigures {
   readonly staleExpiries: number;
   /** How often the removal of expired entries has paused with work left. */
   readonly cappedExpirySlices: number;
+  /** The operations that have waited for gateways to give up their leases, and the sum of their waits. */
+  readonly leaseWaits: number;
+  readonly leaseWaitUs: number;
   /** How long the current checkpoint has been written. */
   readonly savingMs: number;
   /** 1 if another checkpoint is to follow it. */

@@ -48,7 +48,10 @@ export class GatewayInfo implements ServerInfo {
       (nodes) =>
         persistenceSection(nodes, this.parts.settings.all().get('appendonly') === 'yes', this.parts.loading.isActive),
     ],
-    ['stats', (nodes) => this.stats.render(nodes)],
+    [
+      'stats',
+      (nodes, _, { ownStore }) => [...this.stats.render(nodes), ...(ownStore ? [] : this.stats.hotReads(nodes))],
+    ],
     ['replication', (nodes) => replicationSection(nodes, this.parts.view.emulatedRole)],
     ['CPU', (nodes) => this.cpu(nodes)],
     ['modules', modulesSection],

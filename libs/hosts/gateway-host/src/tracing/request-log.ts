@@ -99,6 +99,11 @@ export class LoggedRequest {
     if (this.isTracing('GATEWAY')) this.trace('GATEWAY', 'filter verdict', { negatives: 1 });
   }
 
+  /** The gateway has a leased reply, so no storage node is asked. */
+  onHotRead(): void {
+    if (this.isTracing('GATEWAY')) this.trace('GATEWAY', 'hot read', { answeredBy: 'gateway' });
+  }
+
   /** `span` is the request's span, if it is sampled. */
   onReply(reply: Uint8Array, span?: TraceContext): void {
     const { clock, logger } = this.ports;

@@ -44,6 +44,8 @@ export function infoFigures(
     sampledExpiries: sample.length,
     staleExpiries: sample.filter((ms) => ms <= 0).length,
     cappedExpirySlices: stores.statistics.cappedExpirySlices,
+    leaseWaits: stores.statistics.leaseWaits,
+    leaseWaitUs: Math.round(stores.statistics.leaseWaitMs * 1000),
     databaseTtlMs: described?.ttlsMs.map(meanTtlMs) ?? [],
     storeTtlMs: samples.map(meanTtlMs),
   };

@@ -60,7 +60,9 @@ export class LeasedReads {
       },
       onCounts(storeId, hits, misses) {
         const store = nodeStores.byId.get(storeId);
-        if (store !== undefined) addReads(statistics, store, hits, misses);
+        if (store === undefined) return;
+        addReads(statistics, store, hits, misses);
+        store.statistics.hotReads += hits + misses;
       },
     });
   }

@@ -136,7 +136,7 @@ export class OperationRunner {
   }
 
   private runResumed(operations: readonly WaitingOperation[]): void {
-    const { clock, shardClock, admission, waiting, reply, statistics } = this.parts;
+    const { clock, shardClock, admission, waiting, reply } = this.parts;
     const nowMs = shardClock.nowMs();
     const beginMs = (this.beginMs = clock.monotonicMs());
     this.receivedAtMs = beginMs;
@@ -146,8 +146,9 @@ export class OperationRunner {
       const { link, incarnation } = operation;
       if (incarnation !== link.incarnation) continue;
       if (count === 0) beginRepliesFrame(reply);
-      if (operation.leaseWait !== undefined) statistics.leaseWaitMs += beginMs - operation.leaseWait.sinceMs;
       const call = waiting.open(operation);
+      if (operation.leaseWait !== undefined)
+        this.countLeaseWait(call.storeId, 0, beginMs - operation.leaseWait.sinceMs);
       this.isLogFull = admission.isLogFull(call.recordLength);
       if (this.run(link, call, nowMs, operation)) count++;
       const next = operations.at(nth + 1);
@@ -293,9 +294,18 @@ export class OperationRunner {
 
   private nextLeaseWait({ storeId }: Call, resumed: WaitingOperation | undefined): LeaseWait {
     const rounds = (resumed?.leaseWait?.rounds ?? 0) + 1;
-    if (rounds === 1) this.parts.statistics.leaseWaits++;
+    if (rounds === 1) this.countLeaseWait(storeId, 1, 0);
     if (rounds > MAX_LEASE_ROUNDS) this.parts.nodeStores.leases.revoke(storeCell(storeId));
     return { sinceMs: this.beginMs, rounds };
+  }
+
+  private countLeaseWait(storeId: number, waits: number, ms: number): void {
+    const { statistics, nodeStores } = this.parts;
+    for (const each of [statistics, nodeStores.byId.get(storeId)?.statistics]) {
+      if (each === undefined) continue;
+      each.leaseWaits += waits;
+      each.leaseWaitMs += ms;
+    }
   }
 
   private sendReplies(link: GatewayLink, incarnation: number, count: number): void {

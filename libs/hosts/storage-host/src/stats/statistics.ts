@@ -47,6 +47,8 @@ export class StorageStatistics {
     this.expired = 0;
     this.evicted = 0;
     this.cappedExpirySlices = 0;
+    this.leaseWaits = 0;
+    this.leaseWaitMs = 0;
   }
 
   totalOperations(): number {

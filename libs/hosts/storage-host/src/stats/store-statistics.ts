@@ -16,6 +16,11 @@ export type SettledOutcome = (typeof SETTLED_OUTCOMES)[number];
 export class StoreStatistics {
   hits = 0;
   misses = 0;
+  /** The hits and misses that gateways have answered themselves. */
+  hotReads = 0;
+  /** Operations that have waited for gateways to give up their leases, and the time that they have waited. */
+  leaseWaits = 0;
+  leaseWaitMs = 0;
   /** Entries written, including overwrites. */
   sets = 0;
   deletes = 0;
@@ -31,6 +36,9 @@ export class StoreStatistics {
   reset(): void {
     this.hits = 0;
     this.misses = 0;
+    this.hotReads = 0;
+    this.leaseWaits = 0;
+    this.leaseWaitMs = 0;
     this.sets = 0;
     this.deletes = 0;
     this.expired = 0;

@@ -153,6 +153,9 @@ const STATISTICS_FIELDS = {
   history_disk_bytes: count('The size of the history files on all storage nodes. All stores share these files.'),
   history_file_repairs: count('How often damaged history files were repaired since their node started.'),
   compression_renewing_nodes: count('The storage nodes that are still replacing their dictionaries.'),
+  hot_reads: count('The hits and misses that gateways have answered themselves.'),
+  lease_waits: count('The writes that have waited for gateways to give up a hot key.'),
+  lease_wait_us: count('The sum of those waits, in microseconds.'),
   health: worstOf(HEALTH),
   pressure: worstOf(PRESSURE_LEVELS),
 };

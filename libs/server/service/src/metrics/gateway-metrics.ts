@@ -21,6 +21,11 @@ export function addGatewayMetrics(registry: MetricsRegistry, host: GatewayHost, 
   registry.plainCounter(METRICS.requestTimeouts, () => statistics.timeouts);
   registry.plainCounter(METRICS.directOperations, () => statistics.localCalls);
   registry.plainGauge(METRICS.connections, () => statistics.connectionsOpen);
+  registry.counterBy(METRICS.hotReads, 'outcome', () => ({
+    answered: statistics.hotReads,
+    forwarded: statistics.leasableReads - statistics.hotReads,
+  }));
+  registry.plainGauge(METRICS.hotReadBytes, () => host.hotReadBytes);
   registry.counterBy(METRICS.channelMessages, 'outcome', () => ({
     delivered: host.pubsub.delivered,
     dropped: host.pubsub.dropped,

@@ -70,6 +70,8 @@ function addStoreCounters(registry: MetricsRegistry, host: StorageHost): void {
   counter(METRICS.deletes, ({ deletes }) => deletes);
   counter(METRICS.expirations, ({ expired }) => expired);
   counter(METRICS.memoryRefusals, ({ refusals }) => refusals);
+  counter(METRICS.leaseWaits, ({ leaseWaits }) => leaseWaits);
+  counter(METRICS.leaseWaitSeconds, ({ leaseWaitMs }) => leaseWaitMs / 1000);
   registry.counter({
     ...METRICS.evictions,
     labelNames: ['store', 'cause'],

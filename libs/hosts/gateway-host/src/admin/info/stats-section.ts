@@ -12,6 +12,7 @@ export interface StatsSectionParts extends GatewayBase {
   readonly listeners: PubSub['listeners'];
   readonly tracking: { readonly clientCount: number; readonly prefixCount: number };
   readonly users: UserDirectory;
+  readonly hotReads: { readonly usedBytes: number };
   /** Returns the reads of missing keys that near filters have answered. */
   filteredMisses(): number;
 }
@@ -81,6 +82,19 @@ export class StatsSection {
       ['acl_access_denied_cmd', users.log.countOf('command')],
       ['acl_access_denied_key', users.log.countOf('key')],
       ['acl_access_denied_channel', users.log.countOf('channel')],
+    ];
+  }
+
+  /** These fields cover all stores, so a confined user does not see them. */
+  hotReads(nodes: readonly MemberStats[]): Rows {
+    const { statistics, hotReads } = this.parts;
+    return [
+      ['hot_reads', statistics.hotReads],
+      ['hot_read_candidates', statistics.leasableReads],
+      ['hot_read_ratio', ratio(statistics.hotReads, statistics.leasableReads)],
+      ['hot_read_used_bytes', hotReads.usedBytes],
+      ['lease_waits', figureOf(nodes, 'leaseWaits')],
+      ['lease_wait_us', figureOf(nodes, 'leaseWaitUs')],
     ];
   }
 }

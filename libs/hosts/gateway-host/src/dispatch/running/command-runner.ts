@@ -445,7 +445,7 @@ export class CommandRunner {
     session.pacing.countLocalReply(length);
     statistics.localTimes.add(command.id);
     statistics.observeLatency(command.id, 0);
-    tracer.follow(session, session, command, turnMs).onReply(position, buffer, offset, length);
+    tracer.follow(session, session, command, turnMs, true).onReply(position, buffer, offset, length);
     return true;
   }
 

@@ -16,6 +16,7 @@ import { type LoggedRequest, RequestLog } from '../../tracing/request-log.js';
 import { RequestTrace } from '../../tracing/request-trace.js';
 
 const NO_TRACE: TraceContext = { traceId: new Uint8Array(TRACE_ID_BYTES), spanId: new Uint8Array(8) };
+const ANSWERED_BY = 'hypercache.answered_by';
 const PUBLISHING = new Set(['publish', 'spublish']);
 /** Beyond this many unanswered requests, debug mode adds no more contexts, because storage nodes keep state for each. */
 const MAX_DEBUGGED_REQUESTS = 1_024;
@@ -52,6 +53,7 @@ interface Decision extends Pick<ScannedRequest, 'session' | 'command'> {
   readonly isSampled: boolean;
   /** Whether the operations need a request context even without debug mode. */
   readonly needsContext: boolean;
+  readonly isHotRead: boolean;
 }
 
 export class RequestTracer {
@@ -82,14 +84,17 @@ export class RequestTracer {
     return (this.isChosen = this.isSampled(this.caller, turnMs));
   }
 
-  /** Returns the sink for the command in the scanner. If the request is followed, sets its context in `router.fields`. */
-  follow(sink: ReplySink, session: GatewaySession, command: Command, turnMs: number): ReplySink {
+  /**
+   * Returns the sink for the command in the scanner. If the request is followed, sets its context in `router.fields`, unless it
+   * is a hot read, which sends no operation.
+   */
+  follow(sink: ReplySink, session: GatewaySession, command: Command, turnMs: number, isHotRead = false): ReplySink {
     const { caller } = this;
     const isSampled = this.isChosen || this.isSampled(caller, turnMs);
     this.isChosen = false;
     const needsContext = isSampled || caller?.correlationId !== undefined || caller?.isExplained === true;
     if (!needsContext && !this.log.isOn) return sink;
-    return this.followed(sink, { session, command, isSampled, needsContext }, turnMs);
+    return this.followed(sink, { session, command, isSampled, needsContext, isHotRead }, turnMs);
   }
 
   /** Kept apart from {@link follow}, because the variables of a closure are allocated on every call of its function. */
@@ -100,6 +105,7 @@ export class RequestTracer {
     const span = isSampled ? this.startSpan(request, caller, turnMs) : undefined;
     const logged = this.beginLog(session, command, turnMs, span?.context);
     span?.setAttribute(CORRELATION_ID, logged.correlationId);
+    if (decision.isHotRead) return this.hotReadSink(sink, logged, span);
     logged.onRouted(request);
     if (!needsContext && !this.mayShareId) return mappingSink(sink, (reply) => void logged.onReply(reply));
     const explanation = caller?.isExplained === true ? new Explanation(request) : undefined;
@@ -110,6 +116,15 @@ export class RequestTracer {
       logged.onHops(trace.hops);
       logged.onReply(reply, span?.context);
       return explanation?.encode(reply, trace, nowMs);
+    });
+  }
+
+  private hotReadSink(sink: ReplySink, logged: LoggedRequest, span: Span | undefined): ReplySink {
+    span?.setAttribute(ANSWERED_BY, 'gateway');
+    logged.onHotRead();
+    return mappingSink(sink, (reply) => {
+      if (span !== undefined) endRequestSpan(span, '', this.parts.ports.clock.monotonicMs());
+      return void logged.onReply(reply, span?.context);
     });
   }
 
