@@ -140,6 +140,8 @@ export class FakeNode {
 
   private receive(message: Uint8Array, subject: string): void {
     const type = readFrameType(message);
+    // Without a confirmed lease, the gateway sends every read.
+    if (type === FRAME_TYPES.LEASE) return;
     if (type === FRAME_TYPES.PART_ACK) {
       const { incarnation, messageId, index } = decodePartAck(message);
       return this.sender.onAck(incarnation, messageId, index);

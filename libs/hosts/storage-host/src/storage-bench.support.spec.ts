@@ -43,6 +43,7 @@ import { forcedCompression } from '../../../../test/support/forced-compression.j
 import { SHARED_SCRIPTS } from '../../../../test/support/shared-scripts.js';
 import { STORAGE_DEFAULTS, StorageHost, type StorageOptions } from './index.js';
 import { FakeJetStream } from './subscribers/change-feed/fake-jetstream.support.spec.js';
+import { GATEWAY_LEASE_MS } from './leases/key-leases.js';
 
 export const SUBJECTS = subjectsOf('t');
 export const MIB = 1024 * 1024;
@@ -273,7 +274,14 @@ export class StorageBench {
     };
   }
 
+  /** Ends each node's wait for the gateways of an earlier primary, without moving the time. The bench's gateways take no leases. */
+  endInheritedLeases(): void {
+    for (const { nodeStores } of this.hosts.values())
+      if (nodeStores.leases.inherited.size > 0) nodeStores.leases.tick(this.time.monotonicMs() + GATEWAY_LEASE_MS);
+  }
+
   publishTable(incarnationOf?: (nodeId: string) => number): void {
+    this.endInheritedLeases();
     this.coordinator.publish(SUBJECTS.table, encodeClusterTable(this.makeTable(incarnationOf)));
     this.network.settle();
   }
@@ -368,6 +376,7 @@ export class TestGateway {
   }
 
   publish(message: Uint8Array): boolean {
+    this.bench.endInheritedLeases();
     const replyTo = SUBJECTS.replies(this.gatewayId, `${this.nodeId}.1`);
     return this.bus.publish(SUBJECTS.operations(this.nodeId), message, { replyTo });
   }
