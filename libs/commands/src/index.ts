@@ -18,7 +18,7 @@ export { absentReplyBytes } from './table/absent-replies.js';
 export { aclCategories } from './table/acl-categories.js';
 export { AclLog } from './acl/acl-log-entries.js';
 export { type Denial, DENIAL_REASONS, denialError } from './acl/denial.js';
-export { withoutHiddenKeys } from './acl/hidden-keys.js';
+export { isListingFinal, withoutHiddenKeys } from './acl/hidden-keys.js';
 export { DATABASE_ERRORS, databaseArgument, isDatabaseError } from './arguments/database-argument.js';
 export { isScriptCall, type ScriptCallCommand } from './scripting/script-call-command.js';
 export type { RegistryChange, ScriptRegistry } from './scripting/script-registry.js';
@@ -60,6 +60,10 @@ export {
   type Steps,
 } from './cross-partition/cross-partition-form.js';
 export { storeSentResult } from './collection/store-result.js';
+export { followUp, hasFollowUps, withFollowUps } from './cross-partition/follow-ups.js';
+export { labelsOf as labelsOfSeries } from './series/series.js';
+export { SERIES_TYPE } from './series/series-type.js';
+export type { LabelChoice } from './context/storage-context.js';
 export { importingKeys } from './cross-partition/import-keys.js';
 export { ALWAYS_ACCEPTED_BYTES } from './cross-partition/shares.js';
 export { dropReply } from './context/replies.js';

@@ -1,18 +1,30 @@
-/** Removes the keys that a user may not read from the replies of KEYS and SCAN. */
+/** Removes the keys that a user may not read from the replies of KEYS and SCAN, and finishes those that list series. */
 import { ReplyReader, ReplyWriter } from '#libs/protocol/resp';
+import { finishKeys, finishSeries } from '../series/query-parts.js';
 import type { CommandRow } from '../table/command-row.js';
 import type { Permissions } from './permissions.js';
 
 const SIMPLE_STRING = 0x2b;
 
+type Listing = NonNullable<CommandRow['listsKeys']>;
+
+/** Whether the storage nodes' reply can go to the client as it is. */
+export function isListingFinal(listing: Listing, permissions: Permissions | undefined, store: string): boolean {
+  return (listing === 'array' || listing === 'page') && permissions?.showsAllKeys(store) !== false;
+}
+
 export function withoutHiddenKeys(
   reply: Uint8Array,
-  listing: NonNullable<CommandRow['listsKeys']>,
-  permissions: Permissions,
+  listing: Listing,
+  permissions: Permissions | undefined,
   store: string,
 ): Uint8Array {
+  const shows = (buffer: Uint8Array, offset = 0, length = buffer.length): boolean =>
+    permissions?.showsKey(store, buffer, offset, length) !== false;
   const list = new ReplyReader();
   if (!list.open(reply, 0, reply.length) || list.isError) return reply;
+  if (listing === 'series') return finishSeries(reply, (key) => shows(key));
+  if (listing === 'series-keys') return finishKeys(reply, (key) => shows(key));
   const writer = new ReplyWriter();
   if (listing === 'page') {
     // The array header and the cursor stay as they are, and the second element is the list.
@@ -29,7 +41,7 @@ export function withoutHiddenKeys(
     // A simple string is the type of the key before it (SCAN WITHTYPE).
     if (reply[list.elementOffset] !== SIMPLE_STRING) {
       key.open(reply, list.elementOffset, reply.length);
-      isShown = permissions.showsKey(store, reply, key.contentOffset, key.contentLength);
+      isShown = shows(reply, key.contentOffset, key.contentLength);
     }
     if (!isShown) continue;
     keys.raw(reply.subarray(list.elementOffset, list.elementOffset + list.elementLength));

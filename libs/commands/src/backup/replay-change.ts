@@ -10,6 +10,7 @@ import { STRING_TYPE } from '../context/storage-context.js';
 import { readEdits } from '../json/document/edit-log.js';
 import { JSON_TYPE } from '../json/json-type.js';
 import { moduleTypeOf } from '../module-types/registry.js';
+import { SERIES_TYPE } from '../series/series-type.js';
 import { valueOf } from './cut-reader.js';
 import { writeCutElement } from './cut-records.js';
 import { KeyCommands, keyOfElement, valueOfElement } from './key-commands.js';
@@ -31,14 +32,18 @@ const UNKNOWN: Replay = { kind: 'unknown' };
 /** The length of an empty list. */
 const NEW_LIST_CONTEXT = new Uint8Array(4);
 
-/** Translates a change with the cause `set`. `placeholder` is a text that no list contains. Throws DecodeError. */
-export function replayOf(change: ChangeReader, key: Uint8Array, placeholder: string): Replay {
+/**
+ * Translates a change with the cause `set`. `placeholder` is a text that no list contains. Only a feed shows
+ * the changes of series. Throws DecodeError.
+ */
+export function replayOf(change: ChangeReader, key: Uint8Array, placeholder: string, isForFeed = false): Replay {
   const { buffer, valueOffset, valueLength } = change;
   const form = buffer[valueOffset] as ReplayForm;
   const type = buffer[valueOffset + 1];
   const content = buffer.subarray(valueOffset + 2, valueOffset + valueLength);
   const format = moduleTypeOf(type)?.format;
-  if (format?.isRedisFormat === false) return { kind: 'foreign', typeName: format.typeName };
+  const hasEdits = type === JSON_TYPE || (type === SERIES_TYPE && isForFeed);
+  if (format?.isRedisFormat === false && !hasEdits) return { kind: 'foreign', typeName: format.typeName };
   switch (form) {
     case REPLAY_FORMS.whole:
       return replayValue(type, type === STRING_TYPE ? content : unpacked(type, content));
@@ -46,11 +51,11 @@ export function replayOf(change: ChangeReader, key: Uint8Array, placeholder: str
       const { flags, oldOffset, oldLength } = change;
       const hasContext = (flags & (CHANGE_FLAGS.oldValue | CHANGE_FLAGS.context)) !== 0;
       const context = hasContext ? buffer.subarray(oldOffset, oldOffset + oldLength) : undefined;
-      if (type === JSON_TYPE && context !== undefined) return { kind: 'commands', commands: readEdits(context, key) };
+      if (hasEdits && context !== undefined) return { kind: 'commands', commands: readEdits(context, key) };
       return replayOperations(new KeyCommands(key, placeholder), type, content, context);
     }
     case REPLAY_FORMS.created: {
-      if (type === STREAM_TYPE || type === JSON_TYPE) return replayValue(type, orderedElements(type, content));
+      if (type === STREAM_TYPE || hasEdits) return replayValue(type, orderedElements(type, content));
       const out = new KeyCommands(key, placeholder);
       out.add('DEL');
       return replayOperations(out, type, content, type === LIST_TYPE ? NEW_LIST_CONTEXT : undefined);

@@ -90,7 +90,7 @@ export interface Mutation {
   readonly removed: number;
   /** The number of existing elements that `mutate()` overwrote. An equal score or set member does not count. */
   readonly replaced: number;
-  /** For a JSON document in a store with a complete feed: the edits that the operations result from. */
+  /** For a JSON document or a series in a store with a complete feed: the edits that the operations result from. */
   edits: ByteWriter | undefined;
   /** Sets a field of a hash or an element of a stream. A field expires at `expiresAtMs`, by default never. */
   put(
@@ -132,6 +132,8 @@ export interface Mutation {
   assumeNoGrowth(): void;
   /** Lets a full store accept the growth even if its overdraft is used up. The node's overdraft still bounds it. */
   ignoreStoreLimit(): void;
+  /** Declares that the labels of an existing time series stay as they are, so that its index need not read them. */
+  keepLabels(): void;
   /** Keeps the mutation from failing a WATCH of the key, unless it creates or removes the key. */
   hideFromWatch(): void;
   /** Declares the mutation to be bookkeeping, which UNDO neither selects nor counts as a conflict. */

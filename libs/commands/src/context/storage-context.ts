@@ -2,7 +2,7 @@ import type { MemberStats, TableStore } from '#libs/control/cluster';
 import type { ReplyWriter } from '#libs/protocol/resp';
 import type { EntryHistory } from '../history/entry-history.js';
 import type { Checkpoints } from './checkpoints.js';
-import type { CollectionAccess } from './collections.js';
+import type { Collection, CollectionAccess } from './collections.js';
 import type { Cuts } from './cuts.js';
 import type { PartitionRelocation } from './relocations.js';
 import type { EncodingThresholds } from './encoding-thresholds.js';
@@ -49,6 +49,12 @@ export const LARGE_VALUE_BYTES = 1024 * 1024;
 
 export interface KeyFilter {
   accepts(key: Pick<EntryView, 'buffer' | 'keyOffset' | 'keyLength' | 'database'>): boolean;
+}
+
+/** A label with one of these values. */
+export interface LabelChoice {
+  readonly name: string;
+  readonly values: ReadonlySet<string>;
 }
 
 /** Returns how many entries to sample from a partition with this many keys. */
@@ -164,6 +170,11 @@ export interface Keyspace extends CollectionAccess {
    * up to about `size` entries and prefers the larger ones, but leaves out none of {@link LARGE_VALUE_BYTES}.
    */
   sample(size: SampleSize, filter: KeyFilter, visit: (entry: SampledEntry) => void): void;
+  /**
+   * Visits the unexpired time series of the connection's database in the operation's partitions that meet at least the most
+   * selective choice. `visit` must not use another collection.
+   */
+  forEachLabelled(choices: readonly LabelChoice[], visit: (key: string, elements: Collection) => void): void;
   /** Copies an entry and its expiry over another key, in any database. Returns false as `setString` does. */
   copy(sourceIndex: number, ref: EntryRef, targetIndex: number, targetDatabase: number): boolean;
   /** Like {@link copy}, and removes the source. Both keys are unchanged if it returns false. */
@@ -204,6 +215,8 @@ export interface StorageContext {
   readonly database: number;
   /** True if a script has called the command. */
   readonly isInScript?: boolean;
+  /** True if the command's changes take effect together with those of its follow-ups. */
+  readonly isInTransaction: boolean;
   /** True if the command's destination is in another partition. See `storeResult`. */
   readonly sendsResult?: boolean;
   readonly limits: { readonly maxValueBytes: number };

@@ -29,6 +29,8 @@ export interface SpanningContext {
   readonly isResp3: boolean;
   /** Returns the partition of a key in the transaction's store. */
   readonly partitionOf: (buffer: Uint8Array, offset: number, length: number) => number;
+  /** A command without keys needs a step for each of this many partitions. */
+  readonly partitionCount: number;
   /** The limit on the values that one command copies between partitions. */
   readonly maxBytes: number;
 }
@@ -71,9 +73,18 @@ export class SpanningRequest {
     words: Words,
     options?: Partial<Pick<CommandItem, 'isResp3' | 'isSilent' | 'isInScript' | 'imports' | 'pair' | 'result'>>,
   ): Step {
-    const { database, isResp3 } = this.context;
-    const item = { kind: 'command', database, isResp3, command: encodeCommand(words), ...options } as const;
-    return { partition: this.partitionOf(this.words[keyIndex]), item };
+    return { partition: this.partitionOf(this.words[keyIndex]), item: { ...this.itemOf(words), ...options } };
+  }
+
+  /** A command on a key that the request does not name. */
+  otherStep(key: Uint8Array, words: Words): Step {
+    return { partition: this.partitionOf(key), item: this.itemOf(words) };
+  }
+
+  /** A command without keys, on every partition. */
+  stepsOnAll(words: Words): Step[] {
+    const item = this.itemOf(words);
+    return Array.from({ length: this.context.partitionCount }, (_, partition) => ({ partition, item }));
   }
 
   /** One half of the move of an element from key 1 to key 2. UNDO keeps the halves together. */
@@ -92,6 +103,11 @@ export class SpanningRequest {
   /** A step that the client did not ask for, and which therefore sends no keyspace notifications. */
   silentStep(keyIndex: number, words: Words): Step {
     return this.step(keyIndex, words, { isSilent: true });
+  }
+
+  private itemOf(words: Words): CommandItem {
+    const { database, isResp3 } = this.context;
+    return { kind: 'command', database, isResp3, command: encodeCommand(words) };
   }
 }
 

@@ -52,7 +52,7 @@ export function base64Text(word: string | Uint8Array): string {
 function commandsOf(change: ChangeReader): readonly Words[] | undefined {
   const { buffer, keyOffset, keyLength, database } = change;
   const out = new KeyCommands(buffer.subarray(keyOffset, keyOffset + keyLength), `hypercache:${idText(change)}`);
-  const replay = replayOf(change, out.key, out.placeholder);
+  const replay = replayOf(change, out.key, out.placeholder, true);
   switch (replay.kind) {
     case 'commands':
       return replay.commands;

@@ -3,6 +3,8 @@ import { assertNever, latin1Bytes } from '#libs/foundation/kernel';
 import type { RdbStream, RdbValue } from '#libs/protocol/rdb';
 import { formatDouble } from '#libs/protocol/resp';
 import type { KeyCommands } from '../backup/key-commands.js';
+import { SERIES_MODULE } from '../series/index.js';
+import { rebuildSeries } from '../series/serialize.js';
 import { compareIds, idText } from '../stream/stream-id.js';
 
 export function rebuildValue(out: KeyCommands, value: RdbValue): void {
@@ -11,6 +13,7 @@ export function rebuildValue(out: KeyCommands, value: RdbValue): void {
     case 'string':
       return out.add('SET', value.bytes);
     case 'module':
+      if (value.format === SERIES_MODULE.format) return rebuildSeries(out, value.strings);
       return out.add('JSON.SET', '$', value.strings.at(0));
     case 'stream':
       return rebuildStream(out, value);

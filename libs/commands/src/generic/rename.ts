@@ -1,3 +1,4 @@
+import { REPLIES } from '#libs/protocol/resp';
 import { argumentsAreEqual } from '../collection/collection-arguments.js';
 import { KEY } from '../table/argument-docs.js';
 import { TWO_KEYS } from '../table/command-row.js';
@@ -15,6 +16,7 @@ export const rename = defineStorageCommand({
   arity: 3,
   route: 'key',
   crossPartition: renameAcross,
+  followsUp: 'rarely',
   flags: ['write'],
   keys: TWO_KEYS,
   keyAccess: [
@@ -33,6 +35,7 @@ export const rename = defineStorageCommand({
 function execute(context: StorageContext): Outcome {
   const { keyspace, reply, request } = context;
   if (keyspace.lookupForWrite(1) === ABSENT) return fail(context, 'NO_SUCH_KEY');
-  if (argumentsAreEqual(request, 1, 2) || moveEntry(context)) reply.ok();
+  if (!argumentsAreEqual(request, 1, 2)) return moveEntry(context, REPLIES.ok);
+  reply.ok();
   return 'done';
 }

@@ -1,3 +1,4 @@
+import { REPLIES } from '#libs/protocol/resp';
 import { argumentsAreEqual } from '../collection/collection-arguments.js';
 import { KEY } from '../table/argument-docs.js';
 import { TWO_KEYS } from '../table/command-row.js';
@@ -15,6 +16,7 @@ export const renamenx = defineStorageCommand({
   arity: 3,
   route: 'key',
   crossPartition: renameAcross,
+  followsUp: 'rarely',
   flags: ['write', 'fast'],
   keys: TWO_KEYS,
   keyAccess: [
@@ -33,7 +35,8 @@ export const renamenx = defineStorageCommand({
 function execute(context: StorageContext): Outcome {
   const { keyspace, reply, request } = context;
   if (keyspace.lookupForWrite(1) === ABSENT) return fail(context, 'NO_SUCH_KEY');
-  if (argumentsAreEqual(request, 1, 2) || keyspace.lookupForWrite(2) !== ABSENT) reply.integer(0);
-  else if (moveEntry(context)) reply.integer(1);
+  if (!argumentsAreEqual(request, 1, 2) && keyspace.lookupForWrite(2) === ABSENT)
+    return moveEntry(context, REPLIES.one);
+  reply.integer(0);
   return 'done';
 }

@@ -2,6 +2,7 @@
 import type { ModuleFormat } from '#libs/protocol/rdb';
 import { BLOOM_MODULE } from '../bloom/index.js';
 import { JSON_MODULE } from '../json/index.js';
+import { SERIES_MODULE } from '../series/index.js';
 import { SKETCH_MODULES } from '../sketches/index.js';
 import { ACL_CATEGORIES } from '../table/command-row.js';
 import type { ModuleType } from './module-type.js';
@@ -11,9 +12,10 @@ import type { ModuleType } from './module-type.js';
  * | ------------ | ------ | ------------ |
  * | Bloom filter | 1      | 1400 to 1419 |
  * | JSON         | 2      | 1420 to 1499 |
+ * | time series  | 7      | 2100 to 2149 |
  * | sketches     | 8 to 11 | 2200 to 2299 |
  */
-export const MODULE_TYPES: readonly ModuleType[] = [BLOOM_MODULE, JSON_MODULE, ...SKETCH_MODULES];
+export const MODULE_TYPES: readonly ModuleType[] = [BLOOM_MODULE, JSON_MODULE, SERIES_MODULE, ...SKETCH_MODULES];
 
 /** The version of each built-in module, by its name. MODULE LIST, HELLO and INFO report these. */
 export const MODULE_VERSIONS: ReadonlyMap<string, number> = new Map([

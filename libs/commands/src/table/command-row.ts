@@ -217,8 +217,11 @@ export interface CommandRow {
    * also needs the selected store, unless it {@link ignoresEntries}.
    */
   readonly uses?: RequestUses;
-  /** The reply lists key names, as an array or as SCAN's page. Keys that the user may not read are removed from it. */
-  readonly listsKeys?: 'array' | 'page';
+  /**
+   * The reply lists key names, as an array or as SCAN's page. Keys that the user may not read are removed from it. The
+   * listings of series are not yet in the client's form; see series/query-parts.ts.
+   */
+  readonly listsKeys?: 'array' | 'page' | 'series' | 'series-keys';
   readonly route: CommandRoute;
   /** Defaults to the keys for the routes `key` and `split`, and to the whole connection for the others. */
   readonly order: CommandOrder;
@@ -245,6 +248,11 @@ export interface CommandRow {
   readonly crossesDatabases?: true;
   /** The request reads keys that it does not name. On a standalone server, it runs with all partitions. */
   readonly readsOtherKeys?: RequestCondition;
+  /**
+   * The command may ask for follow-ups on keys that it does not name; see cross-partition/follow-ups.ts. One that does so
+   * `rarely` still shares commits and counts as confined, so that its usual calls pay nothing.
+   */
+  readonly followsUp?: true | 'rarely';
   /** For a read with the route `all` that covers one slot: returns that slot, or undefined if the request is invalid. */
   readonly readsSlot?: (request: Request) => number | undefined;
   /** The command must change all partitions atomically, so the gateways of a cluster refuse it. */

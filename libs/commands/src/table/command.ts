@@ -8,8 +8,18 @@ import type { CrossPartitionForm } from '../cross-partition/cross-partition-form
 
 /**
  * The result of running a storage command: `done`, or what the operation must wait for before it runs again or replies.
+ * With `needs-transaction`, the command has neither replied nor changed anything, and needs keys that it does not name. It then runs
+ * again in a transaction, or as its `crossPartition` form if it is in one.
  */
-export type Outcome = 'done' | 'wait-commit' | 'wait-copy' | 'wait-disk' | 'wait-key' | 'wait-memory' | 'wait-parts';
+export type Outcome =
+  | 'done'
+  | 'needs-transaction'
+  | 'wait-commit'
+  | 'wait-copy'
+  | 'wait-disk'
+  | 'wait-key'
+  | 'wait-memory'
+  | 'wait-parts';
 
 /** A command that runs on the gateway. */
 export interface GatewayCommand<Needs extends ServiceName = ServiceName> extends CommandRow {

@@ -39,6 +39,7 @@ const FIELDS: object = {
   countsElements: undefined,
   crossesDatabases: undefined,
   readsOtherKeys: undefined,
+  followsUp: undefined,
   readsSlot: undefined,
   needsStandalone: undefined,
   needsPrimary: undefined,

@@ -31,6 +31,8 @@ const FEATURES = {
   scriptSenders: 10,
   /** Cuckoo filters, count-min sketches, Top-K lists and t-digests, with their commands. */
   sketches: 10,
+  /** Time series with their commands, the follow-ups in a draft's replies, and the reply status `spans`. */
+  timeSeries: 10,
   /** The table's settings record the key scopes of configured users, and the query `key-scopes`. */
   keyScopes: 10,
   /** The step `EXPIRED` of HC.FORGETTABLE, and markers in a store without a history. */

@@ -46,5 +46,5 @@ export {
 export type { EvictionScope } from './eviction/eviction-policy.js';
 export { DEFAULT_POLICY, POLICIES, POLICY_NAMES, type PolicyName, type PolicyOptions } from './eviction/registry.js';
 export { SCAN_END } from './index/shard-walk.js';
-export { type EntryObserver, StoreEngine } from './store-engine.js';
+export { type EntryObserver, type TypeObserver, StoreEngine } from './store-engine.js';
 export type { StoreStats } from './store-stats.js';

@@ -56,6 +56,13 @@ export interface EntryObserver {
   onCleared(partition: number, database: number): void;
 }
 
+/** Learns only of the entries of one type, and not of their replacement by another type. */
+export interface TypeObserver extends EntryObserver {
+  readonly type: number;
+  /** True if it need not learn of removals. */
+  readonly isEmpty: boolean;
+}
+
 export class StoreEngine {
   readonly partitionCount: number;
   /** The entries' last access, creation and modification times. */
@@ -73,6 +80,7 @@ export class StoreEngine {
   /** Changes whenever an entry may have been added, moved or removed. References stay valid as long as it does not. */
   revision = 0;
   observer: EntryObserver | undefined = undefined;
+  typeObserver: TypeObserver | undefined = undefined;
   /** The number of further calls of {@link touch} that the eviction policy is not told of. */
   ignoredTouches = 0;
 
@@ -486,6 +494,7 @@ export class StoreEngine {
   /** Removes all entries of one database, or of all ({@link ALL_DATABASES}), from one partition. */
   applyClear(partition: number, database: number): void {
     this.observer?.onCleared(partition, database);
+    this.typeObserver?.onCleared(partition, database);
     this.revise();
     if (this.count(partition, database) > 0) this.partitions.clear(partition, database);
   }
@@ -731,12 +740,17 @@ export class StoreEngine {
 
   private afterStore(partition: number, body: Uint8Array, header: EntryHeader): void {
     this.observer?.onChanged(partition, body, header, false);
+    if (header.type === this.typeObserver?.type) this.typeObserver.onChanged(partition, body, header, false);
     if (header.type === VALUE_TYPE.HASH) this.noteFieldExpiry(partition, body, header);
     if (this.housekeeping.afterChange()) this.revise();
   }
 
   private notify(partition: number, ref: EntryRef, isRemoved: boolean): void {
-    const { observer, observed } = this;
+    const { observer, typeObserver, observed } = this;
+    if (isRemoved && typeObserver?.isEmpty === false) {
+      this.readHead(ref, observed);
+      if (observed.type === typeObserver.type) typeObserver.onChanged(partition, observed.buffer, observed, true);
+    }
     if (observer === undefined) return;
     this.read(ref, observed);
     observer.onChanged(partition, observed.buffer, observed, isRemoved);

@@ -54,6 +54,7 @@ const MORE = {
   set: { 'spop srandmember': ['@'] },
   hash: { hrandfield: ['@'] },
   zset: { zrandmember: ['@'] },
+  series: { 'ts.info': ['@'] },
   stream: { 'xinfo|consumers': ['@ group'] },
 };
 
@@ -73,6 +74,7 @@ const FILLERS = {
   counts: (key, count) => [['cms.incrby', key, ...range(count, (i) => [name(i), 1]).flat()]],
   top: (key, count) => [['topk.add', key, ...range(count, name)]],
   digest: (key, count) => [['tdigest.add', key, ...range(count, (i) => i)]],
+  series: (key, count) => [['ts.madd', ...range(8 * count, (i) => [key, 10 + i, Math.sqrt(i)]).flat()]],
   json: (key, count) => [['json.set', key, '$.more', JSON.stringify(range(count, name))]],
 };
 /** Keys of different partitions. */

@@ -232,6 +232,23 @@ export const FAMILIES = {
       'tdigest.merge': ['@ 2 @ @'],
     },
   },
+  series: {
+    create: ['ts.add @ 1 5 duplicate_policy sum labels kind test'],
+    templates: {
+      'ts.create ts.alter': ['@ labels kind $f'],
+      'ts.add': ['@ $n $n', '@ 900000 $n'],
+      'ts.madd': ['@ $n $n @ 900000 $n'],
+      'ts.incrby ts.decrby': ['@ $n timestamp 900000'],
+      'ts.del': ['@ $n 3'],
+      'ts.createrule': ['@ @ aggregation sum 2'],
+      'ts.deleterule': ['@ @'],
+      'ts.get': ['@', '@ latest'],
+      'ts.range ts.revrange': ['@ 0 3', '@ - + latest count 2'],
+      'ts.mget': ['filter kind=test', 'latest filter kind=test'],
+      'ts.mrange ts.mrevrange': ['0 3 filter kind=test groupby kind reduce sum'],
+      'ts.queryindex': ['kind=test'],
+    },
+  },
   json: {
     create: ['json.set @ $ {"a":[1,2],"n":1,"s":"x","b":true}'],
     templates: {
@@ -336,6 +353,7 @@ export const VARYING = {
     'ft.info': ['index'],
     'ft.hybrid': ['index search * vsim @v $vector params 2 vector abcd'],
     'memory|usage object|freq object|idletime': ['$k'],
+    'ts.info': ['$k'],
     'xinfo|consumers': ['$k group'],
     explain: ['type $k'],
     waitaof: ['0 0 10'],
@@ -360,5 +378,5 @@ export const EXEMPT = {
     'cluster|drain cluster|forget cluster|failover cluster|rebalance cluster|repair',
   'Its reply lists every command.': 'command',
   'It is a step of another command or of a tool, which sends it alone.':
-    'hc.awaitreplicas hc.awaitothers hc.storereport hc.resetstat hc.filtercopy hc.checkpoint hc.lastcheckpoint hc.save hc.nodestats hc.search hc.prefixes hc.cut hc.restore hc.restoreex hc.changes hc.forgettable hc.undokey hc.relocate hc.cutread hc.cutkeys hc.backup|begin hc.backup|renew hc.backup|end hc.backup|record hc.backup|position hc.backup|changes hc.backup|fix hc.backup|cutover hc.backup|logs hc.backup|archive',
+    'hc.awaitreplicas hc.awaitothers hc.storereport hc.resetstat hc.filtercopy hc.checkpoint hc.lastcheckpoint hc.save hc.nodestats hc.search hc.tsread hc.tswrite hc.tsdump hc.tsload hc.prefixes hc.cut hc.restore hc.restoreex hc.changes hc.forgettable hc.undokey hc.relocate hc.cutread hc.cutkeys hc.backup|begin hc.backup|renew hc.backup|end hc.backup|record hc.backup|position hc.backup|changes hc.backup|fix hc.backup|cutover hc.backup|logs hc.backup|archive',
 };

@@ -90,6 +90,7 @@ const READS = {
   'TopK-TYPE': ['topk.list', 'withcount'],
   'TDIS-TYPE': ['tdigest.trimmed_mean', '0', '1'],
   'ReJSON-RL': ['json.get'],
+  'TSDB-TYPE': ['ts.range', '-', '+'],
 };
 
 function stateOf(rig, family: string) {

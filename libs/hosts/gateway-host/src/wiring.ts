@@ -87,6 +87,7 @@ import { wireCoordinator } from './transactions/commit/coordinator-wiring.js';
 import type { CrossPartition } from './transactions/commit/cross-partition.js';
 import type { Recovery } from './transactions/commit/recovery.js';
 import { ScriptLinks } from './transactions/jobs/script-links.js';
+import { runSpanning } from './transactions/commit/spanning-operations.js';
 import { Submitter } from './transactions/jobs/submitter.js';
 import { GatewayTracking } from './tracking/gateway-tracking.js';
 import { Redirects } from './tracking/redirects.js';
@@ -276,6 +277,11 @@ function wireDataPath(base: Base): DataPath {
       },
       onDirty: () => turn.open(),
       onMultiRejected: (plan) => splitter.replan(plan),
+      runSpanning: (record, onReply): void =>
+        runSpanning({ router, crossPartition }, record, (storeId, { replies, written }) => {
+          nearFilters.noteAny(storeId, written);
+          onReply(replies, written);
+        }),
       onHeld: retries.arm,
       onRevocations: (link, frame): void => hotReads.onRevocations(link, frame),
       onNewerTable: () => member.requestTable(),

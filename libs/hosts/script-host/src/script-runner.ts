@@ -14,6 +14,7 @@ import {
   type GatewayCommand,
   hasKeys,
   isDatabaseError,
+  isListingFinal,
   type Request,
   type StorageCommand,
   waitaofArguments,
@@ -260,8 +261,10 @@ export class ScriptRunner implements ScriptHost {
     const reply = this.environment.call(command, request, this.database, version);
     if (audited !== undefined && reply?.buffer[reply.offset] === REPLIES.ok[0])
       this.environment.afterCommit(encodeAuditReport(this.database, audited));
-    if (rights?.permissions === undefined || command.listsKeys === undefined || reply === undefined) return reply;
-    return wholeReply(withoutHiddenKeys(replyBytes(reply), command.listsKeys, rights.permissions, rights.store));
+    if (command.listsKeys === undefined || reply === undefined) return reply;
+    const { permissions, store = '' } = rights ?? {};
+    if (isListingFinal(command.listsKeys, permissions, store)) return reply;
+    return wholeReply(withoutHiddenKeys(replyBytes(reply), command.listsKeys, permissions, store));
   }
 
   /** Returns false if the command exceeds the limits on a client's request. */

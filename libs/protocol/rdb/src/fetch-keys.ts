@@ -84,7 +84,7 @@ export function* fetchKeys({ keys, isLarge }: KeyGroup, options: FetchOptions): 
       const expiresAtMs = expiryTime(replies[2 * i + 1], options);
       const decoded = decodeKey(key, replies[2 * i], expiresAtMs, options);
       const isUnreadable = decoded !== undefined && 'problem' in decoded;
-      fetched.push(isUnreadable ? yield* fetchAsText(decoded, expiresAtMs!, options) : decoded);
+      fetched.push(isUnreadable ? yield* fetchByCommands(decoded, expiresAtMs!, options) : decoded);
     }
     return fetched;
   } catch (error) {
@@ -107,20 +107,28 @@ function decodeKey(
   }
 }
 
-/** A module may dump a value in a version that is unknown here, and still have a command that returns its text. */
-function* fetchAsText(
+/** A module may dump a value in a form that is unknown here, and still have commands that return it. */
+function* fetchByCommands(
   unreadable: UnsupportedKey,
   expiresAtMs: number,
   { modules }: FetchOptions,
 ): Fetch<FetchedKey | undefined> {
   const { key, problem } = unreadable;
-  const format = modules.find(({ name, text }) => text !== undefined && problem.includes(name));
+  const format = modules.find(
+    ({ typeName, text, fetch }) => (text ?? fetch) !== undefined && problem.includes(typeName),
+  );
   if (format === undefined) return unreadable;
-  const [text] = yield [[format.text!.read, key]];
+  const strings = yield* format.fetch?.(key) ?? fetchText(key, format.text!.read);
+  if (typeof strings === 'string') return { key, problem: strings };
+  return strings && { key, expiresAtMs, value: { type: 'module', format, strings } };
+}
+
+function* fetchText(key: Uint8Array, command: string): Fetch<ByteStrings | undefined> {
+  const [text] = yield [[command, key]];
   if (text === null) return undefined;
   const strings = new ByteStrings();
   strings.add(bulkOf(text));
-  return { key, expiresAtMs, value: { type: 'module', format, strings } };
+  return strings;
 }
 
 function expiryTime(reply: RespValue, { hasExpireTime, wallMs }: FetchOptions): number | undefined {

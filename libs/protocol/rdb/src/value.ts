@@ -1,5 +1,6 @@
 /** Decoded values. They do not depend on the encoding that they were read from. */
 import type { ByteStrings } from './byte-strings.js';
+import type { Fetch } from './fetch-replies.js';
 import type { Int64 } from './int64.js';
 
 export type RdbValue =
@@ -28,6 +29,11 @@ export interface ModuleFormat {
    * RESTORE transfer values of any size.
    */
   readonly chunks?: { readonly read: string; readonly write: string };
+  /**
+   * Reads a value with commands from a server that stores it in another form, under `typeName`. The result is undefined if the
+   * key is gone, and a text if the value is not supported.
+   */
+  readonly fetch?: (key: Uint8Array) => Fetch<ByteStrings | string | undefined>;
   /**
    * For a value that is one string of text. `read key` returns it from a server whose DUMP has another version. `normalize`
    * makes the texts of equal values equal. `isEquivalent` also accepts what can differ after two servers have run the same

@@ -34,6 +34,8 @@ export const REPLY_STATUS = {
   needsGrant: 5,
   /** As `executed`, with one reply for each call of a run. It is used only within a process; see scanned-calls.ts. */
   executedRun: 6,
+  /** Not executed: the command needs keys that it does not name, and must run as a transaction. Its flow is fenced. */
+  spans: 7,
 } as const;
 
 /** Returns the reason for a trace, or undefined if the status means that the operation was executed. */
@@ -48,6 +50,8 @@ export function whyNotExecuted(status: number): string | undefined {
       return 'the partition is changing its primary or owners';
     case REPLY_STATUS.deferred:
       return 'too many reply bytes are in flight';
+    case REPLY_STATUS.spans:
+      return 'the command needs keys that it does not name';
     case REPLY_STATUS.tooLarge:
       return "the reply exceeds the client's output limit";
     case REPLY_STATUS.needsGrant:

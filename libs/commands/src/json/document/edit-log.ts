@@ -12,7 +12,15 @@ import { type JsonNode, nodeOf } from './node.js';
 import { TextWriter } from './text-writer.js';
 
 /** Logs store the indexes, so only append to this list. */
-const EDIT_COMMANDS = ['JSON.SET', 'JSON.DEL', 'JSON.ARRINSERT', 'JSON.ARRTRIM'] as const;
+const EDIT_COMMANDS = [
+  'JSON.SET',
+  'JSON.DEL',
+  'JSON.ARRINSERT',
+  'JSON.ARRTRIM',
+  'TS.ADD',
+  'TS.DEL',
+  'TS.ALTER',
+] as const;
 const PLAIN_NAME = /^[A-Za-z_]\w*$/;
 
 interface EditArguments {
@@ -41,6 +49,16 @@ export function logEdit(command: (typeof EDIT_COMMANDS)[number], node: JsonNode,
     const start = out.length;
     write();
     out.view.setUint32(start - 4, out.length - start, true);
+  }
+}
+
+/** Logs an edit of a series. The arguments have one character for each byte. */
+export function writeEdit(out: ByteWriter, command: (typeof EDIT_COMMANDS)[number], words: readonly string[]): void {
+  out.u8(EDIT_COMMANDS.indexOf(command));
+  out.u32(words.length);
+  for (const word of words) {
+    out.u32(word.length);
+    out.latin1(word);
   }
 }
 

@@ -91,6 +91,21 @@ export class DeferredOperations {
     this.flows.add(flow);
   }
 
+  /** Takes an operation that needs other partitions from its entry, and runs it as a transaction in its place in the flow. */
+  addSpanning(entry: number, record: Uint8Array): void {
+    const { sinks, positions, ordinals, flows, tickets } = this.router.operations;
+    const [sink, position, flow] = [sinks[entry] as ReplySink, positions[entry], flows[entry]];
+    for (const ticket of tickets.detach(entry)) ticket.release();
+    const run = (done?: () => void): void =>
+      this.events.runSpanning(record, (reply, written) => {
+        for (const partition of written) flow?.client.noteWrite(partition);
+        sink.onReply(position, reply, 0, reply.length);
+        done?.();
+      });
+    if (flow === undefined) run();
+    else this.addTask(flow, { ordinal: ordinals[entry], run });
+  }
+
   /** Starts the next round of every flow whose last round has ended. */
   step(): void {
     if (this.flows.size === 0) return;

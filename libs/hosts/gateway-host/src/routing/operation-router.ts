@@ -665,12 +665,17 @@ export class OperationRouter {
       return true;
     }
     const needsGrant = status === REPLY_STATUS.needsGrant;
-    if ((status !== REPLY_STATUS.deferred && !needsGrant) || flow === undefined) {
+    // Settling can release held operations, which must find the flow fenced.
+    if (status === REPLY_STATUS.spans) {
+      const { sinks, commandIds, startedMs, ordinals } = this.operations;
+      this.completions.onAnswered(sinks[entry] as ReplySink, commandIds[entry], startedMs[entry], ordinals[entry]);
+      this.deferred.addSpanning(entry, this.records.copyOf(entry));
+    } else if ((status === REPLY_STATUS.deferred || needsGrant) && flow !== undefined)
+      this.deferred.add(entry, flow, this.records.copyOf(entry), needsGrant);
+    else {
       this.reject(entry, nowMs);
       return false;
     }
-    // Settling can release held operations, which must find the flow fenced.
-    this.deferred.add(entry, flow, this.records.copyOf(entry), needsGrant);
     this.settle(entry, nowMs);
     this.operations.release(entry);
     return false;

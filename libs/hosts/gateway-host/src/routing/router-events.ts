@@ -69,6 +69,8 @@ export interface RouterEvents {
   /** Called when there is something to flush at the end of the turn. */
   onDirty(): void;
   onMultiRejected(plan: RejectedPlan): void;
+  /** Runs the command of an operation as a transaction. `onReply` also gets the partitions that it may have changed. */
+  runSpanning(record: Uint8Array, onReply: (reply: Uint8Array, written: readonly number[]) => void): void;
   /** Called when a partition's operations are held. The host must call {@link OperationRouter.retry} until none are. */
   onHeld(): void;
   /** Throws DecodeError. */

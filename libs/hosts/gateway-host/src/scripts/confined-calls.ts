@@ -15,7 +15,7 @@ function isConfined(table: CommandTable, { name, areKeys, repeatsLast }: Possibl
   if (command.route === 'gateway') return WITHOUT_KEYS.has(command.name);
   const { first, last, step, numkeysIndex, streamsFrom, list, destination } = command.keys;
   const movesKeys = numkeysIndex > 0 || (streamsFrom ?? list ?? destination) !== undefined;
-  if (first === 0 || movesKeys || command.readsOtherKeys !== undefined) return false;
+  if (first === 0 || movesKeys || command.readsOtherKeys !== undefined || command.followsUp === true) return false;
   // Enough repetitions to put one in every position at which it could be a key.
   const count = 1 + areKeys.length + (repeatsLast ? first + step + Math.abs(last) : 0);
   const end = last < 0 ? count + last : Math.min(last, count - 1);

@@ -43,6 +43,7 @@ export interface FlowClient {
   readonly unsentBytes: number;
   /** Called when a reply was refused because it exceeds the client's output limit. */
   onReplyTooLarge(): void;
+  noteWrite(partition: number): void;
 }
 
 export class ClientFlow implements OperationFlow {

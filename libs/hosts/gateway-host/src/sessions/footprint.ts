@@ -14,6 +14,8 @@ export class Footprint {
   spans = false;
   /** True if the transaction may use keys that it has not declared. */
   isOpen = false;
+  /** True if one of its commands may ask for follow-ups. */
+  followsUp = false;
   mayWrite = false;
   /** The key arguments of its commands. */
   keyCount = 0;
@@ -44,7 +46,10 @@ export class Footprint {
   addRequest(command: CommandRow, request: Request, planned?: RequestKeys): boolean {
     const isScript = command.route === 'gateway';
     this.mayWrite ||= isScript ? !command.flags.includes('readonly') : command.flags.includes('write');
-    if (isScript || holdsFor(command.readsOtherKeys, request)) this.isOpen = true;
+    this.followsUp ||= command.followsUp === true;
+    // A queued transaction keeps its commands for a second attempt only if it is open.
+    const mayFollowUp = planned === undefined ? command.followsUp !== undefined : this.followsUp;
+    if (isScript || mayFollowUp || holdsFor(command.readsOtherKeys, request)) this.isOpen = true;
     if (command.route === 'all' || command.route === 'cursor') this.spans = true;
     if (!isScript && command.order !== BY_KEYS) this.hasOwnOrder = this.needsConnection = true;
     if (command.crossesDatabases === true) this.needsConnection = true;

@@ -67,7 +67,7 @@ export class CollectionWriter {
   write(mutation: KeyMutation): boolean {
     const { scope, lookup, batch, listener } = this;
     const { keyIndex } = mutation;
-    const { engine } = scope.store;
+    const { engine, labels } = scope.store;
     this.partition = scope.partitionOf(keyIndex);
     const isOpen = this.openIndex === keyIndex && lookup.isFound(keyIndex) && !this.admission.hasChanged;
     this.openIndex = 0;
@@ -78,10 +78,11 @@ export class CollectionWriter {
     const { limitBytes } = engine;
     engine.setLimit(Infinity);
     batch.signer.isIncidental = mutation.isIncidental;
+    labels.isPaused = mutation.keepsLabels && ref !== ABSENT;
     try {
       return this.edit(mutation, ref, isOpen);
     } finally {
-      batch.signer.isIncidental = false;
+      batch.signer.isIncidental = labels.isPaused = false;
       engine.setLimit(limitBytes);
       if (batch.length !== eventsAt) {
         this.admission.hasChanged = true;

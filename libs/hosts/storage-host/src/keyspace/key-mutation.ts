@@ -26,6 +26,7 @@ export class KeyMutation implements Mutation {
   exceedsStoreLimit = false;
   staysLarge = false;
   isWatched = true;
+  keepsLabels = false;
   isIncidental = false;
   /** The collection's new hint, or KEEP_HINT. */
   hint: number = KEEP_HINT;
@@ -50,6 +51,7 @@ export class KeyMutation implements Mutation {
     this.exceedsStoreLimit = false;
     this.staysLarge = false;
     this.isWatched = true;
+    this.keepsLabels = false;
     this.isIncidental = false;
     this.hint = KEEP_HINT;
     this.isExpiry = false;
@@ -149,6 +151,10 @@ export class KeyMutation implements Mutation {
 
   hideFromUndo(): void {
     this.isIncidental = true;
+  }
+
+  keepLabels(): void {
+    this.keepsLabels = true;
   }
 
   hideFromWatch(): void {

@@ -1,4 +1,4 @@
-import { ABSENT, type EntryRef, type EntryView } from '#libs/commands';
+import { ABSENT, type Collection, type EntryRef, type EntryView, type LabelChoice } from '#libs/commands';
 import { CURSOR_PREFIX_SPAN } from '#libs/foundation/kernel';
 import type { Rng } from '#libs/foundation/ports';
 import { isStagingKey } from '#libs/data/events';
@@ -86,6 +86,17 @@ export class KeyScanner {
         if (!this.isVisible(partition, ref)) return;
         if (slot === undefined || slot === store.slotOf(entry.buffer, entry.keyOffset, entry.keyLength)) visit(entry);
       });
+    }
+  }
+
+  forEachLabelled(choices: readonly LabelChoice[], visit: (key: string, elements: Collection) => void): void {
+    const { store, partitions, partitionCount, database, ownership } = this.scope;
+    const own =
+      partitionCount === ownership.partitionCount ? undefined : new Set(partitions.subarray(0, partitionCount));
+    for (const series of store.labels.candidates(database, choices)) {
+      const ref = own?.has(series.partition) === false ? ABSENT : store.labels.find(series);
+      const elements = ref !== ABSENT && this.isVisible(series.partition, ref) ? store.labels.open(ref) : undefined;
+      if (elements !== undefined) visit(series.key, elements);
     }
   }
 

@@ -8,6 +8,7 @@ import {
   KEEP_TTL,
   type KeyFilter,
   type Keyspace,
+  type LabelChoice,
   type Mutation,
   NO_EXPIRY,
   type RemovalCause,
@@ -234,6 +235,10 @@ export class StorageKeyspace implements Keyspace {
 
   forEach(visit: (view: EntryView) => void, slot?: number): void {
     this.scanner.forEach(visit, slot);
+  }
+
+  forEachLabelled(choices: readonly LabelChoice[], visit: (key: string, elements: Collection) => void): void {
+    this.scanner.forEachLabelled(choices, visit);
   }
 
   sample(size: SampleSize, filter: KeyFilter, visit: (entry: SampledEntry) => void): void {

@@ -294,6 +294,7 @@ export class NodeStores {
     this.zones.sweep();
     this.plainValues?.endTurn();
     for (const store of this.byId.values()) {
+      store.labels.sweep();
       store.followForgetMarkers();
       store.engine.compression?.settle();
       this.reportPressure(store);

@@ -3,6 +3,7 @@ import {
   type Checkpoints,
   type CommandTable,
   type Cuts,
+  dropReply,
   type EncodingThresholds,
   type EntryHistory,
   type ShardErasure,
@@ -32,12 +33,13 @@ import {
   endReply,
   ExecuteReader,
   OPERATION_FLAGS,
-  REPLY_HEADER_BYTES,
-  REPLY_STATUS,
   type ReceivedCommand,
   type ReceivedItem,
+  REPLY_HEADER_BYTES,
+  REPLY_STATUS,
   type ScannedCalls,
   type Tracker,
+  TRANSACTION_REPLY_HEADER_BYTES,
   type TransactionRequest,
   type TransactionStatus,
   writeAge,
@@ -207,6 +209,10 @@ export class OperationExecutor implements StorageContext {
 
   get nodeId(): string {
     return this.options.nodeId;
+  }
+
+  get isInTransaction(): boolean {
+    return this.transactions.workspace.isOpen;
   }
 
   get aheadMs(): number {
@@ -450,6 +456,7 @@ export class OperationExecutor implements StorageContext {
     store.engine.expectPrefetched(call.prefetchedFrom, call.prefetchedTo);
     const { length: eventsAt, count: changesBefore } = events;
     const outcome = attempt === undefined ? this.runCommand(call, command, false) : this.runAttempt(attempt, row);
+    if (outcome === 'needs-transaction') return this.runAsTransaction(call, store, budget);
     if (events.count > changesBefore + 1 && call.routeCount === 0) {
       joinCommandRecords(events, eventsAt, call.storeId, call.partition);
     }
@@ -531,8 +538,34 @@ export class OperationExecutor implements StorageContext {
 
   /** Executes the transaction request that follows the call's command. */
   private executeTransaction(call: Call, store: StoreShards, budget: ReplyBudget): Execution {
-    const { buffer, view, commandOffset, commandLength, scannedBytes, partition } = call;
+    const { buffer, view, commandOffset, commandLength, scannedBytes } = call;
     const request = this.executes.read(buffer, view, commandOffset + scannedBytes, commandLength - scannedBytes);
+    return this.runTransaction(call, store, budget, request);
+  }
+
+  /** In a cluster, the keys that the command needs may be anywhere, so its gateway runs the transaction. */
+  private runAsTransaction(call: Call, store: StoreShards, budget: ReplyBudget): Execution {
+    const { reply } = this;
+    this.statistics.operations[call.commandId]--;
+    if (this.options.isStandalone !== true) {
+      this.deferralStatus = REPLY_STATUS.spans;
+      return 'deferred';
+    }
+    const { buffer, commandOffset: offset, scannedBytes: length, database } = call;
+    const item = { kind: 'command', database, isResp3: reply.version === 3, buffer, offset, length } as const;
+    const at = reply.length;
+    const outcome = this.runTransaction(call, store, budget, { kind: 'execute', spansAll: true, items: [item] });
+    if (outcome === 'done' && reply.buffer[at] !== MINUS) dropReply(reply, at, at + TRANSACTION_REPLY_HEADER_BYTES);
+    return outcome;
+  }
+
+  private runTransaction(
+    call: Call,
+    store: StoreShards,
+    budget: ReplyBudget,
+    request: TransactionRequest<ReceivedItem>,
+  ): Execution {
+    const { partition } = call;
     // The other requests are internal steps, which run at ONE and acknowledge nothing.
     if (isTooWeak(call, store) && (request.kind === 'execute' || request.kind === 'commit'))
       return this.interrupt(withError('LEVEL_TOO_WEAK'));

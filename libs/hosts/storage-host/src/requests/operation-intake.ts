@@ -144,6 +144,7 @@ export class OperationIntake {
     const transactions = new NodeTransactions({
       ...parts,
       options: options.transactions,
+      isStandalone: options.isStandalone === true,
       scanner: createScanner(options),
       stores: nodeStores,
       table,

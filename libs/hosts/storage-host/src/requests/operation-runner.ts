@@ -250,7 +250,7 @@ export class OperationRunner {
   private defer(link: GatewayLink, call: Call, stopsWaiting = true): true {
     const { reply, executor } = this.parts;
     call.leaveRun();
-    link.budget.fence(call, link.lastSeenMs, stopsWaiting);
+    if (call.flowId !== 0) link.budget.fence(call, link.lastSeenMs, stopsWaiting);
     endReply(reply, beginReply(reply), call.operationId, executor.takeDeferralStatus());
     return true;
   }

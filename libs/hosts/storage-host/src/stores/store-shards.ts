@@ -23,6 +23,7 @@ import { OwnGrowth } from './own-growth.js';
 import { OwnPart } from './own-part.js';
 import { PressureMarks, type Pressure } from './pressure-marks.js';
 import { ShardCopies } from './shard-copies.js';
+import { LabelIndex } from './label-index.js';
 import { ShardTransactions } from './shard-transactions.js';
 import { StoreOverdraft } from './store-overdraft.js';
 import { StoreStatistics } from '../stats/store-statistics.js';
@@ -83,6 +84,7 @@ export class StoreShards {
   isFollowed = false;
   /** Whether the store has a feed of values. The log then also describes the changes of collections. */
   hasCompleteFeed: boolean;
+  readonly labels: LabelIndex;
   readonly describer: ChangeDescriber;
   /** Whether conflicts are merged. A note then also records that a key had no previous entry. */
   isMerged: boolean;
@@ -144,6 +146,7 @@ export class StoreShards {
     });
     this.tier = definition.engine === 'tiered' && disk !== undefined ? new StoreTier(this, hashSeed, disk) : undefined;
     this.entries = new FilteredEngine(this.engine);
+    this.labels = new LabelIndex(this.engine);
     this.describer = new ChangeDescriber(this.engine.collections);
     this.factor = definition.replicas;
     this.prefixes = slotPrefixesOf(definition);

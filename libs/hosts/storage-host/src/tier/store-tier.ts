@@ -8,6 +8,7 @@
  *   to entries here are negative.
  * - An entry in memory has a stub in `copies` only if it has not changed since it was loaded.
  */
+import { SERIES_TYPE } from '#libs/commands';
 import type { TableStore } from '#libs/control/cluster';
 import {
   ABSENT,
@@ -352,11 +353,12 @@ export class StoreTier implements EntryObserver {
     return 'kept';
   }
 
-  /** Whether `hot` is pinned, too large, or a collection whose units are still arriving. */
+  /** Whether `hot` is pinned, too large, a collection whose units are still arriving, or a series, which its labels must find. */
   private mustStay(isLarge: boolean): boolean {
     const { buffer, keyOffset, keyLength, valueOffset, valueLength } = this.hot;
     const isPinned = this.pins.size > 0 && this.pins.has(this.keys.hashOf(0, buffer, keyOffset, keyLength));
     if (isPinned && (this.pinsAll || valueLength <= PINNED_SHARE * this.store.share.targetBytes)) return true;
+    if (this.hot.type === SERIES_TYPE) return true;
     if (!isLarge) return false;
     const { collections } = this.memory;
     const isPartial = isPartialStamp(collections.stampOf(buffer, valueOffset));

@@ -7,15 +7,19 @@ import {
   argumentBytes,
   arityMatches,
   type CommandTable,
+  followUp,
+  hasFollowUps,
   hasKeys,
   holdsFor,
   KeyIndexes,
   type Outcome,
   type Request,
   requestOfWords,
+  SpanningRequest,
+  type Steps,
   type StorageCommand,
 } from '#libs/commands';
-import { assertNever, ByteWriter, DecodeError, latin1Text } from '#libs/foundation/kernel';
+import { assert, assertNever, ByteWriter, DecodeError, latin1Text, NO_BYTES } from '#libs/foundation/kernel';
 import type { Clock, ScriptReply } from '#libs/foundation/ports';
 import {
   allowsOom,
@@ -26,7 +30,7 @@ import {
   type ScriptRunner,
   sourceAmong,
 } from '#libs/hosts/script-host';
-import type { ReplyWriter, RequestScanner, RespVersion } from '#libs/protocol/resp';
+import { type ReplyWriter, RequestScanner, type RespVersion } from '#libs/protocol/resp';
 import {
   type ExportItem,
   failedItemText,
@@ -70,6 +74,7 @@ export interface ItemRunnerParts {
   readonly reply: ReplyWriter;
   readonly clock: Clock;
   readonly options: TransactionOptions;
+  readonly isStandalone: boolean;
   readonly stores: NodeStores;
   readonly workspace: Workspace;
   readonly admission: CallAdmission;
@@ -382,7 +387,7 @@ export class ItemRunner implements ScriptEnvironment {
     database: number,
     item: ReceivedCommand | undefined,
   ): Interruption | undefined {
-    const { keyspace, workspace } = this.parts;
+    const { keyspace, workspace, reply } = this.parts;
     const { store, handlers } = this.run;
     const hasImports = item?.imports !== undefined;
     const onlyRecords = item?.isPlain === true && item === this.items.at(-1) && this.deletesEachOnce(command, request);
@@ -396,13 +401,81 @@ export class ItemRunner implements ScriptEnvironment {
     if (this.run.step !== undefined) workspace.signAs(item);
     const { heldBytes } = store;
     this.parts.stores.remover.onlyRecords = onlyRecords;
+    const replyAt = reply.length;
     const outcome = handlers.runInTransaction(command, item);
     keyspace.scope.hasImports = false;
     if (keyspace.scope.isTooLarge) return withError('TRANSACTION_TOO_LARGE');
     if (store.heldBytes > heldBytes && this.lacksMemory(hasImports)) return outOfMemory(store);
-    if (outcome === 'done' && !keyspace.awaitsMemory) return undefined;
+    if (outcome === 'needs-transaction') return this.runForm(command, request, database);
+    if (outcome === 'done' && !keyspace.awaitsMemory) {
+      // The gateway runs the follow-ups of a draft.
+      const follows = reply.length > replyAt && hasFollowUps(reply.buffer, replyAt) && this.run.step === undefined;
+      return follows ? this.runFollowUps(replyAt, database) : undefined;
+    }
     const names = this.namesOf(store.definition.id, command, request, database);
     return { kind: 'wait', outcome: outcome === 'done' ? 'wait-memory' : outcome, names };
+  }
+
+  private runForm(command: StorageCommand, request: Request, database: number): Interruption | undefined {
+    const { reply, options } = this.parts;
+    const { store, step } = this.run;
+    if (step !== undefined || command.crossPartition === undefined) throw new DecodeError('a draft cannot run a form');
+    const partitionOf = store.partitionOf.bind(store);
+    // Here, one step without keys covers all partitions.
+    const context = {
+      database,
+      isResp3: reply.version === 3,
+      partitionOf,
+      partitionCount: 1,
+      maxBytes: options.maxBytes,
+    };
+    return this.runSteps(command.crossPartition(new SpanningRequest(command, request, context)));
+  }
+
+  /** Replaces the reply at `at` with the command's own. */
+  private runFollowUps(at: number, database: number): Interruption | undefined {
+    const { reply } = this.parts;
+    const { store } = this.run;
+    const asked = new Uint8Array(reply.buffer.subarray(at, reply.length));
+    reply.truncate(at);
+    let failure: Interruption | undefined;
+    const onFailure = (error: Uint8Array): void =>
+      void (failure ??= { kind: 'error', text: latin1Text(error, 1, error.length - 3) });
+    function* steps(): Steps {
+      const item = { kind: 'command', database, isResp3: false, command: NO_BYTES } as const;
+      return (yield* followUp([{ item }], [asked], { partitionOf: store.partitionOf.bind(store), onFailure }))[0];
+    }
+    return this.runSteps(steps()) ?? failure;
+  }
+
+  /** Runs steps that a gateway would send to their partitions, and writes their result. */
+  private runSteps(steps: Steps): Interruption | undefined {
+    const { reply, commands, isStandalone } = this.parts;
+    const { run } = this;
+    const { length: at } = reply;
+    const request = new RequestScanner();
+    if (isStandalone) this.run = { ...run, spansAll: true };
+    try {
+      for (let next = steps.next([]), replies: Uint8Array[] = []; ; next = steps.next(replies), replies = []) {
+        if (next.done === true) return void reply.bytes(next.value);
+        for (const { item } of next.value) {
+          assert(item.kind === 'command', 'only a draft has exports');
+          request.scan(item.command, 0, item.command.length);
+          reply.version = item.isResp3 ? 3 : 2;
+          const interruption = this.runCommand(
+            commands.lookup(request) as StorageCommand,
+            request,
+            item.database,
+            undefined,
+          );
+          if (interruption !== undefined) return interruption;
+          replies.push(new Uint8Array(reply.buffer.subarray(at, reply.length)));
+          reply.truncate(at);
+        }
+      }
+    } finally {
+      this.run = run;
+    }
   }
 
   /** Whether the command only deletes its keys, and names none twice. */

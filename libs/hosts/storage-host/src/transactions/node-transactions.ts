@@ -32,6 +32,7 @@ const NO_NAMES: readonly string[] = [];
 export interface NodeTransactionsParts {
   readonly ports: StoragePorts;
   readonly options: TransactionOptions;
+  readonly isStandalone: boolean;
   readonly subjects: Subjects;
   readonly commands: CommandTable;
   readonly scanner: RequestScanner;

@@ -9,6 +9,7 @@ import {
   auditedText,
   type Command,
   type Denial,
+  isListingFinal,
   isScriptCall,
   ONE_STORE,
   type QueuedContext,
@@ -387,7 +388,7 @@ export class QueuedTransaction implements Submission {
     if (itemReplies[at] === MINUS) {
       this.parts.completions.countError(id);
       this.parts.statistics.countErrorReply(this.session, itemReplies, at, length);
-    } else if (listsKeys !== undefined && permissions !== undefined && !permissions.showsAllKeys(store)) {
+    } else if (listsKeys !== undefined && !isListingFinal(listsKeys, permissions, store)) {
       this.add(withoutHiddenKeys(itemReplies.subarray(at, at + length), listsKeys, permissions, store));
       this.copiedTo = at + length;
     }

@@ -131,7 +131,8 @@ export class CommandPlan {
     if (routing === undefined || !arityMatches(command, request.count)) return 'local';
     keys.find(routing, storeId, command, request);
     this.namesAllKeys = keys.count > 0 && !holdsFor(command.readsOtherKeys, request);
-    if (command.route === 'all' || command.route === 'cursor') return 'split';
+    if (command.route === 'all' || command.route === 'cursor')
+      return holdsFor(command.readsOtherKeys, request) ? 'executed' : 'split';
     if (keys.count === 0 || (command.route === 'key' && command.keys.isSingleKey)) return 'operation';
     const isAcross = keys.spans || schedule.isGathering;
     if (!isAcross && this.namesAllKeys) return 'operation';

@@ -1,13 +1,13 @@
 /** Removes the keys that a user may not read from the replies of KEYS and SCAN. */
-import { type CommandRow, withoutHiddenKeys } from '#libs/commands';
+import { type CommandRow, isListingFinal, withoutHiddenKeys } from '#libs/commands';
 import type { GatewaySession } from '../../sessions/gateway-session.js';
 import type { ReplySink } from '../../sessions/reply-sink.js';
 
 type Listing = NonNullable<CommandRow['listsKeys']>;
 
-/** Returns `sink` itself if the session's user may read every key of the selected store. */
+/** Returns `sink` itself if the reply needs no change. */
 export function withVisibleKeys(sink: ReplySink, { permissions, store }: GatewaySession, listing: Listing): ReplySink {
-  if (permissions === undefined || permissions.showsAllKeys(store)) return sink;
+  if (isListingFinal(listing, permissions, store)) return sink;
   return {
     onReply(position, buffer, offset, length) {
       const reply = withoutHiddenKeys(buffer.subarray(offset, offset + length), listing, permissions, store);

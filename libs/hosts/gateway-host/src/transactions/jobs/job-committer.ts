@@ -29,7 +29,9 @@ export class JobCommitter {
       jobs.length > 1 ? jobs.map((job) => ({ kind: job.submission.kind, author: job.author })) : undefined;
     const items = members === undefined ? submission.items : jobs.flatMap(numberedItems);
     const trace = jobs.find((job) => job.submission.origin.trace !== undefined)?.submission.origin.trace;
-    const awaitsParticipants = router.reads.isActive || near.covers(storeId) || tracker !== undefined;
+    // A query by labels waits for no locks, so samples must be applied before they are acknowledged.
+    const awaitsParticipants =
+      router.reads.isActive || near.covers(storeId) || tracker !== undefined || footprint.followsUp;
     const onlyReads = jobs.every((job) => job.isRead && plainItemOf(job.submission) !== undefined);
     const hasSeveralClients = jobs.some(({ session }) => session !== origin.session);
     for (const job of jobs) job.stage = 'committing';

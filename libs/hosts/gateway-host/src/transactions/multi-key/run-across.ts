@@ -22,7 +22,6 @@ import { hasOneRound, MergedReply, splitSteps } from './split-steps.js';
 export type { Step, Steps };
 
 export interface AcrossContext extends SpanningContext {
-  readonly partitionCount: number;
   /** Chooses among the partitions' replies to RANDOMKEY. */
   readonly randomU32: number;
 }
@@ -41,7 +40,7 @@ export function* runAcross(command: StorageCommand, request: Request, context: A
   if (keys.some((index) => words[index].length > BOUNDS.maxKeyBytes))
     return errorReply(`ERR key exceeds ${BOUNDS.maxKeyBytes} bytes`);
   const partition = partitionOfCommand(command, request, context);
-  if (partition !== undefined) return (yield stepsOn([partition], spanning))[0];
+  if (partition !== undefined) return (yield [stepOn(partition, spanning)])[0];
   switch (command.route) {
     case 'key': {
       const form = command.crossPartition ?? (command.flags.includes('write') ? undefined : importingKeys);
@@ -52,10 +51,11 @@ export function* runAcross(command: StorageCommand, request: Request, context: A
     case 'all': {
       if (command.needsStandalone)
         return errorReply(`ERR ${command.name.toUpperCase()} is not allowed in cluster mode`);
-      const partitions = Array.from({ length: context.partitionCount }, (_, each) => each);
+      if (command.crossPartition !== undefined && holdsFor(command.readsOtherKeys, request))
+        return yield* command.crossPartition(spanning);
       const merged = new MergedReply(command, context.isResp3, 0, context.randomU32);
-      for (let i = 0; i < partitions.length; i++) merged.gather.addPart();
-      return merged.of(yield stepsOn(partitions, spanning));
+      for (let i = 0; i < context.partitionCount; i++) merged.gather.addPart();
+      return merged.of(yield spanning.stepsOnAll(words));
     }
     case 'cursor':
       return yield* scanAcross(spanning, context.partitionCount, command.listsKeys === 'page');
@@ -86,8 +86,7 @@ export function isOneGroup(command: StorageCommand, request: Request, context: S
   return partitionOfCommand(command, request, context) !== undefined;
 }
 
-function stepsOn(partitions: readonly number[], { words, context }: SpanningRequest): Step[] {
+function stepOn(partition: number, { words, context }: SpanningRequest): Step {
   const { database, isResp3 } = context;
-  const item = { kind: 'command', database, isResp3, command: encodeCommand(words) } as const;
-  return partitions.map((partition) => ({ partition, item }));
+  return { partition, item: { kind: 'command', database, isResp3, command: encodeCommand(words) } };
 }

@@ -1,5 +1,12 @@
 /** Turns the calls of one script into steps: a single call, or a batch of guessed calls in one group. */
-import type { CommandTable, Request, Step, Steps, StorageCommand } from '#libs/commands';
+import {
+  type CommandTable,
+  hasFollowUps,
+  type Request,
+  type Step,
+  type Steps,
+  type StorageCommand,
+} from '#libs/commands';
 import { assert } from '#libs/foundation/kernel';
 import { RequestScanner } from '#libs/protocol/resp';
 import type { CommandItem } from '#libs/protocol/wire';
@@ -13,6 +20,8 @@ export interface CallSenderParts {
   /** Collects the partitions of the calls that are not taken back. */
   readonly calledPartitions: Set<number>;
   contextOf(item: CommandItem): AcrossContext;
+  /** Adds the follow-ups that the steps ask for. */
+  followed(steps: Steps): Steps;
   /** As on a storage node, a script may write to a full store if it has `allow-oom` or has changed something. */
   allowsOom(): boolean;
 }
@@ -37,7 +46,7 @@ export class CallSender {
     const context = this.parts.contextOf(call);
     const allowsOom = this.parts.allowsOom();
     const repliesOom = partitionOfCommand(command, scanner, context) !== undefined;
-    const steps = runAcross(command, scanner, context);
+    const steps = this.parts.followed(runAcross(command, scanner, context));
     let next = steps.next([]);
     while (next.done !== true) {
       for (const { partition } of next.value) this.parts.calledPartitions.add(partition);
@@ -47,7 +56,7 @@ export class CallSender {
   }
 
   /**
-   * Returns the replies up to the first call that a node has refused. A full store refuses the whole `run`, because OOM
+   * Returns the replies up to the first call that a node has refused, or that has follow-ups. A full store refuses the whole `run`, because OOM
    * might not be the right reply after the calls before it. {@link keep} must follow.
    */
   *sendBatch(calls: readonly CommandItem[]): Steps<Uint8Array[]> {
@@ -67,7 +76,7 @@ export class CallSender {
     const replies: Uint8Array[] = [];
     for (const [nth, { steps, first }] of begun.entries()) {
       const own = received.slice(starts[nth], starts[nth + 1]);
-      if (own.includes(undefined)) break;
+      if (own.some((reply) => reply === undefined || hasFollowUps(reply))) break;
       const last = first.done === true ? first : steps.next(own as Uint8Array[]);
       assert(last.done === true, 'a call in a batch is one group of steps');
       replies.push(last.value);

@@ -1,5 +1,13 @@
 /** Turns the commands and scripts of a transaction into groups of steps, with as few round trips as their order allows. */
-import { type CommandTable, holdsFor, keyIndexes, type Step, type Steps, type StorageCommand } from '#libs/commands';
+import {
+  type CommandTable,
+  holdsFor,
+  keyIndexes,
+  type Step,
+  type Steps,
+  type StorageCommand,
+  withFollowUps,
+} from '#libs/commands';
 import { assert, ByteWriter, latin1Text } from '#libs/foundation/kernel';
 import { allowsOom, declaredKeys } from '#libs/hosts/script-host';
 import { encodeCommand, replyLength, RequestScanner } from '#libs/protocol/resp';
@@ -15,6 +23,8 @@ import { Wave } from './wave.js';
 const MAX_KEYS_PER_LOCK_STEP = 1_024;
 const MINUS = 0x2d;
 
+type Role = 'follows-up' | 'uses-values';
+
 export type Placement = Omit<AcrossContext, 'database' | 'isResp3'>;
 
 export interface DatabaseKey {
@@ -28,8 +38,10 @@ export class Program {
   readonly afterCommit = new ByteWriter();
   /** The commands that have not run yet. */
   private wave = new Wave();
-  /** The first error of a plain write. Its other sub-requests may have succeeded. */
+  /** The first error of a plain write or a follow-up. The rest of its command may have succeeded. */
   private plainError: Uint8Array | undefined = undefined;
+  /** That of the last command which has one. */
+  private role: Role | undefined = undefined;
   private keyScanner: RequestScanner | undefined;
   private readonly calledPartitions = new Set<number>();
 
@@ -108,6 +120,9 @@ export class Program {
   private *runCommand(item: CommandItem, scanner: RequestScanner): Steps<void> {
     const command = this.scan(item, scanner);
     const { placement } = this;
+    const role = roleOf(command);
+    if (role !== undefined && role !== (this.role ?? role)) yield* this.flush();
+    this.role = role ?? this.role;
     const partition = partitionOfCommand(command, scanner, placement);
     if (
       partition !== undefined ||
@@ -141,6 +156,7 @@ export class Program {
       rewinds: this.rewinds,
       calledPartitions: this.calledPartitions,
       contextOf: (call) => this.contextOf(call),
+      followed: (steps) => this.followed(steps),
       allowsOom: () => allowsOom(item) || this.drafts.hasChanges,
     });
     const { isStopped, reply, afterCommit } = yield* this.scripts.run(item, sender);
@@ -154,7 +170,12 @@ export class Program {
   private *flush(locks: readonly Step[] = []): Steps<void> {
     const { wave } = this;
     this.wave = new Wave();
-    for (const reply of yield* wave.run(locks)) this.replies.bytes(reply);
+    for (const reply of yield* this.followed(wave.run(locks))) this.replies.bytes(reply);
+  }
+
+  private followed<Result>(steps: Steps<Result>): Steps<Result> {
+    const { partitionOf } = this.placement;
+    return withFollowUps(steps, { partitionOf, onFailure: (reply) => (this.plainError ??= reply) });
   }
 
   private scan({ command: bytes }: CommandItem, scanner: RequestScanner): StorageCommand {
@@ -166,6 +187,12 @@ export class Program {
   private contextOf({ database, isResp3 }: CommandItem): AcrossContext {
     return { ...this.placement, database, isResp3 };
   }
+}
+
+/** Follow-ups run after the whole wave, so a command that could see or disturb their results needs another wave. */
+function roleOf({ followsUp, group, ignoresValue }: StorageCommand): Role | undefined {
+  if (followsUp === true) return 'follows-up';
+  return group === 'module' || (group === 'generic' && ignoresValue !== true) ? 'uses-values' : undefined;
 }
 
 function keyArguments(command: StorageCommand, request: RequestScanner): Uint8Array[] {

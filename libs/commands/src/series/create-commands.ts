@@ -1,0 +1,63 @@
+/** The commands that create a series and change its options. */
+import type { Mutation } from '../context/collections.js';
+import { writeEdit } from '../json/document/edit-log.js';
+import { KEY } from '../table/argument-docs.js';
+import { beginChange, optionWords } from './change-samples.js';
+import { Settings } from './definition.js';
+import { parseOptions, type SeriesOptions } from './parse-settings.js';
+import { defineSeriesCommand, openSeries, OPTIONS, WRITES_KEY } from './series-command.js';
+import { SERIES_TYPE, tsdbError } from './series-type.js';
+import { labelsOf, putLabels, series } from './series.js';
+import { WordReader } from './word-reader.js';
+
+const DEFINES = {
+  ...WRITES_KEY,
+  arity: -2,
+  flags: ['write', 'denyoom', 'fast'],
+  complexity: 'O(N) where N is the number of labels.',
+  arguments: [KEY, OPTIONS],
+} as const;
+
+export const tsCreate = defineSeriesCommand({
+  ...DEFINES,
+  id: 2100,
+  name: 'ts.create',
+  summary:
+    'Creates a time series. The options are RETENTION, ENCODING, CHUNK_SIZE, DUPLICATE_POLICY, IGNORE and LABELS.',
+  differences:
+    'ENCODING and CHUNK_SIZE are only reported: samples are always compressed, in chunks of up to 512 bytes.',
+  notifications: { stored: 'ts.create' },
+  execute({ keyspace, reply, request }) {
+    const options = parseOptions(new WordReader(request, 2));
+    if (keyspace.writeCollection(1, SERIES_TYPE)?.count !== 0) throw tsdbError('key already exists');
+    const mutation = beginChange(keyspace, 1);
+    createSeries(mutation, options);
+    if (keyspace.mutate(mutation)) reply.ok();
+    return 'done';
+  },
+});
+
+export const tsAlter = defineSeriesCommand({
+  ...DEFINES,
+  id: 2101,
+  name: 'ts.alter',
+  summary: 'Changes the given options of a time series. LABELS replaces all labels.',
+  notifications: { stored: 'ts.alter' },
+  execute(context) {
+    const { keyspace, reply, request } = context;
+    const { settings, labels } = parseOptions(new WordReader(request, 2));
+    const elements = openSeries(context, 'write');
+    const mutation = beginChange(keyspace, 1);
+    Object.assign(series.settings, settings);
+    series.putSettings(mutation);
+    if (labels !== undefined) putLabels(mutation, labels);
+    if (mutation.edits !== undefined)
+      writeEdit(mutation.edits, 'TS.ALTER', optionWords(series.settings, labels ?? labelsOf(elements)));
+    if (keyspace.mutate(mutation)) reply.ok();
+    return 'done';
+  },
+});
+
+export function createSeries(mutation: Mutation, { settings, labels = new Map() }: SeriesOptions): void {
+  series.create(mutation, Object.assign(new Settings(), settings), labels);
+}

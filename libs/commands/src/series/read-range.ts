@@ -1,0 +1,150 @@
+/** Evaluates a range query on one series. */
+import { errorText } from '#libs/foundation/kernel';
+import { type Aggregator, Bucket, type BucketGrid, bucketStart, type Sample } from './aggregators.js';
+import { type Direction, SampleCursor } from './sample-cursor.js';
+import { MAX_TIME, SeriesError } from './series-type.js';
+import type { Series } from './series.js';
+
+/** Bounds the memory of one command's results, which EMPTY can make far larger than the series. */
+export const MAX_RESULT_NUMBERS = 2 ** 25;
+
+export interface Aggregation extends BucketGrid {
+  readonly aggregators: readonly Aggregator[];
+  /** What is added to a bucket's start to give its timestamp. */
+  readonly offsetMs: number;
+  readonly reportsEmpty: boolean;
+}
+
+export interface RangeQuery {
+  readonly from: number;
+  readonly to: number;
+  readonly direction: Direction;
+  readonly count: number;
+  readonly times?: ReadonlySet<number> | undefined;
+  readonly values?: { readonly min: number; readonly max: number } | undefined;
+  readonly aggregation?: Aggregation | undefined;
+}
+
+/** The rows of a result, one after another. Each has a timestamp, and a value for each aggregator or else one. */
+export type Rows = number[];
+
+export interface RangeSource {
+  readonly series: Series;
+  /** Earlier samples are not visible. */
+  readonly earliest: number;
+  /** The open bucket of a compaction. */
+  readonly latest?: Sample | undefined;
+}
+
+const cursor = new SampleCursor();
+const neighbours = new SampleCursor();
+
+export function rowWidth({ aggregation }: RangeQuery): number {
+  return 1 + (aggregation?.aggregators.length ?? 1);
+}
+
+/** Throws SeriesError if the result has more than `maxNumbers`. */
+export function readRange(source: RangeSource, query: RangeQuery, maxNumbers = MAX_RESULT_NUMBERS): Rows {
+  const { series, latest } = source;
+  const appended = latest !== undefined && (series.count === 0 || latest.time > series.lastTime) ? latest : undefined;
+  cursor.open(series, appended);
+  neighbours.open(series, appended);
+  const read = new RangeRead(query, source.earliest, maxNumbers);
+  if (query.aggregation === undefined) read.addSamples();
+  else read.addBuckets(query.aggregation);
+  return read.rows;
+}
+
+class RangeRead {
+  readonly rows: Rows = [];
+  private rowCount = 0;
+  /** The part of the query's period between the first and the last visible sample. */
+  private readonly from: number;
+  private readonly to: number;
+  private readonly isFiltered: boolean;
+  /** Whether the cursor stands at a sample. */
+  private hasSample: boolean;
+
+  constructor(
+    private readonly query: RangeQuery,
+    private readonly earliest: number,
+    private readonly maxNumbers: number,
+  ) {
+    const { from, to, direction, aggregation } = query;
+    const needsEnds = aggregation?.reportsEmpty === true;
+    this.from = Math.max(from, needsEnds ? (cursor.sampleFrom(earliest, 1)?.time ?? Infinity) : earliest);
+    this.to = Math.min(to, needsEnds ? (cursor.sampleFrom(MAX_TIME, -1)?.time ?? -1) : MAX_TIME);
+    this.isFiltered = query.times !== undefined || query.values !== undefined;
+    this.hasSample = this.from <= this.to && cursor.seek(direction === 1 ? this.from : this.to, direction);
+  }
+
+  addSamples(): void {
+    const { direction, count } = this.query;
+    for (; this.isInRange() && this.rowCount < count; this.hasSample = cursor.settle(direction)) {
+      const time = cursor.samples.times[cursor.index];
+      const value = cursor.samples.values[cursor.index];
+      if (!this.isFiltered || this.accepts(time, value)) this.beginRow(time).push(value);
+      cursor.index += direction;
+    }
+  }
+
+  addBuckets(aggregation: Aggregation): void {
+    const { aggregators, bucketMs, offsetMs, reportsEmpty } = aggregation;
+    const { direction, count } = this.query;
+    const bucket = new Bucket(aggregators);
+    let start = bucketStart(aggregation, direction === 1 ? this.from : this.to);
+    for (; this.from <= this.to && this.rowCount < count; start += direction * bucketMs) {
+      if (reportsEmpty ? start > this.to || start + bucketMs <= this.from : !this.isInRange()) return;
+      if (!reportsEmpty) start = bucketStart(aggregation, cursor.samples.times[cursor.index]);
+      this.fill(bucket, Math.max(start, this.from), Math.min(start + bucketMs - 1, this.to));
+      if (!reportsEmpty && !aggregators.some((aggregator) => bucket.hasSamplesFor(aggregator))) continue;
+      const row = this.beginRow(Math.max(0, start + offsetMs));
+      for (const aggregator of aggregators) row.push(this.valueOf(bucket, aggregator, start, start + bucketMs));
+    }
+  }
+
+  private isInRange(): boolean {
+    const time = cursor.samples.times[cursor.index];
+    return this.hasSample && time >= this.from && time <= this.to;
+  }
+
+  /** Moves the cursor over the samples of a period. */
+  private fill(bucket: Bucket, from: number, to: number): void {
+    const { isFiltered } = this;
+    const { direction } = this.query;
+    bucket.clear();
+    for (; this.hasSample; this.hasSample = cursor.settle(direction)) {
+      const { times, values, count } = cursor.samples;
+      let i = cursor.index;
+      for (; i >= 0 && i < count && times[i] >= from && times[i] <= to; i += direction)
+        if (!isFiltered || this.accepts(times[i], values[i])) bucket.add(times[i], values[i]);
+      cursor.index = i;
+      if (i >= 0 && i < count) return;
+    }
+  }
+
+  private accepts(time: number, value: number): boolean {
+    const { times, values } = this.query;
+    return times?.has(time) !== false && (values === undefined || (value >= values.min && value <= values.max));
+  }
+
+  private valueOf(bucket: Bucket, aggregator: Aggregator, start: number, end: number): number {
+    if (aggregator === 'last' && bucket.count === 0) return this.before(start)?.value ?? Number.NaN;
+    if (aggregator !== 'twa') return bucket.valueOf(aggregator);
+    const from = Math.max(start, this.query.from);
+    const after = neighbours.numberFrom(Math.min(end, this.query.to + 1), 1);
+    return bucket.timeWeighted(from, Math.min(end, this.query.to), this.before(from), after);
+  }
+
+  private before(time: number): Sample | undefined {
+    const sample = neighbours.numberFrom(time - 1, -1);
+    return sample !== undefined && sample.time >= this.earliest ? sample : undefined;
+  }
+
+  private beginRow(time: number): Rows {
+    if (this.rows.length >= this.maxNumbers) throw new SeriesError(errorText('REPLY_OVER_LIMIT'));
+    this.rowCount++;
+    this.rows.push(time);
+    return this.rows;
+  }
+}

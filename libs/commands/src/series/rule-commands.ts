@@ -1,0 +1,87 @@
+/** The commands that create and delete compaction rules. They always run as forms, because they check other keys' links. */
+import { latin1Bytes } from '#libs/foundation/kernel';
+import { isErrorReply, type SpanningRequest, type Steps } from '../cross-partition/cross-partition-form.js';
+import { KEY } from '../table/argument-docs.js';
+import { WHOLE_CONNECTION } from '../table/command-order.js';
+import { TWO_KEYS } from '../table/command-row.js';
+import { MAX_RULES } from './definition.js';
+import { type LinkedSeries, readLinked } from './link-steps.js';
+import { parseBuckets } from './parse-query.js';
+import { defineSeriesCommand, WRITES_KEY } from './series-command.js';
+import { tsdbError } from './series-type.js';
+import { WordReader } from './word-reader.js';
+
+const KEYS = [
+  { ...KEY, name: 'sourceKey' },
+  { ...KEY, name: 'destKey' },
+];
+const CHANGES_RULE = {
+  ...WRITES_KEY,
+  keys: TWO_KEYS,
+  order: WHOLE_CONNECTION,
+  readsOtherKeys: true,
+  complexity: 'O(N) where N is the number of rules of the source.',
+  execute: () => 'needs-transaction' as const,
+} as const;
+
+export const tsCreaterule = defineSeriesCommand({
+  ...CHANGES_RULE,
+  id: 2107,
+  name: 'ts.createrule',
+  arity: -6,
+  flags: ['write', 'fast'],
+  summary: 'Makes a time series store the aggregated buckets of another one.',
+  differences: 'The keys may be in any partitions.',
+  arguments: [
+    ...KEYS,
+    { name: 'aggregator', type: 'string', token: 'AGGREGATION' },
+    { name: 'bucketDuration', type: 'integer' },
+    { name: 'alignTimestamp', type: 'integer', optional: true },
+  ],
+  notifications: { stored: 'ts.createrule' },
+  *crossPartition(request) {
+    const words = new WordReader(request.request, 3);
+    if (words.keyword() !== 'aggregation') throw tsdbError("Couldn't parse AGGREGATION");
+    const { aggregators, bucketMs } = parseBuckets(words);
+    const alignment = words.hasMore ? words.integer("Couldn't parse alignTimestamp") : 0;
+    if (alignment < 0 || words.hasMore) throw tsdbError("Couldn't parse alignTimestamp");
+    if (aggregators.length > 1) throw tsdbError('Unknown aggregation type');
+    const [source, target] = [yield* readLinked(request, 1), yield* readLinked(request, 2)];
+    if (source.key === target.key) throw tsdbError('the source key and destination key should be different');
+    if (source.settings.source !== undefined) throw tsdbError('the source key already has a source rule');
+    if (target.settings.rules.length > 0) throw tsdbError('the destination key already has a dst rule');
+    if (target.settings.source !== undefined) throw tsdbError('the destination key already has a src rule');
+    if (source.settings.rules.length === MAX_RULES) throw tsdbError(`a series has at most ${MAX_RULES} rules`);
+    const [aggregator] = aggregators;
+    const rule = { destination: target.key, aggregator, bucketMs, alignment, skippedTime: source.lastTime };
+    source.settings.rules = [...source.settings.rules, rule];
+    target.settings.source = source.key;
+    return yield* storeLinks(request, source, target);
+  },
+});
+
+export const tsDeleterule = defineSeriesCommand({
+  ...CHANGES_RULE,
+  id: 2108,
+  name: 'ts.deleterule',
+  arity: 3,
+  flags: ['write', 'fast'],
+  summary: 'Removes a compaction rule. The destination keeps its samples.',
+  arguments: KEYS,
+  notifications: { stored: 'ts.deleterule' },
+  *crossPartition(request) {
+    const [source, target] = [yield* readLinked(request, 1), yield* readLinked(request, 2)];
+    if (target.settings.source !== source.key) throw tsdbError('compaction rule does not exist');
+    source.settings.unlink((key) => key === target.key);
+    target.settings.source = undefined;
+    return yield* storeLinks(request, source, target);
+  },
+});
+
+function* storeLinks(request: SpanningRequest, source: LinkedSeries, target: LinkedSeries): Steps {
+  const replies = yield [source, target].map(({ key, settings }, nth) => {
+    const event = `${request.command.name}:${nth === 0 ? 'src' : 'dest'}`;
+    return request.step(1 + nth, ['HC.TSWRITE', latin1Bytes(key), 'settings', settings.toBytes(), event]);
+  });
+  return replies.find(isErrorReply) ?? replies[0];
+}

@@ -1,0 +1,112 @@
+/**
+ * A series as strings, for DUMP, RESTORE and backups. Clients store them, so their layout must not change.
+ *
+ *     length of the settings u32 | settings | labels        the first string; see definition.ts
+ *     first timestamp f64 | chunk                           the others; see chunk-codec.ts
+ */
+import { ByteReader, ByteWriter, latin1Bytes, unlessMalformed } from '#libs/foundation/kernel';
+import { ByteStrings } from '#libs/protocol/rdb';
+import type { KeyCommands } from '../backup/key-commands.js';
+import type { Mutation, OrderedElements } from '../context/collections.js';
+import { optionWords } from './change-samples.js';
+import { ChunkEncoder, decodeChunk, readFloat, Samples, writeFloat } from './chunk-codec.js';
+import {
+  checkedSettings,
+  decodeLabels,
+  encodeLabels,
+  type Labels,
+  MAX_LABELS_BYTES,
+  type Settings,
+} from './definition.js';
+import { SampleCursor } from './sample-cursor.js';
+import { valueText } from './series-command.js';
+import { MAX_TIME } from './series-type.js';
+import { labelsOf, series } from './series.js';
+
+export const BAD_FORMAT = 'ERR Bad data format';
+export const MAX_STRING_SAMPLES = 16_384;
+const MAX_STRING_BYTES = 1024 * 1024;
+
+export function definitionString(settings: Settings, labels: Labels): Uint8Array {
+  const [out, bytes] = [new ByteWriter(), settings.toBytes()];
+  out.u32(bytes.length);
+  out.bytes(bytes);
+  out.bytes(encodeLabels(labels));
+  return out.written();
+}
+
+export function samplesString({ times, values, count }: Samples): Uint8Array {
+  const [out, encoder] = [new ByteWriter(), new ChunkEncoder()];
+  writeFloat(out, times[0]);
+  encoder.begin(times[0]);
+  for (let i = 0; i < count; i++) encoder.write(out, times[i], values[i]);
+  return out.written();
+}
+
+/** Returns the cursor of the next string, and the string at a cursor. The first cursor is 0, and undefined is the end. */
+export function stringAt(elements: OrderedElements, at: number): [next: number, string: Uint8Array] | undefined {
+  series.open(elements);
+  if (at === 0) return [1, definitionString(series.settings, labelsOf(elements))];
+  const [cursor, samples] = [new SampleCursor().open(series), new Samples()];
+  for (let isMore = cursor.seek(at - 1, 1); isMore && samples.count < MAX_STRING_SAMPLES; isMore = cursor.settle(1))
+    samples.add(cursor.samples.times[cursor.index], cursor.samples.values[cursor.index++]);
+  return samples.count === 0 ? undefined : [samples.times[samples.count - 1] + 2, samplesString(samples)];
+}
+
+export function saveSeries(elements: OrderedElements): ByteStrings {
+  const strings = new ByteStrings();
+  for (let found = stringAt(elements, 0); found !== undefined; found = stringAt(elements, found[0]))
+    strings.add(found[1]);
+  return strings;
+}
+
+export function loadSeries(strings: ByteStrings, mutation: Mutation): string | undefined {
+  let isValid = strings.count > 0 && loadDefinition(strings.at(0), mutation);
+  for (let i = 1; isValid && i < strings.count; i++) isValid = loadSamples(strings.at(i), mutation);
+  return isValid ? undefined : BAD_FORMAT;
+}
+
+/** Makes `series` a new series in a replacement. Returns false if the string is invalid. */
+export function loadDefinition(string: Uint8Array, mutation: Mutation): boolean {
+  const definition = readDefinition(string);
+  if (definition !== undefined) series.create(mutation, ...definition);
+  return definition !== undefined;
+}
+
+/** Adds samples to `series`. Returns false unless they are valid, and later than its own. */
+export function loadSamples(string: Uint8Array, mutation: Mutation): boolean {
+  if (string.length <= 8 || string.length > MAX_STRING_BYTES) return false;
+  const samples = readSamples(string);
+  for (let i = 0, last = series.count === 0 ? -1 : series.lastTime; i < samples.count; last = samples.times[i++]) {
+    const time = samples.times[i];
+    if (!Number.isInteger(time) || time <= last || time >= MAX_TIME) return false;
+  }
+  series.extend(mutation, samples);
+  return true;
+}
+
+/** Adds the commands that create a valid series, for a feed. */
+export function rebuildSeries(out: KeyCommands, strings: ByteStrings): void {
+  const [settings, labels] = readDefinition(strings.at(0))!;
+  out.add('TS.CREATE', ...optionWords(settings, labels).map(latin1Bytes));
+  for (let nth = 1; nth < strings.count; nth++) {
+    const { times, values, count } = readSamples(strings.at(nth));
+    for (let i = 0; i < count; i++) out.add('TS.ADD', String(times[i]), valueText(values[i]));
+  }
+}
+
+function readDefinition(string: Uint8Array): [Settings, Labels] | undefined {
+  return unlessMalformed(() => {
+    const input = new ByteReader(string);
+    const start = input.skip(input.u32());
+    const settings = checkedSettings(string.subarray(start, input.offset));
+    if (settings === undefined || input.remaining > MAX_LABELS_BYTES) return undefined;
+    return [settings, decodeLabels(string.subarray(input.offset))];
+  });
+}
+
+function readSamples(string: Uint8Array): Samples {
+  const samples = new Samples();
+  decodeChunk(string, 8, string.length - 8, readFloat(string, 0), samples);
+  return samples;
+}

@@ -1,0 +1,19 @@
+import { type ModuleIdentity, moduleTypeCode } from '../module-types/module-type.js';
+
+export const SERIES_TYPE = moduleTypeCode(7);
+export const SERIES_IDENTITY: ModuleIdentity = { type: SERIES_TYPE, category: 'timeseries', feature: 'timeSeries' };
+
+/** The timestamps of samples are below this. */
+export const MAX_TIME = Number.MAX_SAFE_INTEGER;
+
+export const NO_KEY = 'ERR TSDB: the key does not exist';
+export const NOT_A_SERIES = 'ERR TSDB: the key is not a TSDB key';
+export const WRONG_TYPE = 'ERR WRONGTYPE Operation against a key holding the wrong kind of value';
+
+/** Ends a command that has changed nothing. The message is its error reply. */
+export class SeriesError extends Error {}
+
+/** Returns a throwable error with the prefix that most errors of series have. */
+export function tsdbError(text: string): SeriesError {
+  return new SeriesError(`ERR TSDB: ${text}`);
+}

@@ -1,0 +1,62 @@
+import { latin1Text } from '#libs/foundation/kernel';
+import { parseDouble } from '#libs/protocol/resp';
+import { integerArgument } from '../arguments/number-arguments.js';
+import { argumentText, type Request } from '../arguments/request.js';
+import { MAX_TIME, tsdbError } from './series-type.js';
+
+/** No label, filter or key is longer, so a longer word need not become a string. */
+const MAX_WORD_BYTES = 1024 * 1024;
+
+/** Reads a request's arguments in turn. After the last one, texts are empty. The methods throw SeriesError with `problem`. */
+export class WordReader {
+  constructor(
+    readonly request: Request,
+    public index: number,
+  ) {}
+
+  get hasMore(): boolean {
+    return this.index < this.request.count;
+  }
+
+  /** The start of the next word, which stays unread. */
+  peek(): string {
+    return this.hasMore ? argumentText(this.request, this.index) : '';
+  }
+
+  /** Returns the next word in lower case. */
+  keyword(): string {
+    const word = this.peek().toLowerCase();
+    this.index++;
+    return word;
+  }
+
+  text(): string {
+    return this.hasMore ? textAt(this.request, this.index++) : '';
+  }
+
+  /** Returns the next word if it is an integer, and otherwise leaves it unread. Larger numbers count as MAX_TIME. */
+  optionalInteger(): number | undefined {
+    const number = this.hasMore ? integerArgument(this.request, this.index) : undefined;
+    if (number !== undefined) this.index++;
+    return number && Math.min(number, MAX_TIME);
+  }
+
+  integer(problem: string): number {
+    const number = this.optionalInteger();
+    if (number === undefined) throw tsdbError(problem);
+    return number;
+  }
+
+  double(problem: string): number {
+    const { buffer, offsets, lengths } = this.request;
+    const number = this.hasMore ? parseDouble(buffer, offsets[this.index], lengths[this.index++]) : undefined;
+    if (number === undefined) throw tsdbError(problem);
+    return number;
+  }
+}
+
+/** Returns a whole argument, with one character for each byte. */
+export function textAt({ buffer, offsets, lengths }: Request, index: number): string {
+  if (lengths[index] > MAX_WORD_BYTES) throw tsdbError(`an argument has at most ${MAX_WORD_BYTES} bytes`);
+  return latin1Text(buffer, offsets[index], lengths[index]);
+}
