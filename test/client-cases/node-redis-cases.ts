@@ -36,6 +36,54 @@ export function nodeRedisCases(target: AskTarget): void {
         expect(await client.get('missing')).toBeNull();
       }));
 
+    it('uses time series', () =>
+      connected(async (client) => {
+        const { ts } = client;
+        const [hall, attic, total] = ['hall', 'attic', 'total'].map((name) => `ts${RESP}:${name}`);
+        const [labels, filter] = [{ run: `r${RESP}` }, `run=r${RESP}`];
+        const sample = (timestamp: number, value: number) => ({ timestamp, value });
+        const plain = (reply: unknown) => JSON.parse(JSON.stringify(reply));
+        await ts.create(hall, {
+          DUPLICATE_POLICY: 'LAST',
+          LABELS: labels,
+          IGNORE: { maxTimeDiff: 1, maxValDiff: 0.25 },
+        });
+        await ts.create(total, { ENCODING: 'UNCOMPRESSED', CHUNK_SIZE: 128 });
+        expect([await ts.createRule(hall, total, 'SUM', 10), await ts.alter(hall, { RETENTION: 900 })]).toEqual([
+          'OK',
+          'OK',
+        ]);
+        expect(await ts.add(attic, 1, 8, { LABELS: labels })).toBe(1);
+        expect(
+          await ts.mAdd([
+            { key: hall, ...sample(1, 1.5) },
+            { key: attic, ...sample(2, 9) },
+          ]),
+        ).toEqual([1, 2]);
+        expect([await ts.incrBy(hall, 3, { TIMESTAMP: 11 }), await ts.decrBy(hall, 1, { TIMESTAMP: 12 })]).toEqual([
+          11, 12,
+        ]);
+        expect([await ts.get(total), await ts.get(total, { LATEST: true })]).toEqual([sample(0, 1.5), sample(10, 8)]);
+        const AGGREGATION = { type: 'MAX', timeBucket: 10, BUCKETTIMESTAMP: '+', EMPTY: true } as const;
+        expect(await ts.range(hall, '-', '+', { AGGREGATION })).toEqual([sample(10, 1.5), sample(20, 4.5)]);
+        expect(await ts.revRange(hall, 0, 20, { COUNT: 1 })).toEqual([sample(12, 3.5)]);
+        expect(await ts.queryIndex(filter)).toEqual([attic, hall]);
+        expect(plain(await ts.mGetWithLabels(filter))[hall]).toEqual({ labels, sample: sample(12, 3.5) });
+        expect(plain(await ts.mRevRange('-', '+', filter, { COUNT: 1 }))[attic]).toEqual([sample(2, 9)]);
+        expect(plain(await ts.mRangeWithLabelsGroupBy(0, 1, filter, { label: 'run', REDUCE: 'SUM' }))).toEqual({
+          [filter]: { labels, sources: [attic, hall], samples: [sample(1, 9.5)] },
+        });
+        expect(await ts.infoDebug(hall)).toMatchObject({
+          totalSamples: 3,
+          retentionTime: 900,
+          labels: [{ name: 'run', value: labels.run }],
+          rules: [{ key: total, timeBucket: 10, aggregationType: 'SUM' }],
+          chunks: [{ startTimestamp: 1, endTimestamp: 12, samples: 3 }],
+        });
+        expect([await ts.deleteRule(hall, total), await ts.del(hall, 0, 11)]).toEqual(['OK', 2]);
+        expect(await client.del([hall, attic, total])).toBe(3);
+      }));
+
     it('uses Bloom filters', () =>
       connected(async (client) => {
         const { bf } = client;

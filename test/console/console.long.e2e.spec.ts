@@ -89,6 +89,18 @@ describe('the console of a standalone server', () => {
     },
   );
 
+  scenario('plots a time series', async () => {
+    await run('TS.CREATE heat LABELS room hall');
+    const samples = Array.from({ length: 600 }, (_, i) => `heat ${1.7e12 + 60_000 * i} ${Math.sin(i / 50) - 0.5}`);
+    await run(`TS.MADD ${samples.join(' ')}`);
+    await showKey('heat');
+    await card('Selected key').getByText('600 samples').waitFor();
+    await card('Selected key').locator('.chart canvas').waitFor();
+    await row('Selected key', 'room').getByText('hall').waitFor();
+    await screenshot(page, 'time-series');
+    await run('DEL heat');
+  });
+
   scenario('creates, edits and drops a store', async () => {
     await goTo('Stores');
     const create = async (name: string, choices: Record<string, string> = {}): Promise<unknown> => {

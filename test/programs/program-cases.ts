@@ -93,6 +93,42 @@ export function celeryAndRedisPyCases(respPorts: () => readonly number[]): void 
   );
 
   it(
+    'redis-py uses time series',
+    async () => {
+      const heat = { kind: 'heat' };
+      expect(await start(0, [PYTHON, 'series_app.py', urlOf(0), urlOf(-1)]).result()).toEqual({
+        added: [1, 2, 2],
+        piped: [11, 12],
+        total: [0, 3.5],
+        ranges: [
+          [
+            [0, 2],
+            [10, 5],
+          ],
+          [[12, 4]],
+        ],
+        keys: ['attic', 'hall'],
+        newest: [{ attic: [heat, 2, 9] }, { hall: [heat, 12, 4] }],
+        grouped: [
+          {
+            'kind=heat': [
+              {},
+              [
+                [1, 9.5],
+                [2, 11],
+              ],
+            ],
+          },
+        ],
+        reversed: [{ attic: [{}, [[2, 9]]] }, { hall: [{}, [[12, 4]]] }],
+        info: [4, 60000, heat, [['total', 10, 'SUM', 0]], 'last'],
+        removed: [true, 2],
+      });
+    },
+    LIMIT_MS,
+  );
+
+  it(
     'redis-py reads and changes JSON documents',
     async () => {
       const { plain, cluster, ...rest } = (await start(0, [PYTHON, 'json_app.py']).result()) as Record<string, unknown>;

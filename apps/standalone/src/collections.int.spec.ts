@@ -86,6 +86,15 @@ it('reads sorted sets and streams from their end', async () => {
   expect(await get('set?reverse=true')).toMatchObject({ code: 'INVALID_REQUEST' });
 });
 
+it('summarizes a time series', async () => {
+  await redis.run('TS.CREATE', 'heat', 'LABELS', 'room', 'hall');
+  await redis.run('TS.MADD', ...Array.from({ length: 1000 }, (_, i) => ['heat', `${5 + i}`, `${i}`]).flat());
+  const { body } = await rest(service.report.httpPort, 'GET', 'stores/default/metadata/heat?details=true');
+  const { points, ...summary } = JSON.parse(body).series;
+  expect(summary).toEqual({ samples: 1000, retention_ms: 0, labels: [{ name: 'room', value: 'hall' }], bucket_ms: 2 });
+  expect([points.length, points[0]]).toEqual([500, { time_ms: 5, value: 0.5 }]);
+});
+
 it('adds the details that the user has a right to, and logs no refusal', async () => {
   const lines = ['HSET h a 1 b 2', 'HEXPIRE h 3600 FIELDS 1 b', 'BF.RESERVE f 0.02 50 NONSCALING', 'ACL LOG RESET'];
   lines.push('ACL SETUSER some on >pw %R~* ~h +@read +hdel -hpttl -bf.debug -topk.info', 'TOPK.RESERVE top 3');

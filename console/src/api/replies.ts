@@ -170,6 +170,7 @@ export interface KeyMetadata {
   readonly ttl_ms: number | null;
   readonly length: number;
   readonly preview?: string;
+  readonly series?: SeriesDetails;
   readonly allowed_writes?: readonly string[];
   readonly bloom?: BloomSettings;
   readonly sketch?: Readonly<Record<string, number>>;
@@ -181,6 +182,14 @@ export interface BloomSettings {
   readonly filters: number;
   readonly expansion: number | null;
   readonly error_rate: number | null;
+}
+
+export interface SeriesDetails {
+  readonly samples: number;
+  readonly retention_ms: number;
+  readonly labels: readonly { readonly name: string; readonly value: string }[];
+  readonly bucket_ms: number;
+  readonly points: readonly { readonly time_ms: number; readonly value: number }[];
 }
 
 export interface CollectionPage {

@@ -14,6 +14,8 @@ export interface ChartDefinition {
   readonly format: (value: number) => string;
   /** The top of the axis. By default it follows the data. */
   readonly max?: number;
+  /** For data of any sign and age: the axis need not start at 0, and the times have dates. */
+  readonly fitsData?: boolean;
 }
 
 interface ChartProps {
@@ -52,19 +54,20 @@ function isolatedPoints({ data }: uPlot, series: number): number[] {
   return [...values.keys()].filter((i) => values[i] != null && values[i - 1] == null && values[i + 1] == null);
 }
 
-function optionsOf({ series, format, max }: ChartDefinition, width: number): uPlot.Options {
-  const clock = (seconds: number): string => new Date(seconds * 1000).toLocaleTimeString('sv');
+function optionsOf({ series, format, max, fitsData = false }: ChartDefinition, width: number): uPlot.Options {
+  const clock = (seconds: number): string =>
+    new Date(seconds * 1000)[fitsData ? 'toLocaleString' : 'toLocaleTimeString']('sv');
   return {
     width,
     height: HEIGHT_PX,
-    padding: [8, 24, 0, 0],
+    padding: [8, fitsData ? 64 : 24, 0, 0],
     cursor: { y: false, drag: { x: false, y: false } },
     scales: {
       x: { range: timeRange },
-      y: { range: (_, _low, high) => [0, max ?? (high * 1.15 || 1)] },
+      y: fitsData ? {} : { range: (_, _low, high) => [0, max ?? (high * 1.15 || 1)] },
     },
     axes: [
-      { ...AXIS, size: 24, space: 75, values: (_, ticks) => ticks.map(clock) },
+      { ...AXIS, size: 24, space: fitsData ? 160 : 75, values: (_, ticks) => ticks.map(clock) },
       { ...AXIS, size: 62, space: 24, values: (_, ticks) => ticks.map(format) },
     ],
     series: [
@@ -72,7 +75,7 @@ function optionsOf({ series, format, max }: ChartDefinition, width: number): uPl
       ...series.map((label, index): uPlot.Series => ({
         label,
         stroke: LINE_COLORS[index],
-        fill: series.length === 1 ? `${LINE_COLORS[index]}22` : undefined,
+        fill: series.length === 1 && !fitsData ? `${LINE_COLORS[index]}22` : undefined,
         width: 1.5,
         points: { show: false, size: 4, fill: LINE_COLORS[index], filter: isolatedPoints },
         value: (_, value) => (value == null ? '' : format(value)),

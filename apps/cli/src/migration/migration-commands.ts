@@ -134,7 +134,7 @@ export function addMigrationCommands(program: Command, { setExitCode }: Invocati
     .option('--key-by-key', KEY_BY_KEY)
     .addOption(new Option('--stream-format <version>', STREAM_FORMAT).choices(['7.0', '8.8']))
     .addOption(new Option('--field-expiries <server>', FIELD_EXPIRIES).choices(['redis', 'valkey', 'none']))
-    .option('--skip-unsupported', 'leave out filters and sketches, which no other server can load')
+    .option('--skip-unsupported', 'leave out time series, filters and sketches, which no other server can load')
     .option('--skip-json', 'leave out JSON keys, for a server without that module')
     .action(async (path: string, flags: ExportFlags) => setExitCode(await (await jobs()).startExport(path, flags)));
   jobCommand(program, 'backup', 'write a backup of a running cluster or server', BACKUP)

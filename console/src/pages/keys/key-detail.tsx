@@ -20,6 +20,7 @@ import { DOCUMENT_TYPE, DocumentValue } from './document-value.js';
 import { KeyHistory } from './key-history.js';
 import { TypeBadge } from './key-rows.js';
 import { AllowedWrites, MayWrite } from './may-write.js';
+import { SeriesValue } from './series-value.js';
 import { SketchValue } from './sketch-value.js';
 import { StreamGroups } from './stream-groups.js';
 import { readString, type StringEntry, StringValue } from './string-value.js';
@@ -101,6 +102,7 @@ export function KeyDetail({ address, onListChange, onChange }: KeyDetailProps): 
                   {data.type === DOCUMENT_TYPE && (
                     <DocumentValue address={address} bytes={data.length} revision={revision} onChange={reload} />
                   )}
+                  {data.series && <SeriesValue series={data.series} />}
                   {isCollectionType(data.type) && (
                     <CollectionValue
                       key={data.type}

@@ -18,9 +18,10 @@ export function readModuleValue(input: RdbReader): RdbModuleValue {
   const [name, version] = [moduleNameOf(id), Number(id & 1023n)];
   const format = input.options.modules?.find((each) => each.name === name);
   if (format === undefined) {
-    const isKnown = input.options.modules?.some(({ typeName }) => typeName === name) === true;
-    const subject = `${isKnown ? "Redis's stored form of " : ''}the module type ${name}`;
-    throw new RdbError('unsupported', `${subject} is not supported`);
+    const known = input.options.modules?.find(({ typeName }) => typeName === name);
+    const advice = known?.fetch === undefined ? '' : ': import it from a running server, without --follow';
+    const subject = `${known ? "Redis's stored form of " : ''}the module type ${name}`;
+    throw new RdbError('unsupported', `${subject} is not supported${advice}`);
   }
   const convert = format.converters?.get(version);
   if (version !== format.version && convert === undefined) {

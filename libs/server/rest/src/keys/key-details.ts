@@ -3,6 +3,7 @@ import { utf8Text } from '#libs/foundation/kernel';
 import type { RespValue } from '#libs/protocol/resp';
 import type { Words } from '../access/route-commands.js';
 import { EDIT_COMMANDS } from '../collections/collection-edits.js';
+import { type SeriesDetails, seriesDetails } from './series-details.js';
 
 /** The commands behind the routes that change one key. */
 export const WRITE_COMMANDS = [
@@ -33,6 +34,7 @@ interface BloomSettings {
 
 export interface KeyDetails {
   readonly allowed_writes: readonly string[];
+  readonly series?: SeriesDetails;
   readonly bloom?: BloomSettings;
   readonly sketch?: Readonly<Record<string, number>>;
 }
@@ -46,7 +48,9 @@ export async function keyDetails(key: Uint8Array, type: string, commands: Comman
   const showsBloom = type === 'MBbloom--' && commands.allows(['BF.INFO', key]);
   const sketchInfo = SKETCH_INFO_COMMANDS.get(type);
   const showsSketch = sketchInfo !== undefined && commands.allows([sketchInfo, key]);
+  const showsSeries = type === 'TSDB-TYPE' && ['TS.INFO', 'TS.RANGE'].every((name) => commands.allows([name, key]));
   return {
+    ...(showsSeries && { series: await seriesDetails(key, commands.run) }),
     allowed_writes: WRITE_COMMANDS.filter((name) => commands.allows([name, key])),
     ...(showsBloom && { bloom: await bloomSettings(key, commands) }),
     ...(showsSketch && { sketch: numbersOf(await commands.run([sketchInfo, key])) }),

@@ -4,6 +4,7 @@ import { MAX_ARGUMENTS } from '../commands/arguments-body.js';
 import { WRITE_COMMANDS } from '../keys/key-details.js';
 import { REST_BOUNDS } from '../rest-options.js';
 import { choice, count, encoding, flag, KEY_FIELDS, list, nullable, object, text, TTL_LEFT } from './schema-parts.js';
+import { MAX_SERIES_POINTS } from '../keys/series-details.js';
 
 /** The bodies of the routes that list keys, describe one, and change its TTL or elements. */
 export const KEY_BROWSING_SCHEMAS = {
@@ -18,6 +19,16 @@ export const KEY_BROWSING_SCHEMAS = {
       ttl_ms: TTL_LEFT,
       length: count('The bytes of a string, the elements of a collection, or the bytes in memory of another type.'),
       preview: { ...text('The first bytes of a string, in base64.'), contentEncoding: 'base64' },
+      series: object('A time series, if the caller may run TS.INFO and TS.RANGE.', {
+        samples: count('Its samples.'),
+        retention_ms: count('Its retention, or 0.'),
+        labels: list(object('A label.', { name: text('Its name.'), value: text('Its value.') }), 'Its labels.'),
+        bucket_ms: count('The period that each point averages.'),
+        points: list(
+          object('A point.', { time_ms: count('Its start.'), value: { type: 'number', description: 'Its average.' } }),
+          `Up to ${MAX_SERIES_POINTS} points that cover all samples.`,
+        ),
+      }),
       allowed_writes: list(choice(WRITE_COMMANDS, 'A command.'), 'The changes that the caller may make to this key.'),
       bloom: object('The settings of a Bloom filter, if the caller may run BF.INFO.', {
         capacity: count('The items that its sub-filters can hold.'),
@@ -32,7 +43,7 @@ export const KEY_BROWSING_SCHEMAS = {
         description: 'The reply of CF.INFO, CMS.INFO, TOPK.INFO or TDIGEST.INFO, if the caller may run it.',
       },
     },
-    ['preview', 'allowed_writes', 'bloom', 'sketch'],
+    ['preview', 'series', 'allowed_writes', 'bloom', 'sketch'],
   ),
   Ttl: object('A time to live.', {
     ttl_ms: { type: 'integer', minimum: 1, maximum: REST_BOUNDS.maxTtlMs, description: 'Milliseconds from now.' },
