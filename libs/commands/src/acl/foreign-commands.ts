@@ -14,7 +14,7 @@ const COMMANDS = `
   hotkeys|reset hotkeys|start hotkeys|stop module|load module|loadex module|unload pfdebug pfselftest psync
   trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr
   vsim`;
-const CATEGORIES = '@array @timeseries';
+const CATEGORIES = '@array';
 const NAMES = new Set(`${COMMANDS} ${CATEGORIES}`.trim().split(/\s+/));
 
 /** The commands of the modules that the distributions of Redis and Valkey include. */

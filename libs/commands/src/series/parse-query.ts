@@ -1,5 +1,5 @@
 /** Parses the arguments of the commands that read samples or select series. As in Redis, unknown words are skipped. */
-import type { Request } from '../arguments/request.js';
+import { argumentIs, type Request } from '../arguments/request.js';
 import { type Aggregator, aggregatorNamed } from './aggregators.js';
 import { type Matcher, parseMatcher } from './label-filter.js';
 import type { Aggregation, RangeQuery } from './read-range.js';
@@ -167,8 +167,10 @@ export function checkMatchers(matchers: readonly Matcher[]): void {
 
 /** Whether a valid request has the option LATEST. */
 export function asksLatest(request: Request): boolean {
+  let index = 1;
+  while (index < request.count && !argumentIs(request, index, 'latest')) index++;
   try {
-    return new Query(request).isLatest;
+    return index < request.count && new Query(request).isLatest;
   } catch {
     return false;
   }

@@ -92,6 +92,7 @@ class RangeRead {
     const { aggregators, bucketMs, offsetMs, reportsEmpty } = aggregation;
     const { direction, count } = this.query;
     const bucket = new Bucket(aggregators);
+    if (reportsEmpty) this.checkSize(Math.min(count, (this.to - this.from) / bucketMs) * rowWidth(this.query));
     let start = bucketStart(aggregation, direction === 1 ? this.from : this.to);
     for (; this.from <= this.to && this.rowCount < count; start += direction * bucketMs) {
       if (reportsEmpty ? start > this.to || start + bucketMs <= this.from : !this.isInRange()) return;
@@ -141,8 +142,12 @@ class RangeRead {
     return sample !== undefined && sample.time >= this.earliest ? sample : undefined;
   }
 
+  private checkSize(numbers: number): void {
+    if (numbers >= this.maxNumbers) throw new SeriesError(errorText('REPLY_OVER_LIMIT'));
+  }
+
   private beginRow(time: number): Rows {
-    if (this.rows.length >= this.maxNumbers) throw new SeriesError(errorText('REPLY_OVER_LIMIT'));
+    this.checkSize(this.rows.length);
     this.rowCount++;
     this.rows.push(time);
     return this.rows;

@@ -180,8 +180,8 @@ function addMany(context: StorageContext): Outcome {
         continue;
       }
       const more = store(context, index, beginChange(keyspace, index), time, value, policy);
-      if (more === undefined && !hasChanged) return 'done';
-      // After a change the command cannot run again, so the keyspace has replied with an error, which is this sample's.
+      if (more === undefined && (!hasChanged || reply.length === replyAt)) return 'done';
+      // Earlier samples have been stored, so the keyspace's error is only this sample's.
       results.push(more === undefined ? latin1Text(reply.buffer, replyAt + 1, reply.length - replyAt - 3) : time);
       reply.truncate(replyAt);
       followUps.push(...(more ?? []));

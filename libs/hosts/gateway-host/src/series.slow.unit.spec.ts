@@ -1,5 +1,6 @@
 // Time series through a gateway: their replies, labels, rules, and what they share with other types.
 import { MODULE_FORMATS } from '#libs/commands';
+import { errorText } from '#libs/foundation/kernel';
 import { decodeReply } from '#libs/protocol/resp';
 import { encodePayload, fetchKeys } from '#libs/protocol/rdb';
 import { changesOf, commandsOf, FEED } from './change-feed/read-model.support.spec.js';
@@ -59,6 +60,12 @@ describe.each(['standalone', 'cluster'] as const)('on a %s server', (mode) => {
   ])('refuses %s and changes nothing', (line, error) => {
     const [, , reply, ...rest] = rig.run('SET text v', 'TS.ADD s 100 1 RETENTION 50', line, 'DBSIZE', 'TS.RANGE s - +');
     expect([reply.slice(1, 1 + error.length), ...rest]).toEqual([error, 2, [[100, '1']]]);
+  });
+
+  it('refuses more empty buckets than a reply can hold', () => {
+    rig.run('TS.ADD s 1 1', 'TS.ADD s 1700000000000 1');
+    expect(last('TS.RANGE s - + AGGREGATION sum 1 EMPTY')).toBe(`-${errorText('REPLY_OVER_LIMIT')}`);
+    expect(last('TS.RANGE s - + COUNT 2 AGGREGATION sum 1 EMPTY').join(' ')).toBe('1,1 2,0');
   });
 
   it('counts, ignores and filters samples', () => {
@@ -314,6 +321,18 @@ it('an evicted series leaves the index and frees its memory', () => {
   rig.cluster.advance(500);
   const [keys, count] = rig.run('TS.QUERYINDEX kind=any', 'DBSIZE');
   expect([new Set(replies), keys.length, count > 200 && count < 3_000]).toEqual([new Set([1]), count, true]);
+});
+
+it('a full store refuses single samples of TS.MADD, and stores each other one once', () => {
+  const rig = pipelineRig('standalone', 'full');
+  rig.run('STORE ALTER default POLICY noeviction', 'TS.CREATE s DUPLICATE_POLICY sum');
+  const batchOf = (nth: number) => range(3_000, (i) => ['s', `${3_000 * nth + i}`, `${Math.sqrt(i + 0.5)}`]).flat();
+  const results = [];
+  for (let nth = 0; typeof results.at(-1) !== 'string'; nth++)
+    results.push(...rig.run(['TS.MADD', ...batchOf(nth)]).flat());
+  const stored = results.filter((result) => typeof result === 'number');
+  const [[, count, max]] = rig.run('TS.RANGE s - + AGGREGATION count,max 1000000000')[0];
+  expect([results.at(-1).slice(0, 4), Number(count), Number(max)]).toEqual(['-OOM', stored.length, Math.sqrt(2_999.5)]);
 });
 
 it('needs feature level 10', () => {

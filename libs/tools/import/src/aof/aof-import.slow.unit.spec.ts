@@ -250,7 +250,7 @@ describe('a replay', () => {
     ['REPLCONF', 'REPLCONF: its effect'],
     ['SFLUSH 0 16383', 'SFLUSH: its effect'],
   ])('stops at %s, even in a database that is left out', async (command, problem) => {
-    const commands = ['TS.ADD series 1 1', 'XGROUP CREATE s g 0 MKSTREAM', command];
+    const commands = ['VADD vectors VALUES 1 1 a', 'XGROUP CREATE s g 0 MKSTREAM', command];
     await expect(replay(commands, { database: 1, skipUnsupported: true })).rejects.toThrow(`cannot apply ${problem}`);
   });
 
@@ -316,12 +316,12 @@ describe('a replay', () => {
       `SET a 1 PXAT ${LATER_MS}`,
       'MULTI',
       'INCR a',
-      'TS.ADD doc 1 1',
+      'VADD doc VALUES 1 1 a',
       'EXEC',
       'SET b 1',
       'JSON.SET j $ [1]',
     ];
-    await expect(replay(commands)).rejects.toThrow('cannot apply TS.ADD to the key "doc" in database 0: ERR unknown');
+    await expect(replay(commands)).rejects.toThrow('cannot apply VADD to the key "doc" in database 0: ERR unknown');
     expect([get('a'), get('b'), expiryOf('a')]).toEqual(['1', '', LATER_MS]);
     await replay(commands, { overwrite: true, skipUnsupported: true });
     expect([get('a'), get('b')]).toEqual(['2', '1']);
