@@ -17,6 +17,7 @@ import { type RestoreOptions, runBackup, runRestore } from '#libs/tools/backup';
 import { runExport } from '#libs/tools/export';
 import { type ImportOptions, runImport } from '#libs/tools/import';
 import { createStore, openMemcachedSource, openRdbSource, openRedisSource } from '#libs/tools/keys';
+import { explorationSize } from '../../../../test/support/long-run.js';
 import { parseReplicas, parseSource } from './flags.js';
 import { Rig } from '../../../../test/migration/rig.js';
 
@@ -849,6 +850,39 @@ describe('Bloom filters', () => {
     expect(source.output).toContain('Left out 1 key of the type MBbloom--');
   });
 });
+
+it.each(explorationSize({ short: [false], long: [false, true] }))(
+  'sketches are backed up (key by key: %s), restored, and left out of an export',
+  async (isKeyByKey) => {
+    const [source, target] = [new Rig(), new Rig()];
+    const items = Array.from({ length: 8_000 }, (_, i) => `${i}`);
+    source.call(
+      'CF.RESERVE cf 100000000',
+      `CMS.INITBYDIM cms 1000000 ${isKeyByKey ? 20 : 4}`,
+      'TOPK.RESERVE topk 500 100000 4 0.9',
+    );
+    source.call(['CF.INSERT', 'cf', 'ITEMS', ...items], ['CMS.INCRBY', 'cms', ...items.flatMap((item) => [item, '1'])]);
+    source.call(['TOPK.ADD', 'topk', ...items.slice(0, 2_500)], 'TDIGEST.CREATE digest', [
+      'TDIGEST.ADD',
+      'digest',
+      ...items,
+    ]);
+    const commands = new Set<string>();
+    for (const rig of [source, target])
+      rig.fault = (request, replies) => (commands.add(/\w+\.(SCANDUMP|LOADCHUNK)/.exec(request)?.[0]), replies);
+    const path = join(folder, 'sketches.backup');
+    await runBackup(source.job, path, [], isKeyByKey);
+    expect(commands.has('CMS.SCANDUMP')).toBe(isKeyByKey);
+    await restore(target, path, { verify: true });
+    expect([...commands]).toEqual(expect.arrayContaining(['CF.LOADCHUNK', 'CMS.LOADCHUNK', 'TOPK.LOADCHUNK']));
+    expect(target.output).toContain('Verified 4 keys.');
+    for (const read of ['CF.COUNT cf 7', 'CMS.QUERY cms 7', 'TOPK.LIST topk WITHCOUNT', 'TDIGEST.QUANTILE digest 0.3'])
+      expect(target.call(read)).toBe(source.call(read));
+    if (isKeyByKey) return;
+    await runExport(source.job, join(folder, 'dump.rdb'), 'default', { skipUnsupported: true });
+    expect(source.output).toContain('Left out 1 key of the type TDIS-TYPE');
+  },
+);
 
 describe('JSON documents', () => {
   const SMALL = '{"z":9223372036854775807,"a":[1.5,null]}';

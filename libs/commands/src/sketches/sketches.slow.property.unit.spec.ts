@@ -5,8 +5,8 @@ import { explorationSeed, explorationSize } from '../../../../test/support/long-
 import { decoded } from '../testing/decoded.js';
 import { StorageBench } from '../testing/storage-bench.support.spec.js';
 
-const SEED = explorationSeed(133);
-const RUNS = { seed: SEED, numRuns: explorationSize(40, 1_000) };
+const SEED = explorationSeed();
+const RUNS = { seed: SEED, numRuns: explorationSize({ short: 50, long: 1_000 }) };
 const range = (count: number, make) => Array.from({ length: count }, (_, i) => make(i));
 const sum = (numbers) => [...numbers].reduce((total, each) => total + each, 0);
 
@@ -121,7 +121,9 @@ describe('a count-min sketch', () => {
     'the worst': () => new Map(range(1 / ERROR - 1, (i) => [`i${i}`, 1_000])),
   };
   it.each(
-    Object.keys(STREAMS).flatMap((name) => [5, 10, 7, 2].slice(0, explorationSize(2, 4)).map((depth) => [name, depth])),
+    Object.keys(STREAMS).flatMap((name) =>
+      explorationSize({ short: [5, 10], long: [2, 5, 7, 10] }).map((depth) => [name, depth]),
+    ),
   )('exceeds its error on %s data with a probability below 2^-%i', (name, depth) => {
     const counts = STREAMS[name]();
     call('CMS.INITBYPROB', 's', ERROR, 2 ** -depth);
