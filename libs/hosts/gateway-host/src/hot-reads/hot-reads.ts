@@ -6,7 +6,7 @@
  * also voids it.
  */
 import type { CommandTable, Request, StorageCommand } from '#libs/commands';
-import { allowsHotReads, hasSameStore, isUsed, type RoutingTable } from '#libs/control/cluster';
+import { allowsHotReads, hasSameStore, isUsed, type RoutingTable, type TableStore } from '#libs/control/cluster';
 import { NO_BYTES } from '#libs/foundation/kernel';
 import type { Clock, Rng } from '#libs/foundation/ports';
 import { ReplyWriter } from '#libs/protocol/resp';
@@ -39,8 +39,6 @@ const MINUS = 0x2d;
 const MAX_FETCHES = 1_024;
 /** An MGET with a longer reply goes to the nodes, whose flow control paces it. */
 const MAX_JOINED_BYTES = 256 * 1024;
-/** Which reads of a store are answered here. */
-const STORE_USES = { none: 0, unlessAll: 1, onlyBelowAll: 2 } as const;
 
 export interface HotReadsParts {
   readonly commands: CommandTable;
@@ -74,8 +72,8 @@ export class HotReads {
   readonly reply = { buffer: NO_BYTES, offset: 0, length: 0 };
   private memory: Memory | undefined = undefined;
   private routing: RoutingTable | undefined = undefined;
-  /** By store id. */
-  private storeUses = NO_BYTES;
+  /** By store id, the result of {@link servedLevels}. */
+  private storeLevels = NO_BYTES;
   private leases = new Map<NodeLink, NodeLease>();
   /** By partition, the lease at its primary. */
   private leaseOf: readonly (NodeLease | undefined)[] = [];
@@ -163,9 +161,8 @@ export class HotReads {
     if (options.mode === 'standalone' || options.storageNodeId !== undefined || !isUsed('hotReads', featureLevel))
       return;
     this.routing = routing;
-    this.storeUses = new Uint8Array(Math.max(...stores.map(({ id }) => id)) + 1);
-    for (const store of stores.filter(allowsHotReads))
-      this.storeUses[store.id] = store.consistency === 'all' ? STORE_USES.onlyBelowAll : STORE_USES.unlessAll;
+    this.storeLevels = new Uint8Array(Math.max(...stores.map(({ id }) => id)) + 1);
+    for (const store of stores.filter(allowsHotReads)) this.storeLevels[store.id] = servedLevels(store);
     const links = [...router.links.byNode.values()];
     this.leases = new Map(links.map((link) => [link, this.leases.get(link) ?? new NodeLease(link)]));
     this.leaseOf = Array.from(routing.servingOf, (node) => this.leases.get(router.links.at(node) as NodeLink));
@@ -190,11 +187,9 @@ export class HotReads {
   }
 
   private serves({ storeId, levelFlags, tracking, schedule }: GatewaySession): boolean {
-    const use = storeId < this.storeUses.length ? this.storeUses[storeId] : STORE_USES.none;
-    if (use === STORE_USES.none || this.parts.options.hotReadBytes === 0) return false;
-    const level = consistencyOf(levelFlags);
-    const isAll = level === CONSISTENCY.store ? use === STORE_USES.onlyBelowAll : level === CONSISTENCY.all;
-    return !isAll && tracking === undefined && !schedule.isGathering;
+    const levels = storeId < this.storeLevels.length ? this.storeLevels[storeId] : 0;
+    if ((levels & (1 << consistencyOf(levelFlags))) === 0 || this.parts.options.hotReadBytes === 0) return false;
+    return tracking === undefined && !schedule.isGathering;
   }
 
   private openMemory(): Memory {
@@ -304,4 +299,11 @@ export class HotReads {
     router.setCommand(command);
     router.send({ onReply, countsAsCall: false, failsFast: true, isOwn: true }, 0, partition, askedAtMs);
   }
+}
+
+/** Returns a bit for each consistency level whose reads may be answered here. A durable store's node refuses those at ONE. */
+function servedLevels({ consistency, durable }: TableStore): number {
+  const atOne = durable ? 0 : 1 << CONSISTENCY.one;
+  const atDefault = consistency === 'all' ? 0 : 1 << CONSISTENCY.store;
+  return atOne | atDefault | (1 << CONSISTENCY.quorum);
 }
