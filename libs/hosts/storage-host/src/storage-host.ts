@@ -13,6 +13,7 @@ import {
   type TimerHandle,
 } from '#libs/foundation/ports';
 import { type ClusterMember, type ClusterMemberHost, Prober, QuietTimers } from '#libs/hosts/cluster-member';
+import { NODE_CELL } from '#libs/protocol/wire';
 import type { NodeConflicts } from './conflicts/node-conflicts.js';
 import type { StorageOptions } from './context/options.js';
 import type { PartitionOwnership } from './context/partition-ownership.js';
@@ -182,6 +183,8 @@ export class StorageHost {
     const { events, subjects, watches } = this.parts;
     const sender = { bus, subject: subjects.keyspaceEvents, watch: watches.notifications };
     this.nodeStores.keyspaceEvents = keyspaceEventsFor(classes, { events, stores: this.stores, ...sender });
+    // Gateways may have kept the replies for missing keys.
+    if (this.nodeStores.keyspaceEvents?.reportsMisses === true) this.nodeStores.leases.revoke(NODE_CELL);
     this.introduceNotifier();
   }
 
