@@ -29,7 +29,7 @@ describe.each([1, 3])('a hot key with %i replicas', (replicas) => {
     onRevocations(() => 'deliver');
     cluster.network.release();
     cluster.advance(20);
-    expect(writer.socket.take()).not.toMatch(/^$|^-/m.source.length > 0 ? /^(?:-|$)/ : /x/);
+    expect(writer.socket.take()).not.toMatch(/^(?:-|$)/);
     expect(read('GET k').reply).toBe(bulk('new'));
   });
 
