@@ -27,9 +27,10 @@ export type ImportFlags = JobFlags &
 
 export type BackupFlags = JobFlags &
   Switches<'keyByKey' | 'follow' | 'release'> & {
-    readonly [Name in 'name' | 'every' | 'keep' | 'sseKmsKeyId' | 'at' | 'match']?: string;
+    readonly [Name in 'name' | 'every' | 'keep' | 'sseKmsKeyId' | 'at']?: string;
   } & {
     readonly fromLog?: readonly string[];
+    readonly match?: readonly string[];
     readonly sse?: Encryption['method'];
   };
 

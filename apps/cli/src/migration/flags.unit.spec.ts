@@ -20,6 +20,7 @@ it.each([
   [{ follow: true, consistency: 'one' }, '--consistency one'],
   [{ every: '10s' }, 'without --follow'],
   [{ sse: 'AES256' }, 'without s3://'],
+  [{ at: 'now' }, '--at: cannot be used without --from-log'],
   [{ to: 'noon' }, '--to noon'],
 ])('backup and restore refuse %j', (flags, text) =>
   expect(() => ('to' in flags ? startRestore : startBackup)('folder', flags)).toThrow(text),
@@ -31,6 +32,16 @@ it.each([
   [{ dryRun: true, overwrite: true }, '--dry-run: cannot be used without'],
   [{ match: ['a*'], overwrite: true, replaceUsers: true }, '--replace-users: cannot be used with --match'],
 ])('restore refuses %j', (flags, text) => expect(() => startRestore('file', flags)).toThrow(text));
+
+it.each([
+  ['file', {}, '--at: is needed to write a file'],
+  [undefined, { at: 'now' }, '--at: needs a file'],
+  [undefined, { match: ['a*'] }, '--match: cannot be used without --at'],
+  ['file', { at: 'noon' }, '--at noon'],
+  ['file', { at: 'now', follow: true }, '--follow: cannot be used with --from-log'],
+])('backup --from-log refuses %s with %j', (path, flags, text) =>
+  expect(startBackup(path, { fromLog: ['data'], ...flags })).rejects.toThrow(text),
+);
 
 describe('--to', () => {
   const read = (text: string) => timeFlag('--to', text, Date.parse('2027-01-03T13:00:00Z'));

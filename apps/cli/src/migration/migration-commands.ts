@@ -143,7 +143,7 @@ export function addMigrationCommands(program: Command, { setExitCode }: Invocati
     .option('--key-by-key', KEY_BY_KEY)
     .option('--from-log <folder...>', 'read a past moment from the logs in these data folders')
     .option('--at <time>', 'with --from-log, the moment, such as 2027-01-31T09:30:00Z or now-10m')
-    .option('--match <pattern>', 'with --at, back up only the keys that match')
+    .option('--match <pattern>', 'with --at, back up only keys that match; can be repeated', collect)
     .option('--follow', 'keep an archive of all stores, until interrupted')
     .option('--every <duration>', 'with --follow, the time between points (1m)')
     .option('--keep <duration>', 'with --follow, how far back a restore can go (7d)')

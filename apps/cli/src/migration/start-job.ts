@@ -229,7 +229,7 @@ async function startFromLog(path: string | undefined, folders: readonly string[]
   const run = (job: Job): Promise<void> => {
     if (warning !== undefined) job.reporter.warn(warning);
     const atMs = Math.min(ms, Date.now());
-    return backUpMoment({ ...job, encryption, codec }, path, { ...selection, atMs, pattern: flags.match });
+    return backUpMoment({ ...job, encryption, codec }, path, { ...selection, atMs, patterns: flags.match ?? [] });
   };
   return start('backup', flags, run, resultsOf(path));
 }

@@ -41,7 +41,7 @@ it('keeps expiries, matches renamed keys, and names the stores that it leaves ou
   const list = { 'default 0 {q}new': elements };
   expect(await world.backup(atMs)).toEqual({ ...list, ...held(['long'], '1'), 'default 0 long expires': `${endMs}` });
   expect(world.output).toMatch(/cold is left out: it is tiered[^]*with the id 2 is left out: it has been dropped/);
-  expect(await world.backup(atMs, { pattern: '*new', storeNames: ['default'] })).toEqual(list);
+  expect(await world.backup(atMs, { patterns: ['*old', '*new'], storeNames: ['default'] })).toEqual(list);
   await expect(world.backup(atMs, { storeNames: ['cold'] })).rejects.toThrow('no store is left');
   await expect(world.backup(atMs, { storeNames: ['other'] })).rejects.toThrow('the log has no store other');
   await expect(world.backup(atMs, { nodes: ['st1/events'] })).rejects.toThrow('holds no log');
@@ -158,7 +158,7 @@ it('never brings back a value that was erased after the moment, and keeps those 
   world.copyFolders();
   expect(await world.backup(atMs)).toEqual(held(['s:current', 'other'], 'secret'));
   expect(world.output).toContain('erased the values of 4 keys');
-  expect(await world.backup(laterMs, { pattern: 's:c*' })).toEqual({
+  expect(await world.backup(laterMs, { patterns: ['s:c*'] })).toEqual({
     ...held(['s:changed']),
     ...held(['s:current'], 'secret'),
   });

@@ -94,10 +94,10 @@ export class PastCluster {
   }
 
   /** Returns the values by store, database and key. An expiry has an entry of its own. */
-  async backup(atMs: number, { nodes = [''], storeNames = [], pattern = undefined } = {}): Promise<Contents> {
+  async backup(atMs: number, { nodes = [''], storeNames = [], patterns = [] } = {}): Promise<Contents> {
     const path = join(this.folder, 'backup');
     const folders = nodes.map((node) => join(this.folder, node));
-    await backUpMoment(this.job, path, { folders, atMs, storeNames, pattern });
+    await backUpMoment(this.job, path, { folders, atMs, storeNames, patterns });
     const contents: Contents = {};
     for await (const record of decodeBackup(path, new StreamReader(createReadStream(path)[Symbol.asyncIterator]()))) {
       for (const { key, value, expiresAtMs } of record.decode?.() ?? []) {

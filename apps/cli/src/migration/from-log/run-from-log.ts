@@ -29,13 +29,14 @@ export interface LogSelection {
 
 export interface MomentSelection extends LogSelection {
   readonly atMs: number;
-  readonly pattern: string | undefined;
+  /** Empty for all keys. */
+  readonly patterns: readonly string[];
 }
 
 export type FromLogJob = Job & BucketOptions & { readonly codec?: Codec };
 
 export function backUpMoment(job: FromLogJob, path: string, selection: MomentSelection): Promise<void> {
-  const { atMs, storeNames, pattern } = selection;
+  const { atMs, storeNames, patterns } = selection;
   return withLogFolders(selection.folders, async ({ folders, tables }) => {
     const [table] = tables;
     const chosen = chosenStores(table, storeNames);
@@ -58,7 +59,7 @@ export function backUpMoment(job: FromLogJob, path: string, selection: MomentSel
       users: [],
       libraries: storeNames.length > 0 ? [] : (table.libraries ?? []).map(({ code }) => code),
     };
-    await saveBackup(job, path, manifest, keysOf(job, plan, scans, pattern));
+    await saveBackup(job, path, manifest, keysOf(job, plan, scans, patterns));
   });
 }
 
@@ -108,18 +109,18 @@ function checkPlan({ table, missing, earliestMs }: MomentPlan): void {
   );
 }
 
-/** Only one node's entries are in memory at a time. The pattern is matched last, because a record can rename a key. */
+/** Only one node's entries are in memory at a time. Patterns are matched last, because a record can rename a key. */
 async function* keysOf(
   { reporter, signal, codec }: FromLogJob,
   plan: MomentPlan,
   scans: ReadonlyMap<FrozenFolder, MomentScan>,
-  pattern: string | undefined,
+  patterns: readonly string[],
 ): AsyncGenerator<BackupKeys> {
   const { table, stores, atMs } = plan;
-  const glob = pattern === undefined || pattern === '*' ? undefined : Buffer.from(pattern);
+  const globs = patterns.includes('*') ? [] : patterns.map((pattern) => Buffer.from(pattern));
   const placements = new Map(stores.map((store) => [store, new KeyPlacement(store, table.partitions.length, atMs)]));
   const matching = (keys: readonly CutKey[]): readonly CutKey[] =>
-    glob === undefined ? keys : keys.filter(({ key }) => globMatch(glob, key));
+    globs.length === 0 ? keys : keys.filter(({ key }) => globs.some((glob) => globMatch(glob, key)));
   let erasedKeys = 0;
   for (const [folder, scan] of scans) {
     const replayed = new MomentStores(plan, scan, codec);
