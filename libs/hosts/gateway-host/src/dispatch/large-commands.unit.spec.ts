@@ -50,6 +50,15 @@ describe('a large command', () => {
     expect(client.socket.take()).toBe('+OK\r\n+OK\r\n');
   });
 
+  it('still runs if its client disconnects while it waits for earlier commands', () => {
+    const cluster = formed();
+    const client = cluster.client();
+    client.post('set k 1', ['set', 'k', 'v'.repeat(LARGE)]);
+    cluster.gateways.get('g1')!.sockets.onClose(client.session);
+    cluster.network.settle();
+    expect([cluster.client().call('strlen k'), client.session.isClosed]).toEqual([`:${LARGE}\r\n`, true]);
+  });
+
   it('is sent once those before it have timed out', () => {
     const bench = new GatewayBench({ nodes: ['s1'] });
     const client = bench.client();

@@ -513,7 +513,8 @@ function mustStall({ pacing, schedule }: GatewaySession): boolean {
 function isFinishingInput(session: GatewaySession): boolean {
   const { isAbandoned, isClosing, schedule, wait, queuedRequestBytes } = session;
   const isBlocked = schedule.waitsFor(WAITS.release) || wait !== undefined;
-  return isAbandoned && !isClosing && !isBlocked && schedule.waitsFor(WAITS.replies) && queuedRequestBytes > 0;
+  const hasCommands = queuedRequestBytes > 0 || schedule.sendLarge !== undefined;
+  return isAbandoned && !isClosing && !isBlocked && schedule.waitsFor(WAITS.replies) && hasCommands;
 }
 
 function hasLostChannel(session: GatewaySession): boolean {
