@@ -152,16 +152,22 @@ describe('the bounds of the coordinator', () => {
     expect(new Set(valuesOf(...names.flat()))).toEqual(new Set(['1']));
   });
 
-  it('queue the transactions beyond those that may run at once', () => {
+  it("queue a store's transactions beyond those that may run at once, but not those of another store", () => {
     const { cluster, keys, seen, intercept, release, statistics } = coordinatorRig({ store: { replicas: 1 } });
+    const other = cluster.client();
+    other.post('STORE CREATE other');
+    cluster.advance(2_000);
+    expect([other.socket.take(), other.call('SELECT other')]).toEqual(['+OK\r\n', '+OK\r\n']);
     const count = MAX_RUNNING_TRANSACTIONS + 5;
     intercept(() => 'keep');
     for (let i = 0; i < count; i++)
       cluster.client().post('CLIENT CAPA ABORT-ON-ERROR', ...multi(`GET {${keys[0]}}${i}`, `GET {${keys[1]}}${i}`));
     cluster.network.settle();
     expect(new Set(seen.map(({ request }) => request.id)).size).toBe(MAX_RUNNING_TRANSACTIONS);
+    other.call(...multi(`GET ${keys[0]}`, `GET ${keys[1]}`));
+    expect(new Set(seen.map(({ request }) => request.id)).size).toBe(MAX_RUNNING_TRANSACTIONS + 1);
     release();
-    expect(statistics.count('multi', 'cross_partition', 'committed')).toBe(count);
+    expect(statistics.count('multi', 'cross_partition', 'committed')).toBe(count + 1);
   });
 });
 

@@ -10,9 +10,9 @@ import { errorReply } from '../requests/transaction-sender.js';
 
 export type { CrossPartitionReply, CrossPartitionRequest };
 
-/** Further transactions wait, which counts against `transactions.lock_wait_ms`. */
+/** Further transactions of the same store wait, which counts against `transactions.lock_wait_ms`. */
 export const MAX_RUNNING_TRANSACTIONS = 1_024;
-/** Further transactions fail with BUSY. */
+/** Further transactions of the same store fail with BUSY. */
 const MAX_WAITING_TRANSACTIONS = 16_384;
 /** A script can be killed once it has run for this long, like one that a busy process reports. */
 const KILLABLE_AFTER_MS = 150;
@@ -27,14 +27,21 @@ export interface CrossPartitionParts extends Omit<TransactionParts, 'held'> {
   onLongWork(workingMs: number, nowMs: number): void;
 }
 
+/** The transactions of one store. They can meet only each other's locks, so no other store waits for them. */
+class StoreTransactions {
+  readonly running = new Set<Transaction>();
+  /** In order of arrival. */
+  readonly waiting = new Set<Transaction>();
+  isAdmitting = false;
+}
+
 export class CrossPartition {
   private readonly shared: TransactionParts;
-  private readonly running = new Set<Transaction>();
-  /** In order of arrival. */
-  private readonly waiting = new Set<Transaction>();
+  /** By store id, while the store has a transaction. */
+  private readonly stores = new Map<number, StoreTransactions>();
+  private unanswered = 0;
   private prefix: string | undefined;
   private lastNumber = 0;
-  private isAdmitting = false;
   /** Set once the gateway is stopping. */
   private stopByMs = Infinity;
 
@@ -44,66 +51,60 @@ export class CrossPartition {
 
   /** The transactions without a reply, and the requests that follow a reply. */
   get count(): number {
-    return this.running.size + this.waiting.size + this.parts.resolver.count;
+    return this.unanswered + this.parts.resolver.count;
   }
 
   /** Calls back exactly once, possibly before it returns. */
   run(request: CrossPartitionRequest, onReply: (reply: CrossPartitionReply) => void): void {
+    const store = this.stores.get(request.storeId) ?? new StoreTransactions();
+    this.stores.set(request.storeId, store);
+    const { running, waiting } = store;
     const transaction = new Transaction(this.shared, this.nextName(), request, (reply) => {
-      this.running.delete(transaction);
-      this.waiting.delete(transaction);
+      if (running.delete(transaction) || waiting.delete(transaction)) {
+        this.unanswered--;
+        if (running.size + waiting.size === 0) this.stores.delete(request.storeId);
+      }
       // The reply may come from a timer, outside of any turn.
       this.parts.turn.open();
       onReply(reply);
-      this.admit();
+      admit(store);
     });
-    if (this.waiting.size >= MAX_WAITING_TRANSACTIONS) return transaction.reply(errorReply(errorText('BUSY')));
+    if (waiting.size >= MAX_WAITING_TRANSACTIONS) return transaction.reply(errorReply(errorText('BUSY')));
     transaction.endBy(this.stopByMs);
-    this.waiting.add(transaction);
-    this.admit();
+    waiting.add(transaction);
+    this.unanswered++;
+    admit(store);
   }
 
   sweep(nowMs: number): void {
     let workingMs = 0;
-    for (const transaction of this.running) {
-      transaction.keepAlive(nowMs);
-      workingMs = Math.max(workingMs, transaction.workingMs(nowMs));
+    for (const { running, waiting } of this.stores.values()) {
+      for (const transaction of running) {
+        transaction.keepAlive(nowMs);
+        workingMs = Math.max(workingMs, transaction.workingMs(nowMs));
+      }
+      for (const transaction of waiting) {
+        if (!transaction.isExpired(nowMs)) break;
+        transaction.reply(timedOut());
+      }
     }
     if (workingMs >= LONG_WORK_SHARE * this.parts.options.requestTimeoutMs) this.parts.onLongWork(workingMs, nowMs);
-    for (const transaction of this.waiting) {
-      if (!transaction.isExpired(nowMs)) break;
-      transaction.reply(timedOut());
-    }
   }
 
   /** Stops the scripts of this kind that have run for long. The short ones of other clients continue. Returns whether it stopped any. */
   kill(kind: ScriptKind): boolean {
     const beforeMs = this.parts.clock.monotonicMs() - KILLABLE_AFTER_MS;
     this.parts.turn.open();
-    return [...this.running].filter((transaction) => transaction.kill(kind, beforeMs)).length > 0;
+    const running = [...this.stores.values()].flatMap((store) => [...store.running]);
+    return running.filter((transaction) => transaction.kill(kind, beforeMs)).length > 0;
   }
 
   /** Gives the transactions one request timeout to reach their commit. The others are aborted. */
   stop(): void {
     const { clock, options } = this.parts;
     this.stopByMs = clock.monotonicMs() + options.requestTimeoutMs;
-    for (const transaction of [...this.running, ...this.waiting]) transaction.endBy(this.stopByMs);
-  }
-
-  /** A transaction can end while it starts, so this must not recurse. */
-  private admit(): void {
-    if (this.isAdmitting) return;
-    this.isAdmitting = true;
-    try {
-      for (const transaction of this.waiting) {
-        if (this.running.size >= MAX_RUNNING_TRANSACTIONS) break;
-        this.waiting.delete(transaction);
-        this.running.add(transaction);
-        transaction.start();
-      }
-    } finally {
-      this.isAdmitting = false;
-    }
+    for (const { running, waiting } of this.stores.values())
+      for (const transaction of [...running, ...waiting]) transaction.endBy(this.stopByMs);
   }
 
   private nextName(): string {
@@ -113,5 +114,21 @@ export class CrossPartition {
       this.prefix = hexText(bytes);
     }
     return `${this.prefix}.${(++this.lastNumber).toString(36)}`;
+  }
+}
+
+/** A transaction can end while it starts, so this must not recurse. */
+function admit(store: StoreTransactions): void {
+  if (store.isAdmitting) return;
+  store.isAdmitting = true;
+  try {
+    for (const transaction of store.waiting) {
+      if (store.running.size >= MAX_RUNNING_TRANSACTIONS) break;
+      store.waiting.delete(transaction);
+      store.running.add(transaction);
+      transaction.start();
+    }
+  } finally {
+    store.isAdmitting = false;
   }
 }
